@@ -109,7 +109,9 @@ std::string describe_rest(Obstacles &rest)
 // behind the removal.
 void check_not_canceled(debros::Node &client, const std::string &member)
 {
-    auto is_it = [&](const auto &m) { return member.find(m.id) != std::string::npos; };
+    auto is_it = [&](const auto &m) {
+        return m.name == member || member.find(m.id) != std::string::npos;
+    };
     for (auto end = Clock::now() + short_wait; Clock::now() < end;
          std::this_thread::sleep_for(look_pause)) {
         std::vector<debros::Member> all = client.members().get();
@@ -148,7 +150,8 @@ bool wait_for_replicas(debros::Node &client, const std::string &member, bool is_
     if (is_patient) {
         throw Failure(exit_failed,
                       "removed " + member + ", but do not stop it yet: " + state +
-                          ". Repeat the command to wait again, or add --cancel");
+                          ". Wait again with `debros cluster remove --wait " + member +
+                          "`, or use --cancel");
     }
     return false;
 }
@@ -163,7 +166,13 @@ void begin_removal(debros::Node &client, const std::string &member, const Args &
         int err = done ? 0 : done.error().err();
         if (err == DEBROS_ENOTFOUND && args.wait) {
             auto rest = client.stop_obstacles({member}).wait();
-            err = rest && !rest->empty() && rest->front().is_removal ? 0 : err;
+            if (rest && rest->empty()) {
+                check_not_canceled(client, member);
+                throw Failure(exit_not_found,
+                              member + " is not a member any more: its replicas have "
+                                       "left, so its node may stop");
+            }
+            err = rest && rest->front().is_removal ? 0 : err;
         }
         if (err == 0) {
             return;
@@ -172,6 +181,15 @@ void begin_removal(debros::Node &client, const std::string &member, const Args &
             throw debros::Error(done.error());
         }
         progress.tell(describe(done.error()));
+    }
+}
+
+// The list of members lacks a removed one that still has this name. The cluster knows it.
+void check_name(debros::Node &client, const std::string &name)
+{
+    auto found = client.stop_obstacles({name}).wait();
+    if (!found && found.error().err() == DEBROS_EINVAL) {
+        throw debros::Error(found.error());
     }
 }
 
@@ -195,6 +213,9 @@ int remove(const Args &args)
     auto listed = client.members().wait();
     std::vector<debros::Member> all = listed ? *listed : std::vector<debros::Member>();
     std::string member = MemberNames(all).id_of(args.peer);
+    if (member != args.peer) {
+        check_name(client, args.peer);
+    }
     bool key_stays = has_key_of(client, member);
     bool has_groups = std::any_of(all.begin(), all.end(), [&](const auto &m) {
         return m.replicas > 0 && member.find(m.id) != std::string::npos;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "cluster/server_id.h"
+#include "group/internal.h"
 #include "group/voters.h"
 #include "membership/membership.h"
 #include "sample.h"
@@ -230,6 +231,63 @@ static void restart_as(int node, const char *agent)
     groups_pass(&f, 4000);
 }
 
+static uint64_t term_of(uint32_t group)
+{
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(groups_at(&f, 1, group), &status);
+    return status.term;
+}
+
+/* Each new leader would begin the snapshot for the successor again. */
+static void a_removed_voter_is_not_asked_to_lead(void **state)
+{
+    (void)state;
+    up_with_slow_successor();
+    for (int i = 0; i < 3; i++) {
+        restart_as(i, i == 0 ? "debros/" DEBROS_VERSION " sqlite/3.40.1 math/0"
+                             : "debros/" DEBROS_VERSION " sqlite/3.46.1 math/0");
+    }
+    assert_int_equal(ask(f.client, DBR_REQUEST_REMOVE, 0), 0);
+    groups_pass(&f, 3000);
+    uint64_t term = term_of(0);
+    groups_pass(&f, 12000);
+    assert_true(votes(0));
+    assert_int_equal(term_of(0), term);
+    assert_int_equal(ask(1, DBR_REQUEST_TRANSFER, 0), DEBROS_EINVAL);
+    assert_int_equal(fixture_status(&f, 1, DBR_REQUEST_TRANSFER, ""), 0);
+    groups_pass(&f, 2000);
+    assert_int_equal(term_of(0), term + 1);
+}
+
+/* It leads until it can hand over: not to a voter that is behind or damaged. */
+static void a_removed_leader_changes_no_rights(void **state)
+{
+    (void)state;
+    up_with_slow_successor();
+    w->nodes[0].core->group->voters.ready_index = UINT64_MAX; /* it changes nothing */
+    assert_int_equal(ask(f.client, DBR_REQUEST_REMOVE, 0), 0);
+    assert_int_equal(sim_group_leader(w, 0), 0);
+    assert_int_equal(ask(0, DBR_REQUEST_CANCEL_REMOVE, 0), DEBROS_EACCES);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_INVITE, ""), DEBROS_EACCES);
+}
+
+static void a_name_is_shared_until_the_removed_member_has_left(void **state)
+{
+    (void)state;
+    up_with_slow_successor();
+    for (int i = 1; i <= 2; i++) {
+        w->nodes[i].member_name = "db";
+        restart_as(i, NULL);
+    }
+    assert_int_equal(ask(0, DBR_REQUEST_REMOVE, 2), 0);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_CAN_STOP, "db"), DEBROS_EINVAL);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_REMOVE, "db"), DEBROS_EINVAL);
+    w->nodes[3].is_bulk_held = false;
+    sim_bulk_start(w, 3);
+    groups_pass(&f, 15000);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_CAN_STOP, "db"), 0);
+}
+
 static void a_removal_needs_room_for_all_replicas(void **state)
 {
     (void)state;
@@ -261,6 +319,9 @@ int main(void)
         CASE(a_voter_that_is_behind_in_a_group_does_not_count),
         CASE(only_a_group_without_namespaces_ends),
         CASE(idle_groups_end_when_the_cluster_shrinks),
+        CASE(a_removed_voter_is_not_asked_to_lead),
+        CASE(a_removed_leader_changes_no_rights),
+        CASE(a_name_is_shared_until_the_removed_member_has_left),
         TEST_SOAK(CASE(a_removal_needs_room_for_all_replicas))};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

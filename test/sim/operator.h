@@ -51,8 +51,10 @@ struct sim_operator {
     int wrong_clock; /* the node; -1: none */
     int64_t wrong_ms;
     dbr_time calm_until;
-    bool is_busy; /* with a command about members; it gives one at a time */
-    int named[2]; /* by that command */
+    /* Open commands about members. can-stop reserves nothing, so it runs alone. */
+    int n_open;
+    bool asks_to_stop; /* the last one does */
+    int named[2];      /* by the last one */
     char names[2 * DBR_PEER_ID_TEXT_SIZE];
     int n_done[SIM_COMMANDS]; /* that have succeeded */
 };

@@ -37,6 +37,11 @@ static bool is_about_members(enum sim_command command)
     return command >= SIM_REMOVE && command <= SIM_CAN_STOP;
 }
 
+static bool asks_to_stop(enum sim_command command)
+{
+    return commands[command].type == DBR_REQUEST_CAN_STOP;
+}
+
 /* ---- Answers ----------------------------------------------------------------------- */
 
 void sim_operator_end_machine(struct sim_trial *t, int node)
@@ -87,22 +92,23 @@ static void on_answer(struct sim_trial *t, const struct sim_call *call, int stat
     struct sim_operator *o = t->data;
     const struct dbr_request *request = &call->op->request;
     enum sim_command command = (enum sim_command)call->id;
+    struct sim_machine *machine = call->data;
     bool is_done = status == 0 && request->n_obstacles == 0;
     sim_trace(&t->w, "operator: %s: %s %s", commands[command].name,
               debros_err_name(status),
               status == 0 && !is_done   ? request->obstacles[0].detail
               : request->detail != NULL ? request->detail
                                         : "");
-    o->is_busy = o->is_busy && !is_about_members(command);
+    o->n_open -= is_about_members(command);
     if (!is_done || (command == SIM_JOIN && !join(t, request->text))) {
         return;
     }
     o->n_done[command]++;
     if (command == SIM_REMOVE || command == SIM_FORCE_REMOVE) {
-        o->machines[o->named[0]].is_awaited = true;
+        machine->is_awaited = true;
     } else if (command == SIM_CANCEL_REMOVE) {
-        o->machines[o->named[0]].is_awaited = false;
-    } else if (command == SIM_WAIT || command == SIM_CAN_STOP) {
+        machine->is_awaited = false;
+    } else if (asks_to_stop(command)) {
         stop_named(t);
     }
 }
@@ -113,7 +119,8 @@ static void name_members(struct sim_trial *t, enum sim_command command, int node
 {
     struct sim_operator *o = t->data;
     bool names_two = command == SIM_CAN_STOP && sim_trial_pick(t, 2) == 0;
-    o->is_busy = true;
+    o->n_open++;
+    o->asks_to_stop = asks_to_stop(command);
     o->named[0] = node;
     o->named[1] = names_two ? sim_trial_pick(t, SIM_OPERATOR_NODES) : node;
     o->machines[node].may_leave |= command == SIM_REMOVE || command == SIM_FORCE_REMOVE;
@@ -132,7 +139,8 @@ static uint32_t pick_group(struct sim_trial *t)
 void sim_operator_give(struct sim_trial *t, enum sim_command command, int node)
 {
     struct sim_operator *o = t->data;
-    struct sim_call *call = o->is_busy && is_about_members(command)
+    bool is_busy = o->n_open > (o->asks_to_stop || asks_to_stop(command) ? 0 : 1);
+    struct sim_call *call = is_busy && is_about_members(command)
                                 ? NULL
                                 : sim_trial_call(t, commands[command].type, 0);
     if (call == NULL) {
@@ -142,7 +150,7 @@ void sim_operator_give(struct sim_trial *t, enum sim_command command, int node)
     request->ns = request->target = SIM_OPERATOR_NS;
     if (is_about_members(command)) {
         name_members(t, command, node);
-        request->target = o->names;
+        request->target = o->asks_to_stop ? o->names : o->machines[node].id;
     } else if (command == SIM_TRANSFER) {
         request->target = o->machines[node].id;
     } else if (command == SIM_WRITE) {
@@ -157,6 +165,7 @@ void sim_operator_give(struct sim_trial *t, enum sim_command command, int node)
     sim_trace(&t->w, "operator: %s n%d at n%d", commands[command].name, node,
               call->op->node);
     call->id = command;
+    call->data = &o->machines[node];
     sim_trial_send(t, call, on_answer);
 }
 
@@ -175,6 +184,9 @@ void sim_operator_give_any(struct sim_trial *t)
                       command == SIM_CANCEL_REMOVE
                           ? o->named[0]
                           : sim_trial_pick(t, SIM_OPERATOR_NODES));
+    if (command == SIM_REMOVE && sim_trial_pick(t, 3) == 0) { /* two at the same moment */
+        sim_operator_give(t, command, sim_trial_pick(t, SIM_OPERATOR_NODES));
+    }
 }
 
 /* ---- Recoveries -------------------------------------------------------------------- */

@@ -101,7 +101,7 @@ static void fail_machine(struct sim_trial *t)
     if (t->w.nodes[i].phase != SIM_MEMBER || o->calm_until > t->w.now) {
         return;
     }
-    if (sim_trial_pick(t, 2) == 0 && !o->is_busy && sim_judge_may_lose(t, i)) {
+    if (sim_trial_pick(t, 2) == 0 && o->n_open == 0 && sim_judge_may_lose(t, i)) {
         sim_operator_end_machine(t, i);
         return;
     }
@@ -120,7 +120,7 @@ static bool tidy_up(struct sim_trial *t, int i)
     struct sim_machine *machine = &o->machines[i];
     struct sim_node *node = &t->w.nodes[i];
     int leader = sim_group_leader(&t->w, 0);
-    if (leader < 0 || o->is_busy || node->phase == SIM_JOINING) {
+    if (leader < 0 || o->n_open > 0 || node->phase == SIM_JOINING) {
         return true;
     }
     node->is_removed = dbr_members_find(&t->w.nodes[leader].core->membership->members,
@@ -148,7 +148,7 @@ static void tick(struct sim_trial *t)
         fail_machine(t);
     } else if (is_calm && o->has_groups && sim_trial_pick(t, 1500) == 0) {
         sim_operator_recover_group(t);
-    } else if (is_calm && !o->is_busy && o->wrong_clock >= 0 &&
+    } else if (is_calm && o->n_open == 0 && o->wrong_clock >= 0 &&
                o->calm_until < t->w.now && sim_trial_pick(t, 5000) == 0) {
         sim_operator_recover_cluster(t);
     } else if (o->machines[node].is_awaited && sim_trial_pick(t, 3) == 0) {

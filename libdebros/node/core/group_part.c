@@ -90,6 +90,7 @@ static void set_replica(struct dbr_group_replica *replica,
 static struct dbr_group_config config_of(struct dbr_core *core)
 {
     return (struct dbr_group_config){.commons = &core->groups->commons,
+                                     .members = &core->membership->members,
                                      .cluster = dbr_core_cluster(core),
                                      .self = core->self,
                                      .agent = core->config.agent,

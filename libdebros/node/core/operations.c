@@ -221,9 +221,7 @@ void dbr_operation_commands(struct dbr_commands *out, const struct dbr_operation
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
     dbr_commands_init(out, &op->request->arena);
-    if (op->caller.kind != DBR_CALLER_MEMBER) {
-        dbr_tenancy_need_admin(out, ns, dbr_peer_id_text(&op->caller.peer, id));
-    }
+    dbr_tenancy_need_admin(out, ns, dbr_peer_id_text(&op->caller.peer, id));
 }
 
 void dbr_operation_explain(struct dbr_core *core, const struct dbr_operation *op,

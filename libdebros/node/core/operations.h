@@ -159,8 +159,8 @@ void dbr_operation_query(struct dbr_core *core, struct dbr_operation *op, const 
 /* Takes the reply, and calls op->then. */
 void dbr_operation_resume(struct dbr_core *core, struct dbr_operation *op,
                           struct dbr_sql_reply *reply, dbr_time now);
-/* Begins the commands of a REQUEST, in its arena. For a client, the first one checks that
- * it is still an admin of `ns`. */
+/* Begins the commands of a REQUEST, in its arena. The first one checks that the caller is
+ * still an admin of `ns`. Also a member: a removed one can lead for a moment. */
 void dbr_operation_commands(struct dbr_commands *out, const struct dbr_operation *op,
                             const char *ns);
 /* If one of those commands has failed with a refusal, the reply gets its status and text.

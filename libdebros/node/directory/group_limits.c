@@ -33,24 +33,9 @@ static bool is_listed(const struct dbr_core *core, const struct dbr_peer_id *pee
     return dbr_members_find(&core->membership->members, peer) != NULL;
 }
 
-/* To a voter that stays, and answers. */
-static void hand_over(struct dbr_core *core, struct dbr_group *group, dbr_time now)
+static void hand_over(struct dbr_group *group, dbr_time now)
 {
-    struct dbr_consensus_status status;
-    uint64_t best = 0;
-    uint64_t most = 0;
-    dbr_group_raft_status(group, &status);
-    for (size_t i = 0; i < status.n_servers; i++) {
-        const struct dbr_server *server = &status.servers[i];
-        uint64_t match = dbr_group_server_status(group, server->id).match_index;
-        struct dbr_peer_id peer;
-        if (server->role == DBR_SERVER_VOTER && match > most &&
-            dbr_peer_id_parse(&peer, server->address, strlen(server->address)) == 0 &&
-            is_listed(core, &peer) && dbr_quorum_reaches(group, &status, server, now)) {
-            best = server->id;
-            most = match;
-        }
-    }
+    uint64_t best = dbr_quorum_next_leader(group, now);
     if (best != 0) {
         (void)dbr_group_transfer(group, best, now);
     }
@@ -74,7 +59,7 @@ void dbr_group_limits_look(struct dbr_core *core, dbr_time now)
             dbr_group_members_changed(group, now);
         }
         if (commons->is_removed && dbr_group_leads(group)) {
-            hand_over(core, group, now);
+            hand_over(group, now);
         }
     }
 }

@@ -5,6 +5,7 @@
 #include "consensus/consensus.h"
 #include "group/applier.h"
 #include "group/internal.h"
+#include "group/quorum.h"
 #include "group/sqlite_builds.h"
 #include "sql/room.h"
 #include "sql/sql.h"
@@ -28,6 +29,7 @@ static size_t find_next(const struct dbr_group *group,
             continue;
         }
         if (dbr_room_is_better_at(&room, server->address) &&
+            dbr_quorum_may_lead(group, server) &&
             !dbr_repair_is_worse(group, server->id) &&
             !dbr_sqlite_builds_cannot_read(group, server->address)) {
             return at;

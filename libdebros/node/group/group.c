@@ -7,6 +7,7 @@
 #include "cluster/server_id.h"
 #include "group/applied.h"
 #include "group/internal.h"
+#include "group/quorum.h"
 #include "group/raft_part.h"
 #include "group/seats.h"
 #include "group/snapshots.h"
@@ -167,6 +168,7 @@ void dbr_group_fill_seats(struct dbr_group *group, const struct dbr_group_seat *
 int dbr_group_transfer(struct dbr_group *group, uint64_t server, dbr_time now)
 {
     wake(group);
+    server = server != 0 ? server : dbr_quorum_next_leader(group, now);
     return dbr_consensus_transfer(group->consensus, server, now);
 }
 
@@ -174,7 +176,8 @@ int dbr_group_transfer(struct dbr_group *group, uint64_t server, dbr_time now)
 static bool hand_over(struct dbr_group *group, dbr_time now)
 {
     return group->consensus != NULL && dbr_group_leads(group) &&
-           dbr_consensus_transfer(group->consensus, 0, now) == 0;
+           dbr_consensus_transfer(group->consensus, dbr_quorum_next_leader(group, now),
+                                  now) == 0;
 }
 
 void dbr_group_set_short(struct dbr_group *group, int of, dbr_time now)

@@ -50,6 +50,7 @@ struct dbr_group_config {
     struct dbr_task *task;
     struct dbr_sql *home; /* that of group 0 (sql/siblings.h); NULL in group 0 */
     struct dbr_swarm *swarm;
+    const struct dbr_members *members; /* of the cluster; NULL or empty: not known */
     struct {
         uint32_t raft;
         uint32_t sql;

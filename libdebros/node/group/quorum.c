@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "cluster/members.h"
 #include "consensus/consensus.h"
 #include "group/internal.h"
 #include "group/raft_link.h"
@@ -60,6 +61,35 @@ bool dbr_quorum_is_proven(const struct dbr_group *group,
             dbr_quorum_is_current(group, status, server->id) &&
             match >= group->config.access->index &&
             !dbr_repair_is_worse(group, server->id));
+}
+
+bool dbr_quorum_may_lead(const struct dbr_group *group, const struct dbr_server *server)
+{
+    const struct dbr_members *members = group->config.members;
+    struct dbr_peer_id peer;
+    return server->role == DBR_SERVER_VOTER &&
+           dbr_peer_id_parse(&peer, server->address, strlen(server->address)) == 0 &&
+           (members == NULL || members->n == 0 ||
+            dbr_members_find(members, &peer) != NULL);
+}
+
+uint64_t dbr_quorum_next_leader(const struct dbr_group *group, dbr_time now)
+{
+    struct dbr_consensus_status status;
+    uint64_t best = 0;
+    uint64_t most = 0;
+    dbr_consensus_status(group->consensus, &status);
+    for (size_t i = 0; i < status.n_servers; i++) {
+        const struct dbr_server *server = &status.servers[i];
+        uint64_t match = dbr_consensus_match_index(group->consensus, server->id);
+        if (server->id != group->server && match > most &&
+            dbr_quorum_may_lead(group, server) &&
+            dbr_quorum_reaches(group, &status, server, now)) {
+            best = server->id;
+            most = match;
+        }
+    }
+    return best;
 }
 
 void dbr_quorum_count(const struct dbr_group *group, uint32_t *reachable,

@@ -23,6 +23,12 @@ bool dbr_quorum_is_current(const struct dbr_group *group,
 bool dbr_quorum_is_proven(const struct dbr_group *group,
                           const struct dbr_consensus_status *status,
                           const struct dbr_server *server, dbr_time now);
+/* It votes, and its member is not removed. That one would hand back at once, and each
+ * new leader begins the snapshot for its successor again. */
+bool dbr_quorum_may_lead(const struct dbr_group *group, const struct dbr_server *server);
+/* For a leader: of the others that may lead and answer, the one with most of the log.
+ * 0: there is none. */
+uint64_t dbr_quorum_next_leader(const struct dbr_group *group, dbr_time now);
 /* Includes this node. 0 of 0: this node is not in the group. */
 void dbr_quorum_count(const struct dbr_group *group, uint32_t *reachable,
                       uint32_t *voters, dbr_time now);

@@ -153,7 +153,9 @@ static void lower_next(const struct view *v)
     }
     if (must_hand_over) {
         (void)tell(v, v->group->server, "hands over the leadership",
-                   dbr_consensus_transfer(v->group->consensus, 0, v->now));
+                   dbr_consensus_transfer(v->group->consensus,
+                                          dbr_quorum_next_leader(v->group, v->now),
+                                          v->now));
     }
 }
 

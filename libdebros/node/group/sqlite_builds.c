@@ -7,6 +7,7 @@
 #include "group/applier.h"
 #include "group/feature_level.h"
 #include "group/internal.h"
+#include "group/quorum.h"
 #include "group/voters.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
@@ -106,7 +107,7 @@ static uint64_t find_next(struct dbr_group *group,
         struct dbr_peer_info info = {0};
         struct dbr_peer_id peer;
         uint32_t version = 0;
-        if (server->id != group->server && server->role == DBR_SERVER_VOTER &&
+        if (server->id != group->server && dbr_quorum_may_lead(group, server) &&
             dbr_peer_id_parse(&peer, server->address, strlen(server->address)) == 0 &&
             dbr_swarm_peer_info(group->config.swarm, &peer, &info) && info.connected) {
             version = dbr_sqlite_version_of(info.agent);

@@ -107,9 +107,9 @@ static int change_place(struct dbr_group *group, enum dbr_voter_change change,
     DBR_FAILPOINT("core.voters.change_place");
     char address[DBR_PEER_ID_TEXT_SIZE];
     uint64_t id = dbr_server_id(peer);
-    if (id == group->server) {
-        return dbr_consensus_transfer(group->consensus, 0, now); /* the next leader does
-                                                                   it */
+    if (id == group->server) { /* the next leader does it */
+        return dbr_consensus_transfer(group->consensus,
+                                      dbr_quorum_next_leader(group, now), now);
     }
     switch (change) {
     case DBR_CHANGE_ADD:

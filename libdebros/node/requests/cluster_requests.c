@@ -13,6 +13,7 @@
 #include "core/request.h"
 #include "directory/state.h"
 #include "group/group.h"
+#include "group/quorum.h"
 #include "group/status.h"
 #include "membership/membership.h"
 #include "requests/ask_leader.h"
@@ -183,7 +184,7 @@ static void run_transfer(struct dbr_core *core, struct dbr_operation *op, dbr_ti
         err = dbr_peer_request_member(&peer, core, target, &detail);
         server = dbr_server_id(&peer);
         const struct dbr_server *known = dbr_group_find(&status, server);
-        if (err == 0 && (known == NULL || known->role != DBR_SERVER_VOTER)) {
+        if (err == 0 && (known == NULL || !dbr_quorum_may_lead(core->group, known))) {
             err = dbr_detail_set(
                 &detail, DEBROS_EINVAL,
                 "%.64s is not a voter: `debros cluster members` lists the voters",

@@ -3,9 +3,12 @@
 #include "base/detail.h"
 #include "base/reader.h"
 #include "cluster/removals.h"
+#include "cluster/server_id.h"
 #include "core/frame.h"
 #include "core/request.h"
 #include "directory/questions.h"
+#include "directory/state.h"
+#include "group/status.h"
 #include "requests/peer_requests.h"
 
 #define PAUSE_MS 50U
@@ -27,8 +30,37 @@ static int find_peer(struct dbr_peer_id *out, const struct dbr_members *first,
     return dbr_member_by_name(out, second, text, why);
 }
 
-static int add_named(struct dbr_request *request, const struct dbr_members *listed,
-                     const struct dbr_members *removed, debros_bytes word)
+static bool has_replica(const struct dbr_core *core, const struct dbr_peer_id *peer)
+{
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(core->group, &status);
+    return (dbr_group_is_in_group(core->group) &&
+            dbr_group_find(&status, dbr_server_id(peer)) != NULL) ||
+           dbr_directory_has_peer(&core->directory->table, 0, peer);
+}
+
+/* Else a command that is repeated would remove the successor with the same name. */
+static int refuse_namesake(const struct dbr_core *core, const struct dbr_members *removed,
+                           const struct dbr_peer_id *found, const char *text,
+                           debros_detail *why)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    for (size_t i = 0; i < removed->n; i++) {
+        const struct dbr_member *old = &removed->items[i];
+        if (strcmp(old->marks.name, text) == 0 && !dbr_peer_id_equal(&old->peer, found) &&
+            has_replica(core, &old->peer)) {
+            return dbr_detail_set(why, DEBROS_EINVAL,
+                                  "%s is also the name of %s, whose removal has not "
+                                  "ended: use an id",
+                                  text, dbr_peer_id_text(&old->peer, id));
+        }
+    }
+    return 0;
+}
+
+static int add_named(const struct dbr_core *core, struct dbr_request *request,
+                     const struct dbr_members *listed, const struct dbr_members *removed,
+                     debros_bytes word)
 {
     struct dbr_roster *r = request->roster;
     struct dbr_named_member *named = &r->named[r->n_named++];
@@ -38,6 +70,7 @@ static int add_named(struct dbr_request *request, const struct dbr_members *list
     int err = text == NULL ? DEBROS_ENOMEM
                            : find_peer(&named->peer, cancels ? removed : listed,
                                        cancels ? listed : removed, text, &r->why);
+    err = err != 0 ? err : refuse_namesake(core, removed, &named->peer, text, &r->why);
     if (err == 0) {
         named->is_listed = dbr_members_find(listed, &named->peer) != NULL;
         named->is_removed = dbr_members_find(removed, &named->peer) != NULL;
@@ -46,7 +79,8 @@ static int add_named(struct dbr_request *request, const struct dbr_members *list
     return err;
 }
 
-static int find_named(struct dbr_request *request, struct dbr_members *all)
+static int find_named(const struct dbr_core *core, struct dbr_request *request,
+                      struct dbr_members *all)
 {
     struct dbr_roster *r = request->roster;
     size_t max = request->type == DBR_REQUEST_CAN_STOP ? DBR_ROSTER_NAMED_MAX : 1;
@@ -62,7 +96,7 @@ static int find_named(struct dbr_request *request, struct dbr_members *all)
     dbr_reader_init(&words, dbr_bytes_str(request->target));
     while (err == 0 && dbr_reader_left(&words) > 0 && r->n_named < max) {
         debros_bytes word = dbr_reader_until(&words, ' ');
-        err = word.len > 0 ? add_named(request, &listed, &removed, word) : 0;
+        err = word.len > 0 ? add_named(core, request, &listed, &removed, word) : 0;
     }
     if (err == 0 && (r->n_named == 0 || dbr_reader_left(&words) > 0)) {
         return dbr_detail_set(&r->why, DEBROS_EINVAL,
@@ -82,7 +116,7 @@ static void take_members(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     }
     r->why = (debros_detail){{0}};
     int err = rows != NULL ? dbr_members_take(&all, rows) : DEBROS_EPROTO;
-    err = err != 0 ? err : find_named(op->request, &all);
+    err = err != 0 ? err : find_named(core, op->request, &all);
     dbr_members_finish(&all);
     if (err != 0) {
         dbr_operation_done(core, op, err, r->why.text, now);
