@@ -15,54 +15,75 @@ namespace
 
 constexpr int max_folder_depth = 8;
 
+struct Handover {
+    struct stat top = {};
+    std::time_t since = 0;
+    std::string left; // one file that is still root's
+};
+
+// The owner can link or move a file of root into the folder, but cannot set its time.
+bool is_written(const struct stat &file, std::time_t since)
+{
+    return file.st_mtime >= since && file.st_mtime <= std::time(nullptr) + 1 &&
+           (S_ISDIR(file.st_mode) || (S_ISREG(file.st_mode) && file.st_nlink == 1));
+}
+
 // Closes `fd`. It works on descriptors, because the owner could swap a name for a link.
 // NOLINTNEXTLINE(misc-no-recursion): the depth has a limit
-bool hand_over(int fd, const struct stat &top, int depth)
+void hand_over(Handover &all, int fd, const std::string &path, int depth)
 {
     struct stat found = {};
-    bool is_inside =
-        fstat(fd, &found) == 0 && found.st_dev == top.st_dev &&
-        (S_ISDIR(found.st_mode) || (S_ISREG(found.st_mode) && found.st_nlink == 1));
-    bool is_done =
-        !is_inside || found.st_uid != 0 || fchown(fd, top.st_uid, top.st_gid) == 0;
-    DIR *folder = is_inside && depth < max_folder_depth ? fdopendir(fd) : nullptr;
+    if (fstat(fd, &found) == 0 && found.st_uid == 0 &&
+        (!is_written(found, all.since) ||
+         fchown(fd, all.top.st_uid, all.top.st_gid) != 0)) {
+        all.left = path;
+    }
+    DIR *folder = depth < max_folder_depth ? fdopendir(fd) : nullptr;
     if (folder == nullptr) {
         close(fd);
-        return is_done;
+        return;
     }
     while (const dirent *entry = readdir(folder)) {
         std::string_view name = entry->d_name;
-        int child = name == "." || name == ".."
+        int child = name == "." || name == ".." || name == "lost+found"
                         ? -1
                         : openat(fd, entry->d_name,
                                  O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-        is_done = (child < 0 || hand_over(child, top, depth + 1)) && is_done;
+        if (child >= 0) {
+            hand_over(all, child, path + "/" + entry->d_name, depth + 1);
+        }
     }
     closedir(folder);
-    return is_done;
 }
 
 } // namespace
 
-OwnerKeeper::OwnerKeeper(std::string folder) : folder_(std::move(folder))
+OwnerKeeper::OwnerKeeper(std::string folder)
+    : folder_(std::move(folder)), since_(std::time(nullptr))
 {
 }
 
 OwnerKeeper::~OwnerKeeper()
 {
-    struct stat top = {};
+    Handover all;
+    all.since = since_;
     int fd =
         geteuid() == 0 ? ::open(folder_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     if (fd < 0) {
         return;
     }
-    // A wrong --data-dir must not change anything.
-    if (fstat(fd, &top) != 0 || top.st_uid == 0 ||
-        faccessat(fd, "cluster.json", F_OK, 0) != 0) {
+    // A wrong --data-dir must not change anything. A join that fails leaves only a part.
+    auto has = [fd](const char *name) { return faccessat(fd, name, F_OK, 0) == 0; };
+    if (fstat(fd, &all.top) != 0 || all.top.st_uid == 0 ||
+        !(has("cluster.json") || has("identity.key") || has("lock"))) {
         close(fd);
-    } else if (!hand_over(fd, top, 0)) {
-        std::cerr << "debros: warning: some files in " << folder_
-                  << " still belong to root: give them to the owner of the folder\n";
+        return;
+    }
+    hand_over(all, fd, folder_, 0);
+    if (!all.left.empty()) {
+        std::cerr << "debros: warning: files such as " << all.left
+                  << " belong to root. If the node needs them, give them to the owner of "
+                     "the folder\n";
     }
 }
 

@@ -7,6 +7,7 @@
 #include "output/output.hpp"
 #include "secrets.hpp"
 #include "session.hpp"
+#include "shell_word.hpp"
 
 #include <algorithm>
 #include <iostream>
@@ -47,9 +48,9 @@ std::string node_flags(const Args &args, const debros::Config &config)
     bool by_file = !args.node.file.empty();
     bool by_flag = std::any_of(args.node.flags.begin(), args.node.flags.end(),
                                [](const auto &given) { return !given.empty(); });
-    return (by_file ? "--config " + args.node.file : "") +
+    return (by_file ? "--config " + shell_word(args.node.file) : "") +
            (by_file && by_flag ? " " : "") +
-           (by_flag || !by_file ? "--data-dir " + config.data_dir : "");
+           (by_flag || !by_file ? "--data-dir " + shell_word(config.data_dir) : "");
 }
 
 int init(const Args &args)

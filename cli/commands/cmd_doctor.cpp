@@ -70,7 +70,9 @@ std::string for_people(const debros::Survey &survey, const doctor::Diagnosis &fo
             steps_text(survey, found.if_lost);
     }
     if (!found.first.empty() || !found.if_lost.empty()) {
-        text += "\nWithout systemd, stop and start the node in your own way.\n";
+        text += "\nIf a step fails, start the nodes that you have stopped, and run this "
+                "command again.\n"
+                "Without systemd, stop and start the node in your own way.\n";
     }
     return text;
 }

@@ -4,6 +4,7 @@
 #include "errors.hpp"
 #include "member_names.hpp"
 #include "output/output.hpp"
+#include "output/terminal.hpp"
 #include "session.hpp"
 
 #include <map>
@@ -79,7 +80,11 @@ int list(const Args &options)
         }
         return groups_sheet(format, groups, members);
     };
-    doctor::print_list(session.node(), format, current, doctor::last_known_groups);
+    // Scripts wait with this command for members that they have just started.
+    bool is_watched = stdout_is_terminal() && options.timeout.empty();
+    auto patience = is_watched ? std::chrono::seconds(10) : doctor::endless;
+    doctor::print_list(session.node(), options, patience, current,
+                       doctor::last_known_groups);
     return exit_done;
 }
 

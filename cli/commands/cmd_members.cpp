@@ -4,6 +4,7 @@
 #include "doctor/outage.hpp"
 #include "errors.hpp"
 #include "files.hpp"
+#include "folder_owner.hpp"
 #include "member_names.hpp"
 #include "output/output.hpp"
 #include "session.hpp"
@@ -93,7 +94,7 @@ int members(const Args &args)
         return members_sheet(format,
                              told.empty() ? session.node().members().get() : told);
     };
-    doctor::print_list(session.node(), format, current, doctor::last_known_members);
+    doctor::print_list(session.node(), args, {}, current, doctor::last_known_members);
     return exit_done;
 }
 
@@ -125,6 +126,7 @@ int add_admin(const Args &args)
     Format format = parse_format(args.format);
     debros::Config config = folder_config(args);
     need_cluster(config.data_dir);
+    OwnerKeeper keeper(config.data_dir);
     config.listen.clear();
     config.advertise.clear();
     config.invite.clear();

@@ -5,6 +5,7 @@
 #include "files.hpp"
 #include "folder_owner.hpp"
 #include "output/output.hpp"
+#include "shell_word.hpp"
 
 #include <charconv>
 #include <ctime>
@@ -169,7 +170,7 @@ void tell_next_steps(const Args &args, const std::string &folder,
     bool has_groups = found.n_lost_groups > 0 || exists(folder + "/groups");
     std::cerr << "Created a new cluster of one node, with all data of this node. To "
                  "start it: debros node --data-dir "
-              << folder
+              << shell_word(folder)
               << "\nAll other machines must join again, with the folders that they have: "
                  "debros invite, debros join --keep-groups\nTheir operator.key files "
                  "end, unless no other admin key is left. Check who has a role: debros "

@@ -2,6 +2,7 @@
 
 #include "doctor/facts.hpp"
 #include "errors.hpp"
+#include "session.hpp"
 
 #include <thread>
 
@@ -111,15 +112,16 @@ Sheet last_known_groups(const debros::Survey &survey)
     return sheet;
 }
 
-// During an election, `current` waits for the leader as each request does.
-void print_list(debros::Node &client, Format format,
+void print_list(debros::Node &client, const Options &options,
+                std::chrono::milliseconds patience,
                 const std::function<Sheet(std::vector<debros::Member>)> &current,
                 Sheet (*last_known)(const debros::Survey &))
 {
+    Format format = parse_format(options.format);
     auto members = client.members().timeout(leader_patience).wait();
-    if (!members || !reaches_majority(*members)) {
+    if (patience != endless && (!members || !reaches_majority(*members))) {
         auto survey = take_survey(client, list_patience);
-        if (survey && !has_majority(survey->groups.at(0))) {
+        if (survey && survey->age >= patience && !has_majority(survey->groups.at(0))) {
             end_with(*survey, render(format, last_known(*survey)));
         }
     }
@@ -128,7 +130,8 @@ void print_list(debros::Node &client, Format format,
             render(format, current(members ? *members : std::vector<debros::Member>())));
     } catch (const debros::Error &error) {
         if (exit_code(error.err()) == exit_unavailable) {
-            if (auto survey = take_survey(client, list_patience)) {
+            Session asked(options); // `client` may have moved to another member
+            if (auto survey = take_survey(asked.node(), list_patience)) {
                 end_with(*survey, render(format, last_known(*survey)));
             }
         }

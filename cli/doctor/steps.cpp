@@ -1,9 +1,9 @@
 #include "doctor/steps.hpp"
 
 #include "doctor/facts.hpp"
+#include "shell_word.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <map>
 
 namespace cli::doctor
@@ -16,19 +16,6 @@ constexpr const char *stop_node = "systemctl stop debros";
 constexpr const char *start_node = "systemctl start debros";
 constexpr const char *usual_folder = "/var/lib/debros";
 constexpr const char *usual_config = "/etc/debros/node.yaml";
-
-std::string shell_word(const std::string &text)
-{
-    bool is_plain = std::all_of(text.begin(), text.end(), [](unsigned char c) {
-        return (c < 128 && std::isalnum(c) != 0) || c == '/' || c == '.' || c == '-' ||
-               c == '_';
-    });
-    std::string quoted = "'";
-    for (char c : text) {
-        quoted += c == '\'' ? "'\\''" : std::string(1, c);
-    }
-    return is_plain ? text : quoted + "'";
-}
 
 std::string folder_of(const debros::SurveyMember &member)
 {
@@ -200,10 +187,23 @@ class Plan
         add_at_home("wait", "cluster doctor --wait 2m", "wait until each group works");
     }
 
+    // The cancel counts at once, but then waits in vain for the lost group.
+    void add_cancel(const std::string &member)
+    {
+        add_at_home("cancel",
+                    "cluster remove " + shell_word(member) + " --cancel --timeout 10s",
+                    "the best replica is on a removed member, which needs its rights "
+                    "again. The lost group will not confirm this");
+        steps_.back().command += " || test $? = 5";
+    }
+
     // A removal comes last: it needs the groups, and the member cannot return after it.
     void recover_groups()
     {
         for (const auto &wish : wishes_) {
+            if (!member_of(survey_, wish.first).is_listed) {
+                add_cancel(wish.first);
+            }
             add_with_start({"recover", wish.first, stop_node});
         }
         if (!steps_.empty()) {
@@ -237,6 +237,9 @@ class Plan
         add_with_start(step);
         for (const debros::SurveyMember &member : others) {
             add_join(member, false);
+            append(steps_.back().note, "; ",
+                   member.is_listed ? ""
+                                    : "if you had removed it, this lets it in again");
         }
         add_wait();
     }

@@ -65,50 +65,26 @@ template <typename Req, auto submit, auto write> void ask_for_list(Exchange &exc
     });
 }
 
-// A leader still answers for a moment after it has lost its majority.
-bool reaches_majority(const debros_cluster &result)
-{
-    int balance = 0;
-    for (std::size_t i = 0; i < result.n_members; i++) {
-        const debros_member &member = result.members[i];
-        if (member.role == DEBROS_ROLE_LEADER || member.role == DEBROS_ROLE_FOLLOWER) {
-            balance += member.connected ? 1 : -1;
-        }
-    }
-    return balance > 0;
-}
-
-void ask_quickly(Exchange &exchange, CallOf<debros_cluster>::Done done)
-{
-    debros_cluster req{};
-    req.base.timeout = leader_patience_ms;
-    exchange.call<debros_cluster>(debros_cluster_members, req, std::move(done));
-}
-
 } // namespace
 
 void get_members(Exchange &exchange)
 {
-    ask_quickly(exchange, [&exchange](const debros_cluster &result, const Error &error) {
-        auto *ask = ask_for_list<debros_cluster, debros_cluster_members, write_members>;
-        error ? fall_back(exchange, error, ask)
-              : reply_list(exchange, result, write_members);
-    });
+    debros_cluster req{};
+    req.base.timeout = leader_patience_ms;
+    exchange.call<debros_cluster>(
+        debros_cluster_members, req,
+        [&exchange](const debros_cluster &result, const Error &error) {
+            auto *ask =
+                ask_for_list<debros_cluster, debros_cluster_members, write_members>;
+            error ? fall_back(exchange, error, ask)
+                  : reply_list(exchange, result, write_members);
+        });
 }
 
+// It waits for a majority, as each read does.
 void get_groups(Exchange &exchange)
 {
-    ask_quickly(exchange, [&exchange](const debros_cluster &result, const Error &error) {
-        auto *ask = ask_for_list<debros_ns, debros_group_list, write_groups>;
-        if (error) {
-            fall_back(exchange, error, ask);
-        } else if (!reaches_majority(result)) {
-            fall_back(exchange, {DEBROS_EQUORUM, 0, "the leader reaches no majority"},
-                      ask);
-        } else {
-            ask(exchange);
-        }
-    });
+    ask_for_list<debros_ns, debros_group_list, write_groups>(exchange);
 }
 
 } // namespace gateway::admin

@@ -37,9 +37,9 @@ class Outage(NodeCase):
             members = answer.json.get("members", []) if is_old else []
             return [m["name"] for m in members if m["state"] != "answers"] == ["db2", "db3"]
 
-        until(lambda: tells("/admin/members") and tells("/admin/groups"))
+        until(lambda: tells("/admin/members"))
         nodes[5].process.stop()
-        last = self.single(settings[5], nodes[5].dir)
+        last = self.single({**settings[5], "database.request_timeout": "5s"}, nodes[5].dir)
         until(lambda: tells("/admin/members") and tells("/admin/groups"))
         cluster = json.dumps({"url": last.url, "token": token})
         node("test/gateway/console/outage_test.mjs", DEBROS_CLUSTER=cluster)

@@ -3,11 +3,14 @@
 import itertools
 import json
 import os
+import shlex
 import shutil
 import signal
 import subprocess
 import tempfile
 import threading
+from concurrent.futures import ThreadPoolExecutor, wait
+from pathlib import Path
 
 import prescription
 from harness import DEBROS, FolderCase, environment, run, soak
@@ -95,7 +98,7 @@ class Doctor(FolderCase):
 
     def lists_tell(self, n: int, silent: set[int]) -> bool:
         for words in (("cluster", "members"), ("group", "list")):
-            done = self.cluster.run(n, *words, "-o", "json")
+            done = self.cluster.run(n, *words, "-o", "json", "-t", "2s")
             self.assertEqual(done.returncode, 5, done.stderr)
             self.assertRegex(done.stderr, f"what db{n} knew .* ago")
             self.assertEqual(
@@ -123,14 +126,33 @@ class Doctor(FolderCase):
             self.skipTest("it needs root")
         self.up(1)
         self.cluster.stop()
-        home = self.cluster.dir(1)
-        os.chown(home, 4711, 4711)
-        outside = tempfile.mkdtemp(dir=self.folder)
-        os.symlink(outside, os.path.join(home, "link"))
-        self.assertEqual(self.recover(1).returncode, 0)
-        files = [os.path.join(at, name) for at, _, names in os.walk(home) for name in names]
-        self.assertEqual({os.stat(file).st_uid for file in files}, {4711})
-        self.assertEqual(os.stat(outside).st_uid, 0)
+        home = Path(self.cluster.dir(1))
+        for file in (home, *home.rglob("*")):
+            os.chown(file, 4711, 4711)
+        outside = Path(tempfile.mkdtemp(dir=self.folder))
+        (home / "link").symlink_to(outside)
+        (outside / "file").touch()
+        os.link(outside / "file", home / "hard")
+        (home / "secret").touch()
+        os.utime(home / "secret", (0, 0))
+        done = self.recover(1)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("belong to root", done.stderr)
+        hint = done.stderr.partition("debros node ")[2].splitlines()[0]
+        self.assertEqual(shlex.split(hint), ["--data-dir", str(home)])
+        roots = {file.name for file in home.rglob("*") if file.stat().st_uid == 0}
+        self.assertEqual(roots, {"link", "hard", "secret"})
+
+    def test_group_list_waits_for_members_that_start(self) -> None:
+        self.up(3)
+        self.cluster.settle()
+        self.cluster.kill()
+        self.cluster.start(1)
+        with ThreadPoolExecutor() as pool:
+            listed = pool.submit(self.cluster.json, 1, "group", "list")
+            wait([listed], timeout=1.5)
+            self.cluster.start(2, 3)
+            self.assertEqual(len(listed.result()), 3)
 
     def numbers(self, n: int, ns: str, *flags: str) -> list[int]:
         rows = self.cluster.query(n, "SELECT n FROM t ORDER BY n", "-n", ns, *flags)
@@ -193,6 +215,23 @@ class Doctor(FolderCase):
         self.fails(self.recover(5, "--group", "2", "--empty"), 6, "3 of 3 voters")
         self.cluster.kill(1)
         self.fails(self.recover(1, "--group", "1", "--empty"), 6, "db4", "better replica")
+
+    @soak
+    def test_the_best_replica_is_on_a_removed_member(self) -> None:
+        self.up_with_groups()
+        self.cluster.query(4, "INSERT INTO t VALUES(7)", "-n", "shop")
+        eventually(self.numbers, 4, "shop", "--level", "none")
+        self.cluster.kill(5, 6)
+
+        def is_removed() -> bool:
+            self.cluster.run(1, "cluster", "remove", "db4", "--force", "-t", "3s")
+            return all(m["name"] != "db4" for m in self.cluster.json(1, "cluster", "members"))
+
+        peer = self.cluster.status(4)["node_id"]
+        eventually(is_removed)
+        printed = eventually(self.advice, 1).replace(f". on {peer}", ". on db4")
+        prescription.follow(printed, self.shell, are_lost=True)
+        self.assertEqual(self.numbers(1, "shop"), [7])
 
     @soak
     def test_nobody_advises_a_second_recovery(self) -> None:

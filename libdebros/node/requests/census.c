@@ -159,6 +159,7 @@ void dbr_census_begin(struct dbr_core *core, struct dbr_operation *op, dbr_censu
     w->then = then;
     w->survey = (struct dbr_survey){.take = take,
                                     .then = ask_more,
+                                    .refills = true,
                                     .call = DBR_REQUEST_SURVEY,
                                     .arguments = dbr_bytes_str("?")};
     op->work = w;

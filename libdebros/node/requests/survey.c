@@ -53,7 +53,7 @@ static void end(struct dbr_core *core, struct dbr_operation *question,
     if (result == NULL || !survey->take(op, result)) {
         miss(survey, &peer);
     }
-    if (--survey->n_open == 0) {
+    if (--survey->n_open == 0 || survey->refills) {
         survey->then(core, op, now);
     }
 }

@@ -31,6 +31,7 @@ struct dbr_survey {
     debros_bytes arguments;
     uint32_t call;           /* the kind of the question; 0: that of the request */
     struct dbr_peer_id from; /* for `take`: who has answered */
+    bool refills;            /* `then` follows each answer, and can ask the next member */
     uint32_t n_open;
     uint32_t n_missing;
     struct dbr_peer_id missing; /* one of them */

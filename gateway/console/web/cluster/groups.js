@@ -3,7 +3,7 @@
 import { capital, count, sentence } from '../core/format.js';
 import { monitor, onReading } from '../core/monitor.js';
 import { poll } from '../core/poll.js';
-import { isSilent, learnNames, loadRoster, nameOf } from '../core/roster.js';
+import { isSilent, loadRoster, nameOf } from '../core/roster.js';
 import { can } from '../core/session.js';
 import { card, light, peer } from '../ui/controls.js';
 import { h } from '../ui/dom.js';
@@ -54,8 +54,9 @@ function groupList(signal) {
     ms: 5000,
     signal,
     async load() {
-      await learnNames(signal);
-      return loadRoster('groups', signal);
+      // In an outage, only the list of members answers at once. It then has the groups too.
+      const roster = await loadRoster('members', signal);
+      return roster.note ? roster : loadRoster('groups', signal);
     },
     show: ({ groups: all, note }) =>
       list.show(all.sort((a, b) => +isWell(a) - +isWell(b) || a.id - b.id), note),
