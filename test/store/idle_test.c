@@ -334,6 +334,68 @@ static void jobs_tell_of_idle_namespaces_too(void **state)
     assert_true(f.job->database_size > N * f.config.max_database_size);
 }
 
+static void a_repair_still_counts_after_a_close(void **state)
+{
+    struct dbr_bulk_job job = {.type = DBR_BULK_SCRUB, .ns = "a", .len = 100};
+    size_t len = 0;
+    (void)state;
+    for (int i = 1; i >= 0; i--) {
+        uint8_t *data = sim_disk_data(f.disk, "db/a.db", &len);
+        data[len - 200] ^= 1;
+        struct dbr_bulk_job scrub = job;
+        dbr_store_bulk(f.store, &scrub);
+        assert_int_equal(fixture_damage(&f)->n_pages, i);
+    }
+    assert_true(dbr_idle_close(f.store, find("a")));
+    assert_int_equal(fixture_damage(&f)->n_repaired, 1);
+    assert_string_equal(fixture_rows(&f, "a", READ), "0");
+    assert_int_equal(fixture_damage(&f)->n_repaired, 1);
+}
+
+static void the_node_thread_closes_nothing_for_a_new_namespace(void **state)
+{
+    (void)state;
+    write_to("a", ADD);
+    write_to("b", ADD);
+    write_to("c", ADD);
+    dbr_apply_job_destroy(leading_run_entry(
+        &f, fixture_statement(&f, f.index + 1, "_system",
+                              "INSERT INTO namespaces VALUES('z', debros_index())")));
+    struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_EXECUTE);
+    leading_give(job, fixture_statement(&f, f.index + 2, "c", ADD));
+    job->after = f.index + 1;
+    uint64_t n_syncs = sim_disk_syncs(f.disk);
+    bool is_done = dbr_store_apply_inline(f.store, job);
+    assert_int_equal(sim_disk_syncs(f.disk), n_syncs);
+    assert_false(is_done);
+    assert_int_equal(staging_apply(&f, job, DBR_APPLY_EXECUTE), 0);
+    dbr_apply_job_destroy(job);
+}
+
+/* A close goes on if it cannot write these two files. */
+static void old_checksums_with_their_note_lose_no_write(void **state)
+{
+    (void)state;
+    struct sim_disk *old = sim_disk_clone(f.disk, 1);
+    write_to("a", ADD);
+    assert_true(dbr_idle_close(f.store, find("a")));
+    checkpoint();
+    put_file(old, "db/a.checksums", "db/a.checksums");
+    put_file(old, DBR_IDLE_NOTES_PATH, DBR_IDLE_NOTES_PATH);
+    fixture_reopen(&f);
+    assert_int_equal(fixture_job(&f, DBR_APPLY_RESUME, 0), 0);
+    assert_string_equal(fixture_rows(&f, "a", READ), "1");
+    sim_disk_destroy(old);
+}
+
+static void idle_databases_can_be_read_on_a_full_disk(void **state)
+{
+    (void)state;
+    assert_all_have("0");
+    sim_disk_set_size(f.disk, sim_disk_used(f.disk));
+    assert_all_have("0");
+}
+
 static atomic_int n_added[N];
 static atomic_int n_wrong;
 
@@ -388,6 +450,10 @@ int main(void)
         TEST(no_failure_of_a_close_loses_a_durable_write),
         TEST(a_wide_batch_keeps_the_bound_at_leader_and_follower),
         TEST(jobs_tell_of_idle_namespaces_too),
+        TEST(a_repair_still_counts_after_a_close),
+        TEST(the_node_thread_closes_nothing_for_a_new_namespace),
+        TEST(old_checksums_with_their_note_lose_no_write),
+        TEST(idle_databases_can_be_read_on_a_full_disk),
         TEST(readers_and_the_applier_close_each_others_databases)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

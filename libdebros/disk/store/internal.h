@@ -189,7 +189,7 @@ struct dbr_store {
     uint32_t feature_level;         /* that the cluster uses */
     uint64_t gap_from, gap_to;      /* the indexes that the log of an heir has skipped */
     _Atomic int64_t clock_ahead_ms; /* of config.now_ms: the cluster's clock, about */
-    uint64_t n_repaired;            /* databases, and pages of those that are gone */
+    uint64_t n_repaired;            /* databases, and pages of those that were closed */
     char bad_index[DBR_BAD_INDEX];  /* on the current time, from before DBR_FEATURE_DATES;
                                        "": none is known */
     /* No answer of an entry behind it says that there is no such namespace: requests need

@@ -536,7 +536,8 @@ bool dbr_namespace_put_to_sleep(struct dbr_store *store, struct dbr_namespace *n
         close_connections(store, ns);
         dbr_checksums_release(&ns->checks.checksums);
         ns->wal = (struct dbr_wal_plan){0};
-        ns->proposed_at = ns->noted.wal = 0;
+        ns->proposed_at = ns->noted.wal = ns->expires_after = 0;
+        store->n_repaired += atomic_exchange(&ns->checks.n_repaired, 0);
         dbr_idle_add(store, ns);
     }
     (void)pthread_mutex_unlock(&store->opening);

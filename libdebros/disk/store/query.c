@@ -30,7 +30,7 @@ static bool must_rest(struct dbr_store *store, const struct dbr_query_job *job)
 {
     const struct dbr_namespace *ns =
         store->resting ? dbr_namespace_find(store, job->ns) : NULL;
-    return ns != NULL && atomic_load(&ns->wal.is_long);
+    return ns != NULL && !ns->is_idle && atomic_load(&ns->wal.is_long);
 }
 
 /* Under the lock. */

@@ -214,6 +214,9 @@ int dbr_apply_transactions(struct dbr_apply *a, const struct dbr_sql_entry *entr
                            uint64_t index, bool wanted)
 {
     dbr_assert(a->mode != NULL && index != 0);
+    if (a->is_inline && a->store->registry_stale) {
+        return DBR_APPLY_LATER; /* reading it can create and close databases */
+    }
     dbr_vfs_set_time(a->store->vfs, entry->time_ms);
     dbr_store_set_clock(a->store, entry->clock_ms);
     for (size_t i = 0; i < entry->n_transactions; i++) {
