@@ -1,5 +1,6 @@
 #include "access/limits.h"
 #include "base/check.h"
+#include "core/frame.h"
 #include "sim/tenant.h"
 
 static struct fixture f;
@@ -189,10 +190,40 @@ static void the_admin_of_a_namespace_stays_below_the_ceiling(void **state)
     assert_int_equal(put(), 0);
 }
 
+/* Until the next change. */
+static void fill_tables(void)
+{
+    tenant_wait(&f, 500);
+    for (int i = 0; i < 3; i++) {
+        f.world.nodes[i].core->access->n_bytes = DBR_ACCESS_FULL_BYTES;
+    }
+}
+
+static void full_tables_get_no_new_rows_and_can_shrink(void **state)
+{
+    (void)state;
+    assert_int_equal(set("backup", 60000), 0);
+    assert_int_equal(tenant_grant(&f, 0, "shop", "admin"), 0);
+    fill_tables();
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_CREATE, "one"), DEBROS_ELIMIT);
+    fill_tables();
+    assert_int_equal(set("read_only", 1), DEBROS_ELIMIT);
+    fill_tables();
+    assert_int_equal(tenant_grant(&f, 0, "default", "reader"), DEBROS_ELIMIT);
+    fill_tables();
+    assert_int_equal(set("backup", 70000), 0);
+    fill_tables();
+    assert_int_equal(tenant_grant(&f, 0, "shop", "reader"), 0);
+    fill_tables();
+    assert_int_equal(tenant_drop(&f, 0, "shop", DBR_DROP_ERASE), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(settings_count_at_once, up, down),
+        cmocka_unit_test_setup_teardown(full_tables_get_no_new_rows_and_can_shrink, up,
+                                        down),
         cmocka_unit_test_setup_teardown(
             a_dropped_namespace_comes_back_with_rows_and_roles, up, down),
         cmocka_unit_test_setup_teardown(

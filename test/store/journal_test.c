@@ -47,6 +47,8 @@ static void compare_access(const struct dbr_access *ours, const struct dbr_acces
     const size_t from = offsetof(struct dbr_access_namespace, created);
     assert_int_equal(HASH_COUNT(ours->namespaces), HASH_COUNT(whole->namespaces));
     assert_int_equal(ours->n_listed, whole->n_listed);
+    assert_int_equal(ours->n_bytes, whole->n_bytes);
+    assert_true(whole->n_bytes > 3 * sizeof(debros_value) * whole->n_listed);
     assert_int_equal(ours->copied, whole->copied);
     for (const struct dbr_access_namespace *ns = whole->namespaces; ns != NULL;
          ns = ns->hh.next) {

@@ -95,6 +95,7 @@ void dbr_joins_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
         dbr_operation_create(core, DBR_OPERATION_JOIN, DBR_TIME_NEVER);
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
+    commands.is_full = dbr_access_is_full(core->access);
     build(&commands, frame, &event->peer);
     int err = dbr_operation_propose(core, op, &commands, now);
     dbr_arena_finish(&arena);

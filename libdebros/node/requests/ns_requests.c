@@ -183,6 +183,7 @@ void dbr_ns_request_grant(struct dbr_core *core, struct dbr_operation *op, dbr_t
     memcpy(note, r->note, len + 1);
     dbr_text_clean(note);
     dbr_operation_commands(&commands, op, r->target);
+    commands.is_full = dbr_access_is_full(core->access);
     dbr_tenancy_grant(&commands, r->target, peer, r->rights,
                       dbr_peer_id_text(&op->caller.peer, by), note,
                       expires ? r->ttl_s : 0);
@@ -347,6 +348,7 @@ void dbr_ns_request_set(struct dbr_core *core, struct dbr_operation *op, dbr_tim
     if (core->access->has_groups && r->number == 0) {
         dbr_recovery_assume_setting(&commands, r->target, r->subject);
     }
+    commands.is_full = dbr_access_is_full(core->access);
     dbr_tenancy_set(&commands, r->target, r->subject, r->number);
     (void)dbr_operation_propose(core, op, &commands, now);
 }

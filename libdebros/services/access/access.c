@@ -126,12 +126,13 @@ static bool add_grant(struct dbr_access *access, debros_bytes ns, debros_bytes i
 }
 
 static bool add_number(struct dbr_access *access, debros_bytes name, debros_bytes setting,
-                       uint64_t value)
+                       uint64_t value, size_t n_bytes)
 {
     struct dbr_access_namespace *ns = add_namespace(access, name);
     if (ns == NULL) {
         return false;
     }
+    ns->n_bytes += n_bytes;
     if (is_text(setting, "created")) {
         ns->created = value;
     } else if (is_text(setting, "dropped")) {
@@ -162,11 +163,13 @@ static bool add_number(struct dbr_access *access, debros_bytes name, debros_byte
     return true;
 }
 
-static bool add_group(struct dbr_access *access, debros_bytes name, uint64_t group)
+static bool add_group(struct dbr_access *access, debros_bytes name, uint64_t group,
+                      size_t n_bytes)
 {
     struct dbr_access_namespace *ns = add_namespace(access, name);
     if (ns != NULL) {
         ns->group = (uint32_t)group;
+        ns->n_bytes += n_bytes;
     }
     return ns != NULL;
 }
@@ -199,6 +202,9 @@ static bool add_row(struct dbr_access *access, const debros_value *row)
     debros_bytes first = dbr_reader_until(&name, ':');
     debros_bytes second = dbr_reader_until(&name, ':');
     uint64_t number = value->type == DEBROS_INTEGER ? (uint64_t)value->as.integer : 0;
+    size_t n_bytes = N_COLUMNS * sizeof(*row) + row[COLUMN_NAME].as.bytes.len +
+                     (value->type == DEBROS_TEXT ? value->as.bytes.len : 0);
+    access->n_bytes += n_bytes;
     switch (row[COLUMN_KIND].as.integer) {
     case DBR_ACCESS_OPERATOR:
         return add_operator(access, first);
@@ -206,11 +212,11 @@ static bool add_row(struct dbr_access *access, const debros_value *row)
         return value->type != DEBROS_TEXT ||
                add_grant(access, first, second, value->as.bytes);
     case DBR_ACCESS_SETTING:
-        return add_number(access, first, second, number);
+        return add_number(access, first, second, number, n_bytes);
     case DBR_ACCESS_NAMESPACE:
-        return add_number(access, first, dbr_bytes_str("created"), number);
+        return add_number(access, first, dbr_bytes_str("created"), number, n_bytes);
     case DBR_ACCESS_GROUP:
-        return add_group(access, first, number);
+        return add_group(access, first, number, n_bytes);
     case DBR_ACCESS_MARK:
         add_mark(access, first, number);
         return true;
@@ -278,6 +284,7 @@ bool dbr_access_patch(struct dbr_access *access, const struct dbr_access *patch)
             changed.hh = ns->hh;
             changed.name = ns->name;
             access->n_listed += count_listed(from) - count_listed(ns);
+            access->n_bytes += from->n_bytes - ns->n_bytes;
             *ns = changed;
         }
     }

@@ -25,6 +25,13 @@
 #define DBR_NAMESPACES_MAX 50000U
 #define DBR_NAMESPACES_MANY 64U /* then _system gets a journal */
 
+/* All rows must fit into one result, with those of the members. So from this size on,
+ * requests add none. */
+#define DBR_ACCESS_FULL_BYTES (14U << 20)
+#define DBR_ACCESS_IS_FULL \
+    "the cluster's namespaces, settings and grants have 14 MiB, which is the most: " \
+    "erase namespaces, remove settings or revoke grants"
+
 /* The first column of a row of DBR_ACCESS_QUERY. Rows with other numbers are skipped. */
 enum dbr_access_row {
     DBR_ACCESS_OPERATOR = 1,
@@ -85,6 +92,7 @@ struct dbr_access_namespace {
     uint32_t partitions;
     bool is_partition;
     struct dbr_limits limits;
+    size_t n_bytes; /* of its rows, without grants */
 };
 
 /* A zeroed table is empty. */
@@ -104,6 +112,7 @@ struct dbr_access {
     uint64_t copied;       /* another group: the change of group 0 that it has copied */
     uint32_t feature_level;
     uint32_t n_listed; /* namespaces, for DBR_NAMESPACES_MAX */
+    size_t n_bytes;    /* of its rows, as a result counts them */
     bool has_journal;  /* journal.h; only a replica knows it */
     /* It has only `copied`, and the namespaces with a plain change (journal.h) since the
      * table before. */
@@ -123,6 +132,11 @@ bool dbr_access_patch(struct dbr_access *access, const struct dbr_access *patch)
 static inline bool dbr_access_is_large(const struct dbr_access *access)
 {
     return access->has_journal || access->n_listed > DBR_NAMESPACES_MANY;
+}
+
+static inline bool dbr_access_is_full(const struct dbr_access *access)
+{
+    return access->n_bytes >= DBR_ACCESS_FULL_BYTES;
 }
 
 /* The time in the ROLES of a row; 0: there is none. */

@@ -26,6 +26,7 @@ struct dbr_commands {
     debros_statement statements[DBR_COMMANDS_MAX];
     int32_t expect[DBR_COMMANDS_MAX];
     const struct dbr_refusal *refusals[DBR_COMMANDS_MAX]; /* static, or NULL */
+    bool is_full; /* dbr_access_is_full(): grants and settings get no new row */
     size_t n;
     bool failed; /* memory was short */
 };

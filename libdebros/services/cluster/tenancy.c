@@ -146,6 +146,9 @@ static void need_namespace(struct dbr_commands *c, const debros_value *ns)
                      1);
 }
 
+static const struct dbr_refusal no_room = {DEBROS_ELIMIT, DEBROS_REASON_QUOTA,
+                                           DBR_ACCESS_IS_FULL};
+
 /* A key that has a grant needs no second slot. `ns_and_peer` are two values. */
 static void need_share_of_grants(struct dbr_commands *c, const debros_value *ns_and_peer)
 {
@@ -155,6 +158,12 @@ static void need_share_of_grants(struct dbr_commands *c, const debros_value *ns_
         "revoke some"};
     debros_value params[] = {ns_and_peer[0], ns_and_peer[1],
                              dbr_sql_integer(DBR_GRANTS_MAX)};
+    if (c->is_full) {
+        dbr_commands_add(c, &no_room,
+                         REQUIRE "(EXISTS(" OWN_GRANT ") OR " IS_ADMIN_KEY ")",
+                         params, 2);
+        return;
+    }
     dbr_commands_add(c, &too_many, require_share_of_grants, params, DBR_COUNT(params));
 }
 
@@ -338,6 +347,10 @@ void dbr_tenancy_set(struct dbr_commands *c, const char *ns, const char *setting
     debros_value params[] = {dbr_sql_text(ns), dbr_sql_text(setting),
                              dbr_sql_integer(value)};
     need_namespace(c, params);
+    if (value != 0 && c->is_full) {
+        dbr_commands_add(c, &no_room, REQUIRE HAS_ROW(KEY_ANY_SETTING("?1", "?2")),
+                         params, 2);
+    }
     if (value == 0) {
         dbr_commands_add(c, NULL,
                          "DELETE FROM cluster WHERE key = " KEY_ANY_SETTING("?1", "?2"),

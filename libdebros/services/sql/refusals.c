@@ -134,5 +134,10 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
                      DBR_NAMESPACES_MAX);
         return true;
     }
+    if (access != NULL && dbr_access_is_full(access) &&
+        makes_namespace(&p->transaction)) {
+        dbr_sql_fail(sql, p, now, DEBROS_ELIMIT, DBR_ACCESS_IS_FULL);
+        return true;
+    }
     return finds_no_room(sql, p, now) || dbr_sql_refuse_connection_state(sql, p, now);
 }
