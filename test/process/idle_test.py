@@ -76,6 +76,19 @@ class Idle(FolderCase):
             self.must("kv", "put", "k", "v")
         eventually(lambda: self.cluster.run(1, "kv", "get", "-n", "shop", "k").returncode == 0)
 
+    def test_another_program_cannot_change_an_idle_file(self) -> None:
+        self.push_out()
+        path = os.path.join(self.cluster.dir(1), "db/shop.db")
+        changes = ("DELETE FROM _debros_kv", "VACUUM", "PRAGMA journal_mode = DELETE")
+        for sql in (*changes, "PRAGMA wal_checkpoint(TRUNCATE)"):
+            other = sqlite3.connect(path, isolation_level=None)
+            with contextlib.closing(other), contextlib.suppress(sqlite3.OperationalError):
+                other.execute(sql).fetchall()
+        self.assertRegex(self.must("kv", "get", "-n", "shop", "k"), r"value +v\n")
+        self.must("kv", "put", "-n", "shop", "k2", "v")
+        self.must("cluster", "verify")
+        self.assertNotIn("damaged", self.cluster.said(1))
+
 
 if __name__ == "__main__":
     main()
