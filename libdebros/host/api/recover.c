@@ -192,7 +192,9 @@ int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recove
     if (err == 0 && !recovery->only_look) {
         /* No group of a new cluster can return before this member runs. */
         int64_t wall_ms = recovery->group != 0 ? config->wall_ms : 0;
-        f.groups.may_lose_writes = recovery->may_lose_writes;
+        /* A member that goes on alone has given up all other folders. */
+        f.groups.may_lose_writes = recovery->may_lose_writes ||
+                                   (recovery->group == 0 && recovery->may_lose_groups);
         err = dbr_recovered_groups_wish(&f.groups, f.fs, wall_ms, detail);
     }
     if (err == 0 && !recovery->only_look && recovery->group == 0) {
