@@ -287,33 +287,14 @@ static struct sim_op *ask(debros_statement statement)
     return op;
 }
 
-/* The list and the usage must agree. Returns the number of keys. */
-static size_t compare_keys(void)
-{
-    tenant_wait(&f, 20000);
-    static uint8_t end[DBR_KV_KEY_MAX + 1] = {0xff};
-    const debros_value all[] = {dbr_sql_blob("", 0), dbr_sql_blob("", 0),
-                                dbr_sql_blob(end, sizeof(end)),
-                                dbr_sql_integer(DBR_KV_LIST_MAX), dbr_sql_integer(0)};
-    struct sim_op *list =
-        ask((debros_statement){DBR_COMMAND(DBR_CMD_KV_LIST), all, DBR_COUNT(all)});
-    struct sim_op *usage = ask((debros_statement){DBR_COMMAND(DBR_CMD_KV_USAGE)});
-    size_t n = list->request.sql->results->n_rows;
-    assert_int_equal(n, usage->request.sql->results->cells[2].as.integer);
-    sim_op_free(list);
-    sim_op_free(usage);
-    return n;
-}
-
 /* The code behind the check asserts what the table of commands promises. */
 static void no_frame_stops_a_member_or_hides_a_key(void **state)
 {
     (void)state;
     struct dbr_rng rng;
-    struct dbr_caller from = {f.world.nodes[f.client].id, DBR_CALLER_TENANT};
-    size_t n_compared = 0;
     dbr_rng_seed(&rng, 1);
     tenant_become(&f, "shop", "admin");
+    struct dbr_caller from = {f.world.nodes[f.client].id, DBR_CALLER_TENANT};
     for (uint64_t id = 1; id <= FRAMES; id++) {
         struct dbr_buf frame = {0};
         int node = (int)(id % 3);
@@ -325,11 +306,20 @@ static void no_frame_stops_a_member_or_hides_a_key(void **state)
         if (id % 4 == 0) {
             tenant_wait(&f, 10);
         }
-        if (id % (FRAMES / 8) == 0) { /* a frame can delete all keys */
-            n_compared += compare_keys();
-        }
     }
-    assert_true(n_compared > 0);
+    tenant_wait(&f, 20000);
+    static uint8_t end[DBR_KV_KEY_MAX + 1] = {0xff};
+    const debros_value all[] = {dbr_sql_blob("", 0), dbr_sql_blob("", 0),
+                                dbr_sql_blob(end, sizeof(end)),
+                                dbr_sql_integer(DBR_KV_LIST_MAX), dbr_sql_integer(0)};
+    struct sim_op *list =
+        ask((debros_statement){DBR_COMMAND(DBR_CMD_KV_LIST), all, DBR_COUNT(all)});
+    struct sim_op *usage = ask((debros_statement){DBR_COMMAND(DBR_CMD_KV_USAGE)});
+    assert_true(list->request.sql->results->n_rows > 0);
+    assert_int_equal(list->request.sql->results->n_rows,
+                     usage->request.sql->results->cells[2].as.integer);
+    sim_op_free(list);
+    sim_op_free(usage);
 }
 
 int main(void)

@@ -250,7 +250,8 @@ class Connection extends Namespace {
 
   /** Removes the member with this peer id from the cluster. */
   removeMember(peer, options) {
-    return this.#link.request(options?.force ? 'forceRemoveMember' : 'removeMember', [peer], options);
+    const call = options?.force ? 'forceRemoveMember' : 'removeMember';
+    return this.#link.request(call, [peer], options);
   }
 
   cancelRemoval(peer, options) {
