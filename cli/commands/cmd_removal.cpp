@@ -193,6 +193,26 @@ void check_name(debros::Node &client, const std::string &name)
     }
 }
 
+void warn_of_silent(const std::vector<debros::Member> &all, const std::string &member)
+{
+    MemberNames names(all);
+    std::string silent;
+    bool runs = false;
+    for (const auto &m : all) {
+        if (member.find(m.id) != std::string::npos) {
+            runs = m.connected;
+        } else if (!m.connected) {
+            silent += " " + names.word_for(m.id);
+        }
+    }
+    if (runs && !silent.empty()) {
+        std::cerr << "warning: " << names.word_for(member)
+                  << " runs, but other members are silent:" << silent
+                  << ". While it has a replica, `debros cluster remove --cancel "
+                  << member << "` takes the removal back\n";
+    }
+}
+
 int cancel(const Args &args)
 {
     if (args.force) {
@@ -221,6 +241,7 @@ int remove(const Args &args)
         return m.replicas > 0 && member.find(m.id) != std::string::npos;
     });
     begin_removal(client, member, args);
+    warn_of_silent(all, member);
     bool has_left =
         (args.wait || !has_groups) && wait_for_replicas(client, member, args.wait);
     std::cerr << "removed " << args.peer

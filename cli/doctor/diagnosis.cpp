@@ -69,7 +69,13 @@ class Examination
                       "it was recovered, run this command there"
                     : " runs, and has not joined the recovered cluster");
         } else if (!is_up(member) && !member.is_listed) {
-            add("gone", " is no member any more, and its replicas are not replaced yet");
+            add("gone", " is no member any more, and its replicas are not replaced yet: "
+                        "`debros group list` shows what they wait for. After a recovery, "
+                        "`debros ns set '*' replace_after=TIME` sets how long");
+        } else if (!member.is_listed) {
+            add("leaving",
+                " runs, but is not listed as a member: if it is being removed, "
+                "let it run until `debros cluster can-stop` agrees");
         } else if (!is_up(member)) {
             add("silent", member.state == "stalled" ? " is connected, but does not answer"
                                                     : " does not answer");

@@ -82,8 +82,9 @@ void one_restart_recovers_all_groups_of_a_member(void ** /*state*/)
     assert_string_equal(found.if_lost[2].command.c_str(),
                         "debros cluster remove d --node /a");
     survey.members[2].is_listed = false;
-    assert_steps(diagnose(survey).if_lost,
-                 "a:cancel c:recover! a:wait a:remove a:remove");
+    found = diagnose(survey);
+    assert_string_equal(found.findings[0].code.c_str(), "leaving");
+    assert_steps(found.if_lost, "a:cancel c:recover! a:wait a:remove a:remove");
 }
 
 void group_0_comes_before_the_other_groups(void ** /*state*/)

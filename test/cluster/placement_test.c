@@ -164,6 +164,23 @@ static void a_silent_member_is_replaced_in_time(void **state)
     assert_even();
 }
 
+static void the_wait_for_an_absent_member_follows_the_setting(void **state)
+{
+    (void)state;
+    begin(7);
+    size_t absent = model_member(&model_seat(1, 0)->peer);
+    for (size_t i = 0; i < m.directory.n_seats; i++) {
+        m.seats[i].is_absent = model_member(&m.seats[i].peer) == absent;
+    }
+    model_remove(absent);
+    model_wait(10000);
+    model_decide();
+    assert_int_equal(model_count(absent, DBR_SEAT_LEAVING), 0);
+    m.directory.replace_ms = 10000;
+    model_decide();
+    assert_true(model_count(absent, DBR_SEAT_LEAVING) > 0);
+}
+
 static void nothing_moves_while_half_of_the_members_are_silent(void **state)
 {
     (void)state;
@@ -508,6 +525,7 @@ int main(void)
         TEST(members_that_share_a_group_get_the_next_one),
         TEST(a_restart_of_a_third_moves_nothing),
         TEST(a_silent_member_is_replaced_in_time),
+        TEST(the_wait_for_an_absent_member_follows_the_setting),
         TEST(nothing_moves_while_half_of_the_members_are_silent),
         TEST(a_group_without_a_majority_keeps_its_seats),
         TEST(a_silent_member_stays_if_no_other_can_take_its_place),

@@ -227,11 +227,22 @@ class Doctor(FolderCase):
             self.cluster.run(1, "cluster", "remove", "db4", "--force", "-t", "3s")
             return all(m["name"] != "db4" for m in self.cluster.json(1, "cluster", "members"))
 
-        peer = self.cluster.status(4)["node_id"]
         eventually(is_removed)
-        printed = eventually(self.advice, 1).replace(f". on {peer}", ". on db4")
+        printed = eventually(self.advice, 1)
+        self.assertIn("db4 runs, but is not listed", printed)
         prescription.follow(printed, self.shell, are_lost=True)
         self.assertEqual(self.numbers(1, "shop"), [7])
+
+    @soak
+    def test_a_removal_warns_of_silent_members(self) -> None:
+        self.up(5)
+        self.cluster.kill(5)
+        members = (1, "cluster", "members")
+        eventually(lambda: sum(m["connected"] for m in self.cluster.json(*members)) == 4)
+        done = self.cluster.run(1, "cluster", "remove", "db4")
+        self.assertRegex(done.stderr, "are silent: db5.*--cancel")
+        eventually(lambda: "does not list this node" in self.cluster.said(4))
+        self.assertNotIn("does not list this node", self.cluster.said(5))
 
     @soak
     def test_nobody_advises_a_second_recovery(self) -> None:

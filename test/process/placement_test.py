@@ -38,6 +38,7 @@ class Placement(ClusterCase):
         done = self.cluster.run(1, "cluster", "remove", "--wait", gone)
         self.assertIn("its replicas have left", done.stderr)
         self.fails(self.cluster.run(1, "cluster", "remove", "--cancel", gone), 5, "join again")
+        self.fails(self.cluster.run(1, "cluster", "remove", gone), 4, "removed already")
         self.assertEqual(self.members(), set(peers.values()) - {gone})
         self.assertEqual(self.cluster.json(1, "kv", "get", "k", "-n", "shop")["value"], "v")
 

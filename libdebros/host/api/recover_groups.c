@@ -204,10 +204,11 @@ static int refuse(struct dbr_fs *fs, uint64_t group, debros_detail *detail)
     return dbr_detail_set(
         detail, DEBROS_ESTATE,
         "%s has no replica of group %" PRIu64
-        ": recover on a member that `debros group list` shows for it. If these are lost, "
+        ": check in `debros group list` that it exists, and recover on one of its "
+        "members. If these are lost, "
         "a stopped folder groups/GROUP-N from before an earlier recovery can have the "
         "data (here:%s): add --replica N, and give --group the number from that list. If "
-        "no member has one, --empty lets the namespaces begin empty",
+        "it exists and no member has one, --empty lets it begin empty",
         fs->root, group, names);
 }
 

@@ -12,6 +12,12 @@
 #define CONNECT_MS 3000
 #define SURVEY_MS  6000
 
+static int cannot_ask(int err, debros_detail *detail)
+{
+    return dbr_detail_set(detail, err, "the other members cannot be asked: %s",
+                          debros_strerror(err));
+}
+
 /* Destroy the client also after an error. */
 static int start_client(debros_node **out, debros_config *config, debros_detail *detail)
 {
@@ -24,9 +30,7 @@ static int start_client(debros_node **out, debros_config *config, debros_detail 
     err = debros_start(*out, &req, NULL);
     err = err != 0 ? err : debros_wait(*out, &req);
     debros_release(*out, &req);
-    return err == 0 ? 0
-                    : dbr_detail_set(detail, err, "the other members cannot be asked: %s",
-                                     debros_strerror(err));
+    return err == 0 ? 0 : cannot_ask(err, detail);
 }
 
 /* Takes some of the lines. */
@@ -36,15 +40,22 @@ static int ping_some(debros_node *client, const char **lines, debros_detail *det
     debros_net pings[PINGS_OPEN];
     size_t n = 0;
     int err = 0;
-    while (n < PINGS_OPEN && **lines != '\0') {
+    while (err == 0 && n < PINGS_OPEN && **lines != '\0') {
         size_t len = strcspn(*lines, "\n");
         (void)snprintf(addrs[n], sizeof(addrs[n]), "%.*s", (int)len, *lines);
         *lines += len + ((*lines)[len] != '\0');
         pings[n] = (debros_net){.base.timeout = PING_MS, .target = addrs[n]};
-        n += addrs[n][0] == '/' && debros_ping(client, &pings[n], NULL) == 0;
+        if (addrs[n][0] == '/') {
+            err = debros_ping(client, &pings[n], NULL);
+            err = err == 0 ? 0 : cannot_ask(err, detail);
+            n += err == 0;
+        }
     }
     for (size_t i = 0; i < n; i++) {
-        if (debros_wait(client, &pings[i].base) == 0) {
+        int status = debros_wait(client, &pings[i].base);
+        if (status == DEBROS_ENOMEM && err == 0) {
+            err = cannot_ask(status, detail);
+        } else if (status == 0) {
             err = dbr_detail_set(detail, DEBROS_ECONFLICT,
                                  "the member at %s answers, and may have more writes: "
                                  "`debros cluster doctor` says what to do. --lose-data "

@@ -6,6 +6,7 @@
 #include "directory/state.h"
 #include "group/quorum.h"
 #include "membership/clients.h"
+#include "membership/event_log.h"
 #include "membership/membership.h"
 
 /* Only the leader of group 0 needs it, and only until the newest level is in use. */
@@ -50,6 +51,7 @@ void dbr_group_limits_look(struct dbr_core *core, dbr_time now)
         core->membership->is_known && !is_listed(core, &core->self) &&
         (was_removed || dbr_directory_has_peer(&core->directory->table, 0, &core->self));
     if (commons->is_removed != was_removed) {
+        dbr_event_log_unlisted(core);
         dbr_clients_changed(core, now);
     }
     for (struct dbr_group *group = dbr_groups_next(core, core->group);

@@ -7,6 +7,8 @@
 #include "consensus/consensus.h"
 #include "core/frame.h"
 #include "group/status.h"
+#include "membership/group_view.h"
+#include "membership/learner.h"
 #include "membership/membership.h"
 #include "swarm/swarm.h"
 
@@ -64,4 +66,16 @@ void dbr_event_log_members(const struct dbr_core *core, const struct dbr_members
         compare(core, old, &core->membership->members,
                 "no longer belongs to the cluster");
     }
+}
+
+void dbr_event_log_unlisted(struct dbr_core *core)
+{
+    bool is_unlisted = dbr_group_is_unlisted(core);
+    if (is_unlisted && !core->learner->was_unlisted) {
+        dbr_log(core->config.logger, DEBROS_LOG_WARN, CLUSTER,
+                "the cluster does not list this node: it was removed, or has just "
+                "joined. Send requests to another member, and ask there with "
+                "`debros cluster can-stop` before you stop this one");
+    }
+    core->learner->was_unlisted = is_unlisted;
 }

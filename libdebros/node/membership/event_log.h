@@ -14,5 +14,7 @@ void dbr_event_log_connection(const struct dbr_core *core, const struct dbr_peer
                               bool is_open);
 /* After the members were replaced. */
 void dbr_event_log_members(const struct dbr_core *core, const struct dbr_members *old);
+/* Warns once each time that dbr_group_is_unlisted() has become true. */
+void dbr_event_log_unlisted(struct dbr_core *core);
 
 #endif

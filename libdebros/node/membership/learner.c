@@ -17,6 +17,7 @@
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/clients.h"
+#include "membership/event_log.h"
 #include "membership/group_view.h"
 #include "membership/membership.h"
 #include "swarm/swarm.h"
@@ -180,6 +181,7 @@ static void note_unlisted(struct dbr_core *core, dbr_time now)
     if (core->learner->unlisted_at == 0) {
         core->learner->unlisted_at = now;
     } else if (dbr_group_is_unlisted(core)) {
+        dbr_event_log_unlisted(core);
         dbr_clients_changed(core, now);
     }
 }

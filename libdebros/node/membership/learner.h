@@ -18,6 +18,7 @@ struct dbr_swarm_event;
 /* The answer of the other member. */
 struct dbr_learner {
     dbr_time unlisted_at; /* since when members do not list this node; 0: they list it */
+    bool was_unlisted;    /* at the last look of event_log.h */
     uint64_t stream;  /* to the member that answers; 0: none */
     struct dbr_peer_id host;
     bool is_informed;   /* the host is a voter, and has answered */

@@ -53,6 +53,9 @@ static void take_report(struct work *w, debros_survey_member *member,
     member->data_dir = report->members->data_dir;
     if (strcmp(report->cluster_id, w->census.survey.cluster_id) == 0) {
         member->state = "answers";
+        if (!member->is_listed) { /* so the tables lack its name */
+            member->name = report->members->name;
+        }
         dbr_census_add_report(&w->census, report);
     }
 }

@@ -139,6 +139,7 @@ const debros_survey *dbr_census_report(const struct dbr_core *core,
         return NULL;
     }
     self->data_dir = copy(&f, core->config.data_dir != NULL ? core->config.data_dir : "");
+    self->name = copy(&f, core->config.name != NULL ? core->config.name : "");
     report.members = self;
     report.n_members = 1;
     report.groups = groups;

@@ -57,9 +57,14 @@ static void committed(struct dbr_core *core, struct dbr_operation *op, dbr_time 
         op->request->roster->since = now;
         answer(core, op, now);
     } else if (status == DEBROS_ECONFLICT) {
-        dbr_operation_done(core, op, DEBROS_ENOTFOUND,
-                           "it is not a member of this cluster, or it is the last one",
-                           now);
+        dbr_operation_done(
+            core, op, DEBROS_ENOTFOUND,
+            op->request->roster->named->is_removed
+                ? "it was removed already: `debros cluster remove` with --wait waits "
+                  "until its replicas have left, and with --cancel takes the removal "
+                  "back until then"
+                : "it is not a member of this cluster, or it is the last one",
+            now);
     } else if (status != DEBROS_EBUSY ||
                !dbr_roster_pause(core, op, LEADER_MS, dbr_removal_request_run, now)) {
         dbr_operation_sql_done(core, op, now);

@@ -148,9 +148,9 @@ static void time_members(struct dbr_placement_map *map,
 static void time_recovery(struct dbr_placement_map *map,
                           const struct dbr_placement_map *before)
 {
-    map->awaited_until = before != NULL && before->n_members >= map->n_members
-                             ? before->awaited_until
-                             : dbr_time_add(map->now, map->replace_ms);
+    bool has_grown = before == NULL || before->n_members < map->n_members;
+    map->joined_at = has_grown ? map->now : before->joined_at;
+    map->awaited_until = dbr_time_add(map->joined_at, map->replace_ms);
     for (size_t i = 0; i < map->n_seats; i++) {
         const struct dbr_seat *row = map->seats[i].row;
         map->is_recovering |=

@@ -71,6 +71,7 @@ struct dbr_placement_map {
     bool are_many_silent;
     /* After a recovery of group 0, the members that have not joined again are awaited
      * until none has joined for the time of replace_after. */
+    dbr_time joined_at;
     dbr_time awaited_until;
     bool is_recovering; /* such a member is awaited */
 };
