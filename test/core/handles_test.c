@@ -410,9 +410,11 @@ static void all_ends_with_the_role(void **state)
         uint64_t next_id = last_id;
         for (size_t i = 0; i < PLACES; i++) {
             assert_int_equal(closed[ids[i][SUBSCRIPTION]], DEBROS_EACCES);
-            assert_int_equal(closed[ids[i][STREAM]], DEBROS_EACCES);
             /* Without a replica, the answer of the leader comes first. */
             bool is_gone = way == DROP && i == LEARNER;
+            int stream = closed[ids[i][STREAM]]; /* it asks only now and then */
+            assert_true(stream == DEBROS_EACCES ||
+                        (is_gone && stream == DEBROS_ENOTFOUND));
             assert_int_equal(closed[ids[i][WATCH]],
                              is_gone ? DEBROS_ENOTFOUND : DEBROS_EACCES);
             last_id = ids[i][TRANSACTION];

@@ -18,7 +18,7 @@ static bool is_taken(struct dbr_stream_head head, uint32_t protocol)
     assert_int_equal(dbr_swarm_send_buf(swarm, stream, &message, f.world.now), 0);
     dbr_buf_finish(&message);
     sim_drain(&f.world, 1);
-    groups_pass(&f, 200);
+    groups_pass(&f, 1000); /* a link can delay a message by 200 ms */
     return dbr_swarm_conn_of_stream(swarm, stream) != 0;
 }
 

@@ -66,6 +66,8 @@ void sim_operator_give(struct sim_trial *t, enum sim_command command, int node);
 void sim_operator_give_any(struct sim_trial *t);
 void sim_operator_recover_group(struct sim_trial *t);
 void sim_operator_recover_cluster(struct sim_trial *t);
+/* After that, a group that had not opened can stay away. The manual says: --empty. */
+void sim_operator_end_away_group(struct sim_trial *t);
 void sim_operator_end_machine(struct sim_trial *t, int node);
 
 /* operator_judge.c */

@@ -1,5 +1,6 @@
 #include <stdio.h>
 
+#include "core/groups.h"
 #include "disaster.h"
 #include "operator.h"
 
@@ -191,8 +192,27 @@ void sim_operator_give_any(struct sim_trial *t)
 
 /* ---- Recoveries -------------------------------------------------------------------- */
 
-/* Of a group that needs none, on any member. No machine is away meanwhile: a recovery
- * cannot know that one will return. */
+/* Only the replica of the leader runs for a while, and `node` has none. */
+static void take_majority(struct sim_trial *t, uint32_t group, int node)
+{
+    struct sim_operator *o = t->data;
+    int holders[SIM_OPERATOR_NODES];
+    int leader = sim_group_leader(&t->w, group);
+    if (leader < 0 || o->n_open > 0 ||
+        dbr_groups_find(t->w.nodes[node].core, group) != NULL) {
+        return;
+    }
+    for (int i = sim_holders(holders, &t->w, group); i-- > 0;) {
+        if (holders[i] != leader) {
+            o->machines[holders[i]].back_at = o->calm_until + WISH_MS;
+            sim_turn_off(&t->w, holders[i]);
+        }
+    }
+    o->calm_until += 2 * WISH_MS;
+}
+
+/* On any member: the group needs no recovery, or this is the wrong member for it. No
+ * further machine fails meanwhile: a recovery cannot know that one will return. */
 void sim_operator_recover_group(struct sim_trial *t)
 {
     struct sim_operator *o = t->data;
@@ -202,10 +222,34 @@ void sim_operator_recover_group(struct sim_trial *t)
         return;
     }
     o->calm_until = t->w.now + WISH_MS;
+    if (sim_trial_pick(t, 3) != 0) {
+        take_majority(t, group, node);
+    }
     sim_turn_off(&t->w, node);
     o->n_done[SIM_RECOVER_GROUP] +=
         sim_recover_guarded(&t->w, node, group, sim_trial_pick(t, 2) == 0) == 0;
     sim_turn_on(&t->w, node);
+}
+
+void sim_operator_end_away_group(struct sim_trial *t)
+{
+    struct sim_operator *o = t->data;
+    const struct dbr_directory *directory = sim_directory(&t->w);
+    if (directory == NULL || o->calm_until > t->w.now) {
+        return;
+    }
+    for (size_t i = 0; i < directory->n_groups; i++) {
+        uint32_t group = directory->groups[i].id;
+        int node =
+            directory->groups[i].is_away ? sim_trial_pick(t, SIM_OPERATOR_NODES) : -1;
+        if (node >= 0 && t->w.nodes[node].phase == SIM_MEMBER) {
+            o->calm_until = t->w.now + 2 * WISH_MS;
+            sim_turn_off(&t->w, node);
+            (void)sim_recover_guarded(&t->w, node, group, true);
+            sim_turn_on(&t->w, node);
+            return;
+        }
+    }
 }
 
 /* The command needs all members stopped, and the folder with the newest log. */

@@ -139,6 +139,7 @@ static void tick(struct sim_trial *t)
     int node = sim_trial_pick(t, SIM_OPERATOR_NODES);
     sim_judge_majorities(t, "a change of the voters");
     if (t->is_healed) {
+        sim_operator_end_away_group(t);
         (void)tidy_up(t, node);
     } else if (!t->w.faults) {
         return;

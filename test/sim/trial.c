@@ -209,6 +209,9 @@ int sim_trial_main(const struct sim_scenario *scenario, int argc, char **argv)
             scenario->configure(&config);
         }
         is_good = run_seed(scenario, &config) && is_good;
+        if (!is_good && sim_option(argc, argv, "--stop", 0) != 0) {
+            break;
+        }
     }
     return is_good ? 0 : 1;
 }
