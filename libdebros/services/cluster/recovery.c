@@ -12,7 +12,8 @@ const char dbr_recovery_sure_query[] =
 const char dbr_recovery_strays_begin[] = "SELECT column2 FROM (VALUES ";
 const char dbr_recovery_strays_end[] =
     ") WHERE " HEIR_OF_GROUP("column1") " IS NOT NULL "
-    "OR column1 IN (SELECT id FROM groups WHERE state <> 'away') AND NOT EXISTS("
+    "OR ifnull((SELECT state <> 'away' FROM groups WHERE id = column1), "
+    "column1 > " OLD_NUMBERS ") AND NOT EXISTS("
     "SELECT 1 FROM replicas WHERE number = column2 AND group_id = column1 "
     "AND state <> 'lost')";
 

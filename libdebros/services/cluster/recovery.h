@@ -64,7 +64,7 @@ void dbr_recovery_inherit(struct dbr_commands *c, const struct dbr_heir *heir,
                           uint64_t index);
 
 /* Which of the replicas in a list of "(GROUP, NUMBER)" must stop: their group has an
- * heir, or it goes on without them. Between the two texts. */
+ * heir, has ended, or goes on without them. Between the two texts. */
 extern const char dbr_recovery_strays_begin[];
 extern const char dbr_recovery_strays_end[];
 
