@@ -156,11 +156,16 @@ def ask_sqlite(database: sqlite3.Connection, request: Statements) -> Answer:
         return error
 
 
+def regexp(pattern: object, text: object) -> bool | None:
+    return None if None in (pattern, text) else bool(re.search(str(pattern), str(text)))
+
+
 def open_sqlite() -> sqlite3.Connection:
     """With the settings and limits that libdebros has."""
     database = sqlite3.connect(":memory:", isolation_level=None, check_same_thread=False)
     database.text_factory = lambda text: text.decode("utf-8", "surrogateescape")
     database.execute("PRAGMA foreign_keys = ON")
+    database.create_function("regexp", 2, regexp, deterministic=True)
     database.setlimit(sqlite3.SQLITE_LIMIT_LENGTH, 64 << 20)
     return database
 
