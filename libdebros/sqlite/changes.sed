@@ -1,4 +1,4 @@
-# Our changes of sqlite3.c. Each keeps databases of SQLite 3.40 usable. test/db/build_test.c and
+# Our changes of sqlite3.c. Most keep databases of SQLite 3.40 usable. test/db/build_test.c and
 # test/db/reindex_test.c fail if a new version needs one that no longer fits.
 
 # A REAL that becomes a text has 15 digits. Full-text indexes, keys and the statements of old logs
@@ -12,3 +12,7 @@
 # Triggers on shadow tables, as sqlite-utils makes them. In defensive mode, SQLite could neither
 # read nor restore a schema that has one. The shadow tables stay read-only.
 /cannot create triggers on virtual tables/,+4s/sqlite3ReadOnlyShadowTables(db)/0/
+
+# With contentless_unindexed, DROP TABLE leaves the table _content and its rows. Defensive mode
+# then refuses to drop that, and so the index cannot be created again. RENAME forgets it too.
+/^static int sqlite3Fts5\(DropAll\|StorageRename\)(.*{/,/^}/s/pConfig->eContent==FTS5_CONTENT_NORMAL/(& || pConfig->eContent==FTS5_CONTENT_UNINDEXED)/

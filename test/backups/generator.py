@@ -201,7 +201,8 @@ class Generator:
             if module == "fts5" and VERSION >= (3, 43) and "columnsize=0" not in options:
                 options += self.some("contentless_delete=1")
             if module == "fts5" and VERSION >= (3, 47):
-                options += self.some("contentless_unindexed=1", "locale=1")
+                # With both, SQLite 3.53.4 itself cannot insert into an UNINDEXED column.
+                options += self.some("contentless_unindexed=1", "locale=1")[:1]
         elif content == "other":
             options.append(self.content_of(module, columns, rows))
             rows = rows[:: pick([1, 2])]  # an index may leave out rows

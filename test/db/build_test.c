@@ -53,12 +53,31 @@ static void full_text_tables_of_debian_12_stay_usable(void **state)
     (void)sqlite3_close(sql);
 }
 
+static void unindexed_columns_follow_their_table(void **state)
+{
+    (void)state;
+    static const char life[] =
+        "CREATE VIRTUAL TABLE s USING fts5(a, b UNINDEXED, content='', "
+        "contentless_unindexed=1); INSERT INTO s VALUES('x', 'y');"
+        "ALTER TABLE s RENAME TO t; SELECT b FROM t; DROP TABLE t;"
+        "CREATE TABLE s_content(x); CREATE TABLE t_content(x)";
+    if (sqlite3_libversion_number() < 3053000) {
+        return; /* that of the system */
+    }
+    sqlite3 *sql = NULL;
+    assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+    (void)sqlite3_db_config(sql, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
+    assert_int_equal(sqlite3_exec(sql, life, NULL, NULL, NULL), SQLITE_OK);
+    (void)sqlite3_close(sql);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_build_names_sqlite_and_its_mathematics),
         cmocka_unit_test(supplied_functions_make_another_build),
         cmocka_unit_test(full_text_tables_of_debian_12_stay_usable),
+        cmocka_unit_test(unindexed_columns_follow_their_table),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
