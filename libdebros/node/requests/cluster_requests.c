@@ -11,6 +11,7 @@
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
+#include "directory/questions.h"
 #include "directory/state.h"
 #include "group/group.h"
 #include "group/quorum.h"
@@ -114,24 +115,53 @@ static void fill_member(const struct dbr_core *core, struct dbr_request *request
     }
 }
 
-static void run_members(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+static void list_members(struct dbr_core *core, struct dbr_operation *op,
+                         const struct dbr_members *table, dbr_time now)
 {
     struct dbr_request *request = op->request;
     struct dbr_consensus_status status;
     dbr_group_raft_status(core->group, &status);
-    debros_member *members = dbr_arena_calloc(
-        &request->arena, core->membership->members.n + 1, sizeof(*members));
+    debros_member *members =
+        dbr_arena_calloc(&request->arena, table->n + 1, sizeof(*members));
     size_t n = 0;
-    for (size_t i = 0; members != NULL && i < core->membership->members.n; i++) {
-        if (!core->membership->members.items[i].is_client) {
-            fill_member(core, request, &status, &core->membership->members.items[i],
-                        &members[n++]);
+    for (size_t i = 0; members != NULL && i < table->n; i++) {
+        if (!table->items[i].is_client) {
+            fill_member(core, request, &status, &table->items[i], &members[n++]);
             members = members[n - 1].id != NULL ? members : NULL;
         }
     }
     request->members = members;
     request->n_members = members != NULL ? n : 0;
     dbr_operation_done(core, op, members == NULL ? DEBROS_ENOMEM : 0, NULL, now);
+}
+
+static void take_members(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    const debros_result *rows = dbr_question_rows(op->request->sql);
+    struct dbr_members table = {0};
+    if (rows == NULL) {
+        dbr_operation_sql_done(core, op, now);
+        return;
+    }
+    int err = dbr_members_take(&table, rows);
+    if (err == 0) {
+        list_members(core, op, &table, now);
+    } else {
+        dbr_operation_done(core, op, err, NULL, now);
+    }
+    dbr_members_finish(&table);
+}
+
+/* The only voter leads before it has read the table. */
+static void run_members(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    if (core->membership->is_known) {
+        list_members(core, op, &core->membership->members, now);
+        return;
+    }
+    op->then = take_members;
+    dbr_operation_query(core, op, DBR_SQL_SYSTEM_NAMESPACE,
+                        (debros_statement){.sql = dbr_members_query}, now);
 }
 
 void dbr_cluster_request_write_members(struct dbr_buf *out,
