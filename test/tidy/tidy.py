@@ -38,7 +38,9 @@ class Source:
         self.top = parts[0]
         self.name = parts[-1]
         # The layer, for what stands in libdebros/<tier>/<layer>/ or in libdebros/include/.
-        self.folder = parts[-2] if self.top == 'libdebros' and len(parts) > 2 else None
+        # A subfolder belongs to its layer.
+        self.folder = parts[:-1][:3][-1] if self.top == 'libdebros' and len(parts) > 2 else None
+        self.inner = '/'.join(parts[3:])  # the path within the layer
 
 
 def home_of(folder):
@@ -105,7 +107,7 @@ def check_comments(source):
 def check_guard(source):
     if source.folder is None:
         return
-    guard = f'DBR_{source.folder}_{source.name[:-2]}_H'.upper()
+    guard = f'DBR_{source.folder}_{source.inner[:-2]}_H'.upper().replace('/', '_')
     if source.folder == 'include':
         guard = source.name[:-2].upper() + '_H'
     lines = [line for line in source.code.split('\n') if line.strip()]
@@ -233,7 +235,7 @@ def wrong_layer(source, header, root):
     if header == 'debros.h' or header.endswith('.pb-c.h'):
         return None
     if '/' not in header:
-        there = os.path.join(root, home_of(folder), header)
+        there = os.path.join(root, os.path.dirname(source.path), header)
         return None if os.path.exists(there) else f'"{header}" is not in {folder}/'
     target = header.split('/')[0]
     if target not in house.MAY_INCLUDE:
@@ -241,8 +243,8 @@ def wrong_layer(source, header, root):
     if header in house.ABOVE_THE_LINE_ONLY and folder not in house.ABOVE_THE_LINE + [target]:
         return f'"{header}" is only for above the line'
     entrances = house.ENTRANCES.get(target)
-    if target != folder and entrances and header.split('/')[1] not in entrances:
-        if (f'{folder}/{source.name}', header) not in house.ENTRANCES_ALSO:
+    if target != folder and entrances and header.split('/', 1)[1] not in entrances:
+        if (f'{folder}/{source.inner}', header) not in house.ENTRANCES_ALSO:
             return f'"{header}" is only for {target}/'
     if target == folder or target in house.MAY_INCLUDE[folder]:
         return None
@@ -258,7 +260,7 @@ def check_calls(source):
     if source.folder in house.BELOW_THE_LINE:
         tables.append(house.BANNED_BELOW)
     for names, homes in [item for table in tables for item in table.items()]:
-        if f'{source.folder}/{source.name}' in homes:
+        if f'{source.folder}/{source.inner}' in homes:
             continue
         for match in re.finditer(r'(?<![\w.>])(' + names + r')[ \t]*\(', source.code):
             if not re.search(r'static\b[^;{}()=]*\b' + match.group(1) + r'\(', source.code):
@@ -278,11 +280,11 @@ def check_house(source, root):
     if source.folder is None or not source.name.endswith('.c'):
         return
     home = home_of(source.folder)
-    if os.path.dirname(source.path) != home:
+    if not source.path.startswith(home + '/'):
         yield 1, f'{os.path.dirname(source.path)}/ is no layer of house.py'
         return
     build = os.path.join(root, home, 'meson.build')
-    if f"'{source.name}'" not in read(build):
+    if f"'{source.inner}'" not in read(build):
         yield 1, f'not listed in {home}/meson.build'
 
 
