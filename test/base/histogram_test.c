@@ -1,4 +1,4 @@
-#include "base/histogram.h"
+#include "base/stats/histogram.h"
 #include "test.h"
 
 static void a_bound_belongs_to_its_bucket(void **state)

@@ -1,4 +1,4 @@
-#include "base/secret.h"
+#include "base/secret/secret.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 #include "test.h"
 
 #include "base/rng.h"
-#include "base/window.h"
+#include "base/stats/window.h"
 
 static struct dbr_window window;
 

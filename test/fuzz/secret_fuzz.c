@@ -2,7 +2,7 @@
 #include "fuzz.h"
 
 #include "access/http_token.h"
-#include "base/secret.h"
+#include "base/secret/secret.h"
 #include "cluster/invite.h"
 #include "runtime/identity.h"
 

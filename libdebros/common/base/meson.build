@@ -7,7 +7,6 @@ base_sources = files(
   'err.c',
   'event.c',
   'exhaustion.c',
-  'histogram.c',
   'log_limit.c',
   'logger.c',
   'proto.c',
@@ -15,10 +14,11 @@ base_sources = files(
   'ring.c',
   'rng.c',
   'schedule.c',
-  'secret.c',
-  'secret_token.c',
   'text.c',
-  'window.c',
+  'secret/secret.c',
+  'secret/token.c',
+  'stats/histogram.c',
+  'stats/window.c',
 )
 if get_option('failpoints')
   base_sources += files('failpoint.c')

@@ -12,7 +12,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/detail.h"
-#include "base/secret.h"
+#include "base/secret/secret.h"
 #include "driver/thread.h"
 #include "files/atomic_file.h"
 #include "files/fs.h"

@@ -3,7 +3,7 @@
 
 #include "access/http_token.h"
 #include "base/detail.h"
-#include "base/secret.h"
+#include "base/secret/secret.h"
 #include "crypto/hash.h"
 #include "crypto/system.h"
 #include "multi/multibase.h"

@@ -4,7 +4,7 @@
 #include "access/access.h"
 #include "access/http_token.h"
 #include "base/check.h"
-#include "base/secret.h"
+#include "base/secret/secret.h"
 #include "cluster/invite.h"
 #include "cluster/ns_move.h"
 #include "cluster/tenancy.h"

@@ -13,8 +13,8 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
-#include "base/histogram.h"
-#include "base/window.h"
+#include "base/stats/histogram.h"
+#include "base/stats/window.h"
 #include "multi/datagrams.h"
 #include "multi/multiaddr.h"
 

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/window.h"
+#include "base/stats/window.h"
 #include "command/request_stats.h"
 #include "debros.h"
 

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/detail.h"
-#include "base/secret.h"
+#include "base/secret/secret.h"
 #include "crypto/hash.h"
 #include "files/denied.h"
 #include "multi/multibase.h"

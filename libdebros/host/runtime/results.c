@@ -1,7 +1,7 @@
 /* Turns the answer of the core into the results of each kind of call, and gives
  * them to the application. */
 #include "base/check.h"
-#include "base/secret.h"
+#include "base/secret/secret.h"
 #include "requests/metrics_codec.h"
 #include "requests/verify.h"
 #include "runtime/call.h"

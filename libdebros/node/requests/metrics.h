@@ -9,7 +9,7 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
-#include "base/histogram.h"
+#include "base/stats/histogram.h"
 #include "command/request_stats.h"
 #include "command/usage.h"
 

@@ -4,7 +4,7 @@
 
 #include "access/token_key.h"
 #include "base/check.h"
-#include "base/secret.h"
+#include "base/secret/secret.h"
 #include "crypto/hash.h"
 #include "multi/multibase.h"
 

@@ -4,7 +4,7 @@
 #define DBR_ACCESS_HTTP_TOKEN_H
 
 #include "base/rng.h"
-#include "base/secret_token.h"
+#include "base/secret/token.h"
 #include "multi/peer_id.h"
 
 /* With the NUL. */

@@ -12,7 +12,7 @@
 #define DBR_CLUSTER_INVITE_H
 
 #include "base/buf.h"
-#include "base/secret.h"
+#include "base/secret/secret.h"
 #include "crypto/keypair.h"
 #include "multi/multiaddr.h"
 

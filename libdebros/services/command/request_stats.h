@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/histogram.h"
+#include "base/stats/histogram.h"
 #include "debros.h"
 
 /* The values of the label `kind`. */

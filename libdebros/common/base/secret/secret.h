@@ -1,8 +1,8 @@
 /* Secrets as text: join tokens, access codes and keys. Each is a prefix and base64url.
  * People copy them, so white space in them is ignored, and messages never show them. The
- * same holds for HTTP tokens: secret_token.h. */
-#ifndef DBR_BASE_SECRET_H
-#define DBR_BASE_SECRET_H
+ * same holds for HTTP tokens: secret/token.h. */
+#ifndef DBR_BASE_SECRET_SECRET_H
+#define DBR_BASE_SECRET_SECRET_H
 
 #include "debros.h"
 

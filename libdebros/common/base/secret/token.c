@@ -1,4 +1,4 @@
-#include "secret_token.h"
+#include "base/secret/token.h"
 
 #include <stdbool.h>
 #include <string.h>

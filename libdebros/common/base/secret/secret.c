@@ -1,9 +1,9 @@
-#include "secret.h"
+#include "base/secret/secret.h"
 
 #include <string.h>
 
-#include "check.h"
-#include "secret_token.h"
+#include "base/check.h"
+#include "base/secret/token.h"
 
 #define HIDDEN     "(not shown)"
 #define HIDDEN_LEN (sizeof(HIDDEN) - 1)

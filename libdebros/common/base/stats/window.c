@@ -1,8 +1,8 @@
-#include "window.h"
+#include "base/stats/window.h"
 
 #include <string.h>
 
-#include "check.h"
+#include "base/check.h"
 
 #define EXACT 8u /* smaller values have a step of their own */
 

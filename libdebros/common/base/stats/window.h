@@ -2,14 +2,14 @@
  * seconds, each with a histogram that has eight steps for each power of two. So a
  * percentile is at most one eighth too high, and never too low. The memory is fixed; it
  * needs no clock and no heap. */
-#ifndef DBR_BASE_WINDOW_H
-#define DBR_BASE_WINDOW_H
+#ifndef DBR_BASE_STATS_WINDOW_H
+#define DBR_BASE_STATS_WINDOW_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include "clock.h"
+#include "base/clock.h"
 
 #define DBR_WINDOW_SLOTS   6u
 #define DBR_WINDOW_SLOT_MS 10000u

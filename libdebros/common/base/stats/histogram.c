@@ -1,4 +1,4 @@
-#include "base/histogram.h"
+#include "base/stats/histogram.h"
 
 const uint64_t dbr_histogram_bounds_us[DBR_HISTOGRAM_BUCKETS] = {
     50,      100,     250,      500,      1000,     2500,      5000,

@@ -1,7 +1,7 @@
 /* Counts durations in fixed buckets from 50 us to 60 s. Each count only grows, as in a
  * histogram of Prometheus. */
-#ifndef DBR_BASE_HISTOGRAM_H
-#define DBR_BASE_HISTOGRAM_H
+#ifndef DBR_BASE_STATS_HISTOGRAM_H
+#define DBR_BASE_STATS_HISTOGRAM_H
 
 #include <stddef.h>
 #include <stdint.h>
