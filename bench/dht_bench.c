@@ -14,7 +14,7 @@
 #include "base/check.h"
 #include "crypto/hash.h"
 #include "bounds.h"
-#include "swarm/peer_store.h"
+#include "swarm/peer_store/peer_store.h"
 
 #define PEERS   10000
 #define CLOSEST 20

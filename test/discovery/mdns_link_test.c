@@ -7,7 +7,7 @@
 #include "core/request.h"
 #include "discovery/mdns_link.h"
 #include "membership/membership.h"
-#include "swarm/mdns.h"
+#include "swarm/mdns/mdns.h"
 #include "swarm/swarm.h"
 
 #define WIRE 64 /* packets on their way */

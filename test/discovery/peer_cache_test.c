@@ -17,7 +17,7 @@
 #include "discovery/peer_cache.h"
 #include "peer_cache/peer_cache.h"
 #include "swarm/internal.h"
-#include "swarm/peer_store.h"
+#include "swarm/peer_store/peer_store.h"
 
 static struct fixture f;
 

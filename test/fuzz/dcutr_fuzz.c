@@ -3,7 +3,7 @@
 #include "fuzz.h"
 
 #include "base/reader.h"
-#include "swarm/dcutr.h"
+#include "swarm/relay/dcutr.h"
 
 static void encode_again(const struct dbr_dcutr_message *message)
 {

@@ -2,7 +2,7 @@
  * and again. */
 #include "fuzz.h"
 #include "base/reader.h"
-#include "swarm/identify.h"
+#include "swarm/identify/identify.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -1,7 +1,7 @@
 /* Packets of multicast DNS to a node that listens somewhere. Whatever it sends is read
  * again by another one. */
 #include "fuzz.h"
-#include "swarm/mdns.h"
+#include "swarm/mdns/mdns.h"
 
 static void init(struct dbr_mdns *mdns, struct dbr_rng *rng, uint8_t number)
 {

@@ -3,7 +3,7 @@
 #include "fuzz.h"
 
 #include "crypto/system.h"
-#include "swarm/peer_record.h"
+#include "swarm/identify/peer_record.h"
 
 static void reseal(const struct dbr_peer_record *record)
 {

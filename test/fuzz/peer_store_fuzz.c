@@ -3,7 +3,7 @@
  * under a right checksum. */
 #include "crypto/hash.h"
 #include "fuzz.h"
-#include "swarm/peer_store_codec.h"
+#include "swarm/peer_store/codec.h"
 
 #define NOW  1000u
 #define WALL 5000u

@@ -1,7 +1,7 @@
 /* The messages of circuit relay v2, as HOP and as STOP. */
 #include "fuzz.h"
 
-#include "swarm/relay_message.h"
+#include "swarm/relay/message.h"
 
 static void check(enum dbr_relay_protocol protocol, debros_bytes bytes)
 {

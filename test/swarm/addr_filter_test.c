@@ -1,6 +1,6 @@
 #include "test.h"
 
-#include "swarm/addr_filter.h"
+#include "swarm/peer_store/addr_filter.h"
 
 static struct dbr_peer_id id_of(uint8_t number)
 {

@@ -13,7 +13,7 @@
 #include "base/alloc.h"
 #include "by_hand.h"
 #include "count.h"
-#include "swarm/identify.h"
+#include "swarm/identify/identify.h"
 #include "swarm/ping.h"
 
 #define DATA    DBR_YAMUX_TYPE_DATA

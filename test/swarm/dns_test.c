@@ -1,6 +1,6 @@
 #include "fields.h"
 
-#include "swarm/dns.h"
+#include "swarm/mdns/dns.h"
 
 static struct dbr_dns_name name_of(const char *text)
 {

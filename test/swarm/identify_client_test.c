@@ -5,8 +5,8 @@
 #include <stdio.h>
 
 #include "base/reader.h"
-#include "swarm/identify_client.h"
-#include "swarm/peer_record.h"
+#include "swarm/identify/client.h"
+#include "swarm/identify/peer_record.h"
 
 static bool has_protocol(const struct dbr_peer_info *info, const char *id)
 {

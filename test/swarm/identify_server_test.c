@@ -6,9 +6,9 @@
 #include <stdio.h>
 
 #include "base/reader.h"
-#include "swarm/identify.h"
-#include "swarm/identify_server.h"
-#include "swarm/peer_record.h"
+#include "swarm/identify/identify.h"
+#include "swarm/identify/peer_record.h"
+#include "swarm/identify/server.h"
 
 #define OWN "/ip4/10.0.0.1/tcp/4001" /* of node 1 */
 

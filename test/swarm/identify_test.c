@@ -2,7 +2,7 @@
 
 #include "base/reader.h"
 #include "fault.h"
-#include "swarm/identify.h"
+#include "swarm/identify/identify.h"
 
 static void messages_are_merged(void **state)
 {

@@ -2,7 +2,7 @@
 #include "vectors.h"
 
 #include "fault.h"
-#include "swarm/mdns.h"
+#include "swarm/mdns/mdns.h"
 
 #define A "/ip4/192.168.1.7/tcp/4001"
 #define B "/ip6/fd00::7/tcp/4001"

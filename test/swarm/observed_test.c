@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "swarm/observed.h"
+#include "swarm/identify/observed.h"
 
 static bool add(struct dbr_observed *observed, const char *addr, const char *observer,
                 dbr_time now)

@@ -4,7 +4,7 @@
 #include "base/alloc.h"
 #include "base/reader.h"
 #include "fault.h"
-#include "swarm/peer_record.h"
+#include "swarm/identify/peer_record.h"
 
 static struct dbr_keypair key_of(uint8_t first, uint8_t last)
 {

@@ -2,7 +2,7 @@
 
 #include "crypto/hash.h"
 #include "fault.h"
-#include "swarm/peer_store_codec.h"
+#include "swarm/peer_store/codec.h"
 
 #define A "/ip4/1.2.3.4/tcp/1"
 #define B "/ip4/1.2.3.4/tcp/2"

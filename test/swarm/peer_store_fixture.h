@@ -4,7 +4,7 @@
 
 #include "fields.h"
 
-#include "swarm/peer_store.h"
+#include "swarm/peer_store/peer_store.h"
 #include "texts.h"
 
 #define SELF   9999u

@@ -1,8 +1,8 @@
 /* Host 1 is public, and hosts 2 and 3 are homes. */
 #include "routers.h"
 
-#include "swarm/dcutr.h"
 #include "swarm/internal.h"
+#include "swarm/relay/dcutr.h"
 
 static const struct router keeps = {.kind = ROUTER_KEEPS};
 static const struct router random_ports = {.kind = ROUTER_RANDOM};

@@ -1,6 +1,6 @@
 #include "test.h"
 
-#include "swarm/relay_message.h"
+#include "swarm/relay/message.h"
 
 static void expect(enum dbr_relay_protocol protocol,
                    const struct dbr_relay_message *message, debros_bytes head)

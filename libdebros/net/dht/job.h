@@ -27,7 +27,7 @@ struct dbr_peer_cache_batch {
     struct dbr_peer_cache_row *last;
     size_t n;
     size_t bytes;        /* total size of keys and values */
-    /* encoded by swarm/peer_store_codec.h; empty: none */
+    /* encoded by swarm/peer_store/codec.h; empty: none */
     struct dbr_buf peer_store;
     struct dbr_buf tables; /* a message of cluster/tables.h; empty: none */
     /* After reading: the disk may have more rows than this, so all rows must be written

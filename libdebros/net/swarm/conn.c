@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "addr_filter.h"
 #include "base/failpoint.h"
 #include "base/logger.h"
 #include "internal.h"
+#include "swarm/peer_store/addr_filter.h"
 
 /* ---- Life ------------------------------------------------------------------ */
 

@@ -12,12 +12,12 @@
 #include "base/list.h"
 #include "conn/session.h"
 #include "gate.h"
-#include "identify_client.h"
 #include "peers.h"
 #include "pending_event.h"
 #include "ping.h"
-#include "punch.h"
 #include "stream.h"
+#include "swarm/identify/client.h"
+#include "swarm/relay/punch.h"
 
 /* Bytes that the driver has and has not written yet. */
 #define DBR_CONN_OUTPUT_MAX (1u << 20)

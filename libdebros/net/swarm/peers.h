@@ -10,10 +10,10 @@
 #include "base/hash.h"
 #include "base/list.h"
 #include "dialer.h"
-#include "identify.h"
 #include "pending_event.h"
-#include "relay_search.h"
 #include "swarm.h"
+#include "swarm/identify/identify.h"
+#include "swarm/relay/search.h"
 #include "token_bucket.h"
 
 /* Above this number, the oldest unauthenticated peers without a connection are

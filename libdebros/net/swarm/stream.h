@@ -12,9 +12,9 @@
 #include "base/hash.h"
 #include "conn/session.h"
 #include "pending_event.h"
-#include "relay_stream.h"
 #include "splitter.h"
-#include "stream_move.h"
+#include "swarm/relay/migration.h"
+#include "swarm/relay/stream.h"
 
 struct dbr_conn;
 struct dbr_swarm;
@@ -33,8 +33,8 @@ enum dbr_stream_kind {
     DBR_STREAM_IDENTIFY_ANSWER,
     DBR_STREAM_IDENTIFY_PUSH, /* ours */
     DBR_STREAM_IDENTIFY_PUSHED,
-    DBR_STREAM_RELAY,    /* relay_stream.h */
-    DBR_STREAM_MOVE,     /* stream_move.h */
+    DBR_STREAM_RELAY,    /* relay/stream.h */
+    DBR_STREAM_MOVE,     /* relay/migration.h */
     DBR_STREAM_PUNCH,    /* punch.h */
     DBR_STREAM_PING_ASK, /* ours */
     DBR_STREAM_PING_ECHO

@@ -421,7 +421,7 @@ bool dbr_swarm_route(const struct dbr_swarm *swarm, const struct dbr_peer_id *pe
 
 /* ---- The peer store ----------------------------------------------------------- */
 
-/* Writes the peer store for a file: see peer_store_codec.h. 0 or ENOMEM. */
+/* Writes the peer store for a file: see peer_store/codec.h. 0 or ENOMEM. */
 int dbr_swarm_save_peer_store(struct dbr_swarm *swarm, struct dbr_buf *out, dbr_time now);
 /* Adds saved addresses that have not expired. 0; EPROTO damaged, or ELIMIT too large:
  * nothing was added; ENOMEM. */

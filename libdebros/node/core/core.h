@@ -150,7 +150,7 @@ void dbr_core_listening(struct dbr_core *core, const struct dbr_multiaddr *addr,
                         dbr_time now);
 void dbr_core_not_listening(struct dbr_core *core, const struct dbr_multiaddr *addr,
                             dbr_time now);
-/* A packet of multicast DNS: see swarm/mdns.h. Ignored without config.mdns. */
+/* A packet of multicast DNS: see swarm/mdns/mdns.h. Ignored without config.mdns. */
 void dbr_core_multicast(struct dbr_core *core, debros_bytes packet, bool same_host,
                         dbr_time now);
 /* The network interfaces or addresses of the machine have changed: mDNS asks again. */

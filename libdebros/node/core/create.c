@@ -37,7 +37,7 @@
 #include "membership/tenants.h"
 #include "membership/wall_clocks.h"
 #include "messaging/pubsub_link.h"
-#include "swarm/identify.h"
+#include "swarm/identify/identify.h"
 #include "swarm/ping.h"
 #include "requests/partition_counts.h"
 #include "swarm/swarm.h"

@@ -12,7 +12,7 @@
 #include "core/wake.h"
 #include "discovery/discovery.h"
 #include "membership/advertised.h"
-#include "swarm/mdns.h"
+#include "swarm/mdns/mdns.h"
 #include "swarm/swarm.h"
 
 int dbr_mdns_link_create(struct dbr_core *core, dbr_time now)
