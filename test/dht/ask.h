@@ -1,9 +1,9 @@
-/* Node 1 sends requests to others: for the tests of link_requests.c, link_dials.c and
- * link_peers.c. */
+/* Node 1 sends requests to others: for the tests of link/requests.c, link/dials.c and
+ * link/peers.c. */
 #ifndef DBR_TEST_DHT_ASK_H
 #define DBR_TEST_DHT_ASK_H
 
-#include "dht/link_requests.h"
+#include "dht/link/requests.h"
 #include "net.h"
 
 /* Request numbers that the machine does not know, so it ignores the results. */

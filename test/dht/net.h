@@ -3,7 +3,7 @@
 #define DBR_TEST_DHT_NET_H
 
 #include "../swarm/pipe.h"
-#include "dht/link.h"
+#include "dht/link/link.h"
 
 #define NET_WALL_MS 1790000000000
 #define NET_DONE    16

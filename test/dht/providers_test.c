@@ -1,6 +1,6 @@
 #include "test.h"
 
-#include "dht/providers.h"
+#include "dht/records/providers.h"
 #include "fault.h"
 #include "peers.h"
 #include "values.h"

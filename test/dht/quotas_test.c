@@ -1,6 +1,6 @@
 #include "test.h"
 
-#include "dht/quotas.h"
+#include "dht/records/quotas.h"
 #include "fault.h"
 #include "peers.h"
 

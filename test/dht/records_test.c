@@ -1,6 +1,6 @@
 #include "test.h"
 
-#include "dht/records.h"
+#include "dht/records/records.h"
 #include "peers.h"
 #include "values.h"
 

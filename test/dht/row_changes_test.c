@@ -1,7 +1,7 @@
 #include "test.h"
 
 #include "base/alloc.h"
-#include "dht/row_changes.h"
+#include "dht/records/row_changes.h"
 #include "fault.h"
 #include "peers.h"
 

@@ -1,6 +1,6 @@
 #include "test.h"
 
-#include "dht/values.h"
+#include "dht/records/values.h"
 #include "fault.h"
 #include "peers.h"
 #include "values.h"

@@ -26,7 +26,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "dht/link.h"
+#include "dht/link/link.h"
 #include "crypto/system.h"
 #include "driver/loop.h"
 #include "driver/tcp.h"

@@ -7,8 +7,8 @@
 #include "dht/dht.h"
 #include "dht/envelope.h"
 #include "dht/internal.h"
+#include "dht/records/values.h"
 #include "dht/signer.h"
-#include "dht/values.h"
 #include "discovery/dht_part.h"
 #include "requests/dht_requests.h"
 

@@ -5,7 +5,7 @@
 #include "base/failpoint.h"
 #include "dht/internal.h"
 
-/* Connections that were opened for lookups are closed earlier: dht/link_peers.c. */
+/* Connections that were opened for lookups are closed earlier: dht/link/peers.c. */
 #define STEADY_MS 60000
 
 struct item {

@@ -24,7 +24,7 @@
 #include "base/rng.h"
 #include "dht/message.h"
 #include "dht/query.h"
-#include "dht/records.h"
+#include "dht/records/records.h"
 #include "dht/table.h"
 #include "multi/multiaddr.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/arena.h"
 #include "base/buf.h"
-#include "dht/row_changes.h"
+#include "dht/records/row_changes.h"
 
 enum dbr_peer_cache_table {
     DBR_PEER_CACHE_VALUES,

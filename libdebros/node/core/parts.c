@@ -14,7 +14,7 @@
 #include "core/replica_part.h"
 #include "core/wake.h"
 #include "dht/dht.h"
-#include "dht/link.h"
+#include "dht/link/link.h"
 #include "dht/message.h"
 #include "directory/directory_part.h"
 #include "directory/forwarders.h"

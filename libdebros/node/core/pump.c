@@ -11,7 +11,7 @@
 #include "core/parts.h"
 #include "core/request.h"
 #include "core/wake.h"
-#include "dht/link.h"
+#include "dht/link/link.h"
 #include "dht/message.h"
 #include "directory/forwarders.h"
 #include "discovery/dht_part.h"

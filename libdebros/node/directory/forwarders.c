@@ -6,7 +6,7 @@
 #include "core/parts.h"
 #include "core/sql_answers.h"
 #include "core/wake.h"
-#include "dht/link.h"
+#include "dht/link/link.h"
 #include "directory/questions.h"
 #include "directory/state.h"
 #include "discovery/dht_part.h"

@@ -5,7 +5,7 @@
 #include "core/frame.h"
 #include "core/parts.h"
 #include "dht/dht.h"
-#include "dht/link.h"
+#include "dht/link/link.h"
 #include "discovery/peer_cache.h"
 #include "requests/dht_requests.h"
 

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "base/clock.h"
-#include "dht/link.h"
+#include "dht/link/link.h"
 
 struct dbr_core;
 

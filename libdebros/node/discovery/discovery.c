@@ -4,7 +4,7 @@
 #include "core/frame.h"
 #include "core/operations.h"
 #include "dht/dht.h"
-#include "dht/link.h"
+#include "dht/link/link.h"
 #include "discovery/dht_part.h"
 #include "swarm/swarm.h"
 

@@ -7,7 +7,7 @@
 #include "core/wake.h"
 #include "dht/dht.h"
 #include "dht/job.h"
-#include "dht/row_changes.h"
+#include "dht/records/row_changes.h"
 #include "discovery/dht_part.h"
 #include "swarm/swarm.h"
 

@@ -10,7 +10,7 @@
 #include "core/effects.h"
 #include "core/frame.h"
 #include "core/operations.h"
-#include "dht/link.h"
+#include "dht/link/link.h"
 #include "discovery/dht_part.h"
 #include "discovery/discovery.h"
 #include "discovery/hubs.h"

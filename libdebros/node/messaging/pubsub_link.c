@@ -15,7 +15,7 @@
 #include "core/parts.h"
 #include "core/request.h"
 #include "core/wake.h"
-#include "dht/link.h"
+#include "dht/link/link.h"
 #include "discovery/dht_part.h"
 #include "discovery/hubs.h"
 #include "membership/membership.h"

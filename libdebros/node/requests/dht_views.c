@@ -4,7 +4,7 @@
 #include "core/frame.h"
 #include "core/request.h"
 #include "dht/dht.h"
-#include "dht/records.h"
+#include "dht/records/records.h"
 #include "dht/table.h"
 #include "discovery/dht_part.h"
 

@@ -8,7 +8,7 @@
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
-#include "dht/link.h"
+#include "dht/link/link.h"
 #include "discovery/dht_part.h"
 #include "discovery/offers.h"
 #include "membership/membership.h"

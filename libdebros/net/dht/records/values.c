@@ -1,4 +1,4 @@
-#include "dht/values.h"
+#include "dht/records/values.h"
 
 #include "base/alloc.h"
 #include "base/check.h"

@@ -1,4 +1,4 @@
-#include "dht/records.h"
+#include "dht/records/records.h"
 
 void dbr_dht_records_limits_default(struct dbr_dht_records_limits *limits)
 {

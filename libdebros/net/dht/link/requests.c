@@ -1,5 +1,5 @@
 /* Own requests: each has a stream, or is a ping. */
-#include "dht/link_requests.h"
+#include "dht/link/requests.h"
 
 #include "base/alloc.h"
 #include "base/failpoint.h"

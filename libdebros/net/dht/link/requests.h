@@ -1,9 +1,9 @@
-/* Own requests: link_requests.c (streams and answers), link_dials.c (connection
- * attempts), link_peers.c (the peers, and idle connections). */
+/* Own requests: link/requests.c (streams and answers), link/dials.c (connection
+ * attempts), link/peers.c (the peers, and idle connections). */
 #ifndef DBR_DHT_LINK_REQUESTS_H
 #define DBR_DHT_LINK_REQUESTS_H
 
-#include "dht/link.h"
+#include "dht/link/link.h"
 
 /* ---- For the link ---------------------------------------------------------------- */
 
@@ -28,7 +28,7 @@ void dbr_dht_link_requests_finish(struct dbr_dht_link *link);
 
 /* ---- Among themselves ------------------------------------------------------------ */
 
-/* link_peers.c. find returns NULL when there is none; get returns NULL when memory is
+/* link/peers.c. find returns NULL when there is none; get returns NULL when memory is
  * short. */
 struct dbr_dht_link_peer *dbr_dht_link_peer_find(const struct dbr_dht_link *link,
                                                  const struct dbr_peer_id *id);
@@ -40,12 +40,12 @@ void dbr_dht_link_peer_release(struct dbr_dht_link *link, struct dbr_dht_link_pe
                                dbr_time now);
 void dbr_dht_link_peers_expire(struct dbr_dht_link *link, dbr_time now);
 
-/* link_dials.c. queue: connects to the addresses of the event. */
+/* link/dials.c. queue: connects to the addresses of the event. */
 bool dbr_dht_may_dial(const struct dbr_dht_link *link, const struct dbr_peer_id *peer);
 void dbr_dht_dial_queue(struct dbr_dht_link *link, struct dbr_dht_link_peer *peer,
                         const struct dbr_dht_event *event, dbr_time now);
 
-/* link_requests.c. send: there is a connection; fail: there will be none. */
+/* link/requests.c. send: there is a connection; fail: there will be none. */
 void dbr_dht_link_request_send(struct dbr_dht_link *link,
                                struct dbr_dht_link_request *pending, dbr_time now);
 void dbr_dht_link_request_fail(struct dbr_dht_link *link,

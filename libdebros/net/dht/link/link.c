@@ -1,10 +1,10 @@
-#include "dht/link.h"
+#include "dht/link/link.h"
 
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/failpoint.h"
-#include "dht/link_requests.h"
+#include "dht/link/requests.h"
 
 void dbr_dht_link_limits_default(struct dbr_dht_link_limits *limits)
 {

@@ -4,8 +4,8 @@
  * When a key has too many providers, those closest to it stay, so that all peers that
  * store the key give the same answer. When there are too many keys, those closest to this
  * node stay. Records of this node itself are never removed for others. */
-#ifndef DBR_DHT_PROVIDERS_H
-#define DBR_DHT_PROVIDERS_H
+#ifndef DBR_DHT_RECORDS_PROVIDERS_H
+#define DBR_DHT_RECORDS_PROVIDERS_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -16,8 +16,8 @@
 #include "base/list.h"
 #include "dht/envelope.h"
 #include "dht/key.h"
-#include "dht/quotas.h"
-#include "dht/row_changes.h"
+#include "dht/records/quotas.h"
+#include "dht/records/row_changes.h"
 
 struct dbr_dht_providers_limits {
     uint32_t keys;         /* default 1,024 */

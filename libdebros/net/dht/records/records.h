@@ -1,11 +1,11 @@
 /* All records that a node stores for the network: values and providers. They share one
  * rate limit for each peer. */
-#ifndef DBR_DHT_RECORDS_H
-#define DBR_DHT_RECORDS_H
+#ifndef DBR_DHT_RECORDS_RECORDS_H
+#define DBR_DHT_RECORDS_RECORDS_H
 
-#include "dht/providers.h"
 #include "dht/rates.h"
-#include "dht/values.h"
+#include "dht/records/providers.h"
+#include "dht/records/values.h"
 
 struct dbr_dht_records_limits {
     struct dbr_dht_values_limits values;

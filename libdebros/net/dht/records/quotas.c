@@ -1,4 +1,4 @@
-#include "dht/quotas.h"
+#include "dht/records/quotas.h"
 
 #include "base/alloc.h"
 #include "base/check.h"

@@ -5,8 +5,8 @@
  *
  * In a closed cluster only members and listed clients take part; in an open one all peers
  * do. The addresses of peers come from the swarm's peer store. */
-#ifndef DBR_DHT_LINK_H
-#define DBR_DHT_LINK_H
+#ifndef DBR_DHT_LINK_LINK_H
+#define DBR_DHT_LINK_LINK_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "dht/row_changes.h"
+#include "dht/records/row_changes.h"
 
 #include "base/alloc.h"
 

@@ -1,4 +1,4 @@
-#include "dht/providers.h"
+#include "dht/records/providers.h"
 
 #include "base/alloc.h"
 #include "base/check.h"

@@ -2,8 +2,8 @@
  * even if it changed often, and deleted rows. Deleted rows are reported first, so that a
  * row that was deleted and added again ends up in the table. When there are more deleted
  * rows than the limit, the table is cleared and all rows are written again. */
-#ifndef DBR_DHT_ROW_CHANGES_H
-#define DBR_DHT_ROW_CHANGES_H
+#ifndef DBR_DHT_RECORDS_ROW_CHANGES_H
+#define DBR_DHT_RECORDS_ROW_CHANGES_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,8 +4,8 @@
  * furthest from this node, because other peers store it too. A new value that is not
  * better than that one is refused. So nobody can push out the values of others by
  * creating many values close to this node. Own values are never removed for others. */
-#ifndef DBR_DHT_VALUES_H
-#define DBR_DHT_VALUES_H
+#ifndef DBR_DHT_RECORDS_VALUES_H
+#define DBR_DHT_RECORDS_VALUES_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -15,8 +15,8 @@
 #include "base/hash.h"
 #include "dht/envelope.h"
 #include "dht/key.h"
-#include "dht/quotas.h"
-#include "dht/row_changes.h"
+#include "dht/records/quotas.h"
+#include "dht/records/row_changes.h"
 
 struct dbr_dht_values_limits {
     uint32_t values;       /* default 1,024 */

@@ -1,7 +1,7 @@
 /* The peers of own requests, and the connections that were opened for them. A connection
  * is closed when nobody uses it any more; one that other parts use is never closed
  * here. */
-#include "dht/link_requests.h"
+#include "dht/link/requests.h"
 
 #include "base/alloc.h"
 

@@ -1,6 +1,6 @@
 /* Connects to peers for own requests. The swarm itself connects to the peers that it
  * keeps. */
-#include "dht/link_requests.h"
+#include "dht/link/requests.h"
 
 #define DIAL_BIT (UINT64_C(1) << 62) /* in a token: a connection attempt, not a ping */
 

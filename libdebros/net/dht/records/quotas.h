@@ -1,7 +1,7 @@
 /* Counts the records of each peer in a store, so that no peer takes more than its
  * quota. */
-#ifndef DBR_DHT_QUOTAS_H
-#define DBR_DHT_QUOTAS_H
+#ifndef DBR_DHT_RECORDS_QUOTAS_H
+#define DBR_DHT_RECORDS_QUOTAS_H
 
 #include <stdbool.h>
 #include <stdint.h>
