@@ -1,5 +1,5 @@
 /* Committed entries wait for the databases. */
-#include "consensus/backlog.h"
+#include "consensus/log/backlog.h"
 
 #include "consensus/internal.h"
 #include "rig.h"

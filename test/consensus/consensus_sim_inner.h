@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/rng.h"
 #include "consensus/configuration.h"
-#include "consensus/message.h"
+#include "consensus/messages/message.h"
 #include "consensus_sim.h"
 #include "timeline.h"
 

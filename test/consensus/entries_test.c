@@ -1,5 +1,5 @@
 /* The log in memory. */
-#include "consensus/entries.h"
+#include "consensus/log/entries.h"
 
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
 /* Which messages reach libraft, and when. */
-#include "consensus/inbox.h"
+#include "consensus/messages/inbox.h"
 
 #include "consensus/internal.h"
 #include "rig.h"

@@ -1,6 +1,6 @@
 /* Snapshots that bytes ask for. */
 #include "consensus/internal.h"
-#include "consensus/log_bytes.h"
+#include "consensus/log/bytes.h"
 
 #include "consensus/internal.h"
 #include "consensus_sim.h"

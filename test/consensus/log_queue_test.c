@@ -1,4 +1,4 @@
-#include "consensus/log_queue.h"
+#include "consensus/log/queue.h"
 
 #include "fault.h"
 #include "test.h"

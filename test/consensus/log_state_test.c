@@ -1,4 +1,4 @@
-#include "consensus/log_state.h"
+#include "consensus/log/state.h"
 
 #include "fault.h"
 #include "rig.h"

@@ -1,4 +1,4 @@
-#include "consensus/message.h"
+#include "consensus/messages/message.h"
 
 #include "base/proto.h"
 #include "rig.h"

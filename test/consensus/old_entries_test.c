@@ -1,7 +1,7 @@
 /* Terms and sizes of entries that only the disk has. */
-#include "consensus/old_entries.h"
+#include "consensus/log/old_entries.h"
 
-#include "consensus/entries.h"
+#include "consensus/log/entries.h"
 #include "test.h"
 
 /* Entries 10 to 109, each of size 100, in terms 1, 1, ..., 2, ... of 25 entries. */

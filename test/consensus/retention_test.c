@@ -1,5 +1,5 @@
 /* How much of the log stays for servers that are behind. */
-#include "consensus/retention.h"
+#include "consensus/log/retention.h"
 
 #include "consensus/internal.h"
 #include "consensus_sim.h"

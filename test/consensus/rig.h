@@ -5,7 +5,7 @@
 #include "base/rng.h"
 #include "consensus/configuration.h"
 #include "consensus/consensus.h"
-#include "consensus/message.h"
+#include "consensus/messages/message.h"
 #include "test.h"
 
 #define RIG_EVENTS_MAX 512

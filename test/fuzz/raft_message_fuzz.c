@@ -1,6 +1,6 @@
 /* The messages between two servers of the log. What was decoded is encoded and decoded
  * once more. */
-#include "consensus/message.h"
+#include "consensus/messages/message.h"
 #include "fuzz.h"
 
 static const struct dbr_message_limits limits = {.max_entries = 8u << 20,

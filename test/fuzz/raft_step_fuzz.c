@@ -6,7 +6,7 @@
 
 #include "base/reader.h"
 #include "consensus/configuration.h"
-#include "consensus/message.h"
+#include "consensus/messages/message.h"
 #include "fuzz.h"
 
 #define STEPS_MAX   400

@@ -3,7 +3,8 @@
  * INSTALL.
  *
  * The choice holds only while no database changes. Any entry ends it, and then the log
- * does not install the snapshot before it was prepared again (consensus/inbox.h). */
+ * does not install the snapshot before it was prepared again
+ * (consensus/messages/inbox.h). */
 #ifndef DBR_STORE_CATCH_UP_H
 #define DBR_STORE_CATCH_UP_H
 

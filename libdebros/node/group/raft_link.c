@@ -5,7 +5,7 @@
 #include "base/hash.h"
 #include "cluster/duplicate_identity.h"
 #include "consensus/consensus.h"
-#include "consensus/pulse.h"
+#include "consensus/messages/pulse.h"
 #include "group/internal.h"
 #include "group/streams.h"
 #include "sql/progress.h"

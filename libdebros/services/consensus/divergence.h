@@ -16,7 +16,7 @@
 
 #include "consensus/configuration.h"
 #include "consensus/consensus.h"
-#include "consensus/message.h"
+#include "consensus/messages/message.h"
 
 struct dbr_divergences {
     uint64_t term; /* of the leader with whom they were found */

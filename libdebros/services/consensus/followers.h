@@ -7,8 +7,8 @@
 
 #include "consensus/configuration.h"
 #include "consensus/consensus.h"
+#include "consensus/log/retention.h"
 #include "consensus/replication.h"
-#include "consensus/retention.h"
 
 struct dbr_follower {
     uint64_t id;

@@ -34,7 +34,7 @@
 #include "base/ring.h"
 #include "consensus/configuration.h"
 #include "consensus/consensus.h"
-#include "consensus/message.h"
+#include "consensus/messages/message.h"
 
 #define DBR_READS_MAX      65536 /* that wait for one round or barrier */
 #define DBR_READS_BARRIERS 2     /* of strong reads in flight */

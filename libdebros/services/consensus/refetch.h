@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "consensus/message.h"
+#include "consensus/messages/message.h"
 
 struct dbr_consensus;
 

@@ -1,6 +1,6 @@
 /* How the machine begins, from a configuration and what the disk holds, and ends. */
 #include "base/alloc.h"
-#include "consensus/log_state.h"
+#include "consensus/log/state.h"
 #include "consensus/internal.h"
 
 #define EVENTS_MAX    (1024 * 1024)

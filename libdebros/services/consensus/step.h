@@ -10,7 +10,7 @@
 
 #include "consensus/consensus.h"
 #include "consensus/log_op.h"
-#include "consensus/message.h"
+#include "consensus/messages/message.h"
 
 struct dbr_step;
 

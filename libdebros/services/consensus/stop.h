@@ -16,7 +16,7 @@
 #include <stdint.h>
 
 #include "consensus/consensus.h"
-#include "consensus/message.h"
+#include "consensus/messages/message.h"
 
 struct dbr_stop {
     struct dbr_consensus_stop at;

@@ -1,8 +1,8 @@
 /* What libraft wants stored, as operations of the disk: its promises, entries, a leader's
  * snapshot. The log in memory is ahead of the disk by those that wait. Where memory is
  * short the machine fails, and the disk sees no operation behind the missing one. */
-#ifndef DBR_CONSENSUS_WRITES_H
-#define DBR_CONSENSUS_WRITES_H
+#ifndef DBR_CONSENSUS_LOG_WRITES_H
+#define DBR_CONSENSUS_LOG_WRITES_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,10 +1,10 @@
-#include "consensus/old_entries.h"
+#include "consensus/log/old_entries.h"
 
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "consensus/entries.h"
+#include "consensus/log/entries.h"
 
 static bool add_span(struct dbr_old_entries *old, uint64_t index, uint64_t term)
 {

@@ -1,4 +1,4 @@
-#include "consensus/inbox.h"
+#include "consensus/messages/inbox.h"
 
 #include "base/alloc.h"
 #include "base/failpoint.h"

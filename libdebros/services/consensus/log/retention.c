@@ -1,4 +1,4 @@
-#include "consensus/retention.h"
+#include "consensus/log/retention.h"
 
 #include "consensus/internal.h"
 

@@ -1,4 +1,4 @@
-#include "consensus/writes.h"
+#include "consensus/log/writes.h"
 
 #include "base/check.h"
 #include "base/failpoint.h"

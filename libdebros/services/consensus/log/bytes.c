@@ -1,4 +1,4 @@
-#include "consensus/log_bytes.h"
+#include "consensus/log/bytes.h"
 
 #include "consensus/internal.h"
 

@@ -1,8 +1,8 @@
 /* The entries before those of entries.h, which the disk keeps for servers that are behind
  * (retention.h). They can be gigabytes, so memory has only their terms and sizes, and
  * these only for spans of many entries. */
-#ifndef DBR_CONSENSUS_OLD_ENTRIES_H
-#define DBR_CONSENSUS_OLD_ENTRIES_H
+#ifndef DBR_CONSENSUS_LOG_OLD_ENTRIES_H
+#define DBR_CONSENSUS_LOG_OLD_ENTRIES_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,8 +2,8 @@
  * it. Only the newest ones have their data in memory; this is the cache of the log. An
  * entry's data stays as long as the cache, an event or an operation of the disk needs it.
  */
-#ifndef DBR_CONSENSUS_ENTRIES_H
-#define DBR_CONSENSUS_ENTRIES_H
+#ifndef DBR_CONSENSUS_LOG_ENTRIES_H
+#define DBR_CONSENSUS_LOG_ENTRIES_H
 
 #include <stddef.h>
 #include <stdint.h>

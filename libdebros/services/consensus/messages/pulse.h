@@ -11,8 +11,8 @@
  * Both only delay an election, or the end of a leadership. They confirm no read, commit
  * no entry, and make no replica fresh. A leader that gets no message of a majority is
  * unsure: it asks before a weak read too, and its appends make no replica fresh. */
-#ifndef DBR_CONSENSUS_PULSE_H
-#define DBR_CONSENSUS_PULSE_H
+#ifndef DBR_CONSENSUS_MESSAGES_PULSE_H
+#define DBR_CONSENSUS_MESSAGES_PULSE_H
 
 #include <stdbool.h>
 #include <stdint.h>

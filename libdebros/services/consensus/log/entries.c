@@ -1,4 +1,4 @@
-#include "consensus/entries.h"
+#include "consensus/log/entries.h"
 
 #include <string.h>
 

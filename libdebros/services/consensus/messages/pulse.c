@@ -1,4 +1,4 @@
-#include "consensus/pulse.h"
+#include "consensus/messages/pulse.h"
 
 #include "consensus/internal.h"
 

@@ -1,8 +1,8 @@
 /* The messages between two servers, as raft_message.proto describes them. A decoded one
  * holds nothing that libraft would trip over: what decode lets through is within its
  * ranges, and ordered. */
-#ifndef DBR_CONSENSUS_MESSAGE_H
-#define DBR_CONSENSUS_MESSAGE_H
+#ifndef DBR_CONSENSUS_MESSAGES_MESSAGE_H
+#define DBR_CONSENSUS_MESSAGES_MESSAGE_H
 
 #include "base/buf.h"
 #include "base/bytes.h"

@@ -1,8 +1,8 @@
 /* Encoded messages on their way out. Each waits until the last term or vote that was
  * queued before it is durable: a term or a vote on the wire is never taken back by a
  * crash. They leave in the order in which they came. */
-#ifndef DBR_CONSENSUS_OUTBOX_H
-#define DBR_CONSENSUS_OUTBOX_H
+#ifndef DBR_CONSENSUS_MESSAGES_OUTBOX_H
+#define DBR_CONSENSUS_MESSAGES_OUTBOX_H
 
 #include <stdbool.h>
 

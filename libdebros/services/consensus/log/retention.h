@@ -9,8 +9,8 @@
  *
  * Nor is it kept for a server that has missed a stamp (stop.h): it needs a snapshot in
  * any case. But one that is fetching an older snapshot must be able to finish it. */
-#ifndef DBR_CONSENSUS_RETENTION_H
-#define DBR_CONSENSUS_RETENTION_H
+#ifndef DBR_CONSENSUS_LOG_RETENTION_H
+#define DBR_CONSENSUS_LOG_RETENTION_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,18 +1,18 @@
 /* What libraft 0.22.1 needs beside the proper use of its interface. All of it is off in a
  * machine whose configuration says `bare`. By what it repairs:
- *   repair_append.c    a follower's entries
- *   repair_commit.c    a leader's first entry, and what its followers answer
- *   repair_election.c  elections
- *   repair_refuse.c    beyond them: what no honest server sends
+ *   repair/append.c    a follower's entries
+ *   repair/commit.c    a leader's first entry, and what its followers answer
+ *   repair/election.c  elections
+ *   repair/refuse.c    beyond them: what no honest server sends
  * Two more are where they belong: a result says whether it is about a pre-vote (step.c),
  * and who fetches a snapshot is not offered another one (snapshot.h). */
-#ifndef DBR_CONSENSUS_REPAIRS_H
-#define DBR_CONSENSUS_REPAIRS_H
+#ifndef DBR_CONSENSUS_REPAIR_REPAIRS_H
+#define DBR_CONSENSUS_REPAIR_REPAIRS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "consensus/message.h"
+#include "consensus/messages/message.h"
 
 struct dbr_consensus;
 
@@ -24,10 +24,10 @@ struct dbr_repairs {
     bool kept_pre_vote;
 };
 
-/* repair_append.c: the way of entries to libraft. */
+/* repair/append.c: the way of entries to libraft. */
 void dbr_repair_append(struct dbr_consensus *c, const struct dbr_message *message);
 
-/* repair_commit.c */
+/* repair/commit.c */
 /* Writes a new leader's first entry. Returns whether it did. */
 bool dbr_repair_barrier(struct dbr_consensus *c);
 /* This server leads, and an entry of its own term has committed. */
@@ -35,7 +35,7 @@ bool dbr_repair_is_ready(const struct dbr_consensus *c);
 /* A refusal of what its sender has accepted since. */
 bool dbr_repair_is_late(const struct dbr_consensus *c, const struct dbr_message *result);
 
-/* repair_election.c */
+/* repair/election.c */
 uint64_t dbr_repair_first_term(const struct dbr_consensus *c, uint64_t term);
 void dbr_repair_new_term(struct dbr_consensus *c);
 bool dbr_repair_refuses_timeout(const struct dbr_consensus *c);
@@ -45,7 +45,7 @@ bool dbr_repair_keeps_vote(struct dbr_consensus *c, const struct dbr_message *re
 void dbr_repair_forget_leader(struct dbr_consensus *c);
 void dbr_repair_tell_term(const struct dbr_consensus *c, struct dbr_message *result);
 
-/* repair_refuse.c */
+/* repair/refuse.c */
 bool dbr_repair_refuses(struct dbr_consensus *c, const struct dbr_message *message);
 
 #endif

@@ -1,4 +1,4 @@
-#include "consensus/outbox.h"
+#include "consensus/messages/outbox.h"
 
 #include <string.h>
 

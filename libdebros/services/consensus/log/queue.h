@@ -6,7 +6,7 @@
 #include <stdbool.h>
 
 #include "base/buf.h"
-#include "consensus/entries.h"
+#include "consensus/log/entries.h"
 #include "consensus/log_op.h"
 
 struct dbr_log_item {

@@ -1,4 +1,4 @@
-#include "consensus/post.h"
+#include "consensus/messages/post.h"
 
 #include "base/failpoint.h"
 #include "consensus/internal.h"

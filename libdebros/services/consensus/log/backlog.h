@@ -2,8 +2,8 @@
  * entries are handed out only as fast as they are applied. The others wait on the disk,
  * and are read again if the cache has lost them. A follower whose backlog is long asks
  * its leader for a pause. */
-#ifndef DBR_CONSENSUS_BACKLOG_H
-#define DBR_CONSENSUS_BACKLOG_H
+#ifndef DBR_CONSENSUS_LOG_BACKLOG_H
+#define DBR_CONSENSUS_LOG_BACKLOG_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "consensus/backlog.h"
+#include "consensus/log/backlog.h"
 
 #include "base/check.h"
 #include "consensus/internal.h"

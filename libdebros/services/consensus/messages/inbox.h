@@ -1,13 +1,13 @@
 /* The way of a message to libraft: decoded, answered here, refused, kept for a while, or
  * delivered. */
-#ifndef DBR_CONSENSUS_INBOX_H
-#define DBR_CONSENSUS_INBOX_H
+#ifndef DBR_CONSENSUS_MESSAGES_INBOX_H
+#define DBR_CONSENSUS_MESSAGES_INBOX_H
 
 #include <stdbool.h>
 
 #include "base/bytes.h"
 #include "consensus/consensus.h"
-#include "consensus/message.h"
+#include "consensus/messages/message.h"
 
 /* A leader's snapshot that has been announced. Points into itself: never moved. */
 struct dbr_inbox_install {

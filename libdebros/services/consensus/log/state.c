@@ -1,7 +1,7 @@
-#include "consensus/log_state.h"
+#include "consensus/log/state.h"
 
 #include "consensus/configuration.h"
-#include "consensus/message.h"
+#include "consensus/messages/message.h"
 
 static const char no_memory[] = "memory is short";
 
