@@ -1,4 +1,4 @@
-#include "pubsub/batch.h"
+#include "pubsub/wire/batch.h"
 
 #include "crypto/hash.h"
 #include "mesh.h"

@@ -1,4 +1,4 @@
-#include "pubsub/message.h"
+#include "pubsub/wire/message.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 #include <stdio.h>
 
 #include "pubsub/internal.h"
-#include "pubsub/search.h"
+#include "pubsub/replay/search.h"
 #include "test.h"
 
 #define LIFE 77u

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "pubsub/message.h"
+#include "pubsub/wire/message.h"
 #include "runtime/seal_call.h"
 #include "seal/replay.h"
 

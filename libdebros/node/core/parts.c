@@ -35,7 +35,7 @@
 #include "membership/wall_clocks.h"
 #include "messaging/gossip_link.h"
 #include "messaging/pubsub_link.h"
-#include "pubsub/message.h"
+#include "pubsub/wire/message.h"
 #include "requests/result_cursor.h"
 #include "requests/rpc.h"
 #include "requests/rpc_frame.h"

@@ -4,8 +4,8 @@
 #ifndef DBR_PUBSUB_FOLLOW_H
 #define DBR_PUBSUB_FOLLOW_H
 
-#include "pubsub/batch.h"
 #include "pubsub/internal.h"
+#include "pubsub/wire/batch.h"
 
 /* Valid until another message is relayed. */
 struct dbr_follow {

@@ -1,11 +1,11 @@
 /* Passes each received frame to the part that handles its type. */
-#include "pubsub/batch.h"
 #include "pubsub/beats.h"
 #include "pubsub/follow.h"
-#include "pubsub/greeting.h"
 #include "pubsub/internal.h"
 #include "pubsub/rights.h"
 #include "pubsub/uplink.h"
+#include "pubsub/wire/batch.h"
+#include "pubsub/wire/greeting.h"
 
 static int recv_message(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                         struct dbr_pubsub_message *message, dbr_time now)

@@ -1,9 +1,9 @@
 /* What the swarm reports about a stream: it is open, has a frame, has room, is closed. */
 #include "base/alloc.h"
 #include "pubsub/beats.h"
-#include "pubsub/greeting.h"
 #include "pubsub/internal.h"
 #include "pubsub/uplink.h"
+#include "pubsub/wire/greeting.h"
 
 #define ARENA_CAP (4u << 20) /* memory for decoding the head of a frame */
 

@@ -14,7 +14,7 @@
  *   replay.c         collects recent messages from this node and from others
  *   posts.c          checks and numbers own messages
  *   relay.c          a message on its way: duplicates, gaps, subscriptions, peers
- *   replay_buffer.c  the messages that a replay has collected
+ *   replay/buffer.c  the messages that a replay has collected
  *   groups.c         queue groups
  *   presence.c       subscribers that announce themselves
  *   pump.c           sends the messages of the ring to the streams
@@ -31,12 +31,12 @@
 #include "base/hash.h"
 #include "base/ring.h"
 #include "base/series.h"
-#include "pubsub/batch.h"
 #include "pubsub/patterns.h"
 #include "pubsub/pubsub.h"
 #include "pubsub/recent.h"
 #include "pubsub/sequences.h"
 #include "pubsub/stats.h"
+#include "pubsub/wire/batch.h"
 
 #define DBR_PUBSUB_PAST_MAX 64u        /* streams that have ended and are remembered */
 #define DBR_PUBSUB_NO_SHARE                                                              \
@@ -386,7 +386,7 @@ void dbr_interest_tell_all(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *
 int dbr_interest_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                       const struct dbr_pubsub_frame *frame, dbr_time now);
 
-/* replay_buffer.c */
+/* replay/buffer.c */
 /* Adds a replay of the `last` messages; 0: as many as allowed. NULL: out of memory. */
 struct dbr_replay *dbr_replay_add(struct dbr_pubsub *pubsub, uint32_t last);
 /* The same for a subscription, if it wants recent messages. */

@@ -2,9 +2,9 @@
 
 #include "base/alloc.h"
 #include "pubsub/beats.h"
-#include "pubsub/greeting.h"
 #include "pubsub/internal.h"
 #include "pubsub/uplink.h"
+#include "pubsub/wire/greeting.h"
 
 #define EVENTS_MAX (1u << 20)
 

@@ -18,7 +18,7 @@
 #include "base/event.h"
 #include "base/logger.h"
 #include "base/rng.h"
-#include "pubsub/message.h"
+#include "pubsub/wire/message.h"
 
 struct dbr_pubsub;
 

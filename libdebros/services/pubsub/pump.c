@@ -1,7 +1,7 @@
 /* Sends the messages of the ring to the streams that want them. */
-#include "pubsub/batch.h"
 #include "pubsub/beats.h"
 #include "pubsub/internal.h"
+#include "pubsub/wire/batch.h"
 
 /* A hub itself sends its messages to all other hubs. A leaf has its own messages. */
 static bool is_for(const struct dbr_pubsub_stream *link,

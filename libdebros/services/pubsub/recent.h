@@ -5,7 +5,7 @@
 #define DBR_PUBSUB_RECENT_H
 
 #include "base/clock.h"
-#include "pubsub/message.h"
+#include "pubsub/wire/message.h"
 
 #define DBR_RECENT_BATCHED                                                               \
     2048u /* a larger payload takes longer to copy than a batch saves */

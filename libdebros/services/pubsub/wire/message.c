@@ -1,12 +1,12 @@
 /* Encodes and decodes messages. Most are MESSAGE or PUBLISH, for which protobuf-c takes
  * several times as long as the functions here. They write the same bytes, and leave
  * unusual messages to protobuf-c. */
-#include "pubsub/message.h"
+#include "pubsub/wire/message.h"
 
 #include "base/check.h"
 #include "base/proto_writer.h"
 #include "base/reader.h"
-#include "pubsub/message_pb.h"
+#include "pubsub/wire/message_pb.h"
 
 #define HEAD_MAX   DBR_PUBSUB_FRAME_MAX /* a list of topics has no payload, only a head */
 #define OWN_HEADER 128u                 /* bytes for the header reply-to */

@@ -1,6 +1,6 @@
 #include "base/check.h"
 #include "pubsub/internal.h"
-#include "pubsub/search.h"
+#include "pubsub/replay/search.h"
 
 #define PATIENCE_MS 1000 /* for the next message of a peer */
 #define TAIL_TIME UINT64_MAX /* tail announcements are sorted behind all messages */

@@ -1,4 +1,4 @@
-#include "pubsub/search.h"
+#include "pubsub/replay/search.h"
 
 /* A member sends the messages that it has published itself. Messages of a lost member are
  * sent by every member that has received them. */

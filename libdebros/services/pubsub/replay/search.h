@@ -1,6 +1,6 @@
 /* Searches the recent messages for a peer that asks for older ones. */
-#ifndef DBR_PUBSUB_SEARCH_H
-#define DBR_PUBSUB_SEARCH_H
+#ifndef DBR_PUBSUB_REPLAY_SEARCH_H
+#define DBR_PUBSUB_REPLAY_SEARCH_H
 
 #include "pubsub/internal.h"
 

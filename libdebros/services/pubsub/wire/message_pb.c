@@ -1,4 +1,4 @@
-#include "pubsub/message_pb.h"
+#include "pubsub/wire/message_pb.h"
 
 #include "base/proto.h"
 #include "pubsub.pb-c.h"

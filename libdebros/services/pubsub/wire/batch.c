@@ -1,4 +1,4 @@
-#include "pubsub/batch.h"
+#include "pubsub/wire/batch.h"
 
 #include "base/proto_writer.h"
 

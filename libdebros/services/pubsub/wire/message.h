@@ -1,6 +1,6 @@
 /* The messages of /debros/pubsub/1.0.0; pubsub.proto describes them. */
-#ifndef DBR_PUBSUB_MESSAGE_H
-#define DBR_PUBSUB_MESSAGE_H
+#ifndef DBR_PUBSUB_WIRE_MESSAGE_H
+#define DBR_PUBSUB_WIRE_MESSAGE_H
 
 #include "base/arena.h"
 #include "base/buf.h"

@@ -1,4 +1,4 @@
-#include "pubsub/greeting.h"
+#include "pubsub/wire/greeting.h"
 
 #include "pubsub/uplink.h"
 

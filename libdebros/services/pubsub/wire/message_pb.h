@@ -1,9 +1,9 @@
 /* Encodes and decodes the messages of pubsub.proto with protobuf-c. message.c handles
  * MESSAGE and PUBLISH itself. */
-#ifndef DBR_PUBSUB_MESSAGE_PB_H
-#define DBR_PUBSUB_MESSAGE_PB_H
+#ifndef DBR_PUBSUB_WIRE_MESSAGE_PB_H
+#define DBR_PUBSUB_WIRE_MESSAGE_PB_H
 
-#include "pubsub/message.h"
+#include "pubsub/wire/message.h"
 
 /* Appends the message without its payload. Returns 0 or ENOMEM. */
 int dbr_message_pb_write(struct dbr_buf *out, const struct dbr_pubsub_frame *frame);

@@ -1,7 +1,7 @@
 /* The HELLO of a stream: what each side is, and where it continues after earlier
  * streams. */
-#ifndef DBR_PUBSUB_GREETING_H
-#define DBR_PUBSUB_GREETING_H
+#ifndef DBR_PUBSUB_WIRE_GREETING_H
+#define DBR_PUBSUB_WIRE_GREETING_H
 
 #include "pubsub/internal.h"
 

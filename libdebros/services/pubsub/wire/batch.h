@@ -1,8 +1,8 @@
 /* Batches: small messages that follow each other on one topic share a frame (PubsubBatch
  * in pubsub.proto). No message waits for others: a batch has only what is in the ring
  * already. */
-#ifndef DBR_PUBSUB_BATCH_H
-#define DBR_PUBSUB_BATCH_H
+#ifndef DBR_PUBSUB_WIRE_BATCH_H
+#define DBR_PUBSUB_WIRE_BATCH_H
 
 #include "base/reader.h"
 #include "pubsub/recent.h"
