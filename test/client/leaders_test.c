@@ -8,8 +8,8 @@
 #include "client/client.h"
 #include "client/leaders.h"
 #include "sim/groups_cluster.h"
+#include "sql/activity/stats.h"
 #include "sql/internal.h"
-#include "sql/stats.h"
 
 #define MEMBERS 6
 

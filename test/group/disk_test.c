@@ -3,7 +3,7 @@
 
 #include "core/request.h"
 #include "group/internal.h"
-#include "sql/room.h"
+#include "sql/write/room.h"
 #include "store/internal.h"
 
 #define MIB ((uint64_t)1 << 20)

@@ -7,7 +7,7 @@
 
 #include "core/frame.h"
 #include "group/status.h"
-#include "sql/stats.h"
+#include "sql/activity/stats.h"
 
 #define QUIET_MS 1000
 #define LEARN_MS 40000 /* the faults have made the pauses between dials long */

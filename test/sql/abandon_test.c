@@ -1,6 +1,6 @@
 /* Writes that nobody waits for. The test is the applier, so that it decides how long a
  * job takes; test/process/abandon_test.py has the real threads. */
-#include "sql/abandon.h"
+#include "sql/write/abandon.h"
 
 #include "fixture.h"
 

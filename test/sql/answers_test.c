@@ -1,4 +1,4 @@
-#include "sql/answers.h"
+#include "sql/write/answers.h"
 
 #include "test.h"
 

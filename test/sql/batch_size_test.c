@@ -1,6 +1,6 @@
 #include "test.h"
 
-#include "sql/batch_size.h"
+#include "sql/write/batch_size.h"
 
 #define MAX 256u
 

@@ -1,10 +1,10 @@
 /* What `debros requests cancel` promises. The test decides how long the applier takes. */
-#include "sql/cancel.h"
+#include "sql/activity/cancel.h"
 
 #include "applier.h"
 #include "group/group.h"
 #include "sim/activity.h"
-#include "sql/describe.h"
+#include "sql/activity/describe.h"
 #include "sql/internal.h"
 #include "store/internal.h"
 

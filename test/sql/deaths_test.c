@@ -1,11 +1,11 @@
 /* Requests that could take one member after the other: also stuck.h and long_texts.h. */
-#include "sql/deaths.h"
+#include "sql/route/deaths.h"
 
 #include "applier.h"
 #include "group/status.h"
 #include "sim/activity.h"
 #include "sql/internal.h"
-#include "sql/stuck.h"
+#include "sql/write/stuck.h"
 
 #define WRITE "INSERT INTO t(id) VALUES(1)"
 

@@ -1,4 +1,4 @@
-#include "sql/delays.h"
+#include "sql/write/delays.h"
 
 #include "test.h"
 

@@ -8,8 +8,8 @@
 #include "group/group.h"
 #include "membership/membership.h"
 #include "sql/internal.h"
+#include "sql/route/upstream.h"
 #include "sql/sql.h"
-#include "sql/upstream.h"
 
 static struct fixture f;
 

@@ -1,7 +1,7 @@
 /* The long lane, with whole nodes in virtual time. Each look at the budget counts as a
  * millisecond, and the test decides when a writer thread is done. test/api/lanes_test.c
  * has the real threads. */
-#include "sql/lane.h"
+#include "sql/write/lane.h"
 
 #include <stdio.h>
 

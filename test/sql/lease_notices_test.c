@@ -3,7 +3,7 @@
 #include "group/group.h"
 #include "sim/transactions.h"
 #include "sql/internal.h"
-#include "sql/lease_notices.h"
+#include "sql/lease/notices.h"
 
 #define ADD "UPDATE counter SET n = n + 1"
 

@@ -3,7 +3,7 @@
 #include "group/group.h"
 #include "sim/transactions.h"
 #include "sql/internal.h"
-#include "sql/lease_times.h"
+#include "sql/lease/times.h"
 
 #define GET "SELECT n FROM counter"
 #define ADD "UPDATE counter SET n = n + 1"

@@ -1,5 +1,5 @@
 /* Pauses, heartbeats, keys and guests, in a simulated cluster. */
-#include "sql/lease_times.h"
+#include "sql/lease/times.h"
 
 #include "group/status.h"
 #include "requests/tx_steps.h"

@@ -6,7 +6,7 @@
 #include "sim/groups_cluster.h"
 #include "sim/transactions.h"
 #include "sql/internal.h"
-#include "sql/lease_times.h"
+#include "sql/lease/times.h"
 
 #define ADD     "UPDATE counter SET n = n + 1 RETURNING n"
 #define MEMBERS 5

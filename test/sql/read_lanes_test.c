@@ -1,5 +1,5 @@
 /* The lanes of reads, with readers that work in virtual time. */
-#include "sql/read_lanes.h"
+#include "sql/read/lanes.h"
 
 #include <stdio.h>
 

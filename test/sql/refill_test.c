@@ -1,5 +1,5 @@
 /* The indexes of another build, with whole nodes in virtual time. */
-#include "sql/refill.h"
+#include "sql/write/refill.h"
 
 #include "sim/transactions.h"
 #include "store/internal.h"

@@ -1,4 +1,4 @@
-#include "sql/room.h"
+#include "sql/write/room.h"
 
 #include "test.h"
 

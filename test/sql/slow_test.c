@@ -1,9 +1,9 @@
 /* Slow requests and refusals in the log, in the list, and in the health. */
-#include "sql/slow.h"
+#include "sql/activity/slow.h"
 
 #include "membership/health.h"
 #include "sim/activity.h"
-#include "sql/request_log.h"
+#include "sql/activity/request_log.h"
 
 static struct fixture f;
 static struct dbr_buf lines;

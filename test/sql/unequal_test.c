@@ -1,4 +1,4 @@
-#include "sql/unequal.h"
+#include "sql/write/unequal.h"
 
 #include "fixture.h"
 

@@ -1,4 +1,4 @@
-#include "sql/upstream.h"
+#include "sql/route/upstream.h"
 
 #include "client/client.h"
 #include "client/contacts.h"

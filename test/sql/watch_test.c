@@ -1,5 +1,5 @@
 /* The log of changes at one member: what it remembers, and what it has forgotten. */
-#include "sql/watch.h"
+#include "sql/read/watch.h"
 
 #include "fixture.h"
 

@@ -17,7 +17,7 @@
 #define DBR_LOG_LIMIT_TEXT  160u
 
 /* The lines of these modules always pass. Each change of rights must be in the log, and
- * requests have a limit for each tenant (sql/request_log.h). */
+ * requests have a limit for each tenant (sql/activity/request_log.h). */
 #define DBR_LOG_ACCESS   "access"
 #define DBR_LOG_REQUESTS "requests"
 

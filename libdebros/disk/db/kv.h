@@ -1,8 +1,8 @@
 /* The key-value store: a table in the namespace's own file, which SQL cannot touch.
  * Each operation (command/command.h) has a statement here.
  *
- * Keys expire by the cluster's clock (sql/expiry.c), which entries name: a key's row says
- * when, an index has those that do. The leader's entries remove them. */
+ * Keys expire by the cluster's clock (sql/write/expiry.c), which entries name: a key's
+ * row says when, an index has those that do. The leader's entries remove them. */
 #ifndef DBR_DB_KV_H
 #define DBR_DB_KV_H
 

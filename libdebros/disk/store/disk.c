@@ -125,7 +125,7 @@ static void count_databases(struct dbr_disk *disk, const struct dbr_store *store
     }
 }
 
-/* Ordinary writes stop at the reserve: sql/room.h. Deletions go on, and they need a
+/* Ordinary writes stop at the reserve: sql/write/room.h. Deletions go on, and they need a
  * journal. So a namespace can always have small temporary files. */
 static void share_room(const struct dbr_store *store)
 {

@@ -1,7 +1,7 @@
-/* The long lane of the store; sql/lane.h has the order of its steps. The statements of a
- * write do not need the index of their entry. So a writer thread runs them, and commits
- * them as a proposal without an index. The applier then adds the stamp: the row of the
- * request, and the index. `a` has the mode of execute.c in all functions. */
+/* The long lane of the store; sql/write/lane.h has the order of its steps. The statements
+ * of a write do not need the index of their entry. So a writer thread runs them, and
+ * commits them as a proposal without an index. The applier then adds the stamp: the row
+ * of the request, and the index. `a` has the mode of execute.c in all functions. */
 #ifndef DBR_STORE_LONG_WRITE_H
 #define DBR_STORE_LONG_WRITE_H
 

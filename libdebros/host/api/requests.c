@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "runtime/call.h"
-#include "sql/activity.h"
+#include "sql/activity/activity.h"
 
 static int submit(debros_node *node, debros_requests *req, debros_requests_cb cb,
                   enum dbr_request_type type)

@@ -5,7 +5,7 @@
 #include "command/change.h"
 #include "command/command.h"
 #include "runtime/handle.h"
-#include "sql/watch.h"
+#include "sql/read/watch.h"
 
 #define KEY_MAX    1024u
 #define DEFAULT_NS "default"

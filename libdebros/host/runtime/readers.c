@@ -6,7 +6,7 @@
 #include "driver/loop.h"
 #include "driver/thread.h"
 #include "driver/wake.h"
-#include "sql/read_lanes.h"
+#include "sql/read/lanes.h"
 
 #define US_PER_S  1000000u
 #define US_PER_MS 1000u

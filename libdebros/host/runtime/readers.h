@@ -1,4 +1,4 @@
-/* The threads that answer queries. sql/read_lanes.h decides what they run. The node
+/* The threads that answer queries. sql/read/lanes.h decides what they run. The node
  * thread calls all functions. */
 #ifndef DBR_RUNTIME_READERS_H
 #define DBR_RUNTIME_READERS_H

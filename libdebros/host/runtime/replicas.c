@@ -6,7 +6,7 @@
 #include "core/groups.h"
 #include "group/status.h"
 #include "runtime/node.h"
-#include "sql/moving.h"
+#include "sql/route/moving.h"
 #include "sql/sql.h"
 #include "store/usage.h"
 

@@ -24,7 +24,7 @@
 #include "runtime/rejoin.h"
 #include "runtime/replica_folders.h"
 #include "runtime/replicas.h"
-#include "sql/read_lanes.h"
+#include "sql/read/lanes.h"
 #include "store/disk.h"
 #include "store/usage.h"
 #include "tls/tls.h"

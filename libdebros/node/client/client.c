@@ -19,9 +19,9 @@
 #include "messaging/pubsub_link.h"
 #include "pubsub/pubsub.h"
 #include "requests/result_cursor.h"
-#include "sql/route_streams.h"
+#include "sql/route/streams.h"
+#include "sql/route/upstream.h"
 #include "sql/sql.h"
-#include "sql/upstream.h"
 #include "swarm/swarm.h"
 
 #define SUSPECT_MS   10000 /* a member that was too slow is not preferred for this time */

@@ -101,8 +101,8 @@ struct dbr_contact *dbr_contacts_best(const struct dbr_contacts *contacts,
 /* dbr_contacts_best() never takes a ready contact with a lower rank than another, also if
  * that one is a suspect. */
 int dbr_contact_rank(const struct dbr_contact *contact);
-/* The near member (sql/near.h): the first contact from the configuration that is ready
- * and can have a database. NULL: none. */
+/* The near member (sql/route/near.h): the first contact from the configuration that is
+ * ready and can have a database. NULL: none. */
 struct dbr_contact *dbr_contacts_near(const struct dbr_contacts *contacts);
 /* If all contacts from the configuration are idle: the one that can be dialed first. Else
  * NULL. */

@@ -5,7 +5,7 @@
 #include "core/frame.h"
 #include "group/group.h"
 #include "group/status.h"
-#include "sql/routes.h"
+#include "sql/route/routes.h"
 
 /* A program that ends sooner would only pay for the handshakes. */
 #define YOUNG_MS 1000U

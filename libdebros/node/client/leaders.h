@@ -1,6 +1,7 @@
-/* The members to which a client sends the requests of the groups above 0 (sql/routes.h).
- * It dials the leaders of the groups that it uses. For a group whose leader is not
- * connected it takes another replica, or any member, which forwards the requests. */
+/* The members to which a client sends the requests of the groups above 0
+ * (sql/route/routes.h). It dials the leaders of the groups that it uses. For a group
+ * whose leader is not connected it takes another replica, or any member, which forwards
+ * the requests. */
 #ifndef DBR_CLIENT_LEADERS_H
 #define DBR_CLIENT_LEADERS_H
 

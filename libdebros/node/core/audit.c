@@ -15,7 +15,7 @@
 #include "crypto/hash.h"
 #include "group/group.h"
 #include "multi/base58.h"
-#include "sql/request_log.h"
+#include "sql/activity/request_log.h"
 
 #define LINE_SIZE 400
 

@@ -1,5 +1,6 @@
 /* What the frame of the node counts for the metrics: the requests that are operations,
- * and the bytes of the sockets. sql/stats.h has the reads and writes of clients. */
+ * and the bytes of the sockets. sql/activity/stats.h has the reads and writes of
+ * clients. */
 #ifndef DBR_CORE_STATS_H
 #define DBR_CORE_STATS_H
 

@@ -11,7 +11,7 @@
 #include "directory/state.h"
 #include "group/group.h"
 #include "group/status.h"
-#include "sql/siblings.h"
+#include "sql/route/siblings.h"
 
 #define AGAIN_MS 50 /* after a step that has failed, or has found nothing new */
 

@@ -13,7 +13,7 @@
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/tenants.h"
-#include "sql/siblings.h"
+#include "sql/route/siblings.h"
 #include "sql/sql.h"
 
 #define TRUST_MS    30000 /* without an answer of the leader, then a probe looks for it */

@@ -1,7 +1,7 @@
 /* The groups in use that have no replica here. Each has a machine of sql/ without
- * consensus (sql/siblings.h), which sends its requests to a member with a replica. That
- * member passes them on to the leader, and names it in the answers, which saves this hop.
- * If no answers come, a probe gets past a member that is cut off.
+ * consensus (sql/route/siblings.h), which sends its requests to a member with a replica.
+ * That member passes them on to the leader, and names it in the answers, which saves this
+ * hop. If no answers come, a probe gets past a member that is cut off.
  *
  * A forwarder dials when it has a request. If it reaches no replica, the leader of group
  * 0 passes its requests on. An idle one has no stream, so its connection may close. */

@@ -16,7 +16,7 @@
 #include "directory/wishes.h"
 #include "group/group.h"
 #include "group/status.h"
-#include "sql/siblings.h"
+#include "sql/route/siblings.h"
 
 #define MODULE          "groups"
 #define WAIT_ELECTIONS  5 /* election timeouts, for group 0 */

@@ -7,8 +7,8 @@
 #include "group/internal.h"
 #include "group/quorum.h"
 #include "group/sqlite_builds.h"
-#include "sql/room.h"
 #include "sql/sql.h"
+#include "sql/write/room.h"
 #include "transfer/transfer.h"
 
 /* The place of the voter that should lead instead; n_servers: none. A full disk refuses

@@ -48,7 +48,7 @@ struct dbr_group_config {
     struct dbr_peer_id self;
     const char *agent;
     struct dbr_task *task;
-    struct dbr_sql *home; /* that of group 0 (sql/siblings.h); NULL in group 0 */
+    struct dbr_sql *home; /* that of group 0 (sql/route/siblings.h); NULL in group 0 */
     struct dbr_swarm *swarm;
     const struct dbr_members *members; /* of the cluster; NULL or empty: not known */
     struct {
@@ -98,7 +98,7 @@ struct dbr_sql *dbr_group_sql(struct dbr_group *group);
  * group forgets it when this node is in the group. */
 void dbr_group_set_gateway(struct dbr_group *group, const struct dbr_peer_id *peer,
                            bool votes);
-/* A client's member for reads that need no leader (sql/near.h). NULL: none. */
+/* A client's member for reads that need no leader (sql/route/near.h). NULL: none. */
 void dbr_group_set_near(struct dbr_group *group, const struct dbr_peer_id *peer,
                         bool votes);
 /* Other members say whether this node has lost its place, which its own log does not

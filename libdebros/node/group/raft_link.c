@@ -8,7 +8,7 @@
 #include "consensus/messages/pulse.h"
 #include "group/internal.h"
 #include "group/streams.h"
-#include "sql/progress.h"
+#include "sql/route/progress.h"
 #include "swarm/swarm.h"
 
 #define OVERDUE_SHARE 5U /* of the election timeout: two heartbeats */

@@ -6,7 +6,7 @@
 #include "group/internal.h"
 #include "group/quorum.h"
 #include "group/status.h"
-#include "sql/router.h"
+#include "sql/route/router.h"
 
 int dbr_sql_part_create(struct dbr_group *group)
 {

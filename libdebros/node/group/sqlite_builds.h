@@ -4,7 +4,7 @@
 #define DBR_GROUP_SQLITE_BUILDS_H
 
 #include "base/clock.h"
-#include "sql/unequal.h"
+#include "sql/write/unequal.h"
 
 struct dbr_consensus_status;
 struct dbr_group;

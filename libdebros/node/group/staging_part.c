@@ -2,7 +2,7 @@
 
 #include "group/internal.h"
 #include "group/streams.h"
-#include "sql/progress.h"
+#include "sql/route/progress.h"
 
 bool dbr_staging_part_has(void *group, uint64_t term, uint64_t number)
 {

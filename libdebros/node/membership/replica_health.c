@@ -9,7 +9,7 @@
 #include "core/groups.h"
 #include "membership/advertised.h"
 #include "sql/sql.h"
-#include "sql/stuck.h"
+#include "sql/write/stuck.h"
 
 #define WAIT_FOR_IT "wait before you stop another member"
 

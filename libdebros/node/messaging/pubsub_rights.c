@@ -8,7 +8,7 @@
 #include "membership/membership.h"
 #include "membership/tenants.h"
 #include "messaging/pubsub_link.h"
-#include "sql/request_log.h"
+#include "sql/activity/request_log.h"
 #include "sql/sql.h"
 
 #define PATIENCE_MS 2000 /* then the present table decides */

@@ -10,7 +10,7 @@
 #include "group/group.h"
 #include "membership/membership.h"
 #include "requests/survey.h"
-#include "sql/running.h"
+#include "sql/activity/running.h"
 
 #define TEXT_SIZE 400
 

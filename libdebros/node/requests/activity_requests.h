@@ -6,8 +6,8 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
-#include "sql/activity.h"
-#include "sql/cancel.h"
+#include "sql/activity/activity.h"
+#include "sql/activity/cancel.h"
 
 struct dbr_core;
 struct dbr_operation;

@@ -12,7 +12,7 @@
 #include "pubsub/stats.h"
 #include "requests/metrics.h"
 #include "requests/metrics_namespaces.h"
-#include "sql/stats.h"
+#include "sql/activity/stats.h"
 #include "swarm/swarm.h"
 
 struct dbr_metrics_replica {

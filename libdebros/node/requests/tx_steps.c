@@ -393,7 +393,8 @@ static void take_error(struct dbr_transaction *tx, struct dbr_sql_reply *reply)
         conflict(reply, tx->lease_lost, OTHER_RESULT);
         reply->failed = 0;
     }
-    /* From a member, ECANCELED is for the whole transaction: see sql/cancel.h. */
+    /* From a member, ECANCELED is for the whole transaction: see
+     * sql/activity/cancel.h. */
     bool is_canceled = reply->status == DEBROS_ECANCELED && reply->by.len > 0;
     bool ends = reply->status == DEBROS_ECONFLICT || is_canceled ||
                 has_lost_role(tx, reply) || is_too_old(reply);

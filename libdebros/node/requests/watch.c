@@ -1,8 +1,8 @@
 /* Watches on keys. A watch asks a replica, on this node or on a member, for the changes
  * after the position that it has reached; the replica waits until there are some, see
- * sql/watch.h. So any replica can answer the next request. A watch requests only as many
- * changes as its feed has room for: a slow reader misses intermediate states but never
- * the latest one.
+ * sql/read/watch.h. So any replica can answer the next request. A watch requests only as
+ * many changes as its feed has room for: a slow reader misses intermediate states but
+ * never the latest one.
  *
  * Each watch has its own copy of a value. So the watches of handles (debros_node_as)
  * share a pool of bytes. One that finds no room for a large change stays before it, and
@@ -34,8 +34,8 @@
 #include "group/group.h"
 #include "group/status.h"
 #include "requests/partitions.h"
+#include "sql/read/watch.h"
 #include "sql/sql.h"
-#include "sql/watch.h"
 
 #define WATCHES_MAX      4096u
 #define WAIT_MS          30000u /* for a change on this node */

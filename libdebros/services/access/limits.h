@@ -34,7 +34,7 @@ enum dbr_limit {
     DBR_LIMIT_CONNECTIONS,
     DBR_LIMIT_CODES,
     DBR_LIMIT_GRANTS,
-    DBR_LIMIT_PAUSE, /* of the holder of the lease, in ms: see sql/lease.h */
+    DBR_LIMIT_PAUSE, /* of the holder of the lease, in ms: see sql/lease/lease.h */
     DBR_LIMITS
 };
 

@@ -11,7 +11,7 @@
 #define DBR_SQL_MAX_PARAMS       32766u /* of one statement: SQLite's own limit */
 #define DBR_SQL_MAX_COLUMNS      2000u  /* of one result: SQLite's own limit */
 #define DBR_SQL_MAX_LEADER_ADDRS 8u     /* of one redirect */
-#define DBR_SQL_MAX_REPLICAS     7u     /* of one hint: see sql/route_hints.h */
+#define DBR_SQL_MAX_REPLICAS     7u     /* of one hint: see sql/route/hints.h */
 #define DBR_SQL_NO_STAMP         1u     /* only the group is known */
 
 /* Appends one transaction as the `transactions` field of an entry; an entry begins with
@@ -55,7 +55,7 @@ enum dbr_sql_frame_kind {
     DBR_SQL_FRAME_NOTICE
 };
 
-/* See sql/deaths.h. */
+/* See sql/route/deaths.h. */
 struct dbr_sql_losses {
     uint32_t n;
     uint32_t age_ms; /* these two are of the first one */
@@ -83,7 +83,7 @@ void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
                          uint32_t hops, const struct dbr_sql_read *read);
 /* The query `id` of the same stream is wanted no longer. */
 void dbr_sql_frame_cancel(struct dbr_buf *out, uint64_t id);
-/* The request `id` is not forgotten: see lease_notices.h. */
+/* The request `id` is not forgotten: see lease/notices.h. */
 void dbr_sql_frame_notice(struct dbr_buf *out, uint64_t id);
 /* Adds them to the request or notice in `out`. */
 void dbr_sql_frame_losses(struct dbr_buf *out, const struct dbr_sql_losses *losses);

@@ -54,7 +54,7 @@ enum dbr_command_type {
     DBR_CMD_KV_GET,
     DBR_CMD_KV_LIST,
     DBR_CMD_KV_MANY,
-    DBR_CMD_KV_WATCH, /* sql/watch.h */
+    DBR_CMD_KV_WATCH, /* sql/read/watch.h */
     DBR_CMD_KV_USAGE, /* bytes, tables and keys of the namespace */
     /* A reader uses these for a table of version 0.2, which has no deadlines. */
     DBR_CMD_KV_GET_PLAIN,

@@ -42,7 +42,7 @@ struct dbr_apply_outcome {
     struct dbr_sql_reply *reply; /* the receiver's */
 };
 
-/* The two lanes of writes: see store/budget.h and sql/lane.h. */
+/* The two lanes of writes: see store/budget.h and sql/write/lane.h. */
 #define DBR_LANE_BUDGET_MS 20u /* of one request on the applier */
 #define DBR_LANE_SHARE_MS  10u /* of one namespace in a batch */
 #define DBR_LANE_WRITERS   4u  /* threads of the long lane */
@@ -54,13 +54,14 @@ struct dbr_apply_request {
     struct dbr_excess excess; /* the applier's: it has passed one of them */
     const char *refusal; /* it does not run, and fails with this: a disk has no room */
     bool is_first;       /* no log can have a copy of it */
-    bool refills;        /* sql/refill.h */
+    bool refills;        /* sql/write/refill.h */
     bool awaits_refill;  /* out, with the next one: it needs that write first */
     bool is_long;        /* out: it needs the long lane */
     bool is_put_off;     /* out: it has not run, and needs the next batch */
     /* The one field that the node thread writes while the applier has the job. */
     atomic_bool is_abandoned;
-    /* The one that it reads: the statements run, and must end soon (sql/stuck.h). */
+    /* The one that it reads: the statements run, and must end soon
+     * (sql/write/stuck.h). */
     atomic_bool is_in_budget;
 };
 
@@ -115,7 +116,8 @@ struct dbr_unreadable_schemas {
     char why[DBR_UNREADABLE_WHY];  /* SQLite's words about it */
 };
 
-/* What the databases know of keys that expire, by the cluster's clock (sql/expiry.c). */
+/* What the databases know of keys that expire, by the cluster's clock
+ * (sql/write/expiry.c). */
 struct dbr_expiry {
     uint64_t clock_ms;             /* the newest that any of them was counted by */
     uint64_t due_ms;               /* when the first one ends; 0: none does */
@@ -222,7 +224,7 @@ struct dbr_apply_entry *dbr_apply_entry_create(uint64_t index, uint64_t term, bo
 
 /* ---- Readers: any number at a time ------------------------------------------- */
 
-/* Lets a read take turns with others (sql/read_lanes.h). */
+/* Lets a read take turns with others (sql/read/lanes.h). */
 struct dbr_query_lane {
     /* Called often while the statement runs, and may block. False: it must stop. */
     bool (*may_go_on)(void *data); /* NULL: always */

@@ -56,8 +56,8 @@ static inline bool dbr_sql_key_equal(const struct dbr_sql_key *a,
     return a->seq == b->seq && memcmp(a->client, b->client, sizeof(a->client)) == 0;
 }
 
-/* What a step of an interactive transaction says about the lease (sql/lease.h). It is a
- * field of the frame, which members before 0.8 ignore. */
+/* What a step of an interactive transaction says about the lease (sql/lease/lease.h). It
+ * is a field of the frame, which members before 0.8 ignore. */
 enum dbr_lease_wish {
     DBR_LEASE_NONE,
     DBR_LEASE_WANTED,
@@ -179,11 +179,11 @@ struct dbr_sql_read {
     uint64_t owner;           /* the same; see sql/owners.h */
     enum dbr_lease_wish lease;
     struct dbr_lease_scope scope;
-    uint64_t own_index; /* the last write of its client: see sql/own_writes.h */
+    uint64_t own_index; /* the last write of its client: see sql/route/own_writes.h */
     bool may_be_near; /* see near.h; it does not travel */
     uint32_t group;   /* 0: that of the namespace. Only members name one */
     uint32_t partitions; /* the count by which `ns` was chosen: sql/partition_check.h */
-    uint32_t stamp;      /* what its client knows of the group: see sql/route_hints.h */
+    uint32_t stamp;      /* what its client knows of the group: see sql/route/hints.h */
     uint64_t min_copied; /* SYNC: the group answers when it has copied this change */
 };
 
@@ -210,7 +210,7 @@ struct dbr_sql_reply {
     struct dbr_peer_id leader; /* a hint whom to ask instead (sql.proto); or none */
     const struct dbr_multiaddr *leader_addrs; /* with /p2p */
     size_t n_leader_addrs;
-    uint32_t stamp; /* 0: the next three say nothing. See sql/route_hints.h */
+    uint32_t stamp; /* 0: the next three say nothing. See sql/route/hints.h */
     uint32_t group;
     const struct dbr_peer_id *replicas;
     size_t n_replicas;

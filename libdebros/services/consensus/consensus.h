@@ -46,7 +46,7 @@ struct dbr_divergence {
     uint64_t index;
 };
 
-/* The disk of a server. Followers tell it with each answer; see sql/room.h. */
+/* The disk of a server. Followers tell it with each answer; see sql/write/room.h. */
 struct dbr_disk_room {
     uint64_t free_bytes;    /* with the log that is only retained */
     uint64_t owed_bytes;    /* of these, files will take so many without a new entry */

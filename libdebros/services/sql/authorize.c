@@ -7,7 +7,7 @@
 #include "crypto/hash.h"
 #include "sql/internal.h"
 #include "sql/partition_check.h"
-#include "sql/router.h"
+#include "sql/route/router.h"
 
 /* A backup shows the request keys of other clients. With such a key, a tenant could get
  * their saved answers, or make their next write look like a repeated one. */

@@ -4,8 +4,8 @@
 
 #include "access/partitions.h"
 #include "sql/internal.h"
-#include "sql/lease_notices.h"
-#include "sql/refill.h"
+#include "sql/lease/notices.h"
+#include "sql/write/refill.h"
 
 #define PENDING_OF(item) DBR_LIST_ENTRY(item, struct dbr_pending, batch)
 

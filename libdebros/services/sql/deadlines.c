@@ -2,8 +2,8 @@
 #include <stdio.h>
 
 #include "sql/internal.h"
-#include "sql/route_streams.h"
-#include "sql/upstream.h"
+#include "sql/route/streams.h"
+#include "sql/route/upstream.h"
 
 /* What happens next ends its wait, and no time does. */
 static bool waits_for_others(const struct dbr_sql *sql, const struct dbr_pending *p,

@@ -2,9 +2,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "sql/abandon.h"
 #include "sql/internal.h"
-#include "sql/route_hints.h"
+#include "sql/route/hints.h"
+#include "sql/write/abandon.h"
 
 /* Whoever still works on a request that has ended, here or elsewhere, is told. A write
  * that is in the log cannot be called back. */

@@ -43,7 +43,7 @@ struct dbr_group_load {
 
 /* See routes.h. */
 struct dbr_pending_route {
-    uint32_t stamp;                 /* also at a member: see route_hints.h */
+    uint32_t stamp;                 /* also at a member: see route/hints.h */
     bool is_near;                   /* it was last sent to `near` */
     struct dbr_routed_group *group; /* on whose route it was last sent; or NULL */
     struct dbr_routed_namespace *counted_in; /* a write that was sent; or NULL */
@@ -97,7 +97,7 @@ struct dbr_pending {
     uint32_t hops;
     enum dbr_stats_kind stats_kind; /* of a client's request; see stats.h */
     uint64_t began_us;              /* the same */
-    bool takes_notices;      /* remote: see lease_notices.h */
+    bool takes_notices;      /* remote: see lease/notices.h */
     struct dbr_lease *lease; /* that it waits for, goes ahead of, or holds; or NULL */
     int lease_lost;          /* why its transaction has lost the lease; 0: it has not */
     uint64_t after;          /* a read with the lease sees this entry, too */

@@ -4,10 +4,10 @@
 #include "base/check.h"
 #include "command/token.h"
 #include "sql/internal.h"
-#include "sql/abandon.h"
-#include "sql/lease_notices.h"
-#include "sql/router.h"
-#include "sql/upstream.h"
+#include "sql/write/abandon.h"
+#include "sql/lease/notices.h"
+#include "sql/route/router.h"
+#include "sql/route/upstream.h"
 
 static void limits_default(struct dbr_sql_limits *limits)
 {

@@ -21,8 +21,8 @@
 #include "command/types.h"
 #include "consensus/consensus.h"
 #include "multi/peer_id.h"
-#include "sql/room.h"
-#include "sql/unequal.h"
+#include "sql/write/room.h"
+#include "sql/write/unequal.h"
 #include "swarm/swarm.h"
 
 struct dbr_sql;

@@ -1,0 +1,47 @@
+#include "sql/route/long_texts.h"
+
+#include <string.h>
+
+#include "sql/internal.h"
+
+static bool has_long_text(const struct dbr_sql_transaction *transaction)
+{
+    for (size_t i = 0; i < transaction->n_statements; i++) {
+        if (strlen(transaction->statements[i].sql) > DBR_SQL_OLD_TEXT) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether it is `prefix` and a number of one digit below `digit`. */
+static bool is_below(const char *agent, const char *prefix, char digit)
+{
+    size_t len = strlen(prefix);
+    return strncmp(agent, prefix, len) == 0 && strspn(agent + len, "0123456789") == 1 &&
+           agent[len] < digit;
+}
+
+static bool is_old(const struct dbr_sql *sql, const struct dbr_peer_id *peer)
+{
+    struct dbr_peer_info info;
+    return dbr_swarm_peer_info(sql->config.swarm, peer, &info) && info.agent != NULL &&
+           (is_below(info.agent, "debros/0.", '9') ||
+            is_below(info.agent, "debros/0.9.", '5'));
+}
+
+bool dbr_long_texts_refuse(struct dbr_sql *sql, struct dbr_pending *p,
+                           const struct dbr_peer_id *peer, dbr_time now)
+{
+    if (!has_long_text(&p->transaction) || (peer != NULL && !is_old(sql, peer))) {
+        return false;
+    }
+    bool is_unknown = !p->is_query && (p->sent || p->transaction.is_repeated);
+    dbr_sql_fail_for(sql, p, now, is_unknown ? DEBROS_ETIMEDOUT : DEBROS_ELIMIT,
+                     is_unknown ? DEBROS_REASON_OUTCOME_UNKNOWN
+                                : DEBROS_REASON_OLD_VERSION,
+                     "a statement of more than 1 MiB needs libdebros 0.9.5 on all "
+                     "members: update them, or use parameters%s",
+                     is_unknown ? "; it was sent before, and may have happened" : "");
+    return true;
+}

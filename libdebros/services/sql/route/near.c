@@ -1,0 +1,70 @@
+#include "sql/route/near.h"
+
+#include "base/check.h"
+#include "sql/internal.h"
+
+void dbr_sql_set_near(struct dbr_sql *sql, const struct dbr_peer_id *peer, bool votes)
+{
+    struct dbr_peer_id next = peer != NULL ? *peer : (struct dbr_peer_id){0};
+    if (!dbr_peer_id_equal(&next, &sql->near.peer)) {
+        sql->near.peer = next;
+        sql->near.paused_until = 0;
+    }
+    sql->near.votes = votes;
+}
+
+bool dbr_sql_wants_near(const struct dbr_sql *sql)
+{
+    return sql->near.is_wanted;
+}
+
+bool dbr_near_ask(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    struct dbr_near *near = &sql->near;
+    if (!p->may_be_near) {
+        return false;
+    }
+    near->is_wanted = true;
+    if (dbr_routes_group(&sql->routes, p) != NULL) {
+        return false; /* that has its own near member */
+    }
+    p->route = (struct dbr_pending_route){0};
+    /* A voter would pass AUTO on to the leader. */
+    return !dbr_peer_id_is_none(&near->peer) && near->paused_until <= now &&
+           !(p->level == DEBROS_AUTO && near->votes) &&
+           !dbr_peer_id_equal(&near->peer, &sql->route_peer) &&
+           dbr_sql_send_directly(sql, p, &near->peer, now) == 0;
+}
+
+bool dbr_near_has(const struct dbr_sql *sql, const struct dbr_pending *p)
+{
+    return p->may_be_near && p->state == DBR_PENDING_FORWARDED &&
+           p->route.group == NULL && dbr_sql_direct_peer(sql, p->upstream) != NULL;
+}
+
+void dbr_near_pause(struct dbr_sql *sql, dbr_time now)
+{
+    sql->near.paused_until = dbr_time_add(now, DBR_NEAR_PAUSE_MS);
+}
+
+void dbr_near_take_back(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    dbr_assert(p->may_be_near && p->attempts > 0);
+    dbr_near_pause(sql, now);
+    p->may_be_near = false;
+    p->attempts--;
+    dbr_sql_wait(sql, p, now);
+}
+
+void dbr_near_stream_closed(struct dbr_sql *sql, uint64_t stream, dbr_time now)
+{
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    DBR_LIST_FOREACH(item, tmp, &sql->busy)
+    {
+        struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
+        if (p->state == DBR_PENDING_FORWARDED && p->upstream == stream) {
+            dbr_near_take_back(sql, p, now);
+        }
+    }
+}
