@@ -185,7 +185,7 @@ void tell_next_steps(const Args &args, const std::string &folder,
     }
 }
 
-// The years of services/cluster/leap.h.
+// The years of services/cluster/recovery/leap.h.
 void warn_of_clock()
 {
     constexpr std::int64_t first_s = 1735689600;

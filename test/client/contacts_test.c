@@ -1,6 +1,6 @@
 /* The members that a client knows, and how it chooses one. */
 #include "client/contacts.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "cluster/message.h"
 #include "crypto/keypair.h"
 #include "crypto/system.h"

@@ -1,7 +1,7 @@
 /* Group 2 has the voters a to e, with the replicas 1 to 5. The member f has none. */
-#include "cluster/census.h"
+#include "cluster/recovery/census.h"
 
-#include "cluster/heir_guard.h"
+#include "cluster/recovery/guard.h"
 #include "test.h"
 
 enum { A, B, C, D, E, F, N_MEMBERS };

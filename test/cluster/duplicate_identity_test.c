@@ -1,5 +1,5 @@
 /* Two processes with one key. */
-#include "cluster/duplicate_identity.h"
+#include "cluster/members/duplicate_identity.h"
 
 #include "test.h"
 

@@ -4,7 +4,7 @@
 
 #include "test.h"
 
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "crypto/system.h"
 
 static inline struct dbr_keypair fixture_key(uint8_t n)

@@ -1,4 +1,4 @@
-#include "cluster/leap.h"
+#include "cluster/recovery/leap.h"
 
 #include "test.h"
 

@@ -1,6 +1,6 @@
 #include "fixture.h"
 
-#include "cluster/member_list.h"
+#include "cluster/members/member_list.h"
 
 static void a_list_travels(void **state)
 {

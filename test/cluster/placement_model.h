@@ -3,8 +3,8 @@
 #ifndef DBR_TEST_CLUSTER_PLACEMENT_MODEL_H
 #define DBR_TEST_CLUSTER_PLACEMENT_MODEL_H
 
-#include "cluster/placement.h"
-#include "cluster/zones.h"
+#include "cluster/members/zones.h"
+#include "cluster/placement/placement.h"
 #include "zone_oracle.h"
 
 #define MODEL_MEMBERS 1024

@@ -1,7 +1,7 @@
 #include "fixture.h"
 
 #include "base/rng.h"
-#include "cluster/voters.h"
+#include "cluster/members/voters.h"
 #include "zone_oracle.h"
 
 /* Places and presence of members as letters: v s p - (voter, standby, spare, none),

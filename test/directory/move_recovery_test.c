@@ -2,7 +2,7 @@
  * nodes 0 to 2. sim/move_recovery_sim.c has larger clusters. */
 #include "shop.h"
 
-#include "cluster/ns_move.h"
+#include "cluster/moves/ns_move.h"
 #include "directory/questions.h"
 #include "runtime/replica_folders.h"
 #include "sample.h"

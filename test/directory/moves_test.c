@@ -1,7 +1,7 @@
 /* `ns move` in a simulated cluster: the steps, and what requests see of them. */
 #include "shop.h"
 
-#include "cluster/ns_move.h"
+#include "cluster/moves/ns_move.h"
 #include "command/command.h"
 #include "core/replicas.h"
 #include "sample.h"

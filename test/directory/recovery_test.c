@@ -3,9 +3,9 @@
 #include "shop.h"
 
 #include "cluster/groups.h"
-#include "cluster/ns_move.h"
-#include "cluster/placement.h"
-#include "cluster/recovery.h"
+#include "cluster/moves/ns_move.h"
+#include "cluster/placement/placement.h"
+#include "cluster/recovery/recovery.h"
 #include "directory/questions.h"
 #include "sample.h"
 #include "sim/disaster.h"

@@ -1,7 +1,7 @@
 /* Names and zones in simulated clusters. cluster/ has the tests of the rules. */
 #include "shop.h"
 
-#include "cluster/member_list.h"
+#include "cluster/members/member_list.h"
 #include "cluster/server_id.h"
 #include "group/status.h"
 #include "group/voters.h"

@@ -2,7 +2,7 @@
 
 #include "fixture.h"
 
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "consensus/consensus.h"
 #include "core/frame.h"
 #include "core/wake.h"

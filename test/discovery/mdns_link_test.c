@@ -2,7 +2,7 @@
  * simulates. */
 #include "fixture.h"
 
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "core/frame.h"
 #include "core/request.h"
 #include "discovery/mdns_link.h"

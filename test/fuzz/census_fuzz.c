@@ -1,8 +1,8 @@
 /* A report of another member, and all that is made of it. */
 #include "base/check.h"
-#include "cluster/census.h"
-#include "cluster/census_codec.h"
-#include "cluster/heir_guard.h"
+#include "cluster/recovery/census.h"
+#include "cluster/recovery/census_codec.h"
+#include "cluster/recovery/guard.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

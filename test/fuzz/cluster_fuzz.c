@@ -3,10 +3,10 @@
 #include "base/alloc.h"
 #include "cluster/invite.h"
 #include "cluster/clocks.h"
-#include "cluster/http_url.h"
-#include "cluster/member_list.h"
+#include "cluster/members/http_url.h"
+#include "cluster/members/member_list.h"
 #include "cluster/message.h"
-#include "cluster/obstacles.h"
+#include "cluster/members/obstacles.h"
 #include "fuzz.h"
 
 #define ARENA_CAP (16u << 20)

@@ -6,7 +6,7 @@
 #include "base/reader.h"
 #include "cluster/copy.h"
 #include "cluster/directory.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "fuzz.h"
 #include "runtime/ns_info.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/reader.h"
-#include "cluster/report.h"
+#include "cluster/recovery/report.h"
 #include "fuzz.h"
 
 #define COLUMNS   3

@@ -1,6 +1,6 @@
 #include "fixture.h"
 
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "core/frame.h"
 #include "membership/advertised.h"
 #include "membership/membership.h"

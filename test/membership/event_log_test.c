@@ -2,7 +2,7 @@
 
 #include "fixture.h"
 
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "core/frame.h"
 #include "core/request.h"
 #include "group/group.h"

@@ -7,7 +7,7 @@
 #include "core/frame.h"
 #include "core/request.h"
 #include "group/status.h"
-#include "cluster/member_list.h"
+#include "cluster/members/member_list.h"
 #include "requests/cluster_requests.h"
 #include "swarm/swarm.h"
 

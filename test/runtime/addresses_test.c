@@ -1,7 +1,7 @@
 #include "runtime/addresses.h"
 
 #include "api/harness.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "core/frame.h"
 #include "runtime/node.h"
 #include "swarm/internal.h"

@@ -1,6 +1,6 @@
 /* `cluster recover` in folders whose last change is not in order. */
 #include "api/recover.h"
-#include "cluster/leap.h"
+#include "cluster/recovery/leap.h"
 #include "lib/look.h"
 #include "runtime/cluster_file.h"
 #include "runtime/heir_log.h"

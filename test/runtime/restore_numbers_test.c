@@ -1,6 +1,6 @@
 #include "api/restore_numbers.h"
 
-#include "cluster/leap.h"
+#include "cluster/recovery/leap.h"
 #include "test.h"
 
 #define NOW_MS    INT64_C(1800000000000)

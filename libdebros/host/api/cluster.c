@@ -1,7 +1,7 @@
 /* Calls about the members of the cluster: each checks its arguments and submits a
  * call. */
 #include "base/check.h"
-#include "cluster/member_list.h"
+#include "cluster/members/member_list.h"
 #include "runtime/handle.h"
 
 static int submit(debros_node *node, debros_cluster *req, debros_cluster_cb cb,

@@ -5,7 +5,7 @@
 
 #include "base/detail.h"
 #include "base/failpoint.h"
-#include "cluster/leap.h"
+#include "cluster/recovery/leap.h"
 #include "crypto/system.h"
 #include "driver/loop.h"
 #include "runtime/cluster_file.h"

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/secret/secret.h"
 #include "cluster/invite.h"
-#include "cluster/ns_move.h"
+#include "cluster/moves/ns_move.h"
 #include "cluster/tenancy.h"
 #include "core/request_kinds.h"
 #include "crypto/hash.h"

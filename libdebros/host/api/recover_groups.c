@@ -5,7 +5,7 @@
 
 #include "base/detail.h"
 #include "cluster/groups.h"
-#include "cluster/recovery.h"
+#include "cluster/recovery/recovery.h"
 #include "command/codec.h"
 #include "runtime/replica_folders.h"
 #include "runtime/replica_storage.h"

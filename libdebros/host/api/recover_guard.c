@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "base/detail.h"
-#include "cluster/census.h"
-#include "cluster/heir_guard.h"
+#include "cluster/recovery/census.h"
+#include "cluster/recovery/guard.h"
 #include "multi/multiaddr.h"
 
 #define PING_MS    2000

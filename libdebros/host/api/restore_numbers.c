@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "cluster/leap.h"
+#include "cluster/recovery/leap.h"
 #include "command/command.h"
 #include "runtime/cluster_file.h"
 #include "runtime/rejoin.h"

@@ -1,6 +1,6 @@
 /* Whether versions and lock numbers go on rising after a restore. The namespace has given
  * out more of them after its backup, so a higher index alone proves nothing. The log must
- * also be the same one, or have leapt since (cluster/leap.h). */
+ * also be the same one, or have leapt since (cluster/recovery/leap.h). */
 #ifndef DBR_API_RESTORE_NUMBERS_H
 #define DBR_API_RESTORE_NUMBERS_H
 

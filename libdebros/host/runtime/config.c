@@ -7,8 +7,8 @@
 
 #include "base/detail.h"
 #include "cluster/invite.h"
-#include "cluster/members.h"
-#include "cluster/http_url.h"
+#include "cluster/members/members.h"
+#include "cluster/members/http_url.h"
 #include "core/core.h"
 #include "transfer/message.h"
 #include "tls/tls.h"

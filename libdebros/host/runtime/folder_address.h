@@ -5,7 +5,7 @@
 #define DBR_RUNTIME_FOLDER_ADDRESS_H
 
 #include "base/buf.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "files/fs.h"
 
 #define DBR_FOLDER_OWN_FILE     "peer.info"

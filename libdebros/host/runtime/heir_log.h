@@ -1,5 +1,5 @@
-/* Makes the log of a replica that of an heir's founder (cluster/recovery.h). All its
- * entries count as committed. The log then begins far behind them: versions and lock
+/* Makes the log of a replica that of an heir's founder (cluster/recovery/recovery.h). All
+ * its entries count as committed. The log then begins far behind them: versions and lock
  * numbers are indexes, and the lost replicas may have given out more of them. */
 #ifndef DBR_RUNTIME_HEIR_LOG_H
 #define DBR_RUNTIME_HEIR_LOG_H

@@ -1,7 +1,7 @@
 #include "runtime/log_leap.h"
 
 #include "base/detail.h"
-#include "cluster/leap.h"
+#include "cluster/recovery/leap.h"
 #include "runtime/storage.h"
 
 #define READ_BYTES    (4U << 20)

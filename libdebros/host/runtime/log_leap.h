@@ -1,4 +1,4 @@
-/* Lets the log of a replica that does not run leap (cluster/leap.h). */
+/* Lets the log of a replica that does not run leap (cluster/recovery/leap.h). */
 #ifndef DBR_RUNTIME_LOG_LEAP_H
 #define DBR_RUNTIME_LOG_LEAP_H
 

@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "base/rng.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "cluster/message.h"
 
 #define DBR_CONTACTS_MAX  192 /* those that a member lists, and leaders of groups */

@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/rng.h"
 #include "cluster/commands.h"
-#include "cluster/recovery.h"
+#include "cluster/recovery/recovery.h"
 #include "cluster/server_id.h"
 #include "command/codec.h"
 #include "command/types.h"

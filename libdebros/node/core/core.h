@@ -109,8 +109,8 @@ struct dbr_core_config {
     const struct dbr_heir_wish *wishes; /* from the same folder; borrowed for create */
     size_t n_wishes;
     const char *data_dir; /* MEMBER: for debros_survey_member; borrowed, may be NULL */
-    const char *http_url; /* MEMBER: cluster/http_url.h; borrowed; NULL: none */
-    const char *name;     /* MEMBER: cluster/names.h; the same */
+    const char *http_url; /* MEMBER: cluster/members/http_url.h; borrowed; NULL: none */
+    const char *name;     /* MEMBER: cluster/members/names.h; the same */
     const char *zone;
     const char *agent; /* the agent string for identify; NULL: this version of
                           libdebros */

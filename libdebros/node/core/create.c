@@ -7,7 +7,7 @@
 #include "base/ring.h"
 #include "client/client.h"
 #include "cluster/invite.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "cluster/server_id.h"
 #include "core/frame.h"
 #include "core/group_table.h"

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "base/arena.h"
-#include "cluster/recovery.h"
+#include "cluster/recovery/recovery.h"
 #include "command/job.h"
 #include "consensus/log_op.h"
 #include "core/replicas.h"

@@ -48,7 +48,7 @@ struct dbr_replica_seed {
 struct dbr_heir_wish {
     uint32_t group;
     bool is_empty;
-    bool may_lose_writes; /* see cluster/heir_guard.h */
+    bool may_lose_writes; /* see cluster/recovery/guard.h */
     uint64_t replica; /* the folder that the operator has named; 0: the one that runs */
     int64_t wall_ms;  /* when it was made; 0: it does not grow old */
 };
@@ -75,9 +75,9 @@ int dbr_replicas_create(struct dbr_core *core, uint32_t group, uint64_t number,
 int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
                       const struct dbr_commands *first,
                       const struct dbr_replica_seed *seed, dbr_time now);
-/* The same for the founder of an heir (cluster/recovery.h). It takes the folder of the
- * replica `from`; with 0 it begins empty. EBUSY also while that one has not stopped.
- * `home_index` is one of group 0. */
+/* The same for the founder of an heir (cluster/recovery/recovery.h). It takes the folder
+ * of the replica `from`; with 0 it begins empty. EBUSY also while that one has not
+ * stopped. `home_index` is one of group 0. */
 int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
                          uint64_t from, uint64_t home_index, dbr_time now);
 /* Both do nothing if the replica is unknown, or that far already. Its group ends in the

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "cluster/copy.h"
 #include "cluster/groups.h"
-#include "cluster/placement_rows.h"
+#include "cluster/placement/rows.h"
 #include "core/frame.h"
 #include "core/groups.h"
 #include "directory/questions.h"

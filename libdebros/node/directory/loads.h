@@ -1,8 +1,8 @@
 /* How many namespaces each group has, by this member's access table.
  *
  * Up to 0.9.5, each namespace keeps files open. Such a member with a low limit says how
- * many it can hold, as a mark in the table of members (cluster/members.h). New namespaces
- * and replicas keep within this number. */
+ * many it can hold, as a mark in the table of members (cluster/members/members.h). New
+ * namespaces and replicas keep within this number. */
 #ifndef DBR_DIRECTORY_LOADS_H
 #define DBR_DIRECTORY_LOADS_H
 

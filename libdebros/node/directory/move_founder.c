@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/reader.h"
 #include "cluster/copy.h"
-#include "cluster/recovery.h"
+#include "cluster/recovery/recovery.h"
 #include "core/frame.h"
 #include "core/groups.h"
 #include "core/replicas.h"

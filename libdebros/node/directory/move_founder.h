@@ -1,7 +1,7 @@
-/* What a member does for its seat in the target of a move (cluster/ns_move.h). Each one
- * checks the room on its disk. The founder measures the files, has the source hold their
- * writes, copies them, and begins its replica with them. It gives up after a stall, or if
- * a file is damaged. */
+/* What a member does for its seat in the target of a move (cluster/moves/ns_move.h). Each
+ * one checks the room on its disk. The founder measures the files, has the source hold
+ * their writes, copies them, and begins its replica with them. It gives up after a stall,
+ * or if a file is damaged. */
 #ifndef DBR_DIRECTORY_MOVE_FOUNDER_H
 #define DBR_DIRECTORY_MOVE_FOUNDER_H
 

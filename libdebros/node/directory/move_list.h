@@ -1,9 +1,9 @@
-/* The moves of namespaces (cluster/ns_move.h) in which this member has a part: as the
- * leader of group 0 (move_steps.h), or with a seat in a target (move_founder.h). */
+/* The moves of namespaces (cluster/moves/ns_move.h) in which this member has a part: as
+ * the leader of group 0 (move_steps.h), or with a seat in a target (move_founder.h). */
 #ifndef DBR_DIRECTORY_MOVE_LIST_H
 #define DBR_DIRECTORY_MOVE_LIST_H
 
-#include "cluster/mover.h"
+#include "cluster/moves/mover.h"
 
 struct dbr_core;
 

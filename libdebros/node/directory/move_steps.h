@@ -1,4 +1,4 @@
-/* The leader of group 0 makes the steps that cluster/mover.h decides. */
+/* The leader of group 0 makes the steps that cluster/moves/mover.h decides. */
 #ifndef DBR_DIRECTORY_MOVE_STEPS_H
 #define DBR_DIRECTORY_MOVE_STEPS_H
 

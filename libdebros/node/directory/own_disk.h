@@ -1,6 +1,6 @@
 /* What a member of a cluster with groups says of its disk, as marks in the table of
- * members (cluster/members.h). Placement gives a full one no replica, and a slow one no
- * leader. A mark ends late, so that a disk at its limit makes few entries. */
+ * members (cluster/members/members.h). Placement gives a full one no replica, and a slow
+ * one no leader. A mark ends late, so that a disk at its limit makes few entries. */
 #ifndef DBR_DIRECTORY_OWN_DISK_H
 #define DBR_DIRECTORY_OWN_DISK_H
 

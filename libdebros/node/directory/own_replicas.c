@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "cluster/copy.h"
 #include "cluster/groups.h"
-#include "cluster/leap.h"
+#include "cluster/recovery/leap.h"
 #include "core/frame.h"
 #include "core/groups.h"
 #include "core/replicas.h"

@@ -4,10 +4,10 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "cluster/names.h"
-#include "cluster/placement_rows.h"
+#include "cluster/members/names.h"
+#include "cluster/members/zones.h"
+#include "cluster/placement/rows.h"
 #include "cluster/server_id.h"
-#include "cluster/zones.h"
 #include "core/frame.h"
 #include "directory/questions.h"
 #include "directory/state.h"

@@ -1,9 +1,9 @@
-/* The leader of group 0 shows the members to cluster/placement.h, and commits its
- * steps. */
+/* The leader of group 0 shows the members to cluster/placement/placement.h, and commits
+ * its steps. */
 #ifndef DBR_DIRECTORY_PLACER_H
 #define DBR_DIRECTORY_PLACER_H
 
-#include "cluster/placement.h"
+#include "cluster/placement/placement.h"
 
 struct dbr_core;
 

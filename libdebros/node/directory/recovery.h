@@ -1,4 +1,4 @@
-/* A member's part in the recoveries of cluster/recovery.h.
+/* A member's part in the recoveries of cluster/recovery/recovery.h.
  *
  * - After its start, its replicas take no request until group 0 has said that their
  *   groups have no heir. If it is silent, they go on after a few election timeouts.

@@ -1,9 +1,11 @@
-/* The heirs (cluster/recovery.h) that `debros cluster recover` has wished in the folder.
+/* The heirs (cluster/recovery/recovery.h) that `debros cluster recover` has wished in the
+ * folder.
  *
  * An heir loses the writes that its founder lacks. So the member asks for one only at the
  * end of some election timeouts in which group 0 has answered all the time, and the lost
  * group has not. A wish ends when that group answers, and when it is too old. At last the
- * member asks all others for their replicas, and cluster/heir_guard.h can end it too. */
+ * member asks all others for their replicas, and cluster/recovery/guard.h can end it
+ * too. */
 #ifndef DBR_DIRECTORY_WISHES_H
 #define DBR_DIRECTORY_WISHES_H
 

@@ -4,7 +4,7 @@
 #ifndef DBR_DISCOVERY_HUBS_H
 #define DBR_DISCOVERY_HUBS_H
 
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 
 struct dbr_core;
 

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "base/schedule.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "command/job.h"
 #include "consensus/consensus.h"
 #include "sql/sql.h"

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "consensus/consensus.h"
 #include "group/internal.h"
 #include "group/raft_link.h"

@@ -3,7 +3,7 @@
 #include "base/alloc.h"
 #include "base/failpoint.h"
 #include "base/hash.h"
-#include "cluster/duplicate_identity.h"
+#include "cluster/members/duplicate_identity.h"
 #include "consensus/consensus.h"
 #include "consensus/messages/pulse.h"
 #include "group/internal.h"

@@ -12,7 +12,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/hash.h"
-#include "cluster/duplicate_identity.h"
+#include "cluster/members/duplicate_identity.h"
 #include "multi/peer_id.h"
 
 struct dbr_group;

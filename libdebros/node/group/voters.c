@@ -1,13 +1,13 @@
-/* The leader assigns the roles in the Raft group. cluster/voters.h decides, from the
- * table of members and the time since each was heard. */
+/* The leader assigns the roles in the Raft group. cluster/members/voters.h decides, from
+ * the table of members and the time since each was heard. */
 #include "group/voters.h"
 
 #include "base/alloc.h"
 #include "base/failpoint.h"
-#include "cluster/names.h"
+#include "cluster/members/names.h"
+#include "cluster/members/voters.h"
+#include "cluster/members/zones.h"
 #include "cluster/server_id.h"
-#include "cluster/voters.h"
-#include "cluster/zones.h"
 #include "consensus/consensus.h"
 #include "group/applier.h"
 #include "group/feature_level.h"

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "base/clock.h"
-#include "cluster/voters.h"
+#include "cluster/members/voters.h"
 
 /* The number of entries that a standby may lack and still become a voter at once. */
 #define DBR_VOTERS_LAG_MAX 1000

@@ -4,8 +4,8 @@
 
 #include "base/failpoint.h"
 #include "cluster/commands.h"
-#include "cluster/duplicate_identity.h"
-#include "cluster/members.h"
+#include "cluster/members/duplicate_identity.h"
+#include "cluster/members/members.h"
 #include "core/frame.h"
 #include "core/operations.h"
 #include "group/status.h"

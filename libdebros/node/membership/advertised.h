@@ -7,7 +7,7 @@
 #include <stddef.h>
 
 #include "base/clock.h"
-#include "cluster/duplicate_identity.h"
+#include "cluster/members/duplicate_identity.h"
 #include "membership/reach.h"
 
 struct dbr_core;

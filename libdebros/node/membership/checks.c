@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "cluster/names.h"
+#include "cluster/members/names.h"
 #include "core/frame.h"
 #include "membership/membership.h"
 #include "base/text.h"

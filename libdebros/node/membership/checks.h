@@ -4,7 +4,7 @@
 
 #include "base/arena.h"
 #include "base/logger.h"
-#include "cluster/name_text.h"
+#include "cluster/members/name_text.h"
 #include "consensus/consensus.h"
 #include "group/status.h"
 #include "membership/health.h"

@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/failpoint.h"
 #include "base/hash.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "cluster/message.h"
 #include "cluster/server_id.h"
 #include "command/types.h"

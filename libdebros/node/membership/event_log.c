@@ -2,7 +2,7 @@
  * event of the cluster, none for requests. */
 #include "membership/event_log.h"
 
-#include "cluster/names.h"
+#include "cluster/members/names.h"
 #include "cluster/server_id.h"
 #include "consensus/consensus.h"
 #include "core/frame.h"

@@ -7,7 +7,7 @@
 #include "base/hash.h"
 #include "cluster/commands.h"
 #include "cluster/invite.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "cluster/message.h"
 #include "cluster/tenancy.h"
 #include "command/types.h"

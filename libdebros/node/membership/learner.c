@@ -9,8 +9,8 @@
 #include "membership/learner.h"
 
 #include "base/failpoint.h"
+#include "cluster/members/zones.h"
 #include "cluster/message.h"
-#include "cluster/zones.h"
 #include "consensus/consensus.h"
 #include "core/frame.h"
 #include "core/parts.h"

@@ -3,7 +3,7 @@
 #include "membership/membership.h"
 
 #include "base/failpoint.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "cluster/server_id.h"
 #include "command/types.h"
 #include "consensus/consensus.h"

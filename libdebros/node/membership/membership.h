@@ -6,7 +6,7 @@
 #include <stdbool.h>
 
 #include "base/clock.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "membership/removed_voters.h"
 
 struct dbr_core;

@@ -4,7 +4,7 @@
 #include "membership/other_clusters.h"
 
 #include "base/failpoint.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "cluster/message.h"
 #include "core/frame.h"
 #include "core/operations.h"

@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "cluster/server_id.h"
 #include "core/frame.h"
 #include "group/quorum.h"

@@ -4,7 +4,7 @@
 #define DBR_MEMBERSHIP_REACH_H
 
 #include "base/clock.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 
 /* A worse state counts when it has lasted so long, and a better one. */
 #define DBR_REACH_WORSE_MS  10000U

@@ -4,7 +4,7 @@
 
 #include "access/partitions.h"
 #include "base/check.h"
-#include "cluster/duplicate_identity.h"
+#include "cluster/members/duplicate_identity.h"
 #include "core/frame.h"
 #include "core/groups.h"
 #include "membership/advertised.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
-#include "cluster/zones.h"
+#include "cluster/members/zones.h"
 #include "core/frame.h"
 #include "directory/state.h"
 #include "membership/checks.h"

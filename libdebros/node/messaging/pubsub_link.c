@@ -8,7 +8,7 @@
 #include "base/hash.h"
 #include "client/client.h"
 #include "client/contacts.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "core/effects.h"
 #include "core/frame.h"
 #include "core/operations.h"

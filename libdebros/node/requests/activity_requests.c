@@ -6,7 +6,7 @@
 #include "core/operations.h"
 #include "core/request.h"
 #include "cluster/message.h"
-#include "cluster/names.h"
+#include "cluster/members/names.h"
 #include "group/group.h"
 #include "membership/membership.h"
 #include "requests/survey.h"

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/detail.h"
-#include "cluster/obstacles.h"
+#include "cluster/members/obstacles.h"
 #include "core/frame.h"
 #include "directory/move_list.h"
 #include "directory/placer.h"

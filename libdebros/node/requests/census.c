@@ -1,8 +1,8 @@
 #include "requests/census.h"
 
 #include "base/alloc.h"
-#include "cluster/census_codec.h"
 #include "cluster/message.h"
+#include "cluster/recovery/census_codec.h"
 #include "core/frame.h"
 #include "core/request.h"
 #include "directory/questions.h"

@@ -1,5 +1,6 @@
-/* debros_cluster_survey(): asks all members for their reports (cluster/census.h). It
- * needs no leader. The question is the same call, with a payload. */
+/* debros_cluster_survey(): asks all members for their reports
+ * (cluster/recovery/census.h). It needs no leader. The question is the same call, with a
+ * payload. */
 #ifndef DBR_REQUESTS_CENSUS_H
 #define DBR_REQUESTS_CENSUS_H
 

@@ -1,8 +1,8 @@
-/* What this member knows by itself, for cluster/census.h. */
+/* What this member knows by itself, for cluster/recovery/census.h. */
 #ifndef DBR_REQUESTS_CENSUS_FACTS_H
 #define DBR_REQUESTS_CENSUS_FACTS_H
 
-#include "cluster/census.h"
+#include "cluster/recovery/census.h"
 
 #define DBR_CENSUS_NAMES 5U /* of the namespaces of a group */
 

@@ -4,8 +4,8 @@
 
 #include "base/detail.h"
 #include "base/hash.h"
-#include "cluster/member_list.h"
-#include "cluster/names.h"
+#include "cluster/members/member_list.h"
+#include "cluster/members/names.h"
 #include "cluster/server_id.h"
 #include "consensus/consensus.h"
 #include "core/frame.h"

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "cluster/groups.h"
-#include "cluster/ns_move.h"
+#include "cluster/moves/ns_move.h"
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"

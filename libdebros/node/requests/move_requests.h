@@ -1,5 +1,5 @@
-/* The requests that move namespaces to a new group (cluster/ns_move.h). `subject` has the
- * names, with a space between two. */
+/* The requests that move namespaces to a new group (cluster/moves/ns_move.h). `subject`
+ * has the names, with a space between two. */
 #ifndef DBR_REQUESTS_MOVE_REQUESTS_H
 #define DBR_REQUESTS_MOVE_REQUESTS_H
 

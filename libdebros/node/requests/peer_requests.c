@@ -4,7 +4,7 @@
 
 #include "base/detail.h"
 #include "base/hash.h"
-#include "cluster/names.h"
+#include "cluster/members/names.h"
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"

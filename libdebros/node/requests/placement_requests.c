@@ -4,8 +4,8 @@
 
 #include "base/detail.h"
 #include "cluster/group_end.h"
-#include "cluster/names.h"
-#include "cluster/placement_rows.h"
+#include "cluster/members/names.h"
+#include "cluster/placement/rows.h"
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"

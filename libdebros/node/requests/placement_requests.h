@@ -1,4 +1,4 @@
-/* What an operator tells placement (cluster/placement.h). */
+/* What an operator tells placement (cluster/placement/placement.h). */
 #ifndef DBR_REQUESTS_PLACEMENT_REQUESTS_H
 #define DBR_REQUESTS_PLACEMENT_REQUESTS_H
 

@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/detail.h"
 #include "cluster/group_end.h"
-#include "cluster/names.h"
+#include "cluster/members/names.h"
 #include "cluster/server_id.h"
 #include "core/frame.h"
 #include "core/operations.h"

@@ -2,7 +2,7 @@
 
 #include "base/detail.h"
 #include "base/reader.h"
-#include "cluster/removals.h"
+#include "cluster/members/removals.h"
 #include "cluster/server_id.h"
 #include "core/frame.h"
 #include "core/request.h"

@@ -3,7 +3,7 @@
 #ifndef DBR_REQUESTS_ROSTER_H
 #define DBR_REQUESTS_ROSTER_H
 
-#include "cluster/names.h"
+#include "cluster/members/names.h"
 #include "requests/survey.h"
 
 #define DBR_ROSTER_NAMED_MAX 64

@@ -8,7 +8,7 @@
 #include "cluster/groups.h"
 #include "cluster/expired.h"
 #include "cluster/invite.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "command/types.h"
 #include "core/frame.h"
 #include "core/operations.h"

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "core/frame.h"
 #include "core/parts.h"
 #include "core/request.h"

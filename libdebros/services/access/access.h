@@ -83,7 +83,7 @@ struct dbr_access_namespace {
     uint64_t backup; /* ms between two automatic backups */
     uint64_t last_backup; /* Unix time */
     uint32_t group;       /* only in the table of group 0; it outlives the namespace */
-    /* See cluster/ns_move.h. */
+    /* See cluster/moves/ns_move.h. */
     uint32_t moves_to;
     uint64_t moving; /* the log index behind which its writes wait */
     bool moved;      /* its reads wait too */

@@ -4,7 +4,7 @@
 #ifndef DBR_CLUSTER_COMMANDS_H
 #define DBR_CLUSTER_COMMANDS_H
 
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 #include "command/types.h"
 #include "multi/multiaddr.h"
 

@@ -5,7 +5,7 @@
 #include "access/journal.h"
 #include "base/check.h"
 #include "base/reader.h"
-#include "cluster/ns_move_sql.h"
+#include "cluster/moves/ns_move_sql.h"
 
 enum { TABLE, KEY, VALUE, N_COLUMNS };
 enum { OF_CLUSTER, OF_NAMESPACES, OF_CLIENTS, OF_REPLICAS, OF_COPIED, N_TABLES };

@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/reader.h"
-#include "cluster/recovery_sql.h"
+#include "cluster/recovery/sql.h"
 
 enum { KIND, ID, NUMBER, CHANGED, COUNT, STATE, N_COLUMNS };
 enum { OF_GROUP, OF_SEAT, OF_PLACEMENT };

@@ -6,7 +6,7 @@
  *
  * The table `cluster` then has the row `groups`, and `at:NAME` for each namespace that is
  * not in group 0. groups.h has the transactions, and copy.h what each group keeps.
- * placement_rows.h has the rows `placement:*`.
+ * placement/rows.h has the rows `placement:*`.
  *
  * The state of a group:
  *

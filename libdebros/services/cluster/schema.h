@@ -100,7 +100,7 @@
     "(SELECT value AS place FROM cluster WHERE key = " KEY_PLACE(ns) " OR " \
     IS_PARTITION_OF("key", KEY_PLACE(ns)) ")"
 
-/* See placement_rows.h. `id` is the group or replica in `what`, or 0. */
+/* See placement/rows.h. `id` is the group or replica in `what`, or 0. */
 #define PLACEMENT \
     SCHEMA_ROWS("placement:*", SCHEMA_REST("placement:") " AS what, value, CAST(" \
                 SCHEMA_TAIL(SCHEMA_REST("placement:")) " AS INTEGER) AS id")
@@ -143,7 +143,8 @@
 #define KEY_FIRST(target) "'first:' || " target
 #define FIRST_SEATS       SCHEMA_NUMBERED("first:", "target", "seat")
 
-/* ---- Recoveries: recovery.h and move_recovery.h ------------------------------------ */
+/* ---- Recoveries: recovery.h and recovery/moves.h
+ * ------------------------------------ */
 
 #define KEY_AWAY(group)    "'away:' || " group
 #define AWAY_GROUPS        SCHEMA_NUMBERED("away:", "id", "changed")

@@ -4,7 +4,7 @@
 #include "base/hash.h"
 #include "base/reader.h"
 #include "cluster/directory.h"
-#include "cluster/members.h"
+#include "cluster/members/members.h"
 
 #define COLUMNS_MAX 64
 

@@ -1,6 +1,6 @@
-/* The requests of a namespace that moves to another group (cluster/ns_move.h). From the
- * row `moving` on, its writes wait at the leader. From `moved` on, all its requests wait
- * at each replica. Then they follow the router with their keys.
+/* The requests of a namespace that moves to another group (cluster/moves/ns_move.h). From
+ * the row `moving` on, its writes wait at the leader. From `moved` on, all its requests
+ * wait at each replica. Then they follow the router with their keys.
  *
  * No write slips in behind the row: no batch runs until a change of _system is applied,
  * and each write is checked here when it joins a batch, also the stamp of a lane. */

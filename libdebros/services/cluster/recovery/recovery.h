@@ -1,0 +1,71 @@
+/* The transactions of the two recoveries of a cluster with groups.
+ *
+ * A group that has lost its majority gets an *heir*: a group with a new number, which one
+ * replica founds with its data. The old group's row is deleted, and its seats are `lost`.
+ *
+ * Group 0 is recovered from one folder, and may then be behind the other groups. So each
+ * group is `away`: nothing changes its seats, and it copies nothing, until its leader has
+ * reported what it holds (report.h). The rows in the table `cluster` of group 0:
+ *
+ *   recovered     the index of the last recovery. Older rows have a lower rowid
+ *   old_numbers   groups and replicas up to this number are from before it
+ *   away:GROUP    its `changed` at the recovery
+ *   sure:GROUP    the same, without the entries that may never have been committed
+ *   absent:PEER   it has a seat, and has not joined again
+ *   ended:KEY     the row KEY was deleted after the recovery; no report brings it back
+ *   lost:GROUP    its heir; 0: it had no namespace
+ *   heir:REPLICA  the replica whose folder this founder takes; 0: it begins empty
+ *
+ * recovery/moves.h has those for moves that were under way. */
+#ifndef DBR_CLUSTER_RECOVERY_RECOVERY_H
+#define DBR_CLUSTER_RECOVERY_RECOVERY_H
+
+#include "cluster/commands.h"
+#include "cluster/recovery/leap.h"
+
+/* ---- Group 0 is lost ---- */
+
+/* The last statements of the transaction of dbr_commands_recover(). The log then goes on
+ * behind `index`. */
+void dbr_recovery_mark(struct dbr_commands *c, uint64_t index);
+/* For the databases before the recovery. Its one value is `sure` below; it fails in a
+ * cluster without groups. */
+extern const char dbr_recovery_sure_query[];
+/* The transaction after that one. It fails in a cluster without groups. */
+void dbr_recovery_send_away(struct dbr_commands *c, const char *sure);
+
+/* These come before the deletion of such a row, in a cluster with a directory. A
+ * group that is away can have this row although group 0 lacks it. So the row is made, and
+ * its deletion counts against the report. */
+void dbr_recovery_assume_grant(struct dbr_commands *c, const char *ns, const char *peer);
+void dbr_recovery_assume_setting(struct dbr_commands *c, const char *ns,
+                                 const char *name);
+
+/* ---- Another group is lost ---- */
+
+/* Gives the group an heir, which `peer` founds from its replica `from`; with 0 it begins
+ * empty. If `from_group` is 0, `from` must have a live seat. Else it is of that group,
+ * and may have stopped: `group` is that one, or has followed it as an heir.
+ * ECONFLICT: the group has an heir already, or `from` is no such replica. */
+void dbr_recovery_add_heir(struct dbr_commands *c, uint32_t group, uint64_t from,
+                           uint32_t from_group, const struct dbr_peer_id *peer);
+
+struct dbr_heir {
+    uint32_t group;
+    uint64_t number;     /* of its founder */
+    uint32_t from_group; /* 0: it begins empty */
+    uint64_t from_number;
+    struct dbr_peer_id peer;
+};
+
+/* The first transaction in the _system of the heir. It may be repeated. The log then goes
+ * on behind `index`. */
+void dbr_recovery_inherit(struct dbr_commands *c, const struct dbr_heir *heir,
+                          uint64_t index);
+
+/* Which of the replicas in a list of "(GROUP, NUMBER)" must stop: their group has an
+ * heir, has ended, or goes on without them. Between the two texts. */
+extern const char dbr_recovery_strays_begin[];
+extern const char dbr_recovery_strays_end[];
+
+#endif
