@@ -5,8 +5,8 @@
 #include "core/frame.h"
 #include "core/request_kinds.h"
 #include "group/status.h"
-#include "requests/transaction.h"
-#include "requests/tx_steps.h"
+#include "requests/tx/steps.h"
+#include "requests/tx/transaction.h"
 #include "sim/tenant.h"
 
 enum { LEADER, FOLLOWER, LEARNER, PLACES };

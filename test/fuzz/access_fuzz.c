@@ -4,8 +4,8 @@
 #include "base/check.h"
 #include "base/reader.h"
 #include "fuzz.h"
-#include "requests/ns_partitions.h"
 #include "requests/ns_requests.h"
+#include "requests/partitions/ns_partitions.h"
 #include "runtime/ns_info.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -1,7 +1,7 @@
 /* The metrics that a member sends to a client: the text has exactly one line for each
  * sample, and two for each metric. */
 #include "fuzz.h"
-#include "requests/metrics_codec.h"
+#include "requests/metrics/codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

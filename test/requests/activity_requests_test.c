@@ -5,7 +5,7 @@
 
 #include "core/operations.h"
 #include "requests/survey.h"
-#include "requests/transaction.h"
+#include "requests/tx/transaction.h"
 #include "sim/activity.h"
 
 #define GET "SELECT n FROM counter"

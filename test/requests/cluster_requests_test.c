@@ -8,7 +8,7 @@
 #include "core/request.h"
 #include "group/status.h"
 #include "cluster/members/member_list.h"
-#include "requests/cluster_requests.h"
+#include "requests/members/cluster_requests.h"
 #include "swarm/swarm.h"
 
 static struct fixture f;

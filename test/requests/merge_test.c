@@ -1,7 +1,7 @@
 /* Lists, clears and watches over several partitions. */
 #include "requests/partitioned.h"
 
-#include "requests/fan_out.h"
+#include "requests/partitions/fan_out.h"
 #include "sql/sql.h"
 
 #define FEED 7

@@ -1,4 +1,4 @@
-#include "requests/metrics_codec.h"
+#include "requests/metrics/codec.h"
 #include "test.h"
 
 static void write_example(struct dbr_buf *out, const char *name, const char *value)

@@ -1,6 +1,6 @@
 #include <stdio.h>
 
-#include "requests/metrics_namespaces.h"
+#include "requests/metrics/namespaces.h"
 #include "test.h"
 
 #define N 5000U

@@ -1,6 +1,6 @@
 /* Each counter of the core moves with its event, at the right member. */
 #include "core/frame.h"
-#include "requests/metrics_codec.h"
+#include "requests/metrics/codec.h"
 #include "samples.h"
 #include "sim/transactions.h"
 

@@ -1,7 +1,7 @@
 /* The life of a namespace with partitions, and the requests for one of them. */
 #include "requests/partitioned.h"
 
-#include "requests/partition_counts.h"
+#include "requests/partitions/counts.h"
 
 static const char *partition_of(const char *key, uint32_t count, uint32_t off)
 {

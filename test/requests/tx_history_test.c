@@ -1,7 +1,7 @@
 #include "test.h"
 
 #include "command/tx.h"
-#include "requests/tx_history.h"
+#include "requests/tx/history.h"
 
 static void it_keeps_copies_with_their_digests(void **state)
 {

@@ -1,5 +1,5 @@
-#include "requests/transaction.h"
-#include "requests/tx_steps.h"
+#include "requests/tx/steps.h"
+#include "requests/tx/transaction.h"
 #include "sim/transactions.h"
 #include "store/internal.h"
 

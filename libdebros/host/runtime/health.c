@@ -2,7 +2,7 @@
 
 #include "base/detail.h"
 #include "base/exhaustion.h"
-#include "requests/metrics.h"
+#include "requests/metrics/metrics.h"
 #include "runtime/metrics.h"
 #include "runtime/node.h"
 

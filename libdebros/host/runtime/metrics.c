@@ -2,7 +2,7 @@
 
 #include "core/groups.h"
 #include "group/status.h"
-#include "requests/metrics.h"
+#include "requests/metrics/metrics.h"
 #include "runtime/node.h"
 #include "runtime/process_usage.h"
 #include "store/usage.h"

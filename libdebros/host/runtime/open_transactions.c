@@ -2,7 +2,7 @@
 
 #include "base/alloc.h"
 #include "base/hash.h"
-#include "requests/transaction.h"
+#include "requests/tx/transaction.h"
 #include "runtime/fork.h"
 #include "runtime/node.h"
 

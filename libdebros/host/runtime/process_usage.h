@@ -2,7 +2,7 @@
 #ifndef DBR_RUNTIME_PROCESS_USAGE_H
 #define DBR_RUNTIME_PROCESS_USAGE_H
 
-#include "requests/metrics.h"
+#include "requests/metrics/metrics.h"
 
 void dbr_process_usage_read(struct dbr_process_usage *out);
 

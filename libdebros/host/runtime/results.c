@@ -2,7 +2,7 @@
  * them to the application. */
 #include "base/check.h"
 #include "base/secret/secret.h"
-#include "requests/metrics_codec.h"
+#include "requests/metrics/codec.h"
 #include "requests/verify.h"
 #include "runtime/call.h"
 #include "runtime/kv_answer.h"

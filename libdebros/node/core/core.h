@@ -212,7 +212,7 @@ struct dbr_host {
     const char *backup_detail; /* the reason */
     uint32_t pending;         /* requests of the application */
     uint32_t max_pending;
-    const struct dbr_host_metrics *metrics; /* requests/metrics.h; can be NULL */
+    const struct dbr_host_metrics *metrics; /* requests/metrics/metrics.h; can be NULL */
     struct dbr_pool_view pools[DBR_STORE_POOLS];
 };
 

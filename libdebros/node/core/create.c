@@ -39,7 +39,7 @@
 #include "messaging/pubsub_link.h"
 #include "swarm/identify/identify.h"
 #include "swarm/ping.h"
-#include "requests/partition_counts.h"
+#include "requests/partitions/counts.h"
 #include "swarm/swarm.h"
 
 #define EFFECTS_MAX            (1u << 20)

@@ -24,7 +24,7 @@
 #include "membership/membership.h"
 #include "membership/tenants.h"
 #include "messaging/pubsub_rights.h"
-#include "requests/cluster_requests.h"
+#include "requests/members/cluster_requests.h"
 
 #define CLIENT_RETRY_MS 200        /* before a refused request's first repetition */
 #define LOG_SLACK       (1u << 20) /* bytes that the log grows during a checkpoint */

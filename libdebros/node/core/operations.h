@@ -39,7 +39,7 @@ enum dbr_operation_kind {
     DBR_OPERATION_END_GRANTS, /* deletes the grants that have expired */
     DBR_OPERATION_SURVEY,     /* a question of requests/survey.h to one member */
     DBR_OPERATION_DIRECTORY,  /* see directory/questions.h */
-    DBR_OPERATION_PARTITION,  /* one of the requests of requests/fan_out.h */
+    DBR_OPERATION_PARTITION,  /* one of the requests of requests/partitions/fan_out.h */
     DBR_OPERATION_WATCH,      /* checks whether a key has changed */
     DBR_OPERATION_STREAM      /* reads or closes a part of a result */
 };
@@ -108,7 +108,7 @@ struct dbr_operation {
     struct dbr_call_share share; /* REQUEST of a tenant */
     struct dbr_list held;        /* HELD; or in a list of requests/rpc.c */
     uint32_t group;              /* that is asked; REQUEST: see directory/loads.h */
-    uint32_t partitions;         /* REQUEST: see requests/partitions.h */
+    uint32_t partitions;         /* REQUEST: see requests/partitions/partitions.h */
     uint32_t missing_partitions; /* the same */
     uint32_t reroutes;           /* the same */
     uint32_t sends;            /* how often a client has sent it */

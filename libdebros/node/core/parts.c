@@ -39,7 +39,7 @@
 #include "requests/result_cursor.h"
 #include "requests/rpc.h"
 #include "requests/rpc_frame.h"
-#include "requests/transaction.h"
+#include "requests/tx/transaction.h"
 #include "requests/watch.h"
 #include "staging/message.h"
 #include "swarm/swarm.h"

@@ -172,7 +172,7 @@ struct dbr_request {
     bool has_more; /* a list or clear over several partitions is not complete */
     debros_status *node_status;
     debros_health *health;
-    const struct dbr_metrics *metrics; /* requests/metrics_codec.h */
+    const struct dbr_metrics *metrics; /* requests/metrics/codec.h */
     debros_peer *peers;
     size_t n_peers;
     const char **names;

@@ -15,7 +15,7 @@
 #include "directory/questions.h"
 #include "directory/state.h"
 #include "group/group.h"
-#include "requests/census.h"
+#include "requests/members/census.h"
 
 #define SILENT_ELECTIONS 5    /* timeouts in which the lost group has not answered */
 #define ANSWER_ELECTIONS 2    /* timeouts for each answer of group 0, */

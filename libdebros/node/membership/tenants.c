@@ -16,7 +16,7 @@
 #include "messaging/pubsub_link.h"
 #include "pubsub/pubsub.h"
 #include "requests/result_cursor.h"
-#include "requests/transaction.h"
+#include "requests/tx/transaction.h"
 #include "requests/watch.h"
 #include "sql/sql.h"
 

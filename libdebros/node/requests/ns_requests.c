@@ -20,8 +20,8 @@
 #include "group/group.h"
 #include "membership/advertised.h"
 #include "membership/wall_clocks.h"
-#include "requests/ns_partitions.h"
-#include "requests/placement_requests.h"
+#include "requests/groups/placement_requests.h"
+#include "requests/partitions/ns_partitions.h"
 #include "sql/sql.h"
 
 #define CODE_TTL_S      604800u

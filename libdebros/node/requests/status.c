@@ -21,7 +21,7 @@
 #include "messaging/pubsub_link.h"
 #include "multi/base58.h"
 #include "requests/dht_views.h"
-#include "requests/metrics.h"
+#include "requests/metrics/metrics.h"
 #include "requests/views.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"

@@ -33,7 +33,7 @@
 #include "core/wake.h"
 #include "group/group.h"
 #include "group/status.h"
-#include "requests/partitions.h"
+#include "requests/partitions/partitions.h"
 #include "sql/read/watch.h"
 #include "sql/sql.h"
 
