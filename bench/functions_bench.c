@@ -1,13 +1,14 @@
-/* The SQL functions that a node supplies to an older SQLite (db/supplied.h) and adds to
- * any (db/extra.h), beside what SQLite's own functions need for the same result; digests
- * beside libsodium's SHA-256 alone. In processor time. A query without
- * 'subsec' and without computed modifiers keeps SQLite's date functions (db/dates.h). */
+/* The SQL functions that a node supplies to an older SQLite (db/functions/supplied.h) and
+ * adds to any (db/functions/extra.h), beside what SQLite's own functions need for the
+ * same result; digests beside libsodium's SHA-256 alone. In processor time. A query
+ * without 'subsec' and without computed modifiers keeps SQLite's date functions
+ * (db/functions/dates.h). */
 #include <sqlite3.h>
 
 #include "crypto/hash.h"
-#include "db/substrings.h"
-#include "db/supplied.h"
-#include "db/wildcards.h"
+#include "db/functions/substrings.h"
+#include "db/functions/supplied.h"
+#include "db/functions/wildcards.h"
 #include "bounds.h"
 
 #define ROUNDS 5

@@ -1,7 +1,7 @@
 #include "sqlite.hpp"
 
-#include "db/source.h"
-#include "db/supplied.h"
+#include "db/backup/source.h"
+#include "db/functions/supplied.h"
 #include "errors.hpp"
 
 namespace cli

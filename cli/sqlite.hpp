@@ -1,6 +1,6 @@
 // SQLite databases on this machine: the source for loading, and the result of a dump.
 #pragma once
-#include "db/source_schema.h"
+#include "db/backup/source_schema.h"
 
 #include <debros/debros.hpp>
 

@@ -1,6 +1,6 @@
 // last_insert_rowid(), changes() and total_changes(): SQLite keeps their results for each
-// connection, but the cluster only for one transaction. db/counters.h of the library
-// says how they travel.
+// connection, but the cluster only for one transaction. db/functions/counters.h of the
+// library says how they travel.
 #pragma once
 #include "session/text.hpp"
 

@@ -3,7 +3,7 @@
 #include <sqlite3.h>
 #include <stdio.h>
 
-#include "db/supplied.h"
+#include "db/functions/supplied.h"
 #include "db_fixture.h"
 
 static void a_build_names_sqlite_and_its_mathematics(void **state)

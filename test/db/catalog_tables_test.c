@@ -1,4 +1,4 @@
-#include "db/catalog_tables.h"
+#include "db/rewrite/catalog_tables.h"
 
 #include "db_fixture.h"
 

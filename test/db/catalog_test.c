@@ -1,4 +1,4 @@
-#include "db/catalog.h"
+#include "db/rewrite/catalog.h"
 
 #include "answers.h"
 

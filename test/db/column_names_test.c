@@ -1,9 +1,9 @@
 /* SQLite names the columns of a view, and of its copy with aliases and backticks. */
-#include "db/column_names.h"
+#include "db/rewrite/column_names.h"
 
 #include "base/alloc.h"
 #include "db/db.h"
-#include "db/strict_names.h"
+#include "db/rewrite/strict_names.h"
 #include "test.h"
 
 /* clang-format off */

@@ -1,4 +1,4 @@
-#include "db/copy.h"
+#include "db/backup/copy.h"
 
 #include "store/fixture.h"
 #include "store/internal.h"

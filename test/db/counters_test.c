@@ -1,5 +1,5 @@
 /* What test/sessions cannot reach: other callers, large counts, and damaged marks. */
-#include "db/counters.h"
+#include "db/functions/counters.h"
 
 #include "store/leading.h"
 

@@ -1,4 +1,4 @@
-#include "db/date_call.h"
+#include "db/functions/date_call.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 #ifndef DBR_TEST_DB_DEDUP_FIXTURE_H
 #define DBR_TEST_DB_DEDUP_FIXTURE_H
 
-#include "db/dedup.h"
+#include "db/dedup/dedup.h"
 #include "db_fixture.h"
 
 static const char dedup_one[DBR_SQL_CLIENT_SIZE + 1] = "client of a test";

@@ -1,4 +1,4 @@
-#include "db/dedup_row.h"
+#include "db/dedup/row.h"
 
 #include "dedup_fixture.h"
 

@@ -1,4 +1,4 @@
-#include "db/dedup.h"
+#include "db/dedup/dedup.h"
 
 #include "dedup_fixture.h"
 

@@ -1,7 +1,7 @@
 #include "db/depth.h"
 
 #include "base/buf.h"
-#include "db/date_call.h"
+#include "db/functions/date_call.h"
 #include "store/leading.h"
 
 static struct dbr_buf text;

@@ -1,4 +1,4 @@
-#include "db/extra.h"
+#include "db/functions/extra.h"
 
 #include "answers.h"
 

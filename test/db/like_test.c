@@ -1,4 +1,4 @@
-#include "db/like.h"
+#include "db/rewrite/like.h"
 
 #include "answers.h"
 #include "base/rng.h"

@@ -1,4 +1,4 @@
-#include "db/operands.h"
+#include "db/rewrite/operands.h"
 
 #include "base/check.h"
 #include "test.h"

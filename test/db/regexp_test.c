@@ -1,7 +1,7 @@
-#include "db/regexp.h"
+#include "db/functions/regexp.h"
 
 #include "answers.h"
-#include "db/supplied.h"
+#include "db/functions/supplied.h"
 #include "db_fixture.h"
 
 #define MANY(n, c) "printf('%.*c', " #n ", '" c "')"

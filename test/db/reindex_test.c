@@ -1,5 +1,5 @@
 /* The machine that led before counted otherwise: a function of the test changes. */
-#include "db/reindex.h"
+#include "db/reindex/reindex.h"
 
 #include "db/build.h"
 #include "dedup_fixture.h"

@@ -1,4 +1,4 @@
-#include "db/rewrite.h"
+#include "db/rewrite/rewrite.h"
 
 #include <sqlite3.h>
 

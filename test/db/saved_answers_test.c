@@ -1,4 +1,4 @@
-#include "db/saved_answers.h"
+#include "db/dedup/saved_answers.h"
 
 #include "dedup_fixture.h"
 

@@ -1,4 +1,4 @@
-#include "db/schema_dates.h"
+#include "db/functions/schema_dates.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
-#include "db/stale.h"
+#include "db/reindex/stale.h"
 
 #include "base/check.h"
-#include "db/search_drift.h"
+#include "db/reindex/search_drift.h"
 #include "lib/test.h"
 
 #define OWN           (INT64_C(2) << 32)

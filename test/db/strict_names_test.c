@@ -1,4 +1,4 @@
-#include "db/strict_names.h"
+#include "db/rewrite/strict_names.h"
 
 #include <sqlite3.h>
 

@@ -1,4 +1,4 @@
-#include "db/string_agg.h"
+#include "db/functions/string_agg.h"
 
 #include "answers.h"
 

@@ -1,4 +1,4 @@
-#include "db/supplied.h"
+#include "db/functions/supplied.h"
 
 #include "answers.h"
 

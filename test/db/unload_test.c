@@ -1,7 +1,7 @@
-#include "db/unload.h"
+#include "db/backup/unload.h"
 
 #include "command/command.h"
-#include "db/source.h"
+#include "db/backup/source.h"
 
 #include <sqlite3.h>
 #include <stdio.h>

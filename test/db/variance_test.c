@@ -1,4 +1,4 @@
-#include "db/variance.h"
+#include "db/functions/variance.h"
 
 #include "answers.h"
 

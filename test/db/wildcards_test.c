@@ -1,5 +1,5 @@
 /* The functions that we replace, also those of substrings.h, beside SQLite's own. */
-#include "db/wildcards.h"
+#include "db/functions/wildcards.h"
 
 #include <stdlib.h>
 

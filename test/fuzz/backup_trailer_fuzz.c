@@ -2,7 +2,7 @@
  * when a signed byte changes. */
 #include <string.h>
 
-#include "db/backup_file.h"
+#include "db/backup/file.h"
 #include "fuzz.h"
 
 /* A fuzz build accepts this signature for each message: see crypto/keypair.c. */

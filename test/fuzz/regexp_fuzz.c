@@ -1,9 +1,9 @@
-/* The functions of db/extra.h: the first line is a pattern, and the rest is a text. The
- * whole input is also a statement. */
+/* The functions of db/functions/extra.h: the first line is a pattern, and the rest is a
+ * text. The whole input is also a statement. */
 #include <string.h>
 
 #include "base/alloc.h"
-#include "db/extra.h"
+#include "db/functions/extra.h"
 #include "fuzz.h"
 
 #define LOOKS 20 /* at the deadline */

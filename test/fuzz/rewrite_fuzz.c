@@ -2,10 +2,10 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "db/catalog.h"
-#include "db/column_names.h"
-#include "db/counters.h"
-#include "db/like.h"
+#include "db/rewrite/catalog.h"
+#include "db/rewrite/column_names.h"
+#include "db/functions/counters.h"
+#include "db/rewrite/like.h"
 #include "db/orphans.h"
 #include "fuzz.h"
 #include "command/like_mark.h"

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "db/unload.h"
+#include "db/backup/unload.h"
 #include "fuzz.h"
 
 #define MAX_SIZE ((size_t)32 * DBR_PAGE_SIZE)

@@ -4,7 +4,7 @@
 
 #include "base/alloc.h"
 #include "db/pragma.h"
-#include "db/schema_dates.h"
+#include "db/functions/schema_dates.h"
 #include "fuzz.h"
 #include "command/full.h"
 #include "command/token.h"

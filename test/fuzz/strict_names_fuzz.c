@@ -5,7 +5,7 @@
 
 #include "base/alloc.h"
 #include "db/db.h"
-#include "db/strict_names.h"
+#include "db/rewrite/strict_names.h"
 #include "fuzz.h"
 
 /* A PRAGMA would have its effect when it is prepared. */

@@ -2,7 +2,7 @@
  * texts, with a line each. */
 #include <string.h>
 
-#include "db/supplied.h"
+#include "db/functions/supplied.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

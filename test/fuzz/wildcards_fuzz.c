@@ -1,10 +1,10 @@
-/* The first line is a pattern, and the rest is a text: db/wildcards.h must agree with
- * SQLite. Repeated, the whole input is also a statement for db/depth.h. */
+/* The first line is a pattern, and the rest is a text: db/functions/wildcards.h must
+ * agree with SQLite. Repeated, the whole input is also a statement for db/depth.h. */
 #include <string.h>
 
 #include "base/buf.h"
 #include "db/depth.h"
-#include "db/wildcards.h"
+#include "db/functions/wildcards.h"
 #include "fuzz.h"
 
 #define MAX_SIZE 4096U

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "db/backup_file.h"
+#include "db/backup/file.h"
 #include "staging.h"
 #include "store/internal.h"
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "crypto/hash.h"
-#include "supplied.h"
+#include "db/functions/supplied.h"
 #include "vfs/vfs.h"
 
 /* 0: this SQLite has no mathematical functions. */

@@ -9,18 +9,18 @@
 #include "base/detail.h"
 #include "base/exhaustion.h"
 #include "build.h"
-#include "catalog.h"
+#include "db/rewrite/catalog.h"
 #include "changes.h"
 #include "checkpointer.h"
-#include "dates.h"
-#include "dedup.h"
+#include "db/functions/dates.h"
+#include "db/dedup/dedup.h"
 #include "depth.h"
 #include "pages/leader_file.h"
-#include "like.h"
+#include "db/rewrite/like.h"
 #include "command/like_mark.h"
 #include "command/token.h"
 #include "vfs/page.h"
-#include "strict_names.h"
+#include "db/rewrite/strict_names.h"
 
 #define BUSY_MS 10000
 

@@ -9,19 +9,19 @@
 
 #include "base/check.h"
 #include "base/rng.h"
-#include "counters.h"
-#include "dates.h"
+#include "db/functions/counters.h"
+#include "db/functions/dates.h"
 #include "builtin.h"
 #include "kv.h"
 #include "multi/peer_id.h"
 #include "rows.h"
 #include "script.h"
 #include "command/job.h"
-#include "stale.h"
+#include "db/reindex/stale.h"
 #include "unreadable.h"
 #include "usage.h"
 #include "vfs/vfs.h"
-#include "wildcards.h"
+#include "db/functions/wildcards.h"
 
 #define DBR_DB_STATEMENTS 32u            /* kept prepared per connection */
 #define DBR_DB_MAX_LENGTH (64 << 20)     /* bytes of one value or row */

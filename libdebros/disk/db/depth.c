@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "command/token.h"
-#include "rewrite.h"
+#include "db/rewrite/rewrite.h"
 
 #define MAX_GROUPS       2500U /* within each other: SQLite's parser takes no more */
 #define LEVELS_PER_TABLE 4U

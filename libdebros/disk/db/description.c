@@ -6,7 +6,7 @@
 #include "command/token.h"
 #include "command/writes.h"
 #include "db/pragma.h"
-#include "db/rewrite.h"
+#include "db/rewrite/rewrite.h"
 
 /* SQLite searches a list for each name, so 32,766 names take a second. */
 #define NAMES_BETWEEN_LOOKS 256

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "catalog.h"
+#include "db/rewrite/catalog.h"
 
 void dbr_rows_init(struct dbr_rows *rows, struct dbr_arena *arena, size_t max)
 {

@@ -12,9 +12,9 @@
 #include "cached_settings.h"
 #include "command/token.h"
 #include "description.h"
-#include "extra.h"
+#include "db/functions/extra.h"
 #include "pragma.h"
-#include "source_schema.h"
+#include "db/backup/source_schema.h"
 #include "command/types.h"
 
 #ifdef __GNUC__

@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/detail.h"
-#include "db/copy.h"
+#include "db/backup/copy.h"
 #include "db/run.h"
 #include "pages/pages.h"
 #include "snapshot/internal.h"

@@ -4,7 +4,7 @@
 #include "store/batch.h"
 #include "base/alloc.h"
 #include "base/detail.h"
-#include "db/saved_answers.h"
+#include "db/dedup/saved_answers.h"
 
 bool dbr_apply_has_outcome(const struct dbr_apply *a, const struct dbr_apply_item *item)
 {

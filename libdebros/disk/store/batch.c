@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "db/changes.h"
-#include "db/reindex.h"
+#include "db/reindex/reindex.h"
 #include "pages/leader_file.h"
 
 void dbr_apply_discard(struct dbr_namespace *ns)

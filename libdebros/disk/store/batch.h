@@ -10,7 +10,7 @@
 #ifndef DBR_STORE_BATCH_H
 #define DBR_STORE_BATCH_H
 
-#include "db/dedup.h"
+#include "db/dedup/dedup.h"
 #include "db/run.h"
 #include "store/internal.h"
 
@@ -46,7 +46,7 @@ struct dbr_apply_mode {
     /* Only the leader can do these, because other members would decide differently. */
     bool limits_time;   /* and the rest of db/usage.h */
     bool limits_size;   /* reserve.h */
-    bool saves_answers; /* db/saved_answers.h */
+    bool saves_answers; /* db/dedup/saved_answers.h */
     /* SQLite cannot commit after a ROLLBACK TO that has undone a virtual table. */
     bool rolls_back_schema;
 };

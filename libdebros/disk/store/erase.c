@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "db/dedup.h"
+#include "db/dedup/dedup.h"
 #include "pages/proposals.h"
 #include "store/quarantine.h"
 #include "store/replicate.h"

@@ -4,7 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "db/dedup.h"
+#include "db/dedup/dedup.h"
 #include "pages/leader_file.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"

@@ -1,7 +1,7 @@
 #include <string.h>
 
 #include "base/detail.h"
-#include "db/copy.h"
+#include "db/backup/copy.h"
 #include "files/path.h"
 #include "pages/pages.h"
 #include "replicate.h"

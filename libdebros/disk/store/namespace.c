@@ -6,7 +6,7 @@
 #include "base/detail.h"
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
-#include "db/dedup.h"
+#include "db/dedup/dedup.h"
 #include "db/run.h"
 #include "pages/examine.h"
 #include "pages/incoming.h"

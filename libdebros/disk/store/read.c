@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "command/description.h"
-#include "db/dedup.h"
+#include "db/dedup/dedup.h"
 #include "db/run.h"
 #include "store/internal.h"
 
@@ -86,7 +86,7 @@ bool dbr_store_begin_read(struct dbr_store *store, const struct dbr_query_job *j
     int rc = dbr_dedup_applied(db, meta, &seen);
     *index = seen > floor ? seen : floor;
     /* The schema has changed. SQLite would prepare the kept statements again by itself,
-     * without the check of db/strict_names.h. */
+     * without the check of db/rewrite/strict_names.h. */
     if (rc == SQLITE_OK &&
         sqlite3_stmt_status(*meta, SQLITE_STMTSTATUS_REPREPARE, 1) > 0) {
         dbr_db_clear_cache(db);

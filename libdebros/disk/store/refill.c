@@ -1,7 +1,7 @@
 #include "store/refill.h"
 
 #include "command/token.h"
-#include "db/reindex.h"
+#include "db/reindex/reindex.h"
 #include "store/budget.h"
 
 /* The way out if a disk has no room to fill it. */

@@ -1,6 +1,6 @@
-/* No SQL writes to a namespace with stale indexes (db/stale.h). It waits, and the leader
- * fills them again in a long write of its own (sql/write/refill.h). So that holds only
- * this namespace, and the timeout of no caller ends it. */
+/* No SQL writes to a namespace with stale indexes (db/reindex/stale.h). It waits, and the
+ * leader fills them again in a long write of its own (sql/write/refill.h). So that holds
+ * only this namespace, and the timeout of no caller ends it. */
 #ifndef DBR_STORE_REFILL_H
 #define DBR_STORE_REFILL_H
 

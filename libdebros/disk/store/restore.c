@@ -1,6 +1,6 @@
 #include "store/restore.h"
 
-#include "db/restore.h"
+#include "db/backup/restore.h"
 #include "store/upload.h"
 
 bool dbr_store_restore_is(const struct dbr_apply_item *item)

@@ -1,10 +1,10 @@
-/* Gives the copy of a backup its trailer (db/backup_file.h). The parts are hashed while
+/* Gives the copy of a backup its trailer (db/backup/file.h). The parts are hashed while
  * the caller reads them, so the signature needs no pass of its own. A caller that asks
  * for the trailer long before the other parts gets a blank page. */
 #ifndef DBR_STORE_SIGNER_H
 #define DBR_STORE_SIGNER_H
 
-#include "db/backup_file.h"
+#include "db/backup/file.h"
 #include "files/fs.h"
 
 struct dbr_db;

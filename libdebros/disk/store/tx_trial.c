@@ -5,7 +5,7 @@
 #include "base/detail.h"
 #include "base/reader.h"
 #include "command/description.h"
-#include "db/dedup.h"
+#include "db/dedup/dedup.h"
 #include "db/pragma.h"
 #include "db/temp.h"
 #include "pages/leader_file.h"
@@ -197,7 +197,7 @@ static bool can_resume(const struct trial *t, const struct dbr_namespace *ns,
 }
 
 /* A replay runs after the indexes that another machine has filled are made anew: see
- * db/reindex.h. */
+ * db/reindex/reindex.h. */
 static bool equals_replay(struct dbr_db *db)
 {
     bool is_same = false;

@@ -1,12 +1,12 @@
 /* The pages of a backup on their way to the leader, in a temporary file. The caller is
  * not trusted. So an upload begins only with a trailer that a member of this cluster has
- * signed (db/backup_file.h), or the caller as an admin of all namespaces. It is complete
+ * signed (db/backup/file.h), or the caller as an admin of all namespaces. It is complete
  * only when its parts have that digest. */
 #ifndef DBR_STORE_UPLOAD_H
 #define DBR_STORE_UPLOAD_H
 
 #include "command/job.h"
-#include "db/backup_file.h"
+#include "db/backup/file.h"
 #include "files/path.h"
 #include "vfs/spill.h"
 

@@ -11,7 +11,7 @@
 #include "base/detail.h"
 #include "base/hash.h"
 #include "cluster/listings.h"
-#include "db/unfinished.h"
+#include "db/backup/unfinished.h"
 #include "driver/thread.h"
 #include "runtime/node.h"
 

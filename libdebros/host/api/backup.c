@@ -18,8 +18,8 @@
 #include "files/fs.h"
 #include "files/path.h"
 #include "runtime/handle.h"
-#include "db/backup_file.h"
-#include "db/backup_keys.h"
+#include "db/backup/file.h"
+#include "db/backup/keys.h"
 #include "vfs/page.h"
 
 #define TRIES 3u /* another member answers when the first one is lost */

@@ -14,9 +14,9 @@
 #include "base/detail.h"
 #include "command/command.h"
 #include "command/types.h"
-#include "db/backup_file.h"
+#include "db/backup/file.h"
+#include "db/backup/unload.h"
 #include "db/script.h"
-#include "db/unload.h"
 #include "runtime/handle.h"
 
 #define UNFINISHED DBR_SCRIPT_RESTORING

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "command/command.h"
-#include "db/unload.h"
+#include "db/backup/unload.h"
 
 #define SHOWN_KEY 60 /* bytes in a message */
 

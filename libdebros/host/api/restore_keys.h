@@ -3,7 +3,7 @@
 #ifndef DBR_API_RESTORE_KEYS_H
 #define DBR_API_RESTORE_KEYS_H
 
-#include "db/unload.h"
+#include "db/backup/unload.h"
 
 #define DBR_RESTORE_KEYS_BYTES (16U << 20) /* that wait, in all partitions together */
 

@@ -5,8 +5,8 @@
 #define DBR_API_RESTORE_NUMBERS_H
 
 #include "api/talk.h"
-#include "db/backup_origin.h"
-#include "db/unload.h"
+#include "db/backup/origin.h"
+#include "db/backup/unload.h"
 
 /* The namespace that gets the keys, or one of its partitions. */
 struct dbr_restore_place {

@@ -4,8 +4,8 @@
 #include "base/alloc.h"
 #include "command/command.h"
 #include "command/types.h"
-#include "db/backup_file.h"
-#include "db/unload.h"
+#include "db/backup/file.h"
+#include "db/backup/unload.h"
 #include "runtime/handle.h"
 
 #define PARTS 4u /* on their way at the same time */

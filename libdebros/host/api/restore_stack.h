@@ -4,7 +4,7 @@
 #define DBR_API_RESTORE_STACK_H
 
 #include "api/talk.h"
-#include "db/unload.h"
+#include "db/backup/unload.h"
 
 /* As dbr_unload_open(), for the file of the backup. `t` must live as long as *out. */
 int dbr_restore_open(struct dbr_unload **out, struct dbr_talk *t);

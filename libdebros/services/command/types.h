@@ -205,7 +205,7 @@ struct dbr_sql_reply {
     uint64_t index;     /* log index of the write, or applied index that a read saw */
     debros_result *results;
     size_t n_results;
-    debros_counters counters;  /* db/counters.h */
+    debros_counters counters;  /* db/functions/counters.h */
     struct dbr_peer_id by;     /* the peer that has sent it; none: made here */
     struct dbr_peer_id leader; /* a hint whom to ask instead (sql.proto); or none */
     const struct dbr_multiaddr *leader_addrs; /* with /p2p */

@@ -2,8 +2,8 @@
  * the connection sends the write again and gets its answer from here.
  *
  * The next leader has only what the databases hold: small answers with the rows that the
- * write returned (db/saved_answers.h), of others the numbers (db/dedup.h). If such a
- * write comes again, the client is told that the result is lost. */
+ * write returned (db/dedup/saved_answers.h), of others the numbers (db/dedup/dedup.h). If
+ * such a write comes again, the client is told that the result is lost. */
 #ifndef DBR_SQL_WRITE_ANSWERS_H
 #define DBR_SQL_WRITE_ANSWERS_H
 

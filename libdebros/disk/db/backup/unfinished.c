@@ -1,0 +1,40 @@
+#include "db/backup/unfinished.h"
+
+#include <sqlite3.h>
+
+#include "base/detail.h"
+
+/* Whether the one number of `query` is not 0. */
+static int ask(bool *out, sqlite3 *sql, const char *query)
+{
+    sqlite3_stmt *stmt = NULL;
+    int rc = sqlite3_prepare_v2(sql, query, -1, &stmt, NULL);
+    rc = rc == SQLITE_OK ? sqlite3_step(stmt) : rc;
+    *out = rc == SQLITE_ROW && sqlite3_column_int(stmt, 0) != 0;
+    (void)sqlite3_finalize(stmt);
+    return rc == SQLITE_ROW ? SQLITE_OK : rc;
+}
+
+int dbr_unfinished_check(bool *is_unfinished, bool *is_empty, const char *path,
+                         debros_detail *detail)
+{
+    sqlite3 *sql = NULL;
+    bool has_data = false;
+    int flags = SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE;
+    int rc = sqlite3_open_v2(path, &sql, flags, "unix-none");
+    if (rc == SQLITE_OK) { /* it then accepts a schema that it does not understand */
+        rc = sqlite3_db_config(sql, SQLITE_DBCONFIG_WRITABLE_SCHEMA, 1, NULL);
+    }
+    rc = rc == SQLITE_OK ? ask(is_unfinished, sql, DBR_UNFINISHED_QUERY) : rc;
+    rc = rc == SQLITE_OK ? ask(&has_data, sql, DBR_UNFINISHED_TABLES_QUERY) : rc;
+    if (rc == SQLITE_OK && !has_data) { /* only the first key makes this table */
+        (void)ask(&has_data, sql, "SELECT EXISTS(SELECT 1 FROM _debros_kv)");
+    }
+    *is_empty = !has_data;
+    (void)sqlite3_close(sql);
+    if (rc == SQLITE_OK) {
+        return 0;
+    }
+    return dbr_detail_set(detail, DEBROS_EIO, "%s cannot be read: %s: check the disk",
+                          path, sqlite3_errstr(rc));
+}

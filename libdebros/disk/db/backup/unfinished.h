@@ -1,0 +1,23 @@
+/* Tells whether a backup is the copy of a restore that had not finished, or of a
+ * namespace in which a restore may not have begun. */
+#ifndef DBR_DB_BACKUP_UNFINISHED_H
+#define DBR_DB_BACKUP_UNFINISHED_H
+
+#include "db/script.h"
+#include "debros.h"
+
+/* Its one number is 0 unless a restore would refuse the database. */
+#define DBR_UNFINISHED_QUERY                                                             \
+    "SELECT count(*) FROM sqlite_schema WHERE type <> 'trigger' AND "                    \
+    "lower(name) = '" DBR_SCRIPT_RESTORING "'"
+
+/* Its one number is 0 if the database has only the tables of a node. */
+#define DBR_UNFINISHED_TABLES_QUERY                                                      \
+    "SELECT count(*) FROM sqlite_schema WHERE tbl_name NOT GLOB '_debros_*' AND "        \
+    "tbl_name NOT GLOB 'sqlite_*'"
+
+/* The caller has locked the file. EIO: SQLite cannot read it. */
+int dbr_unfinished_check(bool *is_unfinished, bool *is_empty, const char *path,
+                         debros_detail *detail);
+
+#endif
