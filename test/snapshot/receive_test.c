@@ -1,4 +1,4 @@
-#include "snapshot/receive.h"
+#include "snapshot/legacy/receive.h"
 
 #include <stdio.h>
 

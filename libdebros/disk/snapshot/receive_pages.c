@@ -6,7 +6,7 @@
 #include "base/detail.h"
 #include "pages/stage.h"
 #include "snapshot/internal.h"
-#include "snapshot/receive.h"
+#include "snapshot/legacy/receive.h"
 #include "transfer/message.h"
 #include "transfer/want.h"
 #include "vfs/checks.h"

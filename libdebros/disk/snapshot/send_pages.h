@@ -3,7 +3,7 @@
 #ifndef DBR_SNAPSHOT_SEND_PAGES_H
 #define DBR_SNAPSHOT_SEND_PAGES_H
 
-#include "snapshot/take.h"
+#include "snapshot/legacy/take.h"
 
 /* A view may save this part of the databases, and at least so many bytes. If that is not
  * enough, it ends, and the next one may save twice as much. */

@@ -4,9 +4,9 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "snapshot/internal.h"
-#include "snapshot/receive.h"
+#include "snapshot/legacy/receive.h"
+#include "snapshot/legacy/take.h"
 #include "snapshot/send_pages.h"
-#include "snapshot/take.h"
 
 int dbr_snapshot_store_create(struct dbr_snapshot_store **out, struct dbr_fs *fs,
                               const struct dbr_snapshot_store_config *config)

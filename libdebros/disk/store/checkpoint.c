@@ -7,8 +7,8 @@
 #include "base/failpoint.h"
 #include "crypto/hash.h"
 #include "internal.h"
+#include "snapshot/legacy/take.h"
 #include "snapshot/snapshot_file.h"
-#include "snapshot/take.h"
 #include "store/sums.h"
 
 #define MAGIC      "DBCHECK2"

@@ -1,7 +1,7 @@
 #include "store/quarantine.h"
 
+#include "snapshot/legacy/take.h"
 #include "snapshot/send_pages.h"
-#include "snapshot/take.h"
 #include "store/internal.h"
 #include "store/replicate.h"
 #include "store/stages.h"

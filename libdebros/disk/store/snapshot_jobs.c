@@ -12,7 +12,7 @@
 #include "pages/pages.h"
 #include "snapshot/install.h"
 #include "snapshot/send_pages.h"
-#include "snapshot/take.h"
+#include "snapshot/legacy/take.h"
 #include "internal.h"
 #include "store/catch_up.h"
 #include "store/checkpoint.h"

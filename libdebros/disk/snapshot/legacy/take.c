@@ -1,4 +1,4 @@
-#include "snapshot/take.h"
+#include "snapshot/legacy/take.h"
 
 #include <string.h>
 

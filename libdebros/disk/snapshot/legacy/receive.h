@@ -1,6 +1,6 @@
 /* Receives a snapshot: chunks become files, files are hashed. Bulk thread. */
-#ifndef DBR_SNAPSHOT_RECEIVE_H
-#define DBR_SNAPSHOT_RECEIVE_H
+#ifndef DBR_SNAPSHOT_LEGACY_RECEIVE_H
+#define DBR_SNAPSHOT_LEGACY_RECEIVE_H
 
 #include "snapshot/snapshot_store.h"
 

@@ -1,8 +1,8 @@
 /* Takes a snapshot of whole files, as before DBR_FEATURE_STAGED.
  * Between two batches, the applier opens a read transaction on each
  * database. The bulk thread copies what these see into files, while writes go on. */
-#ifndef DBR_SNAPSHOT_TAKE_H
-#define DBR_SNAPSHOT_TAKE_H
+#ifndef DBR_SNAPSHOT_LEGACY_TAKE_H
+#define DBR_SNAPSHOT_LEGACY_TAKE_H
 
 #include "snapshot/snapshot_store.h"
 
