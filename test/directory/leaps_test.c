@@ -3,7 +3,7 @@
 
 #include "command/change.h"
 #include "sim/disaster.h"
-#include "store/attempt.h"
+#include "store/write/attempt.h"
 
 static struct sim_world *const w = &f.world;
 static int n_puts;

@@ -4,7 +4,7 @@
 
 #include "crypto/hash.h"
 #include "fuzz.h"
-#include "store/checkpoint.h"
+#include "store/checkpoint/checkpoint.h"
 
 #define MAX_FILE 65536
 

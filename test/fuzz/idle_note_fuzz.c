@@ -2,7 +2,7 @@
 #include "base/buf.h"
 #include "crypto/hash.h"
 #include "fuzz.h"
-#include "store/idle_notes.h"
+#include "store/idle/notes.h"
 
 static void read_note(debros_bytes bytes)
 {

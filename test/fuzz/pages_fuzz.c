@@ -171,8 +171,8 @@ static void fill_values(debros_bytes keys)
     dbr_changes_cut(&changes, NULL);
 }
 
-/* Each part stands for an entry of its own, as store/replicate.c takes them. `copy` is
- * NULL for parts as they are. */
+/* Each part stands for an entry of its own, as store/write/replicate.c takes them. `copy`
+ * is NULL for parts as they are. */
 static void take(const struct dbr_sql_entry *entry, struct copy *copy)
 {
     int rc = SQLITE_OK;

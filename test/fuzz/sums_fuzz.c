@@ -4,7 +4,7 @@
 #include "base/buf.h"
 #include "crypto/hash.h"
 #include "fuzz.h"
-#include "store/sums.h"
+#include "store/checkpoint/sums.h"
 
 static void read_all(debros_bytes file)
 {

@@ -11,7 +11,7 @@
 #include "look.h"
 #include "group/internal.h"
 #include "store/internal.h"
-#include "store/replicate.h"
+#include "store/write/replicate.h"
 
 #define DATABASE "db/default.db"
 #define KEPT     "differed/default.db"

@@ -243,7 +243,7 @@ struct sim_ack {
 
 /* A committed entry, as the first node that knew gave it to its databases. */
 struct sim_entry {
-    bool is_skipped; /* in the namespace "default": store/lost_stage.h */
+    bool is_skipped; /* in the namespace "default": store/staging/lost_stage.h */
     uint64_t term;
     struct dbr_buf data;
 };

@@ -12,7 +12,7 @@
 #include "requests/verify.h"
 #include "sql/internal.h"
 #include "store/internal.h"
-#include "store/replicate.h"
+#include "store/write/replicate.h"
 
 #define FILE_OF_SHOP "db/shop.db"
 #define READ         "SELECT sum(n) FROM frail"

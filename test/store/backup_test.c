@@ -1,4 +1,4 @@
-#include "store/backup.h"
+#include "store/backup/backup.h"
 
 #include <sqlite3.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "store/checkpoint.h"
+#include "store/checkpoint/checkpoint.h"
 
 #include <sqlite3.h>
 

@@ -1,5 +1,5 @@
 /* Results that are read in parts, from the side that answers. */
-#include "store/cursor.h"
+#include "store/read/cursor.h"
 
 #include "fixture.h"
 #include "store/internal.h"

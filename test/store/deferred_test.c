@@ -1,5 +1,5 @@
 /* A follower whose disk has no room for a change in parts. */
-#include "store/deferred.h"
+#include "store/write/deferred.h"
 
 #include <inttypes.h>
 #include <stdio.h>

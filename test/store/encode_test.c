@@ -1,5 +1,5 @@
 #include "leading.h"
-#include "store/encode.h"
+#include "store/write/encode.h"
 
 #define PART 4096
 

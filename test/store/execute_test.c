@@ -1,4 +1,4 @@
-#include "store/proposed.h"
+#include "store/write/proposed.h"
 
 #include "leading.h"
 

@@ -1,10 +1,10 @@
 /* Many namespaces in a store that may have few of them open. */
-#include "store/idle.h"
+#include "store/idle/idle.h"
 
 #include <stdio.h>
 
 #include "staging.h"
-#include "store/idle_notes.h"
+#include "store/idle/notes.h"
 #include "vfs/internal.h"
 
 #define N        12

@@ -1,6 +1,6 @@
 #include "leading.h"
 #include "lib/look.h"
-#include "store/replicate.h"
+#include "store/write/replicate.h"
 #include "store/internal.h"
 
 #define KEPT DBR_KEPT_FOLDER "/default.db"

@@ -1,6 +1,6 @@
 /* The two lanes of writes at the store, job by job. test/sql/lane_test.c has whole nodes.
  */
-#include "store/long_write.h"
+#include "store/write/long_write.h"
 
 #include "leading.h"
 

@@ -1,7 +1,7 @@
 /* Two equal stores. The disk of one is bad, and it gets its pages from the other. */
 #include "leading.h"
+#include "store/checkpoint/write_back.h"
 #include "store/internal.h"
-#include "store/write_back.h"
 #include "transfer/want.h"
 #include "vfs/vfs_file.h"
 

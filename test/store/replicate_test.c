@@ -1,4 +1,4 @@
-#include "store/replicate.h"
+#include "store/write/replicate.h"
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-#include "store/reserve.h"
+#include "store/write/reserve.h"
 
 #include <stdio.h>
 

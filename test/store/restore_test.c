@@ -1,5 +1,5 @@
 /* A backup comes back by its pages: the signer, the upload and the write, job by job. */
-#include "store/restore.h"
+#include "store/backup/restore.h"
 
 #include <stdio.h>
 

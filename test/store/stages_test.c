@@ -1,5 +1,5 @@
 /* Staged changes at the store, job by job. stage_faults_test.c breaks the disk. */
-#include "store/stages.h"
+#include "store/staging/stages.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include "lib/look.h"
 #include "lib/sample.h"
 #include "staging.h"
-#include "store/sums.h"
+#include "store/checkpoint/sums.h"
 #include "vfs/vfs_file.h"
 
 #define STATE "SELECT count(*) || ' ' || total(a * unicode(hex(b))) FROM t"

@@ -1,4 +1,4 @@
-#include "store/sums.h"
+#include "store/checkpoint/sums.h"
 
 #include "store/internal.h"
 #include "store/leading.h"

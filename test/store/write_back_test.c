@@ -4,7 +4,7 @@
 
 #include "base/rng.h"
 #include "leading.h"
-#include "store/hold.h"
+#include "store/write/hold.h"
 #include "vfs/wal_waiting.h"
 
 #define MAX_PAGES 64u

@@ -144,7 +144,8 @@ struct dbr_db {
     uint64_t proposes;       /* applier: the entry that its commits propose; 0: they are
                                 committed already (pages/proposals.h) */
     struct dbr_dedup *dedup; /* dedup.c; NULL: a reader */
-    uint64_t trial;          /* names the open transaction of store/tx_trial.c; 0: none */
+    /* names the open transaction of store/write/tx_trial.c; 0: none */
+    uint64_t trial;
     uint32_t trial_ms;       /* that it has run, */
     uint64_t trial_bytes;    /* and the size of its requests */
                              /* progress */

@@ -17,7 +17,7 @@ bool dbr_page_sum_solve(uint32_t number, uint64_t sum, uint32_t *checksum);
 /* The sum of the database as it is below the entry `index`. Known, or counted once, which
  * reads the whole database. SQLite's code. */
 int dbr_page_sum(struct dbr_pages *pages, uint64_t index, uint64_t *out);
-/* The sum of what is committed, for store/sums.h. False: it is not known. */
+/* The sum of what is committed, for store/checkpoint/sums.h. False: it is not known. */
 bool dbr_page_sum_get(const struct dbr_pages *pages, uint64_t *out);
 void dbr_page_sum_set(struct dbr_pages *pages, uint64_t sum);
 /* The sum without the pages behind `n_pages`, of the `n_before` that there were. */

@@ -6,7 +6,7 @@
  *
  * A sealed stage is durable: db/NAME.staged describes it, a stop keeps it, and a start
  * finds it again. A database has at most one stage. Meanwhile it must get no commit, and
- * it has no checkpoint. store/stages.h keeps these rules for the store.
+ * it has no checkpoint. store/staging/stages.h keeps these rules for the store.
  *
  * One thread at a time uses a stage, which has its own descriptors. Only dbr_stage_read()
  * and dbr_stage_next() of a sealed one may run at the same time. Functions return 0 or

@@ -17,7 +17,7 @@
 #include "files/path.h"
 #include "transfer/descriptor.h"
 
-/* Of store/checkpoint.h. A swap ends what it says. */
+/* Of store/checkpoint/checkpoint.h. A swap ends what it says. */
 #define DBR_CHECKPOINT_COPY "log/checkpoint"
 
 #define DBR_IMAGE_FOLDER "image"

@@ -8,8 +8,8 @@
 #include "vfs/page.h"
 #include "vfs/scratch.h"
 #include "vfs/spill.h"
-#include "store/hold.h"
-#include "store/proposed.h"
+#include "store/write/hold.h"
+#include "store/write/proposed.h"
 #include "vfs/wal_waiting.h"
 
 #define MEASURE_MS    20  /* between two measurements: each visits all open ones */

@@ -4,8 +4,8 @@
 
 #include "db/dedup/dedup.h"
 #include "pages/proposals.h"
-#include "store/quarantine.h"
-#include "store/replicate.h"
+#include "store/repair/quarantine.h"
+#include "store/write/replicate.h"
 
 #define FAR_STEP (1U << 29)
 

@@ -5,7 +5,7 @@
 #ifndef DBR_STORE_ERASE_H
 #define DBR_STORE_ERASE_H
 
-#include "store/batch.h"
+#include "store/write/batch.h"
 
 /* Finds or opens the database for DBR_CMD_ERASE. *out is NULL if it must not be
  * erased. */

@@ -5,9 +5,9 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "backup.h"
+#include "store/backup/backup.h"
 #include "base/hash.h"
-#include "cursor.h"
+#include "store/read/cursor.h"
 #include "command/codec.h"
 #include "db/db.h"
 #include "db/namespace_file.h"
@@ -17,13 +17,13 @@
 #include "pages/ranges.h"
 #include "slots.h"
 #include "store.h"
-#include "store/fault.h"
-#include "store/idle.h"
-#include "store/moves.h"
-#include "store/lost_stage.h"
-#include "store/stage_list.h"
+#include "store/repair/fault.h"
+#include "store/idle/idle.h"
+#include "store/checkpoint/background.h"
+#include "store/staging/lost_stage.h"
+#include "store/staging/stage_list.h"
 #include "store/turn.h"
-#include "store/wal_plan.h"
+#include "store/checkpoint/wal_plan.h"
 #include "vfs/checks.h"
 
 #define DBR_STORE_READERS_KEPT 64u /* connections of one reader, at most */
@@ -137,7 +137,7 @@ struct dbr_store {
     uint64_t logged_at_open; /* the last entry of the log */
     uint64_t durable;        /* the log's snapshot at open, or the last one installed */
     _Atomic uint64_t applied; /* all files hold everything up to here, committed */
-    /* The applier holds it while it opens or closes databases, and repair_jobs.h while
+    /* The applier holds it while it opens or closes databases, and repair/jobs.h while
      * it uses one. Recursive; take it before `lock`. */
     pthread_mutex_t opening;
     pthread_mutex_t lock;

@@ -4,8 +4,8 @@
 #include "db/backup/copy.h"
 #include "files/path.h"
 #include "pages/pages.h"
-#include "replicate.h"
 #include "store/disk.h"
+#include "store/write/replicate.h"
 
 static int copy(struct dbr_store *store, const struct dbr_namespace *ns, const char *to)
 {

@@ -8,8 +8,8 @@
 #include "pages/pages.h"
 #include "pages/proposals.h"
 #include "store/internal.h"
-#include "store/reserve.h"
 #include "store/usage.h"
+#include "store/write/reserve.h"
 
 /* ---- The journal ---- */
 

@@ -5,7 +5,7 @@
 
 #include "base/detail.h"
 #include "store/internal.h"
-#include "store/tx_snapshot.h"
+#include "store/read/tx_snapshot.h"
 
 static int64_t now_ms(const struct dbr_store *store)
 {

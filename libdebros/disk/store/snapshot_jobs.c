@@ -15,15 +15,15 @@
 #include "snapshot/legacy/take.h"
 #include "internal.h"
 #include "store/catch_up.h"
-#include "store/checkpoint.h"
-#include "store/hold.h"
-#include "store/idle_notes.h"
-#include "store/proposed.h"
-#include "store/write_back.h"
+#include "store/checkpoint/checkpoint.h"
+#include "store/write/hold.h"
+#include "store/idle/notes.h"
+#include "store/write/proposed.h"
+#include "store/checkpoint/write_back.h"
 #include "vfs/wal_waiting.h"
-#include "replicate.h"
-#include "store/inventory.h"
-#include "store/quarantine.h"
+#include "store/write/replicate.h"
+#include "store/repair/inventory.h"
+#include "store/repair/quarantine.h"
 
 #define PAGE_COUNT 28 /* in page 1: be32, the size of the database */
 

@@ -316,7 +316,7 @@ static bool is_done(struct dbr_wal *wal, struct dbr_wal_end *head)
  *
  * SQLite 3.7.0 to 3.51.2 has the "WAL-reset bug": a checkpoint that runs now would mark
  * the next frames as moved, and their commits would be lost. None runs, because
- * store/checkpoint_one.c keeps writer threads away, and a move never drops frames. */
+ * store/checkpoint/one.c keeps writer threads away, and a move never drops frames. */
 static void admit_readers(struct dbr_wal *wal, struct marks *marks)
 {
     (void)pthread_mutex_lock(&wal->file->side->vfs->lock);

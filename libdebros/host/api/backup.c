@@ -1,5 +1,5 @@
 /* Makes backups. It uses only queries; the file is on this machine.
- * store/backup.h is the other side. */
+ * store/backup/backup.h is the other side. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* Sends the pages of a backup to the leader. store/upload.h is the other side. */
+/* Sends the pages of a backup to the leader. store/backup/upload.h is the other side. */
 #ifndef DBR_API_RESTORE_PAGES_H
 #define DBR_API_RESTORE_PAGES_H
 

@@ -13,7 +13,7 @@ uint64_t dbr_log_leap_index(const struct dbr_log *log, uint64_t home, int64_t wa
  * on behind `index`. The store must have 0 as `move_pages` and `waiting_pages`.
  * After a success, `detail` names a database that differs, or is empty.
  * DBR_LOG_LEAP_DIFFERS: the log has `ops`, but has not leapt. A database differs, and
- * its entries cannot move to a file (store/missed.h). */
+ * its entries cannot move to a file (store/repair/missed.h). */
 int dbr_log_leap(struct dbr_log *log, struct dbr_store *store,
                  const struct dbr_log_op *ops, uint64_t index, debros_detail *detail);
 

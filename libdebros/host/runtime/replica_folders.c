@@ -394,7 +394,7 @@ int dbr_replica_folder_stop(struct dbr_fs *fs, const char *path)
     return set_mark(fs, path, STOPPED);
 }
 
-/* Only a person deletes these: store/fork.h. */
+/* Only a person deletes these: store/repair/fork.h. */
 static int keep_forks(struct dbr_fs *fs, const char *path)
 {
     char from[DBR_PATH_MAX];

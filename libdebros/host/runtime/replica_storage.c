@@ -7,7 +7,7 @@
 #include "db/namespace_file.h"
 #include "runtime/heir_log.h"
 #include "runtime/replica_folders.h"
-#include "store/checkpoint.h"
+#include "store/checkpoint/checkpoint.h"
 #include "store/folder.h"
 
 struct work {

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/detail.h"
-#include "store/checkpoint.h"
+#include "store/checkpoint/checkpoint.h"
 #include "store/folder.h"
 
 static int open_peer_cache(struct dbr_peer_cache_db *peer_cache,

@@ -47,10 +47,11 @@ void dbr_applier_job(struct dbr_group *group, enum dbr_apply_job_type type,
 bool dbr_applier_take_job(struct dbr_group *group, struct dbr_group_event *event);
 void dbr_applier_finish(struct dbr_group *group);
 
-/* `job` is done: starts the jobs that it asks for (store/moves.h). */
+/* `job` is done: starts the jobs that it asks for (store/checkpoint/background.h). */
 void dbr_applier_move(struct dbr_group *group, const struct dbr_apply_job *job);
 
-/* Some time after a write, files that are too long are cut (store/shrink.c). */
+/* Some time after a write, files that are too long are cut
+ * (store/checkpoint/shrink.c). */
 void dbr_applier_plan_shrink(struct dbr_group *group, dbr_time now);
 void dbr_applier_shrunk(struct dbr_group *group, const struct dbr_apply_job *job,
                         dbr_time now);

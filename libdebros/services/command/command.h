@@ -31,14 +31,14 @@ enum dbr_command_type {
     DBR_CMD_RAW,      /* an INSERT of a restore into the tables of a search index */
     DBR_CMD_RESTORE,  /* an upload becomes the pages of the database */
     DBR_CMD_DESCRIBE, /* description.h */
-    /* A result in parts: store/cursor.h. */
+    /* A result in parts: store/read/cursor.h. */
     DBR_CMD_ROWS_BEGIN,
     DBR_CMD_ROWS_NEXT,
     DBR_CMD_ROWS_KEEP,
     DBR_CMD_ROWS_END,
     DBR_CMD_ROWS_LEAVE,
     DBR_CMD_ROWS_SWEEP,
-    /* store/backup.h */
+    /* store/backup/backup.h */
     DBR_CMD_BACKUP_BEGIN,
     DBR_CMD_BACKUP_COPY,
     DBR_CMD_BACKUP_READ,

@@ -26,7 +26,7 @@ bool dbr_full_grows(const struct dbr_sql_transaction *transaction);
  * migration that makes room needs one. */
 bool dbr_full_stores_keys(const struct dbr_sql_transaction *transaction);
 
-/* For what a transaction may need new pages (store/reserve.h). */
+/* For what a transaction may need new pages (store/write/reserve.h). */
 enum dbr_full_use {
     DBR_FULL_NOTHING,   /* it reads, deletes or renews keys */
     DBR_FULL_LOCK,      /* it creates small keys that expire */

@@ -42,7 +42,7 @@ struct dbr_apply_outcome {
     struct dbr_sql_reply *reply; /* the receiver's */
 };
 
-/* The two lanes of writes: see store/budget.h and sql/write/lane.h. */
+/* The two lanes of writes: see store/write/budget.h and sql/write/lane.h. */
 #define DBR_LANE_BUDGET_MS 20u /* of one request on the applier */
 #define DBR_LANE_SHARE_MS  10u /* of one namespace in a batch */
 #define DBR_LANE_WRITERS   4u  /* threads of the long lane */
@@ -79,7 +79,8 @@ enum dbr_apply_job_type {
     /* Make all databases durable: everything applied so far. `has_more`: it has only
      * begun, and a MOVE ends it. */
     DBR_APPLY_CHECKPOINT,
-    DBR_APPLY_MOVE,  /* for the checkpoint thread: one step of store/moves.h */
+    /* for the checkpoint thread: one step of store/checkpoint/background.h */
+    DBR_APPLY_MOVE,
     DBR_APPLY_MOVED, /* go on with the moves that have ended */
     /* Run `batch`: `parts` are the entries that the leader proposes for it. Without a
      * batch: more parts of the last one. */
@@ -89,7 +90,8 @@ enum dbr_apply_job_type {
     DBR_APPLY_RELEASE, /* take the namespace back, and forget the write of `lane` */
     DBR_APPLY_STAGE,   /* begin to receive `staged`: see staged.h */
     DBR_APPLY_UNSTAGE, /* drop it */
-    DBR_APPLY_SKIP_LOST, /* no other server can have lost pages: store/lost_stage.h */
+    /* no other server can have lost pages: store/staging/lost_stage.h */
+    DBR_APPLY_SKIP_LOST,
     DBR_APPLY_PREPARE,   /* for the snapshot by ranges `descriptor`; empty: for none */
     DBR_APPLY_RESTORE,   /* the snapshot of `index` takes the databases' place */
     DBR_APPLY_FREEZE,    /* keep the present state of all databases readable: `freeze` */

@@ -3,10 +3,10 @@
  * The caller's node keeps the statements and a digest of each result
  * (requests/tx/history.h). The leader keeps nothing that it could not lose.
  *
- *   READ    a read before the first write, on a snapshot (store/tx_snapshot.c)
+ *   READ    a read before the first write, on a snapshot (store/read/tx_snapshot.c)
  *   END     the snapshot is not needed any more
  *   TRY     the leader replays the earlier statements on its newest state, runs the new
- *           ones, and commits nothing (store/tx_trial.c)
+ *           ones, and commits nothing (store/write/tx_trial.c)
  *   COMMIT  an ordinary write that replays all statements
  *
  * Both skip the replay if the last trial is still open: nothing was written since then.

@@ -180,7 +180,7 @@ static void note_step(struct dbr_sql *sql, const struct dbr_pending *p, bool has
     }
 }
 
-/* The cursor that stays open after this reply (store/cursor.h); 0: none does. */
+/* The cursor that stays open after this reply (store/read/cursor.h); 0: none does. */
 static int64_t open_cursor(const struct dbr_sql_reply *reply)
 {
     bool has_cell = reply != NULL && reply->status == 0 && reply->n_results > 0 &&

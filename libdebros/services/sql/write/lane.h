@@ -3,7 +3,7 @@
  * the queue of the lane, and its keys do not expire. All other namespaces go on.
  *
  *   WAITING  until the entries before it are in the databases
- *   HOLDING  the applier lends the connection of the namespace (store/hold.h)
+ *   HOLDING  the applier lends the connection of the namespace (store/write/hold.h)
  *   READY    until a writer thread is free
  *   RUNNING  that thread runs the statements
  *   STAGING  only for a large change: the other members fetch its pages (lane_stage.h)

@@ -1,5 +1,6 @@
 /* The leader of a cluster below DBR_FEATURE_PAGES, during an update from 0.4. It proposes
- * statements, and each member runs them when they are committed (store/legacy.h). */
+ * statements, and each member runs them when they are committed
+ * (store/write/legacy.h). */
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "sql/internal.h"

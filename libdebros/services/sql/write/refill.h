@@ -1,5 +1,5 @@
-/* The leader's own write that fills stale indexes again (store/refill.h). Only a request
- * that meets such an index starts it, so an idle namespace costs nothing. */
+/* The leader's own write that fills stale indexes again (store/write/refill.h). Only a
+ * request that meets such an index starts it, so an idle namespace costs nothing. */
 #ifndef DBR_SQL_WRITE_REFILL_H
 #define DBR_SQL_WRITE_REFILL_H
 

@@ -1,5 +1,5 @@
-/* The requests of a batch that the applier has left out (store/budget.h) wait again. The
- * writes of a namespace keep their order, and the namespaces take turns. */
+/* The requests of a batch that the applier has left out (store/write/budget.h) wait
+ * again. The writes of a namespace keep their order, and the namespaces take turns. */
 #ifndef DBR_SQL_WRITE_TURNS_H
 #define DBR_SQL_WRITE_TURNS_H
 

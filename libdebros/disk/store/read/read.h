@@ -1,0 +1,21 @@
+/* One read on a reader's connection. Queries, cursors and transactions share it. */
+#ifndef DBR_STORE_READ_READ_H
+#define DBR_STORE_READ_READ_H
+
+#include "command/job.h"
+#include "db/db.h"
+
+struct dbr_store;
+
+/* Begins a query's read transaction, which lasts until *meta is reset; *index: what it
+ * sees. False: the reply says why not. */
+bool dbr_store_begin_read(struct dbr_store *store, const struct dbr_query_job *job,
+                          struct dbr_db *db, sqlite3_stmt **meta, uint64_t *index);
+/* Runs a statement within that read transaction, and fills the reply. */
+void dbr_store_read(struct dbr_db *db, const debros_statement *statement,
+                    struct dbr_sql_reply *reply);
+/* Statements on `db` end when the job is canceled or its time is over. */
+void dbr_store_set_deadline(const struct dbr_store *store,
+                            const struct dbr_query_job *job, struct dbr_db *db);
+
+#endif

@@ -1,0 +1,291 @@
+#include "store/read/tx_snapshot.h"
+
+#include <stdio.h>
+
+#include "base/alloc.h"
+#include "base/detail.h"
+#include "command/tx.h"
+#include "db/run.h"
+#include "store/internal.h"
+#include "store/read/read.h"
+
+struct dbr_tx_snapshot {
+    struct dbr_tx_snapshot *next;
+    uint64_t seed; /* of its transaction; 0: the connection waits for the next one */
+    struct dbr_peer_id caller;
+    char ns[DBR_SQL_MAX_NAME + 1];
+    struct dbr_db *db;
+    sqlite3_stmt *pin; /* keeps the read transaction open; NULL: there is none */
+    uint64_t index;
+    int64_t time_ms; /* Unix time of the first read */
+    int64_t begun_ms;
+    int64_t used_ms;
+    bool is_busy;  /* a reader uses it, without the lock */
+    bool is_ended; /* meanwhile */
+    struct dbr_slot slot; /* a connection that waits has none */
+};
+
+static int64_t now_ms(const struct dbr_store *store)
+{
+    const struct dbr_store_config *c = &store->config;
+    return c->now_ms == NULL ? 0 : c->now_ms(c->clock_data);
+}
+
+static void release(struct dbr_store *store, struct dbr_tx_snapshot *s)
+{
+    dbr_slot_give_back(store, &s->slot);
+    (void)sqlite3_reset(s->pin);
+    s->pin = NULL;
+    s->seed = 0;
+}
+
+size_t dbr_tx_snapshots_expire(struct dbr_store *store)
+{
+    int64_t now = now_ms(store);
+    size_t n = 0;
+    struct dbr_tx_snapshot **at = &store->cursors.snapshots;
+    while (*at != NULL) {
+        struct dbr_tx_snapshot *s = *at;
+        if (!s->is_busy &&
+            (s->is_ended || now - s->used_ms >= (int64_t)DBR_ROWS_KEEP_MS ||
+             now - s->begun_ms >= DBR_TX_AGE_MS || dbr_slot_is_over(store, &s->slot))) {
+            *at = s->next;
+            release(store, s);
+            dbr_db_close(s->db);
+            dbr_free(s);
+        } else {
+            at = &s->next;
+            n++;
+        }
+    }
+    return n;
+}
+
+void dbr_tx_snapshots_end(struct dbr_store *store, const char *ns)
+{
+    for (struct dbr_tx_snapshot *s = store->cursors.snapshots; s != NULL; s = s->next) {
+        s->is_ended = s->is_ended || ns == NULL || strcmp(s->ns, ns) == 0;
+    }
+    (void)dbr_tx_snapshots_expire(store);
+}
+
+void dbr_tx_snapshots_close_free(struct dbr_store *store, const char *ns)
+{
+    (void)pthread_mutex_lock(&store->cursors.lock);
+    for (struct dbr_tx_snapshot *s = store->cursors.snapshots; s != NULL; s = s->next) {
+        s->is_ended =
+            s->is_ended || (!s->is_busy && s->seed == 0 && strcmp(s->ns, ns) == 0);
+    }
+    (void)dbr_tx_snapshots_expire(store);
+    (void)pthread_mutex_unlock(&store->cursors.lock);
+}
+
+/* A `seed` of 0 finds a free connection. */
+static struct dbr_tx_snapshot *find(struct dbr_store *store,
+                                    const struct dbr_query_job *job, uint64_t seed)
+{
+    struct dbr_tx_snapshot *s = store->cursors.snapshots;
+    while (s != NULL && (s->seed != seed || s->is_ended || strcmp(s->ns, job->ns) != 0 ||
+                         (seed != 0 && !dbr_peer_id_equal(&s->caller, &job->caller)))) {
+        s = s->next;
+    }
+    return s;
+}
+
+/* Free connections of other namespaces make room. */
+static void make_room(struct dbr_store *store)
+{
+    if (dbr_tx_snapshots_expire(store) < DBR_TX_SNAPSHOTS_MAX) {
+        return;
+    }
+    for (struct dbr_tx_snapshot *s = store->cursors.snapshots; s != NULL; s = s->next) {
+        s->is_ended = s->is_ended || s->seed == 0;
+    }
+    (void)dbr_tx_snapshots_expire(store);
+}
+
+/* NULL: the reply says why not. */
+static struct dbr_tx_snapshot *add(struct dbr_store *store, struct dbr_query_job *job,
+                                   uint64_t seed)
+{
+    struct dbr_tx_snapshot *s = find(store, job, 0);
+    bool is_new = s == NULL;
+    if (is_new) {
+        make_room(store);
+        s = dbr_calloc(1, sizeof(*s));
+    }
+    if (s == NULL) {
+        (void)dbr_sql_reply_fail(job->reply, DEBROS_ENOMEM, "out of memory");
+        return NULL;
+    }
+    if (!dbr_slot_take_or_fail(store, &s->slot, DBR_POOL_SNAPSHOTS, job)) {
+        dbr_free(is_new ? s : NULL);
+        return NULL;
+    }
+    if (is_new) {
+        (void)snprintf(s->ns, sizeof(s->ns), "%s", job->ns);
+        s->next = store->cursors.snapshots;
+        store->cursors.snapshots = s;
+    }
+    s->seed = seed;
+    s->caller = job->caller;
+    s->time_ms = job->wall_ms;
+    s->begun_ms = now_ms(store);
+    return s;
+}
+
+/* False: the reply says why not. */
+static bool pin(struct dbr_store *store, struct dbr_tx_snapshot *s,
+                struct dbr_query_job *job)
+{
+    char path[DBR_PATH_MAX];
+    debros_detail detail;
+    dbr_namespace_path(path, s->ns);
+    int err = s->db != NULL
+                  ? 0
+                  : dbr_db_open(&s->db, store->vfs, DBR_DB_READER, path, false, &detail);
+    if (err != 0) {
+        (void)dbr_sql_reply_fail(job->reply, err, "%s", detail.text);
+        return false;
+    }
+    if (!dbr_store_begin_read(store, job, s->db, &s->pin, &s->index)) {
+        return false;
+    }
+    /* A later read could not wait for them: its snapshot would stay as it is. */
+    if (dbr_stale_load(s->db) == SQLITE_OK && dbr_stale_has_any(s->db)) {
+        (void)dbr_sql_reply_fail(job->reply, DEBROS_ESTATE, "the indexes are stale");
+        job->reply->reason = DBR_SQL_REASON_STALE_INDEX;
+        return false;
+    }
+    return true;
+}
+
+/* The reply has the result of the statement; the outcome goes in front of it. */
+static void add_outcome(struct dbr_sql_reply *reply, int64_t time_ms)
+{
+    struct dbr_buf digest = {0};
+    debros_result *results = dbr_arena_calloc(&reply->arena, 2, sizeof(*results));
+    dbr_buf_le64(&digest, dbr_tx_digest(0, 0, reply->results));
+    struct dbr_tx_outcome outcome = {.time_ms = time_ms,
+                                     .digests = dbr_bytes(digest.data, digest.len)};
+    if (results == NULL || digest.failed ||
+        !dbr_tx_outcome_encode(results, &reply->arena, &outcome)) {
+        (void)dbr_sql_reply_fail(reply, DEBROS_ENOMEM, "out of memory for the result");
+    } else {
+        results[1] = reply->results[0];
+        reply->results = results;
+        reply->n_results = 2;
+    }
+    dbr_buf_finish(&digest);
+}
+
+static void run(struct dbr_store *store, struct dbr_tx_snapshot *s,
+                struct dbr_query_job *job, const struct dbr_tx_head *head)
+{
+    debros_bytes text = job->statement.params[1].as.bytes;
+    debros_statement statement = {
+        dbr_arena_strndup(&job->reply->arena, (const char *)text.data, text.len),
+        job->statement.params + 2, job->statement.n_params - 2};
+    if (statement.sql == NULL) {
+        (void)dbr_sql_reply_fail(job->reply, DEBROS_ENOMEM, "out of memory");
+        return;
+    }
+    dbr_store_set_deadline(store, job, s->db);
+    dbr_rng_seed(&s->db->rng, head->seed + head->first);
+    dbr_vfs_set_reader_time(s->time_ms);
+    dbr_store_read(s->db, &statement, job->reply);
+    dbr_vfs_set_reader_time(0);
+    s->db->deadline = (struct dbr_db_deadline){0};
+    job->reply->index = s->index;
+    if (job->reply->status == 0) {
+        add_outcome(job->reply, s->time_ms);
+    }
+}
+
+/* Holds the lock, except while the statement runs. */
+static void read_step(struct dbr_store *store, struct dbr_query_job *job,
+                      const struct dbr_tx_head *head)
+{
+    struct dbr_tx_snapshot *s = find(store, job, head->seed);
+    bool is_first = head->time_ms == 0;
+    if (!is_first && (s == NULL || s->time_ms != head->time_ms)) {
+        (void)dbr_sql_reply_fail(job->reply, DEBROS_ECONFLICT,
+                                 "the snapshot is gone, after a minute without a call, "
+                                 "very many writes, or a leader change" DBR_TX_AGAIN);
+        return;
+    }
+    if (s != NULL && s->is_busy) {
+        (void)dbr_sql_reply_fail(job->reply, DEBROS_EBUSY,
+                                 "another read of this transaction is still running: try "
+                                 "again later");
+        return;
+    }
+    if (s == NULL) {
+        s = add(store, job, head->seed);
+    } else if (!dbr_slot_take_or_fail(store, &s->slot, DBR_POOL_SNAPSHOTS, job)) {
+        s = NULL;
+    }
+    if (s == NULL) {
+        return;
+    }
+    s->is_busy = true;
+    (void)pthread_mutex_unlock(&store->cursors.lock);
+    bool is_pinned = s->pin != NULL || pin(store, s, job);
+    if (is_pinned) {
+        run(store, s, job, head);
+    }
+    (void)pthread_mutex_lock(&store->cursors.lock);
+    s->is_busy = false;
+    s->is_ended = s->is_ended || !is_pinned;
+    s->used_ms = now_ms(store);
+    if (s->is_ended) {
+        (void)dbr_tx_snapshots_expire(store);
+    }
+}
+
+void dbr_tx_snapshot_query(struct dbr_store *store, struct dbr_query_job *job)
+{
+    const debros_statement *statement = &job->statement;
+    struct dbr_tx_head head;
+    bool has_text = statement->n_params >= 2 && statement->params[1].type == DEBROS_TEXT;
+    if (!dbr_tx_head_decode(&head, statement) ||
+        head.step != (has_text ? DBR_TX_READ : DBR_TX_END)) {
+        (void)dbr_sql_reply_fail(job->reply, DEBROS_EINVAL,
+                                 "the head of the transaction is malformed");
+        return;
+    }
+    (void)pthread_mutex_lock(&store->cursors.lock);
+    struct dbr_tx_snapshot *s = has_text ? NULL : find(store, job, head.seed);
+    if (has_text) {
+        read_step(store, job, &head);
+    } else if (s != NULL && s->is_busy) {
+        s->is_ended = true;
+    } else if (s != NULL) {
+        release(store, s);
+    }
+    (void)pthread_mutex_unlock(&store->cursors.lock);
+}
+
+bool dbr_tx_snapshot_describe(struct dbr_store *store, struct dbr_query_job *job)
+{
+    uint64_t seed = (uint64_t)job->statement.params[0].as.integer;
+    (void)pthread_mutex_lock(&store->cursors.lock);
+    struct dbr_tx_snapshot *s = seed != 0 ? find(store, job, seed) : NULL;
+    bool is_there = s != NULL && !s->is_busy && s->pin != NULL;
+    if (is_there) {
+        s->is_busy = true;
+        (void)pthread_mutex_unlock(&store->cursors.lock);
+        dbr_store_set_deadline(store, job, s->db);
+        dbr_store_read(s->db, &job->statement, job->reply);
+        s->db->deadline = (struct dbr_db_deadline){0};
+        job->reply->index = s->index;
+        (void)pthread_mutex_lock(&store->cursors.lock);
+        s->is_busy = false;
+        s->used_ms = now_ms(store);
+        if (s->is_ended) {
+            (void)dbr_tx_snapshots_expire(store);
+        }
+    }
+    (void)pthread_mutex_unlock(&store->cursors.lock);
+    return is_there;
+}

@@ -1,0 +1,162 @@
+#include "store/write/hold.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "db/dedup/dedup.h"
+#include "pages/leader_file.h"
+#include "pages/page_sum.h"
+#include "pages/pages.h"
+#include "pages/proposals.h"
+#include "vfs/wal_waiting.h"
+
+bool dbr_hold_is_possible(const struct dbr_namespace *ns)
+{
+    return ns->hold == NULL && !ns->differs && ns->incoming.taken == 0 &&
+           !dbr_proposals_exist(dbr_pages_of(ns->db));
+}
+
+struct dbr_hold *dbr_hold_create(struct dbr_namespace *ns, uint64_t lane)
+{
+    struct dbr_pages *pages = dbr_pages_of(ns->db);
+    struct dbr_hold *hold = dbr_calloc(1, sizeof(*hold));
+    if (hold == NULL ||
+        dbr_pages_get(pages, DBR_PAGES_COMMITTED, 1, hold->first_page) != SQLITE_OK) {
+        dbr_free(hold);
+        return NULL;
+    }
+    hold->lane = lane;
+    hold->base = ns->applied;
+    hold->home = ns;
+    hold->newest_ms = ns->db->kv.newest_ms;
+    hold->missing_bytes =
+        dbr_pages_missing_bytes(pages) + dbr_wal_owed_bytes(&pages->wal);
+    hold->has_sum = dbr_page_sum_get(pages, &hold->sum);
+    return hold;
+}
+
+void dbr_hold_lend(struct dbr_store *store, struct dbr_hold *hold)
+{
+    struct dbr_namespace *home = hold->home;
+    struct dbr_namespace *ns = &hold->ns;
+    memcpy(ns->name, home->name, sizeof(ns->name));
+    ns->is_partition = home->is_partition;
+    ns->db = home->db;
+    ns->size = home->size;
+    ns->max_size = home->max_size;
+    ns->partitions = home->partitions;
+    ns->reserve_from = home->reserve_from;
+    ns->is_stale = home->is_stale;
+    ns->db->ends = &hold->ends;
+    hold->needs_image = home->image_at == DBR_PROPOSAL_UNNUMBERED;
+    hold->store = store;
+    dbr_leader_file_stage_above(dbr_pages_of(ns->db),
+                                hold->may_stage ? store->config.stage_pages : 0);
+    home->db = NULL;
+    home->hold = hold;
+    home->begun = home->in_entry = false;
+    home->proposed_at = home->image_at = 0; /* so no entry looks for its pages here */
+    (void)pthread_mutex_lock(&store->lock);
+    hold->next = store->holds;
+    store->holds = hold;
+    (void)pthread_mutex_unlock(&store->lock);
+}
+
+static struct dbr_hold **find(struct dbr_store *store, uint64_t lane)
+{
+    struct dbr_hold **at = &store->holds;
+    while (*at != NULL && (*at)->lane != lane) {
+        at = &(*at)->next;
+    }
+    return at;
+}
+
+struct dbr_hold *dbr_hold_take_back(struct dbr_store *store, uint64_t lane)
+{
+    (void)pthread_mutex_lock(&store->lock);
+    struct dbr_hold **at = find(store, lane); /* only this thread changes the list */
+    struct dbr_hold *hold = *at;
+    if (hold != NULL) {
+        *at = hold->next;
+        atomic_store(&hold->ends, true);
+    }
+    while (hold != NULL && hold->is_running) {
+        (void)pthread_cond_wait(&store->changed, &store->lock);
+    }
+    (void)pthread_mutex_unlock(&store->lock);
+    if (hold != NULL) {
+        struct dbr_namespace *home = hold->home;
+        dbr_assert(home->hold == hold && home->db == NULL);
+        home->hold = NULL;
+        home->db = hold->ns.db;
+        home->db->ends = NULL;
+        dbr_leader_file_stage_above(dbr_pages_of(home->db), 0);
+        home->db->deadline.canceled = NULL; /* its request may be freed already */
+        home->is_stale = home->is_stale || hold->ns.is_stale;
+    }
+    return hold;
+}
+
+void dbr_hold_destroy(struct dbr_hold *hold)
+{
+    if (hold == NULL) {
+        return;
+    }
+    struct dbr_namespace *ns = hold->home;
+    struct dbr_db *db = ns->db;
+    if (db->trial == 0 && sqlite3_get_autocommit(db->sql) == 0) {
+        (void)dbr_leader_file_skip_journal(db->sql);
+        (void)dbr_builtin_run(db, DBR_BUILTIN_ROLLBACK);
+        dbr_dedup_drop(db);
+        ns->is_stale = true;
+    }
+    if (dbr_proposals_drop(dbr_pages_of(db), DBR_PROPOSAL_UNNUMBERED)) {
+        ns->is_stale = true;
+    }
+    if (hold->is_staged) {
+        dbr_stage_list_drop(hold->store, ns);
+    }
+    dbr_sql_reply_destroy(hold->reply);
+    dbr_changes_cut(&hold->deletions, NULL);
+    dbr_buf_finish(&hold->result.pairs);
+    dbr_free(hold);
+}
+
+void dbr_hold_end(struct dbr_store *store, const struct dbr_namespace *ns)
+{
+    if (ns != NULL && ns->hold != NULL) {
+        dbr_hold_destroy(dbr_hold_take_back(store, ns->hold->lane));
+    }
+}
+
+void dbr_holds_end(struct dbr_store *store)
+{
+    /* So they all stop at the same time. */
+    for (struct dbr_hold *hold = store->holds; hold != NULL; hold = hold->next) {
+        atomic_store(&hold->ends, true);
+    }
+    while (store->holds != NULL) {
+        dbr_hold_end(store, store->holds->home);
+    }
+}
+
+struct dbr_hold *dbr_hold_enter(struct dbr_store *store, uint64_t lane)
+{
+    (void)pthread_mutex_lock(&store->lock);
+    struct dbr_hold *hold = *find(store, lane);
+    if (hold != NULL) {
+        dbr_assert(!hold->is_running);
+        hold->is_running = true;
+    }
+    (void)pthread_mutex_unlock(&store->lock);
+    return hold;
+}
+
+void dbr_hold_leave(struct dbr_store *store, struct dbr_hold *hold)
+{
+    (void)pthread_mutex_lock(&store->lock);
+    hold->is_running = false;
+    (void)pthread_cond_broadcast(&store->changed);
+    (void)pthread_mutex_unlock(&store->lock);
+}
