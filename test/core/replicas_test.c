@@ -1,7 +1,7 @@
 /* Members with several replicas. */
 #include "groups.h"
 
-#include "runtime/replica_folders.h"
+#include "runtime/replicas/folders.h"
 #include "sample.h"
 
 #define INSERT "INSERT INTO t VALUES(1)"

@@ -4,7 +4,7 @@
 #include "shop.h"
 #include "sample.h"
 
-#include "runtime/ns_info.h"
+#include "runtime/calls/ns_info.h"
 #include "sim/groups_cluster.h"
 
 static const debros_ns_info *info_of(struct sim_op *op)

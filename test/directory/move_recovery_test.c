@@ -4,7 +4,7 @@
 
 #include "cluster/moves/ns_move.h"
 #include "directory/questions.h"
-#include "runtime/replica_folders.h"
+#include "runtime/replicas/folders.h"
 #include "sample.h"
 #include "sim/disaster.h"
 

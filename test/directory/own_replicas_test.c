@@ -2,7 +2,7 @@
 #include "shop.h"
 
 #include "messaging/pubsub_link.h"
-#include "runtime/replica_folders.h"
+#include "runtime/replicas/folders.h"
 #include "sample.h"
 #include "sim/groups_cluster.h"
 

@@ -7,8 +7,8 @@
 #include "group/status.h"
 #include "membership/advertised.h"
 #include "membership/membership.h"
-#include "runtime/ns_info.h"
-#include "runtime/replica_folders.h"
+#include "runtime/calls/ns_info.h"
+#include "runtime/replicas/folders.h"
 #include "sample.h"
 #include "sim/groups_cluster.h"
 

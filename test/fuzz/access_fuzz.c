@@ -6,7 +6,7 @@
 #include "fuzz.h"
 #include "requests/ns_requests.h"
 #include "requests/partitions/ns_partitions.h"
-#include "runtime/ns_info.h"
+#include "runtime/calls/ns_info.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

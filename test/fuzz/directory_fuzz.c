@@ -8,7 +8,7 @@
 #include "cluster/directory.h"
 #include "cluster/members/members.h"
 #include "fuzz.h"
-#include "runtime/ns_info.h"
+#include "runtime/calls/ns_info.h"
 
 #define CELLS_MAX 256
 

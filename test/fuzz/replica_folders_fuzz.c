@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "fuzz.h"
-#include "runtime/replica_folders.h"
+#include "runtime/replicas/folders.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

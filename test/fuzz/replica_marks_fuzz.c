@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "fuzz.h"
-#include "runtime/replica_folders.h"
+#include "runtime/replicas/folders.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -2,7 +2,7 @@
 #include "base/check.h"
 #include "crypto/hash.h"
 #include "fuzz.h"
-#include "runtime/retention.h"
+#include "runtime/backup/retention.h"
 
 static void use_record(struct dbr_retention *r)
 {

@@ -11,7 +11,7 @@
 #include "files/subfolder.h"
 #include "group/internal.h"
 #include "groups_cluster.h"
-#include "runtime/replica_folders.h"
+#include "runtime/replicas/folders.h"
 #include "sample.h"
 
 #define ROWS 12

@@ -1,5 +1,5 @@
 /* Feeds by themselves: their queues, and what becomes of what has no room. */
-#include "runtime/feed.h"
+#include "runtime/calls/feed.h"
 
 #include <stdio.h>
 

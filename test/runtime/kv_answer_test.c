@@ -1,6 +1,6 @@
 /* A write whose answer was lost on its way is sent again, and not done again: the member
  * remembers what it affected, and no rows. */
-#include "runtime/kv_answer.h"
+#include "runtime/calls/kv_answer.h"
 
 #include "lib/test.h"
 

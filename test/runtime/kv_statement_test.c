@@ -1,5 +1,5 @@
 /* What may be asked of the store, and the statement that it becomes. */
-#include "runtime/kv_statement.h"
+#include "runtime/calls/kv_statement.h"
 
 #include "lib/test.h"
 

@@ -3,7 +3,7 @@
 #include "cluster/recovery/leap.h"
 #include "lib/look.h"
 #include "runtime/cluster_file.h"
-#include "runtime/heir_log.h"
+#include "runtime/replicas/successor_log.h"
 #include "staging.h"
 
 #define NOW_MS  INT64_C(1800000000000)

@@ -1,8 +1,8 @@
 /* The folder of a replica, with a power failure at each step. */
-#include "runtime/replica_storage.h"
+#include "runtime/replicas/storage.h"
 
 #include "base/bytes.h"
-#include "runtime/replica_folders.h"
+#include "runtime/replicas/folders.h"
 #include "sim_disk.h"
 #include "test.h"
 

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 #include "base/rng.h"
-#include "runtime/retention.h"
+#include "runtime/backup/retention.h"
 
 #define SEEDS     1000
 #define STEPS     600

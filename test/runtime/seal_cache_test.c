@@ -1,5 +1,5 @@
 #include "api/with_seal.h"
-#include "runtime/seal_internal.h"
+#include "runtime/seal/internal.h"
 
 static void a_missing_seal_is_found_after_its_creation(void **state)
 {

@@ -1,5 +1,5 @@
 #include "runtime/node.h"
-#include "runtime/workers.h"
+#include "runtime/workers/workers.h"
 #include "test.h"
 
 static struct dbr_apply_job *make_job(enum dbr_apply_job_type type, uint64_t index)

@@ -1,5 +1,5 @@
 /* dbr_store_write_log() is wrapped at link time: the disk fails as the test says. */
-#include "runtime/workers.h"
+#include "runtime/workers/workers.h"
 
 #include <stdatomic.h>
 #include <stdio.h>

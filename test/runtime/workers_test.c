@@ -1,5 +1,5 @@
 #include "runtime/node.h"
-#include "runtime/workers.h"
+#include "runtime/workers/workers.h"
 #include "test.h"
 
 /* A start that failed has made queues and no workers, or none of both, as in a client. */

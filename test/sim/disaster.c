@@ -6,8 +6,8 @@
 #include "core/frame.h"
 #include "core/groups.h"
 #include "runtime/cluster_file.h"
-#include "runtime/rejoin.h"
-#include "runtime/replica_folders.h"
+#include "runtime/replicas/folders.h"
+#include "runtime/replicas/rejoin.h"
 
 #define FAILURES 3 /* of the power, in one command */
 

@@ -8,7 +8,7 @@
 #include "core/frame.h"
 #include "core/jobs.h"
 #include "group/status.h"
-#include "runtime/replica_folders.h"
+#include "runtime/replicas/folders.h"
 #include "world.h"
 
 static dbr_time disk_delay(struct sim_world *w, const struct sim_node *node)

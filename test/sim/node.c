@@ -1,4 +1,4 @@
-#include "runtime/replica_folders.h"
+#include "runtime/replicas/folders.h"
 #include "tls/tls.h"
 #include "world.h"
 

@@ -7,7 +7,7 @@
 #include "core/groups.h"
 #include "driver/chain.h"
 #include "group/status.h"
-#include "runtime/replica_storage.h"
+#include "runtime/replicas/storage.h"
 #include "world.h"
 
 #define RETRY_MS 500

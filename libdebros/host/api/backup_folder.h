@@ -1,10 +1,11 @@
 /* The files of the automatic backups, and the member's records of them. Other members,
- * other clusters and people may write to the same folder. runtime/retention.h decides. */
+ * other clusters and people may write to the same folder. runtime/backup/retention.h
+ * decides. */
 #ifndef DBR_API_BACKUP_FOLDER_H
 #define DBR_API_BACKUP_FOLDER_H
 
 #include "files/atomic_file.h"
-#include "runtime/retention.h"
+#include "runtime/backup/retention.h"
 
 #define DBR_BACKUP_RECORDS "backup-records" /* in the data folder */
 

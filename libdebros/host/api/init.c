@@ -12,8 +12,8 @@
 #include "runtime/config.h"
 #include "runtime/failpoints.h"
 #include "runtime/identity.h"
-#include "runtime/log_leap.h"
-#include "runtime/replica_folders.h"
+#include "runtime/replicas/folders.h"
+#include "runtime/replicas/log_leap.h"
 #include "runtime/storage.h"
 
 static int check_empty(struct dbr_fs *fs, debros_detail *detail)

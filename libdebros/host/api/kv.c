@@ -1,8 +1,8 @@
 /* Calls of the key-value store. Each is one transaction or one query with commands. */
 #include "api/seal_attach.h"
 #include "base/check.h"
+#include "runtime/calls/kv_statement.h"
 #include "runtime/handle.h"
-#include "runtime/kv_statement.h"
 
 #define LIST_DEFAULT 1000u
 #define DEFAULT_NS   "default"

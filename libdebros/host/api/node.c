@@ -4,13 +4,13 @@
 #include "base/detail.h"
 #include "crypto/system.h"
 #include "driver/thread.h"
+#include "runtime/calls/open_transactions.h"
 #include "runtime/failpoints.h"
 #include "runtime/fork.h"
 #include "runtime/identity.h"
 #include "runtime/key_source.h"
 #include "runtime/lifecycle.h"
 #include "runtime/node.h"
-#include "runtime/open_transactions.h"
 #include "runtime/start.h"
 
 const char *debros_version(void)

@@ -11,7 +11,7 @@
 #include "core/request_kinds.h"
 #include "crypto/hash.h"
 #include "crypto/system.h"
-#include "runtime/call.h"
+#include "runtime/calls/call.h"
 #include "runtime/handle.h"
 
 static const char *or_empty(const char *text)

@@ -17,8 +17,8 @@
 #include "runtime/config.h"
 #include "runtime/folder_address.h"
 #include "runtime/identity.h"
-#include "runtime/log_leap.h"
-#include "runtime/rejoin.h"
+#include "runtime/replicas/log_leap.h"
+#include "runtime/replicas/rejoin.h"
 #include "runtime/storage.h"
 #include "store/folder.h"
 

@@ -7,8 +7,8 @@
 #include "cluster/groups.h"
 #include "cluster/recovery/recovery.h"
 #include "command/codec.h"
-#include "runtime/replica_folders.h"
-#include "runtime/replica_storage.h"
+#include "runtime/replicas/folders.h"
+#include "runtime/replicas/storage.h"
 
 #define NAMED_MAX 4 /* stopped folders in a message */
 

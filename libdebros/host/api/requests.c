@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "runtime/call.h"
+#include "runtime/calls/call.h"
 #include "sql/activity/activity.h"
 
 static int submit(debros_node *node, debros_requests *req, debros_requests_cb cb,

@@ -5,7 +5,7 @@
 #include "cluster/recovery/leap.h"
 #include "command/command.h"
 #include "runtime/cluster_file.h"
-#include "runtime/rejoin.h"
+#include "runtime/replicas/rejoin.h"
 
 /* A recovery keeps the end of the id, and lets the numbers rise. */
 static bool is_same_cluster(const char *a, const char *b)

@@ -2,7 +2,7 @@
  * a call. */
 #include "base/check.h"
 #include "requests/rpc_frame.h"
-#include "runtime/call.h"
+#include "runtime/calls/call.h"
 
 static int submit(debros_node *node, debros_rpc *req, debros_rpc_cb cb,
                   enum dbr_request_type type)

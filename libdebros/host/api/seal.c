@@ -1,7 +1,7 @@
 /* The calls for seals: each checks its arguments and submits a call. */
 #include "api/seal_attach.h"
 #include "base/check.h"
-#include "runtime/seal_call.h"
+#include "runtime/seal/call.h"
 
 #define VALUE_MAX (16u << 20)
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "pubsub/wire/message.h"
-#include "runtime/seal_call.h"
+#include "runtime/seal/call.h"
 #include "seal/replay.h"
 
 #define KV_VALUE_MAX (DBR_KV_VALUE_MAX - DBR_SEAL_OVERHEAD)

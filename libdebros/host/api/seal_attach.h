@@ -4,7 +4,7 @@
 #ifndef DBR_API_SEAL_ATTACH_H
 #define DBR_API_SEAL_ATTACH_H
 
-#include "runtime/call.h"
+#include "runtime/calls/call.h"
 
 /* For a call without values to encrypt. */
 int dbr_seal_attach(struct dbr_call *call, const char *ns, const char *seal);

@@ -9,7 +9,7 @@
 #include "command/codec.h"
 #include "command/writes.h"
 #include "runtime/handle.h"
-#include "runtime/local_read.h"
+#include "runtime/workers/local_read.h"
 
 #define TOO_LONG "a statement is longer than 16 MiB"
 

@@ -2,7 +2,7 @@
 #ifndef DBR_API_SQL_H
 #define DBR_API_SQL_H
 
-#include "runtime/call.h"
+#include "runtime/calls/call.h"
 
 /* Returns NULL, or a static string that says what is wrong with the arguments. */
 const char *dbr_sql_check(const debros_sql *req, enum dbr_request_type type);

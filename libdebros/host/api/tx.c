@@ -3,9 +3,9 @@
 
 #include "api/sql.h"
 #include "base/check.h"
-#include "runtime/call.h"
-#include "runtime/open_transactions.h"
-#include "runtime/tx_scope.h"
+#include "runtime/calls/call.h"
+#include "runtime/calls/open_transactions.h"
+#include "runtime/calls/tx_scope.h"
 
 static bool takes(enum dbr_request_type type, unsigned flags)
 {

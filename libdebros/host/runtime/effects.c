@@ -9,11 +9,11 @@
 #include "runtime/addresses.h"
 #include "runtime/folder_address.h"
 #include "runtime/last_ports.h"
-#include "runtime/kv_answer.h"
+#include "runtime/calls/kv_answer.h"
 #include "runtime/node.h"
-#include "runtime/open_transactions.h"
-#include "runtime/replica_folders.h"
-#include "runtime/replicas.h"
+#include "runtime/calls/open_transactions.h"
+#include "runtime/replicas/folders.h"
+#include "runtime/replicas/replicas.h"
 #include "runtime/start.h"
 
 /* If a member has refused the query because it writes, turns `request` into a write and

@@ -8,7 +8,7 @@
 #define DBR_RUNTIME_HANDLE_H
 
 #include "multi/peer_id.h"
-#include "runtime/completion.h"
+#include "runtime/calls/completion.h"
 
 /* A node begins with one that is zeroed. */
 struct dbr_handle {

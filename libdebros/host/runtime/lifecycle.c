@@ -12,7 +12,7 @@
 #include "runtime/datagrams.h"
 #include "runtime/effects.h"
 #include "runtime/node.h"
-#include "runtime/replicas.h"
+#include "runtime/replicas/replicas.h"
 #include "runtime/start.h"
 #include "tls/tls.h"
 

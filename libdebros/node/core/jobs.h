@@ -1,7 +1,7 @@
 /* Work for the store. The effect DBR_CORE_JOB gives a job away, and dbr_core_job_done()
  * brings it back; what is in it concerns only its family and the store. A job of a raft
  * group has the id of this group. A new kind has a struct of its own, a line here, a row
- * in jobs.c, and one in runtime/workers.c, which
+ * in jobs.c, and one in runtime/workers/workers.c, which
  * names the store's function for it. */
 #ifndef DBR_CORE_JOBS_H
 #define DBR_CORE_JOBS_H

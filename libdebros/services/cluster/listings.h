@@ -5,7 +5,7 @@
  *   group:ID            "STATE NAMESPACES WAITS"; the rows of its replicas follow it
  *   replica:NUMBER      "STATE ROLE PEER SHOULD_LEAD", with the role as a number
  *   placement::groups   1 if the setting is auto
- * runtime/ns_info.c reads them. ?1 is a namespace, and ?2 a peer. */
+ * runtime/calls/ns_info.c reads them. ?1 is a namespace, and ?2 a peer. */
 #ifndef DBR_CLUSTER_LISTINGS_H
 #define DBR_CLUSTER_LISTINGS_H
 

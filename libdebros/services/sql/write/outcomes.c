@@ -24,7 +24,8 @@ static struct dbr_pending *find_waiter(struct dbr_sql *sql, const struct dbr_sql
 }
 
 /* Whether the result has only the new version of a key. A client makes that from the
- * request's row (runtime/kv_answer.c). All clients that confirm answers can do this. */
+ * request's row (runtime/calls/kv_answer.c). All clients that confirm answers can do
+ * this. */
 static bool is_version(const struct dbr_pending *p, const debros_result *result, size_t i)
 {
     return p != NULL && p->transaction.confirmed > 0 && i < p->transaction.n_statements &&
@@ -44,7 +45,7 @@ static bool is_forgotten(const struct dbr_pending *p, const struct dbr_sql_reply
     return reply->reason != 0;
 }
 
-/* Of keys, callers know what their operation gives: runtime/kv_answer.c. */
+/* Of keys, callers know what their operation gives: runtime/calls/kv_answer.c. */
 static bool gives_rows(const struct dbr_sql_transaction *transaction)
 {
     for (size_t i = 0; i < transaction->n_statements; i++) {

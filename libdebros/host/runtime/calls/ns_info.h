@@ -1,0 +1,14 @@
+/* The results of debros_ns_show(), debros_whoami() and the lists. */
+#ifndef DBR_RUNTIME_CALLS_NS_INFO_H
+#define DBR_RUNTIME_CALLS_NS_INFO_H
+
+#include "base/arena.h"
+#include "core/request.h"
+
+/* From the rows of a query of cluster/listings.h. 0, EPROTO or ENOMEM. */
+int dbr_ns_info_decode(const debros_ns_info **out, struct dbr_arena *arena,
+                       const struct dbr_sql_reply *reply);
+/* Whether a call of debros_ns has such a result. */
+bool dbr_ns_has_info(enum dbr_request_type type);
+
+#endif

@@ -1,0 +1,420 @@
+#include "runtime/replicas/folders.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/buf.h"
+#include "base/bytes.h"
+#include "base/detail.h"
+#include "command/damage.h"
+#include "files/subfolder.h"
+
+#define PARTIAL   ".partial"
+#define STOPPED   ".stopped"
+#define RECOVER   ".recover"
+#define EMPTY     ".empty"
+#define FROM      ".from-"
+#define ANYWAY    ".anyway"
+#define LINE_SIZE 24 /* 20 digits, the end of the line and the NUL */
+
+/* ---- Names ----------------------------------------------------------------------- */
+
+/* A number without a leading zero, up to `max`. 0: there is none. */
+static uint64_t take_number(const char **text, uint64_t max)
+{
+    uint64_t number = 0;
+    for (; **text >= '0' && **text <= '9'; (*text)++) {
+        uint64_t digit = (uint64_t)(**text - '0');
+        if ((number == 0 && digit == 0) || number > (max - digit) / 10) {
+            return 0;
+        }
+        number = 10 * number + digit;
+    }
+    return number;
+}
+
+bool dbr_replica_folders_parse(struct dbr_replica_info *out, const char *name)
+{
+    out->group = (uint32_t)take_number(&name, UINT32_MAX);
+    if (out->group == 0 || *name++ != '-') {
+        return false;
+    }
+    out->number = take_number(&name, UINT64_MAX);
+    out->state = *name == '\0'                ? DBR_REPLICA_STARTING
+                 : strcmp(name, STOPPED) == 0 ? DBR_REPLICA_STOPPED
+                 : strcmp(name, PARTIAL) == 0 ? DBR_REPLICA_DELETING
+                                              : DBR_REPLICA_NONE;
+    return out->number != 0 && out->state != DBR_REPLICA_NONE;
+}
+
+void dbr_replica_folder_path(char out[DBR_PATH_MAX], uint32_t group, uint64_t number)
+{
+    dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 "-%" PRIu64, group, number);
+}
+
+static bool take_word(const char **text, const char *word)
+{
+    bool is_there = strncmp(*text, word, strlen(word)) == 0;
+    *text += is_there ? strlen(word) : 0;
+    return is_there;
+}
+
+bool dbr_replica_wish_parse(struct dbr_heir_wish *out, const char *name)
+{
+    bool is_known = false;
+    *out = (struct dbr_heir_wish){.group = (uint32_t)take_number(&name, UINT32_MAX)};
+    if (take_word(&name, FROM)) {
+        out->replica = take_number(&name, INT64_MAX);
+        is_known = out->replica != 0;
+    } else {
+        out->is_empty = take_word(&name, EMPTY);
+        is_known = out->is_empty || take_word(&name, RECOVER);
+    }
+    out->may_lose_writes = take_word(&name, ANYWAY);
+    return out->group != 0 && is_known && *name == '\0';
+}
+
+void dbr_replica_wish_path(char out[DBR_PATH_MAX], const struct dbr_heir_wish *wish)
+{
+    const char *end = wish->may_lose_writes ? ANYWAY : "";
+    if (wish->replica != 0) {
+        dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 FROM "%" PRIu64 "%s",
+                        wish->group, wish->replica, end);
+    } else {
+        dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 "%s%s", wish->group,
+                        wish->is_empty ? EMPTY : RECOVER, end);
+    }
+}
+
+/* ---- Files with one number ------------------------------------------------------- */
+
+uint64_t dbr_replica_line_parse(debros_bytes content)
+{
+    char line[LINE_SIZE] = "";
+    const char *text = line;
+    if (content.len == 0 || content.len >= sizeof(line)) {
+        return 0;
+    }
+    memcpy(line, content.data, content.len);
+    uint64_t number = take_number(&text, UINT64_MAX);
+    return text == line + content.len - 1 && *text == '\n' ? number : 0;
+}
+
+static int write_line(struct dbr_fs *fs, const char *path, uint64_t number)
+{
+    char line[LINE_SIZE];
+    (void)snprintf(line, sizeof(line), "%" PRIu64 "\n", number);
+    return dbr_fs_write_file(fs, path, dbr_bytes_str(line));
+}
+
+/* EIO also if it is damaged. */
+static int read_made(struct dbr_fs *fs, uint64_t *out)
+{
+    struct dbr_buf line = {0};
+    *out = 0;
+    int err = fs->ops->exists(fs, DBR_MADE_FILE)
+                  ? dbr_fs_read_file(fs, DBR_MADE_FILE, &line, DBR_PATH_MAX)
+                  : DEBROS_ENOTFOUND;
+    if (err == 0) {
+        *out = dbr_replica_line_parse(dbr_bytes(line.data, line.len));
+        err = *out != 0 ? 0 : DEBROS_EIO;
+    }
+    dbr_buf_finish(&line);
+    return err == DEBROS_ENOTFOUND ? 0 : err;
+}
+
+/* The sync is also for a process that has ended before its own. */
+static int raise_made(struct dbr_fs *fs, uint64_t *made, uint64_t number)
+{
+    int err = fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
+    err = err != 0 ? err : read_made(fs, made);
+    if (err != 0 || *made >= number) {
+        return err;
+    }
+    *made = number;
+    return write_line(fs, DBR_MADE_FILE, number);
+}
+
+/* ---- Marks and wishes ------------------------------------------------------------ */
+
+/* A mark has no content, so that a full disk still takes it. */
+static int set_mark(struct dbr_fs *fs, const char *path, const char *ending)
+{
+    char mark[DBR_PATH_MAX];
+    struct dbr_file *file = NULL;
+    dbr_path_format(mark, "%s%s", path, ending);
+    int err = fs->ops->mkdir(fs, DBR_GROUPS_FOLDER);
+    err = err != 0 ? err : fs->ops->open(fs, &file, mark, DBR_FS_CREATE);
+    if (err != 0) {
+        return err;
+    }
+    fs->ops->close(fs, file);
+    return fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
+}
+
+static int clear_mark(struct dbr_fs *fs, const char *path, const char *ending)
+{
+    char mark[DBR_PATH_MAX];
+    dbr_path_format(mark, "%s%s", path, ending);
+    int err = fs->ops->remove(fs, mark);
+    return err != 0 && err != DEBROS_ENOTFOUND ? err
+                                               : fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
+}
+
+static void see_wish(void *data, const char *name)
+{
+    struct dbr_heir_wish wish;
+    if (dbr_replica_wish_parse(&wish, name)) {
+        dbr_buf_add(data, &wish, sizeof(wish));
+    }
+}
+
+static int find_wishes(struct dbr_replica_folders *out, struct dbr_fs *fs)
+{
+    struct dbr_buf wishes = {0};
+    int err = fs->ops->list(fs, DBR_GROUPS_FOLDER, see_wish, &wishes);
+    out->wishes = (void *)wishes.data;
+    out->n_wishes = wishes.len / sizeof(*out->wishes);
+    return err == 0 && wishes.failed ? DEBROS_ENOMEM : err;
+}
+
+/* A time that is damaged counts as very old. */
+static int read_time(struct dbr_heir_wish *wish, struct dbr_fs *fs)
+{
+    char path[DBR_PATH_MAX];
+    struct dbr_buf line = {0};
+    dbr_replica_wish_path(path, wish);
+    int err = dbr_fs_read_file(fs, path, &line, DBR_PATH_MAX);
+    uint64_t ms = dbr_replica_line_parse(dbr_bytes(line.data, line.len));
+    if (err != 0 || line.len > 0) {
+        wish->wall_ms = ms != 0 && ms <= INT64_MAX ? (int64_t)ms : 1;
+    }
+    dbr_buf_finish(&line);
+    return err == DEBROS_ELIMIT ? 0 : err;
+}
+
+int dbr_replica_wish_set(struct dbr_fs *fs, const struct dbr_heir_wish *wish)
+{
+    char path[DBR_PATH_MAX];
+    dbr_replica_wish_path(path, wish);
+    int err = fs->ops->mkdir(fs, DBR_GROUPS_FOLDER);
+    err = err != 0 ? err : dbr_replica_wishes_clear(fs, wish->group);
+    if (err != 0) {
+        return err;
+    }
+    return wish->wall_ms > 0 ? write_line(fs, path, (uint64_t)wish->wall_ms)
+                             : set_mark(fs, path, "");
+}
+
+int dbr_replica_wishes_clear(struct dbr_fs *fs, uint32_t group)
+{
+    struct dbr_replica_folders all = {0};
+    int err = fs->ops->exists(fs, DBR_GROUPS_FOLDER) ? find_wishes(&all, fs) : 0;
+    for (size_t i = 0; err == 0 && i < all.n_wishes; i++) {
+        char path[DBR_PATH_MAX];
+        dbr_replica_wish_path(path, &all.wishes[i]);
+        err = group == 0 || group == all.wishes[i].group ? clear_mark(fs, path, "") : 0;
+    }
+    dbr_replica_folders_finish(&all);
+    return err;
+}
+
+/* ---- The start ------------------------------------------------------------------- */
+
+static void see(void *data, const char *name)
+{
+    struct dbr_replica_info info;
+    if (dbr_replica_folders_parse(&info, name)) {
+        dbr_buf_add(data, &info, sizeof(info));
+    }
+}
+
+/* Of the names of one replica, the one with the latest state comes first. */
+static int compare(const void *left, const void *right)
+{
+    const struct dbr_replica_info *a = left;
+    const struct dbr_replica_info *b = right;
+    if (a->number != b->number) {
+        return a->number < b->number ? -1 : 1;
+    }
+    if (a->group != b->group) {
+        return a->group < b->group ? -1 : 1;
+    }
+    return (int)b->state - (int)a->state;
+}
+
+static void keep_one_name_each(struct dbr_replica_folders *all)
+{
+    size_t n = 0;
+    if (all->n > 1) {
+        qsort(all->items, all->n, sizeof(*all->items), compare);
+    }
+    for (size_t i = 0; i < all->n; i++) {
+        const struct dbr_replica_info *info = &all->items[i];
+        if (n == 0 || all->items[n - 1].number != info->number ||
+            all->items[n - 1].group != info->group) {
+            all->items[n++] = *info;
+        }
+    }
+    all->n = n;
+}
+
+static bool clash(const struct dbr_replica_info *a, const struct dbr_replica_info *b)
+{
+    return a->number == b->number ||
+           (a->group == b->group && a->state == DBR_REPLICA_STARTING &&
+            b->state == DBR_REPLICA_STARTING);
+}
+
+/* Only folders that were copied by hand fail here. */
+static int check(const struct dbr_replica_folders *all, const char *root,
+                 debros_detail *detail)
+{
+    size_t n_running = 1;
+    for (const struct dbr_replica_info *a = all->items; a != all->items + all->n; a++) {
+        n_running += a->state == DBR_REPLICA_STARTING;
+        for (const struct dbr_replica_info *b = all->items; b != a; b++) {
+            if (clash(a, b)) {
+                return dbr_detail_set(detail, DEBROS_ESTATE,
+                                      "%s/" DBR_GROUPS_FOLDER " has both %" PRIu32
+                                      "-%" PRIu64 " and %" PRIu32 "-%" PRIu64
+                                      ": move away the one that was copied there",
+                                      root, b->group, b->number, a->group, a->number);
+            }
+        }
+    }
+    if (n_running > DBR_REPLICAS_MAX) {
+        return dbr_detail_set(detail, DEBROS_ESTATE,
+                              "%s has %zu replicas, and a member runs at most %u: move "
+                              "away those that were copied there",
+                              root, n_running, DBR_REPLICAS_MAX);
+    }
+    return 0;
+}
+
+static int find(struct dbr_replica_folders *out, struct dbr_fs *fs, debros_detail *detail)
+{
+    struct dbr_buf names = {0};
+    uint64_t highest = 0;
+    int err = fs->ops->list(fs, DBR_GROUPS_FOLDER, see, &names);
+    out->items = (void *)names.data;
+    out->n = names.len / sizeof(*out->items);
+    err = err == 0 && names.failed ? DEBROS_ENOMEM : err;
+    err = err != 0 ? err : find_wishes(out, fs);
+    for (size_t i = 0; err == 0 && i < out->n_wishes; i++) {
+        err = read_time(&out->wishes[i], fs);
+    }
+    if (err != 0) {
+        return dbr_detail_set(detail, err,
+                              "%s/" DBR_GROUPS_FOLDER ": cannot be listed: %s", fs->root,
+                              debros_strerror(err));
+    }
+    keep_one_name_each(out);
+    for (size_t i = 0; i < out->n; i++) {
+        if (out->items[i].state != DBR_REPLICA_DELETING) {
+            highest = out->items[i].number;
+        }
+    }
+    err = raise_made(fs, &out->made, highest);
+    if (err != 0) {
+        return dbr_detail_set(detail, err,
+                              "%s/" DBR_MADE_FILE " cannot be used: %s; it must be a "
+                              "line with the highest number that a replica has had here",
+                              fs->root, debros_strerror(err));
+    }
+    return out->n > 0 ? check(out, fs->root, detail) : 0;
+}
+
+int dbr_replica_folders_find(struct dbr_replica_folders *out, struct dbr_fs *fs,
+                             debros_detail *detail)
+{
+    *out = (struct dbr_replica_folders){0};
+    int err = fs->ops->exists(fs, DBR_GROUPS_FOLDER) ? find(out, fs, detail) : 0;
+    if (err != 0) {
+        dbr_replica_folders_finish(out);
+    }
+    return err;
+}
+
+void dbr_replica_folders_finish(struct dbr_replica_folders *folders)
+{
+    dbr_free(folders->items);
+    dbr_free(folders->wishes);
+    *folders = (struct dbr_replica_folders){0};
+}
+
+int dbr_replica_folders_check_none(struct dbr_fs *fs, debros_detail *detail)
+{
+    if (!fs->ops->exists(fs, DBR_GROUPS_FOLDER)) {
+        return 0;
+    }
+    return dbr_detail_set(detail, DEBROS_EEXISTS,
+                          "%s/" DBR_GROUPS_FOLDER " has the replicas of an earlier "
+                          "member, which may be the last ones: use another folder. After "
+                          "`debros cluster recover`, put back its cluster.json, and run "
+                          "`debros join --keep-groups`",
+                          fs->root);
+}
+
+/* ---- One folder ------------------------------------------------------------------ */
+
+bool dbr_replica_folder_is_whole(struct dbr_fs *fs, const char *path)
+{
+    char mark[DBR_PATH_MAX];
+    dbr_path_format(mark, "%s" PARTIAL, path);
+    return fs->ops->exists(fs, path) && !fs->ops->exists(fs, mark);
+}
+
+int dbr_replica_folder_begin(struct dbr_fs *fs, const char *path)
+{
+    int err = set_mark(fs, path, PARTIAL);
+    err = err != 0 ? err : dbr_fs_remove_tree(fs, path);
+    return err != 0 ? err : fs->ops->mkdir(fs, path);
+}
+
+int dbr_replica_folder_complete(struct dbr_fs *fs, const char *path, uint64_t number)
+{
+    uint64_t made = 0;
+    int err = clear_mark(fs, path, PARTIAL);
+    return err != 0 ? err : raise_made(fs, &made, number);
+}
+
+int dbr_replica_folder_inherit(struct dbr_fs *fs, const char *path, const char *from)
+{
+    int err = fs->ops->rename(fs, from, path);
+    err = err != 0 ? err : fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
+    return err != 0 ? err : clear_mark(fs, from, STOPPED);
+}
+
+int dbr_replica_folder_stop(struct dbr_fs *fs, const char *path)
+{
+    return set_mark(fs, path, STOPPED);
+}
+
+/* Only a person deletes these: store/repair/fork.h. */
+static int keep_forks(struct dbr_fs *fs, const char *path)
+{
+    char from[DBR_PATH_MAX];
+    char to[DBR_PATH_MAX];
+    dbr_path_format(from, "%s/" DBR_FORKED_FOLDER, path);
+    dbr_path_format(to, DBR_FORKED_FOLDER "%s", strrchr(path, '/'));
+    if (!fs->ops->exists(fs, from) || fs->ops->remove_dir(fs, from) == 0) {
+        return 0;
+    }
+    int err = fs->ops->mkdir(fs, DBR_FORKED_FOLDER);
+    err = err != 0 ? err : fs->ops->sync_dir(fs, ".");
+    err = err != 0 ? err : fs->ops->rename(fs, from, to);
+    return err != 0 ? err : fs->ops->sync_dir(fs, DBR_FORKED_FOLDER);
+}
+
+int dbr_replica_folder_delete(struct dbr_fs *fs, const char *path)
+{
+    int err = keep_forks(fs, path);
+    err = err != 0 ? err : set_mark(fs, path, PARTIAL);
+    err = err != 0 ? err : dbr_fs_remove_tree(fs, path);
+    err = err != 0 ? err : clear_mark(fs, path, STOPPED);
+    return err != 0 ? err : clear_mark(fs, path, PARTIAL);
+}

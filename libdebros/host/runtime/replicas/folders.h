@@ -1,0 +1,68 @@
+/* The folder groups/ of a member. It does not exist until the first replica of a group
+ * above 0 is created.
+ *
+ *   7-41/         replica 41, of group 7
+ *   7-41.partial  empty: the folder is being made or deleted, and nothing in it counts
+ *   7-41.stopped  empty: the replica does not run any more
+ *   7.recover     the operator wishes an heir for group 7, from its replica here. It has
+ *                 the time of the wish as a line, or nothing
+ *   7.from-38     the same, from the folder of replica 38
+ *   7.empty       the same, for an heir without data
+ *   made          the highest number of a replica that was ever whole here, as a line
+ *
+ * Only a mark lets a folder be deleted: a file that is missing never does. The caller
+ * holds the lock of the data folder. */
+#ifndef DBR_RUNTIME_REPLICAS_FOLDERS_H
+#define DBR_RUNTIME_REPLICAS_FOLDERS_H
+
+#include "core/replicas.h"
+#include "files/fs.h"
+#include "files/path.h"
+
+#define DBR_GROUPS_FOLDER "groups"
+#define DBR_MADE_FILE     DBR_GROUPS_FOLDER "/made"
+
+struct dbr_replica_folders {
+    struct dbr_replica_info *items; /* by number: STARTING, STOPPED or DELETING */
+    size_t n;
+    uint64_t made;
+    struct dbr_heir_wish *wishes;
+    size_t n_wishes;
+};
+
+/* Finds the replicas, and raises `made` to the whole ones. ESTATE: they cannot all run.
+ * After an error `out` is empty. */
+int dbr_replica_folders_find(struct dbr_replica_folders *out, struct dbr_fs *fs,
+                             debros_detail *detail);
+void dbr_replica_folders_finish(struct dbr_replica_folders *folders);
+/* For init and join. EEXISTS: replicas of an earlier member are here. They would take the
+ * place of the groups with the same ids. */
+int dbr_replica_folders_check_none(struct dbr_fs *fs, debros_detail *detail);
+/* Reads a name in groups/. False: it belongs to no replica. */
+bool dbr_replica_folders_parse(struct dbr_replica_info *out, const char *name);
+/* The same for the name of a wish. */
+bool dbr_replica_wish_parse(struct dbr_heir_wish *out, const char *name);
+/* Reads the content of `made`, or of a wish. 0: it is no line with a number. */
+uint64_t dbr_replica_line_parse(debros_bytes content);
+
+/* Both are durable. A group has one wish; with `group` 0, all are removed. */
+int dbr_replica_wish_set(struct dbr_fs *fs, const struct dbr_heir_wish *wish);
+int dbr_replica_wishes_clear(struct dbr_fs *fs, uint32_t group);
+
+void dbr_replica_wish_path(char out[DBR_PATH_MAX], const struct dbr_heir_wish *wish);
+void dbr_replica_folder_path(char out[DBR_PATH_MAX], uint32_t group, uint64_t number);
+
+/* The next functions take this path. Each is durable when it returns, and may be repeated
+ * after an error. */
+
+bool dbr_replica_folder_is_whole(struct dbr_fs *fs, const char *path);
+/* Makes an empty folder that is marked as partial. */
+int dbr_replica_folder_begin(struct dbr_fs *fs, const char *path);
+/* Removes this mark, and raises `made`. */
+int dbr_replica_folder_complete(struct dbr_fs *fs, const char *path, uint64_t number);
+/* The stopped folder `from` gets this path. */
+int dbr_replica_folder_inherit(struct dbr_fs *fs, const char *path, const char *from);
+int dbr_replica_folder_stop(struct dbr_fs *fs, const char *path);
+int dbr_replica_folder_delete(struct dbr_fs *fs, const char *path);
+
+#endif

@@ -1,0 +1,118 @@
+#include "runtime/replicas/rejoin.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "base/detail.h"
+#include "cluster/invite.h"
+#include "crypto/hash.h"
+#include "db/namespace_file.h"
+#include "log/log.h"
+#include "multi/base58.h"
+#include "runtime/cluster_file.h"
+#include "runtime/folder_address.h"
+#include "runtime/replicas/folders.h"
+#include "store/folder.h"
+
+#define BEFORE_FILE "cluster.before.json"
+
+static int check_invite(const struct dbr_cluster_file *before, const char *text,
+                        const char *root, debros_detail *detail)
+{
+    const size_t half = DBR_CLUSTER_ID_CHANGES;
+    struct dbr_invite invite;
+    int err = dbr_invite_decode(&invite, text, detail);
+    dbr_wipe(invite.seed, sizeof(invite.seed));
+    if (err != 0) {
+        return err;
+    }
+    if (memcmp(invite.cluster_id, before->cluster_id, DBR_CLUSTER_ID_SIZE) == 0) {
+        return dbr_detail_set(
+            detail, DEBROS_EEXISTS,
+            "%s already belongs to the cluster of this invite: start it "
+            "without one. --keep-groups is for the cluster that `debros "
+            "cluster recover` has made on another member",
+            root);
+    }
+    if (memcmp(invite.cluster_id + half, before->cluster_id + half,
+               DBR_CLUSTER_ID_SIZE - half) != 0) {
+        return dbr_detail_set(detail, DEBROS_ESTATE,
+                              "the cluster of this invite was not recovered from that of "
+                              "%s, so it cannot take its groups: get an invite from the "
+                              "member on which `debros cluster recover` has run",
+                              root);
+    }
+    return 0;
+}
+
+/* The log goes last: while it is here, no join begins. */
+static int move_aside(struct dbr_fs *fs, const char *folder)
+{
+    static const char *const names[] = {"operator.key", DBR_FOLDER_MEMBERS_FILE, "image",
+                                        DBR_DB_FOLDER, DBR_LOG_FOLDER};
+    int err = fs->ops->mkdir(fs, folder);
+    for (size_t i = 0; err == 0 && i < DBR_COUNT(names); i++) {
+        char to[DBR_PATH_MAX];
+        dbr_path_format(to, "%s/%s", folder, names[i]);
+        /* A join that has failed has made the folders again, and has left them empty. */
+        bool is_left = i >= 2 && fs->ops->exists(fs, to);
+        if (!is_left && fs->ops->exists(fs, names[i])) {
+            err = fs->ops->rename(fs, names[i], to);
+        }
+        err = err != 0 ? err : fs->ops->sync_dir(fs, folder);
+        err = err != 0 ? err : fs->ops->sync_dir(fs, ".");
+    }
+    return err;
+}
+
+int dbr_rejoin_prepare(struct dbr_fs *fs, const char *invite, debros_detail *detail)
+{
+    char id[2 * DBR_CLUSTER_ID_SIZE + 1];
+    char folder[DBR_PATH_MAX];
+    struct dbr_cluster_file before;
+    int err = dbr_folder_lock(fs, detail);
+    bool has_begun =
+        !fs->ops->exists(fs, DBR_CLUSTER_FILE) && fs->ops->exists(fs, BEFORE_FILE);
+    const char *name = has_begun ? BEFORE_FILE : DBR_CLUSTER_FILE;
+    err = err != 0 ? err : dbr_cluster_file_read_from(&before, fs, name, detail);
+    if (err == 0 && invite != NULL) {
+        err = check_invite(&before, invite, fs->root, detail);
+    }
+    if (err != 0) {
+        return err;
+    }
+    dbr_hex_encode(id, dbr_bytes(before.cluster_id, sizeof(before.cluster_id)));
+    dbr_path_format(folder, "before-%s", id);
+    err = dbr_replica_wishes_clear(fs, 0); /* they were for the old cluster */
+    err =
+        err != 0 || has_begun ? err : fs->ops->rename(fs, DBR_CLUSTER_FILE, BEFORE_FILE);
+    err = err != 0 ? err : fs->ops->sync_dir(fs, ".");
+    err = err != 0 ? err : move_aside(fs, folder);
+    return err == 0 ? 0
+                    : dbr_detail_set(detail, err, "%s: group 0 cannot be moved to %s: %s",
+                                     fs->root, folder, debros_strerror(err));
+}
+
+int dbr_rejoin_check(struct dbr_fs *fs, const struct dbr_log_state *log,
+                     const char *invite, debros_detail *detail)
+{
+    struct dbr_cluster_file before;
+    if (!fs->ops->exists(fs, BEFORE_FILE)) {
+        return dbr_replica_folders_check_none(fs, detail);
+    }
+    if (log->term != 0) {
+        return dbr_detail_set(detail, DEBROS_EEXISTS,
+                              "%s still has the log of its old cluster: repeat `debros "
+                              "join --keep-groups`",
+                              fs->root);
+    }
+    int err = dbr_cluster_file_read_from(&before, fs, BEFORE_FILE, detail);
+    return err != 0 ? err : check_invite(&before, invite, fs->root, detail);
+}
+
+void dbr_rejoin_end(struct dbr_fs *fs)
+{
+    if (fs->ops->exists(fs, BEFORE_FILE)) {
+        (void)fs->ops->remove(fs, BEFORE_FILE);
+    }
+}
