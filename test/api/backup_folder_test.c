@@ -1,5 +1,5 @@
 /* The folder of the automatic backups, which others use too. */
-#include "api/backup_folder.h"
+#include "api/backup/folder.h"
 
 #include "with_folder.h"
 

@@ -1,5 +1,5 @@
 /* `cluster recover` in folders whose last change is not in order. */
-#include "api/recover.h"
+#include "api/recover/recover.h"
 #include "cluster/recovery/leap.h"
 #include "lib/look.h"
 #include "runtime/cluster_file.h"

@@ -1,4 +1,4 @@
-#include "api/restore_numbers.h"
+#include "api/restore/numbers.h"
 
 #include "cluster/recovery/leap.h"
 #include "test.h"

@@ -150,7 +150,7 @@ static void judge_folder(const struct world *w)
     require(w, n <= sets * w->policy.keep, "too many files stay");
 }
 
-/* What api/auto_backup.c does. */
+/* What api/backup/auto_backup.c does. */
 static void look(struct world *w)
 {
     struct dbr_retention *r = &w->record;

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "api/recover.h"
+#include "api/recover/recover.h"
 #include "core/frame.h"
 #include "core/groups.h"
 #include "runtime/cluster_file.h"

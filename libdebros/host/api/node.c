@@ -1,4 +1,4 @@
-#include "api/auto_backup.h"
+#include "api/backup/auto_backup.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/detail.h"

@@ -15,7 +15,7 @@ struct dbr_talk_progress {
     uint64_t total;
     bool is_stopped;                   /* by the caller */
     uint32_t missed_partitions;        /* see dbr_sql_missed_partitions() */
-    struct dbr_restore_helper *helper; /* restore_stack.c; NULL: none runs */
+    struct dbr_restore_helper *helper; /* restore/stack.c; NULL: none runs */
 };
 
 struct dbr_talk {

@@ -40,7 +40,7 @@ static const struct {
     {"backup", 1000, UINT32_MAX, "1 second to 49 days"},
     {"read_only", 1, 1, "1"},
     {"rqlite_no_foreign_keys", 1, 1, "1"},
-    {"last_backup", 1, INT64_MAX, "a Unix time"}, /* set by api/auto_backup.c */
+    {"last_backup", 1, INT64_MAX, "a Unix time"}, /* set by api/backup/auto_backup.c */
 };
 
 /* ---- Arguments; false: the request has ended ----------------------------------------

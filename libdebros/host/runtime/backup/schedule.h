@@ -1,6 +1,6 @@
 /* When a node makes its automatic backups, and how the last ones went. The node thread
- * sets the intervals and reads the outcome. The thread of api/auto_backup.c waits here,
- * makes the backups and reports the outcome. */
+ * sets the intervals and reads the outcome. The thread of api/backup/auto_backup.c waits
+ * here, makes the backups and reports the outcome. */
 #ifndef DBR_RUNTIME_BACKUP_SCHEDULE_H
 #define DBR_RUNTIME_BACKUP_SCHEDULE_H
 

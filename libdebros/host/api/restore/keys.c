@@ -1,4 +1,4 @@
-#include "api/restore_keys.h"
+#include "api/restore/keys.h"
 
 #include "access/partitions.h"
 #include "base/alloc.h"

@@ -1,6 +1,6 @@
-#include "api/restore_pages.h"
+#include "api/restore/pages.h"
 
-#include "api/restore_stack.h"
+#include "api/restore/stack.h"
 #include "base/alloc.h"
 #include "command/command.h"
 #include "command/types.h"

@@ -1,13 +1,13 @@
 /* debros_recover(): when the majority of the voters is lost for ever, a new cluster
  * starts from the folder of one member, with everything in its log. debros_keep_groups()
  * prepares the other members for it. */
-#include "api/recover.h"
+#include "api/recover/recover.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "api/recover_groups.h"
-#include "api/recover_guard.h"
+#include "api/recover/groups.h"
+#include "api/recover/guard.h"
 #include "base/check.h"
 #include "base/detail.h"
 #include "crypto/system.h"

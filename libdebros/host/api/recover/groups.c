@@ -1,4 +1,4 @@
-#include "api/recover_groups.h"
+#include "api/recover/groups.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Backups for callers inside the library. */
-#ifndef DBR_API_BACKUP_H
-#define DBR_API_BACKUP_H
+#ifndef DBR_API_BACKUP_BACKUP_H
+#define DBR_API_BACKUP_BACKUP_H
 
 #include "debros.h"
 

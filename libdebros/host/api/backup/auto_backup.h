@@ -1,8 +1,8 @@
 /* Automatic backups of a node. They run in a thread of their own, which uses the public
  * API like a program. Errors appear in the log and in the node's health and stop nothing
  * else. A backup never uses the last free space of a disk. */
-#ifndef DBR_API_AUTO_BACKUP_H
-#define DBR_API_AUTO_BACKUP_H
+#ifndef DBR_API_BACKUP_AUTO_BACKUP_H
+#define DBR_API_BACKUP_AUTO_BACKUP_H
 
 #include "debros.h"
 

@@ -1,4 +1,4 @@
-#include "api/restore_stack.h"
+#include "api/restore/stack.h"
 
 #include <semaphore.h>
 

@@ -2,7 +2,7 @@
 #ifndef DBR_API_RECOVER_GUARD_H
 #define DBR_API_RECOVER_GUARD_H
 
-#include "api/recover.h"
+#include "api/recover/recover.h"
 
 /* `recovery` describes the folder. ECONFLICT: a member that answers may have more. */
 int dbr_recover_guard(const struct dbr_recover_config *config,

@@ -2,11 +2,11 @@
 #include <string.h>
 
 #include "access/partitions.h"
-#include "api/restore_checks.h"
-#include "api/restore_keys.h"
-#include "api/restore_numbers.h"
-#include "api/restore_pages.h"
-#include "api/restore_stack.h"
+#include "api/restore/checks.h"
+#include "api/restore/keys.h"
+#include "api/restore/numbers.h"
+#include "api/restore/pages.h"
+#include "api/restore/stack.h"
 #include "api/sql.h"
 #include "api/talk.h"
 #include "base/check.h"

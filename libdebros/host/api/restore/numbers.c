@@ -1,4 +1,4 @@
-#include "api/restore_numbers.h"
+#include "api/restore/numbers.h"
 
 #include <string.h>
 

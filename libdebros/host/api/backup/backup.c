@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "access/partitions.h"
-#include "api/backup.h"
+#include "api/backup/backup.h"
 #include "api/talk.h"
 #include "base/alloc.h"
 #include "base/bytes.h"

@@ -1,4 +1,4 @@
-#include "api/recover_guard.h"
+#include "api/recover/guard.h"
 
 #include <stdio.h>
 

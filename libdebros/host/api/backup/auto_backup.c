@@ -1,11 +1,11 @@
-#include "api/auto_backup.h"
+#include "api/backup/auto_backup.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "api/backup.h"
-#include "api/backup_folder.h"
+#include "api/backup/backup.h"
+#include "api/backup/folder.h"
 #include "api/sql.h"
 #include "base/check.h"
 #include "base/detail.h"

@@ -1,6 +1,6 @@
 /* debros_recover(), for any file system. */
-#ifndef DBR_API_RECOVER_H
-#define DBR_API_RECOVER_H
+#ifndef DBR_API_RECOVER_RECOVER_H
+#define DBR_API_RECOVER_RECOVER_H
 
 #include "base/rng.h"
 #include "crypto/keypair.h"
@@ -12,7 +12,7 @@ struct dbr_recover_config {
     const uint8_t *operator_key; /* NULL: there is none */
     struct dbr_rng *rng;
     int64_t wall_ms;
-    /* See recover_guard.h; can be NULL. `addresses` are lines from the table of members,
+    /* See recover/guard.h; can be NULL. `addresses` are lines from the table of members,
      * for group 0. */
     int (*guard)(const struct dbr_recover_config *config, const debros_recovery *recovery,
                  const char *addresses, debros_detail *detail);

@@ -1,4 +1,4 @@
-#include "api/backup_folder.h"
+#include "api/backup/folder.h"
 
 #include <fnmatch.h>
 #include <time.h>

@@ -1,4 +1,4 @@
-#include "api/restore_checks.h"
+#include "api/restore/checks.h"
 
 #include <inttypes.h>
 
