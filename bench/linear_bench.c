@@ -11,8 +11,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "core/frame.h"
-#include "core/groups.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/status.h"
 #include "groups_cluster.h"
 #include "traffic.h"

@@ -1,5 +1,6 @@
 # The node as one state machine.
 subdir('group')
+subdir('frame')
 subdir('core')
 subdir('requests')
 subdir('messaging')

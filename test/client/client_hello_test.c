@@ -2,7 +2,7 @@
 #include "fixture.h"
 
 #include "client/client.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 
 static struct fixture f;
 

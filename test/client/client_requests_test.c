@@ -2,8 +2,8 @@
 #include "fixture.h"
 
 #include "client/client.h"
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 
 static struct fixture f;
 

@@ -6,8 +6,8 @@
 #include "client/client.h"
 #include "cluster/server_id.h"
 #include "consensus/consensus.h"
-#include "core/frame.h"
-#include "core/wake.h"
+#include "frame/frame.h"
+#include "frame/wake.h"
 #include "group/group.h"
 #include "sql/sql.h"
 

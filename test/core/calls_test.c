@@ -1,4 +1,4 @@
-#include "core/calls.h"
+#include "frame/calls.h"
 
 #include "test.h"
 

@@ -2,8 +2,8 @@
 #include "fixture.h"
 
 #include "cluster/message.h"
-#include "core/frame.h"
 #include "core/parts.h"
+#include "frame/frame.h"
 
 static struct fixture f;
 

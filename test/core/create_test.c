@@ -1,8 +1,8 @@
 #include "fixture.h"
 
-#include "core/frame.h"
 #include "core/parts.h"
 #include "discovery/dht_part.h"
+#include "frame/frame.h"
 #include "group/group.h"
 #include "group/internal.h"
 

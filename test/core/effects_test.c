@@ -1,7 +1,7 @@
 #include "fixture.h"
 
-#include "core/effects.h"
-#include "core/frame.h"
+#include "frame/effects.h"
+#include "frame/frame.h"
 
 static struct fixture f;
 

@@ -2,8 +2,8 @@
 #include <stdio.h>
 
 #include "base/check.h"
-#include "core/frame.h"
 #include "core/request_kinds.h"
+#include "frame/frame.h"
 #include "group/status.h"
 #include "requests/tx/steps.h"
 #include "requests/tx/transaction.h"

@@ -1,8 +1,8 @@
 #include "fixture.h"
 
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 
 static struct fixture f;
 

@@ -2,9 +2,9 @@
 #include "fixture.h"
 
 #include "cluster/message.h"
-#include "core/frame.h"
-#include "core/operations.h"
 #include "core/remote_requests.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
 
 static struct fixture f;
 

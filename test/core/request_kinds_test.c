@@ -1,9 +1,9 @@
 #include "fixture.h"
 
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
 #include "core/request_kinds.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 
 static void each_kind_has_a_row_and_no_other_number(void **state)
 {

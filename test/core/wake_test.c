@@ -1,8 +1,8 @@
 #include "fixture.h"
 
-#include "core/frame.h"
 #include "core/group_part.h"
-#include "core/wake.h"
+#include "frame/frame.h"
+#include "frame/wake.h"
 #include "group/internal.h"
 #include "group/status.h"
 #include "membership/membership.h"

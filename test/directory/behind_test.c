@@ -2,7 +2,7 @@
  * read is then from another log than the one that this member takes it for. */
 #include "shop.h"
 
-#include "core/wake.h"
+#include "frame/wake.h"
 #include "sample.h"
 #include "sim/keys.h"
 

@@ -1,7 +1,7 @@
 /* Old members with a low limit for open files get no more namespaces than their mark. */
 #include "shop.h"
 
-#include "core/wake.h"
+#include "frame/wake.h"
 #include "membership/advertised.h"
 #include "membership/membership.h"
 #include "sample.h"

@@ -5,12 +5,12 @@
 
 #include "shop.h"
 
-#include "core/group_table.h"
-#include "core/operations.h"
-#include "core/stats.h"
 #include "directory/placer.h"
 #include "directory/tables_state.h"
 #include "discovery/discovery.h"
+#include "frame/group_table.h"
+#include "frame/operations.h"
+#include "frame/stats.h"
 #include "membership/membership.h"
 #include "sample.h"
 

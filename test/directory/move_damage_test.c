@@ -1,5 +1,5 @@
 /* `ns move` with a bad disk at its founder. The namespace arrives whole, or it stays. */
-#include "core/wake.h"
+#include "frame/wake.h"
 #include "group/export.h"
 #include "membership/membership.h"
 #include "sim/groups_cluster.h"

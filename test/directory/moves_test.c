@@ -3,7 +3,7 @@
 
 #include "cluster/moves/ns_move.h"
 #include "command/command.h"
-#include "core/replicas.h"
+#include "frame/replicas.h"
 #include "sample.h"
 #include "sim/groups_cluster.h"
 

@@ -1,10 +1,10 @@
 #include "fixture.h"
 
 #include "consensus/log_op.h"
-#include "core/frame.h"
 #include "core/parts.h"
 #include "dht/dht.h"
 #include "discovery/dht_part.h"
+#include "frame/frame.h"
 #include "swarm/internal.h"
 
 static struct fixture f;

@@ -4,9 +4,9 @@
 
 #include "cluster/members/members.h"
 #include "consensus/consensus.h"
-#include "core/frame.h"
-#include "core/wake.h"
 #include "discovery/discovery.h"
+#include "frame/frame.h"
+#include "frame/wake.h"
 #include "group/status.h"
 #include "membership/membership.h"
 #include "swarm/swarm.h"

@@ -3,9 +3,9 @@
 #include "fixture.h"
 
 #include "cluster/members/members.h"
-#include "core/frame.h"
-#include "core/request.h"
 #include "discovery/mdns_link.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "membership/membership.h"
 #include "swarm/mdns/mdns.h"
 #include "swarm/swarm.h"

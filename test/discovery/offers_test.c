@@ -3,11 +3,11 @@
 
 #include "client/client.h"
 #include "client/contacts.h"
-#include "core/frame.h"
 #include "core/parts.h"
-#include "core/wake.h"
 #include "discovery/offers.h"
 #include "discovery/services.h"
+#include "frame/frame.h"
+#include "frame/wake.h"
 
 static struct fixture f;
 

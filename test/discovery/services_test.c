@@ -2,12 +2,12 @@
 #include "dht_ops.h"
 
 #include "client/contacts.h"
-#include "core/frame.h"
 #include "core/parts.h"
 #include "dht/dht.h"
 #include "dht/name.h"
 #include "discovery/offers.h"
 #include "discovery/services.h"
+#include "frame/frame.h"
 
 static void names_are_found_and_listed(void **state)
 {

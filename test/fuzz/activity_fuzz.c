@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "command/redact.h"
-#include "core/request.h"
+#include "frame/request.h"
 #include "fuzz.h"
 #include "requests/activity_requests.h"
 

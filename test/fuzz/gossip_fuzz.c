@@ -2,7 +2,7 @@
  * length. Each is also read as a message, an id and a list of peers. */
 #include "base/check.h"
 #include "base/reader.h"
-#include "core/request.h"
+#include "frame/request.h"
 #include "fuzz.h"
 #include "gossip/gossip.h"
 #include "messaging/gossip_peers.h"

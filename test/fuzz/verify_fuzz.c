@@ -1,6 +1,6 @@
 /* The arguments and results of debros_cluster_verify(). */
 #include "base/check.h"
-#include "core/request.h"
+#include "frame/request.h"
 #include "fuzz.h"
 #include "requests/verify.h"
 

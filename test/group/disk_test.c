@@ -1,7 +1,7 @@
 /* Disks that something else fills, in a cluster of three. */
 #include "groups.h"
 
-#include "core/request.h"
+#include "frame/request.h"
 #include "group/internal.h"
 #include "sql/write/room.h"
 #include "store/internal.h"

@@ -2,9 +2,9 @@
  * replica. */
 #include "fixture.h"
 
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "group/feature_level.h"
 #include "group/group.h"
 #include "group/internal.h"

@@ -1,7 +1,7 @@
 /* A second group on a member, with an empty log. It borrows only the swarm. */
 #include "fixture.h"
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/group.h"
 
 #define GROUP_ID 7

@@ -1,4 +1,4 @@
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/quorum.h"
 
 #include "fixture.h"

@@ -1,6 +1,6 @@
 #include "fixture.h"
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/internal.h"
 #include "group/raft_link.h"
 #include "swarm/swarm.h"

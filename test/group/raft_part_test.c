@@ -1,7 +1,7 @@
 /* The log, and what it brings back. */
 #include "fixture.h"
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/applier.h"
 #include "group/internal.h"
 

@@ -6,9 +6,9 @@
 #include "fixture.h"
 
 #include "consensus/faults.h"
-#include "core/frame.h"
-#include "core/groups.h"
 #include "files/subfolder.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/internal.h"
 #include "groups_cluster.h"
 #include "runtime/replicas/folders.h"

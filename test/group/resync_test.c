@@ -4,8 +4,8 @@
 
 #include "fixture.h"
 
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
 #include "look.h"

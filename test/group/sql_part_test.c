@@ -1,6 +1,6 @@
 /* Requests go to whoever can answer them. */
 #include "fixture.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "swarm/internal.h"
 
 static struct fixture f;

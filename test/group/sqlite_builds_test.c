@@ -5,9 +5,9 @@
 
 #include <sqlite3.h>
 
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "group/applier.h"
 #include "group/group.h"
 #include "group/internal.h"

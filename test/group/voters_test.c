@@ -4,8 +4,8 @@
 #include "fixture.h"
 
 #include "consensus/consensus.h"
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "group/status.h"
 
 static struct fixture f;

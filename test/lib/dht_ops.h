@@ -6,10 +6,10 @@
 
 #include "fixture.h"
 
-#include "core/frame.h"
-#include "core/request.h"
-#include "core/wake.h"
 #include "discovery/dht_part.h"
+#include "frame/frame.h"
+#include "frame/request.h"
+#include "frame/wake.h"
 
 /* A cluster whose members have come into each other's tables. */
 static inline void dht_ops_up(struct fixture *f, int members)

@@ -1,7 +1,7 @@
 #include "fixture.h"
 
 #include "cluster/members/members.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "membership/advertised.h"
 #include "membership/membership.h"
 

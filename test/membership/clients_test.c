@@ -2,7 +2,7 @@
 #include "fixture.h"
 
 #include "cluster/message.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/status.h"
 #include "membership/clients.h"
 #include "membership/membership.h"

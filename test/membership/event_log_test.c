@@ -3,8 +3,8 @@
 #include "fixture.h"
 
 #include "cluster/members/members.h"
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "group/group.h"
 #include "membership/event_log.h"
 #include "membership/membership.h"

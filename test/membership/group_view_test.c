@@ -1,7 +1,7 @@
 /* What members with and without a place know of the raft group. */
 #include "fixture.h"
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/status.h"
 #include "membership/group_view.h"
 #include "membership/learner.h"

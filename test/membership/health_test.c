@@ -1,8 +1,8 @@
 #include "sim/fixture.h"
 
 #include "consensus/faults.h"
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "group/applier.h"
 #include "group/internal.h"
 #include "group/raft_link.h"

@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "membership/joins.h"
 #include "swarm/token_bucket.h"
 

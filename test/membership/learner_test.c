@@ -1,7 +1,7 @@
 #include "fixture.h"
 
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "group/status.h"
 #include "membership/learner.h"
 

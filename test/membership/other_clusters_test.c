@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "membership/other_clusters.h"
 
 static struct fixture f;

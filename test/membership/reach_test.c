@@ -4,7 +4,7 @@
 #include "fixture.h"
 
 #include "cluster/route_text.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "membership/reach.h"
 #include "swarm/swarm.h"
 

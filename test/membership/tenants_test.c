@@ -1,9 +1,9 @@
 #include "base/alloc.h"
 #include "base/check.h"
-#include "core/frame.h"
-#include "core/operations.h"
 #include "core/request_kinds.h"
 #include "core/requests.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
 #include "membership/tenants.h"
 #include "sim/tenant.h"
 

@@ -1,5 +1,5 @@
 #include "cluster/drops.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "sim/tenant.h"
 
 #define DAY_MS INT64_C(86400000)

@@ -3,9 +3,9 @@
 
 #include <stdio.h>
 
-#include "core/frame.h"
 #include "core/parts.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "messaging/pubsub_link.h"
 #include "sim/tenant.h"
 

@@ -1,6 +1,6 @@
 #include "messaging/gossip_peers.h"
 
-#include "core/request.h"
+#include "frame/request.h"
 #include "test.h"
 
 static void the_list_crosses_the_wire(void **state)

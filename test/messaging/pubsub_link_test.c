@@ -3,8 +3,8 @@
 
 #include "fixture.h"
 
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "membership/membership.h"
 #include "messaging/pubsub_link.h"
 #include "pubsub/pubsub.h"

@@ -1,7 +1,7 @@
 #include <stdio.h>
 
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "messaging/pubsub_link.h"
 #include "sim/tenant.h"
 

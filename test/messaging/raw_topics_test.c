@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "core/request.h"
+#include "frame/request.h"
 #include "sim/tenant.h"
 
 static struct fixture f;

@@ -3,7 +3,7 @@
 #include "core/requests.h"
 #include "requests/activity_requests.h"
 
-#include "core/operations.h"
+#include "frame/operations.h"
 #include "requests/survey.h"
 #include "requests/tx/transaction.h"
 #include "sim/activity.h"

@@ -4,8 +4,8 @@
 #include "fixture.h"
 
 #include "consensus/consensus.h"
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "group/status.h"
 #include "cluster/members/member_list.h"
 #include "requests/members/cluster_requests.h"

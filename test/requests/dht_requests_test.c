@@ -1,8 +1,6 @@
 /* Requests of applications and clients to the hash table. */
 #include "dht_ops.h"
 
-#include "core/frame.h"
-#include "core/operations.h"
 #include "core/request_kinds.h"
 #include "dht/dht.h"
 #include "dht/envelope.h"
@@ -10,6 +8,8 @@
 #include "dht/records/values.h"
 #include "dht/signer.h"
 #include "discovery/dht_part.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
 #include "requests/dht_requests.h"
 
 static struct fixture f;

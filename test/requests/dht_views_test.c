@@ -1,10 +1,10 @@
 #include "dht_ops.h"
 
-#include "core/frame.h"
 #include "dht/dht.h"
 #include "dht/key.h"
 #include "dht/table.h"
 #include "discovery/dht_part.h"
+#include "frame/frame.h"
 #include "requests/dht_views.h"
 
 static struct fixture f;

@@ -1,5 +1,5 @@
 /* Each counter of the core moves with its event, at the right member. */
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "requests/metrics/codec.h"
 #include "samples.h"
 #include "sim/transactions.h"

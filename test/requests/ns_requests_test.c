@@ -1,6 +1,6 @@
 #include "access/limits.h"
 #include "base/check.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "sim/tenant.h"
 
 static struct fixture f;

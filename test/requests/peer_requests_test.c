@@ -1,6 +1,6 @@
 #include "fixture.h"
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "swarm/swarm.h"
 
 static struct fixture f;

@@ -1,7 +1,7 @@
 /* Results that are read in parts while members of the cluster leave and return. */
 #include "fixture.h"
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "store/internal.h"
 
 #define MEMBERS 3

@@ -3,8 +3,8 @@
 
 #include "fixture.h"
 
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "requests/rpc.h"
 #include "requests/rpc_frame.h"
 #include "sample.h"

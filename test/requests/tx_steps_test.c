@@ -6,7 +6,7 @@
 #define GET "SELECT n FROM counter"
 #define ADD "UPDATE counter SET n = n + 1"
 
-/* db/dedup/dedup.h and core/request.h each have a struct dbr_request. */
+/* db/dedup/dedup.h and frame/request.h each have a struct dbr_request. */
 int dbr_dedup_set_filled_by(struct dbr_db *db, int64_t build);
 
 static struct fixture f;

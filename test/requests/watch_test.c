@@ -1,7 +1,7 @@
 /* Watches on keys while members of the cluster leave and return. */
 #include "fixture.h"
 
-#include "core/request.h"
+#include "frame/request.h"
 
 #define MEMBERS 3
 #define KEYS    8

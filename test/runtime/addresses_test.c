@@ -2,7 +2,7 @@
 
 #include "api/harness.h"
 #include "cluster/members/members.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "runtime/node.h"
 #include "swarm/internal.h"
 

@@ -2,8 +2,8 @@
 #include <unistd.h>
 
 #include "api/with_folder.h"
-#include "core/frame.h"
 #include "discovery/discovery.h"
+#include "frame/frame.h"
 #include "runtime/node.h"
 
 /* Starts a node that must fail; its detail holds `text`. */

@@ -3,7 +3,7 @@
 #define SIM_ACTIVITY_H
 
 #include "base/buf.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "requests/activity_requests.h"
 #include "sim/transactions.h"
 

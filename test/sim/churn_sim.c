@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "pubsub/topic.h"
 #include "questions.h"
 #include "messaging/pubsub_link.h"

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 #include "api/recover/recover.h"
-#include "core/frame.h"
-#include "core/groups.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "runtime/cluster_file.h"
 #include "runtime/replicas/folders.h"
 #include "runtime/replicas/rejoin.h"

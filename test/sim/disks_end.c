@@ -2,10 +2,10 @@
 #include <stdio.h>
 
 #include "base/reader.h"
-#include "core/frame.h"
-#include "core/groups.h"
 #include "disks.h"
 #include "files/path.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/status.h"
 #include "vfs/page.h"
 

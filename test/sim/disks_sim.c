@@ -9,10 +9,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "core/frame.h"
-#include "core/groups.h"
 #include "disks.h"
 #include "files/path.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "vfs/page.h"

@@ -5,8 +5,8 @@
 #include "fixture.h"
 
 #include "cluster/commands.h"
-#include "core/frame.h"
-#include "core/groups.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/group.h"
 #include "group/status.h"
 

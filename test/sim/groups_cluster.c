@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "core/frame.h"
-#include "core/groups.h"
 #include "directory/state.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/status.h"
 
 #define COMMAND_MS 30000

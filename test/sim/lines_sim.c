@@ -7,7 +7,7 @@
 #include "fixture.h"
 #include "sample.h"
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/internal.h"
 
 #define MEMBERS    3

@@ -15,9 +15,9 @@
 #include <stdlib.h>
 
 #include "access/partitions.h"
-#include "core/frame.h"
-#include "core/groups.h"
 #include "disaster.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/status.h"
 #include "keys.h"
 

@@ -5,8 +5,8 @@
 #include <stdio.h>
 
 #include "command/command.h"
-#include "core/frame.h"
-#include "core/groups.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/status.h"
 #include "trial.h"
 

@@ -1,7 +1,7 @@
 #include <stdio.h>
 
-#include "core/groups.h"
 #include "disaster.h"
+#include "frame/groups.h"
 #include "operator.h"
 
 #define FETCH_MS 8000 /* at most, for the data of a new member */

@@ -1,5 +1,5 @@
-#include "core/frame.h"
-#include "core/groups.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/status.h"
 #include "operator.h"
 

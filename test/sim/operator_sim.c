@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "membership/membership.h"
 #include "operator.h"
 

@@ -6,8 +6,8 @@
  * No replica moves in either. */
 #include <stdio.h>
 
-#include "core/frame.h"
-#include "core/groups.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/status.h"
 #include "trial.h"
 

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "store/internal.h"
 #include "world.h"
 

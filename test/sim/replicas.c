@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "base/exhaustion.h"
-#include "core/frame.h"
-#include "core/groups.h"
 #include "driver/chain.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/status.h"
 #include "runtime/replicas/storage.h"
 #include "world.h"

@@ -9,8 +9,8 @@
 
 #include "base/check.h"
 #include "consensus/consensus.h"
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "group/status.h"
 #include "world.h"
 

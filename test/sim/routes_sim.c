@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/status.h"
 #include "sql/activity/stats.h"
 

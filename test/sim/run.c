@@ -2,9 +2,9 @@
 #include <stdlib.h>
 
 #include "consensus/consensus.h"
-#include "core/frame.h"
-#include "core/operations.h"
 #include "crypto/system.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
 #include "group/feature_level.h"
 #include "group/group.h"
 #include "group/internal.h"

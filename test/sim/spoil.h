@@ -4,8 +4,8 @@
 
 #include "sim/tenant.h"
 
-#include "core/frame.h"
 #include "files/path.h"
+#include "frame/frame.h"
 #include "group/status.h"
 
 #define SPOIL_MARK  "a frail row"

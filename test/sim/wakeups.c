@@ -2,10 +2,10 @@
  * others: none may have work, or an earlier deadline than the node knows. */
 #include "world.h"
 
-#include "core/frame.h"
 #include "core/group_part.h"
 #include "core/parts.h"
-#include "core/wake.h"
+#include "frame/frame.h"
+#include "frame/wake.h"
 #include "swarm/internal.h"
 
 static void check_deadline(struct sim_world *w, int i, const struct dbr_part *part,

@@ -5,8 +5,8 @@
 #include "fixture.h"
 
 #include "command/codec.h"
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "group/group.h"
 #include "sql/sql.h"
 #include "applier.h"

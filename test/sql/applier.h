@@ -4,9 +4,9 @@
 
 #include "fixture.h"
 
-#include "core/frame.h"
 #include "core/jobs.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 
 /* Hands a write to its node and does not wait. */
 static inline struct sim_op *applier_begin(struct fixture *f, int node, const char *sql,

@@ -1,5 +1,5 @@
 #include "base/check.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/group.h"
 #include "sim/tenant.h"
 #include "sql/internal.h"

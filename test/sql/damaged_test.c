@@ -7,7 +7,7 @@
 #include "sim/spoil.h"
 #include "sim/transactions.h"
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/group.h"
 #include "requests/verify.h"
 #include "sql/internal.h"

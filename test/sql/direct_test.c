@@ -1,7 +1,7 @@
 /* Questions that one certain member alone may answer, in a simulated cluster. */
 #include "fixture.h"
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/group.h"
 #include "sql/internal.h"
 #include "store/internal.h"

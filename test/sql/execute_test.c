@@ -2,10 +2,10 @@
 #include "applier.h"
 #include "fixture.h"
 
-#include "core/frame.h"
 #include "core/jobs.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "sql/internal.h"

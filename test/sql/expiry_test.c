@@ -1,8 +1,8 @@
 /* Keys expire by the leader's count: whole nodes in virtual time. */
 #include "fixture.h"
 
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "group/group.h"
 #include "sql/internal.h"
 #include "sql/sql.h"

@@ -1,10 +1,10 @@
 #include "fixture.h"
 
 #include "command/codec.h"
-#include "core/frame.h"
 #include "core/parts.h"
-#include "core/request.h"
-#include "core/wake.h"
+#include "frame/frame.h"
+#include "frame/request.h"
+#include "frame/wake.h"
 #include "group/group.h"
 #include "membership/membership.h"
 #include "sql/internal.h"

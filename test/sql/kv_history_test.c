@@ -7,7 +7,7 @@
 #include "fixture.h"
 
 #include "command/change.h"
-#include "core/request.h"
+#include "frame/request.h"
 #include "sample.h"
 
 #define MEMBERS 3

@@ -7,7 +7,7 @@
 
 #include "sim/transactions.h"
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/group.h"
 #include "sql/internal.h"
 

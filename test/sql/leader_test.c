@@ -1,8 +1,8 @@
 #include "fixture.h"
 
 #include "consensus/consensus.h"
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "group/group.h"
 #include "group/internal.h"
 #include "sql/internal.h"

@@ -1,5 +1,5 @@
 #include "command/command.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/group.h"
 #include "sim/transactions.h"
 #include "sql/internal.h"

@@ -1,6 +1,6 @@
 /* A holder of the lease pauses while its namespace or its leader moves.
  * directory/moves_test.c has the other requests. */
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "sample.h"
 #include "sim/groups.h"
 #include "sim/groups_cluster.h"

@@ -2,7 +2,7 @@
 #include "fixture.h"
 
 #include "client/client.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/group.h"
 #include "sim/activity.h"
 #include "sql/internal.h"

@@ -1,6 +1,6 @@
-#include "core/frame.h"
-#include "core/request.h"
 #include "fixture.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "group/group.h"
 #include "sql/internal.h"
 

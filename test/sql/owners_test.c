@@ -1,4 +1,4 @@
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/group.h"
 #include "sim/transactions.h"
 #include "sql/internal.h"

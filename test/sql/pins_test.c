@@ -1,7 +1,7 @@
 /* A client that reaches only one member, which has no vote. */
 #include <stdio.h>
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/group.h"
 #include "sim/tenant.h"
 #include "sql/internal.h"

@@ -2,9 +2,9 @@
 #include <sqlite3.h>
 
 #include "base/exhaustion.h"
-#include "core/frame.h"
-#include "core/request.h"
 #include "fixture.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "group/group.h"
 #include "sql/internal.h"
 

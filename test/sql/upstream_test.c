@@ -2,10 +2,10 @@
 
 #include "client/client.h"
 #include "client/contacts.h"
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "fixture.h"
-#include "core/wake.h"
+#include "frame/wake.h"
 #include "group/group.h"
 #include "sql/internal.h"
 

@@ -90,7 +90,7 @@ class Sources(unittest.TestCase):
         self.allow_include('"debros.h"', 'base')
 
     def test_a_group_stands_below_the_node_and_hides_its_state(self):
-        self.check_include('may not include', '"core/frame.h"', 'group')
+        self.check_include('may not include', '"frame/frame.h"', 'group')
         self.check_include('may not include', '"membership/learner.h"', 'group')
         self.check_include('is only for group/', '"group/internal.h"', 'core')
         self.allow_include('"group/group.h"', 'core')

@@ -1,6 +1,6 @@
 #include "runtime/metrics.h"
 
-#include "core/groups.h"
+#include "frame/groups.h"
 #include "group/status.h"
 #include "requests/metrics/metrics.h"
 #include "runtime/node.h"

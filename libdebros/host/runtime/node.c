@@ -5,7 +5,7 @@
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "core/request_kinds.h"
-#include "core/stats.h"
+#include "frame/stats.h"
 
 #define MODULE "node"
 

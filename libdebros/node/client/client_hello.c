@@ -8,9 +8,9 @@
 #include "client/contacts.h"
 #include "cluster/invite.h"
 #include "cluster/message.h"
-#include "core/effects.h"
-#include "core/frame.h"
 #include "core/parts.h"
+#include "frame/effects.h"
+#include "frame/frame.h"
 #include "requests/result_cursor.h"
 #include "swarm/swarm.h"
 

@@ -6,10 +6,10 @@
 #include "client/client.h"
 #include "client/contacts.h"
 #include "cluster/message.h"
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
 #include "core/request_kinds.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "requests/dht_requests.h"
 
 void dbr_client_requests_take_back(struct dbr_core *core, const struct dbr_peer_id *peer,

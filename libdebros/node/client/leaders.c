@@ -2,7 +2,7 @@
 
 #include "client/client.h"
 #include "client/contacts.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "sql/route/routes.h"

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 
 #include "base/clock.h"
-#include "core/wake.h"
+#include "frame/wake.h"
 #include "swarm/swarm.h"
 
 #define DBR_PROTOCOL_SQL_ID    "/debros/sql/1.0.0"

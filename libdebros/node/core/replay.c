@@ -1,9 +1,9 @@
 #include "core/replay.h"
 
 #include "consensus/log_op.h"
-#include "core/frame.h"
-#include "core/group_table.h"
-#include "core/replicas.h"
+#include "frame/frame.h"
+#include "frame/group_table.h"
+#include "frame/replicas.h"
 #include "group/status.h"
 
 uint64_t dbr_replay_end(const struct dbr_group *group, const struct dbr_log_state *state)

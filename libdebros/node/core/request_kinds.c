@@ -3,7 +3,7 @@
 #include "core/request_kinds.h"
 
 #include "access/roles.h"
-#include "core/request.h"
+#include "frame/request.h"
 #include "messaging/gossip_peers.h"
 #include "messaging/pubsub_link.h"
 #include "requests/activity_requests.h"

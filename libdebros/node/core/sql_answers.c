@@ -1,10 +1,10 @@
 #include "core/sql_answers.h"
 
 #include "core/handles.h"
-#include "core/operations.h"
 #include "core/request_kinds.h"
-#include "core/wake.h"
 #include "directory/sync.h"
+#include "frame/operations.h"
+#include "frame/wake.h"
 #include "membership/advertised.h"
 #include "membership/clients.h"
 #include "membership/joins.h"

@@ -1,7 +1,7 @@
 #include "directory/directory_part.h"
 
 #include "base/check.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "directory/copies.h"
 #include "directory/forwarders.h"
 #include "directory/group_limits.h"

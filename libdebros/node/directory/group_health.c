@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-#include "core/frame.h"
-#include "core/groups.h"
 #include "directory/state.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/quorum.h"
 #include "group/status.h"
 

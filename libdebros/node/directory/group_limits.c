@@ -1,9 +1,9 @@
 #include "directory/group_limits.h"
 
-#include "core/frame.h"
-#include "core/group_table.h"
-#include "core/groups.h"
 #include "directory/state.h"
+#include "frame/frame.h"
+#include "frame/group_table.h"
+#include "frame/groups.h"
 #include "group/quorum.h"
 #include "membership/clients.h"
 #include "membership/event_log.h"

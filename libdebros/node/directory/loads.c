@@ -1,9 +1,9 @@
 #include "directory/loads.h"
 
 #include "cluster/groups.h"
-#include "core/frame.h"
-#include "core/operations.h"
 #include "directory/state.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
 #include "group/status.h"
 #include "membership/membership.h"
 

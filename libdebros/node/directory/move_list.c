@@ -2,9 +2,9 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "core/frame.h"
 #include "directory/questions.h"
 #include "directory/state.h"
+#include "frame/frame.h"
 #include "group/group.h"
 #include "group/status.h"
 

@@ -3,11 +3,11 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "command/command.h"
-#include "core/frame.h"
 #include "directory/move_list.h"
 #include "directory/placer.h"
 #include "directory/questions.h"
 #include "directory/state.h"
+#include "frame/frame.h"
 #include "group/group.h"
 #include "membership/membership.h"
 

@@ -1,9 +1,9 @@
 #include "directory/own_disk.h"
 
-#include "core/frame.h"
-#include "core/groups.h"
-#include "core/wake.h"
 #include "directory/state.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
+#include "frame/wake.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/advertised.h"

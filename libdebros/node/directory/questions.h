@@ -3,7 +3,7 @@
 #define DBR_DIRECTORY_QUESTIONS_H
 
 #include "command/types.h"
-#include "core/operations.h"
+#include "frame/operations.h"
 
 struct dbr_sql;
 

@@ -3,11 +3,11 @@
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "cluster/group_report.h"
-#include "core/frame.h"
-#include "core/groups.h"
 #include "core/parts.h"
 #include "directory/group_health.h"
 #include "directory/state.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/status.h"
 #include "membership/group_view.h"
 

@@ -1,12 +1,12 @@
 #include "directory/tables_follower.h"
 
-#include "core/frame.h"
 #include "core/parts.h"
 #include "directory/directory_part.h"
 #include "directory/state.h"
 #include "directory/tables_source.h"
 #include "directory/tables_state.h"
 #include "discovery/peer_cache.h"
+#include "frame/frame.h"
 #include "group/status.h"
 #include "membership/group_view.h"
 #include "membership/learner.h"

@@ -1,10 +1,10 @@
 #include "directory/tables_part.h"
 
-#include "core/frame.h"
 #include "directory/state.h"
 #include "directory/tables_follower.h"
 #include "directory/tables_source.h"
 #include "directory/tables_state.h"
+#include "frame/frame.h"
 
 int dbr_tables_part_create(struct dbr_core *core, dbr_time now)
 {

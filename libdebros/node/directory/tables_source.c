@@ -1,11 +1,11 @@
 #include "directory/tables_source.h"
 
 #include "base/alloc.h"
-#include "core/frame.h"
 #include "core/parts.h"
 #include "directory/questions.h"
 #include "directory/state.h"
 #include "directory/tables_state.h"
+#include "frame/frame.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/membership.h"

@@ -2,11 +2,11 @@
  * here is only what needs the core. */
 #include "discovery/dht_part.h"
 
-#include "core/frame.h"
 #include "core/parts.h"
 #include "dht/dht.h"
 #include "dht/link/link.h"
 #include "discovery/peer_cache.h"
+#include "frame/frame.h"
 #include "requests/dht_requests.h"
 
 int dbr_dht_part_create(struct dbr_core *core, dbr_time now)

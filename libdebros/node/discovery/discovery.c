@@ -1,11 +1,11 @@
 #include "discovery/discovery.h"
 
 #include "base/failpoint.h"
-#include "core/frame.h"
-#include "core/operations.h"
 #include "dht/dht.h"
 #include "dht/link/link.h"
 #include "discovery/dht_part.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
 #include "swarm/swarm.h"
 
 void dbr_discovery_limits_default(struct dbr_discovery_limits *limits)

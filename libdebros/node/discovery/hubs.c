@@ -1,9 +1,9 @@
 #include "discovery/hubs.h"
 
 #include "base/reader.h"
-#include "core/frame.h"
 #include "crypto/hash.h"
 #include "discovery/discovery.h"
+#include "frame/frame.h"
 #include "membership/membership.h"
 
 static bool is_member(const struct dbr_core *core, size_t i)

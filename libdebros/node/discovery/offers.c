@@ -4,13 +4,13 @@
 
 #include "base/detail.h"
 #include "base/hash.h"
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
 #include "dht/dht.h"
 #include "dht/name.h"
 #include "discovery/dht_part.h"
 #include "discovery/services.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "requests/views.h"
 #include "swarm/swarm.h"
 

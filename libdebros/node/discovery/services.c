@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-#include "core/frame.h"
 #include "core/parts.h"
 #include "dht/name.h"
+#include "frame/frame.h"
 #include "multi/base58.h"
 
 static const struct {

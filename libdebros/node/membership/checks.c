@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "cluster/members/names.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "membership/membership.h"
 #include "base/text.h"
 

@@ -1,6 +1,6 @@
 #include "membership/connection_shares.h"
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "membership/tenants.h"
 
 /* NULL: the peer is no tenant, or it may write everywhere. */

@@ -5,7 +5,7 @@
 #include "cluster/members/names.h"
 #include "cluster/server_id.h"
 #include "consensus/consensus.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/status.h"
 #include "membership/group_view.h"
 #include "membership/learner.h"

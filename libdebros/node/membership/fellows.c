@@ -1,9 +1,9 @@
 #include "membership/fellows.h"
 
-#include "core/frame.h"
-#include "core/groups.h"
 #include "core/parts.h"
 #include "directory/state.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/status.h"
 #include "membership/membership.h"
 #include "membership/tenants.h"

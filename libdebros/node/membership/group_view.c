@@ -1,7 +1,7 @@
 #include "membership/group_view.h"
 
-#include "core/frame.h"
-#include "core/group_table.h"
+#include "frame/frame.h"
+#include "frame/group_table.h"
 #include "group/status.h"
 #include "membership/learner.h"
 #include "membership/removed_voters.h"

@@ -3,11 +3,11 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "core/frame.h"
-#include "core/groups.h"
-#include "core/request.h"
 #include "directory/group_health.h"
 #include "discovery/hubs.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
+#include "frame/request.h"
 #include "membership/checks.h"
 #include "membership/host_health.h"
 #include "membership/peer_health.h"

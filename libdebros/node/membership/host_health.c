@@ -4,7 +4,7 @@
 
 #include "base/exhaustion.h"
 #include "cluster/commands.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "sql/activity/running.h"
 
 #define SMALL_WRITE 65536 /* bytes of the disk */

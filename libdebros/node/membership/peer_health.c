@@ -4,7 +4,7 @@
 
 #include "cluster/members/members.h"
 #include "cluster/server_id.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/quorum.h"
 #include "group/sqlite_builds.h"
 #include "membership/group_view.h"

@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "cluster/tenancy.h"
-#include "core/frame.h"
-#include "core/operations.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
 #include "group/status.h"
 #include "membership/connection_shares.h"
 #include "messaging/pubsub_link.h"

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "membership/membership.h"
 #include "swarm/swarm.h"
 

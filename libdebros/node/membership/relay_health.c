@@ -2,7 +2,7 @@
 
 #include "cluster/server_id.h"
 #include "command/types.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/status.h"
 #include "membership/group_view.h"
 #include "membership/membership.h"

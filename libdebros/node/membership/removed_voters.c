@@ -2,7 +2,7 @@
 
 #include "access/access.h"
 #include "cluster/server_id.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/status.h"
 #include "membership/membership.h"
 

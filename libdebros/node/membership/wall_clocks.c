@@ -3,8 +3,8 @@
 #include <inttypes.h>
 
 #include "base/check.h"
-#include "core/frame.h"
 #include "core/parts.h"
+#include "frame/frame.h"
 #include "membership/checks.h"
 #include "membership/membership.h"
 

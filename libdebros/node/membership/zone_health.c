@@ -5,8 +5,8 @@
 
 #include "base/alloc.h"
 #include "cluster/members/zones.h"
-#include "core/frame.h"
 #include "directory/state.h"
+#include "frame/frame.h"
 #include "membership/checks.h"
 #include "membership/learner.h"
 #include "membership/membership.h"

@@ -1,9 +1,9 @@
 #include "messaging/gossip_link.h"
 
 #include "base/alloc.h"
-#include "core/frame.h"
 #include "core/parts.h"
-#include "core/wake.h"
+#include "frame/frame.h"
+#include "frame/wake.h"
 #include "messaging/pubsub_link.h"
 #include "messaging/raw_topics.h"
 

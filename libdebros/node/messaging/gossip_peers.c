@@ -2,9 +2,9 @@
 
 #include "base/detail.h"
 #include "base/reader.h"
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "messaging/pubsub_link.h"
 #include "swarm/swarm.h"
 

@@ -1,8 +1,8 @@
 #include "messaging/pubsub_rights.h"
 
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/wake.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/wake.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/membership.h"

@@ -1,8 +1,8 @@
 #include "messaging/raw_topics.h"
 
 #include "base/text.h"
-#include "core/frame.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "messaging/pubsub_link.h"
 #include "multi/base58.h"
 

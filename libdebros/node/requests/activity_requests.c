@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "cluster/message.h"
 #include "cluster/members/names.h"
 #include "group/group.h"

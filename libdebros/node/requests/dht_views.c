@@ -1,12 +1,12 @@
 /* The content of the hash table and its routing table, for people and programs. */
 #include "requests/dht_views.h"
 
-#include "core/frame.h"
-#include "core/request.h"
 #include "dht/dht.h"
 #include "dht/records/records.h"
 #include "dht/table.h"
 #include "discovery/dht_part.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 
 static debros_table_peer *copy_entries(const struct dbr_dht_table *table,
                                        struct dbr_arena *arena, dbr_time now)

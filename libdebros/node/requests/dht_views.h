@@ -3,7 +3,7 @@
 #define DBR_REQUESTS_DHT_VIEWS_H
 
 #include "base/clock.h"
-#include "core/request.h"
+#include "frame/request.h"
 
 struct dbr_core;
 

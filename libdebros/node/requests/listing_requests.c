@@ -1,8 +1,8 @@
 #include "requests/listing_requests.h"
 
 #include "cluster/listings.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "requests/ns_requests.h"
 
 static void list(struct dbr_core *core, struct dbr_operation *op,

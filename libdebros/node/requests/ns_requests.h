@@ -4,7 +4,7 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
-#include "core/request.h"
+#include "frame/request.h"
 
 struct dbr_core;
 struct dbr_operation;

@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "core/frame.h"
-#include "core/operations.h"
 #include "core/parts.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "membership/membership.h"
 #include "requests/rpc_frame.h"
 

@@ -4,10 +4,10 @@
 #include <stdio.h>
 
 #include "cluster/members/members.h"
-#include "core/frame.h"
 #include "core/parts.h"
-#include "core/request.h"
 #include "discovery/services.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "membership/advertised.h"
 #include "swarm/swarm.h"
 

@@ -5,7 +5,7 @@
 #include <stddef.h>
 
 #include "cluster/route_text.h"
-#include "core/request.h"
+#include "frame/request.h"
 #include "multi/multiaddr.h"
 
 struct dbr_core;

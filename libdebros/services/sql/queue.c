@@ -6,7 +6,7 @@
 
 #define IN_FLIGHT_MAX 8u /* batches that are proposed and not committed */
 /* The table has room for so many times limits.pending: two for the pool of requests, two
- * for the calls of tenants about _system (core/calls.h), and one for the cluster. */
+ * for the calls of tenants about _system (frame/calls.h), and one for the cluster. */
 #define TABLE_FACTOR 5u
 
 void dbr_sql_note_deadline(struct dbr_sql *sql, struct dbr_pending *p)

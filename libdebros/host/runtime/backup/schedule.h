@@ -8,8 +8,8 @@
 #include <stdbool.h>
 
 #include "base/clock.h"
-#include "core/replicas.h"
 #include "debros.h"
+#include "frame/replicas.h"
 
 /* The thread hangs if one step takes three intervals, but within these bounds. */
 #define DBR_BACKUP_STALL_MIN_MS 5000u

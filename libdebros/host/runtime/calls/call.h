@@ -8,7 +8,7 @@
 #ifndef DBR_RUNTIME_CALLS_CALL_H
 #define DBR_RUNTIME_CALLS_CALL_H
 
-#include "core/request.h"
+#include "frame/request.h"
 #include "runtime/calls/kv_statement.h"
 
 #define DBR_API_NAMESPACE "default" /* used when a request names no namespace */

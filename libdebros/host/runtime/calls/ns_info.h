@@ -3,7 +3,7 @@
 #define DBR_RUNTIME_CALLS_NS_INFO_H
 
 #include "base/arena.h"
-#include "core/request.h"
+#include "frame/request.h"
 
 /* From the rows of a query of cluster/listings.h. 0, EPROTO or ENOMEM. */
 int dbr_ns_info_decode(const debros_ns_info **out, struct dbr_arena *arena,

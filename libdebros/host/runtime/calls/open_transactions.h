@@ -4,7 +4,7 @@
 #ifndef DBR_RUNTIME_CALLS_OPEN_TRANSACTIONS_H
 #define DBR_RUNTIME_CALLS_OPEN_TRANSACTIONS_H
 
-#include "core/request.h"
+#include "frame/request.h"
 
 /* Any thread, before the call that begins it is submitted. False: out of memory. */
 bool dbr_open_transactions_add(debros_node *handle, debros_tx tx);

@@ -15,9 +15,9 @@
 #ifndef DBR_RUNTIME_REPLICAS_FOLDERS_H
 #define DBR_RUNTIME_REPLICAS_FOLDERS_H
 
-#include "core/replicas.h"
 #include "files/fs.h"
 #include "files/path.h"
+#include "frame/replicas.h"
 
 #define DBR_GROUPS_FOLDER "groups"
 #define DBR_MADE_FILE     DBR_GROUPS_FOLDER "/made"

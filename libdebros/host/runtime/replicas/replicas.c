@@ -3,7 +3,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/detail.h"
-#include "core/groups.h"
+#include "frame/groups.h"
 #include "group/status.h"
 #include "runtime/node.h"
 #include "sql/route/moving.h"

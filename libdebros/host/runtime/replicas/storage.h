@@ -3,8 +3,8 @@
 #ifndef DBR_RUNTIME_REPLICAS_STORAGE_H
 #define DBR_RUNTIME_REPLICAS_STORAGE_H
 
-#include "core/replica_job.h"
 #include "files/subfolder.h"
+#include "frame/replica_job.h"
 #include "log/log.h"
 #include "store/store.h"
 

@@ -1,7 +1,7 @@
 #include "runtime/replicas/successor_log.h"
 
 #include "base/detail.h"
-#include "core/bootstrap.h"
+#include "frame/bootstrap.h"
 #include "log/log.h"
 #include "runtime/replicas/log_leap.h"
 #include "store/folder.h"

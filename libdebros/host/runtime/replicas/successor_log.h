@@ -4,7 +4,7 @@
 #ifndef DBR_RUNTIME_REPLICAS_SUCCESSOR_LOG_H
 #define DBR_RUNTIME_REPLICAS_SUCCESSOR_LOG_H
 
-#include "core/replica_job.h"
+#include "frame/replica_job.h"
 #include "store/store.h"
 
 /* `config->fs` is the folder of the replica, which is closed, or an empty one. It blocks,

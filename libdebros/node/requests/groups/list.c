@@ -4,12 +4,12 @@
 #include <stdio.h>
 
 #include "cluster/listings.h"
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
 #include "directory/move_list.h"
 #include "directory/placer.h"
 #include "directory/questions.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "group/status.h"
 #include "requests/ask_leader.h"
 #include "requests/groups/group_survey.h"

@@ -4,10 +4,10 @@
 
 #include "cluster/groups.h"
 #include "cluster/moves/ns_move.h"
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
 #include "directory/questions.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "membership/membership.h"
 
 #define FIRST_LOOK_MS 10  /* the pauses between two looks grow by this, */

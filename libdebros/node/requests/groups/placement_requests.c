@@ -6,9 +6,9 @@
 #include "cluster/group_end.h"
 #include "cluster/members/names.h"
 #include "cluster/placement/rows.h"
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "requests/peer_requests.h"
 
 #define REPLACE_MIN_MS 1000U

@@ -4,10 +4,10 @@
 
 #include "base/detail.h"
 #include "cluster/members/obstacles.h"
-#include "core/frame.h"
 #include "directory/move_list.h"
 #include "directory/placer.h"
 #include "directory/questions.h"
+#include "frame/frame.h"
 #include "group/quorum.h"
 #include "group/status.h"
 #include "group/voters.h"

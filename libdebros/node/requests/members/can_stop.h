@@ -4,7 +4,7 @@
 #define DBR_REQUESTS_MEMBERS_CAN_STOP_H
 
 #include "base/buf.h"
-#include "core/request.h"
+#include "frame/request.h"
 
 struct dbr_core;
 struct dbr_operation;

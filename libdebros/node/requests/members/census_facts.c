@@ -2,10 +2,10 @@
 
 #include <stdio.h>
 
-#include "core/frame.h"
-#include "core/groups.h"
-#include "core/replicas.h"
 #include "directory/state.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
+#include "frame/replicas.h"
 #include "group/status.h"
 #include "membership/learner.h"
 #include "membership/membership.h"

@@ -5,7 +5,7 @@
 #include "base/buf.h"
 #include "base/bytes.h"
 #include "base/clock.h"
-#include "core/request.h"
+#include "frame/request.h"
 
 struct dbr_core;
 struct dbr_operation;

@@ -4,7 +4,7 @@
 #ifndef DBR_REQUESTS_MEMBERS_REMOVAL_CHECK_H
 #define DBR_REQUESTS_MEMBERS_REMOVAL_CHECK_H
 
-#include "core/request.h"
+#include "frame/request.h"
 
 struct dbr_core;
 struct dbr_operation;

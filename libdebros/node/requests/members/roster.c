@@ -4,10 +4,10 @@
 #include "base/reader.h"
 #include "cluster/members/removals.h"
 #include "cluster/server_id.h"
-#include "core/frame.h"
-#include "core/request.h"
 #include "directory/questions.h"
 #include "directory/state.h"
+#include "frame/frame.h"
+#include "frame/request.h"
 #include "group/status.h"
 #include "requests/peer_requests.h"
 

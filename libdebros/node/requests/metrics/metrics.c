@@ -1,9 +1,9 @@
 #include "requests/metrics/metrics.h"
 
 #include "base/detail.h"
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "membership/health.h"
 #include "requests/metrics/codec.h"
 #include "requests/metrics/table.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "core/frame.h"
+#include "frame/frame.h"
 #include "group/sqlite_builds.h"
 #include "requests/metrics/codec.h"
 #include "requests/metrics/values.h"

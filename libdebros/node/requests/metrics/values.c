@@ -1,7 +1,7 @@
 #include "requests/metrics/values.h"
 
-#include "core/frame.h"
-#include "core/groups.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
 #include "group/quorum.h"
 #include "messaging/pubsub_link.h"
 

@@ -5,9 +5,9 @@
 #include <stdint.h>
 
 #include "consensus/consensus.h"
-#include "core/replicas.h"
-#include "core/stats.h"
 #include "directory/group_health.h"
+#include "frame/replicas.h"
+#include "frame/stats.h"
 #include "group/status.h"
 #include "pubsub/stats.h"
 #include "requests/metrics/metrics.h"

@@ -4,9 +4,9 @@
 #include "access/partitions.h"
 #include "base/alloc.h"
 #include "command/check.h"
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 
 struct dbr_partition_count {
     UT_hash_handle hh; /* by name */

@@ -3,9 +3,9 @@
 #include "access/partitions.h"
 #include "base/alloc.h"
 #include "base/check.h"
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "group/group.h"
 #include "sql/sql.h"
 

@@ -1,8 +1,8 @@
 #include "requests/partitions/merge_range.h"
 
 #include "access/partitions.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "requests/partitions/merged_rows.h"
 
 #define SMALL_VALUE 256 /* bytes */

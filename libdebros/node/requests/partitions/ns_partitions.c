@@ -3,9 +3,9 @@
 #include "access/partitions.h"
 #include "base/reader.h"
 #include "cluster/listings.h"
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "requests/partitions/fan_out.h"
 
 enum { SIZE, TABLES, KEYS, N_USAGE }; /* the columns of DBR_CMD_KV_USAGE */

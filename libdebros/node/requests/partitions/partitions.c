@@ -2,8 +2,8 @@
 
 #include "cluster/commands.h"
 #include "command/check.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "requests/partitions/counts.h"
 
 #define REROUTES_MAX 4U /* replicas that are behind can disagree about the count */

@@ -2,10 +2,10 @@
 
 #include "command/description.h"
 #include "command/token.h"
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
-#include "core/wake.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
+#include "frame/wake.h"
 #include "group/group.h"
 #include "sql/sql.h"
 

@@ -1,10 +1,10 @@
 /* The table behind groups.h, for the files that start, visit and end groups. */
-#ifndef DBR_CORE_GROUP_TABLE_H
-#define DBR_CORE_GROUP_TABLE_H
+#ifndef DBR_FRAME_GROUP_TABLE_H
+#define DBR_FRAME_GROUP_TABLE_H
 
 #include "access/access.h"
 #include "base/logger.h"
-#include "core/wake.h"
+#include "frame/wake.h"
 #include "group/group.h"
 #include "group/status.h"
 

@@ -1,11 +1,11 @@
-#include "core/groups.h"
+#include "frame/groups.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "base/check.h"
-#include "core/frame.h"
-#include "core/group_table.h"
+#include "frame/frame.h"
+#include "frame/group_table.h"
 
 #define LINE_SIZE 1048 /* a line of the log, with the name of a group */
 

@@ -3,8 +3,8 @@
  *
  * A change of _system takes far longer than an ordinary write, on the same thread. So
  * only some of one namespace run at a time. The others wait for their turn. */
-#ifndef DBR_CORE_CALLS_H
-#define DBR_CORE_CALLS_H
+#ifndef DBR_FRAME_CALLS_H
+#define DBR_FRAME_CALLS_H
 
 #include "access/pools.h"
 

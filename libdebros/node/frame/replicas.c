@@ -1,13 +1,13 @@
-#include "core/replicas.h"
+#include "frame/replicas.h"
 
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "core/bootstrap.h"
-#include "core/frame.h"
-#include "core/replica_list.h"
-#include "core/wake.h"
+#include "frame/bootstrap.h"
+#include "frame/frame.h"
+#include "frame/replica_list.h"
+#include "frame/wake.h"
 #include "membership/wall_clocks.h"
 
 /* ---- The list -------------------------------------------------------------------- */

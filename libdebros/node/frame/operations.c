@@ -1,4 +1,4 @@
-#include "core/operations.h"
+#include "frame/operations.h"
 
 #include <stdio.h>
 
@@ -11,16 +11,16 @@
 #include "cluster/message.h"
 #include "cluster/tenancy.h"
 #include "command/types.h"
-#include "core/audit.h"
-#include "core/effects.h"
-#include "core/frame.h"
-#include "core/request.h"
 #include "core/request_kinds.h"
-#include "core/stats.h"
-#include "core/wake.h"
 #include "crypto/hash.h"
 #include "dht/dht.h"
 #include "discovery/dht_part.h"
+#include "frame/audit.h"
+#include "frame/effects.h"
+#include "frame/frame.h"
+#include "frame/request.h"
+#include "frame/stats.h"
+#include "frame/wake.h"
 #include "group/group.h"
 #include "messaging/pubsub_link.h"
 #include "pubsub/pubsub.h"

@@ -1,8 +1,8 @@
 /* A request of the public API inside the node. api/ owns it, and lends it to the core
  * with dbr_core_request(). The effect DBR_CORE_DONE returns it with its results, exactly
  * once. */
-#ifndef DBR_CORE_REQUEST_H
-#define DBR_CORE_REQUEST_H
+#ifndef DBR_FRAME_REQUEST_H
+#define DBR_FRAME_REQUEST_H
 
 #include "base/arena.h"
 #include "base/clock.h"

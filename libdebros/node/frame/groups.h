@@ -1,7 +1,7 @@
 /* The raft groups that run in this node. Group 0 is `core->group`. Each group has a task
  * of its own, so an idle one costs a turn nothing. replicas.h adds and removes groups. */
-#ifndef DBR_CORE_GROUPS_H
-#define DBR_CORE_GROUPS_H
+#ifndef DBR_FRAME_GROUPS_H
+#define DBR_FRAME_GROUPS_H
 
 #include <stdint.h>
 

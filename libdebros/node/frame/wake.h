@@ -5,13 +5,13 @@
  * `wakes_exactly` in their row (parts.c, request_kinds.c): their code wakes the parts
  * that it changes. A group wakes itself on each input, and nothing else wakes it.
  * test/sim/wakeups.c finds a missing wake-up. */
-#ifndef DBR_CORE_WAKE_H
-#define DBR_CORE_WAKE_H
+#ifndef DBR_FRAME_WAKE_H
+#define DBR_FRAME_WAKE_H
 
 #include <stdbool.h>
 
 #include "base/schedule.h"
-#include "core/replicas.h"
+#include "frame/replicas.h"
 
 #define DBR_GROUP_SLOTS (DBR_REPLICAS_MAX - 1) /* for the groups above 0 */
 

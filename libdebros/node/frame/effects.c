@@ -1,15 +1,15 @@
 /* The effects that the core wants the outside to carry out, in order. */
-#include "core/effects.h"
+#include "frame/effects.h"
 
 #include <stdarg.h>
 
 #include "base/detail.h"
 #include "base/event.h"
 #include "base/ring.h"
-#include "core/frame.h"
-#include "core/groups.h"
 #include "core/jobs.h"
-#include "core/wake.h"
+#include "frame/frame.h"
+#include "frame/groups.h"
+#include "frame/wake.h"
 #include "group/group.h"
 
 void dbr_core_effect(struct dbr_core *core, const struct dbr_effect *effect)

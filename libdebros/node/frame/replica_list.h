@@ -1,11 +1,11 @@
 /* The list behind replicas.h. replica_part.c does the work that it asks for. */
-#ifndef DBR_CORE_REPLICA_LIST_H
-#define DBR_CORE_REPLICA_LIST_H
+#ifndef DBR_FRAME_REPLICA_LIST_H
+#define DBR_FRAME_REPLICA_LIST_H
 
 #include <stdbool.h>
 
-#include "core/replica_job.h"
-#include "core/replicas.h"
+#include "frame/replica_job.h"
+#include "frame/replicas.h"
 
 struct dbr_replica {
     struct dbr_replica_info info;

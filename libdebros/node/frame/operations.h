@@ -1,7 +1,7 @@
 /* Operations: everything that waits for an answer, and where the answer goes. Each has a
  * token, which the swarm, sql and other machines return with their answers. */
-#ifndef DBR_CORE_OPERATIONS_H
-#define DBR_CORE_OPERATIONS_H
+#ifndef DBR_FRAME_OPERATIONS_H
+#define DBR_FRAME_OPERATIONS_H
 
 #include <stdint.h>
 
@@ -10,7 +10,7 @@
 #include "base/hash.h"
 #include "command/request_stats.h"
 #include "multi/peer_id.h"
-#include "core/calls.h"
+#include "frame/calls.h"
 
 struct dbr_core;
 struct dbr_commands;

@@ -1,6 +1,6 @@
 /* The effects of the core, in order: what it wants the outside to do. */
-#ifndef DBR_CORE_EFFECTS_H
-#define DBR_CORE_EFFECTS_H
+#ifndef DBR_FRAME_EFFECTS_H
+#define DBR_FRAME_EFFECTS_H
 
 #include <stdbool.h>
 

@@ -1,6 +1,6 @@
-#include "core/wake.h"
+#include "frame/wake.h"
 
-#include "core/frame.h"
+#include "frame/frame.h"
 
 void dbr_wake(struct dbr_core *core, enum dbr_part_id part)
 {

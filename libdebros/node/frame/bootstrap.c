@@ -1,6 +1,6 @@
 /* The log operations that create a cluster, or start a new one from the data of one
  * member, or begin a replica of another group. */
-#include "core/bootstrap.h"
+#include "frame/bootstrap.h"
 
 #include "base/arena.h"
 #include "base/buf.h"
@@ -14,9 +14,9 @@
 #include "consensus/consensus.h"
 #include "consensus/log_op.h"
 #include "core/core.h"
-#include "core/frame.h"
-#include "core/replica_job.h"
 #include "crypto/keypair.h"
+#include "frame/frame.h"
+#include "frame/replica_job.h"
 #include "multi/peer_id.h"
 
 static struct dbr_log_op *op_create(struct dbr_arena *arena, enum dbr_log_op_type type,

@@ -1,8 +1,8 @@
 /* Log lines about changes of rights, with the key that has made them. The member that
  * took the request writes the line: only it knows the key. Every member also logs the
  * differences of its access table, and so all grants (membership/tenants.c). */
-#ifndef DBR_CORE_AUDIT_H
-#define DBR_CORE_AUDIT_H
+#ifndef DBR_FRAME_AUDIT_H
+#define DBR_FRAME_AUDIT_H
 
 #include "base/clock.h"
 

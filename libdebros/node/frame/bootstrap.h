@@ -1,6 +1,6 @@
 /* What the log of a replica begins with. core.h has the same for group 0. */
-#ifndef DBR_CORE_BOOTSTRAP_H
-#define DBR_CORE_BOOTSTRAP_H
+#ifndef DBR_FRAME_BOOTSTRAP_H
+#define DBR_FRAME_BOOTSTRAP_H
 
 #include "base/arena.h"
 #include "base/rng.h"

@@ -1,8 +1,8 @@
-#include "core/stats.h"
+#include "frame/stats.h"
 
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 
 enum dbr_stats_kind dbr_core_stats_kind(const struct dbr_request *request)
 {

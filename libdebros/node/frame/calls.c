@@ -1,4 +1,4 @@
-#include "core/calls.h"
+#include "frame/calls.h"
 
 void dbr_calls_init(struct dbr_calls *calls)
 {

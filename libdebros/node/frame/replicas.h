@@ -4,8 +4,8 @@
  *
  * The work on a folder is a job for the host. A job that lacks a resource is repeated.
  * When a replica has a new state, the node wakes all parts. */
-#ifndef DBR_CORE_REPLICAS_H
-#define DBR_CORE_REPLICAS_H
+#ifndef DBR_FRAME_REPLICAS_H
+#define DBR_FRAME_REPLICAS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "core/audit.h"
+#include "frame/audit.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,11 +8,11 @@
 #include "base/log_limit.h"
 #include "cluster/invite.h"
 #include "cluster/message.h"
-#include "core/frame.h"
-#include "core/operations.h"
-#include "core/request.h"
 #include "core/request_kinds.h"
 #include "crypto/hash.h"
+#include "frame/frame.h"
+#include "frame/operations.h"
+#include "frame/request.h"
 #include "group/group.h"
 #include "multi/base58.h"
 #include "sql/activity/request_log.h"

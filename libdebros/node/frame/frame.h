@@ -1,7 +1,7 @@
 /* The node as its parts see it. Each part has its own struct, behind a pointer. A file
  * that needs the struct includes the header of the part. */
-#ifndef DBR_CORE_FRAME_H
-#define DBR_CORE_FRAME_H
+#ifndef DBR_FRAME_FRAME_H
+#define DBR_FRAME_FRAME_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "core/replica_job.h"
+#include "frame/replica_job.h"
 
 #include "base/alloc.h"
 

@@ -1,7 +1,7 @@
 /* The work on the folder of a replica of a group above 0. The node gives out one such job
  * at a time. */
-#ifndef DBR_CORE_REPLICA_JOB_H
-#define DBR_CORE_REPLICA_JOB_H
+#ifndef DBR_FRAME_REPLICA_JOB_H
+#define DBR_FRAME_REPLICA_JOB_H
 
 #include <stdint.h>
 
@@ -9,7 +9,7 @@
 #include "cluster/recovery/recovery.h"
 #include "command/job.h"
 #include "consensus/log_op.h"
-#include "core/replicas.h"
+#include "frame/replicas.h"
 
 enum dbr_replica_job_type {
     DBR_REPLICA_CREATE, /* make the folder unless it is whole, and open it */

@@ -1,8 +1,8 @@
 /* What the frame of the node counts for the metrics: the requests that are operations,
  * and the bytes of the sockets. sql/activity/stats.h has the reads and writes of
  * clients. */
-#ifndef DBR_CORE_STATS_H
-#define DBR_CORE_STATS_H
+#ifndef DBR_FRAME_STATS_H
+#define DBR_FRAME_STATS_H
 
 #include <stddef.h>
 #include <stdint.h>
