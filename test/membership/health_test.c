@@ -6,7 +6,7 @@
 #include "group/applier.h"
 #include "group/internal.h"
 #include "group/raft_link.h"
-#include "membership/health.h"
+#include "health/health.h"
 #include "sim/tenant.h"
 #include "sql/internal.h"
 

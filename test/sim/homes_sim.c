@@ -9,7 +9,7 @@
 
 #include "frame/frame.h"
 #include "frame/request.h"
-#include "membership/health.h"
+#include "health/health.h"
 #include "questions.h"
 #include "swarm/internal.h"
 

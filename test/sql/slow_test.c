@@ -1,7 +1,7 @@
 /* Slow requests and refusals in the log, in the list, and in the health. */
 #include "sql/activity/slow.h"
 
-#include "membership/health.h"
+#include "health/health.h"
 #include "sim/activity.h"
 #include "sql/activity/request_log.h"
 

@@ -12,7 +12,7 @@ TIERS = {
     'services': ['access', 'seal', 'command', 'consensus', 'transfer', 'staging', 'sql', 'cluster',
                  'pubsub'],
     'node': ['group', 'core', 'requests', 'messaging', 'client', 'membership', 'discovery',
-             'directory', 'frame'],
+             'directory', 'health', 'frame'],
     'disk': ['files', 'log', 'vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'store'],
     'host': ['tls', 'driver', 'runtime', 'api'],
 }

@@ -30,7 +30,7 @@
 #include "membership/advertised.h"
 #include "membership/clients.h"
 #include "membership/connection_shares.h"
-#include "membership/health.h"
+#include "health/health.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
 #include "membership/other_clusters.h"

@@ -2,7 +2,6 @@ lib_directory = static_library('dbr_directory', files(
   'copies.c',
   'directory_part.c',
   'forwarders.c',
-  'group_health.c',
   'group_limits.c',
   'loads.c',
   'move_founder.c',

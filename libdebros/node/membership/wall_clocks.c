@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "core/parts.h"
 #include "frame/frame.h"
-#include "membership/checks.h"
+#include "health/checks.h"
 #include "membership/membership.h"
 
 #define LOOK_MS   1000U

@@ -4,7 +4,7 @@
 #include "frame/frame.h"
 #include "frame/operations.h"
 #include "frame/request.h"
-#include "membership/health.h"
+#include "health/health.h"
 #include "requests/metrics/codec.h"
 #include "requests/metrics/table.h"
 

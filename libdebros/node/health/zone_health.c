@@ -1,4 +1,4 @@
-#include "membership/zone_health.h"
+#include "health/zone_health.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #include "cluster/members/zones.h"
 #include "directory/state.h"
 #include "frame/frame.h"
-#include "membership/checks.h"
+#include "health/checks.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
 

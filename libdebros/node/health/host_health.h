@@ -1,8 +1,8 @@
 /* The health checks about the machine: its loop, its disk and its requests. */
-#ifndef DBR_MEMBERSHIP_HOST_HEALTH_H
-#define DBR_MEMBERSHIP_HOST_HEALTH_H
+#ifndef DBR_HEALTH_HOST_HEALTH_H
+#define DBR_HEALTH_HOST_HEALTH_H
 
-#include "membership/checks.h"
+#include "health/checks.h"
 
 void dbr_health_check_loop(struct dbr_checks *v);
 void dbr_health_check_flush(struct dbr_checks *v);

@@ -1,13 +1,13 @@
 /* The list of health checks while it is made, and what the checks look at. */
-#ifndef DBR_MEMBERSHIP_CHECKS_H
-#define DBR_MEMBERSHIP_CHECKS_H
+#ifndef DBR_HEALTH_CHECKS_H
+#define DBR_HEALTH_CHECKS_H
 
 #include "base/arena.h"
 #include "base/logger.h"
 #include "cluster/members/name_text.h"
 #include "consensus/consensus.h"
 #include "group/status.h"
-#include "membership/health.h"
+#include "health/health.h"
 
 #define DBR_CHECKS_MAX        32U
 #define DBR_CHECK_REASON_SIZE 768

@@ -1,8 +1,8 @@
 /* The health check `pools`: which namespace holds its whole share of which pool. That
  * alone is no fault: a program may need just so many, and the admin of a namespace can
  * choose any low limit. The member is degraded while the rule of a pool refuses slots. */
-#ifndef DBR_MEMBERSHIP_POOL_HEALTH_H
-#define DBR_MEMBERSHIP_POOL_HEALTH_H
+#ifndef DBR_HEALTH_POOL_HEALTH_H
+#define DBR_HEALTH_POOL_HEALTH_H
 
 #include "base/arena.h"
 #include "core/core.h"

@@ -1,8 +1,8 @@
 /* The health checks of a node, with measurements of the core itself, and of the outside
  * (effect DBR_CORE_MEASURE). Each check has a value and a limit. Above the limit it has a
  * reason for people. */
-#ifndef DBR_MEMBERSHIP_HEALTH_H
-#define DBR_MEMBERSHIP_HEALTH_H
+#ifndef DBR_HEALTH_HEALTH_H
+#define DBR_HEALTH_HEALTH_H
 
 #include <stdbool.h>
 

@@ -1,4 +1,4 @@
-#include "membership/host_health.h"
+#include "health/host_health.h"
 
 #include <inttypes.h>
 

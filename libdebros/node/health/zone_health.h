@@ -1,6 +1,6 @@
 /* The check `zones`: the groups that the loss of one zone would stop. */
-#ifndef DBR_MEMBERSHIP_ZONE_HEALTH_H
-#define DBR_MEMBERSHIP_ZONE_HEALTH_H
+#ifndef DBR_HEALTH_ZONE_HEALTH_H
+#define DBR_HEALTH_ZONE_HEALTH_H
 
 struct dbr_checks;
 

@@ -1,4 +1,4 @@
-#include "membership/checks.h"
+#include "health/checks.h"
 
 #include <stdarg.h>
 #include <stdio.h>

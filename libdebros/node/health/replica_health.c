@@ -1,4 +1,4 @@
-#include "membership/replica_health.h"
+#include "health/replica_health.h"
 
 #include <inttypes.h>
 

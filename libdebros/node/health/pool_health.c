@@ -1,4 +1,4 @@
-#include "membership/pool_health.h"
+#include "health/pool_health.h"
 
 #include <stdio.h>
 

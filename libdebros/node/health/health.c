@@ -1,20 +1,20 @@
-#include "membership/health.h"
+#include "health/health.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "directory/group_health.h"
 #include "discovery/hubs.h"
 #include "frame/frame.h"
 #include "frame/groups.h"
 #include "frame/request.h"
-#include "membership/checks.h"
-#include "membership/host_health.h"
-#include "membership/peer_health.h"
-#include "membership/pool_health.h"
-#include "membership/replica_health.h"
+#include "health/checks.h"
+#include "health/group_health.h"
+#include "health/host_health.h"
+#include "health/peer_health.h"
+#include "health/pool_health.h"
+#include "health/replica_health.h"
+#include "health/zone_health.h"
 #include "membership/wall_clocks.h"
-#include "membership/zone_health.h"
 #include "messaging/pubsub_link.h"
 
 void dbr_health_limits_default(struct dbr_health_limits *limits)

@@ -1,8 +1,8 @@
 /* The health checks about the data of one replica: that of `group` in the list. */
-#ifndef DBR_MEMBERSHIP_REPLICA_HEALTH_H
-#define DBR_MEMBERSHIP_REPLICA_HEALTH_H
+#ifndef DBR_HEALTH_REPLICA_HEALTH_H
+#define DBR_HEALTH_REPLICA_HEALTH_H
 
-#include "membership/checks.h"
+#include "health/checks.h"
 
 void dbr_health_check_apply(struct dbr_checks *v);
 void dbr_health_check_catch_up(struct dbr_checks *v);

@@ -1,4 +1,4 @@
-#include "membership/peer_health.h"
+#include "health/peer_health.h"
 
 #include <inttypes.h>
 
@@ -7,10 +7,10 @@
 #include "frame/frame.h"
 #include "group/quorum.h"
 #include "group/sqlite_builds.h"
+#include "health/relay_health.h"
 #include "membership/group_view.h"
 #include "membership/membership.h"
 #include "membership/other_clusters.h"
-#include "membership/relay_health.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
 

@@ -1,4 +1,4 @@
-#include "membership/relay_health.h"
+#include "health/relay_health.h"
 
 #include "cluster/server_id.h"
 #include "command/types.h"

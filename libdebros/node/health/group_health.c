@@ -1,4 +1,4 @@
-#include "directory/group_health.h"
+#include "health/group_health.h"
 
 #include <stdio.h>
 

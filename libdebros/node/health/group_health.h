@@ -1,7 +1,7 @@
 /* The health check `groups`. A member judges the groups of its own replicas itself, and
  * takes the faults of all groups from the leader of group 0 (reports.h). */
-#ifndef DBR_DIRECTORY_GROUP_HEALTH_H
-#define DBR_DIRECTORY_GROUP_HEALTH_H
+#ifndef DBR_HEALTH_GROUP_HEALTH_H
+#define DBR_HEALTH_GROUP_HEALTH_H
 
 #include "base/arena.h"
 #include "base/clock.h"

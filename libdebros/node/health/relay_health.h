@@ -1,7 +1,7 @@
 /* What the health check `relays` knows. It comes from the marks in the table of members,
  * so all members judge alike, and a hole through two routers changes nothing. */
-#ifndef DBR_MEMBERSHIP_RELAY_HEALTH_H
-#define DBR_MEMBERSHIP_RELAY_HEALTH_H
+#ifndef DBR_HEALTH_RELAY_HEALTH_H
+#define DBR_HEALTH_RELAY_HEALTH_H
 
 #include <stddef.h>
 

@@ -1,8 +1,8 @@
 /* The health checks about the other members, and about the voters of group 0. */
-#ifndef DBR_MEMBERSHIP_PEER_HEALTH_H
-#define DBR_MEMBERSHIP_PEER_HEALTH_H
+#ifndef DBR_HEALTH_PEER_HEALTH_H
+#define DBR_HEALTH_PEER_HEALTH_H
 
-#include "membership/checks.h"
+#include "health/checks.h"
 
 void dbr_health_check_quorum(struct dbr_checks *v);
 void dbr_health_check_leader(struct dbr_checks *v);

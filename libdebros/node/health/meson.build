@@ -1,0 +1,14 @@
+health_sources = files(
+  'checks.c',
+  'group_health.c',
+  'health.c',
+  'host_health.c',
+  'peer_health.c',
+  'pool_health.c',
+  'relay_health.c',
+  'replica_health.c',
+  'zone_health.c',
+)
+lib_health = static_library('dbr_health', health_sources, include_directories: inc,
+  dependencies: [dep_proto], pic: true)
+layers += lib_health
