@@ -7,7 +7,7 @@
 const { execFileSync } = require('node:child_process');
 const { performance } = require('node:perf_hooks');
 const { connect } = require('../bindings/node');
-const { Nodes } = require('../test/node/nodes');
+const { Nodes } = require('../test/nodejs/nodes');
 
 const ROWS = 10000;
 const FLIGHT = 256;

@@ -23,7 +23,7 @@ poor_env = dep_raft.type_name() == 'internal' ? {'LSAN_OPTIONS': 'suppressions='
 foreach folder : ['lib', 'scripts', 'base', 'crypto', 'multi', 'access', 'conn', 'quic', 'swarm', 'consensus', 'command', 'sql', 'cluster', 'transfer', 'staging',
                   'dht', 'pubsub', 'gossip', 'group', 'core', 'requests', 'messaging', 'client', 'membership', 'discovery', 'directory', 'seal', 'files', 'log', 'store',
                   'vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'driver', 'api', 'runtime', 'cpp', 'cli', 'sim', 'mutants', 'headers',
-                  'tidy', 'process', 'backups', 'gateway', 'released', 'readme', 'interop', 'fuzz', 'python', 'node', 'sessions', 'languages', 'anchat']
+                  'tidy', 'process', 'backups', 'gateway', 'released', 'readme', 'interop', 'fuzz', 'python', 'nodejs', 'sessions', 'languages', 'anchat']
   test_programs = {}
   subdir(folder)
   foreach name, program : test_programs

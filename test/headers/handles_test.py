@@ -28,7 +28,7 @@ def main(root: pathlib.Path) -> int:
     ]
     for path in sorted((root / "libdebros/host/api").glob("*.[ch]")):
         text = path.read_text(encoding="utf-8")
-        sees = re.search(r'#include "runtime/(node|fork|seal_internal)\.h"', text)
+        sees = re.search(r'#include "runtime/(node|fork|seal/internal)\.h"', text)
         if sees and path.name not in SEE_THE_NODE:
             wrong.append(f"api/{path.name} can get a handle: use only runtime/handle.h")
     print("\n".join(wrong))

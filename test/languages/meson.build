@@ -2,7 +2,7 @@
 if not with_cli or not is_variable('python_package') or get_option('b_sanitize') != 'none'
   subdir_done()
 endif
-node_run = find_program('../node/run')
+node_run = find_program('../nodejs/run')
 test('steady', python, suite: 'languages', timeout: 120,
   args: [files('steady_test.py'), 'c', steady_c, '--', 'cpp', steady_cpp,
          '--', 'python', python_module.full_path(), files('../../examples/python/steady.py'),

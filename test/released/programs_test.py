@@ -32,7 +32,7 @@ class Programs(harness.ClusterCase):
         self.run_program(sys.executable, "0.9.1/client.py")
 
     def test_node_of_0_7(self) -> None:
-        self.run_program(HERE.parent / "node/run", "0.7/client.js")
+        self.run_program(HERE.parent / "nodejs/run", "0.7/client.js")
 
 
 class Tuples(unittest.TestCase):

@@ -5,7 +5,7 @@
 const { createRequire } = require('node:module');
 const path = require('node:path');
 const readline = require('node:readline');
-const { generatePrisma } = require('../node/prisma/generate');
+const { generatePrisma } = require('../nodejs/prisma/generate');
 
 const need = createRequire(require.resolve('../../bindings/node'));
 

@@ -51,7 +51,7 @@ class Product:
         run("init", "--data-dir", folder).check_returncode()
         where = ["--listen", "/ip4/127.0.0.1/tcp/0", "--http", "127.0.0.1:0"]
         stack.callback(Process("node", "--data-dir", folder, *where).wait_ready().kill)
-        command = [TESTS / "node/run", TESTS / "sessions/by_node.js", folder]
+        command = [TESTS / "nodejs/run", TESTS / "sessions/by_node.js", folder]
         self.drivers = stack.enter_context(
             subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         )

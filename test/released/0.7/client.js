@@ -5,7 +5,7 @@
 const assert = require('node:assert/strict');
 const { execSync } = require('node:child_process');
 const { after, before, test } = require('node:test');
-const { need } = require('../../node/project');
+const { need } = require('../../nodejs/project');
 
 const FOLDER = process.argv[2];
 const YEAR = 'SELECT strftime("%Y", "1974-05-01") AS year';

@@ -6,7 +6,7 @@ const fs = require('node:fs');
 const { createRequire } = require('node:module');
 const path = require('node:path');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { Nodes } = require('../../node/nodes');
+const { Nodes } = require('../../nodejs/nodes');
 
 const USERS = 8;
 const VISITS = 40; // before, between and after the events

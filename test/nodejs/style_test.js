@@ -14,9 +14,9 @@ function check(tool, ...args) {
 }
 
 test('eslint', () => check('eslint/bin/eslint.js', '-c', 'bindings/node/eslint.config.js',
-  'bindings/node', 'test/node', 'test/sessions', 'examples/node', 'bench'));
+  'bindings/node', 'test/nodejs', 'test/sessions', 'examples/node', 'bench'));
 
-test('tsc --strict', () => check('typescript/bin/tsc', '-p', 'test/node'));
+test('tsc --strict', () => check('typescript/bin/tsc', '-p', 'test/nodejs'));
 
 // Drizzle's own declarations need skipLibCheck.
-test('the types of the drivers', () => check('typescript/bin/tsc', '-p', 'test/node/drivers'));
+test('the types of the drivers', () => check('typescript/bin/tsc', '-p', 'test/nodejs/drivers'));
