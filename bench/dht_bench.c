@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../test/dht/peers.h"
-#include "../test/dht/world.h"
+#include "../test/net/dht/peers.h"
+#include "../test/net/dht/world.h"
 #include "base/check.h"
 #include "crypto/hash.h"
 #include "bounds.h"

@@ -58,7 +58,7 @@ if with_cli
   benchmark('http', executable('http_bench', 'http_bench.c', c_args: '-D_DEFAULT_SOURCE',
     dependencies: [dep_inside, dependency('gnutls')]), args: debros, timeout: 600)
 endif
-benchmark('dht', executable('dht_bench', 'dht_bench.c', '../test/dht/world.c', '../test/dht/world_liars.c',
+benchmark('dht', executable('dht_bench', 'dht_bench.c', '../test/net/dht/world.c', '../test/net/dht/world_liars.c',
   '../test/lib/timeline.c',  dependencies: dep_inside), timeout: 300)
 if is_variable('node_run')
   benchmark('node', node_run, args: files('node_bench.js'), depends: [node_addon, debros, client_bench],

@@ -2,9 +2,11 @@ if not get_option('tests')
   subdir_done()
 endif
 dep_cmocka = dependency('cmocka')
+# The tests of the library have its tiers. As there, each tier is an include directory.
+inc_tests = include_directories('.', 'common', 'net', 'services', 'node', 'disk', 'host')
 # What every test links: all layers as archives, with the symbols that the library hides.
 dep_inside = declare_dependency(link_whole: layers,
-  include_directories: [inc, include_directories('.')],
+  include_directories: [inc, inc_tests],
   dependencies: [dep_uv, dep_crypto, dep_sqlite_shared, dep_proto, dep_raft, dep_threads, dep_cmocka])
 # For the code of a test, which runs once: the optimizer would need more time than it saves.
 # The library and the simulations are optimized.
@@ -20,10 +22,18 @@ poor_env = dep_raft.type_name() == 'internal' ? {'LSAN_OPTIONS': 'suppressions='
 # flags are one program, and each file is a test of its own: <program> <name>. In
 # test/<folder>/meson.build `test_programs` says which files it has, how it is built, and how
 # its tests are run, some of them otherwise than the rest.
-foreach folder : ['lib', 'scripts', 'base', 'crypto', 'multi', 'access', 'conn', 'quic', 'swarm', 'consensus', 'command', 'sql', 'cluster', 'transfer', 'staging',
-                  'dht', 'pubsub', 'gossip', 'group', 'core', 'requests', 'messaging', 'client', 'membership', 'discovery', 'directory', 'seal', 'files', 'log', 'store',
-                  'vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'driver', 'api', 'runtime', 'cpp', 'cli', 'sim', 'mutants', 'headers',
-                  'tidy', 'process', 'backups', 'gateway', 'released', 'readme', 'interop', 'fuzz', 'python', 'nodejs', 'sessions', 'languages', 'anchat']
+foreach folder : [
+  'lib', 'scripts', 'common/base', 'common/crypto', 'net/multi', 'services/access',
+  'net/conn', 'net/quic', 'net/swarm', 'services/consensus', 'services/command',
+  'services/sql', 'services/cluster', 'services/transfer', 'services/staging', 'net/dht',
+  'services/pubsub', 'net/gossip', 'node/group', 'node/core', 'node/requests',
+  'node/messaging', 'node/client', 'node/membership', 'node/discovery', 'node/directory',
+  'services/seal', 'disk/files', 'disk/log', 'disk/store', 'disk/vfs', 'disk/pages',
+  'disk/db', 'disk/snapshot', 'disk/peer_cache', 'host/driver', 'host/api',
+  'host/runtime', 'cpp', 'cli', 'sim', 'mutants', 'headers', 'tidy', 'process', 'backups',
+  'gateway', 'released', 'readme', 'interop', 'fuzz', 'python', 'nodejs', 'sessions',
+  'languages', 'anchat']
+  suite = folder.split('/')[-1]
   test_programs = {}
   subdir(folder)
   foreach name, program : test_programs
@@ -41,8 +51,8 @@ foreach folder : ['lib', 'scripts', 'base', 'crypto', 'multi', 'access', 'conn',
       implicit_include_directories: false, link_args: program.get('link_args', []),
       cpp_args: program.get('cpp_args', []))
     foreach file : program['files']
-      how = {'timeout': 60, 'suite': folder} + program.get('run', {})
-      test(folder + '-' + file, built, args: file,
+      how = {'timeout': 60, 'suite': suite} + program.get('run', {})
+      test(suite + '-' + file, built, args: file,
         kwargs: how + program.get('run_otherwise', {}).get(file, {}))
     endforeach
   endforeach

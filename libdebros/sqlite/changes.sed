@@ -1,5 +1,5 @@
-# Our changes of sqlite3.c. Most keep databases of SQLite 3.40 usable. test/db/build_test.c and
-# test/db/reindex_test.c fail if a new version needs one that no longer fits.
+# Our changes of sqlite3.c. Most keep databases of SQLite 3.40 usable. test/disk/db/build_test.c and
+# test/disk/db/reindex_test.c fail if a new version needs one that no longer fits.
 
 # A REAL that becomes a text has 15 digits. Full-text indexes, keys and the statements of old logs
 # hold such texts. SQLITE_DBCONFIG_FP_DIGITS would damage indexes: it does not reach the copy of a

@@ -3,7 +3,7 @@
  * happens to the oldest datagram, and the rest is a number. */
 #include "fuzz.h"
 
-#include "../swarm/udp_net.h"
+#include "../net/swarm/udp_net.h"
 #include "base/reader.h"
 
 enum command { DELIVER, CHANGE, CUT, FORGE_SENDER, INVENT, BOUNCE, WAIT, RESTART };

@@ -18,11 +18,11 @@ SEE_THE_NODE = {
 
 def main(root: pathlib.Path) -> int:
     header = (root / "libdebros/include/debros.h").read_text(encoding="utf-8")
-    tested = (root / "test/api/handle_test.c").read_text(encoding="utf-8")
+    tested = (root / "test/host/api/handle_test.c").read_text(encoding="utf-8")
     takes_node = r"^DEBROS_API [^;(]*\b(debros_\w+)\([^;]*debros_node \*\w"
     functions = re.findall(takes_node, header, re.M)
     wrong = [
-        f"{name}() takes a node: call it with a handle in test/api/handle_test.c"
+        f"{name}() takes a node: call it with a handle in test/host/api/handle_test.c"
         for name in functions
         if not re.search(rf"\b{name}\b", tested)
     ]

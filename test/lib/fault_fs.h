@@ -1,5 +1,5 @@
 /* A node's real files with faults: wraps dbr_fs_posix_create() and _destroy() at link
- * time (see test/api/meson.build). One set of faults for the process. */
+ * time (see test/host/api/meson.build). One set of faults for the process. */
 #ifndef DBR_TEST_FAULT_FS_H
 #define DBR_TEST_FAULT_FS_H
 

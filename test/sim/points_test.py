@@ -5,7 +5,7 @@
 
 At each of them nodes must have died within COUNT seeds, and no invariant may break. With
 DEBROS_BRIEF a run has several of them, else one. The points of api/ are
-test/runtime/failpoints_test.c's.
+test/host/runtime/failpoints_test.c's.
 """
 import os
 import pathlib

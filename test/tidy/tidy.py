@@ -289,7 +289,9 @@ def check_house(source, root):
 
 
 def check_test_is_run(source, root):
-    match = re.fullmatch(r'(test/\w+)/(\w+)_test\.(c|cc|cpp|py)', source.path)
+    tiers = '|'.join(house.TIERS)
+    match = re.fullmatch(r'(test/(?:(?:' + tiers + r')/)?\w+)/([\w/]+)_test\.(c|cc|cpp|py)',
+                         source.path)
     if match:
         build = read(os.path.join(root, match.group(1), 'meson.build'))
         if not re.search(r"'" + match.group(2) + r"(_test(\.\w+)?)?'", build):

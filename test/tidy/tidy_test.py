@@ -18,8 +18,8 @@ CLEAN = {
     'libdebros/net/conn/pipe.h': HEADER,
     'libdebros/net/conn/pipe.c': CODE,
     'libdebros/net/conn/meson.build': "files('pipe.c')\n",
-    'test/conn/pipe_test.c': 'int main(void)\n{\n    return 0;\n}\n',
-    'test/conn/meson.build': "foreach name : ['pipe']\n",
+    'test/net/conn/pipe_test.c': 'int main(void)\n{\n    return 0;\n}\n',
+    'test/net/conn/meson.build': "foreach name : ['pipe']\n",
     'cli/main.cc': '#include <debros/debros.hpp>\n\nint main()\n{\n    return 0; // fine here\n}\n',
     'README.md': 'A line of any length. ' * 10 + 'End.\n',
 }
@@ -207,7 +207,7 @@ class Sources(unittest.TestCase):
     def test_every_source_is_built_and_every_test_is_run(self):
         found = '\n'.join(self.found({'libdebros/net/conn/lost.c': 'int dbr_lost;\n'}))
         self.assertIn('not listed in libdebros/net/conn/meson.build', found)
-        self.check('not listed in test/conn/meson.build', 'test/conn/dead_test.c', 'int x;\n')
+        self.check('not listed in test/net/conn/meson.build', 'test/net/conn/dead_test.c', 'int x;\n')
 
 
 class Tiers(unittest.TestCase):

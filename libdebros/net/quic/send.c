@@ -6,7 +6,7 @@
  * limit.
  *
  * ngtcp2.h asks for calls of ngtcp2_conn_update_pkt_tx_time(). In 0.12 and 1.x, they only
- * start its pacing. test/quic/network_test.c checks the installed version. */
+ * start its pacing. test/net/quic/network_test.c checks the installed version. */
 #include "quic/internal.h"
 
 #define PARTS_MAX     8

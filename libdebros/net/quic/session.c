@@ -282,7 +282,7 @@ int dbr_quic_session_recv(struct dbr_quic_session *q, debros_bytes datagram,
     /* RETRY: the second part of a large ClientHello came first. ngtcp2 has kept it, and
      * the gate of the swarm limits how many senders can do that. ngtcp2.h asks for a
      * Retry, but 0.12 and 1.x return this code in the very state in which a connection
-     * with a token goes on. test/quic/screen_test.c checks the installed version. */
+     * with a token goes on. test/net/quic/screen_test.c checks the installed version. */
     dbr_quic_check(q, result == NGTCP2_ERR_RETRY ? 0 : result);
     check_heap(q);
     return q->err;
