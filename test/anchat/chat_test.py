@@ -2,10 +2,9 @@
 import unittest
 
 import base58
-from harness import run, soak
+from harness import files_with, run, soak
 from nacl.signing import SigningKey
 from nodes import eventually
-from seal_test import files_with
 from terminal import ChatCase
 
 

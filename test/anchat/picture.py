@@ -1,6 +1,6 @@
 """Plays a scripted chat, and writes one of its terminals to docs/use/anchat.svg.
 
-    DEBROS=build/cli/debros PYTHONPATH=build/bindings/python:examples/anchat:test/process \\
+    DEBROS=build/cli/debros PYTHONPATH=build/bindings/python:examples/anchat:test/process/harness \\
         /usr/bin/python3 test/anchat/picture.py
 """
 import html

@@ -17,7 +17,7 @@ from contextlib import ExitStack, closing
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.append(str(Path(__file__).resolve().parents[1] / "process"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "process/harness"))
 
 import judge  # noqa: E402
 from cluster import Cluster, Namespace, RefusalError  # noqa: E402

@@ -1,5 +1,6 @@
 // Walks the table of settings: each value goes from --set, a file and a variable through
-// debros::Config into debros_config. test/process/config_test.py tries the named flags.
+// debros::Config into debros_config. test/process/cli/config_test.py tries the named
+// flags.
 #include "config/config.hpp"
 
 #include <map>

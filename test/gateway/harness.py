@@ -19,8 +19,8 @@ TIMEOUT = 60
 
 
 def _process_harness() -> Any:
-    """Loads test/process/harness.py, whose name is that of this module."""
-    path = ROOT / "test/process/harness.py"
+    """Loads test/process/harness/harness.py, whose name is that of this module."""
+    path = ROOT / "test/process/harness/harness.py"
     spec = importlib.util.spec_from_file_location("process_harness", path)
     assert spec
     assert spec.loader

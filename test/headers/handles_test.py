@@ -26,7 +26,7 @@ def main(root: pathlib.Path) -> int:
         for name in functions
         if not re.search(rf"\b{name}\b", tested)
     ]
-    for path in sorted((root / "libdebros/host/api").glob("*.[ch]")):
+    for path in sorted((root / "libdebros/host/api").rglob("*.[ch]")):
         text = path.read_text(encoding="utf-8")
         sees = re.search(r'#include "runtime/(node|fork|seal/internal)\.h"', text)
         if sees and path.name not in SEE_THE_NODE:

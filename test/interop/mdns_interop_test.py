@@ -14,7 +14,7 @@ import unittest
 import interop_test
 from interop_test import HERE, JsPeer, OurNode
 
-sys.path.insert(0, os.path.join(os.path.dirname(HERE), 'process'))
+sys.path.insert(0, os.path.join(os.path.dirname(HERE), 'process/harness'))
 import namespaces  # noqa: E402
 
 ADDRESS = '10.78.0.1'

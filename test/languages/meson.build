@@ -9,5 +9,5 @@ test('steady', python, suite: 'languages', timeout: 120,
          '--', 'node', node_run.full_path(), files('../../examples/node/steady.js')],
   depends: [debros, node_addon] + python_package,
   env: {'DEBROS': debros.full_path(), 'DEBROS_NATIVE': node_addon.full_path(), 'MALLOC_PERTURB_': '0',
-        'PYTHONPATH': ':'.join([meson.project_build_root() / 'bindings/python', meson.project_source_root() / 'test/process']),
+        'PYTHONPATH': ':'.join([meson.project_build_root() / 'bindings/python', meson.project_source_root() / 'test/process/harness']),
         'PYTHONDONTWRITEBYTECODE': '1'})

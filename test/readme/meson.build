@@ -10,21 +10,21 @@ if with_cli and get_option('b_sanitize') == 'none'
   test('docs_test', find_program('docs_test.py'), suite: 'process', timeout: 300,
     args: meson.project_source_root(), depends: debros,
     env: {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1',
-          'PYTHONPATH': meson.project_source_root() / 'test/process'})
+          'PYTHONPATH': meson.project_source_root() / 'test/process/harness'})
   test('lost_keys_test', find_program('lost_keys_test.py'), suite: 'process', timeout: 300,
     args: meson.project_source_root(), depends: debros,
     env: {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1',
-          'PYTHONPATH': meson.project_source_root() / 'test/process'})
+          'PYTHONPATH': meson.project_source_root() / 'test/process/harness'})
   foreach name : ['console', 'start', 'operate', 'homes']
     test(name + '_test', find_program(name + '_test.py'), suite: 'process', timeout: 600,
       args: meson.project_source_root(), depends: [debros, libdebros],
       env: {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1',
-            'PYTHONPATH': meson.project_source_root() / 'test/process'})
+            'PYTHONPATH': meson.project_source_root() / 'test/process/harness'})
   endforeach
   test('recover_test', find_program('recover_test.py'), suite: ['process', 'soak'], timeout: 1200,
     args: meson.project_source_root(), depends: debros,
     env: {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1',
-          'PYTHONPATH': meson.project_source_root() / 'test/process'})
+          'PYTHONPATH': meson.project_source_root() / 'test/process/harness'})
   test('install_test', find_program('install_test.py'), suite: 'process',
     args: [find_program('meson').full_path(), meson.project_build_root()], depends: [debros, libdebros, completions], timeout: 180)
   # The package is made from Debian's libraft.

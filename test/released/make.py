@@ -18,7 +18,7 @@ import tarfile
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "process"))
+sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "process/harness"))
 import harness  # noqa: E402
 
 STATEMENTS = [

@@ -9,7 +9,7 @@ import unittest
 import debros
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "process"))
+sys.path.insert(0, str(HERE.parent / "process/harness"))
 import harness  # noqa: E402
 
 

@@ -11,7 +11,7 @@ import tempfile
 import unittest
 
 HERE = pathlib.Path(__file__).parent
-sys.path.insert(0, str(HERE.parent / "process"))
+sys.path.insert(0, str(HERE.parent / "process/harness"))
 import calendar_date  # noqa: E402
 import harness  # noqa: E402
 import make  # noqa: E402

@@ -23,7 +23,7 @@ BUILD = pathlib.Path(sys.argv[1] if sys.argv[1:] else sys.exit(__doc__)).resolve
 os.environ["DEBROS"] = str(BUILD / "cli/debros")
 os.environ["DEBROS_LOAD"] = str(BUILD / "test/process/load")
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "test/process"))
+sys.path.insert(0, str(ROOT / "test/process/harness"))
 import harness  # noqa: E402
 from nodes import Load, Nodes, NodesCase, eventually  # noqa: E402
 

@@ -19,7 +19,7 @@ from functools import partial
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "process"), str(TESTS / "python")]
+sys.path += [str(TESTS / "process/harness"), str(TESTS / "python")]
 
 # ruff: noqa: E402
 import installed  # noqa: F401  # isort: skip

@@ -2,7 +2,7 @@
 """Runs a cluster of two builds, such as x86-64 and arm64. Each build leads, the replicas stay
 equal, and each build opens the data folders of the other one.
 
-    DEBROS=PROGRAM PYTHONPATH=test/process mixed_cluster.py OTHER_PROGRAM...
+    DEBROS=PROGRAM PYTHONPATH=test/process/harness mixed_cluster.py OTHER_PROGRAM...
 
 OTHER_PROGRAM can be several words: qemu-aarch64 -L SYSROOT build-arm64/cli/debros
 """

@@ -40,7 +40,7 @@ def install(venv: Path) -> None:
 def passes(name: str, build: Path, venv: Path, flags: list[str]) -> bool:
     variables = {
         "DEBROS": str(build / "cli/debros"),
-        "PYTHONPATH": f"{build}/bindings/python:{ROOT}/test/process",
+        "PYTHONPATH": f"{build}/bindings/python:{ROOT}/test/process/harness",
         "PYTHONPYCACHEPREFIX": str(venv / "cache"),
         "DO_NOT_TRACK": "1",
         "MLFLOW_DISABLE_TELEMETRY": "true",

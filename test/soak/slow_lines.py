@@ -15,7 +15,7 @@ import unittest
 BUILD = pathlib.Path(sys.argv[1] if sys.argv[1:] else sys.exit(__doc__)).resolve()
 os.environ["DEBROS"] = str(BUILD / "cli/debros")
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "process"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "process/harness"))
 import namespaces  # noqa: E402
 from harness import FolderCase, run  # noqa: E402
 from homes import QUIC, TCP, Homes  # noqa: E402

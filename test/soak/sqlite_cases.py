@@ -29,7 +29,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "process"))
+sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "process/harness"))
 
 import debros
 import harness  # type: ignore[import-not-found]

@@ -292,7 +292,7 @@ def check_test_is_run(source, root):
     tiers = '|'.join(house.TIERS)
     match = re.fullmatch(r'(test/(?:(?:' + tiers + r')/)?\w+)/([\w/]+)_test\.(c|cc|cpp|py)',
                          source.path)
-    if match:
+    if match and '/dialect_suite/' not in source.path:  # pytest finds that one
         build = read(os.path.join(root, match.group(1), 'meson.build'))
         if not re.search(r"'" + match.group(2) + r"(_test(\.\w+)?)?'", build):
             yield 1, f'not listed in {match.group(1)}/meson.build'

@@ -1,5 +1,5 @@
 /* Writes that nobody waits for. The test is the applier, so that it decides how long a
- * job takes; test/process/abandon_test.py has the real threads. */
+ * job takes; test/process/faults/abandon_test.py has the real threads. */
 #include "sql/write/abandon.h"
 
 #include "fixture.h"

@@ -5,7 +5,7 @@ import re
 from nodes import main
 from tenants import TenantsCase
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/operate/security.md"
+PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs/operate/security.md"
 SCHEMA = re.search(r"^```sql\n(.*?)^```$", PAGE.read_text("utf-8"), re.M | re.S)[1]
 ALL = "SELECT peer, name FROM user UNION ALL SELECT author, number || body FROM message"
 

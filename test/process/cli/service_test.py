@@ -7,7 +7,7 @@ import unittest
 
 from harness import DEBROS, FolderCase, Process, run
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
 UNIT = os.path.join(ROOT, "conf", "debros.service")
 
 

@@ -1,11 +1,10 @@
 """Seals with the program. Each of the three nodes has its own admin key."""
-import contextlib
 import json
 import pathlib
 import subprocess
 import unittest
 
-from harness import DEBROS, ClusterCase, Process, run
+from harness import DEBROS, ClusterCase, Process, files_with, run
 from nodes import eventually
 
 
@@ -94,15 +93,6 @@ class Seals(ClusterCase):
         self.assertEqual(self.seal(1, "show", "cards", "-n", "loaded"), info)
         self.assertEqual(self.ok(1, "kv", "get", "a", "--raw", "--seal", "cards", "-n", "loaded"),
                          "one")
-
-
-def files_with(folder, text):
-    """The files of a running node that contain `text`."""
-    found = []
-    for path in pathlib.Path(folder).rglob("*"):
-        with contextlib.suppress(FileNotFoundError, IsADirectoryError):
-            found += [path] * (text in path.read_bytes())
-    return found
 
 
 if __name__ == "__main__":

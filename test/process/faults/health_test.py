@@ -81,7 +81,7 @@ class Health(ClusterCase):
                       self.cluster.run(1, "metrics", "-o", "csv").stdout.splitlines())
 
     def test_the_reference_has_all_metrics(self) -> None:
-        root = pathlib.Path(__file__).resolve().parents[2]
+        root = pathlib.Path(__file__).resolve().parents[3]
         page = (root / "docs/reference/metrics.md").read_text("utf-8").partition("## HTTP")[0]
         rows = re.findall(r"(?m)^\| `(\w+)` \| (gauge|counter|histogram) \|(.*?)\| (.*) \|$",
                           page)

@@ -1,6 +1,8 @@
 """Runs the program `debros` as a user would: processes, files and exit codes only."""
+import contextlib
 import json
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
@@ -13,6 +15,15 @@ DEBROS = os.environ.get("DEBROS", "debros")
 START_TIMEOUT = 120
 BRIEF = "DEBROS_BRIEF" in os.environ  # scripts/test sets it
 soak = unittest.skipIf(BRIEF, "scripts/soak runs it")
+
+
+def files_with(folder, text):
+    """The files of a running node that contain `text`."""
+    found = []
+    for path in pathlib.Path(folder).rglob("*"):
+        with contextlib.suppress(FileNotFoundError, IsADirectoryError):
+            found += [path] * (text in path.read_bytes())
+    return found
 
 
 def environment(**more):
