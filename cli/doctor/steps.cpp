@@ -87,9 +87,9 @@ class Plan
             if (group.id == 0) {
                 first = &group;
             } else if (const debros::SurveyReplica *best = best_replica(group)) {
-                wish(group, *best);
+                request(group, *best);
             } else if (first == nullptr) { // only group 0 knows which folders count
-                wish_without_replica(group);
+                request_without_replica(group);
             }
         }
         if (first == nullptr) {
@@ -120,28 +120,28 @@ class Plan
                                : " since this folder has stopped");
     }
 
-    void wish(const debros::SurveyGroup &group, const debros::SurveyReplica &from)
+    void request(const debros::SurveyGroup &group, const debros::SurveyReplica &from)
     {
         bool is_named = from.seat.empty() || from.state == "stopped";
         std::string flags = is_named ? " --replica " + std::to_string(from.number) : "";
-        append(wishes_[from.member],
+        append(requests_[from.member],
                recovery(group, from.member, flags, loss_of(group, from)));
     }
 
     // A running member does not open a stopped folder, so it cannot tell how good it is.
-    void wish_without_replica(const debros::SurveyGroup &group)
+    void request_without_replica(const debros::SurveyGroup &group)
     {
         std::vector<debros::SurveyReplica> folders;
         std::copy_if(group.replicas.begin(), group.replicas.end(),
                      std::back_inserter(folders),
                      [](const auto &replica) { return replica.state == "stopped"; });
         if (folders.empty()) {
-            append(wishes_[home_.id],
+            append(requests_[home_.id],
                    recovery(group, home_.id, " --empty",
                             "ALL data of group " + std::to_string(group.id) +
                                 ", so restore its namespaces from backups afterwards"));
         } else if (folders.size() == 1) {
-            wish(group, folders.front());
+            request(group, folders.front());
         }
         for (std::size_t i = 0; folders.size() > 1 && i < folders.size(); i++) {
             std::string flags =
@@ -158,7 +158,7 @@ class Plan
     // The member is stopped at the end of `step`.
     void add_with_start(Step step)
     {
-        if (auto found = wishes_.find(step.member); found != wishes_.end()) {
+        if (auto found = requests_.find(step.member); found != requests_.end()) {
             append(step, found->second);
         }
         append(step.command, " && ", start_node);
@@ -200,11 +200,11 @@ class Plan
     // A removal comes last: it needs the groups, and the member cannot return after it.
     void recover_groups()
     {
-        for (const auto &wish : wishes_) {
-            if (!member_of(survey_, wish.first).is_listed) {
-                add_cancel(wish.first);
+        for (const auto &request : requests_) {
+            if (!member_of(survey_, request.first).is_listed) {
+                add_cancel(request.first);
             }
-            add_with_start({"recover", wish.first, stop_node});
+            add_with_start({"recover", request.first, stop_node});
         }
         if (!steps_.empty()) {
             add_wait();
@@ -246,8 +246,8 @@ class Plan
 
     const debros::Survey &survey_;
     MemberNames names_;
-    debros::SurveyMember home_;          // runs the commands for the whole cluster
-    std::map<std::string, Step> wishes_; // by member
+    debros::SurveyMember home_;            // runs the commands for the whole cluster
+    std::map<std::string, Step> requests_; // by member
     std::vector<Step> steps_;
 };
 

@@ -98,18 +98,19 @@ Grant grant_of(const Json &object)
 NewNamespace decode_namespace(std::string_view body)
 {
     Json object = parse_object(body, {"name", "group", "partitions"});
-    NewNamespace wish{required_text(object, "name")};
+    NewNamespace request{required_text(object, "name")};
     if (const json_t *group = field_of(object, "group")) {
-        wish.group = json_is_string(group) && text_of(group) == "new"
-                         ? DEBROS_NEW_GROUP
-                         : number_of(group, "the field 'group' must be the number of a "
-                                            "group, or \"new\"");
+        request.group =
+            json_is_string(group) && text_of(group) == "new"
+                ? DEBROS_NEW_GROUP
+                : number_of(group, "the field 'group' must be the number of a "
+                                   "group, or \"new\"");
     }
     if (const json_t *partitions = field_of(object, "partitions")) {
-        wish.partitions = number_of(
+        request.partitions = number_of(
             partitions, "the field 'partitions' must be a power of two from 2 to 256");
     }
-    return wish;
+    return request;
 }
 
 Grant decode_grant(std::string_view body)

@@ -86,31 +86,31 @@ void get_namespaces(Exchange &exchange)
     ask(exchange, debros_ns_list, debros_net{}, {200, write_namespaces});
 }
 
-void create_in_group(Exchange &exchange, const std::shared_ptr<NewNamespace> &wish)
+void create_in_group(Exchange &exchange, const std::shared_ptr<NewNamespace> &request)
 {
     debros_ns req{};
-    req.ns = wish->name.c_str();
-    req.group = wish->group;
-    req.partitions = wish->partitions;
+    req.ns = request->name.c_str();
+    req.group = request->group;
+    req.partitions = request->partitions;
     auto write = [](JsonWriter &json, const debros_ns &done) {
         json.key("name").text(done.ns).key("group").natural(done.info->group);
     };
-    ask(exchange, debros_ns_create_in, req, {201, write}, wish);
+    ask(exchange, debros_ns_create_in, req, {201, write}, request);
 }
 
 void post_namespace(Exchange &exchange)
 {
-    auto wish = std::make_shared<NewNamespace>(decode_namespace(exchange.body()));
-    if (wish->group != DEBROS_ANY_GROUP || wish->partitions != 0) {
-        create_in_group(exchange, wish);
+    auto request = std::make_shared<NewNamespace>(decode_namespace(exchange.body()));
+    if (request->group != DEBROS_ANY_GROUP || request->partitions != 0) {
+        create_in_group(exchange, request);
         return;
     }
     debros_net req{};
-    req.target = wish->name.c_str();
+    req.target = request->name.c_str();
     auto write = [](JsonWriter &json, const debros_net &done) {
         json.key("name").text(done.target);
     };
-    ask(exchange, debros_ns_create, req, {201, write}, wish);
+    ask(exchange, debros_ns_create, req, {201, write}, request);
 }
 
 void get_namespace(Exchange &exchange)

@@ -116,8 +116,8 @@ DEBROS_API const char *debros_strerror(int err);
 /* A reason is a number that is more exact than the error code. Programs can use the code
  * and the reason to decide what to do. Texts are for people, and can change.
  *
- *   0                     There is no reason, or an older member has answered. 1 to
- *   999,999          SQLite's extended result code (sqlite.org/rescode.html): 2067
+ *   0                     There is no reason, or an older member has answered.
+ *   1 to 999,999          SQLite's extended result code (sqlite.org/rescode.html): 2067
  *                         is SQLITE_CONSTRAINT_UNIQUE. The low byte is the primary code:
  *                         19 is SQLITE_CONSTRAINT.
  *   1,000,001 and higher  The reasons below. Later versions can add more. */
@@ -1099,7 +1099,7 @@ DEBROS_API int debros_status_get(debros_node *node, debros_net *req, debros_net_
  *   pools           pools of which a namespace holds its whole share, or that are full
  *   statements      ms for which the oldest statement runs on this member
  *   memory_limit    only if the program has used SQLite before this library: statements
- *                   then have no limit for their memory
+ *                   then have only an estimate of their memory
  *   schema          namespaces whose schema this member's SQLite cannot read; indexes on
  *                   the current time, from version 0.1, which make writes fail
  *   copies          members whose folders were copied, or restored to an older state
@@ -1207,7 +1207,8 @@ typedef struct debros_replica {
  * also has the members and the roles. See docs/operate/groups.md. */
 typedef struct debros_group {
     uint64_t id;
-    const char *state;  /* "new" until it has its voters, then "open" */
+    const char *state;  /* "new" until it has its voters, then "open"; "away" until it has
+                           reported to a recovered group 0 */
     const char *leader; /* peer id; "": not known */
     uint64_t n_namespaces;
     const debros_replica *replicas;
@@ -1688,7 +1689,7 @@ typedef struct debros_survey {
     const char *member; /* the peer id of the member that has made it */
     const char *cluster_id;
     uint64_t age_ms; /* of its lists: since it has heard a leader of group 0 */
-    bool is_older;   /* it has heard none since its start, which was `age_ms` ago */
+    bool is_older;   /* the lists are from before its start, which was `age_ms` ago */
     const debros_survey_member *members;
     size_t n_members;
     const debros_survey_group *groups; /* group 0 first */

@@ -14,12 +14,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     debros_detail why;
     dbr_arena_init(&arena, 0);
     if (dbr_census_decode(&report, &arena, dbr_bytes(data, size)) == 0) {
-        const struct dbr_heir_source source = {.group = 1, .member = report->member};
+        const struct dbr_successor_source source = {.group = 1, .member = report->member};
         census.survey = *report;
         dbr_census_add_report(&census, report);
         int err = dbr_census_complete(&census, &arena);
         dbr_assert(err == 0);
-        (void)dbr_heir_guard(&census.survey, &source, &why);
+        (void)dbr_successor_guard(&census.survey, &source, &why);
         dbr_census_encode(&again, &census.survey);
         err = dbr_census_decode(&report, &arena, dbr_bytes(again.data, again.len));
         dbr_assert(err == 0 && report->n_groups == census.survey.n_groups);

@@ -54,7 +54,7 @@ fuzz_targets = [
   'rewrite',
   'rpc',
   'seal',
-  'seat',
+  'assignment',
   'secret',
   'segment',
   'source',

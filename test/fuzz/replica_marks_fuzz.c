@@ -1,4 +1,5 @@
-/* The name of a wish in groups/, and the line in it or in `made`. Each has one form. */
+/* The name of a request in groups/, and the line in it or in `made`. Each has one
+ * form. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,7 +13,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char name[DBR_PATH_MAX] = "";
     char again[DBR_PATH_MAX];
-    struct dbr_heir_wish wish;
+    struct dbr_recovery_request request;
     struct dbr_replica_info info;
     uint64_t number = dbr_replica_line_parse(dbr_bytes(data, size));
     if (number != 0) {
@@ -23,8 +24,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     memcpy(name, data, size);
-    if (dbr_replica_wish_parse(&wish, name)) { /* else it could never be removed */
-        dbr_replica_wish_path(again, &wish);
+    if (dbr_recovery_request_parse(&request, name)) { /* else it could never be removed */
+        dbr_recovery_request_path(again, &request);
         dbr_assert(strcmp(strchr(again, '/') + 1, name) == 0);
         dbr_assert(!dbr_replica_folders_parse(&info, name));
     }

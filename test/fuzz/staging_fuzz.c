@@ -1,7 +1,7 @@
-/* A message of /debros/staging/1.0.0, or the head of a stamp. What decodes can be
+/* A message of /debros/staging/1.0.0, or the head of a commit record. What decodes can be
  * encoded, and decodes to the same. */
 #include "base/check.h"
-#include "consensus/stamp.h"
+#include "consensus/commit_record.h"
 #include "fuzz.h"
 #include "staging/message.h"
 
@@ -9,10 +9,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct dbr_staging_message m;
     struct dbr_staging_message again;
-    struct dbr_stamp stamp;
+    struct dbr_commit_record commit_record;
     struct dbr_buf bytes = {0};
-    if (dbr_stamp_decode(&stamp, dbr_bytes(data, size))) {
-        dbr_stamp_encode(&bytes, &stamp);
+    if (dbr_commit_record_decode(&commit_record, dbr_bytes(data, size))) {
+        dbr_commit_record_encode(&bytes, &commit_record);
         dbr_assert(bytes.len <= size && memcmp(bytes.data, data, bytes.len) == 0);
         dbr_buf_clear(&bytes);
     }

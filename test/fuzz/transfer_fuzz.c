@@ -44,7 +44,7 @@ static void carry_out(struct dbr_transfer *t, struct dbr_bulk_job *job)
     } else if (job->type == DBR_BULK_READ_NAMED) {
         uint32_t n = count_named(dbr_bytes(job->data.data, job->data.len));
         dbr_assert(job->offset < (uint64_t)n * DBR_TRANSFER_RECORD);
-    } else if (job->type == DBR_BULK_VERIFY || job->type == DBR_BULK_SEAL) {
+    } else if (job->type == DBR_BULK_VERIFY || job->type == DBR_BULK_PREPARE) {
         job->status = DEBROS_EPROTO;
     }
     dbr_transfer_job_done(t, job, 1000);

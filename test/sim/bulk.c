@@ -140,9 +140,9 @@ static void count_targets(struct sim_world *w, int i, const struct dbr_bulk_job 
     }
     if (job->type == DBR_BULK_WANT && job->status == 0 && goes_on) {
         sim_seen(w, SIM_SEEN_RESUMED);
-    } else if (job->type == DBR_BULK_SEAL && job->done && has_stage) {
+    } else if (job->type == DBR_BULK_PREPARE && job->done && has_stage) {
         sim_seen(w, SIM_SEEN_BY_RANGES);
-    } else if (job->type == DBR_BULK_SEAL && job->status == DEBROS_EAGAIN &&
+    } else if (job->type == DBR_BULK_PREPARE && job->status == DEBROS_EAGAIN &&
                has_wrong_sum) {
         sim_seen(w, SIM_SEEN_WRONG_SUM);
     }
@@ -150,7 +150,7 @@ static void count_targets(struct sim_world *w, int i, const struct dbr_bulk_job 
 
 static void count(struct sim_world *w, const struct dbr_bulk_job *job)
 {
-    bool verifies = job->type == DBR_BULK_VERIFY || job->type == DBR_BULK_SEAL;
+    bool verifies = job->type == DBR_BULK_VERIFY || job->type == DBR_BULK_PREPARE;
     if (job->type == DBR_BULK_COPY && job->done) {
         sim_seen(w, SIM_SEEN_COPY);
     } else if (writes(job) && job->status == 0) {
@@ -182,7 +182,7 @@ void sim_bulk_done(struct sim_world *w, int i)
     sim_trace(w, "n%d bulk type %d at %llu: %s", i, (int)job->type,
               (unsigned long long)job->offset, debros_err_name(job->status));
     count(w, job);
-    sim_stamps_bulk(w, i, job);
+    sim_commit_records_bulk(w, i, job);
     count_targets(w, i, job);
     if (writes(job) || job->type == DBR_BULK_READ) {
         harass(w, i);

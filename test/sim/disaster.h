@@ -12,7 +12,7 @@ void sim_turn_on(struct sim_world *w, int node);
  * With group 0, all other nodes must be off, and the world gets the new id. */
 int sim_recover(struct sim_world *w, int node, uint32_t group, bool may_lose_groups);
 int sim_recover_from(struct sim_world *w, int node, uint32_t group, uint64_t replica);
-/* Without --lose-data. The member checks the wish when it runs. */
+/* Without --lose-data. The member checks the request when it runs. */
 int sim_recover_guarded(struct sim_world *w, int node, uint32_t group, bool is_empty);
 /* `debros join --keep-groups` on a node that is off, with a token from `at`. */
 void sim_rejoin(struct sim_world *w, int node, int at);

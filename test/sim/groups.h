@@ -57,34 +57,38 @@ static inline int groups_leader(struct fixture *f, uint32_t id)
     return leader;
 }
 
-/* Whether exactly the seats that stay are the servers, and all vote. */
-static inline bool groups_are_seated(const struct dbr_group *group,
-                                     const struct dbr_group_seat *seats, size_t n)
+/* Whether exactly the assignments that stay are the servers, and all vote. */
+static inline bool groups_are_assigned(const struct dbr_group *group,
+                                       const struct dbr_group_assignment *assignments,
+                                       size_t n)
 {
     struct dbr_consensus_status status;
     size_t staying = 0;
     size_t voting = 0;
     dbr_group_raft_status(group, &status);
     for (size_t i = 0; i < n; i++) {
-        const struct dbr_server *server = dbr_group_find(&status, seats[i].number);
-        staying += !seats[i].is_leaving;
-        voting +=
-            !seats[i].is_leaving && server != NULL && server->role == DBR_SERVER_VOTER;
+        const struct dbr_server *server = dbr_group_find(&status, assignments[i].number);
+        staying += !assignments[i].is_leaving;
+        voting += !assignments[i].is_leaving && server != NULL &&
+                  server->role == DBR_SERVER_VOTER;
     }
     return voting == staying && status.n_servers == staying && !status.changing;
 }
 
 /* False: the group has not followed them within `ms`. */
-static inline bool groups_seat(struct fixture *f, uint32_t id,
-                               const struct dbr_group_seat *seats, size_t n, dbr_time ms)
+static inline bool groups_assignment(struct fixture *f, uint32_t id,
+                                     const struct dbr_group_assignment *assignments,
+                                     size_t n, dbr_time ms)
 {
     for (dbr_time end = f->world.now + ms; f->world.now < end; groups_pass(f, 50)) {
         int leader = groups_leader(f, id);
-        if (leader >= 0 && groups_are_seated(groups_at(f, leader, id), seats, n)) {
+        if (leader >= 0 &&
+            groups_are_assigned(groups_at(f, leader, id), assignments, n)) {
             return true;
         }
         if (leader >= 0) {
-            dbr_group_fill_seats(groups_at(f, leader, id), seats, n, f->world.now);
+            dbr_group_fill_assignments(groups_at(f, leader, id), assignments, n,
+                                       f->world.now);
             sim_drain(&f->world, leader);
         }
     }
@@ -123,13 +127,13 @@ static inline int64_t groups_rows(struct fixture *f, int node, uint32_t id)
  * node 0 founds it. */
 static inline void groups_up(struct fixture *f, uint32_t id)
 {
-    struct dbr_group_seat seats[3];
+    struct dbr_group_assignment assignments[3];
     for (int i = 0; i < 3; i++) {
-        seats[i] = (struct dbr_group_seat){.number = 10 * id + (uint64_t)i,
-                                           .peer = f->world.nodes[i].id};
-        assert_int_equal(groups_create(f, i, id, seats[i].number, i == 0), 0);
+        assignments[i] = (struct dbr_group_assignment){.number = 10 * id + (uint64_t)i,
+                                                       .peer = f->world.nodes[i].id};
+        assert_int_equal(groups_create(f, i, id, assignments[i].number, i == 0), 0);
     }
-    assert_true(groups_seat(f, id, seats, 3, 10000));
+    assert_true(groups_assignment(f, id, assignments, 3, 10000));
     assert_true(groups_write(f, id, "CREATE TABLE t(x)"));
     groups_pass(f, 300);
 }

@@ -116,16 +116,18 @@ uint32_t sim_group_of(const struct sim_world *w, const char *ns)
 
 /* ---- Is all at rest? --------------------------------------------------------------- */
 
-static bool votes(const struct sim_world *w, const struct dbr_seat *seat)
+static bool votes(const struct sim_world *w, const struct dbr_assignment *assignment)
 {
-    const struct dbr_group *group = group_at(w, sim_node_of(w, &seat->peer), seat->group);
+    const struct dbr_group *group =
+        group_at(w, sim_node_of(w, &assignment->peer), assignment->group);
     struct dbr_consensus_status status;
     if (group == NULL) {
         return false;
     }
     dbr_group_raft_status(group, &status);
     const struct dbr_server *self = dbr_group_place(group, &status);
-    return status.id == seat->number && self != NULL && self->role == DBR_SERVER_VOTER;
+    return status.id == assignment->number && self != NULL &&
+           self->role == DBR_SERVER_VOTER;
 }
 
 static size_t count_members(const struct sim_world *w)
@@ -142,28 +144,28 @@ static const char *unsettled_group(const struct sim_world *w,
 {
     struct dbr_consensus_status status;
     int leader = sim_group_leader(w, id);
-    size_t n_seats = 0;
-    for (size_t i = 0; i < directory->n_seats; i++) {
-        const struct dbr_seat *seat = &directory->seats[i];
-        if (seat->group != id || !dbr_seat_is_live(seat)) {
+    size_t n_assignments = 0;
+    for (size_t i = 0; i < directory->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &directory->assignments[i];
+        if (assignment->group != id || !dbr_assignment_is_live(assignment)) {
             continue;
         }
-        if (seat->state != DBR_SEAT_WANTED) {
+        if (assignment->state != DBR_ASSIGNMENT_WANTED) {
             return "has a founder, or a replica that leaves";
         }
-        if (!votes(w, seat)) {
+        if (!votes(w, assignment)) {
             return "has a replica that does not vote";
         }
-        n_seats++;
+        n_assignments++;
     }
     if (leader < 0) {
         return "has no leader";
     }
     dbr_group_raft_status(group_at(w, leader, id), &status);
-    if (n_seats < VOTERS && n_seats < count_members(w)) {
+    if (n_assignments < VOTERS && n_assignments < count_members(w)) {
         return "has too few replicas";
     }
-    return status.n_servers != n_seats ? "has a server without a seat" : NULL;
+    return status.n_servers != n_assignments ? "has a server without a seat" : NULL;
 }
 
 /* A member without a row may have been removed, and then hears nothing any more. */
@@ -226,8 +228,8 @@ static uint64_t hash_layout(const struct sim_world *w)
     if (sim_unsettled(w) != NULL) {
         return 0;
     }
-    for (size_t i = 0; i < directory->n_seats; i++) {
-        hash = sim_hash(hash, &directory->seats[i].number, sizeof(uint64_t));
+    for (size_t i = 0; i < directory->n_assignments; i++) {
+        hash = sim_hash(hash, &directory->assignments[i].number, sizeof(uint64_t));
     }
     for (size_t i = 0; i < directory->n_groups; i++) {
         int leader = sim_group_leader(w, directory->groups[i].id);

@@ -135,7 +135,7 @@ void sim_apply_done(struct sim_world *w, int i)
               (unsigned long long)first, (unsigned long long)job->applied,
               debros_err_name(job->status));
     sim_history_ran(w, job);
-    sim_stamps_applied(w, i, job);
+    sim_commit_records_applied(w, i, job);
     if (job->is_partial) {
         sim_seen(w, SIM_SEEN_PARTS);
     }
@@ -281,7 +281,7 @@ static void queue_log(struct sim_world *w, int i, struct dbr_log_op *op)
     op->next = NULL;
     *node->log_tail = op;
     node->log_tail = &op->next;
-    sim_stamps_logged(w, i, op);
+    sim_commit_records_logged(w, i, op);
     sim_nemesis_aim(w, i, op);
 }
 
@@ -382,7 +382,7 @@ static void run_effect(struct sim_world *w, int i, struct dbr_effect *effect)
         end_of_life(w, i, effect);
         break;
     case DBR_CORE_RECOVERED:
-        (void)dbr_replica_wishes_clear(sim_disk_fs(w->nodes[i].disk), effect->group);
+        (void)dbr_recovery_requests_clear(sim_disk_fs(w->nodes[i].disk), effect->group);
         break;
     case DBR_CORE_SETTINGS:
     case DBR_CORE_MEMBERS:

@@ -570,8 +570,8 @@ static bool is_listed(const struct run *r)
     return leader < 0 || row_in(r, replica_at(r, leader, 0))->created != 0;
 }
 
-/* A folder from before the switch keeps its file, and so does the heir of a target that
- * gets no namespace. */
+/* A folder from before the switch keeps its file, and so does the successor of a target
+ * that gets no namespace. */
 static void check(struct run *r)
 {
     if (!is_listed(r) && version_that_is_left(r) == 0) {

@@ -286,8 +286,8 @@ static void start_member(struct sim_world *w, int i)
     config.replicas = folders.items;
     config.n_replicas = folders.n;
     config.replicas_made = folders.made;
-    config.wishes = folders.wishes;
-    config.n_wishes = folders.n_wishes;
+    config.recovery_requests = folders.recovery_requests;
+    config.n_recovery_requests = folders.n_recovery_requests;
     sim_network_opened(w, i);
     struct dbr_staged_list *stages = NULL;
     err = dbr_store_stages(&stages, node->store);
@@ -332,7 +332,7 @@ static void look_into(struct sim_world *w, int i)
 {
     char wrong[160];
     if ((w->now + (dbr_time)i) % LOOK_EACH != 0 || !w->nodes[i].has_cluster ||
-        w->nodes[i].has_bad_disk || !sim_stamps_may_lose(w, i)) {
+        w->nodes[i].has_bad_disk || !sim_commit_records_may_lose(w, i)) {
         return;
     }
     sim_seen(w, SIM_SEEN_LOOK);

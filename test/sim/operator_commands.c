@@ -4,8 +4,8 @@
 #include "frame/groups.h"
 #include "operator.h"
 
-#define FETCH_MS 8000 /* at most, for the data of a new member */
-#define WISH_MS  5000 /* until a member has decided on a recovery */
+#define FETCH_MS   8000 /* at most, for the data of a new member */
+#define REQUEST_MS 5000 /* until a member has decided on a recovery */
 
 static const struct {
     const char *name;
@@ -204,11 +204,11 @@ static void take_majority(struct sim_trial *t, uint32_t group, int node)
     }
     for (int i = sim_holders(holders, &t->w, group); i-- > 0;) {
         if (holders[i] != leader) {
-            o->machines[holders[i]].back_at = o->calm_until + WISH_MS;
+            o->machines[holders[i]].back_at = o->calm_until + REQUEST_MS;
             sim_turn_off(&t->w, holders[i]);
         }
     }
-    o->calm_until += 2 * WISH_MS;
+    o->calm_until += 2 * REQUEST_MS;
 }
 
 /* On any member: the group needs no recovery, or this is the wrong member for it. No
@@ -221,7 +221,7 @@ void sim_operator_recover_group(struct sim_trial *t)
     if (t->w.nodes[node].phase != SIM_MEMBER) {
         return;
     }
-    o->calm_until = t->w.now + WISH_MS;
+    o->calm_until = t->w.now + REQUEST_MS;
     if (sim_trial_pick(t, 3) != 0) {
         take_majority(t, group, node);
     }
@@ -243,7 +243,7 @@ void sim_operator_end_away_group(struct sim_trial *t)
         int node =
             directory->groups[i].is_away ? sim_trial_pick(t, SIM_OPERATOR_NODES) : -1;
         if (node >= 0 && t->w.nodes[node].phase == SIM_MEMBER) {
-            o->calm_until = t->w.now + 2 * WISH_MS;
+            o->calm_until = t->w.now + 2 * REQUEST_MS;
             sim_turn_off(&t->w, node);
             (void)sim_recover_guarded(&t->w, node, group, true);
             sim_turn_on(&t->w, node);

@@ -74,11 +74,12 @@ void sim_judge_majorities(struct sim_trial *t, const char *cause)
             continue;
         }
         const struct dbr_group *group = dbr_groups_find(t->w.nodes[leader].core, id);
-        const struct dbr_seat *seat =
-            dbr_directory_find_seat(directory, dbr_group_server(group));
+        const struct dbr_assignment *assignment =
+            dbr_directory_find_assignment(directory, dbr_group_server(group));
         struct servers s = servers_of(o, group);
         /* A founder that was replaced still leads a log that serves nothing. */
-        bool serves = id == 0 || (seat != NULL && dbr_seat_is_live(seat));
+        bool serves =
+            id == 0 || (assignment != NULL && dbr_assignment_is_live(assignment));
         if (serves && !has_majority(s.voters, gone)) {
             sim_fail(&t->w, "%s has cost group %u its majority: voters %#x, gone %#x",
                      cause, id, s.voters, gone);

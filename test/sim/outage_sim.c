@@ -19,7 +19,7 @@
 #define GROUPS_MAX 128
 
 struct outage {
-    uint64_t seats;             /* their hash */
+    uint64_t assignments;       /* their hash */
     uint32_t group_of[SPACES];  /* before it */
     int n_down[GROUPS_MAX + 1]; /* replicas, by group */
 };
@@ -30,12 +30,12 @@ static void start(struct sim_trial *t)
     sim_rest(&t->w, 10000, 900000);
 }
 
-static uint64_t hash_seats(const struct sim_world *w)
+static uint64_t hash_assignments(const struct sim_world *w)
 {
     const struct dbr_directory *directory = sim_directory(w);
     uint64_t hash = SIM_HASH_START;
-    for (size_t i = 0; directory != NULL && i < directory->n_seats; i++) {
-        hash = sim_hash(hash, &directory->seats[i].number, sizeof(uint64_t));
+    for (size_t i = 0; directory != NULL && i < directory->n_assignments; i++) {
+        hash = sim_hash(hash, &directory->assignments[i].number, sizeof(uint64_t));
     }
     return hash;
 }
@@ -45,14 +45,14 @@ static void begin(struct sim_trial *t)
     struct outage *outage = t->data;
     sim_trial_pass(t, SIM_TRIAL_OP_MS, false);
     sim_rest(&t->w, 5000, 300000);
-    outage->seats = hash_seats(&t->w);
+    outage->assignments = hash_assignments(&t->w);
 }
 
 static void check(struct sim_trial *t)
 {
     const struct outage *outage = t->data;
     sim_rest(&t->w, 10000, 300000);
-    if (hash_seats(&t->w) != outage->seats) {
+    if (hash_assignments(&t->w) != outage->assignments) {
         sim_fail(&t->w, "a replica has moved");
     }
 }

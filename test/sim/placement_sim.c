@@ -58,26 +58,27 @@ static void tick(struct sim_trial *t)
 /* NULL: it is even. */
 static const char *uneven(const struct sim_world *w)
 {
-    int seats[SIM_NODES_MAX] = {0};
+    int assignments[SIM_NODES_MAX] = {0};
     int led[SIM_NODES_MAX] = {0};
     const struct dbr_directory *directory = sim_directory(w);
     if (sim_unsettled(w) != NULL) {
         return sim_unsettled(w);
     }
-    for (size_t i = 0; i < directory->n_seats; i++) {
-        const struct dbr_seat *seat = &directory->seats[i];
-        int node = sim_node_of(w, &seat->peer);
-        seats[node] += dbr_seat_is_live(seat);
-        if (dbr_directory_find(directory, seat->group)->leader == seat->number) {
+    for (size_t i = 0; i < directory->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &directory->assignments[i];
+        int node = sim_node_of(w, &assignment->peer);
+        assignments[node] += dbr_assignment_is_live(assignment);
+        if (dbr_directory_find(directory, assignment->group)->leader ==
+            assignment->number) {
             led[node]++;
-            if (sim_group_leader(w, seat->group) != node) {
+            if (sim_group_leader(w, assignment->group) != node) {
                 return "a replica should lead, and does not";
             }
         }
     }
     for (int a = 0; a < w->config.n_nodes; a++) {
         for (int b = 0; b < w->config.n_nodes; b++) {
-            if (seats[a] > seats[b] + 1 || led[a] > led[b] + 2) {
+            if (assignments[a] > assignments[b] + 1 || led[a] > led[b] + 2) {
                 return "a member has too many replicas, or leads too many";
             }
         }
@@ -97,9 +98,10 @@ static void check(struct sim_trial *t)
         return;
     }
     const struct dbr_directory *directory = sim_directory(&t->w);
-    snprintf(t->summary, sizeof(t->summary), "%d moves by hand, %llu replicas ever",
-             mover->n_moves,
-             (unsigned long long)directory->seats[directory->n_seats - 1].number);
+    snprintf(
+        t->summary, sizeof(t->summary), "%d moves by hand, %llu replicas ever",
+        mover->n_moves,
+        (unsigned long long)directory->assignments[directory->n_assignments - 1].number);
 }
 
 int main(int argc, char **argv)

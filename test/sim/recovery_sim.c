@@ -99,7 +99,7 @@ static void lose_group_1(struct sim_trial *t)
     for (int i = 0; i < 40 && sim_group_of(w, "a") <= 1 && goes_on(t); i++) {
         shake(t, leader, 1);
     }
-    for (int i = 0; i < 4; i++) { /* while it makes the folder of the heir */
+    for (int i = 0; i < 4; i++) { /* while it makes the folder of the successor */
         sim_trial_pass(t, 10 + (dbr_time)sim_trial_pick(t, 600), true);
         sim_crash_node(w, leader, true);
         sim_start_node(w, leader);

@@ -63,7 +63,7 @@
     X(LONG, "writes in the long lane", 1)                                                \
     X(LONG_LOST, "  whose namespace the applier took back", 0)                           \
     X(PARTS, "times that databases waited for the rest of an entry", 1)                  \
-    X(STAMP, "stamps that a log has accepted", 1)                                        \
+    X(COMMIT_RECORD, "stamps that a log has accepted", 1)                                \
     X(STAGED_LATE, "  reads of their pages in a later term", 0)                          \
     X(UNSTAGED, "  sealed pages that were dropped without one", 1)                       \
     X(CRASH_STAGING, "  crashes in the middle of their transfer", 1)                     \

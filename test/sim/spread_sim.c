@@ -79,17 +79,17 @@ static void move_replica(struct sim_trial *t)
 {
     struct spread *spread = t->data;
     const struct dbr_directory *directory = sim_directory(&t->w);
-    if (spread->is_moving_replica || directory == NULL || directory->n_seats == 0) {
+    if (spread->is_moving_replica || directory == NULL || directory->n_assignments == 0) {
         return;
     }
-    const struct dbr_seat *seat =
-        &directory->seats[sim_trial_pick(t, (int)directory->n_seats)];
+    const struct dbr_assignment *assignment =
+        &directory->assignments[sim_trial_pick(t, (int)directory->n_assignments)];
     const struct sim_node *to = &t->w.nodes[sim_trial_pick(t, t->w.config.n_nodes)];
     struct sim_call *call = sim_trial_call(t, DBR_REQUEST_GROUP_MOVE, 0);
     if (call != NULL) {
         call->op->request.target = "";
-        call->op->request.number = seat->group;
-        call->op->request.subject = dbr_peer_id_text(&seat->peer, spread->from);
+        call->op->request.number = assignment->group;
+        call->op->request.subject = dbr_peer_id_text(&assignment->peer, spread->from);
         call->op->request.note = dbr_peer_id_text(&to->id, spread->to);
         spread->is_moving_replica = true;
         sim_trial_send(t, call, on_replica_moves);

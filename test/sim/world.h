@@ -10,7 +10,7 @@
  *   invariants.c  the rows of _system fit together after each commit
  *   network.c   what is known of the network: some of it is made, kept, found again
  *   bulk.c      jobs on the files of snapshots, and what befalls these
- *   stamps.c    no log has a stamp without its pages
+ *   commit_records.c    no log has a commit record without its pages
  *   net.c       links: delay, bandwidth, cuts, stalls, partitions, routers
  *   udp.c       datagrams: lost, repeated, reordered
  *   load.c      requests and their answers
@@ -294,7 +294,7 @@ struct sim_node {
     bool was_full;  /* its log waits for room */
     bool apply_lacks_room;
     bool has_bad_disk;
-    bool may_lack_pages; /* of a stamp, by no fault of its own */
+    bool may_lack_pages; /* of a commit record, by no fault of its own */
     char *invite;
     struct dbr_multiaddr members[8];
     size_t n_members;
@@ -461,12 +461,13 @@ void sim_bulk_drop(struct sim_world *w, int i);
 /* The power goes in the middle of its job. */
 void sim_bulk_crash(struct sim_world *w, int i);
 
-/* stamps.c: before an operation of the log, and after a job. */
-void sim_stamps_logged(struct sim_world *w, int i, const struct dbr_log_op *op);
-void sim_stamps_applied(struct sim_world *w, int i, const struct dbr_apply_job *job);
+/* commit_records.c: before an operation of the log, and after a job. */
+void sim_commit_records_logged(struct sim_world *w, int i, const struct dbr_log_op *op);
+void sim_commit_records_applied(struct sim_world *w, int i,
+                                const struct dbr_apply_job *job);
 /* Whether another SQLite may open its databases, and so drop staged pages. */
-bool sim_stamps_may_lose(struct sim_world *w, int i);
-void sim_stamps_bulk(struct sim_world *w, int i, const struct dbr_bulk_job *job);
+bool sim_commit_records_may_lose(struct sim_world *w, int i);
+void sim_commit_records_bulk(struct sim_world *w, int i, const struct dbr_bulk_job *job);
 
 /* network.c */
 void sim_network_add(struct sim_world *w, int i, struct dbr_peer_cache_job *job);

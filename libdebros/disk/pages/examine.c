@@ -56,7 +56,7 @@ static int begin(struct exam *e, struct dbr_pages *pages)
     return 0;
 }
 
-/* A damaged page keeps its expected checksum. Without one, its seal is the best guess. */
+/* A damaged page keeps its expected checksum. Without one, its own is the best guess. */
 static int read_checksum(struct exam *e, uint32_t page, bool replaces, uint32_t *checksum)
 {
     uint8_t data[DBR_PAGE_SIZE];

@@ -145,12 +145,12 @@ static struct dbr_incoming *create(struct dbr_pages *pages, int *rc)
 }
 
 /* The stage is a change of what is committed, so nothing may have gathered. */
-static int begin_stamp(struct dbr_pages *pages, struct dbr_incoming *in,
-                       const struct dbr_sql_pages *part)
+static int begin_commit_record(struct dbr_pages *pages, struct dbr_incoming *in,
+                               const struct dbr_sql_pages *part)
 {
     struct vfs_node *node = node_of(pages);
     const struct dbr_staged *staged =
-        node->stage != NULL ? dbr_stage_sealed(node->stage) : NULL;
+        node->stage != NULL ? dbr_stage_prepared(node->stage) : NULL;
     if (staged == NULL || !dbr_stage_id_equal(staged->id, part->staged) ||
         in->entry != 0 || part->is_image) {
         return SQLITE_MISMATCH;
@@ -167,7 +167,7 @@ static int begin(struct dbr_pages *pages, struct dbr_incoming *in,
 {
     int rc = SQLITE_OK;
     if (part->staged.number != 0) {
-        rc = begin_stamp(pages, in, part);
+        rc = begin_commit_record(pages, in, part);
     } else if (part->is_image) {
         in->sum = 0;
         dbr_page_set_clear(&in->pages);

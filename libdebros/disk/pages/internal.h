@@ -1,4 +1,4 @@
-/* What stage.c (its pages) and stage_seal.c (the seal and the start) share. */
+/* What stage.c (its pages) and stage_prepare.c (the preparation and the start) share. */
 #ifndef DBR_PAGES_INTERNAL_H
 #define DBR_PAGES_INTERNAL_H
 
@@ -7,7 +7,7 @@
 #include "pages/stage_record.h"
 #include "vfs/tail.h"
 
-/* The steps of a seal, in their order. */
+/* The steps of a preparation, in their order. */
 enum dbr_stage_step {
     DBR_STAGE_OPEN,
     DBR_STAGE_FILL,     /* new pages that were not written */
@@ -28,15 +28,15 @@ struct dbr_stage {
     uint32_t n_before;          /* pages of the database, as committed, */
     bool has_sum;               /* and their sum */
     uint64_t sum;
-    int failure; /* of a write or a seal: all later ones fail too */
-    /* The seal. */
+    int failure; /* of a write or a preparation: all later ones fail too */
+    /* The preparation. */
     enum dbr_stage_step step;
     uint64_t at; /* the next page or place of this step */
     struct dbr_stage_record record;
-    atomic_bool is_sealed;
+    atomic_bool is_prepared;
 };
 
-/* The first write or seal does it. */
+/* The first write or preparation does it. */
 int dbr_stage_begin(struct dbr_stage *stage);
 /* The last free place; 0: there is none. */
 uint32_t dbr_stage_take_free(struct dbr_stage *stage);

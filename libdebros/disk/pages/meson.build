@@ -13,7 +13,7 @@ lib_pages = static_library('dbr_pages', files(
   'ranges.c',
   'stage.c',
   'stage_record.c',
-  'stage_seal.c',
+  'stage_prepare.c',
   'value_places.c',
   'written.c',
 ), include_directories: inc, dependencies: [dep_sqlite, dep_proto, dep_threads], pic: true)

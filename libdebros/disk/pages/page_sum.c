@@ -57,7 +57,7 @@ int dbr_page_sum(struct dbr_pages *pages, uint64_t index, uint64_t *out)
         return SQLITE_OK;
     }
     if (index != DBR_PAGES_COMMITTED && node->stage_at != 0) {
-        *out = dbr_stage_sealed(node->stage)->sum;
+        *out = dbr_stage_prepared(node->stage)->sum;
         return SQLITE_OK;
     }
     int rc = node->has_sum ? SQLITE_OK : count(pages, node);

@@ -80,7 +80,7 @@ void dbr_proposals_add_stage(struct dbr_pages *pages, uint32_t n_pages)
     node->stage_pages = n_pages;
 }
 
-uint64_t dbr_proposals_stamp(const struct dbr_pages *pages)
+uint64_t dbr_proposals_commit_record(const struct dbr_pages *pages)
 {
     return node_of(pages)->stage_at;
 }
@@ -156,7 +156,7 @@ bool dbr_proposals_drop(struct dbr_pages *pages, uint64_t from)
     if (node->stage_at != 0 && node->stage_at >= from && is_proposed) {
         node->stage_at = 0;
         any = true;
-        if (dbr_stage_sealed(node->stage) == NULL) {
+        if (dbr_stage_prepared(node->stage) == NULL) {
             dbr_stage_drop(node->stage, pages);
         }
     }

@@ -28,10 +28,11 @@ struct dbr_proposal {
 int dbr_proposals_add(struct dbr_pages *pages, uint64_t index, struct dbr_page_set *set,
                       uint32_t n_pages);
 /* The stage of the database takes the place of the unnumbered proposal. The entry that
- * gets it is its stamp. It lies below the proposal of this entry, and commits with it. */
+ * gets it is its commit record. It lies below the proposal of this entry, and commits
+ * with it. */
 void dbr_proposals_add_stage(struct dbr_pages *pages, uint32_t n_pages);
 /* The entry that is to commit the stage, here or in incoming.h; 0: none. */
-uint64_t dbr_proposals_stamp(const struct dbr_pages *pages);
+uint64_t dbr_proposals_commit_record(const struct dbr_pages *pages);
 bool dbr_proposals_exist(const struct dbr_pages *pages);
 /* If there is an unnumbered one, it now belongs to the entry `index`. */
 void dbr_proposals_number(struct dbr_pages *pages, uint64_t index);
@@ -41,8 +42,8 @@ struct dbr_proposal *dbr_proposals_find(const struct dbr_pages *pages, uint64_t 
  * After an error, only this call may use it: see dbr_pages_move(). */
 int dbr_proposals_commit(struct dbr_pages *pages, uint64_t index);
 /* Forgets those of the entry `from` and of later ones. Whether there were any: then the
- * applier's connection knows what never was, and has to be opened anew. A sealed stage
- * stays: another leader may commit its stamp. */
+ * applier's connection knows what never was, and has to be opened anew. A prepared stage
+ * stays: another leader may commit its commit record. */
 bool dbr_proposals_drop(struct dbr_pages *pages, uint64_t from);
 
 #endif

@@ -83,7 +83,7 @@ void dbr_stage_drop(struct dbr_stage *stage, struct dbr_pages *pages)
 
 void dbr_stage_close(struct dbr_stage *stage, struct dbr_pages *pages)
 {
-    if (dbr_stage_sealed(stage) != NULL) {
+    if (dbr_stage_prepared(stage) != NULL) {
         dbr_stage_destroy(stage);
     } else {
         dbr_stage_drop(stage, pages);
@@ -95,9 +95,9 @@ struct dbr_stage *dbr_stage_of(const struct dbr_pages *pages)
     return pages->wal.database->node->stage;
 }
 
-const struct dbr_staged *dbr_stage_sealed(const struct dbr_stage *stage)
+const struct dbr_staged *dbr_stage_prepared(const struct dbr_stage *stage)
 {
-    return atomic_load(&stage->is_sealed) ? &stage->record.staged : NULL;
+    return atomic_load(&stage->is_prepared) ? &stage->record.staged : NULL;
 }
 
 /* ---- Writing ---- */
@@ -112,7 +112,8 @@ uint32_t dbr_stage_take_free(struct dbr_stage *stage)
     return place;
 }
 
-/* A frame at the end gets its final sum at once. Then the seal need not write it. */
+/* A frame at the end gets its final sum at once. Then the preparation need not write
+ * it. */
 static int write_frame(struct dbr_stage *stage, uint32_t number, const uint8_t *page)
 {
     uint8_t frame[VFS_FRAME];
@@ -262,7 +263,7 @@ int dbr_stage_commit(struct dbr_stage *stage, struct dbr_pages *pages,
                      struct dbr_page_set *set, uint32_t n_pages)
 {
     DBR_FAILPOINT("pages.stage.commit");
-    dbr_assert(dbr_stage_sealed(stage) != NULL && dbr_stage_of(pages) == stage);
+    dbr_assert(dbr_stage_prepared(stage) != NULL && dbr_stage_of(pages) == stage);
     struct dbr_wal_end end = stage->tail.base;
     end.last += stage->n_frames;
     memcpy(end.frame_sum, stage->record.wal_sum, sizeof(end.frame_sum));

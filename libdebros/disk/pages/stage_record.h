@@ -1,4 +1,4 @@
-/* db/NAME.staged: what a sealed stage is, and where its pages lie. It is written after
+/* db/NAME.staged: what a prepared stage is, and where its pages lie. It is written after
  * they are durable. docs/internals/disk-format.md has the format. */
 #ifndef DBR_PAGES_STAGE_RECORD_H
 #define DBR_PAGES_STAGE_RECORD_H

@@ -27,7 +27,7 @@ int dbr_written_cut(struct dbr_written *written, uint32_t n_pages);
 /* Moves to a stage now, together with the unnumbered proposal below it. */
 int dbr_written_stage(struct dbr_written *written);
 /* The pages become a proposal for the entry `index`, without those that the transaction
- * has freed. A stage needs the index DBR_PROPOSAL_UNNUMBERED, and then a seal. */
+ * has freed. A stage needs the index DBR_PROPOSAL_UNNUMBERED, and then a preparation. */
 int dbr_written_propose(struct dbr_written *written, uint64_t index, uint32_t n_pages);
 
 #endif

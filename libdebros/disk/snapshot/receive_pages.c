@@ -299,10 +299,10 @@ static int write_pages(struct dbr_snapshot_store *store, struct dbr_bulk_job *jo
     return 0;
 }
 
-/* ---- SEAL ---- */
+/* ---- PREPARE ---- */
 
-static int seal_stage(struct dbr_snapshot_store *store, size_t file,
-                      debros_detail *detail)
+static int prepare_stage(struct dbr_snapshot_store *store, size_t file,
+                         debros_detail *detail)
 {
     const struct dbr_descriptor *d = &store->targets.descriptor;
     struct dbr_snapshot_target *target = &store->targets.files[file];
@@ -315,9 +315,9 @@ static int seal_stage(struct dbr_snapshot_store *store, size_t file,
     if (stage == NULL) {
         return outdated(store, detail);
     }
-    int err =
-        dbr_stage_seal(stage, &staged, true, store->config.bulk_step / DBR_PAGE_SIZE + 1);
-    target->is_durable = err == 0 && dbr_stage_sealed(stage) != NULL;
+    int err = dbr_stage_prepare(stage, &staged, true,
+                                store->config.bulk_step / DBR_PAGE_SIZE + 1);
+    target->is_durable = err == 0 && dbr_stage_prepared(stage) != NULL;
     store->config.give_back_stage(store->config.data, stage);
     err = is_damage(err) ? DEBROS_EPROTO : err;
     target->must_be_whole = err == DEBROS_EPROTO;
@@ -364,7 +364,7 @@ static int check_whole(struct dbr_snapshot_store *store, size_t file,
     return err == 0 ? 0 : failed(store, file, err, detail);
 }
 
-static int seal(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
+static int prepare(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
 {
     struct dbr_snapshot_targets *targets = &store->targets;
     size_t step = store->config.bulk_step;
@@ -390,7 +390,7 @@ static int seal(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
             if (spent >= step) {
                 return 0;
             }
-            int err = is_staged ? seal_stage(store, i, &job->detail)
+            int err = is_staged ? prepare_stage(store, i, &job->detail)
                                 : check_whole(store, i, &job->detail);
             if (err != 0) {
                 return err;
@@ -426,7 +426,7 @@ static int run(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
     return job->type == DBR_BULK_WANT          ? make_want(store, job)
            : job->type == DBR_BULK_ROOM        ? take_plan(store, job)
            : job->type == DBR_BULK_WRITE_PAGES ? write_pages(store, job)
-                                               : seal(store, job);
+                                               : prepare(store, job);
 }
 
 void dbr_snapshot_receive_pages(struct dbr_snapshot_store *store,

@@ -50,7 +50,7 @@ int dbr_snapshot_targets_begin(struct dbr_snapshot_store *store, debros_bytes de
 /* A snapshot is installed. */
 void dbr_snapshot_targets_end(struct dbr_snapshot_store *store);
 
-/* Bulk thread: WANT, ROOM, WRITE_PAGES and SEAL. */
+/* Bulk thread: WANT, ROOM, WRITE_PAGES and PREPARE. */
 void dbr_snapshot_receive_pages(struct dbr_snapshot_store *store,
                                 struct dbr_bulk_job *job);
 /* Bulk thread: closes the open file. */

@@ -60,7 +60,7 @@ void dbr_snapshot_store_run(struct dbr_snapshot_store *store, struct dbr_bulk_jo
     case DBR_BULK_WANT:
     case DBR_BULK_ROOM:
     case DBR_BULK_WRITE_PAGES:
-    case DBR_BULK_SEAL:
+    case DBR_BULK_PREPARE:
         dbr_snapshot_receive_pages(store, job);
         break;
     case DBR_BULK_COPY:

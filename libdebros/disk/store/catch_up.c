@@ -66,19 +66,20 @@ static enum dbr_snapshot_way choose(struct dbr_store *store, struct dbr_namespac
             sum == file->sum && (uint64_t)n_pages * DBR_PAGE_SIZE == file->size;
         return is_same ? DBR_SNAPSHOT_SAME : DBR_SNAPSHOT_WHOLE;
     }
-    /* The log may have the stamp of a sealed stage, so it stays until the INSTALL. */
+    /* The log may have the commit record of a prepared stage, so it stays until the
+     * INSTALL. */
     bool is_small = file->size <= store->config.bulk_step / DBR_CATCH_UP_SMALL_SHARE;
-    return is_small || dbr_stages_sealed(store, ns) != NULL ? DBR_SNAPSHOT_WHOLE
-                                                            : DBR_SNAPSHOT_STAGED;
+    return is_small || dbr_stages_prepared(store, ns) != NULL ? DBR_SNAPSHOT_WHOLE
+                                                              : DBR_SNAPSHOT_STAGED;
 }
 
 /* This member has promised these pages to no log. They would only keep the snapshot from
  * having a stage. */
-static void drop_stages_without_stamp(struct dbr_store *store)
+static void drop_stages_without_commit_record(struct dbr_store *store)
 {
     for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         const struct dbr_stage_item *item = dbr_stage_list_find(store, ns->name);
-        if (item != NULL && item->had_no_stamp) {
+        if (item != NULL && item->had_no_commit_record) {
             dbr_stages_drop(store, ns);
         }
     }
@@ -219,7 +220,7 @@ void dbr_catch_up_prepare(struct dbr_store *store, struct dbr_apply_job *job)
     }
     dbr_catch_up_cancel(store);
     if (!job->is_staged) {
-        drop_stages_without_stamp(store);
+        drop_stages_without_commit_record(store);
     }
     job->status = prepare_all(store, descriptor, &job->detail);
 }
@@ -229,8 +230,8 @@ void dbr_catch_up_prepare(struct dbr_store *store, struct dbr_apply_job *job)
 static bool is_staged(struct dbr_store *store, const struct dbr_namespace *ns,
                       const struct dbr_descriptor *d)
 {
-    const struct dbr_staged *sealed = dbr_stages_sealed(store, ns);
-    return sealed != NULL && dbr_stage_id_equal(sealed->id, dbr_snapshot_stage_id(d));
+    const struct dbr_staged *prepared = dbr_stages_prepared(store, ns);
+    return prepared != NULL && dbr_stage_id_equal(prepared->id, dbr_snapshot_stage_id(d));
 }
 
 void dbr_catch_up_close(struct dbr_store *store, const struct dbr_descriptor *d)
@@ -372,8 +373,8 @@ int dbr_catch_up_commit(struct dbr_store *store, debros_detail *detail)
         dbr_snapshot_install_has_begun(store->snapshots) ? commit_all(store, detail) : 0;
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
          ns = ns->hh.next) {
-        const struct dbr_staged *sealed = dbr_stages_sealed(store, ns);
-        if (sealed != NULL && sealed->id.term == 0) {
+        const struct dbr_staged *prepared = dbr_stages_prepared(store, ns);
+        if (prepared != NULL && prepared->id.term == 0) {
             dbr_stages_drop(store, ns);
         }
         err = find_loss(store, ns, detail);

@@ -79,7 +79,7 @@ struct dbr_namespace {
     struct dbr_committed logged;
     uint64_t durable; /* its index in the checkpoint, when its files were opened */
     /* Its expected checksums give no commit since then, so they may be older than its
-     * pages. A repair replaces no page with a good seal: it may be the only copy. */
+     * pages. A repair replaces no page with a good checksum: it may be the only copy. */
     atomic_bool is_unconfirmed;
     struct dbr_stage_id forked_stage; /* fork.h */
     struct dbr_fault fault;
@@ -187,7 +187,8 @@ struct dbr_store {
         uint64_t access;
     } journal; /* access/journal.h */
     uint32_t feature_level;         /* that the cluster uses */
-    uint64_t gap_from, gap_to;      /* the indexes that the log of an heir has skipped */
+    /* the indexes that the log of a successor has skipped */
+    uint64_t gap_from, gap_to;
     _Atomic int64_t clock_ahead_ms; /* of config.now_ms: the cluster's clock, about */
     uint64_t n_repaired;            /* databases, and pages of those that were closed */
     char bad_index[DBR_BAD_INDEX];  /* on the current time, from before DBR_FEATURE_DATES;

@@ -177,7 +177,7 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
 int dbr_store_start(struct dbr_store *store, debros_detail *detail)
 {
     dbr_assert(store->ready);
-    dbr_stages_look_for_stamps(store);
+    dbr_stages_look_for_commit_records(store);
     /* What a checkpoint has made durable may be gone from the log. */
     uint64_t snapshot = dbr_log_state(store->log)->snapshot_index;
     uint64_t applied = dbr_namespaces_applied(store);

@@ -108,7 +108,7 @@ struct dbr_full *dbr_store_full(struct dbr_store *store);
 struct dbr_access *dbr_store_access(struct dbr_store *store);
 /* Whether max_memory holds in this process, once a store is open: see vfs/meter.h. */
 bool dbr_store_counts_memory(void);
-/* The sealed stages, at open: see command/staged.h. The caller's. 0 or ENOMEM. */
+/* The prepared stages, at open: see command/staged.h. The caller's. 0 or ENOMEM. */
 int dbr_store_stages(struct dbr_staged_list **out, struct dbr_store *store);
 size_t dbr_store_log_bytes(const struct dbr_store *store); /* of its config */
 /* The disk, at open. */

@@ -141,7 +141,7 @@ void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
         dbr_last_ports_keep(node);
         break;
     case DBR_CORE_RECOVERED: /* after a failure, the next start decides it again */
-        (void)dbr_replica_wishes_clear(node->fs, effect->group);
+        (void)dbr_recovery_requests_clear(node->fs, effect->group);
         break;
     case DBR_CORE_READY:
         dbr_start_ready(node);

@@ -309,8 +309,8 @@ static int open_member(debros_node *node, debros_detail *detail)
     config.replicas = folders.items;
     config.n_replicas = folders.n;
     config.replicas_made = folders.made;
-    config.wishes = folders.wishes;
-    config.n_wishes = folders.n_wishes;
+    config.recovery_requests = folders.recovery_requests;
+    config.n_recovery_requests = folders.n_recovery_requests;
     err = err != 0 ? err : create_core(node, &config, detail);
     dbr_staged_list_destroy(stages);
     dbr_replica_folders_finish(&folders);

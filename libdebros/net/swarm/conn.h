@@ -78,7 +78,7 @@ struct dbr_conn {
     struct dbr_stream *pipe;     /* of a circuit; NULL: it has ended */
     uint32_t n_relay_streams[2]; /* of the peer, and ours */
     uint32_t n_carried;          /* of those: the pipes of own circuits */
-    uint64_t heir_of;            /* the last circuit whose streams have moved here */
+    uint64_t successor_of;       /* the last circuit whose streams have moved here */
     uint32_t n_messages;         /* streams of registered protocols, relays and moves */
     uint32_t n_choked;
     uint32_t n_waiting;              /* streams with bytes in their own queue */

@@ -82,7 +82,8 @@ void dbr_conn_incoming(struct dbr_swarm *swarm, struct dbr_conn *conn,
     enum dbr_stream_kind kind;
     uint32_t protocol;
     if (dbr_relay_stream_incoming(swarm, conn, event) ||
-        dbr_move_incoming(swarm, conn, event) || dbr_punch_incoming(swarm, conn, event)) {
+        dbr_migration_incoming(swarm, conn, event) ||
+        dbr_punch_incoming(swarm, conn, event)) {
         return;
     }
     if (!find_protocol(swarm, conn, event->protocol, &kind, &protocol)) {

@@ -121,8 +121,8 @@ static void unlink_stream(struct dbr_swarm *swarm, struct dbr_stream *stream)
         dbr_relay_stream_unlink(swarm, stream);
     } else if (stream->kind == DBR_STREAM_PUNCH) {
         dbr_punch_unlink(swarm, stream);
-    } else if (stream->kind == DBR_STREAM_MOVE || stream->other != NULL) {
-        dbr_move_unlink(swarm, stream);
+    } else if (stream->kind == DBR_STREAM_MIGRATION || stream->other != NULL) {
+        dbr_migration_unlink(swarm, stream);
     }
     if (stream->kind == DBR_STREAM_MESSAGES) {
         HASH_DELETE(hh, swarm->streams, stream);
@@ -189,7 +189,7 @@ static void take_data(struct dbr_swarm *swarm, struct dbr_stream *stream,
     case DBR_STREAM_IDENTIFY_PUSH:
         break; /* the peer sends nothing on this stream */
     case DBR_STREAM_RELAY:
-    case DBR_STREAM_MOVE:
+    case DBR_STREAM_MIGRATION:
     case DBR_STREAM_PUNCH:
         dbr_unreachable();
     }
@@ -219,7 +219,7 @@ static void end_input(struct dbr_swarm *swarm, struct dbr_stream *stream)
     case DBR_STREAM_IDENTIFY_PUSH:
         break; /* the peer may end its side at once */
     case DBR_STREAM_RELAY:
-    case DBR_STREAM_MOVE:
+    case DBR_STREAM_MIGRATION:
     case DBR_STREAM_PUNCH:
         dbr_unreachable();
     }
@@ -252,9 +252,10 @@ void dbr_stream_event(struct dbr_swarm *swarm, struct dbr_stream *stream,
         dbr_punch_event(swarm, stream, event);
         return;
     }
-    if (stream->kind == DBR_STREAM_MOVE || dbr_move_is_running(stream->move)) {
+    if (stream->kind == DBR_STREAM_MIGRATION ||
+        dbr_migration_is_running(stream->migration)) {
         rest = *event;
-        if (dbr_move_event(swarm, stream, &rest)) {
+        if (dbr_migration_event(swarm, stream, &rest)) {
             return;
         }
         event = &rest;

@@ -33,10 +33,10 @@ enum dbr_stream_kind {
     DBR_STREAM_IDENTIFY_ANSWER,
     DBR_STREAM_IDENTIFY_PUSH, /* ours */
     DBR_STREAM_IDENTIFY_PUSHED,
-    DBR_STREAM_RELAY,    /* relay/stream.h */
-    DBR_STREAM_MOVE,     /* relay/migration.h */
-    DBR_STREAM_PUNCH,    /* punch.h */
-    DBR_STREAM_PING_ASK, /* ours */
+    DBR_STREAM_RELAY,     /* relay/stream.h */
+    DBR_STREAM_MIGRATION, /* relay/migration.h */
+    DBR_STREAM_PUNCH,     /* punch.h */
+    DBR_STREAM_PING_ASK,  /* ours */
     DBR_STREAM_PING_ECHO
 };
 
@@ -74,9 +74,9 @@ struct dbr_stream {
     dbr_time progress_at;
     size_t unmoved; /* so many bytes wait if none has left since `sending.moved_at` */
     uint64_t flush_ping; /* the ping that follows its bytes; 0: none was needed */
-    struct dbr_stream *other; /* its partner at a relay, or during a move */
+    struct dbr_stream *other; /* its partner at a relay, or during a migration */
     struct dbr_relay_stream relay;
-    enum dbr_move_state move;
+    enum dbr_migration_state migration;
     struct dbr_pending_event opened;
     struct dbr_pending_event message;
     struct dbr_pending_event finished;
@@ -98,8 +98,8 @@ void dbr_stream_destroy(struct dbr_swarm *swarm, struct dbr_stream *stream);
 void dbr_stream_drop(struct dbr_swarm *swarm, struct dbr_stream *stream, int status);
 /* Also resets it on the wire. */
 void dbr_stream_abort(struct dbr_swarm *swarm, struct dbr_stream *stream, int status);
-/* `stream` and `rest`, of the kind MOVE, take each other's place in the sessions. False:
- * out of memory; abort both. */
+/* `stream` and `rest`, of the kind MIGRATION, take each other's place in the sessions.
+ * False: out of memory; abort both. */
 bool dbr_stream_exchange(struct dbr_swarm *swarm, struct dbr_stream *stream,
                          struct dbr_stream *rest);
 

@@ -27,7 +27,7 @@ static size_t waiting(const struct dbr_stream *stream)
 static bool pump_all(struct dbr_swarm *swarm, struct dbr_stream *stream)
 {
     struct dbr_session *session = stream->conn->session;
-    if (dbr_move_holds_bytes(stream->move)) {
+    if (dbr_migration_holds_bytes(stream->migration)) {
         return true;
     }
     while (stream->out_pos < stream->out.len) {
@@ -46,7 +46,7 @@ static bool pump_all(struct dbr_swarm *swarm, struct dbr_stream *stream)
     }
     clear_buffer(&stream->out, &stream->out_pos);
     if (stream->finish_asked && !stream->finish_told &&
-        !dbr_move_is_running(stream->move)) {
+        !dbr_migration_is_running(stream->migration)) {
         stream->finish_told = true;
         dbr_session_finish(session, stream->raw);
     }
@@ -72,7 +72,8 @@ static int choke(struct dbr_stream *stream)
 static bool adopt(struct dbr_stream *stream, struct dbr_buf *message)
 {
     struct dbr_buf length = {0};
-    if (message->len <= DBR_STREAM_KEEP_SIZE || dbr_move_holds_bytes(stream->move)) {
+    if (message->len <= DBR_STREAM_KEEP_SIZE ||
+        dbr_migration_holds_bytes(stream->migration)) {
         return false;
     }
     dbr_buf_uvarint(&length, message->len);
@@ -140,7 +141,7 @@ int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
     }
     int err = DEBROS_EBUSY;
     if (stream->out_pos == stream->out.len && size <= DBR_STREAM_CHUNK &&
-        !dbr_move_holds_bytes(stream->move)) {
+        !dbr_migration_holds_bytes(stream->migration)) {
         err = dbr_session_send_message(stream->conn->session, stream->raw, message);
     }
     if (err == 0) {
@@ -165,7 +166,7 @@ int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
  * QUIC keeps no order between streams, but it closes only after its own receipts. */
 bool dbr_stream_flush(struct dbr_swarm *swarm, struct dbr_stream *stream)
 {
-    if (dbr_move_is_running(stream->move) ||
+    if (dbr_migration_is_running(stream->migration) ||
         (stream->flush_ping == 0 && waiting(stream) > 0)) {
         return false;
     }
@@ -302,8 +303,9 @@ void dbr_stream_message_data(struct dbr_swarm *swarm, struct dbr_stream *stream,
 
 void dbr_stream_message_end(struct dbr_swarm *swarm, struct dbr_stream *stream)
 {
-    if (stream->move == DBR_MOVE_UNSURE && stream->finish_told) {
-        /* The peer may have taken our end for a step of the move, and hold back bytes. */
+    if (stream->migration == DBR_MIGRATION_UNSURE && stream->finish_told) {
+        /* The peer may have taken our end for a step of the migration, and hold back
+         * bytes. */
         dbr_stream_abort(swarm, stream, DEBROS_ECANCELED);
         return;
     }

@@ -231,7 +231,7 @@ bool dbr_swarm_has_conn(const struct dbr_swarm *swarm, uint64_t conn)
         return true;
     }
     for (found = swarm->conns; found != NULL && conn != 0; found = found->hh.next) {
-        if (found->heir_of == conn && found->state == DBR_CONN_SECURED) {
+        if (found->successor_of == conn && found->state == DBR_CONN_SECURED) {
             return true;
         }
     }

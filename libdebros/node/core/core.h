@@ -106,8 +106,9 @@ struct dbr_core_config {
     const struct dbr_replica_info *replicas;
     size_t n_replicas;
     uint64_t replicas_made;
-    const struct dbr_heir_wish *wishes; /* from the same folder; borrowed for create */
-    size_t n_wishes;
+    /* from the same folder; borrowed for create */
+    const struct dbr_recovery_request *recovery_requests;
+    size_t n_recovery_requests;
     const char *data_dir; /* MEMBER: for debros_survey_member; borrowed, may be NULL */
     const char *http_url; /* MEMBER: cluster/members/http_url.h; borrowed; NULL: none */
     const char *name;     /* MEMBER: cluster/members/names.h; the same */
@@ -251,11 +252,12 @@ enum dbr_effect_type {
     DBR_CORE_MEMBERS,  /* the members may have changed: dbr_core_members() */
     DBR_CORE_READY,    /* CLIENT: connected with a member that answers; MEMBER: at once */
     DBR_CORE_JOINED,   /* JOINER: accepted; store `joined` */
-    DBR_CORE_RECOVERED, /* the wish for `group` is decided: remove it from the folder */
-    DBR_CORE_STOPPED,   /* after dbr_core_stop() */
-    DBR_CORE_FATAL,     /* the node cannot continue: `status`, `detail` */
-    DBR_CORE_SEND_TO,   /* send `datagrams` */
-    DBR_CORE_MULTICAST  /* send `packet` to the multicast DNS groups, or only to this
+    /* the request for `group` is decided: remove it from the folder */
+    DBR_CORE_RECOVERED,
+    DBR_CORE_STOPPED,  /* after dbr_core_stop() */
+    DBR_CORE_FATAL,    /* the node cannot continue: `status`, `detail` */
+    DBR_CORE_SEND_TO,  /* send `datagrams` */
+    DBR_CORE_MULTICAST /* send `packet` to the multicast DNS groups, or only to this
                           machine (`same_host`) */
 };
 

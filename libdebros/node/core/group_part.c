@@ -380,7 +380,7 @@ static void group_event(struct dbr_core *core, struct dbr_group *group,
         if (group == core->group) {
             choose_voters(core, now);
         } else {
-            dbr_copies_fill_seats(core, group, now);
+            dbr_copies_fill_assignments(core, group, now);
         }
         break;
     default:

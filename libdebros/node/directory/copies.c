@@ -184,10 +184,10 @@ static void commit(struct dbr_core *core, struct dbr_copier *copier,
     }
 }
 
-static bool has_seat(const struct dbr_copy *copy, uint64_t replica)
+static bool has_assignment(const struct dbr_copy *copy, uint64_t replica)
 {
-    for (size_t i = 0; i < copy->n_seats; i++) {
-        if (copy->seats[i].number == replica) {
+    for (size_t i = 0; i < copy->n_assignments; i++) {
+        if (copy->assignments[i].number == replica) {
             return true;
         }
     }
@@ -205,13 +205,14 @@ static void source_read(struct dbr_core *core, const struct dbr_operation *op,
     struct dbr_copy source;
     if (group != NULL && rows != NULL && dbr_copy_read(&source, rows) &&
         source.copied > copier->own.copied &&
-        (copier->own.is_open || has_seat(&source, copier->replica))) {
+        (copier->own.is_open || has_assignment(&source, copier->replica))) {
         commit(core, copier, group, &source, now);
     }
     dbr_sql_reply_destroy(reply);
 }
 
-/* A move has rows that depend on the seats of other groups, which no journal has. */
+/* A move has rows that depend on the assignments of other groups, which no journal
+ * has. */
 static void news_read(struct dbr_core *core, const struct dbr_operation *op,
                       struct dbr_sql_reply *reply, dbr_time now)
 {
@@ -304,53 +305,53 @@ static bool is_whole(const struct dbr_group *group)
     return status.damage->ns[0] == '\0';
 }
 
-/* All seats that can be reached vote, and they are a majority. */
+/* All assignments that can be reached vote, and they are a majority. */
 static bool may_open(const struct dbr_core *core, const struct dbr_copy *own,
                      const struct dbr_consensus_status *status)
 {
     size_t n_wanted = 0;
     size_t n_voters = 0;
-    for (size_t i = 0; i < own->n_seats; i++) {
-        const struct dbr_seat *seat = &own->seats[i];
-        const struct dbr_server *server = dbr_group_find(status, seat->number);
-        if (seat->state == DBR_SEAT_LEAVING) {
+    for (size_t i = 0; i < own->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &own->assignments[i];
+        const struct dbr_server *server = dbr_group_find(status, assignment->number);
+        if (assignment->state == DBR_ASSIGNMENT_LEAVING) {
             continue;
         }
         n_wanted++;
         if (server != NULL && server->role == DBR_SERVER_VOTER) {
             n_voters++;
-        } else if (dbr_swarm_is_connected(core->swarm, &seat->peer)) {
+        } else if (dbr_swarm_is_connected(core->swarm, &assignment->peer)) {
             return false;
         }
     }
     return 2 * n_voters > n_wanted;
 }
 
-/* The highest number up to which all seats that stay vote. */
+/* The highest number up to which all assignments that stay vote. */
 static uint64_t find_voted(const struct dbr_copy *own,
                            const struct dbr_consensus_status *status)
 {
     uint64_t lacking = UINT64_MAX;
     uint64_t voted = 0;
-    for (size_t i = 0; i < own->n_seats; i++) {
-        const struct dbr_seat *seat = &own->seats[i];
-        const struct dbr_server *server = dbr_group_find(status, seat->number);
-        if (seat->state != DBR_SEAT_LEAVING && seat->number < lacking &&
+    for (size_t i = 0; i < own->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &own->assignments[i];
+        const struct dbr_server *server = dbr_group_find(status, assignment->number);
+        if (assignment->state != DBR_ASSIGNMENT_LEAVING && assignment->number < lacking &&
             (server == NULL || server->role != DBR_SERVER_VOTER)) {
-            lacking = seat->number;
+            lacking = assignment->number;
         }
     }
-    for (size_t i = 0; i < own->n_seats; i++) {
-        const struct dbr_seat *seat = &own->seats[i];
-        if (seat->state != DBR_SEAT_LEAVING && seat->number < lacking &&
-            seat->number > voted) {
-            voted = seat->number;
+    for (size_t i = 0; i < own->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &own->assignments[i];
+        if (assignment->state != DBR_ASSIGNMENT_LEAVING && assignment->number < lacking &&
+            assignment->number > voted) {
+            voted = assignment->number;
         }
     }
     return voted;
 }
 
-/* It fails if group 0 has changed the seats since this copy. */
+/* It fails if group 0 has changed the assignments since this copy. */
 static void report(struct dbr_core *core, struct dbr_copier *copier,
                    const struct dbr_group *group, dbr_time now)
 {
@@ -371,16 +372,16 @@ static void report(struct dbr_core *core, struct dbr_copier *copier,
         may_open(core, own, &status)) {
         dbr_groups_open(&commands, copier->group);
     }
-    for (size_t i = 0; i < own->n_seats && commands.n < DBR_COMMANDS_MAX; i++) {
-        const struct dbr_seat *seat = &own->seats[i];
-        if (seat->state == DBR_SEAT_LEAVING &&
-            dbr_group_find(&status, seat->number) == NULL) {
-            dbr_groups_set_seat(&commands, seat->number, DBR_SEAT_LEFT);
+    for (size_t i = 0; i < own->n_assignments && commands.n < DBR_COMMANDS_MAX; i++) {
+        const struct dbr_assignment *assignment = &own->assignments[i];
+        if (assignment->state == DBR_ASSIGNMENT_LEAVING &&
+            dbr_group_find(&status, assignment->number) == NULL) {
+            dbr_groups_set_assignment(&commands, assignment->number, DBR_ASSIGNMENT_LEFT);
         }
     }
     bool has_news = commands.n > 1;
     uint64_t voted = find_voted(own, &status);
-    if (!has_news) { /* no seat changes, so no copy must */
+    if (!has_news) { /* no assignment changes, so no copy must */
         dbr_commands_init(&commands, &arena);
     }
     if (row != NULL && voted > row->voted && voted > copier->voted &&
@@ -398,9 +399,10 @@ static void report(struct dbr_core *core, struct dbr_copier *copier,
 
 /* ---- In ---------------------------------------------------------------------------- */
 
-void dbr_copies_fill_seats(struct dbr_core *core, struct dbr_group *group, dbr_time now)
+void dbr_copies_fill_assignments(struct dbr_core *core, struct dbr_group *group,
+                                 dbr_time now)
 {
-    struct dbr_group_seat seats[DBR_COPY_SEATS_MAX];
+    struct dbr_group_assignment assignments[DBR_COPY_ASSIGNMENTS_MAX];
     struct dbr_copier *copier = copier_of(core, group);
     if (copier == NULL) {
         return;
@@ -412,24 +414,24 @@ void dbr_copies_fill_seats(struct dbr_core *core, struct dbr_group *group, dbr_t
     const struct dbr_directory_group *row =
         dbr_directory_find(&core->directory->table, copier->group);
     bool is_current = row != NULL && row->is_open && row->changed >= copier->own.copied;
-    for (size_t i = 0; i < copier->own.n_seats; i++) {
-        const struct dbr_seat *seat = &copier->own.seats[i];
-        seats[i] = (struct dbr_group_seat){.number = seat->number,
-                                           .peer = seat->peer,
-                                           .is_leaving = seat->state == DBR_SEAT_LEAVING,
-                                           .should_lead =
-                                               is_current && row->leader == seat->number};
+    for (size_t i = 0; i < copier->own.n_assignments; i++) {
+        const struct dbr_assignment *assignment = &copier->own.assignments[i];
+        assignments[i] = (struct dbr_group_assignment){
+            .number = assignment->number,
+            .peer = assignment->peer,
+            .is_leaving = assignment->state == DBR_ASSIGNMENT_LEAVING,
+            .should_lead = is_current && row->leader == assignment->number};
     }
     report(core, copier, group, now);
-    dbr_group_fill_seats(group, seats, copier->own.n_seats, now);
+    dbr_group_fill_assignments(group, assignments, copier->own.n_assignments, now);
 }
 
 void dbr_copies_pumped(struct dbr_core *core, struct dbr_group *group, dbr_time now)
 {
-    if (!dbr_siblings_has_wish(dbr_group_sql_view(group))) {
+    if (!dbr_siblings_has_request(dbr_group_sql_view(group))) {
         return;
     }
-    dbr_siblings_forget_wish(dbr_group_sql(group));
+    dbr_siblings_forget_request(dbr_group_sql(group));
     struct dbr_copier *copier = copier_of(core, group);
     if (copier != NULL) {
         copier->is_wanted = true;

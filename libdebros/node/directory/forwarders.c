@@ -160,19 +160,19 @@ void dbr_forwarders_connection(struct dbr_core *core, const struct dbr_peer_id *
 
 /* ---- The route --------------------------------------------------------------------- */
 
-static bool is_other_seat(const struct dbr_core *core, const struct dbr_seat *seat,
-                          uint32_t group)
+static bool is_other_assignment(const struct dbr_core *core,
+                                const struct dbr_assignment *assignment, uint32_t group)
 {
-    return seat->group == group && dbr_seat_is_live(seat) &&
-           !dbr_peer_id_equal(&seat->peer, &core->self);
+    return assignment->group == group && dbr_assignment_is_live(assignment) &&
+           !dbr_peer_id_equal(&assignment->peer, &core->self);
 }
 
-static bool serves(const struct dbr_core *core, const struct dbr_seat *seat,
+static bool serves(const struct dbr_core *core, const struct dbr_assignment *assignment,
                    uint32_t group)
 {
-    return is_other_seat(core, seat, group) &&
-           dbr_swarm_is_connected(core->swarm, &seat->peer) &&
-           !dbr_tenants_only_leaves(core, &seat->peer);
+    return is_other_assignment(core, assignment, group) &&
+           dbr_swarm_is_connected(core->swarm, &assignment->peer) &&
+           !dbr_tenants_only_leaves(core, &assignment->peer);
 }
 
 /* The connected replicas take turns, the oldest first. NULL: there is none. */
@@ -181,13 +181,13 @@ static const struct dbr_peer_id *replica_at(const struct dbr_core *core, uint32_
 {
     const struct dbr_directory *table = &core->directory->table;
     size_t n = 0;
-    for (size_t i = 0; i < table->n_seats; i++) {
-        n += serves(core, &table->seats[i], group);
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        n += serves(core, &table->assignments[i], group);
     }
     turn = n > 0 ? turn % n : 0;
-    for (size_t i = 0; i < table->n_seats; i++) {
-        if (serves(core, &table->seats[i], group) && turn-- == 0) {
-            return &table->seats[i].peer;
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        if (serves(core, &table->assignments[i], group) && turn-- == 0) {
+            return &table->assignments[i].peer;
         }
     }
     return NULL;
@@ -198,10 +198,10 @@ static struct dbr_peer_id planned_leader(const struct dbr_core *core, uint32_t g
 {
     const struct dbr_directory *table = &core->directory->table;
     const struct dbr_directory_group *row = dbr_directory_find(table, group);
-    for (size_t i = 0; row != NULL && i < table->n_seats; i++) {
-        if (table->seats[i].number == row->leader &&
-            is_other_seat(core, &table->seats[i], group)) {
-            return table->seats[i].peer;
+    for (size_t i = 0; row != NULL && i < table->n_assignments; i++) {
+        if (table->assignments[i].number == row->leader &&
+            is_other_assignment(core, &table->assignments[i], group)) {
+            return table->assignments[i].peer;
         }
     }
     return (struct dbr_peer_id){0};
@@ -286,9 +286,9 @@ static void dial(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
     bool is_first = f->dial_pause_ms == 0 && !dbr_peer_id_is_none(&f->leader);
     bool needs_any = f->is_in_doubt || (f->is_lost && !is_first);
     connect_to(core, &f->leader, now);
-    for (size_t i = 0; needs_any && i < table->n_seats; i++) {
-        if (is_other_seat(core, &table->seats[i], f->group)) {
-            connect_to(core, &table->seats[i].peer, now);
+    for (size_t i = 0; needs_any && i < table->n_assignments; i++) {
+        if (is_other_assignment(core, &table->assignments[i], f->group)) {
+            connect_to(core, &table->assignments[i].peer, now);
         }
     }
     uint32_t pause = f->dial_pause_ms == 0 ? DIAL_MS : 2 * f->dial_pause_ms;

@@ -19,10 +19,10 @@ static uint32_t level_of_members(const struct dbr_core *core)
         !dbr_group_leads(core->group)) {
         return 0;
     }
-    for (size_t i = 0; i < table->n_seats && level > used; i++) {
-        const struct dbr_seat *seat = &table->seats[i];
-        while (level > used && dbr_seat_is_live(seat) &&
-               !dbr_group_peer_knows(core->group, &seat->peer, level)) {
+    for (size_t i = 0; i < table->n_assignments && level > used; i++) {
+        const struct dbr_assignment *assignment = &table->assignments[i];
+        while (level > used && dbr_assignment_is_live(assignment) &&
+               !dbr_group_peer_knows(core->group, &assignment->peer, level)) {
             level--;
         }
     }

@@ -17,6 +17,6 @@ lib_directory = static_library('dbr_directory', files(
   'tables_follower.c',
   'tables_part.c',
   'tables_source.c',
-  'wishes.c',
+  'recovery_requests.c',
 ), include_directories: inc, dependencies: [dep_proto], pic: true)
 layers += lib_directory

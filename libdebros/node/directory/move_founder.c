@@ -20,7 +20,7 @@
 
 #define LOOK_MS    20
 #define NOTE_MS    2000 /* between two reports of the progress */
-#define CONNECT_MS 2000 /* then a majority of the seats is enough */
+#define CONNECT_MS 2000 /* then a majority of the assignments is enough */
 #define SYNC_MS    1000
 #define MIB        (UINT64_C(1) << 20U)
 
@@ -28,24 +28,26 @@ struct founding {
     struct dbr_core *core;
     const struct dbr_ns_move *move;
     struct dbr_move_work *work;
-    struct dbr_move_seat *seat;
+    struct dbr_move_assignment *assignment;
     dbr_time now;
 };
 
 /* False: the move is not known yet, or is past its target's birth. */
-static bool begin(struct founding *f, struct dbr_core *core, const struct dbr_seat *seat,
-                  dbr_time now)
+static bool begin(struct founding *f, struct dbr_core *core,
+                  const struct dbr_assignment *assignment, dbr_time now)
 {
-    const struct dbr_ns_move *move = dbr_move_list_find(core, seat->group);
+    const struct dbr_ns_move *move = dbr_move_list_find(core, assignment->group);
     if (move == NULL || move->state > DBR_NS_MOVE_MOVING) {
         return false;
     }
-    struct dbr_move_work *work = dbr_move_list_work(core, seat->group);
-    if (work->seat.number != seat->number) {
-        work->seat = (struct dbr_move_seat){
-            .number = seat->number, .began_at = now, .moved_at = now, .noted_at = now};
+    struct dbr_move_work *work = dbr_move_list_work(core, assignment->group);
+    if (work->assignment.number != assignment->number) {
+        work->assignment = (struct dbr_move_assignment){.number = assignment->number,
+                                                        .began_at = now,
+                                                        .moved_at = now,
+                                                        .noted_at = now};
     }
-    *f = (struct founding){core, move, work, &work->seat, now};
+    *f = (struct founding){core, move, work, &work->assignment, now};
     return true;
 }
 
@@ -58,8 +60,8 @@ static void fail(const struct founding *f, int status, const char *what)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
     dbr_assert(status < 0);
-    f->seat->status = status;
-    (void)snprintf(f->seat->why, sizeof(f->seat->why), "member %s: %.160s",
+    f->assignment->status = status;
+    (void)snprintf(f->assignment->why, sizeof(f->assignment->why), "member %s: %.160s",
                    dbr_peer_id_text(&f->core->self, id), what);
     dbr_log(f->core->config.logger, DEBROS_LOG_WARN, "groups",
             "the move to group %" PRIu32 " fails here: %s", f->move->target, what);
@@ -68,11 +70,11 @@ static void fail(const struct founding *f, int status, const char *what)
 static void go_on(const struct founding *f, enum dbr_founder_phase phase,
                   uint64_t progress)
 {
-    dbr_assert(phase >= f->seat->phase);
-    if (phase != f->seat->phase || progress != f->seat->progress) {
-        f->seat->phase = phase;
-        f->seat->progress = progress;
-        f->seat->moved_at = f->now;
+    dbr_assert(phase >= f->assignment->phase);
+    if (phase != f->assignment->phase || progress != f->assignment->progress) {
+        f->assignment->phase = phase;
+        f->assignment->progress = progress;
+        f->assignment->moved_at = f->now;
     }
 }
 
@@ -93,19 +95,19 @@ static void hold_answered(struct dbr_core *core, const struct dbr_operation *op,
                           struct dbr_sql_reply *reply, dbr_time now)
 {
     struct dbr_move_work *work = dbr_move_list_work(core, (uint32_t)op->id);
-    if (work != NULL && work->seat.phase == DBR_FOUNDER_HOLDS && reply != NULL &&
+    if (work != NULL && work->assignment.phase == DBR_FOUNDER_HOLDS && reply != NULL &&
         reply->status == 0) {
-        work->seat.phase = DBR_FOUNDER_COPIES;
-        work->seat.moved_at = now;
+        work->assignment.phase = DBR_FOUNDER_COPIES;
+        work->assignment.moved_at = now;
     }
     answered(core, op, reply, now);
 }
 
-/* With `note` NULL: the hold, or the seat's failure. Another founder would find no more
- * room. */
+/* With `note` NULL: the hold, or the assignment's failure. Another founder would find no
+ * more room. */
 static void propose(const struct founding *f, const char *note)
 {
-    const struct dbr_move_seat *seat = f->seat;
+    const struct dbr_move_assignment *assignment = f->assignment;
     uint32_t target = f->move->target;
     dbr_operation_cb then = answered;
     struct dbr_commands commands;
@@ -116,13 +118,14 @@ static void propose(const struct founding *f, const char *note)
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
     if (note != NULL) {
-        dbr_ns_move_note(&commands, target, seat->number, note);
-    } else if (seat->status == DEBROS_ENOSPC) {
-        dbr_ns_move_cancel(&commands, target, seat->status, seat->why);
-    } else if (seat->status != 0) {
-        dbr_ns_move_give_up(&commands, target, seat->number, seat->status, seat->why);
+        dbr_ns_move_note(&commands, target, assignment->number, note);
+    } else if (assignment->status == DEBROS_ENOSPC) {
+        dbr_ns_move_cancel(&commands, target, assignment->status, assignment->why);
+    } else if (assignment->status != 0) {
+        dbr_ns_move_give_up(&commands, target, assignment->number, assignment->status,
+                            assignment->why);
     } else {
-        dbr_ns_move_hold(&commands, target, seat->number, seat->bytes);
+        dbr_ns_move_hold(&commands, target, assignment->number, assignment->bytes);
         then = hold_answered;
     }
     f->work->is_asking = dbr_question_propose(f->core, &commands, target, then, f->now);
@@ -162,10 +165,10 @@ static void check_room(const struct founding *f, uint64_t bytes)
     struct dbr_replica_status status;
     dbr_group_replica_status(f->core->group, &status);
     uint64_t needed = bytes + status.disk->reserve + status.disk->owed;
-    if (!f->seat->has_room && status.disk->free < needed) {
+    if (!f->assignment->has_room && status.disk->free < needed) {
         lack_room(f, needed - status.disk->free);
     }
-    f->seat->has_room = true;
+    f->assignment->has_room = true;
 }
 
 static void look_at_room(const struct founding *f)
@@ -198,8 +201,8 @@ static void end_export(struct dbr_core *core)
     if (group != NULL) {
         dbr_export_end(group);
     }
-    dbr_assert(core->directory->moves->export_seat != 0);
-    core->directory->moves->export_seat = 0;
+    dbr_assert(core->directory->moves->export_assignment != 0);
+    core->directory->moves->export_assignment = 0;
 }
 
 /* Begins one if there is none. NULL: it has no good result yet. */
@@ -208,20 +211,20 @@ static const struct dbr_export *export_from(const struct founding *f,
 {
     struct dbr_move_list *list = f->core->directory->moves;
     const struct dbr_export *export = dbr_export_of(source);
-    if (list->export_seat == 0 && export->state == DBR_EXPORT_NONE &&
+    if (list->export_assignment == 0 && export->state == DBR_EXPORT_NONE &&
         dbr_export_begin(source, f->move->names, copies)) {
-        list->export_seat = f->seat->number;
+        list->export_assignment = f->assignment->number;
         list->export_group = f->move->source;
         list->export_server = dbr_group_server(source);
     }
-    if (list->export_seat != f->seat->number) {
+    if (list->export_assignment != f->assignment->number) {
         return NULL;
     }
     if (exporter(f->core) != source) {
         end_export(f->core);
         return NULL;
     }
-    go_on(f, f->seat->phase, export->copied);
+    go_on(f, f->assignment->phase, export->copied);
     if (export->state != DBR_EXPORT_DONE || export->status == 0) {
         return export->state == DBR_EXPORT_DONE ? export : NULL;
     }
@@ -255,29 +258,30 @@ static void measure(const struct founding *f, struct dbr_group *source)
 {
     const struct dbr_export *export = export_from(f, source, false);
     if (export != NULL) {
-        f->seat->bytes = export->bytes;
-        f->seat->clock_ms = export->clock_ms;
+        f->assignment->bytes = export->bytes;
+        f->assignment->clock_ms = export->clock_ms;
         end_export(f->core);
-        check_room(f, f->seat->bytes);
+        check_room(f, f->assignment->bytes);
         go_on(f, DBR_FOUNDER_HOLDS, 0);
     }
 }
 
-static bool reaches_seats(const struct founding *f)
+static bool reaches_assignments(const struct founding *f)
 {
     const struct dbr_directory *table = &f->core->directory->table;
     size_t n = 0;
     size_t n_reached = 0;
-    for (size_t i = 0; i < table->n_seats; i++) {
-        const struct dbr_seat *seat = &table->seats[i];
-        if (seat->group == f->move->target && seat->state < DBR_SEAT_LEAVING) {
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &table->assignments[i];
+        if (assignment->group == f->move->target &&
+            assignment->state < DBR_ASSIGNMENT_LEAVING) {
             n++;
-            n_reached += seat->number == f->seat->number ||
-                         dbr_swarm_is_connected(f->core->swarm, &seat->peer);
+            n_reached += assignment->number == f->assignment->number ||
+                         dbr_swarm_is_connected(f->core->swarm, &assignment->peer);
         }
     }
-    return n_reached == n ||
-           (2 * n_reached > n && dbr_time_add(f->seat->began_at, CONNECT_MS) <= f->now);
+    return n_reached == n || (2 * n_reached > n && dbr_time_add(f->assignment->began_at,
+                                                                CONNECT_MS) <= f->now);
 }
 
 /* A store knows one gap. So a new gap also gets the length of that of the source. */
@@ -314,16 +318,16 @@ static bool create(const struct founding *f, const struct dbr_group *source,
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&first, &arena);
-    dbr_assert(f->seat->phase == DBR_FOUNDER_COPIES && export->status == 0);
+    dbr_assert(f->assignment->phase == DBR_FOUNDER_COPIES && export->status == 0);
     dbr_copy_found(&first);
     /* A new leader of the source can have set its clock back since the measurement. */
-    uint64_t clock_ms = f->seat->clock_ms;
+    uint64_t clock_ms = f->assignment->clock_ms;
     dbr_ns_move_found(&first, seed.names,
                       export->clock_ms < clock_ms ? export->clock_ms : clock_ms);
     add_gap(&first, export, index);
-    bool is_created =
-        !first.failed && dbr_replicas_seed(f->core, f->move->target, f->seat->number,
-                                           &first, &seed, f->now) == 0;
+    bool is_created = !first.failed &&
+                      dbr_replicas_seed(f->core, f->move->target, f->assignment->number,
+                                        &first, &seed, f->now) == 0;
     dbr_arena_finish(&arena);
     return is_created;
 }
@@ -335,13 +339,14 @@ static bool prepare(const struct founding *f)
     if (source == NULL || !dbr_group_has_replica(source)) {
         return false;
     }
-    if (f->seat->phase == DBR_FOUNDER_MEASURES) {
+    if (f->assignment->phase == DBR_FOUNDER_MEASURES) {
         measure(f, source);
     }
-    if (f->seat->phase == DBR_FOUNDER_HOLDS && f->seat->status == 0 && reaches_seats(f)) {
+    if (f->assignment->phase == DBR_FOUNDER_HOLDS && f->assignment->status == 0 &&
+        reaches_assignments(f)) {
         propose(f, NULL);
     }
-    if (f->seat->phase != DBR_FOUNDER_COPIES) {
+    if (f->assignment->phase != DBR_FOUNDER_COPIES) {
         return false;
     }
     if (!is_held(f, source)) {
@@ -352,22 +357,24 @@ static bool prepare(const struct founding *f)
     return export != NULL && create(f, source, export);
 }
 
-bool dbr_move_founder_create(struct dbr_core *core, const struct dbr_seat *seat,
-                             dbr_time now)
+bool dbr_move_founder_create(struct dbr_core *core,
+                             const struct dbr_assignment *assignment, dbr_time now)
 {
     struct founding f;
-    if (!begin(&f, core, seat, now)) {
+    if (!begin(&f, core, assignment, now)) {
         return false;
     }
-    f.seat->is_unborn = f.seat->status != 0 || f.move->names[0] == '\0' || !prepare(&f);
+    f.assignment->is_unborn =
+        f.assignment->status != 0 || f.move->names[0] == '\0' || !prepare(&f);
     return true;
 }
 
-bool dbr_move_founder_is_unborn(const struct dbr_core *core, const struct dbr_seat *seat)
+bool dbr_move_founder_is_unborn(const struct dbr_core *core,
+                                const struct dbr_assignment *assignment)
 {
-    const struct dbr_move_work *work = dbr_move_list_work(core, seat->group);
-    return seat->state == DBR_SEAT_FOUNDER && work != NULL &&
-           work->seat.number == seat->number && work->seat.is_unborn;
+    const struct dbr_move_work *work = dbr_move_list_work(core, assignment->group);
+    return assignment->state == DBR_ASSIGNMENT_FOUNDER && work != NULL &&
+           work->assignment.number == assignment->number && work->assignment.is_unborn;
 }
 
 /* ---- Progress ---------------------------------------------------------------------- */
@@ -393,9 +400,10 @@ static uint64_t count_receivers(const struct founding *f)
 {
     const struct dbr_directory *table = &f->core->directory->table;
     uint64_t n = 0;
-    for (size_t i = 0; i < table->n_seats; i++) {
-        const struct dbr_seat *seat = &table->seats[i];
-        n += seat->group == f->move->target && seat->state == DBR_SEAT_WANTED;
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &table->assignments[i];
+        n += assignment->group == f->move->target &&
+             assignment->state == DBR_ASSIGNMENT_WANTED;
     }
     return n;
 }
@@ -407,18 +415,18 @@ static void describe(char out[DBR_NS_MOVE_NOTE_SIZE], const struct founding *f)
         [DBR_FOUNDER_HOLDS] = "its founder waits for connections with the other members",
         [DBR_FOUNDER_COPIES] = "its founder waits for the leader of the source",
         [DBR_FOUNDER_GROWS] = "its founder waits for the other replicas"};
-    const struct dbr_move_seat *seat = f->seat;
-    if (seat->progress == 0) {
-        (void)snprintf(out, DBR_NS_MOVE_NOTE_SIZE, "%s", waits[seat->phase]);
-    } else if (seat->phase == DBR_FOUNDER_COPIES) {
+    const struct dbr_move_assignment *assignment = f->assignment;
+    if (assignment->progress == 0) {
+        (void)snprintf(out, DBR_NS_MOVE_NOTE_SIZE, "%s", waits[assignment->phase]);
+    } else if (assignment->phase == DBR_FOUNDER_COPIES) {
         (void)snprintf(out, DBR_NS_MOVE_NOTE_SIZE,
                        "its founder has copied %" PRIu64 " of %" PRIu64 " MiB",
-                       mib_of(seat->progress), mib_of(seat->bytes));
+                       mib_of(assignment->progress), mib_of(assignment->bytes));
     } else {
         (void)snprintf(out, DBR_NS_MOVE_NOTE_SIZE,
                        "its founder has sent %" PRIu64 " of about %" PRIu64
                        " MiB to the other replicas",
-                       mib_of(seat->progress),
+                       mib_of(assignment->progress),
                        mib_of(count_receivers(f) * f->move->bytes));
     }
 }
@@ -426,41 +434,42 @@ static void describe(char out[DBR_NS_MOVE_NOTE_SIZE], const struct founding *f)
 static void look_at_progress(const struct founding *f)
 {
     struct dbr_group *target = dbr_groups_find(f->core, f->move->target);
-    struct dbr_move_seat *seat = f->seat;
+    struct dbr_move_assignment *assignment = f->assignment;
     char note[DBR_NS_MOVE_NOTE_SIZE];
-    if (target != NULL && dbr_group_server(target) == seat->number) {
+    if (target != NULL && dbr_group_server(target) == assignment->number) {
         grow(f, target);
     }
     describe(note, f);
     uint64_t stall_ms = DBR_NS_MOVE_STALL_MS + f->move->bytes / (16 * MIB) * 1000;
-    if (dbr_time_add(seat->moved_at, stall_ms) <= f->now) {
+    if (dbr_time_add(assignment->moved_at, stall_ms) <= f->now) {
         fail(f, DEBROS_EQUORUM, note);
-    } else if (dbr_time_add(seat->noted_at, NOTE_MS) <= f->now &&
+    } else if (dbr_time_add(assignment->noted_at, NOTE_MS) <= f->now &&
                strcmp(note, f->move->note) != 0) {
-        seat->noted_at = f->now;
+        assignment->noted_at = f->now;
         propose(f, note);
     }
 }
 
 /* True: it is a founder that has work. */
-static bool look_at_seat(struct dbr_core *core, const struct dbr_seat *seat, dbr_time now)
+static bool look_at_assignment(struct dbr_core *core,
+                               const struct dbr_assignment *assignment, dbr_time now)
 {
     const struct dbr_directory_group *group =
-        dbr_directory_find(&core->directory->table, seat->group);
+        dbr_directory_find(&core->directory->table, assignment->group);
     struct founding f;
     if (group == NULL || !group->is_seeded || group->is_ready ||
-        !begin(&f, core, seat, now)) {
+        !begin(&f, core, assignment, now)) {
         return false;
     }
-    if (f.seat->status == 0 && seat->state == DBR_SEAT_FOUNDER) {
+    if (f.assignment->status == 0 && assignment->state == DBR_ASSIGNMENT_FOUNDER) {
         look_at_progress(&f);
-    } else if (f.seat->status == 0) {
+    } else if (f.assignment->status == 0) {
         look_at_room(&f);
     }
-    if (f.seat->status != 0) {
+    if (f.assignment->status != 0) {
         propose(&f, NULL);
     }
-    return seat->state == DBR_SEAT_FOUNDER && f.seat->status == 0;
+    return assignment->state == DBR_ASSIGNMENT_FOUNDER && f.assignment->status == 0;
 }
 
 void dbr_move_founder_look(struct dbr_core *core, dbr_time now)
@@ -472,20 +481,20 @@ void dbr_move_founder_look(struct dbr_core *core, dbr_time now)
         return;
     }
     list->look_at = DBR_TIME_NEVER;
-    for (size_t i = 0; list->n > 0 && i < table->n_seats; i++) {
-        const struct dbr_seat *seat = &table->seats[i];
-        if (seat->state < DBR_SEAT_LEAVING &&
-            dbr_peer_id_equal(&seat->peer, &core->self) &&
-            look_at_seat(core, seat, now)) {
+    for (size_t i = 0; list->n > 0 && i < table->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &table->assignments[i];
+        if (assignment->state < DBR_ASSIGNMENT_LEAVING &&
+            dbr_peer_id_equal(&assignment->peer, &core->self) &&
+            look_at_assignment(core, assignment, now)) {
             list->look_at = dbr_time_add(now, LOOK_MS);
             needs_export =
                 needs_export ||
-                (seat->number == list->export_seat &&
-                 (dbr_move_founder_is_unborn(core, seat) ||
-                  dbr_replicas_state(core, seat->number) == DBR_REPLICA_STARTING));
+                (assignment->number == list->export_assignment &&
+                 (dbr_move_founder_is_unborn(core, assignment) ||
+                  dbr_replicas_state(core, assignment->number) == DBR_REPLICA_STARTING));
         }
     }
-    if (list->export_seat != 0 && !needs_export) {
+    if (list->export_assignment != 0 && !needs_export) {
         end_export(core);
     }
 }
@@ -498,23 +507,25 @@ dbr_time dbr_move_founder_deadline(const struct dbr_core *core)
 
 /* ---- Groups that have ended -------------------------------------------------------- */
 
-bool dbr_move_founder_keeps(const struct dbr_core *core, const struct dbr_seat *seat)
+bool dbr_move_founder_keeps(const struct dbr_core *core,
+                            const struct dbr_assignment *assignment)
 {
     const struct dbr_directory_group *row =
-        dbr_directory_find(&core->directory->table, seat->group);
-    const struct dbr_group *group = dbr_groups_find(core, seat->group);
+        dbr_directory_find(&core->directory->table, assignment->group);
+    const struct dbr_group *group = dbr_groups_find(core, assignment->group);
     if (row != NULL && !row->is_seeded) {
         return false;
     }
-    if (group == NULL || dbr_group_server(group) != seat->number) {
-        return dbr_replicas_state(core, seat->number) == DBR_REPLICA_STARTING;
+    if (group == NULL || dbr_group_server(group) != assignment->number) {
+        return dbr_replicas_state(core, assignment->number) == DBR_REPLICA_STARTING;
     }
     const struct dbr_access *access = dbr_group_access(group);
     for (const struct dbr_access_namespace *ns = access->namespaces;
          access->is_open && ns != NULL; ns = ns->hh.next) {
         const struct dbr_access_namespace *at_home =
             dbr_access_namespace(core->access, dbr_bytes_str(ns->name));
-        if (ns->created != 0 && (at_home == NULL || at_home->group <= seat->group)) {
+        if (ns->created != 0 &&
+            (at_home == NULL || at_home->group <= assignment->group)) {
             return true;
         }
     }

@@ -1,5 +1,6 @@
 /* The moves of namespaces (cluster/moves/ns_move.h) in which this member has a part: as
- * the leader of group 0 (move_steps.h), or with a seat in a target (move_founder.h). */
+ * the leader of group 0 (move_steps.h), or with an assignment in a target
+ * (move_founder.h). */
 #ifndef DBR_DIRECTORY_MOVE_LIST_H
 #define DBR_DIRECTORY_MOVE_LIST_H
 
@@ -14,8 +15,8 @@ enum dbr_founder_phase {
     DBR_FOUNDER_GROWS
 };
 
-/* Of this member's seat in the target. It begins zeroed. */
-struct dbr_move_seat {
+/* Of this member's assignment in the target. It begins zeroed. */
+struct dbr_move_assignment {
     uint64_t number;
     enum dbr_founder_phase phase;
     bool is_unborn; /* see move_founder.h */
@@ -38,8 +39,8 @@ struct dbr_move_work {
     bool is_stepping;
     uint64_t step_index; /* of its last transaction */
     dbr_time step_at;    /* the next one, not before */
-    struct dbr_move_seat seat;
-    bool is_asking; /* for the seat */
+    struct dbr_move_assignment assignment;
+    bool is_asking; /* for the assignment */
 };
 
 struct dbr_move_list {
@@ -51,8 +52,8 @@ struct dbr_move_list {
     bool is_reading;
     struct dbr_move_work work[DBR_NS_MOVES_MAX];
     dbr_time look_at; /* of a founder */
-    /* The export of this member, for one seat at a time. 0: there is none. */
-    uint64_t export_seat;
+    /* The export of this member, for one assignment at a time. 0: there is none. */
+    uint64_t export_assignment;
     uint32_t export_group;
     uint64_t export_server;
 };

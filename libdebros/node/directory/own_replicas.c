@@ -25,36 +25,40 @@ static void reported(struct dbr_core *core, const struct dbr_operation *op,
     dbr_sql_reply_destroy(reply);
 }
 
-/* The seat has no replica here, and will never have one. */
-static void report(struct dbr_core *core, const struct dbr_seat *seat, dbr_time now)
+/* The assignment has no replica here, and will never have one. */
+static void report(struct dbr_core *core, const struct dbr_assignment *assignment,
+                   dbr_time now)
 {
     struct dbr_directory_state *state = core->directory;
     const struct dbr_directory_group *group =
-        dbr_directory_find(&state->table, seat->group);
+        dbr_directory_find(&state->table, assignment->group);
     struct dbr_commands commands;
     struct dbr_arena arena;
-    /* The seats of a group that is away cannot change: the operator must recover it. */
+    /* The assignments of a group that is away cannot change: the operator must recover
+     * it. */
     bool can_change = group != NULL && !group->is_away;
-    if (state->is_reporting || (!can_change && seat->state != DBR_SEAT_LEFT)) {
+    if (state->is_reporting ||
+        (!can_change && assignment->state != DBR_ASSIGNMENT_LEFT)) {
         return;
     }
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
-    if (seat->state == DBR_SEAT_LEFT) {
-        dbr_groups_forget_seat(&commands, seat->number);
+    if (assignment->state == DBR_ASSIGNMENT_LEFT) {
+        dbr_groups_forget_assignment(&commands, assignment->number);
     } else {
         dbr_log(core->config.logger, DEBROS_LOG_WARN, "groups",
                 "replica %" PRIu64 " of group %u is gone: this member asks for a new one",
-                seat->number, seat->group);
+                assignment->number, assignment->group);
         dbr_groups_begin(&commands, group->id, group->changed);
-        dbr_groups_set_seat(&commands, seat->number, DBR_SEAT_LOST);
+        dbr_groups_set_assignment(&commands, assignment->number, DBR_ASSIGNMENT_LOST);
     }
     state->is_reporting = dbr_question_propose(core, &commands, 0, reported, now);
     dbr_arena_finish(&arena);
 }
 
 /* After a leap of group 0, the new group may get a namespace of a lost log. */
-static int found(struct dbr_core *core, const struct dbr_seat *seat, dbr_time now)
+static int found(struct dbr_core *core, const struct dbr_assignment *assignment,
+                 dbr_time now)
 {
     uint64_t home = core->directory->index;
     const struct dbr_replica_seed leap = {
@@ -66,85 +70,96 @@ static int found(struct dbr_core *core, const struct dbr_seat *seat, dbr_time no
     dbr_copy_found(&first);
     int err = first.failed
                   ? DEBROS_ENOMEM
-                  : dbr_replicas_seed(core, seat->group, seat->number, &first,
+                  : dbr_replicas_seed(core, assignment->group, assignment->number, &first,
                                       dbr_leap_is_made(home) ? &leap : NULL, now);
     dbr_arena_finish(&arena);
     return err;
 }
 
 /* False: not now. Then no higher number may be created either. */
-static bool create(struct dbr_core *core, const struct dbr_seat *seat, dbr_time now)
+static bool create(struct dbr_core *core, const struct dbr_assignment *assignment,
+                   dbr_time now)
 {
-    const struct dbr_group *older = dbr_groups_find(core, seat->group);
+    const struct dbr_group *older = dbr_groups_find(core, assignment->group);
     const struct dbr_directory_group *group =
-        dbr_directory_find(&core->directory->table, seat->group);
-    dbr_assert(seat->state < DBR_SEAT_LEAVING);
-    if (older != NULL) { /* a member gets a new seat only when its last one has ended */
+        dbr_directory_find(&core->directory->table, assignment->group);
+    dbr_assert(assignment->state < DBR_ASSIGNMENT_LEAVING);
+    if (older !=
+        NULL) { /* a member gets a new assignment only when its last one has ended */
         dbr_replicas_stop(core, dbr_group_server(older), now);
     }
-    if (seat->founds_heir) {
-        dbr_replicas_stop(core, seat->heir_of, now);
-        return dbr_replicas_inherit(core, seat->group, seat->number, seat->heir_of,
-                                    core->directory->index, now) == 0;
+    if (assignment->founds_successor) {
+        dbr_replicas_stop(core, assignment->successor_of, now);
+        return dbr_replicas_inherit(core, assignment->group, assignment->number,
+                                    assignment->successor_of, core->directory->index,
+                                    now) == 0;
     }
-    if (seat->state == DBR_SEAT_FOUNDER && (group == NULL || group->is_seeded)) {
-        return dbr_move_founder_create(core, seat, now); /* it must not begin empty */
+    if (assignment->state == DBR_ASSIGNMENT_FOUNDER &&
+        (group == NULL || group->is_seeded)) {
+        /* it must not begin empty */
+        return dbr_move_founder_create(core, assignment, now);
     }
-    int err = seat->state == DBR_SEAT_FOUNDER
-                  ? found(core, seat, now)
-                  : dbr_replicas_create(core, seat->group, seat->number, NULL, now);
+    int err =
+        assignment->state == DBR_ASSIGNMENT_FOUNDER
+            ? found(core, assignment, now)
+            : dbr_replicas_create(core, assignment->group, assignment->number, NULL, now);
     return err == 0;
 }
 
 /* A recovered group 0 may have rows that the groups have never seen. They count only when
  * their group has reported, and only for a folder of this group. */
-static bool is_doubtful(const struct dbr_core *core, const struct dbr_seat *seat)
+static bool is_doubtful(const struct dbr_core *core,
+                        const struct dbr_assignment *assignment)
 {
     const struct dbr_directory_group *group =
-        dbr_directory_find(&core->directory->table, seat->group);
+        dbr_directory_find(&core->directory->table, assignment->group);
     const struct dbr_replica_info *info = NULL;
     for (size_t i = 0; (info = dbr_replicas_at(core, i)) != NULL; i++) {
-        if (info->number == seat->number && info->group != seat->group) {
+        if (info->number == assignment->number && info->group != assignment->group) {
             return true;
         }
     }
-    return group != NULL && group->is_away && !seat->founds_heir;
+    return group != NULL && group->is_away && !assignment->founds_successor;
 }
 
 /* `made` can be lost with the folders. A replica that has voted must not begin again, and
  * nobody knows that of one from before a recovery. */
-static bool is_new(const struct dbr_core *core, const struct dbr_seat *seat)
+static bool is_new(const struct dbr_core *core, const struct dbr_assignment *assignment)
 {
     const struct dbr_directory_group *group =
-        dbr_directory_find(&core->directory->table, seat->group);
-    bool has_voted = seat->is_old || (group != NULL && seat->number <= group->voted);
+        dbr_directory_find(&core->directory->table, assignment->group);
+    bool has_voted =
+        assignment->is_old || (group != NULL && assignment->number <= group->voted);
     bool lacks_data =
-        seat->heir_of != 0 && dbr_replicas_state(core, seat->heir_of) == DBR_REPLICA_NONE;
-    return dbr_seat_is_live(seat) && seat->number > dbr_replicas_made(core) &&
-           !has_voted && !lacks_data;
+        assignment->successor_of != 0 &&
+        dbr_replicas_state(core, assignment->successor_of) == DBR_REPLICA_NONE;
+    return dbr_assignment_is_live(assignment) &&
+           assignment->number > dbr_replicas_made(core) && !has_voted && !lacks_data;
 }
 
 void dbr_own_replicas_look(struct dbr_core *core, dbr_time now)
 {
     const struct dbr_directory *table = &core->directory->table;
     bool may_create = true;
-    for (size_t i = 0; i < table->n_seats; i++) {
-        const struct dbr_seat *seat = &table->seats[i];
-        if (!dbr_peer_id_equal(&seat->peer, &core->self) || is_doubtful(core, seat)) {
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &table->assignments[i];
+        if (!dbr_peer_id_equal(&assignment->peer, &core->self) ||
+            is_doubtful(core, assignment)) {
             continue;
         }
-        enum dbr_replica_state state = dbr_replicas_state(core, seat->number);
-        if (seat->state == DBR_SEAT_LEFT && state != DBR_REPLICA_NONE) {
-            if (!dbr_move_founder_keeps(core, seat)) {
-                dbr_replicas_delete(core, seat->number, now);
+        enum dbr_replica_state state = dbr_replicas_state(core, assignment->number);
+        if (assignment->state == DBR_ASSIGNMENT_LEFT && state != DBR_REPLICA_NONE) {
+            if (!dbr_move_founder_keeps(core, assignment)) {
+                dbr_replicas_delete(core, assignment->number, now);
             }
-        } else if (seat->state == DBR_SEAT_LOST) {
-            dbr_replicas_stop(core, seat->number, now);
-        } else if (is_new(core, seat) || dbr_move_founder_is_unborn(core, seat)) {
-            may_create = may_create &&
-                         (seat->state == DBR_SEAT_LEAVING || create(core, seat, now));
+        } else if (assignment->state == DBR_ASSIGNMENT_LOST) {
+            dbr_replicas_stop(core, assignment->number, now);
+        } else if (is_new(core, assignment) ||
+                   dbr_move_founder_is_unborn(core, assignment)) {
+            may_create = may_create && (assignment->state == DBR_ASSIGNMENT_LEAVING ||
+                                        create(core, assignment, now));
         } else if (state == DBR_REPLICA_NONE || state == DBR_REPLICA_STOPPED) {
-            report(core, seat, now);
+            report(core, assignment, now);
         }
     }
 }

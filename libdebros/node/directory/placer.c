@@ -132,7 +132,7 @@ static void tell(const struct dbr_core *core, const struct dbr_placement_step *s
         [DBR_CAUSE_REMOVED] = "that member was removed from the cluster",
         [DBR_CAUSE_SILENT] = "that member was silent for too long",
         [DBR_CAUSE_NO_ROOM] = "the disk of that member has no room",
-        [DBR_CAUSE_WISH] = "an operator has moved it",
+        [DBR_CAUSE_REQUEST] = "an operator has moved it",
         [DBR_CAUSE_SURPLUS] = "there are enough others (database.voters)",
         [DBR_CAUSE_ZONE] = "the group needs a voter in another zone",
         [DBR_CAUSE_RELAY] = "that member needs a relay",
@@ -151,13 +151,13 @@ static void tell(const struct dbr_core *core, const struct dbr_placement_step *s
         dbr_log(logger, DEBROS_LOG_INFO, "groups", "%s gets a replica of group %u",
                 dbr_member_label(peer, members, &step->added[i]), step->group->id);
     }
-    if (step->type == DBR_STEP_DROP_WISH) {
+    if (step->type == DBR_STEP_DROP_REQUEST) {
         dbr_log(logger, DEBROS_LOG_WARN, "groups",
                 "replica %" PRIu64
                 " of group %u does not move to %s: that member is gone, "
                 "or has a replica of the group by now",
-                step->seat->number, step->group->id,
-                dbr_member_label(peer, members, &step->seat->moves_to));
+                step->assignment->number, step->group->id,
+                dbr_member_label(peer, members, &step->assignment->moves_to));
     }
 }
 

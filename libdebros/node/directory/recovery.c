@@ -9,7 +9,7 @@
 #include "cluster/recovery/report.h"
 #include "directory/questions.h"
 #include "directory/state.h"
-#include "directory/wishes.h"
+#include "directory/recovery_requests.h"
 #include "frame/frame.h"
 #include "frame/groups.h"
 #include "frame/replicas.h"
@@ -29,7 +29,7 @@ struct attempt {
     dbr_time again_at;
 };
 
-/* Only a member with replicas or wishes has it. */
+/* Only a member with replicas or recovery requests has it. */
 struct dbr_recovery {
     dbr_time look_at;
     dbr_time held_until; /* NEVER: the replicas take requests */
@@ -42,7 +42,7 @@ struct dbr_recovery {
 
 int dbr_recovery_create(struct dbr_core *core, dbr_time now)
 {
-    if (core->config.n_wishes == 0 && core->config.n_replicas == 0) {
+    if (core->config.n_recovery_requests == 0 && core->config.n_replicas == 0) {
         return 0;
     }
     struct dbr_recovery *r = dbr_calloc(1, sizeof(*r));
@@ -53,10 +53,11 @@ int dbr_recovery_create(struct dbr_core *core, dbr_time now)
         dbr_time_add(now, WAIT_ELECTIONS * (uint64_t)core->config.election_ms);
     core->directory->recovery = r;
     dbr_siblings_hold(dbr_group_sql(core->group), true);
-    return dbr_wishes_create(core);
+    return dbr_recovery_requests_create(core);
 }
 
-/* The tables may have been old, so its seat may have ended before the replica began. */
+/* The tables may have been old, so its assignment may have ended before the replica
+ * began. */
 void dbr_recovery_watch_replicas(struct dbr_core *core, dbr_time now)
 {
     if (core->directory->recovery != NULL || dbr_replicas_at(core, 0) == NULL) {
@@ -74,7 +75,7 @@ void dbr_recovery_watch_replicas(struct dbr_core *core, dbr_time now)
 
 void dbr_recovery_destroy(struct dbr_core *core)
 {
-    dbr_wishes_destroy(core);
+    dbr_recovery_requests_destroy(core);
     dbr_free(core->directory->recovery);
     core->directory->recovery = NULL;
 }
@@ -112,12 +113,13 @@ static void checked(struct dbr_core *core, const struct dbr_operation *op,
     dbr_sql_reply_destroy(reply);
 }
 
-static bool has_seat(const struct dbr_core *core, const struct dbr_replica_info *info)
+static bool has_assignment(const struct dbr_core *core,
+                           const struct dbr_replica_info *info)
 {
     const struct dbr_directory *table = &core->directory->table;
-    for (size_t i = 0; i < table->n_seats; i++) {
-        if (table->seats[i].number == info->number) {
-            return table->seats[i].group == info->group;
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        if (table->assignments[i].number == info->number) {
+            return table->assignments[i].group == info->group;
         }
     }
     return false;
@@ -138,7 +140,7 @@ static void check(struct dbr_core *core, dbr_time now)
         if (info->state <= DBR_REPLICA_RUNNING) {
             dbr_buf_printf(&sql, ", (%" PRIu32 ", %" PRIu64 ")", info->group,
                            info->number);
-            is_needed = is_needed || !has_seat(core, info);
+            is_needed = is_needed || !has_assignment(core, info);
         }
     }
     dbr_buf_str(&sql, dbr_recovery_strays_end);
@@ -259,10 +261,10 @@ void dbr_recovery_expire(struct dbr_core *core, dbr_time now)
     if (r->held_until <= now) {
         release(core);
     }
-    r->look_at = dbr_time_add(now, DBR_WISHES_LOOK_MS);
+    r->look_at = dbr_time_add(now, DBR_RECOVERY_REQUESTS_LOOK_MS);
     check(core, now);
     bool is_informed = r->has_checked && core->access->is_current;
-    dbr_wishes_look(core, is_informed, now);
+    dbr_recovery_requests_look(core, is_informed, now);
     if (is_informed) {
         report_next(core, now);
     }

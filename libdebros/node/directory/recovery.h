@@ -1,9 +1,10 @@
 /* A member's part in the recoveries of cluster/recovery/recovery.h.
  *
  * - After its start, its replicas take no request until group 0 has said that their
- *   groups have no heir. If it is silent, they go on after a few election timeouts.
+ *   groups have no successor. If it is silent, they go on after a few election timeouts.
  * - It stops the replicas that the cluster has given up. Their folders stay.
- * - It asks for the heirs that `debros cluster recover` has wished: wishes.h.
+ * - It asks for the successors that `debros cluster recover` has requested:
+ *   recovery_requests.h.
  * - It reports the groups that it leads to a group 0 that was recovered. */
 #ifndef DBR_DIRECTORY_RECOVERY_H
 #define DBR_DIRECTORY_RECOVERY_H

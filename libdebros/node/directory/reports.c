@@ -119,13 +119,13 @@ uint32_t dbr_reports_count_leads(const struct dbr_core *core,
     return n;
 }
 
-/* What the members with its seats say of one group. */
+/* What the members with its assignments say of one group. */
 struct tally {
     bool is_reachable;
     bool has_row;
     struct dbr_group_row best;
-    uint32_t n_seats;
-    uint32_t n_astray;          /* seats that are out of reach, or have no leader */
+    uint32_t n_assignments;
+    uint32_t n_astray;          /* assignments that are out of reach, or have no leader */
     enum dbr_group_fault worst; /* of all rows */
 };
 
@@ -149,16 +149,16 @@ static bool is_better(const struct dbr_group_row *row, const struct dbr_group_ro
     return row->leads != than->leads ? row->leads : row->fault < than->fault;
 }
 
-static void count_seat(struct tally *tally, const struct dbr_core *core,
-                       const struct dbr_seat *seat)
+static void count_assignment(struct tally *tally, const struct dbr_core *core,
+                             const struct dbr_assignment *assignment)
 {
     struct dbr_group_row row;
-    debros_bytes report = report_of(core, &seat->peer);
+    debros_bytes report = report_of(core, &assignment->peer);
     bool is_reachable =
-        report.len > 0 || dbr_swarm_is_connected(core->swarm, &seat->peer);
+        report.len > 0 || dbr_swarm_is_connected(core->swarm, &assignment->peer);
     tally->is_reachable |= is_reachable;
-    tally->n_seats++;
-    if (!find_row(&row, report, seat->group)) {
+    tally->n_assignments++;
+    if (!find_row(&row, report, assignment->group)) {
         tally->n_astray += !is_reachable;
         return;
     }
@@ -176,7 +176,8 @@ static enum dbr_group_fault fault_of(const struct tally *tally)
         return tally->is_reachable ? DBR_FAULT_UNKNOWN : DBR_FAULT_NO_MAJORITY;
     }
     /* The report of a leader that has fallen silent stays until its connection ends. */
-    if (tally->worst >= DBR_FAULT_NO_LEADER && 2 * tally->n_astray > tally->n_seats) {
+    if (tally->worst >= DBR_FAULT_NO_LEADER &&
+        2 * tally->n_astray > tally->n_assignments) {
         return tally->worst;
     }
     return tally->best.leads || tally->best.fault != DBR_FAULT_NONE ? tally->best.fault
@@ -200,11 +201,12 @@ static struct dbr_buf list_faults(const struct dbr_core *core, dbr_time now)
         report.failed = true;
         return report;
     }
-    for (size_t i = 0; i < table->n_seats; i++) {
-        const struct dbr_seat *seat = &table->seats[i];
-        const struct dbr_directory_group *group = dbr_directory_find(table, seat->group);
-        if (group != NULL && dbr_seat_is_live(seat)) {
-            count_seat(&tallies[group - table->groups], core, seat);
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &table->assignments[i];
+        const struct dbr_directory_group *group =
+            dbr_directory_find(table, assignment->group);
+        if (group != NULL && dbr_assignment_is_live(assignment)) {
+            count_assignment(&tallies[group - table->groups], core, assignment);
         }
     }
     add_fault(&report, 0, dbr_group_health_of_replica(core, core->group, now));

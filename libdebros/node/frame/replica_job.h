@@ -42,8 +42,9 @@ struct dbr_replica_job {
     uint64_t number;
     struct dbr_log_op *first;     /* CREATE: what the log begins with; in `arena` */
     struct dbr_replica_seed seed; /* the same */
-    /* CREATE, in place of `first`: it founds an heir, unless `heir.group` is 0. */
-    struct dbr_heir heir;
+    /* CREATE, in place of `first`: it founds a successor, unless `successor.group` is
+     * 0. */
+    struct dbr_successor successor;
     uint64_t home_index; /* of group 0 */
     int64_t wall_ms;
     uint64_t random;

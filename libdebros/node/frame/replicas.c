@@ -64,7 +64,7 @@ const struct dbr_replica_info *dbr_replicas_at(const struct dbr_core *core, size
     return i < core->replicas->n ? &core->replicas->items[i].info : NULL;
 }
 
-/* ---- Wishes ---------------------------------------------------------------------- */
+/* ---- Requests ---------------------------------------------------------------------- */
 
 /* A folder above `made` is the rest of a creation that a crash has interrupted. Its
  * number will be created again, and no higher one may come before it. */
@@ -124,15 +124,16 @@ int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
     if (from != 0 && (old == NULL || old->info.state != DBR_REPLICA_STOPPED)) {
         return DEBROS_EBUSY;
     }
-    const struct dbr_heir heir = {.group = group,
-                                  .number = number,
-                                  .from_group = old != NULL ? old->info.group : 0,
-                                  .from_number = from,
-                                  .peer = core->self};
+    const struct dbr_successor successor = {.group = group,
+                                            .number = number,
+                                            .from_group =
+                                                old != NULL ? old->info.group : 0,
+                                            .from_number = from,
+                                            .peer = core->self};
     int err = dbr_replicas_create(core, group, number, NULL, now);
     if (err == 0) {
         struct dbr_replica_job *job = dbr_replicas_find(core, number)->creation;
-        job->heir = heir;
+        job->successor = successor;
         job->home_index = home_index;
         job->wall_ms = dbr_wall_clocks_best(core, core->now);
         job->random = dbr_rng_u64(core->rng);

@@ -44,8 +44,8 @@ struct dbr_replica_seed {
     debros_bytes checkpoint; /* what the files must hold; empty without names */
 };
 
-/* The operator has said that this group is lost: see directory/wishes.h. */
-struct dbr_heir_wish {
+/* The operator has said that this group is lost: see directory/recovery_requests.h. */
+struct dbr_recovery_request {
     uint32_t group;
     bool is_empty;
     bool may_lose_writes; /* see cluster/recovery/guard.h */
@@ -53,7 +53,7 @@ struct dbr_heir_wish {
     int64_t wall_ms;  /* when it was made; 0: it does not grow old */
 };
 
-#define DBR_WISH_LIFE_MS 3600000
+#define DBR_RECOVERY_REQUEST_LIFE_MS 3600000
 
 /* The highest number that this member has ever created, or is creating. */
 uint64_t dbr_replicas_made(const struct dbr_core *core);
@@ -75,8 +75,8 @@ int dbr_replicas_create(struct dbr_core *core, uint32_t group, uint64_t number,
 int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
                       const struct dbr_commands *first,
                       const struct dbr_replica_seed *seed, dbr_time now);
-/* The same for the founder of an heir (cluster/recovery/recovery.h). It takes the folder
- * of the replica `from`; with 0 it begins empty. EBUSY also while that one has not
+/* The same for the founder of a successor (cluster/recovery/recovery.h). It takes the
+ * folder of the replica `from`; with 0 it begins empty. EBUSY also while that one has not
  * stopped. `home_index` is one of group 0. */
 int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
                          uint64_t from, uint64_t home_index, dbr_time now);

@@ -9,7 +9,7 @@
 #include "group/internal.h"
 #include "group/quorum.h"
 #include "group/raft_part.h"
-#include "group/seats.h"
+#include "group/assignments.h"
 #include "group/snapshots.h"
 #include "group/sqlite_builds.h"
 #include "group/staging_part.h"
@@ -157,12 +157,13 @@ void dbr_group_choose_voters(struct dbr_group *group, const struct dbr_members *
     dbr_voters_choose(group, members, now);
 }
 
-void dbr_group_fill_seats(struct dbr_group *group, const struct dbr_group_seat *seats,
-                          size_t n, dbr_time now)
+void dbr_group_fill_assignments(struct dbr_group *group,
+                                const struct dbr_group_assignment *assignments, size_t n,
+                                dbr_time now)
 {
     dbr_assert(group->config.id != 0 && group->consensus != NULL);
     wake(group);
-    dbr_seats_fill(group, seats, n, now);
+    dbr_assignments_fill(group, assignments, n, now);
 }
 
 int dbr_group_transfer(struct dbr_group *group, uint64_t server, dbr_time now)

@@ -112,17 +112,18 @@ void dbr_group_members_changed(struct dbr_group *group, dbr_time now);
 void dbr_group_choose_voters(struct dbr_group *group, const struct dbr_members *members,
                              dbr_time now);
 /* A replica that a group above 0 should have. */
-struct dbr_group_seat {
+struct dbr_group_assignment {
     uint64_t number;
     struct dbr_peer_id peer;
-    bool is_leaving;  /* it loses its place when all other seats vote */
+    bool is_leaving;  /* it loses its place when all other assignments vote */
     bool should_lead; /* see lead.h */
 };
-/* The answer to NEEDS_MEMBERS in a group above 0. The leader makes one step: each seat
- * becomes a standby, and a voter when it has the log. A server without a seat is removed.
- * Give none while the list may be old. */
-void dbr_group_fill_seats(struct dbr_group *group, const struct dbr_group_seat *seats,
-                          size_t n, dbr_time now);
+/* The answer to NEEDS_MEMBERS in a group above 0. The leader makes one step: each
+ * assignment becomes a standby, and a voter when it has the log. A server without an
+ * assignment is removed. Give none while the list may be old. */
+void dbr_group_fill_assignments(struct dbr_group *group,
+                                const struct dbr_group_assignment *assignments, size_t n,
+                                dbr_time now);
 /* Makes `server` the leader; 0: the best voter. After 0, TRANSFERRED follows. */
 int dbr_group_transfer(struct dbr_group *group, uint64_t server, dbr_time now);
 /* The node stops. True: another voter becomes the leader, and TRANSFERRED follows. */

@@ -56,8 +56,8 @@ struct dbr_group {
     struct dbr_lead lead;
     struct dbr_group_stats stats;
 
-    bool had_rows;           /* at the start */
-    bool has_accepted_stamp; /* the log may have, since the start */
+    bool had_rows;                   /* at the start */
+    bool has_accepted_commit_record; /* the log may have, since the start */
     bool is_replaced;
     bool is_stopping;
     bool has_failed; /* the group or the node */

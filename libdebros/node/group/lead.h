@@ -13,7 +13,7 @@
 #define DBR_LEAD_PAUSE_MAX_MS 3600000U
 
 struct dbr_group;
-struct dbr_group_seat;
+struct dbr_group_assignment;
 
 struct dbr_lead {
     uint64_t server; /* that the times are about */
@@ -23,9 +23,9 @@ struct dbr_lead {
     uint64_t pause_ms; /* 0: there was no try */
 };
 
-/* With each look of a leader whose seats all vote. In group 0, `seat` is a voter in the
- * leaders' zone, with its server id. */
-void dbr_lead_look(struct dbr_group *group, const struct dbr_group_seat *seat,
+/* With each look of a leader whose assignments all vote. In group 0, `assignment` is a
+ * voter in the leaders' zone, with its server id. */
+void dbr_lead_look(struct dbr_group *group, const struct dbr_group_assignment *assignment,
                    dbr_time now);
 
 #endif

@@ -13,7 +13,7 @@ lib_group = static_library('dbr_group', files(
   'repair.c',
   'resync.c',
   'scrub.c',
-  'seats.c',
+  'assignments.c',
   'snapshots.c',
   'sql_part.c',
   'sqlite_builds.c',

@@ -362,33 +362,33 @@ bool dbr_repair_is_worse(const struct dbr_group *group, uint64_t server)
 
 /* The voter with the fewest faults, if these are fewer than here; 0: none. Equal ones
  * take turns, because an older version does not tell its faults, and hands back. */
-static uint64_t find_heir(const struct dbr_group *group,
-                          const struct dbr_consensus_status *status)
+static uint64_t find_successor(const struct dbr_group *group,
+                               const struct dbr_consensus_status *status)
 {
     uint32_t fewest = faults_of(group);
-    uint64_t heir = 0;
+    uint64_t successor = 0;
     for (size_t i = 0; i < status->n_servers; i++) {
         const struct dbr_server *server =
-            &status->servers[(group->repair.heir_turn + i) % status->n_servers];
+            &status->servers[(group->repair.successor_turn + i) % status->n_servers];
         uint32_t faults = dbr_faults_of(group->consensus, server->id);
         if (faults < fewest && server->role == DBR_SERVER_VOTER &&
             dbr_consensus_match_index(group->consensus, server->id) != 0 &&
             !dbr_consensus_lags(group->consensus, server->id) &&
             !dbr_consensus_room_of(group->consensus, server->id).is_full) {
             fewest = faults;
-            heir = server->id;
+            successor = server->id;
         }
     }
-    return heir;
+    return successor;
 }
 
 static void hand_over(struct dbr_group *group, const struct dbr_consensus_status *status,
                       dbr_time now)
 {
     struct dbr_repair *repair = &group->repair;
-    uint64_t heir = repair->hand_over_at <= now ? find_heir(group, status) : 0;
-    if (heir != 0 && dbr_consensus_transfer(group->consensus, heir, now) == 0) {
-        repair->heir_turn++;
+    uint64_t successor = repair->hand_over_at <= now ? find_successor(group, status) : 0;
+    if (successor != 0 && dbr_consensus_transfer(group->consensus, successor, now) == 0) {
+        repair->successor_turn++;
         repair->hand_over_ms = doubled(repair->hand_over_ms);
         repair->hand_over_at = dbr_time_add(now, repair->hand_over_ms);
         dbr_log(group->config.logger, DEBROS_LOG_WARN, "cluster",

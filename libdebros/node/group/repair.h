@@ -60,7 +60,7 @@ struct dbr_repair {
     dbr_time hoped_at; /* when a repair was last in sight */
     dbr_time hand_over_at;
     uint32_t hand_over_ms; /* the pause behind the last try */
-    size_t heir_turn;
+    size_t successor_turn;
 };
 
 /* A job has met a fault. The databases are asked for their damage at once. */

@@ -124,7 +124,7 @@ static void prepare(struct dbr_group *group, debros_bytes descriptor)
         dbr_group_fail(group, DEBROS_ENOMEM, "out of memory for a job of the databases");
         return;
     }
-    job->is_staged = group->has_accepted_stamp;
+    job->is_staged = group->has_accepted_commit_record;
     dbr_applier_submit(group, job);
 }
 

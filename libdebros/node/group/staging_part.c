@@ -9,7 +9,7 @@ bool dbr_staging_part_has(void *group, uint64_t term, uint64_t number)
     struct dbr_group *g = group;
     bool has = g->staging != NULL &&
                dbr_staging_has(g->staging, (struct dbr_stage_id){term, number});
-    g->has_accepted_stamp = g->has_accepted_stamp || has;
+    g->has_accepted_commit_record = g->has_accepted_commit_record || has;
     return has;
 }
 

@@ -229,9 +229,9 @@ static void lead_from_zone(struct dbr_group *group, const struct dbr_group_membe
         }
     }
     if (best != NULL) {
-        const struct dbr_group_seat seat = {.number = dbr_server_id(&best->peer),
-                                            .peer = best->peer};
-        dbr_lead_look(group, &seat, now);
+        const struct dbr_group_assignment assignment = {
+            .number = dbr_server_id(&best->peer), .peer = best->peer};
+        dbr_lead_look(group, &assignment, now);
     }
 }
 

@@ -22,25 +22,26 @@ static const char *const texts[] = {
         "has no majority of its voters, so its namespaces take no writes",
     [DBR_FAULT_AWAY] = "waits for its members: debros join --keep-groups"};
 
-struct seats {
+struct assignments {
     uint32_t wanted;
     uint32_t leaving;
     bool is_here;
 };
 
-static struct seats count_seats(const struct dbr_core *core, uint32_t group)
+static struct assignments count_assignments(const struct dbr_core *core, uint32_t group)
 {
     const struct dbr_directory *table = &core->directory->table;
-    struct seats seats = {0};
-    for (size_t i = 0; i < table->n_seats; i++) {
-        const struct dbr_seat *seat = &table->seats[i];
-        if (seat->group == group && dbr_seat_is_live(seat)) {
-            seats.is_here = seats.is_here || dbr_peer_id_equal(&seat->peer, &core->self);
-            seats.leaving += seat->state == DBR_SEAT_LEAVING;
-            seats.wanted += seat->state != DBR_SEAT_LEAVING;
+    struct assignments assignments = {0};
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &table->assignments[i];
+        if (assignment->group == group && dbr_assignment_is_live(assignment)) {
+            assignments.is_here =
+                assignments.is_here || dbr_peer_id_equal(&assignment->peer, &core->self);
+            assignments.leaving += assignment->state == DBR_ASSIGNMENT_LEAVING;
+            assignments.wanted += assignment->state != DBR_ASSIGNMENT_LEAVING;
         }
     }
-    return seats;
+    return assignments;
 }
 
 static dbr_time lost_at(const struct dbr_core *core, dbr_time heard_at)
@@ -63,7 +64,7 @@ enum dbr_group_fault dbr_group_health_of_replica(const struct dbr_core *core,
         return DBR_FAULT_NO_LEADER;
     }
     bool lacks_voter = reachable < voters || dbr_group_lagging_voters(group) > 0 ||
-                       voters < count_seats(core, dbr_group_id(group)).wanted;
+                       voters < count_assignments(core, dbr_group_id(group)).wanted;
     return lacks_voter ? DBR_FAULT_LACKS_VOTER : DBR_FAULT_NONE;
 }
 
@@ -101,18 +102,20 @@ static enum dbr_group_fault judge(const struct dbr_core *core,
                                   const struct dbr_directory_group *row, dbr_time now)
 {
     const struct dbr_group *group = dbr_groups_find(core, row->id);
-    struct seats seats = count_seats(core, row->id);
-    enum dbr_group_fault moves = seats.leaving > 0 ? DBR_FAULT_MOVES : DBR_FAULT_NONE;
+    struct assignments assignments = count_assignments(core, row->id);
+    enum dbr_group_fault moves =
+        assignments.leaving > 0 ? DBR_FAULT_MOVES : DBR_FAULT_NONE;
     if (row->is_away) {
         return DBR_FAULT_AWAY;
     }
     if (!row->is_open) {
         return DBR_FAULT_NEW;
     }
-    if (group != NULL && seats.is_here && dbr_group_has_replica(group)) {
+    if (group != NULL && assignments.is_here && dbr_group_has_replica(group)) {
         return worse(judge_follower(core, group, now), moves);
     }
-    return worse(told(core, row->id), seats.is_here ? DBR_FAULT_LACKS_VOTER : moves);
+    return worse(told(core, row->id),
+                 assignments.is_here ? DBR_FAULT_LACKS_VOTER : moves);
 }
 
 static enum dbr_group_fault judge_group_0(const struct dbr_core *core, dbr_time now)

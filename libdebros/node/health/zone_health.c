@@ -24,7 +24,7 @@ struct site {
     const char *zone;
 };
 
-/* The members by peer id. Each `status` looks up all seats of the cluster. */
+/* The members by peer id. Each `status` looks up all assignments of the cluster. */
 struct sites {
     struct site *items;
     size_t n;
@@ -92,12 +92,13 @@ static void list_group_0(struct votes *votes, struct sites sites,
 static void list_groups(struct votes *votes, struct sites sites,
                         const struct dbr_directory *table)
 {
-    for (size_t i = 0; i < table->n_seats; i++) {
-        const struct dbr_seat *seat = &table->seats[i];
-        const struct dbr_directory_group *group = dbr_directory_find(table, seat->group);
-        if (group != NULL && group->is_open && dbr_seat_is_live(seat) &&
-            seat->number <= group->voted) {
-            add_vote(&votes[group - table->groups], sites, &seat->peer);
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &table->assignments[i];
+        const struct dbr_directory_group *group =
+            dbr_directory_find(table, assignment->group);
+        if (group != NULL && group->is_open && dbr_assignment_is_live(assignment) &&
+            assignment->number <= group->voted) {
+            add_vote(&votes[group - table->groups], sites, &assignment->peer);
         }
     }
 }

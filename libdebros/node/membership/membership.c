@@ -19,7 +19,7 @@
 #include "membership/advertised.h"
 #include "membership/clients.h"
 #include "membership/event_log.h"
-#include "membership/fellows.h"
+#include "membership/group_peers.h"
 #include "membership/group_view.h"
 #include "membership/learner.h"
 #include "membership/other_clusters.h"
@@ -163,7 +163,7 @@ static void welcome(struct dbr_core *core, const struct dbr_member *member, dbr_
 }
 
 /* A hub keeps connections to all other hubs. Every member keeps those to group 0 and to
- * the bootstrap peers. fellows.h has the other groups, and discovery.h the rest. */
+ * the bootstrap peers. group_peers.h has the other groups, and discovery.h the rest. */
 static bool is_kept(const struct dbr_core *core,
                     const struct dbr_consensus_status *status,
                     const struct dbr_member *member, bool are_hubs)
@@ -190,14 +190,15 @@ static void dismiss(struct dbr_core *core, const struct dbr_peer_id *peer, dbr_t
 /* Whether the peer was a member and is now neither in the table nor in the Raft group. */
 static bool find_removed(const struct dbr_core *core,
                          const struct dbr_consensus_status *status,
-                         const struct dbr_fellows *fellows, struct dbr_peer_id *peer)
+                         const struct dbr_group_peers *group_peers,
+                         struct dbr_peer_id *peer)
 {
     struct dbr_peer_info info;
     for (size_t i = 0; dbr_swarm_peer_at(core->swarm, i, &info); i++) {
         if (info.cls == DBR_PEER_MEMBER &&
             dbr_members_find(&core->membership->members, &info.id) == NULL &&
             dbr_group_find(status, dbr_server_id(&info.id)) == NULL &&
-            !dbr_fellows_has(fellows, &info.id)) {
+            !dbr_group_peers_has(group_peers, &info.id)) {
             *peer = info.id;
             return true;
         }
@@ -207,10 +208,10 @@ static bool find_removed(const struct dbr_core *core,
 
 static void expel_removed(struct dbr_core *core,
                           const struct dbr_consensus_status *status,
-                          const struct dbr_fellows *fellows, dbr_time now)
+                          const struct dbr_group_peers *group_peers, dbr_time now)
 {
     struct dbr_peer_id peer;
-    while (core->membership->is_known && find_removed(core, status, fellows, &peer)) {
+    while (core->membership->is_known && find_removed(core, status, group_peers, &peer)) {
         dismiss(core, &peer, now);
         dbr_swarm_disconnect(core->swarm, &peer, now);
     }
@@ -219,21 +220,21 @@ static void expel_removed(struct dbr_core *core,
 void dbr_membership_keep(struct dbr_core *core, dbr_time now)
 {
     struct dbr_consensus_status status;
-    struct dbr_fellows fellows;
+    struct dbr_group_peers group_peers;
     dbr_group_raft_status(core->group, &status);
     dbr_removed_voters_look(core, NULL);
-    dbr_fellows_list(&fellows, core);
+    dbr_group_peers_list(&group_peers, core);
     size_t n_hubs = dbr_hubs_is_leaf(core, &core->self) ? 0 : dbr_hubs_count(core);
     keep_servers(core, &status, now);
     for (size_t i = 0; i < core->membership->members.n; i++) {
         const struct dbr_member *member = &core->membership->members.items[i];
         dbr_swarm_keep(core->swarm, &member->peer,
                        is_kept(core, &status, member, i < n_hubs) ||
-                           dbr_fellows_has(&fellows, &member->peer),
+                           dbr_group_peers_has(&group_peers, &member->peer),
                        now);
     }
-    dbr_fellows_keep(core, &fellows, now);
-    expel_removed(core, &status, &fellows, now);
+    dbr_group_peers_keep(core, &group_peers, now);
+    expel_removed(core, &status, &group_peers, now);
     dbr_discovery_soon(core, now);
 }
 
@@ -256,20 +257,20 @@ static void take_members(struct dbr_core *core, const debros_result *rows, uint6
     for (size_t i = 0; i < core->membership->members.n; i++) {
         welcome(core, &core->membership->members.items[i], now);
     }
-    struct dbr_fellows fellows;
-    dbr_fellows_list(&fellows, core);
+    struct dbr_group_peers group_peers;
+    dbr_group_peers_list(&group_peers, core);
     for (size_t i = 0; i < old.n; i++) {
         const struct dbr_peer_id *peer = &old.items[i].peer;
         if (old.items[i].is_client) {
             dbr_tenants_classify(core, peer, now); /* it can have roles left */
-        } else if (!dbr_fellows_has(&fellows, peer)) {
+        } else if (!dbr_group_peers_has(&group_peers, peer)) {
             dismiss(core, peer, now);
         }
     }
     for (size_t i = 0; !core->membership->is_known && i < core->bootstrap.n; i++) {
         struct dbr_peer_id peer;
         dbr_multiaddr_peer(&core->bootstrap.addrs[i], &peer);
-        if (!dbr_fellows_has(&fellows, &peer)) {
+        if (!dbr_group_peers_has(&group_peers, &peer)) {
             dismiss(core, &peer, now);
         }
     }

@@ -3,7 +3,7 @@ membership_sources = files(
   'clients.c',
   'connection_shares.c',
   'event_log.c',
-  'fellows.c',
+  'group_peers.c',
   'group_view.c',
   'joins.c',
   'learner.c',

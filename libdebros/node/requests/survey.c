@@ -118,8 +118,8 @@ static bool ask(struct dbr_core *core, const struct dbr_operation *op,
 }
 
 /* Of a group above 0 that has the namespace of the request, or a partition of it. */
-static bool has_seat(const struct dbr_core *core, const struct dbr_request *request,
-                     const struct dbr_peer_id *peer)
+static bool has_assignment(const struct dbr_core *core, const struct dbr_request *request,
+                           const struct dbr_peer_id *peer)
 {
     const struct dbr_access_namespace *ns = dbr_access_namespace(
         core->access, dbr_bytes_str(request->target != NULL ? request->target : ""));
@@ -137,16 +137,16 @@ static void consider(struct dbr_core *core, const struct dbr_operation *op,
     /* Outside group 0 it does not know the standbys, and asks all that it reaches. */
     bool knows_servers = dbr_group_is_in_group(core->group);
     bool is_connected = dbr_swarm_is_connected(core->swarm, peer);
-    bool is_seated = has_seat(core, op->request, peer);
+    bool is_assigned = has_assignment(core, op->request, peer);
     const struct dbr_server *server =
         knows_servers ? dbr_group_find(&raft, dbr_server_id(peer)) : NULL;
-    if (!is_seated && (knows_servers ? server == NULL : !is_connected)) {
+    if (!is_assigned && (knows_servers ? server == NULL : !is_connected)) {
         return;
     }
     bool is_silent = server != NULL && server->role == DBR_SERVER_VOTER &&
                      !dbr_quorum_reaches(core->group, &raft, server, now);
     if (!is_silent && survey->arguments.data != NULL &&
-        ask(core, op, peer, is_seated && !is_connected, now)) {
+        ask(core, op, peer, is_assigned && !is_connected, now)) {
         survey->n_open++;
     } else {
         miss(survey, peer);

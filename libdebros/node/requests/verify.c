@@ -271,11 +271,11 @@ static void answered(struct dbr_core *core, struct dbr_operation *op, dbr_time n
     struct dbr_request *request = op->request;
     const struct dbr_verify_call *call = request->verify;
     char id[DBR_PEER_ID_TEXT_SIZE];
-    for (size_t i = 0; i < table->n_seats; i++) {
-        const struct dbr_seat *seat = &table->seats[i];
-        if (seat->state < DBR_SEAT_LEAVING) {
-            debros_verify_replica row =
-                silent_row(request, seat->group, dbr_peer_id_text(&seat->peer, id));
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &table->assignments[i];
+        if (assignment->state < DBR_ASSIGNMENT_LEAVING) {
+            debros_verify_replica row = silent_row(
+                request, assignment->group, dbr_peer_id_text(&assignment->peer, id));
             add_row(request, &row);
         }
     }

@@ -12,7 +12,7 @@ enum { OF_CLUSTER, OF_NAMESPACES, OF_CLIENTS, OF_REPLICAS, OF_COPIED, N_TABLES }
 
 /* clang-format off */
 #define IS_OPEN_GROUP "EXISTS(SELECT 1 FROM groups WHERE id = ?1 AND state = 'open')"
-#define SEATS \
+#define ASSIGNMENTS \
     "SELECT 3, CAST(number AS TEXT), state || ' ' || peer FROM replicas WHERE "
 #define IN_SCOPES(is) " FROM scopes CROSS JOIN cluster ON " is " WHERE " IS_COPIED("key")
 
@@ -36,13 +36,14 @@ const char dbr_copy_source_query[] =
     "SELECT 0, " KEY_SETTING("name", "moved") ", 1" COMING " UNION ALL "
     "SELECT 1, name, 0" COMING " UNION ALL "
     "SELECT 0, " KEY_GONE("name", "0") ", taker FROM " GONE " WHERE giver = ?1 UNION ALL "
-    "SELECT 0, " KEY_FIRST("taker") ", " FIRST_SEAT("taker") " FROM " TAKERS " UNION ALL "
+    "SELECT 0, " KEY_FIRST("taker") ", " FIRST_ASSIGNMENT("taker") " FROM " TAKERS
+    " UNION ALL "
     "SELECT 0, 'open', 1 WHERE " IS_OPEN_GROUP " UNION ALL "
     "SELECT 0, " KEY_KEPT("name") ", 1 FROM " PLACES " "
     "WHERE place = ?1 AND name NOT IN (SELECT name FROM namespaces) UNION ALL "
     "SELECT 1, name, 0 FROM names WHERE name IN (SELECT name FROM namespaces) UNION ALL "
     "SELECT 2, peer, 0 FROM clients UNION ALL "
-    SEATS "group_id = ?1 AND state NOT IN ('left', 'lost') UNION ALL "
+    ASSIGNMENTS "group_id = ?1 AND state NOT IN ('left', 'lost') UNION ALL "
     "SELECT 4, '', changed FROM groups WHERE id = ?1 AND state <> 'away' "
     "ORDER BY 1, 2";
 
@@ -53,7 +54,7 @@ const char dbr_copy_news_query[] =
     "WHERE EXISTS(SELECT 1 FROM cluster WHERE " IS_GRANT_IN("name") ") "
     "OR EXISTS(SELECT 1 FROM cluster WHERE " IS_SETTING_IN("name") ")) UNION ALL "
     "SELECT 1, name, 0 FROM " DBR_JOURNAL_NAMES " WHERE " PLACE_OF("name") " = ?2 "
-    "UNION ALL " SEATS "group_id = ?2 AND " IS_LIVE " UNION ALL "
+    "UNION ALL " ASSIGNMENTS "group_id = ?2 AND " IS_LIVE " UNION ALL "
     "SELECT 4, '', changed FROM groups WHERE id = ?2 AND state <> 'away' ORDER BY 1, 2";
 
 static const char require_copied[] =
@@ -62,9 +63,9 @@ static const char require_copied[] =
 const char dbr_copy_own_query[] =
     "SELECT 0, key, " COMPARED " FROM cluster "
     "WHERE key = 'open' OR " IS_AMONG(GONE) " OR " IS_AMONG(KEPT_NAMES) " "
-    "OR " IS_AMONG(FIRST_SEATS) " OR " IS_COPIED("key")
+    "OR " IS_AMONG(FIRST_ASSIGNMENTS) " OR " IS_COPIED("key")
     " UNION ALL SELECT 1, name, 0 FROM namespaces UNION ALL "
-    "SELECT 2, peer, 0 FROM clients UNION ALL " SEATS "1 UNION ALL "
+    "SELECT 2, peer, 0 FROM clients UNION ALL " ASSIGNMENTS "1 UNION ALL "
     "SELECT 4, '', value FROM cluster WHERE key = 'copied' ORDER BY 1, 2";
 
 /* ?1 is the key, ?2 the value, and ?3 the group. */
@@ -100,18 +101,19 @@ void dbr_copy_found(struct dbr_commands *c)
 
 /* ---- Reading ----------------------------------------------------------------------- */
 
-static bool read_seat(struct dbr_copy *out, const debros_value *row)
+static bool read_assignment(struct dbr_copy *out, const debros_value *row)
 {
     char digits[24] = "";
     debros_bytes key = row[KEY].as.bytes;
-    if (out->n_seats == DBR_COPY_SEATS_MAX || row[VALUE].type != DEBROS_TEXT ||
-        key.len == 0 || key.len >= sizeof(digits)) {
+    if (out->n_assignments == DBR_COPY_ASSIGNMENTS_MAX ||
+        row[VALUE].type != DEBROS_TEXT || key.len == 0 || key.len >= sizeof(digits)) {
         return false;
     }
-    struct dbr_seat *seat = &out->seats[out->n_seats++];
+    struct dbr_assignment *assignment = &out->assignments[out->n_assignments++];
     memcpy(digits, key.data, key.len);
-    seat->number = strtoull(digits, NULL, 10);
-    return seat->number != 0 && dbr_seat_parse(seat, row[VALUE].as.bytes);
+    assignment->number = strtoull(digits, NULL, 10);
+    return assignment->number != 0 &&
+           dbr_assignment_parse(assignment, row[VALUE].as.bytes);
 }
 
 /* The row of `copied` is the last one, and no other is. */
@@ -134,7 +136,8 @@ static bool read_row(struct dbr_copy *out, const debros_value *row, bool is_last
         dbr_bytes_equal(row[KEY].as.bytes, dbr_bytes_str("journal"))) {
         out->journal = (uint64_t)row[VALUE].as.integer;
     }
-    return table == OF_REPLICAS ? read_seat(out, row) : table >= 0 && table < OF_COPIED;
+    return table == OF_REPLICAS ? read_assignment(out, row)
+                                : table >= 0 && table < OF_COPIED;
 }
 
 bool dbr_copy_read(struct dbr_copy *out, const debros_result *rows)
@@ -224,10 +227,11 @@ bool dbr_copy_difference(struct dbr_sql_transaction *out, struct dbr_arena *aren
 
 bool dbr_copy_lacks_only(const struct dbr_copy *own, const struct dbr_copy *news)
 {
-    bool is_same = own->is_open && news->is_open && own->n_seats == news->n_seats;
-    for (size_t i = 0; is_same && i < own->n_seats; i++) {
-        is_same = own->seats[i].number == news->seats[i].number &&
-                  own->seats[i].state == news->seats[i].state;
+    bool is_same =
+        own->is_open && news->is_open && own->n_assignments == news->n_assignments;
+    for (size_t i = 0; is_same && i < own->n_assignments; i++) {
+        is_same = own->assignments[i].number == news->assignments[i].number &&
+                  own->assignments[i].state == news->assignments[i].state;
     }
     return is_same;
 }

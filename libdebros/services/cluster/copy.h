@@ -1,28 +1,29 @@
 /* What a group above 0 keeps of group 0, in the same tables of its own _system: its
  * namespaces with their settings and grants (for a partition those of its parent), all
- * grants for `*`, the admin keys, and its live seats. `copied` is the `changed` of this
- * copy. So its access table is exactly as new as its data, and no request needs group 0.
+ * grants for `*`, the admin keys, and its live assignments. `copied` is the `changed` of
+ * this copy. So its access table is exactly as new as its data, and no request needs
+ * group 0.
  *
  * The leader of the group reads both sides as sorted rows, and commits the difference. A
  * group that is not open gets no namespaces that it could serve.
  *
  * Two kinds of rows are for report.h. `kept:NAME` names a dropped or erased namespace.
- * `first:TARGET` is the lowest seat of a group to which it has given namespaces. */
+ * `first:TARGET` is the lowest assignment of a group to which it has given namespaces. */
 #ifndef DBR_CLUSTER_COPY_H
 #define DBR_CLUSTER_COPY_H
 
 #include "cluster/commands.h"
 #include "cluster/directory.h"
 
-#define DBR_COPY_SEATS_MAX 32
+#define DBR_COPY_ASSIGNMENTS_MAX 32
 
 /* For group 0, with the group as ?1; and for the group itself. */
 extern const char dbr_copy_source_query[];
 extern const char dbr_copy_own_query[];
 
 /* For group 0, with an id of its journal (access/journal.h) as ?1 and the group as ?2:
- * the seats, and the namespaces that are new since then. The rows count as open only if
- * nothing else has changed. */
+ * the assignments, and the namespaces that are new since then. The rows count as open
+ * only if nothing else has changed. */
 extern const char dbr_copy_news_query[];
 
 /* The rows of one of them. */
@@ -31,8 +32,8 @@ struct dbr_copy {
     uint64_t copied;
     uint64_t journal; /* of the news: the last id */
     bool is_open;
-    struct dbr_seat seats[DBR_COPY_SEATS_MAX];
-    size_t n_seats;
+    struct dbr_assignment assignments[DBR_COPY_ASSIGNMENTS_MAX];
+    size_t n_assignments;
 };
 
 /* False: the rows are malformed, or there is no such group. */

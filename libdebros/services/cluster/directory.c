@@ -9,31 +9,31 @@
 #include "cluster/recovery/sql.h"
 
 enum { KIND, ID, NUMBER, CHANGED, COUNT, STATE, N_COLUMNS };
-enum { OF_GROUP, OF_SEAT, OF_PLACEMENT };
+enum { OF_GROUP, OF_ASSIGNMENT, OF_PLACEMENT };
 
 /* clang-format off */
-#define SEAT_WORDS \
+#define ASSIGNMENT_WORDS \
     "iif(number <= " OLD_NUMBERS ", ' old', '') || " \
     "iif(" VALUE_OF(KEY_ABSENT("peer")) ", ' absent', '') || " \
-    "ifnull(' heir ' || " VALUE_OF(KEY_HEIR("number")) ", '')"
+    "ifnull(' heir ' || " VALUE_OF(KEY_SUCCESSOR("number")) ", '')"
 
 const char dbr_directory_query[] =
     "SELECT 0, id, ifnull(leader, 0), changed, CASE WHEN ?1 THEN (SELECT count(*) FROM "
     PLACES " WHERE place = id AND name IN (SELECT name FROM namespaces)) ELSE 0 END, "
     "state FROM groups UNION ALL "
-    "SELECT 1, number, group_id, 0, 0, state || ' ' || peer || " SEAT_WORDS
+    "SELECT 1, number, group_id, 0, 0, state || ' ' || peer || " ASSIGNMENT_WORDS
     " FROM replicas UNION ALL "
     "SELECT 2, id, CAST(value AS INTEGER), 0, 0, what || ': ' || value FROM " PLACEMENT
     " ORDER BY 1, 2";
 /* clang-format on */
 
-static const char *const states[] = {[DBR_SEAT_FOUNDER] = "founder",
-                                     [DBR_SEAT_WANTED] = "wanted",
-                                     [DBR_SEAT_LEAVING] = "leaving",
-                                     [DBR_SEAT_LEFT] = "left",
-                                     [DBR_SEAT_LOST] = "lost"};
+static const char *const states[] = {[DBR_ASSIGNMENT_FOUNDER] = "founder",
+                                     [DBR_ASSIGNMENT_WANTED] = "wanted",
+                                     [DBR_ASSIGNMENT_LEAVING] = "leaving",
+                                     [DBR_ASSIGNMENT_LEFT] = "left",
+                                     [DBR_ASSIGNMENT_LOST] = "lost"};
 
-const char *dbr_seat_state_name(enum dbr_seat_state state)
+const char *dbr_assignment_state_name(enum dbr_assignment_state state)
 {
     return states[state];
 }
@@ -51,17 +51,18 @@ static bool read_number(uint64_t *out, debros_bytes word)
     return word.len > 0;
 }
 
-/* It skips the words of later versions. An heir without a number must not begin empty. */
-static bool read_words(struct dbr_seat *seat, struct dbr_reader *reader)
+/* It skips the words of later versions. A successor without a number must not begin
+ * empty. */
+static bool read_words(struct dbr_assignment *assignment, struct dbr_reader *reader)
 {
-    seat->is_old = seat->is_absent = seat->founds_heir = false;
-    seat->heir_of = 0;
+    assignment->is_old = assignment->is_absent = assignment->founds_successor = false;
+    assignment->successor_of = 0;
     for (debros_bytes word; (word = dbr_reader_until(reader, ' ')).len > 0;) {
-        seat->is_old |= dbr_bytes_equal(word, dbr_bytes_str("old"));
-        seat->is_absent |= dbr_bytes_equal(word, dbr_bytes_str("absent"));
+        assignment->is_old |= dbr_bytes_equal(word, dbr_bytes_str("old"));
+        assignment->is_absent |= dbr_bytes_equal(word, dbr_bytes_str("absent"));
         if (dbr_bytes_equal(word, dbr_bytes_str("heir"))) {
-            seat->founds_heir = true;
-            if (!read_number(&seat->heir_of, dbr_reader_until(reader, ' '))) {
+            assignment->founds_successor = true;
+            if (!read_number(&assignment->successor_of, dbr_reader_until(reader, ' '))) {
                 return false;
             }
         }
@@ -69,7 +70,7 @@ static bool read_words(struct dbr_seat *seat, struct dbr_reader *reader)
     return true;
 }
 
-bool dbr_seat_parse(struct dbr_seat *seat, debros_bytes text)
+bool dbr_assignment_parse(struct dbr_assignment *assignment, debros_bytes text)
 {
     struct dbr_reader reader;
     size_t i = 0;
@@ -80,9 +81,10 @@ bool dbr_seat_parse(struct dbr_seat *seat, debros_bytes text)
         i++;
     }
     /* The state of a later version must not delete a folder, or take a vote. */
-    seat->state = i < DBR_COUNT(states) ? (enum dbr_seat_state)i : DBR_SEAT_WANTED;
-    return read_words(seat, &reader) &&
-           dbr_peer_id_parse(&seat->peer, (const char *)peer.data, peer.len) == 0;
+    assignment->state =
+        i < DBR_COUNT(states) ? (enum dbr_assignment_state)i : DBR_ASSIGNMENT_WANTED;
+    return read_words(assignment, &reader) &&
+           dbr_peer_id_parse(&assignment->peer, (const char *)peer.data, peer.len) == 0;
 }
 
 static bool is_valid(const debros_value *row)
@@ -92,9 +94,9 @@ static bool is_valid(const debros_value *row)
             return false;
         }
     }
-    int64_t group = row[row[KIND].as.integer == OF_SEAT ? NUMBER : ID].as.integer;
+    int64_t group = row[row[KIND].as.integer == OF_ASSIGNMENT ? NUMBER : ID].as.integer;
     return row[STATE].type == DEBROS_TEXT &&
-           (row[KIND].as.integer > OF_SEAT ||
+           (row[KIND].as.integer > OF_ASSIGNMENT ||
             (row[ID].as.integer > 0 && group > 0 && group <= UINT32_MAX));
 }
 
@@ -110,10 +112,10 @@ static int compare_group(const void *key, const void *item)
     return (a > b) - (a < b);
 }
 
-static int compare_seat(const void *key, const void *item)
+static int compare_assignment(const void *key, const void *item)
 {
     uint64_t a = *(const uint64_t *)key;
-    uint64_t b = ((const struct dbr_seat *)item)->number;
+    uint64_t b = ((const struct dbr_assignment *)item)->number;
     return (a > b) - (a < b);
 }
 
@@ -124,11 +126,12 @@ static struct dbr_directory_group *find_group(const struct dbr_directory *in, ui
                                        compare_group);
 }
 
-static struct dbr_seat *find_seat(const struct dbr_directory *in, uint64_t number)
+static struct dbr_assignment *find_assignment(const struct dbr_directory *in,
+                                              uint64_t number)
 {
-    return in->n_seats == 0 ? NULL
-                            : bsearch(&number, in->seats, in->n_seats, sizeof(*in->seats),
-                                      compare_seat);
+    return in->n_assignments == 0 ? NULL
+                                  : bsearch(&number, in->assignments, in->n_assignments,
+                                            sizeof(*in->assignments), compare_assignment);
 }
 
 /* Its text is "NAME: VALUE" or "NAME:ID: VALUE". It skips the rows of later versions. */
@@ -136,7 +139,7 @@ static void take_placement(struct dbr_directory *to, const debros_value *row)
 {
     uint64_t id = (uint64_t)row[ID].as.integer;
     struct dbr_directory_group *group = find_group(to, id);
-    struct dbr_seat *seat = find_seat(to, id);
+    struct dbr_assignment *assignment = find_assignment(to, id);
     struct dbr_reader reader;
     dbr_reader_init(&reader, row[STATE].as.bytes);
     debros_bytes name = dbr_reader_until(&reader, ':');
@@ -150,10 +153,10 @@ static void take_placement(struct dbr_directory *to, const debros_value *row)
         group->voted = (uint64_t)row[NUMBER].as.integer;
     } else if (group != NULL && dbr_bytes_equal(name, dbr_bytes_str("pinned"))) {
         group->is_pinned = true;
-    } else if (seat != NULL && dbr_bytes_equal(name, dbr_bytes_str("move")) &&
-               dbr_peer_id_parse(&seat->moves_to, (const char *)value.data, value.len) !=
-                   0) {
-        seat->moves_to = (struct dbr_peer_id){0};
+    } else if (assignment != NULL && dbr_bytes_equal(name, dbr_bytes_str("move")) &&
+               dbr_peer_id_parse(&assignment->moves_to, (const char *)value.data,
+                                 value.len) != 0) {
+        assignment->moves_to = (struct dbr_peer_id){0};
     }
 }
 
@@ -165,14 +168,14 @@ static bool take_row(struct dbr_directory *to, const debros_value *row)
     if (row[KIND].as.integer == OF_PLACEMENT) {
         take_placement(to, row);
     }
-    if (row[KIND].as.integer > OF_SEAT) {
+    if (row[KIND].as.integer > OF_ASSIGNMENT) {
         return true;
     }
-    if (row[KIND].as.integer == OF_SEAT) {
-        struct dbr_seat *seat = &to->seats[to->n_seats++];
-        seat->number = (uint64_t)row[ID].as.integer;
-        seat->group = (uint32_t)row[NUMBER].as.integer;
-        return dbr_seat_parse(seat, row[STATE].as.bytes);
+    if (row[KIND].as.integer == OF_ASSIGNMENT) {
+        struct dbr_assignment *assignment = &to->assignments[to->n_assignments++];
+        assignment->number = (uint64_t)row[ID].as.integer;
+        assignment->group = (uint32_t)row[NUMBER].as.integer;
+        return dbr_assignment_parse(assignment, row[STATE].as.bytes);
     }
     bool is_seeded =
         has_state(row, "seeded") || has_state(row, "moving") || has_state(row, "ready");
@@ -195,8 +198,8 @@ int dbr_directory_take(struct dbr_directory *directory, const debros_result *row
     }
     struct dbr_directory taken = {
         .groups = dbr_calloc(rows->n_rows + 1, sizeof(*taken.groups)),
-        .seats = dbr_calloc(rows->n_rows + 1, sizeof(*taken.seats))};
-    int err = taken.groups != NULL && taken.seats != NULL ? 0 : DEBROS_ENOMEM;
+        .assignments = dbr_calloc(rows->n_rows + 1, sizeof(*taken.assignments))};
+    int err = taken.groups != NULL && taken.assignments != NULL ? 0 : DEBROS_ENOMEM;
     for (size_t i = 0; err == 0 && i < rows->n_rows; i++) {
         err = take_row(&taken, &rows->cells[i * N_COLUMNS]) ? 0 : DEBROS_EPROTO;
     }
@@ -210,7 +213,7 @@ int dbr_directory_take(struct dbr_directory *directory, const debros_result *row
 void dbr_directory_finish(struct dbr_directory *directory)
 {
     dbr_free(directory->groups);
-    dbr_free(directory->seats);
+    dbr_free(directory->assignments);
     *directory = (struct dbr_directory){0};
 }
 
@@ -220,19 +223,20 @@ dbr_directory_find(const struct dbr_directory *directory, uint32_t id)
     return find_group(directory, id);
 }
 
-const struct dbr_seat *dbr_directory_find_seat(const struct dbr_directory *directory,
-                                               uint64_t number)
+const struct dbr_assignment *
+dbr_directory_find_assignment(const struct dbr_directory *directory, uint64_t number)
 {
-    return find_seat(directory, number);
+    return find_assignment(directory, number);
 }
 
 bool dbr_directory_has_peer(const struct dbr_directory *directory, uint32_t group,
                             const struct dbr_peer_id *peer)
 {
-    for (size_t i = 0; i < directory->n_seats; i++) {
-        const struct dbr_seat *seat = &directory->seats[i];
-        if ((group == 0 || seat->group == group) && dbr_seat_is_live(seat) &&
-            !seat->is_absent && dbr_peer_id_equal(&seat->peer, peer)) {
+    for (size_t i = 0; i < directory->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &directory->assignments[i];
+        if ((group == 0 || assignment->group == group) &&
+            dbr_assignment_is_live(assignment) && !assignment->is_absent &&
+            dbr_peer_id_equal(&assignment->peer, peer)) {
             return true;
         }
     }

@@ -172,7 +172,7 @@ uint32_t dbr_groups_max(const struct dbr_members *members, uint32_t voters)
 uint32_t dbr_groups_max_of(uint32_t n, uint32_t voters)
 {
     dbr_assert(voters > 0);
-    return n > voters ? n * DBR_SEATS_MAX / voters : DBR_SEATS_MAX;
+    return n > voters ? n * DBR_ASSIGNMENTS_MAX / voters : DBR_ASSIGNMENTS_MAX;
 }
 
 void dbr_groups_suggest(struct dbr_commands *c, const char *ns, uint32_t group)
@@ -223,7 +223,7 @@ void dbr_groups_need_files(struct dbr_commands *c, const char *ns)
     dbr_commands_add(c, &no_files, require_files, &name, 1);
 }
 
-/* ---- Seats ------------------------------------------------------------------------- */
+/* ---- Assignments ------------------------------------------------------------------- */
 
 void dbr_groups_begin(struct dbr_commands *c, uint32_t group, uint64_t changed)
 {
@@ -251,15 +251,16 @@ void dbr_groups_open(struct dbr_commands *c, uint32_t group)
         &id, 1);
 }
 
-void dbr_groups_add_seat(struct dbr_commands *c, uint32_t group,
-                         const struct dbr_peer_id *peer, enum dbr_seat_state state)
+void dbr_groups_add_assignment(struct dbr_commands *c, uint32_t group,
+                               const struct dbr_peer_id *peer,
+                               enum dbr_assignment_state state)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
     debros_value params[] = {dbr_sql_integer(group),
                              dbr_sql_text(dbr_peer_id_text(peer, id)),
-                             dbr_sql_text(dbr_seat_state_name(state))};
+                             dbr_sql_text(dbr_assignment_state_name(state))};
     if (state ==
-        DBR_SEAT_FOUNDER) { /* only a group with no data of its own begins again */
+        DBR_ASSIGNMENT_FOUNDER) { /* only a group with no data of its own begins again */
         dbr_commands_expect(c, 1,
                             REQUIRE
                             "(SELECT state IN ('new', 'moving') OR state = "
@@ -273,7 +274,7 @@ void dbr_groups_add_seat(struct dbr_commands *c, uint32_t group,
     dbr_commands_add(c, NULL,
                      "INSERT INTO replicas(group_id, peer, state) VALUES(?1, ?2, ?3)",
                      params, 3);
-    if (state == DBR_SEAT_FOUNDER) {
+    if (state == DBR_ASSIGNMENT_FOUNDER) {
         dbr_commands_add(c, NULL,
                          "UPDATE groups SET leader = (SELECT max(number) FROM replicas) "
                          "WHERE id = ?1",
@@ -281,16 +282,16 @@ void dbr_groups_add_seat(struct dbr_commands *c, uint32_t group,
     }
 }
 
-void dbr_groups_set_seat(struct dbr_commands *c, uint64_t number,
-                         enum dbr_seat_state state)
+void dbr_groups_set_assignment(struct dbr_commands *c, uint64_t number,
+                               enum dbr_assignment_state state)
 {
     debros_value params[] = {dbr_sql_integer(number),
-                             dbr_sql_text(dbr_seat_state_name(state))};
+                             dbr_sql_text(dbr_assignment_state_name(state))};
     dbr_commands_add(c, NULL, "UPDATE replicas SET state = ?2 WHERE number = ?1", params,
                      2);
 }
 
-void dbr_groups_forget_seat(struct dbr_commands *c, uint64_t number)
+void dbr_groups_forget_assignment(struct dbr_commands *c, uint64_t number)
 {
     debros_value param = dbr_sql_integer(number);
     dbr_commands_add(
@@ -313,7 +314,8 @@ static const char dismiss_successors[] =
     "AND group_id IN " KEEPING_GROUPS " GROUP BY group_id HAVING count(*) >= ?2)";
 /* clang-format on */
 
-void dbr_groups_keep_seats(struct dbr_commands *c, const char *peer, uint32_t voters)
+void dbr_groups_keep_assignments(struct dbr_commands *c, const char *peer,
+                                 uint32_t voters)
 {
     const debros_value params[] = {dbr_sql_text(peer), dbr_sql_integer(voters)};
     dbr_commands_add(c, NULL, RAISE " WHERE id IN " KEEPING_GROUPS, params, 1);

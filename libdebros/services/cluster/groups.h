@@ -41,17 +41,19 @@ void dbr_groups_begin(struct dbr_commands *c, uint32_t group, uint64_t changed);
 void dbr_groups_raise(struct dbr_commands *c, uint32_t group);
 /* It has its voters. The target of a move becomes `ready` instead. */
 void dbr_groups_open(struct dbr_commands *c, uint32_t group);
-/* A founder also becomes the `leader`. All earlier seats of its group are left, unless
- * they are lost: those keep their folders. */
-void dbr_groups_add_seat(struct dbr_commands *c, uint32_t group,
-                         const struct dbr_peer_id *peer, enum dbr_seat_state state);
-void dbr_groups_set_seat(struct dbr_commands *c, uint64_t number,
-                         enum dbr_seat_state state);
-/* Deletes the row of a seat that is not live. It needs no dbr_groups_begin(). */
-void dbr_groups_forget_seat(struct dbr_commands *c, uint64_t number);
-/* The seats of `peer`, a text, that have voted and have not left yet stay. Their
+/* A founder also becomes the `leader`. All earlier assignments of its group are left,
+ * unless they are lost: those keep their folders. */
+void dbr_groups_add_assignment(struct dbr_commands *c, uint32_t group,
+                               const struct dbr_peer_id *peer,
+                               enum dbr_assignment_state state);
+void dbr_groups_set_assignment(struct dbr_commands *c, uint64_t number,
+                               enum dbr_assignment_state state);
+/* Deletes the row of an assignment that is not live. It needs no dbr_groups_begin(). */
+void dbr_groups_forget_assignment(struct dbr_commands *c, uint64_t number);
+/* The assignments of `peer`, a text, that have voted and have not left yet stay. Their
  * successors leave, unless they vote already. It needs no dbr_groups_begin(). */
-void dbr_groups_keep_seats(struct dbr_commands *c, const char *peer, uint32_t voters);
+void dbr_groups_keep_assignments(struct dbr_commands *c, const char *peer,
+                                 uint32_t voters);
 
 /* The id of each group, and whether it has a name. */
 extern const char dbr_groups_in_use[];

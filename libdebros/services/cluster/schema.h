@@ -141,7 +141,7 @@
 #define KEY_KEPT(name)    "'kept:' || " name
 #define KEPT_NAMES        SCHEMA_NAMED("kept:", "name", "kept")
 #define KEY_FIRST(target) "'first:' || " target
-#define FIRST_SEATS       SCHEMA_NUMBERED("first:", "target", "seat")
+#define FIRST_ASSIGNMENTS       SCHEMA_NUMBERED("first:", "target", "seat")
 
 /* ---- Recoveries: recovery.h and recovery/moves.h
  * ------------------------------------ */
@@ -158,8 +158,8 @@
 #define ENDED_ROWS         SCHEMA_NAMED("ended:", "ended", "value")
 #define KEY_LOST(group)    "'lost:' || " group
 #define LOST_GROUPS        SCHEMA_NUMBERED("lost:", "lost", "heir")
-#define HEIR_OF_GROUP(id)  VALUE_OF(KEY_LOST(id))
-#define KEY_HEIR(replica)  "'heir:' || " replica
+#define SUCCESSOR_OF_GROUP(id)  VALUE_OF(KEY_LOST(id))
+#define KEY_SUCCESSOR(replica)  "'heir:' || " replica
 #define KEY_EMPTIED(group) "'emptied:' || " group
 #define EMPTIED_GROUPS     SCHEMA_NUMBERED("emptied:", "emptied", "again")
 /* clang-format on */

@@ -308,7 +308,7 @@ void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     frame.takes_notices = true;
     frame.owner = read->owner;
     frame.group = read->group;
-    frame.stamp = read->stamp;
+    frame.route_epoch = read->route_epoch;
     frame.partitions = read->partitions;
     frame.min_copied = read->min_copied;
     frame.caller = id_of(&read->caller);

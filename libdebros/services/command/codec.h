@@ -12,7 +12,7 @@
 #define DBR_SQL_MAX_COLUMNS      2000u  /* of one result: SQLite's own limit */
 #define DBR_SQL_MAX_LEADER_ADDRS 8u     /* of one redirect */
 #define DBR_SQL_MAX_REPLICAS     7u     /* of one hint: see sql/route/hints.h */
-#define DBR_SQL_NO_STAMP         1u     /* only the group is known */
+#define DBR_SQL_NO_ROUTE_EPOCH   1u     /* only the group is known */
 
 /* Appends one transaction as the `transactions` field of an entry; an entry begins with
  * the head and then holds as many of these as were added. `confirmed` and `caller` must

@@ -24,7 +24,7 @@ enum {
     NOTICE,
     STOPS = 17,
     LOST_PEER,
-    STAMP,
+    ROUTE_EPOCH,
     OWNER,
     GROUP,
     FOLLOWS_GROUPS,
@@ -117,7 +117,7 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
             dbr_proto_put_number(&at, field, numbers[field]);
         }
     }
-    append_number(out, STAMP, transaction->stamp);
+    append_number(out, ROUTE_EPOCH, transaction->route_epoch);
     append_number(out, GROUP, transaction->group);
     append_number(out, FOLLOWS_GROUPS, transaction->knows_groups);
     append_number(out, TX_TAG, transaction->scope.tag);
@@ -290,9 +290,9 @@ static int read_body(struct dbr_sql_frame *out, struct dbr_arena *arena,
                      const struct fields *f)
 {
     bool is_exec = f->count[EXEC] > 0;
-    enum dbr_lease_wish lease = f->number[LEASE] <= DBR_LEASE_ALIVE
-                                    ? (enum dbr_lease_wish)f->number[LEASE]
-                                    : DBR_LEASE_NONE;
+    enum dbr_lease_request lease = f->number[LEASE] <= DBR_LEASE_ALIVE
+                                       ? (enum dbr_lease_request)f->number[LEASE]
+                                       : DBR_LEASE_NONE;
     if (f->count[EXEC] + f->count[QUERY] + f->count[REPLY] != 1 || f->count[REPLY] != 0 ||
         !read_caller(is_exec ? &out->transaction.caller : &out->query.caller, f)) {
         return DEBROS_EPROTO;
@@ -308,7 +308,7 @@ static int read_body(struct dbr_sql_frame *out, struct dbr_arena *arena,
         out->query.lease = lease;
         out->query.scope = read_scope(f);
         out->query.owner = f->number[OWNER];
-        out->query.stamp = (uint32_t)f->number[STAMP];
+        out->query.route_epoch = (uint32_t)f->number[ROUTE_EPOCH];
         out->query.group = (uint32_t)f->number[GROUP];
         out->query.partitions = (uint32_t)f->number[PARTITIONS];
         out->query.min_copied = f->number[MIN_COPIED];
@@ -318,7 +318,7 @@ static int read_body(struct dbr_sql_frame *out, struct dbr_arena *arena,
     out->transaction.confirmed = f->number[CONFIRMED];
     out->transaction.for_user = f->number[FOR_USER] != 0;
     out->transaction.is_repeated = f->number[REPEATED_WRITE] != 0;
-    out->transaction.stamp = (uint32_t)f->number[STAMP];
+    out->transaction.route_epoch = (uint32_t)f->number[ROUTE_EPOCH];
     out->transaction.group = (uint32_t)f->number[GROUP];
     out->transaction.knows_groups = f->number[FOLLOWS_GROUPS] != 0;
     out->transaction.partitions = (uint32_t)f->number[PARTITIONS];

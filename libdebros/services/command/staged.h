@@ -1,35 +1,38 @@
 /* A staged change: its pages bypass the log, and lie behind the ends of the files of one
- * database. A small entry, the stamp, commits them. This is the contract between the
- * store and the machine that stages. A namespace has at most one stage.
+ * database. A small entry, the commit record, commits them. This is the contract between
+ * the store and the machine that stages. A namespace has at most one stage.
  *
  * The leader:
  *   EXECUTE  with `may_stage`: a request that passes the limit asks for the long lane.
  *   HOLD     with `may_stage`. It drops an older stage of the namespace, so give it only
- *            when no stamp of an earlier term can be committed any more. EBUSY: the last
- *            large change is still moving to the database; give the job again soon.
- *   LONG     with a new `staged.id`. If the change has passed the limit, the job seals
+ *            when no commit record of an earlier term can be committed any more. EBUSY:
+ *            the last large change is still moving to the database; give the job again
+ *            soon.
+ *   LONG     with a new `staged.id`. If the change has passed the limit, the job prepares
  *            it, and sets `is_staged`, the rest of `staged`, and `need`.
- *   RELEASE  drops the stage. So does an EXECUTE of the lane that ends without a stamp.
- *   EXECUTE  of the lane makes the stamp, and sets `is_staged`. From then on the stage
- *            stays, also if the entry is lost.
+ *   RELEASE  drops the stage. So does an EXECUTE of the lane that ends without a commit
+ *            record.
+ *   EXECUTE  of the lane makes the commit record, and sets `is_staged`. From then on the
+ *            stage stays, also if the entry is lost.
  *
  * A follower:
  *   STAGE    (applier) with the leader's `staged`. 0, also if it is here already; then
- *            `is_staged` says that it is sealed. EAGAIN: the base is not applied yet, or
- *            the last large change is still moving; give the job again soon. ESTATE: the
- *            database is not in the state of the base. EBUSY: it has another sealed
+ *            `is_staged` says that it is prepared. EAGAIN: the base is not applied yet,
+ *            or the last large change is still moving; give the job again soon. ESTATE:
+ *            the database is not in the state of the base. EBUSY: it has another prepared
  *            stage, and `staged` is now that one. ENOSPC: no room.
- *   WRITE_STAGED, then SEAL_STAGED until it is done (bulk thread). After an error, give
+ *   WRITE_STAGED, then PREPARE_STAGED until it is done (bulk thread). After an error,
+ *   give
  *            UNSTAGE.
  *
  * Any member:
- *   READ_STAGED (bulk thread) reads the pages of a sealed stage.
+ *   READ_STAGED (bulk thread) reads the pages of a prepared stage.
  *   UNSTAGE  (applier) drops the stage `staged.id`, if it is there.
- *   ENTRIES  A stamp commits its stage. Without it, the replica differs. Any other entry
- *            for the namespace drops the stage, and so does a snapshot.
+ *   ENTRIES  A commit record commits its stage. Without it, the replica differs. Any
+ *            other entry for the namespace drops the stage, and so does a snapshot.
  *
- * Each job of the applier lists in `ended_stages` the sealed stages that it has committed
- * or dropped. dbr_store_stages() lists those that a start has found. */
+ * Each job of the applier lists in `ended_stages` the prepared stages that it has
+ * committed or dropped. dbr_store_stages() lists those that a start has found. */
 #ifndef DBR_COMMAND_STAGED_H
 #define DBR_COMMAND_STAGED_H
 

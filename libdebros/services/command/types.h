@@ -58,12 +58,12 @@ static inline bool dbr_sql_key_equal(const struct dbr_sql_key *a,
 
 /* What a step of an interactive transaction says about the lease (sql/lease/lease.h). It
  * is a field of the frame, which members before 0.8 ignore. */
-enum dbr_lease_wish {
+enum dbr_lease_request {
     DBR_LEASE_NONE,
     DBR_LEASE_WANTED,
-    DBR_LEASE_HELD,     /* wanted, and an earlier call has had it */
-    DBR_LEASE_NEEDED,   /* held, and the transaction is too large to be replayed */
-    DBR_LEASE_DONE,     /* the transaction ends without a commit */
+    DBR_LEASE_HELD,      /* wanted, and an earlier call has had it */
+    DBR_LEASE_NEEDED,    /* held, and the transaction is too large to be replayed */
+    DBR_LEASE_DONE,      /* the transaction ends without a commit */
     DBR_LEASE_ANNOUNCED, /* from the leader to a voter: the namespace uses leases */
     DBR_LEASE_ALIVE      /* a heartbeat of a holder between two calls */
 };
@@ -86,9 +86,9 @@ struct dbr_sql_transaction {
     bool is_repeated;   /* it was sent before: there may be copies of it */
     bool knows_groups;  /* its member waits for the copies of a change of _system */
     uint32_t group;     /* see dbr_sql_read */
-    uint32_t stamp;     /* the same */
+    uint32_t route_epoch; /* the same */
     uint32_t partitions; /* the same */
-    enum dbr_lease_wish lease;
+    enum dbr_lease_request lease;
     struct dbr_lease_scope scope;
     struct dbr_caller caller;
     bool is_restricted; /* the leader has found that the caller is not an admin */
@@ -147,7 +147,8 @@ struct dbr_sql_pages {
     debros_bytes keys;    /* command/change.h: in the last part */
     uint64_t due_ms;   /* when the first key ends, by the cluster's clock; 0: none does */
     uint64_t clock_ms; /* the newest that keys were counted by */
-    /* A stamp: `changes` and `sum_before` are of the database with these pages. */
+    /* A commit record: `changes` and `sum_before` are of the database with these
+     * pages. */
     struct dbr_stage_id staged;
 };
 
@@ -177,13 +178,14 @@ struct dbr_sql_read {
     uint64_t min_index; /* who answers waits until it holds this entry; 0: any */
     struct dbr_caller caller; /* of a request that a member passes on */
     uint64_t owner;           /* the same; see sql/owners.h */
-    enum dbr_lease_wish lease;
+    enum dbr_lease_request lease;
     struct dbr_lease_scope scope;
     uint64_t own_index; /* the last write of its client: see sql/route/own_writes.h */
     bool may_be_near; /* see near.h; it does not travel */
     uint32_t group;   /* 0: that of the namespace. Only members name one */
     uint32_t partitions; /* the count by which `ns` was chosen: sql/partition_check.h */
-    uint32_t stamp;      /* what its client knows of the group: see sql/route/hints.h */
+    /* what its client knows of the group: see sql/route/hints.h */
+    uint32_t route_epoch;
     uint64_t min_copied; /* SYNC: the group answers when it has copied this change */
 };
 
@@ -210,7 +212,7 @@ struct dbr_sql_reply {
     struct dbr_peer_id leader; /* a hint whom to ask instead (sql.proto); or none */
     const struct dbr_multiaddr *leader_addrs; /* with /p2p */
     size_t n_leader_addrs;
-    uint32_t stamp; /* 0: the next three say nothing. See sql/route/hints.h */
+    uint32_t route_epoch; /* 0: the next three say nothing. See sql/route/hints.h */
     uint32_t group;
     const struct dbr_peer_id *replicas;
     size_t n_replicas;

@@ -91,7 +91,8 @@ struct dbr_consensus_config {
                                         16 MiB */
     size_t window_bytes;             /* of entries on their way to one follower, default
                                         8 MiB */
-    /* Whether the pages of a stamp (stamp.h) are durable here. NULL: none are. */
+    /* Whether the pages of a commit record (commit_record.h) are durable here. NULL: none
+     * are. */
     bool (*has_pages)(void *pages_data, uint64_t term, uint64_t number);
     void *pages_data;
     bool bare;                       /* tests only: libraft without the repairs */
@@ -166,8 +167,8 @@ void dbr_consensus_fetching(struct dbr_consensus *c, uint64_t id, dbr_time now);
  * the leader offers another one. */
 void dbr_consensus_fetched(struct dbr_consensus *c, int status, debros_bytes descriptor,
                            dbr_time now);
-/* This server cannot get the pages of the stamp that it has stopped at. The leader offers
- * a snapshot as soon as it has applied the stamp. */
+/* This server cannot get the pages of the commit record that it has stopped at. The
+ * leader offers a snapshot as soon as it has applied the commit record. */
 void dbr_consensus_need_snapshot(struct dbr_consensus *c);
 /* The databases of this follower are wrong. It applies nothing until a snapshot has
  * replaced them, it leads, or `is_wanted` is false. A snapshot drops staged pages, so
@@ -282,7 +283,7 @@ struct dbr_consensus_status {
 void dbr_consensus_status(const struct dbr_consensus *c,
                           struct dbr_consensus_status *out);
 
-/* A stamp that this server does not accept without its pages: see stop.h. */
+/* A commit record that this server does not accept without its pages: see stop.h. */
 struct dbr_consensus_stop {
     uint64_t index; /* 0: there is none */
     uint64_t term;
@@ -290,7 +291,7 @@ struct dbr_consensus_stop {
     uint64_t committed;
 };
 
-/* How far the log has come, for the owner of the pages of stamps. */
+/* How far the log has come, for the owner of the pages of commit records. */
 struct dbr_consensus_progress {
     /* All commands up to this entry, of any type, have been polled with APPLY. It is
      * committed, and durable here. */

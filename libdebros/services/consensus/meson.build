@@ -14,7 +14,7 @@ consensus_sources = files(
   'requests.c',
   'slow_disk.c',
   'snapshot.c',
-  'stamp.c',
+  'commit_record.c',
   'start.c',
   'status.c',
   'step.c',

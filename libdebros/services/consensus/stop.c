@@ -1,7 +1,7 @@
 #include "consensus/stop.h"
 
 #include "consensus/internal.h"
-#include "consensus/stamp.h"
+#include "consensus/commit_record.h"
 
 static bool has_entry(const struct dbr_consensus *c, uint64_t index, uint64_t term)
 {
@@ -14,15 +14,17 @@ static bool has_pages(const struct dbr_consensus *c, uint64_t term, uint64_t num
            c->config.has_pages(c->config.pages_data, term, number);
 }
 
-/* The place of the first stamp that this server must not accept; n_entries: none. */
-static size_t find(struct dbr_stamp *stamp, const struct dbr_consensus *c,
+/* The place of the first commit record that this server must not accept; n_entries:
+ * none. */
+static size_t find(struct dbr_commit_record *commit_record, const struct dbr_consensus *c,
                    const struct dbr_message_append *a)
 {
     for (size_t i = 0; i < a->n_entries; i++) {
         const struct dbr_log_entry *entry = &a->entries[i];
-        if (entry->type == DBR_ENTRY_COMMAND && dbr_stamp_decode(stamp, entry->data) &&
+        if (entry->type == DBR_ENTRY_COMMAND &&
+            dbr_commit_record_decode(commit_record, entry->data) &&
             !has_entry(c, a->prev_index + 1 + i, entry->term) &&
-            !has_pages(c, entry->term, stamp->number)) {
+            !has_pages(c, entry->term, commit_record->number)) {
             return i;
         }
     }
@@ -32,8 +34,8 @@ static size_t find(struct dbr_stamp *stamp, const struct dbr_consensus *c,
 bool dbr_stop_cut(struct dbr_consensus *c, struct dbr_message *append)
 {
     struct dbr_message_append *a = &append->append;
-    struct dbr_stamp stamp = {0};
-    size_t n = find(&stamp, c, a);
+    struct dbr_commit_record commit_record = {0};
+    size_t n = find(&commit_record, c, a);
     if (n == a->n_entries) {
         return false;
     }
@@ -46,15 +48,17 @@ bool dbr_stop_cut(struct dbr_consensus *c, struct dbr_message *append)
     c->stop = (struct dbr_stop){
         .at = {.index = index,
                .term = a->entries[n].term,
-               .number = stamp.number,
-               .committed = stamp.committed < index ? stamp.committed : index - 1},
+               .number = commit_record.number,
+               .committed =
+                   commit_record.committed < index ? commit_record.committed : index - 1},
         .leader_term = append->term,
         .prev_term = n > 0 ? a->entries[n - 1].term : a->prev_term,
         .needs_snapshot = is_same && c->stop.needs_snapshot};
     return true;
 }
 
-/* Up to the stamp, this log is now equal to that of the leader which has proposed it. */
+/* Up to the commit record, this log is now equal to that of the leader which has proposed
+ * it. */
 void dbr_stop_appended(struct dbr_consensus *c)
 {
     if (dbr_consensus_is_running(c) && !c->view.installing &&

@@ -46,7 +46,7 @@ static void fail(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     struct dbr_sql_reply *reply = dbr_sql_reply_create();
     if (reply != NULL) {
         explain(reply, &sql->damaged, p);
-        if (p->sent || p->transaction.is_repeated || p->is_heir) {
+        if (p->sent || p->transaction.is_repeated || p->is_successor) {
             dbr_sql_doubt_damage(p, reply);
         }
     }

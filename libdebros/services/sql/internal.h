@@ -72,7 +72,7 @@ struct dbr_sql_execution {
     struct dbr_apply_request *requests; /* room for a whole batch; NULL: not needed yet */
     size_t n_requests;                  /* of the job that the applier has */
     struct dbr_room_need need;          /* of the batch that goes into the log */
-    struct dbr_stage_id offer;          /* whose stamp it is; or none */
+    struct dbr_stage_id offer;          /* whose commit record it is; or none */
     struct dbr_arena refusals;          /* of `requests` */
     struct dbr_batch_size size;
 };

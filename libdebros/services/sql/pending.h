@@ -43,7 +43,7 @@ struct dbr_group_load {
 
 /* See routes.h. */
 struct dbr_pending_route {
-    uint32_t stamp;                 /* also at a member: see route/hints.h */
+    uint32_t epoch;                 /* also at a member: see route/hints.h */
     bool is_near;                   /* it was last sent to `near` */
     struct dbr_routed_group *group; /* on whose route it was last sent; or NULL */
     struct dbr_routed_namespace *counted_in; /* a write that was sent; or NULL */
@@ -104,8 +104,8 @@ struct dbr_pending {
     const char *refusal; /* for room: its next run only notes that; see abandon.h */
     dbr_time began_at;   /* at a member; 0: no flush has seen it yet. See slow.h */
     bool is_logged;      /* as slow, before its end */
-    bool is_heir;        /* it came while a copy of it ran */
-    bool has_heir;
+    bool is_successor;   /* it came while a copy of it ran */
+    bool has_successor;
     enum dbr_pending_fault fault;
     uint64_t n_repairs; /* of this replica, before it ran */
     dbr_time deadline;

@@ -77,7 +77,7 @@ static bool take_load(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes n
 
 static bool says_it_holds_lease(const struct dbr_pending *p)
 {
-    enum dbr_lease_wish wish = p->transaction.lease;
+    enum dbr_lease_request wish = p->transaction.lease;
     return wish == DBR_LEASE_HELD || wish == DBR_LEASE_NEEDED || wish == DBR_LEASE_DONE ||
            wish == DBR_LEASE_ALIVE;
 }

@@ -186,7 +186,7 @@ void dbr_sql_announce_stop(struct dbr_sql *sql, dbr_time now);
 void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller *from,
                   debros_bytes message, dbr_time now);
 /* The same from a removed member whose replicas have not left yet. It may answer, and
- * read _system: as the leader of a group it must copy the roles and the seats. */
+ * read _system: as the leader of a group it must copy the roles and the assignments. */
 void dbr_sql_recv_of_removed(struct dbr_sql *sql, uint64_t stream,
                              const struct dbr_peer_id *peer, debros_bytes message,
                              dbr_time now);

@@ -15,13 +15,13 @@
 #define DBR_STAGING_GIVE_UP 120U /* without any message about a transfer */
 
 enum dbr_change_state {
-    DBR_STAGING_IDLE,      /* nobody wants it here now. The store may have it, sealed */
+    DBR_STAGING_IDLE,      /* nobody wants it here now. The store may have it, prepared */
     DBR_STAGING_ASKING,    /* only its id is known */
     DBR_STAGING_WAITING,   /* for its base */
     DBR_STAGING_BEGINNING, /* STAGE is out */
     DBR_STAGING_FETCHING,
-    DBR_STAGING_SEALING,
-    DBR_STAGING_SEALED,
+    DBR_STAGING_PREPARING,
+    DBR_STAGING_PREPARED,
     DBR_STAGING_CLEARING /* UNSTAGE is due, or out */
 };
 
@@ -66,7 +66,7 @@ struct dbr_staging_change {
     enum dbr_change_state state;
     int status;         /* of the last try */
     uint64_t committed; /* it needs this entry applied; 0: not known */
-    uint64_t last;      /* no later entry is its stamp; UINT64_MAX: not known */
+    uint64_t last;      /* no later entry is its commit record; UINT64_MAX: not known */
     bool is_over;       /* it is forgotten when it is cleared */
     bool is_beginning;  /* STAGE is out, */
     bool is_doubted;    /* and a snapshot may follow it */
@@ -110,7 +110,7 @@ struct dbr_staging {
     /* Of the log, during one call. */
     struct dbr_consensus_status status;
     struct dbr_consensus_progress progress;
-    struct dbr_stage_id missed; /* the last stamp that was counted */
+    struct dbr_stage_id missed; /* the last commit record that was counted */
     struct dbr_staging_stats stats;
 };
 
@@ -130,7 +130,7 @@ struct dbr_staging_change *dbr_staging_find(const struct dbr_staging *s,
 struct dbr_staging_change *dbr_staging_add(struct dbr_staging *s,
                                            const struct dbr_staged *staged);
 void dbr_staging_remove(struct dbr_staging *s, struct dbr_staging_change *change);
-/* Whether the log has passed every place where its stamp can be. */
+/* Whether the log has passed every place where its commit record can be. */
 bool dbr_staging_is_passed(const struct dbr_staging *s,
                            const struct dbr_staging_change *change);
 /* Whether an earlier change may still have the stage of its namespace. */

@@ -17,7 +17,8 @@ enum dbr_staging_type {
     DBR_STAGING_OFFER = 1, /* `staged`; `index` is committed, or 0 after WANT */
     DBR_STAGING_PAGES, /* `data` has those from the number `from` on, and below `next` */
     DBR_STAGING_GONE,  /* it does not have them */
-    DBR_STAGING_END,   /* from their leader: no entry behind `index` is their stamp */
+    /* from their leader: no entry behind `index` is their commit record */
+    DBR_STAGING_END,
     /* To that member. */
     DBR_STAGING_WANT,  /* asks for OFFER */
     DBR_STAGING_FETCH, /* asks for pages, until `limit` of them are sent in all */

@@ -1,4 +1,4 @@
-/* The leader offers a change, and decides when its stamp is proposed. */
+/* The leader offers a change, and decides when its commit record is proposed. */
 #include "base/alloc.h"
 #include "base/failpoint.h"
 #include "staging/internal.h"
@@ -162,7 +162,7 @@ void dbr_offers_flush(struct dbr_staging *s)
             continue;
         }
         if (!dbr_staging_is_own(s, change->staged.id) ||
-            change->state != DBR_STAGING_SEALED) {
+            change->state != DBR_STAGING_PREPARED) {
             offer->outcome = DBR_OFFER_FAILED;
         } else if (n_open < DBR_STAGING_OFFERS) {
             go_on(s, change);

@@ -1,5 +1,5 @@
 /* The life of a change at a member: it waits for its base, is fetched from the leader and
- * sealed, and stays until the log has passed it. */
+ * prepared, and stays until the log has passed it. */
 #include <string.h>
 
 #include "base/failpoint.h"
@@ -34,7 +34,7 @@ static void want(struct dbr_staging *s, struct dbr_staging_change *change)
 static void give_up(struct dbr_staging *s, struct dbr_staging_change *change, int status)
 {
     bool has_begun =
-        change->state == DBR_STAGING_FETCHING || change->state == DBR_STAGING_SEALING;
+        change->state == DBR_STAGING_FETCHING || change->state == DBR_STAGING_PREPARING;
     change->state = has_begun ? DBR_STAGING_CLEARING : DBR_STAGING_IDLE;
     change->status = status;
     change->retry_at = dbr_staging_after(s, s->now, DBR_STAGING_RETRY);
@@ -92,10 +92,10 @@ static void begin(struct dbr_staging *s, struct dbr_staging_change *change)
     }
 }
 
-static void sealed(struct dbr_staging_change *change)
+static void prepared(struct dbr_staging_change *change)
 {
     DBR_FAILPOINT("staging.receiver.sealed");
-    change->state = DBR_STAGING_SEALED;
+    change->state = DBR_STAGING_PREPARED;
     change->status = 0;
     change->repeat_at = 0;
 }
@@ -187,7 +187,7 @@ static void take_pages(struct dbr_staging *s, struct dbr_staging_change *change,
 
 static enum dbr_staging_type word_of(const struct dbr_staging_change *change)
 {
-    if (change->state == DBR_STAGING_SEALED) {
+    if (change->state == DBR_STAGING_PREPARED) {
         return DBR_STAGING_HAVE;
     }
     if (change->state == DBR_STAGING_ASKING) {
@@ -220,8 +220,8 @@ static void make_way(struct dbr_staging *s, struct dbr_staging_change *change)
     if (state == DBR_STAGING_BEGINNING) {
         change->is_doubted = change->is_doubted || s->progress.is_restoring;
     } else if (s->progress.is_restoring &&
-               (state == DBR_STAGING_FETCHING || state == DBR_STAGING_SEALING ||
-                state == DBR_STAGING_SEALED)) {
+               (state == DBR_STAGING_FETCHING || state == DBR_STAGING_PREPARING ||
+                state == DBR_STAGING_PREPARED)) {
         give_up(s, change, 0);
     } else if (state == DBR_STAGING_FETCHING &&
                dbr_staging_is_due(
@@ -239,7 +239,7 @@ static void step(struct dbr_staging *s, struct dbr_staging_change *change)
     }
     make_way(s, change);
     if (change->state == DBR_STAGING_FETCHING && change->fetch.next == 0) {
-        change->state = DBR_STAGING_SEALING;
+        change->state = DBR_STAGING_PREPARING;
     }
     if (!change->is_over && leader_of(s) != 0) {
         tell_leader(s, change);
@@ -249,8 +249,8 @@ static void step(struct dbr_staging *s, struct dbr_staging_change *change)
     }
     if (change->state == DBR_STAGING_WAITING) {
         begin(s, change);
-    } else if (change->state == DBR_STAGING_SEALING) {
-        (void)give_bulk(s, change, DBR_BULK_SEAL_STAGED, dbr_bytes(NULL, 0));
+    } else if (change->state == DBR_STAGING_PREPARING) {
+        (void)give_bulk(s, change, DBR_BULK_PREPARE_STAGED, dbr_bytes(NULL, 0));
     } else if (change->state == DBR_STAGING_CLEARING && change->staged.ns[0] == '\0') {
         dbr_staging_remove(s, change);
     } else if (change->state == DBR_STAGING_CLEARING) {
@@ -370,7 +370,7 @@ static bool adopt(struct dbr_staging *s, const struct dbr_apply_job *job)
     }
     struct dbr_staging_change *found = dbr_staging_add(s, &job->staged);
     if (found != NULL) {
-        found->state = DBR_STAGING_SEALED;
+        found->state = DBR_STAGING_PREPARED;
     }
     return found != NULL;
 }
@@ -384,7 +384,7 @@ static void begun(struct dbr_staging *s, struct dbr_staging_change *change,
     } else if (job->status != 0) {
         fail(s, change, job->status, job->detail.text);
     } else if (job->is_staged) {
-        sealed(change);
+        prepared(change);
     } else {
         change->state = DBR_STAGING_FETCHING;
         change->fetch = (struct dbr_staging_fetch){.next = 1};
@@ -450,6 +450,6 @@ void dbr_stage_receiver_bulk_done(struct dbr_staging *s, const struct dbr_bulk_j
                                 s->now);
     } else if (job->done) {
         s->stats.received++;
-        sealed(change);
+        prepared(change);
     }
 }

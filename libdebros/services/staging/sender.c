@@ -1,6 +1,6 @@
-/* Any member sends the pages that it has sealed. It reads them in order, one message at a
- * time, as far as the receiver allows. So the bulk thread has one read for each transfer,
- * and a connection has at most the receiver's window. */
+/* Any member sends the pages that it has prepared. It reads them in order, one message at
+ * a time, as far as the receiver allows. So the bulk thread has one read for each
+ * transfer, and a connection has at most the receiver's window. */
 #include "base/alloc.h"
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
@@ -14,14 +14,14 @@ static void forget(struct dbr_staging_cursor *cursor)
     dbr_free(cursor);
 }
 
-/* NULL: the store does not have it sealed. Else it may have, and a read shows it. */
-static const struct dbr_staged *find_sealed(const struct dbr_staging *s,
-                                            struct dbr_stage_id id)
+/* NULL: the store does not have it prepared. Else it may have, and a read shows it. */
+static const struct dbr_staged *find_prepared(const struct dbr_staging *s,
+                                              struct dbr_stage_id id)
 {
     const struct dbr_staging_change *change = dbr_staging_find(s, id);
     bool may_have = change != NULL && change->staged.ns[0] != '\0' &&
                     change->state != DBR_STAGING_FETCHING &&
-                    change->state != DBR_STAGING_SEALING &&
+                    change->state != DBR_STAGING_PREPARING &&
                     change->state != DBR_STAGING_CLEARING;
     return may_have ? &change->staged : NULL;
 }
@@ -64,7 +64,7 @@ static void fetch(struct dbr_staging *s, uint64_t from,
 void dbr_stage_sender_recv(struct dbr_staging *s, uint64_t from,
                            const struct dbr_staging_message *m)
 {
-    const struct dbr_staged *staged = find_sealed(s, m->staged.id);
+    const struct dbr_staged *staged = find_prepared(s, m->staged.id);
     if (staged == NULL) {
         dbr_staging_say(s, from, DBR_STAGING_GONE, m->staged.id);
     } else if (m->type == DBR_STAGING_FETCH) {
@@ -102,7 +102,7 @@ void dbr_stage_sender_flush(struct dbr_staging *s)
     DBR_LIST_FOREACH(item, tmp, &s->cursors)
     {
         struct dbr_staging_cursor *cursor = CURSOR_OF(item);
-        const struct dbr_staged *staged = find_sealed(s, cursor->id);
+        const struct dbr_staged *staged = find_prepared(s, cursor->id);
         if (staged == NULL) {
             forget(cursor); /* the next FETCH gets GONE */
         } else if (cursor->reading == 0) {

@@ -34,7 +34,7 @@ int dbr_staging_create(struct dbr_staging **out, const struct dbr_staging_config
             dbr_staging_destroy(s);
             return DEBROS_ENOMEM;
         }
-        change->state = DBR_STAGING_SEALED;
+        change->state = DBR_STAGING_PREPARED;
     }
     *out = s;
     return 0;
@@ -61,7 +61,7 @@ void dbr_staging_destroy(struct dbr_staging *s)
 bool dbr_staging_has(const struct dbr_staging *s, struct dbr_stage_id id)
 {
     const struct dbr_staging_change *change = dbr_staging_find(s, id);
-    return change != NULL && change->state == DBR_STAGING_SEALED;
+    return change != NULL && change->state == DBR_STAGING_PREPARED;
 }
 
 bool dbr_staging_is_idle(const struct dbr_staging *s)
@@ -96,7 +96,7 @@ int dbr_staging_offer(struct dbr_staging *s, const struct dbr_staged *staged,
     }
     offer->run_ms = run_ms;
     change->offer = offer;
-    change->state = DBR_STAGING_SEALED;
+    change->state = DBR_STAGING_PREPARED;
     change->committed = dbr_staging_is_own(s, staged->id) ? s->status.commit_index : 0;
     s->stats.offered++;
     return 0;

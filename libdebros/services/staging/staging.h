@@ -5,15 +5,15 @@
  * 2. A follower applies the log as far as the leader had committed it. Then it fetches
  *    the pages, makes them durable, and says HAVE.
  * 3. When a majority of the voters has them, the leader waits for the other servers, at
- *    most as long again. Then it proposes the stamp.
+ *    most as long again. Then it proposes the commit record.
  *
  * Step 3 only keeps the log moving. Safety rests on two other rules:
  *
- * - A follower accepts a stamp only if it has the pages (consensus/stop.h). If not, it
- *   fetches them from whoever leads now, or gets a snapshot.
+ * - A follower accepts a commit record only if it has the pages (consensus/stop.h). If
+ *   not, it fetches them from whoever leads now, or gets a snapshot.
  * - A member drops durable pages only when it has applied the log past every place where
- *   their stamp can be. Three things tell it so: an entry of a later term, END of their
- *   leader, or a later change of the same namespace.
+ *   their commit record can be. Three things tell it so: an entry of a later term, END of
+ *   their leader, or a later change of the same namespace.
  *
  * Call dbr_staging_flush() after each input, also after one of the log, and then
  * dbr_staging_poll() until it returns false. */
@@ -39,7 +39,7 @@ struct dbr_staging_config {
     const struct dbr_logger *logger; /* borrowed, may be NULL */
 };
 
-/* `found`: the sealed stages of the store; borrowed for the call. 0 or ENOMEM. */
+/* `found`: the prepared stages of the store; borrowed for the call. 0 or ENOMEM. */
 int dbr_staging_create(struct dbr_staging **out, const struct dbr_staging_config *config,
                        const struct dbr_staged_list *found, dbr_time now);
 /* Jobs that still run belong to the executor. */
@@ -57,12 +57,12 @@ bool dbr_staging_has_image(const struct dbr_staging *s);
 
 enum dbr_offer_outcome {
     DBR_OFFER_OPEN,
-    DBR_OFFER_READY,   /* propose the stamp */
+    DBR_OFFER_READY,   /* propose the commit record */
     DBR_OFFER_NO_ROOM, /* at a voter */
     DBR_OFFER_FAILED   /* it may work later */
 };
 
-/* The store has sealed `staged`, and this server is a leader that is ready in its term.
+/* The store has prepared `staged`, and this server is a leader that is ready in its term.
  * The statements have run for `run_ms`. After 0, call dbr_staging_end() in any case.
  * ENOMEM; EPROTO: another server has used its id. */
 int dbr_staging_offer(struct dbr_staging *s, const struct dbr_staged *staged,
@@ -70,7 +70,7 @@ int dbr_staging_offer(struct dbr_staging *s, const struct dbr_staged *staged,
 /* NO_ROOM: *server is that voter. `server` may be NULL. */
 enum dbr_offer_outcome dbr_staging_outcome(const struct dbr_staging *s,
                                            struct dbr_stage_id id, uint64_t *server);
-/* Its stamp is in the log of this server, or this server never proposes it. */
+/* Its commit record is in the log of this server, or this server never proposes it. */
 void dbr_staging_end(struct dbr_staging *s, struct dbr_stage_id id);
 
 /* ---- In --------------------------------------------------------------------------- */
@@ -113,7 +113,7 @@ dbr_time dbr_staging_deadline(const struct dbr_staging *s);
 struct dbr_staging_stats {
     uint64_t offered;  /* changes */
     uint64_t received; /* changes, whole */
-    uint64_t missed;   /* stamps that the log has stopped at */
+    uint64_t missed;   /* commit records that the log has stopped at */
     uint64_t sent_bytes;
     uint64_t received_bytes;
 };

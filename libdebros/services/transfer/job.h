@@ -17,13 +17,13 @@ enum dbr_bulk_job_type {
     DBR_BULK_READ_STAGED, /* `data` gets up to `len` pages from the number `offset` on, by
                               rising numbers. Then `offset` is where the next job goes on,
                               and `done` says that there are no more */
-    DBR_BULK_WRITE_STAGED, /* writes such `data`. EPROTO: it is malformed */
-    DBR_BULK_SEAL_STAGED,  /* one step; `done`: the pages are durable. EPROTO: they do not
-                              give `staged.sum` */
-    DBR_BULK_COPY,         /* copies some of the databases that the applier has frozen as
+    DBR_BULK_WRITE_STAGED,   /* writes such `data`. EPROTO: it is malformed */
+    DBR_BULK_PREPARE_STAGED, /* one step; `done`: the pages are durable. EPROTO: they
+                                do not give `staged.sum` */
+    DBR_BULK_COPY,  /* copies some of the databases that the applier has frozen as
                        `freeze` to separate files, and hashes them */
-    DBR_BULK_READ,         /* reads up to `len` bytes of a copy, from `offset` */
-    DBR_BULK_DROP,         /* deletes a copy that nobody needs any more */
+    DBR_BULK_READ,  /* reads up to `len` bytes of a copy, from `offset` */
+    DBR_BULK_DROP,  /* deletes a copy that nobody needs any more */
     DBR_BULK_STAGE, /* prepares to receive the snapshot that `data` describes: files of it
                        that are already there count, files of other snapshots are deleted.
                        With empty `data` all files are deleted */
@@ -38,7 +38,7 @@ enum dbr_bulk_job_type {
     DBR_BULK_WANT,        /* `data` is the descriptor, and then the want */
     DBR_BULK_ROOM,        /* takes the plan in `data` and `offset`, if it fits the disk */
     DBR_BULK_WRITE_PAGES, /* as WRITE */
-    DBR_BULK_SEAL,        /* as VERIFY, with the sums */
+    DBR_BULK_PREPARE,     /* as VERIFY, with the sums */
     /* Copies more of what DBR_APPLY_EXPORT has frozen. `offset` counts the bytes. */
     DBR_BULK_EXPORT,
     /* A want that names pages by their checksums (want.h), for command/damage.h. */

@@ -496,7 +496,7 @@ static void tell_progress(struct dbr_transfer *t)
 
 static void verify(struct dbr_transfer *t)
 {
-    give_job(t, t->receiver.descriptor.by_ranges ? DBR_BULK_SEAL : DBR_BULK_VERIFY, 0,
+    give_job(t, t->receiver.descriptor.by_ranges ? DBR_BULK_PREPARE : DBR_BULK_VERIFY, 0,
              dbr_bytes(NULL, 0));
 }
 
@@ -587,7 +587,7 @@ static bool is_awaited(const struct dbr_receiver *r, enum dbr_bulk_job_type type
         return type == DBR_BULK_WRITE || type == DBR_BULK_WRITE_PAGES ||
                type == DBR_BULK_ROOM;
     case DBR_RECEIVER_VERIFYING:
-        return type == DBR_BULK_VERIFY || type == DBR_BULK_SEAL;
+        return type == DBR_BULK_VERIFY || type == DBR_BULK_PREPARE;
     default:
         return false;
     }
@@ -687,7 +687,7 @@ void dbr_receiver_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
     } else if (!check_job(t, job)) {
         stage(t);
     } else if (job->status == DEBROS_EPROTO) {
-        if (job->type == DBR_BULK_VERIFY || job->type == DBR_BULK_SEAL) {
+        if (job->type == DBR_BULK_VERIFY || job->type == DBR_BULK_PREPARE) {
             damaged(t, job);
         } else {
             ended(t, DEBROS_EPROTO);

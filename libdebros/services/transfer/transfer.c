@@ -107,7 +107,7 @@ void dbr_transfer_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job, dbr
     case DBR_BULK_ROOM:
     case DBR_BULK_WRITE_PAGES:
     case DBR_BULK_WRITE_NAMED:
-    case DBR_BULK_SEAL:
+    case DBR_BULK_PREPARE:
         dbr_receiver_job_done(t, job);
         break;
     default:

@@ -29,8 +29,8 @@ static uint64_t view;
 static uint64_t n_fetched; /* pages */
 static uint64_t total;
 static uint64_t offset;
-static struct dbr_buf stamp; /* the last one */
-static bool has_accepted_stamp;
+static struct dbr_buf commit_record; /* the last one */
+static bool has_accepted_commit_record;
 
 static void open_one(struct fixture *f)
 {
@@ -48,7 +48,7 @@ static int open_both(void **state)
     open_one(&follower);
     leading_write(&leader, &follower, FILL);
     n_fetched = 0;
-    has_accepted_stamp = false;
+    has_accepted_commit_record = false;
     return 0;
 }
 
@@ -56,7 +56,7 @@ static int finish_both(void **state)
 {
     (void)state;
     dbr_buf_finish(&descriptor);
-    dbr_buf_finish(&stamp);
+    dbr_buf_finish(&commit_record);
     fixture_finish(&leader);
     fixture_finish(&follower);
     return 0;
@@ -95,7 +95,7 @@ static int begin(void)
 {
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_PREPARE);
     dbr_buf_add(&job->descriptor, descriptor.data, descriptor.len);
-    job->is_staged = has_accepted_stamp;
+    job->is_staged = has_accepted_commit_record;
     dbr_store_apply(follower.store, job);
     int err = job->status;
     dbr_apply_job_destroy(job);
@@ -122,11 +122,11 @@ static int fetch(uint64_t n_pages)
     return err;
 }
 
-static int fetch_and_seal(void)
+static int fetch_and_prepare(void)
 {
     int err = fetch(UINT64_MAX);
     for (bool is_done = false; err == 0 && !is_done; is_done = follower.bulk->done) {
-        err = work(DBR_BULK_SEAL, 0, dbr_bytes(NULL, 0));
+        err = work(DBR_BULK_PREPARE, 0, dbr_bytes(NULL, 0));
     }
     return err;
 }
@@ -134,7 +134,7 @@ static int fetch_and_seal(void)
 static int receive(void)
 {
     int err = begin();
-    return err == 0 ? fetch_and_seal() : err;
+    return err == 0 ? fetch_and_prepare() : err;
 }
 
 static int log_install(void)
@@ -212,7 +212,7 @@ static void a_view_keeps_its_pages_while_the_database_closes_and_opens(void **st
             leading_write(&leader, NULL, CHANGE_SOME);
             close_default(&leader);
         }
-        assert_int_equal(fetch_and_seal(), 0);
+        assert_int_equal(fetch_and_prepare(), 0);
         install();
         assert_int_equal(hash_of(&follower), hash);
     }
@@ -299,7 +299,7 @@ static void a_view_outlives_writes_checkpoints_and_vacuum(void **state)
     leading_write(&leader, NULL, "DELETE FROM t WHERE a > 30");
     leading_write(&leader, NULL, "VACUUM");
     checkpoint(&leader);
-    assert_int_equal(fetch_and_seal(), 0);
+    assert_int_equal(fetch_and_prepare(), 0);
     install();
     assert_int_equal(hash_of(&follower), hash);
 }
@@ -319,7 +319,7 @@ static void only_wanted_pages_take_room_at_the_sender(void **state)
     assert_in_range(sim_disk_used(leader.disk) - used, 1, N_SOME * DBR_PAGE_SIZE);
     assert_int_equal(serve(DBR_BULK_PLAN, 2, dbr_bytes(all_of_default, 3)),
                      DEBROS_ENOTFOUND);
-    assert_int_equal(fetch_and_seal(), 0);
+    assert_int_equal(fetch_and_prepare(), 0);
     install();
     assert_int_equal(hash_of(&follower), hash);
 }
@@ -388,7 +388,7 @@ static void a_whole_file_goes_on_after_a_crash_and_damage_is_found(void **state)
     dbr_descriptor_id(id, test_view(descriptor));
     dbr_snapshot_file_in_file_path(path, id, 1);
     sim_disk_data(follower.disk, path, &len)[140 * DBR_PAGE_SIZE + 9] ^= 1;
-    assert_int_equal(fetch_and_seal(), DEBROS_EAGAIN);
+    assert_int_equal(fetch_and_prepare(), DEBROS_EAGAIN);
     assert_int_equal(receive(), 0);
     assert_in_range(n_fetched, all + 9, all + 40);
     install();
@@ -555,15 +555,15 @@ static void write_staged(struct fixture *to)
     struct dbr_apply_job *job = staging_run(&leader, CHANGE_SOME);
     assert_true(job->is_staged);
     assert_int_equal(to == NULL ? 0 : staging_send(&leader, to, &job->staged), 0);
-    staging_stamp(&leader, job);
-    dbr_buf_clear(&stamp);
-    dbr_buf_add(&stamp, job->parts->data.data, job->parts->data.len);
+    staging_commit_record(&leader, job);
+    dbr_buf_clear(&commit_record);
+    dbr_buf_add(&commit_record, job->parts->data.data, job->parts->data.len);
     assert_int_equal(leading_commit(&leader, job), 0);
     dbr_apply_job_destroy(job);
 }
 
-/* The follower's log ends with the last stamp, and it starts again. */
-static void crash_with_stamp(void)
+/* The follower's log ends with the last commit record, and it starts again. */
+static void crash_with_commit_record(void)
 {
     /* The barriers below have no sums. */
     assert_int_equal(fixture_job(&follower, DBR_APPLY_CHECKPOINT, 0), 0);
@@ -573,7 +573,7 @@ static void crash_with_stamp(void)
             .type = DBR_LOG_APPEND, .index = index, .entries = &entry, .n_entries = 1};
         if (index > follower.index) {
             entry.type = DBR_ENTRY_COMMAND;
-            entry.data = test_view(stamp);
+            entry.data = test_view(commit_record);
         }
         assert_int_equal(dbr_store_write_log(follower.store, &op, NULL), 0);
     }
@@ -581,12 +581,12 @@ static void crash_with_stamp(void)
     assert_int_equal(staging_count(&follower), 1);
 }
 
-static void a_stage_without_a_stamp_makes_way(void **state)
+static void a_stage_without_a_commit_record_makes_way(void **state)
 {
     (void)state;
     write_staged(&follower);
     write_staged(NULL);
-    crash_with_stamp();
+    crash_with_commit_record();
     freeze();
     assert_int_equal(receive(), 0);
     assert_in_range(n_fetched, N_FILLED / 15, N_SYSTEM + N_SOME);
@@ -603,24 +603,24 @@ static void assert_stage_stays_until_the_install(void)
     assert_caught_up();
 }
 
-static void a_stage_stays_for_its_stamp(void **state)
+static void a_stage_stays_for_its_commit_record(void **state)
 {
     (void)state;
     write_staged(&follower);
-    crash_with_stamp();
+    crash_with_commit_record();
     assert_stage_stays_until_the_install();
 }
 
-static void a_stage_stays_for_a_stamp_that_came_after_the_start(void **state)
+static void a_stage_stays_for_a_commit_record_that_came_after_the_start(void **state)
 {
     (void)state;
     write_staged(&follower);
     fixture_crash(&follower);
-    has_accepted_stamp = true;
+    has_accepted_commit_record = true;
     assert_stage_stays_until_the_install();
 }
 
-static void the_notes_of_a_stamp_survive_the_process(void **state)
+static void the_notes_of_a_commit_record_survive_the_process(void **state)
 {
     (void)state;
     write_staged(NULL);
@@ -713,10 +713,10 @@ int main(void)
         TEST(wrong_plans_and_pages_are_refused),
         TEST(a_stage_that_another_program_has_dropped_is_repaired),
         TEST(the_stages_of_a_snapshot_stay),
-        TEST(a_stage_without_a_stamp_makes_way),
-        TEST(a_stage_stays_for_its_stamp),
-        TEST(a_stage_stays_for_a_stamp_that_came_after_the_start),
-        TEST(the_notes_of_a_stamp_survive_the_process),
+        TEST(a_stage_without_a_commit_record_makes_way),
+        TEST(a_stage_stays_for_its_commit_record),
+        TEST(a_stage_stays_for_a_commit_record_that_came_after_the_start),
+        TEST(the_notes_of_a_commit_record_survive_the_process),
         TEST(a_full_disk_ends_only_a_view_that_takes_room),
         TEST(the_power_fails_at_each_step),
     };

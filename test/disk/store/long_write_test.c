@@ -55,7 +55,7 @@ static struct dbr_apply_job *create(enum dbr_apply_job_type type,
     return job;
 }
 
-/* The statements have run in the lane, and wait for their stamp. */
+/* The statements have run in the lane, and wait for their commit record. */
 static struct dbr_apply_job *run_long(const debros_statement *list, size_t count)
 {
     struct dbr_sql_transaction t = fixture_transaction(&f, "default", list, count);

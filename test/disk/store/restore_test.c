@@ -162,7 +162,7 @@ static debros_value upload(void)
     return id;
 }
 
-/* The write has run in its lane, and waits for its stamp. */
+/* The write has run in its lane, and waits for its commit record. */
 static struct dbr_apply_job *run_long(const char *ns, debros_value id)
 {
     static struct dbr_apply_request request;

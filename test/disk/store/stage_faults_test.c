@@ -14,7 +14,7 @@ static struct fixture leader;
 static struct fixture victim;
 static struct sim_disk *base;
 static struct dbr_apply_job *small; /* the entry before, which is not durable */
-static struct dbr_apply_job *stamp;
+static struct dbr_apply_job *commit_record;
 static uint64_t base_index;
 static uint64_t before;
 static uint64_t after;
@@ -56,8 +56,8 @@ static int up(void **state)
     small = leading_run(&leader, STAGING_ROWS(4));
     assert_int_equal(leading_commit(&leader, small), 0);
     before = staging_digest(&leader);
-    stamp = staging_run_list(&leader, change, DBR_COUNT(change));
-    staging_stamp(&leader, stamp);
+    commit_record = staging_run_list(&leader, change, DBR_COUNT(change));
+    staging_commit_record(&leader, commit_record);
     return 0;
 }
 
@@ -65,7 +65,7 @@ static int down(void **state)
 {
     (void)state;
     dbr_apply_job_destroy(small);
-    dbr_apply_job_destroy(stamp);
+    dbr_apply_job_destroy(commit_record);
     sim_disk_destroy(base);
     fixture_finish(&leader);
     fixture_finish(&victim);
@@ -106,18 +106,18 @@ static void crash(void)
 }
 
 /* A job that was short of something comes again. */
-static int commit_stamp(const struct dbr_apply_job *job)
+static int commit_commit_record(const struct dbr_apply_job *job)
 {
     int err = commit_at(job, base_index + 2);
     return err == DEBROS_ENOSPC || err == DEBROS_ENOMEM ? commit_at(job, base_index + 2)
                                                         : err;
 }
 
-/* Whoever has said that it has the pages can apply the stamp, once or twice. */
+/* Whoever has said that it has the pages can apply the commit record, once or twice. */
 static void assert_can_finish(const struct dbr_apply_job *job, uint64_t *digest)
 {
     for (int i = 0; i < 2; i++) {
-        assert_int_equal(commit_stamp(job), 0);
+        assert_int_equal(commit_commit_record(job), 0);
         assert_string_equal(victim.job->differs, "");
         *digest = *digest == 0 ? staging_digest(&victim) : *digest;
         assert_true(staging_digest(&victim) == *digest);
@@ -136,31 +136,31 @@ static void checkpoint(void)
 
 static void follow(void)
 {
-    if (staging_send(&leader, &victim, &stamp->staged) != 0) {
-        (void)staging_tell(&victim, DBR_APPLY_UNSTAGE, &stamp->staged);
+    if (staging_send(&leader, &victim, &commit_record->staged) != 0) {
+        (void)staging_tell(&victim, DBR_APPLY_UNSTAGE, &commit_record->staged);
         crash();
         assert_true(staging_digest(&victim) == before);
-        (void)staging_tell(&victim, DBR_APPLY_UNSTAGE, &stamp->staged);
-        assert_int_equal(staging_send(&leader, &victim, &stamp->staged), 0);
-    } else if (commit_stamp(stamp) == 0) {
+        (void)staging_tell(&victim, DBR_APPLY_UNSTAGE, &commit_record->staged);
+        assert_int_equal(staging_send(&leader, &victim, &commit_record->staged), 0);
+    } else if (commit_commit_record(commit_record) == 0) {
         checkpoint();
     }
     crash();
-    assert_can_finish(stamp, &after);
+    assert_can_finish(commit_record, &after);
 }
 
 static void lead(void)
 {
     uint64_t digest = 0;
     struct dbr_apply_job *job = staging_run_list(&victim, change, DBR_COUNT(change));
-    bool has_stamp = job->status == 0 &&
-                     staging_apply(&victim, job, DBR_APPLY_EXECUTE) == 0 &&
-                     job->is_staged;
-    if (has_stamp && commit_stamp(job) == 0) {
+    bool has_commit_record = job->status == 0 &&
+                             staging_apply(&victim, job, DBR_APPLY_EXECUTE) == 0 &&
+                             job->is_staged;
+    if (has_commit_record && commit_commit_record(job) == 0) {
         checkpoint();
     }
     crash();
-    if (has_stamp) {
+    if (has_commit_record) {
         assert_can_finish(job, &digest);
     } else {
         assert_true(staging_digest(&victim) == before);
@@ -194,8 +194,8 @@ static void a_follower_keeps_its_word(void **state)
     (void)state;
     begin(POWER, UINT64_MAX);
     uint64_t n_ops = sim_disk_ops(victim.disk);
-    assert_int_equal(staging_send(&leader, &victim, &stamp->staged), 0);
-    assert_int_equal(commit_stamp(stamp), 0);
+    assert_int_equal(staging_send(&leader, &victim, &commit_record->staged), 0);
+    assert_int_equal(commit_commit_record(commit_record), 0);
     after = staging_digest(&victim);
     checkpoint();
     try_all(follow, sim_disk_ops(victim.disk) - n_ops);
@@ -207,8 +207,8 @@ static void a_leader_has_all_or_nothing(void **state)
     begin(POWER, UINT64_MAX);
     uint64_t n_ops = sim_disk_ops(victim.disk);
     struct dbr_apply_job *job = staging_run_list(&victim, change, DBR_COUNT(change));
-    staging_stamp(&victim, job);
-    assert_int_equal(commit_stamp(job), 0);
+    staging_commit_record(&victim, job);
+    assert_int_equal(commit_commit_record(job), 0);
     dbr_apply_job_destroy(job);
     checkpoint();
     try_all(lead, sim_disk_ops(victim.disk) - n_ops);

@@ -74,7 +74,7 @@ static void assert_equal_files(void)
     fixture_reopen(&follower);
 }
 
-static void the_stamp_of_a_wrong_leader_destroys_no_right_copy(void **state)
+static void the_commit_record_of_a_wrong_leader_destroys_no_right_copy(void **state)
 {
     (void)state;
     char path[DBR_PATH_MAX];
@@ -83,7 +83,7 @@ static void the_stamp_of_a_wrong_leader_destroys_no_right_copy(void **state)
     leader.index = follower.index;
     struct dbr_apply_job *job = staging_run(&leader, STAGING_ROWS(30));
     assert_int_equal(staging_send(&leader, &follower, &job->staged), DEBROS_ESTATE);
-    staging_stamp(&leader, job);
+    staging_commit_record(&leader, job);
     assert_int_equal(leading_commit(&follower, job), 0);
     dbr_apply_job_destroy(job);
     fixture_crash(&follower);
@@ -102,13 +102,13 @@ static void commit_both(struct dbr_apply_job *job)
     dbr_apply_job_destroy(job);
 }
 
-/* Both have the pages, and the leader has made the stamp. */
+/* Both have the pages, and the leader has made the commit record. */
 static struct dbr_apply_job *prepare(struct dbr_apply_job *job)
 {
     assert_string_equal(job->detail.text, "");
     assert_true(job->is_staged);
     assert_int_equal(staging_send(&leader, &follower, &job->staged), 0);
-    staging_stamp(&leader, job);
+    staging_commit_record(&leader, job);
     return job;
 }
 
@@ -117,7 +117,7 @@ static void write_staged(const char *sql)
     commit_both(prepare(staging_run(&leader, sql)));
 }
 
-static void readers_see_a_change_only_after_its_stamp(void **state)
+static void readers_see_a_change_only_after_its_commit_record(void **state)
 {
     static const debros_statement list[] = {
         {.sql = STAGING_UPDATE}, {.sql = STAGING_ROWS(60)}, {.sql = STAGING_UPDATE}};
@@ -248,7 +248,7 @@ static size_t count_deletions(const struct fixture *f)
     return n;
 }
 
-/* The keys make this stamp so large that it takes several entries. */
+/* The keys make this commit record so large that it takes several entries. */
 static void watches_hear_of_the_keys_of_a_staged_change(void **state)
 {
     uint8_t key[200] = {0};
@@ -295,7 +295,7 @@ static void a_large_write_leaves_the_short_lane(void **state)
     }
 }
 
-static void a_change_without_a_stamp_leaves_nothing(void **state)
+static void a_change_without_a_commit_record_leaves_nothing(void **state)
 {
     static const debros_statement fails[] = {{.sql = STAGING_UPDATE},
                                              {.sql = STAGING_ROWS(100)},
@@ -437,12 +437,14 @@ static void a_start_reads_the_change_and_not_the_database(void **state)
         assert_int_equal(leading_commit(&leader, job), 0);
         if (is_committed) {
             assert_int_equal(leading_commit(&follower, job), 0);
-            struct dbr_log_entry stamp = {
+            struct dbr_log_entry commit_record = {
                 .term = 1,
                 .type = DBR_ENTRY_COMMAND,
                 .data = dbr_bytes(job->parts->data.data, job->parts->data.len)};
-            struct dbr_log_op op = {
-                .type = DBR_LOG_APPEND, .index = 1, .entries = &stamp, .n_entries = 1};
+            struct dbr_log_op op = {.type = DBR_LOG_APPEND,
+                                    .index = 1,
+                                    .entries = &commit_record,
+                                    .n_entries = 1};
             assert_int_equal(dbr_store_write_log(follower.store, &op, &follower.detail),
                              0);
             follower.index--;
@@ -557,7 +559,7 @@ static void an_image_repairs_a_replica_that_has_lost_the_pages(void **state)
     assert_int_equal(job->staged.n_staged, job->staged.n_pages);
     assert_true(sim_disk_used(leader.disk) + sim_disk_used(follower.disk) <
                 used + (uint64_t)35 * 4096);
-    /* The follower gets the stamp and the next entry in one job. */
+    /* The follower gets the commit record and the next entry in one job. */
     assert_int_equal(leading_commit(&leader, job), 0);
     struct dbr_apply_job *next = leading_run(&leader, STAGING_ROWS(1));
     assert_int_equal(leading_commit(&leader, next), 0);
@@ -615,7 +617,7 @@ static void the_only_server_goes_on_without_a_lost_change(void **state)
                        : leading_run(&follower, STAGING_ROWS(2));
     if (is_staged) {
         assert_true(log[2]->staged.is_image);
-        staging_stamp(&follower, log[2]);
+        staging_commit_record(&follower, log[2]);
     }
     assert_false(log[2]->has_more);
     assert_int_equal(leading_commit(&follower, log[2]), 0);
@@ -817,7 +819,7 @@ static void a_reader_never_sees_a_part_of_a_change(void **state)
 int main(void)
 {
     struct CMUnitTest tests[] = {
-        BOTH_WAYS(readers_see_a_change_only_after_its_stamp),
+        BOTH_WAYS(readers_see_a_change_only_after_its_commit_record),
         BOTH_WAYS(changes_of_all_kinds_follow_each_other),
         cmocka_unit_test_setup_teardown(old_frames_do_not_hide_new_pages, up, down),
         ONCE(a_savepoint_goes_back_to_the_pages_below),
@@ -826,7 +828,7 @@ int main(void)
         ONCE(the_applier_writes_little_also_if_the_disk_is_tight),
         ONCE(watches_hear_of_the_keys_of_a_staged_change),
         ONCE(a_large_write_leaves_the_short_lane),
-        ONCE(a_change_without_a_stamp_leaves_nothing),
+        ONCE(a_change_without_a_commit_record_leaves_nothing),
         ONCE(the_checkpoint_thread_cuts_a_dropped_stage_in_steps),
         ONCE(a_late_cut_harms_no_later_change),
         ONCE(a_committed_entry_gets_the_room_of_a_dropped_stage),
@@ -843,7 +845,7 @@ int main(void)
         ONCE(a_follower_refuses_what_does_not_fit),
         BOTH_WAYS(an_open_transaction_keeps_its_stage_between_lanes),
         ONCE(a_move_from_before_does_not_harm_the_pages),
-        ONCE(the_stamp_of_a_wrong_leader_destroys_no_right_copy),
+        ONCE(the_commit_record_of_a_wrong_leader_destroys_no_right_copy),
         ONCE(a_reader_never_sees_a_part_of_a_change),
     };
 #ifdef __SANITIZE_THREAD__

@@ -138,7 +138,7 @@ static inline int staging_bulk(struct fixture *f, struct dbr_bulk_job *job,
     return job->status;
 }
 
-/* `to` fetches and seals the stage. The first error. */
+/* `to` fetches and prepares the stage. The first error. */
 static inline int staging_send(struct fixture *from, struct fixture *to,
                                const struct dbr_staged *staged)
 {
@@ -159,13 +159,13 @@ static inline int staging_send(struct fixture *from, struct fixture *to,
     }
     for (int i = 0; err == 0 && !job.done; i++) {
         assert_true(i < STAGING_STEPS);
-        err = staging_bulk(to, &job, DBR_BULK_SEAL_STAGED);
+        err = staging_bulk(to, &job, DBR_BULK_PREPARE_STAGED);
     }
     dbr_buf_finish(&job.data);
     return err;
 }
 
-static inline void staging_stamp(struct fixture *f, struct dbr_apply_job *job)
+static inline void staging_commit_record(struct fixture *f, struct dbr_apply_job *job)
 {
     assert_int_equal(staging_apply(f, job, DBR_APPLY_EXECUTE), 0);
     assert_true(job->is_staged);

@@ -59,11 +59,11 @@ static void append(struct dbr_apply_job *job)
     dbr_apply_job_destroy(job);
 }
 
-static struct dbr_apply_job *seal(void)
+static struct dbr_apply_job *prepare(void)
 {
     struct dbr_apply_job *job = staging_run(&leader, STAGING_ROWS(30));
     assert_int_equal(staging_send(&leader, &f, &job->staged), 0);
-    staging_stamp(&leader, job);
+    staging_commit_record(&leader, job);
     return job;
 }
 
@@ -71,7 +71,7 @@ static void lose_pages(void)
 {
     struct look look;
     char answer[64];
-    append(seal());
+    append(prepare());
     fixture_close(&f);
     look_open(&look, f.disk, STAGING_DB);
     (void)look_ask(&look, COUNT, answer);
@@ -140,7 +140,7 @@ static void assert_recovers(const char *rows)
     sim_disk_destroy(before);
 }
 
-static void a_lost_stamp_is_left_out(void **state)
+static void a_lost_commit_record_is_left_out(void **state)
 {
     (void)state;
     lose_pages();
@@ -149,29 +149,29 @@ static void a_lost_stamp_is_left_out(void **state)
     assert_string_equal(fixture_rows(&f, "default", COUNT), "21");
 }
 
-static void an_heir_leaves_it_out_too(void **state)
+static void a_successor_leaves_it_out_too(void **state)
 {
     (void)state;
-    struct dbr_replica_job job = {.number = 2, .heir.group = 2, .wall_ms = NOW_MS};
-    dbr_peer_id_from_key(&job.heir.peer, key);
+    struct dbr_replica_job job = {.number = 2, .successor.group = 2, .wall_ms = NOW_MS};
+    dbr_peer_id_from_key(&job.successor.peer, key);
     lose_pages();
     stop();
-    assert_int_equal(dbr_heir_log_write(&job, &f.config), 0);
+    assert_int_equal(dbr_successor_log_write(&job, &f.config), 0);
     fixture_crash(&f);
     assert_has_leapt("20");
 }
 
-static void a_sealed_stage_counts_with_its_stamp(void **state)
+static void a_prepared_stage_counts_with_its_commit_record(void **state)
 {
     (void)state;
-    append(seal());
+    append(prepare());
     assert_recovers("50");
 }
 
-static void a_sealed_stage_does_not_count_without_it(void **state)
+static void a_prepared_stage_does_not_count_without_it(void **state)
 {
     (void)state;
-    dbr_apply_job_destroy(seal());
+    dbr_apply_job_destroy(prepare());
     must_recover();
     assert_has_leapt("20");
 }
@@ -215,16 +215,16 @@ static void a_damaged_database_keeps_its_entries(void **state)
     assert_entries_are_kept();
 }
 
-static void an_heir_begins_without_a_database(void **state)
+static void a_successor_begins_without_a_database(void **state)
 {
     (void)state;
     struct dbr_fs *fs = f.config.fs;
-    struct dbr_replica_job job = {.number = 2, .heir.group = 2, .wall_ms = NOW_MS};
-    dbr_peer_id_from_key(&job.heir.peer, key);
+    struct dbr_replica_job job = {.number = 2, .successor.group = 2, .wall_ms = NOW_MS};
+    dbr_peer_id_from_key(&job.successor.peer, key);
     append(leading_run(&leader, STAGING_ROWS(1)));
     stop();
     assert_int_equal(fs->ops->rename(fs, STAGING_DB, "db/away"), 0);
-    assert_int_equal(dbr_heir_log_write(&job, &f.config), 0);
+    assert_int_equal(dbr_successor_log_write(&job, &f.config), 0);
     sim_disk_revive(f.disk);
     assert_int_equal(fs->ops->rename(fs, "db/away", STAGING_DB), 0);
     fixture_open(&f);
@@ -237,14 +237,14 @@ static void an_heir_begins_without_a_database(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_lost_stamp_is_left_out),
-        TEST(an_heir_leaves_it_out_too),
-        TEST(a_sealed_stage_counts_with_its_stamp),
-        TEST(a_sealed_stage_does_not_count_without_it),
+        TEST(a_lost_commit_record_is_left_out),
+        TEST(a_successor_leaves_it_out_too),
+        TEST(a_prepared_stage_counts_with_its_commit_record),
+        TEST(a_prepared_stage_does_not_count_without_it),
         TEST(half_a_change_is_left_out),
         TEST(a_database_that_differs_keeps_its_entries),
         TEST(a_damaged_database_keeps_its_entries),
-        TEST(an_heir_begins_without_a_database),
+        TEST(a_successor_begins_without_a_database),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

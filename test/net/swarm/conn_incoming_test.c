@@ -62,7 +62,7 @@ static void a_peer_has_so_many_streams_of_a_protocol(void **state)
         assert_int_equal(stats.streams_refused, 3);
         assert_true(pipe_logged(world, "refused: it has"));
         /* Other protocols are not affected, and a stream that ends makes room. */
-        struct raw_stream *other = raw_open(raw, "/test/node/client");
+        struct raw_stream *other = raw_open(raw, "/test/client");
         dbr_stack_reset(raw->stack, raw->streams[1].id);
         raw_run(raw);
         assert_true(other->opened);

@@ -146,8 +146,8 @@ static void an_unread_stream_is_reset_and_no_other(void **state)
         dbr_swarm_recv(swarm, raw->conn, dbr_bytes(NULL, 0), world->now); /* it lives */
     }
     assert_int_equal(stats_of(raw->node).unread, 1);
-    assert_true(raw_find(raw, "/test/node/client", 0)->reset);
-    assert_false(raw_find(raw, "/test/node/client", 1)->reset);
+    assert_true(raw_find(raw, "/test/client", 0)->reset);
+    assert_false(raw_find(raw, "/test/client", 1)->reset);
     assert_int_equal(pipe_count(raw->node, DBR_SWARM_STREAM_CLOSED), 1);
     assert_int_equal(pipe_event(raw->node, DBR_SWARM_STREAM_CLOSED, 0)->event.status,
                      DEBROS_ELIMIT);

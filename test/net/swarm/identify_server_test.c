@@ -83,7 +83,7 @@ static void a_protocol_comes_and_goes(void **state)
     dbr_swarm_offer(b->swarm, PIPE_CLIENT, false);
     pipe_connect(world, 1, 2);
     info = view_of(a, b);
-    assert_false(speaks(&info, "/test/node/client"));
+    assert_false(speaks(&info, "/test/client"));
     assert_int_equal(dbr_swarm_open(a->swarm, &stream, &b->id, PIPE_CLIENT, world->now),
                      0);
     pipe_run(world);
@@ -92,7 +92,7 @@ static void a_protocol_comes_and_goes(void **state)
     dbr_swarm_offer(b->swarm, PIPE_CLIENT, true);
     pipe_sleep(world, 1000);
     info = view_of(a, b);
-    assert_true(speaks(&info, "/test/node/client"));
+    assert_true(speaks(&info, "/test/client"));
     assert_int_equal(dbr_swarm_open(a->swarm, &stream, &b->id, PIPE_CLIENT, world->now),
                      0);
     pipe_run(world);

@@ -7,7 +7,7 @@
 
 static const struct dbr_swarm_protocol protocols[] = {
     [PIPE_ANYBODY] = {"/test/anybody", DBR_PEER_STRANGER, 1000, 4000},
-    [PIPE_CLIENT] = {"/test/node/client", DBR_PEER_CLIENT, 1000000, 1000000},
+    [PIPE_CLIENT] = {"/test/client", DBR_PEER_CLIENT, 1000000, 1000000},
     [PIPE_MEMBER] = {"/test/member", DBR_PEER_MEMBER, 1000, 4000},
 };
 

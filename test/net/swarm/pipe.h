@@ -75,7 +75,7 @@ struct pipe_world {
 /* The protocols of pipe_create(): */
 enum {
     PIPE_ANYBODY, /* "/test/anybody": for all peers, 1,000 bytes, queue 4,000 */
-    PIPE_CLIENT,  /* "/test/node/client": for clients, 1,000,000 bytes, queue 1,000,000 */
+    PIPE_CLIENT,  /* "/test/client": for clients, 1,000,000 bytes, queue 1,000,000 */
     PIPE_MEMBER   /* "/test/member": for members */
 };
 

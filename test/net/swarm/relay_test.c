@@ -136,7 +136,8 @@ static void a_full_relay_says_so(void **state)
 
 static void wrong_bytes_end_only_their_stream(void **state)
 {
-    static const char *const ids[] = {DBR_RELAY_HOP_ID, DBR_RELAY_STOP_ID, DBR_MOVE_ID};
+    static const char *const ids[] = {DBR_RELAY_HOP_ID, DBR_RELAY_STOP_ID,
+                                      DBR_MIGRATION_ID};
     static const debros_bytes wrong[] = {{(const uint8_t *)"\x02\x08\x00more", 7},
                                          {(const uint8_t *)"\x02\x08\x02", 3},
                                          {(const uint8_t *)"\x01\xff", 2},

@@ -33,13 +33,13 @@ static void what_waits_for_a_peer_is_bounded(void **state)
     assert_int_equal(dbr_swarm_send(swarm, member, dbr_bytes_str("x"), world->now), 0);
     raw->keep_window = false;
     for (size_t i = 0; i < 8; i++) { /* the peer reads on: all of it goes out */
-        struct raw_stream *theirs = raw_find(raw, "/test/node/client", i);
+        struct raw_stream *theirs = raw_find(raw, "/test/client", i);
         dbr_stack_consume(raw->stack, theirs->id, theirs->data.len);
     }
     raw_run(raw);
     assert_true(pipe_count(raw->node, DBR_SWARM_STREAM_WRITABLE) > 0);
     for (size_t i = 0; i < 8; i++) {
-        size_t len = raw_find(raw, "/test/node/client", i)->data.len;
+        size_t len = raw_find(raw, "/test/client", i)->data.len;
         assert_true(len == 0 || len == sizeof(body) + 3);
     }
     raw_destroy(raw);
@@ -56,7 +56,7 @@ static void messages_that_never_end_cost_bounded_memory(void **state)
     struct raw *raw = raw_attach(world, true);
     memcpy(part, "\xc0\x84\x3d", 3); /* one million bytes are announced */
     for (size_t i = 0; i < 16; i++) {
-        struct raw_stream *stream = raw_open(raw, "/test/node/client");
+        struct raw_stream *stream = raw_open(raw, "/test/client");
         raw_send(raw, stream, dbr_bytes(part, sizeof(part)));
         raw_run(raw);
         assert_int_equal(stream->reset, i >= 8);

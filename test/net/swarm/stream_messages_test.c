@@ -194,7 +194,7 @@ static void a_full_queue_is_busy_and_tells_when_not(void **state)
     assert_int_equal(
         dbr_swarm_open(swarm, &stream, &raw->id, PIPE_CLIENT, raw->world->now), 0);
     raw_run(raw);
-    struct raw_stream *theirs = raw_find(raw, "/test/node/client", 0);
+    struct raw_stream *theirs = raw_find(raw, "/test/client", 0);
     for (;;) {
         memset(body, (int)n, sizeof(body));
         err =

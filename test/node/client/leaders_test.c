@@ -260,7 +260,7 @@ static void tell_group(uint32_t id, dbr_time now)
     assert_int_equal(dbr_multiaddr_set_peer(&addr, &leader), 0);
     (void)snprintf(name, sizeof(name), "n%u", id);
     const struct dbr_pending p = {.transaction.ns = name};
-    const struct dbr_sql_reply reply = {.stamp = 2,
+    const struct dbr_sql_reply reply = {.route_epoch = 2,
                                         .group = id,
                                         .replicas = &leader,
                                         .n_replicas = 1,

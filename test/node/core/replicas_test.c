@@ -92,9 +92,9 @@ static void a_log_that_hangs_delays_no_other_group(void **state)
  * server that is still in the group. */
 static void a_deleted_replica_is_replaced_by_a_snapshot(void **state)
 {
-    const struct dbr_group_seat seats[] = {{10, f.world.nodes[0].id, false},
-                                           {11, f.world.nodes[1].id, false},
-                                           {13, f.world.nodes[2].id, false}};
+    const struct dbr_group_assignment assignments[] = {{10, f.world.nodes[0].id, false},
+                                                       {11, f.world.nodes[1].id, false},
+                                                       {13, f.world.nodes[2].id, false}};
     (void)state;
     groups_up(&f, 1);
     assert_true(groups_write(&f, 1, INSERT));
@@ -108,7 +108,7 @@ static void a_deleted_replica_is_replaced_by_a_snapshot(void **state)
     restart(2);
     assert_int_equal(groups_create(&f, 2, 1, 12, false), DEBROS_EEXISTS);
     assert_int_equal(groups_create(&f, 2, 1, 13, false), 0);
-    assert_true(groups_seat(&f, 1, seats, 3, 20000));
+    assert_true(groups_assignment(&f, 1, assignments, 3, 20000));
     groups_pass(&f, 300);
     assert_int_equal(groups_rows(&f, 2, 1), 101);
     assert_int_equal(dbr_group_stats(groups_at(&f, 2, 1))->snapshots_received, 1);
@@ -162,17 +162,18 @@ static void a_large_change_is_staged_and_a_snapshot_skips_it(void **state)
 
 static void a_leader_that_leaves_goes_last_and_only_for_a_successor(void **state)
 {
-    const struct dbr_group_seat seats[] = {{10, f.world.nodes[0].id, true},
-                                           {11, f.world.nodes[1].id, false}};
+    const struct dbr_group_assignment assignments[] = {{10, f.world.nodes[0].id, true},
+                                                       {11, f.world.nodes[1].id, false}};
     struct dbr_consensus_status status;
     (void)state;
     assert_int_equal(groups_create(&f, 0, 1, 10, true), 0);
-    assert_false(groups_seat(&f, 1, seats, 2, 3000)); /* 11 does not exist yet */
+    /* 11 does not exist yet */
+    assert_false(groups_assignment(&f, 1, assignments, 2, 3000));
     dbr_group_raft_status(groups_at(&f, 0, 1), &status);
     assert_true(status.ready);
     assert_int_equal(dbr_group_find(&status, 11)->role, DBR_SERVER_STANDBY);
     assert_int_equal(groups_create(&f, 1, 1, 11, false), 0);
-    assert_true(groups_seat(&f, 1, seats, 2, 10000));
+    assert_true(groups_assignment(&f, 1, assignments, 2, 10000));
     assert_int_equal(groups_leader(&f, 1), 1);
 }
 
@@ -239,22 +240,23 @@ static void a_member_that_stops_hands_over_all_its_groups(void **state)
 /* The world fails if two replicas lead one term, or a group is not woken. */
 static void power_failures_during_the_birth_and_under_load_lose_nothing(void **state)
 {
-    struct dbr_group_seat seats[3];
+    struct dbr_group_assignment assignments[3];
     struct dbr_rng rng;
     int64_t seen = 0;
     (void)state;
     dbr_rng_seed(&rng, 7);
     for (int i = 0; i < 3; i++) {
-        seats[i] = (struct dbr_group_seat){10 + (uint64_t)i, f.world.nodes[i].id, false};
+        assignments[i] =
+            (struct dbr_group_assignment){10 + (uint64_t)i, f.world.nodes[i].id, false};
         for (int n = 0; dbr_replicas_made(core_of(i)) == 0; n++) {
             assert_true(n < 100);
-            if (groups_create(&f, i, 1, seats[i].number, i == 0) != 0) {
+            if (groups_create(&f, i, 1, assignments[i].number, i == 0) != 0) {
                 groups_pass(&f, 20); /* the rest of the last attempt is being deleted */
             }
             restart(i);
         }
     }
-    assert_true(groups_seat(&f, 1, seats, 3, 20000));
+    assert_true(groups_assignment(&f, 1, assignments, 3, 20000));
     assert_true(groups_write(&f, 1, "CREATE TABLE t(x)"));
     groups_pass(&f, 300);
     for (int round = 0; round < 12; round++) {

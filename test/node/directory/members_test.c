@@ -14,10 +14,10 @@
 #include "membership/membership.h"
 #include "sample.h"
 
-#define MEMBERS 9
-#define FELLOW  5
-#define BARE    8
-#define FEED    7
+#define MEMBERS    9
+#define GROUP_PEER 5
+#define BARE       8
+#define FEED       7
 
 static struct {
     int puts;
@@ -60,7 +60,7 @@ static int up(void **state)
     assert_int_equal(create_in(f.client, "shop", DEBROS_NEW_GROUP), 0);
     assert_int_equal(shop_exec(f.client, "CREATE TABLE t(id)"), 0);
     for (int i = 0; i < MEMBERS; i++) {
-        assert_int_equal(groups_at(&f, i, 1) != NULL, i >= FELLOW && i < BARE);
+        assert_int_equal(groups_at(&f, i, 1) != NULL, i >= GROUP_PEER && i < BARE);
     }
     return 0;
 }
@@ -231,7 +231,7 @@ static void use_all_kinds(int node)
 static void every_kind_works_through_every_member(void **state)
 {
     (void)state;
-    int follower = groups_leader(&f, 1) == FELLOW ? FELLOW + 1 : FELLOW;
+    int follower = groups_leader(&f, 1) == GROUP_PEER ? GROUP_PEER + 1 : GROUP_PEER;
     const int nodes[] = {BARE, follower, 0, 3, f.client};
     for (size_t i = 0; i < (test_is_brief() ? 1 : DBR_COUNT(nodes)); i++) {
         use_all_kinds(nodes[i]);
@@ -276,7 +276,8 @@ static void a_forwarder_dials_and_lets_go(void **state)
     (void)state;
     int leader = groups_leader(&f, 1);
     wait_until_apart(BARE, leader);
-    assert_true(are_connected(FELLOW, FELLOW + 1) && are_connected(FELLOW, FELLOW + 2));
+    assert_true(are_connected(GROUP_PEER, GROUP_PEER + 1) &&
+                are_connected(GROUP_PEER, GROUP_PEER + 2));
     assert_true(are_connected(BARE, sim_leader(&f.world)));
     dbr_time began = f.world.now;
     assert_int_equal(shop_exec(BARE, INSERT), 0);
@@ -297,7 +298,7 @@ static void a_member_that_reaches_no_replica_asks_the_leader_of_group_0(void **s
     (void)state;
     struct dbr_directory *table = &core_at(BARE)->directory->table;
     groups_pass(&f, 500);
-    table->n_seats = 0;
+    table->n_assignments = 0;
     assert_int_equal(shop_exec(BARE, INSERT), 0);
 }
 
@@ -362,17 +363,17 @@ static void members_restart_while_group_0_is_lost(void **state)
 {
     (void)state;
     groups_pass(&f, 1000);
-    crash(0, FELLOW);
+    crash(0, GROUP_PEER);
     assert_int_equal(shop_exec(BARE, INSERT), 0);
-    stop(FELLOW, MEMBERS);
+    stop(GROUP_PEER, MEMBERS);
     groups_pass(&f, 15000);
-    assert_true(groups_leader(&f, 1) >= FELLOW);
+    assert_true(groups_leader(&f, 1) >= GROUP_PEER);
     assert_true(core_at(BARE)->access->is_current);
     assert_int_equal(shop_exec(BARE, INSERT), 0);
-    assert_int_equal(shop_rows(FELLOW, DEBROS_LINEARIZABLE), 2);
+    assert_int_equal(shop_rows(GROUP_PEER, DEBROS_LINEARIZABLE), 2);
     a_watch_sees_a_key(BARE);
 
-    start(0, FELLOW);
+    start(0, GROUP_PEER);
     groups_pass(&f, 15000);
     a_role_counts_at_once(BARE);
     assert_true(core_at(BARE)->membership->is_fed);
@@ -386,12 +387,12 @@ static void forget_peer_cache(int node)
     (void)fs->ops->remove(fs, DBR_PEER_CACHE_DB_FILE "-wal");
 }
 
-static void a_member_without_tables_serves_its_group_and_asks_a_fellow(void **state)
+static void a_member_without_tables_serves_its_group_and_asks_a_group_peer(void **state)
 {
     (void)state;
-    int node = groups_leader(&f, 1) == FELLOW ? FELLOW + 1 : FELLOW;
+    int node = groups_leader(&f, 1) == GROUP_PEER ? GROUP_PEER + 1 : GROUP_PEER;
     groups_pass(&f, 1000);
-    crash(0, FELLOW);
+    crash(0, GROUP_PEER);
     crash(node, node + 1);
     forget_peer_cache(node);
     start(node, node + 1);
@@ -441,16 +442,17 @@ static void set_level_of_group_0(uint32_t level)
 static void group_0_waits_for_the_programs_of_all_replicas(void **state)
 {
     (void)state;
-    dbr_swarm_set_agent(core_at(FELLOW)->swarm, "debros/0.8.0", f.world.now);
-    sim_drain(&f.world, FELLOW);
+    dbr_swarm_set_agent(core_at(GROUP_PEER)->swarm, "debros/0.8.0", f.world.now);
+    sim_drain(&f.world, GROUP_PEER);
     groups_pass(&f, 600);
     set_level_of_group_0(DBR_FEATURE_GRANT_TTL);
     groups_pass(&f, 3000);
     assert_int_equal(core_at(0)->access->feature_level, DBR_FEATURE_GRANT_TTL);
-    assert_int_equal(core_at(FELLOW + 1)->groups->commons.level_of_cluster,
+    assert_int_equal(core_at(GROUP_PEER + 1)->groups->commons.level_of_cluster,
                      DBR_FEATURE_GRANT_TTL);
-    dbr_swarm_set_agent(core_at(FELLOW)->swarm, "debros/" DEBROS_VERSION, f.world.now);
-    sim_drain(&f.world, FELLOW);
+    dbr_swarm_set_agent(core_at(GROUP_PEER)->swarm, "debros/" DEBROS_VERSION,
+                        f.world.now);
+    sim_drain(&f.world, GROUP_PEER);
     groups_pass(&f, 3000);
     assert_int_equal(core_at(0)->access->feature_level, DBR_FEATURE_KNOWN);
 }
@@ -488,7 +490,7 @@ int main(void)
             MEMBERS_TEST(a_member_that_reaches_no_replica_asks_the_leader_of_group_0)),
         MEMBERS_TEST(a_change_costs_a_member_only_its_rows),
         TEST_SOAK(MEMBERS_TEST(members_restart_while_group_0_is_lost)),
-        MEMBERS_TEST(a_member_without_tables_serves_its_group_and_asks_a_fellow),
+        MEMBERS_TEST(a_member_without_tables_serves_its_group_and_asks_a_group_peer),
         MEMBERS_TEST(the_copy_on_disk_is_not_used_while_the_leader_is_asked),
         TEST_SOAK(MEMBERS_TEST(a_program_below_the_level_of_the_cluster_gets_no_replica)),
         TEST_SOAK(MEMBERS_TEST(group_0_waits_for_the_programs_of_all_replicas))};

@@ -31,9 +31,9 @@ static int begin_move(void)
     (void)begin(moving, 100000);
     for (int ms = 0; ms < 5000; ms++) {
         const struct dbr_directory *table = sim_directory(&f.world);
-        for (size_t i = 0; table != NULL && i < table->n_seats; i++) {
-            if (table->seats[i].state == DBR_SEAT_FOUNDER) {
-                return sim_node_of(&f.world, &table->seats[i].peer);
+        for (size_t i = 0; table != NULL && i < table->n_assignments; i++) {
+            if (table->assignments[i].state == DBR_ASSIGNMENT_FOUNDER) {
+                return sim_node_of(&f.world, &table->assignments[i].peer);
             }
         }
         groups_pass(&f, 1);

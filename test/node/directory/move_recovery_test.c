@@ -64,7 +64,7 @@ static void propose(const char *names, const char *sql)
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
     if (names != NULL) {
-        (void)dbr_ns_move_plan(&commands, names, DBR_SEATS_MAX);
+        (void)dbr_ns_move_plan(&commands, names, DBR_ASSIGNMENTS_MAX);
     } else {
         dbr_commands_add(&commands, NULL, sql, NULL, 0);
     }
@@ -232,7 +232,7 @@ static void a_new_replica_gets_the_files_that_are_not_erased(void **state)
 
 /* ---- The source is lost ------------------------------------------------------------ */
 
-static void the_heir_of_the_source_erases_the_file(void **state)
+static void the_successor_of_the_source_erases_the_file(void **state)
 {
     (void)state;
     groups_pass(&f, 15000);
@@ -307,7 +307,7 @@ static void a_step_that_was_never_committed_takes_no_namespace(void **state)
 }
 
 /* As that of an earlier founder. A member deletes no folder while its group is away. */
-static void a_replica_that_has_left_can_found_the_heir(void **state)
+static void a_replica_that_has_left_can_found_the_successor(void **state)
 {
     (void)state;
     groups_pass(&f, 1000);
@@ -322,7 +322,7 @@ static void a_replica_that_has_left_can_found_the_heir(void **state)
 }
 
 /* Group 0 has the old file of "default", and a later group was ended with --empty. */
-static void a_group_without_an_heir_does_not_outrank_a_target(void **state)
+static void a_group_without_a_successor_does_not_outrank_a_target(void **state)
 {
     (void)state;
     groups_pass(&f, 1000);
@@ -342,11 +342,11 @@ int main(void)
         FILLED_TEST(the_source_takes_the_place_of_a_lost_target),
         TEST_SOAK(FILLED_TEST(a_name_that_was_erased_does_not_get_its_old_data)),
         FILLED_TEST(a_new_replica_gets_the_files_that_are_not_erased),
-        TEST_SOAK(FILLED_TEST(the_heir_of_the_source_erases_the_file)),
+        TEST_SOAK(FILLED_TEST(the_successor_of_the_source_erases_the_file)),
         FILLED_TEST(a_target_opens_that_has_not_heard_of_the_switch),
         TEST_SOAK(FILLED_TEST(it_also_opens_if_only_the_source_has_heard_of_it)),
         TEST_SOAK(FILLED_TEST(a_step_that_was_never_committed_takes_no_namespace)),
-        FILLED_TEST(a_replica_that_has_left_can_found_the_heir),
-        TEST_SOAK(FILLED_TEST(a_group_without_an_heir_does_not_outrank_a_target))};
+        FILLED_TEST(a_replica_that_has_left_can_found_the_successor),
+        TEST_SOAK(FILLED_TEST(a_group_without_a_successor_does_not_outrank_a_target))};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

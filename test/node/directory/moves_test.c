@@ -51,9 +51,9 @@ static uint32_t group_of(const char *ns)
 static int founder_node(void)
 {
     const struct dbr_directory *table = sim_directory(&f.world);
-    for (size_t i = 0; table != NULL && i < table->n_seats; i++) {
-        if (table->seats[i].state == DBR_SEAT_FOUNDER) {
-            return sim_node_of(&f.world, &table->seats[i].peer);
+    for (size_t i = 0; table != NULL && i < table->n_assignments; i++) {
+        if (table->assignments[i].state == DBR_ASSIGNMENT_FOUNDER) {
+            return sim_node_of(&f.world, &table->assignments[i].peer);
         }
     }
     return -1;

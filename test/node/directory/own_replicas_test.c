@@ -48,7 +48,7 @@ static void a_cluster_shrinks_to_one_member(void **state)
     groups_pass(&f, 10000);
     assert_int_equal(count_voters(1), 1);
     assert_int_equal(shop_exec(0, INSERT), 0);
-    assert_int_equal(directory_at(0)->n_seats, 1);
+    assert_int_equal(directory_at(0)->n_assignments, 1);
     struct dbr_peer_info info;
     assert_false(
         dbr_swarm_peer_info(f.world.nodes[0].core->swarm, &f.world.nodes[1].id, &info) &&
@@ -89,7 +89,7 @@ static void a_removed_member_has_no_rights_while_its_replica_leaves(void **state
 
     groups_pass(&f, 20000);
     assert_int_equal(count_voters(1), 3);
-    assert_int_equal(directory_at(0)->n_seats, 3);
+    assert_int_equal(directory_at(0)->n_assignments, 3);
     assert_int_equal(shop_rows(3, DEBROS_NONE), 1);
     fixture_down(&f);
 }
@@ -112,11 +112,12 @@ static void a_replica_whose_folder_is_gone_gets_a_new_number(void **state)
     assert_true(dbr_group_server(groups_at(&f, node, 1)) > number);
     assert_int_equal(count_voters(1), 3);
     assert_int_equal(shop_rows(node, DEBROS_NONE), 1);
-    assert_int_equal(directory_at(0)->n_seats, 3);
+    assert_int_equal(directory_at(0)->n_assignments, 3);
 }
 
-/* Old tables can have such a seat. The member has had no replica since its start. */
-static void a_replica_that_begins_after_the_end_of_its_seat_stops(void **state)
+/* Old tables can have such an assignment. The member has had no replica since its
+ * start. */
+static void a_replica_that_begins_after_the_end_of_its_assignment_stops(void **state)
 {
     (void)state;
     assert_int_equal(shop_up_with(4), 0);
@@ -141,19 +142,19 @@ static void delete_rows(const char *sql)
     groups_pass(&f, 5000);
 }
 
-/* First its member gets a new seat in the group, and then nobody has one. */
+/* First its member gets a new assignment in the group, and then nobody has one. */
 static void a_missing_row_deletes_no_folder(void **state)
 {
     (void)state;
     char path[DBR_PATH_MAX];
-    int node = sim_node_of(&f.world, &directory_at(0)->seats[2].peer);
+    int node = sim_node_of(&f.world, &directory_at(0)->assignments[2].peer);
     path_of(path, node);
     delete_rows("DELETE FROM replicas WHERE number = 3");
     assert_int_equal(dbr_group_server(groups_at(&f, node, 1)), 4);
     assert_true(has_path(node, path));
     path_of(path, node);
     delete_rows("DELETE FROM replicas");
-    assert_int_equal(directory_at(node)->n_seats, 0);
+    assert_int_equal(directory_at(node)->n_assignments, 0);
     assert_true(has_path(node, path));
 }
 
@@ -167,7 +168,8 @@ static void a_group_opens_while_one_voter_is_down(void **state)
     sim_start_node(&f.world, 1);
     groups_pass(&f, 5000);
     assert_int_equal(count_voters(2), 3);
-    assert_int_equal(directory_at(0)->seats[5].number, 6); /* no replica has moved */
+    /* no replica has moved */
+    assert_int_equal(directory_at(0)->assignments[5].number, 6);
 }
 
 /* The founder has a log of its own then. When it is back, it must not get the namespace.
@@ -257,7 +259,7 @@ int main(void)
         TEST_SOAK(SHOP_TEST(a_cluster_shrinks_to_one_member)),
         cmocka_unit_test(a_removed_member_has_no_rights_while_its_replica_leaves),
         SHOP_TEST(a_replica_whose_folder_is_gone_gets_a_new_number),
-        cmocka_unit_test(a_replica_that_begins_after_the_end_of_its_seat_stops),
+        cmocka_unit_test(a_replica_that_begins_after_the_end_of_its_assignment_stops),
         SHOP_TEST(a_missing_row_deletes_no_folder),
         TEST_SOAK(SHOP_TEST(a_group_opens_while_one_voter_is_down)),
         TEST_SOAK(SHOP_TEST(a_founder_that_was_replaced_never_serves)),

@@ -144,7 +144,7 @@ static void a_silent_member_is_replaced_and_deletes_its_folder_later(void **stat
     assert_int_equal(shop_exec(lost, INSERT), 0);
     groups_pass(&f, 8000);
     assert_false(has_path(lost, path));
-    assert_int_equal(directory_at(3)->n_seats, 3);
+    assert_int_equal(directory_at(3)->n_assignments, 3);
 }
 
 static void an_operator_moves_the_replica_of_the_leader(void **state)

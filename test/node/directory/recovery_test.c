@@ -63,7 +63,7 @@ static void recover(int node, uint32_t group, bool may_lose_groups)
     sim_turn_on(w, node);
 }
 
-static bool has_wish(int node)
+static bool has_request(int node)
 {
     struct dbr_fs *fs = sim_disk_fs(w->nodes[node].disk);
     return fs->ops->exists(fs, "groups/1.recover.anyway") ||
@@ -72,7 +72,8 @@ static bool has_wish(int node)
 
 /* ---- One group is lost ------------------------------------------------------------- */
 
-static void an_heir_goes_on_above_the_lost_indexes_and_without_revoked_roles(void **state)
+static void
+a_successor_goes_on_above_the_lost_indexes_and_without_revoked_roles(void **state)
 {
     (void)state;
     tenant_become(&f, "shop", "writer");
@@ -89,13 +90,13 @@ static void an_heir_goes_on_above_the_lost_indexes_and_without_revoked_roles(voi
     assert_true(insert_index(other) > last);
     assert_int_equal(shop_rows(other, DEBROS_LINEARIZABLE), 2);
     assert_int_equal(sim_group_of(w, "shop"), 2);
-    assert_false(has_wish(holders[0]));
+    assert_false(has_request(holders[0]));
     const struct dbr_access *copy = dbr_group_access(groups_at(&f, holders[0], 2));
     assert_false(dbr_access_admits(copy, &w->nodes[f.client].id));
     sim_settle(w, 60000);
 }
 
-static void a_write_that_waits_for_the_heir_happens_once(void **state)
+static void a_write_that_waits_for_the_successor_happens_once(void **state)
 {
     (void)state;
     int leader = sim_group_leader(w, 1);
@@ -127,7 +128,7 @@ static void a_group_with_a_majority_stays_as_it_is(void **state)
     recover(other, 1, true);
     groups_pass(&f, 10000);
     assert_int_equal(sim_group_of(w, "shop"), 1);
-    assert_false(has_wish(holders[0]) || has_wish(other));
+    assert_false(has_request(holders[0]) || has_request(other));
 }
 
 static void only_the_first_of_two_recoveries_counts(void **state)
@@ -148,7 +149,7 @@ static void only_the_first_of_two_recoveries_counts(void **state)
     assert_int_equal(shop_rows(holders[1], DEBROS_LINEARIZABLE), 2);
     assert_null(groups_at(&f, holders[1], 1));
     assert_int_equal(sim_folders(w, holders[1]) & folders, folders);
-    assert_false(has_wish(holders[1]) || has_wish(other));
+    assert_false(has_request(holders[1]) || has_request(other));
 }
 
 /* They are a majority, and need a while to reach group 0. */
@@ -428,7 +429,7 @@ static void a_namespace_returns_from_each_step_of_a_move(void **state)
 }
 
 /* The target has the files from before the last write, and no roles. */
-static void the_heir_of_a_target_that_never_opened_takes_no_namespace(void **state)
+static void the_successor_of_a_target_that_never_opened_takes_no_namespace(void **state)
 {
     (void)state;
     tenant_become(&f, "shop", "writer");
@@ -471,7 +472,7 @@ static void plan_move(int node, const char *names)
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
-    (void)dbr_ns_move_plan(&commands, names, DBR_SEATS_MAX);
+    (void)dbr_ns_move_plan(&commands, names, DBR_ASSIGNMENTS_MAX);
     assert_true(dbr_question_propose(w->nodes[node].core, &commands, 0, ignore, w->now));
     dbr_arena_finish(&arena);
     sim_drain(w, node);
@@ -537,16 +538,16 @@ static void partitions_return_with_their_parent(void **state)
     assert_true(parent->created != 0 && parent->partitions == 4);
 }
 
-static void the_seat_of_a_member_that_stays_away_is_replaced_late(void **state)
+static void the_assignment_of_a_member_that_stays_away_is_replaced_late(void **state)
 {
     (void)state;
     lose_group_0(0, false);
     sim_rejoin(w, 1, 0);
     groups_pass(&f, 20000);
     assert_int_equal(shop_exec(0, INSERT), 0);
-    assert_int_equal(directory_at(0)->n_seats, 3);
+    assert_int_equal(directory_at(0)->n_assignments, 3);
     groups_pass(&f, DBR_PLACEMENT_REPLACE_MS);
-    assert_int_equal(directory_at(0)->n_seats, 2);
+    assert_int_equal(directory_at(0)->n_assignments, 2);
 }
 
 static int proposal_status = DEBROS_ETIMEDOUT;
@@ -558,7 +559,7 @@ static void keep_status(struct dbr_core *core, const struct dbr_operation *op,
     ignore(core, op, reply, now);
 }
 
-static void a_new_founder_leaves_a_lost_seat_as_it_is(void **state)
+static void a_new_founder_leaves_a_lost_assignment_as_it_is(void **state)
 {
     (void)state;
     static const struct dbr_refusal has_left = {DEBROS_ECONFLICT, 0, ""};
@@ -568,8 +569,8 @@ static void a_new_founder_leaves_a_lost_seat_as_it_is(void **state)
     dbr_commands_init(&c, &arena);
     dbr_commands_add(
         &c, NULL, "INSERT INTO groups(id, state, changed) VALUES(9, 'new', 1)", NULL, 0);
-    dbr_groups_add_seat(&c, 9, &w->nodes[1].id, DBR_SEAT_LOST);
-    dbr_groups_add_seat(&c, 9, &w->nodes[0].id, DBR_SEAT_FOUNDER);
+    dbr_groups_add_assignment(&c, 9, &w->nodes[1].id, DBR_ASSIGNMENT_LOST);
+    dbr_groups_add_assignment(&c, 9, &w->nodes[0].id, DBR_ASSIGNMENT_FOUNDER);
     dbr_commands_add(&c, &has_left, "DELETE FROM replicas WHERE state = 'lost'", NULL, 0);
     assert_true(dbr_question_propose(w->nodes[0].core, &c, 0, keep_status, w->now));
     dbr_arena_finish(&arena);
@@ -617,8 +618,8 @@ static void one_folder_is_enough_if_it_has_everything(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        SEVEN_TEST(an_heir_goes_on_above_the_lost_indexes_and_without_revoked_roles),
-        TEST_SOAK(SEVEN_TEST(a_write_that_waits_for_the_heir_happens_once)),
+        SEVEN_TEST(a_successor_goes_on_above_the_lost_indexes_and_without_revoked_roles),
+        TEST_SOAK(SEVEN_TEST(a_write_that_waits_for_the_successor_happens_once)),
         TEST_SOAK(SEVEN_TEST(a_group_with_a_majority_stays_as_it_is)),
         TEST_SOAK(SEVEN_TEST(only_the_first_of_two_recoveries_counts)),
         TEST_SOAK(SEVEN_TEST(old_replicas_that_return_take_no_write)),
@@ -632,12 +633,13 @@ int main(void)
         TEST_SOAK(SHOP_TEST(a_report_gives_no_role_to_a_namespace_that_is_erased)),
         TEST_SOAK(SHOP_TEST(a_group_that_seems_new_keeps_its_folders)),
         TEST_SOAK(SHOP_TEST(a_namespace_returns_from_each_step_of_a_move)),
-        TEST_SOAK(SHOP_TEST(the_heir_of_a_target_that_never_opened_takes_no_namespace)),
+        TEST_SOAK(
+            SHOP_TEST(the_successor_of_a_target_that_never_opened_takes_no_namespace)),
         TEST_SOAK(SHOP_TEST(an_entry_that_was_never_committed_deletes_no_folder)),
         TEST_SOAK(SEVEN_TEST(a_move_ends_when_its_source_is_lost)),
-        TEST_SOAK(SHOP_TEST(a_new_founder_leaves_a_lost_seat_as_it_is)),
+        TEST_SOAK(SHOP_TEST(a_new_founder_leaves_a_lost_assignment_as_it_is)),
         TEST_SOAK(SHOP_TEST(partitions_return_with_their_parent)),
-        TEST_SOAK(SHOP_TEST(the_seat_of_a_member_that_stays_away_is_replaced_late)),
+        TEST_SOAK(SHOP_TEST(the_assignment_of_a_member_that_stays_away_is_replaced_late)),
         TEST_SOAK(cmocka_unit_test_setup_teardown(
             groups_return_to_a_group_0_that_has_no_directory, plain_up, shop_down)),
         TEST_SOAK(SHOP_TEST(one_folder_is_enough_if_it_has_everything)),

@@ -204,7 +204,7 @@ static void only_a_group_without_namespaces_ends(void **state)
     assert_int_equal(end_group(1, false), DEBROS_ECONFLICT);
     assert_int_equal(end_group(1, true), 0);
     groups_pass(&f, 3000);
-    assert_int_equal(directory_at(0)->n_seats, 0);
+    assert_int_equal(directory_at(0)->n_assignments, 0);
     assert_int_equal(shop_exec(f.client, INSERT), DEBROS_ENOTFOUND);
     assert_int_equal(create_in(0, "shop", 0), 0);
     assert_int_equal(shop_exec(f.client, "CREATE TABLE again(x)"), 0);
@@ -292,7 +292,7 @@ static void a_removal_needs_room_for_all_replicas(void **state)
 {
     (void)state;
     fixture_up(&f, 4);
-    for (char name[] = "a"; name[0] <= 'a' + DBR_SEATS_MAX; name[0]++) {
+    for (char name[] = "a"; name[0] <= 'a' + DBR_ASSIGNMENTS_MAX; name[0]++) {
         assert_int_equal(create_in(0, name, DEBROS_NEW_GROUP), 0);
     }
     restart_as(2, "debros/0.9.5"); /* it has no reserve */

@@ -126,7 +126,7 @@ static void leave_eighths(int node, uint64_t eighths)
 static void a_leader_with_a_nearly_full_disk_hands_over_each_group(void **state)
 {
     (void)state;
-    struct dbr_group_seat seats[3];
+    struct dbr_group_assignment assignments[3];
     begin();
     groups_up(&f, 1);
     assert_int_equal(groups_leader(&f, 1), leader);
@@ -138,13 +138,13 @@ static void a_leader_with_a_nearly_full_disk_hands_over_each_group(void **state)
     /* It stays so, although this replica should lead. */
     uint64_t terms = term_of(0) + term_of(1);
     for (int i = 0; i < 3; i++) {
-        seats[i] = (struct dbr_group_seat){.number = 10 + (uint64_t)i,
-                                           .peer = f.world.nodes[i].id,
-                                           .should_lead = i == leader};
+        assignments[i] = (struct dbr_group_assignment){.number = 10 + (uint64_t)i,
+                                                       .peer = f.world.nodes[i].id,
+                                                       .should_lead = i == leader};
     }
     int next = groups_leader(&f, 1);
     for (int i = 0; i < 40; i++) {
-        dbr_group_fill_seats(groups_at(&f, next, 1), seats, 3, f.world.now);
+        dbr_group_fill_assignments(groups_at(&f, next, 1), assignments, 3, f.world.now);
         sim_drain(&f.world, next);
         groups_pass(&f, 500);
     }

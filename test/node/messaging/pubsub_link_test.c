@@ -349,23 +349,23 @@ static void the_oldest_leaf_replaces_a_removed_hub(void **state)
     (void)state;
     char id[DBR_PEER_ID_TEXT_SIZE];
     int hub = by_age(1);
-    int heir = by_age(HUBS);
+    int successor = by_age(HUBS);
     int leaf = by_age(HUBS + 1);
-    assert_int_equal(subscribe(heir, 1, "default", "t"), 0);
+    assert_int_equal(subscribe(successor, 1, "default", "t"), 0);
     assert_int_equal(subscribe(leaf, 1, "default", "t"), 0);
     sim_crash_node(&f.world, hub, false);
-    publish(heir, "default", "t", "1");
+    publish(successor, "default", "t", "1");
     run(5000);
     dbr_peer_id_text(&f.world.nodes[hub].id, id);
     assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_REMOVE, id), 0);
-    publish(heir, "default", "t", "2");
+    publish(successor, "default", "t", "2");
     publish(leaf, "default", "t", "3");
     run(10000);
-    assert_false(link_of(heir)->is_leaf);
-    publish(heir, "default", "t", "4");
+    assert_false(link_of(successor)->is_leaf);
+    publish(successor, "default", "t", "4");
     run(1000);
     for (char text[] = "1"; text[0] <= '4'; text[0]++) {
-        assert_got_once(heir, text);
+        assert_got_once(successor, text);
         assert_got_once(leaf, text);
     }
     assert_int_equal(got.gaps, 0);

@@ -1,4 +1,7 @@
-"""A leader that cannot stop a write hands over. test/services/sql/deaths_test.c has the rules."""
+"""A leader that cannot stop a write hands over.
+
+test/services/sql/deaths_test.c has the rules.
+"""
 
 from nodes import NodesCase, main
 

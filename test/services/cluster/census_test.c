@@ -30,7 +30,7 @@ static int up(void **state)
     for (int i = A; i <= F; i++) {
         members[i] = (debros_survey_member){.id = ids[i], .name = "", .state = "silent"};
         if (i != F) {
-            dbr_census_add_seat(&census, 2, voter(i));
+            dbr_census_add_assignment(&census, 2, voter(i));
         }
     }
     return 0;
@@ -63,24 +63,24 @@ static void report(int member, uint64_t id, uint64_t term, uint64_t index, int l
     dbr_census_add_report(&census, &(debros_survey){.groups = group, .n_groups = 1});
 }
 
-static int guard(int member, struct dbr_heir_source source)
+static int guard(int member, struct dbr_successor_source source)
 {
     debros_detail why;
     source.group = 2;
     source.member = ids[member];
     assert_int_equal(dbr_census_complete(&census, &arena), 0);
-    return dbr_heir_guard(&census.survey, &source, &why);
+    return dbr_successor_guard(&census.survey, &source, &why);
 }
 
-static const struct dbr_heir_source own = {0};
-static const struct dbr_heir_source empty = {.is_empty = true};
+static const struct dbr_successor_source own = {0};
+static const struct dbr_successor_source empty = {.is_empty = true};
 
 static void the_term_counts_before_the_index(void **state)
 {
     (void)state;
     report(A, 2, 3, 90, E);
-    assert_int_equal(guard(B, (struct dbr_heir_source){.term = 3, .index = 90}), 0);
-    assert_int_equal(guard(B, (struct dbr_heir_source){.term = 3, .index = 89}),
+    assert_int_equal(guard(B, (struct dbr_successor_source){.term = 3, .index = 90}), 0);
+    assert_int_equal(guard(B, (struct dbr_successor_source){.term = 3, .index = 89}),
                      DEBROS_ECONFLICT);
     report(B, 2, 4, 80, E);
     assert_int_equal(guard(A, own), DEBROS_ECONFLICT);
@@ -96,7 +96,8 @@ static void the_best_log_says_what_a_majority_is(void **state)
     report(E, 2, 3, 10, E);
     assert_int_equal(guard(B, own), 0);
     assert_int_equal(census.survey.groups->voters, 3);
-    assert_int_equal(guard(A, (struct dbr_heir_source){.term = 9}), DEBROS_ECONFLICT);
+    assert_int_equal(guard(A, (struct dbr_successor_source){.term = 9}),
+                     DEBROS_ECONFLICT);
     members[A].state = "answers"; /* and has lost its folder */
     assert_int_equal(guard(B, own), 0);
     report(C, 2, 3, 10, E);
@@ -115,20 +116,21 @@ static void a_member_that_does_not_tell_may_have_more(void **state)
     assert_int_equal(guard(A, own), DEBROS_ECONFLICT);
 }
 
-static void the_folder_of_a_lost_group_counts_for_its_heir(void **state)
+static void the_folder_of_a_lost_group_counts_for_its_successor(void **state)
 {
     const debros_value cells[] = {{.type = DEBROS_INTEGER, .as.integer = 1},
                                   {.type = DEBROS_INTEGER, .as.integer = 2}};
-    const struct dbr_heir_source folder = {.replica = F + 1, .term = 7, .index = 99};
+    const struct dbr_successor_source folder = {.replica = F + 1, .term = 7, .index = 99};
     (void)state;
     report(F, 1, 7, 99, B);
     assert_true(dbr_census_has_unlisted(&census));
-    dbr_census_add_heirs(&census,
-                         &(debros_result){.cells = cells, .n_columns = 2, .n_rows = 1});
+    dbr_census_add_successors(
+        &census, &(debros_result){.cells = cells, .n_columns = 2, .n_rows = 1});
     assert_false(dbr_census_has_unlisted(&census));
     assert_int_equal(guard(A, empty), DEBROS_ECONFLICT);
     assert_int_equal(guard(F, folder), 0);
-    assert_int_equal(guard(A, (struct dbr_heir_source){.replica = 9}), DEBROS_ECONFLICT);
+    assert_int_equal(guard(A, (struct dbr_successor_source){.replica = 9}),
+                     DEBROS_ECONFLICT);
     report(A, 2, 1, 5, E);
     assert_int_equal(guard(F, folder), DEBROS_ECONFLICT);
     assert_int_equal(guard(A, own), 0);
@@ -157,7 +159,7 @@ int main(void)
         CENSUS_TEST(the_term_counts_before_the_index),
         CENSUS_TEST(the_best_log_says_what_a_majority_is),
         CENSUS_TEST(a_member_that_does_not_tell_may_have_more),
-        CENSUS_TEST(the_folder_of_a_lost_group_counts_for_its_heir),
+        CENSUS_TEST(the_folder_of_a_lost_group_counts_for_its_successor),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -40,7 +40,7 @@ static void a_clock_that_is_behind_skips_a_million_of_what_is_known(void **state
     assert_above(dbr_leap_index(0, high, 0), high + 1000000);
 }
 
-static void an_heir_of_0_9_keeps_its_high_lock_numbers(void **state)
+static void a_successor_of_0_9_keeps_its_high_lock_numbers(void **state)
 {
     (void)state;
     uint64_t last = (uint64_t)NOW_MS / 1000 << 20;
@@ -70,7 +70,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(numbers_rise_with_the_years_and_fit_into_signed_integers),
         cmocka_unit_test(a_clock_that_is_behind_skips_a_million_of_what_is_known),
-        cmocka_unit_test(an_heir_of_0_9_keeps_its_high_lock_numbers),
+        cmocka_unit_test(a_successor_of_0_9_keeps_its_high_lock_numbers),
         cmocka_unit_test(one_leap_catches_up_with_group_0_on_each_scale),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

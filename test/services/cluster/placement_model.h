@@ -1,5 +1,5 @@
-/* A cluster in memory for placement.h. Its groups follow their seats when a test says
- * so. */
+/* A cluster in memory for placement.h. Its groups follow their assignments when a test
+ * says so. */
 #ifndef DBR_TEST_CLUSTER_PLACEMENT_MODEL_H
 #define DBR_TEST_CLUSTER_PLACEMENT_MODEL_H
 
@@ -7,19 +7,19 @@
 #include "cluster/placement/placement.h"
 #include "zone_oracle.h"
 
-#define MODEL_MEMBERS 1024
-#define MODEL_SEATS   8192
+#define MODEL_MEMBERS     1024
+#define MODEL_ASSIGNMENTS 8192
 
 static struct model {
     struct dbr_placement placement;
     struct dbr_directory directory;
     struct dbr_directory_group groups[MODEL_MEMBERS];
-    struct dbr_seat seats[MODEL_SEATS];
+    struct dbr_assignment assignments[MODEL_ASSIGNMENTS];
     struct dbr_place places[MODEL_MEMBERS];
     size_t n_places;
     uint32_t voters;
     size_t leader_zone;
-    uint64_t last_seat;
+    uint64_t last_assignment;
     uint32_t stuck; /* this group does nothing */
     dbr_time now;
     size_t n_moves;
@@ -73,8 +73,8 @@ static inline void model_up(size_t members, bool is_auto)
 {
     dbr_placement_finish(&m.placement);
     memset(&m, 0, sizeof(m));
-    m.directory =
-        (struct dbr_directory){.groups = m.groups, .seats = m.seats, .is_auto = is_auto};
+    m.directory = (struct dbr_directory){
+        .groups = m.groups, .assignments = m.assignments, .is_auto = is_auto};
     m.voters = 3;
     m.now = 1000;
     model_join(members);
@@ -87,7 +87,7 @@ static inline int model_down(void **state)
     return 0;
 }
 
-/* A removed member runs until it has no seats. */
+/* A removed member runs until it has no assignments. */
 static inline bool model_is_up(const void *data, const struct dbr_peer_id *peer)
 {
     const struct dbr_place *place = model_place(model_member(peer));
@@ -105,37 +105,39 @@ static inline void model_look(void)
     assert_int_equal(dbr_placement_look(&m.placement, &view, m.now), 0);
 }
 
-static inline void model_add_seat(const struct dbr_placement_step *step, size_t i)
+static inline void model_add_assignment(const struct dbr_placement_step *step, size_t i)
 {
     const struct dbr_place *place = model_place(model_member(&step->added[i]));
     bool founds = step->type == DBR_STEP_FOUND && i == 0;
     size_t n_live = 0;
     assert_true(place != NULL && place->is_online && !place->marks.lacks_room);
-    for (size_t k = 0; k < m.directory.n_seats; k++) {
-        struct dbr_seat *seat = &m.seats[k];
-        seat->state =
-            founds && seat->group == step->group->id ? DBR_SEAT_LEFT : seat->state;
-        if (dbr_seat_is_live(seat) &&
-            model_member(&seat->peer) == model_member(&place->peer)) {
-            assert_int_not_equal(seat->group, step->group->id);
+    for (size_t k = 0; k < m.directory.n_assignments; k++) {
+        struct dbr_assignment *assignment = &m.assignments[k];
+        assignment->state = founds && assignment->group == step->group->id
+                                ? DBR_ASSIGNMENT_LEFT
+                                : assignment->state;
+        if (dbr_assignment_is_live(assignment) &&
+            model_member(&assignment->peer) == model_member(&place->peer)) {
+            assert_int_not_equal(assignment->group, step->group->id);
             n_live++;
         }
     }
-    assert_true(n_live < DBR_SEATS_MAX && m.directory.n_seats < MODEL_SEATS);
-    m.seats[m.directory.n_seats++] =
-        (struct dbr_seat){.number = ++m.last_seat,
-                          .group = step->group->id,
-                          .state = founds ? DBR_SEAT_FOUNDER : DBR_SEAT_WANTED,
-                          .peer = place->peer};
+    assert_true(n_live < DBR_ASSIGNMENTS_MAX &&
+                m.directory.n_assignments < MODEL_ASSIGNMENTS);
+    m.assignments[m.directory.n_assignments++] = (struct dbr_assignment){
+        .number = ++m.last_assignment,
+        .group = step->group->id,
+        .state = founds ? DBR_ASSIGNMENT_FOUNDER : DBR_ASSIGNMENT_WANTED,
+        .peer = place->peer};
     if (founds) {
-        m.groups[step->group->id - 1].leader = m.last_seat;
+        m.groups[step->group->id - 1].leader = m.last_assignment;
     }
 }
 
 static inline void model_forget(size_t at)
 {
-    memmove(&m.seats[at], &m.seats[at + 1],
-            (--m.directory.n_seats - at) * sizeof(*m.seats));
+    memmove(&m.assignments[at], &m.assignments[at + 1],
+            (--m.directory.n_assignments - at) * sizeof(*m.assignments));
 }
 
 static inline void model_apply(const struct dbr_placement_step *step)
@@ -143,22 +145,23 @@ static inline void model_apply(const struct dbr_placement_step *step)
     m.n_steps++;
     model_add_groups(step->n_groups);
     if (step->leaving != NULL) {
-        m.seats[step->leaving - m.seats].state = DBR_SEAT_LEAVING;
+        m.assignments[step->leaving - m.assignments].state = DBR_ASSIGNMENT_LEAVING;
         m.n_moves++;
     }
     if (step->revived != NULL) {
-        m.seats[step->revived - m.seats].state = DBR_SEAT_WANTED;
+        m.assignments[step->revived - m.assignments].state = DBR_ASSIGNMENT_WANTED;
     }
     for (size_t i = 0; i < step->n_added; i++) {
-        model_add_seat(step, i);
+        model_add_assignment(step, i);
     }
-    if (step->leaving != NULL || step->type == DBR_STEP_DROP_WISH) {
-        m.seats[(step->leaving != NULL ? step->leaving : step->seat) - m.seats].moves_to =
-            (struct dbr_peer_id){0};
+    if (step->leaving != NULL || step->type == DBR_STEP_DROP_REQUEST) {
+        m.assignments[(step->leaving != NULL ? step->leaving : step->assignment) -
+                      m.assignments]
+            .moves_to = (struct dbr_peer_id){0};
     } else if (step->type == DBR_STEP_LEADER) {
-        m.groups[step->group->id - 1].leader = step->seat->number;
+        m.groups[step->group->id - 1].leader = step->assignment->number;
     } else if (step->type == DBR_STEP_FORGET) {
-        model_forget((size_t)(step->seat - m.seats));
+        model_forget((size_t)(step->assignment - m.assignments));
     }
 }
 
@@ -174,7 +177,7 @@ static inline size_t model_decide(void)
     return n;
 }
 
-/* Each group with a majority, whose new seats are up, ends its move. */
+/* Each group with a majority, whose new assignments are up, ends its move. */
 static inline void model_follow(void)
 {
     static int lead[MODEL_MEMBERS + 1]; /* of the voters that are up over the others */
@@ -182,27 +185,31 @@ static inline void model_follow(void)
     memset(lead, 0, sizeof(lead));
     memset(waits, 0, sizeof(waits));
     waits[m.stuck] = true;
-    for (size_t i = 0; i < m.directory.n_seats; i++) {
-        const struct dbr_seat *seat = &m.seats[i];
-        bool is_up = model_is_up(NULL, &seat->peer);
-        bool votes = seat->number <= m.groups[seat->group - 1].voted ||
-                     seat->state == DBR_SEAT_FOUNDER;
-        lead[seat->group] += !votes || !dbr_seat_is_live(seat) ? 0 : is_up ? 1 : -1;
-        waits[seat->group] |= !votes && !is_up && seat->state == DBR_SEAT_WANTED;
+    for (size_t i = 0; i < m.directory.n_assignments; i++) {
+        const struct dbr_assignment *assignment = &m.assignments[i];
+        bool is_up = model_is_up(NULL, &assignment->peer);
+        bool votes = assignment->number <= m.groups[assignment->group - 1].voted ||
+                     assignment->state == DBR_ASSIGNMENT_FOUNDER;
+        lead[assignment->group] += !votes || !dbr_assignment_is_live(assignment) ? 0
+                                   : is_up                                       ? 1
+                                                                                 : -1;
+        waits[assignment->group] |=
+            !votes && !is_up && assignment->state == DBR_ASSIGNMENT_WANTED;
     }
-    for (size_t i = m.directory.n_seats; i-- > 0;) {
-        struct dbr_seat *seat = &m.seats[i];
-        struct dbr_directory_group *group = &m.groups[seat->group - 1];
-        if (waits[seat->group] || lead[seat->group] <= 0 ||
-            seat->state == DBR_SEAT_LOST) {
+    for (size_t i = m.directory.n_assignments; i-- > 0;) {
+        struct dbr_assignment *assignment = &m.assignments[i];
+        struct dbr_directory_group *group = &m.groups[assignment->group - 1];
+        if (waits[assignment->group] || lead[assignment->group] <= 0 ||
+            assignment->state == DBR_ASSIGNMENT_LOST) {
             continue;
         }
-        if (seat->state >= DBR_SEAT_LEAVING) {
+        if (assignment->state >= DBR_ASSIGNMENT_LEAVING) {
             model_forget(i);
         } else {
-            seat->state = DBR_SEAT_WANTED;
+            assignment->state = DBR_ASSIGNMENT_WANTED;
             group->is_open = true;
-            group->voted = seat->number > group->voted ? seat->number : group->voted;
+            group->voted =
+                assignment->number > group->voted ? assignment->number : group->voted;
         }
     }
 }
@@ -223,21 +230,21 @@ static inline void model_wait(dbr_time ms)
     m.now += ms;
 }
 
-static inline size_t model_count(size_t member, enum dbr_seat_state state)
+static inline size_t model_count(size_t member, enum dbr_assignment_state state)
 {
     size_t n = 0;
-    for (size_t i = 0; i < m.directory.n_seats; i++) {
-        n += m.seats[i].state == state &&
-             (member == SIZE_MAX || model_member(&m.seats[i].peer) == member);
+    for (size_t i = 0; i < m.directory.n_assignments; i++) {
+        n += m.assignments[i].state == state &&
+             (member == SIZE_MAX || model_member(&m.assignments[i].peer) == member);
     }
     return n;
 }
 
-static inline struct dbr_seat *model_seat(uint32_t group, size_t nth)
+static inline struct dbr_assignment *model_assignment(uint32_t group, size_t nth)
 {
-    for (size_t i = 0; i < m.directory.n_seats; i++) {
-        if (m.seats[i].group == group && nth-- == 0) {
-            return &m.seats[i];
+    for (size_t i = 0; i < m.directory.n_assignments; i++) {
+        if (m.assignments[i].group == group && nth-- == 0) {
+            return &m.assignments[i];
         }
     }
     return NULL;
@@ -245,7 +252,7 @@ static inline struct dbr_seat *model_seat(uint32_t group, size_t nth)
 
 static inline struct dbr_place *model_holder(uint32_t group, size_t nth)
 {
-    return model_place(model_member(&model_seat(group, nth)->peer));
+    return model_place(model_member(&model_assignment(group, nth)->peer));
 }
 
 static inline enum dbr_placement_wait_type model_waits(uint32_t group)
@@ -260,18 +267,18 @@ static inline void model_set_zone(struct dbr_place *place, size_t zone)
 }
 
 /* Each group is spread as well as the members with room allow, and led from the leaders'
- * zone if it has a seat there. */
+ * zone if it has an assignment there. */
 static inline void model_assert_zones(void)
 {
     static bool has_room[MODEL_MEMBERS];
     for (size_t i = 0; i < m.n_places; i++) {
-        has_room[i] =
-            m.places[i].is_online &&
-            model_count(model_member(&m.places[i].peer), DBR_SEAT_WANTED) < DBR_SEATS_MAX;
+        has_room[i] = m.places[i].is_online &&
+                      model_count(model_member(&m.places[i].peer),
+                                  DBR_ASSIGNMENT_WANTED) < DBR_ASSIGNMENTS_MAX;
     }
     for (uint32_t id = 1; id <= m.directory.n_groups; id++) {
-        const struct dbr_seat *leader =
-            dbr_directory_find_seat(&m.directory, m.groups[id - 1].leader);
+        const struct dbr_assignment *leader =
+            dbr_directory_find_assignment(&m.directory, m.groups[id - 1].leader);
         struct zone_counts counts = {0};
         for (size_t i = 0; i < m.n_places; i++) {
             bool votes = dbr_directory_has_peer(&m.directory, id, &m.places[i].peer);

@@ -7,7 +7,7 @@
 #define TEST(name) cmocka_unit_test_teardown(name, model_down)
 #define ALL        SIZE_MAX
 
-static size_t n_seats[MODEL_MEMBERS];
+static size_t n_assignments[MODEL_MEMBERS];
 static size_t n_led[MODEL_MEMBERS];
 
 /* Each group is open, has its voters on members, and one of them should lead. */
@@ -15,19 +15,20 @@ static void assert_whole(void)
 {
     size_t n_leaders = 0;
     size_t voters = m.n_places < m.voters ? m.n_places : m.voters;
-    memset(n_seats, 0, sizeof(n_seats));
+    memset(n_assignments, 0, sizeof(n_assignments));
     memset(n_led, 0, sizeof(n_led));
-    for (size_t i = 0; i < m.directory.n_seats; i++) {
-        const struct dbr_seat *seat = &m.seats[i];
-        const struct dbr_directory_group *group = &m.groups[seat->group - 1];
-        assert_true(seat->state == DBR_SEAT_WANTED && seat->number <= group->voted);
-        assert_non_null(model_place(model_member(&seat->peer)));
-        n_seats[model_member(&seat->peer)]++;
-        n_led[model_member(&seat->peer)] += group->leader == seat->number;
-        n_leaders += group->leader == seat->number;
+    for (size_t i = 0; i < m.directory.n_assignments; i++) {
+        const struct dbr_assignment *assignment = &m.assignments[i];
+        const struct dbr_directory_group *group = &m.groups[assignment->group - 1];
+        assert_true(assignment->state == DBR_ASSIGNMENT_WANTED &&
+                    assignment->number <= group->voted);
+        assert_non_null(model_place(model_member(&assignment->peer)));
+        n_assignments[model_member(&assignment->peer)]++;
+        n_led[model_member(&assignment->peer)] += group->leader == assignment->number;
+        n_leaders += group->leader == assignment->number;
     }
     assert_int_equal(n_leaders, m.directory.n_groups);
-    assert_int_equal(m.directory.n_seats, voters * m.directory.n_groups);
+    assert_int_equal(m.directory.n_assignments, voters * m.directory.n_groups);
 }
 
 static size_t spread_of(const size_t *counts)
@@ -45,7 +46,7 @@ static size_t spread_of(const size_t *counts)
 static void assert_even(void)
 {
     assert_whole();
-    assert_true(spread_of(n_seats) <= 1);
+    assert_true(spread_of(n_assignments) <= 1);
     bool are_alike = m.directory.n_groups % m.n_places == 0;
     assert_true(spread_of(n_led) <= (are_alike ? 0 : 2));
 }
@@ -65,7 +66,7 @@ static void each_member_has_three_replicas_and_leads_one(void **state)
     for (size_t i = 0; i < sizeof(sizes) / sizeof(*sizes); i++) {
         begin(sizes[i]);
         assert_int_equal(m.directory.n_groups, sizes[i]);
-        assert_int_equal(spread_of(n_seats), 0);
+        assert_int_equal(spread_of(n_assignments), 0);
         assert_int_equal(m.n_moves, 0);
     }
 }
@@ -93,37 +94,39 @@ static void new_members_share_the_groups_with_data(void **state)
     assert_int_equal(model_decide(), DBR_PLACEMENT_MOVES);
     model_settle();
     assert_even();
-    memset(n_seats, 0, sizeof(n_seats));
-    for (size_t i = 0; i < m.directory.n_seats; i++) {
-        n_seats[model_member(&m.seats[i].peer)] += m.seats[i].group <= 6;
+    memset(n_assignments, 0, sizeof(n_assignments));
+    for (size_t i = 0; i < m.directory.n_assignments; i++) {
+        n_assignments[model_member(&m.assignments[i].peer)] +=
+            m.assignments[i].group <= 6;
     }
-    assert_true(spread_of(n_seats) <= 2);
+    assert_true(spread_of(n_assignments) <= 2);
 }
 
 static void without_auto_no_replica_moves_for_balance(void **state)
 {
     (void)state;
     model_up(3, false);
-    model_add_groups(DBR_SEATS_MAX + 1);
+    model_add_groups(DBR_ASSIGNMENTS_MAX + 1);
     model_settle();
-    assert_int_equal(model_waits(DBR_SEATS_MAX + 1), DBR_WAIT_NO_MEMBER);
+    assert_int_equal(model_waits(DBR_ASSIGNMENTS_MAX + 1), DBR_WAIT_NO_MEMBER);
     model_join(5);
     model_settle();
     assert_whole();
     assert_int_equal(m.n_moves, 0);
-    assert_int_equal(n_seats[5] + n_seats[6] + n_seats[7], 3); /* they lack group 0 */
+    /* they lack group 0 */
+    assert_int_equal(n_assignments[5] + n_assignments[6] + n_assignments[7], 3);
 }
 
 static void members_that_share_a_group_get_the_next_one(void **state)
 {
     (void)state;
     begin(99);
-    for (size_t i = 0; i < m.directory.n_seats; i++) {
+    for (size_t i = 0; i < m.directory.n_assignments; i++) {
         for (size_t k = 0; k < i; k++) {
-            if (dbr_peer_id_equal(&m.seats[i].peer, &m.seats[k].peer)) {
-                assert_true(
-                    dbr_directory_has_peer(&m.directory, m.seats[i].group,
-                                           &model_seat(m.seats[k].group, 0)->peer));
+            if (dbr_peer_id_equal(&m.assignments[i].peer, &m.assignments[k].peer)) {
+                assert_true(dbr_directory_has_peer(
+                    &m.directory, m.assignments[i].group,
+                    &model_assignment(m.assignments[k].group, 0)->peer));
             }
         }
     }
@@ -155,10 +158,10 @@ static void a_silent_member_is_replaced_in_time(void **state)
     assert_int_equal(model_decide(), 0);
     m.now += 1;
     model_decide();
-    assert_int_equal(model_count(ALL, DBR_SEAT_LEAVING), DBR_PLACEMENT_MOVES);
+    assert_int_equal(model_count(ALL, DBR_ASSIGNMENT_LEAVING), DBR_PLACEMENT_MOVES);
     model_settle();
     assert_whole();
-    assert_int_equal(n_seats[model_member(&silent->peer)], 0);
+    assert_int_equal(n_assignments[model_member(&silent->peer)], 0);
     silent->is_online = true;
     model_settle();
     assert_even();
@@ -168,17 +171,17 @@ static void the_wait_for_an_absent_member_follows_the_setting(void **state)
 {
     (void)state;
     begin(7);
-    size_t absent = model_member(&model_seat(1, 0)->peer);
-    for (size_t i = 0; i < m.directory.n_seats; i++) {
-        m.seats[i].is_absent = model_member(&m.seats[i].peer) == absent;
+    size_t absent = model_member(&model_assignment(1, 0)->peer);
+    for (size_t i = 0; i < m.directory.n_assignments; i++) {
+        m.assignments[i].is_absent = model_member(&m.assignments[i].peer) == absent;
     }
     model_remove(absent);
     model_wait(10000);
     model_decide();
-    assert_int_equal(model_count(absent, DBR_SEAT_LEAVING), 0);
+    assert_int_equal(model_count(absent, DBR_ASSIGNMENT_LEAVING), 0);
     m.directory.replace_ms = 10000;
     model_decide();
-    assert_true(model_count(absent, DBR_SEAT_LEAVING) > 0);
+    assert_true(model_count(absent, DBR_ASSIGNMENT_LEAVING) > 0);
 }
 
 static void nothing_moves_while_half_of_the_members_are_silent(void **state)
@@ -197,7 +200,7 @@ static void nothing_moves_while_half_of_the_members_are_silent(void **state)
     assert_int_not_equal(model_decide(), 0);
 }
 
-static void a_group_without_a_majority_keeps_its_seats(void **state)
+static void a_group_without_a_majority_keeps_its_assignments(void **state)
 {
     (void)state;
     begin(9);
@@ -249,18 +252,18 @@ static void a_member_that_has_lost_its_folder_gets_a_new_one(void **state)
     model_up(9, false);
     model_add_groups(1);
     model_settle();
-    size_t member = model_member(&model_seat(1, 1)->peer);
-    model_seat(1, 1)->state = DBR_SEAT_LOST;
+    size_t member = model_member(&model_assignment(1, 1)->peer);
+    model_assignment(1, 1)->state = DBR_ASSIGNMENT_LOST;
     model_settle();
     assert_whole();
-    assert_int_equal(n_seats[member], 1);
+    assert_int_equal(n_assignments[member], 1);
 }
 
 static void a_stuck_move_gives_up_its_turn(void **state)
 {
     (void)state;
     begin(7);
-    model_remove(model_member(&model_seat(1, 0)->peer));
+    model_remove(model_member(&model_assignment(1, 0)->peer));
     assert_int_equal(model_decide(), DBR_PLACEMENT_MOVES);
     size_t n_waiting = 0;
     for (uint32_t group = 1; group <= 7; group++) {
@@ -271,10 +274,10 @@ static void a_stuck_move_gives_up_its_turn(void **state)
     assert_int_equal(model_decide(), 0);
     m.now += 1;
     model_decide();
-    assert_int_equal(model_count(ALL, DBR_SEAT_LEAVING), 3);
+    assert_int_equal(model_count(ALL, DBR_ASSIGNMENT_LEAVING), 3);
 }
 
-/* The old seat must come back in the step in which the new one goes. */
+/* The old assignment must come back in the step in which the new one goes. */
 static void a_move_to_a_full_or_lost_member_is_taken_back(void **state)
 {
     (void)state;
@@ -283,15 +286,15 @@ static void a_move_to_a_full_or_lost_member_is_taken_back(void **state)
         model_up(4, false);
         model_add_groups(1);
         model_settle();
-        model_seat(1, 0)->moves_to = model_peer(3);
+        model_assignment(1, 0)->moves_to = model_peer(3);
         assert_int_equal(model_decide(), 1);
         m.places[3].marks.lacks_room = is_full;
         m.places[3].is_online = is_full;
         model_wait(DBR_PLACEMENT_REPLACE_MS);
         model_look();
         assert_true(dbr_placement_next(&step, &m.placement));
-        assert_ptr_equal(step.leaving, model_seat(1, 3));
-        assert_ptr_equal(step.revived, model_seat(1, 0));
+        assert_ptr_equal(step.leaving, model_assignment(1, 3));
+        assert_ptr_equal(step.revived, model_assignment(1, 0));
     }
 }
 
@@ -299,18 +302,18 @@ static void the_balance_leaves_a_pinned_group_alone(void **state)
 {
     (void)state;
     begin(6);
-    struct dbr_peer_id from = model_seat(1, 0)->peer;
-    struct dbr_peer_id to = model_seat(2, 0)->peer;
-    model_seat(1, 0)->moves_to = to;
+    struct dbr_peer_id from = model_assignment(1, 0)->peer;
+    struct dbr_peer_id to = model_assignment(2, 0)->peer;
+    model_assignment(1, 0)->moves_to = to;
     m.groups[0].is_pinned = true;
     model_settle();
     assert_even();
     assert_int_equal(m.n_moves, 2);
     assert_true(dbr_directory_has_peer(&m.directory, 1, &to));
     assert_false(dbr_directory_has_peer(&m.directory, 1, &from));
-    model_seat(1, 0)->moves_to = model_peer(77);
+    model_assignment(1, 0)->moves_to = model_peer(77);
     assert_int_equal(model_decide(), 1);
-    assert_true(dbr_peer_id_is_none(&model_seat(1, 0)->moves_to));
+    assert_true(dbr_peer_id_is_none(&model_assignment(1, 0)->moves_to));
 }
 
 static void groups_follow_the_setting_voters(void **state)
@@ -333,7 +336,8 @@ static void members_behind_relays_get_replicas_last(void **state)
     model_settle();
     assert_whole();
     assert_int_equal(m.directory.n_groups, 9);
-    assert_int_equal(n_seats[5] + n_seats[6] + n_seats[9] + n_led[7] + n_led[8], 0);
+    assert_int_equal(
+        n_assignments[5] + n_assignments[6] + n_assignments[9] + n_led[7] + n_led[8], 0);
     for (uint32_t id = 1; id <= 9; id++) {
         assert_false(dbr_directory_has_peer(&m.directory, id, &m.places[7].peer) &&
                      dbr_directory_has_peer(&m.directory, id, &m.places[8].peer));
@@ -353,7 +357,7 @@ static void only_a_lasting_need_for_a_relay_moves_data(void **state)
     model_wait(DBR_PLACEMENT_PATIENT_MS);
     model_settle();
     assert_whole();
-    assert_int_equal(n_seats[2], 0);
+    assert_int_equal(n_assignments[2], 0);
 }
 
 static void a_member_with_a_slow_disk_should_not_lead(void **state)
@@ -383,7 +387,8 @@ static void disturb(struct dbr_rng *rng)
     } else if (what == 4) {
         place->marks.lacks_room = !place->marks.lacks_room;
     } else if (what == 5) {
-        m.seats[dbr_rng_below(rng, m.directory.n_seats)].moves_to = place->peer;
+        m.assignments[dbr_rng_below(rng, m.directory.n_assignments)].moves_to =
+            place->peer;
     } else if (what == 6) {
         model_wait(dbr_rng_below(rng, 2 * (uint64_t)DBR_PLACEMENT_REPLACE_MS));
     } else if (what == 7) {
@@ -461,7 +466,8 @@ static void with_two_zones_that_of_the_leaders_has_each_majority(void **state)
     m.leader_zone = 2;
     model_settle();
     assert_whole();
-    assert_true(n_seats[4] == 6 && n_seats[5] == 6 && n_led[4] == 3 && n_led[5] == 3);
+    assert_true(n_assignments[4] == 6 && n_assignments[5] == 6 && n_led[4] == 3 &&
+                n_led[5] == 3);
 }
 
 /* Low zones get more members. */
@@ -511,7 +517,7 @@ static void any_history_with_zones_ends_spread_and_at_rest(void **state)
         model_settle();
         assert_whole();
         model_assert_zones();
-        assert_true(m.n_moves <= 2 * m.directory.n_seats);
+        assert_true(m.n_moves <= 2 * m.directory.n_assignments);
     }
 }
 
@@ -527,7 +533,7 @@ int main(void)
         TEST(a_silent_member_is_replaced_in_time),
         TEST(the_wait_for_an_absent_member_follows_the_setting),
         TEST(nothing_moves_while_half_of_the_members_are_silent),
-        TEST(a_group_without_a_majority_keeps_its_seats),
+        TEST(a_group_without_a_majority_keeps_its_assignments),
         TEST(a_silent_member_stays_if_no_other_can_take_its_place),
         TEST(a_cluster_shrinks_to_one_member),
         TEST(a_removed_member_waits_for_a_successor_that_restarts),

@@ -25,7 +25,7 @@ static const struct {
     {KEY_GONE("'12'", "34"), GONE " WHERE name = '12' AND giver = 34"},
     {KEY_SWITCHED("12"), SWITCHED_TARGETS " WHERE target = 12 AND since = 7"},
     {KEY_KEPT("'a'"), KEPT_NAMES " WHERE name = 'a'"},
-    {KEY_FIRST("12"), FIRST_SEATS " WHERE target = 12 AND seat = 7"},
+    {KEY_FIRST("12"), FIRST_ASSIGNMENTS " WHERE target = 12 AND seat = 7"},
     {KEY_AWAY("12"), AWAY_GROUPS " WHERE id = 12 AND changed = 7"},
     {KEY_ABSENT("'m'"), ABSENT_PEERS " WHERE peer = 'm'"},
     {KEY_ENDED("'x:y'"), ENDED_ROWS " WHERE ended = 'x:y'"},

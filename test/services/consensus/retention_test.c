@@ -96,7 +96,7 @@ static void nothing_stays_for_a_server_that_is_silent_for_a_day(void **state)
     rig_finish(&rig);
 }
 
-static void nothing_stays_before_a_stamp_but_for_a_snapshot(void **state)
+static void nothing_stays_before_a_commit_record_but_for_a_snapshot(void **state)
 {
     (void)state;
     for (int is_restoring = 0; is_restoring < 2; is_restoring++) {
@@ -107,7 +107,7 @@ static void nothing_stays_before_a_stamp_but_for_a_snapshot(void **state)
         }
         rig_commit(&rig, 1, "\x7a\x10the stamp's head");
         rig_commit(&rig, 20, TEXT);
-        assert_int_equal(first_after(&rig, DBR_RETENTION_STAMP_MS / 100 - 10), 5);
+        assert_int_equal(first_after(&rig, DBR_RETENTION_COMMIT_RECORD_MS / 100 - 10), 5);
         (void)first_after(&rig, 10);
         assert_int_equal(is_short(&rig), !is_restoring);
         rig_finish(&rig);
@@ -207,7 +207,7 @@ int main(void)
         cmocka_unit_test(the_log_stays_until_the_server_has_it),
         cmocka_unit_test(past_a_limit_nothing_stays),
         cmocka_unit_test(nothing_stays_for_a_server_that_is_silent_for_a_day),
-        cmocka_unit_test(nothing_stays_before_a_stamp_but_for_a_snapshot),
+        cmocka_unit_test(nothing_stays_before_a_commit_record_but_for_a_snapshot),
         cmocka_unit_test(only_the_disk_limits_a_server_that_makes_progress),
         cmocka_unit_test(old_entries_go_for_a_write_and_after_damage),
         cmocka_unit_test(a_follower_keeps_what_the_leader_names),

@@ -1,7 +1,7 @@
-/* A follower stops before a stamp whose pages it does not have. */
+/* A follower stops before a commit record whose pages it does not have. */
 #include "consensus/stop.h"
 
-#include "consensus/stamp.h"
+#include "consensus/commit_record.h"
 #include "rig.h"
 
 static bool has_pages(void *has, uint64_t term, uint64_t number)
@@ -16,20 +16,23 @@ static void start(struct rig *rig, bool *has)
     assert_int_equal(rig_start(rig), 0);
 }
 
-/* Entry 2, the stamp 3 and entry 4, all of term 1. The leader knows of no commit. */
-static void send_stamp(struct rig *rig, uint64_t term)
+/* Entry 2, the commit record 3 and entry 4, all of term 1. The leader knows of no
+ * commit. */
+static void send_commit_record(struct rig *rig, uint64_t term)
 {
-    struct dbr_buf stamp = {0};
-    dbr_stamp_encode(&stamp, &(struct dbr_stamp){.number = 7, .committed = 2});
-    const struct dbr_log_entry entries[] = {{1, DBR_ENTRY_COMMAND, dbr_bytes("text", 4)},
-                                            {1, DBR_ENTRY_COMMAND, test_view(stamp)},
-                                            {1, DBR_ENTRY_COMMAND, dbr_bytes("text", 4)}};
+    struct dbr_buf commit_record = {0};
+    dbr_commit_record_encode(&commit_record,
+                             &(struct dbr_commit_record){.number = 7, .committed = 2});
+    const struct dbr_log_entry entries[] = {
+        {1, DBR_ENTRY_COMMAND, dbr_bytes("text", 4)},
+        {1, DBR_ENTRY_COMMAND, test_view(commit_record)},
+        {1, DBR_ENTRY_COMMAND, dbr_bytes("text", 4)}};
     const struct dbr_message m = {
         .type = DBR_MESSAGE_APPEND,
         .term = term,
         .append = {.prev_index = 1, .prev_term = 1, .entries = entries, .n_entries = 3}};
     assert_int_equal(rig_recv(rig, 2, &m), 0);
-    dbr_buf_finish(&stamp);
+    dbr_buf_finish(&commit_record);
 }
 
 static struct dbr_consensus_progress progress_of(const struct rig *rig)
@@ -46,7 +49,7 @@ static void it_applies_the_base_and_waits_for_the_pages(void **state)
     bool has = false;
     rig_init(&rig, 3, 0);
     start(&rig, &has);
-    send_stamp(&rig, 2);
+    send_commit_record(&rig, 2);
     assert_int_equal(rig_status(&rig).last_index, 2);
     assert_int_equal(rig_last_result(&rig).append_result.last_index, 2);
     assert_true(rig_last_result(&rig).append_result.is_busy);
@@ -55,11 +58,11 @@ static void it_applies_the_base_and_waits_for_the_pages(void **state)
     assert_int_equal(progress_of(&rig).stop.index, 3);
     has = true;
     assert_int_equal(progress_of(&rig).stop.index, 0);
-    send_stamp(&rig, 2);
+    send_commit_record(&rig, 2);
     assert_int_equal(rig_last_result(&rig).append_result.last_index, 4);
     assert_false(rig_last_result(&rig).append_result.is_busy);
     has = false; /* they are applied */
-    send_stamp(&rig, 2);
+    send_commit_record(&rig, 2);
     assert_int_equal(progress_of(&rig).stop.index, 0);
     rig_finish(&rig);
 }
@@ -74,9 +77,9 @@ static void a_snapshot_replaces_an_entry_of_a_later_term(void **state)
     rig_entry(&rig, 2, "lost");
     rig.state.term = 2;
     start(&rig, &has);
-    send_stamp(&rig, 3);
+    send_commit_record(&rig, 3);
     dbr_consensus_need_snapshot(rig.c);
-    send_stamp(&rig, 3);
+    send_commit_record(&rig, 3);
     assert_int_equal(rig_last_result(&rig).append_result.last_index, 2);
     assert_int_equal(rig_last_result(&rig).append_result.needs_snapshot, 3);
     assert_int_equal(rig_install(&rig, 2, 3, 3, 1), 0);

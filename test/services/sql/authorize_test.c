@@ -260,8 +260,8 @@ static void any_frame(struct dbr_buf *frame, struct dbr_rng *rng, uint64_t id)
     two[0] = any_statement(rng, params[0]);
     two[1] = any_statement(rng, params[1]);
     uint64_t n = dbr_rng_u64(rng);
-    enum dbr_lease_wish lease =
-        (enum dbr_lease_wish)(n % 32 <= DBR_LEASE_ALIVE ? n % 32 : 0);
+    enum dbr_lease_request lease =
+        (enum dbr_lease_request)(n % 32 <= DBR_LEASE_ALIVE ? n % 32 : 0);
     if (dbr_rng_u64(rng) % 2 == 0) {
         struct dbr_sql_read read = {
             .ns = "shop",

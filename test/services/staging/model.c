@@ -6,7 +6,7 @@
 
 #include "base/alloc.h"
 #include "consensus/configuration.h"
-#include "consensus/stamp.h"
+#include "consensus/commit_record.h"
 
 #define ELECTION_MS 400U
 
@@ -147,7 +147,7 @@ void model_start(struct model_node *node)
     }
     for (size_t ns = 0; ns < MODEL_NAMES; ns++) {
         struct model_stage *stage = &node->disk.stages[ns];
-        if (stage->is_sealed) {
+        if (stage->is_prepared) {
             items[ns] = (struct dbr_staged_list){found, stage->staged};
             found = &items[ns];
         } else {
@@ -261,8 +261,8 @@ static bool propose(struct model_node *node, size_t ns, uint64_t number)
     struct dbr_buf data = {0};
     uint64_t term = 0;
     if (number != 0) {
-        dbr_stamp_encode(&data,
-                         &(struct dbr_stamp){number, status_of(node).commit_index});
+        dbr_commit_record_encode(
+            &data, &(struct dbr_commit_record){number, status_of(node).commit_index});
     }
     dbr_buf_u8(&data, (uint8_t)ns);
     int err = dbr_consensus_propose(node->consensus, dbr_bytes(data.data, data.len),
@@ -341,7 +341,7 @@ static void lane_work(struct model_node *node, const struct model_work *work,
         lane->state = MODEL_FREE;
         return;
     }
-    model_store_seal(node, work->ns, job);
+    model_store_prepare(node, work->ns, job);
     if (status_of(node).ready && status_of(node).term == lane->staged.id.term &&
         dbr_staging_offer(node->staging, &lane->staged, 100, node->model->now) == 0) {
         lane->state = MODEL_STAGING;

@@ -1,6 +1,7 @@
 /* A cluster in virtual time for the rules of staging. The log and the staging machine are
  * real. The store, the lanes and the snapshots are models that keep to command/staged.h.
- * The store fails the run if a log gets a stamp without its pages, or loses them. */
+ * The store fails the run if a log gets a commit record without its pages, or loses
+ * them. */
 #ifndef DBR_TEST_STAGING_MODEL_H
 #define DBR_TEST_STAGING_MODEL_H
 
@@ -14,7 +15,7 @@
 
 struct model_stage {
     struct dbr_staged staged; /* number 0: there is none */
-    bool is_sealed;
+    bool is_prepared;
     bool has_failed;
     uint32_t n_written;
     uint64_t sum;
@@ -85,10 +86,10 @@ struct model {
     bool is_cut[MODEL_NODES][MODEL_NODES]; /* from, to */
     uint64_t hashes[MODEL_ENTRIES];        /* of the database after each command */
     uint64_t last_number;
-    uint32_t abort_odds; /* a stamp finds no place in the log; 0: never */
+    uint32_t abort_odds; /* a commit record finds no place in the log; 0: never */
     char why[160];       /* the first failure */
     /* What has happened. */
-    uint64_t n_stamps; /* committed */
+    uint64_t n_commit_records; /* committed */
     uint64_t n_snapshots;
     uint64_t n_missed;
     uint64_t n_foreign; /* reads of a change of an earlier leader */
@@ -138,7 +139,7 @@ void model_store_entry(struct model_node *node, const struct model_work *work,
 void model_store_job(struct model_node *node, struct dbr_apply_job *job);
 void model_store_bulk(struct model_node *node, struct dbr_bulk_job *job);
 /* The leader has run a write. */
-void model_store_seal(struct model_node *node, size_t ns, struct dbr_apply_job *out);
+void model_store_prepare(struct model_node *node, size_t ns, struct dbr_apply_job *out);
 /* `is_by_rule`: not for a snapshot. */
 void model_store_drop(struct model_node *node, size_t ns, bool is_by_rule,
                       struct dbr_apply_job *out);

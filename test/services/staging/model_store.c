@@ -5,7 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/reader.h"
-#include "consensus/stamp.h"
+#include "consensus/commit_record.h"
 #include "model.h"
 
 #define GAP 3U /* between the numbers of two staged pages; the first one is GAP */
@@ -25,18 +25,19 @@ static size_t ns_of(debros_bytes command)
     return command.data[command.len - 1];
 }
 
-static bool is_stamp(const struct dbr_log_entry *entry, struct dbr_stage_id *id)
+static bool is_commit_record(const struct dbr_log_entry *entry, struct dbr_stage_id *id)
 {
-    struct dbr_stamp stamp = {0};
-    bool is = entry->type == DBR_ENTRY_COMMAND && dbr_stamp_decode(&stamp, entry->data);
-    *id = (struct dbr_stage_id){entry->term, stamp.number};
+    struct dbr_commit_record commit_record = {0};
+    bool is = entry->type == DBR_ENTRY_COMMAND &&
+              dbr_commit_record_decode(&commit_record, entry->data);
+    *id = (struct dbr_stage_id){entry->term, commit_record.number};
     return is;
 }
 
-static bool has_sealed(const struct model_node *node, size_t ns, struct dbr_stage_id id)
+static bool has_prepared(const struct model_node *node, size_t ns, struct dbr_stage_id id)
 {
     const struct model_stage *stage = &node->disk.stages[ns];
-    return stage->is_sealed && dbr_stage_id_equal(stage->staged.id, id);
+    return stage->is_prepared && dbr_stage_id_equal(stage->staged.id, id);
 }
 
 /* ---- The log ---------------------------------------------------------------------- */
@@ -45,11 +46,12 @@ void model_check_append(struct model_node *node, const struct dbr_log_op *op)
 {
     struct dbr_stage_id id;
     for (size_t i = 0; op->type == DBR_LOG_APPEND && i < op->n_entries; i++) {
-        if (!is_stamp(&op->entries[i], &id)) {
+        if (!is_commit_record(&op->entries[i], &id)) {
             continue;
         }
         size_t ns = ns_of(op->entries[i].data);
-        if (!has_sealed(node, ns, id) && node->disk.state.dbs[ns].index < op->index + i) {
+        if (!has_prepared(node, ns, id) &&
+            node->disk.state.dbs[ns].index < op->index + i) {
             model_fail(node->model, "node %d accepts the stamp %d without its pages",
                        (int)node->id, (int)(op->index + i));
         }
@@ -108,7 +110,7 @@ void model_store_log(struct model_node *node, const struct dbr_log_op *op)
 static void end_stage(struct model_node *node, size_t ns, struct dbr_apply_job *out)
 {
     struct model_stage *stage = &node->disk.stages[ns];
-    if (stage->is_sealed) {
+    if (stage->is_prepared) {
         struct dbr_staged_list *item = dbr_calloc(1, sizeof(*item));
         *item = (struct dbr_staged_list){out->ended_stages, stage->staged};
         out->ended_stages = item;
@@ -122,7 +124,7 @@ void model_store_drop(struct model_node *node, size_t ns, bool is_by_rule,
     const struct model_disk *disk = &node->disk;
     struct dbr_stage_id id;
     for (uint64_t i = disk->log.first_index; is_by_rule && i <= disk->last; i++) {
-        if (is_stamp(&disk->entries[i], &id) && has_sealed(node, ns, id)) {
+        if (is_commit_record(&disk->entries[i], &id) && has_prepared(node, ns, id)) {
             model_fail(node->model, "node %d drops the pages of its stamp %d",
                        (int)node->id, (int)i);
         }
@@ -145,11 +147,11 @@ void model_store_entry(struct model_node *node, const struct model_work *work,
     if (state->dbs[ns].index >= index) {
         return;
     }
-    if (!is_stamp(&entry, &id)) {
+    if (!is_commit_record(&entry, &id)) {
         model_store_drop(node, ns, true, out);
-    } else if (has_sealed(node, ns, id) || node->disk.has_made_way) {
+    } else if (has_prepared(node, ns, id) || node->disk.has_made_way) {
         /* Without the pages, the replica differs and is repaired. */
-        m->n_stamps += m->hashes[index] == 0;
+        m->n_commit_records += m->hashes[index] == 0;
         end_stage(node, ns, out);
     } else {
         model_fail(m, "node %d applies the stamp %d without its pages", (int)node->id,
@@ -169,7 +171,7 @@ static uint64_t word_of(struct dbr_stage_id id, uint32_t number)
     return (id.term * 1000003 + id.number) * number * number;
 }
 
-void model_store_seal(struct model_node *node, size_t ns, struct dbr_apply_job *out)
+void model_store_prepare(struct model_node *node, size_t ns, struct dbr_apply_job *out)
 {
     struct dbr_staged *staged = &node->lanes[ns].staged;
     model_store_drop(node, ns, true, out);
@@ -179,7 +181,7 @@ void model_store_seal(struct model_node *node, size_t ns, struct dbr_apply_job *
     for (uint32_t i = 1; i <= staged->n_staged; i++) {
         staged->sum += word_of(staged->id, i * GAP);
     }
-    node->disk.stages[ns] = (struct model_stage){.staged = *staged, .is_sealed = true};
+    node->disk.stages[ns] = (struct model_stage){.staged = *staged, .is_prepared = true};
 }
 
 void model_store_job(struct model_node *node, struct dbr_apply_job *job)
@@ -192,13 +194,13 @@ void model_store_job(struct model_node *node, struct dbr_apply_job *job)
         if (is_here) {
             model_store_drop(node, ns, true, job);
         }
-    } else if (is_here && stage->is_sealed) {
+    } else if (is_here && stage->is_prepared) {
         job->is_staged = true;
     } else if (index < job->staged.base) {
         job->status = DEBROS_EAGAIN;
     } else if (index > job->staged.base || node->differs) {
         job->status = DEBROS_ESTATE;
-    } else if (stage->is_sealed) {
+    } else if (stage->is_prepared) {
         job->status = DEBROS_EBUSY;
         job->staged = stage->staged;
     } else if (node->lacks_room) {
@@ -242,7 +244,7 @@ void model_store_bulk(struct model_node *node, struct dbr_bulk_job *job)
     struct model_stage *stage = &node->disk.stages[job->staged.ns[0] - 'a'];
     bool is_read = job->type == DBR_BULK_READ_STAGED;
     if (!dbr_stage_id_equal(stage->staged.id, job->staged.id) ||
-        is_read != stage->is_sealed) {
+        is_read != stage->is_prepared) {
         job->status = DEBROS_ENOTFOUND;
     } else if (is_read) {
         node->model->n_foreign += job->staged.id.term != node->disk.log.term;
@@ -255,6 +257,6 @@ void model_store_bulk(struct model_node *node, struct dbr_bulk_job *job)
     } else if (stage->sum != job->staged.sum) {
         model_fail(node->model, "node %d seals other pages", (int)node->id);
     } else {
-        job->done = stage->is_sealed = dbr_rng_below(&node->model->rng, 4) != 0;
+        job->done = stage->is_prepared = dbr_rng_below(&node->model->rng, 4) != 0;
     }
 }

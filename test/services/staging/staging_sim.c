@@ -201,7 +201,7 @@ int main(int argc, char **argv)
             printf("staging_sim %d 1 verbose: at %d ms: %s\n", (int)seed, (int)m->now,
                    m->why);
         }
-        seen[0] += m->n_stamps;
+        seen[0] += m->n_commit_records;
         seen[1] += m->n_missed;
         seen[2] += m->n_foreign;
         seen[3] += m->n_snapshots;

@@ -61,7 +61,7 @@ static void all_servers_get_the_pages_once(void **state)
     for (size_t i = 0; i < 4; i++) {
         assert_equal_and_clean(&c, &c.m->nodes[i]);
     }
-    assert_int_equal(c.m->n_stamps, 1);
+    assert_int_equal(c.m->n_commit_records, 1);
     assert_int_equal(c.m->n_snapshots, 0);
     assert_int_equal(dbr_staging_stats(c.leader->staging)->sent_bytes,
                      3 * 40 * DBR_STAGED_ITEM);
@@ -77,7 +77,7 @@ static void a_slow_voter_is_waited_for_as_long_again_and_gets_a_snapshot(void **
     c.b->bulk_ms = 1000;
     assert_in_range(stage(&c, 40), usual_ms * 3 / 2, usual_ms * 5 / 2);
     model_run(c.m, 200);
-    assert_int_equal(c.m->n_stamps, 2);
+    assert_int_equal(c.m->n_commit_records, 2);
     c.b->bulk_ms = 0;
     model_run(c.m, 15000);
     assert_equal_and_clean(&c, c.b);

@@ -262,7 +262,7 @@ static inline void rig_job(struct rig *rig, struct side *side, struct dbr_bulk_j
         break;
     case DBR_BULK_ROOM:
         break;
-    case DBR_BULK_SEAL:
+    case DBR_BULK_PREPARE:
         job->done = memcmp(side->disk, rig->from.disk, RANGES_TOTAL) == 0;
         job->status = job->done ? 0 : DEBROS_EPROTO;
         break;

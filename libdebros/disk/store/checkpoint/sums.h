@@ -9,7 +9,8 @@
  * If 65,536 is added to the length, le32 length and ranges follow the sum.
  *
  * The log does not name the pages of a staged change. So a second file of this format has
- * each database as its last stamp has left it, until a checkpoint has passed that.
+ * each database as its last commit record has left it, until a checkpoint has passed
+ * that.
  */
 #ifndef DBR_STORE_CHECKPOINT_SUMS_H
 #define DBR_STORE_CHECKPOINT_SUMS_H
@@ -42,7 +43,7 @@ void dbr_sums_encode(struct dbr_buf *out, struct dbr_store *store); /* applier t
 void dbr_sums_write(struct dbr_fs *fs, const struct dbr_buf *content); /* any thread */
 /* These two together. */
 void dbr_sums_save(struct dbr_store *store);
-/* Applier thread: `ns` has just committed a stamp, which is durable. */
+/* Applier thread: `ns` has just committed a commit record, which is durable. */
 void dbr_sums_save_stamped(struct dbr_store *store, struct dbr_namespace *ns);
 void dbr_sums_load(struct dbr_store *store); /* at open, while the log has its state */
 

@@ -18,7 +18,7 @@ struct dbr_store;
 /* Whether this part begins a fork. If changes have gathered, show them and ask again. */
 bool dbr_fork_begins(const struct dbr_store *store, const struct dbr_namespace *ns,
                      const struct dbr_sql_pages *part);
-/* The same for an offer whose base is applied. Its stamp would begin the fork. */
+/* The same for an offer whose base is applied. Its commit record would begin the fork. */
 bool dbr_fork_note_stage(const struct dbr_store *store, struct dbr_namespace *ns,
                          const struct dbr_staged *staged);
 /* Afterwards `ns` differs, and is closed. After a shortage, call it again. */

@@ -14,7 +14,7 @@ _Static_assert(DBR_STAGED_ITEM == 4 + DBR_PAGE_SIZE, "a number and a page");
 /* 0: there is none. */
 static uint32_t next_page(const struct dbr_stage *stage, uint64_t from)
 {
-    const struct dbr_staged *staged = dbr_stage_sealed(stage);
+    const struct dbr_staged *staged = dbr_stage_prepared(stage);
     uint32_t number = from > 0 ? (uint32_t)from : 1;
     return from > staged->n_pages ? 0
            : staged->is_image     ? number
@@ -23,7 +23,7 @@ static uint32_t next_page(const struct dbr_stage *stage, uint64_t from)
 
 static int read_pages(struct dbr_stage *stage, struct dbr_bulk_job *job)
 {
-    if (dbr_stage_sealed(stage) == NULL) {
+    if (dbr_stage_prepared(stage) == NULL) {
         return DEBROS_ENOTFOUND;
     }
     size_t max = job->len < READ_MAX ? job->len : READ_MAX;
@@ -79,18 +79,18 @@ static int run(struct dbr_store *store, struct dbr_stage *stage, struct dbr_bulk
     if (job->type == DBR_BULK_WRITE_STAGED) {
         return write_pages(stage, &job->staged, job);
     }
-    int err = dbr_stage_sealed(stage) != NULL
+    int err = dbr_stage_prepared(stage) != NULL
                   ? 0
-                  : dbr_stage_seal(stage, &job->staged, true,
-                                   store->config.bulk_step / DBR_PAGE_SIZE + 1);
-    job->done = dbr_stage_sealed(stage) != NULL;
+                  : dbr_stage_prepare(stage, &job->staged, true,
+                                      store->config.bulk_step / DBR_PAGE_SIZE + 1);
+    job->done = dbr_stage_prepared(stage) != NULL;
     return err;
 }
 
 bool dbr_stages_bulk(struct dbr_store *store, struct dbr_bulk_job *job)
 {
     if (job->type != DBR_BULK_READ_STAGED && job->type != DBR_BULK_WRITE_STAGED &&
-        job->type != DBR_BULK_SEAL_STAGED) {
+        job->type != DBR_BULK_PREPARE_STAGED) {
         return false;
     }
     struct dbr_stage *stage = dbr_stages_borrow(store, job->staged.ns, job->staged.id);

@@ -6,7 +6,7 @@
 void dbr_lost_stage_skip(struct dbr_store *store)
 {
     for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
-        if (ns->lost != DBR_LOST_STAMP || !ns->differs || ns->fault.is_closed) {
+        if (ns->lost != DBR_LOST_COMMIT_RECORD || !ns->differs || ns->fault.is_closed) {
             continue;
         }
         dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",

@@ -48,11 +48,11 @@ struct dbr_stage_item *dbr_stage_list_find(struct dbr_store *store, const char *
     return item;
 }
 
-const struct dbr_staged *dbr_stages_sealed(struct dbr_store *store,
-                                           const struct dbr_namespace *ns)
+const struct dbr_staged *dbr_stages_prepared(struct dbr_store *store,
+                                             const struct dbr_namespace *ns)
 {
     const struct dbr_stage_item *item = dbr_stage_list_find(store, ns->name);
-    return item != NULL ? dbr_stage_sealed(item->stage) : NULL;
+    return item != NULL ? dbr_stage_prepared(item->stage) : NULL;
 }
 
 int dbr_store_stages(struct dbr_staged_list **out, struct dbr_store *store)
@@ -89,9 +89,9 @@ struct dbr_stage_item *dbr_stage_list_close(struct dbr_store *store,
         while (item->is_borrowed) {
             (void)pthread_cond_wait(&store->changed, &store->lock);
         }
-        const struct dbr_staged *sealed = dbr_stage_sealed(item->stage);
-        item->is_sealed = sealed != NULL;
-        item->head.staged = sealed != NULL ? *sealed : item->head.staged;
+        const struct dbr_staged *prepared = dbr_stage_prepared(item->stage);
+        item->is_prepared = prepared != NULL;
+        item->head.staged = prepared != NULL ? *prepared : item->head.staged;
     }
     (void)pthread_mutex_unlock(&store->lock);
     return item;
@@ -104,7 +104,7 @@ static void remove_item(struct dbr_store *store, struct dbr_stage_item *item)
     (void)pthread_mutex_lock(&store->lock);
     *find(store, head->staged.ns) = head->next;
     (void)pthread_mutex_unlock(&store->lock);
-    if (item->is_sealed && head->staged.id.term != 0) {
+    if (item->is_prepared && head->staged.id.term != 0) {
         head->next = store->stages.ended;
         store->stages.ended = head;
     } else {
@@ -116,7 +116,7 @@ void dbr_stage_list_drop(struct dbr_store *store, struct dbr_namespace *ns)
 {
     struct dbr_stage_item *item = dbr_stage_list_close(store, ns);
     if (item != NULL) {
-        dbr_assert(dbr_proposals_stamp(dbr_pages_of(ns->db)) == 0);
+        dbr_assert(dbr_proposals_commit_record(dbr_pages_of(ns->db)) == 0);
         dbr_stage_drop(item->stage, dbr_pages_of(ns->db));
         remove_item(store, item);
         ns->wal.look_at = 0;
@@ -139,7 +139,7 @@ void dbr_stage_list_keep(struct dbr_store *store, struct dbr_namespace *ns)
 void dbr_stage_list_before_commit(struct dbr_store *store, struct dbr_namespace *ns)
 {
     dbr_lost_stage_forget(store, ns);
-    if (dbr_proposals_stamp(dbr_pages_of(ns->db)) != 0) {
+    if (dbr_proposals_commit_record(dbr_pages_of(ns->db)) != 0) {
         (void)dbr_stage_list_close(store, ns);
     } else {
         dbr_stage_list_drop(store, ns);

@@ -39,7 +39,7 @@ int dbr_stages_recover_one(struct dbr_store *store, struct dbr_namespace *ns,
         ns->lost = DBR_LOST_PAGES;
     }
     if (stage != NULL) {
-        struct dbr_staged staged = *dbr_stage_sealed(stage);
+        struct dbr_staged staged = *dbr_stage_prepared(stage);
         memcpy(staged.ns, ns->name, sizeof(staged.ns));
         err = dbr_stage_list_add(store, stage, &staged);
     }
@@ -62,7 +62,8 @@ int dbr_stages_recover(struct dbr_store *store, debros_detail *detail)
     return err;
 }
 
-static bool may_be_stamp(const struct dbr_log_entry *entry, struct dbr_stage_id id)
+static bool may_be_commit_record(const struct dbr_log_entry *entry,
+                                 struct dbr_stage_id id)
 {
     struct dbr_arena arena;
     struct dbr_sql_entry decoded;
@@ -79,7 +80,7 @@ static bool may_be_stamp(const struct dbr_log_entry *entry, struct dbr_stage_id 
 }
 
 /* Also true if the log cannot be read. */
-static bool may_have_stamp(struct dbr_log *log, const struct dbr_staged *staged)
+static bool may_have_commit_record(struct dbr_log *log, const struct dbr_staged *staged)
 {
     const struct dbr_log_state *state = dbr_log_state(log);
     uint64_t end = state->first_index + state->n_entries;
@@ -94,7 +95,7 @@ static bool may_have_stamp(struct dbr_log *log, const struct dbr_staged *staged)
         dbr_log_read(log, &read);
         may_have = read.status != 0 || read.n_entries == 0;
         for (size_t i = 0; !may_have && i < read.n_entries; i++) {
-            may_have = may_be_stamp(&read.entries[i], staged->id);
+            may_have = may_be_commit_record(&read.entries[i], staged->id);
         }
         at += read.n_entries;
         dbr_log_read_finish(&read);
@@ -102,11 +103,11 @@ static bool may_have_stamp(struct dbr_log *log, const struct dbr_staged *staged)
     return may_have;
 }
 
-void dbr_stages_look_for_stamps(struct dbr_store *store)
+void dbr_stages_look_for_commit_records(struct dbr_store *store)
 {
     for (struct dbr_staged_list *i = store->stages.items; i != NULL; i = i->next) {
-        dbr_stage_list_find(store, i->staged.ns)->had_no_stamp =
-            i->staged.id.term != 0 && !may_have_stamp(store->log, &i->staged);
+        dbr_stage_list_find(store, i->staged.ns)->had_no_commit_record =
+            i->staged.id.term != 0 && !may_have_commit_record(store->log, &i->staged);
     }
 }
 
@@ -121,10 +122,10 @@ void dbr_stages_drop(struct dbr_store *store, struct dbr_namespace *ns)
         return;
     }
     dbr_tx_drop(ns); /* it may be the stage of this trial */
-    if (dbr_proposals_stamp(pages) != 0 && dbr_proposals_exist(pages)) {
-        dbr_proposed_drop(store, dbr_proposals_stamp(pages));
+    if (dbr_proposals_commit_record(pages) != 0 && dbr_proposals_exist(pages)) {
+        dbr_proposed_drop(store, dbr_proposals_commit_record(pages));
     }
-    if (dbr_proposals_stamp(pages) != 0) {
+    if (dbr_proposals_commit_record(pages) != 0) {
         dbr_replicate_forget(ns);
     }
     dbr_stage_list_drop(store, ns);
@@ -154,7 +155,7 @@ int dbr_stages_commit(struct dbr_store *store, struct dbr_namespace *ns,
     dbr_replicate_forget(ns);
     dbr_lost_stage_forget(store, ns);
     const struct dbr_stage_item *item = dbr_stage_list_close(store, ns);
-    dbr_assert(item != NULL && item->is_sealed && !dbr_proposals_exist(pages));
+    dbr_assert(item != NULL && item->is_prepared && !dbr_proposals_exist(pages));
     int err = dbr_stage_commit(item->stage, pages, NULL, item->head.staged.n_pages);
     if (err == 0) {
         dbr_page_sum_set(pages, item->head.staged.sum);
@@ -199,7 +200,7 @@ void dbr_stages_give_room(struct dbr_store *store)
     {
         const struct dbr_stage_item *item = dbr_stage_list_find(store, ns->name);
         if (dbr_namespace_is_staged(ns) &&
-            (item == NULL || dbr_stage_sealed(item->stage) == NULL)) {
+            (item == NULL || dbr_stage_prepared(item->stage) == NULL)) {
             dbr_stages_drop(store, ns);
         }
         dbr_wal_plan_cut_leftovers(store, ns);
@@ -261,9 +262,10 @@ static int stage(struct dbr_store *store, struct dbr_apply_job *job)
     }
     dbr_hold_end(store, ns);
     const struct dbr_stage_item *had = dbr_stage_list_find(store, ns->name);
-    const struct dbr_staged *sealed = had != NULL ? dbr_stage_sealed(had->stage) : NULL;
+    const struct dbr_staged *prepared =
+        had != NULL ? dbr_stage_prepared(had->stage) : NULL;
     if (had != NULL && dbr_stage_id_equal(had->head.staged.id, staged->id)) {
-        job->is_staged = sealed != NULL;
+        job->is_staged = prepared != NULL;
         return 0;
     }
     if (had != NULL && had->head.staged.id.term == 0) { /* its INSTALL may be logged */
@@ -271,8 +273,8 @@ static int stage(struct dbr_store *store, struct dbr_apply_job *job)
                               "the database of the namespace %s waits for a snapshot",
                               ns->name);
     }
-    if (sealed != NULL) {
-        *staged = *sealed;
+    if (prepared != NULL) {
+        *staged = *prepared;
         return DEBROS_EBUSY;
     }
     int err = dbr_idle_use(store, ns, &job->detail);

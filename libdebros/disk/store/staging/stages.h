@@ -13,25 +13,26 @@
 int dbr_stages_recover(struct dbr_store *store, debros_detail *detail);
 int dbr_stages_recover_one(struct dbr_store *store, struct dbr_namespace *ns,
                            debros_detail *detail);
-/* Then, while the log has its state: sets `had_no_stamp`. */
-void dbr_stages_look_for_stamps(struct dbr_store *store);
+/* Then, while the log has its state: sets `had_no_commit_record`. */
+void dbr_stages_look_for_commit_records(struct dbr_store *store);
 /* An empty stage for `ns`, in the place of the one that it has. It ends a hold and an
  * open trial. Other threads find the stage by staged->ns and staged->id. An id with the
  * term 0 belongs to a snapshot, and the group does not hear of it. */
 int dbr_stages_begin(struct dbr_store *store, struct dbr_namespace *ns,
                      const struct dbr_staged *staged, debros_detail *detail);
-/* Commits the sealed stage of `ns` without a stamp. The database gets its sum, and the
- * connection is stale. The caller sets ns->applied. After a shortage, call it again. */
+/* Commits the prepared stage of `ns` without a commit record. The database gets its sum,
+ * and the connection is stale. The caller sets ns->applied. After a shortage, call it
+ * again. */
 int dbr_stages_commit(struct dbr_store *store, struct dbr_namespace *ns,
                       debros_detail *detail);
-/* Harmless if `ns` has none. It waits for the job that has borrowed the stage. A stamp
- * that is not committed yet goes with it, and so do the later proposals. */
+/* Harmless if `ns` has none. It waits for the job that has borrowed the stage. A commit
+ * record that is not committed yet goes with it, and so do the later proposals. */
 void dbr_stages_drop(struct dbr_store *store, struct dbr_namespace *ns);
 /* A stage keeps the WAL from beginning anew. So a long WAL is moved first, and a dropped
  * stage is cut. EBUSY: this work goes on, ask again soon. */
 int dbr_stages_shorten_wal(struct dbr_store *store, struct dbr_namespace *ns,
                            debros_detail *detail);
-/* A committed entry needs the room of those that are not sealed, or dropped. */
+/* A committed entry needs the room of those that are not prepared, or dropped. */
 void dbr_stages_give_room(struct dbr_store *store);
 /* The jobs STAGE and UNSTAGE. */
 void dbr_stages_apply(struct dbr_store *store, struct dbr_apply_job *job);

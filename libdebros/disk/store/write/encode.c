@@ -90,12 +90,13 @@ static int fill(struct dbr_encoding *e, struct dbr_sql_pages_writer *w,
     return rc;
 }
 
-/* The stage that the entry commits. A stamp changes only one database. */
+/* The stage that the entry commits. A commit record changes only one database. */
 static struct dbr_stage_id stage_of(const struct dbr_namespace *ns, uint64_t index)
 {
     const struct dbr_pages *pages = dbr_pages_of(ns->db);
-    return dbr_proposals_stamp(pages) == index ? dbr_stage_sealed(dbr_stage_of(pages))->id
-                                               : (struct dbr_stage_id){0};
+    return dbr_proposals_commit_record(pages) == index
+               ? dbr_stage_prepared(dbr_stage_of(pages))->id
+               : (struct dbr_stage_id){0};
 }
 
 /* For fork.h. An erasure does not depend on what was there. SQLite's code. */

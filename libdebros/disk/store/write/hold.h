@@ -41,7 +41,8 @@ struct dbr_hold {
     bool must_replay;        /* a trial has begun, and no statement has run in it */
     bool commits_trial;      /* the write is the COMMIT of the trial that was open */
     bool has_run;
-    bool is_staged;         /* its change is a sealed stage, which has no stamp yet */
+    /* its change is a prepared stage, which has no commit record yet */
+    bool is_staged;
     int status;             /* of the job that has run it */
     struct dbr_checks *met; /* the damage that has caused it */
     debros_detail detail;

@@ -18,7 +18,7 @@
 #include "store/write/tx_trial.h"
 #include "store/write/vacuum.h"
 
-#define SEAL_STEP 256u /* pages between two looks whether it must stop */
+#define PREPARE_STEP 256u /* pages between two looks whether it must stop */
 
 static struct dbr_apply_item item_of(const struct dbr_apply *a)
 {
@@ -102,7 +102,8 @@ static void roll_back(struct dbr_namespace *ns)
     dbr_db_clear_cache(ns->db);
     dbr_changes_drop(ns->db);
     ns->db->kv.used_ms = 0;
-    if (dbr_proposals_stamp(dbr_pages_of(ns->db)) != 0) { /* a stage without a seal */
+    if (dbr_proposals_commit_record(dbr_pages_of(ns->db)) !=
+        0) { /* a stage without a preparation */
         (void)dbr_proposals_drop(dbr_pages_of(ns->db), DBR_PROPOSAL_UNNUMBERED);
         ns->is_stale = true;
     }
@@ -130,7 +131,7 @@ static int stage_image(struct dbr_apply *a, struct dbr_hold *hold)
     return rc == SQLITE_OK ? 0 : dbr_apply_storage_error(a, &hold->ns, rc);
 }
 
-static int seal(struct dbr_apply *a, const struct dbr_apply_item *item)
+static int prepare(struct dbr_apply *a, const struct dbr_apply_item *item)
 {
     DBR_FAILPOINT("store.long_write.seal");
     struct dbr_hold *hold = a->hold;
@@ -142,12 +143,12 @@ static int seal(struct dbr_apply *a, const struct dbr_apply_item *item)
     memcpy(staged.ns, hold->ns.name, sizeof(staged.ns));
     (void)dbr_pages_count(pages, DBR_PAGES_NEWEST, &staged.n_pages); /* the stage's */
     int err = 0;
-    while (err == 0 && dbr_stage_sealed(stage) == NULL) {
+    while (err == 0 && dbr_stage_prepared(stage) == NULL) {
         err = atomic_load(&hold->ends) || dbr_apply_is_abandoned(item)
                   ? DEBROS_ECANCELED
-                  : dbr_stage_seal(stage, &staged, false, SEAL_STEP);
+                  : dbr_stage_prepare(stage, &staged, false, PREPARE_STEP);
     }
-    err = err == 0 ? dbr_stage_list_add(a->store, stage, dbr_stage_sealed(stage)) : err;
+    err = err == 0 ? dbr_stage_list_add(a->store, stage, dbr_stage_prepared(stage)) : err;
     if (err != 0) {
         dbr_stage_drop(stage, pages);
         hold->ns.is_stale = true;
@@ -156,7 +157,7 @@ static int seal(struct dbr_apply *a, const struct dbr_apply_item *item)
                               debros_strerror(err));
     }
     hold->is_staged = a->job->is_staged = true;
-    a->job->staged = *dbr_stage_sealed(stage);
+    a->job->staged = *dbr_stage_prepared(stage);
     a->job->need = dbr_disk_need_of_stage(&a->job->staged);
     return 0;
 }
@@ -169,7 +170,7 @@ static int end_write(struct dbr_apply *a, const struct dbr_apply_item *item)
     int err = hold->may_stage && hold->needs_image && dbr_stage_of(pages) == NULL
                   ? stage_image(a, hold)
                   : 0;
-    return err == 0 && dbr_proposals_stamp(pages) != 0 ? seal(a, item) : err;
+    return err == 0 && dbr_proposals_commit_record(pages) != 0 ? prepare(a, item) : err;
 }
 
 static int run_write(struct dbr_apply *a, const struct dbr_apply_item *item)
@@ -248,7 +249,7 @@ int dbr_long_write_run(struct dbr_apply *a)
     return err;
 }
 
-/* ---- The stamp --------------------------------------------------------------------- */
+/* ---- The commit record ------------------------------------------------------------- */
 
 static int answer(struct dbr_apply *a, const struct dbr_apply_item *item,
                   struct dbr_namespace *ns)
@@ -275,8 +276,8 @@ static void tell_watches(struct dbr_apply *a, struct dbr_hold *hold, uint64_t in
     a->lost_changes = a->lost_changes || hold->lost_deletions;
 }
 
-int dbr_long_write_stamp(struct dbr_apply *a, const struct dbr_apply_item *item,
-                         struct dbr_namespace *ns)
+int dbr_long_write_commit_record(struct dbr_apply *a, const struct dbr_apply_item *item,
+                                 struct dbr_namespace *ns)
 {
     DBR_FAILPOINT("store.long_write.stamp");
     const struct dbr_hold *hold = a->hold;
@@ -304,7 +305,7 @@ int dbr_long_write_stamp(struct dbr_apply *a, const struct dbr_apply_item *item,
     return err == 0 ? answer(a, item, ns) : err;
 }
 
-/* ---- Without a stamp --------------------------------------------------------------- */
+/* ---- Without a commit record ------------------------------------------------------- */
 
 /* SQLite keeps its temporary files until the connection is closed. After an error, the
  * next write tries again. */

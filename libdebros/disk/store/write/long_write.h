@@ -1,7 +1,8 @@
 /* The long lane of the store; sql/write/lane.h has the order of its steps. The statements
  * of a write do not need the index of their entry. So a writer thread runs them, and
- * commits them as a proposal without an index. The applier then adds the stamp: the row
- * of the request, and the index. `a` has the mode of execute.c in all functions. */
+ * commits them as a proposal without an index. The applier then adds the commit record:
+ * the row of the request, and the index. `a` has the mode of execute.c in all
+ * functions. */
 #ifndef DBR_STORE_WRITE_LONG_WRITE_H
 #define DBR_STORE_WRITE_LONG_WRITE_H
 
@@ -15,8 +16,8 @@ int dbr_long_write_hold(struct dbr_apply *a);
  * became of a write stays in the hold. */
 int dbr_long_write_run(struct dbr_apply *a);
 /* In the batch that gives it its index. a->hold was taken back. */
-int dbr_long_write_stamp(struct dbr_apply *a, const struct dbr_apply_item *item,
-                         struct dbr_namespace *ns);
+int dbr_long_write_commit_record(struct dbr_apply *a, const struct dbr_apply_item *item,
+                                 struct dbr_namespace *ns);
 
 /* RELEASE. A write that was undone leaves no temporary files. */
 void dbr_long_write_release(struct dbr_store *store, uint64_t lane);

@@ -99,21 +99,21 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
         }
         dbr_ranges_begin(&ns->ranges, ns->applied, p->index, proposal->n_pages);
         dbr_ranges_note_set(&ns->ranges, &proposal->pages);
-        if (dbr_proposals_stamp(pages) != 0) {
+        if (dbr_proposals_commit_record(pages) != 0) {
             dbr_ranges_note_stage(&ns->ranges, dbr_stage_of(pages));
         }
-        bool is_stamp = dbr_proposals_stamp(pages) != 0;
+        bool is_commit_record = dbr_proposals_commit_record(pages) != 0;
         dbr_stage_list_before_commit(a->store, ns);
         int rc = dbr_proposals_commit(pages, p->index);
         if (rc != SQLITE_OK) {
             return dbr_apply_storage_error(a, ns, rc);
         }
-        if (is_stamp) {
+        if (is_commit_record) {
             dbr_stage_list_after_commit(a->store, ns);
         }
         ns->applied = ns->reached = p->index;
         dbr_fault_note_state(ns, true);
-        if (is_stamp) {
+        if (is_commit_record) {
             dbr_sums_save_stamped(a->store, ns);
         }
         ns->is_replaced = ns->is_replaced || ns->image_at == p->index;

@@ -33,7 +33,7 @@ static void lack_pages(struct dbr_store *store, struct dbr_namespace *ns, uint64
                     "the namespace %s differs: the pages of entry %llu are lost (if no "
                     "member has them, run `debros cluster recover`)",
                     ns->name, (unsigned long long)index);
-    ns->lost = DBR_LOST_STAMP;
+    ns->lost = DBR_LOST_COMMIT_RECORD;
     dbr_replicate_leave_out(ns);
 }
 
@@ -119,18 +119,18 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
     }
     hide_before_image(a, ns);
     dbr_incoming_note(dbr_pages_of(ns->db), &ns->ranges, ns->applied, in->number);
-    bool is_stamp = dbr_proposals_stamp(dbr_pages_of(ns->db)) != 0;
+    bool is_commit_record = dbr_proposals_commit_record(dbr_pages_of(ns->db)) != 0;
     dbr_stage_list_before_commit(a->store, ns);
     int rc = dbr_incoming_show(dbr_pages_of(ns->db));
     if (rc != SQLITE_OK) {
         return dbr_apply_storage_error(a, ns, rc);
     }
-    if (is_stamp) {
+    if (is_commit_record) {
         dbr_stage_list_after_commit(a->store, ns);
     }
     ns->applied = ns->reached = in->number;
     dbr_fault_note_state(ns, true);
-    if (is_stamp) {
+    if (is_commit_record) {
         dbr_sums_save_stamped(a->store, ns);
     }
     ns->is_stale = ns->is_paged = true;
@@ -240,7 +240,7 @@ static bool can_take(struct dbr_store *store, struct dbr_namespace *ns, uint64_t
                      const struct dbr_sql_pages *part)
 {
     const struct dbr_staged *staged =
-        dbr_namespace_is_staged(ns) ? dbr_stages_sealed(store, ns) : NULL;
+        dbr_namespace_is_staged(ns) ? dbr_stages_prepared(store, ns) : NULL;
     bool has_image = staged != NULL && staged->is_image && staged->id.term != 0;
     if (has_image && part->number <= staged->base) {
         if (!ns->differs) {
@@ -306,7 +306,8 @@ static int try_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t inde
         } else {
             dbr_replicate_differs(a->store, ns, index);
         }
-        if (part->staged.number != 0) { /* no stage that is here can have a later stamp */
+        if (part->staged.number !=
+            0) { /* no stage that is here can have a later commit record */
             dbr_stage_list_drop(a->store, ns);
         }
         return 0;
@@ -341,7 +342,7 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
     if (err == 0 && needs_image(ns) && part->is_last) {
         dbr_fault_miss(ns, (struct dbr_committed){part->number, true, part->sum_after});
         const struct dbr_staged *staged =
-            dbr_namespace_is_staged(ns) ? dbr_stages_sealed(store, ns) : NULL;
+            dbr_namespace_is_staged(ns) ? dbr_stages_prepared(store, ns) : NULL;
         if (ns->incoming.taken == 0 && staged != NULL &&
             dbr_stage_id_equal(staged->id, part->staged)) {
             dbr_stage_list_drop(store, ns);

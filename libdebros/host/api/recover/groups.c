@@ -79,43 +79,44 @@ static int look_at(debros_recovery *out, const struct dbr_store_config *config,
     return err;
 }
 
-/* ---- Wishes ---------------------------------------------------------------------- */
+/* ---- Recovery requests ------------------------------------------------------------- */
 
-static void add_wish(struct dbr_recovered_groups *groups, struct dbr_heir_wish wish)
+static void add_request(struct dbr_recovered_groups *groups,
+                        struct dbr_recovery_request request)
 {
-    dbr_buf_add(&groups->wishes, &wish, sizeof(wish));
+    dbr_buf_add(&groups->recovery_requests, &request, sizeof(request));
 }
 
-static const struct dbr_heir_wish *wish_at(const struct dbr_recovered_groups *groups,
-                                           size_t i)
+static const struct dbr_recovery_request *
+request_at(const struct dbr_recovered_groups *groups, size_t i)
 {
-    const struct dbr_heir_wish *all = (const void *)groups->wishes.data;
-    return i < groups->wishes.len / sizeof(*all) ? &all[i] : NULL;
+    const struct dbr_recovery_request *all = (const void *)groups->recovery_requests.data;
+    return i < groups->recovery_requests.len / sizeof(*all) ? &all[i] : NULL;
 }
 
-static bool has_wish(const struct dbr_recovered_groups *groups, uint32_t group)
+static bool has_request(const struct dbr_recovered_groups *groups, uint32_t group)
 {
     size_t i = 0;
-    while (wish_at(groups, i) != NULL && wish_at(groups, i)->group != group) {
+    while (request_at(groups, i) != NULL && request_at(groups, i)->group != group) {
         i++;
     }
-    return wish_at(groups, i) != NULL;
+    return request_at(groups, i) != NULL;
 }
 
 /* For each replica that runs and has data; with `group` 0, of all groups. `last`
  * describes it. */
-static int wish_for_replicas(struct dbr_recovered_groups *groups,
-                             const struct dbr_store_config *config, uint64_t group,
-                             debros_recovery *last, debros_detail *detail)
+static int request_for_replicas(struct dbr_recovered_groups *groups,
+                                const struct dbr_store_config *config, uint64_t group,
+                                debros_recovery *last, debros_detail *detail)
 {
     struct dbr_replica_folders folders;
     int err = dbr_replica_folders_find(&folders, config->fs, detail);
     for (size_t i = 0; i < folders.n && err == 0; i++) {
         const struct dbr_replica_info *info = &folders.items[i];
         if (info->state == DBR_REPLICA_STARTING && (group == 0 || info->group == group) &&
-            !has_wish(groups, info->group) &&
+            !has_request(groups, info->group) &&
             (err = look_at(last, config, info, detail)) == 0 && last->index > 0) {
-            add_wish(groups, (struct dbr_heir_wish){.group = info->group});
+            add_request(groups, (struct dbr_recovery_request){.group = info->group});
         }
     }
     dbr_replica_folders_finish(&folders);
@@ -131,34 +132,35 @@ static int explain(struct dbr_fs *fs, int err, debros_detail *detail)
 
 int dbr_recovered_groups_forget(struct dbr_fs *fs, debros_detail *detail)
 {
-    return explain(fs, dbr_replica_wishes_clear(fs, 0), detail);
+    return explain(fs, dbr_recovery_requests_clear(fs, 0), detail);
 }
 
-int dbr_recovered_groups_wish(const struct dbr_recovered_groups *groups,
-                              struct dbr_fs *fs, int64_t wall_ms, debros_detail *detail)
+int dbr_recovered_groups_request(const struct dbr_recovered_groups *groups,
+                                 struct dbr_fs *fs, int64_t wall_ms,
+                                 debros_detail *detail)
 {
-    int err = groups->wishes.failed ? DEBROS_ENOMEM : 0;
-    for (size_t i = 0; err == 0 && wish_at(groups, i) != NULL; i++) {
-        struct dbr_heir_wish wish = *wish_at(groups, i);
-        wish.wall_ms = wall_ms;
-        wish.may_lose_writes = groups->may_lose_writes;
-        err = dbr_replica_wish_set(fs, &wish);
+    int err = groups->recovery_requests.failed ? DEBROS_ENOMEM : 0;
+    for (size_t i = 0; err == 0 && request_at(groups, i) != NULL; i++) {
+        struct dbr_recovery_request request = *request_at(groups, i);
+        request.wall_ms = wall_ms;
+        request.may_lose_writes = groups->may_lose_writes;
+        err = dbr_recovery_request_set(fs, &request);
     }
     return explain(fs, err, detail);
 }
 
 /* ---- One group is lost ----------------------------------------------------------- */
 
-/* An heir has a higher number than the groups before it. Only group 0 knows more. */
+/* A successor has a higher number than the groups before it. Only group 0 knows more. */
 static bool may_found(struct dbr_fs *fs, const struct dbr_replica_info *info,
                       uint64_t group)
 {
     return info->group <= group && has_folder(fs, info);
 }
 
-static int wish_for_named(struct dbr_recovered_groups *groups,
-                          const struct dbr_store_config *config,
-                          debros_recovery *recovery, debros_detail *detail)
+static int request_for_named(struct dbr_recovered_groups *groups,
+                             const struct dbr_store_config *config,
+                             debros_recovery *recovery, debros_detail *detail)
 {
     struct dbr_replica_folders folders;
     int err = dbr_replica_folders_find(&folders, config->fs, detail);
@@ -180,8 +182,8 @@ static int wish_for_named(struct dbr_recovered_groups *groups,
                               "number in the name of a folder in groups/",
                               config->fs->root, recovery->replica, recovery->group);
     }
-    add_wish(groups, (struct dbr_heir_wish){.group = (uint32_t)recovery->group,
-                                            .replica = recovery->replica});
+    add_request(groups, (struct dbr_recovery_request){.group = (uint32_t)recovery->group,
+                                                      .replica = recovery->replica});
     return 0;
 }
 
@@ -223,9 +225,10 @@ int dbr_recovered_groups_look_at_one(struct dbr_recovered_groups *groups,
     recovery->term = 0;
     recovery->index = 0;
     recovery->time_ms = 0;
-    int err = recovery->replica != 0
-                  ? wish_for_named(groups, config, recovery, detail)
-                  : wish_for_replicas(groups, config, recovery->group, recovery, detail);
+    int err =
+        recovery->replica != 0
+            ? request_for_named(groups, config, recovery, detail)
+            : request_for_replicas(groups, config, recovery->group, recovery, detail);
     recovery->n_lost_groups = recovery->index == 0;
     if (err != 0 || recovery->index > 0) {
         return err;
@@ -233,8 +236,8 @@ int dbr_recovered_groups_look_at_one(struct dbr_recovered_groups *groups,
     if (!recovery->may_lose_groups) {
         return refuse(config->fs, recovery->group, detail);
     }
-    add_wish(groups, (struct dbr_heir_wish){.group = (uint32_t)recovery->group,
-                                            .is_empty = true});
+    add_request(groups, (struct dbr_recovery_request){.group = (uint32_t)recovery->group,
+                                                      .is_empty = true});
     return 0;
 }
 
@@ -283,16 +286,18 @@ static int read_sure(struct dbr_recovered_groups *groups, struct dbr_store *stor
 }
 
 /* Only groups with namespaces count as lost. */
-static int wish_for_others(struct dbr_recovered_groups *groups, struct dbr_store *store,
-                           debros_recovery *recovery, debros_detail *detail)
+static int request_for_others(struct dbr_recovered_groups *groups,
+                              struct dbr_store *store, debros_recovery *recovery,
+                              debros_detail *detail)
 {
     struct dbr_query_job *job = NULL;
     int err = ask(&job, store, dbr_groups_in_use, detail);
     for (size_t i = 0; job != NULL && i < job->reply->results->n_rows; i++) {
         const debros_value *row = &job->reply->results->cells[2 * i];
-        if (!has_wish(groups, (uint32_t)row[0].as.integer)) {
-            add_wish(groups, (struct dbr_heir_wish){.group = (uint32_t)row[0].as.integer,
-                                                    .is_empty = true});
+        if (!has_request(groups, (uint32_t)row[0].as.integer)) {
+            add_request(groups,
+                        (struct dbr_recovery_request){
+                            .group = (uint32_t)row[0].as.integer, .is_empty = true});
             recovery->n_lost_groups += row[1].as.integer != 0;
         }
     }
@@ -308,17 +313,17 @@ int dbr_recovered_groups_look(struct dbr_recovered_groups *groups,
     debros_recovery unused;
     recovery->n_lost_groups = 0;
     int err = read_sure(groups, store, detail);
-    err = err != 0 ? err : wish_for_replicas(groups, config, 0, &unused, detail);
-    err = err != 0 ? err : wish_for_others(groups, store, recovery, detail);
+    err = err != 0 ? err : request_for_replicas(groups, config, 0, &unused, detail);
+    err = err != 0 ? err : request_for_others(groups, store, recovery, detail);
     if (!recovery->may_lose_groups) { /* the other members may have more of each group */
-        dbr_buf_finish(&groups->wishes);
-        groups->wishes = (struct dbr_buf){0};
+        dbr_buf_finish(&groups->recovery_requests);
+        groups->recovery_requests = (struct dbr_buf){0};
     }
     return err;
 }
 
 void dbr_recovered_groups_finish(struct dbr_recovered_groups *groups)
 {
-    dbr_buf_finish(&groups->wishes);
+    dbr_buf_finish(&groups->recovery_requests);
     dbr_buf_finish(&groups->sure);
 }

@@ -1,5 +1,6 @@
 /* The part of debros_recover() for the groups above 0. It changes no replica. It leaves
- * wishes in the folder, and the member follows them when it runs (directory/wishes.h). */
+ * recovery requests in the folder, and the member follows them when it runs
+ * (directory/recovery_requests.h). */
 #ifndef DBR_API_RECOVER_GROUPS_H
 #define DBR_API_RECOVER_GROUPS_H
 
@@ -8,9 +9,9 @@
 
 /* Zeroed: empty. */
 struct dbr_recovered_groups {
-    struct dbr_buf wishes; /* struct dbr_heir_wish */
-    struct dbr_buf sure;   /* a text for dbr_recovery_send_away() */
-    bool may_lose_writes;  /* for all wishes */
+    struct dbr_buf recovery_requests; /* struct dbr_recovery_request */
+    struct dbr_buf sure;              /* a text for dbr_recovery_send_away() */
+    bool may_lose_writes;             /* for all recovery requests */
 };
 
 /* For a recovery of group 0, whose store this is. Fills `n_lost_groups`. */
@@ -22,11 +23,12 @@ int dbr_recovered_groups_look(struct dbr_recovered_groups *groups,
 int dbr_recovered_groups_look_at_one(struct dbr_recovered_groups *groups,
                                      const struct dbr_store_config *config,
                                      debros_recovery *recovery, debros_detail *detail);
-/* Removes the wishes of earlier commands. */
+/* Removes the recovery requests of earlier commands. */
 int dbr_recovered_groups_forget(struct dbr_fs *fs, debros_detail *detail);
-/* With `wall_ms` 0, the wishes do not grow old. */
-int dbr_recovered_groups_wish(const struct dbr_recovered_groups *groups,
-                              struct dbr_fs *fs, int64_t wall_ms, debros_detail *detail);
+/* With `wall_ms` 0, the recovery requests do not grow old. */
+int dbr_recovered_groups_request(const struct dbr_recovered_groups *groups,
+                                 struct dbr_fs *fs, int64_t wall_ms,
+                                 debros_detail *detail);
 void dbr_recovered_groups_finish(struct dbr_recovered_groups *groups);
 
 /* Fills `term`, `index` and `time_ms`. */

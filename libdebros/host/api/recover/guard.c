@@ -88,20 +88,20 @@ static int judge(const debros_survey *survey, const struct dbr_recover_config *c
     char id[DBR_PEER_ID_TEXT_SIZE];
     dbr_peer_id_from_key(&self, c->node_key);
     const debros_survey_group *group = dbr_census_group(survey, recovery->group);
-    const struct dbr_heir_source source = {.group = recovery->group,
-                                           .member = dbr_peer_id_text(&self, id),
-                                           .is_empty = recovery->index == 0,
-                                           .replica = recovery->replica,
-                                           .term = recovery->term,
-                                           .index = recovery->index};
+    const struct dbr_successor_source source = {.group = recovery->group,
+                                                .member = dbr_peer_id_text(&self, id),
+                                                .is_empty = recovery->index == 0,
+                                                .replica = recovery->replica,
+                                                .term = recovery->term,
+                                                .index = recovery->index};
     /* Only the member can ask such a group whether it has ever opened. */
     bool may_be_unborn =
         group != NULL && dbr_census_is(group->state, "away") && group->n_namespaces == 0;
-    return may_be_unborn ? 0 : dbr_heir_guard(survey, &source, why);
+    return may_be_unborn ? 0 : dbr_successor_guard(survey, &source, why);
 }
 
-/* This only tells the operator early: the member decides (directory/wishes.h). So it is
- * no error if the folder has no admin key, or if nobody answers. */
+/* This only tells the operator early: the member decides (directory/recovery_requests.h).
+ * So it is no error if the folder has no admin key, or if nobody answers. */
 static int guard_group(const struct dbr_recover_config *c,
                        const debros_recovery *recovery, debros_detail *detail)
 {

@@ -62,10 +62,11 @@ static bool take_word(const char **text, const char *word)
     return is_there;
 }
 
-bool dbr_replica_wish_parse(struct dbr_heir_wish *out, const char *name)
+bool dbr_recovery_request_parse(struct dbr_recovery_request *out, const char *name)
 {
     bool is_known = false;
-    *out = (struct dbr_heir_wish){.group = (uint32_t)take_number(&name, UINT32_MAX)};
+    *out =
+        (struct dbr_recovery_request){.group = (uint32_t)take_number(&name, UINT32_MAX)};
     if (take_word(&name, FROM)) {
         out->replica = take_number(&name, INT64_MAX);
         is_known = out->replica != 0;
@@ -77,15 +78,16 @@ bool dbr_replica_wish_parse(struct dbr_heir_wish *out, const char *name)
     return out->group != 0 && is_known && *name == '\0';
 }
 
-void dbr_replica_wish_path(char out[DBR_PATH_MAX], const struct dbr_heir_wish *wish)
+void dbr_recovery_request_path(char out[DBR_PATH_MAX],
+                               const struct dbr_recovery_request *request)
 {
-    const char *end = wish->may_lose_writes ? ANYWAY : "";
-    if (wish->replica != 0) {
+    const char *end = request->may_lose_writes ? ANYWAY : "";
+    if (request->replica != 0) {
         dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 FROM "%" PRIu64 "%s",
-                        wish->group, wish->replica, end);
+                        request->group, request->replica, end);
     } else {
-        dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 "%s%s", wish->group,
-                        wish->is_empty ? EMPTY : RECOVER, end);
+        dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 "%s%s", request->group,
+                        request->is_empty ? EMPTY : RECOVER, end);
     }
 }
 
@@ -138,7 +140,7 @@ static int raise_made(struct dbr_fs *fs, uint64_t *made, uint64_t number)
     return write_line(fs, DBR_MADE_FILE, number);
 }
 
-/* ---- Marks and wishes ------------------------------------------------------------ */
+/* ---- Marks and recovery requests --------------------------------------------------- */
 
 /* A mark has no content, so that a full disk still takes it. */
 static int set_mark(struct dbr_fs *fs, const char *path, const char *ending)
@@ -164,59 +166,63 @@ static int clear_mark(struct dbr_fs *fs, const char *path, const char *ending)
                                                : fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
 }
 
-static void see_wish(void *data, const char *name)
+static void see_request(void *data, const char *name)
 {
-    struct dbr_heir_wish wish;
-    if (dbr_replica_wish_parse(&wish, name)) {
-        dbr_buf_add(data, &wish, sizeof(wish));
+    struct dbr_recovery_request request;
+    if (dbr_recovery_request_parse(&request, name)) {
+        dbr_buf_add(data, &request, sizeof(request));
     }
 }
 
-static int find_wishes(struct dbr_replica_folders *out, struct dbr_fs *fs)
+static int find_recovery_requests(struct dbr_replica_folders *out, struct dbr_fs *fs)
 {
-    struct dbr_buf wishes = {0};
-    int err = fs->ops->list(fs, DBR_GROUPS_FOLDER, see_wish, &wishes);
-    out->wishes = (void *)wishes.data;
-    out->n_wishes = wishes.len / sizeof(*out->wishes);
-    return err == 0 && wishes.failed ? DEBROS_ENOMEM : err;
+    struct dbr_buf recovery_requests = {0};
+    int err = fs->ops->list(fs, DBR_GROUPS_FOLDER, see_request, &recovery_requests);
+    out->recovery_requests = (void *)recovery_requests.data;
+    out->n_recovery_requests = recovery_requests.len / sizeof(*out->recovery_requests);
+    return err == 0 && recovery_requests.failed ? DEBROS_ENOMEM : err;
 }
 
 /* A time that is damaged counts as very old. */
-static int read_time(struct dbr_heir_wish *wish, struct dbr_fs *fs)
+static int read_time(struct dbr_recovery_request *request, struct dbr_fs *fs)
 {
     char path[DBR_PATH_MAX];
     struct dbr_buf line = {0};
-    dbr_replica_wish_path(path, wish);
+    dbr_recovery_request_path(path, request);
     int err = dbr_fs_read_file(fs, path, &line, DBR_PATH_MAX);
     uint64_t ms = dbr_replica_line_parse(dbr_bytes(line.data, line.len));
     if (err != 0 || line.len > 0) {
-        wish->wall_ms = ms != 0 && ms <= INT64_MAX ? (int64_t)ms : 1;
+        request->wall_ms = ms != 0 && ms <= INT64_MAX ? (int64_t)ms : 1;
     }
     dbr_buf_finish(&line);
     return err == DEBROS_ELIMIT ? 0 : err;
 }
 
-int dbr_replica_wish_set(struct dbr_fs *fs, const struct dbr_heir_wish *wish)
+int dbr_recovery_request_set(struct dbr_fs *fs,
+                             const struct dbr_recovery_request *request)
 {
     char path[DBR_PATH_MAX];
-    dbr_replica_wish_path(path, wish);
+    dbr_recovery_request_path(path, request);
     int err = fs->ops->mkdir(fs, DBR_GROUPS_FOLDER);
-    err = err != 0 ? err : dbr_replica_wishes_clear(fs, wish->group);
+    err = err != 0 ? err : dbr_recovery_requests_clear(fs, request->group);
     if (err != 0) {
         return err;
     }
-    return wish->wall_ms > 0 ? write_line(fs, path, (uint64_t)wish->wall_ms)
-                             : set_mark(fs, path, "");
+    return request->wall_ms > 0 ? write_line(fs, path, (uint64_t)request->wall_ms)
+                                : set_mark(fs, path, "");
 }
 
-int dbr_replica_wishes_clear(struct dbr_fs *fs, uint32_t group)
+int dbr_recovery_requests_clear(struct dbr_fs *fs, uint32_t group)
 {
     struct dbr_replica_folders all = {0};
-    int err = fs->ops->exists(fs, DBR_GROUPS_FOLDER) ? find_wishes(&all, fs) : 0;
-    for (size_t i = 0; err == 0 && i < all.n_wishes; i++) {
+    int err =
+        fs->ops->exists(fs, DBR_GROUPS_FOLDER) ? find_recovery_requests(&all, fs) : 0;
+    for (size_t i = 0; err == 0 && i < all.n_recovery_requests; i++) {
         char path[DBR_PATH_MAX];
-        dbr_replica_wish_path(path, &all.wishes[i]);
-        err = group == 0 || group == all.wishes[i].group ? clear_mark(fs, path, "") : 0;
+        dbr_recovery_request_path(path, &all.recovery_requests[i]);
+        err = group == 0 || group == all.recovery_requests[i].group
+                  ? clear_mark(fs, path, "")
+                  : 0;
     }
     dbr_replica_folders_finish(&all);
     return err;
@@ -303,9 +309,9 @@ static int find(struct dbr_replica_folders *out, struct dbr_fs *fs, debros_detai
     out->items = (void *)names.data;
     out->n = names.len / sizeof(*out->items);
     err = err == 0 && names.failed ? DEBROS_ENOMEM : err;
-    err = err != 0 ? err : find_wishes(out, fs);
-    for (size_t i = 0; err == 0 && i < out->n_wishes; i++) {
-        err = read_time(&out->wishes[i], fs);
+    err = err != 0 ? err : find_recovery_requests(out, fs);
+    for (size_t i = 0; err == 0 && i < out->n_recovery_requests; i++) {
+        err = read_time(&out->recovery_requests[i], fs);
     }
     if (err != 0) {
         return dbr_detail_set(detail, err,
@@ -342,7 +348,7 @@ int dbr_replica_folders_find(struct dbr_replica_folders *out, struct dbr_fs *fs,
 void dbr_replica_folders_finish(struct dbr_replica_folders *folders)
 {
     dbr_free(folders->items);
-    dbr_free(folders->wishes);
+    dbr_free(folders->recovery_requests);
     *folders = (struct dbr_replica_folders){0};
 }
 

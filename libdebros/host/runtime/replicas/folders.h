@@ -4,10 +4,10 @@
  *   7-41/         replica 41, of group 7
  *   7-41.partial  empty: the folder is being made or deleted, and nothing in it counts
  *   7-41.stopped  empty: the replica does not run any more
- *   7.recover     the operator wishes an heir for group 7, from its replica here. It has
- *                 the time of the wish as a line, or nothing
+ *   7.recover     the operator asks for a successor for group 7, from its replica here.
+ *                 It has the time of the request as a line, or nothing
  *   7.from-38     the same, from the folder of replica 38
- *   7.empty       the same, for an heir without data
+ *   7.empty       the same, for a successor without data
  *   made          the highest number of a replica that was ever whole here, as a line
  *
  * Only a mark lets a folder be deleted: a file that is missing never does. The caller
@@ -26,8 +26,8 @@ struct dbr_replica_folders {
     struct dbr_replica_info *items; /* by number: STARTING, STOPPED or DELETING */
     size_t n;
     uint64_t made;
-    struct dbr_heir_wish *wishes;
-    size_t n_wishes;
+    struct dbr_recovery_request *recovery_requests;
+    size_t n_recovery_requests;
 };
 
 /* Finds the replicas, and raises `made` to the whole ones. ESTATE: they cannot all run.
@@ -40,16 +40,18 @@ void dbr_replica_folders_finish(struct dbr_replica_folders *folders);
 int dbr_replica_folders_check_none(struct dbr_fs *fs, debros_detail *detail);
 /* Reads a name in groups/. False: it belongs to no replica. */
 bool dbr_replica_folders_parse(struct dbr_replica_info *out, const char *name);
-/* The same for the name of a wish. */
-bool dbr_replica_wish_parse(struct dbr_heir_wish *out, const char *name);
-/* Reads the content of `made`, or of a wish. 0: it is no line with a number. */
+/* The same for the name of a request. */
+bool dbr_recovery_request_parse(struct dbr_recovery_request *out, const char *name);
+/* Reads the content of `made`, or of a request. 0: it is no line with a number. */
 uint64_t dbr_replica_line_parse(debros_bytes content);
 
-/* Both are durable. A group has one wish; with `group` 0, all are removed. */
-int dbr_replica_wish_set(struct dbr_fs *fs, const struct dbr_heir_wish *wish);
-int dbr_replica_wishes_clear(struct dbr_fs *fs, uint32_t group);
+/* Both are durable. A group has one request; with `group` 0, all are removed. */
+int dbr_recovery_request_set(struct dbr_fs *fs,
+                             const struct dbr_recovery_request *request);
+int dbr_recovery_requests_clear(struct dbr_fs *fs, uint32_t group);
 
-void dbr_replica_wish_path(char out[DBR_PATH_MAX], const struct dbr_heir_wish *wish);
+void dbr_recovery_request_path(char out[DBR_PATH_MAX],
+                               const struct dbr_recovery_request *request);
 void dbr_replica_folder_path(char out[DBR_PATH_MAX], uint32_t group, uint64_t number);
 
 /* The next functions take this path. Each is durable when it returns, and may be repeated

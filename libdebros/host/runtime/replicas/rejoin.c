@@ -83,7 +83,7 @@ int dbr_rejoin_prepare(struct dbr_fs *fs, const char *invite, debros_detail *det
     }
     dbr_hex_encode(id, dbr_bytes(before.cluster_id, sizeof(before.cluster_id)));
     dbr_path_format(folder, "before-%s", id);
-    err = dbr_replica_wishes_clear(fs, 0); /* they were for the old cluster */
+    err = dbr_recovery_requests_clear(fs, 0); /* they were for the old cluster */
     err =
         err != 0 || has_begun ? err : fs->ops->rename(fs, DBR_CLUSTER_FILE, BEFORE_FILE);
     err = err != 0 ? err : fs->ops->sync_dir(fs, ".");

@@ -87,20 +87,20 @@ static int build(struct work *w)
  * number. */
 static int inherit(struct work *w)
 {
-    const struct dbr_heir *heir = &w->job->heir;
+    const struct dbr_successor *successor = &w->job->successor;
     char from[DBR_PATH_MAX];
     struct dbr_subfolder folder = {0};
     struct dbr_store_config config = w->config;
-    if (heir->from_group == 0) {
+    if (successor->from_group == 0) {
         int failed = explain(w, dbr_replica_folder_begin(w->home, w->path), "made");
-        return failed != 0 ? failed : dbr_heir_log_write(w->job, &config);
+        return failed != 0 ? failed : dbr_successor_log_write(w->job, &config);
     }
-    dbr_replica_folder_path(from, heir->from_group, heir->from_number);
+    dbr_replica_folder_path(from, successor->from_group, successor->from_number);
     int err = w->home->ops->exists(w->home, from)
                   ? dbr_subfolder_init(&folder, w->home, from)
                   : DEBROS_ENOTFOUND;
     config.fs = &folder.fs;
-    err = err != 0 ? explain(w, err, "made") : dbr_heir_log_write(w->job, &config);
+    err = err != 0 ? explain(w, err, "made") : dbr_successor_log_write(w->job, &config);
     dbr_subfolder_finish(&folder);
     return err != 0
                ? err
@@ -111,7 +111,7 @@ static int inherit(struct work *w)
 static int create(struct work *w)
 {
     int err = dbr_replica_folder_is_whole(w->home, w->path) ? 0
-              : w->job->heir.group != 0                     ? inherit(w)
+              : w->job->successor.group != 0                ? inherit(w)
                                                             : build(w);
     if (err != 0) {
         return err;

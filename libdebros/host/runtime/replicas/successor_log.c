@@ -23,12 +23,12 @@ static int write_all(struct work *w)
     struct dbr_rng rng;
     dbr_rng_seed(&rng, job->random + state->term);
     dbr_commands_init(&commands, &w->arena);
-    dbr_recovery_inherit(&commands, &job->heir, index);
+    dbr_recovery_inherit(&commands, &job->successor, index);
     const struct dbr_beginning b = {.arena = &w->arena,
                                     .state = state,
                                     .commands = &commands,
                                     .server = job->number,
-                                    .node = job->heir.peer,
+                                    .node = job->successor.peer,
                                     .rng = &rng,
                                     .wall_ms = job->wall_ms};
     if (dbr_bootstrap_begin(&ops, &b) != 0) {
@@ -39,7 +39,8 @@ static int write_all(struct work *w)
     return err == DBR_LOG_LEAP_DIFFERS ? DEBROS_EBUSY : err;
 }
 
-int dbr_heir_log_write(struct dbr_replica_job *job, const struct dbr_store_config *config)
+int dbr_successor_log_write(struct dbr_replica_job *job,
+                            const struct dbr_store_config *config)
 {
     struct work w = {.job = job};
     struct dbr_store_config alone = *config; /* no other thread works on its files */

@@ -11,7 +11,8 @@ static const uint8_t yes[] = {YES};
 static struct dbr_stream *create(struct dbr_swarm *swarm, struct dbr_conn *conn,
                                  uint32_t raw)
 {
-    struct dbr_stream *stream = dbr_stream_create(swarm, conn, raw, DBR_STREAM_MOVE, 0);
+    struct dbr_stream *stream =
+        dbr_stream_create(swarm, conn, raw, DBR_STREAM_MIGRATION, 0);
     dbr_conn_touch(swarm, conn);
     if (stream == NULL) {
         dbr_session_reset(conn->session, raw);
@@ -22,18 +23,18 @@ static struct dbr_stream *create(struct dbr_swarm *swarm, struct dbr_conn *conn,
 }
 
 static void pair(struct dbr_stream *stream, struct dbr_stream *next,
-                 enum dbr_move_state state)
+                 enum dbr_migration_state state)
 {
     stream->other = next;
     next->other = stream;
-    stream->move = state;
+    stream->migration = state;
 }
 
 /* False: the stream is gone. */
 static bool resume(struct dbr_swarm *swarm, struct dbr_stream *stream,
-                   enum dbr_move_state state)
+                   enum dbr_migration_state state)
 {
-    stream->move = state;
+    stream->migration = state;
     dbr_conn_touch(swarm, stream->conn);
     if (!dbr_stream_pump(swarm, stream)) {
         dbr_stream_abort(swarm, stream, DEBROS_ECANCELED);
@@ -61,15 +62,15 @@ static void ask(struct dbr_swarm *swarm, struct dbr_stream *stream, struct dbr_c
     const struct dbr_conn *circuit = stream->conn;
     struct dbr_buf request = {0};
     uint32_t raw;
-    if (dbr_session_open(to->session, &raw, dbr_bytes_str(DBR_MOVE_ID), swarm->now) !=
-        0) {
+    if (dbr_session_open(to->session, &raw, dbr_bytes_str(DBR_MIGRATION_ID),
+                         swarm->now) != 0) {
         return;
     }
     struct dbr_stream *next = create(swarm, to, raw);
     if (next == NULL) {
         return;
     }
-    pair(stream, next, DBR_MOVE_ASKED);
+    pair(stream, next, DBR_MIGRATION_ASKED);
     dbr_buf_uvarint(&request, stream->raw);
     dbr_buf_uvarint(&request, !circuit->inbound);
     dbr_buf_add(&request, circuit->route.relay.bytes, circuit->route.relay.len);
@@ -83,7 +84,7 @@ static void ask(struct dbr_swarm *swarm, struct dbr_stream *stream, struct dbr_c
 static bool can_move(const struct dbr_stream *stream)
 {
     return stream->kind == DBR_STREAM_MESSAGES && stream->confirmed &&
-           !stream->finish_asked && stream->move == DBR_MOVE_NONE;
+           !stream->finish_asked && stream->migration == DBR_MIGRATION_NONE;
 }
 
 /* A request for a stream of `circuit` would name a stream of such a twin: see
@@ -102,7 +103,7 @@ static bool has_newer_twin(const struct dbr_conn *circuit, const struct dbr_conn
     return false;
 }
 
-void dbr_move_streams(struct dbr_swarm *swarm, struct dbr_conn *circuit)
+void dbr_migration_streams(struct dbr_swarm *swarm, struct dbr_conn *circuit)
 {
     struct dbr_conn *best = dbr_conn_of(circuit->peer);
     struct dbr_stream *stream;
@@ -146,11 +147,11 @@ static struct dbr_stream *find_named(const struct dbr_conn *conn, debros_bytes r
     return stream != NULL && can_move(stream) && stream->inbound ? stream : NULL;
 }
 
-bool dbr_move_incoming(struct dbr_swarm *swarm, struct dbr_conn *conn,
-                       const struct dbr_session_event *event)
+bool dbr_migration_incoming(struct dbr_swarm *swarm, struct dbr_conn *conn,
+                            const struct dbr_session_event *event)
 {
     if (!swarm->relays || conn->peer->cls != DBR_PEER_MEMBER ||
-        !dbr_bytes_equal(event->protocol, dbr_bytes_str(DBR_MOVE_ID))) {
+        !dbr_bytes_equal(event->protocol, dbr_bytes_str(DBR_MIGRATION_ID))) {
         return false;
     }
     if (create(swarm, conn, event->stream) != NULL) {
@@ -176,7 +177,7 @@ static void read_request(struct dbr_swarm *swarm, struct dbr_stream *next,
     if (stream == NULL) {
         dbr_stream_abort(swarm, next, DEBROS_ECANCELED);
     } else if (say_yes(swarm, next)) {
-        pair(stream, next, DBR_MOVE_AGREED);
+        pair(stream, next, DBR_MIGRATION_AGREED);
     }
 }
 
@@ -186,21 +187,21 @@ static void read_request(struct dbr_swarm *swarm, struct dbr_stream *next,
 static void exchange(struct dbr_swarm *swarm, struct dbr_stream *stream)
 {
     struct dbr_stream *rest = stream->other;
-    bool is_opener = stream->move == DBR_MOVE_DRAINING;
+    bool is_opener = stream->migration == DBR_MIGRATION_DRAINING;
     stream->other = rest->other = NULL;
-    rest->conn->heir_of = stream->conn->id;
+    rest->conn->successor_of = stream->conn->id;
     dbr_session_finish(stream->conn->session, stream->raw);
     if (!dbr_stream_exchange(swarm, stream, rest)) {
         dbr_stream_abort(swarm, rest, DEBROS_ENOMEM);
         dbr_stream_abort(swarm, stream, DEBROS_ENOMEM);
     } else if (!is_opener) {
-        stream->move = DBR_MOVE_ARRIVED;
+        stream->migration = DBR_MIGRATION_ARRIVED;
     } else if (say_yes(swarm, stream)) {
-        (void)resume(swarm, stream, DBR_MOVE_NONE);
+        (void)resume(swarm, stream, DBR_MIGRATION_NONE);
     }
 }
 
-/* An event of a stream of the kind MOVE. */
+/* An event of a stream of the kind MIGRATION. */
 static void next_event(struct dbr_swarm *swarm, struct dbr_stream *next,
                        const struct dbr_session_event *event)
 {
@@ -215,9 +216,9 @@ static void next_event(struct dbr_swarm *swarm, struct dbr_stream *next,
     dbr_session_consume(next->conn->session, next->raw, event->data.len);
     if (stream == NULL) {
         read_request(swarm, next, event->data);
-    } else if (stream->move == DBR_MOVE_ASKED &&
+    } else if (stream->migration == DBR_MIGRATION_ASKED &&
                dbr_bytes_equal(event->data, dbr_bytes(yes, 1))) {
-        stream->move = DBR_MOVE_DRAINING;
+        stream->migration = DBR_MIGRATION_DRAINING;
         dbr_session_finish(stream->conn->session, stream->raw);
         dbr_conn_touch(swarm, stream->conn);
     } else {
@@ -225,22 +226,22 @@ static void next_event(struct dbr_swarm *swarm, struct dbr_stream *next,
     }
 }
 
-bool dbr_move_event(struct dbr_swarm *swarm, struct dbr_stream *stream,
-                    struct dbr_session_event *event)
+bool dbr_migration_event(struct dbr_swarm *swarm, struct dbr_stream *stream,
+                         struct dbr_session_event *event)
 {
-    if (stream->kind == DBR_STREAM_MOVE) {
+    if (stream->kind == DBR_STREAM_MIGRATION) {
         next_event(swarm, stream, event);
         return true;
     }
-    if (event->type == DBR_SESSION_FINISHED && stream->move != DBR_MOVE_ASKED) {
-        if (stream->move == DBR_MOVE_ARRIVED) {
+    if (event->type == DBR_SESSION_FINISHED && stream->migration != DBR_MIGRATION_ASKED) {
+        if (stream->migration == DBR_MIGRATION_ARRIVED) {
             dbr_stream_abort(swarm, stream, DEBROS_EPROTO);
         } else {
             exchange(swarm, stream);
         }
         return true;
     }
-    if (event->type != DBR_SESSION_DATA || stream->move != DBR_MOVE_ARRIVED) {
+    if (event->type != DBR_SESSION_DATA || stream->migration != DBR_MIGRATION_ARRIVED) {
         return false;
     }
     if (event->data.len == 0 || event->data.data[0] != YES) {
@@ -249,20 +250,21 @@ bool dbr_move_event(struct dbr_swarm *swarm, struct dbr_stream *stream,
     }
     event->data = dbr_bytes(event->data.data + 1, event->data.len - 1);
     dbr_session_consume(stream->conn->session, stream->raw, 1);
-    return !resume(swarm, stream, DBR_MOVE_NONE) || event->data.len == 0;
+    return !resume(swarm, stream, DBR_MIGRATION_NONE) || event->data.len == 0;
 }
 
-void dbr_move_unlink(struct dbr_swarm *swarm, struct dbr_stream *stream)
+void dbr_migration_unlink(struct dbr_swarm *swarm, struct dbr_stream *stream)
 {
     struct dbr_stream *other = stream->other;
-    stream->conn->n_messages -= stream->kind == DBR_STREAM_MOVE;
+    stream->conn->n_messages -= stream->kind == DBR_STREAM_MIGRATION;
     if (other == NULL) {
         return;
     }
     stream->other = other->other = NULL;
-    if (other->move == DBR_MOVE_ASKED) {
+    if (other->migration == DBR_MIGRATION_ASKED) {
         (void)resume(swarm, other,
-                     stream->conn->is_ending ? DBR_MOVE_UNSURE : DBR_MOVE_NEVER);
+                     stream->conn->is_ending ? DBR_MIGRATION_UNSURE
+                                             : DBR_MIGRATION_NEVER);
     } else {
         dbr_stream_abort(swarm, other, DEBROS_ECANCELED);
     }

@@ -9,8 +9,8 @@
  *   has all old bytes                      <--  finishes the old one
  *   YES on the new one, then data          -->  sends data too
  *
- * The new stream has the kind MOVE. At the end of the old bytes, the two exchange their
- * places. */
+ * The new stream has the kind MIGRATION. At the end of the old bytes, the two exchange
+ * their places. */
 #ifndef DBR_SWARM_RELAY_MIGRATION_H
 #define DBR_SWARM_RELAY_MIGRATION_H
 
@@ -22,41 +22,41 @@ struct dbr_conn;
 struct dbr_stream;
 struct dbr_swarm;
 
-#define DBR_MOVE_ID "/debros/move/1.0.0"
+#define DBR_MIGRATION_ID "/debros/move/1.0.0"
 
-enum dbr_move_state {
-    DBR_MOVE_NONE,
-    DBR_MOVE_NEVER,    /* a move has failed; the stream stays */
-    DBR_MOVE_UNSURE,   /* the same, but the other side may have agreed */
-    DBR_MOVE_ASKED,    /* the opener waits for YES */
-    DBR_MOVE_AGREED,   /* the other side waits for the end of the old bytes */
-    DBR_MOVE_DRAINING, /* the opener waits for the same */
-    DBR_MOVE_ARRIVED   /* the other side waits for YES */
+enum dbr_migration_state {
+    DBR_MIGRATION_NONE,
+    DBR_MIGRATION_NEVER,    /* a migration has failed; the stream stays */
+    DBR_MIGRATION_UNSURE,   /* the same, but the other side may have agreed */
+    DBR_MIGRATION_ASKED,    /* the opener waits for YES */
+    DBR_MIGRATION_AGREED,   /* the other side waits for the end of the old bytes */
+    DBR_MIGRATION_DRAINING, /* the opener waits for the same */
+    DBR_MIGRATION_ARRIVED   /* the other side waits for YES */
 };
 
 /* Meanwhile the end of a side has another meaning, so a real end must wait. */
-static inline bool dbr_move_is_running(enum dbr_move_state state)
+static inline bool dbr_migration_is_running(enum dbr_migration_state state)
 {
-    return state >= DBR_MOVE_ASKED;
+    return state >= DBR_MIGRATION_ASKED;
 }
 
 /* New bytes must wait in the queue of the stream. */
-static inline bool dbr_move_holds_bytes(enum dbr_move_state state)
+static inline bool dbr_migration_holds_bytes(enum dbr_migration_state state)
 {
-    return state >= DBR_MOVE_DRAINING;
+    return state >= DBR_MIGRATION_DRAINING;
 }
 
 /* Starts to move the own streams of a circuit that is not the best connection. */
-void dbr_move_streams(struct dbr_swarm *swarm, struct dbr_conn *circuit);
-/* Accepts a stream of DBR_MOVE_ID. False: it is another protocol, or the peer may not use
- * it. */
-bool dbr_move_incoming(struct dbr_swarm *swarm, struct dbr_conn *conn,
-                       const struct dbr_session_event *event);
-/* For a stream of the kind MOVE, or with a running move. False: handle `event`, which may
- * have fewer bytes now, as usual. */
-bool dbr_move_event(struct dbr_swarm *swarm, struct dbr_stream *stream,
-                    struct dbr_session_event *event);
+void dbr_migration_streams(struct dbr_swarm *swarm, struct dbr_conn *circuit);
+/* Accepts a stream of DBR_MIGRATION_ID. False: it is another protocol, or the peer may
+ * not use it. */
+bool dbr_migration_incoming(struct dbr_swarm *swarm, struct dbr_conn *conn,
+                            const struct dbr_session_event *event);
+/* For a stream of the kind MIGRATION, or with a running migration. False: handle `event`,
+ * which may have fewer bytes now, as usual. */
+bool dbr_migration_event(struct dbr_swarm *swarm, struct dbr_stream *stream,
+                         struct dbr_session_event *event);
 /* One of the same streams leaves its connection. */
-void dbr_move_unlink(struct dbr_swarm *swarm, struct dbr_stream *stream);
+void dbr_migration_unlink(struct dbr_swarm *swarm, struct dbr_stream *stream);
 
 #endif

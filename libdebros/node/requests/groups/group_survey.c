@@ -121,21 +121,22 @@ static uint64_t *rank_of(const struct dbr_group_survey *s, uint32_t id)
 
 static void take_row(struct dbr_group_survey *s, const uint64_t row[N_COLUMNS])
 {
-    const struct dbr_seat *seat = dbr_directory_find_seat(&s->table, row[REPLICA]);
-    uint64_t *rank = seat != NULL ? rank_of(s, seat->group) : NULL;
+    const struct dbr_assignment *assignment =
+        dbr_directory_find_assignment(&s->table, row[REPLICA]);
+    uint64_t *rank = assignment != NULL ? rank_of(s, assignment->group) : NULL;
     if (rank == NULL) {
         return;
     }
-    struct dbr_seat_news *news = &s->seats[seat - s->table.seats];
+    struct dbr_assignment_news *news = &s->assignments[assignment - s->table.assignments];
     if (row[RANK] == 0) {
         news->has_answered = true;
         news->percent = row[PERCENT] < 100 ? (uint32_t)row[PERCENT] : 100;
         news->missing = row[MISSING];
         return;
     }
-    for (size_t i = 0; row[RANK] > *rank && i < s->table.n_seats; i++) {
-        if (s->table.seats[i].group == seat->group) {
-            s->seats[i].role = DEBROS_ROLE_NONE;
+    for (size_t i = 0; row[RANK] > *rank && i < s->table.n_assignments; i++) {
+        if (s->table.assignments[i].group == assignment->group) {
+            s->assignments[i].role = DEBROS_ROLE_NONE;
         }
     }
     if (row[RANK] >= *rank && row[ROLE] <= DEBROS_ROLE_STANDBY) {
@@ -176,20 +177,23 @@ static bool take(struct dbr_operation *op, const struct dbr_remote_result *resul
 
 static bool is_of_interest(const struct dbr_group_survey *s, size_t i, bool is_first)
 {
-    const struct dbr_seat *seat = &s->table.seats[i];
-    const struct dbr_directory_group *group = dbr_directory_find(&s->table, seat->group);
-    if (group == NULL || s->seats[i].is_asked || !dbr_seat_is_live(seat)) {
+    const struct dbr_assignment *assignment = &s->table.assignments[i];
+    const struct dbr_directory_group *group =
+        dbr_directory_find(&s->table, assignment->group);
+    if (group == NULL || s->assignments[i].is_asked ||
+        !dbr_assignment_is_live(assignment)) {
         return false;
     }
-    bool lacks_leader = *rank_of(s, seat->group) % 2 == 0;
-    return s->asks_all || seat->number > group->voted ||
-           (lacks_leader && (!is_first || seat->number == group->leader));
+    bool lacks_leader = *rank_of(s, assignment->group) % 2 == 0;
+    return s->asks_all || assignment->number > group->voted ||
+           (lacks_leader && (!is_first || assignment->number == group->leader));
 }
 
 static void mark_asked(struct dbr_group_survey *s, const struct dbr_peer_id *peer)
 {
-    for (size_t i = 0; i < s->table.n_seats; i++) {
-        s->seats[i].is_asked |= dbr_peer_id_equal(&s->table.seats[i].peer, peer);
+    for (size_t i = 0; i < s->table.n_assignments; i++) {
+        s->assignments[i].is_asked |=
+            dbr_peer_id_equal(&s->table.assignments[i].peer, peer);
     }
 }
 
@@ -197,9 +201,9 @@ static void ask_some(struct dbr_core *core, struct dbr_operation *op, bool is_fi
                      debros_bytes arguments, dbr_time now)
 {
     struct dbr_group_survey *s = op->work;
-    for (size_t i = 0; i < s->table.n_seats && s->survey.n_open < DBR_GROUP_SURVEY_OPEN;
-         i++) {
-        const struct dbr_peer_id *peer = &s->table.seats[i].peer;
+    for (size_t i = 0;
+         i < s->table.n_assignments && s->survey.n_open < DBR_GROUP_SURVEY_OPEN; i++) {
+        const struct dbr_peer_id *peer = &s->table.assignments[i].peer;
         if (is_of_interest(s, i, is_first)) {
             mark_asked(s, peer);
             if (dbr_swarm_is_connected(core->swarm, peer)) {
@@ -251,10 +255,11 @@ void dbr_group_survey_begin(struct dbr_core *core, struct dbr_operation *op,
     if (s != NULL) {
         op->work = s;
         op->finish = finish;
-        s->seats = dbr_arena_calloc(arena, s->table.n_seats + 1, sizeof(*s->seats));
+        s->assignments =
+            dbr_arena_calloc(arena, s->table.n_assignments + 1, sizeof(*s->assignments));
         s->ranks = dbr_arena_calloc(arena, s->table.n_groups + 1, sizeof(*s->ranks));
     }
-    if (err != 0 || s->seats == NULL || s->ranks == NULL ||
+    if (err != 0 || s->assignments == NULL || s->ranks == NULL ||
         !describe(&own, arena, core)) {
         dbr_operation_done(core, op, err != 0 ? err : DEBROS_ENOMEM, NULL, now);
         return;

@@ -10,7 +10,7 @@
 #define DBR_GROUP_SURVEY_CALL 1U
 #define DBR_GROUP_SURVEY_OPEN 32U /* questions at a time */
 
-struct dbr_seat_news {
+struct dbr_assignment_news {
     enum debros_role role;
     bool is_asked;
     bool has_answered;
@@ -23,8 +23,8 @@ struct dbr_seat_news {
 struct dbr_group_survey {
     struct dbr_survey survey;
     struct dbr_directory table;
-    bool asks_all;               /* members with a live seat */
-    struct dbr_seat_news *seats; /* as in `table` */
+    bool asks_all;                           /* members with a live assignment */
+    struct dbr_assignment_news *assignments; /* as in `table` */
     uint64_t *ranks; /* of the answer that has given the roles of each group */
     void (*then)(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
 };

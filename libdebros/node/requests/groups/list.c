@@ -45,12 +45,13 @@ static void explain_placement(char out[DBR_WAITS_SIZE],
     }
 }
 
-static void explain_seat(char out[DBR_WAITS_SIZE], const struct dbr_seat *seat,
-                         const struct dbr_seat_news *news)
+static void explain_assignment(char out[DBR_WAITS_SIZE],
+                               const struct dbr_assignment *assignment,
+                               const struct dbr_assignment_news *news)
 {
-    int at = snprintf(out, DBR_WAITS_SIZE, "replica %" PRIu64 " ", seat->number);
+    int at = snprintf(out, DBR_WAITS_SIZE, "replica %" PRIu64 " ", assignment->number);
     size_t left = DBR_WAITS_SIZE - (size_t)at;
-    if (seat->state == DBR_SEAT_LEAVING) {
+    if (assignment->state == DBR_ASSIGNMENT_LEAVING) {
         (void)snprintf(out + at, left,
                        "leaves when the others are a majority without it");
     } else if (!news->has_answered) {
@@ -63,27 +64,29 @@ static void explain_seat(char out[DBR_WAITS_SIZE], const struct dbr_seat *seat,
     }
 }
 
-/* A seat that does not vote yet comes before one that leaves. */
+/* An assignment that does not vote yet comes before one that leaves. */
 static void explain_move(char out[DBR_WAITS_SIZE], const struct dbr_group_survey *s,
                          uint32_t id)
 {
-    const struct dbr_seat *found = NULL;
+    const struct dbr_assignment *found = NULL;
     bool has_leader = false;
     uint64_t voted = dbr_directory_find(&s->table, id)->voted;
-    for (size_t i = 0; i < s->table.n_seats; i++) {
-        const struct dbr_seat *seat = &s->table.seats[i];
-        if (seat->group != id) {
+    for (size_t i = 0; i < s->table.n_assignments; i++) {
+        const struct dbr_assignment *assignment = &s->table.assignments[i];
+        if (assignment->group != id) {
             continue;
         }
-        enum debros_role role = s->seats[i].role;
-        bool joins = seat->state < DBR_SEAT_LEAVING && seat->number > voted &&
-                     role != DEBROS_ROLE_LEADER && role != DEBROS_ROLE_FOLLOWER;
+        enum debros_role role = s->assignments[i].role;
+        bool joins = assignment->state < DBR_ASSIGNMENT_LEAVING &&
+                     assignment->number > voted && role != DEBROS_ROLE_LEADER &&
+                     role != DEBROS_ROLE_FOLLOWER;
         has_leader |= role == DEBROS_ROLE_LEADER;
-        found =
-            joins || (found == NULL && seat->state == DBR_SEAT_LEAVING) ? seat : found;
+        found = joins || (found == NULL && assignment->state == DBR_ASSIGNMENT_LEAVING)
+                    ? assignment
+                    : found;
     }
     if (found != NULL && has_leader) {
-        explain_seat(out, found, &s->seats[found - s->table.seats]);
+        explain_assignment(out, found, &s->assignments[found - s->table.assignments]);
     } else if (found != NULL) {
         (void)snprintf(out, DBR_WAITS_SIZE, "the group has no leader");
     }
@@ -154,11 +157,12 @@ static void add_group(struct rows *rows, const struct dbr_directory_group *group
     add_text(rows, "group", group->id, value);
 }
 
-static void add_replica(struct rows *rows, uint64_t number, enum dbr_seat_state state,
-                        enum debros_role role, const char *peer, bool should_lead)
+static void add_replica(struct rows *rows, uint64_t number,
+                        enum dbr_assignment_state state, enum debros_role role,
+                        const char *peer, bool should_lead)
 {
     char value[VALUE_SIZE];
-    (void)snprintf(value, sizeof(value), "%s %d %s %d", dbr_seat_state_name(state),
+    (void)snprintf(value, sizeof(value), "%s %d %s %d", dbr_assignment_state_name(state),
                    (int)role, peer, should_lead);
     add_text(rows, "replica", number, value);
 }
@@ -172,12 +176,12 @@ static void add_other(struct rows *rows, const struct dbr_group_survey *s,
     char peer[DBR_PEER_ID_TEXT_SIZE];
     dbr_group_list_waits(waits, s, group->id, placement, move);
     add_group(rows, group, waits);
-    for (size_t i = 0; i < s->table.n_seats; i++) {
-        const struct dbr_seat *seat = &s->table.seats[i];
-        if (seat->group == group->id && seat->state != DBR_SEAT_LEFT) {
-            add_replica(rows, seat->number, seat->state, s->seats[i].role,
-                        dbr_peer_id_text(&seat->peer, peer),
-                        seat->number == group->leader);
+    for (size_t i = 0; i < s->table.n_assignments; i++) {
+        const struct dbr_assignment *assignment = &s->table.assignments[i];
+        if (assignment->group == group->id && assignment->state != DBR_ASSIGNMENT_LEFT) {
+            add_replica(rows, assignment->number, assignment->state,
+                        s->assignments[i].role, dbr_peer_id_text(&assignment->peer, peer),
+                        assignment->number == group->leader);
         }
     }
 }
@@ -194,7 +198,7 @@ static void add_first(struct rows *rows, const struct dbr_consensus_status *stat
     for (size_t i = 0; i < status->n_servers; i++) {
         enum debros_role role = dbr_group_survey_role(status, status->servers[i].id);
         if (role != DEBROS_ROLE_NONE) {
-            add_replica(rows, 0, DBR_SEAT_WANTED, role, status->servers[i].address,
+            add_replica(rows, 0, DBR_ASSIGNMENT_WANTED, role, status->servers[i].address,
                         false);
         }
     }
@@ -213,7 +217,7 @@ static void answer(struct dbr_core *core, struct dbr_operation *op, dbr_time now
         op->work != NULL ? dbr_placer_look(core, &s->table, now) : NULL;
     struct dbr_consensus_status status;
     dbr_group_raft_status(core->group, &status);
-    size_t max = 2 + status.n_servers + s->table.n_groups + s->table.n_seats;
+    size_t max = 2 + status.n_servers + s->table.n_groups + s->table.n_assignments;
     struct rows rows = {.arena = &reply->arena};
     rows.cells = dbr_arena_calloc(rows.arena, 2 * max, sizeof(*rows.cells));
     rows.failed = rows.cells == NULL;

@@ -84,8 +84,8 @@ void dbr_placement_request_move(struct dbr_core *core, struct dbr_operation *op,
         return;
     }
     dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
-    dbr_placement_wish(&commands, r->number, dbr_peer_id_text(&from, ids[0]),
-                       dbr_peer_id_text(&to, ids[1]));
+    dbr_placement_request(&commands, r->number, dbr_peer_id_text(&from, ids[0]),
+                          dbr_peer_id_text(&to, ids[1]));
     (void)dbr_operation_propose(core, op, &commands, now);
 }
 

@@ -120,19 +120,21 @@ static struct tally count_other(const struct inquiry *q, size_t at)
     const struct dbr_group_survey *s = q->survey;
     struct tally tally = {.group = s->table.groups[at].id,
                           .has_leader = s->ranks[at] % 2 != 0};
-    for (size_t i = 0; i < s->table.n_seats; i++) {
-        const struct dbr_seat *seat = &s->table.seats[i];
-        const struct dbr_seat_news *news = &s->seats[i];
+    for (size_t i = 0; i < s->table.n_assignments; i++) {
+        const struct dbr_assignment *assignment = &s->table.assignments[i];
+        const struct dbr_assignment_news *news = &s->assignments[i];
         bool votes =
             news->role == DEBROS_ROLE_LEADER || news->role == DEBROS_ROLE_FOLLOWER;
-        if (seat->group == tally.group && (votes || dbr_seat_is_live(seat))) {
-            count(&tally, q,
-                  &(struct replica){.peer = seat->peer,
-                                    .votes = votes,
-                                    .gets_vote = true,
-                                    .answers = news->has_answered,
-                                    .is_behind = news->is_behind,
-                                    .leaves = seat->state >= DBR_SEAT_LEAVING});
+        if (assignment->group == tally.group &&
+            (votes || dbr_assignment_is_live(assignment))) {
+            count(
+                &tally, q,
+                &(struct replica){.peer = assignment->peer,
+                                  .votes = votes,
+                                  .gets_vote = true,
+                                  .answers = news->has_answered,
+                                  .is_behind = news->is_behind,
+                                  .leaves = assignment->state >= DBR_ASSIGNMENT_LEAVING});
         }
     }
     return tally;

@@ -97,8 +97,8 @@ static void complete(struct dbr_core *core, struct dbr_operation *op, dbr_time n
     w->then(core, op, request->census != NULL ? 0 : DEBROS_ENOMEM, now);
 }
 
-static void take_heirs(struct dbr_core *core, const struct dbr_operation *question,
-                       struct dbr_sql_reply *reply, dbr_time now)
+static void take_successors(struct dbr_core *core, const struct dbr_operation *question,
+                            struct dbr_sql_reply *reply, dbr_time now)
 {
     struct dbr_operation *op = dbr_operation_find(core, question->id);
     const debros_result *rows = dbr_question_rows(reply);
@@ -107,7 +107,7 @@ static void take_heirs(struct dbr_core *core, const struct dbr_operation *questi
         w->then(core, op, DEBROS_EBUSY, now); /* the node decides nothing without them */
     } else if (w != NULL) {
         if (rows != NULL) {
-            dbr_census_add_heirs(&w->census, rows);
+            dbr_census_add_successors(&w->census, rows);
         }
         complete(core, op, now);
     }
@@ -116,15 +116,15 @@ static void take_heirs(struct dbr_core *core, const struct dbr_operation *questi
 
 /* ---- Questions --------------------------------------------------------------------- */
 
-static bool ask_for_heirs(struct dbr_core *core, const struct dbr_operation *op,
-                          dbr_time now)
+static bool ask_for_successors(struct dbr_core *core, const struct dbr_operation *op,
+                               dbr_time now)
 {
     dbr_time left = op->deadline > now ? op->deadline - now : 0;
     const struct dbr_sql_read read = {
-        .statement.sql = dbr_census_heirs_query,
+        .statement.sql = dbr_census_successors_query,
         .level = dbr_group_has_replica(core->group) ? DEBROS_NONE : DEBROS_LINEARIZABLE};
     return dbr_question_ask(core, dbr_group_sql(core->group), read, op->token,
-                            now + dbr_time_min(left / 2, DBR_SURVEY_MS), take_heirs,
+                            now + dbr_time_min(left / 2, DBR_SURVEY_MS), take_successors,
                             now) != NULL;
 }
 
@@ -139,7 +139,7 @@ static void ask_more(struct dbr_core *core, struct dbr_operation *op, dbr_time n
         }
     }
     if (w->survey.n_open == 0 &&
-        !(dbr_census_has_unlisted(&w->census) && ask_for_heirs(core, op, now))) {
+        !(dbr_census_has_unlisted(&w->census) && ask_for_successors(core, op, now))) {
         complete(core, op, now);
     }
 }

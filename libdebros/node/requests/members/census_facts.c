@@ -188,7 +188,8 @@ static void add_unlisted(struct dbr_buf *out, struct facts *f, const char *id)
     }
 }
 
-/* Seats outlast a removal and a recovery, and a log can be newer than the tables. */
+/* Assignments outlast a removal and a recovery, and a log can be newer than the
+ * tables. */
 static void list_members(struct dbr_buf *out, struct facts *f)
 {
     const struct dbr_members *members = &f->core->membership->members;
@@ -201,9 +202,9 @@ static void list_members(struct dbr_buf *out, struct facts *f)
         }
     }
     add_unlisted(out, f, id_of(f, &f->core->self));
-    for (size_t i = 0; i < table->n_seats; i++) {
-        if (dbr_seat_is_live(&table->seats[i])) {
-            add_unlisted(out, f, id_of(f, &table->seats[i].peer));
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        if (dbr_assignment_is_live(&table->assignments[i])) {
+            add_unlisted(out, f, id_of(f, &table->assignments[i].peer));
         }
     }
     DBR_FOREACH_GROUP(group, f->core)
@@ -250,14 +251,16 @@ static void add_groups(struct dbr_census *c, struct facts *f)
     }
 }
 
-static void add_seat(struct dbr_census *c, struct facts *f, const struct dbr_seat *seat)
+static void add_assignment(struct dbr_census *c, struct facts *f,
+                           const struct dbr_assignment *assignment)
 {
     const debros_survey_replica row = {
-        .member = id_of(f, &seat->peer),
-        .number = seat->number,
-        .seat = seat->group != 0 ? dbr_seat_state_name(seat->state) : "",
+        .member = id_of(f, &assignment->peer),
+        .number = assignment->number,
+        .seat =
+            assignment->group != 0 ? dbr_assignment_state_name(assignment->state) : "",
         .role = DEBROS_ROLE_FOLLOWER};
-    dbr_census_add_seat(c, seat->group, row);
+    dbr_census_add_assignment(c, assignment->group, row);
 }
 
 debros_survey_member *dbr_census_add_tables(struct dbr_census *c,
@@ -276,11 +279,11 @@ debros_survey_member *dbr_census_add_tables(struct dbr_census *c,
     dbr_buf_finish(&list);
     add_groups(c, &f);
     for (size_t i = 0; i < core->learner->n_voters; i++) {
-        add_seat(c, &f, &(struct dbr_seat){.peer = core->learner->voters[i]});
+        add_assignment(c, &f, &(struct dbr_assignment){.peer = core->learner->voters[i]});
     }
-    for (size_t i = 0; i < table->n_seats; i++) {
-        if (dbr_seat_is_live(&table->seats[i])) {
-            add_seat(c, &f, &table->seats[i]);
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        if (dbr_assignment_is_live(&table->assignments[i])) {
+            add_assignment(c, &f, &table->assignments[i]);
         }
     }
     return f.failed ? NULL : members;

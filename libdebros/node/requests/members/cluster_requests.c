@@ -59,13 +59,14 @@ static const char *id_of(const struct dbr_core *core, const struct dbr_member *m
                               marks.zone);
 }
 
-static uint32_t count_seats(const struct dbr_core *core, const struct dbr_peer_id *peer)
+static uint32_t count_assignments(const struct dbr_core *core,
+                                  const struct dbr_peer_id *peer)
 {
     const struct dbr_directory *table = &core->directory->table;
     uint32_t n = 0;
-    for (size_t i = 0; i < table->n_seats; i++) {
-        n += dbr_seat_is_live(&table->seats[i]) &&
-             dbr_peer_id_equal(&table->seats[i].peer, peer);
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        n += dbr_assignment_is_live(&table->assignments[i]) &&
+             dbr_peer_id_equal(&table->assignments[i].peer, peer);
     }
     return n;
 }
@@ -93,7 +94,7 @@ static void fill_member(const struct dbr_core *core, struct dbr_request *request
         .http_url = url_of(core, member, &request->arena),
         .needs_relay = member->marks.reach != DBR_REACH_DIRECT,
         .route = "",
-        .replicas = count_seats(core, &member->peer),
+        .replicas = count_assignments(core, &member->peer),
         .leads = dbr_reports_count_leads(core, &member->peer),
     };
     struct dbr_peer_info info;

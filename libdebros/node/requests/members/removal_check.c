@@ -87,8 +87,8 @@ static void find_ending(bool *ends, const struct dbr_core *core, uint32_t n_memb
     }
 }
 
-static int check_seats(struct dbr_core *core, const struct dbr_peer_id *peer,
-                       uint32_t n_members, debros_detail *why, dbr_time now)
+static int check_assignments(struct dbr_core *core, const struct dbr_peer_id *peer,
+                             uint32_t n_members, debros_detail *why, dbr_time now)
 {
     const struct dbr_directory *table = &core->directory->table;
     struct dbr_placement trial = {0};
@@ -168,8 +168,9 @@ int dbr_removal_check(struct dbr_core *core, const struct dbr_request *question,
             "group 0 still needs this member: %s",
             dbr_removal_successor_text(text, sizeof(text), core));
     default:
-        return is_forced ? 0
-                         : check_seats(core, &peer, (uint32_t)question->number, why, now);
+        return is_forced
+                   ? 0
+                   : check_assignments(core, &peer, (uint32_t)question->number, why, now);
     }
 }
 

@@ -1,6 +1,6 @@
 /* The leader of group 0 judges whether a removal can end, or can still be canceled. This
  * only spares the operator a wait without an end: each group guards its majority itself
- * (cluster/members/voters.h, group/seats.h). */
+ * (cluster/members/voters.h, group/assignments.h). */
 #ifndef DBR_REQUESTS_MEMBERS_REMOVAL_CHECK_H
 #define DBR_REQUESTS_MEMBERS_REMOVAL_CHECK_H
 

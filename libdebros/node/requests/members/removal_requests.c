@@ -80,7 +80,7 @@ static void propose(struct dbr_core *core, struct dbr_operation *op, dbr_time no
     if (op->request->type == DBR_REQUEST_CANCEL_REMOVE) {
         dbr_removals_cancel(&commands, r->id);
         if (r->has_groups) {
-            dbr_groups_keep_seats(&commands, r->id, core->config.voters);
+            dbr_groups_keep_assignments(&commands, r->id, core->config.voters);
         }
     } else {
         dbr_removals_note(&commands, r->id, r->n_members,

@@ -87,7 +87,7 @@ bool dbr_tx_steps_heartbeat(struct dbr_core *core, const struct dbr_transaction 
 
 /* READ with `statement`, END without. */
 static int send_query(struct dbr_core *core, const struct dbr_transaction *tx,
-                      const debros_statement *statement, enum dbr_lease_wish lease,
+                      const debros_statement *statement, enum dbr_lease_request lease,
                       const struct dbr_operation *op, dbr_time now)
 {
     struct dbr_tx_head head = {.step = statement != NULL ? DBR_TX_READ : DBR_TX_END,
@@ -181,7 +181,7 @@ static int send_write(struct dbr_core *core, const struct dbr_transaction *tx,
     }
     struct dbr_buf bytes = {0};
     struct dbr_buf list = {0};
-    enum dbr_lease_wish lease = history->is_dropped ? DBR_LEASE_NEEDED : tx->lease;
+    enum dbr_lease_request lease = history->is_dropped ? DBR_LEASE_NEEDED : tx->lease;
     dbr_tx_head_encode(&bytes, &head);
     debros_value param = dbr_sql_blob(bytes.data, bytes.len);
     debros_statement first = {DBR_COMMAND(DBR_CMD_TX), &param, 1};

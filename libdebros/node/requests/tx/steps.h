@@ -37,7 +37,7 @@ struct dbr_transaction {
     uint32_t n;          /* statements that have run, */
     uint32_t n_reads;    /* how many of them on a snapshot, */
     uint32_t n_checked;  /* and on the present one */
-    enum dbr_lease_wish lease;
+    enum dbr_lease_request lease;
     uint32_t tag;        /* see struct dbr_lease_scope */
     bool is_remote;      /* DEBROS_TX_REMOTE */
     dbr_time idle_since; /* its last answer */

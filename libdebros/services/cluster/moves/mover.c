@@ -33,22 +33,23 @@ static bool has_waited(const struct turn *t)
 }
 
 /* NULL: the target has none. */
-static const struct dbr_seat *founder_of(const struct turn *t)
+static const struct dbr_assignment *founder_of(const struct turn *t)
 {
     const struct dbr_directory *directory = t->view->directory;
-    for (size_t i = 0; i < directory->n_seats; i++) {
-        const struct dbr_seat *seat = &directory->seats[i];
-        if (seat->group == t->move->target && seat->state == DBR_SEAT_FOUNDER) {
-            return seat;
+    for (size_t i = 0; i < directory->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &directory->assignments[i];
+        if (assignment->group == t->move->target &&
+            assignment->state == DBR_ASSIGNMENT_FOUNDER) {
+            return assignment;
         }
     }
     return NULL;
 }
 
-static bool is_online(const struct turn *t, const struct dbr_seat *seat)
+static bool is_online(const struct turn *t, const struct dbr_assignment *assignment)
 {
     for (size_t i = 0; i < t->view->n_places; i++) {
-        if (dbr_peer_id_equal(&t->view->places[i].peer, &seat->peer)) {
+        if (dbr_peer_id_equal(&t->view->places[i].peer, &assignment->peer)) {
             return t->view->places[i].is_online;
         }
     }
@@ -105,7 +106,7 @@ static bool has_turn(const struct turn *t)
 static void look_after_founder(const struct turn *t)
 {
     const struct dbr_ns_move *move = t->move;
-    const struct dbr_seat *founder = founder_of(t);
+    const struct dbr_assignment *founder = founder_of(t);
     if (founder != NULL && is_online(t, founder)) {
         t->memory->absent_since = 0;
     } else if (!has_turn(t) || (founder != NULL && !has_waited(t))) {
@@ -183,7 +184,8 @@ static void erase_next(const struct turn *t)
 }
 
 /* The files of the source may be the only ones, until the target answers. A source that
- * has ended has deleted its folders, and its heir may have files that it had erased. */
+ * has ended has deleted its folders, and its successor may have files that it had
+ * erased. */
 static void clean_up(const struct turn *t)
 {
     const struct dbr_ns_move *move = t->move;

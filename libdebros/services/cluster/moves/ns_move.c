@@ -44,7 +44,7 @@ enum {
     "SELECT 1 FROM groups WHERE id = ?1 AND state = 'ready'))"
 #define SET_MOVE(columns) "UPDATE moves SET " columns " WHERE target = ?1"
 #define DELETE_ROWS DELETE_MOVE_OF(NAMES_OF("?1"))
-#define LEAVE_SEATS \
+#define LEAVE_ASSIGNMENTS \
     "UPDATE replicas SET state = 'left' WHERE group_id = ?1 AND " \
     TARGET_IS("'moving', 'ready'")
 
@@ -214,27 +214,27 @@ void dbr_ns_move_begin_attempt(struct dbr_commands *c, const struct dbr_ns_move 
     debros_value id = dbr_sql_integer(move->target);
     dbr_groups_begin(c, move->target, move->target_changed);
     dbr_commands_expect(c, 1, REQUIRE TARGET_IS("'moving'"), &id, 1);
-    dbr_commands_add(c, NULL, LEAVE_SEATS, &id, 1);
+    dbr_commands_add(c, NULL, LEAVE_ASSIGNMENTS, &id, 1);
     dbr_commands_add(c, NULL, SET_MOVE("attempts = attempts + 1, status = 0, note = ''"),
                      &id, 1);
 }
 
 /* ---- The founder's ----------------------------------------------------------------- */
 
-static void need_founder(struct dbr_commands *c, uint32_t target, uint64_t seat)
+static void need_founder(struct dbr_commands *c, uint32_t target, uint64_t assignment)
 {
-    debros_value params[] = {dbr_sql_integer(target), dbr_sql_integer(seat)};
+    debros_value params[] = {dbr_sql_integer(target), dbr_sql_integer(assignment)};
     dbr_commands_expect(c, 1,
                         REQUIRE TARGET_IS("'moving'") " AND (SELECT state FROM replicas "
                                                       "WHERE number = ?2) = 'founder'",
                         params, 2);
 }
 
-void dbr_ns_move_hold(struct dbr_commands *c, uint32_t target, uint64_t seat,
+void dbr_ns_move_hold(struct dbr_commands *c, uint32_t target, uint64_t assignment,
                       uint64_t bytes)
 {
     debros_value params[] = {dbr_sql_integer(target), dbr_sql_integer(bytes)};
-    need_founder(c, target, seat);
+    need_founder(c, target, assignment);
     dbr_commands_add(c, NULL, SET_MOVE("state = 'moving', bytes = ?2"), params, 2);
     dbr_commands_add(c, NULL,
                      "INSERT OR IGNORE INTO cluster SELECT " ROW(
@@ -242,11 +242,11 @@ void dbr_ns_move_hold(struct dbr_commands *c, uint32_t target, uint64_t seat,
                      params, 1);
 }
 
-void dbr_ns_move_note(struct dbr_commands *c, uint32_t target, uint64_t seat,
+void dbr_ns_move_note(struct dbr_commands *c, uint32_t target, uint64_t assignment,
                       const char *note)
 {
     debros_value params[] = {dbr_sql_integer(target), dbr_sql_text(note)};
-    need_founder(c, target, seat);
+    need_founder(c, target, assignment);
     dbr_commands_add(c, NULL, SET_MOVE("note = ?2"), params, 2);
 }
 
@@ -259,13 +259,13 @@ static void set_failure(struct dbr_commands *c, uint32_t target, int status,
     dbr_commands_add(c, NULL, SET_MOVE("status = ?2, note = ?3"), params, 3);
 }
 
-void dbr_ns_move_give_up(struct dbr_commands *c, uint32_t target, uint64_t seat,
+void dbr_ns_move_give_up(struct dbr_commands *c, uint32_t target, uint64_t assignment,
                          int status, const char *why)
 {
     debros_value id = dbr_sql_integer(target);
-    need_founder(c, target, seat);
+    need_founder(c, target, assignment);
     dbr_groups_raise(c, target);
-    dbr_commands_add(c, NULL, LEAVE_SEATS, &id, 1);
+    dbr_commands_add(c, NULL, LEAVE_ASSIGNMENTS, &id, 1);
     set_failure(c, target, status, why);
 }
 
@@ -282,7 +282,7 @@ void dbr_ns_move_cancel(struct dbr_commands *c, uint32_t target, int status,
     debros_value id = dbr_sql_integer(target);
     dbr_commands_add(c, &too_far, REQUIRE MAY_CANCEL, &id, 1);
     dbr_commands_add(c, NULL, DELETE_ROWS, &id, 1);
-    dbr_commands_add(c, NULL, LEAVE_SEATS, &id, 1);
+    dbr_commands_add(c, NULL, LEAVE_ASSIGNMENTS, &id, 1);
     dbr_commands_add(c, NULL,
                      "DELETE FROM groups WHERE id = ?1 AND state IN ('moving', 'ready')",
                      &id, 1);
@@ -368,7 +368,7 @@ void dbr_ns_move_found(struct dbr_commands *c, const char *names, uint64_t clock
         &list, 1);
 }
 
-/* As for an heir, so that the files go on remembering their requests. */
+/* As for a successor, so that the files go on remembering their requests. */
 void dbr_ns_move_skip(struct dbr_commands *c, uint64_t from, uint64_t to)
 {
     const debros_value params[] = {dbr_sql_integer(from), dbr_sql_integer(to)};

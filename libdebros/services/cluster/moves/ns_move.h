@@ -72,14 +72,15 @@ size_t dbr_ns_move_count_names(const char *names);
 /* The target takes the place of a group without names, if there is one. Returns the
  * number of the statement whose last id is the target. */
 size_t dbr_ns_move_plan(struct dbr_commands *c, const char *names, uint32_t max_groups);
-/* Comes before the seats of the next founder. All earlier ones leave. */
+/* Comes before the assignments of the next founder. All earlier ones leave. */
 void dbr_ns_move_begin_attempt(struct dbr_commands *c, const struct dbr_ns_move *move);
-/* These three fail unless `seat` is the founder of a target that lacks its voters. */
-void dbr_ns_move_hold(struct dbr_commands *c, uint32_t target, uint64_t seat,
+/* These three fail unless `assignment` is the founder of a target that lacks its
+ * voters. */
+void dbr_ns_move_hold(struct dbr_commands *c, uint32_t target, uint64_t assignment,
                       uint64_t bytes);
-void dbr_ns_move_note(struct dbr_commands *c, uint32_t target, uint64_t seat,
+void dbr_ns_move_note(struct dbr_commands *c, uint32_t target, uint64_t assignment,
                       const char *note);
-void dbr_ns_move_give_up(struct dbr_commands *c, uint32_t target, uint64_t seat,
+void dbr_ns_move_give_up(struct dbr_commands *c, uint32_t target, uint64_t assignment,
                          int status, const char *why);
 void dbr_ns_move_cancel(struct dbr_commands *c, uint32_t target, int status,
                         const char *why);

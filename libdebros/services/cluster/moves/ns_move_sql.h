@@ -14,8 +14,8 @@
 #define NAMES_OF(group) \
     "(SELECT name FROM " MOVING_NAMESPACES " WHERE target = " group ")"
 
-/* The seats of earlier founders have lower numbers. */
-#define FIRST_SEAT(group) \
+/* The assignments of earlier founders have lower numbers. */
+#define FIRST_ASSIGNMENT(group) \
     "(SELECT ifnull(min(number), 0) FROM replicas " \
     "WHERE group_id = " group " AND " IS_LIVE ")"
 /* clang-format on */

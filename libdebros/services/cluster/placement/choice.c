@@ -1,4 +1,5 @@
-/* Which member gets a seat, and which seat would be better at another member. */
+/* Which member gets an assignment, and which assignment would be better at another
+ * member. */
 #include "base/check.h"
 #include "cluster/members/zones.h"
 #include "cluster/placement/map.h"
@@ -6,13 +7,14 @@
 #define N_REACHES (DBR_REACH_HIDDEN + 1)
 
 struct dbr_map_team dbr_map_team(const struct dbr_map_group *group,
-                                 const struct dbr_map_seat *without)
+                                 const struct dbr_map_assignment *without)
 {
     struct dbr_map_team team = {.group = group};
-    DBR_FOREACH_SEAT(seat, group)
+    DBR_FOREACH_ASSIGNMENT(assignment, group)
     {
-        if (seat != without && dbr_map_stays(seat) && team.n < DBR_COUNT(team.members)) {
-            team.members[team.n++] = seat->member;
+        if (assignment != without && dbr_map_stays(assignment) &&
+            team.n < DBR_COUNT(team.members)) {
+            team.members[team.n++] = assignment->member;
         }
     }
     return team;
@@ -40,19 +42,19 @@ unsigned dbr_map_zone_cost(const struct dbr_map_team *team,
     return dbr_zone_cost(n_mates, member->place.is_far);
 }
 
-/* ---- One more seat ----------------------------------------------------------------- */
+/* ---- One more assignment ----------------------------------------------------------- */
 
 static void mark_mate(struct dbr_map_member *mate, const struct dbr_map_group *own)
 {
     mate->search.is_mate = true;
-    for (const struct dbr_map_seat *at = mate->seats; at != NULL;
+    for (const struct dbr_map_assignment *at = mate->assignments; at != NULL;
          at = at->next_of_member) {
         if (at->group == own || !dbr_map_stays(at)) {
             continue;
         }
-        DBR_FOREACH_SEAT(seat, at->group)
+        DBR_FOREACH_ASSIGNMENT(assignment, at->group)
         {
-            seat->member->search.n_shared += dbr_map_stays(seat);
+            assignment->member->search.n_shared += dbr_map_stays(assignment);
         }
     }
 }
@@ -68,10 +70,11 @@ static void mark(struct dbr_placement_map *map, const struct dbr_map_team *team)
     if (team->group == NULL) {
         return;
     }
-    DBR_FOREACH_SEAT(seat, team->group)
+    DBR_FOREACH_ASSIGNMENT(assignment, team->group)
     {
-        seat->member->search.is_holder |= dbr_seat_is_live(seat->row);
-        seat->member->search.has_lost_it |= seat->row->state == DBR_SEAT_LOST;
+        assignment->member->search.is_holder |= dbr_assignment_is_live(assignment->row);
+        assignment->member->search.has_lost_it |=
+            assignment->row->state == DBR_ASSIGNMENT_LOST;
     }
 }
 
@@ -83,10 +86,10 @@ bool dbr_map_has_files(const struct dbr_map_member *member,
     if (max == 0 || n == 0) {
         return true;
     }
-    for (const struct dbr_map_seat *seat = member->seats; seat != NULL;
-         seat = seat->next_of_member) {
-        if (seat->group != group && dbr_seat_is_live(seat->row)) {
-            n += seat->group->row->n_namespaces;
+    for (const struct dbr_map_assignment *assignment = member->assignments;
+         assignment != NULL; assignment = assignment->next_of_member) {
+        if (assignment->group != group && dbr_assignment_is_live(assignment->row)) {
+            n += assignment->group->row->n_namespaces;
         }
     }
     return n <= max;
@@ -112,12 +115,13 @@ static uint64_t rank_of(const struct dbr_map_member *member,
                         const struct dbr_map_team *team)
 {
     const struct dbr_map_search *search = &member->search;
-    uint64_t seats = member->n_staying - (search->is_holder && member->n_staying > 0);
-    uint64_t rank = member->n_live - search->is_holder >= DBR_SEATS_MAX;
+    uint64_t assignments =
+        member->n_staying - (search->is_holder && member->n_staying > 0);
+    uint64_t rank = member->n_live - search->is_holder >= DBR_ASSIGNMENTS_MAX;
     rank = rank << 6 | dbr_map_zone_cost(team, member);
     rank = rank << 2 | dbr_map_burden(team, dbr_map_reach(member));
     rank = rank << 1 | !(team->heals && search->has_lost_it);
-    rank = rank << 8 | (uint8_t)seats;
+    rank = rank << 8 | (uint8_t)assignments;
     rank = rank << 16 | (uint16_t)(UINT16_MAX - search->n_shared);
     rank = rank << 1 | member->place.has_group_0;
     return rank << 24 | (uint32_t)member->age;
@@ -145,42 +149,44 @@ struct dbr_map_member *dbr_map_choose(struct dbr_placement_map *map,
 enum gain { NO_GAIN, BALANCE, RELAY, ZONE };
 
 static enum gain gain_of(const struct dbr_placement_map *map,
-                         const struct dbr_map_seat *seat, const struct dbr_map_team *team,
-                         const struct dbr_map_member *to)
+                         const struct dbr_map_assignment *assignment,
+                         const struct dbr_map_team *team, const struct dbr_map_member *to)
 {
-    unsigned before = dbr_map_zone_cost(team, seat->member);
+    unsigned before = dbr_map_zone_cost(team, assignment->member);
     unsigned after = dbr_map_zone_cost(team, to);
     if (after != before) {
         return after < before ? ZONE : NO_GAIN;
     }
-    before = dbr_map_burden(team, seat->member->lasting_reach);
+    before = dbr_map_burden(team, assignment->member->lasting_reach);
     after = dbr_map_burden(team, dbr_map_reach(to));
     if (after != before) {
         return after < before ? RELAY : NO_GAIN;
     }
-    return map->directory->is_auto && to->n_staying + 2 <= seat->member->n_staying
+    return map->directory->is_auto && to->n_staying + 2 <= assignment->member->n_staying
                ? BALANCE
                : NO_GAIN;
 }
 
 /* The replica that should lead moves last. */
-static uint32_t score_of(const struct dbr_map_seat *seat, enum gain gain)
+static uint32_t score_of(const struct dbr_map_assignment *assignment, enum gain gain)
 {
-    bool leads = seat->row->number == seat->group->row->leader;
-    return gain == NO_GAIN ? 0
-                           : (uint32_t)gain << 16 | seat->member->n_staying << 1 | !leads;
+    bool leads = assignment->row->number == assignment->group->row->leader;
+    return gain == NO_GAIN
+               ? 0
+               : (uint32_t)gain << 16 | assignment->member->n_staying << 1 | !leads;
 }
 
-static bool may_improve(const struct dbr_map_seat *seat)
+static bool may_improve(const struct dbr_map_assignment *assignment)
 {
-    const struct dbr_map_group *group = seat->group;
-    return group != NULL && dbr_map_stays(seat) && !seat->member->is_removed &&
-           group->row->is_open && !group->row->is_pinned && !group->is_moving &&
-           group->is_whole && group->n_staying == group->n_wanted;
+    const struct dbr_map_group *group = assignment->group;
+    return group != NULL && dbr_map_stays(assignment) &&
+           !assignment->member->is_removed && group->row->is_open &&
+           !group->row->is_pinned && !group->is_moving && group->is_whole &&
+           group->n_staying == group->n_wanted;
 }
 
 /* The emptiest member of each of the best zones. They are more than a team has, so no
- * other member with their reach is a better place for any seat. */
+ * other member with their reach is a better place for any assignment. */
 struct hopes {
     const struct dbr_map_member *members[DBR_VOTERS_MAX];
     size_t n;
@@ -209,19 +215,20 @@ static void add_hope(struct hopes *hopes, const struct dbr_map_member *member)
 }
 
 /* The score if the hopes were not in its group. Few groups have these members, so few
- * seats need a search that finds nothing. */
+ * assignments need a search that finds nothing. */
 static uint32_t hope_of(const struct dbr_placement_map *map,
-                        const struct dbr_map_seat *seat, const struct dbr_map_team *team,
+                        const struct dbr_map_assignment *assignment,
+                        const struct dbr_map_team *team,
                         const struct hopes hopes[N_REACHES])
 {
     enum gain best = NO_GAIN;
     for (enum dbr_reach reach = 0; reach < N_REACHES; reach++) {
         for (size_t i = 0; i < hopes[reach].n; i++) {
-            enum gain gain = gain_of(map, seat, team, hopes[reach].members[i]);
+            enum gain gain = gain_of(map, assignment, team, hopes[reach].members[i]);
             best = gain > best ? gain : best;
         }
     }
-    return score_of(seat, best);
+    return score_of(assignment, best);
 }
 
 bool dbr_map_improve(struct dbr_placement_step *out, struct dbr_placement_map *map)
@@ -237,21 +244,22 @@ bool dbr_map_improve(struct dbr_placement_step *out, struct dbr_placement_map *m
             add_hope(&hopes[dbr_map_reach(member)], member);
         }
     }
-    for (size_t i = 0; i < map->n_seats && map->n_awaited == 0; i++) {
-        const struct dbr_map_seat *seat = &map->seats[i];
-        if (!may_improve(seat)) {
+    for (size_t i = 0; i < map->n_assignments && map->n_awaited == 0; i++) {
+        const struct dbr_map_assignment *assignment = &map->assignments[i];
+        if (!may_improve(assignment)) {
             continue;
         }
-        struct dbr_map_team team = dbr_map_team(seat->group, seat);
-        const struct dbr_map_member *to =
-            hope_of(map, seat, &team, hopes) > best ? dbr_map_choose(map, &team) : NULL;
-        enum gain gain = to != NULL ? gain_of(map, seat, &team, to) : NO_GAIN;
-        if (to != NULL && score_of(seat, gain) > best) {
-            best = score_of(seat, gain);
-            *out = (struct dbr_placement_step){.type = DBR_STEP_SEATS,
+        struct dbr_map_team team = dbr_map_team(assignment->group, assignment);
+        const struct dbr_map_member *to = hope_of(map, assignment, &team, hopes) > best
+                                              ? dbr_map_choose(map, &team)
+                                              : NULL;
+        enum gain gain = to != NULL ? gain_of(map, assignment, &team, to) : NO_GAIN;
+        if (to != NULL && score_of(assignment, gain) > best) {
+            best = score_of(assignment, gain);
+            *out = (struct dbr_placement_step){.type = DBR_STEP_ASSIGNMENTS,
                                                .cause = causes[gain],
-                                               .group = seat->group->row,
-                                               .leaving = seat->row,
+                                               .group = assignment->group->row,
+                                               .leaving = assignment->row,
                                                .added = {to->place.peer},
                                                .n_added = 1};
         }

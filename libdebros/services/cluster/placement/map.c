@@ -40,7 +40,7 @@ struct dbr_map_group *dbr_map_group(const struct dbr_placement_map *map, uint32_
 
 static struct dbr_map_member *holder_of(struct dbr_placement_map *map,
                                         const struct dbr_placement_view *view,
-                                        const struct dbr_seat *row)
+                                        const struct dbr_assignment *row)
 {
     struct dbr_map_member *member = dbr_map_member(map, &row->peer);
     if (member == NULL) {
@@ -53,21 +53,21 @@ static struct dbr_map_member *holder_of(struct dbr_placement_map *map,
     return member;
 }
 
-static void link_seat(struct dbr_map_seat *seat)
+static void link_assignment(struct dbr_map_assignment *assignment)
 {
-    struct dbr_map_member *member = seat->member;
-    struct dbr_map_group *group = seat->group;
-    seat->next_of_member = member->seats;
-    member->seats = seat;
-    seat->next_of_group = group->seats;
-    group->seats = seat;
-    member->n_live += dbr_seat_is_live(seat->row);
-    group->n_live += dbr_seat_is_live(seat->row);
-    if (dbr_map_stays(seat)) {
+    struct dbr_map_member *member = assignment->member;
+    struct dbr_map_group *group = assignment->group;
+    assignment->next_of_member = member->assignments;
+    member->assignments = assignment;
+    assignment->next_of_group = group->assignments;
+    group->assignments = assignment;
+    member->n_live += dbr_assignment_is_live(assignment->row);
+    group->n_live += dbr_assignment_is_live(assignment->row);
+    if (dbr_map_stays(assignment)) {
         member->n_staying++;
-        member->n_led += seat->row->number == group->row->leader;
+        member->n_led += assignment->row->number == group->row->leader;
         group->n_staying++;
-        group->newest = group->newest != 0 ? group->newest : seat->row->number;
+        group->newest = group->newest != 0 ? group->newest : assignment->row->number;
     }
 }
 
@@ -83,17 +83,17 @@ static void link_all(struct dbr_placement_map *map, const struct dbr_placement_v
         map->groups[i].row = &directory->groups[i];
         map->groups[i].id = directory->groups[i].id;
     }
-    for (size_t i = map->n_seats; i-- > 0;) {
-        struct dbr_map_seat *seat = &map->seats[i];
-        seat->row = &directory->seats[i];
-        seat->member = holder_of(map, view, seat->row);
-        seat->group = dbr_map_group(map, seat->row->group);
-        if (seat->group != NULL && seat->group->row->is_away) {
+    for (size_t i = map->n_assignments; i-- > 0;) {
+        struct dbr_map_assignment *assignment = &map->assignments[i];
+        assignment->row = &directory->assignments[i];
+        assignment->member = holder_of(map, view, assignment->row);
+        assignment->group = dbr_map_group(map, assignment->row->group);
+        if (assignment->group != NULL && assignment->group->row->is_away) {
             /* Its rows may be wrong, so nothing is decided by them. */
-            seat->member->n_live += dbr_seat_is_live(seat->row);
-            seat->group = NULL;
-        } else if (seat->group != NULL) {
-            link_seat(seat);
+            assignment->member->n_live += dbr_assignment_is_live(assignment->row);
+            assignment->group = NULL;
+        } else if (assignment->group != NULL) {
+            link_assignment(assignment);
         }
     }
 }
@@ -151,15 +151,15 @@ static void time_recovery(struct dbr_placement_map *map,
     bool has_grown = before == NULL || before->n_members < map->n_members;
     map->joined_at = has_grown ? map->now : before->joined_at;
     map->awaited_until = dbr_time_add(map->joined_at, map->replace_ms);
-    for (size_t i = 0; i < map->n_seats; i++) {
-        const struct dbr_seat *row = map->seats[i].row;
-        map->is_recovering |=
-            row->is_absent && dbr_seat_is_live(row) && map->awaited_until > map->now;
+    for (size_t i = 0; i < map->n_assignments; i++) {
+        const struct dbr_assignment *row = map->assignments[i].row;
+        map->is_recovering |= row->is_absent && dbr_assignment_is_live(row) &&
+                              map->awaited_until > map->now;
     }
 }
 
-/* A lost member counts only where it has a seat: there it stays until another one can
- * take its place. */
+/* A lost member counts only where it has an assignment: there it stays until another one
+ * can take its place. */
 static void judge_group(const struct dbr_placement_map *map, struct dbr_map_group *group,
                         const struct dbr_map_group *old)
 {
@@ -168,17 +168,18 @@ static void judge_group(const struct dbr_placement_map *map, struct dbr_map_grou
     uint32_t n_answering = 0;
     bool lacks_target = false;
     group->is_whole = true;
-    DBR_FOREACH_SEAT(seat, group)
+    DBR_FOREACH_ASSIGNMENT(assignment, group)
     {
-        bool is_online = seat->member->place.is_online;
-        bool votes = dbr_map_has_voted(seat) || seat->row->state == DBR_SEAT_FOUNDER;
-        if (dbr_seat_is_live(seat->row)) {
-            n_possible += dbr_map_stays(seat) && seat->member->is_lost;
+        bool is_online = assignment->member->place.is_online;
+        bool votes = dbr_map_has_voted(assignment) ||
+                     assignment->row->state == DBR_ASSIGNMENT_FOUNDER;
+        if (dbr_assignment_is_live(assignment->row)) {
+            n_possible += dbr_map_stays(assignment) && assignment->member->is_lost;
             n_voters += votes;
             n_answering += votes && is_online;
-            lacks_target |= dbr_map_stays(seat) && !votes && !is_online;
+            lacks_target |= dbr_map_stays(assignment) && !votes && !is_online;
             group->is_whole &= is_online;
-            group->is_moving |= !votes || !dbr_map_stays(seat);
+            group->is_moving |= !votes || !dbr_map_stays(assignment);
         }
     }
     group->n_wanted = n_possible < map->voters ? (uint32_t)n_possible : map->voters;
@@ -206,14 +207,15 @@ struct dbr_placement_map *dbr_map_create(const struct dbr_placement_view *view,
         .replace_ms =
             directory->replace_ms != 0 ? directory->replace_ms : DBR_PLACEMENT_REPLACE_MS,
         .now = now,
-        .members =
-            dbr_calloc(view->n_places + directory->n_seats + 1, sizeof(*map->members)),
+        .members = dbr_calloc(view->n_places + directory->n_assignments + 1,
+                              sizeof(*map->members)),
         .n_members = view->n_places,
         .groups = dbr_calloc(directory->n_groups + 1, sizeof(*map->groups)),
         .n_groups = directory->n_groups,
-        .seats = dbr_calloc(directory->n_seats + 1, sizeof(*map->seats)),
-        .n_seats = directory->n_seats};
-    if (map->members == NULL || map->groups == NULL || map->seats == NULL) {
+        .assignments =
+            dbr_calloc(directory->n_assignments + 1, sizeof(*map->assignments)),
+        .n_assignments = directory->n_assignments};
+    if (map->members == NULL || map->groups == NULL || map->assignments == NULL) {
         dbr_map_destroy(map);
         return NULL;
     }
@@ -231,7 +233,7 @@ void dbr_map_destroy(struct dbr_placement_map *map)
     if (map != NULL) {
         dbr_free(map->members);
         dbr_free(map->groups);
-        dbr_free(map->seats);
+        dbr_free(map->assignments);
         dbr_free(map);
     }
 }

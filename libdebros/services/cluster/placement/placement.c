@@ -3,8 +3,10 @@
 #include "cluster/groups.h"
 #include "cluster/placement/map.h"
 
-#define NEW_SEAT_MS 10000U /* of silence: its group waits for this seat to open */
-#define LIVE_MAX    (2U * DBR_VOTERS_MAX) /* seats of a group, with those that leave */
+/* of silence: its group waits for this assignment to open */
+#define NEW_ASSIGNMENT_MS 10000U
+/* assignments of a group, with those that leave */
+#define LIVE_MAX (2U * DBR_VOTERS_MAX)
 
 /* The next step of one group, or else why there is none. */
 struct plan {
@@ -46,10 +48,10 @@ static size_t count_running(const struct dbr_placement_map *map, uint32_t patien
 
 static bool needs_founder(const struct dbr_map_group *group)
 {
-    DBR_FOREACH_SEAT(seat, group)
+    DBR_FOREACH_ASSIGNMENT(assignment, group)
     {
-        const struct dbr_map_member *member = seat->member;
-        if (seat->row->state == DBR_SEAT_FOUNDER && member->place.is_online &&
+        const struct dbr_map_member *member = assignment->member;
+        if (assignment->row->state == DBR_ASSIGNMENT_FOUNDER && member->place.is_online &&
             !member->is_removed && !member->place.marks.lacks_room) {
             return false;
         }
@@ -83,8 +85,8 @@ static bool founds_better(const struct dbr_map_member *a, const struct dbr_map_m
     return a->n_led != b->n_led ? a->n_led < b->n_led : a->age > b->age;
 }
 
-/* All seats come at once, or the founder would open the group alone. A group that is not
- * open has no data, so it begins again if its founder is away. */
+/* All assignments come at once, or the founder would open the group alone. A group that
+ * is not open has no data, so it begins again if its founder is away. */
 static bool found(struct plan *p)
 {
     struct dbr_map_team team = {
@@ -124,14 +126,15 @@ bool dbr_placement_seed(struct dbr_commands *c, const struct dbr_directory *dire
     bool fits = team.members[0] != NULL && dbr_map_has_room(team.members[0]) &&
                 dbr_map_has_files(team.members[0], team.group) && fill_team(map, &team);
     for (size_t i = 0; fits && i < team.n; i++) {
-        dbr_groups_add_seat(c, group, &team.members[i]->place.peer,
-                            i == 0 ? DBR_SEAT_FOUNDER : DBR_SEAT_WANTED);
+        dbr_groups_add_assignment(c, group, &team.members[i]->place.peer,
+                                  i == 0 ? DBR_ASSIGNMENT_FOUNDER
+                                         : DBR_ASSIGNMENT_WANTED);
     }
     dbr_map_destroy(map);
     return fits;
 }
 
-/* Hidden members get seats last, so they count only if there are too few others. */
+/* Hidden members get assignments last, so they count only if there are too few others. */
 static uint32_t count_wanted_groups(const struct dbr_placement_map *map)
 {
     uint32_t n_all = 0;
@@ -149,10 +152,10 @@ static uint32_t count_wanted_groups(const struct dbr_placement_map *map)
 /* ---- Repairs ----------------------------------------------------------------------- */
 
 /* Each way to plan a step ends here. `leaving` can be NULL. */
-static bool change_seats(struct plan *p, enum dbr_placement_cause cause,
-                         const struct dbr_map_seat *leaving)
+static bool change_assignments(struct plan *p, enum dbr_placement_cause cause,
+                               const struct dbr_map_assignment *leaving)
 {
-    p->step.type = DBR_STEP_SEATS;
+    p->step.type = DBR_STEP_ASSIGNMENTS;
     p->step.cause = cause;
     p->step.group = p->group->row;
     p->step.leaving = leaving != NULL ? leaving->row : NULL;
@@ -170,32 +173,33 @@ static bool has_turn(struct plan *p)
            wait_for(p, DBR_WAIT_TURN, NULL, 0);
 }
 
-/* A seat that has not left yet has the data. */
-static const struct dbr_seat *find_revivable(const struct dbr_map_group *group)
+/* An assignment that has not left yet has the data. */
+static const struct dbr_assignment *find_revivable(const struct dbr_map_group *group)
 {
-    DBR_FOREACH_SEAT(seat, group)
+    DBR_FOREACH_ASSIGNMENT(assignment, group)
     {
-        if (seat->row->state == DBR_SEAT_LEAVING && dbr_map_has_voted(seat) &&
-            seat->member->place.is_online && !seat->member->is_removed) {
-            return seat->row;
+        if (assignment->row->state == DBR_ASSIGNMENT_LEAVING &&
+            dbr_map_has_voted(assignment) && assignment->member->place.is_online &&
+            !assignment->member->is_removed) {
+            return assignment->row;
         }
     }
     return NULL;
 }
 
-/* The seat and its successor change in one step. Else the group would remove a voter
- * before it knows that another one comes. With `seat` NULL, it only adds. */
+/* The assignment and its successor change in one step. Else the group would remove a
+ * voter before it knows that another one comes. With `assignment` NULL, it only adds. */
 static bool replace(struct plan *p, enum dbr_placement_cause cause,
-                    const struct dbr_map_seat *seat)
+                    const struct dbr_map_assignment *assignment)
 {
-    struct dbr_map_team team = dbr_map_team(p->group, seat);
-    team.heals = seat == NULL;
+    struct dbr_map_team team = dbr_map_team(p->group, assignment);
+    team.heals = assignment == NULL;
     team.uses_reserve = true;
     if (team.n >= p->group->n_wanted) {
-        return team.n > 0 && change_seats(p, cause, seat);
+        return team.n > 0 && change_assignments(p, cause, assignment);
     }
     if ((p->step.revived = find_revivable(p->group)) != NULL) {
-        return change_seats(p, cause, seat);
+        return change_assignments(p, cause, assignment);
     }
     struct dbr_map_member *next = NULL;
     if (!has_turn(p)) {
@@ -206,43 +210,45 @@ static bool replace(struct plan *p, enum dbr_placement_cause cause,
         team.members[team.n++] = next;
         p->step.added[p->step.n_added++] = next->place.peer;
     }
-    return p->step.n_added > 0 ? change_seats(p, cause, seat)
+    return p->step.n_added > 0 ? change_assignments(p, cause, assignment)
                                : wait_for(p, DBR_WAIT_NO_MEMBER, NULL, 0);
 }
 
 /* Without a majority the group can change nothing, and it needs this member back. */
-static bool replace_silent(struct plan *p, const struct dbr_map_seat *seat)
+static bool replace_silent(struct plan *p, const struct dbr_map_assignment *assignment)
 {
     const struct dbr_placement_map *map = p->map;
-    bool is_new = !p->group->row->is_open && !dbr_map_has_voted(seat);
-    dbr_time due = dbr_time_add(
-        seat->member->heard_at,
-        is_new && NEW_SEAT_MS < map->replace_ms ? NEW_SEAT_MS : map->replace_ms);
+    bool is_new = !p->group->row->is_open && !dbr_map_has_voted(assignment);
+    dbr_time due =
+        dbr_time_add(assignment->member->heard_at,
+                     is_new && NEW_ASSIGNMENT_MS < map->replace_ms ? NEW_ASSIGNMENT_MS
+                                                                   : map->replace_ms);
     if (!p->group->has_majority) {
         return wait_for(p, DBR_WAIT_NO_MAJORITY, NULL, 0);
     }
     if (map->are_many_silent) {
-        return wait_for(p, DBR_WAIT_MANY_SILENT, seat->member, 0);
+        return wait_for(p, DBR_WAIT_MANY_SILENT, assignment->member, 0);
     }
-    return due > map->now ? wait_for(p, DBR_WAIT_SILENT, seat->member, due - map->now)
-                          : replace(p, DBR_CAUSE_SILENT, seat);
+    return due > map->now
+               ? wait_for(p, DBR_WAIT_SILENT, assignment->member, due - map->now)
+               : replace(p, DBR_CAUSE_SILENT, assignment);
 }
 
-static bool repair_seat(struct plan *p, const struct dbr_map_seat *seat)
+static bool repair_assignment(struct plan *p, const struct dbr_map_assignment *assignment)
 {
-    const struct dbr_map_member *member = seat->member;
-    if (seat->row->is_absent && p->map->is_recovering) {
+    const struct dbr_map_member *member = assignment->member;
+    if (assignment->row->is_absent && p->map->is_recovering) {
         return wait_for(p, DBR_WAIT_SILENT, member, p->map->awaited_until - p->map->now);
     }
     if (member->is_removed) {
-        return replace(p, DBR_CAUSE_REMOVED, seat);
+        return replace(p, DBR_CAUSE_REMOVED, assignment);
     }
     if (!member->place.is_online) {
-        return replace_silent(p, seat);
+        return replace_silent(p, assignment);
     }
-    return member->place.marks.lacks_room && !dbr_map_has_voted(seat) &&
-           seat->row->state != DBR_SEAT_FOUNDER && p->group->has_majority &&
-           replace(p, DBR_CAUSE_NO_ROOM, seat);
+    return member->place.marks.lacks_room && !dbr_map_has_voted(assignment) &&
+           assignment->row->state != DBR_ASSIGNMENT_FOUNDER && p->group->has_majority &&
+           replace(p, DBR_CAUSE_NO_ROOM, assignment);
 }
 
 static bool repair(struct plan *p)
@@ -251,12 +257,12 @@ static bool repair(struct plan *p)
     if (needs_founder(group)) {
         return found(p);
     }
-    if (group->n_live == 0) { /* no seat has its data, or its founder comes first */
+    if (group->n_live == 0) { /* no assignment has its data, or its founder comes first */
         return group->row->is_open && wait_for(p, DBR_WAIT_NO_MAJORITY, NULL, 0);
     }
-    DBR_FOREACH_SEAT(seat, group)
+    DBR_FOREACH_ASSIGNMENT(assignment, group)
     {
-        if (dbr_map_stays(seat) && repair_seat(p, seat)) {
+        if (dbr_map_stays(assignment) && repair_assignment(p, assignment)) {
             return true;
         }
     }
@@ -269,19 +275,20 @@ static bool is_holder(const struct dbr_map_group *group,
                       const struct dbr_map_member *member)
 {
     bool holds = false;
-    DBR_FOREACH_SEAT(seat, group)
+    DBR_FOREACH_ASSIGNMENT(assignment, group)
     {
-        holds |= seat->member == member && dbr_seat_is_live(seat->row);
+        holds |= assignment->member == member && dbr_assignment_is_live(assignment->row);
     }
     return holds;
 }
 
-static bool grant_wish(struct plan *p, const struct dbr_map_seat *seat)
+static bool grant_request(struct plan *p, const struct dbr_map_assignment *assignment)
 {
-    const struct dbr_map_member *to = dbr_map_member(p->map, &seat->row->moves_to);
+    const struct dbr_map_member *to = dbr_map_member(p->map, &assignment->row->moves_to);
     if (to == NULL || to->is_lost || is_holder(p->group, to)) {
-        p->step = (struct dbr_placement_step){
-            .type = DBR_STEP_DROP_WISH, .group = p->group->row, .seat = seat->row};
+        p->step = (struct dbr_placement_step){.type = DBR_STEP_DROP_REQUEST,
+                                              .group = p->group->row,
+                                              .assignment = assignment->row};
         return true;
     }
     if (!p->group->has_majority) {
@@ -294,34 +301,34 @@ static bool grant_wish(struct plan *p, const struct dbr_map_seat *seat)
         return false;
     }
     p->step.added[p->step.n_added++] = to->place.peer;
-    return change_seats(p, DBR_CAUSE_WISH, seat);
+    return change_assignments(p, DBR_CAUSE_REQUEST, assignment);
 }
 
-static uint32_t surplus_rank(const struct dbr_map_seat *seat)
+static uint32_t surplus_rank(const struct dbr_map_assignment *assignment)
 {
-    bool leads = seat->row->number == seat->group->row->leader;
-    struct dbr_map_team others = dbr_map_team(seat->group, seat);
-    return dbr_map_zone_cost(&others, seat->member) << 24 |
-           (uint32_t)dbr_map_reach(seat->member) << 16 | (uint32_t)!leads << 8 |
-           seat->member->n_staying;
+    bool leads = assignment->row->number == assignment->group->row->leader;
+    struct dbr_map_team others = dbr_map_team(assignment->group, assignment);
+    return dbr_map_zone_cost(&others, assignment->member) << 24 |
+           (uint32_t)dbr_map_reach(assignment->member) << 16 | (uint32_t)!leads << 8 |
+           assignment->member->n_staying;
 }
 
 /* After the setting `voters` was lowered. */
 static bool drop_surplus(struct plan *p)
 {
-    const struct dbr_map_seat *worst = NULL;
+    const struct dbr_map_assignment *worst = NULL;
     if (p->group->n_staying <= p->map->voters || p->group->is_moving ||
         !p->group->is_whole) {
         return false;
     }
-    DBR_FOREACH_SEAT(seat, p->group)
+    DBR_FOREACH_ASSIGNMENT(assignment, p->group)
     {
-        if (dbr_map_stays(seat) &&
-            (worst == NULL || surplus_rank(seat) > surplus_rank(worst))) {
-            worst = seat;
+        if (dbr_map_stays(assignment) &&
+            (worst == NULL || surplus_rank(assignment) > surplus_rank(worst))) {
+            worst = assignment;
         }
     }
-    return change_seats(p, DBR_CAUSE_SURPLUS, worst);
+    return change_assignments(p, DBR_CAUSE_SURPLUS, worst);
 }
 
 static bool adjust(struct plan *p)
@@ -329,10 +336,11 @@ static bool adjust(struct plan *p)
     if (!p->group->row->is_open) {
         return false;
     }
-    DBR_FOREACH_SEAT(seat, p->group)
+    DBR_FOREACH_ASSIGNMENT(assignment, p->group)
     {
-        if (dbr_map_stays(seat) && !dbr_peer_id_is_none(&seat->row->moves_to) &&
-            grant_wish(p, seat)) {
+        if (dbr_map_stays(assignment) &&
+            !dbr_peer_id_is_none(&assignment->row->moves_to) &&
+            grant_request(p, assignment)) {
             return true;
         }
     }
@@ -340,16 +348,18 @@ static bool adjust(struct plan *p)
 }
 
 /* Rows that no member will read again. A member deletes its own rows that have left. */
-static bool forget_seat(struct dbr_placement_step *out,
-                        const struct dbr_placement_map *map)
+static bool forget_assignment(struct dbr_placement_step *out,
+                              const struct dbr_placement_map *map)
 {
-    for (size_t i = 0; i < map->n_seats; i++) {
-        const struct dbr_map_seat *seat = &map->seats[i];
-        bool is_replaced = seat->row->state == DBR_SEAT_LOST && seat->group != NULL &&
-                           is_holder(seat->group, seat->member);
-        if (!dbr_seat_is_live(seat->row) && (is_replaced || seat->member->is_removed)) {
-            *out =
-                (struct dbr_placement_step){.type = DBR_STEP_FORGET, .seat = seat->row};
+    for (size_t i = 0; i < map->n_assignments; i++) {
+        const struct dbr_map_assignment *assignment = &map->assignments[i];
+        bool is_replaced = assignment->row->state == DBR_ASSIGNMENT_LOST &&
+                           assignment->group != NULL &&
+                           is_holder(assignment->group, assignment->member);
+        if (!dbr_assignment_is_live(assignment->row) &&
+            (is_replaced || assignment->member->is_removed)) {
+            *out = (struct dbr_placement_step){.type = DBR_STEP_FORGET,
+                                               .assignment = assignment->row};
             return true;
         }
     }
@@ -417,7 +427,7 @@ bool dbr_placement_next(struct dbr_placement_step *out, struct dbr_placement *pl
            dbr_map_replace_leader(out, map) ||
            (count_running(map, DBR_PLACEMENT_STUCK_MS) == 0 &&
             dbr_map_spread_leaders(out, map)) ||
-           forget_seat(out, map);
+           forget_assignment(out, map);
 }
 
 struct dbr_placement_wait dbr_placement_waits(struct dbr_placement *placement,

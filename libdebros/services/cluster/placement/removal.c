@@ -1,4 +1,4 @@
-/* Whether the seats of removed members can leave their groups. */
+/* Whether the assignments of removed members can leave their groups. */
 #include "cluster/placement/map.h"
 
 static bool is_in_team(const struct dbr_map_team *team,
@@ -12,7 +12,7 @@ static bool is_in_team(const struct dbr_map_team *team,
     return false;
 }
 
-/* Each one that is found has one seat more afterwards. */
+/* Each one that is found has one assignment more afterwards. */
 static void add_successors(struct dbr_placement_map *map, struct dbr_map_team *team)
 {
     struct dbr_map_member *next = NULL;
@@ -24,8 +24,8 @@ static void add_successors(struct dbr_placement_map *map, struct dbr_map_team *t
     }
 }
 
-/* A silent member returns, or is given up; then the group wants fewer seats. And a member
- * whose replica of this group leaves can get one again. */
+/* A silent member returns, or is given up; then the group wants fewer assignments. And a
+ * member whose replica of this group leaves can get one again. */
 static bool lacks_room(const struct dbr_placement_map *map,
                        const struct dbr_map_team *team)
 {
@@ -48,10 +48,11 @@ judge(struct dbr_placement_map *map, const struct dbr_map_group *group, bool tak
     if (group == NULL || !group->row->is_open) {
         return DBR_WAIT_NONE;
     }
-    DBR_FOREACH_SEAT(seat, group)
+    DBR_FOREACH_ASSIGNMENT(assignment, group)
     {
-        if (dbr_map_stays(seat) && !seat->member->is_removed && team.n < DBR_VOTERS_MAX) {
-            team.members[team.n++] = seat->member;
+        if (dbr_map_stays(assignment) && !assignment->member->is_removed &&
+            team.n < DBR_VOTERS_MAX) {
+            team.members[team.n++] = assignment->member;
         }
     }
     size_t n_before = team.n;
@@ -75,13 +76,13 @@ enum dbr_placement_wait_type dbr_placement_blocks(struct dbr_placement *placemen
 }
 
 /* Of the groups that end, and those that leave anyway. */
-static void free_seats(struct dbr_placement_map *map, const bool *ends)
+static void free_assignments(struct dbr_placement_map *map, const bool *ends)
 {
     for (size_t i = 0; i < map->n_groups; i++) {
-        DBR_FOREACH_SEAT(seat, &map->groups[i])
+        DBR_FOREACH_ASSIGNMENT(assignment, &map->groups[i])
         {
-            seat->member->n_live -=
-                dbr_seat_is_live(seat->row) && (ends[i] || !dbr_map_stays(seat));
+            assignment->member->n_live -= dbr_assignment_is_live(assignment->row) &&
+                                          (ends[i] || !dbr_map_stays(assignment));
         }
     }
 }
@@ -92,7 +93,7 @@ enum dbr_placement_wait_type dbr_placement_try_removal(uint32_t *group,
                                                        const bool *ends)
 {
     struct dbr_placement_map *map = placement->map;
-    free_seats(map, ends);
+    free_assignments(map, ends);
     for (size_t i = 0; i < map->n_groups; i++) {
         enum dbr_placement_wait_type why =
             ends[i] ? DBR_WAIT_NONE : judge(map, &map->groups[i], true);

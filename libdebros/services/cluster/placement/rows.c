@@ -5,8 +5,9 @@
 #include "cluster/internal.h"
 
 /* clang-format off */
-#define WISHED    "FROM " REPLICA_MOVES " WHERE taker = ?3"
-#define FROM_SEAT "FROM replicas WHERE group_id = ?1 AND peer = ?2 AND state = 'wanted'"
+#define REQUESTED    "FROM " REPLICA_MOVES " WHERE taker = ?3"
+#define FROM_ASSIGNMENT                                                                  \
+    "FROM replicas WHERE group_id = ?1 AND peer = ?2 AND state = 'wanted'"
 
 static const char add_groups[] =
     "INSERT INTO groups(state, changed) WITH RECURSIVE n(i) AS ("
@@ -14,27 +15,29 @@ static const char add_groups[] =
     "SELECT 'new', debros_index() FROM n WHERE i < ?1 AND " IS_AUTO;
 /* clang-format on */
 
-static void drop_wish(struct dbr_commands *c, const struct dbr_seat *seat)
+static void drop_request(struct dbr_commands *c, const struct dbr_assignment *assignment)
 {
-    debros_value number = dbr_sql_integer(seat->number);
+    debros_value number = dbr_sql_integer(assignment->number);
     dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = " KEY_REPLICA_MOVE("?1"),
                      &number, 1);
 }
 
-static void write_seats(struct dbr_commands *c, const struct dbr_placement_step *step)
+static void write_assignments(struct dbr_commands *c,
+                              const struct dbr_placement_step *step)
 {
     dbr_assert(step->group != NULL);
     if (step->leaving != NULL) {
-        dbr_groups_set_seat(c, step->leaving->number, DBR_SEAT_LEAVING);
-        drop_wish(c, step->leaving);
+        dbr_groups_set_assignment(c, step->leaving->number, DBR_ASSIGNMENT_LEAVING);
+        drop_request(c, step->leaving);
     }
     if (step->revived != NULL) {
-        dbr_groups_set_seat(c, step->revived->number, DBR_SEAT_WANTED);
+        dbr_groups_set_assignment(c, step->revived->number, DBR_ASSIGNMENT_WANTED);
     }
     for (size_t i = 0; i < step->n_added; i++) {
         bool founds = step->type == DBR_STEP_FOUND && i == 0;
-        dbr_groups_add_seat(c, step->group->id, &step->added[i],
-                            founds ? DBR_SEAT_FOUNDER : DBR_SEAT_WANTED);
+        dbr_groups_add_assignment(c, step->group->id, &step->added[i],
+                                  founds ? DBR_ASSIGNMENT_FOUNDER
+                                         : DBR_ASSIGNMENT_WANTED);
     }
 }
 
@@ -51,19 +54,19 @@ void dbr_placement_write_step(struct dbr_commands *c,
         dbr_commands_add(c, NULL, add_groups, params, 1);
         break;
     case DBR_STEP_FOUND:
-    case DBR_STEP_SEATS:
-        write_seats(c, step);
+    case DBR_STEP_ASSIGNMENTS:
+        write_assignments(c, step);
         break;
     case DBR_STEP_LEADER:
-        params[1] = dbr_sql_integer(step->seat->number);
+        params[1] = dbr_sql_integer(step->assignment->number);
         dbr_commands_add(c, NULL, "UPDATE groups SET leader = ?2 WHERE id = ?1", params,
                          2);
         break;
-    case DBR_STEP_DROP_WISH:
-        drop_wish(c, step->seat);
+    case DBR_STEP_DROP_REQUEST:
+        drop_request(c, step->assignment);
         break;
     case DBR_STEP_FORGET:
-        dbr_groups_forget_seat(c, step->seat->number);
+        dbr_groups_forget_assignment(c, step->assignment->number);
         break;
     case DBR_STEP_NONE:
         break;
@@ -107,8 +110,8 @@ void dbr_placement_set_leader_zone(struct dbr_commands *c, const char *zone)
                      &value, 1);
 }
 
-void dbr_placement_wish(struct dbr_commands *c, uint64_t group, const char *from,
-                        const char *to)
+void dbr_placement_request(struct dbr_commands *c, uint64_t group, const char *from,
+                           const char *to)
 {
     static const struct dbr_refusal no_group = {
         DEBROS_ENOTFOUND, 0,
@@ -128,30 +131,31 @@ void dbr_placement_wish(struct dbr_commands *c, uint64_t group, const char *from
         "the second member has no room for another replica: it has the most that a "
         "member can have, or its disk is full"};
     debros_value params[] = {dbr_sql_integer(group), dbr_sql_text(from), dbr_sql_text(to),
-                             dbr_sql_integer(DBR_SEATS_MAX)};
+                             dbr_sql_integer(DBR_ASSIGNMENTS_MAX)};
     /* clang-format off */
     dbr_commands_add(c, &no_group,
         REQUIRE "EXISTS(SELECT 1 FROM cluster WHERE key = 'groups')", NULL, 0);
     dbr_commands_add(c, &no_group,
         REQUIRE "(SELECT state FROM groups WHERE id = ?1) = 'open'", params, 1);
-    dbr_commands_add(c, &no_replica, REQUIRE "EXISTS(SELECT 1 " FROM_SEAT ")", params, 2);
+    dbr_commands_add(c, &no_replica, REQUIRE "EXISTS(SELECT 1 " FROM_ASSIGNMENT ")",
+                     params, 2);
     dbr_commands_add(c, &no_member, REQUIRE "?3 IN (SELECT peer FROM members)",
         params, 3);
     dbr_commands_add(c, NULL,
         "DELETE FROM cluster "
-        "WHERE key IN (SELECT " KEY_REPLICA_MOVE("number") " " FROM_SEAT ")",
+        "WHERE key IN (SELECT " KEY_REPLICA_MOVE("number") " " FROM_ASSIGNMENT ")",
         params, 2);
     dbr_commands_add(c, &has_replica,
         REQUIRE "NOT EXISTS(SELECT 1 FROM replicas WHERE group_id = ?1 AND " IS_LIVE
-        " AND (peer = ?3 OR number IN (SELECT replica " WISHED ")))",
+        " AND (peer = ?3 OR number IN (SELECT replica " REQUESTED ")))",
         params, 3);
     dbr_commands_add(c, &no_room,
         REQUIRE "(SELECT count(*) FROM replicas WHERE peer = ?3 AND " IS_LIVE ") + "
-        "(SELECT count(*) " WISHED ") < ?4 "
+        "(SELECT count(*) " REQUESTED ") < ?4 "
         "AND NOT (SELECT instr(addrs, 'disk full') FROM members WHERE peer = ?3)",
         params, 4);
     dbr_commands_add(c, NULL,
-        "INSERT INTO cluster SELECT " KEY_REPLICA_MOVE("number") ", ?3 " FROM_SEAT,
+        "INSERT INTO cluster SELECT " KEY_REPLICA_MOVE("number") ", ?3 " FROM_ASSIGNMENT,
         params, 3);
     dbr_commands_add(c, NULL,
         "REPLACE INTO cluster VALUES(" KEY_PINNED("?1") ", 1)", params, 1);

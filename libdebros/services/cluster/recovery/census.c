@@ -4,11 +4,11 @@
 
 #include "cluster/schema.h"
 
-const char dbr_census_heirs_query[] = "SELECT lost, heir FROM " LOST_GROUPS;
+const char dbr_census_successors_query[] = "SELECT lost, heir FROM " LOST_GROUPS;
 
 enum source {
     HEAD, /* the group in the tables */
-    SEAT,
+    ASSIGNMENT,
     OWN, /* a member has told this of its replica, */
     TOLD /* or of another server */
 };
@@ -17,7 +17,8 @@ struct row {
     uint64_t group;
     enum source source;
     debros_survey_replica replica;
-    const debros_survey_group *from; /* NULL: a seat, or the folder of a lost group */
+    /* NULL: an assignment, or the folder of a lost group */
+    const debros_survey_group *from;
 };
 
 static struct row *rows_of(const struct dbr_census *c)
@@ -40,9 +41,10 @@ void dbr_census_add_group(struct dbr_census *c, const debros_survey_group *group
     add(c, (struct row){group->id, HEAD, {.member = ""}, group});
 }
 
-void dbr_census_add_seat(struct dbr_census *c, uint64_t group, debros_survey_replica seat)
+void dbr_census_add_assignment(struct dbr_census *c, uint64_t group,
+                               debros_survey_replica assignment)
 {
-    add(c, (struct row){group, SEAT, seat, NULL});
+    add(c, (struct row){group, ASSIGNMENT, assignment, NULL});
 }
 
 void dbr_census_add_report(struct dbr_census *c, const debros_survey *report)
@@ -145,8 +147,8 @@ bool dbr_census_has_unlisted(struct dbr_census *c)
     return i < count(c);
 }
 
-/* The group itself if it was not lost; 0 if it has ended without an heir. */
-static uint64_t heir_of(const debros_result *rows, uint64_t group)
+/* The group itself if it was not lost; 0 if it has ended without a successor. */
+static uint64_t successor_of(const debros_result *rows, uint64_t group)
 {
     for (size_t i = 0; rows->n_columns == 2 && i < rows->n_rows; i++) {
         const debros_value *row = &rows->cells[2 * i];
@@ -158,23 +160,23 @@ static uint64_t heir_of(const debros_result *rows, uint64_t group)
     return group;
 }
 
-void dbr_census_add_heirs(struct dbr_census *c, const debros_result *rows)
+void dbr_census_add_successors(struct dbr_census *c, const debros_result *rows)
 {
     struct row *all = rows_of(c);
     size_t n = 0;
     sort(c);
     for (size_t i = 0; i < count(c);) {
-        uint64_t heir =
-            all[i].source == HEAD ? all[i].group : heir_of(rows, all[i].group);
+        uint64_t successor =
+            all[i].source == HEAD ? all[i].group : successor_of(rows, all[i].group);
         for (size_t end = end_of_group(c, i); i < end; i++) {
             const struct row row = all[i];
             const debros_survey_replica folder = {.member = row.replica.member,
                                                   .number = row.replica.number,
                                                   .state = "stopped"};
-            if (heir == row.group) {
+            if (successor == row.group) {
                 all[n++] = row;
-            } else if (heir != 0 && row.source == OWN) {
-                all[n++] = (struct row){heir, OWN, folder, NULL};
+            } else if (successor != 0 && row.source == OWN) {
+                all[n++] = (struct row){successor, OWN, folder, NULL};
             }
         }
     }
@@ -203,8 +205,9 @@ static size_t merge_replicas(debros_survey_replica *out, const struct row *rows,
     const debros_survey_group *best = best_report(rows, n, false);
     size_t n_out = 0;
     for (const struct row *row = rows; row < rows + n; row++) {
-        /* Group 0 has no real seats: a member has only heard who votes. */
-        bool is_hearsay = row->source == TOLD || (row->source == SEAT && row->group == 0);
+        /* Group 0 has no real assignments: a member has only heard who votes. */
+        bool is_hearsay =
+            row->source == TOLD || (row->source == ASSIGNMENT && row->group == 0);
         if (row->source == HEAD || (is_hearsay && row->from != best)) {
             continue;
         }
@@ -216,7 +219,7 @@ static size_t merge_replicas(debros_survey_replica *out, const struct row *rows,
         }
         debros_survey_replica *to = &out[n_out - 1];
         to->role = row->from == best ? row->replica.role : to->role;
-        if (row->source == SEAT) {
+        if (row->source == ASSIGNMENT) {
             to->seat = row->replica.seat;
         } else if (row->source == OWN) {
             to->state = row->replica.state;

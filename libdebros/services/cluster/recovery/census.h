@@ -20,19 +20,19 @@ struct dbr_census {
     const debros_survey *freshest; /* the report that has last heard group 0's leader */
 };
 
-/* Its rows are a group that was lost, and its heir (recovery.h). */
-extern const char dbr_census_heirs_query[];
+/* Its rows are a group that was lost, and its successor (recovery.h). */
+extern const char dbr_census_successors_query[];
 
 /* From the tables: a group without its replicas, and then each of these. The role of a
- * seat counts only if no log tells the roles. */
+ * assignment counts only if no log tells the roles. */
 void dbr_census_add_group(struct dbr_census *c, const debros_survey_group *group);
-void dbr_census_add_seat(struct dbr_census *c, uint64_t group,
-                         debros_survey_replica seat);
+void dbr_census_add_assignment(struct dbr_census *c, uint64_t group,
+                               debros_survey_replica assignment);
 void dbr_census_add_report(struct dbr_census *c, const debros_survey *report);
 /* Whether a report has a group that the tables lack. */
 bool dbr_census_has_unlisted(struct dbr_census *c);
-/* The folders of these groups count as stopped ones of their heirs. */
-void dbr_census_add_heirs(struct dbr_census *c, const debros_result *rows);
+/* The folders of these groups count as stopped ones of their successors. */
+void dbr_census_add_successors(struct dbr_census *c, const debros_result *rows);
 /* Fills the groups of `survey`. 0 or ENOMEM. */
 int dbr_census_complete(struct dbr_census *c, struct dbr_arena *arena);
 void dbr_census_finish(struct dbr_census *c);

@@ -11,7 +11,7 @@
 
 /* A folder that has stopped is older than any replica that runs and has data. */
 static debros_survey_replica find_own(const debros_survey_group *group,
-                                      const struct dbr_heir_source *source)
+                                      const struct dbr_successor_source *source)
 {
     debros_survey_replica own = {.state = source->replica == 0 ? "unknown" : "stopped"};
     for (size_t i = 0; i < group->n_replicas && !source->is_empty; i++) {
@@ -31,8 +31,8 @@ static debros_survey_replica find_own(const debros_survey_group *group,
 }
 
 static int compare(const debros_survey_member *member, const debros_survey_replica *other,
-                   const struct dbr_heir_source *source, const debros_survey_replica *own,
-                   debros_detail *why)
+                   const struct dbr_successor_source *source,
+                   const debros_survey_replica *own, debros_detail *why)
 {
     if (dbr_census_is_ahead(other, own)) {
         return dbr_detail_set(why, DEBROS_ECONFLICT,
@@ -63,8 +63,8 @@ static int compare(const debros_survey_member *member, const debros_survey_repli
     return 0;
 }
 
-int dbr_heir_guard(const debros_survey *survey, const struct dbr_heir_source *source,
-                   debros_detail *why)
+int dbr_successor_guard(const debros_survey *survey,
+                        const struct dbr_successor_source *source, debros_detail *why)
 {
     const debros_survey_group *group = dbr_census_group(survey, source->group);
     if (group == NULL) {

@@ -5,8 +5,8 @@
 
 #include "debros.h"
 
-/* What the heir would begin with. */
-struct dbr_heir_source {
+/* What the successor would begin with. */
+struct dbr_successor_source {
     uint64_t group;
     const char *member;
     bool is_empty;
@@ -17,7 +17,7 @@ struct dbr_heir_source {
 };
 
 /* 0; ECONFLICT: it can lose such a write; EBUSY: ask again later. Both with `why`. */
-int dbr_heir_guard(const debros_survey *survey, const struct dbr_heir_source *source,
-                   debros_detail *why);
+int dbr_successor_guard(const debros_survey *survey,
+                        const struct dbr_successor_source *source, debros_detail *why);
 
 #endif

@@ -4,7 +4,7 @@
 #define FIRST_INDEX (8 * LOCK_SPAN)
 #define ENTRIES_PER_MS 64
 
-/* Heirs up to 0.9.1 have leapt to the seconds since 1970, times 2^20. That is below
+/* Successors up to 0.9.1 have leapt to the seconds since 1970, times 2^20. That is below
  * FIRST_INDEX, but has higher lock numbers. So such a log stays on its scale, which ends
  * before they would begin again. */
 #define OLD_SCALE_END (7 * LOCK_SPAN - (UINT64_C(1) << 40))

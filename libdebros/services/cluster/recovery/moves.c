@@ -16,7 +16,8 @@
 #define WAKE(condition) \
     "UPDATE groups SET changed = changed + 1 WHERE id IN " TO_HAND(condition)
 #define HAND(condition) \
-    "INSERT OR IGNORE INTO cluster SELECT " KEY_HANDED("taker") ", " FIRST_SEAT("taker") \
+    "INSERT OR IGNORE INTO cluster SELECT " KEY_HANDED("taker") ", "                     \
+    FIRST_ASSIGNMENT("taker")                                                            \
     " FROM " TO_HAND(condition)
 #define IS_AWAY "taker IN " GROUPS_IN("'away'")
 /* clang-format on */
@@ -77,13 +78,13 @@ static const char cancel_the_rest[] =
     "note = 'its source was lost, and is recovered: move it again' WHERE target IN "
     TARGETS;
 
-/* The heir may be behind, so its report must not take the namespaces back. */
-#define HEIR HEIR_OF_GROUP("?1")
+/* The successor may be behind, so its report must not take the namespaces back. */
+#define SUCCESSOR SUCCESSOR_OF_GROUP("?1")
 static const char *const retire[] = {
     WAKE("giver = ?1 AND " IS_AWAY),
     HAND("giver = ?1 AND " IS_AWAY),
-    "REPLACE INTO cluster SELECT " KEY_GONE("name", HEIR) ", taker FROM " GONE
-    " WHERE giver = ?1 AND " HEIR " <> 0",
+    "REPLACE INTO cluster SELECT " KEY_GONE("name", SUCCESSOR) ", taker FROM " GONE
+    " WHERE giver = ?1 AND " SUCCESSOR " <> 0",
     DELETE_ALL(GONE " WHERE giver = ?1")};
 /* clang-format on */
 
@@ -107,7 +108,8 @@ void dbr_move_recovery_retire(struct dbr_commands *c, uint32_t group)
 /* Not a name that was erased and created again since the switch. */
 #define RETURNING \
     "(SELECT name, giver FROM " GONE " JOIN namespaces USING(name) " \
-    "WHERE " GROUP_OF("name") " = ?1 AND ?1 IN (taker, " HEIR_OF_GROUP("taker") ") " \
+    "WHERE " GROUP_OF("name") " = ?1 AND ?1 IN (taker, " SUCCESSOR_OF_GROUP("taker")     \
+    ") "                                                                                 \
     "AND created <= ifnull(" VALUE_OF(KEY_SWITCHED("taker")) ", created) " \
     "AND (giver = 0 OR giver IN (SELECT id FROM groups)))"
 #define AGAIN VALUE_OF(KEY_EMPTIED("?1"))

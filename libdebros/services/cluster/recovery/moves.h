@@ -5,8 +5,8 @@
  * they can replace a target that is lost. The rows in the table `cluster` of group 0:
  *
  *   handed:GROUP   a target that is away, and whose source has stopped. So it opens, also
- *                  if its copy is not open yet. The value is a seat of its last attempt:
- *                  a copy with only lower ones is that of an earlier founder
+ *                  if its copy is not open yet. The value is an assignment of its last
+ *                  attempt: a copy with only lower ones is that of an earlier founder
  *   emptied:GROUP  it was lost with all its replicas. The value is the target of the move
  *                  that has taken the place of its own; 0: there is none */
 #ifndef DBR_CLUSTER_RECOVERY_MOVES_H
@@ -16,13 +16,13 @@
 
 /* Group 0 is recovered, and its rows may be old. Before the groups are sent away. */
 void dbr_move_recovery_lose_home(struct dbr_commands *c);
-/* The group is lost, and has no heir yet. Its moves end: a target that has its voters
- * gets the namespaces. */
+/* The group is lost, and has no successor yet. Its moves end: a target that has its
+ * voters gets the namespaces. */
 void dbr_move_recovery_lose_source(struct dbr_commands *c, uint32_t group);
 /* After that, if no replica is left. The namespaces whose files a source still has return
  * there, and move again. */
 void dbr_move_recovery_lose_target(struct dbr_commands *c, uint32_t group);
-/* The group has its row `lost`. Its heir erases the files that it has given away. */
+/* The group has its row `lost`. Its successor erases the files that it has given away. */
 void dbr_move_recovery_retire(struct dbr_commands *c, uint32_t group);
 /* The end of each transaction that has used one of these, or has changed rows `gone`. */
 void dbr_move_recovery_settle(struct dbr_commands *c);

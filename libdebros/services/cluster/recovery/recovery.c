@@ -11,7 +11,7 @@ const char dbr_recovery_sure_query[] =
 
 const char dbr_recovery_strays_begin[] = "SELECT column2 FROM (VALUES ";
 const char dbr_recovery_strays_end[] =
-    ") WHERE " HEIR_OF_GROUP("column1") " IS NOT NULL "
+    ") WHERE " SUCCESSOR_OF_GROUP("column1") " IS NOT NULL "
     "OR ifnull((SELECT state <> 'away' FROM groups WHERE id = column1), "
     "column1 > " OLD_NUMBERS ") AND NOT EXISTS("
     "SELECT 1 FROM replicas WHERE number = column2 AND group_id = column1 "
@@ -33,9 +33,9 @@ static const char note_absent[] =
     "WHERE ?1 IN (0, group_id) AND " IS_LIVE " AND peer NOT IN (SELECT peer FROM "
     "members)";
 
-/* A replica that has left may have the last folder, or even found the heir. */
+/* A replica that has left may have the last folder, or even found the successor. */
 static const char *const retire[] = {
-    "UPDATE cluster SET value = " HEIR_OF_GROUP("?1") " WHERE value = ?1 "
+    "UPDATE cluster SET value = " SUCCESSOR_OF_GROUP("?1") " WHERE value = ?1 "
     "AND (" IS_PLACE("key") " OR " IS_AMONG(LOST_GROUPS) ")",
     "UPDATE replicas SET state = 'lost' WHERE group_id = ?1",
     "DELETE FROM groups WHERE id = ?1",
@@ -149,7 +149,7 @@ void dbr_recovery_assume_setting(struct dbr_commands *c, const char *ns, const c
 /* clang-format off */
 /* ?1 is the group, ?2 the replica or 0, and ?3 its member. */
 #define STATE "(SELECT state FROM groups WHERE id = ?1)"
-#define HEIR  HEIR_OF_GROUP("?1")
+#define SUCCESSOR  SUCCESSOR_OF_GROUP("?1")
 
 /* Only the first of two recoveries passes, because it deletes the group. */
 static const char require_lost_group[] =
@@ -160,35 +160,35 @@ static const char require_lost_group[] =
  * to be deleted. */
 static const char require_ancestor[] =
     REQUIRE "(?4 = ?1 AND " IS_UNKNOWN("?1") " OR " STATE " IN ('away', 'open') "
-    "AND ?1 IN (?4, " HEIR_OF_GROUP("?4") ")) "
+    "AND ?1 IN (?4, " SUCCESSOR_OF_GROUP("?4") ")) "
     "AND NOT EXISTS(SELECT 1 FROM replicas WHERE number = ?2 AND state = 'left')";
-/* The heir of a group that has not reported does so in its place. */
-static const char add_heir[] =
+/* The successor of a group that has not reported does so in its place. */
+static const char add_successor[] =
     "INSERT INTO groups(state, changed) "
     "SELECT iif(?2 = 0 OR " STATE " IS 'open', 'open', 'away'), "
     "1 + ifnull((SELECT changed FROM groups WHERE id = ?1), 0) "
     "WHERE ?2 <> 0 OR EXISTS(SELECT 1 FROM " PLACES " WHERE place = ?1)";
-static const char note_heir[] =
+static const char note_successor[] =
     "INSERT INTO cluster VALUES(" KEY_LOST("?1") ", iif(changes() = 1, "
     "last_insert_rowid(), 0))";
 static const char pass_on_rows[] =
     "INSERT INTO cluster SELECT column1, ifnull(" VALUE_OF("column2") ", 0) "
-    "FROM (VALUES(" KEY_AWAY(HEIR) ", " KEY_AWAY("?1") "), "
-    "(" KEY_SURE(HEIR) ", " KEY_SURE("?1") ")) "
-    "WHERE (SELECT state FROM groups WHERE id = " HEIR ") = 'away'";
+    "FROM (VALUES(" KEY_AWAY(SUCCESSOR) ", " KEY_AWAY("?1") "), "
+    "(" KEY_SURE(SUCCESSOR) ", " KEY_SURE("?1") ")) "
+    "WHERE (SELECT state FROM groups WHERE id = " SUCCESSOR ") = 'away'";
 static const char add_founder[] =
     "INSERT INTO replicas(group_id, peer, state) SELECT id, ?3, 'wanted' FROM groups "
-    "WHERE id = " HEIR;
+    "WHERE id = " SUCCESSOR;
 static const char note_founder[] =
-    "INSERT INTO cluster SELECT " KEY_HEIR("number") ", ?2 FROM replicas "
+    "INSERT INTO cluster SELECT " KEY_SUCCESSOR("number") ", ?2 FROM replicas "
     "WHERE group_id = "
-    HEIR;
+    SUCCESSOR;
 static const char let_founder_lead[] =
-    "UPDATE groups SET leader = (SELECT max(number) FROM replicas) WHERE id = " HEIR;
+    "UPDATE groups SET leader = (SELECT max(number) FROM replicas) WHERE id = " SUCCESSOR;
 /* clang-format on */
 
-void dbr_recovery_add_heir(struct dbr_commands *c, uint32_t group, uint64_t from,
-                           uint32_t from_group, const struct dbr_peer_id *peer)
+void dbr_recovery_add_successor(struct dbr_commands *c, uint32_t group, uint64_t from,
+                                uint32_t from_group, const struct dbr_peer_id *peer)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
     const debros_value params[] = {dbr_sql_integer(group), dbr_sql_integer(from),
@@ -203,8 +203,8 @@ void dbr_recovery_add_heir(struct dbr_commands *c, uint32_t group, uint64_t from
     if (from == 0) {
         dbr_move_recovery_lose_target(c, group);
     }
-    dbr_commands_add(c, NULL, add_heir, params, 2);
-    dbr_commands_add(c, NULL, note_heir, params, 1);
+    dbr_commands_add(c, NULL, add_successor, params, 2);
+    dbr_commands_add(c, NULL, note_successor, params, 1);
     dbr_commands_add(c, NULL, pass_on_rows, params, 1);
     dbr_commands_add(c, NULL, add_founder, params, 3);
     dbr_commands_add(c, NULL, note_founder, params, 2);
@@ -232,15 +232,15 @@ static const struct {
     {"INSERT INTO replicas VALUES(?1, ?2, ?3, 'wanted')", 3}};
 /* clang-format on */
 
-void dbr_recovery_inherit(struct dbr_commands *c, const struct dbr_heir *heir,
+void dbr_recovery_inherit(struct dbr_commands *c, const struct dbr_successor *successor,
                           uint64_t index)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
     const debros_value params[] = {
-        dbr_sql_integer(heir->number), dbr_sql_integer(heir->group),
-        dbr_sql_text(dbr_peer_id_text(&heir->peer, id)),
-        dbr_sql_integer(heir->from_group), dbr_sql_integer(index)};
-    if (heir->from_group == 0) {
+        dbr_sql_integer(successor->number), dbr_sql_integer(successor->group),
+        dbr_sql_text(dbr_peer_id_text(&successor->peer, id)),
+        dbr_sql_integer(successor->from_group), dbr_sql_integer(index)};
+    if (successor->from_group == 0) {
         dbr_copy_found(c);
     }
     for (size_t i = 0; i < sizeof(inherit) / sizeof(*inherit); i++) {

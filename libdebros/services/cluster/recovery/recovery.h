@@ -1,19 +1,21 @@
 /* The transactions of the two recoveries of a cluster with groups.
  *
- * A group that has lost its majority gets an *heir*: a group with a new number, which one
- * replica founds with its data. The old group's row is deleted, and its seats are `lost`.
+ * A group that has lost its majority gets an *successor*: a group with a new number,
+ * which one replica founds with its data. The old group's row is deleted, and its
+ * assignments are `lost`.
  *
  * Group 0 is recovered from one folder, and may then be behind the other groups. So each
- * group is `away`: nothing changes its seats, and it copies nothing, until its leader has
- * reported what it holds (report.h). The rows in the table `cluster` of group 0:
+ * group is `away`: nothing changes its assignments, and it copies nothing, until its
+ * leader has reported what it holds (report.h). The rows in the table `cluster` of group
+ * 0:
  *
  *   recovered     the index of the last recovery. Older rows have a lower rowid
  *   old_numbers   groups and replicas up to this number are from before it
  *   away:GROUP    its `changed` at the recovery
  *   sure:GROUP    the same, without the entries that may never have been committed
- *   absent:PEER   it has a seat, and has not joined again
+ *   absent:PEER   it has an assignment, and has not joined again
  *   ended:KEY     the row KEY was deleted after the recovery; no report brings it back
- *   lost:GROUP    its heir; 0: it had no namespace
+ *   lost:GROUP    its successor; 0: it had no namespace
  *   heir:REPLICA  the replica whose folder this founder takes; 0: it begins empty
  *
  * recovery/moves.h has those for moves that were under way. */
@@ -43,14 +45,15 @@ void dbr_recovery_assume_setting(struct dbr_commands *c, const char *ns,
 
 /* ---- Another group is lost ---- */
 
-/* Gives the group an heir, which `peer` founds from its replica `from`; with 0 it begins
- * empty. If `from_group` is 0, `from` must have a live seat. Else it is of that group,
- * and may have stopped: `group` is that one, or has followed it as an heir.
- * ECONFLICT: the group has an heir already, or `from` is no such replica. */
-void dbr_recovery_add_heir(struct dbr_commands *c, uint32_t group, uint64_t from,
-                           uint32_t from_group, const struct dbr_peer_id *peer);
+/* Gives the group a successor, which `peer` founds from its replica `from`; with 0 it
+ * begins empty. If `from_group` is 0, `from` must have a live assignment. Else it is of
+ * that group, and may have stopped: `group` is that one, or has followed it as a
+ * successor. ECONFLICT: the group has a successor already, or `from` is no such
+ * replica. */
+void dbr_recovery_add_successor(struct dbr_commands *c, uint32_t group, uint64_t from,
+                                uint32_t from_group, const struct dbr_peer_id *peer);
 
-struct dbr_heir {
+struct dbr_successor {
     uint32_t group;
     uint64_t number;     /* of its founder */
     uint32_t from_group; /* 0: it begins empty */
@@ -58,13 +61,13 @@ struct dbr_heir {
     struct dbr_peer_id peer;
 };
 
-/* The first transaction in the _system of the heir. It may be repeated. The log then goes
- * on behind `index`. */
-void dbr_recovery_inherit(struct dbr_commands *c, const struct dbr_heir *heir,
+/* The first transaction in the _system of the successor. It may be repeated. The log then
+ * goes on behind `index`. */
+void dbr_recovery_inherit(struct dbr_commands *c, const struct dbr_successor *successor,
                           uint64_t index);
 
 /* Which of the replicas in a list of "(GROUP, NUMBER)" must stop: their group has an
- * heir, has ended, or goes on without them. Between the two texts. */
+ * successor, has ended, or goes on without them. Between the two texts. */
 extern const char dbr_recovery_strays_begin[];
 extern const char dbr_recovery_strays_end[];
 

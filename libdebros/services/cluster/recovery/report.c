@@ -8,7 +8,7 @@
 #include "cluster/recovery/sql.h"
 
 enum { KIND, KEY, VALUE, N_COLUMNS };
-enum { COPIED, HEIR_OF, IS_OPEN_COPY, N_HEADS }; /* the first rows */
+enum { COPIED, SUCCESSOR_OF, IS_OPEN_COPY, N_HEADS }; /* the first rows */
 
 #define ROWS_EACH 64 /* in one statement */
 
@@ -16,11 +16,11 @@ enum { COPIED, HEIR_OF, IS_OPEN_COPY, N_HEADS }; /* the first rows */
 /* The kinds of the rows in the table `report`. */
 #define RULE   "1" /* a grant or a setting */
 #define CLIENT "2"
-#define SEAT   "3"
+#define ASSIGNMENT   "3"
 #define HOLDS  "4" /* a name that stays in the group; the value: whether it is listed */
 #define GAVE   "5" /* a name whose move is not finished; the value: its target */
 #define PARENT "6" /* the report decides its rules; the value: it may add grants */
-#define FIRST  "7" /* such a target; the value: a seat of its last attempt */
+#define FIRST  "7" /* such a target; the value: an assignment of its last attempt */
 #define OF(kind) "(SELECT key FROM report WHERE kind = " kind ")"
 
 const char dbr_report_query[] =
@@ -30,10 +30,10 @@ const char dbr_report_query[] =
     "SELECT " RULE ", key, value FROM cluster WHERE " IS_COPIED("key")
     " AND NOT " IS_OF_MOVE("key") " UNION ALL "
     "SELECT " CLIENT ", peer, 0 FROM clients UNION ALL "
-    "SELECT " SEAT ", number, state || ' ' || peer FROM replicas UNION ALL "
+    "SELECT " ASSIGNMENT ", number, state || ' ' || peer FROM replicas UNION ALL "
     "SELECT " HOLDS ", name, 1 FROM namespaces UNION ALL "
     "SELECT " HOLDS ", name, 0 FROM " KEPT_NAMES " UNION ALL "
-    "SELECT " FIRST ", target, seat FROM " FIRST_SEATS " UNION ALL "
+    "SELECT " FIRST ", target, seat FROM " FIRST_ASSIGNMENTS " UNION ALL "
     "SELECT " GAVE ", name, taker FROM " GONE " UNION ALL "
     "SELECT " GAVE ", name, target FROM " MOVING_NAMESPACES " "
     "WHERE " HAS_ROW(KEY_SETTING("name", "moved")) " "
@@ -55,14 +55,15 @@ const char dbr_report_query[] =
     OF(PARENT)
 /* A row from a report counts as one from before the recovery. */
 #define OLD_ROWID "(SELECT min(min(rowid), 0) FROM cluster) - row_number() OVER ()"
-/* A namespace only moves to groups with higher numbers. An heir has the place of the
+/* A namespace only moves to groups with higher numbers. A successor has the place of the
  * group that it follows. */
 #define RANK(group) \
     "ifnull((SELECT min(lost) FROM " LOST_GROUPS " " \
     "WHERE heir <> 0 AND heir = " group "), " group ")"
 /* About a row HOLDS or GAVE. */
 #define TAKER \
-    "ifnull((SELECT ifnull(" HEIR_OF_GROUP("g.value") ", g.value) FROM report AS g " \
+    "ifnull((SELECT ifnull(" SUCCESSOR_OF_GROUP("g.value")                               \
+    ", g.value) FROM report AS g "                                                       \
     "WHERE g.kind = " GAVE " AND g.key = report.key), ?1)"
 #define IS_NAME "kind IN (" HOLDS ", " GAVE ")"
 /* About a row of `namespaces`: the group has given it to one that has not reported. */
@@ -81,12 +82,13 @@ static const char require_away[] =
 static const char create_table[] =
     "CREATE TABLE IF NOT EXISTS report(kind, key, value, PRIMARY KEY(kind, key)) "
     "WITHOUT ROWID";
-static const char note_heir[] =
+static const char note_successor[] =
     "INSERT OR IGNORE INTO cluster VALUES(" KEY_LOST("?1") ", ?2)";
 
 /* The founder of an earlier attempt of a move can lead a log of its own. */
 static const char require_last_attempt[] =
-    REQUIRE "(?3 OR (SELECT ifnull(max(key), 0) FROM report WHERE kind = " SEAT ") >= "
+    REQUIRE "(?3 OR (SELECT ifnull(max(key), 0) FROM report WHERE kind = " ASSIGNMENT
+    ") >= "
     "ifnull(" VALUE_OF(KEY_HANDED("?1")) ", 0))";
 
 static const struct step merge[] = {
@@ -100,15 +102,16 @@ static const struct step merge[] = {
      "AND name NOT IN " OF(GAVE), 3},
     {"UPDATE report SET value = ?1 WHERE kind = " GAVE " AND ("
      VALUE_OF(KEY_EMPTIED("report.value")) " IS NOT NULL "
-     "OR " HEIR_OF_GROUP("report.value")
+     "OR " SUCCESSOR_OF_GROUP("report.value")
      " = 0)", 1},
 
     /* A copy that group 0 knows, or an older one, changes nothing. Nor does one that is
      * not open: its group may have begun again without it. */
     {"DELETE FROM report WHERE ?2 <= " VALUE_OF(KEY_SURE("?1")) " OR NOT ?3 AND (kind <> "
-     SEAT
+     ASSIGNMENT
      " OR ?1 IN (SELECT id FROM groups) AND " VALUE_OF(KEY_HANDED("?1")) " IS NULL)", 3},
-    {"INSERT INTO report SELECT " PARENT ", '*', 0 WHERE ?3 AND EXISTS" OF(SEAT), 3},
+    {"INSERT INTO report SELECT " PARENT ", '*', 0 WHERE ?3 AND EXISTS"
+    OF(ASSIGNMENT), 3},
     {"INSERT OR IGNORE INTO groups(id, state, changed) "
      "SELECT id, 'away', " HIGH_CHANGED " FROM (SELECT ?1 AS id UNION SELECT " TAKER
      " FROM report WHERE " IS_NAME ") WHERE id <> 0", 1},
@@ -179,12 +182,12 @@ static const struct step merge[] = {
      "))", 0},
     {DELETE_ALL(OPERATOR_KEYS " WHERE admin NOT IN (SELECT peer FROM clients)"), 0},
 
-    /* The seats. */
+    /* The assignments. */
     {"UPDATE replicas SET state = 'lost' WHERE group_id = ?1 AND " IS_LIVE " "
-     "AND EXISTS" OF(SEAT) " AND number NOT IN " OF(SEAT), 1},
+     "AND EXISTS" OF(ASSIGNMENT) " AND number NOT IN " OF(ASSIGNMENT), 1},
     {"REPLACE INTO replicas(number, group_id, peer, state) SELECT key, ?1, "
      "substr(value, instr(value, ' ') + 1), substr(value, 1, instr(value, ' ') - 1) "
-     "FROM report WHERE kind = " SEAT, 1},
+     "FROM report WHERE kind = " ASSIGNMENT, 1},
 
     {"UPDATE groups SET state = 'open', changed = max(changed, ?2) + 1 WHERE id = ?1 "
      "AND (?3 OR " VALUE_OF(KEY_HANDED("?1")) " IS NOT NULL)", 3},
@@ -250,13 +253,13 @@ static void add_all(struct list *list, uint32_t group, const char *by,
 {
     const debros_value params[] = {dbr_sql_integer(group), head(rows, COPIED),
                                    head(rows, IS_OPEN_COPY), dbr_sql_text(by)};
-    const debros_value lost[] = {head(rows, HEIR_OF), params[0]};
+    const debros_value lost[] = {head(rows, SUCCESSOR_OF), params[0]};
     dbr_groups_allow_partitions(&list->some);
     flush(list);
     dbr_commands_expect(&list->some, 1, require_away, params, 1);
     dbr_recovery_triggers(&list->some);
     if (lost[0].as.integer != 0) { /* group 0 may not know that */
-        dbr_commands_add(&list->some, NULL, note_heir, lost, 2);
+        dbr_commands_add(&list->some, NULL, note_successor, lost, 2);
         dbr_recovery_retire(&list->some, (uint32_t)lost[0].as.integer);
     }
     add(list, create_table, NULL, 0);

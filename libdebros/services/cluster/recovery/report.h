@@ -1,7 +1,7 @@
 /* After a recovery of group 0 (recovery.h), the leader of each other group reports its
  * copy (copy.h). If group 0 has gone back behind this copy, the copy wins: its namespaces
- * with their roles and settings, and its seats. Of the rights for `*`, a report only ends
- * those that the copy lacks. What was changed after the recovery stays. */
+ * with their roles and settings, and its assignments. Of the rights for `*`, a report
+ * only ends those that the copy lacks. What was changed after the recovery stays. */
 #ifndef DBR_CLUSTER_RECOVERY_REPORT_H
 #define DBR_CLUSTER_RECOVERY_REPORT_H
 

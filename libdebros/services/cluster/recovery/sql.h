@@ -15,15 +15,17 @@
 
 /* A group that group 0 has never heard of. */
 #define IS_UNKNOWN(group) \
-    "(" group " NOT IN (SELECT id FROM groups) AND " HEIR_OF_GROUP(group) " IS NULL " \
+    "(" group " NOT IN (SELECT id FROM groups) AND " SUCCESSOR_OF_GROUP(group)           \
+    " IS NULL "                                                                          \
     "AND " group " <= " OLD_NUMBERS ")"
 /* clang-format on */
 
 /* Creates the triggers that keep the rows `absent` and `ended` true. */
 void dbr_recovery_triggers(struct dbr_commands *c);
-/* Adds the rows `absent` for the seats of those who are no members. */
+/* Adds the rows `absent` for the assignments of those who are no members. */
 void dbr_recovery_note_absent(struct dbr_commands *c, uint32_t group);
-/* Ends the group in the row `lost`, which must exist: its heir gets its namespaces. */
+/* Ends the group in the row `lost`, which must exist: its successor gets its
+ * namespaces. */
 void dbr_recovery_retire(struct dbr_commands *c, uint32_t group);
 
 #endif

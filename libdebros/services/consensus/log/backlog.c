@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "consensus/internal.h"
-#include "consensus/stamp.h"
+#include "consensus/commit_record.h"
 
 #define READS_IN_CACHE 4u /* a read has this part of cache_bytes */
 
@@ -61,8 +61,8 @@ static bool hand_out(struct dbr_consensus *c, uint64_t index)
     }
     b->handed_out += entry->data.len + DBR_BACKLOG_ENTRY_BYTES;
     dbr_log_bytes_applied(c, entry->data.len);
-    if (dbr_stamp_decode(&(struct dbr_stamp){0}, entry->data)) {
-        c->retention.newest_stamp = index;
+    if (dbr_commit_record_decode(&(struct dbr_commit_record){0}, entry->data)) {
+        c->retention.newest_commit_record = index;
     }
     dbr_events_apply(c, index, entry, block);
     return true;

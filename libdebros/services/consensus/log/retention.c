@@ -66,15 +66,16 @@ static bool may_keep(const struct dbr_consensus *c, uint64_t index, bool makes_p
            dbr_old_entries_size(&c->old, index) <= limit_of(c, makes_progress);
 }
 
-static void age_stamps(struct dbr_consensus *c)
+static void age_commit_records(struct dbr_consensus *c)
 {
     struct dbr_retention *r = &c->retention;
-    if (r->next_stamp_at <= c->now) {
-        r->old_stamp = r->next_stamp;
+    if (r->next_commit_record_at <= c->now) {
+        r->old_commit_record = r->next_commit_record;
     }
-    if (r->old_stamp == r->next_stamp && r->next_stamp != r->newest_stamp) {
-        r->next_stamp = r->newest_stamp;
-        r->next_stamp_at = dbr_time_add(c->now, DBR_RETENTION_STAMP_MS);
+    if (r->old_commit_record == r->next_commit_record &&
+        r->next_commit_record != r->newest_commit_record) {
+        r->next_commit_record = r->newest_commit_record;
+        r->next_commit_record_at = dbr_time_add(c->now, DBR_RETENTION_COMMIT_RECORD_MS);
     }
 }
 
@@ -87,7 +88,7 @@ static uint64_t lowest_need(struct dbr_consensus *c)
         const struct dbr_follower *f = dbr_follower_of(c, members->servers[i].id);
         if (f == NULL || members->servers[i].role == DBR_SERVER_SPARE ||
             c->now - f->need.heard_at >= DBR_RETENTION_SILENCE_MS ||
-            (f->need.index < c->retention.old_stamp && !f->need.is_restoring)) {
+            (f->need.index < c->retention.old_commit_record && !f->need.is_restoring)) {
             continue;
         }
         bool makes_progress = f->need.is_restoring &&
@@ -104,7 +105,7 @@ uint64_t dbr_retention_keep_from(struct dbr_consensus *c)
 {
     struct dbr_retention *r = &c->retention;
     uint64_t keep = c->entries.first;
-    age_stamps(c);
+    age_commit_records(c);
     if (dbr_consensus_leads(c)) {
         r->keep_from = lowest_need(c);
     }

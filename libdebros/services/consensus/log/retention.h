@@ -7,8 +7,9 @@
  * has been silent for a day, or if it is larger than the limit. While a server makes
  * progress from a snapshot, only the disk is a limit: otherwise it might never arrive.
  *
- * Nor is it kept for a server that has missed a stamp (stop.h): it needs a snapshot in
- * any case. But one that is fetching an older snapshot must be able to finish it. */
+ * Nor is it kept for a server that has missed a commit record (stop.h): it needs a
+ * snapshot in any case. But one that is fetching an older snapshot must be able to finish
+ * it. */
 #ifndef DBR_CONSENSUS_LOG_RETENTION_H
 #define DBR_CONSENSUS_LOG_RETENTION_H
 
@@ -20,7 +21,8 @@
 
 #define DBR_RETENTION_SILENCE_MS  (24u * 3600 * 1000)
 #define DBR_RETENTION_PROGRESS_MS 30000u
-#define DBR_RETENTION_STAMP_MS    10000u /* for a server that has only the pages yet */
+/* for a server that has only the pages yet */
+#define DBR_RETENTION_COMMIT_RECORD_MS 10000u
 /* Writes wait while segments are removed. So at most this many times snapshot_bytes go
  * at once, and the rest with the next heartbeats. */
 #define DBR_RETENTION_STEP 6u
@@ -37,11 +39,11 @@ struct dbr_retention {
     struct dbr_retention_limits limits;
     uint64_t keep_from;  /* as the leader says; 0: nobody needs old entries */
     uint64_t lost_below; /* old entries below it go in any case */
-    /* Indexes of applied stamps. */
-    uint64_t newest_stamp;
-    uint64_t next_stamp; /* at `next_stamp_at` it becomes */
-    uint64_t old_stamp;
-    dbr_time next_stamp_at;
+    /* Indexes of applied commit records. */
+    uint64_t newest_commit_record;
+    uint64_t next_commit_record; /* at `next_commit_record_at` it becomes */
+    uint64_t old_commit_record;
+    dbr_time next_commit_record_at;
 };
 
 /* Of a follower that has not answered yet. */

@@ -106,8 +106,9 @@ enum dbr_activity_state dbr_describe_state(const struct dbr_sql *sql,
                                                 : DBR_ACTIVITY_WAITING;
     }
     /* The copy that has begun a write may have ended. Then another one waits for it. */
-    if (p->state == DBR_PENDING_PROPOSED ? dbr_abandon_runs_itself(sql, p)
-                                         : p->is_heir && dbr_abandon_is_running(sql, p)) {
+    if (p->state == DBR_PENDING_PROPOSED
+            ? dbr_abandon_runs_itself(sql, p)
+            : p->is_successor && dbr_abandon_is_running(sql, p)) {
         const struct dbr_lane *lane = dbr_lane_find(&sql->lanes, p->transaction.ns);
         if (lane != NULL && lane->state == DBR_LANE_STAGING) {
             return DBR_ACTIVITY_STAGING;

@@ -11,13 +11,13 @@
 
 static void inherit(struct dbr_sql *sql, struct dbr_pending *p)
 {
-    p->is_heir = true;
+    p->is_successor = true;
     for (struct dbr_pending *older = sql->table; older != p; older = older->hh.next) {
         if (!older->is_query && older->began_at != 0 &&
             dbr_sql_key_equal(&older->transaction.key, &p->transaction.key)) {
             p->began_at = dbr_time_min(p->began_at, older->began_at);
             p->is_logged = p->is_logged || older->is_logged;
-            older->has_heir = true;
+            older->has_successor = true;
         }
     }
 }
@@ -94,7 +94,7 @@ void dbr_slow_look(struct dbr_sql *sql, dbr_time now)
     bool has_reads = false;
     for (struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
         dbr_time at = p->began_at + sql->config.limits.slow_ms;
-        if (p->began_at == 0 || p->has_heir || !dbr_describe_is_shown(p)) {
+        if (p->began_at == 0 || p->has_successor || !dbr_describe_is_shown(p)) {
             continue;
         }
         has_reads = has_reads || p->is_query;
@@ -233,7 +233,7 @@ void dbr_slow_end(struct dbr_sql *sql, const struct dbr_pending *p,
     enum dbr_command_type type = dbr_command_type(t->statements->sql);
     bool is_step = type == DBR_CMD_TX || dbr_command_is_rows(type);
     if (now - p->began_at >= sql->config.limits.slow_ms && p->began_at != 0 &&
-        !p->has_heir && dbr_describe_is_shown(p)) {
+        !p->has_successor && dbr_describe_is_shown(p)) {
         keep_slow(sql, p, reply, now);
     }
     if (reply != NULL && (reply->status != 0 || is_step) && !p->internal) {

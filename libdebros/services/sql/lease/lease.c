@@ -522,7 +522,7 @@ static void enqueue(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pen
 
 void dbr_lease_admit(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    enum dbr_lease_wish wish = p->transaction.lease;
+    enum dbr_lease_request wish = p->transaction.lease;
     if (p->lease != NULL ||
         (wish == DBR_LEASE_NONE && (p->is_query || sql->leases.table == NULL))) {
         return;

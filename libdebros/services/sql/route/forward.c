@@ -314,7 +314,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     p->hops = frame->hops;
     p->takes_notices = frame->takes_notices;
     dbr_deaths_hear(sql, p, frame, now);
-    p->route.stamp = is_query ? frame->query.stamp : frame->transaction.stamp;
+    p->route.epoch = is_query ? frame->query.route_epoch : frame->transaction.route_epoch;
     p->from_client = from->kind != DBR_CALLER_MEMBER;
     p->transaction.caller = caller;
     const struct dbr_peer_id *pinned = dbr_pins_find(&sql->home->pins, p);

@@ -8,7 +8,7 @@ static uint64_t mix(uint64_t hash, uint64_t n)
     return (hash ^ n) * 0x100000001b3U;
 }
 
-static uint32_t stamp_of(uint32_t group, const struct dbr_consensus_status *status)
+static uint32_t route_epoch_of(uint32_t group, const struct dbr_consensus_status *status)
 {
     uint64_t hash = mix(mix(0xcbf29ce484222325U, group), status->term);
     for (size_t i = 0; i < status->n_servers; i++) {
@@ -16,8 +16,8 @@ static uint32_t stamp_of(uint32_t group, const struct dbr_consensus_status *stat
             hash = mix(hash, status->servers[i].id);
         }
     }
-    uint32_t stamp = (uint32_t)(hash ^ (hash >> 32));
-    return stamp > DBR_SQL_NO_STAMP ? stamp : stamp + 2;
+    uint32_t route_epoch = (uint32_t)(hash ^ (hash >> 32));
+    return route_epoch > DBR_SQL_NO_ROUTE_EPOCH ? route_epoch : route_epoch + 2;
 }
 
 static bool has_role(const struct dbr_access *access, const struct dbr_pending *p)
@@ -75,19 +75,20 @@ void dbr_route_hints_add(const struct dbr_sql *sql, const struct dbr_pending *p,
 {
     struct dbr_consensus_status status = {0};
     uint32_t group = sql->config.group;
-    bool is_asked = p->route.stamp != 0;
-    /* If a peer has answered, it has seen the stamp. */
+    bool is_asked = p->route.epoch != 0;
+    /* If a peer has answered, it has seen the route epoch. */
     if (is_asked ? reply->by.len > 0 : !p->from_client || group == 0) {
         return;
     }
     if (is_asked && group != 0 && sql->config.consensus != NULL) {
         dbr_consensus_status(sql->config.consensus, &status);
     }
-    uint32_t stamp = status.leader != 0 ? stamp_of(group, &status) : 0;
-    if ((is_asked && stamp == p->route.stamp) || !has_role(sql->config.access, p)) {
+    uint32_t route_epoch = status.leader != 0 ? route_epoch_of(group, &status) : 0;
+    if ((is_asked && route_epoch == p->route.epoch) || !has_role(sql->config.access, p)) {
         return;
     }
     reply->group = group;
-    reply->stamp =
-        stamp != 0 && add_replicas(sql, &status, reply) ? stamp : DBR_SQL_NO_STAMP;
+    reply->route_epoch = route_epoch != 0 && add_replicas(sql, &status, reply)
+                             ? route_epoch
+                             : DBR_SQL_NO_ROUTE_EPOCH;
 }

@@ -36,9 +36,9 @@ uint64_t dbr_moving_since(const struct dbr_sql *sql, const char *ns)
 /* A transaction that takes the lease is going to write. */
 static bool waits_like_write(const struct dbr_pending *p)
 {
-    enum dbr_lease_wish wish = p->transaction.lease;
-    return !p->is_query || wish == DBR_LEASE_WANTED || wish == DBR_LEASE_HELD ||
-           wish == DBR_LEASE_NEEDED;
+    enum dbr_lease_request request = p->transaction.lease;
+    return !p->is_query || request == DBR_LEASE_WANTED || request == DBR_LEASE_HELD ||
+           request == DBR_LEASE_NEEDED;
 }
 
 bool dbr_moving_concerns(const struct dbr_sql *sql, const struct dbr_pending *p)

@@ -3,7 +3,8 @@
  * wait at each replica. Then they follow the router with their keys.
  *
  * No write slips in behind the row: no batch runs until a change of _system is applied,
- * and each write is checked here when it joins a batch, also the stamp of a lane. */
+ * and each write is checked here when it joins a batch, also the commit record of a
+ * lane. */
 #ifndef DBR_SQL_ROUTE_MOVING_H
 #define DBR_SQL_ROUTE_MOVING_H
 

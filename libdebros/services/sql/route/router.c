@@ -34,7 +34,7 @@ static void hand_over(struct dbr_pending *to, struct dbr_pending *from)
     to->min_index = from->min_index;
     to->min_copied = from->min_copied;
     to->only = from->only;
-    to->route.stamp = from->route.stamp;
+    to->route.epoch = from->route.epoch;
     if (!dbr_list_is_empty(&from->own)) {
         dbr_list_push_back(&from->own, &to->own); /* at its place */
     }
@@ -166,7 +166,7 @@ static bool is_listed(const struct dbr_sql *sql, const struct dbr_pending *p)
     return ns != NULL && ns->created != 0;
 }
 
-/* The group may have an heir, or it is one whose copy may lack a revocation. */
+/* The group may have a successor, or it is one whose copy may lack a revocation. */
 static bool is_in_doubt(struct dbr_sql *sql, const struct dbr_pending *p)
 {
     const struct dbr_access *access = sql->config.access;

@@ -206,7 +206,7 @@ static struct dbr_routed_group *get_group(struct dbr_sql *sql, uint32_t id, dbr_
     if (group == NULL) {
         return NULL;
     }
-    *group = (struct dbr_routed_group){.id = id, .stamp = DBR_SQL_NO_STAMP};
+    *group = (struct dbr_routed_group){.id = id, .route_epoch = DBR_SQL_NO_ROUTE_EPOCH};
     HASH_ADD(hh, routes->groups, id, sizeof(group->id), group);
     if (!dbr_hash_added(group)) {
         dbr_free(group);
@@ -234,7 +234,7 @@ static void take_replicas(struct dbr_routed_group *group,
     dbr_free(group->addrs);
     group->addrs = addrs;
     group->n_addrs = reply->n_leader_addrs;
-    group->stamp = reply->stamp;
+    group->route_epoch = reply->route_epoch;
     memset(group->replicas, 0, sizeof(group->replicas));
     memcpy(group->replicas, reply->replicas,
            reply->n_replicas * sizeof(*reply->replicas));
@@ -252,7 +252,8 @@ static void take_hint(struct dbr_sql *sql, const struct dbr_pending *p,
     if (ns != NULL) {
         ns->group = group;
     }
-    if (group != NULL && reply->n_replicas > 0 && reply->stamp != group->stamp) {
+    if (group != NULL && reply->n_replicas > 0 &&
+        reply->route_epoch != group->route_epoch) {
         take_replicas(group, reply);
         routes->look_at = now;
     }
@@ -267,10 +268,11 @@ void dbr_routes_learn(struct dbr_sql *sql, const struct dbr_pending *p,
     }
     /* A replica without a leader would answer a watch for ever, and tell no change. */
     if (p->route.group != NULL && !p->route.is_near && reply->status == 0 &&
-        reply->stamp == DBR_SQL_NO_STAMP && reply->group == p->route.group->id) {
+        reply->route_epoch == DBR_SQL_NO_ROUTE_EPOCH &&
+        reply->group == p->route.group->id) {
         dbr_routes_suspect(&sql->routes, p->route.group, peer, now);
     }
-    if (reply->stamp != 0) {
+    if (reply->route_epoch != 0) {
         take_hint(sql, p, reply, now);
     }
 }

@@ -22,7 +22,7 @@ struct dbr_sql;
 struct dbr_routed_group {
     UT_hash_handle hh;
     uint32_t id;
-    uint32_t stamp;                                    /* of the next three */
+    uint32_t route_epoch;                              /* of the next three */
     struct dbr_peer_id replicas[DBR_SQL_MAX_REPLICAS]; /* the leader first; then none */
     struct dbr_multiaddr *addrs;                       /* of the leader; on the heap */
     size_t n_addrs;

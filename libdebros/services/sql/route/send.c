@@ -45,7 +45,7 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
                                     .min_index = p->min_index,
                                     .group = sql->config.group,
                                     .partitions = t.partitions,
-                                    .stamp = p->route.stamp,
+                                    .route_epoch = p->route.epoch,
                                     .min_copied = p->min_copied,
                                     .own_index = p->own_index,
                                     .scope = t.scope,
@@ -54,7 +54,7 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
     } else {
         t.confirmed = dbr_sql_confirmed(sql, p);
         t.group = sql->config.group;
-        t.stamp = p->route.stamp;
+        t.route_epoch = p->route.epoch;
         t.is_repeated = t.is_repeated || p->attempts > 0;
         dbr_sql_frame_exec(&frame, p->id, left, p->hops + 1, &t);
     }

@@ -144,12 +144,12 @@ bool dbr_siblings_take_leader(struct dbr_sql *sql, struct dbr_peer_id *leader)
     return true;
 }
 
-void dbr_siblings_forget_wish(struct dbr_sql *sql)
+void dbr_siblings_forget_request(struct dbr_sql *sql)
 {
     sql->siblings.wants_copy = false;
 }
 
-bool dbr_siblings_has_wish(const struct dbr_sql *sql)
+bool dbr_siblings_has_request(const struct dbr_sql *sql)
 {
     return sql->siblings.wants_copy;
 }

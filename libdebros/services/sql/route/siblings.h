@@ -54,8 +54,8 @@ void dbr_siblings_wake(struct dbr_sql *sql);
 /* True: since the last call, a request was answered that only the leader answers. */
 bool dbr_siblings_take_leader(struct dbr_sql *sql, struct dbr_peer_id *leader);
 /* Whether a request has asked for a newer copy of the rights. */
-bool dbr_siblings_has_wish(const struct dbr_sql *sql);
-void dbr_siblings_forget_wish(struct dbr_sql *sql);
+bool dbr_siblings_has_request(const struct dbr_sql *sql);
+void dbr_siblings_forget_request(struct dbr_sql *sql);
 
 /* While it holds, the replicas of the other groups run no request for a namespace, but
  * reads of the level NONE. */

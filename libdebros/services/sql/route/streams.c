@@ -48,7 +48,7 @@ int dbr_route_streams_open(struct dbr_sql *sql, struct dbr_pending *p, uint64_t 
     struct dbr_routed_group *group = dbr_routes_group(routes, p);
     const struct dbr_peer_id *peer = group != NULL ? choose(routes, group, p, now) : NULL;
     int err = 0;
-    p->route.stamp = group != NULL ? group->stamp : 0;
+    p->route.epoch = group != NULL ? group->route_epoch : 0;
     p->route.group = peer != NULL && !dbr_peer_id_is_none(peer) ? group : NULL;
     if (p->route.group != NULL) {
         err = dbr_sql_direct_open(sql, peer, stream, now);

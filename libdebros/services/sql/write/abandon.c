@@ -8,7 +8,7 @@
  * waits at a follower, its client may reach the leader by another way. */
 static bool is_first_copy(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
-    return !p->transaction.is_repeated && p->attempts == 0 && !p->is_heir &&
+    return !p->transaction.is_repeated && p->attempts == 0 && !p->is_successor &&
            (p->is_local || (p->takes_notices && sql->route == DBR_SQL_ROUTE_SELF));
 }
 
@@ -98,19 +98,19 @@ static void pass_on(struct dbr_sql *sql, struct dbr_pending *p)
 
 void dbr_abandon_one(struct dbr_sql *sql, struct dbr_pending *p)
 {
-    bool has_heir = false;
+    bool has_successor = false;
     dbr_lane_request_ends(sql, p);
     for (size_t i = 0; i < sql->execution.n_requests; i++) {
         struct dbr_apply_request *request = &sql->execution.requests[i];
         if (!dbr_sql_key_equal(&request->key, &p->transaction.key)) {
             continue;
         }
-        has_heir = has_copy(sql, p);
-        if (!has_heir) {
+        has_successor = has_copy(sql, p);
+        if (!has_successor) {
             atomic_store(&request->is_abandoned, true);
         }
     }
-    if (has_heir && dbr_sql_is_executing(sql)) {
+    if (has_successor && dbr_sql_is_executing(sql)) {
         pass_on(sql, p);
     }
 }

@@ -125,8 +125,9 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
     execution->term = status->term;
     execution->index = status->last_index + 1;
     batch->is_executed = true;
-    struct dbr_apply_job *job =
-        lane != NULL ? dbr_lane_stamp(sql, lane, batch, now) : gather(sql, batch, now);
+    struct dbr_apply_job *job = lane != NULL
+                                    ? dbr_lane_commit_record(sql, lane, batch, now)
+                                    : gather(sql, batch, now);
     if (job == NULL) {
         give_back(sql, now + sql->config.limits.retry_ms / 10);
         return;
@@ -216,8 +217,9 @@ static void propose_all(struct dbr_sql *sql, const struct dbr_apply_job *job,
     struct dbr_sql_execution *execution = &sql->execution;
     struct dbr_sql_batch *batch = dbr_sql_running(sql);
     for (struct dbr_apply_part *part = job->parts; part != NULL; part = part->next) {
-        bool is_stamp = job->is_staged && part == job->parts;
-        if ((is_stamp && !dbr_lane_stage_mark(sql, job)) || !propose(sql, part, now)) {
+        bool is_commit_record = job->is_staged && part == job->parts;
+        if ((is_commit_record && !dbr_lane_stage_mark(sql, job)) ||
+            !propose(sql, part, now)) {
             execution->is_cut = true;
             give_back(sql, now);
             return;

@@ -1,12 +1,12 @@
 #include "sql/write/lane_stage.h"
 
 #include "base/failpoint.h"
-#include "consensus/stamp.h"
+#include "consensus/commit_record.h"
 #include "sql/internal.h"
 
-#define ROOM_AGAIN_MS 250U
-#define ROOM_WAITS    12U          /* for room that comes back */
-#define STAMP_BYTES   (64U << 10U) /* its pages in the WAL */
+#define ROOM_AGAIN_MS       250U
+#define ROOM_WAITS          12U          /* for room that comes back */
+#define COMMIT_RECORD_BYTES (64U << 10U) /* its pages in the WAL */
 
 /* What the changes that other lanes are sending take of each disk. */
 static uint64_t bytes_of_others(const struct dbr_sql *sql)
@@ -23,7 +23,7 @@ static uint64_t bytes_of_others(const struct dbr_sql *sql)
 }
 
 /* The own disk has these bytes already. Voters that have not told their room check it
- * themselves, and the stamp checks all disks again. */
+ * themselves, and the commit record checks all disks again. */
 static bool fits(struct dbr_sql *sql, struct dbr_room_refusal *refusal,
                  enum dbr_room_rank rank, uint64_t bytes)
 {
@@ -98,8 +98,9 @@ bool dbr_lane_stage_mark(const struct dbr_sql *sql, const struct dbr_apply_job *
     struct dbr_buf marked = {0};
     dbr_assert(sql->execution.offer.number != 0);
     dbr_consensus_status(sql->config.consensus, &status);
-    dbr_stamp_encode(&marked, &(struct dbr_stamp){.number = sql->execution.offer.number,
-                                                  .committed = status.commit_index});
+    dbr_commit_record_encode(
+        &marked, &(struct dbr_commit_record){.number = sql->execution.offer.number,
+                                             .committed = status.commit_index});
     dbr_buf_add(&marked, data->data, data->len);
     dbr_buf_finish(data);
     *data = marked;
@@ -108,7 +109,7 @@ bool dbr_lane_stage_mark(const struct dbr_sql *sql, const struct dbr_apply_job *
 
 struct dbr_room_need dbr_lane_stage_need(const struct dbr_apply_job *job)
 {
-    uint64_t bytes = STAMP_BYTES;
+    uint64_t bytes = COMMIT_RECORD_BYTES;
     for (const struct dbr_apply_part *p = job->parts; p != NULL; p = p->next) {
         bytes += p->data.len;
     }

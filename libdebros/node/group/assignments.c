@@ -1,4 +1,4 @@
-#include "group/seats.h"
+#include "group/assignments.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -9,16 +9,17 @@
 struct view {
     struct dbr_group *group;
     struct dbr_consensus_status status;
-    const struct dbr_group_seat *seats;
+    const struct dbr_group_assignment *assignments;
     size_t n;
     dbr_time now;
 };
 
-static const struct dbr_group_seat *seat_of(const struct view *v, uint64_t server)
+static const struct dbr_group_assignment *assignment_of(const struct view *v,
+                                                        uint64_t server)
 {
     for (size_t i = 0; i < v->n; i++) {
-        if (v->seats[i].number == server) {
-            return &v->seats[i];
+        if (v->assignments[i].number == server) {
+            return &v->assignments[i];
         }
     }
     return NULL;
@@ -42,13 +43,13 @@ static bool can_vote(const struct view *v, const struct dbr_server *server)
 
 /* Raft has one server for each address. So the older replica of a member goes first. */
 static const struct dbr_server *in_the_way(const struct view *v,
-                                           const struct dbr_group_seat *seat)
+                                           const struct dbr_group_assignment *assignment)
 {
     char address[DBR_PEER_ID_TEXT_SIZE];
-    dbr_peer_id_text(&seat->peer, address);
+    dbr_peer_id_text(&assignment->peer, address);
     for (size_t i = 0; i < v->status.n_servers; i++) {
         const struct dbr_server *server = &v->status.servers[i];
-        if (server->id != seat->number && strcmp(server->address, address) == 0) {
+        if (server->id != assignment->number && strcmp(server->address, address) == 0) {
             return server;
         }
     }
@@ -58,40 +59,45 @@ static const struct dbr_server *in_the_way(const struct view *v,
 static bool is_replaced_at_home(const struct view *v, const struct dbr_server *server)
 {
     for (size_t i = 0; i < v->n; i++) {
-        if (!v->seats[i].is_leaving && in_the_way(v, &v->seats[i]) == server) {
+        if (!v->assignments[i].is_leaving &&
+            in_the_way(v, &v->assignments[i]) == server) {
             return true;
         }
     }
     return false;
 }
 
-static bool raise_seat(const struct view *v, const struct dbr_group_seat *seat)
+static bool raise_assignment(const struct view *v,
+                             const struct dbr_group_assignment *assignment)
 {
     struct dbr_consensus *consensus = v->group->consensus;
-    const struct dbr_server *server = dbr_group_find(&v->status, seat->number);
+    const struct dbr_server *server = dbr_group_find(&v->status, assignment->number);
     char address[DBR_PEER_ID_TEXT_SIZE];
     if (server == NULL) {
-        return in_the_way(v, seat) == NULL &&
-               dbr_feature_level_is_supported(v->group, &seat->peer, v->now) &&
-               tell(v, seat->number, "becomes a standby",
-                    dbr_consensus_add(consensus, seat->number,
-                                      dbr_peer_id_text(&seat->peer, address), v->now));
+        return in_the_way(v, assignment) == NULL &&
+               dbr_feature_level_is_supported(v->group, &assignment->peer, v->now) &&
+               tell(v, assignment->number, "becomes a standby",
+                    dbr_consensus_add(consensus, assignment->number,
+                                      dbr_peer_id_text(&assignment->peer, address),
+                                      v->now));
     }
     if (server->role == DBR_SERVER_SPARE) {
-        return tell(
-            v, seat->number, "becomes a standby",
-            dbr_consensus_assign(consensus, seat->number, DBR_SERVER_STANDBY, v->now));
+        return tell(v, assignment->number, "becomes a standby",
+                    dbr_consensus_assign(consensus, assignment->number,
+                                         DBR_SERVER_STANDBY, v->now));
     }
     return server->role == DBR_SERVER_STANDBY && can_vote(v, server) &&
-           tell(v, seat->number, "becomes a voter",
-                dbr_consensus_assign(consensus, seat->number, DBR_SERVER_VOTER, v->now));
+           tell(v, assignment->number, "becomes a voter",
+                dbr_consensus_assign(consensus, assignment->number, DBR_SERVER_VOTER,
+                                     v->now));
 }
 
-static bool do_all_seats_vote(const struct view *v)
+static bool do_all_assignments_vote(const struct view *v)
 {
     for (size_t i = 0; i < v->n; i++) {
-        const struct dbr_server *server = dbr_group_find(&v->status, v->seats[i].number);
-        if (!v->seats[i].is_leaving &&
+        const struct dbr_server *server =
+            dbr_group_find(&v->status, v->assignments[i].number);
+        if (!v->assignments[i].is_leaving &&
             (server == NULL || server->role != DBR_SERVER_VOTER)) {
             return false;
         }
@@ -115,12 +121,13 @@ static bool can_do_without(const struct view *v, const struct dbr_server *voter)
 
 static bool must_go(const struct view *v, const struct dbr_server *server)
 {
-    const struct dbr_group_seat *seat = seat_of(v, server->id);
-    if (seat != NULL && !seat->is_leaving) {
+    const struct dbr_group_assignment *assignment = assignment_of(v, server->id);
+    if (assignment != NULL && !assignment->is_leaving) {
         return false;
     }
     return server->role != DBR_SERVER_VOTER ||
-           ((seat == NULL || is_replaced_at_home(v, server) || do_all_seats_vote(v)) &&
+           ((assignment == NULL || is_replaced_at_home(v, server) ||
+             do_all_assignments_vote(v)) &&
             can_do_without(v, server));
 }
 
@@ -159,37 +166,39 @@ static void lower_next(const struct view *v)
     }
 }
 
-/* NULL: there is none, or the seats still change. */
-static const struct dbr_group_seat *wanted_leader(const struct view *v)
+/* NULL: there is none, or the assignments still change. */
+static const struct dbr_group_assignment *wanted_leader(const struct view *v)
 {
-    const struct dbr_group_seat *found = NULL;
+    const struct dbr_group_assignment *found = NULL;
     for (size_t i = 0; i < v->n; i++) {
-        if (v->seats[i].is_leaving) {
+        if (v->assignments[i].is_leaving) {
             return NULL;
         }
-        found = v->seats[i].should_lead ? &v->seats[i] : found;
+        found = v->assignments[i].should_lead ? &v->assignments[i] : found;
     }
-    return v->status.n_servers == v->n && do_all_seats_vote(v) ? found : NULL;
+    return v->status.n_servers == v->n && do_all_assignments_vote(v) ? found : NULL;
 }
 
-void dbr_seats_fill(struct dbr_group *group, const struct dbr_group_seat *seats, size_t n,
-                    dbr_time now)
+void dbr_assignments_fill(struct dbr_group *group,
+                          const struct dbr_group_assignment *assignments, size_t n,
+                          dbr_time now)
 {
-    struct view v = {.group = group, .seats = seats, .n = n, .now = now};
-    bool has_seat = false;
+    struct view v = {.group = group, .assignments = assignments, .n = n, .now = now};
+    bool has_assignment = false;
     dbr_consensus_status(group->consensus, &v.status);
     if (!dbr_voters_may_change(group, &v.status)) {
         return;
     }
     for (size_t i = 0; i < n; i++) {
-        if (!seats[i].is_leaving && raise_seat(&v, &seats[i])) {
+        if (!assignments[i].is_leaving && raise_assignment(&v, &assignments[i])) {
             return;
         }
-        has_seat = has_seat || !seats[i].is_leaving;
+        has_assignment = has_assignment || !assignments[i].is_leaving;
     }
     if (wanted_leader(&v) != NULL) {
         dbr_lead_look(group, wanted_leader(&v), now);
-    } else if (has_seat) { /* else the group would shrink to its leader, and never grow */
+    } else if (
+        has_assignment) { /* else the group would shrink to its leader, and never grow */
         lower_next(&v);
     }
 }

@@ -1,4 +1,4 @@
-#include "directory/wishes.h"
+#include "directory/recovery_requests.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,47 +21,48 @@
 #define ANSWER_ELECTIONS 2    /* timeouts for each answer of group 0, */
 #define ANSWER_MS        1000 /* or this, if it is more */
 
-struct wish {
-    struct dbr_heir_wish what;
+struct request {
+    struct dbr_recovery_request what;
     bool is_probing;
     bool is_proposing;
     bool is_decided;
     bool is_unborn; /* its leader has said that it has never taken a request */
 };
 
-struct dbr_wishes {
+struct dbr_recovery_requests {
     /* Group 0 has answered without a break from `heard_since` to `heard_at`. */
     dbr_time heard_since;
     dbr_time heard_at; /* 0: the time begins with its next answer */
     bool is_asking;
     bool is_surveying;
     size_t n;
-    struct wish items[];
+    struct request items[];
 };
 
-int dbr_wishes_create(struct dbr_core *core)
+int dbr_recovery_requests_create(struct dbr_core *core)
 {
-    size_t n = core->config.n_wishes;
+    size_t n = core->config.n_recovery_requests;
     if (n == 0) {
         return 0;
     }
-    struct dbr_wishes *all = dbr_calloc(1, sizeof(*all) + n * sizeof(*all->items));
+    struct dbr_recovery_requests *all =
+        dbr_calloc(1, sizeof(*all) + n * sizeof(*all->items));
     if (all == NULL) {
         return DEBROS_ENOMEM;
     }
     all->n = n;
     for (size_t i = 0; i < n; i++) {
-        all->items[i].what = core->config.wishes[i];
+        all->items[i].what = core->config.recovery_requests[i];
     }
-    core->config.wishes = NULL;
-    core->directory->wishes = all;
+    core->config.recovery_requests = NULL;
+    core->directory->recovery_requests = all;
     return 0;
 }
 
-void dbr_wishes_destroy(struct dbr_core *core)
+void dbr_recovery_requests_destroy(struct dbr_core *core)
 {
-    dbr_free(core->directory->wishes);
-    core->directory->wishes = NULL;
+    dbr_free(core->directory->recovery_requests);
+    core->directory->recovery_requests = NULL;
 }
 
 static dbr_time after_elections(const struct dbr_core *core, dbr_time from, uint64_t n)
@@ -75,27 +76,27 @@ static dbr_time answer_deadline(const struct dbr_core *core, dbr_time from)
     return at > from + ANSWER_MS ? at : from + ANSWER_MS;
 }
 
-static bool is_open(const struct wish *wish)
+static bool is_open(const struct request *request)
 {
-    return !wish->is_decided && !wish->is_proposing;
+    return !request->is_decided && !request->is_proposing;
 }
 
-static void decide(struct dbr_core *core, struct wish *wish, const char *how)
+static void decide(struct dbr_core *core, struct request *request, const char *how)
 {
     dbr_log(core->config.logger, DEBROS_LOG_WARN, "groups", "group %" PRIu32 " %s",
-            wish->what.group, how);
-    dbr_assert(!wish->is_decided);
-    wish->is_decided = true;
+            request->what.group, how);
+    dbr_assert(!request->is_decided);
+    request->is_decided = true;
     dbr_core_effect(core, &(struct dbr_effect){.type = DBR_CORE_RECOVERED,
-                                               .group = wish->what.group});
+                                               .group = request->what.group});
 }
 
-/* ---- The heir ---------------------------------------------------------------------- */
+/* ---- The successor ----------------------------------------------------------------- */
 
-static void refuse(struct dbr_core *core, struct wish *wish)
+static void refuse(struct dbr_core *core, struct request *request)
 {
-    decide(core, wish,
-           wish->what.replica != 0
+    decide(core, request,
+           request->what.replica != 0
                ? "is not recovered here: it is recovered already, or it does not exist, "
                  "or the folder of --replica is not from it or from a group before it. "
                  "See `debros group list`"
@@ -108,7 +109,7 @@ static void refuse(struct dbr_core *core, struct wish *wish)
 static void end_proposal(struct dbr_core *core, const struct dbr_operation *op,
                          struct dbr_sql_reply *reply, dbr_time now)
 {
-    struct dbr_wishes *all = core->directory->wishes;
+    struct dbr_recovery_requests *all = core->directory->recovery_requests;
     (void)now;
     dbr_assert(op->id < all->n && all->items[op->id].is_proposing);
     all->items[op->id].is_proposing = false;
@@ -121,26 +122,26 @@ static void end_proposal(struct dbr_core *core, const struct dbr_operation *op,
 static void proposed(struct dbr_core *core, const struct dbr_operation *op,
                      struct dbr_sql_reply *reply, dbr_time now)
 {
-    struct wish *wish = &core->directory->wishes->items[op->id];
+    struct request *request = &core->directory->recovery_requests->items[op->id];
     if (reply != NULL && reply->status == 0) {
-        decide(core, wish,
+        decide(core, request,
                "is recovered: `debros group list` shows the new group of its namespaces");
     } else if (reply != NULL && reply->status == DEBROS_ECONFLICT) {
-        refuse(core, wish);
+        refuse(core, request);
     }
     end_proposal(core, op, reply, now);
 }
 
-/* The replica whose folder the heir takes. NULL: there is none. */
-static const struct dbr_replica_info *find_replica(const struct dbr_core *core,
-                                                   const struct dbr_heir_wish *wish)
+/* The replica whose folder the successor takes. NULL: there is none. */
+static const struct dbr_replica_info *
+find_replica(const struct dbr_core *core, const struct dbr_recovery_request *request)
 {
     const struct dbr_replica_info *info = NULL;
-    for (size_t i = 0; !wish->is_empty && (info = dbr_replicas_at(core, i)) != NULL;
+    for (size_t i = 0; !request->is_empty && (info = dbr_replicas_at(core, i)) != NULL;
          i++) {
-        if (wish->replica != 0
-                ? info->number == wish->replica && info->state <= DBR_REPLICA_STOPPED
-                : info->group == wish->group && info->state <= DBR_REPLICA_RUNNING) {
+        if (request->replica != 0
+                ? info->number == request->replica && info->state <= DBR_REPLICA_STOPPED
+                : info->group == request->group && info->state <= DBR_REPLICA_RUNNING) {
             break;
         }
     }
@@ -149,13 +150,13 @@ static const struct dbr_replica_info *find_replica(const struct dbr_core *core,
 
 static void propose(struct dbr_core *core, size_t i, dbr_time now)
 {
-    struct wish *wish = &core->directory->wishes->items[i];
-    const struct dbr_replica_info *from = find_replica(core, &wish->what);
+    struct request *request = &core->directory->recovery_requests->items[i];
+    const struct dbr_replica_info *from = find_replica(core, &request->what);
     bool has_groups = core->access->has_groups;
     struct dbr_commands commands;
     struct dbr_arena arena;
-    if (from == NULL && !(wish->what.is_empty && has_groups)) {
-        refuse(core, wish);
+    if (from == NULL && !(request->what.is_empty && has_groups)) {
+        refuse(core, request);
         return;
     }
     dbr_arena_init(&arena, 0);
@@ -163,45 +164,47 @@ static void propose(struct dbr_core *core, size_t i, dbr_time now)
     if (!has_groups) { /* group 0 was recovered from a time before the first group */
         dbr_groups_make_tables(&commands);
     } else if (from == NULL) {
-        dbr_recovery_add_heir(&commands, wish->what.group, 0, 0, &core->self);
+        dbr_recovery_add_successor(&commands, request->what.group, 0, 0, &core->self);
     } else {
-        dbr_recovery_add_heir(&commands, wish->what.group, from->number,
-                              wish->what.replica != 0 ? from->group : 0, &core->self);
+        dbr_recovery_add_successor(&commands, request->what.group, from->number,
+                                   request->what.replica != 0 ? from->group : 0,
+                                   &core->self);
     }
-    wish->is_proposing = dbr_question_propose(core, &commands, i,
-                                              has_groups ? proposed : end_proposal, now);
+    request->is_proposing = dbr_question_propose(
+        core, &commands, i, has_groups ? proposed : end_proposal, now);
     dbr_arena_finish(&arena);
 }
 
 /* ---- Who answers ------------------------------------------------------------------- */
 
-static bool is_due(const struct dbr_core *core, const struct wish *wish, dbr_time now)
+static bool is_due(const struct dbr_core *core, const struct request *request,
+                   dbr_time now)
 {
-    const struct dbr_wishes *all = core->directory->wishes;
-    return is_open(wish) && all->heard_at != 0 &&
-           now <= answer_deadline(core, all->heard_at) + DBR_WISHES_LOOK_MS &&
+    const struct dbr_recovery_requests *all = core->directory->recovery_requests;
+    return is_open(request) && all->heard_at != 0 &&
+           now <= answer_deadline(core, all->heard_at) + DBR_RECOVERY_REQUESTS_LOOK_MS &&
            now >= after_elections(core, all->heard_since, SILENT_ELECTIONS);
 }
 
 static void guard(struct dbr_core *core, size_t i, const debros_survey *survey,
                   dbr_time now)
 {
-    struct wish *wish = &core->directory->wishes->items[i];
-    const struct dbr_heir_source source = {.group = wish->what.group,
-                                           .member = survey->member,
-                                           .is_empty = wish->what.is_empty,
-                                           .replica = wish->what.replica};
+    struct request *request = &core->directory->recovery_requests->items[i];
+    const struct dbr_successor_source source = {.group = request->what.group,
+                                                .member = survey->member,
+                                                .is_empty = request->what.is_empty,
+                                                .replica = request->what.replica};
     debros_detail why = {0};
     char how[sizeof(why.text) + 32];
-    int err = dbr_heir_guard(survey, &source, &why);
+    int err = dbr_successor_guard(survey, &source, &why);
     if (err == 0) {
         propose(core, i, now);
     } else if (err == DEBROS_ECONFLICT) {
         (void)snprintf(how, sizeof(how), "is not recovered: %s", why.text);
-        decide(core, wish, how);
+        decide(core, request, how);
     } else {
         dbr_log(core->config.logger, DEBROS_LOG_WARN, "groups",
-                "the recovery of group %" PRIu32 " waits: %s", wish->what.group,
+                "the recovery of group %" PRIu32 " waits: %s", request->what.group,
                 why.text);
     }
 }
@@ -209,7 +212,7 @@ static void guard(struct dbr_core *core, size_t i, const debros_survey *survey,
 static void surveyed(struct dbr_core *core, struct dbr_operation *op, int status,
                      dbr_time now)
 {
-    struct dbr_wishes *all = core->directory->wishes;
+    struct dbr_recovery_requests *all = core->directory->recovery_requests;
     all->is_surveying = false;
     for (size_t i = 0; status == 0 && !core->is_stopping && i < all->n; i++) {
         if (is_due(core, &all->items[i], now) && !all->items[i].what.may_lose_writes) {
@@ -221,13 +224,14 @@ static void surveyed(struct dbr_core *core, struct dbr_operation *op, int status
 
 static void act(struct dbr_core *core, dbr_time now)
 {
-    struct dbr_wishes *all = core->directory->wishes;
+    struct dbr_recovery_requests *all = core->directory->recovery_requests;
     bool needs_survey = false;
     for (size_t i = 0; i < all->n; i++) {
-        const struct wish *wish = &all->items[i];
-        if (is_due(core, wish, now) && (wish->what.may_lose_writes || wish->is_unborn)) {
+        const struct request *request = &all->items[i];
+        if (is_due(core, request, now) &&
+            (request->what.may_lose_writes || request->is_unborn)) {
             propose(core, i, now);
-        } else if (is_due(core, wish, now)) {
+        } else if (is_due(core, request, now)) {
             needs_survey = !all->is_surveying;
         }
     }
@@ -244,7 +248,7 @@ static void act(struct dbr_core *core, dbr_time now)
 static void group_0_answered(struct dbr_core *core, const struct dbr_operation *op,
                              struct dbr_sql_reply *reply, dbr_time now)
 {
-    struct dbr_wishes *all = core->directory->wishes;
+    struct dbr_recovery_requests *all = core->directory->recovery_requests;
     bool is_heard = dbr_question_rows(reply) != NULL;
     (void)op;
     dbr_sql_reply_destroy(reply);
@@ -254,7 +258,7 @@ static void group_0_answered(struct dbr_core *core, const struct dbr_operation *
         return;
     }
     if (all->heard_at == 0 ||
-        now > answer_deadline(core, all->heard_at) + DBR_WISHES_LOOK_MS) {
+        now > answer_deadline(core, all->heard_at) + DBR_RECOVERY_REQUESTS_LOOK_MS) {
         all->heard_since = now;
     }
     all->heard_at = now;
@@ -264,60 +268,64 @@ static void group_0_answered(struct dbr_core *core, const struct dbr_operation *
 static void probed(struct dbr_core *core, const struct dbr_operation *op,
                    struct dbr_sql_reply *reply, dbr_time now)
 {
-    struct wish *wish = &core->directory->wishes->items[op->id];
+    struct request *request = &core->directory->recovery_requests->items[op->id];
     const debros_result *rows = dbr_question_rows(reply);
     (void)now;
-    dbr_assert(wish->is_probing);
-    wish->is_probing = false;
-    wish->is_unborn = rows != NULL && rows->n_rows == 0;
-    if (is_open(wish) && rows != NULL && rows->n_rows > 0) {
-        decide(core, wish, "has a majority, so it needs no recovery, and stays as it is");
+    dbr_assert(request->is_probing);
+    request->is_probing = false;
+    request->is_unborn = rows != NULL && rows->n_rows == 0;
+    if (is_open(request) && rows != NULL && rows->n_rows > 0) {
+        decide(core, request,
+               "has a majority, so it needs no recovery, and stays as it is");
     }
     dbr_sql_reply_destroy(reply);
 }
 
 static void probe(struct dbr_core *core, size_t i, dbr_time now)
 {
-    struct wish *wish = &core->directory->wishes->items[i];
+    struct request *request = &core->directory->recovery_requests->items[i];
     const struct dbr_sql_read read = {.statement.sql =
                                           "SELECT 1 FROM cluster WHERE key = 'open'",
-                                      .group = wish->what.group};
-    wish->is_probing =
+                                      .group = request->what.group};
+    request->is_probing =
         dbr_question_ask(core, dbr_group_sql(core->group), read, i,
                          after_elections(core, now, SILENT_ELECTIONS), probed, now);
 }
 
-static bool is_too_old(const struct dbr_core *core, const struct dbr_heir_wish *wish)
+static bool is_too_old(const struct dbr_core *core,
+                       const struct dbr_recovery_request *request)
 {
-    return wish->wall_ms != 0 && (wish->wall_ms <= core->wall_ms - DBR_WISH_LIFE_MS ||
-                                  wish->wall_ms >= core->wall_ms + DBR_WISH_LIFE_MS);
+    return request->wall_ms != 0 &&
+           (request->wall_ms <= core->wall_ms - DBR_RECOVERY_REQUEST_LIFE_MS ||
+            request->wall_ms >= core->wall_ms + DBR_RECOVERY_REQUEST_LIFE_MS);
 }
 
 /* With its vote, the group may have a majority. */
-static bool is_starting(const struct dbr_core *core, const struct dbr_heir_wish *wish)
+static bool is_starting(const struct dbr_core *core,
+                        const struct dbr_recovery_request *request)
 {
-    const struct dbr_replica_info *info = find_replica(core, wish);
+    const struct dbr_replica_info *info = find_replica(core, request);
     return info != NULL && info->state == DBR_REPLICA_STARTING;
 }
 
-void dbr_wishes_look(struct dbr_core *core, bool may_ask, dbr_time now)
+void dbr_recovery_requests_look(struct dbr_core *core, bool may_ask, dbr_time now)
 {
     const struct dbr_sql_read read = {.statement.sql = "SELECT 1"};
-    struct dbr_wishes *all = core->directory->wishes;
+    struct dbr_recovery_requests *all = core->directory->recovery_requests;
     bool is_any_open = false;
     for (size_t i = 0; all != NULL && i < all->n; i++) {
-        struct wish *wish = &all->items[i];
-        if (is_open(wish) && is_too_old(core, &wish->what)) {
-            decide(core, wish,
+        struct request *request = &all->items[i];
+        if (is_open(request) && is_too_old(core, &request->what)) {
+            decide(core, request,
                    "is not recovered: `debros cluster recover` has run too long ago. If "
                    "the group is still lost, stop the member and run it again");
-        } else if (is_open(wish) && !wish->is_probing) {
+        } else if (is_open(request) && !request->is_probing) {
             probe(core, i, now);
         }
-        if (is_open(wish) && is_starting(core, &wish->what)) {
+        if (is_open(request) && is_starting(core, &request->what)) {
             all->heard_at = 0;
         }
-        is_any_open = is_any_open || is_open(wish);
+        is_any_open = is_any_open || is_open(request);
     }
     if (is_any_open && may_ask && !all->is_asking) {
         all->is_asking =

@@ -1,6 +1,7 @@
-/* A seal reads all staged pages once. It chains the sums of the frames, puts them into
- * the index of the WAL, and counts the sum of the database. So the commit has nothing to
- * do for them. A start does the same, and compares the result with the record. */
+/* A preparation reads all staged pages once. It chains the sums of the frames, puts them
+ * into the index of the WAL, and counts the sum of the database. So the commit has
+ * nothing to do for them. A start does the same, and compares the result with the
+ * record. */
 #include <string.h>
 
 #include "base/check.h"
@@ -94,7 +95,7 @@ static int chain_frame(struct dbr_stage *stage, uint8_t frame[VFS_FRAME],
     return dbr_tail_index(&stage->tail, (uint32_t)stage->at, *number, frame);
 }
 
-static int seal_frame(struct dbr_stage *stage)
+static int prepare_frame(struct dbr_stage *stage)
 {
     uint8_t frame[VFS_FRAME];
     uint32_t number = 0;
@@ -145,7 +146,7 @@ static int step(struct dbr_stage *stage)
     case DBR_STAGE_COMPACT:
         return compact(stage);
     case DBR_STAGE_FRAMES:
-        return seal_frame(stage);
+        return prepare_frame(stage);
     case DBR_STAGE_NEW:
         return count_new(stage);
     default:
@@ -155,9 +156,9 @@ static int step(struct dbr_stage *stage)
     return dbr_stage_has(stage, number) ? 0 : count_committed(stage, number);
 }
 
-/* ---- The seal ---- */
+/* ---- The preparation ---- */
 
-static int begin_seal(struct dbr_stage *stage, const struct dbr_staged *staged)
+static int begin_prepare(struct dbr_stage *stage, const struct dbr_staged *staged)
 {
     dbr_assert(staged->n_pages > 0);
     int err = dbr_stage_begin(stage);
@@ -170,7 +171,7 @@ static int begin_seal(struct dbr_stage *stage, const struct dbr_staged *staged)
     return err;
 }
 
-static int end_seal(struct dbr_stage *stage, bool has_sum)
+static int end_prepare(struct dbr_stage *stage, bool has_sum)
 {
     DBR_FAILPOINT("pages.stage.seal");
     struct dbr_tail *tail = &stage->tail;
@@ -191,19 +192,20 @@ static int end_seal(struct dbr_stage *stage, bool has_sum)
         err = dbr_stage_record_write(dbr_vfs_fs(tail->side.vfs), tail->database.path,
                                      record);
     }
-    atomic_store(&stage->is_sealed, err == 0);
+    atomic_store(&stage->is_prepared, err == 0);
     return err;
 }
 
-int dbr_stage_seal(struct dbr_stage *stage, const struct dbr_staged *staged, bool has_sum,
-                   size_t n_step)
+int dbr_stage_prepare(struct dbr_stage *stage, const struct dbr_staged *staged,
+                      bool has_sum, size_t n_step)
 {
-    dbr_assert(dbr_stage_sealed(stage) == NULL && n_step > 0);
-    int err = stage->step == DBR_STAGE_OPEN ? begin_seal(stage, staged) : stage->failure;
+    dbr_assert(dbr_stage_prepared(stage) == NULL && n_step > 0);
+    int err =
+        stage->step == DBR_STAGE_OPEN ? begin_prepare(stage, staged) : stage->failure;
     for (size_t i = 0; err == 0 && i < n_step && !has_counted_all(stage); i++) {
         err = step(stage);
     }
-    err = err == 0 && has_counted_all(stage) ? end_seal(stage, has_sum) : err;
+    err = err == 0 && has_counted_all(stage) ? end_prepare(stage, has_sum) : err;
     stage->failure = err == DEBROS_ENOTFOUND ? DEBROS_EIO : err;
     return stage->failure;
 }
@@ -282,7 +284,7 @@ int dbr_stage_recover(struct dbr_stage **out, struct dbr_pages *pages, uint64_t 
     err = err == 0 ? find_pages(stage, &record) : err;
     if (err == 0) {
         stage->record = record;
-        atomic_store(&stage->is_sealed, true);
+        atomic_store(&stage->is_prepared, true);
         *out = stage;
         return 0;
     }

@@ -1,5 +1,5 @@
 /* The rules of staging (staging/staging.h), checked against the real store. */
-#include "consensus/stamp.h"
+#include "consensus/commit_record.h"
 #include "store/internal.h"
 #include "world.h"
 
@@ -16,16 +16,18 @@ static bool has_pages(const struct sim_node *node, struct dbr_stage_id id)
     return has;
 }
 
-void sim_stamps_logged(struct sim_world *w, int i, const struct dbr_log_op *op)
+void sim_commit_records_logged(struct sim_world *w, int i, const struct dbr_log_op *op)
 {
-    struct dbr_stamp stamp;
+    struct dbr_commit_record commit_record;
     for (size_t k = 0; op->type == DBR_LOG_APPEND && k < op->n_entries; k++) {
         const struct dbr_log_entry *entry = &op->entries[k];
-        if (entry->type != DBR_ENTRY_COMMAND || !dbr_stamp_decode(&stamp, entry->data)) {
+        if (entry->type != DBR_ENTRY_COMMAND ||
+            !dbr_commit_record_decode(&commit_record, entry->data)) {
             continue;
         }
-        sim_seen(w, SIM_SEEN_STAMP);
-        if (!has_pages(&w->nodes[i], (struct dbr_stage_id){entry->term, stamp.number})) {
+        sim_seen(w, SIM_SEEN_COMMIT_RECORD);
+        if (!has_pages(&w->nodes[i],
+                       (struct dbr_stage_id){entry->term, commit_record.number})) {
             sim_fail(w, "node %d accepts the stamp %llu without its pages", i,
                      (unsigned long long)op->index + k);
         }
@@ -40,7 +42,7 @@ static void see_other_stage(void *has_other, const char *name)
         strstr(name, ".staged") != NULL && strcmp(name, "default.staged") != 0;
 }
 
-bool sim_stamps_may_lose(struct sim_world *w, int i)
+bool sim_commit_records_may_lose(struct sim_world *w, int i)
 {
     struct dbr_fs *fs = sim_disk_fs(w->nodes[i].disk);
     bool has_other = false;
@@ -72,8 +74,9 @@ static void note_skipped(struct sim_world *w, int i, uint64_t applied)
     }
 }
 
-/* A replica differs if it has dropped the pages of a stamp too early. */
-void sim_stamps_applied(struct sim_world *w, int i, const struct dbr_apply_job *job)
+/* A replica differs if it has dropped the pages of a commit record too early. */
+void sim_commit_records_applied(struct sim_world *w, int i,
+                                const struct dbr_apply_job *job)
 {
     if (job->type == DBR_APPLY_UNSTAGE && job->ended_stages != NULL) {
         sim_seen(w, SIM_SEEN_UNSTAGED);
@@ -90,7 +93,7 @@ void sim_stamps_applied(struct sim_world *w, int i, const struct dbr_apply_job *
     }
 }
 
-void sim_stamps_bulk(struct sim_world *w, int i, const struct dbr_bulk_job *job)
+void sim_commit_records_bulk(struct sim_world *w, int i, const struct dbr_bulk_job *job)
 {
     struct sim_node *node = &w->nodes[i];
     if (job->staged.id.term == 0) {

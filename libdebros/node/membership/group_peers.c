@@ -1,4 +1,4 @@
-#include "membership/fellows.h"
+#include "membership/group_peers.h"
 
 #include "core/parts.h"
 #include "directory/state.h"
@@ -8,21 +8,22 @@
 #include "membership/membership.h"
 #include "membership/tenants.h"
 
-bool dbr_fellows_has(const struct dbr_fellows *fellows, const struct dbr_peer_id *peer)
+bool dbr_group_peers_has(const struct dbr_group_peers *group_peers,
+                         const struct dbr_peer_id *peer)
 {
-    for (size_t i = 0; i < fellows->n; i++) {
-        if (dbr_peer_id_equal(&fellows->peers[i], peer)) {
+    for (size_t i = 0; i < group_peers->n; i++) {
+        if (dbr_peer_id_equal(&group_peers->peers[i], peer)) {
             return true;
         }
     }
     return false;
 }
 
-static void add(struct dbr_fellows *out, const struct dbr_core *core,
+static void add(struct dbr_group_peers *out, const struct dbr_core *core,
                 const struct dbr_peer_id *peer)
 {
-    if (out->n < DBR_FELLOWS_MAX && !dbr_peer_id_equal(peer, &core->self) &&
-        !dbr_fellows_has(out, peer)) {
+    if (out->n < DBR_GROUP_PEERS_MAX && !dbr_peer_id_equal(peer, &core->self) &&
+        !dbr_group_peers_has(out, peer)) {
         out->peers[out->n++] = *peer;
     }
 }
@@ -33,19 +34,20 @@ static bool is_listed(const struct dbr_core *core, const struct dbr_peer_id *pee
     return member != NULL && !member->is_client;
 }
 
-static void add_seats(struct dbr_fellows *out, const struct dbr_core *core)
+static void add_assignments(struct dbr_group_peers *out, const struct dbr_core *core)
 {
     const struct dbr_directory *table = &core->directory->table;
-    bool has_group_0 = table->n_seats > 0 && dbr_group_has_replica(core->group);
-    for (size_t i = 0; i < table->n_seats; i++) {
-        const struct dbr_seat *seat = &table->seats[i];
-        if (!dbr_seat_is_live(seat)) {
+    bool has_group_0 = table->n_assignments > 0 && dbr_group_has_replica(core->group);
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &table->assignments[i];
+        if (!dbr_assignment_is_live(assignment)) {
             continue;
         }
-        bool is_removed = !is_listed(core, &seat->peer);
+        bool is_removed = !is_listed(core, &assignment->peer);
         out->has_removed = out->has_removed || is_removed;
-        if ((is_removed && has_group_0) || dbr_groups_find(core, seat->group) != NULL) {
-            add(out, core, &seat->peer);
+        if ((is_removed && has_group_0) ||
+            dbr_groups_find(core, assignment->group) != NULL) {
+            add(out, core, &assignment->peer);
         }
     }
 }
@@ -58,11 +60,11 @@ static bool may_be_newer(const struct dbr_core *core, uint64_t replica)
     dbr_group_raft_status(core->group, &status);
     bool has_leader = dbr_group_has_replica(core->group) ? status.leader != 0
                                                          : core->membership->is_fed;
-    return table->n_seats == 0 ||
-           (!has_leader && replica > table->seats[table->n_seats - 1].number);
+    return table->n_assignments == 0 ||
+           (!has_leader && replica > table->assignments[table->n_assignments - 1].number);
 }
 
-static void add_servers(struct dbr_fellows *out, const struct dbr_core *core,
+static void add_servers(struct dbr_group_peers *out, const struct dbr_core *core,
                         const struct dbr_group *group)
 {
     struct dbr_consensus_status status;
@@ -77,7 +79,7 @@ static void add_servers(struct dbr_fellows *out, const struct dbr_core *core,
     }
 }
 
-void dbr_fellows_list(struct dbr_fellows *out, const struct dbr_core *core)
+void dbr_group_peers_list(struct dbr_group_peers *out, const struct dbr_core *core)
 {
     out->n = 0;
     out->has_removed = false;
@@ -85,18 +87,18 @@ void dbr_fellows_list(struct dbr_fellows *out, const struct dbr_core *core)
          group != NULL; group = dbr_groups_next(core, group)) {
         add_servers(out, core, group);
     }
-    add_seats(out, core);
+    add_assignments(out, core);
     for (size_t i = 0; i < core->membership->removed_voters.n; i++) {
         add(out, core, &core->membership->removed_voters.items[i].peer);
     }
 }
 
-void dbr_fellows_keep(struct dbr_core *core, const struct dbr_fellows *fellows,
-                      dbr_time now)
+void dbr_group_peers_keep(struct dbr_core *core,
+                          const struct dbr_group_peers *group_peers, dbr_time now)
 {
-    core->directory->has_removed = fellows->has_removed;
-    for (size_t i = 0; i < fellows->n; i++) {
-        const struct dbr_peer_id *peer = &fellows->peers[i];
+    core->directory->has_removed = group_peers->has_removed;
+    for (size_t i = 0; i < group_peers->n; i++) {
+        const struct dbr_peer_id *peer = &group_peers->peers[i];
         dbr_swarm_set_class(core->swarm, peer, DBR_PEER_MEMBER, now);
         dbr_swarm_keep(core->swarm, peer, true, now);
         if (dbr_tenants_only_leaves(core, peer)) {

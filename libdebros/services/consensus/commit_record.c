@@ -1,19 +1,20 @@
-#include "consensus/stamp.h"
+#include "consensus/commit_record.h"
 
 #include "base/reader.h"
 
 #define TAG  0x7aU /* field 15, bytes */
 #define SIZE 16U
 
-void dbr_stamp_encode(struct dbr_buf *out, const struct dbr_stamp *stamp)
+void dbr_commit_record_encode(struct dbr_buf *out,
+                              const struct dbr_commit_record *commit_record)
 {
     dbr_buf_u8(out, TAG);
     dbr_buf_u8(out, SIZE);
-    dbr_buf_le64(out, stamp->number);
-    dbr_buf_le64(out, stamp->committed);
+    dbr_buf_le64(out, commit_record->number);
+    dbr_buf_le64(out, commit_record->committed);
 }
 
-bool dbr_stamp_decode(struct dbr_stamp *out, debros_bytes command)
+bool dbr_commit_record_decode(struct dbr_commit_record *out, debros_bytes command)
 {
     struct dbr_reader reader;
     dbr_reader_init(&reader, command);

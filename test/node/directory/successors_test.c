@@ -1,5 +1,5 @@
-/* When a wish of `cluster recover` counts, and which folders can found an heir. Members 0
- * to 4 have group 0, 5 to 7 have the group of "shop", and 8 has no replica. */
+/* When a request of `cluster recover` counts, and which folders can found a successor.
+ * Members 0 to 4 have group 0, 5 to 7 have the group of "shop", and 8 has no replica. */
 #include "sim/activity.h"
 
 #include "shop.h"
@@ -45,7 +45,7 @@ static bool has_mark(int node, const char *path)
     return fs->ops->exists(fs, path);
 }
 
-/* ---- Wishes ------------------------------------------------------------------------ */
+/* ---- Recovery requests ------------------------------------------------------------- */
 
 /* It returns when the member has heard of group 0, and has not decided yet. */
 static void give_up_the_group(void)
@@ -98,7 +98,7 @@ static void a_group_that_returns_while_the_member_is_cut_off_stays(void **state)
 }
 
 /* The group has a majority only while group 0 has none. */
-static void a_wish_ends_also_without_group_0(void **state)
+static void a_request_ends_also_without_group_0(void **state)
 {
     (void)state;
     turn_off(0, FIRST + 1);
@@ -122,7 +122,7 @@ static void a_replica_that_opens_slowly_is_awaited(void **state)
 }
 
 /* The member starts much later, when the group is down for a moment. */
-static void an_old_wish_does_not_count(void **state)
+static void an_old_request_does_not_count(void **state)
 {
     (void)state;
     assert_int_equal(shop_exec(0, INSERT), 0);
@@ -137,7 +137,7 @@ static void an_old_wish_does_not_count(void **state)
 }
 
 /* Else a restart would bring it back. */
-static void a_wish_that_is_decided_does_not_wait_for_the_others(void **state)
+static void a_request_that_is_decided_does_not_wait_for_the_others(void **state)
 {
     (void)state;
     int node = (groups_leader(&f, 1) + 1) % 3;
@@ -151,7 +151,7 @@ static void a_wish_that_is_decided_does_not_wait_for_the_others(void **state)
 }
 
 /* The operator has found the other members after all, and they have a later write. */
-static void a_recovery_of_group_0_ends_the_earlier_wishes(void **state)
+static void a_recovery_of_group_0_ends_the_earlier_recovery_requests(void **state)
 {
     (void)state;
     groups_pass(&f, 1000);
@@ -204,7 +204,7 @@ static uint64_t insert_index(int node)
 
 /* FIRST founds group 2, which takes a write, and is lost before another member has its
  * data. It returns the index of this write. */
-static uint64_t lose_the_heir(void)
+static uint64_t lose_the_successor(void)
 {
     turn_off(FIRST, BARE);
     for (int i = 0; i <= BARE; i++) {
@@ -227,12 +227,12 @@ static void stop_the_old_replica(int node)
     sim_turn_off(w, node);
 }
 
-static void a_stopped_folder_founds_the_heir_of_a_lost_heir(void **state)
+static void a_stopped_folder_founds_the_successor_of_a_lost_successor(void **state)
 {
     (void)state;
     uint64_t second = number_at(SECOND, 1);
     uint64_t third = number_at(SECOND + 1, 1);
-    uint64_t last = lose_the_heir();
+    uint64_t last = lose_the_successor();
     stop_the_old_replica(SECOND);
     assert_int_equal(sim_recover(w, SECOND, 1, false), DEBROS_ESTATE);
     assert_int_equal(sim_recover(w, SECOND, 2, false), DEBROS_ESTATE);
@@ -250,7 +250,7 @@ static void only_the_first_of_two_old_folders_counts(void **state)
 {
     (void)state;
     const uint64_t numbers[] = {number_at(SECOND, 1), number_at(SECOND + 1, 1)};
-    (void)lose_the_heir();
+    (void)lose_the_successor();
     assert_int_equal(sim_recover_from(w, SECOND, 2, numbers[0]), 0);
     assert_int_equal(sim_recover_from(w, SECOND + 1, 2, numbers[1]), 0);
     sim_turn_on(w, SECOND);
@@ -265,7 +265,7 @@ static void only_the_first_of_two_old_folders_counts(void **state)
     assert_int_equal(sim_folders(w, SECOND + 1) & folders, folders);
 }
 
-static void the_folder_of_another_group_founds_no_heir(void **state)
+static void the_folder_of_another_group_founds_no_successor(void **state)
 {
     (void)state;
     int holders[SIM_NODES_MAX];
@@ -284,18 +284,20 @@ static void the_folder_of_another_group_founds_no_heir(void **state)
     sim_turn_on(w, node);
     groups_pass(&f, 6000);
     char path[DBR_PATH_MAX];
-    dbr_replica_wish_path(path, &(struct dbr_heir_wish){.group = 2, .replica = number});
+    dbr_recovery_request_path(
+        path, &(struct dbr_recovery_request){.group = 2, .replica = number});
     assert_false(has_mark(node, path));
     assert_int_equal(sim_group_of(w, "other"), 2);
     assert_int_equal(number_at(node, 1), number);
 }
 
-/* So the new heir reports in place of the lost one, with the rows of the first group. */
+/* So the new successor reports in place of the lost one, with the rows of the first
+ * group. */
 static void a_stopped_folder_serves_also_after_a_recovery_of_group_0(void **state)
 {
     (void)state;
     uint64_t second = number_at(SECOND, 1);
-    (void)lose_the_heir();
+    (void)lose_the_successor();
     stop_the_old_replica(SECOND);
     turn_off(0, w->n_nodes);
     assert_int_equal(sim_recover(w, 0, 0, false), 0);
@@ -310,12 +312,13 @@ static void a_stopped_folder_serves_also_after_a_recovery_of_group_0(void **stat
     assert_int_equal(shop_rows(0, DEBROS_LINEARIZABLE), 2);
 }
 
-static struct dbr_seat await_heir(int node)
+static struct dbr_assignment await_successor(int node)
 {
     for (int ms = 0;; ms++) {
         const struct dbr_directory *table = directory_at(node);
-        if (table->n_seats > 0 && table->seats[table->n_seats - 1].founds_heir) {
-            return table->seats[table->n_seats - 1];
+        if (table->n_assignments > 0 &&
+            table->assignments[table->n_assignments - 1].founds_successor) {
+            return table->assignments[table->n_assignments - 1];
         }
         assert_true(ms < 20000);
         groups_pass(&f, 1);
@@ -323,7 +326,7 @@ static struct dbr_seat await_heir(int node)
 }
 
 /* It is away, and stays so: it has lost its folder before its report. */
-static void an_heir_without_its_folder_waits_for_the_operator(void **state)
+static void a_successor_without_its_folder_waits_for_the_operator(void **state)
 {
     (void)state;
     char path[DBR_PATH_MAX];
@@ -331,11 +334,11 @@ static void an_heir_without_its_folder_waits_for_the_operator(void **state)
     turn_off(0, w->n_nodes);
     assert_int_equal(sim_recover(w, 0, 0, true), 0);
     sim_turn_on(w, 0);
-    const struct dbr_seat founder = await_heir(0);
+    const struct dbr_assignment founder = await_successor(0);
     assert_true(dbr_directory_find(directory_at(0), founder.group)->is_away);
     sim_turn_off(w, 0);
     struct dbr_fs *fs = sim_disk_fs(w->nodes[0].disk);
-    dbr_replica_folder_path(path, 1, founder.heir_of);
+    dbr_replica_folder_path(path, 1, founder.successor_of);
     assert_int_equal(dbr_replica_folder_delete(fs, path), 0);
     dbr_replica_folder_path(path, founder.group, founder.number);
     assert_int_equal(dbr_replica_folder_delete(fs, path), 0);
@@ -360,17 +363,17 @@ int main(void)
     const struct CMUnitTest tests[] = {
         NINE_TEST(a_group_that_returns_while_group_0_is_down_stays),
         TEST_SOAK(NINE_TEST(a_group_that_returns_while_the_member_is_cut_off_stays)),
-        TEST_SOAK(NINE_TEST(a_wish_ends_also_without_group_0)),
+        TEST_SOAK(NINE_TEST(a_request_ends_also_without_group_0)),
         TEST_SOAK(NINE_TEST(a_replica_that_opens_slowly_is_awaited)),
-        TEST_SOAK(NINE_TEST(an_old_wish_does_not_count)),
-        SHOP_TEST(a_wish_that_is_decided_does_not_wait_for_the_others),
-        TEST_SOAK(SHOP_TEST(a_recovery_of_group_0_ends_the_earlier_wishes)),
+        TEST_SOAK(NINE_TEST(an_old_request_does_not_count)),
+        SHOP_TEST(a_request_that_is_decided_does_not_wait_for_the_others),
+        TEST_SOAK(SHOP_TEST(a_recovery_of_group_0_ends_the_earlier_recovery_requests)),
         NINE_TEST(only_the_last_replica_recovers_its_group),
-        NINE_TEST(a_stopped_folder_founds_the_heir_of_a_lost_heir),
+        NINE_TEST(a_stopped_folder_founds_the_successor_of_a_lost_successor),
         TEST_SOAK(NINE_TEST(only_the_first_of_two_old_folders_counts)),
-        TEST_SOAK(NINE_TEST(the_folder_of_another_group_founds_no_heir)),
+        TEST_SOAK(NINE_TEST(the_folder_of_another_group_founds_no_successor)),
         TEST_SOAK(NINE_TEST(a_stopped_folder_serves_also_after_a_recovery_of_group_0)),
-        TEST_SOAK(SHOP_TEST(an_heir_without_its_folder_waits_for_the_operator)),
+        TEST_SOAK(SHOP_TEST(a_successor_without_its_folder_waits_for_the_operator)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

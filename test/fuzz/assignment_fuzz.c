@@ -1,4 +1,4 @@
-/* The text of a seat: its state, its member, and the words of the recoveries. */
+/* The text of an assignment: its state, its member, and the words of the recoveries. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -30,14 +30,15 @@ static bool has_number(debros_bytes text, uint64_t number)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct dbr_seat seat;
-    if (!dbr_seat_parse(&seat, dbr_bytes(data, size))) {
+    struct dbr_assignment assignment;
+    if (!dbr_assignment_parse(&assignment, dbr_bytes(data, size))) {
         return 0;
     }
-    /* Only the exact words delete a folder, or choose the data of an heir. */
+    /* Only the exact words delete a folder, or choose the data of a successor. */
     bool has_left = size >= 5 && memcmp(data, "left ", 5) == 0;
-    dbr_assert((seat.state == DBR_SEAT_LEFT) == has_left);
-    dbr_assert(seat.founds_heir ? has_number(dbr_bytes(data, size), seat.heir_of)
-                                : seat.heir_of == 0);
+    dbr_assert((assignment.state == DBR_ASSIGNMENT_LEFT) == has_left);
+    dbr_assert(assignment.founds_successor
+                   ? has_number(dbr_bytes(data, size), assignment.successor_of)
+                   : assignment.successor_of == 0);
     return 0;
 }
