@@ -259,7 +259,7 @@ class Cursor final : public BatchRun
     {
         if (debros_feed feed = std::exchange(feed_, 0)) {
             debros_next_ready(caller_->node(), feed, nullptr, nullptr);
-            debros_close(caller_->node(), feed);
+            debros_feed_close(caller_->node(), feed);
             const debros_event *event = nullptr;
             while (debros_next(caller_->node(), feed, &event, 0) == 0) {
             }

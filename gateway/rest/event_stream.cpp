@@ -214,7 +214,7 @@ void EventStream::close_feed()
         return;
     }
     debros_next_ready(caller_->node(), feed_, nullptr, nullptr);
-    debros_close(caller_->node(), feed_);
+    debros_feed_close(caller_->node(), feed_);
     const debros_event *event = nullptr;
     while (debros_next(caller_->node(), feed_, &event, 0) == 0) {
     }

@@ -2008,6 +2008,8 @@ DEBROS_API int debros_next_ready(debros_node *node, debros_feed feed,
 
 /* Closes a feed: the events in its queue are dropped, and CLOSED is the last event. You
  * can call it on any thread, in the callback of the feed, and twice. */
+DEBROS_API void debros_feed_close(debros_node *node, debros_feed feed);
+/* The older name of debros_feed_close(). */
 DEBROS_API void debros_close(debros_node *node, debros_feed feed);
 
 /* ---- Results of any size ---------------------------------------------------------- */
@@ -2239,6 +2241,9 @@ struct debros_sealed {
 /* Encrypts `value`. The result is 45 bytes longer; store it as a BLOB. */
 DEBROS_API int debros_seal(debros_node *node, debros_sealed *req, debros_sealed_cb cb);
 /* Decrypts a result of debros_seal(). `place` must be the same. */
+DEBROS_API int debros_seal_open(debros_node *node, debros_sealed *req,
+                                debros_sealed_cb cb);
+/* The older name of debros_seal_open(). */
 DEBROS_API int debros_open(debros_node *node, debros_sealed *req, debros_sealed_cb cb);
 /* Creates a seal for the caller and `peers`. EEXISTS. The first seal of a namespace also
  * creates the table debros_seals, so it needs an admin. */

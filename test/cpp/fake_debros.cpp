@@ -413,7 +413,7 @@ int debros_next_ready(debros_node *, debros_feed, debros_ready_cb ready, void *d
     return 0;
 }
 
-void debros_close(debros_node *, debros_feed feed)
+void debros_feed_close(debros_node *, debros_feed feed)
 {
     fake.closed.push_back(feed);
 }

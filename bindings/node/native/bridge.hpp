@@ -384,7 +384,7 @@ class Connection
     void close(std::uint64_t feed)
     {
         if (node_) {
-            debros_close(node_->handle(), feed);
+            debros_feed_close(node_->handle(), feed);
         }
     }
 

@@ -39,7 +39,7 @@ class RowsFeed final : public Feed
     void close() override
     {
         if (!has_ended_ && connection_->is_open()) {
-            debros_close(connection_->node()->handle(), id_);
+            debros_feed_close(connection_->node()->handle(), id_);
         }
     }
 

@@ -66,7 +66,7 @@ int debros_next_ready(debros_node *node, debros_feed id, debros_ready_cb ready,
     return err;
 }
 
-void debros_close(debros_node *node, debros_feed id)
+void debros_feed_close(debros_node *node, debros_feed id)
 {
     struct dbr_completion *c = dbr_handle_completion(node);
     pthread_mutex_lock(&c->lock);
@@ -84,4 +84,9 @@ void debros_close(debros_node *node, debros_feed id)
         }
     }
     pthread_mutex_unlock(&c->lock);
+}
+
+void debros_close(debros_node *node, debros_feed id)
+{
+    debros_feed_close(node, id);
 }

@@ -72,9 +72,14 @@ int debros_seal(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
     return submit(node, req, cb, DBR_SEAL_OP_SEAL);
 }
 
-int debros_open(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
+int debros_seal_open(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
 {
     return submit(node, req, cb, DBR_SEAL_OP_OPEN);
+}
+
+int debros_open(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
+{
+    return debros_seal_open(node, req, cb);
 }
 
 int debros_seal_create(debros_node *node, debros_sealed *req, debros_sealed_cb cb)

@@ -324,7 +324,7 @@ class Kv
     }
     void close(debros_feed feed) const
     {
-        debros_close(node_, feed);
+        debros_feed_close(node_, feed);
     }
 
   private:

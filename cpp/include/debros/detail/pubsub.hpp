@@ -371,7 +371,7 @@ class Subscription
     // May be called from any thread: next() then returns the last event.
     void close()
     {
-        debros_close(node_, feed_);
+        debros_feed_close(node_, feed_);
     }
     // For debros_next() and similar functions. The caller has to close the feed.
     debros_feed release() noexcept
@@ -486,7 +486,7 @@ class Pubsub
     }
     void close(debros_feed feed)
     {
-        debros_close(node_, feed);
+        debros_feed_close(node_, feed);
     }
     // For a thread that reads the events itself.
     Operation<Subscription> subscribe(std::string pattern,

@@ -103,7 +103,7 @@ class Sealed
     Operation<std::string> open(std::string value, std::string place) const
     {
         return run<std::string, detail::read_opened>(
-            debros_open, {ns_, seal_, std::move(value), std::move(place)});
+            debros_seal_open, {ns_, seal_, std::move(value), std::move(place)});
     }
     Operation<std::string> open(const Blob &value, std::string place) const
     {
