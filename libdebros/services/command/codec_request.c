@@ -38,17 +38,34 @@ enum {
     PARTITIONS,
     AGE_MS
 };
-enum { CLIENT = 1, SEQ, NS, STATEMENTS, EXPECT, OWN_CONFIRMED, OWN_CALLER, RESTRICTED };
+enum {
+    CLIENT = 1,
+    SEQ,
+    NS,
+    STATEMENTS,
+    EXPECT,
+    OWN_CONFIRMED,
+    OWN_CALLER,
+    RESTRICTED,
+    ALIAS
+};
 enum { QUERY_NS = 1, STATEMENT, LEVEL, FRESHNESS_MS, MIN_INDEX, OWN_INDEX };
 
 /* ---- Writing ----------------------------------------------------------------------- */
 
+/* That of an admin key follows from its request key. */
+static size_t alias_size(const struct dbr_sql_transaction *t)
+{
+    bool is_sent = t->caller.kind == DBR_CALLER_TENANT && t->alias.seq != 0;
+    return is_sent ? DBR_SQL_CLIENT_SIZE : 0;
+}
+
 static size_t transaction_size(const struct dbr_sql_transaction *t)
 {
     size_t expected = 0;
-    size_t size = dbr_proto_bytes_size(DBR_SQL_CLIENT_SIZE) +
-                  dbr_proto_number_size(t->key.seq) +
-                  dbr_proto_nonempty_size(strlen(t->ns));
+    size_t size =
+        dbr_proto_bytes_size(DBR_SQL_CLIENT_SIZE) + dbr_proto_number_size(t->key.seq) +
+        dbr_proto_nonempty_size(alias_size(t)) + dbr_proto_nonempty_size(strlen(t->ns));
     for (size_t i = 0; i < t->n_statements; i++) {
         size += dbr_proto_bytes_size(dbr_sql_statement_size(&t->statements[i]));
         expected += t->expect != NULL ? dbr_uvarint_size(zigzag(t->expect[i])) : 0;
@@ -59,11 +76,13 @@ static size_t transaction_size(const struct dbr_sql_transaction *t)
 static void put_transaction(uint8_t **at, const struct dbr_sql_transaction *t)
 {
     const uint8_t *end = *at;
+    dbr_proto_put_nonempty(at, ALIAS, t->alias.client, alias_size(t));
+    const uint8_t *expect_end = *at;
     for (size_t i = t->n_statements; t->expect != NULL && i > 0; i--) {
         dbr_proto_put_varint(at, zigzag(t->expect[i - 1]));
     }
-    if (*at != end) {
-        dbr_proto_put_length(at, EXPECT, end);
+    if (*at != expect_end) {
+        dbr_proto_put_length(at, EXPECT, expect_end);
     }
     for (size_t i = t->n_statements; i > 0; i--) {
         const uint8_t *next = *at;
@@ -232,13 +251,18 @@ static int read_transaction(struct dbr_sql_transaction *out, struct dbr_arena *a
 {
     struct fields f;
     if (!read_fields(&f, message, BIT(SEQ) | BIT(OWN_CONFIRMED) | BIT(RESTRICTED),
-                     BIT(CLIENT) | BIT(NS) | BIT(STATEMENTS) | BIT(OWN_CALLER)) ||
+                     BIT(CLIENT) | BIT(NS) | BIT(STATEMENTS) | BIT(OWN_CALLER) |
+                         BIT(ALIAS)) ||
         f.bytes[CLIENT].len != DBR_SQL_CLIENT_SIZE || f.count[STATEMENTS] == 0 ||
         f.count[STATEMENTS] > DBR_SQL_MAX_STATEMENTS) {
         return DEBROS_EPROTO;
     }
     memcpy(out->key.client, f.bytes[CLIENT].data, DBR_SQL_CLIENT_SIZE);
     out->key.seq = f.number[SEQ];
+    if (f.bytes[ALIAS].len == DBR_SQL_CLIENT_SIZE) {
+        memcpy(out->alias.client, f.bytes[ALIAS].data, DBR_SQL_CLIENT_SIZE);
+        out->alias.seq = out->key.seq;
+    }
     out->n_statements = f.count[STATEMENTS];
     out->is_restricted = f.number[RESTRICTED] != 0;
     int err = read_text(&out->ns, arena, f.bytes[NS], DBR_SQL_MAX_NAME);

@@ -11,24 +11,39 @@
 
 /* A backup shows the request keys of other clients. With such a key, a tenant could get
  * their saved answers, or make their next write look like a repeated one. */
-static void bind_key(struct dbr_sql_key *key, const struct dbr_peer_id *peer)
+static void bind_client(uint8_t *out, struct dbr_sql_binding *last, const uint8_t *client,
+                        const struct dbr_peer_id *peer)
 {
-    uint8_t digest[DBR_SHA256_SIZE];
-    dbr_sha256_two(digest, dbr_bytes(key->client, sizeof(key->client)),
-                   dbr_bytes(peer->bytes, peer->len));
-    memcpy(key->client, digest, sizeof(key->client));
+    if (!dbr_peer_id_equal(&last->peer, peer) ||
+        memcmp(last->client, client, DBR_SQL_CLIENT_SIZE) != 0) {
+        uint8_t digest[DBR_SHA256_SIZE];
+        dbr_sha256_two(digest, dbr_bytes(client, DBR_SQL_CLIENT_SIZE),
+                       dbr_bytes(peer->bytes, peer->len));
+        last->peer = *peer;
+        memcpy(last->client, client, DBR_SQL_CLIENT_SIZE);
+        memcpy(last->bound, digest, DBR_SQL_CLIENT_SIZE);
+    }
+    memcpy(out, last->bound, DBR_SQL_CLIENT_SIZE);
 }
 
-struct dbr_caller dbr_sql_take_caller(struct dbr_sql_frame *frame,
+/* A key can be a tenant in one try of a write, and an admin key in the next: its role
+ * changes, or two members differ about it. So each try also has the other request key. */
+struct dbr_caller dbr_sql_take_caller(struct dbr_sql *sql, struct dbr_sql_frame *frame,
                                       const struct dbr_caller *from)
 {
+    struct dbr_sql_transaction *t = &frame->transaction;
     bool is_query = frame->kind == DBR_SQL_FRAME_QUERY;
-    const struct dbr_caller *named =
-        is_query ? &frame->query.caller : &frame->transaction.caller;
-    if (from->kind == DBR_CALLER_TENANT && !is_query) {
-        bind_key(&frame->transaction.key, &from->peer);
+    const struct dbr_caller *named = is_query ? &frame->query.caller : &t->caller;
+    const struct dbr_caller caller =
+        from->kind == DBR_CALLER_MEMBER && named->peer.len > 0 ? *named : *from;
+    if (!is_query && from->kind == DBR_CALLER_TENANT) {
+        t->alias = t->key;
+        bind_client(t->key.client, &sql->last_binding, t->alias.client, &caller.peer);
+    } else if (!is_query && caller.kind == DBR_CALLER_OPERATOR) {
+        t->alias = t->key;
+        bind_client(t->alias.client, &sql->last_binding, t->key.client, &caller.peer);
     }
-    return from->kind == DBR_CALLER_MEMBER && named->peer.len > 0 ? *named : *from;
+    return caller;
 }
 
 void dbr_sql_doubt_refusal(struct dbr_sql_reply *reply)
@@ -108,18 +123,6 @@ static bool is_always_allowed(const struct dbr_pending *p)
             dbr_sql_members_command(p) != NULL);
 }
 
-/* A member that does not know an admin key takes it for a tenant, and binds its request
- * key. If the key has come back, a repetition through another member would run again. */
-static bool is_wrongly_bound(const struct dbr_access *access, const struct dbr_pending *p)
-{
-    const struct dbr_caller *caller = &p->transaction.caller;
-    if (p->is_query || p->is_local || caller->kind != DBR_CALLER_TENANT) {
-        return false;
-    }
-    const struct dbr_access_key *key = dbr_access_key(access, &caller->peer);
-    return key != NULL && key->is_operator && key->grants == NULL;
-}
-
 static bool has_role(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_access *access = sql->config.access;
@@ -138,11 +141,6 @@ static bool has_role(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         return false;
     }
     if (dbr_sql_refuse_caller(sql, p, now)) {
-        return false;
-    }
-    if (is_wrongly_bound(access, p)) {
-        dbr_sql_fail(sql, p, now, DEBROS_EBUSY,
-                     "a member does not know this admin key yet: try again");
         return false;
     }
     bool may_need_admin =

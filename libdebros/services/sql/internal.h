@@ -91,6 +91,13 @@ struct dbr_sql_clock {
 
 #define DBR_SQL_MAX_TIMEOUT_MS 600000u /* of a read of a peer, and of a tenant's write */
 
+/* authorize.c's. The writes of a client come in runs, which need only one hash. */
+struct dbr_sql_binding {
+    struct dbr_peer_id peer;
+    uint8_t client[DBR_SQL_CLIENT_SIZE];
+    uint8_t bound[DBR_SQL_CLIENT_SIZE];
+};
+
 struct dbr_sql {
     struct dbr_sql_config config;
     /* Itself in group 0. Siblings use its `next_seq`, `next_id`, `own`, `pins` and
@@ -99,6 +106,7 @@ struct dbr_sql {
     struct dbr_sql_siblings siblings;
     dbr_sql_make_forwarder make_forwarder;
     void *maker_data;
+    struct dbr_sql_binding last_binding;
     uint8_t client[DBR_SQL_CLIENT_SIZE];
     uint64_t next_seq;
     uint64_t next_id;
@@ -333,7 +341,7 @@ void dbr_sql_execution_finish(struct dbr_sql *sql);
 
 /* authorize.c */
 /* Returns for whom the request in `frame` runs. The request key of a tenant changes. */
-struct dbr_caller dbr_sql_take_caller(struct dbr_sql_frame *frame,
+struct dbr_caller dbr_sql_take_caller(struct dbr_sql *sql, struct dbr_sql_frame *frame,
                                       const struct dbr_caller *from);
 /* Whether `p` may run here and now, and its commands are valid. If not, it was refused,
  * or it waits for the table. */

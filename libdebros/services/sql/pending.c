@@ -9,6 +9,7 @@ static bool copy_transaction(struct dbr_pending *p,
     debros_statement *statements =
         dbr_arena_calloc(&p->arena, from->n_statements, sizeof(*statements));
     to->key = from->key;
+    to->alias = from->alias;
     to->confirmed = from->confirmed;
     to->for_user = from->for_user;
     to->is_repeated = from->is_repeated;

@@ -144,16 +144,6 @@ static void a_cancel_brings_back_the_member_and_its_key(void **state)
 }
 
 /* As a member has it that has missed a cancel. No other one would know this request. */
-static void an_admin_key_does_not_write_as_a_tenant(void **state)
-{
-    (void)state;
-    fixture_up(&f, 1);
-    assert_int_equal(write_at(f.client), 0);
-    dbr_swarm_set_class(w->nodes[0].core->swarm, &w->nodes[f.client].id, DBR_PEER_TENANT,
-                        w->now);
-    assert_int_not_equal(write_at(f.client), 0);
-}
-
 static void a_cancel_keeps_the_replica_of_a_group(void **state)
 {
     (void)state;
@@ -314,7 +304,6 @@ int main(void)
         CASE(a_voter_that_has_just_fallen_silent_does_not_count),
         CASE(a_voter_waits_for_its_successor_without_rights),
         CASE(a_cancel_brings_back_the_member_and_its_key),
-        CASE(an_admin_key_does_not_write_as_a_tenant),
         CASE(a_cancel_keeps_the_replica_of_a_group),
         CASE(a_voter_that_is_behind_in_a_group_does_not_count),
         CASE(only_a_group_without_namespaces_ends),

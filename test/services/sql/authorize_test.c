@@ -138,8 +138,8 @@ static void a_writer_cannot_hide_a_change_of_the_schema(void **state)
                      0);
 }
 
-/* A frame of the tenant arrives at `node`. It claims to run for a member. */
-static void send_raw(int node, uint64_t seq, const char *sql)
+/* A frame of the client arrives at `node`. It claims to run for a member. */
+static void send_as(enum dbr_caller_kind kind, int node, uint64_t seq, const char *sql)
 {
     struct dbr_buf frame = {0};
     debros_statement statement = {.sql = sql};
@@ -148,12 +148,17 @@ static void send_raw(int node, uint64_t seq, const char *sql)
                                     .ns = "shop",
                                     .statements = &statement,
                                     .n_statements = 1};
-    struct dbr_caller from = {f.world.nodes[f.client].id, DBR_CALLER_TENANT};
+    struct dbr_caller from = {f.world.nodes[f.client].id, kind};
     dbr_sql_frame_exec(&frame, seq, 20000, 1, &t);
     dbr_sql_recv(dbr_group_sql(f.world.nodes[node].core->group), 999999, &from,
                  dbr_bytes(frame.data, frame.len), f.world.now);
     dbr_buf_finish(&frame);
     sim_drain(&f.world, node);
+}
+
+static void send_raw(int node, uint64_t seq, const char *sql)
+{
+    send_as(DBR_CALLER_TENANT, node, seq, sql);
 }
 
 static void assert_rows(int node, size_t n)
@@ -188,6 +193,28 @@ static void the_caller_travels_to_the_leader(void **state)
     assert_rows(0, 2);
     assert_int_equal(exec(0, "CREATE TABLE u(a CHECK(a = debros_caller()))"),
                      DEBROS_EACCES);
+}
+
+/* In both directions, at the leader and through a follower, in one batch and in two. */
+static void a_write_runs_once_when_the_role_of_its_key_changes(void **state)
+{
+    (void)state;
+    static const enum dbr_caller_kind kinds[] = {DBR_CALLER_OPERATOR, DBR_CALLER_TENANT};
+    const int nodes[] = {fixture_leader(&f), (fixture_leader(&f) + 1) % 3};
+    tenant_become(&f, "shop", "writer");
+    for (uint32_t i = 0; i < 16; i++) {
+        send_as(kinds[i % 2], nodes[i / 2 % 2], i + 1, SIGN);
+        if (i >= 8) {
+            tenant_wait(&f, 200);
+        }
+        send_as(kinds[1 - i % 2], nodes[i / 4 % 2], i + 1, SIGN);
+    }
+    assert_rows(0, 16);
+    sim_crash_node(&f.world, nodes[0], false);
+    send_as(DBR_CALLER_TENANT, nodes[1], 15, SIGN);
+    send_as(DBR_CALLER_OPERATOR, nodes[1], 16, SIGN);
+    send_as(DBR_CALLER_OPERATOR, nodes[1], 17, SIGN);
+    assert_rows(nodes[1], 17);
 }
 
 static void a_new_leader_honours_the_last_revocation(void **state)
@@ -333,6 +360,8 @@ int main(void)
                                         down),
         cmocka_unit_test_setup_teardown(no_frame_stops_a_member_or_hides_a_key, up, down),
         cmocka_unit_test_setup_teardown(the_caller_travels_to_the_leader, up, down),
+        cmocka_unit_test_setup_teardown(
+            a_write_runs_once_when_the_role_of_its_key_changes, up, down),
         cmocka_unit_test_setup_teardown(a_new_leader_honours_the_last_revocation, up,
                                         down),
     };

@@ -40,7 +40,7 @@ int dbr_dedup_set_filled_by(struct dbr_db *db, int64_t build);
 
 #define DBR_DEDUP_MAX_RUN     4096u       /* requests in one row */
 #define DBR_DEDUP_MAX_BYTES   (64u << 10) /* of one row, but for its last request */
-#define DBR_DEDUP_MAX_CLIENTS 1024u       /* whose last number is known */
+#define DBR_DEDUP_MAX_CLIENTS 2048u       /* and aliases, whose last number is known */
 
 /* What became of a transaction. */
 struct dbr_dedup_record {

@@ -7,6 +7,38 @@
 #include "base/failpoint.h"
 #include "store/write/attempt.h"
 
+/* Like dbr_dedup_find(), for the alias of the request. */
+static int find_alias(const struct dbr_apply *a, const struct dbr_apply_item *item,
+                      struct dbr_namespace *ns, uint64_t max)
+{
+    const struct dbr_sql_key *alias = &item->transaction->alias;
+    struct dbr_dedup_record request = {0};
+    sqlite3_stmt *stmt = NULL;
+    if (alias->seq == 0) {
+        return SQLITE_DONE;
+    }
+    int rc =
+        dbr_dedup_find(ns->db, alias, dbr_attempt_oldest(a, item), max, &request, &stmt);
+    (void)sqlite3_reset(stmt);
+    return rc;
+}
+
+/* A tenant chooses its alias freely, so it must not get the answer of that request. */
+static int answer_alias(struct dbr_apply *a, const struct dbr_apply_item *item,
+                        const struct dbr_namespace *ns)
+{
+    struct dbr_sql_reply *reply = NULL;
+    int err = dbr_apply_add_outcome(a, item, ns->begun ? ns : NULL, &reply);
+    if (err == 0) {
+        (void)dbr_sql_reply_fail(reply, DEBROS_ETIMEDOUT,
+                                 "the role of this key has changed between two tries of "
+                                 "the write, so it may have happened: check that before "
+                                 "you send it again");
+        reply->reason = DEBROS_REASON_OUTCOME_UNKNOWN;
+    }
+    return err;
+}
+
 /* Answers with what `ns` remembers of indexes up to `max`. *known is false when that is
  * nothing. */
 static int recall(struct dbr_apply *a, const struct dbr_apply_item *item,
@@ -18,9 +50,15 @@ static int recall(struct dbr_apply *a, const struct dbr_apply_item *item,
     int err = 0;
     int rc = dbr_dedup_find(ns->db, &item->transaction->key, dbr_attempt_oldest(a, item),
                             max, &request, &stmt);
+    bool is_own = rc != SQLITE_DONE;
+    if (!is_own) {
+        (void)sqlite3_reset(stmt);
+        rc = find_alias(a, item, ns, max);
+    }
     *known = rc == SQLITE_ROW;
     if (*known && item->wanted) {
-        err = dbr_apply_recall(a, item, ns, &request);
+        err =
+            is_own ? dbr_apply_recall(a, item, ns, &request) : answer_alias(a, item, ns);
     }
     if (rc != SQLITE_ROW && rc != SQLITE_DONE) {
         err = dbr_apply_storage_error(a, ns, rc);
@@ -138,7 +176,7 @@ static bool is_new(const struct dbr_apply *a, const struct dbr_apply_item *item,
     int rc = dbr_dedup_find(ns->db, &item->transaction->key, dbr_attempt_oldest(a, item),
                             max, &request, &stmt);
     (void)sqlite3_reset(stmt);
-    return rc == SQLITE_DONE;
+    return rc == SQLITE_DONE && find_alias(a, item, ns, max) == SQLITE_DONE;
 }
 
 bool dbr_apply_is_new_item(const struct dbr_apply *a, const struct dbr_apply_item *item,

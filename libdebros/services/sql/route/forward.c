@@ -285,7 +285,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
         answer_failure(sql, stream, frame->id, DEBROS_ENOTLEADER, "not the leader", now);
         return;
     }
-    struct dbr_caller caller = dbr_sql_take_caller(frame, from);
+    struct dbr_caller caller = dbr_sql_take_caller(sql, frame, from);
     if (!is_query && answer_again(sql, stream, frame, now)) {
         return;
     }
