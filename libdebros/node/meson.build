@@ -1,11 +1,13 @@
-# The node as one state machine.
+# The node as one state machine, from the bottom.
 subdir('group')
 subdir('frame')
-subdir('core')
-subdir('requests')
+subdir('sessions')
+subdir('discovery')
+subdir('membership')
 subdir('messaging')
 subdir('client')
-subdir('membership')
-subdir('discovery')
 subdir('directory')
 subdir('health')
+subdir('requests')
+subdir('recovery')
+subdir('core')

@@ -490,7 +490,7 @@ static void look_at_role(struct sim_world *w, int i)
 /* The client has turned to another member. */
 static void look_at_route(struct sim_world *w, struct sim_node *node)
 {
-    const struct dbr_peer_id *now = &node->core->client->route;
+    const struct dbr_peer_id *now = &node->core->route;
     if (!dbr_peer_id_is_none(now) && !dbr_peer_id_equal(now, &node->route)) {
         if (!dbr_peer_id_is_none(&node->route)) {
             sim_seen(w, SIM_SEEN_FAILOVER);

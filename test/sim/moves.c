@@ -1,6 +1,6 @@
 /* The checkpoint thread of the simulated nodes. A step runs at a moment of its own, and
  * the core hears of it later. The applier works before, between and after these two. */
-#include "core/jobs.h"
+#include "frame/jobs.h"
 #include "world.h"
 
 #define CRASH_ODDS 300 /* of a power failure that waits for this step */

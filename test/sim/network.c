@@ -1,9 +1,9 @@
 /* What the simulated nodes know of the network: the load lets members provide keys, and
  * their stores keep that, one job at a time, at a pace of its own. */
-#include "core/jobs.h"
 #include "dht/dht.h"
 #include "discovery/dht_part.h"
 #include "frame/frame.h"
+#include "frame/jobs.h"
 #include "frame/wake.h"
 #include "peer_cache/peer_cache.h"
 #include "world.h"

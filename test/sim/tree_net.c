@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "discovery/hubs.h"
+#include "membership/hubs.h"
 
 #define HUBS_MAX       64
 #define RETRY_MS       500

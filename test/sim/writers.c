@@ -1,6 +1,6 @@
 /* The long lane of a node: the clock of the budget, and the writer threads. A job runs at
  * one moment, and comes back at a later one. Between the two, the applier goes on. */
-#include "core/jobs.h"
+#include "frame/jobs.h"
 #include "world.h"
 
 #define LOOK_MS 10 /* a thread notices so soon that its write is abandoned */

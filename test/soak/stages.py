@@ -117,7 +117,7 @@ def topics(seeds: int) -> Iterator[Stage]:
 def histories(seeds: int) -> Iterator[Stage]:
     for name, variable, count, size, command in (
         ("keys", "KV", seeds // 20, 2500, "sql_tests kv_history"),
-        ("transactions", "TX", seeds // 100 + 3, 1500, "requests_tests transaction"),
+        ("transactions", "TX", seeds // 100 + 3, 1500, "sessions_tests transaction"),
         ("consensus", "SIM", seeds // 5, 10000, "services/consensus/consensus_sim_test"),
     ):
         needs = ["scripts/setup build", f"{BUILD} test/{command.split()[0]}"]

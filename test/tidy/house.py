@@ -11,8 +11,8 @@ TIERS = {
     'net': ['multi', 'conn', 'quic', 'swarm', 'dht', 'gossip'],
     'services': ['access', 'seal', 'command', 'consensus', 'transfer', 'staging', 'sql', 'cluster',
                  'pubsub'],
-    'node': ['group', 'core', 'requests', 'messaging', 'client', 'membership', 'discovery',
-             'directory', 'health', 'frame'],
+    'node': ['group', 'frame', 'sessions', 'discovery', 'membership', 'messaging', 'client',
+             'directory', 'health', 'requests', 'recovery', 'core'],
     'disk': ['files', 'log', 'vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'store'],
     'host': ['tls', 'driver', 'runtime', 'api'],
 }
@@ -48,10 +48,8 @@ MAY_INCLUDE = {
     # A raft group reports events. It knows nothing of the node that it runs in.
     'group': BELOW_SWARM + ['swarm', 'access', 'command', 'consensus', 'sql', 'transfer',
                             'staging', 'cluster'],
-    # The node: its frame, core/, and the rooms beside it, which include each other. Their
-    # files call each other only downwards: see NO_CIRCLES.
-    **{room: BELOW_NODE + [other for other in NODE if other != room]
-       for room in ABOVE_GROUP},
+    # Each folder of the node includes only those before it in TIERS.
+    **{folder: BELOW_NODE + NODE[:NODE.index(folder)] for folder in ABOVE_GROUP},
     # Above the line: effects made real. driver/ and the rooms of the disk never include
     # each other; store/ joins the log and the databases, which do not know each other.
     'files': ['base'],

@@ -218,9 +218,16 @@ class Tiers(unittest.TestCase):
         for tier, folders in house.TIERS.items():
             for folder in folders:
                 own = [other for other in folders if other in house.MAY_INCLUDE[folder]]
-                words = 'all others' if folder in house.ABOVE_GROUP else ', '.join(own)
+                words = 'all before it' if folder in house.ABOVE_GROUP else ', '.join(own)
                 expected.append((tier, folder, words))
         self.assertEqual(shown, expected)
+
+    def test_no_folders_may_include_each_other_in_a_circle(self):
+        order = list(house.TIER_OF)
+        also = [(folder, header.split('/')[0]) for folder, header in house.MAY_ALSO_INCLUDE]
+        pairs = [(folder, other) for folder in order for other in house.MAY_INCLUDE[folder]]
+        self.assertEqual([(folder, other) for folder, other in pairs + also
+                          if order.index(other) >= order.index(folder)], [])
 
 
 class Archives(unittest.TestCase):

@@ -9,16 +9,16 @@
 #include "client/client_hello.h"
 #include "client/client_requests.h"
 #include "client/client_route.h"
-#include "client/contacts.h"
 #include "client/leaders.h"
 #include "cluster/message.h"
+#include "frame/contacts.h"
 #include "frame/effects.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
 #include "group/status.h"
 #include "messaging/pubsub_link.h"
 #include "pubsub/pubsub.h"
-#include "requests/result_cursor.h"
+#include "sessions/result_cursor.h"
 #include "sql/route/streams.h"
 #include "sql/route/upstream.h"
 #include "sql/sql.h"
@@ -41,12 +41,11 @@ void dbr_client_redirected(struct dbr_core *core, const struct dbr_peer_id *lead
     for (size_t i = 0; i < n_addrs; i++) {
         struct dbr_peer_id peer;
         if (dbr_multiaddr_peer(&addrs[i], &peer) && dbr_peer_id_equal(&peer, leader)) {
-            dbr_contacts_add(&core->client->contacts, &addrs[i]);
+            dbr_contacts_add(core->contacts, &addrs[i]);
         }
     }
     /* The leader may be out of reach, so any other member is better than this one. */
-    struct dbr_contact *asked =
-        dbr_contacts_find(&core->client->contacts, &core->client->route);
+    struct dbr_contact *asked = dbr_contacts_find(core->contacts, &core->route);
     if (asked != NULL) {
         asked->redirects = true;
     }
@@ -77,7 +76,7 @@ static void dial(struct dbr_core *core, struct dbr_contact *contact, dbr_time no
 /* A slow dial can succeed after the next one. A pool of one has no place for both. */
 static void greet(struct dbr_core *core, struct dbr_contact *contact, dbr_time now)
 {
-    const struct dbr_contacts *contacts = &core->client->contacts;
+    const struct dbr_contacts *contacts = core->contacts;
     if (pool_size(core) == 1 && dbr_contacts_active(contacts) >
                                     dbr_contacts_count(contacts, DBR_CONTACT_DIALING)) {
         contact->state = DBR_CONTACT_IDLE;
@@ -91,7 +90,7 @@ static void greet(struct dbr_core *core, struct dbr_contact *contact, dbr_time n
 void dbr_client_reached(struct dbr_core *core, const struct dbr_peer_id *peer,
                         const struct dbr_swarm_event *event, dbr_time now)
 {
-    struct dbr_contact *contact = dbr_contacts_find(&core->client->contacts, peer);
+    struct dbr_contact *contact = dbr_contacts_find(core->contacts, peer);
     if (contact == NULL || contact->state != DBR_CONTACT_DIALING) {
         return;
     }
@@ -106,7 +105,7 @@ void dbr_client_reached(struct dbr_core *core, const struct dbr_peer_id *peer,
 void dbr_client_connected(struct dbr_core *core, const struct dbr_peer_id *peer,
                           dbr_time now)
 {
-    struct dbr_contact *contact = dbr_contacts_find(&core->client->contacts, peer);
+    struct dbr_contact *contact = dbr_contacts_find(core->contacts, peer);
     if (contact != NULL && contact->state == DBR_CONTACT_DIALING) {
         greet(core, contact, now);
     }
@@ -137,7 +136,7 @@ static void lost(struct dbr_core *core, struct dbr_contact *contact, int status,
 void dbr_client_disconnected(struct dbr_core *core, const struct dbr_peer_id *peer,
                              dbr_time now)
 {
-    struct dbr_contact *contact = dbr_contacts_find(&core->client->contacts, peer);
+    struct dbr_contact *contact = dbr_contacts_find(core->contacts, peer);
     if (contact != NULL && contact->stream != 0) {
         lost(core, contact, DEBROS_EUNREACHABLE, now);
     }
@@ -146,8 +145,7 @@ void dbr_client_disconnected(struct dbr_core *core, const struct dbr_peer_id *pe
 bool dbr_client_stream_closed(struct dbr_core *core, const struct dbr_swarm_event *event,
                               dbr_time now)
 {
-    struct dbr_contact *contact =
-        dbr_contacts_of_stream(&core->client->contacts, event->stream);
+    struct dbr_contact *contact = dbr_contacts_of_stream(core->contacts, event->stream);
     if (contact == NULL) {
         return false;
     }
@@ -158,8 +156,7 @@ bool dbr_client_stream_closed(struct dbr_core *core, const struct dbr_swarm_even
 bool dbr_client_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
                      const struct dbr_cluster_frame *frame, dbr_time now)
 {
-    struct dbr_contact *contact =
-        dbr_contacts_of_stream(&core->client->contacts, event->stream);
+    struct dbr_contact *contact = dbr_contacts_of_stream(core->contacts, event->stream);
     struct dbr_operation *op;
     if (contact == NULL) {
         return false;
@@ -190,11 +187,10 @@ bool dbr_client_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
 /* From this time on, another member could do what the present one is too slow for. */
 static dbr_time has_choice_at(const struct dbr_core *core)
 {
-    const struct dbr_contact *present =
-        dbr_contacts_find(&core->client->contacts, &core->client->route);
+    const struct dbr_contact *present = dbr_contacts_find(core->contacts, &core->route);
     dbr_time at = DBR_TIME_NEVER;
-    for (size_t i = 0; present != NULL && i < core->client->contacts.n; i++) {
-        const struct dbr_contact *contact = &core->client->contacts.items[i];
+    for (size_t i = 0; present != NULL && i < core->contacts->n; i++) {
+        const struct dbr_contact *contact = &core->contacts->items[i];
         if (contact->state == DBR_CONTACT_READY && contact != present &&
             dbr_contact_rank(contact) >= dbr_contact_rank(present)) {
             at = dbr_time_min(at, contact->suspect_until);
@@ -220,8 +216,7 @@ static dbr_time stall_at(const struct dbr_core *core)
  * partition. */
 static void turn_from_the_slow(struct dbr_core *core, dbr_time now)
 {
-    struct dbr_contact *slow =
-        dbr_contacts_find(&core->client->contacts, &core->client->route);
+    struct dbr_contact *slow = dbr_contacts_find(core->contacts, &core->route);
     if (slow != NULL) {
         slow->suspect_until = dbr_time_add(now, SUSPECT_MS);
         dbr_client_choose_route(core, now);
@@ -236,18 +231,17 @@ static dbr_time later(dbr_time a, dbr_time b)
 /* From this time on, the pool takes another contact. */
 static dbr_time grows_at(const struct dbr_core *core)
 {
-    return core->is_stopping || core->client->is_joined
+    return core->is_stopping || core->is_joined
                ? DBR_TIME_NEVER
                : later(core->client->grow_at,
-                       dbr_contacts_room_at(&core->client->contacts, pool_size(core)));
+                       dbr_contacts_room_at(core->contacts, pool_size(core)));
 }
 
 /* The leader is dialed even if the pool is full. It may be behind a router, so a reserve
  * is closed only when it has answered. */
 static struct dbr_contact *lost_leader(const struct dbr_core *core)
 {
-    struct dbr_contact *leader =
-        dbr_contacts_find(&core->client->contacts, &core->client->leader);
+    struct dbr_contact *leader = dbr_contacts_find(core->contacts, &core->client->leader);
     return leader != NULL && leader->state == DBR_CONTACT_IDLE && pool_size(core) > 1 &&
                    !core->is_stopping
                ? leader
@@ -260,15 +254,15 @@ static struct dbr_contact *lost_near(const struct dbr_core *core)
 {
     return pool_size(core) > 1 && !core->is_stopping &&
                    dbr_sql_wants_near(dbr_group_sql_view(core->group))
-               ? dbr_contacts_lost_near(&core->client->contacts)
+               ? dbr_contacts_lost_near(core->contacts)
                : NULL;
 }
 
 static bool is_crowded(const struct dbr_core *core)
 {
     size_t n = 0;
-    for (size_t i = 0; i < core->client->contacts.n; i++) {
-        const struct dbr_contact *contact = &core->client->contacts.items[i];
+    for (size_t i = 0; i < core->contacts->n; i++) {
+        const struct dbr_contact *contact = &core->contacts->items[i];
         n += contact->state == DBR_CONTACT_READY && !contact->lead.has_place;
     }
     return n > pool_size(core);
@@ -294,7 +288,7 @@ static bool is_at_work(const struct dbr_core *core, const struct dbr_contact *co
 /* Closes a connection that is only a reserve. */
 static void drop_reserve(struct dbr_core *core, dbr_time now)
 {
-    struct dbr_contacts *contacts = &core->client->contacts;
+    struct dbr_contacts *contacts = core->contacts;
     const struct dbr_contact *near = dbr_sql_wants_near(dbr_group_sql_view(core->group))
                                          ? dbr_contacts_near(contacts)
                                          : NULL;
@@ -304,7 +298,7 @@ static void drop_reserve(struct dbr_core *core, dbr_time now)
         if (contact->state == DBR_CONTACT_READY && contact != near &&
             !contact->lead.has_place &&
             !dbr_peer_id_equal(&contact->peer, &core->client->leader) &&
-            !dbr_peer_id_equal(&contact->peer, &core->client->route) &&
+            !dbr_peer_id_equal(&contact->peer, &core->route) &&
             !is_at_work(core, contact)) {
             reserve = contact;
         }
@@ -326,15 +320,15 @@ static void dial_leaders(struct dbr_core *core, dbr_time now)
     dbr_client_choose_route(core, now);
     size_t n = dbr_leaders_look(peers, core, now);
     for (size_t i = 0; i < n; i++) {
-        dial(core, dbr_contacts_find(&core->client->contacts, &peers[i]), now);
+        dial(core, dbr_contacts_find(core->contacts, &peers[i]), now);
     }
 }
 
 static void drop_silent(struct dbr_core *core, dbr_time now)
 {
     char text[DBR_MULTIADDR_TEXT_SIZE];
-    for (size_t i = 0; i < core->client->contacts.n; i++) {
-        struct dbr_contact *contact = &core->client->contacts.items[i];
+    for (size_t i = 0; i < core->contacts->n; i++) {
+        struct dbr_contact *contact = &core->contacts->items[i];
         if (contact->state == DBR_CONTACT_GREETING && contact->until <= now) {
             dbr_client_drop(core, contact, DEBROS_ETIMEDOUT, 0, now,
                             "%.200s: connected, but no answer",
@@ -345,20 +339,20 @@ static void drop_silent(struct dbr_core *core, dbr_time now)
 
 dbr_time dbr_client_deadline(const struct dbr_core *core)
 {
-    dbr_time at = core->client->is_ready || core->client->is_joined
+    dbr_time at = core->client->is_ready || core->is_joined
                       ? DBR_TIME_NEVER
                       : dbr_time_min(core->client->connect_by, core->client->fallback_at);
-    dbr_time idle = dbr_contacts_deadline(&core->client->contacts);
+    dbr_time idle = dbr_contacts_deadline(core->contacts);
     if (core->is_fatal) {
         return DBR_TIME_NEVER;
     }
-    for (size_t i = 0; i < core->client->contacts.n; i++) {
-        const struct dbr_contact *contact = &core->client->contacts.items[i];
+    for (size_t i = 0; i < core->contacts->n; i++) {
+        const struct dbr_contact *contact = &core->contacts->items[i];
         if (contact->state == DBR_CONTACT_GREETING) {
             at = dbr_time_min(at, contact->until);
         }
     }
-    if (core->is_stopping || core->client->is_joined) {
+    if (core->is_stopping || core->is_joined) {
         return at;
     }
     at = dbr_time_min(at, later(idle, grows_at(core)));
@@ -376,21 +370,20 @@ dbr_time dbr_client_deadline(const struct dbr_core *core)
 static void give_up(struct dbr_core *core)
 {
     char why[EXPLAIN_SIZE];
-    const struct dbr_contact *refusal = dbr_contacts_refusal(&core->client->contacts);
+    const struct dbr_contact *refusal = dbr_contacts_refusal(core->contacts);
     if (refusal != NULL) {
         dbr_core_fatal_for(core, refusal->status, refusal->reason, "%s", refusal->why);
         return;
     }
-    dbr_contacts_explain(&core->client->contacts, why, sizeof(why));
-    dbr_core_fatal_for(
-        core, DEBROS_EUNREACHABLE, dbr_contacts_reason(&core->client->contacts),
-        "no member could be reached in %u ms: %s", core->config.connect_ms, why);
+    dbr_contacts_explain(core->contacts, why, sizeof(why));
+    dbr_core_fatal_for(core, DEBROS_EUNREACHABLE, dbr_contacts_reason(core->contacts),
+                       "no member could be reached in %u ms: %s", core->config.connect_ms,
+                       why);
 }
 
 static void act(struct dbr_core *core, dbr_time now)
 {
-    if (!core->client->is_ready && !core->client->is_joined &&
-        core->client->connect_by <= now) {
+    if (!core->client->is_ready && !core->is_joined && core->client->connect_by <= now) {
         give_up(core);
     }
     if (core->is_fatal) {
@@ -413,8 +406,8 @@ static void act(struct dbr_core *core, dbr_time now)
         drop_reserve(core, now);
     }
     while (grows_at(core) <= now &&
-           (next = dbr_contacts_next(&core->client->contacts, &core->client->leader,
-                                     now)) != NULL) {
+           (next = dbr_contacts_next(core->contacts, &core->client->leader, now)) !=
+               NULL) {
         dial(core, next, now);
     }
     next = lost_near(core);
@@ -430,12 +423,12 @@ void dbr_client_start(struct dbr_core *core, dbr_time now)
     dbr_client_plan_fallback(core, now);
     for (size_t i = 0; i < core->bootstrap.n - core->config.n_fallback; i++) {
         struct dbr_contact *contact =
-            dbr_contacts_add(&core->client->contacts, &core->bootstrap.addrs[i]);
+            dbr_contacts_add(core->contacts, &core->bootstrap.addrs[i]);
         if (contact != NULL) {
             contact->given = true;
         }
     }
-    if (core->client->contacts.n == 0) {
+    if (core->contacts->n == 0) {
         dbr_client_set_ready(core); /* there is no member to wait for: ping and identify
                                        work */
     }
@@ -451,5 +444,5 @@ void dbr_client_expire(struct dbr_core *core, dbr_time now)
 
 void dbr_client_finish(struct dbr_core *core)
 {
-    dbr_contacts_finish(&core->client->contacts);
+    dbr_contacts_finish(core->contacts);
 }

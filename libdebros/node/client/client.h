@@ -9,17 +9,15 @@
 #include <stdint.h>
 
 #include "base/clock.h"
-#include "client/contacts.h"
 #include "cluster/invite.h"
-#include "core/core.h"
+#include "frame/effects.h"
+#include "frame/contacts.h"
 
 struct dbr_core;
 struct dbr_cluster_frame;
 struct dbr_swarm_event;
 
 struct dbr_client {
-    struct dbr_contacts contacts;
-    struct dbr_peer_id route;  /* the member that serves this client */
     struct dbr_peer_id leader; /* the leader, as members report it */
     uint64_t leader_term;
     dbr_time connect_by; /* deadline for the first answer of a member */
@@ -30,7 +28,6 @@ struct dbr_client {
     bool has_code;   /* `invite` is an access code that no member has accepted yet */
                      /* JOINER */
     struct dbr_invite invite;
-    bool is_joined;
     struct dbr_joined joined;
     struct dbr_multiaddr joined_members[DBR_INVITE_MAX_MEMBERS];
 };

@@ -5,13 +5,13 @@
 #include "client/client.h"
 #include "client/client_requests.h"
 #include "client/client_route.h"
-#include "client/contacts.h"
 #include "cluster/invite.h"
 #include "cluster/message.h"
-#include "core/parts.h"
+#include "frame/contacts.h"
 #include "frame/effects.h"
 #include "frame/frame.h"
-#include "requests/result_cursor.h"
+#include "frame/protocols.h"
+#include "sessions/result_cursor.h"
 #include "swarm/swarm.h"
 
 #define GREET_MS 5000  /* limit for a member's answer to HELLO */
@@ -92,7 +92,7 @@ void dbr_client_recv_hello(struct dbr_core *core, struct dbr_contact *contact,
     if (contact->state == DBR_CONTACT_GREETING) {
         dbr_contact_ready(contact);
     }
-    dbr_contacts_learn(&core->client->contacts, frame->listed, frame->n_listed);
+    dbr_contacts_learn(core->contacts, frame->listed, frame->n_listed);
     if (frame->term >= core->client->leader_term &&
         !dbr_peer_id_is_none(&frame->leader)) {
         core->client->leader = frame->leader;
@@ -174,10 +174,10 @@ void dbr_client_recv_join(struct dbr_core *core, struct dbr_contact *contact,
                            "the member that answered belongs to another cluster");
         return;
     }
-    if (core->client->is_joined) {
+    if (core->is_joined) {
         return;
     }
-    core->client->is_joined = true;
+    core->is_joined = true;
     dbr_contact_ready(contact);
     memcpy(core->client->joined.cluster_id, core->client->invite.cluster_id,
            DBR_CLUSTER_ID_SIZE);

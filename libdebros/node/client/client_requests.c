@@ -4,13 +4,12 @@
 
 #include "base/hash.h"
 #include "client/client.h"
-#include "client/contacts.h"
 #include "cluster/message.h"
-#include "core/request_kinds.h"
+#include "frame/contacts.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
 #include "frame/request.h"
-#include "requests/dht_requests.h"
+#include "frame/request_kind.h"
 
 void dbr_client_requests_take_back(struct dbr_core *core, const struct dbr_peer_id *peer,
                                    dbr_time now)
@@ -73,9 +72,8 @@ int dbr_client_request_send(struct dbr_core *core, struct dbr_operation *op,
 
 static void send_call(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
-    const struct dbr_contact *contact =
-        dbr_contacts_find(&core->client->contacts, &core->client->route);
-    op->peer = core->client->route;
+    const struct dbr_contact *contact = dbr_contacts_find(core->contacts, &core->route);
+    op->peer = core->route;
     op->sends++;
     int err =
         dbr_client_request_send(core, op, contact != NULL ? contact->stream : 0, now);
@@ -91,9 +89,9 @@ static void send_call(struct dbr_core *core, struct dbr_operation *op, dbr_time 
 void dbr_client_forward(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     op->state = DBR_OPERATION_WAITING;
-    if (!dbr_peer_id_is_none(&core->client->route)) {
+    if (!dbr_peer_id_is_none(&core->route)) {
         send_call(core, op, now);
-    } else if (core->client->contacts.n == 0) {
+    } else if (core->contacts->n == 0) {
         dbr_operation_done(
             core, op, DEBROS_ESTATE,
             "this client has no address of a member: add one to its configuration", now);
@@ -104,7 +102,7 @@ void dbr_client_send_waiting(struct dbr_core *core, dbr_time now)
 {
     struct dbr_operation *op;
     struct dbr_operation *tmp;
-    if (dbr_peer_id_is_none(&core->client->route)) {
+    if (dbr_peer_id_is_none(&core->route)) {
         return;
     }
     HASH_ITER(hh, core->operations->table, op, tmp)
@@ -151,8 +149,8 @@ void dbr_client_recv_reply(struct dbr_core *core, struct dbr_operation *op,
         dbr_operation_done(core, op, err, malformed, now);
         return;
     }
-    if (frame.result.status == DEBROS_ECONFLICT && request->type == DBR_REQUEST_DHT_PUT &&
-        dbr_dht_request_raise(core, request, frame.result.payload)) {
+    if (frame.result.status == DEBROS_ECONFLICT && op->row->resolve_conflict != NULL &&
+        op->row->resolve_conflict(core, request, frame.result.payload)) {
         dbr_client_forward(core, op, now);
         return;
     }

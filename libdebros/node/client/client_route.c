@@ -7,16 +7,16 @@
 
 #include "client/client.h"
 #include "client/client_requests.h"
-#include "client/contacts.h"
 #include "client/leaders.h"
 #include "discovery/mdns_link.h"
+#include "frame/contacts.h"
 #include "frame/effects.h"
 #include "frame/frame.h"
 #include "group/group.h"
 #include "messaging/pubsub_link.h"
 #include "pubsub/pubsub.h"
-#include "requests/result_cursor.h"
-#include "requests/watch.h"
+#include "sessions/result_cursor.h"
+#include "sessions/watch.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
 
@@ -39,9 +39,9 @@ void dbr_client_set_ready(struct dbr_core *core)
 
 void dbr_client_choose_route(struct dbr_core *core, dbr_time now)
 {
-    struct dbr_contact *best = dbr_contacts_best(
-        &core->client->contacts, &core->client->leader, &core->client->route, now);
-    core->client->route = best != NULL ? best->peer : (struct dbr_peer_id){0};
+    struct dbr_contact *best =
+        dbr_contacts_best(core->contacts, &core->client->leader, &core->route, now);
+    core->route = best != NULL ? best->peer : (struct dbr_peer_id){0};
     core->pubsub->look_at = now;
     if (best == NULL) {
         core->client->grow_at = now;
@@ -83,14 +83,14 @@ void dbr_client_fall_back(struct dbr_core *core, dbr_time now)
     core->client->fallback_at = DBR_TIME_NEVER;
     for (size_t i = core->bootstrap.n - core->config.n_fallback; i < core->bootstrap.n;
          i++) {
-        (void)dbr_contacts_add(&core->client->contacts, &core->bootstrap.addrs[i]);
+        (void)dbr_contacts_add(core->contacts, &core->bootstrap.addrs[i]);
     }
 }
 
 static void give_up(struct dbr_core *core, dbr_time now)
 {
     char why[EXPLAIN_SIZE];
-    int status = dbr_contacts_hopeless(&core->client->contacts);
+    int status = dbr_contacts_hopeless(core->contacts);
     if (status == DEBROS_EACCES && core->client->is_ready && !core->client->is_refused &&
         !dbr_client_is_joiner(core)) {
         end_all(core, now);
@@ -100,10 +100,9 @@ static void give_up(struct dbr_core *core, dbr_time now)
         return; /* other nodes have its old addresses now; the network may know the new
                    ones */
     }
-    if (status != 0 && !core->client->is_ready && !core->client->is_joined) {
-        dbr_contacts_explain(&core->client->contacts, why, sizeof(why));
-        dbr_core_fatal_for(core, status, dbr_contacts_reason(&core->client->contacts),
-                           "%s", why);
+    if (status != 0 && !core->client->is_ready && !core->is_joined) {
+        dbr_contacts_explain(core->contacts, why, sizeof(why));
+        dbr_core_fatal_for(core, status, dbr_contacts_reason(core->contacts), "%s", why);
     }
 }
 

@@ -1,7 +1,7 @@
 #include "client/leaders.h"
 
 #include "client/client.h"
-#include "client/contacts.h"
+#include "frame/contacts.h"
 #include "frame/frame.h"
 #include "group/group.h"
 #include "group/status.h"
@@ -38,14 +38,14 @@ static int worth(const struct dbr_core *core, const struct dbr_routed_group *gro
     return 16 * !dbr_routes_suspects(group, peer, now) +
            8 * dbr_peer_id_equal(peer, &group->replicas[0]) +
            4 * has_replica(group, peer) + 2 * dbr_peer_id_equal(peer, &group->via) +
-           dbr_peer_id_equal(peer, &core->client->route);
+           dbr_peer_id_equal(peer, &core->route);
 }
 
 /* True: the group has another member now. */
 static bool choose(const struct dbr_core *core, struct dbr_routed_group *group,
                    dbr_time now)
 {
-    const struct dbr_contacts *contacts = &core->client->contacts;
+    const struct dbr_contacts *contacts = core->contacts;
     struct dbr_peer_id via = {0};
     int best = -1;
     group->near = (struct dbr_peer_id){0};
@@ -228,7 +228,7 @@ static dbr_time next_look(const struct dbr_contacts *contacts,
 size_t dbr_leaders_look(struct dbr_peer_id out[DBR_LEADERS_MAX], struct dbr_core *core,
                         dbr_time now)
 {
-    struct dbr_contacts *contacts = &core->client->contacts;
+    struct dbr_contacts *contacts = core->contacts;
     struct dbr_routes *routes = dbr_routes_of(dbr_group_sql(core->group));
     bool may_grow = core->config.pool > 1 && dbr_time_add(core->started, YOUNG_MS) <= now;
     size_t n = 0;

@@ -3,7 +3,6 @@ client_sources = files(
   'client_hello.c',
   'client_requests.c',
   'client_route.c',
-  'contacts.c',
   'leaders.c',
 )
 lib_client = static_library('dbr_client', client_sources, include_directories: inc,

@@ -25,6 +25,9 @@
 #include "membership/membership.h"
 #include "messaging/pubsub_link.h"
 #include "pubsub/pubsub.h"
+#include "requests/status.h"
+#include "sessions/result_cursor.h"
+#include "sessions/watch.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
 #include "swarm/udp.h"
@@ -106,6 +109,17 @@ void dbr_core_not_listening(struct dbr_core *core, const struct dbr_multiaddr *a
 {
     (void)now;
     dbr_swarm_not_listening(core->swarm, addr);
+}
+
+void dbr_core_network_changed(struct dbr_core *core, dbr_time now)
+{
+    dbr_mdns_link_restart(core, now);
+}
+
+void dbr_core_multicast(struct dbr_core *core, debros_bytes packet, bool same_host,
+                        dbr_time now)
+{
+    dbr_mdns_link_recv(core, packet, same_host, now);
 }
 
 void dbr_core_accepted(struct dbr_core *core, uint64_t conn,
@@ -272,6 +286,32 @@ void dbr_core_stop(struct dbr_core *core, dbr_time now)
     core->stop.at = hands_over ? core->stop.by : now;
     dbr_wake_all(core);
     dbr_peer_cache_stop(core, now);
+}
+
+void dbr_core_measured(struct dbr_core *core, const struct dbr_host *host, dbr_time now)
+{
+    dbr_status_measured(core, host, now);
+}
+
+void dbr_core_close_feed(struct dbr_core *core, debros_feed feed, dbr_time now)
+{
+    dbr_watch_close(core, feed, now);
+    dbr_result_cursor_close(core, feed, now);
+    if (core->pubsub->machine != NULL) {
+        dbr_wake(core, DBR_PART_PUBSUB);
+        dbr_pubsub_unsubscribe(core->pubsub->machine, feed, now);
+    }
+}
+
+void dbr_core_drained(struct dbr_core *core, debros_feed feed, size_t events, size_t size,
+                      dbr_time now)
+{
+    dbr_watch_drained(core, feed, events, size, now);
+    dbr_result_cursor_drained(core, feed, events, size, now);
+    if (core->pubsub->machine != NULL) {
+        dbr_wake(core, DBR_PART_PUBSUB);
+        dbr_pubsub_drained(core->pubsub->machine, feed, events, size, now);
+    }
 }
 
 void dbr_core_abort(struct dbr_core *core, int status)

@@ -9,6 +9,7 @@
 #include "cluster/invite.h"
 #include "cluster/members/members.h"
 #include "cluster/server_id.h"
+#include "core/core.h"
 #include "frame/frame.h"
 #include "frame/group_table.h"
 #include "core/handles.h"
@@ -185,6 +186,7 @@ struct node {
     struct dbr_tables_state tables;
     struct dbr_pubsub_link pubsub;
     struct dbr_client client;
+    struct dbr_contacts contacts;
 };
 
 static struct dbr_core *allocate(void)
@@ -221,6 +223,9 @@ static struct dbr_core *allocate(void)
     core->directory->tables = &node->tables;
     core->pubsub = &node->pubsub;
     core->client = &node->client;
+    core->contacts = &node->contacts;
+    core->membership->directory = &node->directory.table;
+    core->membership->listener = &dbr_pubsub_link_listener;
     return core;
 }
 

@@ -197,10 +197,10 @@ void dbr_group_part_route(struct dbr_core *core)
         dbr_group_set_gateway(core->group, is_found ? &peer : NULL,
                               is_found && dbr_group_knows_voter(core, &peer));
     } else if (core->config.mode == DBR_CORE_CLIENT) {
-        const struct dbr_contact *near = dbr_contacts_near(&core->client->contacts);
+        const struct dbr_contact *near = dbr_contacts_near(core->contacts);
         dbr_group_set_near(core->group, near != NULL ? &near->peer : NULL,
                            near != NULL && near->votes);
-        dbr_group_set_gateway(core->group, &core->client->route, false);
+        dbr_group_set_gateway(core->group, &core->route, false);
     }
 }
 

@@ -13,7 +13,7 @@
 #include "group/status.h"
 #include "membership/membership.h"
 #include "messaging/pubsub_link.h"
-#include "requests/tx/transaction.h"
+#include "sessions/tx/transaction.h"
 #include "sql/activity/request_log.h"
 #include "sql/sql.h"
 

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/alloc.h"
+#include "core/core.h"
 #include "core/replica_part.h"
 #include "dht/job.h"
 #include "discovery/peer_cache.h"

@@ -10,12 +10,12 @@
 #include "core/handles.h"
 #include "core/ns_sweep.h"
 #include "core/replica_part.h"
+#include "core/sql_answers.h"
 #include "dht/dht.h"
 #include "dht/link/link.h"
 #include "dht/message.h"
 #include "directory/directory_part.h"
 #include "directory/forwarders.h"
-#include "directory/recovery.h"
 #include "directory/reports.h"
 #include "directory/tables_part.h"
 #include "discovery/dht_part.h"
@@ -36,11 +36,12 @@
 #include "messaging/gossip_link.h"
 #include "messaging/pubsub_link.h"
 #include "pubsub/wire/message.h"
-#include "requests/result_cursor.h"
+#include "recovery/recovery_part.h"
 #include "requests/rpc.h"
 #include "requests/rpc_frame.h"
-#include "requests/tx/transaction.h"
-#include "requests/watch.h"
+#include "sessions/result_cursor.h"
+#include "sessions/tx/transaction.h"
+#include "sessions/watch.h"
 #include "staging/message.h"
 #include "swarm/swarm.h"
 #include "transfer/message.h"
@@ -59,6 +60,17 @@ enum {
 };
 
 /* ---- The parts ------------------------------------------------------------------- */
+
+static bool pump_forwarders(struct dbr_core *core, dbr_time now)
+{
+    return dbr_forwarders_pump(core, now, dbr_sql_answer_take);
+}
+
+static void expire_directory(struct dbr_core *core, dbr_time now)
+{
+    dbr_recovery_watch_replicas(core, now);
+    dbr_directory_part_expire(core, now);
+}
 
 /* The parts are created and expire from the first to the last, and are destroyed from the
  * last to the first. All of them use the swarm, which core.c and pump.c call themselves.
@@ -136,7 +148,7 @@ static const struct dbr_part parts[DBR_PARTS] = {
                             .nodes = MEMBERS,
                             .destroy = dbr_directory_part_destroy,
                             .deadline = dbr_directory_part_deadline,
-                            .expire = dbr_directory_part_expire},
+                            .expire = expire_directory},
     [DBR_PART_TABLES] = {.name = "tables",
                          .nodes = MEMBERS,
                          .create = dbr_tables_part_create,
@@ -155,7 +167,7 @@ static const struct dbr_part parts[DBR_PARTS] = {
                              .destroy = dbr_forwarders_destroy,
                              .deadline = dbr_forwarders_deadline,
                              .expire = dbr_forwarders_expire,
-                             .pump = dbr_forwarders_pump,
+                             .pump = pump_forwarders,
                              .wakes_exactly = true},
     [DBR_PART_CLIENTS] = {.name = "clients",
                           .nodes = MEMBERS,

@@ -27,6 +27,7 @@
 #include "requests/peer_requests.h"
 #include "requests/rpc.h"
 #include "requests/survey.h"
+#include "swarm/mdns/mdns.h"
 #include "swarm/swarm.h"
 
 #define PUMP_ROUNDS_MAX 64 /* the rest waits for the next poll */
@@ -83,6 +84,16 @@ static void connect_done(struct dbr_core *core, const struct dbr_swarm_event *ev
     }
 }
 
+/* Clients do not listen, and a joining node accepts no connections yet. */
+static void tell_mdns(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_multiaddr addrs[DBR_MDNS_ADDRS_MAX];
+    if (core->mdns->machine != NULL && core->config.mode == DBR_CORE_MEMBER) {
+        dbr_mdns_set_addrs(core->mdns->machine, addrs,
+                           dbr_advertised_addrs(core, addrs, DBR_COUNT(addrs)), now);
+    }
+}
+
 /* The addresses of this node have changed. */
 static void moved(struct dbr_core *core, dbr_time now)
 {
@@ -92,7 +103,7 @@ static void moved(struct dbr_core *core, dbr_time now)
         dbr_dht_link_set_addrs(core->dht->link, addrs,
                                dbr_swarm_own_addrs(core->swarm, addrs, DBR_COUNT(addrs)));
     }
-    dbr_mdns_link_tell(core, now);
+    tell_mdns(core, now);
 }
 
 static void tell_group(struct dbr_group *group, const struct dbr_swarm_event *event,

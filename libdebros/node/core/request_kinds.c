@@ -26,8 +26,8 @@
 #include "requests/sql_requests.h"
 #include "requests/status.h"
 #include "requests/system_requests.h"
-#include "requests/tx/transaction.h"
 #include "requests/verify.h"
+#include "sessions/tx/transaction.h"
 
 #define DHT_CALL                                                                         \
     .run = dbr_dht_request_run, .is_remote = true, .prepare = dbr_dht_request_prepare
@@ -115,6 +115,7 @@ static const struct dbr_request_kind kinds[] = {
                                    .write_arguments = dbr_dht_request_write_value,
                                    .read_arguments = dbr_dht_request_read_value,
                                    .write_result = dbr_dht_request_write_newer,
+                                   .resolve_conflict = dbr_dht_request_raise,
                                    .read_result = dbr_dht_request_answered,
                                    .needs = DBR_RIGHT_WRITE},
     [DBR_REQUEST_DHT_GET]       = {DHT_CALL, .may_repeat = true,

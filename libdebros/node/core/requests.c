@@ -11,7 +11,7 @@
 #include "frame/wake.h"
 #include "group/status.h"
 #include "requests/peer_requests.h"
-#include "requests/tx/transaction.h"
+#include "sessions/tx/transaction.h"
 
 /* When a resource is missing, the leader transfers its role. Until then, or if no other
  * member can take over, no entry would become durable. */

@@ -1,18 +1,18 @@
 #include "core/sql_answers.h"
 
 #include "core/handles.h"
-#include "core/request_kinds.h"
 #include "directory/sync.h"
 #include "frame/operations.h"
+#include "frame/request_kind.h"
 #include "frame/wake.h"
 #include "membership/advertised.h"
 #include "membership/clients.h"
 #include "membership/joins.h"
 #include "membership/membership.h"
 #include "messaging/pubsub_rights.h"
-#include "requests/result_cursor.h"
 #include "requests/sql_requests.h"
-#include "requests/watch.h"
+#include "sessions/result_cursor.h"
+#include "sessions/watch.h"
 #include "sql/sql.h"
 
 static bool wakes_exactly(const struct dbr_operation *op)

@@ -11,7 +11,6 @@
 #include "directory/loads.h"
 #include "directory/own_replicas.h"
 #include "directory/questions.h"
-#include "directory/recovery.h"
 #include "directory/state.h"
 #include "group/group.h"
 #include "group/status.h"
@@ -125,7 +124,6 @@ void dbr_directory_part_expire(struct dbr_core *core, dbr_time now)
     }
     if (state->look_at <= now) {
         state->look_at = dbr_time_add(now, LOOK_MS);
-        dbr_recovery_watch_replicas(core, now);
         dbr_reports_look(core, now);
         dbr_copies_look(core, now);
         dbr_group_limits_look(core, now);

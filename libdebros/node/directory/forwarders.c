@@ -2,19 +2,19 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "core/parts.h"
-#include "core/sql_answers.h"
 #include "dht/link/link.h"
 #include "directory/questions.h"
 #include "directory/state.h"
 #include "discovery/dht_part.h"
 #include "frame/frame.h"
+#include "frame/protocols.h"
 #include "frame/wake.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/tenants.h"
 #include "sql/route/siblings.h"
 #include "sql/sql.h"
+#include "swarm/swarm.h"
 
 #define TRUST_MS    30000 /* without an answer of the leader, then a probe looks for it */
 #define IDLE_MS     (2 * DBR_ROWS_KEEP_MS) /* no result is open by then */
@@ -424,7 +424,8 @@ static void steer(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
     }
 }
 
-static bool pump(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
+static bool pump(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now,
+                 dbr_answer_cb take)
 {
     struct dbr_sql_event event;
     bool busy = false;
@@ -435,7 +436,7 @@ static bool pump(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
     }
     while (dbr_sql_poll(f->sql, &event)) {
         if (event.type == DBR_SQL_DONE) {
-            dbr_sql_answer_take(core, &event, now);
+            take(core, &event, now);
         } else {
             dbr_assert(event.type == DBR_SQL_QUERY); /* to free what no store has here */
             dbr_query_job_destroy(event.job);
@@ -456,13 +457,13 @@ static struct dbr_forwarder *owner_of(struct dbr_task *task)
     return DBR_CONTAINER_OF(task, struct dbr_forwarder, task);
 }
 
-bool dbr_forwarders_pump(struct dbr_core *core, dbr_time now)
+bool dbr_forwarders_pump(struct dbr_core *core, dbr_time now, dbr_answer_cb take)
 {
     struct dbr_schedule *schedule = schedule_of(core);
     bool busy = false;
     for (size_t n = schedule != NULL ? schedule->n_ready : 0; n > 0 && !core->is_fatal;
          n--) {
-        busy = pump(core, owner_of(dbr_schedule_take_ready(schedule)), now) || busy;
+        busy = pump(core, owner_of(dbr_schedule_take_ready(schedule)), now, take) || busy;
     }
     return busy;
 }

@@ -15,6 +15,11 @@
 #define DBR_FORWARDERS_MAX 1024U
 
 struct dbr_core;
+struct dbr_sql_event;
+
+/* Takes the reply of an event DBR_SQL_DONE. */
+typedef void (*dbr_answer_cb)(struct dbr_core *core, const struct dbr_sql_event *event,
+                              dbr_time now);
 struct dbr_peer_id;
 
 int dbr_forwarders_create(struct dbr_core *core, dbr_time now);
@@ -23,7 +28,7 @@ void dbr_forwarders_destroy(struct dbr_core *core);
 void dbr_forwarders_wake(struct dbr_core *core);
 /* The peer has connected or left. */
 void dbr_forwarders_connection(struct dbr_core *core, const struct dbr_peer_id *peer);
-bool dbr_forwarders_pump(struct dbr_core *core, dbr_time now);
+bool dbr_forwarders_pump(struct dbr_core *core, dbr_time now, dbr_answer_cb take);
 dbr_time dbr_forwarders_deadline(const struct dbr_core *core);
 void dbr_forwarders_expire(struct dbr_core *core, dbr_time now);
 

@@ -2,6 +2,7 @@ lib_directory = static_library('dbr_directory', files(
   'copies.c',
   'directory_part.c',
   'forwarders.c',
+  'group_health.c',
   'group_limits.c',
   'loads.c',
   'move_founder.c',
@@ -11,12 +12,10 @@ lib_directory = static_library('dbr_directory', files(
   'own_replicas.c',
   'placer.c',
   'questions.c',
-  'recovery.c',
   'reports.c',
   'sync.c',
   'tables_follower.c',
   'tables_part.c',
   'tables_source.c',
-  'recovery_requests.c',
 ), include_directories: inc, dependencies: [dep_proto], pic: true)
 layers += lib_directory

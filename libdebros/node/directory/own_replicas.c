@@ -92,7 +92,7 @@ static bool create(struct dbr_core *core, const struct dbr_assignment *assignmen
         dbr_replicas_stop(core, assignment->successor_of, now);
         return dbr_replicas_inherit(core, assignment->group, assignment->number,
                                     assignment->successor_of, core->directory->index,
-                                    now) == 0;
+                                    dbr_wall_clocks_best(core, core->now), now) == 0;
     }
     if (assignment->state == DBR_ASSIGNMENT_FOUNDER &&
         (group == NULL || group->is_seeded)) {

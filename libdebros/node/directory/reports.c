@@ -3,13 +3,14 @@
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "cluster/group_report.h"
-#include "core/parts.h"
+#include "directory/group_health.h"
 #include "directory/state.h"
 #include "frame/frame.h"
 #include "frame/groups.h"
+#include "frame/protocols.h"
 #include "group/status.h"
-#include "health/group_health.h"
 #include "membership/group_view.h"
+#include "swarm/swarm.h"
 
 /* A member with a stream to this leader. */
 struct dbr_reporter {

@@ -18,13 +18,12 @@ struct dbr_directory_state {
     bool is_reading;
     bool is_doubted;   /* a forwarder has found no replica */
     bool is_reporting; /* about a replica of this member */
-    bool has_removed;  /* a live assignment is that of a removed member */
     dbr_time look_at;
     struct dbr_placer placer;
     struct dbr_own_disk disk;
 
     struct dbr_tables_state *tables;
-    struct dbr_recovery *recovery; /* see recovery.h; can be NULL */
+    struct dbr_recovery *recovery; /* see recovery_part.h; can be NULL */
     /* see recovery_requests.h; can be NULL */
     struct dbr_recovery_requests *recovery_requests;
     struct dbr_copier *copiers;                  /* by replica: see copies.h */

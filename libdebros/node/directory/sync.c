@@ -5,9 +5,9 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "cluster/groups.h"
-#include "core/request_kinds.h"
 #include "directory/questions.h"
 #include "frame/frame.h"
+#include "frame/request_kind.h"
 #include "group/group.h"
 
 /* A join only gives rights. So it ends well also if a group is late. */

@@ -1,18 +1,19 @@
 #include "directory/tables_follower.h"
 
-#include "core/parts.h"
 #include "directory/directory_part.h"
 #include "directory/state.h"
 #include "directory/tables_source.h"
 #include "directory/tables_state.h"
 #include "discovery/peer_cache.h"
 #include "frame/frame.h"
+#include "frame/protocols.h"
 #include "group/status.h"
 #include "membership/group_view.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
 #include "membership/other_clusters.h"
 #include "membership/tenants.h"
+#include "swarm/swarm.h"
 
 #define PATIENT_ELECTIONS 3 /* timeouts after the start, in which only a leader counts */
 #define ANSWER_MS         30000 /* many members may wait for a whole copy */

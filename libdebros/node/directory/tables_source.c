@@ -1,14 +1,15 @@
 #include "directory/tables_source.h"
 
 #include "base/alloc.h"
-#include "core/parts.h"
 #include "directory/questions.h"
 #include "directory/state.h"
 #include "directory/tables_state.h"
 #include "frame/frame.h"
+#include "frame/protocols.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/membership.h"
+#include "swarm/swarm.h"
 
 #define AGAIN_MS     100    /* if a reader could not be served */
 #define PAUSE_MS     10     /* between two reads, */

@@ -2,12 +2,14 @@
  * here is only what needs the core. */
 #include "discovery/dht_part.h"
 
-#include "core/parts.h"
+#include "base/check.h"
 #include "dht/dht.h"
 #include "dht/link/link.h"
 #include "discovery/peer_cache.h"
 #include "frame/frame.h"
-#include "requests/dht_requests.h"
+#include "frame/protocols.h"
+#include "frame/wake.h"
+#include "swarm/swarm.h"
 
 int dbr_dht_part_create(struct dbr_core *core, dbr_time now)
 {
@@ -63,14 +65,34 @@ void dbr_dht_part_tell_wall(struct dbr_core *core, dbr_time now)
     }
 }
 
+static void cancel_lookup(struct dbr_core *core, struct dbr_operation *op)
+{
+    if (op->state == DBR_OPERATION_LOOKING) {
+        dbr_wake_all(core);
+        dbr_dht_cancel(core->dht->link->dht, op->token);
+    }
+}
+
+void dbr_dht_part_await(struct dbr_operation *op, dbr_lookup_cb found)
+{
+    dbr_assert(op->finish == NULL || op->finish == cancel_lookup);
+    op->state = DBR_OPERATION_LOOKING;
+    op->found = found;
+    op->finish = cancel_lookup;
+}
+
 bool dbr_dht_part_pump(struct dbr_core *core, dbr_time now)
 {
     struct dbr_dht_event event;
     bool busy = false;
     while (dbr_dht_link_poll(core->dht->link, &event, now)) {
         busy = true;
-        if (event.type == DBR_DHT_EVENT_DONE) {
-            dbr_dht_request_done(core, &event, now);
+        struct dbr_operation *op = event.type == DBR_DHT_EVENT_DONE
+                                       ? dbr_operation_find(core, event.token)
+                                       : NULL;
+        if (op != NULL && op->state == DBR_OPERATION_LOOKING) {
+            op->state = DBR_OPERATION_RUNNING;
+            op->found(core, op, &event, now);
         }
     }
     return busy;

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "dht/link/link.h"
+#include "frame/operations.h"
 
 struct dbr_core;
 
@@ -25,6 +26,8 @@ void dbr_dht_part_stream(struct dbr_core *core, const struct dbr_swarm_event *ev
                          dbr_time now);
 /* Also while the part sleeps, so that its next input finds the right time. */
 void dbr_dht_part_tell_wall(struct dbr_core *core, dbr_time now);
+/* Waits for the lookup that has the token of `op`. The end of `op` cancels it. */
+void dbr_dht_part_await(struct dbr_operation *op, dbr_lookup_cb found);
 bool dbr_dht_part_pump(struct dbr_core *core, dbr_time now);
 dbr_time dbr_dht_part_deadline(const struct dbr_core *core);
 void dbr_dht_part_expire(struct dbr_core *core, dbr_time now);

@@ -146,6 +146,16 @@ static void consider_lost(void *user, const struct dbr_peer_info *info)
     }
 }
 
+static void found(struct dbr_core *core, struct dbr_operation *op,
+                  const struct dbr_dht_event *event, dbr_time now)
+{
+    core->discovery->is_searching = false;
+    dbr_operation_destroy(core, op);
+    if (event->status == 0) {
+        dbr_swarm_hint(core->swarm, &event->peer, event->addrs, event->n_addrs, now);
+    }
+}
+
 static void search(struct dbr_core *core, dbr_time now)
 {
     DBR_FAILPOINT("core.discovery.search");
@@ -165,18 +175,8 @@ static void search(struct dbr_core *core, dbr_time now)
         dbr_operation_destroy(core, op);
         return;
     }
-    op->state = DBR_OPERATION_LOOKING;
+    dbr_dht_part_await(op, found);
     core->discovery->is_searching = true;
-}
-
-void dbr_discovery_found(struct dbr_core *core, struct dbr_operation *op,
-                         const struct dbr_dht_event *event, dbr_time now)
-{
-    core->discovery->is_searching = false;
-    dbr_operation_destroy(core, op);
-    if (event->status == 0) {
-        dbr_swarm_hint(core->swarm, &event->peer, event->addrs, event->n_addrs, now);
-    }
 }
 
 /* ---- Too many -------------------------------------------------------------------- */

@@ -13,19 +13,12 @@
 
 #include "base/clock.h"
 #include "base/rng.h"
+#include "frame/config.h"
 #include "multi/peer_id.h"
 
 #define DBR_DISCOVERY_TRIED_MAX 64u
 #define DBR_DISCOVERY_PAUSE_MS  1000u /* minimum time between two checks */
 
-struct dbr_discovery_limits {
-    uint32_t interval_ms; /* between two checks; default 10,000 */
-    uint32_t dials;       /* parallel dials; default 3, as documented for the original */
-    uint32_t low_water;   /* connections; default 8 */
-    uint32_t high_water;  /* default 64 */
-    uint32_t grace_ms;    /* younger connections are not closed; default 20,000 */
-    uint32_t mesh;        /* the most hubs (hubs.h); default 64 */
-};
 /* Replaces zeroes with the defaults. */
 void dbr_discovery_limits_default(struct dbr_discovery_limits *limits);
 
@@ -41,7 +34,6 @@ struct dbr_discovery {
 
 struct dbr_core;
 struct dbr_operation;
-struct dbr_dht_event;
 struct dbr_swarm_event;
 
 void dbr_discovery_start(struct dbr_core *core, dbr_time now);
@@ -49,8 +41,6 @@ void dbr_discovery_start(struct dbr_core *core, dbr_time now);
 void dbr_discovery_soon(struct dbr_core *core, dbr_time now);
 void dbr_discovery_dialed(struct dbr_core *core, struct dbr_operation *op,
                           const struct dbr_swarm_event *event, dbr_time now);
-void dbr_discovery_found(struct dbr_core *core, struct dbr_operation *op,
-                         const struct dbr_dht_event *event, dbr_time now);
 dbr_time dbr_discovery_deadline(const struct dbr_core *core);
 void dbr_discovery_expire(struct dbr_core *core, dbr_time now);
 

@@ -6,12 +6,10 @@
 
 #include "base/alloc.h"
 #include "base/hash.h"
-#include "client/client.h"
-#include "client/contacts.h"
 #include "discovery/discovery.h"
+#include "frame/contacts.h"
 #include "frame/frame.h"
 #include "frame/wake.h"
-#include "membership/advertised.h"
 #include "swarm/mdns/mdns.h"
 #include "swarm/swarm.h"
 
@@ -45,20 +43,10 @@ void dbr_mdns_link_destroy(struct dbr_core *core)
     }
 }
 
-/* Clients do not listen, and a joining node accepts no connections yet. */
-void dbr_mdns_link_tell(struct dbr_core *core, dbr_time now)
-{
-    struct dbr_multiaddr addrs[DBR_MDNS_ADDRS_MAX];
-    if (core->mdns->machine != NULL && core->config.mode == DBR_CORE_MEMBER) {
-        dbr_mdns_set_addrs(core->mdns->machine, addrs,
-                           dbr_advertised_addrs(core, addrs, DBR_COUNT(addrs)), now);
-    }
-}
-
 static bool is_quiet(const struct dbr_core *core)
 {
     return core->mdns->machine == NULL || core->is_stopping || core->is_fatal ||
-           core->client->is_joined;
+           core->is_joined;
 }
 
 /* Whether the node needs addresses of `peer`. */
@@ -66,7 +54,7 @@ static bool is_wanted(const struct dbr_core *core, const struct dbr_peer_id *pee
 {
     struct dbr_peer_info info;
     if (core->config.mode != DBR_CORE_MEMBER) {
-        return dbr_contacts_find(&core->client->contacts, peer) != NULL;
+        return dbr_contacts_find(core->contacts, peer) != NULL;
     }
     return core->config.open || (dbr_swarm_peer_info(core->swarm, peer, &info) &&
                                  info.cls == DBR_PEER_MEMBER);
@@ -81,7 +69,7 @@ void dbr_mdns_link_lost(struct dbr_core *core, const struct dbr_peer_id *peer,
     }
 }
 
-void dbr_core_network_changed(struct dbr_core *core, dbr_time now)
+void dbr_mdns_link_restart(struct dbr_core *core, dbr_time now)
 {
     if (!is_quiet(core)) {
         dbr_wake(core, DBR_PART_MDNS);
@@ -89,7 +77,7 @@ void dbr_core_network_changed(struct dbr_core *core, dbr_time now)
     }
 }
 
-void dbr_core_multicast(struct dbr_core *core, debros_bytes packet, bool same_host,
+void dbr_mdns_link_recv(struct dbr_core *core, debros_bytes packet, bool same_host,
                         dbr_time now)
 {
     if (!is_quiet(core)) {
@@ -112,11 +100,11 @@ static void hint_contact(struct dbr_core *core, const struct dbr_peer_id *peer,
                          const struct dbr_multiaddr *addr, dbr_time now)
 {
     if (dbr_multiaddr_is_quic(addr) &&
-        !has_quic(dbr_contacts_find(&core->client->contacts, peer))) {
+        !has_quic(dbr_contacts_find(core->contacts, peer))) {
         return;
     }
-    dbr_contacts_hint(&core->client->contacts, peer, addr, now);
-    if (dbr_contact_should_leave(dbr_contacts_find(&core->client->contacts, peer), now)) {
+    dbr_contacts_hint(core->contacts, peer, addr, now);
+    if (dbr_contact_should_leave(dbr_contacts_find(core->contacts, peer), now)) {
         dbr_swarm_disconnect(core->swarm, peer, now);
     }
 }

@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 
+#include "base/bytes.h"
 #include "base/clock.h"
 #include "multi/peer_id.h"
 
@@ -21,8 +22,9 @@ struct dbr_mdns_link {
 
 int dbr_mdns_link_create(struct dbr_core *core, dbr_time now);
 void dbr_mdns_link_destroy(struct dbr_core *core);
-/* The addresses of this node have changed. */
-void dbr_mdns_link_tell(struct dbr_core *core, dbr_time now);
+void dbr_mdns_link_restart(struct dbr_core *core, dbr_time now);
+void dbr_mdns_link_recv(struct dbr_core *core, debros_bytes packet, bool same_host,
+                        dbr_time now);
 /* The last connection with `peer` is closed: it may have another address now. */
 void dbr_mdns_link_lost(struct dbr_core *core, const struct dbr_peer_id *peer,
                         dbr_time now);

@@ -1,11 +1,9 @@
 discovery_sources = files(
   'dht_part.c',
   'discovery.c',
-  'hubs.c',
   'mdns_link.c',
   'offers.c',
   'peer_cache.c',
-  'services.c',
 )
 lib_discovery = static_library('dbr_discovery', discovery_sources, include_directories: inc,
   dependencies: [dep_proto], pic: true)

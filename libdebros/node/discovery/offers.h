@@ -1,5 +1,4 @@
-/* Registers the services of this member in the DHT, and finds other members with a
- * service. */
+/* Registers the services of this member in the DHT. */
 #ifndef DBR_DISCOVERY_OFFERS_H
 #define DBR_DISCOVERY_OFFERS_H
 
@@ -7,10 +6,10 @@
 #include <stdint.h>
 
 #include "base/clock.h"
+#include "dht/name.h"
+#include "frame/services.h"
 
 struct dbr_core;
-struct dbr_dht_event;
-struct dbr_operation;
 
 #define DBR_OFFERS_ROUNDS   4u /* registrations; after that, the DHT renews them */
 #define DBR_OFFERS_RETRY_MS 60000u
@@ -28,12 +27,8 @@ struct dbr_offers {
 void dbr_offers_start(struct dbr_core *core, dbr_time now);
 void dbr_offers_expire(struct dbr_core *core, dbr_time now);
 dbr_time dbr_offers_deadline(const struct dbr_core *core);
-void dbr_offers_registered(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
-
-/* PEERS with a service: finds providers, then lists them. */
-void dbr_offers_ask(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
-/* `event`: the result of the lookup, or NULL if there is none. */
-void dbr_offers_list(struct dbr_core *core, struct dbr_operation *op,
-                     const struct dbr_dht_event *event, dbr_time now);
+/* The key under which its providers are registered. */
+debros_bytes dbr_offers_key(const struct dbr_core *core, enum dbr_service service,
+                            uint8_t out[DBR_DHT_MULTIHASH_SIZE]);
 
 #endif

@@ -1,13 +1,13 @@
 #include "discovery/peer_cache.h"
 
 #include "base/failpoint.h"
-#include "core/jobs.h"
 #include "dht/dht.h"
 #include "dht/job.h"
 #include "dht/records/row_changes.h"
 #include "discovery/dht_part.h"
 #include "frame/effects.h"
 #include "frame/frame.h"
+#include "frame/jobs.h"
 #include "frame/wake.h"
 #include "swarm/swarm.h"
 

@@ -13,7 +13,6 @@
 #include "command/types.h"
 #include "consensus/consensus.h"
 #include "consensus/log_op.h"
-#include "core/core.h"
 #include "crypto/keypair.h"
 #include "frame/frame.h"
 #include "frame/replica_job.h"

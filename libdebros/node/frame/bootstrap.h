@@ -1,10 +1,11 @@
-/* What the log of a replica begins with. core.h has the same for group 0. */
+/* What the log of a replica begins with. */
 #ifndef DBR_FRAME_BOOTSTRAP_H
 #define DBR_FRAME_BOOTSTRAP_H
 
 #include "base/arena.h"
 #include "base/rng.h"
 #include "consensus/log_op.h"
+#include "frame/config.h"
 #include "multi/peer_id.h"
 
 struct dbr_commands;
@@ -30,5 +31,27 @@ int dbr_bootstrap_begin(struct dbr_log_op **ops, const struct dbr_beginning *b);
 int dbr_bootstrap_replica(struct dbr_replica_job *job, const struct dbr_core *core,
                           const struct dbr_commands *first,
                           const struct dbr_replica_seed *seed);
+
+/* ---- A new cluster ---------------------------------------------------------------- */
+
+/* The log operations that start a cluster: term 1; entry 1, a configuration with this
+ * node as the only voter; entry 2, the tables of the cluster with the node, its admin key
+ * and the namespace `default`. Appends them to a list of operations that live in
+ * `arena`. */
+int dbr_core_bootstrap(struct dbr_log_op **ops, struct dbr_arena *arena,
+                       const uint8_t cluster_id[DBR_CLUSTER_ID_SIZE],
+                       const uint8_t node_key[DBR_PUBLIC_KEY_SIZE],
+                       const uint8_t operator_key[DBR_PUBLIC_KEY_SIZE],
+                       struct dbr_rng *rng, int64_t wall_ms);
+/* The log operations for disaster recovery, if all other voters are lost. They follow
+ * after the entries in `state`, which all count as committed. Then this node is the only
+ * member, and the cluster has another id. `operator_key` can be NULL. `sure`: see
+ * dbr_recovery_send_away(). The caller then lets the log leap to `leap`. */
+int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
+                     const struct dbr_log_state *state,
+                     const uint8_t cluster_id[DBR_CLUSTER_ID_SIZE],
+                     const uint8_t node_key[DBR_PUBLIC_KEY_SIZE],
+                     const uint8_t *operator_key, const char *sure, uint64_t leap,
+                     struct dbr_rng *rng, int64_t wall_ms);
 
 #endif

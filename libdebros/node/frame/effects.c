@@ -6,9 +6,9 @@
 #include "base/detail.h"
 #include "base/event.h"
 #include "base/ring.h"
-#include "core/jobs.h"
 #include "frame/frame.h"
 #include "frame/groups.h"
+#include "frame/jobs.h"
 #include "frame/wake.h"
 #include "group/group.h"
 

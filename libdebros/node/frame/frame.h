@@ -11,7 +11,9 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/ring.h"
-#include "core/core.h"
+#include "base/rng.h"
+#include "frame/config.h"
+#include "frame/effects.h"
 #include "swarm/token_bucket.h"
 
 #define DBR_STOP_MS 3000u /* a stop that is not complete after this time ends at once */
@@ -77,7 +79,7 @@ struct dbr_core {
     struct dbr_peer_cache *peer_cache;
     struct dbr_mdns_link *mdns;
 
-    /* messaging/, requests/ */
+    /* messaging/, sessions/, requests/ */
     struct dbr_pubsub_link *pubsub;
     struct dbr_transaction *transactions; /* by id */
     dbr_time heartbeat_at;                /* of those with a lease; 0: none has one */
@@ -88,7 +90,11 @@ struct dbr_core {
     struct dbr_result_cursor *cursors; /* by feed */
     struct dbr_rpc *rpc;               /* MEMBER */
 
-    struct dbr_client *client; /* CLIENT, JOINER */
+    /* CLIENT, JOINER */
+    struct dbr_client *client;
+    struct dbr_contacts *contacts;
+    struct dbr_peer_id route; /* the member that serves this node */
+    bool is_joined;
 };
 
 static inline debros_bytes dbr_core_cluster(const struct dbr_core *core)

@@ -2,11 +2,13 @@ frame_sources = files(
   'audit.c',
   'bootstrap.c',
   'calls.c',
+  'contacts.c',
   'effects.c',
   'groups.c',
   'operations.c',
   'replica_job.c',
   'replicas.c',
+  'services.c',
   'stats.c',
   'wake.c',
 )

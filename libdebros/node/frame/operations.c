@@ -5,25 +5,20 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/hash.h"
-#include "client/client.h"
-#include "client/contacts.h"
 #include "cluster/commands.h"
 #include "cluster/message.h"
 #include "cluster/tenancy.h"
 #include "command/types.h"
-#include "core/request_kinds.h"
 #include "crypto/hash.h"
-#include "dht/dht.h"
-#include "discovery/dht_part.h"
 #include "frame/audit.h"
+#include "frame/contacts.h"
 #include "frame/effects.h"
 #include "frame/frame.h"
 #include "frame/request.h"
+#include "frame/request_kind.h"
 #include "frame/stats.h"
 #include "frame/wake.h"
 #include "group/group.h"
-#include "messaging/pubsub_link.h"
-#include "pubsub/pubsub.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
 
@@ -87,14 +82,7 @@ void dbr_operation_destroy(struct dbr_core *core, struct dbr_operation *op)
     if (op == NULL) {
         return;
     }
-    if (op->state == DBR_OPERATION_LOOKING) { /* it was canceled, or the answer is too
-                                                 late */
-        dbr_wake_all(core);
-        dbr_dht_cancel(core->dht->link->dht, op->token);
-    } else if (op->state == DBR_OPERATION_TELLING) {
-        dbr_wake(core, DBR_PART_PUBSUB);
-        dbr_pubsub_cancel(core->pubsub->machine, op->token, core->now);
-    } else if (op->state == DBR_OPERATION_HELD) {
+    if (op->state == DBR_OPERATION_HELD) {
         dbr_list_remove(&op->held);
     }
     if (op->finish != NULL) {
@@ -204,9 +192,9 @@ void dbr_operation_sql_done(struct dbr_core *core, struct dbr_operation *op, dbr
         reply->status == DEBROS_EUNREACHABLE || reply->status == DEBROS_ETIMEDOUT;
     /* While a member serves this node, it does not matter why others cannot be
      * reached. */
-    bool is_answered = reply->by.len > 0 || !dbr_peer_id_is_none(&core->client->route);
+    bool is_answered = reply->by.len > 0 || !dbr_peer_id_is_none(&core->route);
     if (core->config.mode == DBR_CORE_CLIENT && is_lost && !is_answered) {
-        dbr_contacts_explain(&core->client->contacts, why, sizeof(why));
+        dbr_contacts_explain(core->contacts, why, sizeof(why));
         snprintf(text, sizeof(text), "%s: %s", reply->detail, why);
     }
     op->request->reason = reply->reason;
@@ -321,7 +309,7 @@ static void time_out(struct dbr_core *core, struct dbr_operation *op, dbr_time n
         char text[600] = "no answer in time";
         char why[400];
         if (is_waiting) {
-            dbr_contacts_explain(&core->client->contacts, why, sizeof(why));
+            dbr_contacts_explain(core->contacts, why, sizeof(why));
             snprintf(text, sizeof(text),
                      "no member of the cluster could be reached in time%s%s",
                      why[0] != '\0' ? ": " : "", why);

@@ -14,6 +14,7 @@
 
 struct dbr_core;
 struct dbr_commands;
+struct dbr_dht_event;
 struct dbr_request;
 struct dbr_request_kind;
 struct dbr_sql_reply;
@@ -77,6 +78,9 @@ struct dbr_sync {
 typedef void (*dbr_operation_cb)(struct dbr_core *core, const struct dbr_operation *op,
                                  struct dbr_sql_reply *reply, dbr_time now);
 
+typedef void (*dbr_lookup_cb)(struct dbr_core *core, struct dbr_operation *op,
+                              const struct dbr_dht_event *event, dbr_time now);
+
 struct dbr_operation {
     UT_hash_handle hh; /* by token */
     uint64_t token;
@@ -89,8 +93,9 @@ struct dbr_operation {
     /* The next step of a REQUEST, when sql has answered; the reply is in request->sql. */
     void (*then)(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
     dbr_operation_cb answered; /* DIRECTORY: the operation ends after it */
+    dbr_lookup_cb found;       /* LOOKING */
     struct dbr_sync *sync;     /* on the heap, while it waits for groups; or NULL */
-    /* What a REQUEST keeps between its steps. `finish` frees it at the end. */
+    /* What it keeps between its steps. `finish` frees it, and cancels what still runs. */
     void *work;
     void (*finish)(struct dbr_core *core, struct dbr_operation *op);
     struct dbr_request *request;

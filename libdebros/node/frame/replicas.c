@@ -8,7 +8,6 @@
 #include "frame/frame.h"
 #include "frame/replica_list.h"
 #include "frame/wake.h"
-#include "membership/wall_clocks.h"
 
 /* ---- The list -------------------------------------------------------------------- */
 
@@ -118,7 +117,8 @@ int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
 }
 
 int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
-                         uint64_t from, uint64_t home_index, dbr_time now)
+                         uint64_t from, uint64_t home_index, int64_t wall_ms,
+                         dbr_time now)
 {
     const struct dbr_replica *old = dbr_replicas_find(core, from);
     if (from != 0 && (old == NULL || old->info.state != DBR_REPLICA_STOPPED)) {
@@ -135,7 +135,7 @@ int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
         struct dbr_replica_job *job = dbr_replicas_find(core, number)->creation;
         job->successor = successor;
         job->home_index = home_index;
-        job->wall_ms = dbr_wall_clocks_best(core, core->now);
+        job->wall_ms = wall_ms;
         job->random = dbr_rng_u64(core->rng);
     }
     return err;

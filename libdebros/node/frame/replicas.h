@@ -44,7 +44,7 @@ struct dbr_replica_seed {
     debros_bytes checkpoint; /* what the files must hold; empty without names */
 };
 
-/* The operator has said that this group is lost: see directory/recovery_requests.h. */
+/* The operator has said that this group is lost: see recovery/recovery_requests.h. */
 struct dbr_recovery_request {
     uint32_t group;
     bool is_empty;
@@ -79,7 +79,8 @@ int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
  * folder of the replica `from`; with 0 it begins empty. EBUSY also while that one has not
  * stopped. `home_index` is one of group 0. */
 int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
-                         uint64_t from, uint64_t home_index, dbr_time now);
+                         uint64_t from, uint64_t home_index, int64_t wall_ms,
+                         dbr_time now);
 /* Both do nothing if the replica is unknown, or that far already. Its group ends in the
  * next pump: the requests of this node in it are DONE with ECANCELED. */
 void dbr_replicas_stop(struct dbr_core *core, uint64_t number, dbr_time now);

@@ -3,18 +3,18 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "discovery/hubs.h"
+#include "directory/group_health.h"
 #include "frame/frame.h"
 #include "frame/groups.h"
 #include "frame/request.h"
 #include "health/checks.h"
-#include "health/group_health.h"
+#include "health/clock_health.h"
 #include "health/host_health.h"
 #include "health/peer_health.h"
 #include "health/pool_health.h"
 #include "health/replica_health.h"
 #include "health/zone_health.h"
-#include "membership/wall_clocks.h"
+#include "membership/hubs.h"
 #include "messaging/pubsub_link.h"
 
 void dbr_health_limits_default(struct dbr_health_limits *limits)

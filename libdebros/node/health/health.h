@@ -7,7 +7,8 @@
 #include <stdbool.h>
 
 #include "base/clock.h"
-#include "core/core.h"
+#include "frame/request.h"
+#include "health/host.h"
 
 /* A check is degraded above the first limit, and unhealthy above the second one. */
 struct dbr_health_limits {

@@ -1,6 +1,6 @@
 health_sources = files(
   'checks.c',
-  'group_health.c',
+  'clock_health.c',
   'health.c',
   'host_health.c',
   'peer_health.c',

@@ -5,7 +5,9 @@
 #define DBR_HEALTH_POOL_HEALTH_H
 
 #include "base/arena.h"
-#include "core/core.h"
+#include "health/host.h"
+
+struct dbr_core;
 
 #define DBR_POOL_SHORT_MS 60000u /* so long a refusal counts */
 

@@ -1,12 +1,13 @@
 #include "membership/group_peers.h"
 
-#include "core/parts.h"
-#include "directory/state.h"
+#include "cluster/directory.h"
 #include "frame/frame.h"
 #include "frame/groups.h"
+#include "frame/protocols.h"
 #include "group/status.h"
 #include "membership/membership.h"
 #include "membership/tenants.h"
+#include "swarm/swarm.h"
 
 bool dbr_group_peers_has(const struct dbr_group_peers *group_peers,
                          const struct dbr_peer_id *peer)
@@ -36,7 +37,7 @@ static bool is_listed(const struct dbr_core *core, const struct dbr_peer_id *pee
 
 static void add_assignments(struct dbr_group_peers *out, const struct dbr_core *core)
 {
-    const struct dbr_directory *table = &core->directory->table;
+    const struct dbr_directory *table = core->membership->directory;
     bool has_group_0 = table->n_assignments > 0 && dbr_group_has_replica(core->group);
     for (size_t i = 0; i < table->n_assignments; i++) {
         const struct dbr_assignment *assignment = &table->assignments[i];
@@ -55,7 +56,7 @@ static void add_assignments(struct dbr_group_peers *out, const struct dbr_core *
 /* Without a leader of group 0, the log of a group can be newer than the tables here. */
 static bool may_be_newer(const struct dbr_core *core, uint64_t replica)
 {
-    const struct dbr_directory *table = &core->directory->table;
+    const struct dbr_directory *table = core->membership->directory;
     struct dbr_consensus_status status;
     dbr_group_raft_status(core->group, &status);
     bool has_leader = dbr_group_has_replica(core->group) ? status.leader != 0
@@ -96,7 +97,7 @@ void dbr_group_peers_list(struct dbr_group_peers *out, const struct dbr_core *co
 void dbr_group_peers_keep(struct dbr_core *core,
                           const struct dbr_group_peers *group_peers, dbr_time now)
 {
-    core->directory->has_removed = group_peers->has_removed;
+    core->membership->has_removed = group_peers->has_removed;
     for (size_t i = 0; i < group_peers->n; i++) {
         const struct dbr_peer_id *peer = &group_peers->peers[i];
         dbr_swarm_set_class(core->swarm, peer, DBR_PEER_MEMBER, now);

@@ -10,7 +10,6 @@
 #include "dht/link/link.h"
 #include "discovery/dht_part.h"
 #include "discovery/discovery.h"
-#include "discovery/hubs.h"
 #include "frame/effects.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
@@ -21,10 +20,10 @@
 #include "membership/event_log.h"
 #include "membership/group_peers.h"
 #include "membership/group_view.h"
+#include "membership/hubs.h"
 #include "membership/learner.h"
 #include "membership/other_clusters.h"
 #include "membership/tenants.h"
-#include "messaging/pubsub_link.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
 
@@ -284,7 +283,7 @@ static void take_members(struct dbr_core *core, const debros_result *rows, uint6
         dbr_other_clusters_start(core, now);
     }
     core->membership->is_known = true;
-    dbr_pubsub_link_changed(core, now);
+    core->membership->listener->members_changed(core, now);
     dbr_clients_members_changed(core, now);
     dbr_clients_changed(core, now);
     core->advertised->announce_at = dbr_time_min(core->advertised->announce_at, now);

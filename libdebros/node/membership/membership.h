@@ -12,7 +12,21 @@
 struct dbr_core;
 struct dbr_sql_reply;
 
+struct dbr_access;
+
+/* Pub/sub stands above this folder, and must act before it sends its next message. */
+struct dbr_membership_listener {
+    void (*members_changed)(struct dbr_core *core, dbr_time now);
+    void (*rights_changed)(struct dbr_core *core, const struct dbr_access *old,
+                           dbr_time now);
+    void (*classes_changed)(struct dbr_core *core); /* of the connected peers */
+    void (*namespace_dropped)(struct dbr_core *core, const char *name);
+};
+
 struct dbr_membership {
+    const struct dbr_membership_listener *listener;
+    const struct dbr_directory *directory; /* that of directory/state.h */
+    bool has_removed; /* a live assignment in it is that of a removed member */
     struct dbr_members members;
     uint64_t index; /* of group 0, which `members` has */
     struct dbr_removed_voters removed_voters;

@@ -5,6 +5,7 @@ membership_sources = files(
   'event_log.c',
   'group_peers.c',
   'group_view.c',
+  'hubs.c',
   'joins.c',
   'learner.c',
   'membership.c',

@@ -6,9 +6,9 @@
 #include "base/failpoint.h"
 #include "cluster/members/members.h"
 #include "cluster/message.h"
-#include "core/parts.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
+#include "frame/protocols.h"
 #include "membership/membership.h"
 #include "swarm/swarm.h"
 

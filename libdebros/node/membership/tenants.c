@@ -6,19 +6,18 @@
 #include "frame/frame.h"
 #include "frame/groups.h"
 #include "frame/operations.h"
-#include "core/parts.h"
-#include "directory/state.h"
+#include "frame/protocols.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/clients.h"
 #include "membership/membership.h"
 #include "membership/wall_clocks.h"
-#include "messaging/pubsub_link.h"
 #include "pubsub/pubsub.h"
-#include "requests/result_cursor.h"
-#include "requests/tx/transaction.h"
-#include "requests/watch.h"
+#include "sessions/result_cursor.h"
+#include "sessions/tx/transaction.h"
+#include "sessions/watch.h"
 #include "sql/sql.h"
+#include "swarm/swarm.h"
 
 #define MODULE   "access"
 #define AGAIN_MS 50
@@ -54,7 +53,7 @@ bool dbr_tenants_only_leaves(const struct dbr_core *core, const struct dbr_peer_
     if (dbr_removed_voters_has(core, peer)) {
         return true;
     }
-    if (!core->directory->has_removed || !core->membership->is_known ||
+    if (!core->membership->has_removed || !core->membership->is_known ||
         dbr_members_find(&core->membership->members, peer) != NULL) {
         return false;
     }
@@ -110,7 +109,7 @@ static void classify_all(struct dbr_core *core, const struct dbr_access *old,
 {
     struct dbr_peer_info info;
     core->tenants->classify_at = DBR_TIME_NEVER;
-    core->pubsub->gossip.has_new_rights = true;
+    core->membership->listener->classes_changed(core);
     for (size_t i = dbr_swarm_connected_count(core->swarm); i-- > 0;) {
         if (!dbr_swarm_peer_at(core->swarm, i, &info) || info.cls == DBR_PEER_MEMBER) {
             continue;
@@ -135,7 +134,7 @@ static void act_on_losses(struct dbr_core *core, struct dbr_access old, dbr_time
     dbr_transactions_access_changed(core, &old);
     dbr_watches_access_changed(core, &old, now);
     dbr_result_cursors_access_changed(core, &old, now);
-    dbr_pubsub_access_changed(core->pubsub->machine, &old, now);
+    core->membership->listener->rights_changed(core, &old, now);
     classify_all(core, &old, now);
 }
 
@@ -281,7 +280,7 @@ static void notice_drops(struct dbr_core *core, const struct dbr_access *old)
         const struct dbr_access_namespace *ns =
             dbr_access_namespace(core->access, dbr_bytes_str(was->name));
         if (was->created != 0 && (ns == NULL || ns->created != was->created)) {
-            dbr_pubsub_forget(core->pubsub->machine, dbr_bytes_str(was->name));
+            core->membership->listener->namespace_dropped(core, was->name);
             dbr_log(core->config.logger, DEBROS_LOG_INFO, MODULE,
                     "dropped the namespace '%s'", was->name);
         }

@@ -3,10 +3,11 @@
 #include <inttypes.h>
 
 #include "base/check.h"
-#include "core/parts.h"
 #include "frame/frame.h"
-#include "health/checks.h"
+#include "frame/protocols.h"
+#include "group/status.h"
 #include "membership/membership.h"
+#include "swarm/swarm.h"
 
 #define LOOK_MS   1000U
 #define ANSWER_MS 2000U /* a later answer tells too little */
@@ -37,8 +38,7 @@ static bool has_jumped(const struct dbr_core *core, dbr_time now)
 
 /* ---- What the readings say --------------------------------------------------------- */
 
-/* False: there is none, and `out` is the own base. */
-static bool find_agreed(int64_t *out, const struct dbr_core *core, dbr_time now)
+bool dbr_wall_clocks_agreed(int64_t *out, const struct dbr_core *core, dbr_time now)
 {
     const struct dbr_wall_clocks *clocks = core->clocks;
     int64_t bases[DBR_CLOCKS_MAX] = {own_base(core, now)};
@@ -62,7 +62,7 @@ struct dbr_proven_time dbr_wall_clocks_prove(const struct dbr_core *core, dbr_ti
 {
     int64_t base = 0;
     struct dbr_proven_time time = {.own_s = seconds_of(core->wall_ms)};
-    if (find_agreed(&base, core, now)) {
+    if (dbr_wall_clocks_agreed(&base, core, now)) {
         time.agreed_s = seconds_of(base + (int64_t)now);
     }
     if (dbr_group_leads(core->group) && !has_jumped(core, now)) {
@@ -74,38 +74,8 @@ struct dbr_proven_time dbr_wall_clocks_prove(const struct dbr_core *core, dbr_ti
 int64_t dbr_wall_clocks_best(const struct dbr_core *core, dbr_time now)
 {
     int64_t base = 0;
-    (void)find_agreed(&base, core, now);
+    (void)dbr_wall_clocks_agreed(&base, core, now);
     return base + (int64_t)now;
-}
-
-void dbr_health_check_clocks(struct dbr_checks *v)
-{
-    const struct dbr_core *core = v->core;
-    const struct dbr_peer_clock own = {
-        .peer = core->self, .is_known = true, .base = own_base(core, v->now)};
-    struct dbr_short_ids wrong = {.text = ""};
-    char id[DBR_PEER_ID_TEXT_SIZE];
-    int64_t base = 0;
-    uint64_t most_ms = 0;
-    bool is_agreed = find_agreed(&base, core, v->now);
-    for (size_t i = 0; i <= core->clocks->n; i++) {
-        const struct dbr_peer_clock *clock = i == 0 ? &own : &core->clocks->peers[i - 1];
-        uint64_t ms = dbr_clocks_distance(clock->base, base);
-        if (clock->is_known && ms > DBR_CLOCKS_AGREE_MS) {
-            dbr_short_ids_add(v, &wrong, dbr_peer_id_text(&clock->peer, id));
-            most_ms = ms > most_ms ? ms : most_ms;
-        }
-    }
-    if (wrong.n > 0) {
-        dbr_checks_add(v, "clocks", "ms", most_ms, DBR_CLOCKS_AGREE_MS);
-        dbr_checks_judge(v, DEBROS_DEGRADED,
-                         "the clock of %s differs from %s by up to %" PRIu64
-                         " s, so roles and tokens can be refused too early or too late: "
-                         "compare `date -u`, and turn on NTP",
-                         dbr_short_ids_text(&wrong),
-                         is_agreed ? "those of most members" : "that of this member",
-                         (most_ms + 500) / 1000);
-    }
 }
 
 /* ---- Questions and answers --------------------------------------------------------- */

@@ -8,7 +8,6 @@
 #include "cluster/clocks.h"
 #include "multi/peer_id.h"
 
-struct dbr_checks;
 struct dbr_core;
 struct dbr_swarm_event;
 
@@ -32,7 +31,8 @@ struct dbr_wall_clocks {
 struct dbr_proven_time dbr_wall_clocks_prove(const struct dbr_core *core, dbr_time now);
 /* For what cannot wait: the agreed Unix time in ms, or else that of this member. */
 int64_t dbr_wall_clocks_best(const struct dbr_core *core, dbr_time now);
-void dbr_health_check_clocks(struct dbr_checks *v);
+/* The base of most clocks. False: there is none, and `out` is the own base. */
+bool dbr_wall_clocks_agreed(int64_t *out, const struct dbr_core *core, dbr_time now);
 
 int dbr_wall_clocks_create(struct dbr_core *core, dbr_time now);
 void dbr_wall_clocks_stream(struct dbr_core *core, const struct dbr_swarm_event *event,

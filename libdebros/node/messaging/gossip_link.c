@@ -1,11 +1,12 @@
 #include "messaging/gossip_link.h"
 
 #include "base/alloc.h"
-#include "core/parts.h"
 #include "frame/frame.h"
+#include "frame/protocols.h"
 #include "frame/wake.h"
 #include "messaging/pubsub_link.h"
 #include "messaging/raw_topics.h"
+#include "swarm/swarm.h"
 
 #define LIST_MS         500
 #define LIST_TIMEOUT_MS 5000

@@ -6,25 +6,22 @@
 #include "base/event.h"
 #include "base/failpoint.h"
 #include "base/hash.h"
-#include "client/client.h"
-#include "client/contacts.h"
 #include "cluster/members/members.h"
-#include "core/parts.h"
 #include "dht/link/link.h"
 #include "discovery/dht_part.h"
-#include "discovery/hubs.h"
+#include "frame/contacts.h"
 #include "frame/effects.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
+#include "frame/protocols.h"
 #include "frame/request.h"
 #include "frame/wake.h"
+#include "membership/hubs.h"
 #include "membership/membership.h"
 #include "membership/tenants.h"
 #include "messaging/pubsub_rights.h"
 #include "pubsub/pubsub.h"
 #include "pubsub/wire/message.h"
-#include "requests/result_cursor.h"
-#include "requests/watch.h"
 #include "swarm/swarm.h"
 
 #define RETRY_MS 500 /* wait after a stream has ended */
@@ -81,6 +78,29 @@ static void silent(void *user, uint64_t stream, const struct dbr_peer_id *peer,
         link->silent[link->n_silent++] = *peer;
     }
 }
+
+static void rights_changed(struct dbr_core *core, const struct dbr_access *old,
+                           dbr_time now)
+{
+    dbr_pubsub_access_changed(core->pubsub->machine, old, now);
+}
+
+static void classes_changed(struct dbr_core *core)
+{
+    core->pubsub->gossip.has_new_rights = true;
+}
+
+static void namespace_dropped(struct dbr_core *core, const char *name)
+{
+    dbr_pubsub_forget(core->pubsub->machine, dbr_bytes_str(name));
+}
+
+const struct dbr_membership_listener dbr_pubsub_link_listener = {
+    .members_changed = dbr_pubsub_link_changed,
+    .rights_changed = rights_changed,
+    .classes_changed = classes_changed,
+    .namespace_dropped = namespace_dropped,
+};
 
 int dbr_pubsub_link_create(struct dbr_core *core, dbr_time now)
 {
@@ -199,8 +219,8 @@ static void look_for_host(struct dbr_core *core, dbr_time now)
         dbr_pubsub_has_server(core->pubsub->machine)) {
         return;
     }
-    for (size_t i = 0; i < core->client->contacts.n; i++) {
-        const struct dbr_contact *contact = &core->client->contacts.items[i];
+    for (size_t i = 0; i < core->contacts->n; i++) {
+        const struct dbr_contact *contact = &core->contacts->items[i];
         struct dbr_peer_info info;
         if (contact->state != DBR_CONTACT_READY ||
             !dbr_swarm_peer_info(core->swarm, &contact->peer, &info)) {
@@ -209,7 +229,7 @@ static void look_for_host(struct dbr_core *core, dbr_time now)
         is_ready = true;
         may_come = may_come || info.n_protocols == 0;
         if (speaks(&info) &&
-            (best == NULL || dbr_peer_id_equal(&contact->peer, &core->client->route))) {
+            (best == NULL || dbr_peer_id_equal(&contact->peer, &core->route))) {
             best = contact;
         }
     }
@@ -380,6 +400,14 @@ static int run(struct dbr_core *core, struct dbr_operation *op, const char **why
     }
 }
 
+static void cancel(struct dbr_core *core, struct dbr_operation *op)
+{
+    if (op->state == DBR_OPERATION_TELLING) {
+        dbr_wake(core, DBR_PART_PUBSUB);
+        dbr_pubsub_cancel(core->pubsub->machine, op->token, core->now);
+    }
+}
+
 void dbr_pubsub_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     const char *why = NULL;
@@ -391,7 +419,8 @@ void dbr_pubsub_request_run(struct dbr_core *core, struct dbr_operation *op, dbr
     }
     dbr_wake(core, DBR_PART_PUBSUB);
     op->state = DBR_OPERATION_TELLING;
-    if (is_client && core->client->contacts.n == 0) {
+    op->finish = cancel;
+    if (is_client && core->contacts->n == 0) {
         err = DEBROS_ESTATE;
         why = "this client has no address of a member: add one to its configuration";
     } else {
@@ -493,27 +522,6 @@ bool dbr_pubsub_link_pump(struct dbr_core *core, dbr_time now)
         core->stop.has_messages = !is_flushed;
     }
     return busy;
-}
-
-void dbr_core_close_feed(struct dbr_core *core, debros_feed feed, dbr_time now)
-{
-    dbr_watch_close(core, feed, now);
-    dbr_result_cursor_close(core, feed, now);
-    if (core->pubsub->machine != NULL) {
-        dbr_wake(core, DBR_PART_PUBSUB);
-        dbr_pubsub_unsubscribe(core->pubsub->machine, feed, now);
-    }
-}
-
-void dbr_core_drained(struct dbr_core *core, debros_feed feed, size_t events, size_t size,
-                      dbr_time now)
-{
-    dbr_watch_drained(core, feed, events, size, now);
-    dbr_result_cursor_drained(core, feed, events, size, now);
-    if (core->pubsub->machine != NULL) {
-        dbr_wake(core, DBR_PART_PUBSUB);
-        dbr_pubsub_drained(core->pubsub->machine, feed, events, size, now);
-    }
 }
 
 /* ---- Time ------------------------------------------------------------------------ */

@@ -33,6 +33,8 @@ struct dbr_pubsub_link {
     struct dbr_gossip_link gossip;
 };
 
+extern const struct dbr_membership_listener dbr_pubsub_link_listener;
+
 int dbr_pubsub_link_create(struct dbr_core *core, dbr_time now);
 void dbr_pubsub_link_destroy(struct dbr_core *core);
 void dbr_pubsub_link_stream(struct dbr_core *core, const struct dbr_swarm_event *event,

@@ -5,9 +5,9 @@
 #include "base/hash.h"
 #include "client/client_requests.h"
 #include "cluster/message.h"
-#include "core/parts.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
+#include "frame/protocols.h"
 #include "membership/group_view.h"
 #include "swarm/swarm.h"
 

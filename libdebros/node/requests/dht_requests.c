@@ -9,8 +9,6 @@
 #include "dht/records/values.h"
 #include "dht/signer.h"
 #include "discovery/dht_part.h"
-#include "discovery/discovery.h"
-#include "discovery/offers.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
 #include "frame/request.h"
@@ -223,6 +221,8 @@ static int begin(struct dbr_core *core, const struct dbr_operation *op, dbr_time
 }
 
 static void look(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
+static void looked(struct dbr_core *core, struct dbr_operation *op,
+                   const struct dbr_dht_event *event, dbr_time now);
 
 /* The network has a newer value. The owner of the key puts a higher version: a node does
  * it for its own values; a client gets the newer value and does it itself. */
@@ -259,7 +259,7 @@ static void look(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
     } else if (err != 0) {
         dbr_operation_done(core, op, err, words_of(err), now);
     } else {
-        op->state = DBR_OPERATION_LOOKING;
+        dbr_dht_part_await(op, looked);
     }
 }
 
@@ -412,22 +412,11 @@ static void found(struct dbr_core *core, struct dbr_operation *op,
     dbr_operation_done(core, op, err, NULL, now);
 }
 
-void dbr_dht_request_done(struct dbr_core *core, const struct dbr_dht_event *event,
-                          dbr_time now)
+static void looked(struct dbr_core *core, struct dbr_operation *op,
+                   const struct dbr_dht_event *event, dbr_time now)
 {
-    struct dbr_operation *op = dbr_operation_find(core, event->token);
-    if (op == NULL) {
-        return;
-    }
-    op->state = DBR_OPERATION_RUNNING; /* the lookup has ended */
-    if (op->kind == DBR_OPERATION_SERVICE) {
-        dbr_offers_registered(core, op, now);
-    } else if (op->kind == DBR_OPERATION_SEARCH) {
-        dbr_discovery_found(core, op, event, now);
-    } else if (op->request->type == DBR_REQUEST_PEERS) {
-        dbr_offers_list(core, op, event, now);
-    } else if (op->request->type == DBR_REQUEST_DHT_PUT ||
-               op->request->type == DBR_REQUEST_DHT_PROVIDE) {
+    if (op->request->type == DBR_REQUEST_DHT_PUT ||
+        op->request->type == DBR_REQUEST_DHT_PROVIDE) {
         stored(core, op, event, now);
     } else {
         found(core, op, event, now);

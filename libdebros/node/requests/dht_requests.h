@@ -10,7 +10,6 @@
 
 struct dbr_core;
 struct dbr_operation;
-struct dbr_dht_event;
 
 #define DBR_DHT_TTL_S         86400u  /* default time to live of a value */
 #define DBR_DHT_TTL_MAX_S     604800u /* maximum time to live */
@@ -19,9 +18,6 @@ struct dbr_dht_event;
 
 /* Runs FIND_PEER and all requests that begin with DHT, on a member. */
 void dbr_dht_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
-/* A lookup has ended. */
-void dbr_dht_request_done(struct dbr_core *core, const struct dbr_dht_event *event,
-                          dbr_time now);
 
 /* Completes the key and signs the value. A client does this before it sends the request.
  * 0, or an error with detail. */

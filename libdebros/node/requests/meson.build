@@ -6,7 +6,7 @@ requests_sources = files(
   'listing_requests.c',
   'ns_requests.c',
   'peer_requests.c',
-  'result_cursor.c',
+  'providers.c',
   'rpc.c',
   'rpc_frame.c',
   'sql_requests.c',
@@ -15,7 +15,6 @@ requests_sources = files(
   'system_requests.c',
   'verify.c',
   'views.c',
-  'watch.c',
   'groups/group_requests.c',
   'groups/group_survey.c',
   'groups/list.c',
@@ -40,9 +39,6 @@ requests_sources = files(
   'partitions/merged_rows.c',
   'partitions/ns_partitions.c',
   'partitions/partitions.c',
-  'tx/history.c',
-  'tx/steps.c',
-  'tx/transaction.c',
 )
 lib_requests = static_library('dbr_requests', requests_sources, include_directories: inc,
   dependencies: [dep_proto], pic: true)

@@ -7,11 +7,11 @@
 #include "cluster/members/names.h"
 #include "dht/link/link.h"
 #include "discovery/dht_part.h"
-#include "discovery/offers.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
 #include "frame/request.h"
 #include "membership/membership.h"
+#include "requests/providers.h"
 #include "requests/views.h"
 #include "swarm/swarm.h"
 
@@ -86,7 +86,7 @@ void dbr_peer_request_disconnect(struct dbr_core *core, struct dbr_operation *op
 void dbr_peer_request_list(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     if (op->request->service != NULL) {
-        dbr_offers_ask(core, op, now);
+        dbr_providers_run(core, op, now);
     } else {
         dbr_operation_done(core, op, dbr_view_peers(core, op->request), NULL, now);
     }

@@ -3,12 +3,14 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "core/parts.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
+#include "frame/protocols.h"
 #include "frame/request.h"
+#include "frame/wake.h"
 #include "membership/membership.h"
 #include "requests/rpc_frame.h"
+#include "swarm/swarm.h"
 
 /* One stream. Its lists have operations. */
 struct channel {

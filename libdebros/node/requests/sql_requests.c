@@ -12,9 +12,9 @@
 #include "requests/partitions/counts.h"
 #include "requests/partitions/merge.h"
 #include "requests/partitions/partitions.h"
-#include "requests/result_cursor.h"
 #include "requests/system_requests.h"
-#include "requests/watch.h"
+#include "sessions/result_cursor.h"
+#include "sessions/watch.h"
 #include "sql/sql.h"
 
 /* Sends it by op->partitions. */
@@ -122,7 +122,9 @@ static void end(struct dbr_core *core, struct dbr_operation *op,
     } else if (request->type == DBR_REQUEST_STREAM) {
         dbr_result_cursor_begin(core, op, reply, now);
     } else if (request->type == DBR_REQUEST_WATCH) {
-        dbr_watch_begin(core, op, reply, now);
+        char name[DBR_PARTITION_NAME_SIZE];
+        const char *ns = dbr_partitions_choose(name, op->request, op->partitions);
+        dbr_watch_begin(core, op, ns, reply, now);
         dbr_sql_reply_destroy(reply);
     } else {
         dbr_operation_explain(core, op, reply, now);

@@ -5,7 +5,6 @@
 #include "base/hash.h"
 #include "consensus/consensus.h"
 #include "directory/state.h"
-#include "discovery/hubs.h"
 #include "frame/effects.h"
 #include "frame/frame.h"
 #include "frame/groups.h"
@@ -16,6 +15,7 @@
 #include "group/status.h"
 #include "health/health.h"
 #include "membership/group_view.h"
+#include "membership/hubs.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
 #include "messaging/pubsub_link.h"
@@ -180,7 +180,7 @@ void dbr_status_request_run(struct dbr_core *core, struct dbr_operation *op, dbr
     }
 }
 
-void dbr_core_measured(struct dbr_core *core, const struct dbr_host *host, dbr_time now)
+void dbr_status_measured(struct dbr_core *core, const struct dbr_host *host, dbr_time now)
 {
     struct dbr_operation *op;
     struct dbr_operation *tmp;

@@ -3,6 +3,7 @@
 #define DBR_REQUESTS_STATUS_H
 
 #include "base/clock.h"
+#include "health/host.h"
 
 struct dbr_core;
 struct dbr_operation;
@@ -10,5 +11,8 @@ struct dbr_operation;
 /* STATUS and HEALTH. dbr_core_measured() answers all that wait. */
 void dbr_status_request_run(struct dbr_core *core, struct dbr_operation *op,
                             dbr_time now);
+/* Answers those that wait for the measurements. */
+void dbr_status_measured(struct dbr_core *core, const struct dbr_host *host,
+                         dbr_time now);
 
 #endif

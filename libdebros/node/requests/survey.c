@@ -4,10 +4,10 @@
 
 #include "cluster/message.h"
 #include "cluster/server_id.h"
-#include "core/parts.h"
 #include "directory/state.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
+#include "frame/protocols.h"
 #include "frame/request.h"
 #include "group/quorum.h"
 #include "group/status.h"

@@ -4,10 +4,10 @@
 #include <stdio.h>
 
 #include "cluster/members/members.h"
-#include "core/parts.h"
-#include "discovery/services.h"
 #include "frame/frame.h"
+#include "frame/protocols.h"
 #include "frame/request.h"
+#include "frame/services.h"
 #include "membership/advertised.h"
 #include "swarm/swarm.h"
 

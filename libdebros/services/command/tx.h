@@ -1,7 +1,7 @@
 /* Interactive transactions: what travels for one call.
  *
  * The caller's node keeps the statements and a digest of each result
- * (requests/tx/history.h). The leader keeps nothing that it could not lose.
+ * (sessions/tx/history.h). The leader keeps nothing that it could not lose.
  *
  *   READ    a read before the first write, on a snapshot (store/read/tx_snapshot.c)
  *   END     the snapshot is not needed any more

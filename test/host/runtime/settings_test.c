@@ -2,6 +2,7 @@
 #include "runtime/settings.h"
 
 #include "core/core.h"
+#include "discovery/discovery.h"
 #include "test.h"
 #include "transfer/transfer.h"
 

@@ -27,7 +27,7 @@ static int ask_the_deaf(enum dbr_request_type type)
     fixture_up(&f, 3);
     const struct dbr_core *client = f.world.nodes[f.client].core;
     sim_step_until(&f.world, f.world.now + 4000); /* it knows the others */
-    while (!dbr_peer_id_equal(&client->client->route, &f.world.nodes[deaf].id)) {
+    while (!dbr_peer_id_equal(&client->route, &f.world.nodes[deaf].id)) {
         deaf++;
     }
     f.world.group[deaf] = 1;
@@ -37,7 +37,7 @@ static int ask_the_deaf(enum dbr_request_type type)
     sim_test_run(&f.world, op, 60000); /* the deaf one is among those asked */
     int status = op->request.status;
     sim_op_free(op);
-    assert_false(dbr_peer_id_equal(&client->client->route, &f.world.nodes[deaf].id));
+    assert_false(dbr_peer_id_equal(&client->route, &f.world.nodes[deaf].id));
     f.world.group[deaf] = 0;
     sim_step_until(&f.world, f.world.now + 5000);
     fixture_down(&f);

@@ -28,7 +28,7 @@ static struct dbr_core *restart_client(const int *given, size_t n)
 
 static bool is_route(const struct dbr_core *client, int node)
 {
-    return dbr_peer_id_equal(&client->client->route, &f.world.nodes[node].id);
+    return dbr_peer_id_equal(&client->route, &f.world.nodes[node].id);
 }
 
 /* The machine of the member runs but its process hangs: it neither answers nor
@@ -65,7 +65,7 @@ static void a_member_that_only_lives_is_left(void **state)
     sim_step_until(&f.world, f.world.now + 4000);
     client->client->leader = (struct dbr_peer_id){0};
     client->client->leader_term = UINT64_MAX; /* and nobody tells who leads */
-    client->client->route = f.world.nodes[other].id;
+    client->route = f.world.nodes[other].id;
     dbr_wake_all(client);
     f.world.nodes[other].core->config.bare = false;
     for (struct sim_link *link = f.world.links; link != NULL; link = link->next) {

@@ -30,7 +30,7 @@ static struct dbr_core *restart_client(const int *given, size_t n)
 
 static bool is_route(const struct dbr_core *client, int node)
 {
-    return dbr_peer_id_equal(&client->client->route, &f.world.nodes[node].id);
+    return dbr_peer_id_equal(&client->route, &f.world.nodes[node].id);
 }
 
 static void a_refused_first_dial_is_tried_again(void **state)
@@ -77,7 +77,7 @@ static void the_members_are_learned_and_the_pool_is_small(void **state)
     int leader = fixture_leader(&f);
     struct dbr_core *client = restart_client((int[]){(leader + 1) % 3}, 1);
     sim_step_until(&f.world, f.world.now + 5000);
-    assert_int_equal(client->client->contacts.n, 5);
+    assert_int_equal(client->contacts->n, 5);
     assert_int_equal(dbr_swarm_connected_count(client->swarm), 3);
     assert_true(is_route(client, leader));
     fixture_down(&f);
@@ -179,8 +179,7 @@ static void after_a_redirect_to_a_hidden_leader_a_voter_serves(void **state)
     sim_step_until(&f.world, f.world.now + 3000);
     assert_true(is_route(client, 3));
     dbr_client_redirected(client, &f.world.nodes[leader].id, NULL, 0, f.world.now);
-    assert_true(
-        dbr_contacts_find(&client->client->contacts, &client->client->route)->votes);
+    assert_true(dbr_contacts_find(client->contacts, &client->route)->votes);
     fixture_down(&f);
 }
 
@@ -198,7 +197,7 @@ static void a_client_without_a_better_member_waits_quietly(void **state)
     struct dbr_core *client = restart_client((int[]){3}, 1);
     sim_step_until(&f.world, f.world.now + 3000);
     assert_true(is_route(client, leader));
-    dbr_contacts_find(&client->client->contacts, &f.world.nodes[3].id)->redirects = true;
+    dbr_contacts_find(client->contacts, &f.world.nodes[3].id)->redirects = true;
     struct dbr_sql *sql = dbr_group_sql(client->group);
     dbr_wake_all(client);
     assert_int_equal(dbr_sql_query(sql, 0, &read, true, f.world.now + 20000, f.world.now),
@@ -231,7 +230,7 @@ static int count_refusals(struct dbr_core *client, uint32_t ms)
     const struct dbr_peer_id *member = &f.world.nodes[0].id;
     int n = 0;
     for (uint32_t i = 0; i < ms; i++) {
-        enum dbr_contact_state state = client->client->contacts.items[0].state;
+        enum dbr_contact_state state = client->contacts->items[0].state;
         if (state == DBR_CONTACT_GREETING || state == DBR_CONTACT_READY) {
             dbr_swarm_disconnect(client->swarm, member, f.world.now);
             sim_drain(&f.world, f.client);

@@ -278,7 +278,7 @@ static size_t dial_for(uint32_t first, dbr_time now)
     }
     size_t n = dbr_leaders_look(peers, client(), now);
     for (size_t i = 0; i < n; i++) {
-        dbr_contact_ready(dbr_contacts_find(&client()->client->contacts, &peers[i]));
+        dbr_contact_ready(dbr_contacts_find(client()->contacts, &peers[i]));
     }
     return n;
 }
@@ -286,8 +286,8 @@ static size_t dial_for(uint32_t first, dbr_time now)
 static size_t count_places(void)
 {
     size_t n = 0;
-    for (size_t i = 0; i < client()->client->contacts.n; i++) {
-        n += client()->client->contacts.items[i].lead.has_place;
+    for (size_t i = 0; i < client()->contacts->n; i++) {
+        n += client()->contacts->items[i].lead.has_place;
     }
     return n;
 }

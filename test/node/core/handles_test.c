@@ -5,8 +5,8 @@
 #include "core/request_kinds.h"
 #include "frame/frame.h"
 #include "group/status.h"
-#include "requests/tx/steps.h"
-#include "requests/tx/transaction.h"
+#include "sessions/tx/steps.h"
+#include "sessions/tx/transaction.h"
 #include "sim/tenant.h"
 
 enum { LEADER, FOLLOWER, LEARNER, PLACES };

@@ -1,8 +1,8 @@
 #include "fixture.h"
 
-#include "core/jobs.h"
 #include "core/pump.h"
 #include "frame/frame.h"
+#include "frame/jobs.h"
 #include "group/applier.h"
 #include "group/feature_level.h"
 #include "group/internal.h"

@@ -1,4 +1,4 @@
-#include "discovery/hubs.h"
+#include "membership/hubs.h"
 
 #include "test.h"
 

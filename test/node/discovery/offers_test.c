@@ -2,11 +2,11 @@
 #include "dht_ops.h"
 
 #include "client/client.h"
-#include "client/contacts.h"
 #include "core/parts.h"
 #include "discovery/offers.h"
-#include "discovery/services.h"
+#include "frame/contacts.h"
 #include "frame/frame.h"
+#include "frame/services.h"
 #include "frame/wake.h"
 
 static struct fixture f;
@@ -120,22 +120,22 @@ static void clients_learn_who_takes_requests(void **state)
     dht_ops_up(&f, 3);
     struct dbr_core *client = f.world.nodes[f.client].core;
     int other = 0;
-    while (dbr_peer_id_equal(&client->client->route, &f.world.nodes[other].id)) {
+    while (dbr_peer_id_equal(&client->route, &f.world.nodes[other].id)) {
         other++;
     }
     const struct dbr_peer_id *id = &f.world.nodes[other].id;
-    assert_false(dbr_contacts_find(&client->client->contacts, id)->no_database);
+    assert_false(dbr_contacts_find(client->contacts, id)->no_database);
     dbr_swarm_offer(f.world.nodes[other].core->swarm, DBR_PROTOCOL_SQL, false);
     sim_drain(&f.world, other);
     sim_step_until(&f.world, f.world.now + 3000); /* pushes gather for a second */
-    assert_true(dbr_contacts_find(&client->client->contacts, id)->no_database);
+    assert_true(dbr_contacts_find(client->contacts, id)->no_database);
     struct sim_op *op = ask(f.client, "database");
     assert_int_equal(op->request.n_peers, 3); /* its record still says so */
     sim_op_free(op);
     dbr_swarm_offer(f.world.nodes[other].core->swarm, DBR_PROTOCOL_SQL, true);
     sim_drain(&f.world, other);
     sim_step_until(&f.world, f.world.now + 3000);
-    assert_false(dbr_contacts_find(&client->client->contacts, id)->no_database);
+    assert_false(dbr_contacts_find(client->contacts, id)->no_database);
     fixture_down(&f);
 }
 

@@ -1,9 +1,8 @@
 #include "fixture.h"
 
-#include "../../net/dht/records/values.h"
+#include "../../net/dht/values.h"
 #include "base/alloc.h"
 #include "consensus/log_op.h"
-#include "core/jobs.h"
 #include "dht/dht.h"
 #include "dht/envelope.h"
 #include "dht/job.h"
@@ -14,6 +13,7 @@
 #include "discovery/dht_part.h"
 #include "discovery/peer_cache.h"
 #include "frame/frame.h"
+#include "frame/jobs.h"
 #include "frame/wake.h"
 #include "peer_cache/peer_cache.h"
 #include "swarm/internal.h"

@@ -5,7 +5,7 @@
 
 #include "frame/operations.h"
 #include "requests/survey.h"
-#include "requests/tx/transaction.h"
+#include "sessions/tx/transaction.h"
 #include "sim/activity.h"
 
 #define GET "SELECT n FROM counter"

@@ -4,8 +4,8 @@
 
 #include "fixture.h"
 
-#include "core/jobs.h"
 #include "frame/frame.h"
+#include "frame/jobs.h"
 #include "frame/request.h"
 
 /* Hands a write to its node and does not wait. */

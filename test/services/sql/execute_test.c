@@ -2,8 +2,8 @@
 #include "applier.h"
 #include "fixture.h"
 
-#include "core/jobs.h"
 #include "frame/frame.h"
+#include "frame/jobs.h"
 #include "frame/operations.h"
 #include "frame/request.h"
 #include "group/group.h"

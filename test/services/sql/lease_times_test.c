@@ -2,7 +2,7 @@
 #include "sql/lease/times.h"
 
 #include "group/status.h"
-#include "requests/tx/steps.h"
+#include "sessions/tx/steps.h"
 #include "sim/activity.h"
 #include "sql/internal.h"
 

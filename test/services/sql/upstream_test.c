@@ -1,7 +1,7 @@
 #include "sql/route/upstream.h"
 
 #include "client/client.h"
-#include "client/contacts.h"
+#include "frame/contacts.h"
 #include "frame/frame.h"
 #include "frame/request.h"
 #include "fixture.h"
@@ -56,17 +56,17 @@ static void a_request_finishes_where_it_is_when_the_route_changes(void **state)
     (void)state;
     fixture_up(&f, 3);
     sim_step_until(&f.world, f.world.now + 5000);
-    struct dbr_peer_id old = client()->client->route;
+    struct dbr_peer_id old = client()->route;
     struct sim_op *op = begin();
-    for (size_t i = 0; i < client()->client->contacts.n; i++) {
-        const struct dbr_contact *contact = &client()->client->contacts.items[i];
+    for (size_t i = 0; i < client()->contacts->n; i++) {
+        const struct dbr_contact *contact = &client()->contacts->items[i];
         if (contact->state == DBR_CONTACT_READY &&
             !dbr_peer_id_equal(&contact->peer, &old)) {
-            client()->client->route = contact->peer;
+            client()->route = contact->peer;
         }
     }
-    assert_false(dbr_peer_id_equal(&client()->client->route, &old));
-    struct dbr_peer_id route = client()->client->route;
+    assert_false(dbr_peer_id_equal(&client()->route, &old));
+    struct dbr_peer_id route = client()->route;
     dbr_wake_all(client());
     sim_drain(&f.world, f.client);
     assert_true(dbr_upstream_is_busy(dbr_group_sql(client()->group), &old));

@@ -1,6 +1,6 @@
 /* The part of debros_recover() for the groups above 0. It changes no replica. It leaves
  * recovery requests in the folder, and the member follows them when it runs
- * (directory/recovery_requests.h). */
+ * (recovery/recovery_requests.h). */
 #ifndef DBR_API_RECOVER_GROUPS_H
 #define DBR_API_RECOVER_GROUPS_H
 

@@ -100,7 +100,7 @@ static int judge(const debros_survey *survey, const struct dbr_recover_config *c
     return may_be_unborn ? 0 : dbr_successor_guard(survey, &source, why);
 }
 
-/* This only tells the operator early: the member decides (directory/recovery_requests.h).
+/* This only tells the operator early: the member decides (recovery/recovery_requests.h).
  * So it is no error if the folder has no admin key, or if nobody answers. */
 static int guard_group(const struct dbr_recover_config *c,
                        const debros_recovery *recovery, debros_detail *detail)

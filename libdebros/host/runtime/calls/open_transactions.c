@@ -2,9 +2,9 @@
 
 #include "base/alloc.h"
 #include "base/hash.h"
-#include "requests/tx/transaction.h"
 #include "runtime/fork.h"
 #include "runtime/node.h"
+#include "sessions/tx/transaction.h"
 
 struct dbr_open_transaction {
     UT_hash_handle hh;

@@ -3,6 +3,7 @@
 #include "frame/frame.h"
 #include "frame/groups.h"
 #include "group/quorum.h"
+#include "health/host.h"
 #include "messaging/pubsub_link.h"
 
 /* Adds the size of its WALs and its damage to `out`. */

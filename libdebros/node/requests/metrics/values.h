@@ -5,10 +5,10 @@
 #include <stdint.h>
 
 #include "consensus/consensus.h"
+#include "directory/group_health.h"
 #include "frame/replicas.h"
 #include "frame/stats.h"
 #include "group/status.h"
-#include "health/group_health.h"
 #include "pubsub/stats.h"
 #include "requests/metrics/metrics.h"
 #include "requests/metrics/namespaces.h"

@@ -83,7 +83,7 @@ void dbr_lease_proxy_note(struct dbr_sql *sql, const struct dbr_pending *p,
     }
 }
 
-/* As in requests/tx/steps.c. It names an endless pause, so that no new leader gives the
+/* As in sessions/tx/steps.c. It names an endless pause, so that no new leader gives the
  * lease to a transaction that may have ended. */
 static void send_heartbeat(struct dbr_sql *sql, const struct dbr_lease_proxy *proxy,
                            dbr_time now)

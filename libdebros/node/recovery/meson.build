@@ -1,0 +1,7 @@
+recovery_sources = files(
+  'recovery_part.c',
+  'recovery_requests.c',
+)
+lib_recovery = static_library('dbr_recovery', recovery_sources, include_directories: inc,
+  dependencies: [dep_proto], pic: true)
+layers += lib_recovery
