@@ -40,7 +40,9 @@ static void match_work(struct dbr_core *core)
     }
     for (size_t i = 0; i < list->n; i++) {
         if (dbr_move_list_work(core, list->moves[i].target) == NULL) {
-            dbr_move_list_work(core, 0)->target = list->moves[i].target;
+            struct dbr_move_work *unused = dbr_move_list_work(core, 0);
+            dbr_assert(unused != NULL && !unused->is_stepping && !unused->is_asking);
+            unused->target = list->moves[i].target;
         }
     }
 }

@@ -52,6 +52,7 @@ static void report(struct dbr_core *core, const struct dbr_assignment *assignmen
         dbr_groups_begin(&commands, group->id, group->changed);
         dbr_groups_set_assignment(&commands, assignment->number, DBR_ASSIGNMENT_LOST);
     }
+    dbr_assert(dbr_peer_id_equal(&assignment->peer, &core->self));
     state->is_reporting = dbr_question_propose(core, &commands, 0, reported, now);
     dbr_arena_finish(&arena);
 }

@@ -1,6 +1,7 @@
 #include "directory/reports.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/hash.h"
 #include "cluster/group_report.h"
 #include "directory/group_health.h"
@@ -64,6 +65,7 @@ static struct dbr_reporter *find(const struct dbr_core *core,
 
 static void forget(struct dbr_core *core, struct dbr_reporter *reporter)
 {
+    dbr_assert(find(core, &reporter->peer) == reporter);
     HASH_DELETE(hh, core->directory->reports.reporters, reporter);
     dbr_buf_finish(&reporter->report);
     dbr_free(reporter);
@@ -90,6 +92,7 @@ static struct dbr_reporter *admit(struct dbr_core *core,
     if (reporter == NULL) {
         return NULL;
     }
+    dbr_assert(find(core, &event->peer) == NULL);
     *reporter = (struct dbr_reporter){.peer = event->peer, .stream = event->stream};
     HASH_ADD(hh, core->directory->reports.reporters, peer.bytes, reporter->peer.len,
              reporter);

@@ -1,5 +1,6 @@
 #include "directory/tables_follower.h"
 
+#include "base/check.h"
 #include "directory/directory_part.h"
 #include "directory/state.h"
 #include "directory/tables_source.h"
@@ -154,6 +155,7 @@ static dbr_time save_deadline(const struct dbr_core *core)
 static void set_fed(struct dbr_core *core, bool is_fed, dbr_time now)
 {
     struct dbr_membership *membership = core->membership;
+    dbr_assert(!is_fed || core->directory->tables->follower.stream != 0);
     if (membership->is_fed && !is_fed) {
         bool is_urgent = !membership->is_known || dbr_group_has_replica(core->group);
         dbr_time at = is_urgent ? now : now + READ_MS + dbr_rng_below(core->rng, READ_MS);
@@ -195,6 +197,7 @@ static void ask(struct dbr_core *core, dbr_time now)
     const struct dbr_tables_message question = {
         index > state->own.index ? index : state->own.index, state->own.digest, {0}};
     struct dbr_buf out = {0};
+    dbr_assert(state->follower.stream != 0);
     dbr_tables_message_encode(&out, dbr_core_cluster(core), &question);
     state->follower.answer_by =
         dbr_time_min(state->follower.answer_by, dbr_time_add(now, ANSWER_MS));
@@ -219,6 +222,7 @@ static void open_stream(struct dbr_core *core, const struct dbr_peer_id *peer,
     if (state->follower.stream != 0) {
         close_stream(core, now);
     }
+    dbr_assert(!core->membership->is_fed && state->follower.answer_by == DBR_TIME_NEVER);
     state->follower.peer = *peer;
     state->follower.has_answered = false;
     if (dbr_swarm_open(core->swarm, &state->follower.stream, peer, DBR_PROTOCOL_TABLES,

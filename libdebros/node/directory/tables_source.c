@@ -1,6 +1,7 @@
 #include "directory/tables_source.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "directory/questions.h"
 #include "directory/state.h"
 #include "directory/tables_state.h"
@@ -34,6 +35,7 @@ static struct dbr_tables_reader *find(const struct dbr_tables_state *state,
 
 static void forget(struct dbr_tables_state *state, struct dbr_tables_reader *reader)
 {
+    dbr_assert(find(state, reader->stream) == reader);
     HASH_DELETE(hh, state->source.readers, reader);
     dbr_free(reader);
 }
@@ -99,6 +101,8 @@ static bool take_rows(struct dbr_core *core, dbr_time now)
 static void end_read(struct dbr_core *core, bool is_whole, dbr_time now)
 {
     struct dbr_tables_state *state = core->directory->tables;
+    dbr_assert(state->source.is_reading);
+    dbr_assert(!is_whole || state->source.n_read == DBR_TABLES);
     bool is_read = is_whole && take_rows(core, now);
     state->source.is_read = is_read;
     state->source.is_reading = false;
@@ -116,6 +120,7 @@ static void table_read(struct dbr_core *core, const struct dbr_operation *op,
     struct dbr_tables_state *state = core->directory->tables;
     const debros_result *rows = dbr_question_rows(reply);
     (void)op;
+    dbr_assert(state->source.is_reading && state->source.n_read < DBR_TABLES);
     if (rows != NULL) {
         dbr_tables_add(&state->source.rows, rows);
         if (state->source.n_read++ == 0) {
@@ -288,6 +293,7 @@ void dbr_tables_source_expire(struct dbr_core *core, dbr_time now)
         send_all(core, now);
     }
     if (read_deadline(core) <= now) {
+        dbr_assert(!state->source.is_reading && state->source.rows.len == 0);
         state->source.is_reading = true;
         state->source.access_index = core->access->index;
         state->source.n_read = 0;

@@ -213,6 +213,7 @@ static void surveyed(struct dbr_core *core, struct dbr_operation *op, int status
                      dbr_time now)
 {
     struct dbr_recovery_requests *all = core->directory->recovery_requests;
+    dbr_assert(all->is_surveying);
     all->is_surveying = false;
     for (size_t i = 0; status == 0 && !core->is_stopping && i < all->n; i++) {
         if (is_due(core, &all->items[i], now) && !all->items[i].what.may_lose_writes) {
