@@ -234,6 +234,7 @@ BANNED_BELOW = {
 
 # ---- Shape --------------------------------------------------------------------------
 
+MAX_FILES = 50  # side by side in one folder
 MAX_COLUMNS = 90
 MAX_FUNCTION_LINES = 60
 
