@@ -71,23 +71,38 @@ export interface Entry<K = string> {
   /** Each write of the key changes it. */
   version: string;
   /** Approximate time in milliseconds until the key expires; undefined: never. */
+  ttlMs?: number;
+  /** The older name of `ttlMs`. Copies and JSON have only this one. */
+  ttl?: number;
+}
+
+/** For roles, codes, tokens and values of the DHT. */
+export interface TtlOptions extends CallOptions {
+  /** Milliseconds, at least 1,000. They are rounded down to whole seconds. */
+  ttlMs?: number;
+  /** The older form, in seconds. It counts only without `ttlMs`. */
   ttl?: number;
 }
 
 export interface PutOptions extends CallOptions {
   /** Milliseconds after which the key expires. */
+  ttlMs?: number;
+  /** The older name of `ttlMs`. */
   ttl?: number;
 }
 
 /** An operation of kv.commit(). It works like the method with the same name. */
 export type KvOperation =
   | { type: 'get' | 'delete', key: Bytes }
-  | { type: 'put' | 'create', key: Bytes, value: Bytes, ttl?: number }
-  | { type: 'cas', key: Bytes, version: string, value: Bytes, ttl?: number }
+  | { type: 'put' | 'create', key: Bytes, value: Bytes, ttlMs?: number, ttl?: number }
+  | { type: 'cas', key: Bytes, version: string, value: Bytes, ttlMs?: number, ttl?: number }
   | { type: 'add', key: Bytes, delta?: number | bigint }
   | { type: 'touch', key: Bytes, ttl: number, version?: string }
   /** The key must have this version; without a version, the key must not exist. */
   | { type: 'check', key: Bytes, version?: string };
+
+/** The operation `touch`, with `ttlMs` in the place of `ttl`. */
+export type KvTouch = { type: 'touch', key: Bytes, ttlMs: number, version?: string };
 
 export interface ListOptions extends CallOptions {
   /** Maximum number of keys. */
@@ -119,6 +134,8 @@ export interface LockOptions {
   /** Stops waiting for the lock. */
   signal?: AbortSignal;
   /** If the holder fails, the lock is free after this time in milliseconds; default 10,000. */
+  ttlMs?: number;
+  /** The older name of `ttlMs`. */
   ttl?: number;
   /** Milliseconds to wait for the lock, then a TimedOutError; default: for ever. */
   wait?: number;
@@ -160,7 +177,7 @@ export class Kv {
   /** Writes a key that still has `version`. ConflictError: it does not. */
   cas(key: Bytes, version: string, value: Bytes, options?: PutOptions): Promise<string>;
   /** Sets another time to live in milliseconds, from now on; 0: the key never expires. */
-  touch(key: Bytes, ttl: number, options?: CallOptions & { version?: string }): Promise<void>;
+  touch(key: Bytes, ttlMs: number, options?: CallOptions & { version?: string }): Promise<void>;
   /** Adds to an integer in decimal digits. A missing key counts as 0. Returns the sum. */
   add(key: Bytes, delta?: number | bigint, options?: CallOptions): Promise<number | bigint>;
   /** Reads up to 128 keys, from one consistent state. */
@@ -169,7 +186,7 @@ export class Kv {
    * Runs up to 128 operations in this order, or none of them. ConflictError: one of them is not
    * possible.
    */
-  commit(operations: readonly KvOperation[], options?: CallOptions): Promise<Entry<Bytes>[]>;
+  commit(operations: readonly (KvOperation | KvTouch)[], options?: CallOptions): Promise<Entry<Bytes>[]>;
   /** Deletes all keys with this prefix. Returns their number. */
   clear(prefix: Bytes, options?: CallOptions): Promise<number>;
   /** Reads and deletes a key in one step: only one of several callers gets it. */
@@ -645,8 +662,8 @@ export interface RoutingTable {
 /** The DHT (distributed hash table). Its results can be out of date. See docs/use/network.md. */
 export class Dht {
   private constructor();
-  /** Signs and stores a value, which expires after `ttl` seconds; default: a day. */
-  put(key: string, value: Bytes, options?: CallOptions & { ttl?: number, version?: bigint }): Promise<Omit<DhtRecord, 'value' | 'writer'> & { nodes: number }>;
+  /** Signs and stores a value, which expires after `ttlMs`; default: a day. */
+  put(key: string, value: Bytes, options?: TtlOptions & { version?: bigint }): Promise<Omit<DhtRecord, 'value' | 'writer'> & { nodes: number }>;
   /** Returns the newest value, or the first one that `want` peers have returned. */
   get(key: string, options?: CallOptions & { want?: number }): Promise<DhtRecord>;
   remove(key: string, options?: CallOptions): Promise<void>;
@@ -848,17 +865,17 @@ export class Connection extends Namespace {
   /**
    * Gives roles to a key: 'reader', 'publisher', 'writer' or 'admin', or several with commas. They
    * replace its earlier roles in this namespace. '*' means all namespaces, and the cluster.
-   * With `ttl`, the roles end after so many seconds.
+   * With `ttlMs`, the roles end after this time.
    */
-  grant(namespace: string, roles: string, peer: string, options?: CallOptions & { note?: string; ttl?: number }): Promise<void>;
+  grant(namespace: string, roles: string, peer: string, options?: TtlOptions & { note?: string }): Promise<void>;
   /** Lists the roles of all keys in all namespaces, or those that `peer` has or has given. */
   grants(options?: CallOptions & { peer?: string }): Promise<Grant[]>;
   /** Takes the roles of a key or an HTTP token away. If `peer` is an access code or its id, cancels it. */
   revoke(namespace: string, peer: string, options?: CallOptions): Promise<void>;
-  /** Creates a code for connect(), valid for `uses` keys (one) and `ttl` seconds (7 days). */
-  accessCode(namespace: string, roles: string, options?: CallOptions & { uses?: number; ttl?: number }): Promise<string>;
-  /** Creates a token for HTTP with these roles, for `ttl` seconds (for ever). The cluster does not store it. */
-  httpToken(namespace: string, roles: string, options?: CallOptions & { note?: string; ttl?: number }): Promise<string>;
+  /** Creates a code for connect(), valid for `uses` keys (one) and `ttlMs` (7 days). */
+  accessCode(namespace: string, roles: string, options?: TtlOptions & { uses?: number }): Promise<string>;
+  /** Creates a token for HTTP with these roles, for `ttlMs` (for ever). The cluster does not store it. */
+  httpToken(namespace: string, roles: string, options?: TtlOptions & { note?: string }): Promise<string>;
   /** Lists the access codes that can still be used; by default those of all namespaces. */
   accessCodes(namespace?: string, options?: CallOptions): Promise<Token[]>;
   /** Lists the running requests and open transactions that this key may see. */
@@ -888,8 +905,8 @@ export class Connection extends Namespace {
   /** What one member last knew, and who answers it now. It needs no majority. */
   survey(options?: CallOptions): Promise<Survey>;
   members(options?: CallOptions): Promise<Member[]>;
-  /** Creates a one-time join token for a new node, valid for `ttl` seconds. */
-  invite(options?: CallOptions & { ttl?: number }): Promise<string>;
+  /** Creates a one-time join token for a new node, valid for `ttlMs`. */
+  invite(options?: TtlOptions): Promise<string>;
   /** Lists the join tokens that can still be used. */
   invites(options?: CallOptions): Promise<Token[]>;
   /** Cancels a join token. `token` is its id or its text. */

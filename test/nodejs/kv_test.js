@@ -67,6 +67,24 @@ test('a key may have its time', async () => {
   await assert.rejects(db.kv.touch('short', 1000), debros.NotFoundError);
 });
 
+test('ttlMs is another name of ttl', async () => {
+  const ttlMs = 3_600_000;
+  const hours = (entry) => Math.round(entry.ttlMs / ttlMs);
+  await db.kv.put('ms/put', 'x', { ttlMs });
+  await db.kv.create('ms/create', 'x', { ttlMs });
+  await db.kv.cas('ms/cas', await db.kv.put('ms/cas', 'x'), 'y', { ttlMs });
+  const copy = { type: 'put', ...await db.kv.entry('ms/put') };
+  await db.kv.commit([{ ...copy, key: 'ms/x', ttl: 2 * ttlMs },
+    { ...copy, key: 'ms/y', ttlMs: 3 * ttlMs }]);
+  const listed = [];
+  for await (const entry of db.kv.list('ms/')) {
+    listed.push(hours(entry));
+  }
+  assert.deepEqual(listed, [1, 1, 1, 2, 3]);
+  assert.equal(hours(await db.kv.entry('ms/put')), 1);
+  await assert.rejects(db.kv.lock('ms', { ttlMs: 1 }), /held for 1 ms/);
+});
+
 test('several keys change together, or none does', async () => {
   assert.equal(await db.kv.add('sum', 2n ** 62n), 2n ** 62n);
   assert.equal(await db.kv.add('few', 41), 41);

@@ -83,6 +83,26 @@ test('grants, codes and join tokens are listed', async () => {
   assert.deepEqual([await db.accessCodes('shop'), await db.invites()], [[], []]);
 });
 
+test('ttlMs means milliseconds where ttl means seconds', async () => {
+  const peer = await debros.newIdentity(`${nodes.top}/ms.key`);
+  const grantOf = async (id) => (await db.grants({ peer: id }))[0];
+  const calls = [
+    (options) => db.grant('shop', 'reader', peer, options).then(() => grantOf(peer)),
+    (options) => db.httpToken('shop', 'reader', options).then(debros.httpTokenPeer).then(grantOf),
+    (options) => db.accessCode('shop', 'reader', options).then(() => db.accessCodes()),
+    (options) => db.invite(options).then(() => db.invites()),
+    (options) => db.dht.put('ms', 'x', options),
+  ];
+  for (const call of calls) {
+    for (const ttlMs of [999, -1000, NaN, 2 ** 32 * 1000]) {
+      await assert.rejects(call({ ttlMs }), RangeError);
+    }
+    await assert.rejects(call({ ttlMs: null }), TypeError);
+    const [{ expires }] = [await call({ ttlMs: 7_200_500 })].flat();
+    assert.equal(Math.round((expires - Date.now()) / 3_600_000), 2);
+  }
+});
+
 test('a namespace is set, copied and dropped', async () => {
   const settings = { maxSize: 2 ** 33, backup: 3_600_000, readOnly: true };
   await assert.rejects(db.setNamespace('shop', { readonly: true }), TypeError);

@@ -27,6 +27,8 @@ export async function use(): Promise<void> {
     console.log('joined' in event ? event.member : event.payload);
   }
   await using lock = await db.kv.lock('nightly', { ttl: 5000, wait: 100 });
+  await db.kv.commit([{ type: 'touch', key: 'k', ttlMs: (await db.kv.entry('k'))?.ttlMs ?? 0 }]);
+  await db.httpToken('shop', 'reader', { note: 'web', ttlMs: 5000 });
   const left: number = lock.left + lock.number;
   const { size } = await db.backup('copy.db', { progress: (bytes, total) => bytes < total });
   console.log(left, size, (await db.ns('copy').restore('copy.db')).index);

@@ -11,6 +11,7 @@ const { pathOrText } = require('./identity');
 const { Link } = require('./link');
 const { Namespace } = require('./namespace');
 const { findCluster } = require('./target');
+const { ttlSeconds } = require('./ttl');
 const { verify } = require('./verify');
 
 const LIMITS = {
@@ -101,10 +102,11 @@ class Connection extends Namespace {
     return this.#link.request('droppedNamespaces', [], options);
   }
 
-  grant(namespace, roles, peer, { note = '', ttl, ...options } = {}) {
-    return ttl === undefined
+  async grant(namespace, roles, peer, { note = '', ttl, ttlMs, ...options } = {}) {
+    const seconds = ttlSeconds(ttlMs, ttl);
+    return seconds === undefined
       ? this.#link.request('grant', [namespace, roles, peer, note], options)
-      : this.#link.request('grantFor', [namespace, roles, peer, ttl, note], options);
+      : this.#link.request('grantFor', [namespace, roles, peer, seconds, note], options);
   }
 
   grants({ peer = '', ...options } = {}) {
@@ -115,12 +117,14 @@ class Connection extends Namespace {
     return this.#link.request('revoke', [namespace, peer], options);
   }
 
-  accessCode(namespace, roles, { uses = 1, ttl = 0, ...options } = {}) {
-    return this.#link.request('accessCode', [namespace, roles, uses, ttl], options);
+  async accessCode(namespace, roles, { uses = 1, ttl = 0, ttlMs, ...options } = {}) {
+    const seconds = ttlSeconds(ttlMs, ttl);
+    return this.#link.request('accessCode', [namespace, roles, uses, seconds], options);
   }
 
-  httpToken(namespace, roles, { note = '', ttl = 0, ...options } = {}) {
-    return this.#link.request('httpToken', [namespace, roles, note, ttl], options);
+  async httpToken(namespace, roles, { note = '', ttl = 0, ttlMs, ...options } = {}) {
+    const seconds = ttlSeconds(ttlMs, ttl);
+    return this.#link.request('httpToken', [namespace, roles, note, seconds], options);
   }
 
   accessCodes(namespace = '*', options = undefined) {
@@ -272,8 +276,8 @@ class Connection extends Namespace {
   }
 
   /** A join token for one new node. */
-  invite({ ttl = 3600, ...options } = {}) {
-    return this.#link.request('invite', [ttl], options);
+  async invite({ ttl = 3600, ttlMs, ...options } = {}) {
+    return this.#link.request('invite', [ttlSeconds(ttlMs, ttl)], options);
   }
 
   invites(options) {

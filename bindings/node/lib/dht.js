@@ -1,6 +1,8 @@
 'use strict';
 // The distributed hash table: small signed values, and providers of keys.
 
+const { ttlSeconds } = require('./ttl');
+
 class Dht {
   #link;
 
@@ -9,8 +11,8 @@ class Dht {
   }
 
   /** Signs and stores a value. `key` is a name, or a full key that belongs to this node. */
-  put(key, value, { ttl = 0, version = 0, ...options } = {}) {
-    return this.#link.request('dhtPut', [key, value, ttl, version], options);
+  async put(key, value, { ttl = 0, ttlMs, version = 0, ...options } = {}) {
+    return this.#link.request('dhtPut', [key, value, ttlSeconds(ttlMs, ttl), version], options);
   }
 
   /** Returns the newest value, or the first one that `want` peers have returned. */

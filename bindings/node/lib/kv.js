@@ -6,6 +6,7 @@ const { classes, makeError, Reason } = require('./errors');
 const { levelOf } = require('./levels');
 const { Lock } = require('./lock');
 const { Subscription } = require('./subscription');
+const { withTtlMs } = require('./ttl');
 
 const KEY = 0, VALUE = 1, VERSION = 2, TTL = 3;
 // debros_kv_type
@@ -27,7 +28,7 @@ const versionOf = (bytes) => bytes.toString('hex');
 /** Creates an entry from the array of the compiled part. */
 function toEntry(key, pair) {
   const entry = { key, value: pair[VALUE], version: versionOf(pair[VERSION]) };
-  return pair[TTL] === 0 ? entry : { ...entry, ttl: pair[TTL] };
+  return pair[TTL] === 0 ? entry : withTtlMs({ ...entry, ttl: pair[TTL] });
 }
 
 class Kv {
@@ -70,25 +71,25 @@ class Kv {
     }
   }
 
-  /** Returns the new version. With `ttl`, milliseconds, the key is deleted after it. */
-  put(key, value, { ttl = 0, ...options } = {}) {
-    return this.#link.request('kvPut', [this.#ns, key, value, ttl], options, versionOf);
+  /** Returns the new version. With `ttlMs`, the key is deleted after this time. */
+  put(key, value, { ttl = 0, ttlMs = ttl, ...options } = {}) {
+    return this.#link.request('kvPut', [this.#ns, key, value, ttlMs], options, versionOf);
   }
 
   /** Writes a key that does not exist. ExistsError: it exists. */
-  create(key, value, { ttl = 0, ...options } = {}) {
-    return this.#link.request('kvCreate', [this.#ns, key, value, ttl], options, versionOf);
+  create(key, value, { ttl = 0, ttlMs = ttl, ...options } = {}) {
+    return this.#link.request('kvCreate', [this.#ns, key, value, ttlMs], options, versionOf);
   }
 
   /** Writes a key that still has `version`. ConflictError: it does not. */
-  cas(key, version, value, { ttl = 0, ...options } = {}) {
-    const args = [this.#ns, key, Buffer.from(version, 'hex'), value, ttl];
+  cas(key, version, value, { ttl = 0, ttlMs = ttl, ...options } = {}) {
+    const args = [this.#ns, key, Buffer.from(version, 'hex'), value, ttlMs];
     return this.#link.request('kvCas', args, options, versionOf);
   }
 
   /** Sets another time to live, from now on; 0: the key never expires. */
-  touch(key, ttl, { version = '', ...options } = {}) {
-    const args = [this.#ns, key, ttl, Buffer.from(version, 'hex')];
+  touch(key, ttlMs, { version = '', ...options } = {}) {
+    const args = [this.#ns, key, ttlMs, Buffer.from(version, 'hex')];
     return this.#link.request('kvTouch', args, options);
   }
 
@@ -105,12 +106,14 @@ class Kv {
 
   /** Runs all operations in this order, or none. Returns a version or an entry for each. */
   async commit(operations, options) {
-    const ops = operations.map(({ type, key, value = '', version = '', ttl = 0, delta = 1 }) => {
+    const ops = operations.map(({
+      type, key, value = '', version = '', ttl = 0, ttlMs = ttl, delta = 1,
+    }) => {
       if (!Object.hasOwn(OPERATIONS, type)) {
         throw new TypeError(`there is no operation '${type}'; there are: `
           + Object.keys(OPERATIONS).join(', '));
       }
-      return [OPERATIONS[type], key, value, Buffer.from(version, 'hex'), ttl, delta];
+      return [OPERATIONS[type], key, value, Buffer.from(version, 'hex'), ttlMs, delta];
     });
     return this.#link.request('kvCommit', [this.#ns, ops], options,
       (pairs) => pairs.map((pair, i) => toEntry(operations[i].key, pair)));
@@ -157,7 +160,7 @@ class Kv {
       size = isCut && pairs.length < count ? pairs.length : Math.min(2 * size, PAGE);
       for (const pair of pairs) {
         const { value, ...entry } = toEntry(toKey(pair[KEY]), pair);
-        yield values ? { ...entry, value } : entry;
+        yield withTtlMs(values ? { ...entry, value } : entry);
       }
       more = isCut;
       after = pairs.at(-1)?.[KEY];

@@ -20,8 +20,8 @@ class Lock {
     this.#timer = setInterval(() => this.#look(), PAUSE).unref();
   }
 
-  static async take(link, ns, name, { ttl = 10_000, wait = -1, ...options } = {}) {
-    const [lock, high, low] = await link.apart('lock', [ns, name, ttl, wait], options);
+  static async take(link, ns, name, { ttl = 10_000, ttlMs = ttl, wait = -1, ...options } = {}) {
+    const [lock, high, low] = await link.apart('lock', [ns, name, ttlMs, wait], options);
     return new Lock(link, lock, (BigInt(high) << 32n) | BigInt(low));
   }
 
