@@ -10,6 +10,8 @@ const LACKS = {
   debros_version: 'package.json has the version',
   debros_config_check: 'connect() says the same',
   debros_config_default: 'the function of older programs',
+  debros_open: 'the older name of debros_seal_open',
+  debros_close: 'the older name of debros_feed_close',
   debros_gossip_peers: 'a matter for the program `debros`',
   debros_init_for_restore: 'a matter for the program `debros`',
   debros_recover: 'a matter for the program `debros`',

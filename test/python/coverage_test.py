@@ -67,6 +67,7 @@ HAVE = {
     'dht_providers': 'Dht.providers', 'dht_table': 'Dht.table',
     'next': 'Subscription.event', 'close': 'Subscription.close',
     'subscribe': 'Connection.subscribe', 'publish': 'Connection.publish',
+    'seal_open': 'Sealed.open', 'feed_close': 'Subscription.close',
     'ask': 'Connection.ask', 'topics': 'Connection.topics',
 }
 # Those that Python does without, and why.

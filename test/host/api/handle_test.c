@@ -177,8 +177,9 @@ static void seals_need_the_private_key(void **state)
     debros_watch watch = {.seal = "s"};
     debros_pubsub pubsub = {.pattern = "news", .seal = "s"};
     int (*const calls[])(debros_node *, debros_sealed *, debros_sealed_cb) = {
-        debros_seal,        debros_open,        debros_seal_create, debros_seal_add,
-        debros_seal_remove, debros_seal_rotate, debros_seal_list,   debros_seal_show};
+        debros_seal,      debros_open,        debros_seal_create,
+        debros_seal_add,  debros_seal_remove, debros_seal_rotate,
+        debros_seal_list, debros_seal_show,   debros_seal_open};
     for (size_t i = 0; i < DBR_COUNT(calls); i++) {
         assert_int_equal(calls[i](admin, &sealed, NULL), DEBROS_EACCES);
     }
@@ -278,13 +279,14 @@ static void a_feed_belongs_to_its_key(void **state)
     debros_feed feed = req.feed;
     debros_release(writer, &req.base);
     debros_close(admin, feed);
+    debros_feed_close(admin, feed);
     assert_int_equal(done(admin, debros_publish(admin, &publish, NULL), &publish.base),
                      0);
     assert_int_equal(debros_next(admin, feed, &event, 0), DEBROS_ENOTFOUND);
     assert_int_equal(debros_next_ready(admin, feed, NULL, NULL), DEBROS_ENOTFOUND);
     assert_int_equal(debros_next(writer, feed, &event, -1), 0);
     assert_string_equal(event->message->author, debros_node_peer_id(admin));
-    debros_close(node, feed);
+    debros_feed_close(node, feed);
     assert_int_equal(debros_next(writer, feed, &event, -1), 0);
     assert_int_equal(event->type, DEBROS_EVENT_CLOSED);
 }

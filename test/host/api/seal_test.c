@@ -9,13 +9,16 @@ static void another_reader_opens_a_value_in_its_place(void **state)
     assert_int_equal(RUN(debros_seal, node, in), 0);
     assert_int_equal(in.result.len, 4 + 45);
     debros_sealed out = {.seal = seal, .place = in.place, .value = in.result};
-    assert_int_equal(RUN(debros_open, client, out), 0);
+    assert_int_equal(RUN(debros_seal_open, client, out), 0);
     assert_text(out.result, "4111");
+    debros_sealed older = {.seal = seal, .place = in.place, .value = in.result};
+    assert_int_equal(RUN(debros_open, client, older), 0);
+    assert_text(older.result, "4111");
     out.place = dbr_bytes_str("card/8");
-    assert_int_equal(RUN(debros_open, client, out), DEBROS_EAUTH);
+    assert_int_equal(RUN(debros_seal_open, client, out), DEBROS_EAUTH);
     assert_int_equal(out.result.len, 0);
     out.seal = "sql"; /* for the client, this is another seal */
-    assert_int_equal(RUN(debros_open, client, out), DEBROS_ENOTFOUND);
+    assert_int_equal(RUN(debros_seal_open, client, out), DEBROS_ENOTFOUND);
 }
 
 static void wrong_arguments_are_refused_at_once(void **state)
