@@ -42,7 +42,9 @@ Option &Option::given(bool &flag)
 
 Option &Option::range(int first, int last)
 {
-    option_->check(CLI::Range(first, last));
+    option_->check(CLI::Range(first, last).description(""))->type_name("N");
+    option_->description(option_->get_description() + "; " + std::to_string(first) +
+                         " to " + std::to_string(last));
     return *this;
 }
 
@@ -136,15 +138,18 @@ static DescribedOption described(const CLI::Option &option)
         out.name += "-" + name + ",";
     }
     for (const auto &name : option.get_lnames()) {
-        out.name += "--" + name;
+        out.name += "--" + name + ",";
     }
+    out.name.pop_back();
     out.type = option.get_items_expected_max() > 0 ? option.get_type_name() : "";
     return out;
 }
 
-static Described described(const CLI::App &app)
+Described described(const CLI::App &app)
 {
     Described out{app.get_name(), app.get_description(), app.get_footer(), {}, {}, {}};
+    out.needs_command = needs_command(app);
+    out.alias = app.get_aliases().empty() ? "" : app.get_aliases().front();
     for (const auto *option : app.get_options()) {
         auto &place = option->get_positional() ? out.operands : out.flags;
         place.push_back(described(*option));
@@ -162,8 +167,11 @@ Described Command::describe() const
 
 void Command::run(Run function)
 {
-    app_->callback(
-        [chosen = chosen_, function = std::move(function)] { *chosen = function; });
+    app_->callback([app = app_, chosen = chosen_, function = std::move(function)] {
+        if (app->get_subcommands().empty()) { // those that the user has given
+            *chosen = function;
+        }
+    });
 }
 
 } // namespace cli

@@ -49,7 +49,7 @@ class Command
 
     // Adds a subcommand.
     Command command(const std::string &name, const std::string &about);
-    // Adds a subcommand that has subcommands of its own.
+    // Adds a subcommand that needs a subcommand of its own.
     Command group(const std::string &name, const std::string &about);
     void alias(const std::string &name);
     // Adds text at the end of --help.
@@ -84,5 +84,7 @@ class Command
     CLI::App *app_;
     Run *chosen_;
 };
+
+Described described(const CLI::App &app);
 
 } // namespace cli

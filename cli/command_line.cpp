@@ -5,6 +5,7 @@
 #include "commands/commands.hpp"
 #include "errors.hpp"
 #include "gateway/rqlite/job_protocol.hpp"
+#include "help.hpp"
 #include "load/http_job.hpp"
 #include "nearest.hpp"
 #include "output/terminal.hpp"
@@ -50,8 +51,9 @@ const char *const environment_help =
     "  LOG_LEVEL        error, warn, info or debug\n"
     "\n"
     "Exit codes\n"
-    "  0 done   1 failed   2 usage   3 refused   4 not found   5 unavailable, may work\n"
-    "  later   6 conflict   7 a limit   130 interrupted\n";
+    "  0 done     3 refused                       6 conflict\n"
+    "  1 failed   4 not found                     7 a limit\n"
+    "  2 usage    5 unavailable, may work later   130 interrupted\n";
 
 const char *const see_also = "`debros --help` has the environment and the exit codes.";
 
@@ -94,7 +96,7 @@ std::string parser_text(const CLI::App &app, const cli::Line &line,
     for (const auto &name : known_commands(*line.command)) {
         known += (known.empty() ? "" : ", ") + name;
     }
-    if (!known.empty()) {
+    if (cli::needs_command(*line.command)) {
         return "a command is missing: " + known;
     }
     std::string text = error.what();
@@ -197,7 +199,9 @@ int cli::run_command_line(int argc, char **argv)
 
     cli::Run chosen;
     CLI::App app("A node of a replicated SQL database, and its tools.", "debros");
-    app.set_version_flag("--version", std::string("debros ") + debros_version());
+    app.set_version_flag("--version", std::string("debros ") + debros_version(),
+                         "print the version");
+    app.set_help_flag("-h,--help", "print this text");
     app.require_subcommand(1);
     app.footer(see_also); // commands inherit it
     for (AddCommands add : commands) {
@@ -210,7 +214,11 @@ int cli::run_command_line(int argc, char **argv)
         if (wrong.empty()) {
             app.parse(std::vector<std::string>(line.words.rbegin(), line.words.rend()));
         }
-    } catch (const CLI::Success &success) { // --help, --version
+    } catch (const CLI::CallForHelp &) {
+        std::cout << cli::help_text(cli::described(*line.command),
+                                    line.name.empty() ? "debros" : "debros " + line.name);
+        return cli::exit_done;
+    } catch (const CLI::Success &success) { // --version
         return app.exit(success);
     } catch (const CLI::ParseError &error) {
         wrong = parser_text(app, line, error);

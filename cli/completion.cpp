@@ -56,20 +56,10 @@ bool begins(const std::string &text, const std::string &begin)
     return text.compare(0, begin.size(), begin) == 0;
 }
 
-// Splits "-o,--output" into "-o" and "--output".
-std::vector<std::string> flag_names(const DescribedOption &flag)
-{
-    size_t comma = flag.name.find(',');
-    if (comma == flag.name.npos) {
-        return {flag.name};
-    }
-    return {flag.name.substr(0, comma), flag.name.substr(comma + 1)};
-}
-
 const DescribedOption *find_flag(const Described &command, const std::string &name)
 {
     for (const auto &flag : command.flags) {
-        for (const auto &one : flag_names(flag)) {
+        for (const auto &one : flag.names()) {
             if (one == name) {
                 return &flag;
             }
@@ -133,7 +123,11 @@ std::vector<Candidate> candidates(const Position &place, const std::string &last
     }
     if (!place.only_operands && begins(last, "-")) {
         for (const auto &flag : command.flags) {
-            all.push_back({flag_names(flag).back(), flag.about});
+            for (const auto &name : flag.names()) {
+                if (begins(name, "--")) {
+                    all.push_back({name, flag.about});
+                }
+            }
         }
         return all;
     }

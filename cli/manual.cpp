@@ -33,9 +33,9 @@ using Counts = std::map<std::string, size_t>;
 // Counts how many commands have each flag.
 size_t count(const Described &command, Counts &flags)
 {
-    size_t n = command.commands.empty();
+    size_t n = command.runs();
     for (const auto &flag : command.flags) {
-        flags[flag_key(flag)] += command.commands.empty();
+        flags[flag_key(flag)] += command.runs();
     }
     for (const auto &next : command.commands) {
         n += count(next, flags);
@@ -84,17 +84,16 @@ class Page
     void describe(const Described &command, const std::string &before)
     {
         std::string name = before + " " + command.name;
+        if (command.runs()) {
+            entry(command, name + command.operands_text());
+        }
         for (const auto &next : command.commands) {
             describe(next, name);
         }
-        if (!command.commands.empty()) {
-            return;
-        }
-        std::string usage = name;
-        for (const auto &operand : command.operands) {
-            std::string text = operand.name + (operand.is_many ? "..." : "");
-            usage += " " + (operand.is_required ? text : "[" + text + "]");
-        }
+    }
+
+    void entry(const Described &command, const std::string &usage)
+    {
         out_ += ".SS \"" + as_roff(usage) + "\"\n" + as_roff(command.about) + ".\n";
         for (const auto &operand : command.operands) {
             option(operand);
@@ -116,12 +115,7 @@ class Page
         if (option.about.empty()) {
             return;
         }
-        size_t comma = option.name.find(',');
-        std::string name = option.name;
-        if (comma != name.npos) {
-            name.replace(comma, 1, ", ");
-        }
-        out_ += ".TP\n\\fB" + as_roff(name) + "\\fR" +
+        out_ += ".TP\n\\fB" + as_roff(option.label()) + "\\fR" +
                 (option.type.empty() ? "" : " \\fI" + as_roff(option.type) + "\\fR") +
                 "\n" + as_roff(option.about) + "\n";
     }

@@ -18,7 +18,7 @@ cli_deps = [dep_cli11, dep_smartcols, dep_jansson, dep_iconv, dep_edit, dep_yaml
 cli_groups = {
   'parser': ['command.cpp', 'command_line.cpp', 'words.cpp'],
   'top': ['byte_text.cpp', 'completion.cpp', 'encoding.cpp', 'errors.cpp', 'files.cpp', 'folder_owner.cpp', 'lines.cpp',
-    'log.cpp', 'manual.cpp', 'member_names.cpp', 'nearest.cpp',
+    'help.cpp', 'log.cpp', 'manual.cpp', 'member_names.cpp', 'nearest.cpp',
     'options.cpp', 'params.cpp', 'schema.cpp', 'secrets.cpp',
     'session.cpp', 'sqlite.cpp', 'stdin_lines.cpp', 'target.cpp'],
   'commands': ['commands/cmd_backup.cpp', 'commands/cmd_cluster.cpp', 'commands/cmd_completion.cpp',

@@ -86,7 +86,9 @@ void add_client_options(Command command, Options &options)
                 "your key: a file, a pipe or its text (default: operator.key in the "
                 "folder of the node, else DEBROS_IDENTITY)")
         .type("FILE");
-    command.option("-t,--timeout", options.timeout, "for example 500ms, 30s or 2m")
+    command
+        .option("-t,--timeout", options.timeout,
+                "the time for each request, such as 500ms, 30s or 2m")
         .type("TIME");
     add_format_option(command, options);
 }

@@ -118,8 +118,9 @@ class Reader
         command_ = next;
         name_ += (name_.empty() ? "" : " ") + text;
         words_.push_back(text);
-        if (commands_of(*command_).empty()) {
+        if (!needs_command(*command_)) {
             words_.insert(words_.end(), early_.begin(), early_.end());
+            early_.clear();
         }
     }
 
@@ -149,6 +150,11 @@ class Reader
 std::vector<const CLI::App *> commands_of(const CLI::App &app)
 {
     return app.get_subcommands([](const CLI::App *) { return true; });
+}
+
+bool needs_command(const CLI::App &app)
+{
+    return app.get_require_subcommand_min() > 0;
 }
 
 Line read_words(const CLI::App &app, const std::vector<std::string> &typed)

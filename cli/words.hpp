@@ -24,6 +24,8 @@ struct Line {
 Line read_words(const CLI::App &app, const std::vector<std::string> &typed);
 
 std::vector<const CLI::App *> commands_of(const CLI::App &app);
+// `kv` does. `invite` has commands too, but also runs without one.
+bool needs_command(const CLI::App &app);
 
 // Returns a word of a Line as it was typed.
 std::string as_typed(const std::string &word);

@@ -26,6 +26,7 @@ struct Args : Options {
     bool keep_groups = false;
     bool for_restore = false;
     std::vector<std::string> cancel;
+    std::vector<std::string> ids; // of `invite cancel`
 };
 
 // The same data folder and key that `debros node` will use with this configuration file.
@@ -110,7 +111,7 @@ int cancel_invites(const Args &args)
 int invite(const Args &args)
 {
     if (args.list + !args.cancel.empty() + !args.ttl.empty() > 1) {
-        throw UsageError("use only one of --list, --cancel and --ttl");
+        throw UsageError("use only one of list, cancel and --ttl");
     }
     if (args.list || !args.cancel.empty()) {
         return args.list ? list_invites(args) : cancel_invites(args);
@@ -178,6 +179,34 @@ void add_data_dir(Command command, Args &args)
     add_folder_options(command, args.node);
 }
 
+void add_invite(Command app, const std::shared_ptr<Args> &args)
+{
+    Command top =
+        app.command("invite", "print a one-time join token, or list or cancel tokens");
+    top.option("--ttl", args->ttl, "how long the token is valid (default: 1h)")
+        .type("TIME");
+    top.flag("--list", args->list, "the same as `invite list`");
+    top.option("--cancel", args->cancel, "the same as `invite cancel ID`").type("ID");
+    add_client_options(top, *args);
+    top.run(invite, args);
+
+    Command command = top.command("list", "list the join tokens that can still be used");
+    add_client_options(command, *args);
+    command.run([args] {
+        args->list = true;
+        return invite(*args);
+    });
+
+    command = top.command("cancel", "cancel join tokens");
+    command.option("ID", args->ids, "an id from `debros invite list`, or the token")
+        .required();
+    add_client_options(command, *args);
+    command.run([args] {
+        args->cancel.insert(args->cancel.end(), args->ids.begin(), args->ids.end());
+        return invite(*args);
+    });
+}
+
 } // namespace
 
 void add_commands(Command app)
@@ -191,14 +220,7 @@ void add_commands(Command app)
     add_format_option(command, *args);
     command.run(init, args);
 
-    command = app.command("invite", "print a one-time join token for the cluster");
-    command.option("--ttl", args->ttl, "how long the token is valid (default: 1h)")
-        .type("TIME");
-    command.flag("--list", args->list, "list the tokens that can still be used");
-    command.option("--cancel", args->cancel, "cancel a token, by its id or its text")
-        .type("ID");
-    add_client_options(command, *args);
-    command.run(invite, args);
+    add_invite(app, args);
 
     command = app.command(
         "join", "create a new node that belongs to the cluster of the join token");

@@ -145,6 +145,8 @@ void add_commands(Command app)
                  "the names of its erased namespaces may get old versions again");
     add_client_options(command, *options);
     command.run(end, options);
+
+    cmd_recover::add_group_command(group);
 }
 
 } // namespace cli::cmd_group

@@ -266,8 +266,10 @@ void add_key(Command command, Args &args)
 
 void add_ttl(Command command, Args &args)
 {
-    command.option("--ttl", args.ttl,
-                   "time to live, for example 30s, 12h or 90d (default: for ever)");
+    command
+        .option("--ttl", args.ttl,
+                "time to live, for example 30s, 12h or 90d (default: for ever)")
+        .type("TIME");
 }
 
 void add_value(Command command, Args &args)

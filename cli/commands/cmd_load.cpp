@@ -115,7 +115,7 @@ void add_commands(Command app)
         app.command("dump", "write the tables and keys of a namespace as an SQL script");
     command.footer(
         "`debros load` and sqlite3 read it. It needs room in TMPDIR. The roles "
-        "and settings\nof the namespace are not in it: `debros ns show` prints "
+        "and settings of the namespace are not in it: `debros ns show` prints "
         "them.");
     command.flag("--no-keys", args->no_keys, "leave out the keys and values");
     add_namespace_option(command, *args);

@@ -421,7 +421,7 @@ void add_for_peers(Command group, const char *name, const char *help, Function f
 void add_commands(Command app)
 {
     std::shared_ptr<Args> args;
-    Command group = app.group("pubsub", "pub/sub");
+    Command group = app.group("pubsub", "publish and subscribe to messages");
     Command command =
         add(group, "publish", "publish a message on a topic", with_raw<publish>, args);
     command
@@ -442,7 +442,7 @@ void add_commands(Command app)
     command.option("--count", args->count, "stop after N messages")
         .range(1, 1000000000)
         .type("N");
-    command.option("--last", args->last, "replay the last N messages, at most 16384")
+    command.option("--last", args->last, "replay the last N messages")
         .range(1, 16384)
         .type("N");
     command

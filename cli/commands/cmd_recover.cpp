@@ -1,4 +1,4 @@
-// cluster recover: a cluster, or one group, goes on without its lost majority.
+// cluster recover, group recover: they go on without their lost majority.
 #include "commands/commands.hpp"
 #include "config/config_args.hpp"
 #include "errors.hpp"
@@ -132,8 +132,8 @@ std::uint64_t lost_group(const Args &args)
     std::uint64_t group =
         number_of(args.group, "--group needs a number from `debros group list`");
     if (!args.replica.empty() && (group == 0 || args.empty)) {
-        throw UsageError("--replica needs --group with a group above 0, and does not go "
-                         "with --empty");
+        throw UsageError(group == 0 ? "--replica needs --group with a group above 0"
+                                    : "use only one of --replica and --empty");
     }
     if (group == 0 ? args.empty : args.alone) {
         throw UsageError("--empty needs --group with a group above 0, and --alone is for "
@@ -177,8 +177,8 @@ void tell_next_steps(const Args &args, const std::string &folder,
                  "ns grants\n";
     if (has_groups && !args.alone) {
         std::cerr << "Each group above 0 goes on when a majority of its members has "
-                     "joined. If they are lost: debros cluster recover --group N, or "
-                     "--alone for all groups\n";
+                     "joined. If they are lost: debros group recover N, or "
+                     "debros cluster recover --alone for all groups\n";
     } else if (found.n_lost_groups > 0) {
         std::cerr << "Groups without a replica in this folder: " << found.n_lost_groups
                   << ". Their namespaces begin empty: restore them from backups\n";
@@ -285,6 +285,33 @@ int recover(const Args &args)
     return exit_done;
 }
 
+// For recover(), group 0 and an empty text would mean the whole cluster.
+int recover_named_group(const Args &args)
+{
+    std::string usage = "GROUP cannot be '" + args.group +
+                        "': use a number above 0 from `debros group list`. For group 0, "
+                        "use `debros cluster recover`";
+    if (number_of(args.group, usage.c_str()) == 0) {
+        throw UsageError(usage);
+    }
+    return recover(args);
+}
+
+void add_recovery_options(Command command, Args &args, const std::string &other_loss)
+{
+    command
+        .option("--replica", args.replica,
+                "recover the group from the stopped folder groups/GROUP-N")
+        .type("N");
+    command.flag("--empty", args.empty,
+                 "if the folder has no replica of the group, its namespaces begin empty");
+    command.flag("--dry-run", args.dry_run, "only show how far the log of the folder is");
+    command.flag("--lose-data,--force", args.lose_data,
+                 "do it even if a member that answers has more" + other_loss);
+    command.footer("`debros cluster doctor` says where to run it.");
+    add_format_option(command, args);
+}
+
 } // namespace
 
 void add_commands(Command cluster)
@@ -296,24 +323,20 @@ void add_commands(Command cluster)
     add_folder_options(command, args->folder);
     command.flag("--alone", args->alone,
                  "no other member is left: recover all groups from this folder too");
-    command
-        .option("--group", args->group,
-                "recover only this group, which has lost its majority")
-        .type("N");
-    command
-        .option("--replica", args->replica,
-                "recover the group from the stopped folder groups/GROUP-N")
-        .type("N");
-    command.flag("--empty", args->empty,
-                 "if the folder has no replica of the group, its namespaces begin empty");
-    command.flag("--dry-run", args->dry_run,
-                 "only show how far the log of the folder is");
-    command.flag(
-        "--lose-data,--force", args->lose_data,
-        "do it even if a member that answers has more, or --alone lacks a group");
-    command.footer("`debros cluster doctor` says where to run it.");
-    add_format_option(command, *args);
+    command.option("--group", args->group, "the same as `group recover N`").type("N");
+    add_recovery_options(command, *args, ", or --alone lacks a group");
     command.run(recover, args);
+}
+
+void add_group_command(Command group)
+{
+    auto args = std::make_shared<Args>();
+    Command command = group.command(
+        "recover", "recover a group that has lost its majority, from one folder");
+    command.option("GROUP", args->group, "the number of the group").required();
+    add_folder_options(command, args->folder);
+    add_recovery_options(command, *args, "");
+    command.run(recover_named_group, args);
 }
 
 } // namespace cli::cmd_recover

@@ -30,9 +30,9 @@ int schema(const Args &args)
     }
     bool for_people = format == Format::table || format == Format::box ||
                       format == Format::markdown;
-    write_stdout(args.as_sql  ? schema_script(rows)
-                 : for_people ? render(format, schema_sheet(rows))
-                              : render(format, sheet_of(rows)));
+    Sheet sheet = for_people ? schema_sheet(rows) : sheet_of(rows);
+    sheet.is_sql_result = false;
+    write_stdout(args.as_sql ? schema_script(rows) : render(format, sheet));
     return exit_done;
 }
 

@@ -42,6 +42,7 @@ void add_commands(Command cluster);
 namespace cmd_recover
 {
 void add_commands(Command cluster);
+void add_group_command(Command group);
 } // namespace cmd_recover
 namespace cmd_verify { void add_commands(Command cluster); } // cluster verify
 namespace cmd_roles { void add_commands(Command ns); }       // ns role ...

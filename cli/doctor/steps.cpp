@@ -101,7 +101,8 @@ class Plan
     }
 
   private:
-    // The part of a step that recovers one group.
+    // The part of a step that recovers one group. It runs on another member, whose
+    // version may lack `group recover`.
     Step recovery(const debros::SurveyGroup &group, const std::string &member,
                   const std::string &flags, const std::string &can_lose) const
     {

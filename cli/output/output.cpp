@@ -77,7 +77,7 @@ Sheet upright(const Sheet &record)
     Sheet sheet{{"field", "value"}, {}};
     for (size_t c = 0; c < record.columns.size(); c++) {
         sheet.cells.push_back(debros::Value(record.columns[c]));
-        sheet.cells.push_back(debros::Value(cell_text(record.at(0, c))));
+        sheet.cells.push_back(debros::Value(shown_cell(record, 0, c)));
     }
     return sheet;
 }
@@ -105,6 +105,7 @@ std::string json_list(const Sheet &sheet)
 Sheet sheet_of(const debros::Rows &rows)
 {
     Sheet sheet;
+    sheet.is_sql_result = true;
     for (const auto &column : rows.columns) {
         std::string name = column;
         for (int n = 2;
@@ -150,6 +151,15 @@ std::string cell_text(const Cell &cell)
         return "";
     }
     return std::visit(CellText(), std::get<debros::Value>(cell).variant());
+}
+
+std::string shown_cell(const Sheet &sheet, size_t row, size_t column)
+{
+    const Cell &cell = sheet.at(row, column);
+    auto value = std::get_if<debros::Value>(&cell);
+    bool is_gap = value ? value->is_null() && !sheet.is_sql_result
+                        : std::holds_alternative<Absent>(cell);
+    return is_gap && stdout_is_terminal() ? "-" : cell_text(cell);
 }
 
 debros::Value time_value(debros::UnixTime time)

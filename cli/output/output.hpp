@@ -27,6 +27,7 @@ using Cell = std::variant<debros::Value, bool, List, Numbers, Bytes, Absent>;
 struct Sheet {
     std::vector<std::string> columns;
     std::vector<Cell> cells;
+    bool is_sql_result = false; // a null is a value here, and not a gap
 
     size_t rows() const
     {
@@ -58,6 +59,9 @@ std::string render_record(Format format, const Sheet &record);
 // For people: NULL, hex for bytes that are not text, and real numbers with all
 // significant digits.
 std::string cell_text(const Cell &cell);
+// The same in a table. A terminal gets a dash where a column does not apply. A pipe does
+// not, because scripts read tables too.
+std::string shown_cell(const Sheet &sheet, size_t row, size_t column);
 std::string_view view(const debros::Blob &blob);
 // A JSON value. Integers keep all 64 bits; bytes that are not text become a base64
 // string.

@@ -78,7 +78,7 @@ struct Grid {
         for (size_t r = 0; r < sheet.rows(); r++) {
             rows.emplace_back();
             for (size_t c = 0; c < sheet.columns.size(); c++) {
-                rows.back().push_back(form(cell_text(sheet.at(r, c))));
+                rows.back().push_back(form(shown_cell(sheet, r, c)));
             }
         }
         widths.resize(sheet.columns.size());
@@ -136,7 +136,7 @@ std::string lines(const Sheet &sheet)
         out += r ? "\n" : "";
         for (size_t c = 0; c < sheet.columns.size(); c++) {
             out += padded(names[c], widest, true) + " = " +
-                   indented(cell_text(sheet.at(r, c)), widest + 3) + "\n";
+                   indented(shown_cell(sheet, r, c), widest + 3) + "\n";
         }
     }
     return out;

@@ -64,7 +64,7 @@ std::string table(const Sheet &sheet)
             throw std::bad_alloc();
         }
         for (size_t c = 0; c < sheet.columns.size(); c++) {
-            scols_line_set_data(line, c, for_a_line(cell_text(sheet.at(r, c))).c_str());
+            scols_line_set_data(line, c, for_a_line(shown_cell(sheet, r, c)).c_str());
         }
     }
     char *text = nullptr;

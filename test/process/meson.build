@@ -36,7 +36,7 @@ foreach path : [
   'faults/hard_recovery', 'faults/health', 'faults/kill', 'faults/lost_system',
   'faults/numbers', 'faults/partition', 'faults/power_loss', 'faults/ranges',
   'faults/snapshot', 'faults/staging', 'faults/stop', 'faults/stuck', 'faults/verify',
-  'cli/completion', 'cli/config', 'cli/deadline', 'cli/dev', 'cli/errors', 'cli/folder',
+  'cli/completion', 'cli/config', 'cli/deadline', 'cli/dev', 'cli/errors', 'cli/folder', 'cli/help',
   'cli/kv', 'cli/local_node', 'cli/lock', 'cli/names', 'cli/output', 'cli/pubsub',
   'cli/service', 'cli/shell_tx', 'cli/sql', 'cli/terminal', 'cli/times',
   'data/backup', 'data/drop', 'data/dump', 'data/encodings', 'data/idle', 'data/large',

@@ -117,7 +117,7 @@ static bool has_token(char id[DBR_INVITE_ID_SIZE], bool is_code, struct dbr_core
     }
     if (dbr_invite_decode(&invite, text, &why) != 0) {
         return invalid(core, op, now, "%s, or use the id from `%s`", why.text,
-                       is_code ? "debros ns codes" : "debros invite --list");
+                       is_code ? "debros ns codes" : "debros invite list");
     }
     dbr_invite_id(id, &invite);
     dbr_wipe(invite.seed, sizeof(invite.seed));

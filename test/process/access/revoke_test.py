@@ -199,7 +199,18 @@ class Revoke(TenantsCase):
         self.operator.ok("invite --cancel", first, "--cancel", tokens[1])
         self.assertEqual(self.operator.json("invite --list"), [])
         self.fails(self.operator.run("invite --cancel", first), 4, "no such join token")
-        self.fails(self.operator.run("invite --cancel", ""), 2, "invite --list")
+        self.fails(self.operator.run("invite --cancel", ""), 2, "invite list")
+
+    def test_list_and_cancel_are_commands_too(self):
+        before = self.operator.json("invite --list")
+        tokens = [self.operator.ok("-t 2m invite") for _ in range(2)]
+        listed = self.operator.json("invite --list")
+        self.assertEqual(len(listed), len(before) + 2)
+        for words in ("invite list", "-t 2m invite list", "invite -t 2m list"):
+            self.assertEqual(self.operator.json(words), listed)
+        self.assertEqual(self.operator.json("invite cancel", *tokens), {"canceled": 2})
+        self.assertEqual(self.operator.json("invite list"), before)
+        self.fails(self.operator.run("invite cancel", tokens[0]), 4, "no such join token")
         self.fails(run("join", tokens[0], "--data-dir", self.path()), 3)
 
     def test_a_dropped_namespace_is_listed_apart(self):

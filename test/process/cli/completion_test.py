@@ -25,6 +25,8 @@ class Completion(unittest.TestCase):
     def test_bash(self):
         self.assertIn("migrate", self.tab(""))
         self.assertEqual(self.tab("kv", "to"), ["touch"])
+        self.assertEqual(self.tab("invite", ""), ["list", "cancel"])
+        self.assertEqual(self.tab("group", "recover", "1", "--lo"), ["--lose-data"])
         self.assertEqual(self.tab("kv", "touch", "--nam"), ["--namespace"])
         self.assertEqual(self.tab("query", "-o", "m"), ["markdown"])
         self.assertEqual(self.tab("query", "--level", "=", "st"), ["strong"])
@@ -42,7 +44,7 @@ class Completion(unittest.TestCase):
 
     def test_the_man_page_has_every_command(self):
         page = run("completion", "man").stdout
-        known = re.findall(r"^  ([a-z]+) ", run("--help").stdout.split("Subcommands:")[1].split("Environment")[0], re.M)
+        known = re.findall(r"^  ([a-z]+) ", run("--help").stdout.split("Environment")[0], re.M)
         self.assertGreater(len(known), 25)
         for name in known:
             self.assertIn(f'.SS "debros {name}', page)

@@ -256,6 +256,16 @@ class Usage(unittest.TestCase):
                   "unknown argument b")
         self.says(["dev", "--data-dir", "a", "--nodes", "0"], "--nodes", "range", "100")
 
+    def test_a_command_that_also_runs_alone(self):
+        self.says(["invite", "lst"], "unknown command lst: did you mean list?")
+        self.says(["invite", "cancel"], "ID is required")
+        self.says(["invite", "--ttl"], "--ttl needs a value")
+        self.says(["invite", "--ttl", "1h", "list"], "only one of")
+
+    def test_group_recover_never_recovers_the_cluster(self):
+        for group in ("0", "00", "", "x", "-1"):
+            self.says(["group", "recover", group, "--data-dir", "a"], f"cannot be '{group}'")
+
     def test_flags_that_are_none(self):
         self.says(["--nod", "a", "query", "SELECT 1"], "unknown flag --nod", "mean --node?")
         self.says(["query", "SELECT ?", "-x"], "unknown flag -x", "after --")

@@ -8,7 +8,7 @@ import re
 import subprocess
 import unittest
 
-from harness import DEBROS, environment
+from harness import DEBROS, environment, run
 from namespace_case import NamespaceCase
 
 CONTROLS = "\x1b\x07\x08\r\x7f\x9b\u202e\u2066"
@@ -16,8 +16,8 @@ TEXT = f"a{CONTROLS}z"
 
 
 class Terminal(NamespaceCase):
-    def shown(self, *args):
-        """What a terminal gets of stdout and stderr. It must have TEXT, with escapes."""
+    def at_terminal(self, *args):
+        """What a terminal gets of stdout and stderr."""
         ours, theirs = pty.openpty()
         data = b""
         with subprocess.Popen(
@@ -33,10 +33,26 @@ class Terminal(NamespaceCase):
                     data += more
             os.close(ours)
         text = data.decode().replace("\r\r\n", "\n").replace("\r\n", "\n")
-        text = re.sub("\r(exporting \\d+)?\x1b\\[K", "", text)  # the progress line
+        return re.sub("\r(exporting \\d+)?\x1b\\[K", "", text)  # the progress line
+
+    def shown(self, *args):
+        """It must have TEXT, with escapes."""
+        text = self.at_terminal(*args)
         self.assertFalse(set(text) & set(CONTROLS), (args, text))
         self.assertIn("\\u202e\\u2066z", text, args)
         return text
+
+    def test_a_dash_stands_where_a_column_does_not_apply(self):
+        for form in ("-otable", "-obox", "-oline", "-omarkdown"):
+            for command in (("ns", "show", "default"), ("identity", "whoami")):
+                text = self.at_terminal(*command, form)
+                self.assertNotIn("NULL", text)
+                piped = run(*command, form, "--node", self.cluster.dir(1)).stdout.split()
+                self.assertIn("NULL", piped)
+                self.assertEqual(text.split().count("-"), piped.count("NULL"))
+            self.assertIn("NULL", self.at_terminal("query", "SELECT NULL AS a", form))
+        self.assertIn(",NULL", self.at_terminal("identity", "whoami", "-ocsv"))
+        self.assertIn(": null", self.at_terminal("identity", "whoami", "-ojson"))
 
     def test_values_and_columns(self):
         sql = f"SELECT '{TEXT}' || CAST(x'ff' AS TEXT) AS \"{TEXT}\" UNION ALL SELECT 'b'"
