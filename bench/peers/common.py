@@ -79,9 +79,9 @@ def median(rounds: Sequence[Figures], figure: str) -> str:
 
 
 def ratio(ours: Sequence[Figures], theirs: Sequence[Figures], figure: str) -> str:
-    """The median of the ratios of the rounds."""
-    pairs = zip(ours, theirs, strict=True)
-    return f"{statistics.median(a[figure] / b[figure] for a, b in pairs):.2f}"
+    """The quotient of the two medians, which the table shows beside it."""
+    a, b = (statistics.median(one[figure] for one in side) for side in (ours, theirs))
+    return f"{a / b:.2f}"
 
 
 def print_row(*cells: str) -> None:
