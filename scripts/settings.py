@@ -48,7 +48,7 @@ Lines = Iterator[str]
 
 @dataclass
 class Setting:
-    """One row of the table. docs/reference/configuration.md explains the fields."""
+    """One row of the table. docs/internals/settings.md explains the fields."""
 
     name: str
     type: str

@@ -37,7 +37,8 @@ async def run_all(snippets):
 
 def main(source, _build):
     snippets = []
-    for page in ('docs/use/python.md', 'docs/use/seals.md', 'README.md', 'docs/start.md'):
+    for page in ('docs/use/python.md', 'docs/use/seals.md', 'docs/use/transactions.md',
+                 'README.md', 'docs/start.md'):
         with open(os.path.join(source, page), encoding='utf-8') as file:
             snippets += re.findall(r'^```python\n(.*?)^```$', file.read(), re.M | re.S)
     assert len(snippets) > 5

@@ -15,21 +15,20 @@ from harness import ClusterCase
 
 SOURCE = sys.argv[1]
 GOES_ON = re.compile(r'debros (pubsub subscribe|kv watch) ')
-FILES = {'backup.sh': '#!/bin/sh\n', 'picture.png': 'not really',
-         'books.csv': 'title,year\nSolaris,1961\n'}
+FILES = {'backup.sh': '#!/bin/sh\n', 'picture.png': 'not really'}
 
 
 class Docs(ClusterCase):
     nodes = 2
 
     def setUp(self):
-        os.makedirs(os.path.join(self.folder, 'data'), exist_ok=True)
+        os.makedirs(os.path.join(self.folder, 'data/dev'), exist_ok=True)
         for name, text in FILES.items():
             path = os.path.join(self.folder, name)
             with open(path, 'w', encoding='utf-8') as file:
                 file.write(text)
             os.chmod(path, 0o755)
-        for i, name in enumerate(('data/a', 'data/b'), 1):
+        for i, name in ((1, 'data/a'), (2, 'data/b'), (1, 'data/dev/node1')):
             if not os.path.exists(os.path.join(self.folder, name)):
                 os.symlink(self.cluster.dir(i), os.path.join(self.folder, name))
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Compares the numbers of docs/reference/limits.md with the constants of the library.
+"""Compares the numbers of limits.md and timers.md with the constants of the library.
 
-On the page, a comment after a number names its constant: `1 MiB<!-- DBR_KV_VALUE_MAX -->`.
+On these pages, a comment after a number names its constant: `1 MiB<!-- DBR_KV_VALUE_MAX -->`.
 """
 
 import pathlib
@@ -9,6 +9,7 @@ import re
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+PAGES = ["docs/reference/limits.md", "docs/internals/timers.md"]
 UNITS = {"": 1, "bytes": 1, "KiB": 1 << 10, "MiB": 1 << 20}
 UNITS |= {"ms": 1, "s": 1000, "minutes": 60000}
 
@@ -34,7 +35,7 @@ def read_constants():
 
 class Limits(unittest.TestCase):
     def test_the_page_has_the_values_of_the_constants(self):
-        page = (ROOT / "docs/reference/limits.md").read_text("utf-8")
+        page = "".join((ROOT / name).read_text("utf-8") for name in PAGES)
         marked = re.findall(r"(\d[\d,]*) ?([A-Za-z]*)<!-- ((?:DBR_|gateway::)[\w:]+) -->", page)
         self.assertTrue(marked)
         comments = re.findall("<!-- (?:DBR_|gateway::)", page)
