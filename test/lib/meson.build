@@ -33,7 +33,7 @@ dep_fault_heap = declare_dependency(sources: files('fault_heap.c'), link_args: f
 
 # dep_sim: whole nodes in virtual time, for test/sim and for tests of core/ and sql/.
 lib_sim = static_library('dbr_sim', 'sim_disk.c', 'look.c', 'timeline.c', '../sim/world.c', '../sim/node.c',
-  '../sim/lanes.c', '../sim/moves.c', '../sim/writers.c', '../sim/commit_records.c',
+  '../sim/lanes.c', '../sim/checkpoints.c', '../sim/writers.c', '../sim/commit_records.c',
   '../sim/bulk.c', '../sim/network.c', '../sim/net.c', '../sim/load.c', '../sim/workload.c',
   '../sim/history.c', '../sim/memory.c', '../sim/nemesis.c', '../sim/points.c', '../sim/run.c',
   '../sim/replicas.c', '../sim/udp.c', '../sim/wakeups.c', '../sim/invariants.c', '../sim/groups_cluster.c',

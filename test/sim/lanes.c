@@ -212,7 +212,7 @@ void sim_drop_jobs(struct sim_world *w, int i)
     node->apply_tail = &node->apply_head;
     node->apply_running = false;
     sim_writers_drop(w, i);
-    sim_move_drop(w, i);
+    sim_checkpoint_drop(w, i);
     sim_bulk_drop(w, i);
     sim_network_drop(w, i);
     sim_replicas_drop(w, i);
@@ -339,7 +339,7 @@ static void queue_job(struct sim_world *w, int i, enum dbr_job_kind kind, void *
         sim_writer_add(w, i, job);
         break;
     case DBR_JOB_CHECKPOINT:
-        sim_move_add(w, i, job);
+        sim_checkpoint_add(w, i, job);
         break;
     case DBR_JOB_BULK:
         sim_bulk_add(w, i, job);

@@ -85,9 +85,9 @@ void sim_crash_node(struct sim_world *w, int i, bool torn)
         } else if (torn && node->bulk_running && dbr_rng_below(&w->aim_rng, 2) == 0) {
             sim_seen(w, SIM_SEEN_CRASH_TORN);
             sim_bulk_crash(w, i);
-        } else if (torn && node->move != NULL && !node->has_move_run) {
+        } else if (torn && node->checkpoint_step != NULL && !node->has_step_run) {
             sim_seen(w, SIM_SEEN_CRASH_TORN);
-            sim_move_crash(w, i);
+            sim_checkpoint_crash(w, i);
         } else if (torn && node->log_batch != NULL) {
             sim_seen(w, SIM_SEEN_CRASH_TORN);
             sim_disk_crash_after(node->disk, dbr_rng_below(&w->disk_rng, 4));
@@ -126,10 +126,11 @@ void sim_store_config(struct dbr_store_config *out, struct sim_world *w, int i)
     config.bulk_sync = 8 * 1024;
     config.n_readers = 1;
     /* With 0 the applier makes the checkpoints, as it does on a disk with little room. */
-    static const int move_pages[] = {DBR_STORE_MOVE_PAGES, 64, 16, 4, 0};
-    config.move_pages = move_pages[w->config.seed % DBR_COUNT(move_pages)];
-    static const size_t waiting_pages[] = {24, 8192, 8, 100, 0, 48, 16};
-    config.waiting_pages = waiting_pages[w->config.seed % DBR_COUNT(waiting_pages)];
+    static const int checkpoint_pages[] = {DBR_STORE_CHECKPOINT_PAGES, 64, 16, 4, 0};
+    config.checkpoint_pages =
+        checkpoint_pages[w->config.seed % DBR_COUNT(checkpoint_pages)];
+    static const size_t dirty_pages[] = {24, 8192, 8, 100, 0, 48, 16};
+    config.dirty_pages = dirty_pages[w->config.seed % DBR_COUNT(dirty_pages)];
     config.budget_ms = sim_budget_ms;
     config.clock_data = w;
     if (w->config.seed % 4 == 0) {
@@ -144,8 +145,8 @@ void sim_store_config(struct dbr_store_config *out, struct sim_world *w, int i)
         config.fs = sim_disk_fs(node->disk);
         config.segment_size = 256 * 1024;
         config.n_readers = 1;
-        config.move_pages = DBR_STORE_MOVE_PAGES;
-        config.waiting_pages = DBR_STORE_WAITING_PAGES;
+        config.checkpoint_pages = DBR_STORE_CHECKPOINT_PAGES;
+        config.dirty_pages = DBR_STORE_DIRTY_PAGES;
         config.budget_ms = sim_budget_ms;
         config.clock_data = w;
     }

@@ -173,7 +173,7 @@ static int run(struct sim_world *w, struct sim_replica *replica, size_t kind)
         dbr_store_write_long(store, job);
         return 0;
     case DBR_JOB_CHECKPOINT:
-        dbr_store_move(store, job);
+        dbr_store_checkpoint_step(store, job);
         return 0;
     case DBR_JOB_BULK:
         dbr_store_bulk(store, job);

@@ -42,8 +42,8 @@
     X(ENOSPC, "batches refused by a full disk", 1)                                       \
     X(ENOSPC_OVER, "  written when there was room again", 2)                             \
     X(ENOSPC_APPLY, "databases that met a full disk", 1)                                 \
-    X(MOVED, "moves of the checkpoint thread", 1)                                        \
-    X(CRASH_MOVE, "  crashes in the middle of one", 1)                                   \
+    X(WAL_CHECKPOINT, "tasks of the checkpoint thread", 1)                               \
+    X(CRASH_STEP, "  crashes in the middle of one", 1)                                   \
     X(SLOW_DISK, "slow disks", 1)                                                        \
     X(PARTITION, "partitions", 1)                                                        \
     X(ONE_WAY, "one-way partitions", 1)                                                  \

@@ -76,8 +76,8 @@ void sim_node_event(struct sim_world *w, struct sim_event *event)
     case SIM_WRITER:
         sim_writer_event(w, event->node, event->write, event->len);
         break;
-    case SIM_MOVE:
-        sim_move_event(w, event->node);
+    case SIM_CHECKPOINT_STEP:
+        sim_checkpoint_event(w, event->node);
         break;
     case SIM_BULK:
         sim_bulk_done(w, event->node);

@@ -146,7 +146,7 @@ enum sim_event_type {
     SIM_APPLY,
     SIM_QUERY,
     SIM_WRITER, /* phase `len` of a long write */
-    SIM_MOVE,
+    SIM_CHECKPOINT_STEP,
     SIM_BULK,
     SIM_NETWORK,
     SIM_RESTART,
@@ -305,10 +305,10 @@ struct sim_node {
     size_t n_writers; /* threads that have a long write */
     struct dbr_bulk_job *bulk_head, **bulk_tail;
     bool bulk_running;
-    bool is_bulk_held;                  /* by a test: it begins no job */
-    struct dbr_apply_job *move;         /* of the checkpoint thread */
-    bool has_move_run;                  /* it is on its way back */
-    struct dbr_peer_cache_job *network; /* at the disk; NULL: none */
+    bool is_bulk_held;                     /* by a test: it begins no job */
+    struct dbr_apply_job *checkpoint_step; /* of the checkpoint thread */
+    bool has_step_run;                     /* it is on its way back */
+    struct dbr_peer_cache_job *network;    /* at the disk; NULL: none */
     struct dbr_list ops;
     dbr_time disk_slow_until;
     dbr_time disk_hangs_until; /* by a test */
@@ -449,11 +449,11 @@ void sim_drop_jobs(struct sim_world *w, int i);
 /* bulk.c */
 /* Whether faults may be aimed at single jobs. */
 bool sim_torments(const struct sim_world *w);
-void sim_move_add(struct sim_world *w, int i, struct dbr_apply_job *job);
-void sim_move_event(struct sim_world *w, int i);
-void sim_move_drop(struct sim_world *w, int i);
+void sim_checkpoint_add(struct sim_world *w, int i, struct dbr_apply_job *job);
+void sim_checkpoint_event(struct sim_world *w, int i);
+void sim_checkpoint_drop(struct sim_world *w, int i);
 /* The power goes in the middle of the step. */
-void sim_move_crash(struct sim_world *w, int i);
+void sim_checkpoint_crash(struct sim_world *w, int i);
 void sim_bulk_add(struct sim_world *w, int i, struct dbr_bulk_job *job);
 void sim_bulk_start(struct sim_world *w, int i);
 void sim_bulk_done(struct sim_world *w, int i);

@@ -37,7 +37,7 @@ static int begin(struct exam *e, struct dbr_pages *pages)
                        .checks = node->checks,
                        .checksums = &node->checks->checksums,
                        .n_in_file = node->checks->checksums.n_pages};
-    dbr_assert(!dbr_waiting_has_pages(&node->waiting));
+    dbr_assert(!dbr_dirty_has_pages(&node->dirty));
     if (dbr_wal_count_pages(e->wal, &e->n_pages) != SQLITE_OK) {
         int err = dbr_vfs_error(node->vfs, true);
         return dbr_is_exhaustion(err) ? err : DEBROS_EIO;
@@ -70,7 +70,7 @@ static int read_checksum(struct exam *e, uint32_t page, bool replaces, uint32_t 
         e->n_unsure++;
         dbr_checks_note(e->checks, page);
     }
-    *checksum = err != 0 && expected != 0 ? expected : dbr_page_seal_of(data);
+    *checksum = err != 0 && expected != 0 ? expected : dbr_page_stored_checksum(data);
     e->n_other += expected != 0 && *checksum != expected;
     return replaces || expected == 0 ? dbr_checksums_set(e->checksums, page, *checksum)
                                      : 0;

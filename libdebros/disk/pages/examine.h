@@ -1,5 +1,5 @@
 /* Decides whether the files of a database are right: the checksums of its pages
- * (vfs/checks.h) must give the committed sum (page_sum.h). No page may wait in memory. */
+ * (vfs/checks.h) must give the committed sum (page_sum.h). No page may be dirty. */
 #ifndef DBR_PAGES_EXAMINE_H
 #define DBR_PAGES_EXAMINE_H
 

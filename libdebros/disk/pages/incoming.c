@@ -285,7 +285,7 @@ bool dbr_incoming_is_slow(struct dbr_pages *pages)
 {
     const struct dbr_incoming *in = node_of(pages)->incoming;
     return dbr_incoming_is_large(pages) ||
-           dbr_pages_must_write_waiting(pages, &in->pages, in->n_pages);
+           dbr_pages_must_write_dirty(pages, &in->pages, in->n_pages);
 }
 
 bool dbr_incoming_changes_schema(struct dbr_pages *pages)

@@ -8,7 +8,7 @@
 #include "pages/proposals.h"
 #include "pages/stage.h"
 #include "vfs/vfs_file.h"
-#include "vfs/wal_waiting.h"
+#include "vfs/wal_dirty.h"
 
 #define FREE_PAGES 36 /* in page 1: be32, how many */
 #define MOVE_PAGES 256u /* that are in tmp/ and in the WAL at the same time */
@@ -120,9 +120,9 @@ static int code_of(struct dbr_pages *pages, int err)
     return err == 0 ? SQLITE_OK : dbr_vfs_failure(pages->side, err, SQLITE_IOERR_WRITE);
 }
 
-int dbr_pages_write_waiting(struct dbr_pages *pages)
+int dbr_pages_write_dirty(struct dbr_pages *pages)
 {
-    int err = dbr_wal_write_waiting(&pages->wal);
+    int err = dbr_wal_write_dirty(&pages->wal);
     dbr_pages_catch_up(pages);
     return code_of(pages, err);
 }
@@ -136,7 +136,7 @@ void dbr_pages_catch_up(struct dbr_pages *pages)
 
 static int begin(struct dbr_pages *pages)
 {
-    int rc = dbr_pages_write_waiting(pages);
+    int rc = dbr_pages_write_dirty(pages);
     return rc == SQLITE_OK ? code_of(pages, dbr_wal_begin(&pages->wal)) : rc;
 }
 
@@ -228,37 +228,37 @@ void dbr_pages_show(struct dbr_pages *pages)
 
 /* ---- Commits ---------------------------------------------------------------------- */
 
-static bool may_wait(struct dbr_pages *pages, const struct dbr_page_set *set,
-                     uint32_t n_pages)
+static bool may_stay_dirty(struct dbr_pages *pages, const struct dbr_page_set *set,
+                           uint32_t n_pages)
 {
-    return !dbr_page_set_is_large(set) && dbr_wal_may_wait(&pages->wal, n_pages);
+    return !dbr_page_set_is_large(set) && dbr_wal_may_stay_dirty(&pages->wal, n_pages);
 }
 
-bool dbr_pages_must_write_waiting(struct dbr_pages *pages, const struct dbr_page_set *set,
-                                  uint32_t n_pages)
+bool dbr_pages_must_write_dirty(struct dbr_pages *pages, const struct dbr_page_set *set,
+                                uint32_t n_pages)
 {
-    struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(pages->side->vfs);
-    return dbr_wal_has_waiting(&pages->wal) &&
+    struct dbr_dirty_pool *pool = dbr_vfs_dirty_pool(pages->side->vfs);
+    return dbr_wal_has_dirty(&pages->wal) &&
            (atomic_load(&pool->n_used) + set->n > pool->allowed ||
-            !may_wait(pages, set, n_pages));
+            !may_stay_dirty(pages, set, n_pages));
 }
 
 /* False: more than `max` pages would be in memory. */
 static bool keep(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages,
                  size_t max)
 {
-    struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(pages->side->vfs);
-    struct dbr_version *list = dbr_waiting_pool_take(pool, set->n, max);
+    struct dbr_dirty_pool *pool = dbr_vfs_dirty_pool(pages->side->vfs);
+    struct dbr_version *list = dbr_dirty_pool_take(pool, set->n, max);
     const struct dbr_set_page *page = NULL;
     for (struct dbr_version *v = list; v != NULL; v = v->next) {
         page = dbr_page_set_next(set, page);
         v->page = page->number;
         if (dbr_page_set_read(set, page, v->data, 0, DBR_PAGE_SIZE) != SQLITE_OK) {
-            dbr_waiting_pool_give(pool, list);
+            dbr_dirty_pool_give(pool, list);
             return false;
         }
     }
-    if (list == NULL || !dbr_wal_commit_waiting(&pages->wal, list, n_pages)) {
+    if (list == NULL || !dbr_wal_commit_dirty(&pages->wal, list, n_pages)) {
         return false;
     }
     pages->wal.database->node->has_sum = false;
@@ -267,18 +267,18 @@ static bool keep(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_p
 
 int dbr_pages_commit(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages)
 {
-    const struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(pages->side->vfs);
+    const struct dbr_dirty_pool *pool = dbr_vfs_dirty_pool(pages->side->vfs);
     dbr_wal_drop(&pages->wal);
     if (has_stage_below(pages, DBR_PAGES_STAGED)) {
         return code_of(pages, dbr_stage_commit(dbr_stage_of(pages), pages, set, n_pages));
     }
     dbr_assert(dbr_stage_of(pages) == NULL);
-    if (may_wait(pages, set, n_pages)) {
+    if (may_stay_dirty(pages, set, n_pages)) {
         if (keep(pages, set, n_pages, pool->allowed)) {
             return SQLITE_OK;
         }
         /* On a full disk the commits go on while there is memory: they may make room. */
-        int err = dbr_wal_write_waiting(&pages->wal);
+        int err = dbr_wal_write_dirty(&pages->wal);
         bool is_full = err == DEBROS_ENOSPC;
         if ((err == 0 || is_full) &&
             keep(pages, set, n_pages, is_full ? pool->max : pool->allowed)) {

@@ -1,5 +1,5 @@
 /* The pages of a database as the applier has them: committed ones are in memory
- * (vfs/waiting.h), in the WAL and in the database. On top of them are those of entries
+ * (vfs/dirty.h), in the WAL and in the database. On top of them are those of entries
  * that the log has not committed yet (proposals.h). Functions return SQLite's codes. */
 #ifndef DBR_PAGES_PAGES_H
 #define DBR_PAGES_PAGES_H
@@ -34,20 +34,20 @@ uint64_t dbr_pages_missing_bytes(struct dbr_pages *pages);
 /* A whole page, also one that was never written. */
 int dbr_pages_get(struct dbr_pages *pages, uint64_t index, uint32_t number, uint8_t *out);
 
-/* Writes the committed pages that wait in memory to the WAL, without a flush. Until the
+/* Writes the dirty pages to the WAL, without a flush. Until the
  * next commit, the files and the index of the WAL then have the whole database. For the
  * thread that has the connection, between two transactions of the WAL. */
-int dbr_pages_write_waiting(struct dbr_pages *pages);
+int dbr_pages_write_dirty(struct dbr_pages *pages);
 /* Learns what the checkpoint thread has written. */
 void dbr_pages_catch_up(struct dbr_pages *pages);
 
 /* Commits a set that is not needed afterwards: readers see it, and the database has
- * `n_pages`. Its pages wait in memory if they may. Otherwise see dbr_pages_move().
+ * `n_pages`. Its pages stay dirty if they may. Otherwise see dbr_pages_move().
  * A stage below the set is committed with it. */
 int dbr_pages_commit(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages);
 /* Whether that would write more than the set itself. */
-bool dbr_pages_must_write_waiting(struct dbr_pages *pages, const struct dbr_page_set *set,
-                                  uint32_t n_pages);
+bool dbr_pages_must_write_dirty(struct dbr_pages *pages, const struct dbr_page_set *set,
+                                uint32_t n_pages);
 
 /* Writes a set to the WAL as one transaction, after which the database has `n_pages`.
  * dbr_pages_show() or dbr_wal_drop() ends it. */

@@ -11,7 +11,7 @@
 #include "transfer/message.h"
 #include "transfer/want.h"
 #include "vfs/frozen.h"
-#include "vfs/wal_move.h"
+#include "vfs/wal_checkpoint.h"
 
 #define VIEWS_MAX     8U
 #define RECEIVERS_MAX 16U

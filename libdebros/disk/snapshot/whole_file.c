@@ -133,7 +133,7 @@ int dbr_whole_file_check(struct dbr_whole_file *f, const char *old, uint8_t *buf
             err = f->fs->ops->truncate(f->fs, f->file, bytes_of(f->n_checked));
             return err == 0 ? DEBROS_EPROTO : err;
         }
-        f->sum += dbr_page_sum_of(number, dbr_page_seal_of(buffer + at));
+        f->sum += dbr_page_sum_of(number, dbr_page_stored_checksum(buffer + at));
         f->n_checked++;
     }
     if (f->n_pages > f->n_window) {

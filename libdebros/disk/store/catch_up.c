@@ -105,7 +105,7 @@ static int write_bases(struct dbr_store *store, debros_detail *detail)
     for (struct dbr_namespace *ns = store->open; ns != NULL && err == 0;
          ns = ns->next_open) {
         err = close_if_lost(store, ns, detail);
-        err = err == 0 ? dbr_moves_complete(store, ns, detail) : err;
+        err = err == 0 ? dbr_background_complete(store, ns, detail) : err;
     }
     err = err == 0 ? dbr_write_back_all(store, detail) : err;
     err = err == 0 ? dbr_shrink_for_room(store, detail) : err;

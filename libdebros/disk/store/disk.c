@@ -10,13 +10,13 @@
 #include "vfs/spill.h"
 #include "store/write/hold.h"
 #include "store/write/proposed.h"
-#include "vfs/wal_waiting.h"
+#include "vfs/wal_dirty.h"
 
 #define MEASURE_MS    20  /* between two measurements: each visits all open ones */
 #define PAGE_OVERHEAD 32u /* bytes of its frame in the WAL, or of its head in the log */
 #define FRAME_SIZE    (DBR_PAGE_SIZE + 24u)
 #define MOVE_BYTES    (1280u << 10) /* that are in tmp/ and in the WAL at the same time */
-#define WAITING_SHARE 8u            /* of the room for ordinary writes */
+#define DIRTY_SHARE   8u            /* of the room for ordinary writes */
 #define LOG_SHARE     64u           /* of the same, at a start */
 #define FULL_BYTES    (1u << 20)
 #define UNKNOWN_BYTES ((uint64_t)1 << 60) /* of a file system that does not tell */
@@ -110,7 +110,7 @@ static void count_databases(struct dbr_disk *disk, const struct dbr_store *store
             continue;
         }
         struct dbr_pages *pages = dbr_pages_of(ns->db);
-        if (dbr_wal_has_waiting(&pages->wal) || ns->db->wal_pages > 0) {
+        if (dbr_wal_has_dirty(&pages->wal) || ns->db->wal_pages > 0) {
             disk->owed +=
                 dbr_pages_missing_bytes(pages) + dbr_wal_owed_bytes(&pages->wal);
         }
@@ -139,15 +139,15 @@ static void share_room(const struct dbr_store *store)
                        at_most(disk->reserve, DBR_DISK_SMALL_TEMP));
 }
 
-/* The pages that wait in memory need their room later, when others may have taken it.
+/* The dirty pages need their room later, when others may have taken it.
  * Each store of the node has an equal part of the memory and of the room. */
-static void limit_waiting(const struct dbr_store *store)
+static void limit_dirty(const struct dbr_store *store)
 {
-    struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(store->vfs);
+    struct dbr_dirty_pool *pool = dbr_vfs_dirty_pool(store->vfs);
     uint64_t room = less(store->disk.free, store->disk.reserve + store->disk.owed);
     size_t n = atomic_load(&store->slots->n_stores);
-    pool->max = store->config.waiting_pages / n;
-    pool->allowed = (size_t)at_most(room / n / WAITING_SHARE / DBR_PAGE_SIZE, pool->max);
+    pool->max = store->config.dirty_pages / n;
+    pool->allowed = (size_t)at_most(room / n / DIRTY_SHARE / DBR_PAGE_SIZE, pool->max);
 }
 
 void dbr_disk_measure(struct dbr_store *store, bool must)
@@ -174,7 +174,7 @@ void dbr_disk_measure(struct dbr_store *store, bool must)
     count_databases(&store->disk, store);
     dbr_vfs_keep_free(store->vfs, reserve / DBR_DISK_KEPT_SHARE);
     share_room(store);
-    limit_waiting(store);
+    limit_dirty(store);
     dbr_log_set_short(store->log, is_short(config, store->log, space));
 }
 
@@ -235,7 +235,7 @@ bool dbr_disk_fits_checkpoint(const struct dbr_store *store,
 bool dbr_disk_is_wal_large(const struct dbr_store *store, const struct dbr_namespace *ns)
 {
     uint64_t bytes = dbr_pages_wal_bytes(dbr_pages_of(ns->db));
-    bool is_for_thread = ns->wal.staged_end != 0 && store->config.move_pages != 0;
+    bool is_for_thread = ns->wal.staged_end != 0 && store->config.checkpoint_pages != 0;
     return !is_for_thread && bytes > store->disk.free / 4 + DBR_DISK_IDLE_WAL;
 }
 

@@ -204,7 +204,7 @@ struct dbr_store {
     struct dbr_cursors cursors;
     struct dbr_slots *slots; /* `own_slots`, or those of the neighbor */
     struct dbr_slots own_slots;
-    struct dbr_moves moves;
+    struct dbr_background background;
     struct dbr_stage_list stages;
 };
 
@@ -361,7 +361,7 @@ void dbr_apply_entries(struct dbr_store *store, struct dbr_apply_job *job);
 bool dbr_apply_entries_inline(struct dbr_store *store, struct dbr_apply_job *job);
 void dbr_apply_checkpoint(struct dbr_store *store, struct dbr_apply_job *job);
 void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job);
-/* The applier itself moves the WAL's pages, and the file of the WAL becomes empty. A
+/* The applier itself copies the WAL's pages, and the file of the WAL becomes empty. A
  * reader or a shortage only puts it off. */
 int dbr_apply_cut_wal(struct dbr_store *store, struct dbr_namespace *ns,
                       debros_detail *detail);
@@ -372,7 +372,7 @@ int dbr_shrink_for_room(struct dbr_store *store, debros_detail *detail);
 /* Checkpoints the WALs that have grown, or plans it. A shortage only puts it off. */
 int dbr_apply_checkpoint_grown(struct dbr_store *store, debros_detail *detail);
 bool dbr_apply_needs_checkpoint(const struct dbr_store *store);
-/* The applier itself moves the WAL's pages to the file of one namespace, as far as
+/* The applier itself copies the WAL's pages to the file of one namespace, as far as
  * readers let it. */
 int dbr_apply_checkpoint_one(struct dbr_store *store, struct dbr_namespace *ns,
                              debros_detail *detail);

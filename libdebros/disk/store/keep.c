@@ -119,7 +119,7 @@ int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
     struct dbr_fs *fs = store->fs;
     char path[DBR_PATH_MAX];
     dbr_namespace_path(path, ns->name);
-    dbr_moves_cancel(store); /* of the stand-in too */
+    dbr_background_cancel(store);                 /* of the stand-in too */
     int err = move_files(store, ns->name, false); /* the image is not here yet */
     for (size_t i = 0; err == 0 && i < DBR_COUNT(suffixes); i++) {
         dbr_path_format(path, DBR_DB_FOLDER "/%s%s", ns->name, suffixes[i]);

@@ -20,7 +20,7 @@
 #include "vfs/frozen.h"
 #include "vfs/leftovers.h"
 #include "vfs/vfs_file.h"
-#include "vfs/wal_waiting.h"
+#include "vfs/wal_dirty.h"
 
 #define CACHE_PAGES    500u /* SQLite's default */
 #define STAND_IN       DBR_VFS_TEMPORARY "/stand-in.db"
@@ -132,7 +132,7 @@ static void close_connections(struct dbr_store *store, struct dbr_namespace *ns)
         dbr_incoming_drop(dbr_pages_of(ns->db));
         dbr_stage_list_keep(store, ns);
         (void)dbr_leftovers_cut_pages(dbr_pages_of(ns->db)->wal.database, UINT64_MAX);
-        (void)dbr_wal_write_waiting(&dbr_pages_of(ns->db)->wal); /* the log has them */
+        (void)dbr_wal_write_dirty(&dbr_pages_of(ns->db)->wal); /* the log has them */
         /* The applier's connection is the last: it alone may checkpoint. */
         close_readers(store, ns);
         dbr_db_close(ns->db);
@@ -267,7 +267,7 @@ static void use(struct dbr_store *store, struct dbr_namespace *ns, const struct 
         (void)dbr_db_size(ns->db, &ns->size); /* or with the next commit */
     }
     if (strcmp(ns->name, DBR_SQL_SYSTEM_NAMESPACE) != 0) {
-        dbr_wal_let_wait(&dbr_pages_of(ns->db)->wal);
+        dbr_wal_allow_dirty(&dbr_pages_of(ns->db)->wal);
     }
 }
 
@@ -524,7 +524,7 @@ static bool keep_readers_out(struct dbr_store *store, struct dbr_namespace *ns)
 
 bool dbr_namespace_put_to_sleep(struct dbr_store *store, struct dbr_namespace *ns)
 {
-    dbr_assert(ns->hold == NULL && ns->wal.move == NULL && !ns->begun && !ns->differs);
+    dbr_assert(ns->hold == NULL && ns->wal.task == NULL && !ns->begun && !ns->differs);
     (void)pthread_mutex_lock(&store->opening);
     bool is_checked = ns->checks.is_trusted;
     bool sleeps =

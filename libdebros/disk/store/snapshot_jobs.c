@@ -20,7 +20,7 @@
 #include "store/idle/notes.h"
 #include "store/write/proposed.h"
 #include "store/checkpoint/write_back.h"
-#include "vfs/wal_waiting.h"
+#include "vfs/wal_dirty.h"
 #include "store/write/replicate.h"
 #include "store/repair/inventory.h"
 #include "store/repair/quarantine.h"
@@ -67,14 +67,14 @@ static int describe(struct dbr_snapshot_source *out, struct dbr_namespace *ns)
 }
 
 /* Only a flush can write the pages of a namespace that is held. */
-static int write_waiting(struct dbr_store *store, debros_detail *detail)
+static int write_dirty(struct dbr_store *store, debros_detail *detail)
 {
     int err = 0;
     for (struct dbr_namespace *ns = store->open; ns != NULL && err == 0;
          ns = ns->next_open) {
         if (ns->hold == NULL) {
             err = dbr_write_back_one(store, ns, detail);
-        } else if (dbr_wal_has_waiting(&dbr_pages_of(ns->hold->ns.db)->wal)) {
+        } else if (dbr_wal_has_dirty(&dbr_pages_of(ns->hold->ns.db)->wal)) {
             return dbr_write_back_all(store, detail);
         }
     }
@@ -179,7 +179,7 @@ void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
     (void)dbr_vfs_error(store->vfs, true);
     job->status = list_sources(store, sources, &count, &job->detail);
     if (job->status == 0 && by_ranges) {
-        job->status = write_waiting(store, &job->detail);
+        job->status = write_dirty(store, &job->detail);
     }
     if (job->status == 0 && by_ranges) {
         job->status = dbr_snapshot_view_begin(store->snapshots, job->freeze, index,
@@ -244,7 +244,7 @@ void dbr_snapshot_job_export(struct dbr_store *store, struct dbr_apply_job *job)
         dbr_checkpoint_encode_some(&job->descriptor, store, sources, count);
         job->status = job->descriptor.failed
                           ? dbr_detail_set(&job->detail, DEBROS_ENOMEM, "out of memory")
-                          : write_waiting(store, &job->detail);
+                          : write_dirty(store, &job->detail);
     }
     if (job->status == 0 && job->freeze != 0) {
         job->status = dbr_snapshot_view_begin(store->snapshots, job->freeze,

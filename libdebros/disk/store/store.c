@@ -116,9 +116,10 @@ static int create_parts(struct dbr_store *store, debros_detail *detail)
     const struct dbr_store_config *config = &store->config;
     struct dbr_vfs_clock clock = {.wall_ms = config->wall_ms, .data = config->clock_data};
     int err = dbr_vfs_create(&store->vfs, store->fs, &clock);
-    if (err == 0 && config->move_pages != 0) {
-        dbr_wal_moves_enable(store->vfs);
-        dbr_leftovers_enable(store->vfs, (uint64_t)config->move_pages * DBR_PAGE_SIZE);
+    if (err == 0 && config->checkpoint_pages != 0) {
+        dbr_wal_checkpoints_enable(store->vfs);
+        dbr_leftovers_enable(store->vfs,
+                             (uint64_t)config->checkpoint_pages * DBR_PAGE_SIZE);
     }
     if (err == 0) {
         struct dbr_snapshot_store_config snapshots = {.vfs = store->vfs,
@@ -147,7 +148,8 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
     dbr_list_init(&store->unpublished);
     if (!init_lock(store) || dbr_backups_init(&store->backups) != 0 ||
         dbr_cursors_init(&store->cursors) != 0 ||
-        dbr_slots_init(&store->own_slots) != 0 || dbr_moves_init(&store->moves) != 0) {
+        dbr_slots_init(&store->own_slots) != 0 ||
+        dbr_background_init(&store->background) != 0) {
         dbr_free(store);
         return dbr_detail_set(detail, DEBROS_ENOMEM, "store: out of memory");
     }
@@ -197,7 +199,7 @@ void dbr_store_close(struct dbr_store *store)
     if (store == NULL) {
         return;
     }
-    dbr_moves_finish(store);
+    dbr_background_finish(store);
     dbr_proposed_drop(store, 1);
     dbr_snapshot_store_destroy(store->snapshots);
     dbr_backups_finish(store);
@@ -378,8 +380,8 @@ static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
     case DBR_APPLY_CHECKPOINT:
         dbr_apply_checkpoint(store, job);
         break;
-    case DBR_APPLY_MOVED:
-        dbr_wal_plan_moved(store, job);
+    case DBR_APPLY_PLAN_WALS:
+        dbr_wal_plan_next(store, job);
         break;
     case DBR_APPLY_SHRINK:
         dbr_apply_shrink(store, job);
@@ -491,9 +493,9 @@ static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
     job->changes_from = store->changes_from;
     job->is_partial = store->partial != 0;
     dbr_wal_plan_leftovers(store);
-    job->has_moves =
-        job->has_moves || store->moves.has_news || dbr_leftovers_have_files(store->vfs);
-    store->moves.has_news = false;
+    job->needs_step = job->needs_step || store->background.has_news ||
+                      dbr_leftovers_have_files(store->vfs);
+    store->background.has_news = false;
     if (job->type == DBR_APPLY_RESUME) {
         dbr_resume_tell(store, job);
     }

@@ -20,9 +20,9 @@
 #include "files/fs.h"
 #include "transfer/job.h"
 
-#define DBR_STORE_MOVE_PAGES 2048 /* of a node: 8 MiB */
-#define DBR_STORE_WAITING_BYTES (40u << 20) /* of a node: see write_back.h */
-#define DBR_STORE_WAITING_PAGES (DBR_STORE_WAITING_BYTES / 4096)
+#define DBR_STORE_CHECKPOINT_PAGES 2048        /* of a node: 8 MiB */
+#define DBR_STORE_DIRTY_BYTES      (40u << 20) /* of a node: see write_back.h */
+#define DBR_STORE_DIRTY_PAGES      (DBR_STORE_DIRTY_BYTES / 4096)
 
 #define DBR_STORE_MAX_OPEN 2048u /* databases of a node: see idle.h */
 /* A larger change is staged. */
@@ -50,9 +50,9 @@ struct dbr_store_config {
                            horizon above; default 300 (some seconds) */
     int wal_pages;      /* a namespace's WAL of so many pages is long: queries make room
                            for its new beginning; default 16,384 (64 MiB) */
-    int move_pages; /* a WAL with so many new pages is work for dbr_store_move(); 0, the
-                       default: the applier makes all checkpoints itself */
-    size_t waiting_pages; /* so many committed pages may wait in memory; 0, the default:
+    int checkpoint_pages; /* a WAL with so many new pages is work for the checkpoint
+                             thread; 0, the default: the applier does it all itself */
+    size_t dirty_pages;   /* so many pages may be dirty (vfs/dirty.h); 0, the default:
                              each commit writes its pages to the WAL */
     uint64_t max_database_size; /* bytes; whatever namespace has as many is told of (see
                                    command/full.h) and goes on; 0, the default: none is */
@@ -146,8 +146,9 @@ bool dbr_store_query_quick(struct dbr_store *store, struct dbr_query_job *job);
 void dbr_store_query_local(struct dbr_store *store, struct dbr_query_job *job,
                            size_t reader);
 
-/* Checkpoint thread: a job of the type MOVE, after another job has said `has_moves`. */
-void dbr_store_move(struct dbr_store *store, struct dbr_apply_job *job);
+/* Checkpoint thread: a job of the type CHECKPOINT_STEP, after another job has said
+ * `needs_step`. */
+void dbr_store_checkpoint_step(struct dbr_store *store, struct dbr_apply_job *job);
 
 /* Bulk thread: fills the job's outputs. */
 void dbr_store_bulk(struct dbr_store *store, struct dbr_bulk_job *job);

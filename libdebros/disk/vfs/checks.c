@@ -204,8 +204,8 @@ int dbr_vfs_note_damage(struct vfs_node *node, uint32_t page, bool is_in_wal,
 
 /* ---- Reading ---- */
 
-static int read_sealed(struct dbr_fs *fs, struct dbr_file *file, uint32_t page,
-                       uint8_t out[DBR_PAGE_SIZE])
+static int read_verified(struct dbr_fs *fs, struct dbr_file *file, uint32_t page,
+                         uint8_t out[DBR_PAGE_SIZE])
 {
     int64_t got = dbr_fs_read(fs, file, out, DBR_PAGE_SIZE, offset_of(page));
     if (got == DBR_PAGE_SIZE) {
@@ -226,8 +226,8 @@ static int read_expected(struct dbr_checks *c, struct dbr_file *file, uint32_t p
         dbr_checks_lose(c);
         return DEBROS_EIO;
     }
-    err = err == 0 ? read_sealed(c->vfs->fs, file, page, out) : err;
-    if (expected == 0 || (err == 0 && dbr_page_seal_of(out) == expected)) {
+    err = err == 0 ? read_verified(c->vfs->fs, file, page, out) : err;
+    if (expected == 0 || (err == 0 && dbr_page_stored_checksum(out) == expected)) {
         return err;
     }
     if (err == 0 && !c->is_trusted) {
@@ -254,7 +254,7 @@ int dbr_vfs_read_page(struct vfs_node *node, struct dbr_file *file, uint32_t pag
                       uint8_t out[DBR_PAGE_SIZE])
 {
     int err = node->checks != NULL ? dbr_checks_read(node->checks, file, page, out)
-                                   : read_sealed(node->vfs->fs, file, page, out);
+                                   : read_verified(node->vfs->fs, file, page, out);
     return err == DEBROS_EIO ? dbr_vfs_note_damage(node, page, false, offset_of(page))
                              : err;
 }
@@ -268,13 +268,14 @@ struct vfs_frame dbr_vfs_frame(struct vfs_node *node, uint32_t frame)
     return known;
 }
 
-/* The pages of an old WAL have no seal. So the body decides, and the page gets one. */
+/* The pages of an old WAL have no checksum. So the body decides, and the page gets
+ * one. */
 bool dbr_vfs_is_frame(struct vfs_frame known, uint8_t page[DBR_PAGE_SIZE])
 {
     if (known.page != 0) {
         dbr_page_seal(page, known.page);
     }
-    return known.page == 0 || dbr_page_seal_of(page) == known.checksum;
+    return known.page == 0 || dbr_page_stored_checksum(page) == known.checksum;
 }
 
 int dbr_vfs_read_frame(struct vfs_node *node, struct dbr_file *file, uint32_t frame,
@@ -325,7 +326,7 @@ static int write_expected(struct dbr_checks *c, struct dbr_file *file, uint32_t 
 {
     struct dbr_fs *fs = c->vfs->fs;
     uint32_t n_before = c->checksums.n_pages;
-    int err = dbr_checksums_set(&c->checksums, page, dbr_page_seal_of(data));
+    int err = dbr_checksums_set(&c->checksums, page, dbr_page_stored_checksum(data));
     if (err == DEBROS_EIO) {
         dbr_checks_lose(c);
     }

@@ -34,7 +34,7 @@ struct dbr_checksums {
 };
 
 void dbr_checksums_path(char out[DBR_PATH_MAX], const char *database);
-/* For a database that is not open yet: notes the seals of `n` pages, at most a block,
+/* For a database that is not open yet: notes the checksums of `n` pages, at most a block,
  * from the number `first` on. An error only makes its first start read them. */
 void dbr_checksums_append(struct dbr_fs *fs, const char *database, uint32_t first,
                           const uint8_t *pages, uint32_t n);

@@ -6,7 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "vfs/internal.h"
-#include "vfs/wal_move.h"
+#include "vfs/wal_checkpoint.h"
 
 #define BLOCK_PAGES 1024U
 #define ROOM_PAGES  256U /* are saved between two looks at the disk */
@@ -173,8 +173,8 @@ int dbr_frozen_add_parked(struct dbr_frozen *frozen, struct dbr_checks *checks,
     return 0;
 }
 
-/* A move that runs now writes only pages of these frames. The WAL cannot begin anew,
- * because only this thread lets it. */
+/* A checkpoint that runs now writes only pages of these frames. The WAL cannot begin
+ * anew, because only this thread lets it. */
 int dbr_frozen_add(struct dbr_frozen *frozen, const struct dbr_wal_frames *frames,
                    uint32_t n_pages)
 {
@@ -421,8 +421,8 @@ static void save_database(struct frozen_file *f, uint64_t from, uint64_t to)
     }
 }
 
-/* The WAL begins anew. Pages that are still there were not moved, because the database
- * has shrunk, or were moved while the frozen state began. */
+/* The WAL begins anew. Pages that are still there were not backfilled, because the
+ * database has shrunk, or were backfilled while the frozen state began. */
 static void save_wal(struct frozen_file *f, uint64_t from)
 {
     uint32_t page = 0;
@@ -468,7 +468,7 @@ static bool is_empty(const uint8_t *page)
 }
 
 /* A checkpoint has written `data`. If this is the frozen page, the WAL may lose it. */
-static void note_moved(struct frozen_file *f, uint32_t page, const void *data)
+static void note_backfilled(struct frozen_file *f, uint32_t page, const void *data)
 {
     uint8_t frozen[DBR_PAGE_SIZE];
     if (page > f->n_pages || (place_of(f, page) & KIND_MASK) != IN_WAL) {
@@ -526,7 +526,7 @@ int dbr_frozen_write(struct vfs_file *file, const void *data, size_t len, uint64
     for (size_t at = 0; has_pages && at + DBR_PAGE_SIZE <= len; at += DBR_PAGE_SIZE) {
         uint32_t page = (uint32_t)((offset + at) / DBR_PAGE_SIZE + 1);
         for (struct frozen_file *f = file->node->frozen; f != NULL; f = f->next) {
-            note_moved(f, page, (const uint8_t *)data + at);
+            note_backfilled(f, page, (const uint8_t *)data + at);
         }
     }
     protect(file->node);

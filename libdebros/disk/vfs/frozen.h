@@ -26,7 +26,7 @@ struct dbr_frozen_config {
 /* Applier thread. 0 or ENOMEM. */
 int dbr_frozen_create(struct dbr_frozen **out, struct dbr_vfs *vfs,
                       const struct dbr_frozen_config *config);
-/* Adds the next file. No committed page of it waits in memory. 0 or ENOMEM. */
+/* Adds the next file. It has no dirty page. 0 or ENOMEM. */
 int dbr_frozen_add(struct dbr_frozen *frozen, const struct dbr_wal_frames *frames,
                    uint32_t n_pages);
 

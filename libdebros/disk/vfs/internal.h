@@ -1,7 +1,7 @@
 /* What the files of the VFS share: vfs.c (the folder and the clock), vfs_file.c (an open
  * file), vfs_lock.c (locks and shared memory), vfs_page.c (databases), vfs_wal.c,
- * vfs_waiting.c, vfs_io.c, scratch.c, spill.c, wal_append.c, wal_move.c and
- * wal_waiting.c. */
+ * vfs_dirty.c, vfs_io.c, scratch.c, spill.c, wal_append.c, wal_checkpoint.c and
+ * wal_dirty.c. */
 #ifndef DBR_VFS_INTERNAL_H
 #define DBR_VFS_INTERNAL_H
 
@@ -37,8 +37,8 @@ struct dbr_vfs {
     _Atomic uint64_t kept_from_writes; /* these two: dbr_spill_set_room() */
     _Atomic uint64_t small_spill;
     struct dbr_vfs_memory memory;
-    struct dbr_waiting_pool waiting;
-    bool has_moves; /* wal_move.h; set before other threads come */
+    struct dbr_dirty_pool dirty;
+    bool has_checkpoint_thread; /* wal_checkpoint.h; set before other threads come */
     /* leftovers.c */
     uint64_t piece_bytes;                     /* 0: no limit */
     atomic_bool has_leftovers;                /* in a database or a WAL */
@@ -76,7 +76,7 @@ int dbr_vfs_write_page(struct vfs_file *file, const void *data, size_t len,
 /* Makes the file `end` bytes long, with empty pages. */
 int dbr_vfs_fill(struct vfs_file *file, uint64_t end);
 
-/* checks.c. Whether `page` is what the frame holds; it gets its seal. */
+/* checks.c. Whether `page` is what the frame holds; it gets its checksum. */
 bool dbr_vfs_is_frame(struct vfs_frame known, uint8_t page[DBR_PAGE_SIZE]);
 
 /* vfs_wal.c. DEBROS_E*. */
@@ -89,30 +89,30 @@ int dbr_vfs_write_head(struct vfs_file *file);
 int dbr_vfs_recover_frame(struct vfs_file *file, const uint8_t *frame, uint64_t offset);
 
 /* What the frame `at` holds, counted from 0: readers are not served anything else.
- * `frame` has its head, and its page has its seal. */
+ * `frame` has its head, and its page has its checksum. */
 int dbr_vfs_remember_frame(struct vfs_file *file, const uint8_t *frame, size_t at);
 /* SQLite's sum of a WAL, of `len` bytes, a multiple of 8. */
 void dbr_vfs_add_to_sum(uint32_t sum[2], const uint8_t *data, size_t len);
 void dbr_vfs_put_be32(uint8_t *out, uint32_t value);
 
-/* wal_append.c, for wal_waiting.c */
+/* wal_append.c, for wal_dirty.c */
 /* The header of the index; zeros if there is none. */
 struct dbr_wal_end dbr_wal_read_end(struct dbr_wal *wal);
 /* The write lock. False: another thread has kept it for seconds. */
 bool dbr_wal_lock(struct dbr_wal *wal);
 void dbr_wal_unlock(struct dbr_wal *wal);
-/* With this lock: dbr_wal_begin() without the write of the pages that wait. */
+/* With this lock: dbr_wal_begin() without the write of the dirty pages. */
 int dbr_wal_begin_locked(struct dbr_wal *wal, bool may_begin_anew);
 /* With this lock: the index gets the new frames, and keeps the size of the database. */
 void dbr_wal_show_frames(struct dbr_wal *wal);
 /* Without it: the index gets a commit without frames. False: it cannot now. */
 bool dbr_wal_show_size(struct dbr_wal *wal, uint32_t n_pages, uint32_t *n_before);
 
-/* vfs_waiting.c. A read of SQLite from a database or its WAL. False: the file has these
- * bytes. Otherwise `out` has them, or *moved_to is not 0: the place of their page in the
- * WAL. */
-bool dbr_vfs_read_waiting(struct vfs_file *file, void *out, size_t len, uint64_t offset,
-                          uint64_t *moved_to);
+/* vfs_dirty.c. A read of SQLite from a database or its WAL. False: the file has these
+ * bytes. Otherwise `out` has them, or *wal_offset is not 0: the place of their page in
+ * the WAL. */
+bool dbr_vfs_read_dirty(struct vfs_file *file, void *out, size_t len, uint64_t offset,
+                        uint64_t *wal_offset);
 
 /* vfs_lock.c */
 bool dbr_vfs_is_staged(const struct vfs_file *database); /* dbr_vfs_staged_path() */

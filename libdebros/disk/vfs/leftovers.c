@@ -72,12 +72,12 @@ void dbr_leftovers_cut(struct vfs_file *file, uint64_t size)
     struct dbr_vfs *vfs = file->side->vfs;
     struct vfs_node *node = file->node;
     (void)pthread_mutex_lock(&vfs->lock);
-    bool gets_no_moves = node->has_old_wal;
+    bool gets_no_checkpoints = node->has_old_wal;
     (void)pthread_mutex_unlock(&vfs->lock);
     if (file->kind == VFS_DATABASE) {
         dbr_vfs_forget_pages(node, size);
     }
-    if (gets_no_moves) {
+    if (gets_no_checkpoints) {
         (void)cut_piece(vfs->fs, file->file, size, UINT64_MAX);
         return;
     }
@@ -92,19 +92,19 @@ void dbr_leftovers_cut(struct vfs_file *file, uint64_t size)
     atomic_store(&vfs->has_leftovers, true);
 }
 
-bool dbr_leftovers_need_move(const struct dbr_wal *wal)
+bool dbr_leftovers_need_tidy(const struct dbr_wal *wal)
 {
     return atomic_load(&wal->database->node->has_leftovers);
 }
 
-bool dbr_leftovers_need_moves(struct dbr_vfs *vfs)
+bool dbr_leftovers_need_plan(struct dbr_vfs *vfs)
 {
     return atomic_load(&vfs->has_leftovers);
 }
 
-void dbr_leftovers_set_need_moves(struct dbr_vfs *vfs, bool need_moves)
+void dbr_leftovers_set_need_plan(struct dbr_vfs *vfs, bool need_plan)
 {
-    atomic_store(&vfs->has_leftovers, need_moves);
+    atomic_store(&vfs->has_leftovers, need_plan);
 }
 
 uint64_t dbr_leftovers_size(const struct vfs_node *node, uint64_t size)

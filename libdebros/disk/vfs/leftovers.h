@@ -16,7 +16,7 @@ void dbr_leftovers_enable(struct dbr_vfs *vfs, uint64_t piece_bytes);
 
 /* ---- The thread that has the connection ---- */
 
-/* Gives a database file, or a WAL, the smaller `size`: now, or with a later move. */
+/* Gives a database file, or a WAL, the smaller `size`: now, or with a later TIDY. */
 void dbr_leftovers_cut(struct vfs_file *file, uint64_t size);
 /* Whether dbr_leftovers_close() may leave this temporary file to another thread. */
 bool dbr_leftovers_is_large(const struct vfs_file *file);
@@ -25,11 +25,11 @@ void dbr_leftovers_close(const struct vfs_file *file);
 
 /* ---- Applier thread ---- */
 
-/* Whether the files of this database wait for dbr_wal_move_leftovers(). */
-bool dbr_leftovers_need_move(const struct dbr_wal *wal);
+/* Whether the files of this database wait for dbr_wal_checkpoint_leftovers(). */
+bool dbr_leftovers_need_tidy(const struct dbr_wal *wal);
 /* The same for any database. It can be wrong only by saying yes. */
-bool dbr_leftovers_need_moves(struct dbr_vfs *vfs);
-void dbr_leftovers_set_need_moves(struct dbr_vfs *vfs, bool need_moves);
+bool dbr_leftovers_need_plan(struct dbr_vfs *vfs);
+void dbr_leftovers_set_need_plan(struct dbr_vfs *vfs, bool need_plan);
 
 /* ---- Any thread ---- */
 

@@ -1,6 +1,7 @@
 lib_vfs = static_library('dbr_vfs', files(
   'checks.c',
   'checksums.c',
+  'dirty.c',
   'frozen.c',
   'leftovers.c',
   'meter.c',
@@ -12,17 +13,16 @@ lib_vfs = static_library('dbr_vfs', files(
   'tail.c',
   'temp_sums.c',
   'vfs.c',
+  'vfs_dirty.c',
   'vfs_file.c',
   'vfs_io.c',
   'vfs_lock.c',
   'vfs_page.c',
   'vfs_thread.c',
-  'vfs_waiting.c',
   'vfs_wal.c',
-  'waiting.c',
   'wal_append.c',
-  'wal_move.c',
-  'wal_waiting.c',
+  'wal_checkpoint.c',
+  'wal_dirty.c',
 ), include_directories: inc,
   dependencies: [dep_sqlite, dep_threads, cc.find_library('dl', required: false)], pic: true)
 layers += lib_vfs

@@ -23,7 +23,7 @@ static inline uint32_t dbr_page_checksum_at(const uint8_t le32[4])
 }
 
 /* The checksum that the page says it has. */
-static inline uint32_t dbr_page_seal_of(const uint8_t page[DBR_PAGE_SIZE])
+static inline uint32_t dbr_page_stored_checksum(const uint8_t page[DBR_PAGE_SIZE])
 {
     return dbr_page_checksum_at(page + DBR_PAGE_SIZE - DBR_PAGE_RESERVED);
 }

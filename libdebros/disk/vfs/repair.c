@@ -41,18 +41,18 @@ int dbr_page_repair_open(struct dbr_page_repair *r, struct dbr_checks *checks)
     return err == 0 ? open_file(r, &r->file, VFS_WAL) : err;
 }
 
-/* A flush that fails may lose the writes of others too: see wal_move.h. */
+/* A flush that fails may lose the writes of others too: see wal_checkpoint.h. */
 static int sync_file(struct dbr_fs *fs, const struct vfs_file *file)
 {
     if (file->node == NULL) {
         return fs->ops->sync(fs, file->file);
     }
-    (void)pthread_mutex_lock(&file->node->moving);
+    (void)pthread_mutex_lock(&file->node->checkpointing);
     int err = fs->ops->sync(fs, file->file);
     if (err != 0) {
         atomic_store(&file->node->is_broken, true);
     }
-    (void)pthread_mutex_unlock(&file->node->moving);
+    (void)pthread_mutex_unlock(&file->node->checkpointing);
     return err;
 }
 
@@ -78,7 +78,7 @@ int dbr_page_repair_close(struct dbr_page_repair *r)
 static void release_frame(struct dbr_page_repair *r)
 {
     dbr_wal_unlock_aside(&r->wal);
-    (void)pthread_mutex_unlock(&r->checks->node->moving);
+    (void)pthread_mutex_unlock(&r->checks->node->checkpointing);
 }
 
 /* The newest frame of the page. Unless it is 0, the WAL is locked until release_frame().
@@ -90,10 +90,10 @@ static int hold_frame(struct dbr_page_repair *r, uint32_t page, uint32_t *out)
     if (node == NULL) {
         return 0;
     }
-    (void)pthread_mutex_lock(&node->moving);
+    (void)pthread_mutex_lock(&node->checkpointing);
     bool is_empty = dbr_wal_count_frames(&r->wal) == 0;
     if (is_empty || !dbr_wal_lock_aside(&r->wal)) {
-        (void)pthread_mutex_unlock(&node->moving);
+        (void)pthread_mutex_unlock(&node->checkpointing);
         return is_empty ? 0 : DEBROS_EBUSY;
     }
     *out = dbr_wal_find_frame(&r->wal, page);
@@ -110,9 +110,9 @@ uint32_t dbr_page_repair_count(struct dbr_page_repair *r)
     struct vfs_node *node = r->checks->node;
     uint32_t n_pages = 0;
     if (node != NULL) {
-        (void)pthread_mutex_lock(&node->moving);
+        (void)pthread_mutex_lock(&node->checkpointing);
         n_pages = dbr_wal_read_end(&r->wal).n_pages;
-        (void)pthread_mutex_unlock(&node->moving);
+        (void)pthread_mutex_unlock(&node->checkpointing);
     }
     return n_pages != 0 ? n_pages : r->checks->checksums.n_pages;
 }
@@ -186,7 +186,7 @@ bool dbr_page_repair_find(struct dbr_page_repair *r, uint32_t page, uint32_t che
         return false;
     }
     if (node != NULL &&
-        dbr_waiting_read(&node->waiting, NULL, page, out, 0, DBR_PAGE_SIZE, &frame) &&
+        dbr_dirty_read(&node->dirty, NULL, page, out, 0, DBR_PAGE_SIZE, &frame) &&
         frame == 0 && dbr_vfs_is_frame(wanted, out)) {
         return true;
     }
@@ -216,14 +216,14 @@ int dbr_page_repair_write(struct dbr_page_repair *r, uint32_t page,
     dbr_page_guard(own, page);
     int err = hold_frame(r, page, &frame);
     if (frame != 0) {
-        if (dbr_vfs_frame(c->node, frame).checksum == dbr_page_seal_of(own)) {
+        if (dbr_vfs_frame(c->node, frame).checksum == dbr_page_stored_checksum(own)) {
             err = write_at(fs_of(r), &r->file, dbr_vfs_frame_offset(frame), own);
         }
         release_frame(r);
     }
     (void)pthread_mutex_lock(&c->writing);
     err = err == 0 ? dbr_checksums_get(&c->checksums, page, &expected) : err;
-    if (err == 0 && expected != 0 && expected == dbr_page_seal_of(own)) {
+    if (err == 0 && expected != 0 && expected == dbr_page_stored_checksum(own)) {
         err = write_at(fs_of(r), &r->database, (uint64_t)(page - 1) * DBR_PAGE_SIZE, own);
     }
     (void)pthread_mutex_unlock(&c->writing);

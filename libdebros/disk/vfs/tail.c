@@ -7,7 +7,7 @@
 #include "base/reader.h"
 #include "vfs/internal.h"
 #include "vfs/leftovers.h"
-#include "vfs/wal_move.h"
+#include "vfs/wal_checkpoint.h"
 
 #define ROOM_STEP (1u << 20) /* bytes between two looks at the disk, at most */
 #define HEAD_SALT 16         /* in the header of the WAL; its sum follows */
@@ -46,10 +46,9 @@ static int open_file(struct dbr_tail *tail, struct vfs_file *file, const char *p
 
 int dbr_tail_open(struct dbr_tail *tail, const struct dbr_wal *wal)
 {
-    *tail =
-        (struct dbr_tail){.side = {.vfs = wal->file->side->vfs},
-                          .wal = {.database = &tail->database, .file = &tail->file},
-                          .commit = atomic_load(&wal->database->node->waiting.newest)};
+    *tail = (struct dbr_tail){.side = {.vfs = wal->file->side->vfs},
+                              .wal = {.database = &tail->database, .file = &tail->file},
+                              .commit = atomic_load(&wal->database->node->dirty.newest)};
     int err = open_file(tail, &tail->database, wal->database->path, SQLITE_OPEN_MAIN_DB);
     return err == 0 ? open_file(tail, &tail->file, wal->file->path, SQLITE_OPEN_WAL)
                     : err;
@@ -73,17 +72,17 @@ static int read_sizes(struct dbr_tail *tail)
     return err == 0 ? fs->ops->size(fs, tail->file.file, &tail->file.size) : err;
 }
 
-/* The flush writes the pages that wait in memory. It also waits for the step of a move
+/* The flush writes the dirty pages. It also waits for the step of a checkpoint
  * that runs now. */
-static int end_moves(struct dbr_tail *tail)
+static int end_checkpoints(struct dbr_tail *tail)
 {
-    struct dbr_wal_move flush = {.kind = DBR_WAL_FLUSH,
-                                 .vfs = tail->side.vfs,
-                                 .node = tail->database.node,
-                                 .commit = tail->commit,
-                                 .dirty_from = UINT64_MAX};
+    struct dbr_wal_checkpoint flush = {.kind = DBR_WAL_FLUSH,
+                                       .vfs = tail->side.vfs,
+                                       .node = tail->database.node,
+                                       .commit = tail->commit,
+                                       .dirty_from = UINT64_MAX};
     atomic_fetch_add(&flush.node->n_tails, 1);
-    int err = dbr_wal_move_step(&flush, 1);
+    int err = dbr_wal_checkpoint_step(&flush, 1);
     return err == DEBROS_EBUSY ? DEBROS_EIO : err;
 }
 
@@ -119,7 +118,7 @@ static uint32_t find_floor(struct dbr_tail *tail, uint32_t n_pages)
 int dbr_tail_begin(struct dbr_tail *tail, uint32_t n_pages)
 {
     dbr_assert(!tail->is_begun);
-    int err = end_moves(tail);
+    int err = end_checkpoints(tail);
     (void)dbr_leftovers_cut_pages(&tail->database, UINT64_MAX);
     err = err == 0 ? read_sizes(tail) : err;
     err = err == 0 ? find_base(tail) : err;
@@ -162,7 +161,7 @@ int dbr_tail_find(struct dbr_tail *tail, uint32_t floor)
     tail->database_size = (uint64_t)floor * DBR_PAGE_SIZE;
     tail->file_size = offset_of(tail, 1);
     tail->is_begun = true;
-    int err = end_moves(tail);
+    int err = end_checkpoints(tail);
     err = err == 0 ? read_sizes(tail) : err;
     return err == 0 && tail->base.last == 0 ? read_head(tail) : err;
 }
@@ -188,7 +187,7 @@ static void tell_sizes(const struct dbr_tail *tail)
 }
 
 /* The applier may have seen the longer files: at a start, with a new connection, or at
- * the end of a move. */
+ * the end of a checkpoint. */
 void dbr_tail_cut(struct dbr_tail *tail)
 {
     struct dbr_vfs *vfs = tail->side.vfs;
@@ -296,7 +295,7 @@ int dbr_tail_read_frame(struct dbr_tail *tail, uint32_t place, uint8_t frame[VFS
     dbr_reader_init(&r, dbr_bytes(frame, err == 0 ? VFS_FRAME_HEAD : 0));
     *number = dbr_reader_be32(&r);
     if (err == 0 && dbr_page_ok(page, *number) &&
-        (known.page == 0 || known.checksum == dbr_page_seal_of(page))) {
+        (known.page == 0 || known.checksum == dbr_page_stored_checksum(page))) {
         return 0;
     }
     (void)dbr_vfs_note_damage(tail->file.node, 0, true, offset_of(tail, place));
@@ -322,8 +321,9 @@ int dbr_tail_read_committed(struct dbr_tail *tail, uint32_t number, uint8_t *out
 int dbr_tail_expect(struct dbr_tail *tail, uint32_t number, const uint8_t *page)
 {
     struct dbr_checks *c = tail->database.node->checks;
-    return c == NULL ? 0
-                     : dbr_checksums_set(&c->checksums, number, dbr_page_seal_of(page));
+    return c == NULL
+               ? 0
+               : dbr_checksums_set(&c->checksums, number, dbr_page_stored_checksum(page));
 }
 
 uint32_t dbr_tail_checksum(struct dbr_tail *tail, uint32_t number)

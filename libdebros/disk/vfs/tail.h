@@ -30,7 +30,7 @@ struct dbr_tail {
 int dbr_tail_open(struct dbr_tail *tail, const struct dbr_wal *wal);
 /* The files stay as they are. */
 void dbr_tail_close(struct dbr_tail *tail);
-/* Ends the moves (wal_move.h), and makes the committed `n_pages` durable. */
+/* Ends the checkpoints (wal_checkpoint.h), and makes the committed `n_pages` durable. */
 int dbr_tail_begin(struct dbr_tail *tail, uint32_t n_pages);
 /* The same for a tail that an earlier process has written. */
 int dbr_tail_find(struct dbr_tail *tail, uint32_t floor);

@@ -182,7 +182,7 @@ int dbr_vfs_create(struct dbr_vfs **out, struct dbr_fs *fs,
         return DEBROS_ENOMEM;
     }
     (void)pthread_mutex_init(&vfs->frozen_lock, NULL);
-    (void)pthread_mutex_init(&vfs->waiting.lock, NULL);
+    (void)pthread_mutex_init(&vfs->dirty.lock, NULL);
     if (sqlite3_vfs_register(&vfs->applier, 0) != SQLITE_OK ||
         sqlite3_vfs_register(&vfs->reader, 0) != SQLITE_OK) {
         dbr_vfs_destroy(vfs);
@@ -204,8 +204,8 @@ void dbr_vfs_destroy(struct dbr_vfs *vfs)
     (void)sqlite3_vfs_unregister(&vfs->reader);
     (void)pthread_mutex_destroy(&vfs->frozen_lock);
     (void)pthread_mutex_destroy(&vfs->lock);
-    dbr_waiting_pool_trim(&vfs->waiting);
-    (void)pthread_mutex_destroy(&vfs->waiting.lock);
+    dbr_dirty_pool_trim(&vfs->dirty);
+    (void)pthread_mutex_destroy(&vfs->dirty.lock);
     while (vfs->n_chunks > 0) {
         dbr_free(vfs->chunks[--vfs->n_chunks]);
     }

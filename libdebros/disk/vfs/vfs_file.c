@@ -107,18 +107,18 @@ static int file_read(sqlite3_file *base, void *out, int len, sqlite3_int64 offse
 {
     struct vfs_file *file = self(base);
     uint8_t page[DBR_PAGE_SIZE];
-    uint64_t moved_to = 0;
+    uint64_t wal_offset = 0;
     int rc = dbr_vfs_progress(file);
     if (rc != SQLITE_OK) {
         return rc;
     }
-    if (!dbr_vfs_read_waiting(file, out, (size_t)len, (uint64_t)offset, &moved_to)) {
+    if (!dbr_vfs_read_dirty(file, out, (size_t)len, (uint64_t)offset, &wal_offset)) {
         return read_file(file, out, len, offset);
     }
-    if (moved_to != 0) {
+    if (wal_offset != 0) {
         bool is_wal = file->kind == VFS_WAL;
         rc = read_file(is_wal ? file : file->partner, page, sizeof(page),
-                       (sqlite3_int64)moved_to);
+                       (sqlite3_int64)wal_offset);
         memcpy(out, page + (is_wal ? 0 : offset % DBR_PAGE_SIZE), (size_t)len);
     }
     return rc;

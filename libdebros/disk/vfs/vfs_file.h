@@ -7,11 +7,11 @@
 #include <stdatomic.h>
 
 #include "files/path.h"
+#include "vfs/dirty.h"
 #include "vfs/page.h"
 #include "vfs/spill.h"
 #include "vfs/temp_sums.h"
 #include "vfs/vfs.h"
-#include "vfs/waiting.h"
 #include "vfs/wal_append.h"
 
 /* The VFS only keeps pointers to these, for pages/. */
@@ -54,20 +54,20 @@ struct vfs_node {
     struct frozen_file *frozen; /* guarded by the vfs' `frozen_lock` */
     _Atomic uint64_t frozen_database_end;
     _Atomic uint64_t frozen_wal_end;
-    /* wal_move.h */
-    pthread_mutex_t moving;      /* held during a step */
-    _Atomic uint64_t n_flushed;  /* 1 + the newest durable commit; 0: no flush yet */
-    atomic_bool is_broken;       /* a step has failed with EIO */
-    atomic_bool is_locked_aside; /* a step has the write lock */
-    _Atomic uint64_t n_tails;    /* tail.h: each one ends the moves before it */
-    atomic_bool had_no_tail;     /* the database file was as long as its page 1 says */
+    /* wal_checkpoint.h */
+    pthread_mutex_t checkpointing; /* held during a step */
+    _Atomic uint64_t n_flushed;    /* 1 + the newest durable commit; 0: no flush yet */
+    atomic_bool is_broken;         /* a step has failed with EIO */
+    atomic_bool is_locked_aside;   /* a step has the write lock */
+    _Atomic uint64_t n_tails;      /* tail.h: each one ends earlier checkpoints */
+    atomic_bool had_no_tail;       /* the database file was as long as its page 1 says */
     /* leftovers.h */
-    atomic_bool has_leftovers; /* no move is planned for them yet */
+    atomic_bool has_leftovers; /* no TIDY is planned for them yet */
     atomic_bool has_dropped_pages;
     _Atomic uint64_t dropped_from; /* if so: where they begin in the database file */
     pthread_mutex_t cutting;       /* held while they are cut */
-    /* wal_waiting.h */
-    struct dbr_waiting waiting;
+    /* wal_dirty.h */
+    struct dbr_dirty dirty;
     atomic_bool has_new_frames; /* see dbr_wal_catch_up() */
     atomic_bool is_unflushed;   /* a step has written frames, and has not flushed them */
     /* changed with the WAL's write lock */
@@ -76,10 +76,10 @@ struct vfs_node {
     uint8_t head_for[8];  /* while the header of the index has this salt */
     struct dbr_wal_end next_end;
     /* the applier thread's */
-    bool may_wait;
-    uint64_t n_waited;   /* pages */
+    bool may_stay_dirty;
+    uint64_t n_dirtied;  /* pages */
     uint64_t idle_since; /* the newest commit at the last look for idle databases */
-    uint64_t oldest;     /* a commit that has waited */
+    uint64_t oldest;     /* a commit whose pages are dirty */
     unsigned n_looks;    /* for so many of these looks */
     struct dbr_proposal *proposals; /* the newest first */
     struct dbr_incoming *incoming;  /* pages/incoming.h; NULL: nothing */
@@ -146,7 +146,7 @@ struct vfs_file {
     uint32_t sum[2];
     /* a database's */
     bool is_held; /* other programs cannot use the database */
-    struct dbr_waiting_reader reader;
+    struct dbr_dirty_reader reader;
     /* pages/leader_file.c's, which need nothing else of the above */
     struct leader *leader;
     /* a database's, also of pages/leader_file.c */

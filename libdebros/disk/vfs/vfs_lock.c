@@ -80,9 +80,9 @@ int dbr_vfs_node_acquire(struct vfs_file *file)
             return leave(file, SQLITE_NOMEM);
         }
         dbr_path_format(node->path, "%s", path);
-        (void)pthread_mutex_init(&node->moving, NULL);
+        (void)pthread_mutex_init(&node->checkpointing, NULL);
         (void)pthread_mutex_init(&node->cutting, NULL);
-        dbr_waiting_init(&node->waiting, &vfs->waiting);
+        dbr_dirty_init(&node->dirty, &vfs->dirty);
         join_checks(vfs, node);
         node->next = vfs->nodes;
         vfs->nodes = node;
@@ -130,8 +130,8 @@ void dbr_vfs_node_release(struct vfs_file *file)
         dbr_assert(node->proposals == NULL && node->incoming == NULL);
         dbr_assert(atomic_load(&node->frozen_database_end) == 0);
         free_regions(node);
-        dbr_waiting_finish(&node->waiting);
-        (void)pthread_mutex_destroy(&node->moving);
+        dbr_dirty_finish(&node->dirty);
+        (void)pthread_mutex_destroy(&node->checkpointing);
         (void)pthread_mutex_destroy(&node->cutting);
         dbr_free(node->frames);
         dbr_free(node);
@@ -165,8 +165,8 @@ static int lock_reserved(struct vfs_file *file)
 static int lock_exclusive(struct vfs_file *file)
 {
     struct vfs_node *node = file->node;
-    if (dbr_waiting_has_pages(&node->waiting)) {
-        return SQLITE_BUSY; /* see wal_waiting.h */
+    if (dbr_dirty_has_pages(&node->dirty)) {
+        return SQLITE_BUSY; /* see wal_dirty.h */
     }
     if ((node->pending != NULL && node->pending != file) ||
         (node->reserved != NULL && node->reserved != file)) {
@@ -232,7 +232,7 @@ int dbr_vfs_lock(sqlite3_file *base, int level)
     if (file->lock >= level) {
         return SQLITE_OK;
     }
-    /* With this lock, the last connection would move the WAL and remove it. */
+    /* With this lock, the last connection would checkpoint the WAL and remove it. */
     if (level == SQLITE_LOCK_EXCLUSIVE && file->shm && dbr_vfs_is_staged(file)) {
         return SQLITE_BUSY;
     }
@@ -372,10 +372,10 @@ static int shm_lock_exclusive(struct vfs_file *file, int offset, int count)
 int dbr_vfs_shm_lock(sqlite3_file *base, int offset, int count, int flags)
 {
     struct vfs_file *file = self(base);
-    struct dbr_waiting *waiting = &file->node->waiting;
+    struct dbr_dirty *dirty = &file->node->dirty;
     dbr_assert(offset >= 0 && count > 0 && offset + count <= SQLITE_SHM_NLOCK);
     if (offset >= FIRST_READ_LOCK && (flags & SQLITE_SHM_SHARED) != 0) {
-        dbr_waiting_end_read(waiting, &file->reader);
+        dbr_dirty_end_read(dirty, &file->reader);
     }
     enter(file);
     if ((flags & SQLITE_SHM_UNLOCK) != 0) {
@@ -384,12 +384,12 @@ int dbr_vfs_shm_lock(sqlite3_file *base, int offset, int count, int flags)
     if ((flags & SQLITE_SHM_SHARED) != 0) {
         int rc = leave(file, shm_lock_shared(file, offset));
         if (rc == SQLITE_OK && offset >= FIRST_READ_LOCK) {
-            dbr_waiting_begin_read(waiting, &file->reader);
+            dbr_dirty_begin_read(dirty, &file->reader);
         }
         return rc;
     }
-    if (offset == CHECKPOINT_LOCK && dbr_waiting_has_pages(waiting)) {
-        return leave(file, SQLITE_BUSY); /* see wal_waiting.h */
+    if (offset == CHECKPOINT_LOCK && dbr_dirty_has_pages(dirty)) {
+        return leave(file, SQLITE_BUSY); /* see wal_dirty.h */
     }
     return leave(file, shm_lock_exclusive(file, offset, count));
 }
@@ -409,7 +409,7 @@ int dbr_vfs_shm_unmap(sqlite3_file *base, int remove)
     if (!file->shm) {
         return SQLITE_OK;
     }
-    dbr_waiting_end_read(&file->node->waiting, &file->reader);
+    dbr_dirty_end_read(&file->node->dirty, &file->reader);
     enter(file);
     (void)shm_unlock(file, 0, SQLITE_SHM_NLOCK);
     file->shm = false;

@@ -83,13 +83,14 @@ static int remember(struct vfs_node *node, struct vfs_frame frame, size_t at)
 
 int dbr_vfs_remember_frame(struct vfs_file *file, const uint8_t *frame, size_t at)
 {
-    uint32_t checksum = dbr_page_seal_of(frame + VFS_FRAME_HEAD);
+    uint32_t checksum = dbr_page_stored_checksum(frame + VFS_FRAME_HEAD);
     return remember(file->node, (struct vfs_frame){page_in(frame), checksum}, at);
 }
 
 static int sum_frame(struct vfs_file *file, uint8_t frame[VFS_FRAME], uint64_t frame_at);
 
-/* A frame that is torn or damaged has no good seal either, but SQLite drops it. */
+/* A frame that is torn or damaged has no good page checksum either, but SQLite drops
+ * it. */
 static bool is_dropped(struct vfs_file *file, const uint8_t *frame, uint64_t offset)
 {
     uint8_t copy[VFS_FRAME];
@@ -105,7 +106,7 @@ int dbr_vfs_recover_frame(struct vfs_file *file, const uint8_t *frame, uint64_t 
     struct vfs_node *node = file->node;
     uint32_t at = (uint32_t)(offset / VFS_FRAME);
     const uint8_t *page = frame + VFS_FRAME_HEAD;
-    struct vfs_frame seen = {page_in(frame), dbr_page_seal_of(page)};
+    struct vfs_frame seen = {page_in(frame), dbr_page_stored_checksum(page)};
     struct vfs_frame known = dbr_vfs_frame(node, at + 1);
     if (!dbr_page_ok(page, seen.page)) {
         seen.checksum = dbr_page_checksum(page, seen.page);

@@ -13,8 +13,8 @@
 
 /* SQLite's locks of a WAL index, in the order of its slots. */
 #define WRITE_LOCK   0
-#define MOVE_LOCK    1 /* of SQLite's checkpoints */
-#define READ_LOCK    3 /* and the next four; the first is of those who read no WAL */
+#define CHECKPOINT_LOCK 1 /* of SQLite's checkpoints */
+#define READ_LOCK       3 /* and the next four; the first is of those who read no WAL */
 #define N_READ_LOCKS 5
 
 #define LOCK_TRIES                                                                       \
@@ -28,7 +28,7 @@
 
 /* SQLite's WalCkptInfo: what is in the database, and up to where readers read. */
 struct marks {
-    _Atomic uint32_t moved;
+    _Atomic uint32_t backfilled;
     _Atomic uint32_t read[N_READ_LOCKS];
     uint8_t locks[SQLITE_SHM_NLOCK];
     uint32_t attempted;
@@ -202,7 +202,7 @@ static void unlock(struct dbr_wal *wal, int slot, int count)
                            SQLITE_SHM_UNLOCK | SQLITE_SHM_EXCLUSIVE);
 }
 
-/* A move holds the lock during a flush, which may take any time. */
+/* A checkpoint holds the lock during a flush, which may take any time. */
 bool dbr_wal_lock(struct dbr_wal *wal)
 {
     const struct timespec pause = {.tv_nsec = LOCK_NS};
@@ -261,7 +261,8 @@ static int write_file_head(struct dbr_wal *wal)
     if (err == 0) {
         err = dbr_vfs_sync_file(file);
     }
-    if (err == 0 && file->size > DBR_WAL_KEPT && !file->side->vfs->has_moves) {
+    if (err == 0 && file->size > DBR_WAL_KEPT &&
+        !file->side->vfs->has_checkpoint_thread) {
         struct dbr_fs *fs = file->side->vfs->fs;
         err = fs->ops->truncate(fs, file->file, DBR_WAL_KEPT);
         file->size = err == 0 ? DBR_WAL_KEPT : file->size;
@@ -308,21 +309,22 @@ static bool begin_anew(struct dbr_wal *wal, struct dbr_wal_end *head)
  * until the locks go. */
 static bool is_done(struct dbr_wal *wal, struct dbr_wal_end *head)
 {
-    return marks_of(head)->moved == wal->end.last &&
+    return marks_of(head)->backfilled == wal->end.last &&
            lock(wal, READ_LOCK + 1, N_READ_LOCKS - 1);
 }
 
 /* After is_done(), when the index has forgotten the frames.
  *
  * SQLite 3.7.0 to 3.51.2 has the "WAL-reset bug": a checkpoint that runs now would mark
- * the next frames as moved, and their commits would be lost. None runs, because
- * store/checkpoint/one.c keeps writer threads away, and a move never drops frames. */
+ * the next frames as backfilled, and their commits would be lost. None runs, because
+ * store/checkpoint/one.c keeps writer threads away, and wal_checkpoint.c never drops
+ * frames. */
 static void admit_readers(struct dbr_wal *wal, struct marks *marks)
 {
     (void)pthread_mutex_lock(&wal->file->side->vfs->lock);
-    dbr_assert(wal->database->node->shm_exclusive[MOVE_LOCK] == NULL);
+    dbr_assert(wal->database->node->shm_exclusive[CHECKPOINT_LOCK] == NULL);
     (void)pthread_mutex_unlock(&wal->file->side->vfs->lock);
-    marks->moved = 0;
+    marks->backfilled = 0;
     marks->attempted = 0;
     marks->read[1] = 0;
     for (size_t i = 2; i < N_READ_LOCKS; i++) {
@@ -360,7 +362,7 @@ int dbr_wal_begin_locked(struct dbr_wal *wal, bool may_begin_anew)
 int dbr_wal_begin(struct dbr_wal *wal)
 {
     DBR_FAILPOINT("db.wal_append.begin");
-    dbr_assert(!wal->is_begun && !dbr_waiting_has_pages(&wal->database->node->waiting));
+    dbr_assert(!wal->is_begun && !dbr_dirty_has_pages(&wal->database->node->dirty));
     dbr_assert(wal->database->node->stage == NULL);
     if (!has_frames(wal->file->side->vfs)) {
         return DEBROS_ENOMEM;
@@ -462,13 +464,13 @@ int dbr_wal_write(struct dbr_wal *wal, uint32_t n_pages)
 void dbr_wal_show(struct dbr_wal *wal)
 {
     DBR_FAILPOINT("db.wal_append.show");
-    struct dbr_waiting *waiting = &wal->database->node->waiting;
-    dbr_assert(wal->is_begun && !dbr_waiting_has_pages(waiting));
+    struct dbr_dirty *dirty = &wal->database->node->dirty;
+    dbr_assert(wal->is_begun && !dbr_dirty_has_pages(dirty));
     wal->database->node->has_tail = false;
-    (void)pthread_mutex_lock(&waiting->lock);
+    (void)pthread_mutex_lock(&dirty->lock);
     put_end(wal, shown(wal), true);
-    atomic_store(&waiting->newest, atomic_fetch_add(&waiting->written, 1) + 1);
-    (void)pthread_mutex_unlock(&waiting->lock);
+    atomic_store(&dirty->newest, atomic_fetch_add(&dirty->written, 1) + 1);
+    (void)pthread_mutex_unlock(&dirty->lock);
     dbr_wal_drop(wal);
 }
 
@@ -488,9 +490,9 @@ int dbr_wal_read(struct dbr_wal *wal, void *out, uint32_t page, size_t from, siz
     uint8_t *whole = len == DBR_PAGE_SIZE ? out : data;
     dbr_assert(from + len <= DBR_PAGE_SIZE);
     uint32_t frame = 0;
-    struct dbr_waiting *waiting = &wal->database->node->waiting;
-    if (dbr_waiting_has_pages(waiting) &&
-        dbr_waiting_read(waiting, NULL, page, out, from, len, &frame)) {
+    struct dbr_dirty *dirty = &wal->database->node->dirty;
+    if (dbr_dirty_has_pages(dirty) &&
+        dbr_dirty_read(dirty, NULL, page, out, from, len, &frame)) {
         return SQLITE_OK;
     }
     frame = find_frame(wal, page, dbr_wal_count_frames(wal));
@@ -562,7 +564,7 @@ int dbr_wal_index_frame(struct dbr_wal *wal, uint32_t frame, uint32_t page)
     return index_frame(wal, frame, page);
 }
 
-/* ---- For moves -------------------------------------------------------------------- */
+/* ---- For checkpoints -------------------------------------------------------------- */
 
 /* As in SQLite's walCheckpoint(): a mark that nobody uses moves on. A reader that comes
  * later sees the last frame, so the result stays true. */
@@ -574,15 +576,14 @@ void dbr_wal_look(struct dbr_wal *wal, struct dbr_wal_state *out)
         return;
     }
     struct marks *marks = marks_of(head);
-    struct dbr_waiting *waiting = &wal->database->node->waiting;
-    (void)pthread_mutex_lock(&waiting->lock);
+    struct dbr_dirty *dirty = &wal->database->node->dirty;
+    (void)pthread_mutex_lock(&dirty->lock);
     struct dbr_wal_end end = dbr_wal_read_end(wal);
-    out->n_pages =
-        dbr_waiting_has_pages(waiting) ? waiting->n_pages_written : end.n_pages;
-    (void)pthread_mutex_unlock(&waiting->lock);
+    out->n_pages = dbr_dirty_has_pages(dirty) ? dirty->n_pages_written : end.n_pages;
+    (void)pthread_mutex_unlock(&dirty->lock);
     uint64_t used = VFS_WAL_HEAD + (uint64_t)end.last * VFS_FRAME;
-    out->last = out->movable = end.last;
-    out->moved = marks->moved;
+    out->last = out->safe = end.last;
+    out->backfilled = marks->backfilled;
     out->spare_bytes = wal->file->size > used ? wal->file->size - used : 0;
     for (int i = 0; i < N_READ_LOCKS; i++) {
         if (lock(wal, READ_LOCK + i, 1)) {
@@ -593,10 +594,10 @@ void dbr_wal_look(struct dbr_wal *wal, struct dbr_wal_state *out)
             continue;
         }
         uint32_t mark = i == 0 ? 0 : marks->read[i]; /* 0: it reads only the database */
-        out->movable = mark < out->movable ? mark : out->movable;
+        out->safe = mark < out->safe ? mark : out->safe;
         out->has_readers = true;
     }
-    out->movable = out->movable > out->moved ? out->movable : out->moved;
+    out->safe = out->safe > out->backfilled ? out->safe : out->backfilled;
 }
 
 bool dbr_wal_forget(struct dbr_wal *wal)
@@ -636,11 +637,11 @@ uint32_t dbr_wal_page_of(struct dbr_wal *wal, uint32_t frame)
     return page_of(wal, frame);
 }
 
-void dbr_wal_set_moved(struct dbr_wal *wal, uint32_t frame)
+void dbr_wal_set_backfilled(struct dbr_wal *wal, uint32_t frame)
 {
     struct marks *marks = marks_of(shown(wal));
     marks->attempted = frame;
-    marks->moved = frame;
+    marks->backfilled = frame;
 }
 
 bool dbr_wal_lock_aside(struct dbr_wal *wal)

@@ -1,8 +1,9 @@
-/* The only writer of a database's WAL: appends the pages of a transaction, then moves the
- * WAL index on, so that readers see them. It follows SQLite's file formats "The
+/* Writes a database's WAL without SQLite: appends the pages of a transaction, then moves
+ * the WAL index on, so that readers see them. It follows SQLite's file formats "The
  * Write-Ahead Log" and "WAL-mode File Format", with the page checksums of page.h. The
  * index lives on the heap (vfs_lock.c), and SQLite's readers and checkpoints use it as if
- * a connection of SQLite's had written it.
+ * a connection of SQLite's had written it. The frames of a staged change have their own
+ * writer, tail.h.
  *
  * One thread at a time. Between dbr_wal_begin() and dbr_wal_show() or dbr_wal_drop() it
  * holds the WAL's write lock. A crash before the last frame is on the disk leaves the
@@ -46,7 +47,7 @@ struct dbr_wal {
 };
 
 /* Begins a transaction, and the WAL anew where all of it is in the database and nobody
- * reads it. No page may wait in memory (wal_waiting.h). DEBROS_E*, as of the next two. */
+ * reads it. No page may be dirty (wal_dirty.h). DEBROS_E*, as of the next two. */
 int dbr_wal_begin(struct dbr_wal *wal);
 /* *data: room for the page's DBR_PAGE_SIZE bytes, until the next call. */
 int dbr_wal_add(struct dbr_wal *wal, uint32_t page, uint8_t **data);
@@ -79,12 +80,12 @@ uint32_t dbr_wal_find_older(struct dbr_wal *wal, uint32_t page, uint32_t frame);
 /* For a frame behind the committed ones. 0 or ENOMEM. */
 int dbr_wal_index_frame(struct dbr_wal *wal, uint32_t frame, uint32_t page);
 
-/* ---- For the moves of wal_move.h ---- */
+/* ---- For wal_checkpoint.h ---- */
 
-/* Numbers of frames: moved <= movable <= last. */
+/* Numbers of frames: backfilled <= safe <= last. */
 struct dbr_wal_state {
-    uint32_t moved;   /* the database has these */
-    uint32_t movable; /* no reader needs an older state */
+    uint32_t backfilled; /* the database has these */
+    uint32_t safe;       /* no reader needs an older state */
     uint32_t last;
     uint32_t n_pages;     /* of the database, after the last frame */
     uint64_t spare_bytes; /* of the file, behind the frames */
@@ -94,19 +95,20 @@ struct dbr_wal_state {
 /* Applier thread, between transactions: */
 
 void dbr_wal_look(struct dbr_wal *wal, struct dbr_wal_state *out);
-/* The WAL becomes empty, if all of it is moved and nobody reads it. It writes no file. */
+/* The WAL becomes empty, if all of it is backfilled and nobody reads it. It writes no
+ * file. */
 bool dbr_wal_forget(struct dbr_wal *wal);
 /* Whether an earlier version has left it: see DBR_VFS_HAS_OLD_WAL. */
 bool dbr_wal_is_old(struct dbr_wal *wal);
 /* Whether the file has no frames at all, also no old ones. */
 bool dbr_wal_is_cut(const struct dbr_wal *wal);
 
-/* A step of a move, with its own `wal` and files: */
+/* A step of a checkpoint, with its own `wal` and files: */
 
 /* The page in a committed frame. */
 uint32_t dbr_wal_page_of(struct dbr_wal *wal, uint32_t frame);
 /* The database has the frames up to this one, and is durable. */
-void dbr_wal_set_moved(struct dbr_wal *wal, uint32_t frame);
+void dbr_wal_set_backfilled(struct dbr_wal *wal, uint32_t frame);
 /* The write lock. False: the applier has kept it for seconds. */
 bool dbr_wal_lock_aside(struct dbr_wal *wal);
 void dbr_wal_unlock_aside(struct dbr_wal *wal);

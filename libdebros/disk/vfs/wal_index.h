@@ -1,5 +1,5 @@
 /* Where the index of a WAL has the page of a frame: SQLite's "WAL-mode File Format". For
- * wal_append.c and vfs_waiting.c. */
+ * wal_append.c and vfs_dirty.c. */
 #ifndef DBR_VFS_WAL_INDEX_H
 #define DBR_VFS_WAL_INDEX_H
 

@@ -123,8 +123,8 @@ static int open_store(debros_node *node, debros_detail *detail)
     dbr_store_config_default(&config);
     config.fs = node->fs;
     config.n_readers = DBR_READERS;
-    config.move_pages = DBR_STORE_MOVE_PAGES;
-    config.waiting_pages = DBR_STORE_WAITING_PAGES;
+    config.checkpoint_pages = DBR_STORE_CHECKPOINT_PAGES;
+    config.dirty_pages = DBR_STORE_DIRTY_PAGES;
     config.n_local = DBR_LOCAL_READERS;
     config.max_open = dbr_store_max_open(dbr_fs_posix_max_files());
     config.wall_ms = store_wall_ms;

@@ -361,7 +361,7 @@ static void group_event(struct dbr_core *core, struct dbr_group *group,
     case DBR_GROUP_WRITER:
         dbr_core_job(core, DBR_JOB_WRITER, event->job);
         break;
-    case DBR_GROUP_MOVE:
+    case DBR_GROUP_CHECKPOINT:
         dbr_core_job(core, DBR_JOB_CHECKPOINT, event->job);
         break;
     case DBR_GROUP_QUERY:

@@ -54,7 +54,7 @@ static bool may_fail(const struct dbr_apply_job *job)
     case DBR_APPLY_EXPORT:
         return true;
     case DBR_APPLY_CHECKPOINT:
-    case DBR_APPLY_MOVE:
+    case DBR_APPLY_CHECKPOINT_STEP:
     case DBR_APPLY_PREPARE:
         return job->status != DEBROS_EIO;
     case DBR_APPLY_EXECUTE:
@@ -87,7 +87,7 @@ static void lane_done(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
     if (job->type != DBR_APPLY_LONG) {
         dbr_disk_part_measured(group, &job->disk, now);
         dbr_sql_set_expiry(group->sql, &job->expiry);
-        dbr_applier_move(group, job); /* a lane may wait for it */
+        dbr_applier_drive_checkpoints(group, job); /* a lane may wait for it */
     }
     dbr_sql_lane_done(group->sql, job, now);
 }
@@ -141,7 +141,7 @@ void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
         lane_done(group, job, now);
         return;
     }
-    if (job->type != DBR_APPLY_MOVE) {
+    if (job->type != DBR_APPLY_CHECKPOINT_STEP) {
         dbr_disk_part_measured(group, &job->disk, now);
     }
     if (job->status != 0 && !may_fail(job)) {
@@ -149,9 +149,10 @@ void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
                        job->detail.text);
     } else if (job->type == DBR_APPLY_EXECUTE) {
         execute_done(group, job, now);
-    } else if (job->type == DBR_APPLY_CHECKPOINT || job->type == DBR_APPLY_MOVE) {
+    } else if (job->type == DBR_APPLY_CHECKPOINT ||
+               job->type == DBR_APPLY_CHECKPOINT_STEP) {
         checkpoint_done(group, job, now);
-    } else if (job->type == DBR_APPLY_MOVED) {
+    } else if (job->type == DBR_APPLY_PLAN_WALS) {
         group->applier.database_size = job->database_size;
     } else if (job->type == DBR_APPLY_SHRINK) {
         dbr_applier_shrunk(group, job, now);
@@ -180,6 +181,6 @@ void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
         entries_done(group, job, now);
     }
     tell_operator(group, job);
-    dbr_applier_move(group, job);
+    dbr_applier_drive_checkpoints(group, job);
     dbr_apply_job_destroy(job);
 }

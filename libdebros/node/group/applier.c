@@ -47,9 +47,9 @@ bool dbr_applier_take_job(struct dbr_group *group, struct dbr_group_event *event
     }
     group->applier.first_job = job->next;
     job->next = NULL;
-    event->type = job->type == DBR_APPLY_LONG   ? DBR_GROUP_WRITER
-                  : job->type == DBR_APPLY_MOVE ? DBR_GROUP_MOVE
-                                                : DBR_GROUP_APPLY;
+    event->type = job->type == DBR_APPLY_LONG              ? DBR_GROUP_WRITER
+                  : job->type == DBR_APPLY_CHECKPOINT_STEP ? DBR_GROUP_CHECKPOINT
+                                                           : DBR_GROUP_APPLY;
     event->job = job;
     return true;
 }
@@ -104,18 +104,19 @@ void dbr_applier_job(struct dbr_group *group, enum dbr_apply_job_type type,
     dbr_applier_submit(group, job);
 }
 
-void dbr_applier_move(struct dbr_group *group, const struct dbr_apply_job *job)
+void dbr_applier_drive_checkpoints(struct dbr_group *group,
+                                   const struct dbr_apply_job *job)
 {
     struct dbr_applier *applier = &group->applier;
-    applier->is_moving = applier->is_moving && job->type != DBR_APPLY_MOVE;
-    applier->has_moves = applier->has_moves || job->has_moves;
-    if (job->has_moved && !group->has_failed) {
-        dbr_applier_job(group, DBR_APPLY_MOVED, 0, 0);
+    applier->is_stepping = applier->is_stepping && job->type != DBR_APPLY_CHECKPOINT_STEP;
+    applier->needs_step = applier->needs_step || job->needs_step;
+    if (job->needs_plan && !group->has_failed) {
+        dbr_applier_job(group, DBR_APPLY_PLAN_WALS, 0, 0);
     }
-    if (applier->has_moves && !applier->is_moving && !group->has_failed) {
-        applier->has_moves = false;
-        applier->is_moving = true;
-        dbr_applier_job(group, DBR_APPLY_MOVE, 0, 0);
+    if (applier->needs_step && !applier->is_stepping && !group->has_failed) {
+        applier->needs_step = false;
+        applier->is_stepping = true;
+        dbr_applier_job(group, DBR_APPLY_CHECKPOINT_STEP, 0, 0);
     }
 }
 

@@ -19,10 +19,10 @@ struct dbr_applier {
     uint64_t applied;
     uint64_t handed_over; /* the last committed entry that the databases were given */
     uint64_t database_size;
-    dbr_time moved_at;             /* when work came to an idle one, or some was done */
-    dbr_time shrink_at;            /* 0: no such job is planned */
-    bool is_moving;                /* the checkpoint thread has a job */
-    bool has_moves;                /* it needs another one */
+    dbr_time moved_at;  /* when work came to an idle one, or some was done */
+    dbr_time shrink_at; /* 0: no such job is planned */
+    bool is_stepping;   /* the checkpoint thread has a job */
+    bool needs_step;    /* it needs another one */
     /* The checkpoint of that thread. Its end may be heard before its start. */
     struct {
         bool has_begun;
@@ -48,7 +48,8 @@ bool dbr_applier_take_job(struct dbr_group *group, struct dbr_group_event *event
 void dbr_applier_finish(struct dbr_group *group);
 
 /* `job` is done: starts the jobs that it asks for (store/checkpoint/background.h). */
-void dbr_applier_move(struct dbr_group *group, const struct dbr_apply_job *job);
+void dbr_applier_drive_checkpoints(struct dbr_group *group,
+                                   const struct dbr_apply_job *job);
 
 /* Some time after a write, files that are too long are cut
  * (store/checkpoint/shrink.c). */

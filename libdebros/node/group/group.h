@@ -170,13 +170,13 @@ void dbr_group_bulk_done(struct dbr_group *group, struct dbr_bulk_job *job, dbr_
 enum dbr_group_event_type {
     DBR_GROUP_NOTHING, /* never reported */
     /* The receiver owns `job`, and gives it to the store. */
-    DBR_GROUP_LOG,      /* struct dbr_log_op */
-    DBR_GROUP_LOG_READ, /* struct dbr_log_read */
-    DBR_GROUP_APPLY,    /* struct dbr_apply_job */
-    DBR_GROUP_WRITER,   /* the same, for a writer thread */
-    DBR_GROUP_MOVE,     /* the same, for the checkpoint thread */
-    DBR_GROUP_QUERY,    /* struct dbr_query_job */
-    DBR_GROUP_BULK,     /* struct dbr_bulk_job */
+    DBR_GROUP_LOG,        /* struct dbr_log_op */
+    DBR_GROUP_LOG_READ,   /* struct dbr_log_read */
+    DBR_GROUP_APPLY,      /* struct dbr_apply_job */
+    DBR_GROUP_WRITER,     /* the same, for a writer thread */
+    DBR_GROUP_CHECKPOINT, /* the same, for the checkpoint thread */
+    DBR_GROUP_QUERY,      /* struct dbr_query_job */
+    DBR_GROUP_BULK,       /* struct dbr_bulk_job */
     /* `sql` is the event DBR_SQL_DONE or DBR_SQL_REDIRECT. */
     DBR_GROUP_DONE,
     DBR_GROUP_REDIRECT,

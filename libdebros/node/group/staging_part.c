@@ -92,7 +92,7 @@ bool dbr_staging_part_applied(struct dbr_group *group, struct dbr_apply_job *job
         dbr_group_fail(group, job->status, "the database cannot go on: %s",
                        job->detail.text);
     }
-    dbr_applier_move(group, job);
+    dbr_applier_drive_checkpoints(group, job);
     dbr_apply_job_destroy(job);
     return true;
 }

@@ -77,11 +77,11 @@ struct dbr_apply_part {
 enum dbr_apply_job_type {
     DBR_APPLY_ENTRIES, /* run `entries`; those that a database has already are skipped */
     /* Make all databases durable: everything applied so far. `has_more`: it has only
-     * begun, and a MOVE ends it. */
+     * begun, and a CHECKPOINT_STEP ends it. */
     DBR_APPLY_CHECKPOINT,
     /* for the checkpoint thread: one step of store/checkpoint/background.h */
-    DBR_APPLY_MOVE,
-    DBR_APPLY_MOVED, /* go on with the moves that have ended */
+    DBR_APPLY_CHECKPOINT_STEP,
+    DBR_APPLY_PLAN_WALS, /* finish its tasks that have ended, and plan the next ones */
     /* Run `batch`: `parts` are the entries that the leader proposes for it. Without a
      * batch: more parts of the last one. */
     DBR_APPLY_EXECUTE,
@@ -92,9 +92,9 @@ enum dbr_apply_job_type {
     DBR_APPLY_UNSTAGE, /* drop it */
     /* no other server can have lost pages: store/staging/lost_stage.h */
     DBR_APPLY_SKIP_LOST,
-    DBR_APPLY_PREPARE,   /* for the snapshot by ranges `descriptor`; empty: for none */
-    DBR_APPLY_RESTORE,   /* the snapshot of `index` takes the databases' place */
-    DBR_APPLY_FREEZE,    /* keep the present state of all databases readable: `freeze` */
+    DBR_APPLY_PREPARE, /* for the snapshot by ranges `descriptor`; empty: for none */
+    DBR_APPLY_RESTORE, /* the snapshot of `index` takes the databases' place */
+    DBR_APPLY_FREEZE,  /* keep the present state of all databases readable: `freeze` */
     /* The same for the namespaces in `descriptor`, which move: store/snapshot_jobs.h */
     DBR_APPLY_EXPORT,
     /* Databases that differ try to go on, after their pages were repaired: damage.h.
@@ -180,10 +180,10 @@ struct dbr_apply_job {
         *parts;      /* EXECUTE: each goes into the log behind the one before */
     bool has_more;   /* there are more of them */
     struct dbr_room_need need; /* EXECUTE with a batch: of all its parts */
-    bool has_moves;            /* a MOVE is needed */
-    bool has_moved;            /* MOVE: a MOVED is needed */
-    bool ends_checkpoint;      /* MOVE: `status` is that of the CHECKPOINT */
-    bool is_partial; /* the databases wait for the rest of an entry in parts */
+    bool needs_step;           /* a CHECKPOINT_STEP is needed */
+    bool needs_plan;           /* CHECKPOINT_STEP: a PLAN_WALS is needed */
+    bool ends_checkpoint;      /* CHECKPOINT_STEP: `status` is that of the CHECKPOINT */
+    bool is_partial;           /* the databases wait for the rest of an entry in parts */
     char resync[DBR_SQL_MAX_NAME + 1]; /* a namespace whose database is not known to be
                                           equal on all replicas; "": none */
     char differs[DBR_DIFFERS];         /* how it differs, in words; "": it may not */

@@ -6,7 +6,7 @@
  *   EXECUTE  with `may_stage`: a request that passes the limit asks for the long lane.
  *   HOLD     with `may_stage`. It drops an older stage of the namespace, so give it only
  *            when no commit record of an earlier term can be committed any more. EBUSY:
- *            the last large change is still moving to the database; give the job again
+ *            the last large change still needs its WAL checkpoint; give the job again
  *            soon.
  *   LONG     with a new `staged.id`. If the change has passed the limit, the job prepares
  *            it, and sets `is_staged`, the rest of `staged`, and `need`.
@@ -18,9 +18,9 @@
  * A follower:
  *   STAGE    (applier) with the leader's `staged`. 0, also if it is here already; then
  *            `is_staged` says that it is prepared. EAGAIN: the base is not applied yet,
- *            or the last large change is still moving; give the job again soon. ESTATE:
- *            the database is not in the state of the base. EBUSY: it has another prepared
- *            stage, and `staged` is now that one. ENOSPC: no room.
+ *            or the last large change needs its checkpoint; give the job again soon.
+ *            ESTATE: the database is not in the state of the base. EBUSY: it has another
+ *            prepared stage, and `staged` is now that one. ENOSPC: no room.
  *   WRITE_STAGED, then PREPARE_STAGED until it is done (bulk thread). After an error,
  *   give
  *            UNSTAGE.

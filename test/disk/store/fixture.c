@@ -12,7 +12,7 @@ void fixture_init(struct fixture *f)
     f->config.fs = sim_disk_fs(f->disk);
     f->config.segment_size = 16384;
     f->config.max_steps = 2;
-    f->config.waiting_pages = 24;
+    f->config.dirty_pages = 24;
     f->config.bulk_step = 16384;
     f->config.bulk_sync = 8192;
     f->feature_level = DBR_FEATURE_SCRIPTS;

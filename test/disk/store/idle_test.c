@@ -35,7 +35,7 @@ static void write_to(const char *ns, const char *sql)
 static void checkpoint(void)
 {
     assert_int_equal(fixture_job(&f, DBR_APPLY_CHECKPOINT, f.index), 0);
-    staging_move(&f);
+    staging_checkpoint(&f);
 }
 
 static int set_up(void **state)
@@ -44,7 +44,7 @@ static int set_up(void **state)
     (void)state;
     fixture_init_default(&f);
     f.config.max_open = MAX_OPEN;
-    f.config.move_pages = 64;
+    f.config.checkpoint_pages = 64;
     f.config.budget_ms = staging_clock;
     fixture_reopen(&f);
     for (size_t i = 0; i < N; i++) {
@@ -92,7 +92,7 @@ static void a_checkpoint_goes_on_while_its_databases_close(void **state)
     }
     assert_int_equal(fixture_job(&f, DBR_APPLY_CHECKPOINT, f.index), 0);
     assert_all_have("1");
-    staging_move(&f);
+    staging_checkpoint(&f);
     fixture_crash(&f);
     assert_all_have("1");
 }
@@ -111,7 +111,7 @@ static void unused_databases_close_without_a_flush_of_the_applier(void **state)
         assert_int_equal(fixture_job(&f, DBR_APPLY_SHRINK, 0), 0);
         assert_true(f.job->has_more);
         assert_int_equal(sim_disk_syncs(f.disk), n_syncs);
-        staging_move(&f);
+        staging_checkpoint(&f);
     }
     assert_int_equal(count_open(), DBR_IDLE_KEPT);
     assert_false(find("a")->is_idle);
@@ -199,7 +199,7 @@ static void a_file_that_changes_while_it_is_closed_never_serves(void **state)
     (void)state;
     struct sim_disk *old = sim_disk_clone(f.disk, 1);
     write_to("a", ADD);
-    assert_int_equal(dbr_pages_write_waiting(dbr_pages_of(find("a")->db)), 0);
+    assert_int_equal(dbr_pages_write_dirty(dbr_pages_of(find("a")->db)), 0);
     struct sim_disk *with_wal = sim_disk_clone(f.disk, 1);
     write_to("a", ADD);
     assert_true(dbr_idle_close(f.store, find("a")));

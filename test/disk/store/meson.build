@@ -8,13 +8,13 @@ exhaustive = {'suite': ['store', 'exhaustive'], 'timeout': 600}
 # For the thread sanitizer.
 threads = {'suite': ['store', 'threads']}
 test_programs += {'store_tests': {
-  'files': ['apply', 'apply_outcomes', 'backup', 'bit_rot', 'catch_up', 'checkpoint', 'crash', 'cursor', 'deferred',
-            'disk', 'encode', 'erase', 'execute', 'flush', 'idle', 'journal', 'keep', 'long_write', 'moves', 'namespace',
+  'files': ['apply', 'apply_outcomes', 'background', 'backup', 'bit_rot', 'catch_up', 'checkpoint', 'crash', 'cursor', 'deferred',
+            'disk', 'encode', 'erase', 'execute', 'flush', 'idle', 'journal', 'keep', 'long_write', 'namespace',
             'query', 'repair', 'replicate', 'reserve', 'restore', 'shrink', 'slots', 'stages',
             'store', 'sums', 'transaction', 'vacuum',
             'write_back'],
   'dependencies': dep_store_fixture, 'run': {'timeout': 120},
-  'run_otherwise': {'bit_rot': exhaustive, 'crash': exhaustive, 'moves': threads,
+  'run_otherwise': {'bit_rot': exhaustive, 'crash': exhaustive, 'background': threads,
                     'idle': threads, 'stages': threads, 'store': threads,
                     'write_back': threads}}}
 store_faults_args = []

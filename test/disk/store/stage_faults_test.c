@@ -131,7 +131,7 @@ static void assert_can_finish(const struct dbr_apply_job *job, uint64_t *digest)
 static void checkpoint(void)
 {
     (void)fixture_job(&victim, DBR_APPLY_CHECKPOINT, victim.index);
-    staging_move(&victim);
+    staging_checkpoint(&victim);
 }
 
 static void follow(void)

@@ -15,10 +15,10 @@
 static struct fixture leader;
 static struct fixture follower;
 
-static int open_both(int move_pages)
+static int open_both(int checkpoint_pages)
 {
-    staging_open(&leader, move_pages);
-    staging_open(&follower, move_pages);
+    staging_open(&leader, checkpoint_pages);
+    staging_open(&follower, checkpoint_pages);
     (void)leading_write(&leader, &follower, STAGING_ROWS(100));
     (void)leading_write(&leader, &follower, "DELETE FROM t WHERE a = 1");
     return 0;
@@ -56,7 +56,7 @@ static void assert_equal_pages(void)
     assert_string_equal(ask(&leader, STATE), ask(&follower, STATE));
 }
 
-/* A stop moves all pages to the databases. */
+/* A stop copies all pages to the databases. */
 static void assert_equal_files(void)
 {
     size_t len = 0;
@@ -128,7 +128,7 @@ static void readers_see_a_change_only_after_its_commit_record(void **state)
     assert_in_range(job->staged.n_staged, 80, 85); /* each page once */
     assert_int_equal(fixture_job(&follower, DBR_APPLY_CHECKPOINT, follower.index), 0);
     assert_int_equal(fixture_job(&follower, DBR_APPLY_SHRINK, 0), 0);
-    staging_move(&follower);
+    staging_checkpoint(&follower);
     assert_string_equal(ask(&leader, STATE), before);
     assert_string_equal(ask(&follower, STATE), before);
     commit_both(job);
@@ -153,8 +153,8 @@ static void changes_of_all_kinds_follow_each_other(void **state)
             (void)leading_write(&leader, &follower, STAGING_ROWS(3));
         }
     }
-    staging_move(&leader);
-    staging_move(&follower);
+    staging_checkpoint(&leader);
+    staging_checkpoint(&follower);
     assert_equal_files();
 }
 
@@ -212,8 +212,8 @@ static void an_update_needs_its_size_once(void **state)
     }
     write_staged(STAGING_UPDATE);
     write_staged(STAGING_UPDATE); /* the WAL begins anew */
-    staging_move(&leader);
-    staging_move(&follower);
+    staging_checkpoint(&leader);
+    staging_checkpoint(&follower);
     for (size_t i = 0; i < 2; i++) {
         assert_in_range(room - sim_disk_least_free(both[i]->disk), 490 * 4096,
                         550 * 4096);
@@ -232,9 +232,9 @@ static void the_applier_writes_little_also_if_the_disk_is_tight(void **state)
     uint64_t n_ops = sim_disk_ops(follower.disk);
     commit_both(job);
     assert_in_range(sim_disk_ops(follower.disk) - n_ops, 3, 12);
-    assert_non_null(dbr_namespace_find(follower.store, "default")->wal.move);
+    assert_non_null(dbr_namespace_find(follower.store, "default")->wal.task);
     size_t size = staging_size(&follower, STAGING_DB);
-    staging_move(&follower);
+    staging_checkpoint(&follower);
     assert_int_equal(staging_size(&follower, STAGING_DB), size);
     assert_equal_files();
 }
@@ -309,7 +309,7 @@ static void a_change_without_a_commit_record_leaves_nothing(void **state)
     assert_non_null(job->ended_stages);
     assert_int_equal(staging_tell(&follower, DBR_APPLY_UNSTAGE, &job->staged), 0);
     dbr_apply_job_destroy(job);
-    staging_move(&leader);
+    staging_checkpoint(&leader);
     assert_in_range(sim_disk_used(leader.disk), used, used + 32);
     job = staging_run_list(&leader, fails, 3);
     assert_false(job->is_staged);
@@ -333,25 +333,25 @@ static void drop_large_stage(void)
     uint64_t used = sim_disk_used(follower.disk);
     assert_int_equal(staging_apply(&leader, job, DBR_APPLY_RELEASE), 0);
     assert_int_equal(staging_tell(&follower, DBR_APPLY_UNSTAGE, &job->staged), 0);
-    assert_true(job->has_moves && follower.job->has_moves);
+    assert_true(job->needs_step && follower.job->needs_step);
     assert_in_range(used - sim_disk_used(follower.disk), 0, 512); /* the record */
     dbr_apply_job_destroy(job);
 }
 
 static void the_checkpoint_thread_cuts_a_dropped_stage_in_steps(void **state)
 {
-    struct dbr_apply_job step = {.type = DBR_APPLY_MOVE};
+    struct dbr_apply_job step = {.type = DBR_APPLY_CHECKPOINT_STEP};
     (void)state;
     assert_equal_files();
     uint64_t before = sim_disk_used(follower.disk);
     drop_large_stage();
-    for (int i = 0; i < STAGING_STEPS && !step.has_moved; i++) {
+    for (int i = 0; i < STAGING_STEPS && !step.needs_plan; i++) {
         uint64_t used = sim_disk_used(follower.disk);
-        dbr_store_move(follower.store, &step);
+        dbr_store_checkpoint_step(follower.store, &step);
         assert_in_range(used - sim_disk_used(follower.disk), 0, 6 * 4096);
     }
     assert_in_range(sim_disk_used(follower.disk), before, before + 32);
-    assert_int_equal(fixture_job(&follower, DBR_APPLY_MOVED, 0), 0);
+    assert_int_equal(fixture_job(&follower, DBR_APPLY_PLAN_WALS, 0), 0);
     assert_equal_files();
 }
 
@@ -367,15 +367,15 @@ static void a_late_cut_harms_no_later_change(void **state)
             write_staged(STAGING_ROWS(30));
         } else if (way == 1) {
             fixture_crash(&follower);
-        } else if (way == 2) { /* as if the move had no descriptor */
-            dbr_moves_cancel(follower.store);
+        } else if (way == 2) { /* as if the checkpoint had no descriptor */
+            dbr_background_cancel(follower.store);
         }
         (void)leading_write(&leader, &follower, STAGING_ROWS(6));
         if (way == 2 || way == 3) {
             assert_int_equal(dbr_apply_cut_wal(follower.store, ns, &follower.detail), 0);
         }
         assert_int_equal(fixture_job(&follower, DBR_APPLY_CHECKPOINT, follower.index), 0);
-        staging_move(&follower);
+        staging_checkpoint(&follower);
         write_staged(STAGING_UPDATE);
     }
     assert_equal_files();
@@ -396,7 +396,7 @@ static void the_checkpoint_thread_frees_a_large_temporary_file(void **state)
     static const uint8_t data[4096];
     struct vfs_file file;
     (void)state;
-    staging_move(&leader);
+    staging_checkpoint(&leader);
     uint64_t before = sim_disk_used(leader.disk);
     sqlite3_vfs *vfs = sqlite3_vfs_find(dbr_vfs_applier(leader.store->vfs));
     assert_int_equal(vfs->xOpen(vfs, NULL, &file.base, SQLITE_OPEN_READWRITE, NULL), 0);
@@ -406,8 +406,8 @@ static void the_checkpoint_thread_frees_a_large_temporary_file(void **state)
     assert_int_equal(file.base.pMethods->xClose(&file.base), 0);
     assert_int_equal(sim_disk_used(leader.disk), before + 20 * sizeof(data));
     assert_int_equal(fixture_job(&leader, DBR_APPLY_RELEASE, 0), 0);
-    assert_true(leader.job->has_moves);
-    staging_move(&leader);
+    assert_true(leader.job->needs_step);
+    staging_checkpoint(&leader);
     assert_int_equal(sim_disk_used(leader.disk), before);
 }
 
@@ -426,14 +426,14 @@ static void a_start_reads_the_change_and_not_the_database(void **state)
     (void)state;
     write_staged(STAGING_ROWS(1900));
     assert_int_equal(fixture_job(&follower, DBR_APPLY_CHECKPOINT, follower.index), 0);
-    staging_move(&follower);
+    staging_checkpoint(&follower);
     assert_equal_files();
     sim_disk_count_reads(follower.disk);
     for (int is_committed = 0; is_committed < 2; is_committed++) {
         struct dbr_apply_job *job =
             prepare(staging_run(&leader, STAGING_UPDATE " WHERE a < 50"));
         assert_int_equal(fixture_job(&follower, DBR_APPLY_CHECKPOINT, follower.index), 0);
-        staging_move(&follower);
+        staging_checkpoint(&follower);
         assert_int_equal(leading_commit(&leader, job), 0);
         if (is_committed) {
             assert_int_equal(leading_commit(&follower, job), 0);
@@ -460,7 +460,7 @@ static void a_start_reads_the_change_and_not_the_database(void **state)
     assert_equal_files();
 }
 
-static void after_a_start_a_staged_change_still_moves_on_the_thread(void **state)
+static void after_a_start_the_thread_still_checkpoints_a_staged_change(void **state)
 {
     (void)state;
     write_staged(STAGING_ROWS(1500));
@@ -472,8 +472,8 @@ static void after_a_start_a_staged_change_still_moves_on_the_thread(void **state
     assert_true(staging_size(&follower, STAGING_WAL) > 3000000);
     (void)leading_write(&leader, &follower, STAGING_ROWS(1));
     assert_in_range(sim_disk_ops(follower.disk) - n_ops, 0, 12);
-    assert_non_null(dbr_namespace_find(follower.store, "default")->wal.move);
-    staging_move(&follower);
+    assert_non_null(dbr_namespace_find(follower.store, "default")->wal.task);
+    staging_checkpoint(&follower);
     assert_equal_files();
 }
 
@@ -673,7 +673,7 @@ static void a_follower_refuses_what_does_not_fit(void **state)
     assert_int_equal(staging_send(&leader, &follower, &other), DEBROS_EPROTO);
     assert_int_equal(staging_tell(&follower, DBR_APPLY_UNSTAGE, &other), 0);
     assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &other), DEBROS_EAGAIN);
-    staging_move(&follower); /* it cuts the files */
+    staging_checkpoint(&follower); /* it cuts the files */
     sim_disk_set_size(follower.disk, sim_disk_used(follower.disk) + 100000);
     other.n_staged = 1000;
     assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &other), DEBROS_ENOSPC);
@@ -747,31 +747,31 @@ static void an_open_transaction_keeps_its_stage_between_lanes(void **state)
     (void)leading_write(&leader, &follower, "DELETE FROM t WHERE a = 2"); /* ends it */
     uint64_t open = try_step(0, 0, STAGING_UPDATE);
     assert_int_equal(fixture_job(&leader, DBR_APPLY_CHECKPOINT, leader.index), 0);
-    staging_move(&leader);
+    staging_checkpoint(&leader);
     open = try_step(1, open, STAGING_ROWS(50));
     commit_both(prepare(run_step(DBR_TX_COMMIT, 2, open, NULL)));
     assert_string_equal(ask(&follower, "SELECT count(*) FROM t"), "148");
     assert_equal_files();
 }
 
-/* The move would cut the database to the size that it has had at its plan. */
-static void a_move_from_before_does_not_harm_the_pages(void **state)
+/* The checkpoint would cut the database to the size that it has had at its plan. */
+static void a_checkpoint_from_before_does_not_harm_the_pages(void **state)
 {
     (void)state;
     for (int is_late = 0; is_late < 2; is_late++) {
         assert_equal_files();
         (void)leading_write(&leader, &follower, STAGING_ROWS(10));
-        assert_int_equal(dbr_pages_write_waiting(dbr_pages_of(
+        assert_int_equal(dbr_pages_write_dirty(dbr_pages_of(
                              dbr_namespace_find(follower.store, "default")->db)),
                          0);
         assert_int_equal(fixture_job(&follower, DBR_APPLY_CHECKPOINT, follower.index), 0);
-        assert_non_null(dbr_namespace_find(follower.store, "default")->wal.move);
+        assert_non_null(dbr_namespace_find(follower.store, "default")->wal.task);
         struct dbr_apply_job *job = prepare(staging_run(&leader, STAGING_ROWS(50)));
         if (!is_late) {
-            staging_move(&follower);
+            staging_checkpoint(&follower);
         }
         commit_both(job);
-        staging_move(&follower);
+        staging_checkpoint(&follower);
     }
     assert_equal_files();
 }
@@ -834,7 +834,7 @@ int main(void)
         ONCE(a_committed_entry_gets_the_room_of_a_dropped_stage),
         ONCE(the_checkpoint_thread_frees_a_large_temporary_file),
         ONCE(a_start_reads_the_change_and_not_the_database),
-        ONCE(after_a_start_a_staged_change_still_moves_on_the_thread),
+        ONCE(after_a_start_the_thread_still_checkpoints_a_staged_change),
         ONCE(another_entry_drops_the_stage),
         BOTH_WAYS(a_start_finds_the_stage_and_serves_it),
         ONCE(an_image_repairs_a_replica_that_has_lost_the_pages),
@@ -844,7 +844,7 @@ int main(void)
         ONCE(the_stage_of_a_snapshot_does_not_give_way),
         ONCE(a_follower_refuses_what_does_not_fit),
         BOTH_WAYS(an_open_transaction_keeps_its_stage_between_lanes),
-        ONCE(a_move_from_before_does_not_harm_the_pages),
+        ONCE(a_checkpoint_from_before_does_not_harm_the_pages),
         ONCE(the_commit_record_of_a_wrong_leader_destroys_no_right_copy),
         ONCE(a_reader_never_sees_a_part_of_a_change),
     };

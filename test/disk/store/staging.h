@@ -39,13 +39,13 @@ static inline void staging_open_on(struct fixture *f, const struct sim_disk *dis
     fixture_open(f);
 }
 
-static inline void staging_open(struct fixture *f, int move_pages)
+static inline void staging_open(struct fixture *f, int checkpoint_pages)
 {
     leading_open(f);
     f->config.stage_pages = STAGING_LIMIT;
     f->config.budget_ms = staging_clock;
-    f->config.move_pages = move_pages;
-    f->config.waiting_pages = move_pages == 0 ? 0 : 256;
+    f->config.checkpoint_pages = checkpoint_pages;
+    f->config.dirty_pages = checkpoint_pages == 0 ? 0 : 256;
     f->feature_level = DBR_FEATURE_KNOWN;
     fixture_reopen(f);
 }
@@ -82,17 +82,18 @@ static inline int staging_apply(struct fixture *f, struct dbr_apply_job *job,
 }
 
 /* The checkpoint thread does all its work. */
-static inline void staging_move(struct fixture *f)
+static inline void staging_checkpoint(struct fixture *f)
 {
-    bool has_moves = true;
-    for (int i = 0; has_moves; i++) {
-        struct dbr_apply_job job = {.type = DBR_APPLY_MOVE};
+    bool needs_step = true;
+    for (int i = 0; needs_step; i++) {
+        struct dbr_apply_job job = {.type = DBR_APPLY_CHECKPOINT_STEP};
         assert_true(i < STAGING_STEPS);
-        dbr_store_move(f->store, &job);
-        has_moves = job.has_moves;
-        if (job.has_moved) {
-            has_moves = (fixture_job(f, DBR_APPLY_MOVED, 0) == 0 && f->job->has_moves) ||
-                        has_moves;
+        dbr_store_checkpoint_step(f->store, &job);
+        needs_step = job.needs_step;
+        if (job.needs_plan) {
+            needs_step =
+                (fixture_job(f, DBR_APPLY_PLAN_WALS, 0) == 0 && f->job->needs_step) ||
+                needs_step;
         }
     }
 }
@@ -104,7 +105,7 @@ staging_run_list(struct fixture *f, const debros_statement *list, size_t count)
     struct dbr_apply_job *job = staging_job(f, DBR_APPLY_HOLD, list, count);
     job->lane = STAGING_LANE;
     if (staging_apply(f, job, DBR_APPLY_HOLD) == DEBROS_EBUSY) {
-        staging_move(f);
+        staging_checkpoint(f);
         (void)staging_apply(f, job, DBR_APPLY_HOLD);
     }
     if (job->status == 0) {
@@ -145,9 +146,9 @@ static inline int staging_send(struct fixture *from, struct fixture *to,
     struct dbr_bulk_job job = {.staged = *staged, .len = 7};
     size_t n_pages = 0;
     int err = staging_tell(to, DBR_APPLY_STAGE, staged);
-    /* A reader can hold back a move, so that another one follows. */
+    /* A reader can hold back a checkpoint, so that another one follows. */
     for (int i = 0; err == DEBROS_EAGAIN && i < STAGING_STEPS; i++) {
-        staging_move(to);
+        staging_checkpoint(to);
         err = staging_tell(to, DBR_APPLY_STAGE, staged);
     }
     for (bool is_done = false; err == 0 && !is_done;) {

@@ -1,11 +1,11 @@
-/* Committed pages that wait in memory: write_back.h and vfs/waiting.h. */
+/* Dirty pages: write_back.h and vfs/dirty.h. */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/rng.h"
 #include "leading.h"
 #include "store/write/hold.h"
-#include "vfs/wal_waiting.h"
+#include "vfs/wal_dirty.h"
 
 #define MAX_PAGES 64u
 #define N_ROWS    40
@@ -21,15 +21,15 @@ static struct fixture f;
 static struct dbr_rng rng;
 static atomic_long n_written;
 
-static void open_waiting(struct fixture *one)
+static void open_with_dirty_pages(struct fixture *one)
 {
     fixture_init_default(one);
     fixture_must(one, "default", "CREATE TABLE t(a INTEGER PRIMARY KEY, n, b)");
     fixture_must(one, "default",
                  "INSERT INTO t WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 "
                  "FROM c LIMIT 40) SELECT i, 0, zeroblob(3000) FROM c");
-    one->config.waiting_pages = MAX_PAGES;
-    one->config.move_pages = 8;
+    one->config.dirty_pages = MAX_PAGES;
+    one->config.checkpoint_pages = 8;
     fixture_reopen(one);
 }
 
@@ -50,13 +50,13 @@ static void change_any(void)
 /* False: the thread has no more work. */
 static bool step(struct fixture *one, int *status)
 {
-    struct dbr_apply_job job = {.type = DBR_APPLY_MOVE};
-    dbr_store_move(one->store, &job);
+    struct dbr_apply_job job = {.type = DBR_APPLY_CHECKPOINT_STEP};
+    dbr_store_checkpoint_step(one->store, &job);
     *status = job.status != 0 ? job.status : *status;
-    if (job.has_moved) {
-        assert_int_equal(fixture_job(one, DBR_APPLY_MOVED, 0), 0);
+    if (job.needs_plan) {
+        assert_int_equal(fixture_job(one, DBR_APPLY_PLAN_WALS, 0), 0);
     }
-    return job.has_moves || (job.has_moved && one->job->has_moves);
+    return job.needs_step || (job.needs_plan && one->job->needs_step);
 }
 
 static int run_thread(struct fixture *one)
@@ -79,7 +79,7 @@ static int set_up(void **state)
     (void)state;
     dbr_rng_seed(&rng, 7);
     n_written = 0;
-    open_waiting(&f);
+    open_with_dirty_pages(&f);
     return 0;
 }
 
@@ -92,7 +92,7 @@ static int tear_down(void **state)
 
 static size_t n_used(void)
 {
-    return atomic_load(&dbr_vfs_waiting_pool(f.store->vfs)->n_used);
+    return atomic_load(&dbr_vfs_dirty_pool(f.store->vfs)->n_used);
 }
 
 static size_t wal_size(void)
@@ -153,7 +153,7 @@ static void a_commit_neither_writes_nor_reads_a_file(void **state)
 {
     (void)state;
     static struct fixture follower;
-    open_waiting(&follower);
+    open_with_dirty_pages(&follower);
     for (int i = 0; i < 4; i++) {
         change(1, 3000, &follower);
         assert_int_equal(i == 0 ? checkpoint(&f) + checkpoint(&follower) : 0, 0);
@@ -216,7 +216,7 @@ static void an_idle_namespace_writes_its_pages(void **state)
     assert_int_equal(run_thread(&f), 0);
     assert_int_equal(fixture_job(&f, DBR_APPLY_SHRINK, 0), 0);
     assert_false(f.job->has_more);
-    assert_null(dbr_vfs_waiting_pool(f.store->vfs)->free);
+    assert_null(dbr_vfs_dirty_pool(f.store->vfs)->free);
     assert_true(wal_size() > FRAME);
 }
 
@@ -243,7 +243,7 @@ static void only_a_checkpoint_flushes_the_pages_that_were_written(void **state)
 {
     (void)state;
     change(1, 3000, NULL);
-    f.config.move_pages = 1000;
+    f.config.checkpoint_pages = 1000;
     fixture_reopen(&f);
     count_ops(&f);
     for (int round = 0; round < 2; round++) { /* with the thread, and without */
@@ -256,7 +256,7 @@ static void only_a_checkpoint_flushes_the_pages_that_were_written(void **state)
         }
         assert_int_equal(n_syncs, 0);
         assert_int_equal(checkpoint(&f), 0);
-        f.config.move_pages = 0;
+        f.config.checkpoint_pages = 0;
         fixture_crash(&f);
         assert_state(&f, n_written);
     }
@@ -272,16 +272,16 @@ static void a_checkpoint_writes_a_namespace_that_is_held(void **state)
         struct dbr_namespace *ns = dbr_namespace_find(f.store, "default");
         dbr_hold_lend(f.store, dbr_hold_create(ns, 1));
         assert_int_equal(checkpoint(&f), 0);
-        f.config.move_pages = 0;
+        f.config.checkpoint_pages = 0;
         fixture_crash(&f);
         assert_state(&f, 2 * i);
     }
 }
 
-static void a_move_gives_the_database_the_size_of_what_is_written(void **state)
+static void a_checkpoint_gives_the_database_the_size_of_what_is_written(void **state)
 {
     (void)state;
-    struct dbr_apply_job job = {.type = DBR_APPLY_MOVE};
+    struct dbr_apply_job job = {.type = DBR_APPLY_CHECKPOINT_STEP};
     size_t size = 0;
     change(1, 3000, NULL);
     fixture_reopen(&f);
@@ -290,10 +290,10 @@ static void a_move_gives_the_database_the_size_of_what_is_written(void **state)
     assert_int_equal(fixture_job(&f, DBR_APPLY_CHECKPOINT, f.index), 0);
     for (int i = 0; !job.ends_checkpoint; i++) {
         assert_true(i < STEPS_MAX);
-        dbr_store_move(f.store, &job);
+        dbr_store_checkpoint_step(f.store, &job);
     }
     change(2, 100000, NULL);
-    assert_int_equal(fixture_job(&f, DBR_APPLY_MOVED, 0), 0);
+    assert_int_equal(fixture_job(&f, DBR_APPLY_PLAN_WALS, 0), 0);
     assert_int_equal(run_thread(&f), 0);
     (void)sim_disk_data(f.disk, "db/default.db", &size);
     assert_int_equal(size, n_pages * DBR_PAGE_SIZE);
@@ -321,7 +321,7 @@ static void the_disk_owes_them_room(void **state)
     assert_in_range(owed, taken - 10000, taken + 10000);
 }
 
-static void nothing_waits_on_a_disk_with_little_room(void **state)
+static void no_page_stays_dirty_on_a_disk_with_little_room(void **state)
 {
     (void)state;
     sim_disk_set_size(f.disk, sim_disk_used(f.disk) + (2u << 20));
@@ -360,7 +360,7 @@ static void a_stop_that_cannot_write_leaves_an_older_commit(void **state)
     size_t size = 0;
     size_t size_after = 0;
     (void)sim_disk_data(f.disk, "db/default.db", &size);
-    dbr_moves_cancel(f.store); /* as dbr_store_close() does */
+    dbr_background_cancel(f.store); /* as dbr_store_close() does */
     count_ops(&f);
     fails_next_write = true;
     dbr_namespaces_close(f.store);
@@ -435,7 +435,7 @@ static void long_readers_keep_their_state_and_no_memory(void **state)
 /* ---- Real threads ---- */
 
 static atomic_bool ends;
-static atomic_bool has_moved;
+static atomic_bool needs_plan;
 static atomic_long n_reads;
 static atomic_long n_wrong;
 
@@ -447,12 +447,12 @@ static void pause_briefly(void)
 static void *checkpoint_thread(void *data)
 {
     while (!atomic_load(&ends)) {
-        struct dbr_apply_job job = {.type = DBR_APPLY_MOVE};
-        dbr_store_move(f.store, &job);
+        struct dbr_apply_job job = {.type = DBR_APPLY_CHECKPOINT_STEP};
+        dbr_store_checkpoint_step(f.store, &job);
         n_wrong += job.status != 0;
-        if (job.has_moved) {
-            atomic_store(&has_moved, true);
-        } else if (!job.has_moves) {
+        if (job.needs_plan) {
+            atomic_store(&needs_plan, true);
+        } else if (!job.needs_step) {
             pause_briefly();
         }
     }
@@ -489,8 +489,8 @@ static void readers_work_beside_the_applier_and_the_thread(void **state)
     }
     for (long i = 1; i <= 600 || (n_reads < 100 && i < 100000); i++) {
         change_any();
-        if (atomic_exchange(&has_moved, false)) {
-            assert_int_equal(fixture_job(&f, DBR_APPLY_MOVED, 0), 0);
+        if (atomic_exchange(&needs_plan, false)) {
+            assert_int_equal(fixture_job(&f, DBR_APPLY_PLAN_WALS, 0), 0);
         }
         if (i % 50 == 0) {
             assert_int_equal(fixture_job(&f, DBR_APPLY_SHRINK, 0), 0);
@@ -520,9 +520,9 @@ int main(void)
         TEST(a_namespace_that_is_never_idle_writes_its_pages_too),
         TEST(only_a_checkpoint_flushes_the_pages_that_were_written),
         TEST(a_checkpoint_writes_a_namespace_that_is_held),
-        TEST(a_move_gives_the_database_the_size_of_what_is_written),
+        TEST(a_checkpoint_gives_the_database_the_size_of_what_is_written),
         TEST(the_disk_owes_them_room),
-        TEST(nothing_waits_on_a_disk_with_little_room),
+        TEST(no_page_stays_dirty_on_a_disk_with_little_room),
         TEST(a_full_disk_fails_only_the_checkpoint),
         TEST(a_stop_that_cannot_write_leaves_an_older_commit),
         TEST(long_readers_keep_their_state_and_no_memory),

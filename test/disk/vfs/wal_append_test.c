@@ -164,7 +164,7 @@ static void look_at_head(void *data, struct sim_disk_io *io)
         }
         struct dbr_wal_state now;
         dbr_wal_look(&watch->w->wal, &now);
-        assert_int_equal(now.moved, now.last);
+        assert_int_equal(now.backfilled, now.last);
         watch->n_heads++;
     }
 }

@@ -35,11 +35,11 @@ static void make_durable(int node)
     dbr_store_apply(f.world.nodes[node].store, job);
     assert_int_equal(job->status, 0);
     dbr_apply_job_destroy(job);
-    for (bool has_moves = true; has_moves;) {
-        struct dbr_apply_job move = {.type = DBR_APPLY_MOVE};
-        dbr_store_move(f.world.nodes[node].store, &move);
-        assert_int_equal(move.status, 0);
-        has_moves = move.has_moves;
+    for (bool needs_step = true; needs_step;) {
+        struct dbr_apply_job step = {.type = DBR_APPLY_CHECKPOINT_STEP};
+        dbr_store_checkpoint_step(f.world.nodes[node].store, &step);
+        assert_int_equal(step.status, 0);
+        needs_step = step.needs_step;
     }
 }
 

@@ -1,4 +1,4 @@
-/* The applier itself moves the pages of one WAL, with a checkpoint of SQLite. The writes
+/* The applier itself makes the checkpoint of one WAL, by a call of SQLite. The writes
  * of all namespaces wait meanwhile; wal_plan.h says when this is needed. */
 #include "base/check.h"
 #include "base/detail.h"
@@ -23,7 +23,7 @@ static int run(struct dbr_store *store, struct dbr_namespace *ns, bool cuts,
     if (ns->fault.is_closed) {
         return 0;
     }
-    int err = dbr_moves_complete(store, ns, detail);
+    int err = dbr_background_complete(store, ns, detail);
     err = err == 0 ? dbr_write_back_one(store, ns, detail) : err;
     if (err != 0 || dbr_namespace_is_staged(ns) || !dbr_disk_fits_checkpoint(store, ns)) {
         return err; /* the WAL keeps the pages, and the log can give its room back */
@@ -31,11 +31,11 @@ static int run(struct dbr_store *store, struct dbr_namespace *ns, bool cuts,
     int rc = SQLITE_IOERR;
     dbr_vfs_error(store->vfs, true);
     dbr_checks_set_met(NULL);
-    if (dbr_wal_exclude_moves(wal)) {
+    if (dbr_wal_exclude_checkpoints(wal)) {
         rc = cuts ? dbr_checkpointer_cut(db->checkpointer, &db->wal_pages)
                   : dbr_db_checkpoint(db, &why, words);
         why = cuts ? sqlite3_errstr(rc) : why;
-        dbr_wal_admit_moves(wal);
+        dbr_wal_admit_checkpoints(wal);
     }
     ns->is_replaced = ns->is_replaced && !(cuts && rc == SQLITE_OK);
     if (rc == SQLITE_OK || (rc & 0xff) == SQLITE_BUSY) {
@@ -60,12 +60,12 @@ int dbr_apply_cut_wal(struct dbr_store *store, struct dbr_namespace *ns,
                : dbr_detail_set(detail, DEBROS_EIO, "%s", why.text);
 }
 
-/* With a checkpoint thread, a move cuts the WAL of a large change. */
+/* With a checkpoint thread, a TIDY cuts the WAL of a large change. */
 static bool must_cut(const struct dbr_store *store, const struct dbr_namespace *ns)
 {
     uint64_t bytes = dbr_pages_wal_bytes(dbr_pages_of(ns->db));
     return ns->db->wal_pages == 0 &&
-           ((bytes > DBR_WAL_KEPT && store->config.move_pages == 0) ||
+           ((bytes > DBR_WAL_KEPT && store->config.checkpoint_pages == 0) ||
             dbr_disk_is_wal_large(store, ns));
 }
 
@@ -76,8 +76,8 @@ int dbr_apply_checkpoint_one(struct dbr_store *store, struct dbr_namespace *ns,
     if (ns->hold != NULL) {
         return 0;
     }
-    /* When all is moved, and nobody reads what the WAL had until then, the next write
-     * begins it anew. */
+    /* When all is backfilled, and nobody reads what the WAL had until then, the next
+     * write begins it anew. */
     int err = run(store, ns, false, detail);
     return err == 0 && must_cut(store, ns) ? dbr_apply_cut_wal(store, ns, detail) : err;
 }

@@ -9,7 +9,7 @@
 #include "store/repair/missed.h"
 #include "store/write/batch.h"
 #include "store/write/replicate.h"
-#include "vfs/wal_waiting.h"
+#include "vfs/wal_dirty.h"
 
 int dbr_apply_checkpoint_grown(struct dbr_store *store, debros_detail *detail)
 {
@@ -18,7 +18,7 @@ int dbr_apply_checkpoint_grown(struct dbr_store *store, debros_detail *detail)
         (void)dbr_backups_expire(store);
     }
     if (dbr_write_back_is_due(store)) {
-        int err = dbr_write_back_start(store, DBR_WAL_WAITING, detail);
+        int err = dbr_write_back_start(store, DBR_WAL_DIRTY, detail);
         if (err != 0) {
             return err;
         }
@@ -50,21 +50,22 @@ bool dbr_apply_needs_checkpoint(const struct dbr_store *store)
     return ns != NULL || dbr_write_back_is_due(store);
 }
 
-/* Only the flushes of the WALs come before db/checkpoint. Their pages move meanwhile. */
+/* Only the flushes of the WALs come before db/checkpoint. Their own checkpoints run
+ * meanwhile. */
 static int plan_checkpoint(struct dbr_store *store, debros_detail *detail)
 {
     dbr_write_back_prepare(store);
     DBR_FOREACH_NOT_HELD(ns, store)
     {
-        ns->wal.moves_all = dbr_wal_has_waiting(&dbr_pages_of(ns->db)->wal);
+        ns->wal.checkpoints_all = dbr_wal_has_dirty(&dbr_pages_of(ns->db)->wal);
         dbr_pages_catch_up(dbr_pages_of(ns->db));
-        bool is_due = ns->db->wal_pages > 0 && !ns->wal.moves_all;
+        bool is_due = ns->db->wal_pages > 0 && !ns->wal.checkpoints_all;
         int err = is_due ? dbr_wal_plan(store, ns, true, detail) : 0;
         if (err != 0) {
             return err;
         }
     }
-    return dbr_moves_add_checkpoint(store, detail);
+    return dbr_background_add_store_checkpoint(store, detail);
 }
 
 static int write_files(struct dbr_store *store, debros_detail *detail)
@@ -85,7 +86,7 @@ static int make_checkpoint(struct dbr_store *store, debros_detail *detail)
     int err = 0;
     for (struct dbr_namespace *ns = store->open; ns != NULL && err == 0;
          ns = ns->next_open) {
-        err = dbr_moves_complete(store, ns, detail); /* also of a held one */
+        err = dbr_background_complete(store, ns, detail); /* also of a held one */
         err = err == 0 ? dbr_apply_checkpoint_one(store, ns, detail) : err;
     }
     err = err == 0 ? dbr_write_back_all(store, detail) : err;
@@ -116,7 +117,8 @@ void dbr_apply_checkpoint(struct dbr_store *store, struct dbr_apply_job *job)
     }
     dbr_vfs_error(store->vfs, true);
     /* On a disk that is almost full, the next entries need the room of the log. */
-    if (store->config.move_pages == 0 || dbr_disk_is_short(&store->config, store->log)) {
+    if (store->config.checkpoint_pages == 0 ||
+        dbr_disk_is_short(&store->config, store->log)) {
         job->status = make_checkpoint(store, &job->detail);
     } else {
         job->status = plan_checkpoint(store, &job->detail);

@@ -7,7 +7,7 @@
 #include "store/disk.h"
 #include "store/write/proposed.h"
 #include "store/checkpoint/write_back.h"
-#include "vfs/wal_waiting.h"
+#include "vfs/wal_dirty.h"
 
 #define AT_A_TIME 8u /* namespaces: each needs two flushes, and writes wait */
 
@@ -33,7 +33,7 @@ void dbr_shrink_tails(struct dbr_store *store)
         }
         uint32_t n_frames = dbr_wal_count_frames(wal);
         ns->db->wal_pages = (int)n_frames;
-        /* It may have a staged change, which must not move on the applier. */
+        /* It may have a staged change, whose checkpoint is too long for the applier. */
         bool is_long = n_frames >= store->config.stage_pages &&
                        dbr_pages_missing_bytes(dbr_pages_of(ns->db)) <= DBR_DISK_IDLE_WAL;
         ns->wal.staged_end = is_long ? n_frames : ns->wal.staged_end;
@@ -65,7 +65,7 @@ int dbr_shrink_for_room(struct dbr_store *store, debros_detail *detail)
     return err;
 }
 
-/* A move cuts a WAL only between two writes. But the old pages of a database that was
+/* A TIDY cuts a WAL only between two writes. But the old pages of a database that was
  * replaced must go in any case: if the thread has tried in vain, the applier does it. */
 static bool is_for_thread(const struct dbr_store *store, const struct dbr_namespace *ns,
                           bool is_idle)
@@ -77,7 +77,7 @@ static bool is_for_thread(const struct dbr_store *store, const struct dbr_namesp
 
 void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job)
 {
-    struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(store->vfs);
+    struct dbr_dirty_pool *pool = dbr_vfs_dirty_pool(store->vfs);
     size_t n = 0;
     job->has_more = false;
     for (struct dbr_namespace *ns = store->open; ns != NULL && job->status == 0;
@@ -92,10 +92,10 @@ void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job)
         ns->shrink_applied = ns->applied;
         if (is_due && !ns->differs && is_for_thread(store, ns, is_idle)) {
             ns->wal.cut_at = ns->applied;
-            ns->wal.moves_all =
-                is_idle && dbr_wal_has_waiting(&dbr_pages_of(ns->db)->wal);
+            ns->wal.checkpoints_all =
+                is_idle && dbr_wal_has_dirty(&dbr_pages_of(ns->db)->wal);
             job->status =
-                ns->wal.moves_all ? 0 : dbr_wal_plan(store, ns, true, &job->detail);
+                ns->wal.checkpoints_all ? 0 : dbr_wal_plan(store, ns, true, &job->detail);
         } else if (is_due && n < AT_A_TIME && !ns->differs) {
             job->status = dbr_apply_cut_wal(store, ns, &job->detail);
             n += !is_oversized(ns) && !has_long_wal(ns);
@@ -106,5 +106,5 @@ void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job)
         job->status = dbr_write_back_start(store, DBR_WAL_OLD, &job->detail);
     }
     job->has_more = job->has_more || atomic_load(&pool->n_used) > 0;
-    dbr_waiting_pool_trim(pool);
+    dbr_dirty_pool_trim(pool);
 }

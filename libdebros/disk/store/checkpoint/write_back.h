@@ -1,4 +1,4 @@
-/* Decides when the committed pages that wait in memory (vfs/waiting.h) go to the WALs:
+/* Decides when the dirty pages (vfs/dirty.h) go to the WALs:
  *
  *   - at a checkpoint of the log, and when the store is closed;
  *   - when four fifths of their memory are in use;
@@ -13,12 +13,12 @@
  *
  * A disk with little room allows fewer of them, or none: see disk.c.
  *
- * The pages of _system never wait: a member must know the others at its start. */
+ * The pages of _system never stay dirty: a member must know the others at its start. */
 #ifndef DBR_STORE_CHECKPOINT_WRITE_BACK_H
 #define DBR_STORE_CHECKPOINT_WRITE_BACK_H
 
 #include "debros.h"
-#include "vfs/wal_move.h"
+#include "vfs/wal_checkpoint.h"
 
 struct dbr_namespace;
 struct dbr_store;
@@ -28,10 +28,10 @@ struct dbr_store;
 /* Whether they have much of their memory, and no write is under way. */
 bool dbr_write_back_is_due(const struct dbr_store *store);
 /* Plans their write, or does it if there is no checkpoint thread. A shortage only puts it
- * off. `which` is DBR_WAL_WAITING or DBR_WAL_OLD. */
+ * off. `which` is DBR_WAL_DIRTY or DBR_WAL_OLD. */
 int dbr_write_back_start(struct dbr_store *store, enum dbr_wal_choice which,
                          debros_detail *detail);
-/* Before a write of the checkpoint thread: WALs that are moved begin anew. */
+/* Before a write of the checkpoint thread: WALs that are backfilled begin anew. */
 void dbr_write_back_prepare(struct dbr_store *store);
 /* The applier itself writes those of `ns`, which is not held; or all. */
 int dbr_write_back_one(struct dbr_store *store, struct dbr_namespace *ns,

@@ -17,7 +17,7 @@
 #include "store/write/batch.h"
 #include "store/write/proposed.h"
 #include "vfs/vfs_file.h"
-#include "vfs/wal_waiting.h"
+#include "vfs/wal_dirty.h"
 
 #define TRIES         8U  /* to close a database, for one that is opened */
 #define AT_A_TIME     16U /* databases that one job closes or prepares: writes wait */
@@ -36,25 +36,25 @@ static bool has_change(const struct dbr_store *store, const struct dbr_namespace
            dbr_namespace_is_staged(ns) || dbr_wal_plan_has_leftovers(ns);
 }
 
-/* The move of a staged change can be too long for the applier. */
+/* The checkpoint of a staged change can be too long for the applier. */
 static bool is_needed(const struct dbr_store *store, const struct dbr_namespace *ns)
 {
     return ns == store->system || ns == store->idle.spared || ns->hold != NULL ||
            dbr_namespace_has_fault(ns) || !ns->checks.is_trusted ||
            ns->lost != DBR_LOST_NOTHING || has_change(store, ns) ||
-           (ns->wal.move != NULL && ns->wal.staged_end != 0);
+           (ns->wal.task != NULL && ns->wal.staged_end != 0);
 }
 
 /* Whether closing it needs no flush. */
-static bool is_moved(const struct dbr_namespace *ns)
+static bool is_backfilled(const struct dbr_namespace *ns)
 {
     struct dbr_wal *wal = &dbr_pages_of(ns->db)->wal;
     struct dbr_wal_state state;
-    if (ns->wal.move != NULL || dbr_wal_has_waiting(wal)) {
+    if (ns->wal.task != NULL || dbr_wal_has_dirty(wal)) {
         return false;
     }
     dbr_wal_look(wal, &state);
-    return state.moved == state.last;
+    return state.backfilled == state.last;
 }
 
 /* A second flush may report success for what the first one has lost. So the next
@@ -74,7 +74,7 @@ static bool empty_wal(struct dbr_store *store, struct dbr_namespace *ns)
         note_failure(store, ns, &why);
         return false;
     }
-    return is_moved(ns) && dbr_pages_wal_bytes(dbr_pages_of(ns->db)) == 0;
+    return is_backfilled(ns) && dbr_pages_wal_bytes(dbr_pages_of(ns->db)) == 0;
 }
 
 /* A stale connection may know the keys and the schema of another state. */
@@ -105,7 +105,7 @@ static bool try_close(struct dbr_store *store, struct dbr_namespace *ns)
         return false;
     }
     dbr_checksums_flush(&ns->checks.checksums);
-    dbr_moves_forget_flushes(store, ns->checks.node);
+    dbr_background_forget_flushes(store, ns->checks.node);
     return !atomic_load(&ns->checks.node->is_broken) &&
            dbr_namespace_put_to_sleep(store, ns);
 }
@@ -236,21 +236,21 @@ void dbr_idle_wake_damaged(struct dbr_store *store)
 
 /* ---- In the background ---- */
 
-/* The job MOVED comes here again. */
+/* The job PLAN_WALS comes here again. */
 static void leave(struct dbr_store *store, struct dbr_namespace *ns)
 {
     debros_detail why = {.text = ""};
     bool is_first = ns->use.leaves_after == 0;
     ns->use.leaves_after = ns->use.number;
-    if (is_first && ns->wal.move == NULL && !is_moved(ns) &&
+    if (is_first && ns->wal.task == NULL && !is_backfilled(ns) &&
         dbr_wal_plan_has_thread(store, ns)) {
         int err = dbr_write_back_one(store, ns, &why);
         err = err == 0 ? dbr_wal_plan(store, ns, true, &why) : err;
-        if (err != 0 && !dbr_wal_move_is_put_off(err)) {
+        if (err != 0 && !dbr_wal_checkpoint_is_put_off(err)) {
             note_failure(store, ns, &why);
         }
     }
-    if (ns->wal.move == NULL) {
+    if (ns->wal.task == NULL) {
         (void)dbr_idle_close(store, ns);
     }
 }
@@ -298,7 +298,7 @@ void dbr_idle_tidy(struct dbr_store *store, struct dbr_apply_job *job)
     }
     store->idle.n_looks += is_look;
     if (job->status == 0 &&
-        (is_look || job->type == DBR_APPLY_MOVED || job->type == DBR_APPLY_ENTRIES ||
+        (is_look || job->type == DBR_APPLY_PLAN_WALS || job->type == DBR_APPLY_ENTRIES ||
          job->type == DBR_APPLY_EXECUTE)) {
         leave_some(store, is_look ? AT_A_LOOK : AT_A_TIME);
     }

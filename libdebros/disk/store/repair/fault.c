@@ -9,7 +9,7 @@
 #include "pages/page_sum.h"
 #include "pages/pages.h"
 #include "store/internal.h"
-#include "vfs/wal_waiting.h"
+#include "vfs/wal_dirty.h"
 
 void dbr_fault_begin(struct dbr_store *store, struct dbr_namespace *ns,
                      const char *format, ...)
@@ -48,7 +48,7 @@ int dbr_fault_look(struct dbr_store *store, struct dbr_namespace *ns,
                    debros_detail *detail)
 {
     const char *path = ns->checks.checksums.database;
-    int err = dbr_wal_write_waiting(&dbr_pages_of(ns->db)->wal);
+    int err = dbr_wal_write_dirty(&dbr_pages_of(ns->db)->wal);
     err = err == 0 && !ns->differs ? dbr_examine_again(dbr_pages_of(ns->db)) : err;
     if (err == DEBROS_EPROTO) {
         dbr_fault_begin(store, ns, "%s does not give the sum of entry %llu", path,

@@ -402,7 +402,7 @@ int dbr_inventory_open_again(struct dbr_store *store, struct dbr_namespace *ns,
     (void)pthread_mutex_lock(&store->opening);
     int err = read_inventory(&inv, store, detail);
     if (err == 0 && ns->fault.is_closed) {
-        dbr_moves_cancel(store); /* of the stand-in too */
+        dbr_background_cancel(store); /* of the stand-in too */
         err = dbr_namespace_open_files(store, ns, false, detail);
     }
     if (err == 0 && is_new(ns)) {

@@ -9,7 +9,7 @@
 
 void dbr_quarantine_begin(struct dbr_store *store)
 {
-    dbr_moves_cancel(store);
+    dbr_background_cancel(store);
     dbr_store_stop_queries(store);
     dbr_snapshot_take_cancel(store->snapshots);
     dbr_snapshot_view_cancel(store->snapshots);
@@ -27,7 +27,7 @@ int dbr_quarantine(struct dbr_store *store, struct dbr_namespace *ns,
     dbr_tx_drop(ns);
     dbr_replicate_leave_out(ns);
     dbr_quarantine_begin(store);
-    /* A WAL that has only lost its name still moves to its database. */
+    /* A WAL that has only lost its name still gets its checkpoint. */
     bool was_lost = atomic_exchange(&ns->checks.is_lost, false);
     int err = dbr_namespace_close_files(store, ns, detail);
     atomic_store(&ns->checks.is_lost, was_lost && err != 0);

@@ -175,20 +175,20 @@ int dbr_stages_shorten_wal(struct dbr_store *store, struct dbr_namespace *ns,
                               "large change that was dropped",
                               ns->name);
     }
-    /* A damaged frame cannot move. */
+    /* A damaged frame cannot be backfilled. */
     if (dbr_stage_of(pages) != NULL || ns->checks.n_damaged > 0 ||
         dbr_wal_count_frames(&pages->wal) / LONG_WAL < store->config.stage_pages) {
         return 0;
     }
     int err = dbr_wal_plan(store, ns, true, detail);
-    const struct dbr_move *move = ns->wal.move;
-    if (err == 0 && move != NULL && move->wal.kind != DBR_WAL_TIDY) {
+    const struct dbr_background_task *task = ns->wal.task;
+    if (err == 0 && task != NULL && task->wal.kind != DBR_WAL_TIDY) {
         return dbr_detail_set(detail, DEBROS_EBUSY,
                               "the last large change of the namespace %s is still moving "
                               "to its database",
                               ns->name);
     }
-    if (err == 0 && move == NULL && dbr_wal_count_frames(&pages->wal) > 0) {
+    if (err == 0 && task == NULL && dbr_wal_count_frames(&pages->wal) > 0) {
         (void)dbr_wal_forget(&pages->wal);
     }
     return err;

@@ -28,8 +28,8 @@ int dbr_stages_commit(struct dbr_store *store, struct dbr_namespace *ns,
 /* Harmless if `ns` has none. It waits for the job that has borrowed the stage. A commit
  * record that is not committed yet goes with it, and so do the later proposals. */
 void dbr_stages_drop(struct dbr_store *store, struct dbr_namespace *ns);
-/* A stage keeps the WAL from beginning anew. So a long WAL is moved first, and a dropped
- * stage is cut. EBUSY: this work goes on, ask again soon. */
+/* A stage keeps the WAL from beginning anew. So a long WAL gets a checkpoint first, and a
+ * dropped stage is cut. EBUSY: this work goes on, ask again soon. */
 int dbr_stages_shorten_wal(struct dbr_store *store, struct dbr_namespace *ns,
                            debros_detail *detail);
 /* A committed entry needs the room of those that are not prepared, or dropped. */

@@ -22,7 +22,7 @@
  * applier thread runs it; after that one, a writer thread. */
 #define DBR_APPLY_LATER 3
 
-#define DBR_APPLY_WAL_PAGES 2048 /* 8 MiB: time to move pages that no reader needs */
+#define DBR_APPLY_WAL_PAGES 2048 /* 8 MiB: time for a checkpoint of the WAL */
 
 /* An answer whose namespace has not committed yet. */
 struct dbr_apply_pending {

@@ -9,7 +9,7 @@
 #include "pages/page_sum.h"
 #include "pages/pages.h"
 #include "pages/proposals.h"
-#include "vfs/wal_waiting.h"
+#include "vfs/wal_dirty.h"
 
 bool dbr_hold_is_possible(const struct dbr_namespace *ns)
 {

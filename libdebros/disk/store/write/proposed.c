@@ -90,7 +90,7 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
         }
         if (a->is_inline &&
             (dbr_page_set_is_large(&proposal->pages) || dbr_namespace_is_staged(ns) ||
-             dbr_pages_must_write_waiting(pages, &proposal->pages, proposal->n_pages))) {
+             dbr_pages_must_write_dirty(pages, &proposal->pages, proposal->n_pages))) {
             return DBR_APPLY_LATER;
         }
         int err = ns->image_at == p->index ? dbr_apply_sync_system(a, ns) : 0;

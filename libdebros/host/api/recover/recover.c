@@ -88,8 +88,8 @@ static int look(struct folder *f, debros_recovery *out, debros_detail *detail)
 {
     const struct dbr_store_config *config = &f->config->store;
     struct dbr_store_config alone = *config; /* no other thread works on its files */
-    alone.move_pages = 0;
-    alone.waiting_pages = 0;
+    alone.checkpoint_pages = 0;
+    alone.dirty_pages = 0;
     int err = dbr_storage_open(&f->log, &f->store, &f->peer_cache, &alone, detail);
     err = err != 0 ? err : dbr_storage_check_system(f->store, detail);
     if (err != 0) {

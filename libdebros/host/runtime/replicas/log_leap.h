@@ -10,7 +10,7 @@
 /* dbr_leap_index() for a log that was just opened. */
 uint64_t dbr_log_leap_index(const struct dbr_log *log, uint64_t home, int64_t wall_ms);
 /* Writes the `ops` of dbr_bootstrap_begin(), and applies all entries. The log then goes
- * on behind `index`. The store must have 0 as `move_pages` and `waiting_pages`.
+ * on behind `index`. The store must have 0 as `checkpoint_pages` and `dirty_pages`.
  * After a success, `detail` names a database that differs, or is empty.
  * DBR_LOG_LEAP_DIFFERS: the log has `ops`, but has not leapt. A database differs, and
  * its entries cannot move to a file (store/repair/missed.h). */

@@ -44,8 +44,8 @@ int dbr_successor_log_write(struct dbr_replica_job *job,
 {
     struct work w = {.job = job};
     struct dbr_store_config alone = *config; /* no other thread works on its files */
-    alone.move_pages = 0;
-    alone.waiting_pages = 0;
+    alone.checkpoint_pages = 0;
+    alone.dirty_pages = 0;
     dbr_arena_init(&w.arena, 0);
     int err = dbr_folder_prepare(alone.fs, &job->detail);
     err = err != 0 ? err : dbr_folder_open_log(&w.log, &alone, &job->detail);

@@ -75,15 +75,16 @@ static void write_done(void *data, void *jobs)
 /* ---- Checkpoints ------------------------------------------------------------------ */
 
 /* Each group submits one job at a time. */
-static void run_move(void *data, struct dbr_worker *worker, size_t thread, void *jobs)
+static void run_checkpoint_step(void *data, struct dbr_worker *worker, size_t thread,
+                                void *jobs)
 {
     struct dbr_apply_job *job = jobs;
     (void)worker;
     (void)thread;
-    dbr_store_move(store_of(data, job->group), job);
+    dbr_store_checkpoint_step(store_of(data, job->group), job);
 }
 
-static void move_done(void *data, void *jobs)
+static void checkpoint_step_done(void *data, void *jobs)
 {
     dbr_workers_done(data, DBR_JOB_CHECKPOINT, jobs);
 }
@@ -168,8 +169,8 @@ static const struct dbr_worker_config kinds[DBR_JOB_KINDS] = {
                             .n_threads = DBR_REPLICAS_MAX,
                             .n_later = DBR_REPLICAS_MAX - 1,
                             .link_offset = offsetof(struct dbr_apply_job, next),
-                            .run = run_move,
-                            .done = move_done},
+                            .run = run_checkpoint_step,
+                            .done = checkpoint_step_done},
     [DBR_JOB_BULK] = {.name = "debros-bulk",
                       .n_threads = 1,
                       .link_offset = offsetof(struct dbr_bulk_job, next),

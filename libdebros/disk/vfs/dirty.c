@@ -1,4 +1,4 @@
-#include "vfs/waiting.h"
+#include "vfs/dirty.h"
 
 #include <string.h>
 
@@ -6,7 +6,7 @@
 #include "base/large_hash.h"
 #include "vfs/page.h"
 
-struct dbr_waiting_page {
+struct dbr_dirty_page {
     UT_hash_handle hh;
     uint32_t number;
     struct dbr_version *newest;
@@ -20,8 +20,7 @@ static void push(struct dbr_version **list, struct dbr_version *v)
 
 /* ---- The pool ---- */
 
-struct dbr_version *dbr_waiting_pool_take(struct dbr_waiting_pool *pool, size_t n,
-                                          size_t max)
+struct dbr_version *dbr_dirty_pool_take(struct dbr_dirty_pool *pool, size_t n, size_t max)
 {
     struct dbr_version *list = NULL;
     size_t got = 0;
@@ -45,14 +44,14 @@ struct dbr_version *dbr_waiting_pool_take(struct dbr_waiting_pool *pool, size_t 
     }
     atomic_fetch_add(&pool->n_used, got);
     if (got < n) {
-        dbr_waiting_pool_give(pool, list);
-        dbr_waiting_pool_trim(pool);
+        dbr_dirty_pool_give(pool, list);
+        dbr_dirty_pool_trim(pool);
         return NULL;
     }
     return list;
 }
 
-void dbr_waiting_pool_give(struct dbr_waiting_pool *pool, struct dbr_version *list)
+void dbr_dirty_pool_give(struct dbr_dirty_pool *pool, struct dbr_version *list)
 {
     size_t n = 0;
     (void)pthread_mutex_lock(&pool->lock);
@@ -70,7 +69,7 @@ void dbr_waiting_pool_give(struct dbr_waiting_pool *pool, struct dbr_version *li
     atomic_fetch_sub(&pool->n_used, n);
 }
 
-void dbr_waiting_pool_trim(struct dbr_waiting_pool *pool)
+void dbr_dirty_pool_trim(struct dbr_dirty_pool *pool)
 {
     (void)pthread_mutex_lock(&pool->lock);
     struct dbr_version *list = pool->free;
@@ -85,9 +84,9 @@ void dbr_waiting_pool_trim(struct dbr_waiting_pool *pool)
 
 /* ---- Versions that nobody needs ---- */
 
-static const struct dbr_waiting_reader *reader_of(const struct dbr_list *link)
+static const struct dbr_dirty_reader *reader_of(const struct dbr_list *link)
 {
-    return DBR_LIST_ENTRY(link, const struct dbr_waiting_reader, link);
+    return DBR_LIST_ENTRY(link, const struct dbr_dirty_reader, link);
 }
 
 /* Without memory for a small one, the version keeps its bytes. */
@@ -104,112 +103,112 @@ static struct dbr_version *drop_data(struct dbr_version *v, struct dbr_version *
 }
 
 /* The versions of a page and the readers are both walked from the newest on. */
-static void prune(struct dbr_waiting *w, struct dbr_waiting_page *page,
+static void prune(struct dbr_dirty *d, struct dbr_dirty_page *page,
                   struct dbr_version **unused)
 {
-    const struct dbr_list *link = w->readers.prev;
+    const struct dbr_list *link = d->readers.prev;
     struct dbr_version **at = &page->newest;
     for (bool is_newest = true; *at != NULL; is_newest = false) {
         struct dbr_version *v = *at;
         bool is_needed = v->is_taken || (is_newest && v->frame == 0);
-        for (; link != &w->readers && reader_of(link)->commit >= v->commit;
+        for (; link != &d->readers && reader_of(link)->commit >= v->commit;
              link = link->prev) {
             is_needed = is_needed || reader_of(link)->written < v->commit;
         }
         if (is_needed) {
             *at = v->frame != 0 && v->has_data ? drop_data(v, unused) : v;
-            w->has_leftovers = w->has_leftovers || (*at)->frame != 0;
+            d->has_leftovers = d->has_leftovers || (*at)->frame != 0;
             at = &(*at)->older;
         } else {
             *at = v->older;
-            atomic_fetch_sub(&w->n_unwritten, v->frame == 0);
+            atomic_fetch_sub(&d->n_unwritten, v->frame == 0);
             push(unused, v);
         }
     }
 }
 
-static void prune_all(struct dbr_waiting *w)
+static void prune_all(struct dbr_dirty *d)
 {
-    struct dbr_waiting_page *page = NULL;
-    struct dbr_waiting_page *next = NULL;
+    struct dbr_dirty_page *page = NULL;
+    struct dbr_dirty_page *next = NULL;
     struct dbr_version *unused = NULL;
-    w->has_leftovers = false;
-    HASH_ITER(hh, w->pages, page, next)
+    d->has_leftovers = false;
+    HASH_ITER(hh, d->pages, page, next)
     {
-        prune(w, page, &unused);
+        prune(d, page, &unused);
         if (page->newest == NULL) {
-            HASH_DEL(w->pages, page);
+            HASH_DEL(d->pages, page);
             dbr_free(page);
         }
     }
-    dbr_waiting_pool_give(w->pool, unused);
+    dbr_dirty_pool_give(d->pool, unused);
 }
 
-void dbr_waiting_init(struct dbr_waiting *w, struct dbr_waiting_pool *pool)
+void dbr_dirty_init(struct dbr_dirty *d, struct dbr_dirty_pool *pool)
 {
-    *w = (struct dbr_waiting){.pool = pool};
-    (void)pthread_mutex_init(&w->lock, NULL);
-    dbr_list_init(&w->readers);
+    *d = (struct dbr_dirty){.pool = pool};
+    (void)pthread_mutex_init(&d->lock, NULL);
+    dbr_list_init(&d->readers);
 }
 
-void dbr_waiting_finish(struct dbr_waiting *w)
+void dbr_dirty_finish(struct dbr_dirty *d)
 {
     struct dbr_version *unused = NULL;
-    dbr_assert(dbr_list_is_empty(&w->readers));
-    for (struct dbr_waiting_page *page = w->pages; page != NULL; page = page->hh.next) {
+    dbr_assert(dbr_list_is_empty(&d->readers));
+    for (struct dbr_dirty_page *page = d->pages; page != NULL; page = page->hh.next) {
         for (; page->newest != NULL; page->newest = page->newest->older) {
             push(&unused, page->newest);
         }
     }
-    dbr_waiting_pool_give(w->pool, unused);
-    prune_all(w);
-    (void)pthread_mutex_destroy(&w->lock);
+    dbr_dirty_pool_give(d->pool, unused);
+    prune_all(d);
+    (void)pthread_mutex_destroy(&d->lock);
 }
 
 /* ---- Readers ---- */
 
-void dbr_waiting_begin_read(struct dbr_waiting *w, struct dbr_waiting_reader *reader)
+void dbr_dirty_begin_read(struct dbr_dirty *d, struct dbr_dirty_reader *reader)
 {
-    dbr_assert(!dbr_waiting_is_needed(reader));
-    (void)pthread_mutex_lock(&w->lock);
-    reader->commit = atomic_load(&w->newest);
-    reader->written = atomic_load(&w->written);
-    if (dbr_waiting_is_needed(reader)) {
-        dbr_list_push_back(&w->readers, &reader->link);
+    dbr_assert(!dbr_dirty_is_needed(reader));
+    (void)pthread_mutex_lock(&d->lock);
+    reader->commit = atomic_load(&d->newest);
+    reader->written = atomic_load(&d->written);
+    if (dbr_dirty_is_needed(reader)) {
+        dbr_list_push_back(&d->readers, &reader->link);
     }
-    (void)pthread_mutex_unlock(&w->lock);
+    (void)pthread_mutex_unlock(&d->lock);
 }
 
-void dbr_waiting_end_read(struct dbr_waiting *w, struct dbr_waiting_reader *reader)
+void dbr_dirty_end_read(struct dbr_dirty *d, struct dbr_dirty_reader *reader)
 {
-    if (!dbr_waiting_is_needed(reader)) {
+    if (!dbr_dirty_is_needed(reader)) {
         return;
     }
-    (void)pthread_mutex_lock(&w->lock);
+    (void)pthread_mutex_lock(&d->lock);
     dbr_list_remove(&reader->link);
     reader->commit = reader->written = 0;
-    if (w->has_leftovers &&
-        (dbr_list_is_empty(&w->readers) ||
-         reader_of(w->readers.next)->written == atomic_load(&w->written))) {
-        prune_all(w);
+    if (d->has_leftovers &&
+        (dbr_list_is_empty(&d->readers) ||
+         reader_of(d->readers.next)->written == atomic_load(&d->written))) {
+        prune_all(d);
     }
-    (void)pthread_mutex_unlock(&w->lock);
+    (void)pthread_mutex_unlock(&d->lock);
 }
 
-static struct dbr_waiting_page *find(const struct dbr_waiting *w, uint32_t number)
+static struct dbr_dirty_page *find(const struct dbr_dirty *d, uint32_t number)
 {
-    struct dbr_waiting_page *page = NULL;
-    HASH_FIND(hh, w->pages, &number, sizeof(number), page);
+    struct dbr_dirty_page *page = NULL;
+    HASH_FIND(hh, d->pages, &number, sizeof(number), page);
     return page;
 }
 
-bool dbr_waiting_read(struct dbr_waiting *w, const struct dbr_waiting_reader *reader,
-                      uint32_t page, void *out, size_t from, size_t len, uint32_t *frame)
+bool dbr_dirty_read(struct dbr_dirty *d, const struct dbr_dirty_reader *reader,
+                    uint32_t page, void *out, size_t from, size_t len, uint32_t *frame)
 {
     dbr_assert(from + len <= DBR_PAGE_SIZE);
-    (void)pthread_mutex_lock(&w->lock);
-    uint64_t written = reader != NULL ? reader->written : atomic_load(&w->written);
-    const struct dbr_waiting_page *found = find(w, page);
+    (void)pthread_mutex_lock(&d->lock);
+    uint64_t written = reader != NULL ? reader->written : atomic_load(&d->written);
+    const struct dbr_dirty_page *found = find(d, page);
     const struct dbr_version *v = found != NULL ? found->newest : NULL;
     while (v != NULL && reader != NULL && v->commit > reader->commit) {
         v = v->older;
@@ -219,24 +218,24 @@ bool dbr_waiting_read(struct dbr_waiting *w, const struct dbr_waiting_reader *re
     if (is_here && v->has_data) {
         memcpy(out, v->data + from, len);
     }
-    (void)pthread_mutex_unlock(&w->lock);
+    (void)pthread_mutex_unlock(&d->lock);
     return is_here;
 }
 
 /* ---- Commits ---- */
 
-bool dbr_waiting_prepare(struct dbr_waiting *w, const struct dbr_version *list)
+bool dbr_dirty_prepare(struct dbr_dirty *d, const struct dbr_version *list)
 {
     for (const struct dbr_version *v = list; v != NULL; v = v->next) {
-        if (find(w, v->page) != NULL) {
+        if (find(d, v->page) != NULL) {
             continue;
         }
-        struct dbr_waiting_page *page = dbr_calloc(1, sizeof(*page));
+        struct dbr_dirty_page *page = dbr_calloc(1, sizeof(*page));
         if (page == NULL) {
             return false;
         }
         page->number = v->page;
-        HASH_ADD(hh, w->pages, number, sizeof(page->number), page);
+        HASH_ADD(hh, d->pages, number, sizeof(page->number), page);
         if (!dbr_hash_added(page)) {
             dbr_free(page);
             return false;
@@ -246,33 +245,33 @@ bool dbr_waiting_prepare(struct dbr_waiting *w, const struct dbr_version *list)
     return true;
 }
 
-void dbr_waiting_add(struct dbr_waiting *w, struct dbr_version *list)
+void dbr_dirty_add(struct dbr_dirty *d, struct dbr_version *list)
 {
     struct dbr_version *unused = NULL;
-    uint64_t commit = atomic_load(&w->newest) + 1;
+    uint64_t commit = atomic_load(&d->newest) + 1;
     while (list != NULL) {
         struct dbr_version *v = list;
-        struct dbr_waiting_page *page = find(w, v->page);
+        struct dbr_dirty_page *page = find(d, v->page);
         dbr_assert(page != NULL);
         list = v->next;
         *v = (struct dbr_version){
             .older = page->newest, .commit = commit, .page = v->page, .has_data = true};
         page->newest = v;
-        atomic_fetch_add(&w->n_unwritten, 1);
-        prune(w, page, &unused);
+        atomic_fetch_add(&d->n_unwritten, 1);
+        prune(d, page, &unused);
     }
-    atomic_store(&w->newest, commit);
-    dbr_waiting_pool_give(w->pool, unused);
+    atomic_store(&d->newest, commit);
+    dbr_dirty_pool_give(d->pool, unused);
 }
 
 /* ---- Writes ---- */
 
-struct dbr_version *dbr_waiting_take(struct dbr_waiting *w)
+struct dbr_version *dbr_dirty_take(struct dbr_dirty *d)
 {
     struct dbr_version *list = NULL;
     struct dbr_version **end = &list;
-    prune_all(w);
-    for (struct dbr_waiting_page *page = w->pages; page != NULL; page = page->hh.next) {
+    prune_all(d);
+    for (struct dbr_dirty_page *page = d->pages; page != NULL; page = page->hh.next) {
         struct dbr_version *v = page->newest;
         for (; v != NULL && v->frame == 0; v = v->older) {
             v->is_taken = true;
@@ -283,19 +282,19 @@ struct dbr_version *dbr_waiting_take(struct dbr_waiting *w)
     return list;
 }
 
-void dbr_waiting_set_written(struct dbr_waiting *w, struct dbr_version *list,
-                             uint32_t frame, uint64_t commit)
+void dbr_dirty_set_written(struct dbr_dirty *d, struct dbr_version *list, uint32_t frame,
+                           uint64_t commit)
 {
     for (struct dbr_version *v = list; v != NULL; v = v->next) {
         v->is_taken = false;
         v->frame = frame++;
-        atomic_fetch_sub(&w->n_unwritten, 1);
+        atomic_fetch_sub(&d->n_unwritten, 1);
     }
-    atomic_store(&w->written, commit);
-    prune_all(w);
+    atomic_store(&d->written, commit);
+    prune_all(d);
 }
 
-void dbr_waiting_put_back(struct dbr_version *list)
+void dbr_dirty_put_back(struct dbr_version *list)
 {
     for (struct dbr_version *v = list; v != NULL; v = v->next) {
         v->is_taken = false;

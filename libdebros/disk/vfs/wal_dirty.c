@@ -1,4 +1,4 @@
-#include "vfs/wal_waiting.h"
+#include "vfs/wal_dirty.h"
 
 #include <string.h>
 
@@ -17,65 +17,64 @@ static uint64_t end_of_frames(uint64_t n)
     return VFS_WAL_HEAD + n * VFS_FRAME;
 }
 
-struct dbr_waiting_pool *dbr_vfs_waiting_pool(struct dbr_vfs *vfs)
+struct dbr_dirty_pool *dbr_vfs_dirty_pool(struct dbr_vfs *vfs)
 {
-    return &vfs->waiting;
+    return &vfs->dirty;
 }
 
-bool dbr_wal_has_waiting(const struct dbr_wal *wal)
+bool dbr_wal_has_dirty(const struct dbr_wal *wal)
 {
-    return dbr_waiting_has_pages(&node_of(wal)->waiting);
+    return dbr_dirty_has_pages(&node_of(wal)->dirty);
 }
 
 uint64_t dbr_wal_owed_bytes(struct dbr_wal *wal)
 {
-    uint32_t n = atomic_load(&node_of(wal)->waiting.n_unwritten);
+    uint32_t n = atomic_load(&node_of(wal)->dirty.n_unwritten);
     uint64_t end = n == 0 ? 0 : end_of_frames((uint64_t)dbr_wal_count_frames(wal) + n);
     return end > wal->file->size ? end - wal->file->size : 0;
 }
 
 /* ---- Commits ---- */
 
-void dbr_wal_let_wait(struct dbr_wal *wal)
+void dbr_wal_allow_dirty(struct dbr_wal *wal)
 {
-    node_of(wal)->may_wait = !dbr_wal_is_old(wal);
+    node_of(wal)->may_stay_dirty = !dbr_wal_is_old(wal);
 }
 
 /* A database that shrinks gives its room back soon, so the WAL needs this commit. */
-bool dbr_wal_may_wait(struct dbr_wal *wal, uint32_t n_pages)
+bool dbr_wal_may_stay_dirty(struct dbr_wal *wal, uint32_t n_pages)
 {
     uint32_t n_before = 0;
-    return node_of(wal)->may_wait && !atomic_load(&node_of(wal)->has_tail) &&
+    return node_of(wal)->may_stay_dirty && !atomic_load(&node_of(wal)->has_tail) &&
            dbr_wal_count_pages(wal, &n_before) == SQLITE_OK && n_before <= n_pages;
 }
 
-bool dbr_wal_commit_waiting(struct dbr_wal *wal, struct dbr_version *list,
-                            uint32_t n_pages)
+bool dbr_wal_commit_dirty(struct dbr_wal *wal, struct dbr_version *list, uint32_t n_pages)
 {
     DBR_FAILPOINT("db.wal_waiting.commit");
     struct vfs_node *node = node_of(wal);
-    struct dbr_waiting *w = &node->waiting;
+    struct dbr_dirty *d = &node->dirty;
     uint32_t n_before = 0;
     for (const struct dbr_version *v = list; v != NULL; v = v->next) {
-        node->n_waited++;
+        node->n_dirtied++;
     }
-    (void)pthread_mutex_lock(&w->lock);
+    (void)pthread_mutex_lock(&d->lock);
     bool is_done =
-        dbr_waiting_prepare(w, list) && dbr_wal_show_size(wal, n_pages, &n_before);
+        dbr_dirty_prepare(d, list) && dbr_wal_show_size(wal, n_pages, &n_before);
     if (is_done) {
-        w->n_pages_written = dbr_waiting_has_pages(w) ? w->n_pages_written : n_before;
-        dbr_waiting_add(w, list);
+        d->n_pages_written = dbr_dirty_has_pages(d) ? d->n_pages_written : n_before;
+        dbr_dirty_add(d, list);
     }
-    (void)pthread_mutex_unlock(&w->lock);
+    (void)pthread_mutex_unlock(&d->lock);
     if (!is_done) {
-        dbr_waiting_pool_give(w->pool, list);
+        dbr_dirty_pool_give(d->pool, list);
     }
     return is_done;
 }
 
-uint64_t dbr_wal_count_waited(const struct dbr_wal *wal)
+uint64_t dbr_wal_count_dirtied(const struct dbr_wal *wal)
 {
-    return node_of(wal)->n_waited;
+    return node_of(wal)->n_dirtied;
 }
 
 /* ---- Writes ---- */
@@ -106,25 +105,25 @@ static int append(struct dbr_wal *wal, const struct dbr_version *list, uint32_t 
 /* Commits go on meanwhile. */
 static int write_begun(struct dbr_wal *wal)
 {
-    struct dbr_waiting *w = &node_of(wal)->waiting;
+    struct dbr_dirty *d = &node_of(wal)->dirty;
     uint32_t frame = wal->end.last + 1;
-    (void)pthread_mutex_lock(&w->lock);
-    struct dbr_version *list = dbr_waiting_take(w);
-    uint64_t commit = atomic_load(&w->newest);
+    (void)pthread_mutex_lock(&d->lock);
+    struct dbr_version *list = dbr_dirty_take(d);
+    uint64_t commit = atomic_load(&d->newest);
     uint32_t n_pages = dbr_wal_read_end(wal).n_pages;
-    (void)pthread_mutex_unlock(&w->lock);
+    (void)pthread_mutex_unlock(&d->lock);
     int err = append(wal, list, n_pages);
     DBR_FAILPOINT("db.wal_waiting.written");
-    (void)pthread_mutex_lock(&w->lock);
+    (void)pthread_mutex_lock(&d->lock);
     if (err == 0) {
         dbr_wal_show_frames(wal);
         atomic_store(&node_of(wal)->has_new_frames, true);
-        w->n_pages_written = n_pages;
-        dbr_waiting_set_written(w, list, frame, commit);
+        d->n_pages_written = n_pages;
+        dbr_dirty_set_written(d, list, frame, commit);
     } else {
-        dbr_waiting_put_back(list);
+        dbr_dirty_put_back(list);
     }
-    (void)pthread_mutex_unlock(&w->lock);
+    (void)pthread_mutex_unlock(&d->lock);
     return err;
 }
 
@@ -132,7 +131,7 @@ static int write_begun(struct dbr_wal *wal)
 static int write_locked(const struct dbr_wal *files, bool may_begin_anew)
 {
     struct dbr_wal wal = {.database = files->database, .file = files->file};
-    if (!dbr_wal_has_waiting(&wal)) {
+    if (!dbr_wal_has_dirty(&wal)) {
         return 0;
     }
     wal.frames = dbr_malloc((size_t)DBR_WAL_TOGETHER * VFS_FRAME);
@@ -159,17 +158,17 @@ static void update_file(struct dbr_wal *wal)
     }
 }
 
-int dbr_wal_write_waiting(struct dbr_wal *wal)
+int dbr_wal_write_dirty(struct dbr_wal *wal)
 {
     dbr_assert(!wal->is_begun);
-    bool has_waiting = dbr_wal_has_waiting(wal);
-    if (has_waiting && !dbr_wal_lock(wal)) {
+    bool has_dirty = dbr_wal_has_dirty(wal);
+    if (has_dirty && !dbr_wal_lock(wal)) {
         return DEBROS_EIO;
     }
     if (atomic_load(&node_of(wal)->has_new_frames)) {
         update_file(wal);
     }
-    if (!has_waiting) {
+    if (!has_dirty) {
         return 0;
     }
     int err = write_locked(wal, true);
@@ -189,12 +188,12 @@ bool dbr_wal_catch_up(struct dbr_wal *wal)
 }
 
 /* If another thread keeps the lock, it writes these pages itself. */
-int dbr_wal_write_waiting_aside(struct dbr_wal *wal, uint64_t commit)
+int dbr_wal_write_dirty_aside(struct dbr_wal *wal, uint64_t commit)
 {
     struct vfs_node *node = node_of(wal);
     struct dbr_fs *fs = wal->file->side->vfs->fs;
     do {
-        if (atomic_load(&node->waiting.written) >= commit) {
+        if (atomic_load(&node->dirty.written) >= commit) {
             return 0;
         }
     } while (!dbr_wal_lock_aside(wal));

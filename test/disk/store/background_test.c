@@ -1,4 +1,4 @@
-/* Checkpoints beside the applier: moves.h, wal_plan.h and vfs/wal_move.h. */
+/* Checkpoints beside the applier: background.h, wal_plan.h and vfs/wal_checkpoint.h. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -40,18 +40,18 @@ static long number(const char *sql)
 /* One step of the checkpoint thread, and the job of the applier that it asks for. */
 struct step {
     int status;
-    bool has_moves;
+    bool needs_step;
     bool is_durable; /* a checkpoint has ended */
 };
 
 static struct step step(void)
 {
-    struct dbr_apply_job job = {.type = DBR_APPLY_MOVE};
-    dbr_store_move(f.store, &job);
-    struct step s = {job.status, job.has_moves, job.ends_checkpoint && job.status == 0};
-    if (job.has_moved) {
-        s.status = fixture_job(&f, DBR_APPLY_MOVED, 0);
-        s.has_moves = s.has_moves || f.job->has_moves;
+    struct dbr_apply_job job = {.type = DBR_APPLY_CHECKPOINT_STEP};
+    dbr_store_checkpoint_step(f.store, &job);
+    struct step s = {job.status, job.needs_step, job.ends_checkpoint && job.status == 0};
+    if (job.needs_plan) {
+        s.status = fixture_job(&f, DBR_APPLY_PLAN_WALS, 0);
+        s.needs_step = s.needs_step || f.job->needs_step;
     }
     return s;
 }
@@ -59,9 +59,9 @@ static struct step step(void)
 /* Returns how many checkpoints have ended. */
 static int run_thread(void)
 {
-    struct step s = {.has_moves = true};
+    struct step s = {.needs_step = true};
     int n = 0;
-    for (int i = 0; s.has_moves; i++) {
+    for (int i = 0; s.needs_step; i++) {
         assert_true(i < STEPS_MAX);
         s = step();
         assert_int_equal(s.status, 0);
@@ -78,7 +78,7 @@ static void open_on(const struct sim_disk *disk, uint64_t seed)
     sim_disk_destroy(f.disk);
     f.disk = copy;
     f.config.fs = sim_disk_fs(copy);
-    f.config.move_pages = UNIT;
+    f.config.checkpoint_pages = UNIT;
     counting = *f.config.fs->ops;
     real_sync = counting.sync;
     counting.sync = count_sync;
@@ -90,7 +90,7 @@ static int set_up(void **state)
 {
     (void)state;
     leading_open(&f);
-    f.config.waiting_pages = 0;
+    f.config.dirty_pages = 0;
     open_on(f.disk, 1);
     fixture_must(&f, "default", PAGES(1));
     return 0;
@@ -115,7 +115,7 @@ static void the_applier_neither_copies_nor_flushes(void **state)
     size_t before = size_of("db/default.db");
     n_syncs = 0;
     fixture_must(&f, "default", PAGES(500));
-    assert_true(f.job->has_moves);
+    assert_true(f.job->needs_step);
     assert_int_equal(fixture_job(&f, DBR_APPLY_CHECKPOINT, f.index), 0);
     assert_true(f.job->has_more);
     fixture_must(&f, "default", PAGES(1));
@@ -132,7 +132,7 @@ static void the_applier_neither_copies_nor_flushes(void **state)
     assert_whole(602);
 }
 
-static void the_checkpoint_does_not_wait_for_a_large_move(void **state)
+static void the_store_checkpoint_does_not_wait_for_a_large_wal(void **state)
 {
     (void)state;
     fixture_must(&f, "default", PAGES(500));
@@ -145,7 +145,7 @@ static void the_checkpoint_does_not_wait_for_a_large_move(void **state)
     assert_whole(501);
 }
 
-static void a_large_change_during_a_move_is_not_left_to_the_applier(void **state)
+static void a_large_change_during_a_checkpoint_is_not_left_to_the_applier(void **state)
 {
     (void)state;
     fixture_must(&f, "default", PAGES(10));
@@ -228,12 +228,12 @@ static void an_idle_namespace_gives_its_room_back(void **state)
 
 /* ---- Faults ---- */
 
-/* With pages, its commit waits in memory. */
+/* With entries of pages, these stay dirty. */
 static int update_all(void)
 {
     const char *sql = "UPDATE t SET a = a + 1000, b = randomblob(3000)";
     struct dbr_apply_entry *entry = fixture_statement(&f, f.index + 1, "default", sql);
-    if (f.config.waiting_pages == 0) {
+    if (f.config.dirty_pages == 0) {
         f.index++;
         return fixture_apply(&f, entry);
     }
@@ -318,7 +318,7 @@ static void each_operation_may_fail_and_the_power_may_go(void **state)
     struct sim_disk *disk = sim_disk_clone(f.disk, 1);
     for (int i = 0; i < 2 * FAULTS; i++) {
         uint64_t n = 0;
-        f.config.waiting_pages = i < FAULTS ? 0 : 3 * UNIT;
+        f.config.dirty_pages = i < FAULTS ? 0 : 3 * UNIT;
         while (try_fault(disk, (enum fault)(i % FAULTS), n)) {
             n++;
         }
@@ -330,16 +330,16 @@ static void each_operation_may_fail_and_the_power_may_go(void **state)
 /* ---- Real threads ---- */
 
 static atomic_bool ends;
-static atomic_bool has_moved;
+static atomic_bool needs_plan;
 
 static void *checkpoint_thread(void *data)
 {
     while (!atomic_load(&ends)) {
-        struct dbr_apply_job job = {.type = DBR_APPLY_MOVE};
-        dbr_store_move(f.store, &job);
-        if (job.has_moved) {
-            atomic_store(&has_moved, true);
-        } else if (!job.has_moves) {
+        struct dbr_apply_job job = {.type = DBR_APPLY_CHECKPOINT_STEP};
+        dbr_store_checkpoint_step(f.store, &job);
+        if (job.needs_plan) {
+            atomic_store(&needs_plan, true);
+        } else if (!job.needs_step) {
             (void)nanosleep(&(struct timespec){.tv_nsec = 100000}, NULL);
         }
     }
@@ -353,8 +353,8 @@ static void the_applier_works_beside_the_thread(void **state)
     assert_int_equal(pthread_create(&thread, NULL, checkpoint_thread, NULL), 0);
     for (long i = 1; i <= 300; i++) {
         fixture_must(&f, "default", PAGES(2));
-        if (atomic_exchange(&has_moved, false)) {
-            assert_int_equal(fixture_job(&f, DBR_APPLY_MOVED, 0), 0);
+        if (atomic_exchange(&needs_plan, false)) {
+            assert_int_equal(fixture_job(&f, DBR_APPLY_PLAN_WALS, 0), 0);
         }
         if (i % 20 == 0) {
             assert_int_equal(fixture_job(&f, DBR_APPLY_SHRINK, 0), 0);
@@ -373,8 +373,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(the_applier_neither_copies_nor_flushes),
-        TEST(the_checkpoint_does_not_wait_for_a_large_move),
-        TEST(a_large_change_during_a_move_is_not_left_to_the_applier),
+        TEST(the_store_checkpoint_does_not_wait_for_a_large_wal),
+        TEST(a_large_change_during_a_checkpoint_is_not_left_to_the_applier),
         TEST(the_wal_is_bounded_without_a_pause_in_the_writes),
         TEST(readers_keep_their_state),
         TEST(an_idle_namespace_gives_its_room_back),
