@@ -10,7 +10,7 @@
  *   invariants.c  the rows of _system fit together after each commit
  *   network.c   what is known of the network: some of it is made, kept, found again
  *   bulk.c      jobs on the files of snapshots, and what befalls these
- *   commit_records.c    no log has a commit record without its pages
+ *   commit_records.c  no log has a commit record without its pages
  *   net.c       links: delay, bandwidth, cuts, stalls, partitions, routers
  *   udp.c       datagrams: lost, repeated, reordered
  *   load.c      requests and their answers

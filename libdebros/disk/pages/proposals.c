@@ -80,7 +80,7 @@ void dbr_proposals_add_stage(struct dbr_pages *pages, uint32_t n_pages)
     node->stage_pages = n_pages;
 }
 
-uint64_t dbr_proposals_commit_record(const struct dbr_pages *pages)
+uint64_t dbr_proposals_commit_record_index(const struct dbr_pages *pages)
 {
     return node_of(pages)->stage_at;
 }

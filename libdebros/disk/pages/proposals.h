@@ -32,7 +32,7 @@ int dbr_proposals_add(struct dbr_pages *pages, uint64_t index, struct dbr_page_s
  * with it. */
 void dbr_proposals_add_stage(struct dbr_pages *pages, uint32_t n_pages);
 /* The entry that is to commit the stage, here or in incoming.h; 0: none. */
-uint64_t dbr_proposals_commit_record(const struct dbr_pages *pages);
+uint64_t dbr_proposals_commit_record_index(const struct dbr_pages *pages);
 bool dbr_proposals_exist(const struct dbr_pages *pages);
 /* If there is an unnumbered one, it now belongs to the entry `index`. */
 void dbr_proposals_number(struct dbr_pages *pages, uint64_t index);

@@ -158,7 +158,7 @@ static int step(struct dbr_stage *stage)
 
 /* ---- The preparation ---- */
 
-static int begin_prepare(struct dbr_stage *stage, const struct dbr_staged *staged)
+static int begin_preparation(struct dbr_stage *stage, const struct dbr_staged *staged)
 {
     dbr_assert(staged->n_pages > 0);
     int err = dbr_stage_begin(stage);
@@ -171,7 +171,7 @@ static int begin_prepare(struct dbr_stage *stage, const struct dbr_staged *stage
     return err;
 }
 
-static int end_prepare(struct dbr_stage *stage, bool has_sum)
+static int end_preparation(struct dbr_stage *stage, bool has_sum)
 {
     DBR_FAILPOINT("pages.stage.seal");
     struct dbr_tail *tail = &stage->tail;
@@ -201,11 +201,11 @@ int dbr_stage_prepare(struct dbr_stage *stage, const struct dbr_staged *staged,
 {
     dbr_assert(dbr_stage_prepared(stage) == NULL && n_step > 0);
     int err =
-        stage->step == DBR_STAGE_OPEN ? begin_prepare(stage, staged) : stage->failure;
+        stage->step == DBR_STAGE_OPEN ? begin_preparation(stage, staged) : stage->failure;
     for (size_t i = 0; err == 0 && i < n_step && !has_counted_all(stage); i++) {
         err = step(stage);
     }
-    err = err == 0 && has_counted_all(stage) ? end_prepare(stage, has_sum) : err;
+    err = err == 0 && has_counted_all(stage) ? end_preparation(stage, has_sum) : err;
     stage->failure = err == DEBROS_ENOTFOUND ? DEBROS_EIO : err;
     return stage->failure;
 }

@@ -154,7 +154,7 @@ static int remove_freed(struct dbr_written *written)
 
 int dbr_written_propose(struct dbr_written *written, uint64_t index, uint32_t n_pages)
 {
-    if (dbr_proposals_commit_record(written->pages) == DBR_PROPOSAL_UNNUMBERED) {
+    if (dbr_proposals_commit_record_index(written->pages) == DBR_PROPOSAL_UNNUMBERED) {
         return SQLITE_MISUSE; /* only the commit record may come on top of a stage */
     }
     int rc = dbr_written_count(written) >= FREED_FROM ? remove_freed(written) : SQLITE_OK;

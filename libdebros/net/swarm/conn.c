@@ -522,7 +522,7 @@ void dbr_conn_flush(struct dbr_swarm *swarm, struct dbr_conn *conn)
         return;
     }
     if (dbr_conn_is_circuit(conn) && conn->state == DBR_CONN_SECURED && conn->spare) {
-        dbr_migration_streams(swarm, conn);
+        dbr_migration_begin_all(swarm, conn);
     }
     struct dbr_buf *out = output(conn);
     if (dbr_conn_is_circuit(conn)) {

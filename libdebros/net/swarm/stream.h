@@ -73,7 +73,7 @@ struct dbr_stream {
     struct dbr_stream_backlog receiving;
     dbr_time progress_at;
     size_t unmoved; /* so many bytes wait if none has left since `sending.moved_at` */
-    uint64_t flush_ping; /* the ping that follows its bytes; 0: none was needed */
+    uint64_t flush_ping;      /* the ping that follows its bytes; 0: none was needed */
     struct dbr_stream *other; /* its partner at a relay, or during a migration */
     struct dbr_relay_stream relay;
     enum dbr_migration_state migration;

@@ -22,8 +22,7 @@
  *            ESTATE: the database is not in the state of the base. EBUSY: it has another
  *            prepared stage, and `staged` is now that one. ENOSPC: no room.
  *   WRITE_STAGED, then PREPARE_STAGED until it is done (bulk thread). After an error,
- *   give
- *            UNSTAGE.
+ *            give UNSTAGE.
  *
  * Any member:
  *   READ_STAGED (bulk thread) reads the pages of a prepared stage.

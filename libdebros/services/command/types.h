@@ -82,13 +82,13 @@ struct dbr_sql_transaction {
     struct dbr_sql_key key;
     /* On the way to the leader, and never in the log: */
     struct dbr_sql_key alias; /* the key that another try may have; seq 0: none */
-    uint64_t confirmed; /* the client has the answers to all its writes below it */
-    bool for_user;      /* somebody waits for it who can be told to try later */
-    bool is_repeated;   /* it was sent before: there may be copies of it */
-    bool knows_groups;  /* its member waits for the copies of a change of _system */
-    uint32_t group;     /* see dbr_sql_read */
-    uint32_t route_epoch; /* the same */
-    uint32_t partitions; /* the same */
+    uint64_t confirmed;       /* the client has the answers to all its writes below it */
+    bool for_user;            /* somebody waits for it who can be told to try later */
+    bool is_repeated;         /* it was sent before: there may be copies of it */
+    bool knows_groups;        /* its member waits for the copies of a change of _system */
+    uint32_t group;           /* see dbr_sql_read */
+    uint32_t route_epoch;     /* the same */
+    uint32_t partitions;      /* the same */
     enum dbr_lease_request lease;
     struct dbr_lease_scope scope;
     struct dbr_caller caller;

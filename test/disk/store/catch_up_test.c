@@ -555,7 +555,7 @@ static void write_staged(struct fixture *to)
     struct dbr_apply_job *job = staging_run(&leader, CHANGE_SOME);
     assert_true(job->is_staged);
     assert_int_equal(to == NULL ? 0 : staging_send(&leader, to, &job->staged), 0);
-    staging_commit_record(&leader, job);
+    staging_make_commit_record(&leader, job);
     dbr_buf_clear(&commit_record);
     dbr_buf_add(&commit_record, job->parts->data.data, job->parts->data.len);
     assert_int_equal(leading_commit(&leader, job), 0);

@@ -57,7 +57,7 @@ static int up(void **state)
     assert_int_equal(leading_commit(&leader, small), 0);
     before = staging_digest(&leader);
     commit_record = staging_run_list(&leader, change, DBR_COUNT(change));
-    staging_commit_record(&leader, commit_record);
+    staging_make_commit_record(&leader, commit_record);
     return 0;
 }
 
@@ -106,7 +106,7 @@ static void crash(void)
 }
 
 /* A job that was short of something comes again. */
-static int commit_commit_record(const struct dbr_apply_job *job)
+static int apply_commit_record(const struct dbr_apply_job *job)
 {
     int err = commit_at(job, base_index + 2);
     return err == DEBROS_ENOSPC || err == DEBROS_ENOMEM ? commit_at(job, base_index + 2)
@@ -117,7 +117,7 @@ static int commit_commit_record(const struct dbr_apply_job *job)
 static void assert_can_finish(const struct dbr_apply_job *job, uint64_t *digest)
 {
     for (int i = 0; i < 2; i++) {
-        assert_int_equal(commit_commit_record(job), 0);
+        assert_int_equal(apply_commit_record(job), 0);
         assert_string_equal(victim.job->differs, "");
         *digest = *digest == 0 ? staging_digest(&victim) : *digest;
         assert_true(staging_digest(&victim) == *digest);
@@ -142,7 +142,7 @@ static void follow(void)
         assert_true(staging_digest(&victim) == before);
         (void)staging_tell(&victim, DBR_APPLY_UNSTAGE, &commit_record->staged);
         assert_int_equal(staging_send(&leader, &victim, &commit_record->staged), 0);
-    } else if (commit_commit_record(commit_record) == 0) {
+    } else if (apply_commit_record(commit_record) == 0) {
         checkpoint();
     }
     crash();
@@ -156,7 +156,7 @@ static void lead(void)
     bool has_commit_record = job->status == 0 &&
                              staging_apply(&victim, job, DBR_APPLY_EXECUTE) == 0 &&
                              job->is_staged;
-    if (has_commit_record && commit_commit_record(job) == 0) {
+    if (has_commit_record && apply_commit_record(job) == 0) {
         checkpoint();
     }
     crash();
@@ -195,7 +195,7 @@ static void a_follower_keeps_its_word(void **state)
     begin(POWER, UINT64_MAX);
     uint64_t n_ops = sim_disk_ops(victim.disk);
     assert_int_equal(staging_send(&leader, &victim, &commit_record->staged), 0);
-    assert_int_equal(commit_commit_record(commit_record), 0);
+    assert_int_equal(apply_commit_record(commit_record), 0);
     after = staging_digest(&victim);
     checkpoint();
     try_all(follow, sim_disk_ops(victim.disk) - n_ops);
@@ -207,8 +207,8 @@ static void a_leader_has_all_or_nothing(void **state)
     begin(POWER, UINT64_MAX);
     uint64_t n_ops = sim_disk_ops(victim.disk);
     struct dbr_apply_job *job = staging_run_list(&victim, change, DBR_COUNT(change));
-    staging_commit_record(&victim, job);
-    assert_int_equal(commit_commit_record(job), 0);
+    staging_make_commit_record(&victim, job);
+    assert_int_equal(apply_commit_record(job), 0);
     dbr_apply_job_destroy(job);
     checkpoint();
     try_all(lead, sim_disk_ops(victim.disk) - n_ops);

@@ -83,7 +83,7 @@ static void the_commit_record_of_a_wrong_leader_destroys_no_right_copy(void **st
     leader.index = follower.index;
     struct dbr_apply_job *job = staging_run(&leader, STAGING_ROWS(30));
     assert_int_equal(staging_send(&leader, &follower, &job->staged), DEBROS_ESTATE);
-    staging_commit_record(&leader, job);
+    staging_make_commit_record(&leader, job);
     assert_int_equal(leading_commit(&follower, job), 0);
     dbr_apply_job_destroy(job);
     fixture_crash(&follower);
@@ -108,7 +108,7 @@ static struct dbr_apply_job *prepare(struct dbr_apply_job *job)
     assert_string_equal(job->detail.text, "");
     assert_true(job->is_staged);
     assert_int_equal(staging_send(&leader, &follower, &job->staged), 0);
-    staging_commit_record(&leader, job);
+    staging_make_commit_record(&leader, job);
     return job;
 }
 
@@ -617,7 +617,7 @@ static void the_only_server_goes_on_without_a_lost_change(void **state)
                        : leading_run(&follower, STAGING_ROWS(2));
     if (is_staged) {
         assert_true(log[2]->staged.is_image);
-        staging_commit_record(&follower, log[2]);
+        staging_make_commit_record(&follower, log[2]);
     }
     assert_false(log[2]->has_more);
     assert_int_equal(leading_commit(&follower, log[2]), 0);

@@ -166,7 +166,8 @@ static inline int staging_send(struct fixture *from, struct fixture *to,
     return err;
 }
 
-static inline void staging_commit_record(struct fixture *f, struct dbr_apply_job *job)
+static inline void staging_make_commit_record(struct fixture *f,
+                                              struct dbr_apply_job *job)
 {
     assert_int_equal(staging_apply(f, job, DBR_APPLY_EXECUTE), 0);
     assert_true(job->is_staged);

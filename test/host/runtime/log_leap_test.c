@@ -63,7 +63,7 @@ static struct dbr_apply_job *prepare(void)
 {
     struct dbr_apply_job *job = staging_run(&leader, STAGING_ROWS(30));
     assert_int_equal(staging_send(&leader, &f, &job->staged), 0);
-    staging_commit_record(&leader, job);
+    staging_make_commit_record(&leader, job);
     return job;
 }
 

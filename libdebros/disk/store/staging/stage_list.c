@@ -116,7 +116,7 @@ void dbr_stage_list_drop(struct dbr_store *store, struct dbr_namespace *ns)
 {
     struct dbr_stage_item *item = dbr_stage_list_close(store, ns);
     if (item != NULL) {
-        dbr_assert(dbr_proposals_commit_record(dbr_pages_of(ns->db)) == 0);
+        dbr_assert(dbr_proposals_commit_record_index(dbr_pages_of(ns->db)) == 0);
         dbr_stage_drop(item->stage, dbr_pages_of(ns->db));
         remove_item(store, item);
         ns->wal.look_at = 0;
@@ -139,7 +139,7 @@ void dbr_stage_list_keep(struct dbr_store *store, struct dbr_namespace *ns)
 void dbr_stage_list_before_commit(struct dbr_store *store, struct dbr_namespace *ns)
 {
     dbr_lost_stage_forget(store, ns);
-    if (dbr_proposals_commit_record(dbr_pages_of(ns->db)) != 0) {
+    if (dbr_proposals_commit_record_index(dbr_pages_of(ns->db)) != 0) {
         (void)dbr_stage_list_close(store, ns);
     } else {
         dbr_stage_list_drop(store, ns);

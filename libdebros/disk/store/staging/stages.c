@@ -122,10 +122,10 @@ void dbr_stages_drop(struct dbr_store *store, struct dbr_namespace *ns)
         return;
     }
     dbr_tx_drop(ns); /* it may be the stage of this trial */
-    if (dbr_proposals_commit_record(pages) != 0 && dbr_proposals_exist(pages)) {
-        dbr_proposed_drop(store, dbr_proposals_commit_record(pages));
+    if (dbr_proposals_commit_record_index(pages) != 0 && dbr_proposals_exist(pages)) {
+        dbr_proposed_drop(store, dbr_proposals_commit_record_index(pages));
     }
-    if (dbr_proposals_commit_record(pages) != 0) {
+    if (dbr_proposals_commit_record_index(pages) != 0) {
         dbr_replicate_forget(ns);
     }
     dbr_stage_list_drop(store, ns);

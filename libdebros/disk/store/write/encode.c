@@ -94,7 +94,7 @@ static int fill(struct dbr_encoding *e, struct dbr_sql_pages_writer *w,
 static struct dbr_stage_id stage_of(const struct dbr_namespace *ns, uint64_t index)
 {
     const struct dbr_pages *pages = dbr_pages_of(ns->db);
-    return dbr_proposals_commit_record(pages) == index
+    return dbr_proposals_commit_record_index(pages) == index
                ? dbr_stage_prepared(dbr_stage_of(pages))->id
                : (struct dbr_stage_id){0};
 }

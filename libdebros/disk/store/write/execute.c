@@ -150,7 +150,7 @@ static int run(struct dbr_apply *a, const struct dbr_apply_item *item)
         return err;
     }
     if (a->hold != NULL) {
-        return dbr_long_write_commit_record(a, item, ns);
+        return dbr_long_write_add_commit_record(a, item, ns);
     }
     bool is_refused = item->request != NULL && item->request->refusal != NULL;
     if (!is_refused && dbr_tx_can_commit(ns, item) &&
@@ -185,7 +185,7 @@ static bool owes_image(struct dbr_namespace *ns)
 {
     const struct dbr_pages *pages = dbr_pages_of(ns->db);
     return ns->lost == DBR_LOST_SKIPPED && !dbr_proposals_exist(pages) &&
-           dbr_proposals_commit_record(pages) == 0;
+           dbr_proposals_commit_record_index(pages) == 0;
 }
 
 /* After a replay, the other replicas may hold the same rows on other pages. Then the
@@ -341,7 +341,8 @@ static int execute_batch(struct dbr_apply *a)
     err = err == 0 ? run_batch(a) : err;
     a->job->is_staged = false;
     if (err == 0 && a->hold != NULL && a->hold->is_staged &&
-        dbr_proposals_commit_record(dbr_pages_of(a->hold->home->db)) == a->proposes) {
+        dbr_proposals_commit_record_index(dbr_pages_of(a->hold->home->db)) ==
+            a->proposes) {
         a->job->is_staged = true;
         a->hold->is_staged = false; /* the stage stays */
     }

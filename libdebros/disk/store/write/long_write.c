@@ -102,7 +102,7 @@ static void roll_back(struct dbr_namespace *ns)
     dbr_db_clear_cache(ns->db);
     dbr_changes_drop(ns->db);
     ns->db->kv.used_ms = 0;
-    if (dbr_proposals_commit_record(dbr_pages_of(ns->db)) !=
+    if (dbr_proposals_commit_record_index(dbr_pages_of(ns->db)) !=
         0) { /* a stage without a preparation */
         (void)dbr_proposals_drop(dbr_pages_of(ns->db), DBR_PROPOSAL_UNNUMBERED);
         ns->is_stale = true;
@@ -170,7 +170,8 @@ static int end_write(struct dbr_apply *a, const struct dbr_apply_item *item)
     int err = hold->may_stage && hold->needs_image && dbr_stage_of(pages) == NULL
                   ? stage_image(a, hold)
                   : 0;
-    return err == 0 && dbr_proposals_commit_record(pages) != 0 ? prepare(a, item) : err;
+    return err == 0 && dbr_proposals_commit_record_index(pages) != 0 ? prepare(a, item)
+                                                                     : err;
 }
 
 static int run_write(struct dbr_apply *a, const struct dbr_apply_item *item)
@@ -276,8 +277,9 @@ static void tell_watches(struct dbr_apply *a, struct dbr_hold *hold, uint64_t in
     a->lost_changes = a->lost_changes || hold->lost_deletions;
 }
 
-int dbr_long_write_commit_record(struct dbr_apply *a, const struct dbr_apply_item *item,
-                                 struct dbr_namespace *ns)
+int dbr_long_write_add_commit_record(struct dbr_apply *a,
+                                     const struct dbr_apply_item *item,
+                                     struct dbr_namespace *ns)
 {
     DBR_FAILPOINT("store.long_write.stamp");
     const struct dbr_hold *hold = a->hold;

@@ -16,8 +16,9 @@ int dbr_long_write_hold(struct dbr_apply *a);
  * became of a write stays in the hold. */
 int dbr_long_write_run(struct dbr_apply *a);
 /* In the batch that gives it its index. a->hold was taken back. */
-int dbr_long_write_commit_record(struct dbr_apply *a, const struct dbr_apply_item *item,
-                                 struct dbr_namespace *ns);
+int dbr_long_write_add_commit_record(struct dbr_apply *a,
+                                     const struct dbr_apply_item *item,
+                                     struct dbr_namespace *ns);
 
 /* RELEASE. A write that was undone leaves no temporary files. */
 void dbr_long_write_release(struct dbr_store *store, uint64_t lane);

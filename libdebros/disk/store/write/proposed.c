@@ -99,10 +99,10 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
         }
         dbr_ranges_begin(&ns->ranges, ns->applied, p->index, proposal->n_pages);
         dbr_ranges_note_set(&ns->ranges, &proposal->pages);
-        if (dbr_proposals_commit_record(pages) != 0) {
+        if (dbr_proposals_commit_record_index(pages) != 0) {
             dbr_ranges_note_stage(&ns->ranges, dbr_stage_of(pages));
         }
-        bool is_commit_record = dbr_proposals_commit_record(pages) != 0;
+        bool is_commit_record = dbr_proposals_commit_record_index(pages) != 0;
         dbr_stage_list_before_commit(a->store, ns);
         int rc = dbr_proposals_commit(pages, p->index);
         if (rc != SQLITE_OK) {

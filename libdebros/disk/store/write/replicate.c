@@ -119,7 +119,7 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
     }
     hide_before_image(a, ns);
     dbr_incoming_note(dbr_pages_of(ns->db), &ns->ranges, ns->applied, in->number);
-    bool is_commit_record = dbr_proposals_commit_record(dbr_pages_of(ns->db)) != 0;
+    bool is_commit_record = dbr_proposals_commit_record_index(dbr_pages_of(ns->db)) != 0;
     dbr_stage_list_before_commit(a->store, ns);
     int rc = dbr_incoming_show(dbr_pages_of(ns->db));
     if (rc != SQLITE_OK) {

@@ -105,9 +105,10 @@ static bool has_request(const struct dbr_recovered_groups *groups, uint32_t grou
 
 /* For each replica that runs and has data; with `group` 0, of all groups. `last`
  * describes it. */
-static int request_for_replicas(struct dbr_recovered_groups *groups,
-                                const struct dbr_store_config *config, uint64_t group,
-                                debros_recovery *last, debros_detail *detail)
+static int add_requests_for_replicas(struct dbr_recovered_groups *groups,
+                                     const struct dbr_store_config *config,
+                                     uint64_t group, debros_recovery *last,
+                                     debros_detail *detail)
 {
     struct dbr_replica_folders folders;
     int err = dbr_replica_folders_find(&folders, config->fs, detail);
@@ -135,9 +136,9 @@ int dbr_recovered_groups_forget(struct dbr_fs *fs, debros_detail *detail)
     return explain(fs, dbr_recovery_requests_clear(fs, 0), detail);
 }
 
-int dbr_recovered_groups_request(const struct dbr_recovered_groups *groups,
-                                 struct dbr_fs *fs, int64_t wall_ms,
-                                 debros_detail *detail)
+int dbr_recovered_groups_write_requests(const struct dbr_recovered_groups *groups,
+                                        struct dbr_fs *fs, int64_t wall_ms,
+                                        debros_detail *detail)
 {
     int err = groups->recovery_requests.failed ? DEBROS_ENOMEM : 0;
     for (size_t i = 0; err == 0 && request_at(groups, i) != NULL; i++) {
@@ -158,9 +159,9 @@ static bool may_found(struct dbr_fs *fs, const struct dbr_replica_info *info,
     return info->group <= group && has_folder(fs, info);
 }
 
-static int request_for_named(struct dbr_recovered_groups *groups,
-                             const struct dbr_store_config *config,
-                             debros_recovery *recovery, debros_detail *detail)
+static int add_requests_for_named(struct dbr_recovered_groups *groups,
+                                  const struct dbr_store_config *config,
+                                  debros_recovery *recovery, debros_detail *detail)
 {
     struct dbr_replica_folders folders;
     int err = dbr_replica_folders_find(&folders, config->fs, detail);
@@ -225,10 +226,10 @@ int dbr_recovered_groups_look_at_one(struct dbr_recovered_groups *groups,
     recovery->term = 0;
     recovery->index = 0;
     recovery->time_ms = 0;
-    int err =
-        recovery->replica != 0
-            ? request_for_named(groups, config, recovery, detail)
-            : request_for_replicas(groups, config, recovery->group, recovery, detail);
+    int err = recovery->replica != 0
+                  ? add_requests_for_named(groups, config, recovery, detail)
+                  : add_requests_for_replicas(groups, config, recovery->group, recovery,
+                                              detail);
     recovery->n_lost_groups = recovery->index == 0;
     if (err != 0 || recovery->index > 0) {
         return err;
@@ -286,9 +287,9 @@ static int read_sure(struct dbr_recovered_groups *groups, struct dbr_store *stor
 }
 
 /* Only groups with namespaces count as lost. */
-static int request_for_others(struct dbr_recovered_groups *groups,
-                              struct dbr_store *store, debros_recovery *recovery,
-                              debros_detail *detail)
+static int add_requests_for_others(struct dbr_recovered_groups *groups,
+                                   struct dbr_store *store, debros_recovery *recovery,
+                                   debros_detail *detail)
 {
     struct dbr_query_job *job = NULL;
     int err = ask(&job, store, dbr_groups_in_use, detail);
@@ -313,8 +314,8 @@ int dbr_recovered_groups_look(struct dbr_recovered_groups *groups,
     debros_recovery unused;
     recovery->n_lost_groups = 0;
     int err = read_sure(groups, store, detail);
-    err = err != 0 ? err : request_for_replicas(groups, config, 0, &unused, detail);
-    err = err != 0 ? err : request_for_others(groups, store, recovery, detail);
+    err = err != 0 ? err : add_requests_for_replicas(groups, config, 0, &unused, detail);
+    err = err != 0 ? err : add_requests_for_others(groups, store, recovery, detail);
     if (!recovery->may_lose_groups) { /* the other members may have more of each group */
         dbr_buf_finish(&groups->recovery_requests);
         groups->recovery_requests = (struct dbr_buf){0};

@@ -26,9 +26,9 @@ int dbr_recovered_groups_look_at_one(struct dbr_recovered_groups *groups,
 /* Removes the recovery requests of earlier commands. */
 int dbr_recovered_groups_forget(struct dbr_fs *fs, debros_detail *detail);
 /* With `wall_ms` 0, the recovery requests do not grow old. */
-int dbr_recovered_groups_request(const struct dbr_recovered_groups *groups,
-                                 struct dbr_fs *fs, int64_t wall_ms,
-                                 debros_detail *detail);
+int dbr_recovered_groups_write_requests(const struct dbr_recovered_groups *groups,
+                                        struct dbr_fs *fs, int64_t wall_ms,
+                                        debros_detail *detail);
 void dbr_recovered_groups_finish(struct dbr_recovered_groups *groups);
 
 /* Fills `term`, `index` and `time_ms`. */

@@ -195,7 +195,7 @@ int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recove
         /* A member that goes on alone has given up all other folders. */
         f.groups.may_lose_writes = recovery->may_lose_writes ||
                                    (recovery->group == 0 && recovery->may_lose_groups);
-        err = dbr_recovered_groups_request(&f.groups, f.fs, wall_ms, detail);
+        err = dbr_recovered_groups_write_requests(&f.groups, f.fs, wall_ms, detail);
     }
     if (err == 0 && !recovery->only_look && recovery->group == 0) {
         err = dbr_log_leap_mark(f.fs, false, detail);

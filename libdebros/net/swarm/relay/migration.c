@@ -103,7 +103,7 @@ static bool has_newer_twin(const struct dbr_conn *circuit, const struct dbr_conn
     return false;
 }
 
-void dbr_migration_streams(struct dbr_swarm *swarm, struct dbr_conn *circuit)
+void dbr_migration_begin_all(struct dbr_swarm *swarm, struct dbr_conn *circuit)
 {
     struct dbr_conn *best = dbr_conn_of(circuit->peer);
     struct dbr_stream *stream;

@@ -47,7 +47,7 @@ static inline bool dbr_migration_holds_bytes(enum dbr_migration_state state)
 }
 
 /* Starts to move the own streams of a circuit that is not the best connection. */
-void dbr_migration_streams(struct dbr_swarm *swarm, struct dbr_conn *circuit);
+void dbr_migration_begin_all(struct dbr_swarm *swarm, struct dbr_conn *circuit);
 /* Accepts a stream of DBR_MIGRATION_ID. False: it is another protocol, or the peer may
  * not use it. */
 bool dbr_migration_incoming(struct dbr_swarm *swarm, struct dbr_conn *conn,

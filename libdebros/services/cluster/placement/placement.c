@@ -187,7 +187,7 @@ static const struct dbr_assignment *find_revivable(const struct dbr_map_group *g
     return NULL;
 }
 
-/* The assignment and its successor change in one step. Else the group would remove a
+/* The assignment and its replacement change in one step. Else the group would remove a
  * voter before it knows that another one comes. With `assignment` NULL, it only adds. */
 static bool replace(struct plan *p, enum dbr_placement_cause cause,
                     const struct dbr_map_assignment *assignment)

@@ -1,6 +1,6 @@
 /* The transactions of the two recoveries of a cluster with groups.
  *
- * A group that has lost its majority gets an *successor*: a group with a new number,
+ * A group that has lost its majority gets a *successor*: a group with a new number,
  * which one replica founds with its data. The old group's row is deleted, and its
  * assignments are `lost`.
  *

@@ -126,7 +126,7 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
     execution->index = status->last_index + 1;
     batch->is_executed = true;
     struct dbr_apply_job *job = lane != NULL
-                                    ? dbr_lane_commit_record(sql, lane, batch, now)
+                                    ? dbr_lane_make_commit_record(sql, lane, batch, now)
                                     : gather(sql, batch, now);
     if (job == NULL) {
         give_back(sql, now + sql->config.limits.retry_ms / 10);

@@ -370,8 +370,10 @@ struct dbr_lane *dbr_lanes_next_done(struct dbr_sql *sql, dbr_time now)
     return NULL;
 }
 
-struct dbr_apply_job *dbr_lane_commit_record(struct dbr_sql *sql, struct dbr_lane *lane,
-                                             struct dbr_sql_batch *batch, dbr_time now)
+struct dbr_apply_job *dbr_lane_make_commit_record(struct dbr_sql *sql,
+                                                  struct dbr_lane *lane,
+                                                  struct dbr_sql_batch *batch,
+                                                  dbr_time now)
 {
     DBR_FAILPOINT("sql.lane.stamp");
     struct dbr_apply_job *job = lane->job;

@@ -99,8 +99,10 @@ dbr_time dbr_lanes_deadline(const struct dbr_sql *sql);
 /* The lane whose write waits for its index, and may still be written; or NULL. */
 struct dbr_lane *dbr_lanes_next_done(struct dbr_sql *sql, dbr_time now);
 /* Ends that lane. Its write goes into `batch`. Returns the job for its commit record. */
-struct dbr_apply_job *dbr_lane_commit_record(struct dbr_sql *sql, struct dbr_lane *lane,
-                                             struct dbr_sql_batch *batch, dbr_time now);
+struct dbr_apply_job *dbr_lane_make_commit_record(struct dbr_sql *sql,
+                                                  struct dbr_lane *lane,
+                                                  struct dbr_sql_batch *batch,
+                                                  dbr_time now);
 /* Stops the writes whose callers have lost their role. */
 void dbr_lanes_access_changed(struct dbr_sql *sql, dbr_time now);
 /* This node does not lead any more: all requests go back to the waiting ones. */

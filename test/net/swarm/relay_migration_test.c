@@ -94,7 +94,7 @@ static void move_under_load(uint64_t seed, size_t finisher)
     pipe_destroy(world);
 }
 
-static void a_stream_moves_to_the_direct_connection_without_loss(void **state)
+static void a_stream_migrates_to_the_direct_connection_without_loss(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 6; seed++) {
@@ -177,7 +177,7 @@ static void a_failure_in_a_move_never_looks_like_an_end(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_stream_moves_to_the_direct_connection_without_loss),
+        cmocka_unit_test(a_stream_migrates_to_the_direct_connection_without_loss),
         cmocka_unit_test(a_side_can_end_at_any_moment),
         cmocka_unit_test(a_failure_in_a_move_never_looks_like_an_end),
     };
