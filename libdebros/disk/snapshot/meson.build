@@ -1,5 +1,6 @@
 lib_snapshot = static_library('dbr_snapshot', files(
   'export.c',
+  'inbox.c',
   'install.c',
   'install_note.c',
   'receive_pages.c',

@@ -5,6 +5,7 @@
 
 #include "base/detail.h"
 #include "pages/stage.h"
+#include "snapshot/inbox.h"
 #include "snapshot/internal.h"
 #include "snapshot/legacy/receive.h"
 #include "transfer/message.h"
@@ -164,8 +165,8 @@ static int make_want(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
     dbr_snapshot_receive_finish(store);
     dbr_whole_file_close(&store->whole);
     atomic_store(&targets->is_durable, false);
-    int err = dbr_snapshot_receive_claim(store, targets->descriptor.id,
-                                         dbr_bytes(job->data.data, job->data.len));
+    int err = dbr_snapshot_inbox_claim(store, targets->descriptor.id,
+                                       dbr_bytes(job->data.data, job->data.len));
     job->data.len = 0;
     for (uint32_t i = 0; i < n_files; i++) {
         struct dbr_snapshot_target *target = &targets->files[i];
@@ -202,7 +203,7 @@ static int check_room(struct dbr_snapshot_store *store, struct dbr_bulk_job *job
         rest += n * (target->way == DBR_SNAPSHOT_WHOLE ? DBR_PAGE_SIZE : STAGED_PAGE);
     }
     return is_short || (rest > 0 && !dbr_vfs_has_room(store->config.vfs, rest))
-               ? dbr_snapshot_receive_lack_room(store, rest, job)
+               ? dbr_snapshot_inbox_lack_room(store, rest, job)
                : 0;
 }
 

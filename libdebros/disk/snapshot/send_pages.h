@@ -3,7 +3,8 @@
 #ifndef DBR_SNAPSHOT_SEND_PAGES_H
 #define DBR_SNAPSHOT_SEND_PAGES_H
 
-#include "snapshot/legacy/take.h"
+#include "snapshot/snapshot_store.h"
+#include "snapshot/source.h"
 
 /* A view may save this part of the databases, and at least so many bytes. If that is not
  * enough, it ends, and the next one may save twice as much. */

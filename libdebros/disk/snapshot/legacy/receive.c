@@ -5,10 +5,9 @@
 
 #include "base/alloc.h"
 #include "base/detail.h"
+#include "snapshot/inbox.h"
 #include "snapshot/internal.h"
 #include "vfs/vfs.h"
-
-#define INSTALL_ROOM (2u << 20) /* for the log, which goes on before old files are gone */
 
 struct dbr_snapshot_receive {
     struct dbr_descriptor descriptor;
@@ -58,60 +57,14 @@ static int failed(struct dbr_snapshot_store *store, size_t file, int err,
                           debros_strerror(err));
 }
 
-int dbr_snapshot_receive_lack_room(struct dbr_snapshot_store *store, uint64_t rest,
-                                   struct dbr_bulk_job *job)
-{
-    struct dbr_fs_space space;
-    job->free = store->fs->ops->space(store->fs, &space) == 0 ? space.free : 0;
-    job->missing = dbr_vfs_missing(store->config.vfs, rest) + INSTALL_ROOM;
-    return dbr_detail_set(&job->detail, DEBROS_ENOSPC,
-                          "no space left in '%s': it needs at least %" PRIu64
-                          " bytes more: make room, or replace this member",
-                          store->fs->root, job->missing);
-}
-
 static int lack_room(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
 {
     uint64_t rest = store->receive->descriptor.total - store->receive->offset;
-    return dbr_snapshot_receive_lack_room(store, rest, job);
+    return dbr_snapshot_inbox_lack_room(store, rest, job);
 }
 
 /* ---- Beginning ------------------------------------------------------------------------
  */
-
-struct others {
-    struct dbr_snapshot_store *store;
-    const uint8_t *id; /* NULL: none is kept */
-};
-
-/* Of snapshots that are not wanted any more; one that the log has installed and that
- * waits for its swap is. */
-static bool is_other(void *data, const char *name)
-{
-    const struct others *others = data;
-    struct dbr_snapshot_store *store = others->store;
-    bool keep = others->id != NULL && dbr_snapshot_file_is_in(name, others->id);
-    (void)pthread_mutex_lock(&store->lock);
-    for (size_t i = 0; !keep && i < DBR_SNAPSHOT_INSTALLS_MAX; i++) {
-        keep = store->installs[i].index != 0 &&
-               dbr_snapshot_file_is_in(name, store->installs[i].id);
-    }
-    (void)pthread_mutex_unlock(&store->lock);
-    return !keep;
-}
-
-int dbr_snapshot_receive_claim(struct dbr_snapshot_store *store, const uint8_t *id,
-                               debros_bytes descriptor)
-{
-    struct dbr_fs *fs = store->fs;
-    struct others others = {store, id};
-    char path[DBR_PATH_MAX];
-    int err = dbr_snapshot_file_sweep_in(fs, is_other, &others);
-    dbr_snapshot_file_in_path(path, id);
-    return err == 0 && !fs->ops->exists(fs, path)
-               ? dbr_fs_write_file(fs, path, descriptor)
-               : err;
-}
 
 /* Where the window between two syncs begins that ends at `end`. */
 static uint64_t window_of(const struct dbr_snapshot_store *store, uint64_t end)
@@ -196,7 +149,7 @@ static int begin_receive(struct dbr_snapshot_store *store, struct dbr_bulk_job *
                               "what describes the snapshot is not what a node can have");
     }
     dbr_snapshot_file_in_path(path, store->receive->descriptor.id);
-    err = dbr_snapshot_receive_claim(store, store->receive->descriptor.id, bytes);
+    err = dbr_snapshot_inbox_claim(store, store->receive->descriptor.id, bytes);
     err = err == 0 ? look_at_files(store) : err;
     job->offset = store->receive->offset;
     uint64_t rest = store->receive->descriptor.total - job->offset;
@@ -215,8 +168,7 @@ void dbr_snapshot_receive_begin(struct dbr_snapshot_store *store,
     dbr_snapshot_receive_finish(store);
     job->offset = 0;
     if (job->data.len == 0) {
-        struct others others = {store, NULL};
-        int err = dbr_snapshot_file_sweep_in(store->fs, is_other, &others);
+        int err = dbr_snapshot_inbox_sweep(store, NULL);
         if (err != 0) {
             dbr_detail_set(&job->detail, err, "%s/%s: %s", store->fs->root,
                            DBR_IMAGE_FOLDER, debros_strerror(err));

@@ -1,4 +1,5 @@
-/* Receives a snapshot: chunks become files, files are hashed. Bulk thread. */
+/* Receives a snapshot of whole files: chunks become files, files are hashed. Bulk
+ * thread. */
 #ifndef DBR_SNAPSHOT_LEGACY_RECEIVE_H
 #define DBR_SNAPSHOT_LEGACY_RECEIVE_H
 
@@ -10,12 +11,6 @@ void dbr_snapshot_receive_write(struct dbr_snapshot_store *store,
                                 struct dbr_bulk_job *job);
 void dbr_snapshot_receive_verify(struct dbr_snapshot_store *store,
                                  struct dbr_bulk_job *job);
-/* For both kinds of snapshots: removes the files of others, and notes the descriptor. */
-int dbr_snapshot_receive_claim(struct dbr_snapshot_store *store, const uint8_t *id,
-                               debros_bytes descriptor);
-/* Tells the job that `rest` bytes do not fit. Returns ENOSPC. */
-int dbr_snapshot_receive_lack_room(struct dbr_snapshot_store *store, uint64_t rest,
-                                   struct dbr_bulk_job *job);
 /* All threads have left. The files stay. */
 void dbr_snapshot_receive_finish(struct dbr_snapshot_store *store);
 

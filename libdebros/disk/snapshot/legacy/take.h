@@ -5,27 +5,9 @@
 #define DBR_SNAPSHOT_LEGACY_TAKE_H
 
 #include "snapshot/snapshot_store.h"
+#include "snapshot/source.h"
 
 #define DBR_SNAPSHOT_TAKES_MAX 4u
-
-struct dbr_checks;
-struct dbr_pages;
-struct dbr_ranges;
-struct dbr_wal;
-
-/* One database of a snapshot. */
-struct dbr_snapshot_source {
-    const char *name;        /* of its namespace */
-    struct dbr_pages *pages; /* the applier's; NULL: another thread has them, */
-    const uint8_t *first_page; /* and this is page 1, as committed */
-    /* For a snapshot by ranges: send_pages.h. */
-    struct dbr_wal *wal; /* NULL: it is closed, and its file has all pages */
-    struct dbr_checks *checks;
-    const struct dbr_ranges *ranges;
-    uint32_t n_pages;
-    bool has_sum;
-    uint64_t sum;
-};
 
 /* Applier thread: holds the committed state of `sources`, which are sorted by name, as
  * the snapshot at `index`. Bulk jobs name it by `number`. EBUSY: there are too many. */

@@ -6,7 +6,7 @@
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "crypto/hash.h"
-#include "snapshot/legacy/take.h"
+#include "snapshot/source.h"
 #include "snapshot/snapshot_file.h"
 #include "store/checkpoint/sums.h"
 #include "store/internal.h"
