@@ -4,24 +4,20 @@
     scripts/settings.py            writes the files
     scripts/settings.py --check    changes nothing; fails if a file is out of date
 
-It replaces the lines between "BEGIN NAME" and "END NAME" in each file of PARTS. The
-results are committed, so that people can read the headers and builds need no extra step.
+generated.py says how it fills the files of PARTS.
 """
 
 import json
-import re
 import sys
 import textwrap
 import tomllib
-from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import partial
-from pathlib import Path
 from typing import Any
 
-ROOT = Path(__file__).resolve().parent.parent
+from generated import COLUMNS, Lines, Parts, camel_case, main, wrap
+
 TABLE = "libdebros/host/runtime/settings.toml"
-COLUMNS = 90
 UNITS = {
     "number": {"": 1},
     "duration": {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000},
@@ -42,8 +38,6 @@ TYPES = {
         LISTS, ("const char *const *", "std::vector<std::string>", "Sequence[str]", "string[]")
     ),
 }
-
-Lines = Iterator[str]
 
 
 @dataclass
@@ -119,7 +113,7 @@ class Setting:
     def name_in(self, language: str) -> str:
         """The name that users of the language write."""
         if language == "javascript":
-            return re.sub(r"_(.)", lambda found: found[1].upper(), self.name)
+            return camel_case(self.name)
         return self.key if language == "program" else self.name
 
     def type_in(self, language: str) -> str:
@@ -168,14 +162,6 @@ class Table:
         return [s for s in shown if ("client" in s.used_by) == client]
 
 
-def _wrap(text: str, first: str, rest: str, end: str = "") -> list[str]:
-    text += end.replace(" ", "\0")  # the end stays with the last word
-    lines = textwrap.wrap(
-        text, COLUMNS, initial_indent=first, subsequent_indent=rest, break_on_hyphens=False
-    )
-    return [line.replace("\0", " ") for line in lines]
-
-
 def _literal(text: str) -> str:
     parts = textwrap.wrap(text, COLUMNS - 12, drop_whitespace=False, break_on_hyphens=False)
     return "\n     ".join(json.dumps(part) for part in parts) or "nullptr"
@@ -194,7 +180,7 @@ def _c_members(table: Table) -> Lines:
             code += f"\nsize_t n_{name};" if s.type in LISTS else ""
         else:
             code, about = table.members[name]["c"]
-        yield from _wrap(about, "    /* ", "     * ", " */")
+        yield from wrap(about, "    /* ", "     * ", " */")
         yield textwrap.indent(code, "    ")
 
 
@@ -234,7 +220,7 @@ def _cpp_members(table: Table) -> Lines:
             code, about = _cpp_member(s), table.describe(s, "cpp")
         else:
             code, about = table.members[name]["cpp"]
-        yield from _wrap(about, "    // ", "    // ")
+        yield from wrap(about, "    // ", "    // ")
         yield f"    {code}"
 
 
@@ -242,7 +228,7 @@ def _cpp_visits(table: Table) -> Lines:
     for s in table.library:
         count = f", &debros_config::n_{s.name}" if s.type in LISTS else ""
         call = f'visit("{s.name}", &Config::{s.name}, &debros_config::{s.name}{count});'
-        yield from _wrap(call, " " * 4, " " * 10)
+        yield from wrap(call, " " * 4, " " * 10)
 
 
 def _program_keys(table: Table) -> Lines:
@@ -268,7 +254,7 @@ def _program_rows(table: Table) -> Lines:
 def _python(table: Table, *, client: bool) -> Lines:
     for s in table.options("python", client=client):
         yield f"    {s.name}: {s.type_in('python')}"
-        yield from _wrap(table.describe(s, "python"), '    """', "    ", '"""')
+        yield from wrap(table.describe(s, "python"), '    """', "    ", '"""')
 
 
 def _python_defaults(table: Table) -> Lines:
@@ -280,7 +266,7 @@ def _python_defaults(table: Table) -> Lines:
 def _typescript(table: Table, *, client: bool) -> Lines:
     for s in table.options("javascript", client=client):
         unit = " In milliseconds." if s.type == "duration" else ""
-        yield from _wrap(table.describe(s, "javascript") + unit, "  /** ", "   * ", " */")
+        yield from wrap(table.describe(s, "javascript") + unit, "  /** ", "   * ", " */")
         yield f"  {s.name_in('javascript')}?: {s.type_in('javascript')};"
 
 
@@ -292,7 +278,7 @@ def _yaml(table: Table, *, folder: str) -> Lines:
             about = f"{table.describe(s, 'program')} (default: {s.shown_default or 'none'})"
             value = s.shown_default or ("[]" if s.type in LISTS else '""')
             yield ""
-            yield from _wrap(about, "  # ", "  # ")
+            yield from wrap(about, "  # ", "  # ")
             yield f"  {s.key.split('.')[1]}:{examples.get(s.name, ' ' + value)}"
     yield ""
 
@@ -314,7 +300,7 @@ def _manual(table: Table) -> Lines:
     yield ""
 
 
-PARTS: dict[str, dict[str, Callable[[Table], Lines]]] = {
+PARTS: Parts[Table] = {
     "libdebros/include/debros.h": {"settings": _c_members},
     "libdebros/host/runtime/settings.h": {"limits": _c_limits},
     "libdebros/host/runtime/settings.c": {"rows": _c_rows},
@@ -335,36 +321,5 @@ PARTS: dict[str, dict[str, Callable[[Table], Lines]]] = {
     "docs/reference/configuration.md": {"keys": _manual},
 }
 
-
-def _filled(path: str, text: str, table: Table) -> str:
-    for name, write in PARTS[path].items():
-        found = re.search(rf"BEGIN {name}\b.*\n((?:.*\n)*?).*END {name}\b", text)
-        if not found:
-            sys.exit(f"{path}: the line with BEGIN {name} or END {name} is missing")
-        text = text[: found.start(1)] + "\n".join(write(table)) + "\n" + text[found.end(1) :]
-    return text
-
-
-def main(args: list[str]) -> int:
-    """Returns the exit code."""
-    if args not in ([], ["--check"]):
-        sys.exit(__doc__)
-    try:
-        table = Table((ROOT / TABLE).read_text("utf-8"))
-    except (TypeError, ValueError) as error:
-        sys.exit(f"{TABLE}: {error}")
-    stale = False
-    for path in PARTS:
-        old = (ROOT / path).read_text("utf-8")
-        new = _filled(path, old, table)
-        if new != old and args:
-            stale = True
-            print(f"{path} differs from {TABLE}: run scripts/settings.py")
-        elif new != old:
-            (ROOT / path).write_text(new, "utf-8")
-            print(f"wrote {path}")
-    return int(stale)
-
-
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(main(TABLE, Table, PARTS))

@@ -27,7 +27,7 @@ SECTION = re.compile(r"-{4} (.*?) -+")
 HEADING = r"^    /\* (out|in: [\w, ]+) \*/\n"
 MEMBERS = re.compile(rf"{HEADING}(.*?)(?={HEADING}|^\}})", re.DOTALL | re.MULTILINE)
 FUNCTIONS = re.compile(r"(?ms)^(/\*(?:(?!\*/).)*\*/\n)((?:DEBROS_API[^;]*;\n){2,})")
-FOR_TOOLS = re.compile(r"clang-format |NOLINT|(BEGIN|END) settings|namespace \w+$|DEBROS_H$")
+FOR_TOOLS = re.compile(r"clang-format |NOLINT|(BEGIN|END) [a-z]|namespace \w+$|DEBROS_H$")
 
 
 def text_of(comment: str) -> str:

@@ -126,7 +126,8 @@ test('a namespace is set, copied and dropped', async () => {
   const [, group] = await db.groups();
   assert.deepEqual(group, { ...group, id: 1, state: 'open', namespaces: 1 });
   assert.equal(group.replicas.find(({ role }) => role === 'leader').peer, group.leader);
-  const { nodeId, groups, replicas: [replica] } = await db.status();
+  const { nodeId, members, hubs, hub, groups, replicas: [replica] } = await db.status();
+  assert.deepEqual([hubs, hub], [members, nodeId]);
   assert.equal(groups, 1);
   assert.deepEqual(replica, { ...replica, group: 1, role: 'leader', leader: nodeId });
   assert(replica.appliedIndex > 0 && replica.appliedIndex <= replica.commitIndex);

@@ -472,6 +472,7 @@ class Blocking(unittest.TestCase):
     def test_the_network(self):
         with self.connect() as db:
             status = db.status()
+            self.assertEqual((status.hubs, status.hub), (status.members, status.node_id))
             self.assertEqual((status.node_id, status.role, status.members),
                              (node.peer_id, "leader", 1))
             self.assertEqual([m.id for m in db.members()], [node.peer_id])

@@ -86,8 +86,9 @@ def main(source, build):
                               cwd=folder, text=True, capture_output=True, timeout=120, check=False)
         found = {line.split(':')[1] for line in done.stdout.splitlines() if ': error:' in line}
         assert len(found) == len(MISTAKES), done.stdout
-    run(tools, 'mypy', '--strict', *cache, 'scripts/settings.py', cwd=source)
-    run(tools, 'ruff', 'check', 'bindings/python', 'scripts/settings.py', cwd=source)
+    generators = [f'scripts/{name}.py' for name in ('generated', 'record_table', 'records', 'settings')]
+    run(tools, 'mypy', '--strict', *cache, *generators, cwd=source)
+    run(tools, 'ruff', 'check', 'bindings/python', *generators, cwd=source)
     bench = ['bench/compare-sizes', 'bench/sizes']
     run(tools, 'mypy', '--strict', *cache, *bench, cwd=source)
     run(tools, 'ruff', 'check', *bench, cwd=source)

@@ -8,7 +8,10 @@ tidy_env = ['PYTHONDONTWRITEBYTECODE=1']
 test('tidy', find_program('tidy.py'), args: tidy_args, env: tidy_env, suite: 'tidy', timeout: 120)
 test('tidy_test', find_program('tidy_test.py'), env: tidy_env, suite: 'tidy', timeout: 120)
 test('folders_test', find_program('folders_test.py'), env: tidy_env, suite: 'tidy')
-test('settings_generated', find_program('../../scripts/settings.py'), args: '--check', suite: 'tidy')
+foreach table : ['settings', 'records']
+  test(table + '_generated', find_program('../../scripts' / table + '.py'), args: '--check', env: tidy_env, suite: 'tidy')
+endforeach
+test('records_test', find_program('records_test.py'), env: tidy_env, suite: 'tidy')
 # The linters, on the files that are newer than version 0.7.0. clang-tidy reads generated headers.
 foreach linter : ['clang-format', 'clang-tidy', 'ruff', 'shellcheck']
   test(linter, find_program('lint.py'), env: tidy_env, suite: 'tidy', timeout: 120,

@@ -150,7 +150,7 @@ class Connection extends Namespace {
   async showNamespace(name, options) {
     const info = await this.#link.request('showNamespace', [name], options);
     const camel = (text) => text.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
-    const pairs = info.limits.map(({ name: key, ...limit }) => [camel(key), limit]);
+    const pairs = Object.entries(info.limits).map(([key, limit]) => [camel(key), limit]);
     info.limits = Object.fromEntries(pairs);
     return info;
   }

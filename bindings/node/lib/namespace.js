@@ -9,8 +9,6 @@ const { stream } = require('./stream');
 const { Subscription } = require('./subscription');
 const { Transaction } = require('./transaction');
 
-const toBackup = ([size, index, numbersMayFall]) => ({ size, index, numbersMayFall });
-
 class Namespace {
   #link;
   #name;
@@ -107,13 +105,13 @@ class Namespace {
    */
   async backup(path, { replace = false, progress, ...options } = {}) {
     const args = [this.#name, String(path), replace];
-    return toBackup(await this.#link.apart('backup', args, options, progress));
+    return this.#link.apart('backup', args, options, progress);
   }
 
   /** Writes the content of a SQLite file to this namespace, which is created if necessary. */
   async restore(path, { progress, ...options } = {}) {
     const args = [this.#name, String(path)];
-    return toBackup(await this.#link.apart('restore', args, options, progress));
+    return this.#link.apart('restore', args, options, progress);
   }
 
   /** Returns a row for each table, view, column, index and trigger. */

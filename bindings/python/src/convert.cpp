@@ -1,6 +1,5 @@
 #include "convert.hpp"
 
-#include <array>
 #include <type_traits>
 #include <utility>
 
@@ -51,6 +50,10 @@ py::object item(N number)
 {
     return py::int_(number);
 }
+py::object item(double number)
+{
+    return py::float_(number);
+}
 py::object item(py::object object)
 {
     return object;
@@ -63,6 +66,14 @@ py::object item(std::chrono::duration<Rep, Period> time)
 py::object item(debros::UnixTime time)
 {
     return item(time.time_since_epoch());
+}
+template <typename T> py::object item(const std::optional<T> &value)
+{
+    return value ? item(*value) : py::none();
+}
+template <typename T> py::object item(const std::vector<T> &items)
+{
+    return to_python(items);
 }
 
 // Throws what Python has set when `object` is NULL.
@@ -92,17 +103,7 @@ template <typename... Items> py::object record(py::handle type, Items &&...items
     return out;
 }
 
-template <typename T, typename F> py::list list_of(const std::vector<T> &items, F &&make)
-{
-    py::list out(items.size());
-    for (std::size_t i = 0; i < items.size(); i++) {
-        PyList_SET_ITEM(out.ptr(), static_cast<Py_ssize_t>(i),
-                        make(items[i]).release().ptr());
-    }
-    return out;
-}
-
-py::tuple texts(const std::vector<std::string> &items)
+template <typename T> py::tuple tuple_of(const std::vector<T> &items)
 {
     py::tuple out(items.size());
     for (std::size_t i = 0; i < items.size(); i++) {
@@ -307,7 +308,7 @@ py::object to_python(const debros::Rows &rows)
     static const py::handle type = type_named("Rows");
     static const py::handle row_type = type_named("_row_type");
     py::object out = type();
-    py::tuple columns = texts(rows.columns);
+    py::tuple columns = tuple_of(rows.columns);
     if (rows.n_rows > 0) {
         py::object row_of = row_type(columns);
         auto cell = rows.cells.begin();
@@ -323,16 +324,11 @@ py::object to_python(const debros::Rows &rows)
         }
     }
     set_field<0>(out, "columns", columns);
-    set_field<1>(out, "types", texts(rows.types));
+    set_field<1>(out, "types", tuple_of(rows.types));
     set_field<2>(out, "rowcount", py::int_(rows.rows_affected));
     set_field<3>(out, "lastrowid", py::int_(rows.last_insert_id));
     set_field<4>(out, "log_index", py::int_(rows.index));
     return out;
-}
-
-py::object to_python(const std::vector<debros::Rows> &results)
-{
-    return list_of(results, [](const auto &rows) { return to_python(rows); });
 }
 
 py::object to_python(const debros::Description &description)
@@ -341,7 +337,7 @@ py::object to_python(const debros::Description &description)
     py::list params = list_of(description.params, [](const std::string &name) {
         return name.empty() ? py::object(py::none()) : to_python(name);
     });
-    return record(type, texts(description.columns), texts(description.types),
+    return record(type, tuple_of(description.columns), tuple_of(description.types),
                   py::tuple(params), description.is_read_only, description.is_explain);
 }
 
@@ -390,180 +386,20 @@ py::object to_python(const debros::Reached &reached)
     return record(type, reached.subscribers, reached.peers);
 }
 
-py::object to_python(const std::vector<debros::Topic> &topics)
-{
-    static const py::handle type = type_named("Topic");
-    return list_of(topics, [](const debros::Topic &topic) {
-        return record(type, topic.pattern, topic.peers, topic.group);
-    });
-}
-
-py::object to_python(const debros::Status &s)
-{
-    static const py::handle type = type_named("Status");
-    static const py::handle lease = type_named("Lease");
-    static const py::handle replica = type_named("ReplicaStatus");
-    py::object buckets = list_of(s.buckets, [](auto n) { return py::int_(n); });
-    py::object leases = py::tuple(list_of(s.leases, [](const debros::Lease &l) {
-        return record(lease, l.ns, l.holder, l.held, l.n_waiting);
-    }));
-    py::object status =
-        record(type, s.node_id, s.cluster_id, s.leader, debros_role_name(s.role), s.term,
-               s.commit_index, s.applied_index, s.peer_count, s.database_size, s.uptime,
-               s.members, s.voters, s.standbys, debros_health_name(s.health),
-               s.receiving_bytes, s.receiving_total, s.sending_bytes, s.sending_total,
-               s.known_peers, std::move(buckets), s.values, s.providers, s.sqlite_version,
-               std::move(leases), s.leases_lost_idle, s.leases_lost_disconnected);
-    status.attr("groups") = s.groups;
-    status.attr("replicas") =
-        py::tuple(list_of(s.replicas, [](const debros::ReplicaStatus &r) {
-            return record(replica, r.group, debros_role_name(r.role), r.leader, r.term,
-                          r.commit_index, r.applied_index, r.database_size);
-        }));
-    return status;
-}
-
-py::object to_python(const debros::Health &health)
-{
-    static const py::handle type = type_named("Health");
-    static const py::handle check = type_named("Check");
-    py::object checks = list_of(health.checks, [](const debros::Check &c) {
-        return record(check, c.name, debros_health_name(c.state), c.value, c.limit,
-                      c.is_floor, c.unit, c.reason);
-    });
-    return record(type, debros_health_name(health.state), health.node_id,
-                  std::move(checks));
-}
-
-py::object to_python(const debros::Metrics &all)
-{
-    static const py::handle type = type_named("Metrics");
-    static const py::handle metric = type_named("Metric");
-    static const py::handle sample = type_named("Sample");
-    py::object metrics = list_of(all.metrics, [](const debros::Metric &m) {
-        py::object samples = list_of(m.samples, [](const debros::Sample &s) {
-            py::dict labels;
-            for (const debros::Label &label : s.labels) {
-                labels[item(label.name)] = item(label.value);
-            }
-            return record(sample, s.name, py::object(std::move(labels)),
-                          py::object(py::float_(s.value)));
-        });
-        return record(metric, m.name, m.type, m.help, std::move(samples));
-    });
-    return record(type, all.node_id, std::move(metrics), all.text);
-}
-
-py::object to_python(const debros::Peer &p)
-{
-    static const py::handle type = type_named("Peer");
-    py::object peer =
-        record(type, p.id, to_python(p.addrs), p.agent, to_python(p.protocols),
-               p.observed, p.rtt, p.connected, p.inbound, p.member, p.client, p.since,
-               to_python(p.services));
-    peer.attr("route") = to_python(p.route);
-    return peer;
-}
-
-py::object to_python(const std::vector<debros::Peer> &peers)
-{
-    return list_of(peers, [](const debros::Peer &peer) { return to_python(peer); });
-}
-
-py::object to_python(const std::vector<debros::Obstacle> &obstacles)
-{
-    static const py::handle type = type_named("Obstacle");
-    return list_of(obstacles, [](const debros::Obstacle &o) {
-        return record(type, o.group, o.detail, o.is_removal, o.is_stuck);
-    });
-}
-
-py::object to_python(const std::vector<debros::Member> &members)
-{
-    static const py::handle type = type_named("Member");
-    return list_of(members, [](const debros::Member &m) {
-        py::object member =
-            record(type, m.id, to_python(m.addrs), debros_role_name(m.role), m.connected,
-                   m.lag, m.silent ? item(*m.silent) : py::object(py::none()));
-        member.attr("http_url") = to_python(m.http_url);
-        member.attr("rtt") = item(m.rtt);
-        member.attr("route") = to_python(m.route);
-        member.attr("needs_relay") = py::bool_(m.needs_relay);
-        member.attr("replicas") = m.replicas;
-        member.attr("leads") = m.leads;
-        member.attr("name") = to_python(m.name);
-        member.attr("zone") = to_python(m.zone);
-        return member;
-    });
-}
-
-py::object to_python(const std::vector<std::string> &names)
-{
-    return list_of(names, [](const std::string &name) { return to_python(name); });
-}
-
 py::object to_python(const std::chrono::microseconds &time)
 {
     return item(time);
 }
 
-py::object to_python(const debros::Survey &survey)
-{
-    static const py::handle type = type_named("Survey");
-    static const py::handle member = type_named("SurveyMember");
-    static const py::handle group = type_named("SurveyGroup");
-    static const py::handle replica = type_named("SurveyReplica");
-    py::object members = list_of(survey.members, [](const debros::SurveyMember &m) {
-        return record(member, m.id, m.name, m.zone, m.state, to_python(m.addrs),
-                      m.data_dir, m.is_listed);
-    });
-    py::object groups = list_of(survey.groups, [](const debros::SurveyGroup &g) {
-        py::object replicas = list_of(g.replicas, [](const debros::SurveyReplica &r) {
-            return record(replica, r.member, r.number, r.seat, r.state,
-                          debros_role_name(r.role), r.term, r.index, r.is_damaged);
-        });
-        return record(group, g.id, g.state, g.leader, g.namespaces, g.names, g.voters,
-                      g.voters_up, replicas);
-    });
-    return record(type, survey.member, survey.cluster_id, survey.age, survey.is_older,
-                  members, groups);
-}
-
 py::object to_python(const debros::Verification &found)
 {
-    static const py::handle type = type_named("VerifiedReplica");
-    static const std::array states{"checking", "repairing", "ok", "damaged", "unchecked"};
-    py::list replicas = list_of(found.replicas, [](const debros::VerifiedReplica &r) {
-        return record(type, r.group, r.member, r.pages, r.damaged, r.repaired,
-                      states.at(r.state), r.detail);
-    });
-    return py::make_tuple(found.run, replicas);
-}
-
-py::object to_python(const debros::Record &r)
-{
-    static const py::handle type = type_named("Record");
-    return record(type, r.key, to_bytes(r.value), r.writer, r.version, r.expires);
+    return py::make_tuple(found.run, to_python(found.replicas));
 }
 
 py::object to_python(const debros::Stored &stored)
 {
     static const py::handle type = type_named("Stored");
     return record(type, to_python(stored.record), stored.nodes);
-}
-
-py::object to_python(const debros::Table &table)
-{
-    static const py::handle type = type_named("Table");
-    static const py::handle bucket = type_named("Bucket");
-    static const py::handle peer = type_named("TablePeer");
-    py::object buckets = list_of(table.buckets, [](const debros::Bucket &b) {
-        py::object peers = list_of(b.peers, [](const debros::TablePeer &p) {
-            return record(peer, p.id, p.connected, p.outbound, p.failures, p.idle);
-        });
-        return record(bucket, b.prefix, std::move(peers));
-    });
-    return record(type, std::move(buckets), table.values, table.keys, table.providers);
 }
 
 py::object to_python(const debros_recovery &recovery)
@@ -576,25 +412,12 @@ py::object to_python(const debros_recovery &recovery)
     return found;
 }
 
-py::object to_python(const debros::BackupResult &result)
-{
-    static const py::handle type = type_named("Backup");
-    py::object backup = record(type, result.bytes, result.index);
-    backup.attr("numbers_may_fall") = py::bool_(result.numbers_may_fall);
-    return backup;
-}
-
 py::object to_python(const debros::Pair &pair)
 {
     static const py::handle type = type_named("Entry");
     py::object ttl = pair.ttl.count() == 0 ? py::object(py::none()) : item(pair.ttl);
     return record(type, to_bytes(pair.key), to_bytes(pair.value), to_bytes(pair.version),
                   std::move(ttl));
-}
-
-py::object to_python(const std::vector<debros::Pair> &pairs)
-{
-    return list_of(pairs, [](const debros::Pair &pair) { return to_python(pair); });
 }
 
 py::object to_python(const std::vector<std::optional<debros::Pair>> &pairs)
@@ -619,9 +442,305 @@ py::object to_python(std::uint32_t number)
     return py::int_(number);
 }
 
+py::object to_python(std::uint64_t number)
+{
+    return py::int_(number);
+}
+
 py::object to_python(std::int64_t number)
 {
     return py::int_(number);
 }
+
+py::object to_python(const debros::RequestList &list)
+{
+    static const py::handle type = type_named("RequestList");
+    py::object out = type(to_python(list.requests));
+    py::setattr(out, "more", item(list.n_more));
+    py::setattr(out, "warning", item(list.warning));
+    return out;
+}
+
+py::object to_python(const std::vector<debros::Label> &labels)
+{
+    py::dict out;
+    for (const debros::Label &label : labels) {
+        out[item(label.name)] = item(label.value);
+    }
+    return out;
+}
+
+py::object to_python(const std::vector<debros::NamespaceLimit> &limits)
+{
+    static const py::handle in_seconds = type_named("_in_seconds");
+    py::dict out;
+    for (const debros::NamespaceLimit &limit : limits) {
+        out[item(limit.name)] = in_seconds(to_python(limit));
+    }
+    return out;
+}
+
+// BEGIN records, generated by scripts/records.py
+
+py::object to_python(const debros::Lease &r)
+{
+    static const py::handle type = type_named("Lease");
+    py::object out = record(type, r.ns, r.holder, r.held, r.n_waiting);
+    return out;
+}
+
+py::object to_python(const debros::ReplicaStatus &r)
+{
+    static const py::handle type = type_named("ReplicaStatus");
+    py::object out = record(type, r.group, debros_role_name(r.role), r.leader, r.term,
+        r.commit_index, r.applied_index, r.database_size);
+    return out;
+}
+
+py::object to_python(const debros::Status &r)
+{
+    static const py::handle type = type_named("Status");
+    py::object out = record(type, r.node_id, r.cluster_id, r.leader,
+        debros_role_name(r.role), r.term, r.commit_index, r.applied_index, r.peer_count,
+        r.database_size, r.uptime, r.members, r.voters, r.standbys,
+        debros_health_name(r.health), r.receiving_bytes, r.receiving_total,
+        r.sending_bytes, r.sending_total, r.known_peers, r.buckets, r.values, r.providers,
+        r.sqlite_version, tuple_of(r.leases), r.leases_lost_idle,
+        r.leases_lost_disconnected);
+    py::setattr(out, "hubs", item(r.hubs));
+    py::setattr(out, "hub", item(r.hub));
+    py::setattr(out, "groups", item(r.groups));
+    py::setattr(out, "replicas", item(tuple_of(r.replicas)));
+    return out;
+}
+
+py::object to_python(const debros::Check &r)
+{
+    static const py::handle type = type_named("Check");
+    py::object out = record(type, r.name, debros_health_name(r.state), r.value, r.limit,
+        r.is_floor, r.unit, r.reason);
+    return out;
+}
+
+py::object to_python(const debros::Health &r)
+{
+    static const py::handle type = type_named("Health");
+    py::object out = record(type, debros_health_name(r.state), r.node_id, r.checks);
+    return out;
+}
+
+py::object to_python(const debros::Sample &r)
+{
+    static const py::handle type = type_named("Sample");
+    py::object out = record(type, r.name, r.labels, r.value);
+    return out;
+}
+
+py::object to_python(const debros::Metric &r)
+{
+    static const py::handle type = type_named("Metric");
+    py::object out = record(type, r.name, r.type, r.help, r.samples);
+    return out;
+}
+
+py::object to_python(const debros::Metrics &r)
+{
+    static const py::handle type = type_named("Metrics");
+    py::object out = record(type, r.node_id, r.metrics, r.text);
+    return out;
+}
+
+py::object to_python(const debros::RequestInfo &r)
+{
+    static const py::handle type = type_named("RequestInfo");
+    py::object out = record(type, r.id, r.member, r.caller, r.ns, r.kind, r.state, r.age,
+        r.sql, r.rows, r.ended, debros::detail::error_name(r.status));
+    py::setattr(out, "blocks", item(r.blocks));
+    return out;
+}
+
+py::object to_python(const debros::Member &r)
+{
+    static const py::handle type = type_named("Member");
+    py::object out = record(type, r.id, r.addrs, debros_role_name(r.role), r.connected,
+        r.lag, r.silent);
+    py::setattr(out, "http_url", item(r.http_url));
+    py::setattr(out, "rtt", item(r.rtt));
+    py::setattr(out, "route", item(r.route));
+    py::setattr(out, "needs_relay", item(r.needs_relay));
+    py::setattr(out, "replicas", item(r.replicas));
+    py::setattr(out, "leads", item(r.leads));
+    py::setattr(out, "name", item(r.name));
+    py::setattr(out, "zone", item(r.zone));
+    return out;
+}
+
+py::object to_python(const debros::Replica &r)
+{
+    static const py::handle type = type_named("Replica");
+    py::object out = record(type, r.number, r.peer, r.state, debros_role_name(r.role));
+    py::setattr(out, "should_lead", item(r.should_lead));
+    return out;
+}
+
+py::object to_python(const debros::Group &r)
+{
+    static const py::handle type = type_named("Group");
+    py::object out = record(type, r.id, r.state, r.leader, r.namespaces, r.replicas);
+    py::setattr(out, "waits", item(r.waits));
+    return out;
+}
+
+py::object to_python(const debros::Obstacle &r)
+{
+    static const py::handle type = type_named("Obstacle");
+    py::object out = record(type, r.group, r.detail, r.is_removal, r.is_stuck);
+    return out;
+}
+
+py::object to_python(const debros::SurveyMember &r)
+{
+    static const py::handle type = type_named("SurveyMember");
+    py::object out = record(type, r.id, r.name, r.zone, r.state, r.addrs, r.data_dir,
+        r.is_listed);
+    return out;
+}
+
+py::object to_python(const debros::SurveyReplica &r)
+{
+    static const py::handle type = type_named("SurveyReplica");
+    py::object out = record(type, r.member, r.number, r.seat, r.state,
+        debros_role_name(r.role), r.term, r.index, r.is_damaged);
+    return out;
+}
+
+py::object to_python(const debros::SurveyGroup &r)
+{
+    static const py::handle type = type_named("SurveyGroup");
+    py::object out = record(type, r.id, r.state, r.leader, r.namespaces, r.names,
+        r.voters, r.voters_up, r.replicas);
+    return out;
+}
+
+py::object to_python(const debros::Survey &r)
+{
+    static const py::handle type = type_named("Survey");
+    py::object out = record(type, r.member, r.cluster_id, r.age, r.is_older, r.members,
+        r.groups);
+    return out;
+}
+
+py::object to_python(const debros::VerifiedReplica &r)
+{
+    static const py::handle type = type_named("VerifiedReplica");
+    py::object out = record(type, r.group, r.member, r.pages, r.damaged, r.repaired,
+        debros::detail::verify_state_name(r.state), r.detail);
+    return out;
+}
+
+py::object to_python(const debros::Grant &r)
+{
+    static const py::handle type = type_named("Grant");
+    py::object out = record(type, r.ns, r.peer, r.roles, r.since, r.by, r.note);
+    py::setattr(out, "expires", item(r.expires));
+    return out;
+}
+
+py::object to_python(const debros::Token &r)
+{
+    static const py::handle type = type_named("Token");
+    py::object out = record(type, r.id, r.ns, r.roles, r.by, r.expires, r.uses);
+    return out;
+}
+
+py::object to_python(const debros::DroppedNamespace &r)
+{
+    static const py::handle type = type_named("DroppedNamespace");
+    py::object out = record(type, r.name, r.dropped, r.expires);
+    return out;
+}
+
+py::object to_python(const debros::NamespaceLimit &r)
+{
+    static const py::handle type = type_named("NamespaceLimit");
+    py::object out = record(type, r.value, r.ceiling, r.unit, r.is_default);
+    return out;
+}
+
+py::object to_python(const debros::NamespaceInfo &r)
+{
+    static const py::handle type = type_named("NamespaceInfo");
+    py::object out = record(type, r.size, r.tables, r.keys, r.max_size, r.backup,
+        r.read_only, r.last_backup, r.dropped, r.grants);
+    py::setattr(out, "limits", item(r.limits));
+    py::setattr(out, "group", item(r.group));
+    py::setattr(out, "partition_groups", item(tuple_of(r.partition_groups)));
+    py::setattr(out, "moves_to", item(r.moves_to));
+    py::setattr(out, "auto_groups", item(r.auto_groups));
+    py::setattr(out, "rqlite_no_foreign_keys", item(r.rqlite_no_foreign_keys));
+    py::setattr(out, "leader_zone", item(r.leader_zone));
+    return out;
+}
+
+py::object to_python(const debros::BackupResult &r)
+{
+    static const py::handle type = type_named("Backup");
+    py::object out = record(type, r.bytes, r.index);
+    py::setattr(out, "numbers_may_fall", item(r.numbers_may_fall));
+    return out;
+}
+
+py::object to_python(const debros::SealInfo &r)
+{
+    static const py::handle type = type_named("SealInfo");
+    py::object out = record(type, r.name, r.epoch, r.readers, r.owners);
+    return out;
+}
+
+py::object to_python(const debros::Peer &r)
+{
+    static const py::handle type = type_named("Peer");
+    py::object out = record(type, r.id, r.addrs, r.agent, r.protocols, r.observed, r.rtt,
+        r.connected, r.inbound, r.member, r.client, r.since, r.services);
+    py::setattr(out, "route", item(r.route));
+    return out;
+}
+
+py::object to_python(const debros::Record &r)
+{
+    static const py::handle type = type_named("Record");
+    py::object out = record(type, r.key, to_bytes(r.value), r.writer, r.version,
+        r.expires);
+    return out;
+}
+
+py::object to_python(const debros::TablePeer &r)
+{
+    static const py::handle type = type_named("TablePeer");
+    py::object out = record(type, r.id, r.connected, r.outbound, r.failures, r.idle);
+    return out;
+}
+
+py::object to_python(const debros::Bucket &r)
+{
+    static const py::handle type = type_named("Bucket");
+    py::object out = record(type, r.prefix, r.peers);
+    return out;
+}
+
+py::object to_python(const debros::Table &r)
+{
+    static const py::handle type = type_named("Table");
+    py::object out = record(type, r.buckets, r.values, r.keys, r.providers);
+    return out;
+}
+
+py::object to_python(const debros::Topic &r)
+{
+    static const py::handle type = type_named("Topic");
+    py::object out = record(type, r.pattern, r.peers, r.group);
+    return out;
+}
+// END records
 
 } // namespace binding

@@ -19,136 +19,25 @@ std::string name_from(Text name)
     return name;
 }
 
-double seconds(std::chrono::milliseconds time)
-{
-    return std::chrono::duration<double>(time).count();
-}
-
-py::object list_of_grants(const std::vector<debros::Grant> &grants)
-{
-    py::object type = py::module_::import("debros._values").attr("Grant");
-    py::list all;
-    for (const debros::Grant &g : grants) {
-        py::object grant =
-            type(g.ns, g.peer, g.roles, seconds(g.since.time_since_epoch()), g.by,
-                 to_python(g.note));
-        grant.attr("expires") = seconds(g.expires.time_since_epoch());
-        all.append(grant);
-    }
-    return all;
-}
-
-py::object grants_of(debros::Result<std::vector<debros::Grant>> &&result)
-{
-    return list_of_grants(result.value());
-}
-
-py::object tokens_of(debros::Result<std::vector<debros::Token>> &&result)
-{
-    py::object type = py::module_::import("debros._values").attr("Token");
-    py::list all;
-    for (const debros::Token &t : result.value()) {
-        all.append(type(t.id, t.ns, t.roles, t.by, seconds(t.expires.time_since_epoch()),
-                        t.uses));
-    }
-    return all;
-}
-
-py::object dropped_of(debros::Result<std::vector<debros::DroppedNamespace>> &&result)
-{
-    py::object type = py::module_::import("debros._values").attr("DroppedNamespace");
-    py::list all;
-    for (const debros::DroppedNamespace &ns : result.value()) {
-        all.append(type(ns.name, seconds(ns.dropped.time_since_epoch()),
-                        seconds(ns.expires.time_since_epoch())));
-    }
-    return all;
-}
-
-py::object groups_of(debros::Result<std::vector<debros::Group>> &&result)
-{
-    py::module_ values = py::module_::import("debros._values");
-    py::list all;
-    for (const debros::Group &g : result.value()) {
-        py::list replicas;
-        for (const debros::Replica &r : g.replicas) {
-            py::object replica = values.attr("Replica")(r.number, r.peer, r.state,
-                                                        debros_role_name(r.role));
-            replica.attr("should_lead") = r.should_lead;
-            replicas.append(replica);
-        }
-        py::object group =
-            values.attr("Group")(g.id, g.state, g.leader, g.namespaces, replicas);
-        group.attr("waits") = g.waits;
-        all.append(group);
-    }
-    return all;
-}
-
 py::object nothing_of(debros::Result<std::uint64_t> &&result)
 {
     (void)result.value();
     return py::none();
 }
 
-py::object group_of(debros::Result<std::uint64_t> &&result)
-{
-    return py::int_(result.value());
-}
-
-py::object limits_of(const std::vector<debros::NamespaceLimit> &limits)
-{
-    py::object type = py::module_::import("debros._values").attr("NamespaceLimit");
-    py::dict all;
-    for (const debros::NamespaceLimit &l : limits) {
-        all[py::str(l.name)] =
-            l.unit == "ms"
-                ? type(static_cast<double>(l.value) / 1000,
-                       static_cast<double>(l.ceiling) / 1000, "s", l.is_default)
-                : type(l.value, l.ceiling, l.unit, l.is_default);
-    }
-    return all;
-}
-
-py::object info_of(debros::Result<debros::NamespaceInfo> &&result)
-{
-    const debros::NamespaceInfo &info = result.value();
-    py::object type = py::module_::import("debros._values").attr("NamespaceInfo");
-    py::object shown =
-        type(info.size, info.tables, info.keys, info.max_size, seconds(info.backup),
-             info.read_only, seconds(info.last_backup.time_since_epoch()),
-             seconds(info.dropped.time_since_epoch()), list_of_grants(info.grants));
-    shown.attr("limits") = limits_of(info.limits);
-    shown.attr("group") = info.group;
-    shown.attr("moves_to") = info.moves_to;
-    shown.attr("auto_groups") = info.auto_groups;
-    shown.attr("leader_zone") = info.leader_zone;
-    shown.attr("rqlite_no_foreign_keys") = info.rqlite_no_foreign_keys;
-    py::list groups;
-    for (std::uint64_t group : info.partition_groups) {
-        groups.append(group);
-    }
-    shown.attr("partition_groups") = py::tuple(groups);
-    return shown;
-}
-
 void bind_lists(py::class_<Connection, std::shared_ptr<Connection>> &c)
 {
     c.def(
-        "grants", +[](Connection &self, Text peer) {
-            return self.run(self.node()->grants(peer), grants_of);
-        });
+        "grants",
+        +[](Connection &self, Text peer) { return self.run(self.node()->grants(peer)); });
     c.def(
         "access_codes", +[](Connection &self, Text ns) {
-            return self.run(self.node()->access_codes(name_from(ns)), tokens_of);
+            return self.run(self.node()->access_codes(name_from(ns)));
         });
+    c.def("invites", +[](Connection &self) { return self.run(self.node()->invites()); });
     c.def(
-        "invites",
-        +[](Connection &self) { return self.run(self.node()->invites(), tokens_of); });
-    c.def(
-        "dropped_namespaces", +[](Connection &self) {
-            return self.run(self.node()->dropped_namespaces(), dropped_of);
-        });
+        "dropped_namespaces",
+        +[](Connection &self) { return self.run(self.node()->dropped_namespaces()); });
     c.def(
         "move_replica", +[](Connection &self, std::uint64_t group, Text from, Text to) {
             return self.run(self.node()->move_replica(group, from, to));
@@ -160,15 +49,13 @@ void bind_lists(py::class_<Connection, std::shared_ptr<Connection>> &c)
                 all.push_back(name.cast<std::string>());
             }
             auto move = self.node()->move_namespaces(std::move(all));
-            return self.run(std::move(move).timeout(timeout_from(timeout)), group_of);
+            return self.run(std::move(move).timeout(timeout_from(timeout)));
         });
     c.def(
         "cancel_move", +[](Connection &self, Text name) {
             return self.run(self.node()->cancel_move(name));
         });
-    c.def(
-        "groups",
-        +[](Connection &self) { return self.run(self.node()->groups(), groups_of); });
+    c.def("groups", +[](Connection &self) { return self.run(self.node()->groups()); });
     c.def(
         "create_namespace_in",
         +[](Connection &self, Text name, std::uint64_t group, std::uint64_t partitions) {
@@ -212,12 +99,10 @@ void bind_roles(py::class_<Connection, std::shared_ptr<Connection>> &c)
             return self.run(self.node()->http_token(name_from(ns), roles, note,
                                                     std::chrono::seconds(ttl_s)));
         });
-    c.def(
-        "whoami",
-        +[](Connection &self) { return self.run(self.node()->whoami(), grants_of); });
+    c.def("whoami", +[](Connection &self) { return self.run(self.node()->whoami()); });
     c.def(
         "show_namespace", +[](Connection &self, Text ns) {
-            return self.run(self.node()->show_namespace(name_from(ns)), info_of);
+            return self.run(self.node()->show_namespace(name_from(ns)));
         });
     c.def(
         "set_namespace",

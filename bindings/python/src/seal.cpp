@@ -16,26 +16,6 @@ debros::Sealed::Peers peers_from(py::handle peers)
     return all;
 }
 
-py::object from_info(const debros::SealInfo &info)
-{
-    py::object type = py::module_::import("debros._values").attr("SealInfo");
-    return type(info.name, info.epoch, to_python(info.readers), to_python(info.owners));
-}
-
-py::object seal_info_of(debros::Result<debros::SealInfo> &&result)
-{
-    return from_info(result.value());
-}
-
-py::object infos_of(debros::Result<std::vector<debros::SealInfo>> &&result)
-{
-    py::list all;
-    for (const debros::SealInfo &info : result.value()) {
-        all.append(from_info(info));
-    }
-    return all;
-}
-
 py::object sealed_of(debros::Result<debros::Blob> &&result)
 {
     const auto &bytes = result.value().bytes;
@@ -79,32 +59,28 @@ void bind_seals(py::class_<Connection, std::shared_ptr<Connection>> &c)
         "seal_create",
         +[](Connection &self, Text ns, Text seal, py::handle peers, bool owner) {
             return self.run(
-                self.node()->ns(ns).sealed(seal).create(peers_from(peers), owner),
-                seal_info_of);
+                self.node()->ns(ns).sealed(seal).create(peers_from(peers), owner));
         });
     c.def(
         "seal_add",
         +[](Connection &self, Text ns, Text seal, py::handle peers, bool owner) {
             return self.run(
-                self.node()->ns(ns).sealed(seal).add(peers_from(peers), owner),
-                seal_info_of);
+                self.node()->ns(ns).sealed(seal).add(peers_from(peers), owner));
         });
     c.def(
         "seal_remove", +[](Connection &self, Text ns, Text seal, py::handle peers) {
-            return self.run(self.node()->ns(ns).sealed(seal).remove(peers_from(peers)),
-                            seal_info_of);
+            return self.run(self.node()->ns(ns).sealed(seal).remove(peers_from(peers)));
         });
     c.def(
         "seal_rotate", +[](Connection &self, Text ns, Text seal) {
-            return self.run(self.node()->ns(ns).sealed(seal).rotate(), seal_info_of);
+            return self.run(self.node()->ns(ns).sealed(seal).rotate());
         });
     c.def(
-        "seal_list", +[](Connection &self, Text ns) {
-            return self.run(self.node()->ns(ns).seals(), infos_of);
-        });
+        "seal_list",
+        +[](Connection &self, Text ns) { return self.run(self.node()->ns(ns).seals()); });
     c.def(
         "seal_show", +[](Connection &self, Text ns, Text seal) {
-            return self.run(self.node()->ns(ns).sealed(seal).show(), seal_info_of);
+            return self.run(self.node()->ns(ns).sealed(seal).show());
         });
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 #include "error.hpp"
 #include "operation.hpp"
+#include "records.hpp"
 #include "time.hpp"
 
 #include <debros.h>
@@ -25,12 +26,6 @@ struct Backup {
     std::chrono::milliseconds timeout{0}; // for each step; 0: the node's default
     // Called from time to time with the bytes done and the total. Return false to cancel.
     std::function<bool(std::uint64_t, std::uint64_t)> progress = nullptr;
-};
-
-struct BackupResult {
-    std::uint64_t index = 0; // log index: the backup contains everything up to here
-    std::uint64_t bytes = 0;
-    bool numbers_may_fall = false; // after a restore: see debros_backup
 };
 
 namespace detail
@@ -93,7 +88,7 @@ inline BackupResult run_backup(int (*call)(debros_node *, debros_backup *,
     if (int err = call(node, &request, &detail)) {
         throw Error(err, detail);
     }
-    return {request.index, request.bytes, request.numbers_may_fall};
+    return from_c(request);
 }
 
 } // namespace detail

@@ -13,40 +13,10 @@
 namespace debros
 {
 
-// A value with the fields that its signature covers.
-struct Record {
-    std::string key; // the full key: /debros/app/PEER/NAME
-    std::string value; // bytes; empty in Stored
-    std::string writer; // peer id
-    std::uint64_t version;
-    UnixTime expires;
-};
-
 // The result of a put.
 struct Stored {
     Record record;
     std::uint32_t nodes; // number of other nodes that have stored it
-};
-
-struct TablePeer {
-    std::string id;
-    bool connected;
-    bool outbound; // this node opened the connection
-    std::uint32_t failures; // requests without an answer since it last answered
-    std::chrono::milliseconds idle;
-};
-
-// Peers whose key shares exactly `prefix` bits with the node's key.
-struct Bucket {
-    std::uint32_t prefix;
-    std::vector<TablePeer> peers;
-};
-
-struct Table {
-    std::vector<Bucket> buckets;
-    std::uint32_t values; // values that the node stores for the network
-    std::uint32_t keys; // keys with providers
-    std::uint32_t providers;
 };
 
 namespace detail
@@ -71,10 +41,7 @@ struct DhtInputs {
 
 inline Record read_record(const debros_dht &req)
 {
-    const debros_record &r = *req.record;
-    return Record{text(r.key),
-                  std::string(reinterpret_cast<const char *>(r.value.data), r.value.len),
-                  text(r.writer), r.version, unix_time(r.expires_ms)};
+    return from_c(*req.record);
 }
 
 inline Stored read_stored(const debros_dht &req)
@@ -92,21 +59,9 @@ inline Done read_nothing(const debros_dht &)
     return Done{};
 }
 
-inline TablePeer from_c(const debros_table_peer &p)
-{
-    return {text(p.id), p.connected, p.outbound, p.failures,
-            std::chrono::milliseconds(p.idle_ms)};
-}
-
-inline Bucket from_c(const debros_bucket &bucket)
-{
-    return {bucket.prefix, list<TablePeer>(bucket.peers, bucket.n_peers, from_c)};
-}
-
 inline Table read_table(const debros_dht &req)
 {
-    const debros_table &t = *req.table;
-    return {list<Bucket>(t.buckets, t.n_buckets, from_c), t.values, t.keys, t.providers};
+    return from_c(*req.table);
 }
 
 } // namespace detail

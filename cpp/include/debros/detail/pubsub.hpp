@@ -72,22 +72,6 @@ struct Reached {
     std::uint32_t peers; // other nodes and clients that the message is sent to
 };
 
-struct Topic {
-    std::string pattern;
-    std::uint32_t peers; // that have subscribed to it
-    std::string group; // queue group; "": none
-};
-
-// Another libp2p program on the raw topics; see debros_gossip_peer.
-struct GossipPeer {
-    std::string id;
-    std::string agent;
-    std::uint64_t topics;
-    std::uint64_t accepted;
-    std::uint64_t refused;
-    std::uint64_t dropped;
-};
-
 // In an expression with co_await, GCC 12 destroys an object twice that was created with
 // braces. So create the options in a variable first.
 struct SubscribeOptions {
@@ -108,13 +92,6 @@ struct SubscribeOptions {
 
 namespace detail
 {
-
-inline std::string to_string(debros_bytes bytes)
-{
-    return bytes.len == 0
-               ? std::string()
-               : std::string(reinterpret_cast<const char *>(bytes.data), bytes.len);
-}
 
 inline debros_bytes to_bytes(const std::string &text)
 {
@@ -251,16 +228,6 @@ inline Reached read_reached(const debros_pubsub &req)
 inline Message read_reply(const debros_pubsub &req)
 {
     return from_c(*req.reply);
-}
-
-inline Topic from_c(const debros_topic &topic)
-{
-    return {text(topic.pattern), topic.peers, text(topic.group)};
-}
-
-inline GossipPeer from_c(const debros_gossip_peer &p)
-{
-    return {text(p.id), text(p.agent), p.topics, p.accepted, p.refused, p.dropped};
 }
 
 inline std::vector<GossipPeer> read_gossip_peers(const debros_pubsub &req)

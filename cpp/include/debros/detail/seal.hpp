@@ -5,13 +5,6 @@
 namespace debros
 {
 
-struct SealInfo {
-    std::string name;                 // the full name, CREATOR/NAME
-    std::uint32_t epoch = 0;          // keys so far: a removal or rotation adds one
-    std::vector<std::string> readers; // peer ids, including the owners
-    std::vector<std::string> owners;  // the creator is the first one
-};
-
 namespace detail
 {
 
@@ -49,22 +42,16 @@ inline std::string read_opened(const debros_sealed &req)
     return to_string(req.result);
 }
 
-inline SealInfo to_seal_info(const debros_seal_info &info)
-{
-    return {text(info.name), info.epoch, strings(info.readers, info.n_readers),
-            strings(info.owners, info.n_owners)};
-}
-
 inline SealInfo read_seal_info(const debros_sealed &req)
 {
-    return to_seal_info(*req.info);
+    return from_c(*req.info);
 }
 
 inline std::vector<SealInfo> read_seals(const debros_sealed &req)
 {
     std::vector<SealInfo> seals;
     for (std::size_t i = 0; i < req.n_seals; i++) {
-        seals.push_back(to_seal_info(*req.seals[i]));
+        seals.push_back(from_c(*req.seals[i]));
     }
     return seals;
 }
