@@ -73,7 +73,7 @@ static int check(const struct dbr_access *access, struct dbr_pending *p,
     }
     int err = dbr_access_check(access, &t->caller, DBR_RIGHT_WRITE, name, "a write", why);
     const struct dbr_access_namespace *ns = dbr_access_namespace(access, name);
-    p->limits = dbr_statement_limits_of(ns, t, false);
+    p->write.limits = dbr_statement_limits_of(ns, t, false);
     if (err != 0 || ns == NULL || ns->read_only == 0 || ns->created == 0) {
         return err;
     }
@@ -119,7 +119,7 @@ bool dbr_sql_refuse_caller(struct dbr_sql *sql, struct dbr_pending *p, dbr_time 
 static bool is_always_allowed(const struct dbr_pending *p)
 {
     return p->transaction.caller.kind == DBR_CALLER_MEMBER &&
-           (p->is_query || p->internal || p->is_expiry ||
+           (p->is_query || p->internal || p->write.is_expiry ||
             dbr_sql_members_command(p) != NULL);
 }
 

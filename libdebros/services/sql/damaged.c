@@ -46,7 +46,7 @@ static void fail(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     struct dbr_sql_reply *reply = dbr_sql_reply_create();
     if (reply != NULL) {
         explain(reply, &sql->damaged, p);
-        if (p->sent || p->transaction.is_repeated || p->is_successor) {
+        if (p->sent || p->transaction.is_repeated || p->write.is_successor) {
             dbr_sql_doubt_damage(p, reply);
         }
     }
@@ -75,7 +75,7 @@ bool dbr_damaged_time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
         return time_out_stale(sql, p, now);
     }
     if (known->n_differing > 0 && (waits || concerns(known->ns, p)) &&
-        sql->route == DBR_SQL_ROUTE_NONE && p->is_query && p->level == DEBROS_NONE &&
+        sql->route == DBR_SQL_ROUTE_NONE && p->is_query && p->read.level == DEBROS_NONE &&
         !dbr_sql_is_watch(p)) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_STALE_READ,
                          "this node's copy of the namespace %s waits for a repair, and "
@@ -108,7 +108,7 @@ static void await_repair(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     const struct dbr_damaged *damaged = &sql->damaged;
     if (p->n_repairs != damaged->known.n_repaired) { /* one has overtaken its job */
         p->n_repairs = damaged->known.n_repaired;
-    } else if (p->is_expiry) {
+    } else if (p->write.is_expiry) {
         dbr_sql_finish(sql, p, NULL, now);
     } else if (damaged->hopeless[0] != '\0' && concerns(damaged->known.ns, p)) {
         fail(sql, p, now);
@@ -142,8 +142,9 @@ void dbr_damaged_query(struct dbr_sql *sql, struct dbr_pending *p,
 {
     enum dbr_command_type type = dbr_command_type(job->statement.sql);
     dbr_sql_wait(sql, p, now);
-    if (p->internal && p->min_index < sql->applied) {
-        p->min_index = sql->applied; /* the node looks for what it has just applied */
+    if (p->internal && p->read.min_index < sql->applied) {
+        /* the node looks for what it has just applied */
+        p->read.min_index = sql->applied;
     }
     if (dbr_command_is_rows(type) && type != DBR_CMD_ROWS_BEGIN) {
         dbr_sql_fail(sql, p, now, DEBROS_EBUSY,
@@ -199,7 +200,7 @@ bool dbr_damaged_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
         await_repair(sql, p, now);
         return false;
     }
-    if (dbr_list_is_empty(held) || p->internal || p->refills ||
+    if (dbr_list_is_empty(held) || p->internal || p->write.refills ||
         dbr_sql_members_command(p) != NULL) {
         return true;
     }

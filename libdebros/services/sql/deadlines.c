@@ -9,7 +9,7 @@
 static bool waits_for_others(const struct dbr_sql *sql, const struct dbr_pending *p,
                              bool can_execute)
 {
-    return p->is_query ? p->level == DEBROS_STRONG && dbr_sql_is_executing(sql)
+    return p->is_query ? p->read.level == DEBROS_STRONG && dbr_sql_is_executing(sql)
                        : !can_execute;
 }
 
@@ -19,7 +19,7 @@ static dbr_time parked_until(const struct dbr_sql *sql)
     dbr_time at = DBR_TIME_NEVER;
     for (const struct dbr_list *i = sql->waiting.next; i != &sql->waiting; i = i->next) {
         const struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
-        at = p->is_parked ? dbr_time_min(at, p->retry_at) : at;
+        at = p->route.is_parked ? dbr_time_min(at, p->retry_at) : at;
     }
     return at;
 }
@@ -131,20 +131,21 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
                          p->transaction.ns);
     } else if (p->state == DBR_PENDING_HELD) {
         time_out_held(sql, p, now);
-    } else if (p->is_parked) {
+    } else if (p->route.is_parked) {
         dbr_sql_fail(
             sql, p, now, DEBROS_EQUORUM,
             "group %u does not have the namespace %s yet: see `debros group list`",
             sql->config.group, p->transaction.ns);
-    } else if (p->state == DBR_PENDING_CATCHING && p->min_index > sql->applied) {
+    } else if (p->state == DBR_PENDING_CATCHING && p->read.min_index > sql->applied) {
         dbr_sql_fail(sql, p, now, DEBROS_ETIMEDOUT,
                      "the read waits for entry %llu of the log, and this node holds "
                      "those up to %llu: is the number from this cluster?",
-                     (unsigned long long)p->min_index, (unsigned long long)sql->applied);
-    } else if (p->sent && p->min_index > 0) {
+                     (unsigned long long)p->read.min_index,
+                     (unsigned long long)sql->applied);
+    } else if (p->sent && p->read.min_index > 0) {
         dbr_sql_fail(sql, p, now, DEBROS_ETIMEDOUT,
                      "no answer in time: the read waits for entry %llu of the log",
-                     (unsigned long long)p->min_index);
+                     (unsigned long long)p->read.min_index);
     } else if (p->sent) {
         dbr_sql_fail(sql, p, now, DEBROS_ETIMEDOUT, "no answer in time");
     } else if (dbr_sql_is_client(sql) && p->retry_at == DBR_TIME_NEVER) {
@@ -177,10 +178,10 @@ static dbr_time ends_at(const struct dbr_sql *sql, struct dbr_pending *p, dbr_ti
     if (p->deadline != DBR_TIME_NEVER || sql->route != DBR_SQL_ROUTE_NONE) {
         return p->deadline;
     }
-    if (p->gives_up_at == 0) {
-        p->gives_up_at = dbr_time_add(now, sql->config.limits.no_leader_ms);
+    if (p->route.gives_up_at == 0) {
+        p->route.gives_up_at = dbr_time_add(now, sql->config.limits.no_leader_ms);
     }
-    return p->gives_up_at;
+    return p->route.gives_up_at;
 }
 
 void dbr_sql_expire(struct dbr_sql *sql, dbr_time now)

@@ -12,10 +12,10 @@ static void let_go(struct dbr_sql *sql, struct dbr_pending *p,
                    const struct dbr_sql_reply *reply, dbr_time now)
 {
     if (p->state == DBR_PENDING_WATCHING) {
-        dbr_pool_remove(&sql->changes.waiting, p->watch, 1);
-    } else if (p->job != NULL) {
-        atomic_store(&p->job->canceled, true);
-        p->job = NULL;
+        dbr_pool_remove(&sql->changes.waiting, p->account.watch, 1);
+    } else if (p->read.job != NULL) {
+        atomic_store(&p->read.job->canceled, true);
+        p->read.job = NULL;
     } else if (p->state == DBR_PENDING_FORWARDED) {
         dbr_sql_call_off(sql, p, now);
     } else if (!p->is_query && (reply == NULL || reply->status != 0)) {
@@ -39,14 +39,14 @@ static void note_groups(const struct dbr_pending *p, struct dbr_sql_reply *reply
 
 void dbr_sql_give_share(struct dbr_sql *sql, struct dbr_pending *p)
 {
-    dbr_pool_remove(&sql->home->requests, p->share, 1);
-    dbr_pool_remove(&sql->home->request_bytes, p->bytes, p->n_bytes);
-    p->share = p->bytes = NULL;
-    if (p->load != NULL) {
-        p->load->n_all--;
-        p->load->n_calls -= p->is_call;
-        sql->home->n_calls -= p->is_call;
-        p->load = NULL;
+    dbr_pool_remove(&sql->home->requests, p->account.share, 1);
+    dbr_pool_remove(&sql->home->request_bytes, p->account.bytes, p->account.n_bytes);
+    p->account.share = p->account.bytes = NULL;
+    if (p->account.load != NULL) {
+        p->account.load->n_all--;
+        p->account.load->n_calls -= p->account.is_call;
+        sql->home->n_calls -= p->account.is_call;
+        p->account.load = NULL;
     }
 }
 
@@ -66,24 +66,24 @@ static void answer_peer(struct dbr_sql *sql, const struct dbr_pending *p,
 {
     /* A client before 0.8 would keep these reasons for a write that it has sent
          * twice. */
-    if (!p->takes_notices &&
+    if (!p->origin.takes_notices &&
         (reply->reason == DEBROS_REASON_LOCKED || reply->reason == DEBROS_REASON_MOVING ||
          (reply->reason == DEBROS_REASON_QUOTA && !p->is_query))) {
         reply->reason = 0;
     }
-    if (!p->takes_notices) {
+    if (!p->origin.takes_notices) {
         dbr_sql_doubt_damage(p, reply);
     }
     if (dbr_sql_has_groups(sql)) {
         dbr_route_hints_add(sql, p, reply);
     }
-    dbr_sql_answer(sql, p->stream, p->remote_id, reply, now);
+    dbr_sql_answer(sql, p->origin.stream, p->origin.remote_id, reply, now);
 }
 
 static void end_own_write(struct dbr_sql *sql, const struct dbr_pending *p,
                           const struct dbr_sql_reply *reply, dbr_time now)
 {
-    if (!p->refills) {
+    if (!p->write.refills) {
         dbr_sql_expiry_done(sql, reply, now);
     } else if (reply != NULL && reply->status == 0) {
         sql->damaged.look_at = now;
@@ -107,14 +107,14 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
     dbr_sql_give_share(sql, p);
     dbr_list_remove(&p->batch);
     dbr_list_remove(&p->link);
-    dbr_list_remove(&p->own);
-    if (p->is_expiry) {
+    dbr_list_remove(&p->write.own);
+    if (p->write.is_expiry) {
         end_own_write(sql, p, reply, now);
         dbr_sql_reply_destroy(reply);
         dbr_pending_destroy(p);
         return;
     }
-    if (p->is_lookup) {
+    if (p->read.is_lookup) {
         dbr_siblings_answered(sql, p->id, reply);
         dbr_sql_reply_destroy(reply);
         dbr_pending_destroy(p);
@@ -123,7 +123,7 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
     if (reply != NULL && !p->is_query && sql == sql->home && dbr_sql_has_groups(sql)) {
         note_groups(p, reply);
     }
-    if (p->is_local) {
+    if (p->origin.is_local) {
         if (reply != NULL && dbr_sql_is_client(sql) &&
             (reply->status == 0 || reply->counters.flags != 0)) { /* also OR FAIL */
             dbr_own_writes_note(&sql->own_writes, p, reply->index);

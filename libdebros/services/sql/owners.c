@@ -72,15 +72,15 @@ void dbr_owners_note(struct dbr_sql *sql, struct dbr_pending *p,
     if (!p->is_query || pool_of(p->transaction.statements) == DBR_POOLS) {
         return;
     }
-    if (!p->from_client && frame->hops > 1) {
-        p->owner = frame->query.owner; /* 0 from a member of version 0.7 */
+    if (!p->origin.is_client && frame->hops > 1) {
+        p->account.owner = frame->query.owner; /* 0 from a member of version 0.7 */
         return;
     }
-    uint64_t conn = dbr_swarm_conn_of_stream(sql->config.swarm, p->stream);
+    uint64_t conn = dbr_swarm_conn_of_stream(sql->config.swarm, p->origin.stream);
     if (conn == 0) {
         return;
     }
-    p->owner = id_of(sql, conn);
+    p->account.owner = id_of(sql, conn);
     if (find(sql, conn) == NULL) {
         add(sql, conn);
     }
@@ -91,7 +91,7 @@ void dbr_owners_prepare(const struct dbr_sql *sql, const struct dbr_pending *p,
 {
     enum dbr_pool_kind kind = pool_of(&job->statement);
     if (kind != DBR_POOLS) {
-        job->owner = p->owner;
+        job->owner = p->account.owner;
         job->slot_limit =
             dbr_pool_limit(kind, sql->config.access, dbr_bytes_str(job->ns));
     }
@@ -124,7 +124,7 @@ static void tell(struct dbr_sql *sql, uint64_t owner, enum debros_level level,
                                 .level = level};
     struct dbr_pending *p = dbr_sql_admit_read(sql, &read, dbr_time_add(now, TELL_MS));
     if (p != NULL) {
-        p->is_local = true;
+        p->origin.is_local = true;
         p->internal = true;
     }
 }

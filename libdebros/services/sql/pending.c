@@ -56,8 +56,8 @@ struct dbr_pending *dbr_pending_create(uint64_t id,
     p->transaction.memory = &p->shared;
     dbr_list_init(&p->link);
     dbr_list_init(&p->batch);
-    dbr_list_init(&p->own);
-    dbr_list_init(&p->turn);
+    dbr_list_init(&p->write.own);
+    dbr_list_init(&p->turn.link);
     dbr_arena_init(&p->arena, 0);
     if (!copy_transaction(p, transaction)) {
         dbr_pending_destroy(p);
@@ -71,8 +71,8 @@ void dbr_pending_destroy(struct dbr_pending *p)
     if (p != NULL) {
         dbr_list_remove(&p->link);
         dbr_list_remove(&p->batch);
-        dbr_list_remove(&p->own);
-        dbr_list_remove(&p->turn);
+        dbr_list_remove(&p->write.own);
+        dbr_list_remove(&p->turn.link);
         dbr_shared_release(&p->shared);
     }
 }

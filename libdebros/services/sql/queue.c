@@ -12,7 +12,7 @@
 void dbr_sql_note_deadline(struct dbr_sql *sql, struct dbr_pending *p)
 {
     bool is_stranded = p->deadline == DBR_TIME_NEVER && sql->route == DBR_SQL_ROUTE_NONE;
-    p->gives_up_at = 0;
+    p->route.gives_up_at = 0;
     sql->next_deadline = is_stranded ? 0 : dbr_time_min(sql->next_deadline, p->deadline);
 }
 
@@ -53,11 +53,11 @@ struct dbr_pending *dbr_sql_admit_read(struct dbr_sql *sql,
     struct dbr_pending *p = dbr_sql_admit(sql, &transaction, deadline);
     if (p != NULL) {
         p->is_query = true;
-        p->level = read->level;
-        p->freshness_ms = read->freshness_ms;
-        p->min_index = read->min_index;
-        p->own_index = read->own_index;
-        p->min_copied = read->min_copied;
+        p->read.level = read->level;
+        p->read.freshness_ms = read->freshness_ms;
+        p->read.min_index = read->min_index;
+        p->read.own_index = read->own_index;
+        p->read.min_copied = read->min_copied;
     }
     return p;
 }
@@ -114,14 +114,14 @@ struct dbr_pending *dbr_sql_next_write(const struct dbr_sql *sql, dbr_time now)
 static uint64_t first_own(const struct dbr_sql *sql)
 {
     const struct dbr_list *first = sql->own.next;
-    return first == &sql->own
-               ? 0
-               : DBR_LIST_ENTRY(first, struct dbr_pending, own)->transaction.key.seq;
+    return first == &sql->own ? 0
+                              : DBR_LIST_ENTRY(first, struct dbr_pending, write.own)
+                                    ->transaction.key.seq;
 }
 
 uint64_t dbr_sql_confirmed(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
-    return p->is_local ? first_own(sql->home) : p->transaction.confirmed;
+    return p->origin.is_local ? first_own(sql->home) : p->transaction.confirmed;
 }
 
 /* ---- Batches ----------------------------------------------------------------------- */

@@ -34,9 +34,11 @@ static bool take_bytes(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes 
     }
     int err = dbr_pool_check(pool, ns, 0, &why);
     if (err == 0) {
-        p->n_bytes = p->arena.used;
-        p->bytes = dbr_pool_add(pool, ns, p->n_bytes);
-        err = p->bytes != NULL ? 0 : dbr_detail_set(&why, DEBROS_ENOMEM, "out of memory");
+        p->account.n_bytes = p->arena.used;
+        p->account.bytes = dbr_pool_add(pool, ns, p->account.n_bytes);
+        err = p->account.bytes != NULL
+                  ? 0
+                  : dbr_detail_set(&why, DEBROS_ENOMEM, "out of memory");
     }
     if (err != 0) {
         refuse(sql, p, pool, ns, err, &why, now);
@@ -53,11 +55,12 @@ static bool take_load(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes n
     struct dbr_group_load *load = group != NULL ? &group->load : &sql->load;
     uint32_t max_calls = home->config.limits.calls;
     debros_detail why;
-    p->is_call = p->is_local && !(p->is_query && dbr_command_is(p->transaction.statements,
-                                                                DBR_CMD_KV_WATCH));
+    p->account.is_call =
+        p->origin.is_local &&
+        !(p->is_query && dbr_command_is(p->transaction.statements, DBR_CMD_KV_WATCH));
     /* It has its slot in the pool already. */
     if (!dbr_pool_allows(load->n_all, home->requests.used - 1, home->requests.size) ||
-        (p->is_call && max_calls != 0 &&
+        (p->account.is_call && max_calls != 0 &&
          !dbr_pool_allows(load->n_calls / CALLS_FACTOR, home->n_calls, max_calls))) {
         dbr_detail_set(
             &why, DEBROS_EBUSY,
@@ -68,10 +71,10 @@ static bool take_load(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes n
         refuse(sql, p, &home->requests, ns, DEBROS_EBUSY, &why, now);
         return false;
     }
-    p->load = load;
+    p->account.load = load;
     load->n_all++;
-    load->n_calls += p->is_call;
-    home->n_calls += p->is_call;
+    load->n_calls += p->account.is_call;
+    home->n_calls += p->account.is_call;
     return true;
 }
 
@@ -97,7 +100,7 @@ bool dbr_sql_take_share(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
     if (says_it_holds_lease(p) && dbr_pool_held(pool, ns) < limit + HOLDER_SLOTS) {
         limit = 0;
     }
-    int err = dbr_pool_take(&p->share, pool, ns, limit, &why);
+    int err = dbr_pool_take(&p->account.share, pool, ns, limit, &why);
     if (err != 0) {
         refuse(sql, p, pool, ns, err, &why, now);
     }
@@ -112,7 +115,7 @@ bool dbr_sql_take_watch(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
     debros_bytes ns = dbr_bytes_str(p->transaction.ns);
     uint64_t limit = dbr_pool_limit(pool->kind, sql->config.access, ns);
     debros_detail why;
-    int err = dbr_pool_take(&p->watch, pool, ns, limit, &why);
+    int err = dbr_pool_take(&p->account.watch, pool, ns, limit, &why);
     /* After EBUSY a watch asks again. A limit that somebody has set ends a new one. */
     if (err == DEBROS_EBUSY && limit != 0 && dbr_pool_held(pool, ns) >= limit) {
         err = DEBROS_ELIMIT;

@@ -196,8 +196,8 @@ static bool refuse(struct dbr_sql *sql, struct dbr_pending *p, bool may_be_inter
 static void make_local(struct dbr_sql *sql, struct dbr_pending *p, uint64_t token,
                        const struct dbr_caller *caller, dbr_time now)
 {
-    p->is_local = true;
-    p->token = token;
+    p->origin.is_local = true;
+    p->origin.token = token;
     if (caller->kind == DBR_CALLER_MEMBER) {
         return;
     }
@@ -228,8 +228,8 @@ static int submit(struct dbr_sql *sql, uint64_t token,
     }
     make_local(sql, p, token, &transaction.caller, now);
     p->internal = internal;
-    p->is_routed = is_routed;
-    dbr_list_push_back(&sql->home->own, &p->own);
+    p->route.is_routed = is_routed;
+    dbr_list_push_back(&sql->home->own, &p->write.own);
     if (!refuse(sql, p, internal, now) && !fits) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ELIMIT, DEBROS_REASON_TRANSACTION_TOO_LARGE,
                          DBR_SQL_TOO_LARGE, DBR_SQL_MAX_REQUEST);
@@ -279,7 +279,7 @@ static struct dbr_pending *admit_read(struct dbr_sql **sql,
     struct dbr_pending *p =
         *sql != NULL ? dbr_sql_admit_read(*sql, read, deadline) : NULL;
     if (p != NULL) {
-        p->is_routed = is_routed;
+        p->route.is_routed = is_routed;
     }
     return p;
 }
@@ -294,9 +294,9 @@ int dbr_sql_query(struct dbr_sql *sql, uint64_t token, const struct dbr_sql_read
     }
     make_local(sql, p, token, &read->caller, now);
     p->internal = internal;
-    p->may_be_near = read->may_be_near && dbr_sql_is_client(sql);
-    if (dbr_sql_level_is_local(p->level) && !dbr_sql_is_watch(p)) {
-        p->own_index = dbr_own_writes_index(&sql->own_writes, read->ns);
+    p->route.may_be_near = read->may_be_near && dbr_sql_is_client(sql);
+    if (dbr_sql_level_is_local(p->read.level) && !dbr_sql_is_watch(p)) {
+        p->read.own_index = dbr_own_writes_index(&sql->own_writes, read->ns);
     }
     refuse(sql, p, internal, now);
     return 0;
@@ -310,7 +310,7 @@ int dbr_sql_query_at(struct dbr_sql *sql, uint64_t token, const struct dbr_peer_
         return DEBROS_EBUSY;
     }
     make_local(sql, p, token, &read->caller, now);
-    p->only = *peer;
+    p->route.only = *peer;
     p->internal = read->group != 0;
     refuse(sql, p, p->internal, now);
     return 0;
@@ -329,7 +329,7 @@ void dbr_sql_cancel(struct dbr_sql *sql, uint64_t token, dbr_time now)
     for (; sql != NULL; sql = dbr_siblings_next(sql)) {
         HASH_ITER(hh, sql->table, p, tmp)
         {
-            if (p->is_local && p->token == token) {
+            if (p->origin.is_local && p->origin.token == token) {
                 dbr_siblings_wake(sql);
                 dbr_sql_fail_for(sql, p, now, DEBROS_ECANCELED, outcome(p), "canceled%s",
                                  outcome(p) != 0 ? "; the write may still happen" : "");
@@ -345,7 +345,7 @@ void dbr_sql_refuse(struct dbr_sql *sql, int status, const char *why, dbr_time n
     struct dbr_pending *tmp;
     HASH_ITER(hh, sql->table, p, tmp)
     {
-        if (p->is_local && (p->is_query || !p->sent)) {
+        if (p->origin.is_local && (p->is_query || !p->sent)) {
             dbr_sql_fail(sql, p, now, status, "%s", why);
         }
     }
@@ -358,7 +358,7 @@ static void abort_all(struct dbr_sql *sql, int status, dbr_time now)
     dbr_abandon_all(sql);
     HASH_ITER(hh, sql->table, p, tmp)
     {
-        if (p->is_local) {
+        if (p->origin.is_local) {
             dbr_sql_fail_for(sql, p, now, status, outcome(p), "the node stopped%s",
                              outcome(p) != 0 ? "; the write may have happened" : "");
         } else if (p->is_query) {
@@ -492,8 +492,8 @@ void dbr_sql_wall(struct dbr_sql *sql, int64_t wall_ms)
 /* Whoever holds the databases decides what AUTO means; others send it on. */
 static void settle_auto(const struct dbr_sql *sql, struct dbr_pending *p)
 {
-    if (p->is_query && p->level == DEBROS_AUTO && sql->has_replica) {
-        p->level = sql->votes ? DEBROS_WEAK : DEBROS_NONE;
+    if (p->is_query && p->read.level == DEBROS_AUTO && sql->has_replica) {
+        p->read.level = sql->votes ? DEBROS_WEAK : DEBROS_NONE;
     }
 }
 
@@ -507,7 +507,7 @@ static bool may_stay(const struct dbr_sql *sql, const struct dbr_pending *p,
     }
     /* Our own look at our own file is always possible. */
     return (sql->has_replica && !(has_groups && dbr_router_needs_leader(sql, p))) ||
-           (p->is_local && p->internal && sql->config.consensus != NULL);
+           (p->origin.is_local && p->internal && sql->config.consensus != NULL);
 }
 
 void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
@@ -520,10 +520,10 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &sql->waiting)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if ((has_groups || p->is_parked) && !dbr_router_keeps(sql, p, now)) {
+        if ((has_groups || p->route.is_parked) && !dbr_router_keeps(sql, p, now)) {
             continue;
         }
-        bool is_new = p->began_at == 0 && !dbr_sql_is_client(sql);
+        bool is_new = p->account.began_at == 0 && !dbr_sql_is_client(sql);
         if (is_new) {
             dbr_slow_begin(sql, p, now);
         }
@@ -533,15 +533,15 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
         }
         settle_auto(sql, p);
         bool stays = may_stay(sql, p, has_groups);
-        if (p->only.len > 0) {
+        if (p->route.only.len > 0) {
             dbr_sql_ask_directly(sql, p, now);
         } else if (p->transaction.lease == DBR_LEASE_ANNOUNCED) {
             dbr_lease_announced(sql, p, now);
         } else if (stays && dbr_sql_is_watch(p)) {
             dbr_sql_watch(sql, p, now);
-        } else if (stays && p->level == DEBROS_NONE) {
+        } else if (stays && p->read.level == DEBROS_NONE) {
             dbr_sql_read_here(sql, p, now);
-        } else if (p->is_expiry && sql->route != DBR_SQL_ROUTE_SELF) {
+        } else if (p->write.is_expiry && sql->route != DBR_SQL_ROUTE_SELF) {
             dbr_sql_finish(sql, p, NULL, now); /* the next leader has its own clock */
         } else if (sql->route == DBR_SQL_ROUTE_PEER && p->retry_at <= now &&
                    !dbr_near_ask(sql, p, now)) {
@@ -612,7 +612,7 @@ bool dbr_sql_poll(struct dbr_sql *sql, struct dbr_sql_event *event)
     }
     struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
     *event = (struct dbr_sql_event){
-        .type = DBR_SQL_DONE, .token = p->token, .reply = p->reply};
+        .type = DBR_SQL_DONE, .token = p->origin.token, .reply = p->reply};
     dbr_pending_destroy(p);
     return true;
 }

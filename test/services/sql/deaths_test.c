@@ -136,7 +136,7 @@ static void a_death_that_two_have_seen_counts_once(void **state)
         dbr_group_sql_view(f.world.nodes[f.client].core->group);
     uint32_t n_losses = 0;
     for (dbr_time end = f.world.now + 60000; !op->done && sim_step(&f.world, end);) {
-        n_losses = client->table != NULL ? client->table->n_losses : n_losses;
+        n_losses = client->table != NULL ? client->table->route.n_losses : n_losses;
     }
     assert_int_equal(n_losses, 1);
     assert_int_equal(applier_end(&f, op), 0);

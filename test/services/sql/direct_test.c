@@ -61,7 +61,7 @@ static void who_waits_is_told_when_the_stream_ends(void **state)
     dbr_sql_flush(sql, f.world.now);
     assert_false(dbr_list_is_empty(&sql->directs));
     struct dbr_pending *p = DBR_LIST_ENTRY(sql->busy.prev, struct dbr_pending, link);
-    uint64_t stream = p->upstream;
+    uint64_t stream = p->route.upstream;
     assert_non_null(dbr_sql_direct_peer(sql, stream));
     dbr_sql_set_route(sql, DBR_SQL_ROUTE_NONE, NULL, f.world.now);
     assert_int_equal(p->state, DBR_PENDING_FORWARDED);

@@ -163,7 +163,7 @@ static void a_write_that_was_sent_twice_is_not_told_that_it_has_no_effect(void *
     (void)state;
     hold(other, 1);
     struct sim_op *write = tx_submit(&f, tx_op(&f, f.client, 0, ADD), 3000);
-    DBR_LIST_ENTRY(sql_of(f.client)->own.next, struct dbr_pending, own)->attempts++;
+    DBR_LIST_ENTRY(sql_of(f.client)->own.next, struct dbr_pending, write.own)->attempts++;
     for (int i = 0; i < 7; i++) {
         tenant_wait(&f, AT_ONCE_MS);
         assert_int_equal(tx_run(&f, other, 1, GET), 0);

@@ -45,7 +45,7 @@ static struct dbr_pending *admit_many(const char *ns, const char *text, size_t c
     struct dbr_pending *p = dbr_sql_admit(sql, &transaction, NOW + 5000);
     free(statements);
     assert_non_null(p);
-    p->is_local = true;
+    p->origin.is_local = true;
     return p;
 }
 

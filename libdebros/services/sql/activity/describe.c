@@ -65,7 +65,7 @@ static enum dbr_command_type type_of(const struct dbr_pending *p)
 bool dbr_describe_is_shown(const struct dbr_pending *p)
 {
     enum dbr_command_type type = type_of(p);
-    return p->transaction.n_statements > 0 && !p->internal && !p->is_expiry &&
+    return p->transaction.n_statements > 0 && !p->internal && !p->write.is_expiry &&
            dbr_commands[type].right != DBR_FOR_MEMBER && type != DBR_CMD_KV_WATCH &&
            type != DBR_CMD_ROWS_END && dbr_sql_tx_step(p) != DBR_TX_END;
 }
@@ -108,7 +108,7 @@ enum dbr_activity_state dbr_describe_state(const struct dbr_sql *sql,
     /* The copy that has begun a write may have ended. Then another one waits for it. */
     if (p->state == DBR_PENDING_PROPOSED
             ? dbr_abandon_runs_itself(sql, p)
-            : p->is_successor && dbr_abandon_is_running(sql, p)) {
+            : p->write.is_successor && dbr_abandon_is_running(sql, p)) {
         const struct dbr_lane *lane = dbr_lane_find(&sql->lanes, p->transaction.ns);
         if (lane != NULL && lane->state == DBR_LANE_STAGING) {
             return DBR_ACTIVITY_STAGING;
@@ -124,15 +124,16 @@ enum dbr_activity_state dbr_describe_state(const struct dbr_sql *sql,
 struct dbr_activity dbr_describe(const struct dbr_sql *sql, const struct dbr_pending *p,
                                  dbr_time now)
 {
-    return (struct dbr_activity){.id = dbr_describe_id(sql, p),
-                                 .member = sql->config.self,
-                                 .caller = p->transaction.caller.peer,
-                                 .kind = dbr_describe_kind(p),
-                                 .state = dbr_describe_state(sql, p),
-                                 .ns = p->transaction.ns,
-                                 .sql = "",
-                                 .source = dbr_describe_cursor(p) == 0 ? p : NULL,
-                                 .age_ms = p->began_at != 0 ? now - p->began_at : 0};
+    return (struct dbr_activity){
+        .id = dbr_describe_id(sql, p),
+        .member = sql->config.self,
+        .caller = p->transaction.caller.peer,
+        .kind = dbr_describe_kind(p),
+        .state = dbr_describe_state(sql, p),
+        .ns = p->transaction.ns,
+        .sql = "",
+        .source = dbr_describe_cursor(p) == 0 ? p : NULL,
+        .age_ms = p->account.began_at != 0 ? now - p->account.began_at : 0};
 }
 
 /* ---- Its SQL ----------------------------------------------------------------------- */

@@ -161,7 +161,8 @@ bool dbr_running_oldest(struct dbr_activity *out, const struct dbr_sql *sql,
     const struct dbr_pending *oldest = NULL;
     for (const struct dbr_sql *s = sql; s != NULL; s = dbr_siblings_next(s)) {
         for (const struct dbr_pending *p = s->table; p != NULL; p = p->hh.next) {
-            if (p->began_at != 0 && (oldest == NULL || p->began_at < oldest->began_at) &&
+            if (p->account.began_at != 0 &&
+                (oldest == NULL || p->account.began_at < oldest->account.began_at) &&
                 dbr_describe_is_shown(p) &&
                 dbr_activity_is_at_work(dbr_describe_state(s, p))) {
                 oldest = p;

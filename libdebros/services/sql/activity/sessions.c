@@ -135,7 +135,7 @@ static struct dbr_session *add(struct dbr_sql *sql, const struct dbr_pending *p,
     session->id = id;
     session->kind = dbr_describe_kind(p);
     session->caller = p->transaction.caller.peer;
-    session->began_at = p->began_at;
+    session->began_at = p->account.began_at;
     (void)snprintf(session->ns, sizeof(session->ns), "%s", p->transaction.ns);
     dbr_list_init(&session->link);
     HASH_ADD(hh, sessions->table, id, sizeof(session->id), session);
@@ -151,8 +151,8 @@ static void touch(struct dbr_sessions *sessions, struct dbr_session *session,
 {
     session->number = number;
     session->used_at = now;
-    session->owner = p->owner;
-    session->stream = p->hops > 1 ? 0 : p->stream;
+    session->owner = p->account.owner;
+    session->stream = p->origin.hops > 1 ? 0 : p->origin.stream;
     dbr_list_remove(&session->link);
     dbr_list_push_back(&sessions->order, &session->link);
 }

@@ -11,13 +11,14 @@
 
 static void inherit(struct dbr_sql *sql, struct dbr_pending *p)
 {
-    p->is_successor = true;
+    p->write.is_successor = true;
     for (struct dbr_pending *older = sql->table; older != p; older = older->hh.next) {
-        if (!older->is_query && older->began_at != 0 &&
+        if (!older->is_query && older->account.began_at != 0 &&
             dbr_sql_key_equal(&older->transaction.key, &p->transaction.key)) {
-            p->began_at = dbr_time_min(p->began_at, older->began_at);
-            p->is_logged = p->is_logged || older->is_logged;
-            older->has_successor = true;
+            p->account.began_at =
+                dbr_time_min(p->account.began_at, older->account.began_at);
+            p->account.is_logged = p->account.is_logged || older->account.is_logged;
+            older->write.has_successor = true;
         }
     }
 }
@@ -32,12 +33,12 @@ static bool may_be_copy(const struct dbr_sql *sql, const struct dbr_pending *p)
 
 void dbr_slow_begin(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    p->began_at = now;
+    p->account.began_at = now;
     if (may_be_copy(sql, p) && dbr_abandon_is_running(sql, p)) {
         inherit(sql, p);
     }
     dbr_time ms = dbr_time_min(sql->config.limits.slow_ms, DBR_SLOW_NOTICE_MS);
-    sql->slow.look_at = dbr_time_min(sql->slow.look_at, p->began_at + ms);
+    sql->slow.look_at = dbr_time_min(sql->slow.look_at, p->account.began_at + ms);
 }
 
 static void describe(struct dbr_slow_request *out, const struct dbr_sql *sql,
@@ -78,7 +79,7 @@ static dbr_time notify_readers(struct dbr_sql *sql, dbr_time now)
     }
     for (const struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
         if (p->state == DBR_PENDING_QUERYING && sql->route == DBR_SQL_ROUTE_SELF &&
-            now - p->began_at >= DBR_SLOW_NOTICE_MS) {
+            now - p->account.began_at >= DBR_SLOW_NOTICE_MS) {
             dbr_sql_send_notice(sql, p, now);
         }
     }
@@ -93,18 +94,19 @@ void dbr_slow_look(struct dbr_sql *sql, dbr_time now)
     dbr_time next = DBR_TIME_NEVER;
     bool has_reads = false;
     for (struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
-        dbr_time at = p->began_at + sql->config.limits.slow_ms;
-        if (p->began_at == 0 || p->has_successor || !dbr_describe_is_shown(p)) {
+        dbr_time at = p->account.began_at + sql->config.limits.slow_ms;
+        if (p->account.began_at == 0 || p->write.has_successor ||
+            !dbr_describe_is_shown(p)) {
             continue;
         }
         has_reads = has_reads || p->is_query;
-        if (p->is_logged) {
+        if (p->account.is_logged) {
             continue;
         }
         if (at > now) {
             next = dbr_time_min(next, at);
         } else if (p->state != DBR_PENDING_FORWARDED) {
-            p->is_logged = true;
+            p->account.is_logged = true;
             describe(&slow, sql, p, now);
             (void)snprintf(outcome, sizeof(outcome), "still %s",
                            dbr_activity_state_name(slow.activity.state));
@@ -232,8 +234,8 @@ void dbr_slow_end(struct dbr_sql *sql, const struct dbr_pending *p,
     }
     enum dbr_command_type type = dbr_command_type(t->statements->sql);
     bool is_step = type == DBR_CMD_TX || dbr_command_is_rows(type);
-    if (now - p->began_at >= sql->config.limits.slow_ms && p->began_at != 0 &&
-        !p->has_successor && dbr_describe_is_shown(p)) {
+    if (now - p->account.began_at >= sql->config.limits.slow_ms &&
+        p->account.began_at != 0 && !p->write.has_successor && dbr_describe_is_shown(p)) {
         keep_slow(sql, p, reply, now);
     }
     if (reply != NULL && (reply->status != 0 || is_step) && !p->internal) {

@@ -12,7 +12,7 @@ size_t dbr_sql_stats_pending(const struct dbr_sql *sql)
     size_t n = 0;
     for (; sql != NULL; sql = dbr_siblings_next(sql)) {
         for (const struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
-            n += p->stats_kind != DBR_STATS_NONE;
+            n += p->account.stats_kind != DBR_STATS_NONE;
         }
     }
     return n;
@@ -26,9 +26,9 @@ static enum dbr_stats_kind kind_of(const struct dbr_sql_transaction *t, bool is_
 
 void dbr_sql_stats_begin(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    if (p->from_client && p->transaction.lease != DBR_LEASE_ALIVE) {
-        p->stats_kind = kind_of(&p->transaction, p->is_query);
-        p->began_us = dbr_time_us(sql->config.now_us, now);
+    if (p->origin.is_client && p->transaction.lease != DBR_LEASE_ALIVE) {
+        p->account.stats_kind = kind_of(&p->transaction, p->is_query);
+        p->account.began_us = dbr_time_us(sql->config.now_us, now);
     }
 }
 
@@ -58,16 +58,18 @@ void dbr_sql_stats_end(struct dbr_sql *sql, const struct dbr_pending *p,
 {
     bool is_canceled = reply == NULL || reply->reason == DBR_SQL_REASON_CANCELED;
     int status = is_canceled ? DEBROS_ECANCELED : reply->status;
-    if ((!p->from_client && !p->is_local) || (reply != NULL && goes_on(reply))) {
+    if ((!p->origin.is_client && !p->origin.is_local) ||
+        (reply != NULL && goes_on(reply))) {
         return;
     }
     if (p->transaction.n_statements > 0 &&
         dbr_command_is(p->transaction.statements, DBR_CMD_TX)) {
         count_transaction(sql, p, status);
     }
-    if (p->from_client && p->transaction.lease != DBR_LEASE_ALIVE) {
-        dbr_request_stats_add(&sql->home->stats.clients, p->stats_kind, status,
-                              dbr_time_since_us(p->began_us, sql->config.now_us, now));
+    if (p->origin.is_client && p->transaction.lease != DBR_LEASE_ALIVE) {
+        dbr_request_stats_add(
+            &sql->home->stats.clients, p->account.stats_kind, status,
+            dbr_time_since_us(p->account.began_us, sql->config.now_us, now));
     }
 }
 

@@ -40,7 +40,7 @@ static bool must_queue(const struct dbr_pending *p)
     while (n < t->n_statements && dbr_command_is(&t->statements[n], DBR_CMD_KV_TOUCH)) {
         n++;
     }
-    return !p->is_query && !p->internal && !p->is_expiry && n < t->n_statements &&
+    return !p->is_query && !p->internal && !p->write.is_expiry && n < t->n_statements &&
            dbr_sql_members_command(p) == NULL;
 }
 
@@ -67,7 +67,7 @@ static bool remembers_keys_off(const struct dbr_pending *p)
 /* A member that has passed the call on can fail while the holder lives. */
 static uint64_t own_stream(const struct dbr_pending *p)
 {
-    return p->is_local || p->hops > 1 ? 0 : p->stream;
+    return p->origin.is_local || p->origin.hops > 1 ? 0 : p->origin.stream;
 }
 
 static void activate(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
@@ -83,9 +83,9 @@ static void put(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_list *l
                 struct dbr_pending *p, dbr_time now)
 {
     activate(sql, lease, now);
-    dbr_list_remove(&p->turn);
-    dbr_list_push_back(list, &p->turn);
-    p->lease = lease;
+    dbr_list_remove(&p->turn.link);
+    dbr_list_push_back(list, &p->turn.link);
+    p->turn.lease = lease;
 }
 
 static void hold_back(struct dbr_sql *sql, struct dbr_pending *p)
@@ -182,10 +182,10 @@ static void add_call(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pe
                      dbr_time now)
 {
     lease->holder.stream = own_stream(p);
-    lease->holder.via = p->stream;
+    lease->holder.via = p->origin.stream;
     lease->holder.tag = p->transaction.scope.tag;
     lease->used_at = now;
-    p->lease_lost = lease->holder.lost_before;
+    p->turn.lease_lost = lease->holder.lost_before;
     put(sql, lease, &lease->calls, p, now);
 }
 
@@ -193,7 +193,8 @@ static void add_call(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pe
 static void put_ahead(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pending *p,
                       dbr_time now)
 {
-    if (p->lease == NULL && strcmp(p->transaction.ns, lease->ns) == 0 && must_queue(p)) {
+    if (p->turn.lease == NULL && strcmp(p->transaction.ns, lease->ns) == 0 &&
+        must_queue(p)) {
         put(sql, lease, &lease->ahead, p, now);
     }
 }
@@ -215,7 +216,7 @@ static struct dbr_lease_holder holder_of(const struct dbr_pending *first, dbr_ti
                                      .tag = t->scope.tag,
                                      .max_pause_ms = t->scope.max_pause_ms,
                                      .is_known = has_held(first),
-                                     .lost_before = first->lease_lost,
+                                     .lost_before = first->turn.lease_lost,
                                      .taken_at = now,
                                      .idle_since = now,
                                      .alive_at = now,
@@ -266,7 +267,7 @@ static void grant(struct dbr_sql *sql, struct dbr_lease *lease,
 
 static bool returns(const struct dbr_sql *sql, const struct dbr_pending *p, dbr_time now)
 {
-    return p->lease_lost == DEBROS_REASON_LEADER_CHANGED &&
+    return p->turn.lease_lost == DEBROS_REASON_LEADER_CHANGED &&
            now - sql->leases.leads_since < RETURN_MS;
 }
 
@@ -396,7 +397,7 @@ static void start_calls(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time n
             continue;
         }
         /* A trial runs on top of proposed entries. A snapshot must wait for them. */
-        p->after = p->is_query ? sql->execution.last : 0;
+        p->read.after = p->is_query ? sql->execution.last : 0;
         lease->holder.is_known = true;
         lease->holder.runs_since = now;
         let_run(sql, p, now);
@@ -523,7 +524,7 @@ static void enqueue(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pen
 void dbr_lease_admit(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     enum dbr_lease_request wish = p->transaction.lease;
-    if (p->lease != NULL ||
+    if (p->turn.lease != NULL ||
         (wish == DBR_LEASE_NONE && (p->is_query || sql->leases.table == NULL))) {
         return;
     }
@@ -540,11 +541,11 @@ void dbr_lease_admit(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         return;
     }
     if (lease != NULL && dbr_lease_is_of(&lease->lender, p)) {
-        p->lease_lost = DEBROS_REASON_LEASE_LOST;
+        p->turn.lease_lost = DEBROS_REASON_LEASE_LOST;
         lease->lender.seed = wish == DBR_LEASE_DONE ? 0 : lease->lender.seed;
     }
-    if (has_held(p) && p->lease_lost == 0) {
-        p->lease_lost = cause_of_loss(&sql->leases, p);
+    if (has_held(p) && p->turn.lease_lost == 0) {
+        p->turn.lease_lost = cause_of_loss(&sql->leases, p);
     }
     bool takes = takes_lease(p) && sql->feature_level >= DBR_FEATURE_ROLES;
     bool waits = lease != NULL && must_queue(p) &&
@@ -588,7 +589,7 @@ void dbr_lease_heartbeat(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     if (lease != NULL && dbr_lease_is_of_holder(lease, p)) {
         lease->holder.tag = p->transaction.scope.tag;
         lease->holder.stream = own_stream(p);
-        lease->holder.via = p->stream;
+        lease->holder.via = p->origin.stream;
         lease->holder.alive_at = lease->used_at = now;
         activate(sql, lease, now); /* the voters hear of it */
     } else if (lease != NULL && dbr_lease_is_of(&lease->lender, p)) {

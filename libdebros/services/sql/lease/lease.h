@@ -64,7 +64,7 @@ struct dbr_lease {
     dbr_time used_at;     /* here, or as the leader has announced */
     dbr_time announce_at; /* see lease/notices.h */
     dbr_time notice_at;
-    /* Of dbr_pending.turn: */
+    /* Of dbr_pending.turn.link: */
     struct dbr_list queue;
     struct dbr_list keys;  /* writes of keys that wait */
     struct dbr_list ahead; /* writes that run before the holder */

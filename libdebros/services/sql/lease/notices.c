@@ -15,8 +15,8 @@ static void send_to(struct dbr_sql *sql, const struct dbr_peer_id *peer,
     struct dbr_pending *p =
         dbr_sql_admit_read(sql, read, dbr_time_add(now, DBR_LEASE_ANNOUNCE_MS));
     if (p != NULL) {
-        p->is_local = true;
-        p->only = *peer;
+        p->origin.is_local = true;
+        p->route.only = *peer;
         dbr_sql_ask_directly(sql, p, now);
     }
 }
@@ -93,7 +93,8 @@ void dbr_sql_server_connected(struct dbr_sql *sql, uint64_t server)
 static void notify_all(struct dbr_sql *sql, const struct dbr_list *list, dbr_time now)
 {
     for (const struct dbr_list *item = list->next; item != list; item = item->next) {
-        dbr_sql_send_notice(sql, DBR_LIST_ENTRY(item, struct dbr_pending, turn), now);
+        dbr_sql_send_notice(sql, DBR_LIST_ENTRY(item, struct dbr_pending, turn.link),
+                            now);
     }
 }
 

@@ -55,7 +55,7 @@ void dbr_lease_proxy_note(struct dbr_sql *sql, const struct dbr_pending *p,
 {
     const struct dbr_sql_transaction *t = &p->transaction;
     struct dbr_lease_proxy *proxy = NULL;
-    if (t->lease == DBR_LEASE_NONE || p->stream == 0) {
+    if (t->lease == DBR_LEASE_NONE || p->origin.stream == 0) {
         return;
     }
     HASH_FIND_STR(sql->proxies, t->ns, proxy);
@@ -78,7 +78,7 @@ void dbr_lease_proxy_note(struct dbr_sql *sql, const struct dbr_pending *p,
         proxy->caller = t->caller;
         proxy->seed = seed;
         proxy->tag = t->scope.tag;
-        proxy->stream = p->stream;
+        proxy->stream = p->origin.stream;
         proxy->alive_at = now;
     }
 }
@@ -103,7 +103,8 @@ static void send_heartbeat(struct dbr_sql *sql, const struct dbr_lease_proxy *pr
             ? NULL
             : dbr_sql_admit_read(sql, &read, dbr_time_add(now, DBR_LEASE_SILENCE_MS));
     if (p != NULL) {
-        p->hops = 1; /* like one of the holder, but no stream waits for the answer */
+        /* like one of the holder, but no stream waits for the answer */
+        p->origin.hops = 1;
         p->transaction.caller = proxy->caller;
     }
     dbr_buf_finish(&bytes);

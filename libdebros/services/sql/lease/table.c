@@ -122,8 +122,8 @@ bool dbr_lease_is_of_holder(const struct dbr_lease *lease, const struct dbr_pend
 
 void dbr_lease_detach(struct dbr_pending *p)
 {
-    dbr_list_remove(&p->turn);
-    p->lease = NULL;
+    dbr_list_remove(&p->turn.link);
+    p->turn.lease = NULL;
 }
 
 void dbr_lease_release(struct dbr_lease *lease)
@@ -160,7 +160,8 @@ void dbr_lease_release(struct dbr_lease *lease)
 
 static bool is_commit_of_holder(const struct dbr_pending *p)
 {
-    return dbr_sql_tx_step(p) == DBR_TX_COMMIT && dbr_lease_is_of_holder(p->lease, p);
+    return dbr_sql_tx_step(p) == DBR_TX_COMMIT &&
+           dbr_lease_is_of_holder(p->turn.lease, p);
 }
 
 void dbr_leases_proposed(const struct dbr_sql_batch *batch)
@@ -168,8 +169,8 @@ void dbr_leases_proposed(const struct dbr_sql_batch *batch)
     const struct dbr_list *items = &batch->items;
     for (struct dbr_list *item = items->next; item != items; item = item->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
-        if (p->lease != NULL && is_commit_of_holder(p)) {
-            dbr_lease_release(p->lease);
+        if (p->turn.lease != NULL && is_commit_of_holder(p)) {
+            dbr_lease_release(p->turn.lease);
         }
         dbr_lease_detach(p);
     }
@@ -190,9 +191,9 @@ static void explain(struct dbr_sql_reply *reply, int cause)
 void dbr_lease_request_ends(struct dbr_sql *sql, struct dbr_pending *p,
                             struct dbr_sql_reply *reply, dbr_time now)
 {
-    struct dbr_lease *lease = p->lease;
-    if (p->lease_lost != 0 && reply != NULL) {
-        explain(reply, p->lease_lost);
+    struct dbr_lease *lease = p->turn.lease;
+    if (p->turn.lease_lost != 0 && reply != NULL) {
+        explain(reply, p->turn.lease_lost);
     }
     if (lease == NULL) {
         return;

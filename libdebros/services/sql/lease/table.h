@@ -4,7 +4,7 @@
 
 #include "sql/lease/lease.h"
 
-#define DBR_LEASE_PENDING(item) DBR_LIST_ENTRY(item, struct dbr_pending, turn)
+#define DBR_LEASE_PENDING(item) DBR_LIST_ENTRY(item, struct dbr_pending, turn.link)
 
 void dbr_leases_init(struct dbr_leases *leases);
 void dbr_leases_finish(struct dbr_leases *leases); /* after the requests */

@@ -134,7 +134,7 @@ void dbr_lease_call_ends(struct dbr_lease_holder *holder, const struct dbr_pendi
     /* A write of a key rolls the trial back. So the holder gets the time of each replay,
      * and of each long call, once more without keys: replays take at most about half of
      * its time. */
-    if (head.digests.len > 0 || p->is_long) {
+    if (head.digests.len > 0 || p->write.is_long) {
         dbr_time from = holder->keys_at > now ? holder->keys_at : now;
         holder->keys_at = dbr_time_add(from, now - holder->runs_since);
     }

@@ -9,7 +9,7 @@ static bool waits_for(const struct dbr_sql *sql, const struct dbr_pending *p,
                       uint64_t index)
 {
     return index > sql->applied &&
-           (p->min_index <= sql->applied || !sql->config.access->has_partitions ||
+           (p->read.min_index <= sql->applied || !sql->config.access->has_partitions ||
             !dbr_partition_check_is_astray(sql, p));
 }
 
@@ -20,7 +20,7 @@ void dbr_sql_catch_up(struct dbr_sql *sql, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (p->state == DBR_PENDING_CATCHING && !waits_for(sql, p, p->index)) {
+        if (p->state == DBR_PENDING_CATCHING && !waits_for(sql, p, p->read.index)) {
             dbr_sql_start_query(sql, p, now);
         }
     }
@@ -66,7 +66,7 @@ static void read_weak(struct dbr_sql *sql, struct dbr_pending *p)
 {
     struct dbr_consensus_status status;
     dbr_consensus_status(sql->config.consensus, &status);
-    p->index = at_least(status.last_command, p->min_index);
+    p->read.index = at_least(status.last_command, p->read.min_index);
     p->sent = true;
     dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
 }
@@ -81,13 +81,13 @@ static void ask_for_commit(struct dbr_sql *sql, const struct dbr_pending *p, dbr
     struct dbr_sql_read read = {.ns = p->transaction.ns,
                                 .statement = {DBR_COMMAND(DBR_CMD_TX), &param, 1},
                                 .level = DEBROS_WEAK,
-                                .own_index = p->own_index};
+                                .own_index = p->read.own_index};
     dbr_time deadline = dbr_time_add(now, DBR_OWN_WRITE_WAIT_MS);
     struct dbr_pending *ask =
         head.failed ? NULL : dbr_sql_admit_read(sql, &read, deadline);
     if (ask != NULL) {
-        ask->is_local = true;
-        sql->own_asked = p->own_index;
+        ask->origin.is_local = true;
+        sql->own_asked = p->read.own_index;
     }
     dbr_buf_finish(&head);
 }
@@ -95,14 +95,15 @@ static void ask_for_commit(struct dbr_sql *sql, const struct dbr_pending *p, dbr
 /* See own_writes.h. The query keeps at least half of its time. */
 static void wait_for_own_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    if (sql->route == DBR_SQL_ROUTE_PEER && p->own_index != sql->own_asked) {
+    if (sql->route == DBR_SQL_ROUTE_PEER && p->read.own_index != sql->own_asked) {
         ask_for_commit(sql, p, now);
     }
-    p->index = p->own_index;
-    p->own_index = 0; /* once */
-    p->own_until = dbr_time_add(now, dbr_time_min(dbr_deadline_left(p->deadline, now) / 2,
-                                                  DBR_OWN_WRITE_WAIT_MS));
-    sql->own_until = dbr_time_min(sql->own_until, p->own_until);
+    p->read.index = p->read.own_index;
+    p->read.own_index = 0; /* once */
+    p->read.own_until =
+        dbr_time_add(now, dbr_time_min(dbr_deadline_left(p->deadline, now) / 2,
+                                       DBR_OWN_WRITE_WAIT_MS));
+    sql->own_until = dbr_time_min(sql->own_until, p->read.own_until);
 }
 
 void dbr_sql_expire_reads(struct dbr_sql *sql, dbr_time now)
@@ -110,11 +111,11 @@ void dbr_sql_expire_reads(struct dbr_sql *sql, dbr_time now)
     sql->own_until = DBR_TIME_NEVER;
     for (struct dbr_list *i = sql->busy.next; i != &sql->busy; i = i->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
-        if (p->own_until > now) {
-            sql->own_until = dbr_time_min(sql->own_until, p->own_until);
-        } else if (p->own_until != 0 && p->level == DEBROS_NONE) {
-            p->own_until = 0;
-            p->index = p->min_index;
+        if (p->read.own_until > now) {
+            sql->own_until = dbr_time_min(sql->own_until, p->read.own_until);
+        } else if (p->read.own_until != 0 && p->read.level == DEBROS_NONE) {
+            p->read.own_until = 0;
+            p->read.index = p->read.min_index;
         }
     }
     dbr_sql_catch_up(sql, now);
@@ -122,15 +123,16 @@ void dbr_sql_expire_reads(struct dbr_sql *sql, dbr_time now)
 
 void dbr_sql_read_here(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    dbr_assert(sql->has_replica || (p->is_local && p->internal));
+    dbr_assert(sql->has_replica || (p->origin.is_local && p->internal));
     dbr_time age = now > sql->fresh_at ? now - sql->fresh_at : 0;
     bool is_fresh =
-        p->freshness_ms == 0 || (sql->fresh_at != 0 && age <= p->freshness_ms);
-    if (is_fresh && p->own_index > p->min_index && waits_for(sql, p, p->own_index)) {
+        p->read.freshness_ms == 0 || (sql->fresh_at != 0 && age <= p->read.freshness_ms);
+    if (is_fresh && p->read.own_index > p->read.min_index &&
+        waits_for(sql, p, p->read.own_index)) {
         wait_for_own_write(sql, p, now);
         dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
-    } else if (waits_for(sql, p, p->min_index)) {
-        p->index = p->min_index;
+    } else if (waits_for(sql, p, p->read.min_index)) {
+        p->read.index = p->read.min_index;
         dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
     } else if (is_fresh) {
         dbr_sql_start_query(sql, p, now);
@@ -148,7 +150,7 @@ void dbr_sql_read_here(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_STALE_READ,
                          "stale read: this node's state is %llu ms old, more than the %u "
                          "ms that are allowed",
-                         (unsigned long long)age, p->freshness_ms);
+                         (unsigned long long)age, p->read.freshness_ms);
     }
 }
 
@@ -161,7 +163,8 @@ static void start_batch(struct dbr_sql *sql, bool strong, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &sql->waiting)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (!p->is_query || p->retry_at > now || (p->level == DEBROS_STRONG) != strong) {
+        if (!p->is_query || p->retry_at > now ||
+            (p->read.level == DEBROS_STRONG) != strong) {
             continue;
         }
         if (batch == NULL && (batch = dbr_sql_batch_create(&sql->reads, now)) == NULL) {
@@ -190,9 +193,10 @@ void dbr_sql_start_reads(struct dbr_sql *sql, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &sql->waiting)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (p->is_query && p->retry_at <= now && p->level == DEBROS_WEAK &&
+        if (p->is_query && p->retry_at <= now && p->read.level == DEBROS_WEAK &&
             !dbr_consensus_is_unsure(sql->config.consensus, now)) {
-            if (p->own_index != 0 && p->transaction.caller.kind == DBR_CALLER_MEMBER) {
+            if (p->read.own_index != 0 &&
+                p->transaction.caller.kind == DBR_CALLER_MEMBER) {
                 dbr_consensus_tell_commit(sql->config.consensus, now);
             }
             read_weak(sql, p);
@@ -220,7 +224,7 @@ void dbr_sql_read_ready(struct dbr_sql *sql, uint64_t token, int status, uint64_
         struct dbr_list *q;
         while (status == 0 && (q = dbr_list_pop_front(&batch->items)) != NULL) {
             struct dbr_pending *p = DBR_LIST_ENTRY(q, struct dbr_pending, batch);
-            p->index = at_least(at_least(index, p->min_index), p->after);
+            p->read.index = at_least(at_least(index, p->read.min_index), p->read.after);
             p->state = DBR_PENDING_CATCHING;
         }
         dbr_sql_batch_retry(sql, batch, now + sql->config.limits.retry_ms);
@@ -232,10 +236,11 @@ void dbr_sql_read_ready(struct dbr_sql *sql, uint64_t token, int status, uint64_
 /* The index may be of the group to which the namespace has moved. Only a leader knows. */
 static bool may_have_moved(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
-    bool may_be_old = p->level == DEBROS_NONE || p->level == DEBROS_WEAK;
-    uint64_t since =
-        may_be_old && p->min_index != 0 ? dbr_moving_since(sql, p->transaction.ns) : 0;
-    return since != 0 && p->min_index > since;
+    bool may_be_old = p->read.level == DEBROS_NONE || p->read.level == DEBROS_WEAK;
+    uint64_t since = may_be_old && p->read.min_index != 0
+                         ? dbr_moving_since(sql, p->transaction.ns)
+                         : 0;
+    return since != 0 && p->read.min_index > since;
 }
 
 void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
@@ -244,7 +249,7 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
         return;
     }
     if (may_have_moved(sql, p)) {
-        p->level = DEBROS_LINEARIZABLE;
+        p->read.level = DEBROS_LINEARIZABLE;
         dbr_sql_wait(sql, p, now);
         return;
     }
@@ -268,7 +273,7 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
         true);
     p->sent = true;
     dbr_sql_set_busy(sql, p, DBR_PENDING_QUERYING);
-    p->job = job;
+    p->read.job = job;
     *sql->jobs_tail = job;
     sql->jobs_tail = &job->next;
 }
@@ -299,7 +304,7 @@ static uint64_t missed_creation(const struct dbr_sql *sql, const struct dbr_pend
     }
     const struct dbr_access_namespace *ns =
         dbr_access_namespace(access, dbr_bytes_str(job->ns));
-    return ns != NULL && ns->created > at_least(seen, p->index) ? ns->created : 0;
+    return ns != NULL && ns->created > at_least(seen, p->read.index) ? ns->created : 0;
 }
 
 void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time now)
@@ -310,29 +315,29 @@ void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time
     dbr_sql_note_parts(sql, job, now);
     dbr_owners_job_done(sql, job, now);
     if (p != NULL && p->state == DBR_PENDING_QUERYING && is_hasty(sql, job)) {
-        p->job = NULL;
-        p->is_parked = true;
+        p->read.job = NULL;
+        p->route.is_parked = true;
         dbr_sql_wait(sql, p, now + sql->config.limits.retry_ms / 10);
     } else if (p != NULL && p->state == DBR_PENDING_QUERYING && job->is_damaged) {
-        p->job = NULL;
+        p->read.job = NULL;
         dbr_damaged_query(sql, p, job, now);
     } else if (p != NULL && p->state == DBR_PENDING_QUERYING && job->reply != NULL &&
                job->reply->reason == DBR_SQL_REASON_STALE_INDEX) {
-        p->job = NULL;
+        p->read.job = NULL;
         dbr_damaged_meet_stale(sql, p, now);
     } else if (p != NULL && p->state == DBR_PENDING_QUERYING &&
                missed_creation(sql, p, job) != 0) {
-        p->job = NULL;
-        p->index = missed_creation(sql, p, job);
+        p->read.job = NULL;
+        p->read.index = missed_creation(sql, p, job);
         dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
         dbr_sql_catch_up(sql, now);
     } else if (p != NULL && p->state == DBR_PENDING_QUERYING) {
         struct dbr_sql_reply *reply = job->reply;
         job->reply = NULL;
-        p->job = NULL;
+        p->read.job = NULL;
         /* The index of a namespace that moves stands still, and this one is applied. */
-        if (reply != NULL && reply->status == 0 && p->min_index <= sql->applied) {
-            reply->index = at_least(reply->index, p->min_index);
+        if (reply != NULL && reply->status == 0 && p->read.min_index <= sql->applied) {
+            reply->index = at_least(reply->index, p->read.min_index);
         }
         dbr_sql_finish(sql, p, reply, now);
     }

@@ -513,8 +513,8 @@ static void note_gap(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time no
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         if (p->state == DBR_PENDING_WATCHING) {
-            dbr_pool_remove(&log->waiting, p->watch, 1);
-            p->watch = NULL;
+            dbr_pool_remove(&log->waiting, p->account.watch, 1);
+            p->account.watch = NULL;
             dbr_sql_wait(sql, p, now);
         }
     }

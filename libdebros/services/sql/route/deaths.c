@@ -49,9 +49,10 @@ static uint32_t short_id(const struct dbr_peer_id *peer)
 void dbr_deaths_sent(const struct dbr_sql *sql, struct dbr_pending *p,
                      const struct dbr_peer_id *peer)
 {
-    p->is_excused =
-        p->n_losses > 0 && short_id(peer) == p->first_lost_peer &&
-        dbr_swarm_secured_at(sql->config.swarm, p->upstream) < p->first_lost_at;
+    p->route.is_excused = p->route.n_losses > 0 &&
+                          short_id(peer) == p->route.first_lost_peer &&
+                          dbr_swarm_secured_at(sql->config.swarm, p->route.upstream) <
+                              p->route.first_lost_at;
 }
 
 void dbr_deaths_count(struct dbr_sql *sql, uint64_t stream,
@@ -59,13 +60,13 @@ void dbr_deaths_count(struct dbr_sql *sql, uint64_t stream,
 {
     for (struct dbr_list *i = sql->busy.next; i != &sql->busy; i = i->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
-        if (p->state != DBR_PENDING_FORWARDED || p->upstream != stream || p->is_excused ||
-            p->n_losses >= DBR_DEATHS_MAX || !can_kill(p)) {
+        if (p->state != DBR_PENDING_FORWARDED || p->route.upstream != stream ||
+            p->route.is_excused || p->route.n_losses >= DBR_DEATHS_MAX || !can_kill(p)) {
             continue;
         }
-        if (p->n_losses++ == 0) {
-            p->first_lost_at = now;
-            p->first_lost_peer = short_id(peer);
+        if (p->route.n_losses++ == 0) {
+            p->route.first_lost_at = now;
+            p->route.first_lost_peer = short_id(peer);
         }
         dbr_sql_send_notice(sql, p, now); /* this member may be the next to die */
     }
@@ -84,11 +85,11 @@ void dbr_sql_announce_stop(struct dbr_sql *sql, dbr_time now)
 void dbr_deaths_hear(struct dbr_sql *sql, struct dbr_pending *p,
                      const struct dbr_sql_frame *frame, dbr_time now)
 {
-    p->is_excused = p->is_excused || frame->losses.sender_stops;
-    if (frame->losses.n > p->n_losses) {
-        p->n_losses = frame->losses.n;
-        p->first_lost_at = now - dbr_time_min(frame->losses.age_ms, now);
-        p->first_lost_peer = frame->losses.peer;
+    p->route.is_excused = p->route.is_excused || frame->losses.sender_stops;
+    if (frame->losses.n > p->route.n_losses) {
+        p->route.n_losses = frame->losses.n;
+        p->route.first_lost_at = now - dbr_time_min(frame->losses.age_ms, now);
+        p->route.first_lost_peer = frame->losses.peer;
     }
     if (sql->home->deaths.is_stopping) {
         dbr_sql_send_notice(sql, p, now);
@@ -97,7 +98,8 @@ void dbr_deaths_hear(struct dbr_sql *sql, struct dbr_pending *p,
 
 bool dbr_deaths_refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    if (p->n_losses < DBR_DEATHS_MAX || sql->deaths.leader_at[0] <= p->first_lost_at) {
+    if (p->route.n_losses < DBR_DEATHS_MAX ||
+        sql->deaths.leader_at[0] <= p->route.first_lost_at) {
         return false;
     }
     dbr_sql_fail_for(sql, p, now, DEBROS_ETIMEDOUT,

@@ -76,7 +76,7 @@ void dbr_sql_close_directs(struct dbr_sql *sql, dbr_time now)
     }
     for (const struct dbr_list *i = sql->busy.next; i != &sql->busy; i = i->next) {
         const struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
-        if (find_stream(sql, p->upstream) != NULL) {
+        if (find_stream(sql, p->route.upstream) != NULL) {
             return;
         }
     }
@@ -130,9 +130,9 @@ int dbr_sql_send_directly(struct dbr_sql *sql, struct dbr_pending *p,
     }
     p->sent = true;
     p->attempts++;
-    p->sent_at = now;
-    p->upstream = stream;
-    p->leave_at = DBR_TIME_NEVER;
+    p->route.sent_at = now;
+    p->route.upstream = stream;
+    p->route.leave_at = DBR_TIME_NEVER;
     dbr_deaths_sent(sql, p, peer);
     dbr_sql_set_busy(sql, p, DBR_PENDING_FORWARDED);
     return 0;
@@ -140,7 +140,7 @@ int dbr_sql_send_directly(struct dbr_sql *sql, struct dbr_pending *p,
 
 void dbr_sql_ask_directly(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    if (dbr_sql_send_directly(sql, p, &p->only, now) != 0) {
+    if (dbr_sql_send_directly(sql, p, &p->route.only, now) != 0) {
         lose(sql, p, now);
     }
 }
@@ -160,7 +160,7 @@ bool dbr_sql_direct_closed(struct dbr_sql *sql, uint64_t stream, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (p->only.len > 0 && dbr_peer_id_equal(&p->only, &peer)) {
+        if (p->route.only.len > 0 && dbr_peer_id_equal(&p->route.only, &peer)) {
             lose(sql, p, now);
         }
     }

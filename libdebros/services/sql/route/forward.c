@@ -78,8 +78,8 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     dbr_assert(sql->route == DBR_SQL_ROUTE_PEER && p->state == DBR_PENDING_WAITING);
     int err = 0;
     bool is_tenant = p->transaction.caller.kind == DBR_CALLER_TENANT;
-    if ((p->from_client || is_tenant) && !sql->route_keeps_caller) {
-        if (p->is_local) {
+    if ((p->origin.is_client || is_tenant) && !sql->route_keeps_caller) {
+        if (p->origin.is_local) {
             p->retry_at = now + sql->config.limits.retry_ms;
         } else {
             redirect(sql, p, now);
@@ -111,13 +111,13 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     } else if (err != 0) {
         p->retry_at = now + sql->config.limits.retry_ms;
     } else {
-        sql->home->stats.forwards += p->from_client;
+        sql->home->stats.forwards += p->origin.is_client;
         p->sent = true;
-        p->lost = false;
+        p->route.lost = false;
         p->attempts++;
-        p->sent_at = now;
-        p->upstream = stream;
-        p->leave_at = DBR_TIME_NEVER;
+        p->route.sent_at = now;
+        p->route.upstream = stream;
+        p->route.leave_at = DBR_TIME_NEVER;
         dbr_deaths_sent(sql, p, peer);
         dbr_sql_set_busy(sql, p, DBR_PENDING_FORWARDED);
     }
@@ -128,9 +128,9 @@ static dbr_time waits_since(const struct dbr_sql *sql, bool counts_watches)
     const struct dbr_list *item; /* the longest busy come first */
     for (item = sql->busy.next; item != &sql->busy; item = item->next) {
         const struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (p->state == DBR_PENDING_FORWARDED && p->upstream == sql->upstream &&
+        if (p->state == DBR_PENDING_FORWARDED && p->route.upstream == sql->upstream &&
             dbr_sql_has_attempts(sql, p) && (counts_watches || !dbr_sql_is_watch(p))) {
-            return p->sent_at;
+            return p->route.sent_at;
         }
     }
     return DBR_TIME_NEVER;
@@ -161,7 +161,7 @@ void dbr_sql_hurry_lost(struct dbr_sql *sql, dbr_time now)
     struct dbr_list *item;
     for (item = sql->waiting.next; item != &sql->waiting; item = item->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (p->lost) {
+        if (p->route.lost) {
             p->retry_at = dbr_time_min(p->retry_at, now);
         }
     }
@@ -189,10 +189,10 @@ static void stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr_
     struct dbr_pending *tmp;
     HASH_ITER(hh, sql->table, p, tmp)
     {
-        if (p->is_local || p->stream != stream) {
+        if (p->origin.is_local || p->origin.stream != stream) {
             continue;
         }
-        p->stream = 0; /* nobody to tell */
+        p->origin.stream = 0; /* nobody to tell */
         /* It may be the last copy that keeps a running write from being stopped. */
         bool waits = p->state == DBR_PENDING_WAITING || p->state == DBR_PENDING_QUEUED ||
                      p->state == DBR_PENDING_HELD;
@@ -306,20 +306,20 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
         return;
     }
     p->internal = ns[0] == '_';
-    p->is_routed = true;
+    p->route.is_routed = true;
     /* Members of earlier versions do not say for whom a command is. */
     p->transaction.for_user = ns[0] != '_' || frame->transaction.for_user;
-    p->stream = stream;
-    p->remote_id = frame->id;
-    p->hops = frame->hops;
-    p->takes_notices = frame->takes_notices;
+    p->origin.stream = stream;
+    p->origin.remote_id = frame->id;
+    p->origin.hops = frame->hops;
+    p->origin.takes_notices = frame->takes_notices;
     dbr_deaths_hear(sql, p, frame, now);
     p->route.epoch = is_query ? frame->query.route_epoch : frame->transaction.route_epoch;
-    p->from_client = from->kind != DBR_CALLER_MEMBER;
+    p->origin.is_client = from->kind != DBR_CALLER_MEMBER;
     p->transaction.caller = caller;
     const struct dbr_peer_id *pinned = dbr_pins_find(&sql->home->pins, p);
     if (pinned != NULL) {
-        p->only = *pinned;
+        p->route.only = *pinned;
     }
     dbr_sql_stats_begin(sql, p, now);
     dbr_owners_note(sql, p, frame);
@@ -352,7 +352,8 @@ static void recv_cancel(struct dbr_sql *sql, uint64_t stream, uint64_t id, dbr_t
     for (; sql != NULL; sql = dbr_siblings_next(sql)) {
         HASH_ITER(hh, sql->table, p, tmp)
         {
-            if (!p->is_local && p->stream == stream && p->remote_id == id) {
+            if (!p->origin.is_local && p->origin.stream == stream &&
+                p->origin.remote_id == id) {
                 dbr_siblings_wake(sql);
                 dbr_sql_finish(sql, p, NULL, now);
                 return;
@@ -401,11 +402,11 @@ static void follow_redirect(struct dbr_sql *sql, struct dbr_pending *p,
                             struct dbr_sql_reply *reply, dbr_time now)
 {
     p->attempts--;
-    p->redirects++;
+    p->route.redirects++;
     dbr_sql_reply_destroy(sql->redirect);
     sql->redirect = reply;
-    dbr_sql_wait(sql, p, now + sql->config.limits.retry_ms * p->redirects);
-    p->lost = true; /* the next route hurries it */
+    dbr_sql_wait(sql, p, now + sql->config.limits.retry_ms * p->route.redirects);
+    p->route.lost = true; /* the next route hurries it */
 }
 
 /* A slot may be free soon. But the caller must hear of the refusal before its time is
@@ -415,7 +416,7 @@ static bool waits_for_share(const struct dbr_sql *sql, const struct dbr_pending 
 {
     uint64_t last_try = 2 * (uint64_t)pause_before_retry(sql, p);
     return dbr_time_add(now, last_try) < p->deadline &&
-           (p->is_local || p->n_quota < QUOTA_ATTEMPTS);
+           (p->origin.is_local || p->route.n_quota < QUOTA_ATTEMPTS);
 }
 
 /* Takes the reply, or leaves it to be the answer. */
@@ -429,7 +430,7 @@ static bool tries_again(struct dbr_sql *sql, struct dbr_pending *p,
         return false;
     }
     if (reply->leader.len > 0 && dbr_sql_is_client(sql)) {
-        if (p->redirects >= sql->config.limits.redirects) {
+        if (p->route.redirects >= sql->config.limits.redirects) {
             return false;
         }
         follow_redirect(sql, p, reply, now);
@@ -446,7 +447,7 @@ static bool tries_again(struct dbr_sql *sql, struct dbr_pending *p,
 /* A member that does not know what min_index is. */
 static bool is_early(const struct dbr_pending *p, const struct dbr_sql_reply *reply)
 {
-    return p->is_query && reply->status == 0 && reply->index < p->min_index;
+    return p->is_query && reply->status == 0 && reply->index < p->read.min_index;
 }
 
 /* A read that went well names the peer that has answered it, if this member could not.
@@ -459,11 +460,12 @@ static void take_hint(struct dbr_sql *sql, const struct dbr_pending *p,
     }
     if (sql != sql->home) { /* so a forwarder finds the leader */
         const struct dbr_peer_id last = reply->leader.len > 0 ? reply->leader : reply->by;
-        if (!p->is_query || (p->level != DEBROS_NONE && p->level != DEBROS_AUTO &&
-                             (p->only.len == 0 || p->internal))) {
+        if (!p->is_query ||
+            (p->read.level != DEBROS_NONE && p->read.level != DEBROS_AUTO &&
+             (p->route.only.len == 0 || p->internal))) {
             sql->siblings.leader = last;
         }
-        if (!p->from_client && !p->is_local) {
+        if (!p->origin.is_client && !p->origin.is_local) {
             reply->leader = last;
             return;
         }
@@ -471,7 +473,7 @@ static void take_hint(struct dbr_sql *sql, const struct dbr_pending *p,
     if (reply->leader.len > 0 && reply->group == 0 && dbr_near_has(sql, p)) {
         dbr_near_pause(sql, now);
     }
-    bool is_hint = p->from_client && p->is_query && !sql->has_replica;
+    bool is_hint = p->origin.is_client && p->is_query && !sql->has_replica;
     reply->leader = is_hint ? reply->by : (struct dbr_peer_id){0};
 }
 
@@ -481,7 +483,7 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
     DBR_FAILPOINT("sql.forward.recv_reply");
     struct dbr_pending *p;
     HASH_FIND(hh, sql->table, &frame->id, sizeof(frame->id), p);
-    if (p == NULL || p->state != DBR_PENDING_FORWARDED || stream != p->upstream) {
+    if (p == NULL || p->state != DBR_PENDING_FORWARDED || stream != p->route.upstream) {
         dbr_sql_reply_destroy(frame->reply); /* late: it was sent again or gave up */
         return;
     }
@@ -493,19 +495,19 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
         dbr_near_take_back(sql, p, now);
         return;
     }
-    if (is_early(p, frame->reply) && p->only.len == 0) {
+    if (is_early(p, frame->reply) && p->route.only.len == 0) {
         dbr_sql_reply_destroy(frame->reply);
         dbr_sql_wait(sql, p, now + sql->config.limits.retry_ms);
         p->attempts--;
         return;
     }
-    p->n_quota += frame->reply->reason == DEBROS_REASON_QUOTA;
-    if (p->only.len == 0 && tries_again(sql, p, frame->reply, now)) {
+    p->route.n_quota += frame->reply->reason == DEBROS_REASON_QUOTA;
+    if (p->route.only.len == 0 && tries_again(sql, p, frame->reply, now)) {
         return;
     }
     frame->reply->by = *asked_peer(sql, stream);
     take_hint(sql, p, frame->reply, now);
-    if (!p->is_local) {
+    if (!p->origin.is_local) {
         dbr_pins_note(&sql->home->pins, p, frame->reply, now);
         dbr_lease_proxy_note(sql, p, frame->reply, now);
     }
@@ -517,7 +519,7 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
     /* A refusal that is in the log holds for all copies. */
     bool is_final = frame->reply->status == DEBROS_ENOSPC && frame->reply->index != 0;
     if (p->attempts > 1 && !p->is_query && is_not_sent(frame->reply->status) &&
-        !is_final && p->n_quota < p->attempts) {
+        !is_final && p->route.n_quota < p->attempts) {
         int reason =
             frame->reply->reason != DEBROS_REASON_QUOTA ? frame->reply->reason : 0;
         /* They promise that nothing has happened. That is always true of a trial. */
@@ -541,7 +543,7 @@ static void recv_notice(struct dbr_sql *sql, uint64_t stream,
 {
     struct dbr_pending *p;
     HASH_FIND(hh, sql->table, &frame->id, sizeof(frame->id), p);
-    if (p != NULL && p->state == DBR_PENDING_FORWARDED && stream == p->upstream) {
+    if (p != NULL && p->state == DBR_PENDING_FORWARDED && stream == p->route.upstream) {
         dbr_deaths_hear(sql, p, frame, now);
         dbr_progress_note(sql, p, now);
     }

@@ -77,7 +77,7 @@ void dbr_route_hints_add(const struct dbr_sql *sql, const struct dbr_pending *p,
     uint32_t group = sql->config.group;
     bool is_asked = p->route.epoch != 0;
     /* If a peer has answered, it has seen the route epoch. */
-    if (is_asked ? reply->by.len > 0 : !p->from_client || group == 0) {
+    if (is_asked ? reply->by.len > 0 : !p->origin.is_client || group == 0) {
         return;
     }
     if (is_asked && group != 0 && sql->config.consensus != NULL) {

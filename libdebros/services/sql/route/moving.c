@@ -50,7 +50,7 @@ bool dbr_moving_concerns(const struct dbr_sql *sql, const struct dbr_pending *p)
 /* The cluster repeats its own writes, and has others to make meanwhile. */
 static void hold(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    if (p->is_expiry) {
+    if (p->write.is_expiry) {
         dbr_sql_skip_expiry(sql, p, now);
     } else if (!p->is_query && dbr_sql_members_command(p) != NULL) {
         dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_MOVING,
@@ -154,17 +154,17 @@ static void stop_reads(struct dbr_sql *sql, dbr_time now)
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         bool is_watch = p->state == DBR_PENDING_WATCHING;
         bool runs = p->state == DBR_PENDING_QUERYING;
-        if ((!is_watch && !runs && p->state != DBR_PENDING_CATCHING) || !p->is_routed ||
-            p->transaction.ns[0] == '_' ||
+        if ((!is_watch && !runs && p->state != DBR_PENDING_CATCHING) ||
+            !p->route.is_routed || p->transaction.ns[0] == '_' ||
             !(has_left(sql, p) || (is_watch && dbr_moving_concerns(sql, p)))) {
             continue;
         }
         if (is_watch) {
-            dbr_pool_remove(&sql->changes.waiting, p->watch, 1);
-            p->watch = NULL;
+            dbr_pool_remove(&sql->changes.waiting, p->account.watch, 1);
+            p->account.watch = NULL;
         } else if (runs) {
-            atomic_store(&p->job->canceled, true);
-            p->job = NULL;
+            atomic_store(&p->read.job->canceled, true);
+            p->read.job = NULL;
         }
         dbr_sql_wait(sql, p, now);
     }

@@ -21,25 +21,27 @@ bool dbr_sql_wants_near(const struct dbr_sql *sql)
 bool dbr_near_ask(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     struct dbr_near *near = &sql->near;
-    if (!p->may_be_near) {
+    if (!p->route.may_be_near) {
         return false;
     }
     near->is_wanted = true;
     if (dbr_routes_group(&sql->routes, p) != NULL) {
         return false; /* that has its own near member */
     }
-    p->route = (struct dbr_pending_route){0};
+    p->route.group = NULL;
+    p->route.epoch = 0;
+    p->route.is_near = false;
     /* A voter would pass AUTO on to the leader. */
     return !dbr_peer_id_is_none(&near->peer) && near->paused_until <= now &&
-           !(p->level == DEBROS_AUTO && near->votes) &&
+           !(p->read.level == DEBROS_AUTO && near->votes) &&
            !dbr_peer_id_equal(&near->peer, &sql->route_peer) &&
            dbr_sql_send_directly(sql, p, &near->peer, now) == 0;
 }
 
 bool dbr_near_has(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
-    return p->may_be_near && p->state == DBR_PENDING_FORWARDED &&
-           p->route.group == NULL && dbr_sql_direct_peer(sql, p->upstream) != NULL;
+    return p->route.may_be_near && p->state == DBR_PENDING_FORWARDED &&
+           p->route.group == NULL && dbr_sql_direct_peer(sql, p->route.upstream) != NULL;
 }
 
 void dbr_near_pause(struct dbr_sql *sql, dbr_time now)
@@ -49,9 +51,9 @@ void dbr_near_pause(struct dbr_sql *sql, dbr_time now)
 
 void dbr_near_take_back(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    dbr_assert(p->may_be_near && p->attempts > 0);
+    dbr_assert(p->route.may_be_near && p->attempts > 0);
     dbr_near_pause(sql, now);
-    p->may_be_near = false;
+    p->route.may_be_near = false;
     p->attempts--;
     dbr_sql_wait(sql, p, now);
 }
@@ -63,7 +65,7 @@ void dbr_near_stream_closed(struct dbr_sql *sql, uint64_t stream, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (p->state == DBR_PENDING_FORWARDED && p->upstream == stream) {
+        if (p->state == DBR_PENDING_FORWARDED && p->route.upstream == stream) {
             dbr_near_take_back(sql, p, now);
         }
     }

@@ -52,13 +52,13 @@ static void add(struct dbr_own_writes *writes, const char *ns, uint64_t index)
 void dbr_own_writes_note(struct dbr_own_writes *writes, const struct dbr_pending *p,
                          uint64_t index)
 {
-    if (p->is_query ? p->own_index == 0
+    if (p->is_query ? p->read.own_index == 0
                     : dbr_tx_step_of(p->transaction.statements) == DBR_TX_TRY) {
         return;
     }
     struct dbr_own_write *last = find(writes, p->transaction.ns);
     if (p->is_query) {
-        if (last != NULL && last->index == p->own_index) {
+        if (last != NULL && last->index == p->read.own_index) {
             last->index = 0;
         }
     } else if (last == NULL) {

@@ -23,7 +23,7 @@ void dbr_progress_replicates(struct dbr_sql *sql, dbr_time at)
 
 void dbr_progress_note(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    p->sent_at = now;
+    p->route.sent_at = now;
     dbr_sql_set_busy(sql, p, DBR_PENDING_FORWARDED);
     dbr_sql_send_notice(sql, p, now);
 }
@@ -31,8 +31,8 @@ void dbr_progress_note(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 dbr_time dbr_progress_keeps_until(const struct dbr_sql *sql, const struct dbr_pending *p,
                                   dbr_time now)
 {
-    dbr_time patient = dbr_time_add(p->sent_at, sql->config.limits.patience_ms);
-    dbr_time moving = moves_until(sql, p->upstream, now);
+    dbr_time patient = dbr_time_add(p->route.sent_at, sql->config.limits.patience_ms);
+    dbr_time moving = moves_until(sql, p->route.upstream, now);
     return patient > moving ? patient : moving;
 }
 
@@ -52,7 +52,7 @@ void dbr_progress_look(struct dbr_sql *sql, dbr_time now)
     sql->progress.look_at = dbr_time_add(now, DBR_PROGRESS_LOOK_MS);
     for (struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
         if (p->state == DBR_PENDING_FORWARDED) {
-            if (moves_until(sql, p->upstream, now) > now) {
+            if (moves_until(sql, p->route.upstream, now) > now) {
                 dbr_progress_note(sql, p, now);
             }
         } else if (replicates && p->state != DBR_PENDING_QUERYING &&

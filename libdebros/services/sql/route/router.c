@@ -17,29 +17,23 @@ static void hand_over(struct dbr_pending *to, struct dbr_pending *from)
     to->transaction.is_repeated |= from->sent && !from->is_query;
     to->is_query = from->is_query;
     to->internal = from->internal;
-    to->is_routed = true;
+    to->route.is_routed = true;
     to->sent = from->sent && !from->is_query;
     to->attempts = from->attempts;
-    to->from_client = from->from_client;
-    to->is_local = from->is_local;
-    to->token = from->token;
-    to->stream = from->stream;
-    to->remote_id = from->remote_id;
-    to->hops = from->hops;
-    to->stats_kind = from->stats_kind;
-    to->began_us = from->began_us;
-    to->takes_notices = from->takes_notices;
-    to->level = from->level;
-    to->freshness_ms = from->freshness_ms;
-    to->min_index = from->min_index;
-    to->min_copied = from->min_copied;
-    to->only = from->only;
+    to->origin = from->origin;
+    to->account.stats_kind = from->account.stats_kind;
+    to->account.began_us = from->account.began_us;
+    to->read.level = from->read.level;
+    to->read.freshness_ms = from->read.freshness_ms;
+    to->read.min_index = from->read.min_index;
+    to->read.min_copied = from->read.min_copied;
+    to->route.only = from->route.only;
     to->route.epoch = from->route.epoch;
-    if (!dbr_list_is_empty(&from->own)) {
-        dbr_list_push_back(&from->own, &to->own); /* at its place */
+    if (!dbr_list_is_empty(&from->write.own)) {
+        dbr_list_push_back(&from->write.own, &to->write.own); /* at its place */
     }
-    from->is_local = from->from_client = false;
-    from->stream = from->began_at = 0;
+    from->origin.is_local = from->origin.is_client = false;
+    from->origin.stream = from->account.began_at = 0;
 }
 
 static void refuse_move(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
@@ -63,12 +57,13 @@ static void move(struct dbr_sql *sql, struct dbr_pending *p, uint32_t group, dbr
         return;
     }
     dbr_assert(to != sql);
-    const struct dbr_sql_frame frame = {.hops = p->hops, .query.owner = p->owner};
+    const struct dbr_sql_frame frame = {.hops = p->origin.hops,
+                                        .query.owner = p->account.owner};
     hand_over(copy, p);
-    copy->is_homeless = group == 0;
+    copy->route.is_homeless = group == 0;
     dbr_sql_finish(sql, p, NULL, now);
     dbr_siblings_wake(to);
-    if (!copy->is_local) {
+    if (!copy->origin.is_local) {
         dbr_owners_note(to, copy, &frame);
     }
     (void)dbr_sql_take_share(to, copy, now);
@@ -82,14 +77,14 @@ static uint32_t group_of(const struct dbr_sql *home, const struct dbr_pending *p
 bool dbr_router_keeps(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     uint32_t group = sql->config.group;
-    if (p->is_parked && p->retry_at > now) {
+    if (p->route.is_parked && p->retry_at > now) {
         return false;
     }
-    p->is_parked = false;
-    if (!p->is_routed || p->only.len > 0) {
+    p->route.is_parked = false;
+    if (!p->route.is_routed || p->route.only.len > 0) {
         return true;
     }
-    if (group == 0 && !p->is_homeless) {
+    if (group == 0 && !p->route.is_homeless) {
         group = group_of(sql, p);
     } else if (group != 0) {
         group = dbr_moving_group_of(sql, p);
@@ -105,7 +100,7 @@ bool dbr_router_needs_leader(const struct dbr_sql *sql, const struct dbr_pending
 {
     if (sql != sql->home || sql->route == DBR_SQL_ROUTE_SELF || !p->is_query ||
         p->transaction.ns[0] == '_' ||
-        (p->min_index == 0 &&
+        (p->read.min_index == 0 &&
          !dbr_command_is(p->transaction.statements, DBR_CMD_KV_WATCH))) {
         return false;
     }
@@ -122,7 +117,7 @@ void dbr_router_evacuate(struct dbr_sql *sql, dbr_time now)
     sql->has_replica = false;
     HASH_ITER(hh, sql->table, p, tmp)
     {
-        if (p->is_routed && (p->is_local || p->stream != 0)) {
+        if (p->route.is_routed && (p->origin.is_local || p->origin.stream != 0)) {
             move(sql, p, sql->config.group, now);
         }
     }
@@ -135,7 +130,7 @@ static void park(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     if (p->state != DBR_PENDING_WAITING) {
         dbr_sql_wait(sql, p, now);
     }
-    p->is_parked = true;
+    p->route.is_parked = true;
     p->retry_at = dbr_time_add(now, PARK_MS);
 }
 
@@ -153,7 +148,7 @@ static void ask_directory(struct dbr_sql *sql, dbr_time now)
     struct dbr_pending *p =
         dbr_sql_admit_read(sql->home, &read, dbr_time_add(now, LOOKUP_MS));
     if (p != NULL) {
-        p->is_local = p->internal = p->is_lookup = true;
+        p->origin.is_local = p->internal = p->read.is_lookup = true;
         lookup->id = p->id;
         dbr_siblings_wake(sql->home);
     }
@@ -177,7 +172,7 @@ static bool is_in_doubt(struct dbr_sql *sql, const struct dbr_pending *p)
         sql->siblings.wants_copy = true;
         return true;
     }
-    return sql->home->siblings.holds && !(p->is_query && p->level == DEBROS_NONE);
+    return sql->home->siblings.holds && !(p->is_query && p->read.level == DEBROS_NONE);
 }
 
 static bool group_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
@@ -191,7 +186,7 @@ static bool group_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
         park(sql, p, now);
         return false;
     }
-    if (access->is_current && !lacks && access->copied >= p->min_copied) {
+    if (access->is_current && !lacks && access->copied >= p->read.min_copied) {
         return true;
     }
     if (!access->is_current) {
@@ -228,7 +223,7 @@ static bool home_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
 bool dbr_router_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     /* A lane ends its own writes when their namespace is dropped. */
-    if (!p->is_routed ||
+    if (!p->route.is_routed ||
         (p->state != DBR_PENDING_WAITING && p->state != DBR_PENDING_CATCHING)) {
         return true;
     }

@@ -130,7 +130,7 @@ static void count_sent_writes(struct dbr_sql *sql)
             p->sent && has_order(p) ? get_namespace(&sql->routes, p->transaction.ns)
                                     : NULL;
         if (ns != NULL) {
-            count_write(ns, p, p->upstream);
+            count_write(ns, p, p->route.upstream);
         }
     }
 }
@@ -183,9 +183,10 @@ static void judge(struct dbr_routes *routes, const struct dbr_pending *p,
     bool has_failed = status == DEBROS_ENOTLEADER || status == DEBROS_EUNREACHABLE ||
                       status == DEBROS_EQUORUM || status == DEBROS_ETIMEDOUT ||
                       (status == DEBROS_EBUSY && p->route.is_near);
-    if (status == 0 && (!p->is_query || p->level != DEBROS_NONE)) {
+    if (status == 0 && (!p->is_query || p->read.level != DEBROS_NONE)) {
         group->answered_at = now;
-    } else if (has_failed && (p->route.is_near || group->answered_at <= p->sent_at)) {
+    } else if (has_failed &&
+               (p->route.is_near || group->answered_at <= p->route.sent_at)) {
         dbr_routes_suspect(routes, group, peer, now);
     }
 }
@@ -283,7 +284,7 @@ void dbr_routes_end(struct dbr_sql *sql, struct dbr_pending *p,
     struct dbr_routed_namespace *ns = p->route.counted_in;
     struct dbr_routed_group *group = p->route.group;
     if (group != NULL && reply != NULL && p->state == DBR_PENDING_FORWARDED &&
-        !p->route.is_near && p->sent_at >= group->chosen_at) {
+        !p->route.is_near && p->route.sent_at >= group->chosen_at) {
         judge(&sql->routes, p, &group->via, reply->status, now); /* it had no answer */
     }
     p->route.counted_in = NULL;

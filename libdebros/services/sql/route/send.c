@@ -17,11 +17,11 @@ static int send_frame(struct dbr_sql *sql, uint64_t stream, struct dbr_buf *fram
 static void add_losses(struct dbr_buf *frame, const struct dbr_sql *sql,
                        const struct dbr_pending *p, dbr_time now)
 {
-    dbr_time age_ms = p->n_losses > 0 ? now - p->first_lost_at : 0;
-    const struct dbr_sql_losses losses = {.n = p->n_losses,
+    dbr_time age_ms = p->route.n_losses > 0 ? now - p->route.first_lost_at : 0;
+    const struct dbr_sql_losses losses = {.n = p->route.n_losses,
                                           .age_ms =
                                               (uint32_t)dbr_time_min(age_ms, UINT32_MAX),
-                                          .peer = p->first_lost_peer,
+                                          .peer = p->route.first_lost_peer,
                                           .sender_stops = sql->home->deaths.is_stopping};
     dbr_sql_frame_losses(frame, &losses);
 }
@@ -32,31 +32,31 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
     struct dbr_buf frame = {0};
     uint32_t left = dbr_deadline_left(p->deadline, now);
     struct dbr_sql_transaction t = p->transaction;
-    if (p->is_local && t.caller.kind == DBR_CALLER_MEMBER) {
+    if (p->origin.is_local && t.caller.kind == DBR_CALLER_MEMBER) {
         t.caller = (struct dbr_caller){0}; /* the connection names it */
     }
     if (p->is_query) {
         struct dbr_sql_read read = {.ns = t.ns,
                                     .caller = t.caller,
-                                    .owner = p->owner,
+                                    .owner = p->account.owner,
                                     .statement = t.statements[0],
-                                    .level = p->level,
-                                    .freshness_ms = p->freshness_ms,
-                                    .min_index = p->min_index,
+                                    .level = p->read.level,
+                                    .freshness_ms = p->read.freshness_ms,
+                                    .min_index = p->read.min_index,
                                     .group = sql->config.group,
                                     .partitions = t.partitions,
                                     .route_epoch = p->route.epoch,
-                                    .min_copied = p->min_copied,
-                                    .own_index = p->own_index,
+                                    .min_copied = p->read.min_copied,
+                                    .own_index = p->read.own_index,
                                     .scope = t.scope,
                                     .lease = t.lease};
-        dbr_sql_frame_query(&frame, p->id, left, p->hops + 1, &read);
+        dbr_sql_frame_query(&frame, p->id, left, p->origin.hops + 1, &read);
     } else {
         t.confirmed = dbr_sql_confirmed(sql, p);
         t.group = sql->config.group;
         t.route_epoch = p->route.epoch;
         t.is_repeated = t.is_repeated || p->attempts > 0;
-        dbr_sql_frame_exec(&frame, p->id, left, p->hops + 1, &t);
+        dbr_sql_frame_exec(&frame, p->id, left, p->origin.hops + 1, &t);
     }
     add_losses(&frame, sql, p, now);
     return send_frame(sql, stream, &frame, now);
@@ -66,16 +66,18 @@ void dbr_sql_call_off(struct dbr_sql *sql, const struct dbr_pending *p, dbr_time
 {
     struct dbr_buf frame = {0};
     dbr_sql_frame_cancel(&frame, p->id);
-    (void)send_frame(sql, p->upstream, &frame, now); /* else it ends at its deadline */
+    /* else it ends at its deadline */
+    (void)send_frame(sql, p->route.upstream, &frame, now);
 }
 
 void dbr_sql_send_notice(struct dbr_sql *sql, const struct dbr_pending *p, dbr_time now)
 {
     struct dbr_buf frame = {0};
-    if (p->takes_notices && p->stream != 0) {
-        dbr_sql_frame_notice(&frame, p->remote_id);
+    if (p->origin.takes_notices && p->origin.stream != 0) {
+        dbr_sql_frame_notice(&frame, p->origin.remote_id);
         add_losses(&frame, sql, p, now);
-        (void)send_frame(sql, p->stream, &frame, now); /* the next one may get through */
+        /* the next one may get through */
+        (void)send_frame(sql, p->origin.stream, &frame, now);
     }
 }
 

@@ -206,7 +206,7 @@ void dbr_siblings_unpark(struct dbr_sql *sql)
 {
     for (struct dbr_list *i = sql->waiting.next; i != &sql->waiting; i = i->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
-        if (p->is_parked) {
+        if (p->route.is_parked) {
             p->retry_at = 0;
         }
     }

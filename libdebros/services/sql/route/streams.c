@@ -15,7 +15,7 @@ bool dbr_route_streams_is_busy(const struct dbr_sql *sql, const struct dbr_peer_
     for (const struct dbr_list *i = sql->busy.next; i != &sql->busy; i = i->next) {
         const struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
         const struct dbr_peer_id *asked =
-            is_on_route(p) ? dbr_sql_direct_peer(sql, p->upstream) : NULL;
+            is_on_route(p) ? dbr_sql_direct_peer(sql, p->route.upstream) : NULL;
         if (asked != NULL && dbr_peer_id_equal(asked, peer)) {
             return true;
         }
@@ -28,8 +28,8 @@ static const struct dbr_peer_id *choose(struct dbr_routes *routes,
                                         struct dbr_routed_group *group,
                                         struct dbr_pending *p, dbr_time now)
 {
-    p->route.is_near =
-        p->may_be_near && p->level == DEBROS_NONE && !dbr_peer_id_is_none(&group->near);
+    p->route.is_near = p->route.may_be_near && p->read.level == DEBROS_NONE &&
+                       !dbr_peer_id_is_none(&group->near);
     if (p->route.is_near) {
         return &group->near;
     }
@@ -68,9 +68,9 @@ void dbr_route_streams_closed(struct dbr_sql *sql, uint64_t stream, dbr_time now
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (is_on_route(p) && p->upstream == stream) {
+        if (is_on_route(p) && p->route.upstream == stream) {
             dbr_sql_wait(sql, p, dbr_time_add(now, sql->config.limits.retry_ms));
-            p->lost = true;
+            p->route.lost = true;
         }
     }
 }
@@ -81,10 +81,10 @@ void dbr_route_streams_closed(struct dbr_sql *sql, uint64_t stream, dbr_time now
 static dbr_time look_at(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     struct dbr_routed_group *group = p->route.group;
-    const struct dbr_peer_id *peer = dbr_sql_direct_peer(sql, p->upstream);
+    const struct dbr_peer_id *peer = dbr_sql_direct_peer(sql, p->route.upstream);
     bool is_via = peer != NULL && dbr_peer_id_equal(peer, &group->via);
-    dbr_time since =
-        is_via && group->answered_at > p->sent_at ? group->answered_at : p->sent_at;
+    dbr_time since = is_via && group->answered_at > p->route.sent_at ? group->answered_at
+                                                                     : p->route.sent_at;
     dbr_time at = dbr_time_add(since, sql->config.limits.patience_ms);
     if (at > now) {
         return at;

@@ -53,7 +53,7 @@ void dbr_upstream_finish(struct dbr_sql *sql)
 
 static bool has(const struct dbr_pending *p, uint64_t stream)
 {
-    return p->state == DBR_PENDING_FORWARDED && p->upstream == stream;
+    return p->state == DBR_PENDING_FORWARDED && p->route.upstream == stream;
 }
 
 /* Until when the peers of `stream` may finish; false: it has no request. */
@@ -64,9 +64,9 @@ static bool set_leave_at(struct dbr_sql *sql, uint64_t stream, dbr_time now)
     for (item = sql->busy.next; item != &sql->busy; item = item->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         if (has(p, stream)) {
-            dbr_time at = dbr_time_add(p->sent_at, sql->config.limits.patience_ms);
+            dbr_time at = dbr_time_add(p->route.sent_at, sql->config.limits.patience_ms);
             dbr_time least = dbr_time_add(now, FINISH_MS);
-            p->leave_at = at > least ? at : least;
+            p->route.leave_at = at > least ? at : least;
             any = true;
         }
     }
@@ -82,7 +82,7 @@ static void retry(struct dbr_sql *sql, uint64_t stream, dbr_time retry_at)
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         if (has(p, stream)) {
             dbr_sql_wait(sql, p, retry_at);
-            p->lost = true;
+            p->route.lost = true;
         }
     }
 }
@@ -106,7 +106,7 @@ int dbr_upstream_open(struct dbr_sql *sql, dbr_time now)
     forget(left);
     for (item = sql->busy.next; item != &sql->busy; item = item->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        p->leave_at = has(p, sql->upstream) ? DBR_TIME_NEVER : p->leave_at;
+        p->route.leave_at = has(p, sql->upstream) ? DBR_TIME_NEVER : p->route.leave_at;
     }
     return 0;
 }
@@ -199,7 +199,7 @@ dbr_time dbr_upstream_deadline(const struct dbr_sql *sql)
     for (item = sql->busy.next; item != &sql->busy; item = item->next) {
         const struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         if (p->state == DBR_PENDING_FORWARDED) {
-            at = dbr_time_min(at, p->leave_at);
+            at = dbr_time_min(at, p->route.leave_at);
         }
     }
     return at;
@@ -215,15 +215,15 @@ void dbr_upstream_expire(struct dbr_sql *sql, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (p->state == DBR_PENDING_FORWARDED && p->leave_at <= now) {
-            p->leave_at = dbr_progress_keeps_until(sql, p, now);
+        if (p->state == DBR_PENDING_FORWARDED && p->route.leave_at <= now) {
+            p->route.leave_at = dbr_progress_keeps_until(sql, p, now);
         }
-        if (p->state == DBR_PENDING_FORWARDED && p->leave_at <= now) {
+        if (p->state == DBR_PENDING_FORWARDED && p->route.leave_at <= now) {
             if (p->is_query) {
                 dbr_sql_call_off(sql, p, now);
             }
             dbr_sql_wait(sql, p, now);
-            p->lost = true;
+            p->route.lost = true;
         }
     }
     dbr_upstream_tidy(sql, now);

@@ -8,22 +8,23 @@
  * waits at a follower, its client may reach the leader by another way. */
 static bool is_first_copy(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
-    return !p->transaction.is_repeated && p->attempts == 0 && !p->is_successor &&
-           (p->is_local || (p->takes_notices && sql->route == DBR_SQL_ROUTE_SELF));
+    return !p->transaction.is_repeated && p->attempts == 0 && !p->write.is_successor &&
+           (p->origin.is_local ||
+            (p->origin.takes_notices && sql->route == DBR_SQL_ROUTE_SELF));
 }
 
 void dbr_abandon_describe(struct dbr_sql *sql, struct dbr_apply_request *request,
                           const struct dbr_pending *p)
 {
     request->key = p->transaction.key;
-    request->limits = p->limits;
+    request->limits = p->write.limits;
     request->excess = (struct dbr_excess){0};
     request->is_first = is_first_copy(sql, p);
     request->is_long = request->is_put_off = request->awaits_refill = false;
-    request->refills = p->refills;
+    request->refills = p->write.refills;
     request->refusal = NULL;
-    if (p->refusal != NULL) { /* without memory it runs again */
-        request->refusal = dbr_arena_strdup(&sql->execution.refusals, p->refusal);
+    if (p->write.refusal != NULL) { /* without memory it runs again */
+        request->refusal = dbr_arena_strdup(&sql->execution.refusals, p->write.refusal);
     }
     atomic_store_explicit(&request->is_abandoned, false, memory_order_relaxed);
 }
@@ -71,7 +72,7 @@ struct dbr_pending *dbr_abandon_waiting_copy(struct dbr_sql *sql,
     struct dbr_list *item;
     for (item = sql->waiting.next; item != &sql->waiting; item = item->next) {
         struct dbr_pending *other = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (!other->is_local && dbr_sql_is_copy(other, p)) {
+        if (!other->origin.is_local && dbr_sql_is_copy(other, p)) {
             return other;
         }
     }
@@ -118,18 +119,18 @@ void dbr_abandon_one(struct dbr_sql *sql, struct dbr_pending *p)
 bool dbr_abandon_refuse_in_log(struct dbr_sql *sql, struct dbr_pending *p,
                                const char *why)
 {
-    if (p->refusal != NULL || sql->feature_level < DBR_FEATURE_PAGES ||
+    if (p->write.refusal != NULL || sql->feature_level < DBR_FEATURE_PAGES ||
         dbr_sql_tx_step(p) == DBR_TX_TRY ||
         !(p->transaction.is_repeated || p->attempts > 0 || has_copy(sql, p))) {
         return false;
     }
     for (struct dbr_pending *copy = sql->table; copy != NULL; copy = copy->hh.next) {
-        if (!copy->is_query && copy->refusal == NULL &&
+        if (!copy->is_query && copy->write.refusal == NULL &&
             dbr_sql_key_equal(&copy->transaction.key, &p->transaction.key)) {
-            copy->refusal = dbr_arena_strdup(&copy->arena, why);
+            copy->write.refusal = dbr_arena_strdup(&copy->arena, why);
         }
     }
-    return p->refusal != NULL;
+    return p->write.refusal != NULL;
 }
 
 void dbr_abandon_all(struct dbr_sql *sql)

@@ -249,7 +249,7 @@ static void answer_copies(struct dbr_sql *sql, const struct dbr_sql_batch *batch
         return;
     }
     while ((copy = dbr_abandon_waiting_copy(sql, p)) != NULL) {
-        dbr_sql_answer(sql, copy->stream, copy->remote_id, p->reply, now);
+        dbr_sql_answer(sql, copy->origin.stream, copy->origin.remote_id, p->reply, now);
         dbr_sql_finish(sql, copy, NULL, now);
     }
 }
@@ -356,9 +356,10 @@ static enum dbr_room_rank rank_of(struct dbr_sql *sql, const struct dbr_room_nee
     for (const struct dbr_list *item = batch->items.next; item != &batch->items;
          item = item->next) {
         const struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
-        enum dbr_room_rank own = p->refusal != NULL && need->bytes <= DBR_ROOM_VITAL_MAX
-                                     ? DBR_ROOM_VITAL
-                                     : dbr_room_rank_of(&p->transaction, need);
+        enum dbr_room_rank own =
+            p->write.refusal != NULL && need->bytes <= DBR_ROOM_VITAL_MAX
+                ? DBR_ROOM_VITAL
+                : dbr_room_rank_of(&p->transaction, need);
         rank = own > rank ? own : rank;
     }
     return rank;
@@ -377,13 +378,13 @@ static void lack_room(struct dbr_sql *sql, const struct dbr_room_refusal *refusa
     if (!dbr_list_is_empty(&batch->items)) {
         struct dbr_pending *p =
             DBR_LIST_ENTRY(batch->items.next, struct dbr_pending, batch);
-        bool has_waited =
-            refusal->outlook == DBR_ROOM_COMES_BACK && p->room_waits++ >= ROOM_WAITS;
+        bool has_waited = refusal->outlook == DBR_ROOM_COMES_BACK &&
+                          p->write.room_waits++ >= ROOM_WAITS;
         if (p->transaction.for_user &&
             (refusal->outlook == DBR_ROOM_LACKS || has_waited)) {
             dbr_sql_refuse_for_room(sql, p, refusal, now);
             again_at = now;
-        } else if (++p->room_runs > ROOM_WAITS) {
+        } else if (++p->write.room_runs > ROOM_WAITS) {
             dbr_sql_warn_of_room(sql, p, "waits", refusal->why, now);
         }
     }

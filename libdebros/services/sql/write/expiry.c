@@ -123,7 +123,7 @@ void dbr_sql_expire_keys(struct dbr_sql *sql, dbr_time now)
     clock->is_running = p != NULL;
     clock->retry_at = p != NULL ? 0 : dbr_time_add(now, AGAIN_MS);
     if (p != NULL) {
-        p->is_expiry = true;
+        p->write.is_expiry = true;
     }
 }
 

@@ -71,7 +71,7 @@ static bool load(struct dbr_sql *sql, struct dbr_lane *lane, struct dbr_pending 
     dbr_list_remove(&p->batch);
     dbr_list_push_back(&lane->own, &p->batch);
     dbr_sql_set_busy(sql, p, DBR_PENDING_PROPOSED);
-    p->sent = p->is_long = true;
+    p->sent = p->write.is_long = true;
     return true;
 }
 
@@ -292,7 +292,7 @@ static void queue_held(struct dbr_sql *sql, dbr_time now)
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         struct dbr_lane *lane =
             p->is_query ? NULL : dbr_lane_find(&sql->lanes, p->transaction.ns);
-        if (lane != NULL && p->is_expiry) {
+        if (lane != NULL && p->write.is_expiry) {
             dbr_sql_skip_expiry(sql, p, now);
         } else if (lane != NULL) {
             dbr_sql_set_busy(sql, p, DBR_PENDING_HELD);
@@ -309,7 +309,7 @@ static bool open_next(struct dbr_sql *sql, dbr_time now)
     if (p == NULL || !dbr_lane_is_wanted(&sql->lanes, p, now)) {
         return false;
     }
-    if (p->is_expiry && !p->refills) {
+    if (p->write.is_expiry && !p->write.refills) {
         sql->clock.is_running = false; /* the keys of other namespaces do not wait */
     }
     if (dbr_sql_may_join(sql, p, dbr_sql_clock(sql, now), now) &&
@@ -410,8 +410,8 @@ static void answer_trial(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time no
     DBR_LIST_FOREACH(item, tmp, &lane->queue)
     {
         struct dbr_pending *copy = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
-        if (!copy->is_local && dbr_sql_is_copy(copy, p)) {
-            dbr_sql_answer(sql, copy->stream, copy->remote_id, reply, now);
+        if (!copy->origin.is_local && dbr_sql_is_copy(copy, p)) {
+            dbr_sql_answer(sql, copy->origin.stream, copy->origin.remote_id, reply, now);
             dbr_sql_finish(sql, copy, NULL, now);
         }
     }
@@ -478,7 +478,7 @@ void dbr_sql_lane_done(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time 
     }
     lane->state = DBR_LANE_READY;
     if (job->status != 0 && dbr_lane_own(lane) != NULL) {
-        dbr_lane_own(lane)->is_long = false;
+        dbr_lane_own(lane)->write.is_long = false;
         dbr_lane_note_text(&sql->lanes, job->batch.entry.transactions, false, now);
         has_failed(sql, lane, now);
     }

@@ -71,7 +71,7 @@ bool dbr_lane_is_wanted(const struct dbr_lanes *lanes, const struct dbr_pending 
     const struct dbr_sql_transaction *t = &p->transaction;
     bool was_long = now < lanes->texts_until && has_text(t) &&
                     find_text(lanes, t, now) < DBR_LANE_TEXTS && dbr_sql_may_be_long(t);
-    return (p->is_long || was_long) && p->refusal == NULL;
+    return (p->write.is_long || was_long) && p->write.refusal == NULL;
 }
 
 void dbr_lane_note_text(struct dbr_lanes *lanes, const struct dbr_sql_transaction *t,
@@ -125,5 +125,5 @@ void dbr_lane_request_ends(struct dbr_sql *sql, struct dbr_pending *p)
     dbr_list_remove(&copy->batch);
     dbr_list_push_back(&lane->own, &copy->batch);
     copy->state = DBR_PENDING_PROPOSED;
-    copy->sent = copy->is_long = true;
+    copy->sent = copy->write.is_long = true;
 }

@@ -83,7 +83,7 @@ void dbr_sql_settle(struct dbr_sql *sql, struct dbr_apply_outcome *outcomes,
         struct dbr_apply_outcome *next = outcomes->next;
         struct dbr_sql_reply *reply = outcomes->reply;
         struct dbr_pending *p = find_waiter(sql, &outcomes->key, applied);
-        bool is_local = p != NULL && p->is_local;
+        bool is_local = p != NULL && p->origin.is_local;
         if (reply->is_recalled && p != NULL) {
             reply = complete(sql, p, reply);
         } else if (!reply->is_recalled && !is_local && is_forgotten(p, reply)) {

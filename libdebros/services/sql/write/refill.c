@@ -10,7 +10,7 @@ static bool has_begun(const struct dbr_sql *sql, const char *ns)
         return true;
     }
     for (const struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
-        if (p->refills && strcmp(p->transaction.ns, ns) == 0) {
+        if (p->write.refills && strcmp(p->transaction.ns, ns) == 0) {
             return true;
         }
     }
@@ -33,6 +33,6 @@ void dbr_refill_ask(struct dbr_sql *sql, const char *ns, dbr_time now)
     transaction.key.seq = ++sql->home->next_seq;
     struct dbr_pending *p = dbr_sql_admit(sql, &transaction, DBR_TIME_NEVER);
     if (p != NULL) {
-        p->is_expiry = p->refills = true;
+        p->write.is_expiry = p->write.refills = true;
     }
 }

@@ -75,7 +75,7 @@ void dbr_sql_warn_of_room(struct dbr_sql *sql, const struct dbr_pending *p,
 void dbr_sql_refuse_for_room(struct dbr_sql *sql, struct dbr_pending *p,
                              const struct dbr_room_refusal *refusal, dbr_time now)
 {
-    const char *why = p->refusal != NULL ? p->refusal : refusal->why;
+    const char *why = p->write.refusal != NULL ? p->write.refusal : refusal->why;
     dbr_sql_warn_of_room(sql, p, "is refused", why, now);
     if (dbr_abandon_refuse_in_log(sql, p, why)) {
         return;

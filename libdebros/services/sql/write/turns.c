@@ -22,7 +22,7 @@ static void send_to_end(struct dbr_sql *sql, debros_bytes parent)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         if (!p->is_query && dbr_bytes_equal(parent_of(p), parent)) {
-            p->is_put_off = false;
+            p->write.is_put_off = false;
             dbr_list_remove(item);
             dbr_list_push_back(&moved, item);
         }
@@ -36,7 +36,7 @@ static const struct dbr_pending *first_put_off(const struct dbr_sql *sql)
 {
     for (struct dbr_list *i = sql->waiting.next; i != &sql->waiting; i = i->next) {
         const struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
-        if (p->is_put_off) {
+        if (p->write.is_put_off) {
             return p;
         }
     }
@@ -59,13 +59,13 @@ void dbr_turns_sort_out(struct dbr_sql *sql, const struct dbr_apply_job *job,
             continue;
         }
         item = item->next;
-        p->is_long = request->is_long;
-        p->is_put_off = request->is_put_off && !is_undone;
+        p->write.is_long = request->is_long;
+        p->write.is_put_off = request->is_put_off && !is_undone;
         if (request->awaits_refill && sql->route == DBR_SQL_ROUTE_SELF) {
             p->sent = p->attempts > 0;
-            p->is_long = false;
+            p->write.is_long = false;
             dbr_damaged_meet_stale(sql, p, now);
-        } else if (is_undone || p->is_long || p->is_put_off) {
+        } else if (is_undone || p->write.is_long || p->write.is_put_off) {
             p->sent = p->attempts > 0;
             dbr_list_remove(&p->batch);
             dbr_list_push_back(&back, &p->batch);
