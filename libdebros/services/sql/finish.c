@@ -13,6 +13,7 @@ static void let_go(struct dbr_sql *sql, struct dbr_pending *p,
 {
     if (p->state == DBR_PENDING_WATCHING) {
         dbr_pool_remove(&sql->changes.waiting, p->account.watch, 1);
+        p->account.watch = NULL;
     } else if (p->read.job != NULL) {
         atomic_store(&p->read.job->canceled, true);
         p->read.job = NULL;
@@ -103,6 +104,7 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
     if (p->reply != reply) {
         dbr_sql_reply_destroy(p->reply);
     }
+    dbr_pending_set_state(p, DBR_PENDING_ENDED);
     HASH_DELETE(hh, sql->table, p);
     dbr_sql_give_share(sql, p);
     dbr_list_remove(&p->batch);

@@ -1,6 +1,7 @@
 #include "sql/pending.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 
 static bool copy_transaction(struct dbr_pending *p,
                              const struct dbr_sql_transaction *from)
@@ -75,4 +76,46 @@ void dbr_pending_destroy(struct dbr_pending *p)
         dbr_list_remove(&p->turn.link);
         dbr_shared_release(&p->shared);
     }
+}
+
+/* ---- States ------------------------------------------------------------------------ */
+
+#define FROM(state) (1U << DBR_PENDING_##state)
+#define FROM_ANY    (FROM(ENDED) - 1)
+
+/* For each state, those from which a write and a query can come to it. */
+static const struct {
+    unsigned write;
+    unsigned query;
+} transitions[] = {
+    [DBR_PENDING_WAITING] = {FROM_ANY, FROM_ANY},
+    [DBR_PENDING_QUEUED] = {FROM(WAITING), FROM(WAITING)},
+    /* A move or a fault can hold a write that waits for a lane, or has one. */
+    [DBR_PENDING_HELD] = {FROM(WAITING) | FROM(HELD) | FROM(PROPOSED),
+                          FROM(WAITING) | FROM(CATCHING) | FROM(QUERYING)},
+    /* Once more after each sign of progress. */
+    [DBR_PENDING_FORWARDED] = {FROM(WAITING) | FROM(FORWARDED),
+                               FROM(WAITING) | FROM(FORWARDED)},
+    [DBR_PENDING_PROPOSED] = {.write = FROM(WAITING) | FROM(HELD)},
+    [DBR_PENDING_READING] = {.query = FROM(WAITING)},
+    [DBR_PENDING_CATCHING] = {.query = FROM(WAITING) | FROM(READING) | FROM(QUERYING)},
+    [DBR_PENDING_QUERYING] = {.query = FROM(WAITING) | FROM(CATCHING)},
+    [DBR_PENDING_WATCHING] = {.query = FROM(WAITING)},
+    [DBR_PENDING_ENDED] = {FROM_ANY, FROM_ANY},
+};
+
+bool dbr_pending_may_become(const struct dbr_pending *p, enum dbr_pending_state state)
+{
+    unsigned from = p->is_query ? transitions[state].query : transitions[state].write;
+    return (from & 1U << p->state) != 0 &&
+           (state == DBR_PENDING_QUERYING) == (p->read.job != NULL) &&
+           (state == DBR_PENDING_WATCHING) == (p->account.watch != NULL) &&
+           (state != DBR_PENDING_QUEUED || p->turn.lease != NULL) &&
+           (state != DBR_PENDING_FORWARDED || (p->sent && p->route.upstream != 0));
+}
+
+void dbr_pending_set_state(struct dbr_pending *p, enum dbr_pending_state state)
+{
+    dbr_assert(dbr_pending_may_become(p, state));
+    p->state = state;
 }

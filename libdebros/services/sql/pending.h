@@ -11,6 +11,7 @@
 #include "command/request_stats.h"
 #include "command/types.h"
 
+/* Only dbr_pending_set_state() changes it. pending.c has the transitions. */
 enum dbr_pending_state {
     DBR_PENDING_WAITING,   /* for a route, or for its retry time */
     DBR_PENDING_QUEUED,    /* for its turn: see lease.h */
@@ -20,7 +21,8 @@ enum dbr_pending_state {
     DBR_PENDING_READING,   /* for its read index */
     DBR_PENDING_CATCHING,  /* for the databases to reach `read.index` */
     DBR_PENDING_QUERYING,  /* a reader has it */
-    DBR_PENDING_WATCHING   /* for a key to change */
+    DBR_PENDING_WATCHING,  /* for a key to change */
+    DBR_PENDING_ENDED      /* it has left the table */
 };
 
 /* See damaged.h. */
@@ -161,9 +163,14 @@ struct dbr_pending {
     struct dbr_shared shared; /* the applier's job may need `transaction` for longer */
 };
 
-/* Deep copy of `transaction`, `expect` included. NULL: out of memory. */
+/* It is WAITING, with a deep copy of `transaction`. NULL: out of memory. */
 struct dbr_pending *dbr_pending_create(uint64_t id,
                                        const struct dbr_sql_transaction *transaction);
+/* Whether the table allows the step, and `p` holds what the new state needs, and nothing
+ * that only another state may hold. */
+bool dbr_pending_may_become(const struct dbr_pending *p, enum dbr_pending_state state);
+/* Asserts that. */
+void dbr_pending_set_state(struct dbr_pending *p, enum dbr_pending_state state);
 /* Unlinks from lists; the caller has taken it out of the table. */
 void dbr_pending_destroy(struct dbr_pending *pending);
 

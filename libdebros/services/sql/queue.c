@@ -35,7 +35,6 @@ struct dbr_pending *dbr_sql_admit(struct dbr_sql *sql,
     p->deadline = deadline;
     p->n_repairs = sql->damaged.known.n_repaired;
     p->transaction.caller = (struct dbr_caller){.peer = sql->config.self};
-    p->state = DBR_PENDING_WAITING;
     dbr_list_push_back(&sql->waiting, &p->link);
     dbr_sql_note_deadline(sql, p);
     return p;
@@ -67,7 +66,7 @@ void dbr_sql_wait(struct dbr_sql *sql, struct dbr_pending *p, dbr_time retry_at)
     dbr_list_remove(&p->batch);
     dbr_list_remove(&p->link);
     dbr_list_push_back(&sql->waiting, &p->link);
-    p->state = DBR_PENDING_WAITING;
+    dbr_pending_set_state(p, DBR_PENDING_WAITING);
     p->retry_at = retry_at;
 }
 
@@ -95,7 +94,7 @@ void dbr_sql_set_busy(struct dbr_sql *sql, struct dbr_pending *p,
 {
     dbr_list_remove(&p->link);
     dbr_list_push_back(&sql->busy, &p->link);
-    p->state = state;
+    dbr_pending_set_state(p, state);
 }
 
 struct dbr_pending *dbr_sql_next_write(const struct dbr_sql *sql, dbr_time now)

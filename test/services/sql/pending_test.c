@@ -30,10 +30,39 @@ static void a_request_is_copied_whole(void **state)
     dbr_pending_destroy(NULL);
 }
 
+static void a_write_and_a_query_have_their_own_states(void **state)
+{
+    struct dbr_pending write = {0};
+    struct dbr_pending query = {.is_query = true};
+    (void)state;
+    assert_false(dbr_pending_may_become(&write, DBR_PENDING_READING));
+    assert_false(dbr_pending_may_become(&query, DBR_PENDING_PROPOSED));
+    dbr_pending_set_state(&write, DBR_PENDING_PROPOSED);
+    assert_false(dbr_pending_may_become(&write, DBR_PENDING_PROPOSED));
+    dbr_pending_set_state(&write, DBR_PENDING_ENDED);
+    assert_false(dbr_pending_may_become(&write, DBR_PENDING_WAITING));
+    assert_false(dbr_pending_may_become(&write, DBR_PENDING_ENDED));
+}
+
+static void a_query_has_a_job_only_while_it_runs(void **state)
+{
+    struct dbr_query_job job = {0};
+    struct dbr_pending query = {.is_query = true};
+    (void)state;
+    assert_false(dbr_pending_may_become(&query, DBR_PENDING_QUERYING));
+    query.read.job = &job;
+    dbr_pending_set_state(&query, DBR_PENDING_QUERYING);
+    assert_false(dbr_pending_may_become(&query, DBR_PENDING_WAITING));
+    query.read.job = NULL;
+    assert_true(dbr_pending_may_become(&query, DBR_PENDING_WAITING));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_request_is_copied_whole),
+        cmocka_unit_test(a_write_and_a_query_have_their_own_states),
+        cmocka_unit_test(a_query_has_a_job_only_while_it_runs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

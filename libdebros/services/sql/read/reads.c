@@ -225,7 +225,7 @@ void dbr_sql_read_ready(struct dbr_sql *sql, uint64_t token, int status, uint64_
         while (status == 0 && (q = dbr_list_pop_front(&batch->items)) != NULL) {
             struct dbr_pending *p = DBR_LIST_ENTRY(q, struct dbr_pending, batch);
             p->read.index = at_least(at_least(index, p->read.min_index), p->read.after);
-            p->state = DBR_PENDING_CATCHING;
+            dbr_pending_set_state(p, DBR_PENDING_CATCHING);
         }
         dbr_sql_batch_retry(sql, batch, now + sql->config.limits.retry_ms);
         break;
@@ -272,8 +272,8 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
         dbr_access_namespace(sql->config.access, dbr_bytes_str(job->ns)), &p->transaction,
         true);
     p->sent = true;
-    dbr_sql_set_busy(sql, p, DBR_PENDING_QUERYING);
     p->read.job = job;
+    dbr_sql_set_busy(sql, p, DBR_PENDING_QUERYING);
     *sql->jobs_tail = job;
     sql->jobs_tail = &job->next;
 }

@@ -515,7 +515,7 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
         frame->reply->reason =
             dbr_sql_reason_of_text(frame->reply->status, frame->reply->detail);
     }
-    p->state = DBR_PENDING_WAITING; /* for nothing: the peer has done its part */
+    dbr_pending_set_state(p, DBR_PENDING_WAITING); /* the peer has done its part */
     /* A refusal that is in the log holds for all copies. */
     bool is_final = frame->reply->status == DEBROS_ENOSPC && frame->reply->index != 0;
     if (p->attempts > 1 && !p->is_query && is_not_sent(frame->reply->status) &&

@@ -124,6 +124,6 @@ void dbr_lane_request_ends(struct dbr_sql *sql, struct dbr_pending *p)
     }
     dbr_list_remove(&copy->batch);
     dbr_list_push_back(&lane->own, &copy->batch);
-    copy->state = DBR_PENDING_PROPOSED;
+    dbr_pending_set_state(copy, DBR_PENDING_PROPOSED);
     copy->sent = copy->write.is_long = true;
 }
