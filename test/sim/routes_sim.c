@@ -17,7 +17,7 @@ static uint64_t forwards(const struct sim_world *w)
     uint64_t n = 0;
     for (int i = 0; i < w->config.n_nodes; i++) {
         if (w->nodes[i].phase == SIM_MEMBER) {
-            n += dbr_sql_stats(dbr_group_sql_view(w->nodes[i].core->group))->forwards;
+            n += dbr_router_stats(w->nodes[i].core->router)->forwards;
         }
     }
     return n;

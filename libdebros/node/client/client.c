@@ -21,7 +21,7 @@
 #include "sessions/result_cursor.h"
 #include "sql/route/streams.h"
 #include "sql/route/upstream.h"
-#include "sql/sql.h"
+#include "sql/router.h"
 #include "swarm/swarm.h"
 
 #define SUSPECT_MS   10000 /* a member that was too slow is not preferred for this time */
@@ -253,7 +253,7 @@ static struct dbr_contact *lost_leader(const struct dbr_core *core)
 static struct dbr_contact *lost_near(const struct dbr_core *core)
 {
     return pool_size(core) > 1 && !core->is_stopping &&
-                   dbr_sql_wants_near(dbr_group_sql_view(core->group))
+                   dbr_router_wants_near(core->router)
                ? dbr_contacts_lost_near(core->contacts)
                : NULL;
 }
@@ -289,9 +289,8 @@ static bool is_at_work(const struct dbr_core *core, const struct dbr_contact *co
 static void drop_reserve(struct dbr_core *core, dbr_time now)
 {
     struct dbr_contacts *contacts = core->contacts;
-    const struct dbr_contact *near = dbr_sql_wants_near(dbr_group_sql_view(core->group))
-                                         ? dbr_contacts_near(contacts)
-                                         : NULL;
+    const struct dbr_contact *near =
+        dbr_router_wants_near(core->router) ? dbr_contacts_near(contacts) : NULL;
     struct dbr_contact *reserve = NULL;
     for (size_t i = 0; i < contacts->n && reserve == NULL; i++) {
         struct dbr_contact *contact = &contacts->items[i];

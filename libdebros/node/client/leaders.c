@@ -14,8 +14,7 @@
 
 static bool knows_groups(const struct dbr_core *core)
 {
-    return core->group != NULL &&
-           dbr_routes_view(dbr_group_sql_view(core->group))->groups != NULL;
+    return core->group != NULL && dbr_routes_view(core->router)->groups != NULL;
 }
 
 /* ---- The member of a group --------------------------------------------------------- */
@@ -74,14 +73,13 @@ static bool choose(const struct dbr_core *core, struct dbr_routed_group *group,
 void dbr_leaders_choose(struct dbr_core *core, dbr_time now)
 {
     if (knows_groups(core)) {
-        struct dbr_sql *sql = dbr_group_sql(core->group);
-        struct dbr_routes *routes = dbr_routes_of(sql);
+        struct dbr_routes *routes = dbr_routes_of(core->router);
         bool is_new = false;
         for (struct dbr_routed_group *g = routes->groups; g != NULL; g = g->hh.next) {
             is_new = choose(core, g, now) || is_new;
         }
         if (is_new) {
-            dbr_sql_hurry_lost(sql, now);
+            dbr_sql_hurry_lost(dbr_group_sql(core->group), now);
         }
         routes->look_at = now;
     }
@@ -203,8 +201,7 @@ static struct dbr_contact *give_place(struct dbr_contacts *contacts, size_t *n_p
 
 dbr_time dbr_leaders_deadline(const struct dbr_core *core)
 {
-    return knows_groups(core) ? dbr_routes_view(dbr_group_sql_view(core->group))->look_at
-                              : DBR_TIME_NEVER;
+    return knows_groups(core) ? dbr_routes_view(core->router)->look_at : DBR_TIME_NEVER;
 }
 
 /* When a suspicion ends. A request on a detour asks for a look itself. */
@@ -229,7 +226,7 @@ size_t dbr_leaders_look(struct dbr_peer_id out[DBR_LEADERS_MAX], struct dbr_core
                         dbr_time now)
 {
     struct dbr_contacts *contacts = core->contacts;
-    struct dbr_routes *routes = dbr_routes_of(dbr_group_sql(core->group));
+    struct dbr_routes *routes = dbr_routes_of(core->router);
     bool may_grow = core->config.pool > 1 && dbr_time_add(core->started, YOUNG_MS) <= now;
     size_t n = 0;
     note_use(contacts, routes);

@@ -28,6 +28,7 @@
 #include "requests/status.h"
 #include "sessions/result_cursor.h"
 #include "sessions/watch.h"
+#include "sql/router.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
 #include "swarm/udp.h"
@@ -242,7 +243,7 @@ void dbr_core_cancel(struct dbr_core *core, struct dbr_request *request, dbr_tim
         return;
     }
     if (op->state == DBR_OPERATION_IN_SQL) {
-        dbr_sql_cancel(dbr_group_sql(core->group), op->token, now);
+        dbr_router_cancel(core->router, op->token, now);
     } else {
         dbr_operation_done(core, op, DEBROS_ECANCELED, "canceled", now);
     }
@@ -320,7 +321,11 @@ void dbr_core_abort(struct dbr_core *core, int status)
     struct dbr_operation *tmp;
     DBR_FOREACH_GROUP(group, core)
     {
-        dbr_sql_abort(dbr_group_sql(group), status, core->now);
+        if (group == core->group) {
+            dbr_router_abort(core->router, status, core->now);
+        } else {
+            dbr_sql_abort(dbr_group_sql(group), status, core->now);
+        }
     }
     dbr_core_pump(core, core->now);
     HASH_ITER(hh, core->operations->table, op, tmp)

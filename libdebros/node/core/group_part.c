@@ -25,6 +25,7 @@
 #include "membership/tenants.h"
 #include "messaging/pubsub_rights.h"
 #include "requests/members/cluster_requests.h"
+#include "sql/router.h"
 
 #define CLIENT_RETRY_MS 200        /* before a refused request's first repetition */
 #define LOG_SLACK       (1u << 20) /* bytes that the log grows during a checkpoint */
@@ -95,6 +96,7 @@ static struct dbr_group_config config_of(struct dbr_core *core)
                                      .self = core->self,
                                      .agent = core->config.agent,
                                      .task = &core->wakeups->tasks[DBR_PART_GROUP],
+                                     .router = core->router,
                                      .swarm = core->swarm,
                                      .protocols = {DBR_PROTOCOL_RAFT, DBR_PROTOCOL_SQL,
                                                    DBR_PROTOCOL_SNAPSHOT,
@@ -105,8 +107,6 @@ static struct dbr_group_config config_of(struct dbr_core *core)
                                      .access = core->access,
                                      .logger = core->config.logger,
                                      .sql_limits.no_leader_ms = core->config.no_leader_ms,
-                                     .sql_limits.pending_bytes = core->config.max_memory,
-                                     .sql_limits.calls = core->config.max_pending,
                                      .sql_limits.slow_ms = core->config.slow_ms,
                                      .election_ms = core->config.election_ms,
                                      .replace_ms = core->config.replace_ms,
@@ -119,6 +119,13 @@ int dbr_group_part_create(struct dbr_core *core, dbr_time now)
 {
     const struct dbr_core_config *node = &core->config;
     struct dbr_group_replica replica;
+    const struct dbr_router_config router = {.access = core->access,
+                                             .pending_bytes = node->max_memory,
+                                             .calls = node->max_pending};
+    int err = dbr_router_create(&core->router, &router);
+    if (err != 0) {
+        return err;
+    }
     struct dbr_group_config config = config_of(core);
     if (node->mode == DBR_CORE_MEMBER) {
         const struct dbr_replica_content content = {.log_state = node->log_state,
@@ -149,7 +156,6 @@ int dbr_group_part_start(struct dbr_core *core, struct dbr_replica_job *job, dbr
     config.id = job->group;
     config.replica = job->number;
     config.task = slot->task;
-    config.home = dbr_group_sql(core->group);
     config.protocols.raft = DBR_PROTOCOL_RAFT_2;
     config.protocols.snapshot = DBR_PROTOCOL_SNAPSHOT_2;
     config.protocols.staging = DBR_PROTOCOL_STAGING_2;
@@ -183,6 +189,8 @@ void dbr_group_part_destroy(struct dbr_core *core)
     }
     dbr_group_destroy(core->group);
     core->group = NULL;
+    dbr_router_destroy(core->router);
+    core->router = NULL;
 }
 
 /* ---- In -------------------------------------------------------------------------- */
@@ -226,17 +234,17 @@ void dbr_group_part_sql_stream(struct dbr_core *core, const struct dbr_swarm_eve
                                dbr_time now)
 {
     struct dbr_peer_info info;
-    struct dbr_sql *sql = dbr_group_sql(core->group); /* WRITABLE needs a flush too */
+    dbr_wake(core, DBR_PART_GROUP); /* WRITABLE needs a flush too */
     if (event->type == DBR_SWARM_STREAM_CLOSED) {
-        dbr_sql_stream_closed(sql, event->stream, event->status, now);
+        dbr_router_stream_closed(core->router, event->stream, event->status, now);
     } else if (event->type == DBR_SWARM_STREAM_MESSAGE &&
                dbr_swarm_peer_info(core->swarm, &event->peer, &info)) {
         struct dbr_caller from = dbr_tenants_caller(core, &event->peer, info.cls);
         if (info.cls == DBR_PEER_MEMBER && from.kind != DBR_CALLER_MEMBER) {
-            dbr_sql_recv_of_removed(sql, event->stream, &event->peer, event->message,
-                                    now);
+            dbr_router_recv_of_removed(core->router, event->stream, &event->peer,
+                                       event->message, now);
         } else {
-            dbr_sql_recv(sql, event->stream, &from, event->message, now);
+            dbr_router_recv(core->router, event->stream, &from, event->message, now);
         }
     }
 }
@@ -251,7 +259,7 @@ bool dbr_group_part_stop(struct dbr_core *core, dbr_time now)
 {
     core->stop.handing_over = 0;
     if (core->group != NULL) {
-        dbr_sql_announce_stop(dbr_group_sql(core->group), now);
+        dbr_router_announce_stop(core->router, now);
     }
     DBR_FOREACH_GROUP(group, core)
     {

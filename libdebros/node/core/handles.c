@@ -15,7 +15,7 @@
 #include "messaging/pubsub_link.h"
 #include "sessions/tx/transaction.h"
 #include "sql/activity/request_log.h"
-#include "sql/sql.h"
+#include "sql/router.h"
 
 #define PATIENCE_MS 2000 /* then the present table decides */
 /* Between two questions of a member without a replica: each one fetches all grants. */
@@ -204,8 +204,8 @@ static void ask(struct dbr_core *core, dbr_time now)
     handles->question = core->operations->last_token;
     handles->is_answered = false;
     handles->until = dbr_time_add(now, PATIENCE_MS);
-    if (op != NULL && dbr_sql_query(dbr_group_sql(core->group), op->token, &read, true,
-                                    handles->until, now) != 0) {
+    if (op != NULL && dbr_router_query(core->router, op->token, &read, true,
+                                       handles->until, now) != 0) {
         dbr_operation_destroy(core, op);
     }
 }

@@ -109,8 +109,7 @@ static void look_at_drops(struct dbr_core *core, uint64_t stamps, dbr_time now)
         .statement = {dbr_drops_due_query, params, DBR_COUNT(params)},
         .level = DEBROS_NONE};
     count(core, 2 * stamps + (agreed_s != 0), agreed_s, now);
-    (void)dbr_question_ask(core, dbr_group_sql(core->group), read, 0,
-                           dbr_time_add(now, LOOK_MS), erase_due, now);
+    (void)dbr_question_ask(core, read, 0, dbr_time_add(now, LOOK_MS), erase_due, now);
 }
 
 dbr_time dbr_ns_sweep_deadline(const struct dbr_core *core)

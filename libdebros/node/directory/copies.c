@@ -253,9 +253,8 @@ static void ask_source(struct dbr_core *core, struct dbr_copier *copier,
     dbr_assert(is_news || !copier->has_added);
     copier->next.journal = copier->needs_all ? copier->next.journal : 0;
     copier->is_wanted = copier->needs_all = false;
-    copier->is_copying =
-        dbr_question_ask(core, dbr_group_sql(core->group), read, copier->replica,
-                         deadline, is_news ? news_read : source_read, now);
+    copier->is_copying = dbr_question_ask(core, read, copier->replica, deadline,
+                                          is_news ? news_read : source_read, now);
 }
 
 static void step(struct dbr_core *core, struct dbr_copier *copier, dbr_time now)
@@ -271,8 +270,8 @@ static void step(struct dbr_core *core, struct dbr_copier *copier, dbr_time now)
     if (!knows_own(copier, group) ||
         (copier->has_added && !asks_for_news(core, copier))) {
         const struct dbr_sql_read read = {.statement.sql = dbr_copy_own_query};
-        copier->is_copying = dbr_question_ask(core, dbr_group_sql(group), read,
-                                              copier->replica, deadline, own_read, now);
+        copier->is_copying = dbr_question_ask_replica(
+            core, dbr_group_sql(group), read, copier->replica, deadline, own_read, now);
     } else if (row != NULL && row->is_away) {
         copier->is_wanted = false; /* its report comes first */
         copier->at = copier->next = (struct position){0};

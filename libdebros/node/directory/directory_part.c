@@ -75,8 +75,8 @@ static void read_table(struct dbr_core *core, dbr_time now)
     state->access_index = core->access->index;
     state->read_at = now;
     state->is_reading =
-        dbr_question_ask(core, dbr_group_sql(core->group), read, 0,
-                         dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), take, now) != NULL;
+        dbr_question_ask(core, read, 0, dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), take,
+                         now) != NULL;
     state->is_doubted = !state->is_reading;
 }
 

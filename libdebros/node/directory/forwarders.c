@@ -13,6 +13,7 @@
 #include "group/status.h"
 #include "membership/tenants.h"
 #include "sql/route/siblings.h"
+#include "sql/router.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
 
@@ -84,14 +85,13 @@ static struct dbr_sql *make(void *data, uint32_t group)
                                           .access = core->access,
                                           .limits.no_leader_ms =
                                               core->config.no_leader_ms,
-                                          .limits.pending_bytes = core->config.max_memory,
                                           .limits.slow_ms = core->config.slow_ms,
                                           .logger = core->config.logger,
                                           .now_us = &core->now_us,
                                           .group = group,
-                                          .home = dbr_group_sql(core->group),
+                                          .wall_ms = &core->wall_ms,
                                           .task = &f->task};
-    if (dbr_sql_create(&f->sql, &config) != 0) {
+    if (dbr_sql_create(&f->sql, core->router, &config) != 0) {
         dbr_free(f);
         return NULL;
     }
@@ -112,8 +112,8 @@ static struct dbr_sql *make(void *data, uint32_t group)
 int dbr_forwarders_create(struct dbr_core *core, dbr_time now)
 {
     (void)now;
-    dbr_siblings_set_maker(dbr_group_sql(core->group), make, core,
-                           &core->wakeups->tasks[DBR_PART_FORWARDERS]);
+    dbr_router_set_maker(core->router, make, core,
+                         &core->wakeups->tasks[DBR_PART_FORWARDERS]);
     return 0;
 }
 
@@ -354,7 +354,7 @@ static void probe(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
         dbr_operation_create(core, DBR_OPERATION_DIRECTORY, DBR_TIME_NEVER);
     f->is_probing =
         op != NULL &&
-        dbr_sql_query_at(f->sql, op->token, peer, &read,
+        dbr_router_probe(core->router, op->token, peer, &read,
                          dbr_time_add(now, core->config.election_ms), now) == 0;
     if (f->is_probing) {
         op->id = f->group;

@@ -141,9 +141,8 @@ static void hurry_source(const struct founding *f, const struct dbr_group *sourc
                                       .min_copied = dbr_group_access(source)->copied + 1};
     if (!f->work->is_asking && f->move->source != 0) {
         f->work->is_asking =
-            dbr_question_ask(f->core, dbr_group_sql(f->core->group), read,
-                             f->move->target, dbr_time_add(f->now, SYNC_MS), answered,
-                             f->now) != NULL;
+            dbr_question_ask(f->core, read, f->move->target,
+                             dbr_time_add(f->now, SYNC_MS), answered, f->now) != NULL;
     }
 }
 

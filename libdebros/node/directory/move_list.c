@@ -116,7 +116,7 @@ void dbr_move_list_look(struct dbr_core *core, dbr_time now)
         .statement = {dbr_ns_move_query, &all, 1},
         .level = dbr_group_has_replica(core->group) ? DEBROS_NONE : DEBROS_LINEARIZABLE};
     state->moves->is_reading =
-        dbr_question_ask(core, dbr_group_sql(core->group), read, state->index,
+        dbr_question_ask(core, read, state->index,
                          dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), take, now) != NULL;
 }
 

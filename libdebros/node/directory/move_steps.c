@@ -10,6 +10,7 @@
 #include "frame/frame.h"
 #include "group/group.h"
 #include "membership/membership.h"
+#include "sql/router.h"
 
 #define AGAIN_MS 200  /* after a step that has failed */
 #define WAKE_MS  1000 /* for the target, which also copies without a question */
@@ -55,8 +56,8 @@ static bool ask_for_copy(struct dbr_core *core, const struct dbr_mover_step *ste
                                       .group = step->group,
                                       .min_copied = step->changed};
     uint32_t ms = only_wakes ? WAKE_MS : DBR_INTERNAL_TIMEOUT_MS;
-    return dbr_question_ask(core, dbr_group_sql(core->group), read, target,
-                            dbr_time_add(now, ms), answered, now) != NULL;
+    return dbr_question_ask(core, read, target, dbr_time_add(now, ms), answered, now) !=
+           NULL;
 }
 
 /* For group 0 it must not be routed: the name belongs to the target. */
@@ -68,7 +69,6 @@ static bool erase(struct dbr_core *core, const struct dbr_mover_step *step,
                                                     .group = step->group,
                                                     .statements = &statement,
                                                     .n_statements = 1};
-    struct dbr_sql *home = dbr_group_sql(core->group);
     dbr_time deadline = dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS);
     struct dbr_operation *op =
         dbr_operation_create(core, DBR_OPERATION_DIRECTORY, DBR_TIME_NEVER);
@@ -77,10 +77,11 @@ static bool erase(struct dbr_core *core, const struct dbr_mover_step *step,
     }
     op->id = target;
     op->answered = answered;
-    int err = step->group == 0
-                  ? dbr_sql_exec(home, op->token, step->name, &statement, 1, NULL,
-                                 DBR_SQL_OF_NODE, deadline, now)
-                  : dbr_sql_exec_in(home, op->token, &transaction, deadline, now);
+    int err =
+        step->group == 0
+            ? dbr_sql_exec(dbr_group_sql(core->group), op->token, step->name, &statement,
+                           1, NULL, DBR_SQL_OF_NODE, deadline, now)
+            : dbr_router_exec_in(core->router, op->token, &transaction, deadline, now);
     if (err != 0) {
         dbr_operation_destroy(core, op);
     }

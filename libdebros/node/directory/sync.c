@@ -76,8 +76,7 @@ static void ask_group(struct dbr_core *core, struct dbr_operation *op,
                                       .group = (uint32_t)row[0].as.integer,
                                       .min_copied = (uint64_t)row[1].as.integer};
     struct dbr_operation *question =
-        dbr_question_ask(core, dbr_group_sql(core->group), read, op->token,
-                         deadline_of(op, now), copied, now);
+        dbr_question_ask(core, read, op->token, deadline_of(op, now), copied, now);
     if (question == NULL) {
         note_late(op, read.group);
         return;
@@ -156,8 +155,8 @@ bool dbr_sync_begin(struct dbr_core *core, struct dbr_operation *op,
     *op->sync = (struct dbr_sync){.reply = reply, .then = then, .deadline = op->deadline};
     op->state = DBR_OPERATION_RUNNING;
     op->deadline = DBR_TIME_NEVER; /* its questions have it, and tell who was late */
-    if (dbr_question_ask(core, dbr_group_sql(core->group), read, op->token,
-                         deadline_of(op, now), ask_groups, now) == NULL) {
+    if (dbr_question_ask(core, read, op->token, deadline_of(op, now), ask_groups, now) ==
+        NULL) {
         note_late(op, 0);
         end(core, op, now);
     }

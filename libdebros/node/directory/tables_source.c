@@ -140,9 +140,8 @@ static void read_next(struct dbr_core *core, dbr_time now)
     const struct dbr_sql_read read = {
         .statement = dbr_tables_query(core->directory->tables->source.n_read),
         .level = DEBROS_NONE};
-    if (dbr_question_ask(core, dbr_group_sql(core->group), read, 0,
-                         dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), table_read,
-                         now) == NULL) {
+    if (dbr_question_ask(core, read, 0, dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS),
+                         table_read, now) == NULL) {
         end_read(core, false, now);
     }
 }

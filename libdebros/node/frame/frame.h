@@ -34,6 +34,7 @@ struct dbr_core {
 
     /* The machines below. */
     struct dbr_swarm *swarm;
+    struct dbr_router *router; /* of SQL requests; not JOINER */
     struct dbr_group *group;   /* group 0; not JOINER */
     struct dbr_groups *groups; /* the others: see groups.h */
     struct dbr_replicas *replicas;

@@ -19,6 +19,7 @@
 #include "frame/stats.h"
 #include "frame/wake.h"
 #include "group/group.h"
+#include "sql/router.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
 
@@ -239,8 +240,7 @@ void dbr_operation_query(struct dbr_core *core, struct dbr_operation *op, const 
 {
     struct dbr_sql_read read = {.ns = ns, .statement = statement};
     op->state = DBR_OPERATION_IN_SQL;
-    int err = dbr_sql_query(dbr_group_sql(core->group), op->token, &read, true,
-                            op->deadline, now);
+    int err = dbr_router_query(core->router, op->token, &read, true, op->deadline, now);
     if (err != 0) {
         dbr_operation_done(core, op, err, DBR_OPERATION_TOO_MANY, now);
     }

@@ -16,11 +16,10 @@
 #include "group/status.h"
 #include "group/stream_head.h"
 #include "group/streams.h"
+#include "sql/router.h"
 
-/* A group that sleeps is not told the time. So it gets the time here. */
 static void wake(struct dbr_group *group)
 {
-    dbr_sql_wall(group->sql, *group->config.wall_ms);
     dbr_task_wake(group->config.task);
 }
 
@@ -134,7 +133,8 @@ void dbr_group_set_near(struct dbr_group *group, const struct dbr_peer_id *peer,
         votes != group->route.near_votes) {
         group->route.near = near;
         group->route.near_votes = votes;
-        dbr_sql_set_near(dbr_group_sql(group), peer, votes);
+        wake(group);
+        dbr_router_set_near(group->config.router, peer, votes);
     }
 }
 
@@ -369,7 +369,6 @@ void dbr_group_flush(struct dbr_group *group, dbr_time now)
 {
     group->stage = DBR_STAGE_CONSENSUS;
     if (!group->has_failed) {
-        dbr_sql_wall(group->sql, *group->config.wall_ms);
         dbr_sql_part_route(group, now);
         if (group->staging != NULL) { /* lanes wait for its outcomes */
             dbr_staging_flush(group->staging, now);

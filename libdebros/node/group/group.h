@@ -48,7 +48,7 @@ struct dbr_group_config {
     struct dbr_peer_id self;
     const char *agent;
     struct dbr_task *task;
-    struct dbr_sql *home; /* that of group 0 (sql/route/siblings.h); NULL in group 0 */
+    struct dbr_router *router;
     struct dbr_swarm *swarm;
     const struct dbr_members *members; /* of the cluster; NULL or empty: not known */
     struct {

@@ -6,7 +6,7 @@
 #include "group/internal.h"
 #include "group/quorum.h"
 #include "group/status.h"
-#include "sql/route/router.h"
+#include "sql/route/reroute.h"
 
 int dbr_sql_part_create(struct dbr_group *group)
 {
@@ -21,9 +21,9 @@ int dbr_sql_part_create(struct dbr_group *group)
                                           .limits = group->config.sql_limits,
                                           .logger = group->config.logger,
                                           .group = group->config.id,
-                                          .home = group->config.home,
+                                          .wall_ms = group->config.wall_ms,
                                           .task = group->config.task};
-    return dbr_sql_create(&group->sql, &config);
+    return dbr_sql_create(&group->sql, group->config.router, &config);
 }
 
 dbr_time dbr_sql_part_deadline(const struct dbr_group *group)
@@ -96,7 +96,7 @@ static void set_replica(struct dbr_group *group,
             serves && self->role != DBR_SERVER_SPARE &&
             (!group->config.commons->is_removed || status->role == DBR_CONSENSUS_LEADER);
         if (!serves && dbr_sql_has_replica(group->sql)) {
-            dbr_router_evacuate(group->sql, now);
+            dbr_reroute_evacuate(group->sql, now);
         }
     }
     dbr_sql_set_replica(group->sql, serves,

@@ -126,8 +126,7 @@ void dbr_health_check_statements(struct dbr_checks *v, const struct dbr_caller *
     uint32_t slow_ms = v->core->config.slow_ms;
     uint32_t limit =
         slow_ms > v->limits->statement_ms ? slow_ms : v->limits->statement_ms;
-    bool may_see =
-        dbr_running_oldest(&oldest, dbr_group_sql_view(v->core->group), caller, v->now);
+    bool may_see = dbr_running_oldest(&oldest, v->core->router, caller, v->now);
     dbr_checks_add(v, "statements", "ms", oldest.age_ms, limit);
     if (oldest.age_ms > limit && may_see) {
         dbr_checks_judge(

@@ -8,7 +8,7 @@
 #include "group/status.h"
 #include "membership/connection_shares.h"
 #include "messaging/pubsub_link.h"
-#include "sql/sql.h"
+#include "sql/router.h"
 
 #define PART_SIZE 160u /* of the text about one pool */
 
@@ -48,7 +48,7 @@ static bool view_all(struct dbr_pool_view views[DBR_POOLS], const struct dbr_cor
                      const struct dbr_host *host, dbr_time now)
 {
     memcpy(views, host->pools, sizeof(host->pools));
-    dbr_sql_view_pools(views, dbr_group_sql_view(core->group));
+    dbr_router_view_pools(views, core->router);
     dbr_pubsub_view_pools(views, core->pubsub->machine);
     dbr_pool_view(&views[DBR_POOL_CALLS], &core->operations->calls.pool, core->access);
     view_codes(&views[DBR_POOL_CODES], core, now);

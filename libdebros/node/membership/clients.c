@@ -19,7 +19,7 @@
 #include "membership/group_view.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
-#include "sql/sql.h"
+#include "sql/router.h"
 #include "swarm/swarm.h"
 
 #define TELL_MS 50 /* changes within this time are sent together */
@@ -250,8 +250,7 @@ static void check(struct dbr_core *core, const struct dbr_operation *op, dbr_tim
     const struct dbr_sql_read read = {.ns = DBR_SQL_SYSTEM_NAMESPACE,
                                       .statement = {dbr_members_find_query, &param, 1},
                                       .level = DEBROS_LINEARIZABLE};
-    (void)dbr_sql_query(dbr_group_sql(core->group), op->token, &read, true, op->deadline,
-                        now);
+    (void)dbr_router_query(core->router, op->token, &read, true, op->deadline, now);
 }
 
 void dbr_clients_checked(struct dbr_core *core, struct dbr_operation *op,

@@ -24,7 +24,7 @@
 #include "membership/learner.h"
 #include "membership/other_clusters.h"
 #include "membership/tenants.h"
-#include "sql/sql.h"
+#include "sql/router.h"
 #include "swarm/swarm.h"
 
 #define RETRY_MS   500   /* wait after the table could not be read */
@@ -143,8 +143,8 @@ static void look(struct dbr_core *core, dbr_time now)
                                 .level = is_local ? DEBROS_NONE : DEBROS_LINEARIZABLE};
     int err = op == NULL
                   ? DEBROS_ENOMEM
-                  : dbr_sql_query(dbr_group_sql(core->group), op->token, &read, true,
-                                  dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), now);
+                  : dbr_router_query(core->router, op->token, &read, true,
+                                     dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), now);
     core->membership->is_looking = err == 0;
     core->membership->look_at = err == 0 ? DBR_TIME_NEVER : dbr_time_add(now, RETRY_MS);
     if (err != 0) {

@@ -9,7 +9,7 @@
 #include "membership/tenants.h"
 #include "messaging/pubsub_link.h"
 #include "sql/activity/request_log.h"
-#include "sql/sql.h"
+#include "sql/router.h"
 
 #define PATIENCE_MS 2000 /* then the present table decides */
 
@@ -69,8 +69,8 @@ void dbr_pubsub_rights_refresh(void *user, dbr_time now)
     struct dbr_operation *op =
         dbr_operation_create(core, DBR_OPERATION_RIGHTS, DBR_TIME_NEVER);
     *rights = (struct dbr_pubsub_rights){.until = dbr_time_add(now, PATIENCE_MS)};
-    if (op != NULL && dbr_sql_query(dbr_group_sql(core->group), op->token, &read, true,
-                                    rights->until, now) == 0) {
+    if (op != NULL &&
+        dbr_router_query(core->router, op->token, &read, true, rights->until, now) == 0) {
         rights->token = op->token;
     } else {
         dbr_operation_destroy(core, op);

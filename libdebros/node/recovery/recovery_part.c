@@ -16,7 +16,7 @@
 #include "frame/wake.h"
 #include "group/group.h"
 #include "group/status.h"
-#include "sql/route/siblings.h"
+#include "sql/router.h"
 
 #define MODULE          "groups"
 #define WAIT_ELECTIONS  5 /* election timeouts, for group 0 */
@@ -52,7 +52,7 @@ int dbr_recovery_create(struct dbr_core *core, dbr_time now)
     r->held_until =
         dbr_time_add(now, WAIT_ELECTIONS * (uint64_t)core->config.election_ms);
     core->directory->recovery = r;
-    dbr_siblings_hold(dbr_group_sql(core->group), true);
+    dbr_router_hold(core->router, true);
     return dbr_recovery_requests_create(core);
 }
 
@@ -86,7 +86,7 @@ static void release(struct dbr_core *core)
 {
     if (core->directory->recovery->held_until != DBR_TIME_NEVER) {
         core->directory->recovery->held_until = DBR_TIME_NEVER;
-        dbr_siblings_hold(dbr_group_sql(core->group), false);
+        dbr_router_hold(core->router, false);
     }
 }
 
@@ -148,7 +148,7 @@ static void check(struct dbr_core *core, dbr_time now)
     if (is_needed && !sql.failed) {
         const struct dbr_sql_read read = {.statement.sql = (const char *)sql.data};
         r->is_checking =
-            dbr_question_ask(core, dbr_group_sql(core->group), read, core->access->index,
+            dbr_question_ask(core, read, core->access->index,
                              dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), checked, now);
     }
     dbr_buf_finish(&sql);
@@ -223,9 +223,9 @@ static bool report(struct dbr_core *core, struct dbr_group *group, size_t slot,
     }
     dbr_assert(!state->recovery->is_reporting);
     *last = next;
-    struct dbr_operation *op =
-        dbr_question_ask(core, dbr_group_sql(group), read, slot,
-                         dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), send_report, now);
+    struct dbr_operation *op = dbr_question_ask_replica(
+        core, dbr_group_sql(group), read, slot,
+        dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), send_report, now);
     if (op != NULL) {
         op->group = dbr_group_id(group);
     }

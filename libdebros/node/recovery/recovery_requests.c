@@ -288,9 +288,8 @@ static void probe(struct dbr_core *core, size_t i, dbr_time now)
     const struct dbr_sql_read read = {.statement.sql =
                                           "SELECT 1 FROM cluster WHERE key = 'open'",
                                       .group = request->what.group};
-    request->is_probing =
-        dbr_question_ask(core, dbr_group_sql(core->group), read, i,
-                         after_elections(core, now, SILENT_ELECTIONS), probed, now);
+    request->is_probing = dbr_question_ask(
+        core, read, i, after_elections(core, now, SILENT_ELECTIONS), probed, now);
 }
 
 static bool is_too_old(const struct dbr_core *core,
@@ -329,8 +328,7 @@ void dbr_recovery_requests_look(struct dbr_core *core, bool may_ask, dbr_time no
         is_any_open = is_any_open || is_open(request);
     }
     if (is_any_open && may_ask && !all->is_asking) {
-        all->is_asking =
-            dbr_question_ask(core, dbr_group_sql(core->group), read, 0,
-                             answer_deadline(core, now), group_0_answered, now);
+        all->is_asking = dbr_question_ask(core, read, 0, answer_deadline(core, now),
+                                          group_0_answered, now);
     }
 }

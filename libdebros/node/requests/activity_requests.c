@@ -168,11 +168,11 @@ static void run_list(struct dbr_core *core, struct dbr_operation *op, dbr_time n
 {
     struct dbr_request *request = op->request;
     struct dbr_activity_call *call = request->activity;
-    struct dbr_sql *sql = dbr_group_sql(core->group);
     struct dbr_activity_filter filter = {call->cancel.by, request->target};
-    int err = request->type == DBR_REQUEST_ACTIVITY_SLOW
-                  ? dbr_running_list_slow(&call->list, &request->arena, sql, &filter)
-                  : dbr_running_list(&call->list, &request->arena, sql, &filter, now);
+    int err =
+        request->type == DBR_REQUEST_ACTIVITY_SLOW
+            ? dbr_running_list_slow(&call->list, &request->arena, core->router, &filter)
+            : dbr_running_list(&call->list, &request->arena, core->router, &filter, now);
     if (err != 0 || request->survey == NULL) {
         dbr_operation_done(core, op, err, NULL, now);
         return;
@@ -254,7 +254,7 @@ static void tell_others(struct dbr_core *core, struct dbr_operation *op, dbr_tim
         canceled(core, op, now);
         return;
     }
-    dbr_cancel_learn(dbr_group_sql(core->group), &call->cancel, now);
+    dbr_cancel_learn(core->router, &call->cancel, now);
     *op->request->survey = (struct dbr_survey){.take = take_nothing, .then = canceled};
     ask_others(core, op, call->cancel, now);
 }
@@ -263,14 +263,13 @@ static void run_cancel(struct dbr_core *core, struct dbr_operation *op, dbr_time
 {
     struct dbr_activity_call *call = op->request->activity;
     struct dbr_survey *survey = op->request->survey;
-    struct dbr_sql *sql = dbr_group_sql(core->group);
     struct dbr_cancel question = call->cancel;
     if (!dbr_peer_id_is_none(&question.caller)) {
-        dbr_cancel_learn(sql, &question, now);
+        dbr_cancel_learn(core->router, &question, now);
         dbr_operation_done(core, op, 0, NULL, now);
         return;
     }
-    call->status = dbr_cancel_request(sql, &call->cancel, now);
+    call->status = dbr_cancel_request(core->router, &call->cancel, now);
     if (survey == NULL) {
         canceled(core, op, now);
     } else if (call->status == 0 || call->status == DEBROS_ESTATE) {

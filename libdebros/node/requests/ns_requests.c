@@ -17,12 +17,11 @@
 #include "crypto/hash.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
-#include "group/group.h"
 #include "membership/advertised.h"
 #include "membership/wall_clocks.h"
 #include "requests/groups/placement_requests.h"
 #include "requests/partitions/ns_partitions.h"
-#include "sql/sql.h"
+#include "sql/router.h"
 
 #define CODE_TTL_S      604800u
 #define CODE_TTL_MAX_S  31536000u
@@ -382,8 +381,8 @@ static void erase_database(struct dbr_core *core, struct dbr_operation *op, dbr_
     op->state = DBR_OPERATION_IN_SQL;
     const struct dbr_sql_transaction transaction = {
         .ns = r->target, .group = r->group, .statements = &erase, .n_statements = 1};
-    int err = dbr_sql_exec_in(dbr_group_sql(core->group), op->token, &transaction,
-                              op->deadline, now);
+    int err =
+        dbr_router_exec_in(core->router, op->token, &transaction, op->deadline, now);
     if (err != 0) {
         dbr_operation_done(core, op, err, DBR_OPERATION_TOO_MANY, now);
     }

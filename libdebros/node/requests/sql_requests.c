@@ -8,14 +8,13 @@
 #include "frame/frame.h"
 #include "frame/operations.h"
 #include "frame/request.h"
-#include "group/group.h"
 #include "requests/partitions/counts.h"
 #include "requests/partitions/merge.h"
 #include "requests/partitions/partitions.h"
 #include "requests/system_requests.h"
 #include "sessions/result_cursor.h"
 #include "sessions/watch.h"
-#include "sql/sql.h"
+#include "sql/router.h"
 
 /* Sends it by op->partitions. */
 static void send(struct dbr_core *core, struct dbr_operation *op,
@@ -42,8 +41,8 @@ static void send(struct dbr_core *core, struct dbr_operation *op,
                                                   .n_statements = request->n_statements,
                                                   .scope = request->scope,
                                                   .expect = request->expect};
-        err = dbr_sql_exec_for(dbr_group_sql(core->group), op->token, &write,
-                               request->deadline, now);
+        err =
+            dbr_router_exec_for(core->router, op->token, &write, request->deadline, now);
     } else {
         struct dbr_sql_read read = {.ns = ns,
                                     .partitions = op->partitions,
@@ -59,8 +58,8 @@ static void send(struct dbr_core *core, struct dbr_operation *op,
             read.partitions = request->partitions; /* of a backup */
         }
         read.may_be_near = dbr_sql_level_is_local(read.level);
-        err = dbr_sql_query(dbr_group_sql(core->group), op->token, &read, false,
-                            request->deadline, now);
+        err = dbr_router_query(core->router, op->token, &read, false, request->deadline,
+                               now);
     }
     if (err != 0) {
         dbr_operation_done(core, op, err, DBR_OPERATION_TOO_MANY, now);

@@ -23,7 +23,7 @@
 #include "requests/dht_views.h"
 #include "requests/metrics/metrics.h"
 #include "requests/views.h"
-#include "sql/sql.h"
+#include "sql/router.h"
 #include "swarm/swarm.h"
 
 static enum debros_role role_in_group(const struct dbr_group *group,
@@ -158,8 +158,7 @@ static int view(const struct dbr_core *core, struct dbr_operation *op, dbr_time 
     status->hub = hub_text(core, arena);
     if (status->hub == NULL || !view_groups(core, arena, status) ||
         dbr_dht_view_status(core, arena, status) != 0 ||
-        dbr_sql_view_leases(status, arena, dbr_group_sql_view(core->group), &op->caller,
-                            now) != 0) {
+        dbr_router_view_leases(status, arena, core->router, &op->caller, now) != 0) {
         return DEBROS_ENOMEM;
     }
     return status->node_id == NULL || status->cluster_id == NULL || status->leader == NULL

@@ -18,8 +18,7 @@
 #include "frame/operations.h"
 #include "frame/request.h"
 #include "frame/wake.h"
-#include "group/group.h"
-#include "sql/sql.h"
+#include "sql/router.h"
 
 #define STREAMS_MAX 1024u
 #define KEEP_MS     (DBR_ROWS_KEEP_MS / 3)
@@ -148,10 +147,9 @@ static int query(struct dbr_core *core, const struct dbr_result_cursor *s, uint6
                                 .statement = {step, params, n_params},
                                 .level = DEBROS_NONE};
     dbr_time deadline = dbr_time_add(now, s->timeout_ms);
-    return s->at.len == 0 ? dbr_sql_query(dbr_group_sql(core->group), token, &read, false,
-                                          deadline, now)
-                          : dbr_sql_query_at(dbr_group_sql(core->group), token, &s->at,
-                                             &read, deadline, now);
+    return s->at.len == 0
+               ? dbr_router_query(core->router, token, &read, false, deadline, now)
+               : dbr_router_query_at(core->router, token, &s->at, &read, deadline, now);
 }
 
 static void ask(struct dbr_core *core, struct dbr_result_cursor *s, const char *step,
@@ -270,7 +268,7 @@ void dbr_result_cursor_close(struct dbr_core *core, debros_feed feed, dbr_time n
         return;
     }
     if (s->token != 0) {
-        dbr_sql_cancel(dbr_group_sql(core->group), s->token, now);
+        dbr_router_cancel(core->router, s->token, now);
     }
     (void)query(core, s, 0, DBR_COMMAND(DBR_CMD_ROWS_END), 1,
                 now); /* nobody waits for the answer */
@@ -331,8 +329,8 @@ static int ask_first(struct dbr_core *core, struct dbr_operation *op, enum step 
                                            : *statement;
     }
     request->step = step;
-    return dbr_sql_query(dbr_group_sql(core->group), op->token, &read, false,
-                         request->deadline, now);
+    return dbr_router_query(core->router, op->token, &read, false, request->deadline,
+                            now);
 }
 
 /* One key that this member acts for must leave room for the others. */

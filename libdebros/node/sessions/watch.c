@@ -34,6 +34,7 @@
 #include "group/group.h"
 #include "group/status.h"
 #include "sql/read/watch.h"
+#include "sql/router.h"
 #include "sql/sql.h"
 
 #define WATCHES_MAX      4096u
@@ -214,8 +215,8 @@ static int send(struct dbr_core *core, const struct dbr_watch *watch,
         read.level = DEBROS_LINEARIZABLE;
     }
     uint32_t timeout = leg->is_doubted ? CHECK_MS : wait + ANSWER_MS;
-    return dbr_sql_query(dbr_group_sql(core->group), token, &read, false,
-                         dbr_time_add(now, timeout), now);
+    return dbr_router_query(core->router, token, &read, false, dbr_time_add(now, timeout),
+                            now);
 }
 
 static bool tell(struct dbr_core *core, struct dbr_watch *watch, const debros_value *row);
@@ -480,7 +481,7 @@ static void cancel_legs(struct dbr_core *core, const struct dbr_watch *watch,
 {
     for (const struct leg *leg = &watch->legs; leg != NULL; leg = leg->next) {
         if (leg->token != 0) {
-            dbr_sql_cancel(dbr_group_sql(core->group), leg->token, now);
+            dbr_router_cancel(core->router, leg->token, now);
         }
     }
 }

@@ -7,7 +7,7 @@
 #include "crypto/hash.h"
 #include "sql/internal.h"
 #include "sql/partition_check.h"
-#include "sql/route/router.h"
+#include "sql/route/reroute.h"
 
 /* A backup shows the request keys of other clients. With such a key, a tenant could get
  * their saved answers, or make their next write look like a repeated one. */
@@ -174,7 +174,7 @@ bool dbr_sql_authorize(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     bool has_groups = dbr_sql_has_groups(sql);
     return (!has_groups ||
-            (dbr_router_admits(sql, p, now) && dbr_moving_admits_any(sql, p, now))) &&
+            (dbr_reroute_admits(sql, p, now) && dbr_moving_admits_any(sql, p, now))) &&
            has_role(sql, p, now) && !refuse_commands(sql, p, now) &&
            !dbr_deaths_refuse(sql, p, now) &&
            !(sql->config.access->has_partitions &&

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "sql/internal.h"
+#include "sql/route/state.h"
 #include "sql/route/streams.h"
 #include "sql/route/upstream.h"
 
@@ -13,7 +14,7 @@ static bool waits_for_others(const struct dbr_sql *sql, const struct dbr_pending
                        : !can_execute;
 }
 
-/* A watch or a read of level NONE needs no route, and may be parked too (router.h). */
+/* A watch or a read of level NONE needs no route, and may be parked too (reroute.h). */
 static dbr_time parked_until(const struct dbr_sql *sql)
 {
     dbr_time at = DBR_TIME_NEVER;
@@ -45,8 +46,8 @@ dbr_time dbr_sql_deadline(const struct dbr_sql *sql)
          (sql->route == DBR_SQL_ROUTE_SELF || !dbr_list_is_empty(&sql->busy)))) {
         at = dbr_time_min(at, sql->progress.look_at);
     }
-    if (sql->routes.groups != NULL) {
-        at = dbr_time_min(at, sql->routes.stall_at);
+    if (sql->router->routes.groups != NULL) {
+        at = dbr_time_min(at, sql->router->routes.stall_at);
     }
     if (sql->log.budgets != NULL) {
         at = dbr_time_min(at, dbr_request_log_deadline(&sql->log));
@@ -88,7 +89,7 @@ static bool lacks_majority(struct dbr_sql *sql, struct dbr_pending *p, dbr_time 
         return false;
     }
     char group[24] = "";
-    if (sql != sql->home) {
+    if (sql->config.group != 0) {
         (void)snprintf(group, sizeof(group), " of group %u", sql->config.group);
     }
     dbr_sql_fail_for(sql, p, now, is_written ? DEBROS_ETIMEDOUT : DEBROS_EQUORUM,
@@ -161,7 +162,7 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
             sql, p, now, DEBROS_EQUORUM,
             "the request did not run: the writes before it were not committed in "
             "time; try again, or use a longer timeout");
-    } else if (sql != sql->home) {
+    } else if (sql->config.group != 0) {
         dbr_sql_fail(sql, p, now, DEBROS_EQUORUM,
                      "no leader of group %u was found in time: see `debros group list`",
                      sql->config.group);
@@ -192,7 +193,7 @@ void dbr_sql_expire(struct dbr_sql *sql, dbr_time now)
         dbr_progress_look(sql, now);
     }
     dbr_upstream_expire(sql, now);
-    if (sql->routes.groups != NULL && sql->routes.stall_at <= now) {
+    if (sql->router->routes.groups != NULL && sql->router->routes.stall_at <= now) {
         dbr_route_streams_expire(sql, now);
     }
     dbr_sql_expire_log(sql, now);

@@ -2,8 +2,12 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "sql/activity/stats.h"
 #include "sql/internal.h"
 #include "sql/route/hints.h"
+#include "sql/route/own_writes.h"
+#include "sql/route/routes.h"
+#include "sql/route/state.h"
 #include "sql/write/abandon.h"
 
 /* Whoever still works on a request that has ended, here or elsewhere, is told. A write
@@ -40,13 +44,13 @@ static void note_groups(const struct dbr_pending *p, struct dbr_sql_reply *reply
 
 void dbr_sql_give_share(struct dbr_sql *sql, struct dbr_pending *p)
 {
-    dbr_pool_remove(&sql->home->requests, p->account.share, 1);
-    dbr_pool_remove(&sql->home->request_bytes, p->account.bytes, p->account.n_bytes);
+    dbr_pool_remove(&sql->router->requests, p->account.share, 1);
+    dbr_pool_remove(&sql->router->request_bytes, p->account.bytes, p->account.n_bytes);
     p->account.share = p->account.bytes = NULL;
     if (p->account.load != NULL) {
         p->account.load->n_all--;
         p->account.load->n_calls -= p->account.is_call;
-        sql->home->n_calls -= p->account.is_call;
+        sql->router->n_calls -= p->account.is_call;
         p->account.load = NULL;
     }
 }
@@ -97,7 +101,7 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
     dbr_sql_stats_end(sql, p, reply, now);
     dbr_slow_end(sql, p, reply, now);
     let_go(sql, p, reply, now);
-    if (sql->routes.groups != NULL) {
+    if (sql->router->routes.groups != NULL) {
         dbr_routes_end(sql, p, reply, now);
     }
     dbr_lease_request_ends(sql, p, reply, now);
@@ -117,18 +121,19 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
         return;
     }
     if (p->read.is_lookup) {
-        dbr_siblings_answered(sql, p->id, reply);
+        dbr_siblings_answered(sql->router, p->id, reply);
         dbr_sql_reply_destroy(reply);
         dbr_pending_destroy(p);
         return;
     }
-    if (reply != NULL && !p->is_query && sql == sql->home && dbr_sql_has_groups(sql)) {
+    if (reply != NULL && !p->is_query && sql->config.group == 0 &&
+        dbr_sql_has_groups(sql)) {
         note_groups(p, reply);
     }
     if (p->origin.is_local) {
         if (reply != NULL && dbr_sql_is_client(sql) &&
             (reply->status == 0 || reply->counters.flags != 0)) { /* also OR FAIL */
-            dbr_own_writes_note(&sql->own_writes, p, reply->index);
+            dbr_own_writes_note(&sql->router->own_writes, p, reply->index);
         }
         if (reply != NULL && reply->reason == DBR_SQL_REASON_CANCELED) {
             bool is_unknown = reply->status == DEBROS_ETIMEDOUT;

@@ -1,5 +1,6 @@
 /* The insides of the sql machine, shared by its files. They call each other only
- * downwards: sql.c is at the top; queue.c, send.c and finish.c are at the bottom. */
+ * downwards: sql.c and local.c are at the top; queue.c, send.c and finish.c are at the
+ * bottom. */
 #ifndef DBR_SQL_INTERNAL_H
 #define DBR_SQL_INTERNAL_H
 
@@ -9,7 +10,6 @@
 #include "sql/activity/request_log.h"
 #include "sql/activity/sessions.h"
 #include "sql/activity/slow.h"
-#include "sql/activity/stats.h"
 #include "sql/damaged.h"
 #include "sql/lease/proxy.h"
 #include "sql/lease/table.h"
@@ -18,12 +18,9 @@
 #include "sql/read/watch.h"
 #include "sql/route/deaths.h"
 #include "sql/route/moving.h"
-#include "sql/route/near.h"
-#include "sql/route/own_writes.h"
-#include "sql/route/pins.h"
 #include "sql/route/progress.h"
-#include "sql/route/routes.h"
 #include "sql/route/siblings.h"
+#include "sql/router.h"
 #include "sql/sql.h"
 #include "sql/write/answers.h"
 #include "sql/write/batch_size.h"
@@ -100,18 +97,10 @@ struct dbr_sql_binding {
 
 struct dbr_sql {
     struct dbr_sql_config config;
-    /* Itself in group 0. Siblings use its `next_seq`, `next_id`, `own`, `pins` and
-     * `stats`. */
-    struct dbr_sql *home;
+    struct dbr_router *router;
     struct dbr_sql_siblings siblings;
-    dbr_sql_make_forwarder make_forwarder;
-    void *maker_data;
     struct dbr_sql_binding last_binding;
-    uint8_t client[DBR_SQL_CLIENT_SIZE];
-    uint64_t next_seq;
-    uint64_t next_id;
     uint64_t next_read;
-    int64_t wall_ms;
     uint32_t feature_level;
     struct dbr_sql_clock clock;
     struct dbr_expiry expiry; /* as the databases say */
@@ -132,12 +121,9 @@ struct dbr_sql {
     uint64_t next_fresh_index; /* which they hold then */
     uint64_t upstream;         /* our stream to route_peer, 0: none */
     struct dbr_list left;      /* upstream.c's: those to former ones */
-    struct dbr_list own;       /* local writes without an answer, the oldest first */
     struct dbr_answers answers;
     uint64_t applied;
     struct dbr_pending *table; /* by id */
-    struct dbr_pool requests;  /* of those, the ones of namespaces */
-    struct dbr_pool request_bytes; /* of the large ones of tenants */
     struct dbr_sql_owners owners;
     struct dbr_list waiting;
     struct dbr_list busy;
@@ -147,18 +133,10 @@ struct dbr_sql {
     struct dbr_list reads;      /* dbr_sql_batch */
     struct dbr_query_job *jobs; /* to be polled, in order */
     struct dbr_query_job **jobs_tail;
-    struct dbr_sql_reply *redirect; /* to be told */
-    struct dbr_sql_reply *told;     /* its addresses are being looked at */
     struct dbr_watch_log changes;
-    struct dbr_near near;
-    struct dbr_own_writes own_writes;
     uint64_t own_asked; /* the last entry for which reads.c has asked the leader */
     dbr_time own_until; /* no later than that of any read; NEVER: none has one */
-    struct dbr_routes routes;
     struct dbr_group_load load;
-    size_t n_calls; /* the home's: of all loads */
-    struct dbr_pins pins;
-    struct dbr_sql_stats stats;
     struct dbr_leases leases;
     struct dbr_lanes lanes;
     struct dbr_moving moving;
@@ -179,14 +157,14 @@ struct dbr_sql {
 static inline bool dbr_sql_has_groups(const struct dbr_sql *sql)
 {
     const struct dbr_access *access = sql->config.access;
-    return sql != sql->home ||
-           (access != NULL &&
-            (access->has_groups || (!access->is_current && sql->siblings.table != NULL)));
+    return sql->config.group != 0 ||
+           (access != NULL && (access->has_groups ||
+                               (!access->is_current && dbr_siblings_next(sql) != NULL)));
 }
 
 static inline bool dbr_sql_is_client(const struct dbr_sql *sql)
 {
-    return sql->home->config.consensus == NULL;
+    return sql->config.group == 0 && sql->config.consensus == NULL;
 }
 
 static inline bool dbr_sql_has_attempts(const struct dbr_sql *sql,

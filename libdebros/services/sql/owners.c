@@ -27,9 +27,10 @@ static enum dbr_pool_kind pool_of(const debros_statement *statement)
 /* Each start of a member has another random base, so ids are unique in the cluster. */
 static uint64_t id_of(const struct dbr_sql *sql, uint64_t conn)
 {
+    debros_bytes client = dbr_router_client_id(sql->router);
     uint64_t base = 0;
     for (size_t i = 0; i < sizeof(base); i++) {
-        base = base << 8 | sql->client[i];
+        base = base << 8 | client.data[i];
     }
     return (base >> 2) + conn;
 }

@@ -56,9 +56,9 @@ struct dbr_pending_origin {
 
 /* Its way to the machine of its group, and from there to a peer. */
 struct dbr_pending_route {
-    bool is_routed;   /* it has come through the home, and may change the sibling */
+    bool is_routed;   /* it has come through the router, and may change the sibling */
     bool is_homeless; /* its group has sent it to group 0 */
-    bool is_parked;   /* until `retry_at`, or the next copy: see router.h */
+    bool is_parked;   /* until `retry_at`, or the next copy: see reroute.h */
     bool lost;        /* with its stream: another peer may have it at once */
     bool may_be_near; /* see near.h */
     struct dbr_peer_id only; /* nobody else may answer: see direct.c; none: anybody */
@@ -101,7 +101,7 @@ struct dbr_pending_write {
 
 /* Zeroed in a write. */
 struct dbr_pending_read {
-    bool is_lookup; /* router.c's own: nobody waits for the answer */
+    bool is_lookup; /* reroute.c's own: nobody waits for the answer */
     enum debros_level level;
     uint32_t freshness_ms;
     uint64_t min_index;

@@ -23,7 +23,8 @@ struct dbr_pending *dbr_sql_admit(struct dbr_sql *sql,
     if (HASH_COUNT(sql->table) >= TABLE_FACTOR * sql->config.limits.pending) {
         return NULL;
     }
-    struct dbr_pending *p = dbr_pending_create(++sql->home->next_id, transaction);
+    struct dbr_pending *p =
+        dbr_pending_create(dbr_router_next_id(sql->router), transaction);
     if (p == NULL) {
         return NULL;
     }
@@ -109,18 +110,10 @@ struct dbr_pending *dbr_sql_next_write(const struct dbr_sql *sql, dbr_time now)
     return NULL;
 }
 
-/* The lowest number of a local write that has no answer yet. */
-static uint64_t first_own(const struct dbr_sql *sql)
-{
-    const struct dbr_list *first = sql->own.next;
-    return first == &sql->own ? 0
-                              : DBR_LIST_ENTRY(first, struct dbr_pending, write.own)
-                                    ->transaction.key.seq;
-}
-
 uint64_t dbr_sql_confirmed(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
-    return p->origin.is_local ? first_own(sql->home) : p->transaction.confirmed;
+    return p->origin.is_local ? dbr_router_first_unanswered(sql->router)
+                              : p->transaction.confirmed;
 }
 
 /* ---- Batches ----------------------------------------------------------------------- */

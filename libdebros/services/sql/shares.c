@@ -4,6 +4,8 @@
  * a leader could fill the pools with its many namespaces. */
 #include "base/detail.h"
 #include "sql/internal.h"
+#include "sql/route/routes.h"
+#include "sql/route/state.h"
 
 /* A group may have so many times as many of max_pending as are free. The bindings use
  * half of it, and the rest is for the holders of leases and locks, in the same group. */
@@ -26,7 +28,7 @@ static void refuse(struct dbr_sql *sql, struct dbr_pending *p, struct dbr_pool *
 static bool take_bytes(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes ns,
                        dbr_time now)
 {
-    struct dbr_pool *pool = &sql->home->request_bytes;
+    struct dbr_pool *pool = &sql->router->request_bytes;
     debros_detail why;
     if (p->arena.used <= DBR_SMALL_REQUEST ||
         p->transaction.caller.kind != DBR_CALLER_TENANT) {
@@ -50,31 +52,31 @@ static bool take_bytes(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes 
 static bool take_load(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes ns,
                       dbr_time now)
 {
-    struct dbr_sql *home = sql->home;
-    struct dbr_routed_group *group = dbr_routes_group(&sql->routes, p);
+    struct dbr_router *router = sql->router;
+    struct dbr_routed_group *group = dbr_routes_group(&sql->router->routes, p);
     struct dbr_group_load *load = group != NULL ? &group->load : &sql->load;
-    uint32_t max_calls = home->config.limits.calls;
+    uint32_t max_calls = router->config.calls;
     debros_detail why;
     p->account.is_call =
         p->origin.is_local &&
         !(p->is_query && dbr_command_is(p->transaction.statements, DBR_CMD_KV_WATCH));
     /* It has its slot in the pool already. */
-    if (!dbr_pool_allows(load->n_all, home->requests.used - 1, home->requests.size) ||
+    if (!dbr_pool_allows(load->n_all, router->requests.used - 1, router->requests.size) ||
         (p->account.is_call && max_calls != 0 &&
-         !dbr_pool_allows(load->n_calls / CALLS_FACTOR, home->n_calls, max_calls))) {
+         !dbr_pool_allows(load->n_calls / CALLS_FACTOR, router->n_calls, max_calls))) {
         dbr_detail_set(
             &why, DEBROS_EBUSY,
             "the group of the namespace '%s' has its whole share of the pending "
             "requests: send fewer at a time, and see `debros group list`",
             p->transaction.ns);
         (void)dbr_detail_reason(&why, DEBROS_REASON_QUOTA, DEBROS_EBUSY);
-        refuse(sql, p, &home->requests, ns, DEBROS_EBUSY, &why, now);
+        refuse(sql, p, &router->requests, ns, DEBROS_EBUSY, &why, now);
         return false;
     }
     p->account.load = load;
     load->n_all++;
     load->n_calls += p->account.is_call;
-    home->n_calls += p->account.is_call;
+    router->n_calls += p->account.is_call;
     return true;
 }
 
@@ -88,7 +90,7 @@ static bool says_it_holds_lease(const struct dbr_pending *p)
 bool dbr_sql_take_share(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_access *access = sql->config.access;
-    struct dbr_pool *pool = &sql->home->requests;
+    struct dbr_pool *pool = &sql->router->requests;
     debros_detail why;
     if (p->internal) {
         return true;
@@ -104,7 +106,7 @@ bool dbr_sql_take_share(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
     if (err != 0) {
         refuse(sql, p, pool, ns, err, &why, now);
     }
-    bool has_groups = dbr_sql_has_groups(sql) || sql->routes.groups != NULL;
+    bool has_groups = dbr_sql_has_groups(sql) || sql->router->routes.groups != NULL;
     return err == 0 && (!has_groups || take_load(sql, p, ns, now)) &&
            take_bytes(sql, p, ns, now);
 }
@@ -126,10 +128,12 @@ bool dbr_sql_take_watch(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
     return err == 0;
 }
 
-void dbr_sql_view_pools(struct dbr_pool_view out[DBR_POOLS], const struct dbr_sql *sql)
+void dbr_router_view_pools(struct dbr_pool_view out[DBR_POOLS],
+                           const struct dbr_router *router)
 {
-    dbr_pool_view(&out[DBR_POOL_REQUESTS], &sql->home->requests, sql->config.access);
-    dbr_pool_view(&out[DBR_POOL_REQUEST_BYTES], &sql->home->request_bytes, NULL);
+    const struct dbr_sql *sql = dbr_siblings_first(router);
+    dbr_pool_view(&out[DBR_POOL_REQUESTS], &router->requests, sql->config.access);
+    dbr_pool_view(&out[DBR_POOL_REQUEST_BYTES], &router->request_bytes, NULL);
     dbr_pool_view(&out[DBR_POOL_WATCHES], &sql->changes.waiting, sql->config.access);
     for (size_t i = 0; i < DBR_STORE_POOLS; i++) {
         out[i].log = sql->owners.logs[i];

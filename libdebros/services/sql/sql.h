@@ -1,4 +1,4 @@
-/* Requests for the replicated databases, from here and from peers, on their way to the
+/* The requests of one group (see router.h), from here and from peers, on their way to the
  * leader, through the log and back. Above consensus/ and swarm/, which it calls; its own
  * outputs are jobs for readers and answers for local callers.
  *
@@ -25,6 +25,7 @@
 #include "sql/write/unequal.h"
 #include "swarm/swarm.h"
 
+struct dbr_router;
 struct dbr_sql;
 struct dbr_staging;
 struct dbr_task;
@@ -35,13 +36,8 @@ enum dbr_sql_route {
     DBR_SQL_ROUTE_PEER
 };
 
-#define DBR_REQUEST_BYTES_MIN (256u << 20) /* the least size of their pool */
-#define DBR_SMALL_REQUEST     (4u << 10)   /* bytes; it needs no room in that pool */
-
 struct dbr_sql_limits {
-    size_t pending_bytes; /* the pool for the large requests of tenants */
     uint32_t pending;  /* requests of one namespace: half of their pool; default 8,192 */
-    uint32_t calls;    /* max_pending of the application; 0: it has no limit */
     uint32_t retry_ms; /* pause before a refused request is sent again; default 50 */
     uint32_t batch;    /* transactions in one entry; default 1,024 */
     uint32_t hops;     /* forwards of one request; default 3 */
@@ -68,13 +64,14 @@ struct dbr_sql_config {
     struct dbr_sql_limits limits;    /* zero fields: defaults */
     const struct dbr_logger *logger; /* borrowed, may be NULL */
     const uint64_t *now_us;          /* the same; see dbr_time_us() */
-    /* See siblings.h. */
+    const int64_t *wall_ms; /* borrowed; Unix time, which the node keeps current */
     uint32_t group;
-    struct dbr_sql *home;  /* borrowed; NULL in group 0 */
-    struct dbr_task *task; /* the same; it is woken when a sibling gives input */
+    struct dbr_task *task; /* borrowed, may be NULL; the router wakes it */
 };
 
-int dbr_sql_create(struct dbr_sql **out, const struct dbr_sql_config *config);
+/* The machine of group 0 comes first, and goes last. */
+int dbr_sql_create(struct dbr_sql **out, struct dbr_router *router,
+                   const struct dbr_sql_config *config);
 void dbr_sql_destroy(struct dbr_sql *sql);
 
 /* ---- In: where to ------------------------------------------------------------ */
@@ -84,9 +81,6 @@ void dbr_sql_set_route(struct dbr_sql *sql, enum dbr_sql_route route,
                        const struct dbr_peer_id *peer, dbr_time now);
 /* There is a new route: what was lost with an old one need not wait any longer. */
 void dbr_sql_hurry_lost(struct dbr_sql *sql, dbr_time now);
-/* A client's: the member for reads that need no leader (near.h); NULL: none. */
-void dbr_sql_set_near(struct dbr_sql *sql, const struct dbr_peer_id *peer, bool votes);
-bool dbr_sql_wants_near(const struct dbr_sql *sql); /* there was such a read */
 /* Whether local reads are possible: this node holds the databases; and whether it votes.
  */
 void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes);
@@ -96,7 +90,7 @@ void dbr_sql_set_route_keeps_caller(struct dbr_sql *sql, bool keeps_caller);
 bool dbr_sql_has_replica(const struct dbr_sql *sql);
 /* None, unless the route is ROUTE_PEER. */
 const struct dbr_peer_id *dbr_sql_route_peer(const struct dbr_sql *sql);
-/* Closes the streams of dbr_sql_query_at(), unless a request waits on one of them. */
+/* Closes the streams of dbr_router_query_at(), unless a request waits on one of them. */
 void dbr_sql_close_directs(struct dbr_sql *sql, dbr_time now);
 /* The databases, once they hold `index`, are as the leader's were at `at` or later. */
 void dbr_sql_set_fresh(struct dbr_sql *sql, dbr_time at, uint64_t index);
@@ -132,8 +126,6 @@ void dbr_sql_set_feature_level(struct dbr_sql *sql, uint32_t feature_level);
 void dbr_sql_access_changed(struct dbr_sql *sql, dbr_time now);
 /* What expires next, as the databases say; before dbr_sql_applied() of the same job. */
 void dbr_sql_set_expiry(struct dbr_sql *sql, const struct dbr_expiry *expiry);
-/* Unix milliseconds for the entries to come. */
-void dbr_sql_wall(struct dbr_sql *sql, int64_t wall_ms);
 
 /* ---- In: local requests; `token` names the answer ------------------------------ */
 
@@ -145,53 +137,20 @@ enum dbr_sql_origin {
     DBR_SQL_OF_NODE   /* another one */
 };
 
-/* Copies everything. 0: DONE follows; EBUSY, ENOMEM. */
+/* It stays in this group. Copies everything. 0: DONE follows; EBUSY, ENOMEM. */
 int dbr_sql_exec(struct dbr_sql *sql, uint64_t token, const char *ns,
                  const debros_statement *statements, size_t n_statements,
                  const int32_t *expect, enum dbr_sql_origin origin, dbr_time deadline,
                  dbr_time now);
-/* The same for a command of the cluster in `transaction->group`, which a user waits for.
- */
-int dbr_sql_exec_in(struct dbr_sql *sql, uint64_t token,
-                    const struct dbr_sql_transaction *transaction, dbr_time deadline,
-                    dbr_time now);
-/* The same for a request of the application. It names its `caller`: this node, or the key
- * that a member acts for. It can have a `lease` (tx.h). */
-int dbr_sql_exec_for(struct dbr_sql *sql, uint64_t token,
-                     const struct dbr_sql_transaction *transaction, dbr_time deadline,
-                     dbr_time now);
-/* `internal` ones may name _system, and the others must name their `caller`. The same
- * statuses. */
-int dbr_sql_query(struct dbr_sql *sql, uint64_t token, const struct dbr_sql_read *read,
-                  bool internal, dbr_time deadline, dbr_time now);
-/* The same for one certain peer, which has answered before (dbr_sql_reply.by): asked once
- * and, whatever becomes of the route, nobody else. EUNREACHABLE: it was lost. */
-int dbr_sql_query_at(struct dbr_sql *sql, uint64_t token, const struct dbr_peer_id *peer,
-                     const struct dbr_sql_read *read, dbr_time deadline, dbr_time now);
-/* DONE with ECANCELED follows, unless the answer is there already. */
-void dbr_sql_cancel(struct dbr_sql *sql, uint64_t token, dbr_time now);
+/* The same for a read of the node itself, which may name _system. */
+int dbr_sql_read(struct dbr_sql *sql, uint64_t token, const struct dbr_sql_read *read,
+                 dbr_time deadline, dbr_time now);
 /* No peer takes our requests any more: DONE with `status` for those that were not sent,
  * and for reads. What became of a write that was sent is not known: it waits. */
 void dbr_sql_refuse(struct dbr_sql *sql, int status, const char *why, dbr_time now);
-/* DONE with `status` for every local request; reads of others end without an answer.
- * The home does this in all siblings. Another replica first passes on what the home has
- * given it. */
+/* A replica above group 0 ends. It passes on what the router has given it. For the rest,
+ * see dbr_router_abort(). */
 void dbr_sql_abort(struct dbr_sql *sql, int status, dbr_time now);
-/* For the home: the node stops in order, which its peers must not take for a death. */
-void dbr_sql_announce_stop(struct dbr_sql *sql, dbr_time now);
-
-/* ---- In: the network ------------------------------------------------------------ */
-
-/* A frame on a stream of /debros/sql/1.0.0, ours or the peer's. */
-void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller *from,
-                  debros_bytes message, dbr_time now);
-/* The same from a removed member whose replicas have not left yet. It may answer, and
- * read _system: as the leader of a group it must copy the roles and the assignments. */
-void dbr_sql_recv_of_removed(struct dbr_sql *sql, uint64_t stream,
-                             const struct dbr_peer_id *peer, debros_bytes message,
-                             dbr_time now);
-void dbr_sql_stream_closed(struct dbr_sql *sql, uint64_t stream, int status,
-                           dbr_time now);
 
 /* ---- In: the log and the databases ------------------------------------------------ */
 
@@ -256,12 +215,5 @@ size_t dbr_sql_count_pending(const struct dbr_sql *sql);
 bool dbr_sql_has_long_writes(const struct dbr_sql *sql);
 /* The same for a request for all pages of a database. */
 bool dbr_sql_has_long_image(const struct dbr_sql *sql);
-/* Fills the views of the requests, their bytes, and the watches. The views of the
- * store's pools get their `log`. */
-void dbr_sql_view_pools(struct dbr_pool_view out[DBR_POOLS], const struct dbr_sql *sql);
-/* Fills the fields of `out` about leases, as `caller` may see them. 0 or ENOMEM. */
-int dbr_sql_view_leases(debros_status *out, struct dbr_arena *arena,
-                        const struct dbr_sql *sql, const struct dbr_caller *caller,
-                        dbr_time now);
 
 #endif

@@ -10,6 +10,7 @@
 #include "frame/request.h"
 #include "frame/wake.h"
 #include "group/group.h"
+#include "sql/router.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
 
@@ -200,7 +201,8 @@ static void a_client_without_a_better_member_waits_quietly(void **state)
     dbr_contacts_find(client->contacts, &f.world.nodes[3].id)->redirects = true;
     struct dbr_sql *sql = dbr_group_sql(client->group);
     dbr_wake_all(client);
-    assert_int_equal(dbr_sql_query(sql, 0, &read, true, f.world.now + 20000, f.world.now),
+    assert_int_equal(dbr_router_query(client->router, 0, &read, true, f.world.now + 20000,
+                                      f.world.now),
                      0);
     sim_drain(&f.world, f.client);
     sim_step_until(&f.world, f.world.now + client->config.retry_delay_ms + 100);

@@ -10,6 +10,8 @@
 #include "sim/groups_cluster.h"
 #include "sql/activity/stats.h"
 #include "sql/internal.h"
+#include "sql/route/routes.h"
+#include "sql/route/state.h"
 
 #define MEMBERS 6
 
@@ -28,7 +30,7 @@ static struct dbr_core *client(void)
 
 static const struct dbr_routes *routes(void)
 {
-    return dbr_routes_view(dbr_group_sql_view(client()->group));
+    return dbr_routes_view(client()->router);
 }
 
 static uint64_t forwards(void)
@@ -36,7 +38,7 @@ static uint64_t forwards(void)
     uint64_t n = 0;
     for (int i = 0; i < f.client; i++) {
         const struct dbr_core *core = f.world.nodes[i].core;
-        n += core != NULL ? dbr_sql_stats(dbr_group_sql_view(core->group))->forwards : 0;
+        n += core != NULL ? dbr_router_stats(core->router)->forwards : 0;
     }
     return n;
 }
@@ -210,7 +212,7 @@ static void a_dead_group_leaves_room_for_the_others(void **state)
     int n_refused = 0;
     assert_int_equal(create_in(f.client, "till", 1), 0);
     assert_int_equal(tenant_sql(&f, f.client, DBR_REQUEST_QUERY, "till", "SELECT 1"), 0);
-    dbr_group_sql(client()->group)->config.limits.calls = N;
+    client()->router->config.calls = N;
     for (int i = 0; i < MEMBERS; i++) {
         f.world.nodes[i].hanging_group = 1;
         f.world.nodes[i].group_hangs_until = f.world.now + 3000;

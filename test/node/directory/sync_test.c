@@ -1,6 +1,7 @@
 /* After a revocation has answered, no group takes a write of the key. */
 #include "shop.h"
 #include "sample.h"
+#include "sql/internal.h"
 
 static void hang_group(dbr_time ms)
 {
@@ -125,8 +126,8 @@ static void an_old_member_cannot_change_roles(void **state)
         struct dbr_buf frame = {0};
         t.knows_groups = knows;
         dbr_sql_frame_exec(&frame, 1, 1000, 1, &t);
-        dbr_sql_recv(dbr_group_sql(groups_at(&f, leader, 0)), UINT32_MAX, &from,
-                     dbr_bytes(frame.data, frame.len), f.world.now);
+        dbr_router_recv(dbr_group_sql(groups_at(&f, leader, 0))->router, UINT32_MAX,
+                        &from, dbr_bytes(frame.data, frame.len), f.world.now);
         dbr_buf_finish(&frame);
         sim_drain(&f.world, leader);
         groups_pass(&f, 1000);

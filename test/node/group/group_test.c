@@ -41,6 +41,7 @@ static int set_up(void **state)
                                             .self = core->self,
                                             .agent = core->config.agent,
                                             .task = &task,
+                                            .router = core->router,
                                             .swarm = core->swarm,
                                             .rng = core->rng,
                                             .wall_ms = &core->wall_ms,
@@ -81,9 +82,8 @@ static void jobs_name_their_group(void **state)
     struct dbr_apply_job *apply = take_measurement();
     assert_int_equal(apply->group, GROUP_ID);
     dbr_group_apply_done(group, apply, f.world.now);
-    assert_int_equal(dbr_sql_query(dbr_group_sql(group), 1, &read, true,
-                                   f.world.now + 5000, f.world.now),
-                     0);
+    assert_int_equal(
+        dbr_sql_read(dbr_group_sql(group), 1, &read, f.world.now + 5000, f.world.now), 0);
     struct dbr_group_event event = visit();
     assert_int_equal(event.type, DBR_GROUP_QUERY);
     struct dbr_query_job *query = event.job;

@@ -9,6 +9,7 @@
 #include "health/health.h"
 #include "sim/tenant.h"
 #include "sql/internal.h"
+#include "sql/route/state.h"
 
 static struct fixture f;
 static const struct dbr_caller member = {.kind = DBR_CALLER_MEMBER};
@@ -456,16 +457,16 @@ static void only_a_pool_that_refuses_by_its_rule_degrades(void **state)
     fixture_up(&f, 1);
     tenant_wait(&f, 2000);
     struct dbr_sql *sql = dbr_group_sql(f.world.nodes[0].core->group);
-    struct dbr_pool_holder *held = dbr_pool_add(&sql->requests, dbr_bytes_str("default"),
-                                                sql->config.limits.pending);
-    sql->requests.size = 2 * held->held;
+    struct dbr_pool_holder *held = dbr_pool_add(
+        &sql->router->requests, dbr_bytes_str("default"), sql->config.limits.pending);
+    sql->router->requests.size = 2 * held->held;
     expect_pools(DEBROS_HEALTHY, "requests: 'default' holds 8192 of 16384");
     assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_QUERY, "SELECT 1"), DEBROS_EBUSY);
     expect_pools(DEBROS_DEGRADED, "requests: 'default'");
     tenant_wait(&f, 61000);
     expect_pools(DEBROS_HEALTHY, "requests: 'default'");
 
-    dbr_pool_remove(&sql->requests, held, held->held - 1);
+    dbr_pool_remove(&sql->router->requests, held, held->held - 1);
     struct sim_op *set = tenant_op(&f, 0, DBR_REQUEST_NS_SET, "default");
     set->request.subject = "max_requests";
     set->request.number = 1;

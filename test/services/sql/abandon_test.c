@@ -8,6 +8,7 @@
 #include "frame/frame.h"
 #include "frame/request.h"
 #include "group/group.h"
+#include "sql/internal.h"
 #include "sql/sql.h"
 #include "applier.h"
 
@@ -119,7 +120,8 @@ static void forward_copy(struct dbr_sql *sql, uint64_t stream)
     struct dbr_caller from = {.peer = f.world.nodes[0].id, .kind = DBR_CALLER_MEMBER};
     struct dbr_buf frame = {0};
     dbr_sql_frame_exec(&frame, 1, 600000, 1, &t);
-    dbr_sql_recv(sql, stream, &from, dbr_bytes(frame.data, frame.len), f.world.now);
+    dbr_router_recv(sql->router, stream, &from, dbr_bytes(frame.data, frame.len),
+                    f.world.now);
     dbr_buf_finish(&frame);
 }
 
@@ -133,7 +135,7 @@ static void a_write_goes_on_while_its_client_changes_members(void **state)
     forward_copy(sql, 1000);
     struct dbr_apply_job *job = applier_take_job(&f, 0);
     for (uint64_t stream = 1000; stream < 1004; stream++) {
-        dbr_sql_stream_closed(sql, stream, 0, f.world.now);
+        dbr_router_stream_closed(sql->router, stream, 0, f.world.now);
         if (stream < 1003) {
             forward_copy(sql, stream + 1);
         }

@@ -150,8 +150,8 @@ static void send_as(enum dbr_caller_kind kind, int node, uint64_t seq, const cha
                                     .n_statements = 1};
     struct dbr_caller from = {f.world.nodes[f.client].id, kind};
     dbr_sql_frame_exec(&frame, seq, 20000, 1, &t);
-    dbr_sql_recv(dbr_group_sql(f.world.nodes[node].core->group), 999999, &from,
-                 dbr_bytes(frame.data, frame.len), f.world.now);
+    dbr_router_recv(f.world.nodes[node].core->router, 999999, &from,
+                    dbr_bytes(frame.data, frame.len), f.world.now);
     dbr_buf_finish(&frame);
     sim_drain(&f.world, node);
 }
@@ -326,8 +326,8 @@ static void no_frame_stops_a_member_or_hides_a_key(void **state)
         struct dbr_buf frame = {0};
         int node = (int)(id % 3);
         any_frame(&frame, &rng, id);
-        dbr_sql_recv(dbr_group_sql(f.world.nodes[node].core->group), 999999, &from,
-                     dbr_bytes(frame.data, frame.len), f.world.now);
+        dbr_router_recv(f.world.nodes[node].core->router, 999999, &from,
+                        dbr_bytes(frame.data, frame.len), f.world.now);
         dbr_buf_finish(&frame);
         sim_drain(&f.world, node);
         if (id % 4 == 0) {

@@ -147,8 +147,8 @@ static void send_statement(int node, debros_statement add, bool is_repeated)
                                     .is_repeated = is_repeated};
     struct dbr_buf frame = {0};
     dbr_sql_frame_exec(&frame, 1, 600000, 1, &t);
-    dbr_sql_recv(sql_of(node), 1000, &from, dbr_bytes(frame.data, frame.len),
-                 f.world.now);
+    dbr_router_recv(sql_of(node)->router, 1000, &from, dbr_bytes(frame.data, frame.len),
+                    f.world.now);
     dbr_buf_finish(&frame);
     sim_drain(&f.world, node);
 }
@@ -205,7 +205,7 @@ static void a_write_in_the_log_goes_on(void **state)
     struct dbr_cancel cancel = {
         .id = dbr_describe_id(sql_of(leader), sql_of(leader)->table),
         .by.peer = f.world.nodes[leader].id};
-    assert_int_equal(dbr_cancel_request(sql_of(leader), &cancel, f.world.now),
+    assert_int_equal(dbr_cancel_request(sql_of(leader)->router, &cancel, f.world.now),
                      DEBROS_ESTATE);
     assert_int_equal(tx_finish(&f, write), 0);
     assert_int_equal(tx_query(&f, leader, GET), 1);
@@ -214,7 +214,7 @@ static void a_write_in_the_log_goes_on(void **state)
 static int cancel_at_once(uint64_t id)
 {
     struct dbr_cancel cancel = {.id = id, .by.peer = f.world.nodes[leader].id};
-    return dbr_cancel_request(sql_of(leader), &cancel, f.world.now);
+    return dbr_cancel_request(sql_of(leader)->router, &cancel, f.world.now);
 }
 
 /* The copy has the text of a long write, so it gets a lane of its own. */
@@ -281,7 +281,7 @@ static void a_canceled_id_does_not_keep_a_batch_from_the_log(void **state)
     struct dbr_buf head = {0};
     dbr_tx_head_encode(&head, &(struct dbr_tx_head){.step = DBR_TX_END, .seed = 7});
     debros_value param = dbr_sql_blob(head.data, head.len);
-    dbr_cancel_learn(sql_of(leader), &cancel, f.world.now);
+    dbr_cancel_learn(sql_of(leader)->router, &cancel, f.world.now);
     activity_hold(&f, leader);
     send_statement(leader, (debros_statement){DBR_COMMAND(DBR_CMD_TX), &param, 1}, false);
     dbr_buf_finish(&head);

@@ -14,8 +14,8 @@ static void ask(int from, const struct dbr_peer_id *whom)
 {
     struct dbr_core *core = f.world.nodes[from].core;
     struct dbr_sql_read read = {"default", {.sql = "SELECT 1"}, DEBROS_NONE};
-    assert_int_equal(dbr_sql_query_at(dbr_group_sql(core->group), TOKEN, whom, &read,
-                                      f.world.now + 5000, f.world.now),
+    assert_int_equal(dbr_router_query_at(core->router, TOKEN, whom, &read,
+                                         f.world.now + 5000, f.world.now),
                      0);
 }
 
@@ -65,7 +65,7 @@ static void who_waits_is_told_when_the_stream_ends(void **state)
     assert_non_null(dbr_sql_direct_peer(sql, stream));
     dbr_sql_set_route(sql, DBR_SQL_ROUTE_NONE, NULL, f.world.now);
     assert_int_equal(p->state, DBR_PENDING_FORWARDED);
-    dbr_sql_stream_closed(sql, stream, 0, f.world.now);
+    dbr_router_stream_closed(sql->router, stream, 0, f.world.now);
     struct dbr_sql_reply *reply = answer(leader);
     assert_int_equal(reply->status, DEBROS_EUNREACHABLE);
     dbr_sql_reply_destroy(reply);

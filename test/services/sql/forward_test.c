@@ -8,6 +8,7 @@
 #include "group/group.h"
 #include "membership/membership.h"
 #include "sql/internal.h"
+#include "sql/route/state.h"
 #include "sql/route/upstream.h"
 #include "sql/sql.h"
 
@@ -92,15 +93,15 @@ static void too_many_hops_are_refused(void **state)
     struct dbr_sql_read read = {"default", {.sql = "SELECT 1"}, DEBROS_LINEARIZABLE};
     struct dbr_buf frame = {0};
     dbr_sql_frame_query(&frame, 1, 1000, 4, &read);
-    dbr_sql_recv(sql, 999999,
-                 &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
-                 dbr_bytes(frame.data, frame.len), f.world.now);
+    dbr_router_recv(sql->router, 999999,
+                    &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
+                    dbr_bytes(frame.data, frame.len), f.world.now);
     assert_int_equal(HASH_COUNT(sql->table), 0);
     dbr_buf_clear(&frame);
     dbr_sql_frame_query(&frame, 1, 1000, 3, &read);
-    dbr_sql_recv(sql, 999999,
-                 &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
-                 dbr_bytes(frame.data, frame.len), f.world.now);
+    dbr_router_recv(sql->router, 999999,
+                    &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
+                    dbr_bytes(frame.data, frame.len), f.world.now);
     assert_int_equal(HASH_COUNT(sql->table), 1);
     dbr_buf_finish(&frame);
     fixture_down(&f);
@@ -116,9 +117,9 @@ static void recv_query(struct dbr_sql *sql, enum debros_level level)
     struct dbr_sql_read read = {"default", {.sql = "SELECT 1"}, level};
     struct dbr_buf frame = {0};
     dbr_sql_frame_query(&frame, 7, 1000, 1, &read);
-    dbr_sql_recv(sql, STREAM,
-                 &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
-                 dbr_bytes(frame.data, frame.len), f.world.now);
+    dbr_router_recv(sql->router, STREAM,
+                    &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
+                    dbr_bytes(frame.data, frame.len), f.world.now);
     dbr_buf_finish(&frame);
     assert_int_equal(HASH_COUNT(sql->table), 1);
 }
@@ -127,21 +128,21 @@ static void its_client_cancels(struct dbr_sql *sql)
 {
     struct dbr_buf frame = {0};
     dbr_sql_frame_cancel(&frame, 8); /* another one */
-    dbr_sql_recv(sql, STREAM,
-                 &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
-                 dbr_bytes(frame.data, frame.len), f.world.now);
+    dbr_router_recv(sql->router, STREAM,
+                    &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
+                    dbr_bytes(frame.data, frame.len), f.world.now);
     assert_int_equal(HASH_COUNT(sql->table), 1);
     dbr_buf_clear(&frame);
     dbr_sql_frame_cancel(&frame, 7);
-    dbr_sql_recv(sql, STREAM,
-                 &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
-                 dbr_bytes(frame.data, frame.len), f.world.now);
+    dbr_router_recv(sql->router, STREAM,
+                    &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
+                    dbr_bytes(frame.data, frame.len), f.world.now);
     dbr_buf_finish(&frame);
 }
 
 static void its_client_goes(struct dbr_sql *sql)
 {
-    dbr_sql_stream_closed(sql, STREAM, DEBROS_EUNREACHABLE, f.world.now);
+    dbr_router_stream_closed(sql->router, STREAM, DEBROS_EUNREACHABLE, f.world.now);
 }
 
 static void its_time_is_up(struct dbr_sql *sql)
@@ -151,7 +152,7 @@ static void its_time_is_up(struct dbr_sql *sql)
 
 static void the_node_stops(struct dbr_sql *sql)
 {
-    dbr_sql_abort(sql, DEBROS_ECANCELED, f.world.now);
+    dbr_router_abort(sql->router, DEBROS_ECANCELED, f.world.now);
 }
 
 static void a_reader_is_told_when_nobody_waits(void **state)
@@ -185,17 +186,18 @@ static void the_leader_is_told_when_nobody_waits(void **state)
     int other = (leader + 1) % 3;
     struct dbr_sql *there = dbr_group_sql(f.world.nodes[leader].core->group);
     struct dbr_sql *here = dbr_group_sql(f.world.nodes[other].core->group);
-    uint64_t before = there->next_id;
+    uint64_t before = there->router->last_id;
     uint64_t reads = there->next_read;
     recv_query(here, DEBROS_LINEARIZABLE);
     dbr_sql_flush(here, f.world.now);
     assert_int_equal(here->table->state, DBR_PENDING_FORWARDED);
     its_client_goes(here);
     sim_drain(&f.world, other);
-    for (int i = 0; i < 1000 && (there->next_id == before || there->table != NULL); i++) {
+    for (int i = 0;
+         i < 1000 && (there->router->last_id == before || there->table != NULL); i++) {
         sim_step_until(&f.world, f.world.now + 1);
     }
-    assert_true(there->next_id > before && there->table == NULL);
+    assert_true(there->router->last_id > before && there->table == NULL);
     /* It has not begun, or nobody has answered whether it may. */
     assert_true(there->next_read == reads || !dbr_list_is_empty(&there->reads));
     sim_step_until(&f.world, f.world.now + 1000);
@@ -225,7 +227,8 @@ static void what_is_lost_with_a_member_goes_to_another_one_at_once(void **state)
     struct sim_op *op = begin_insert();
     struct dbr_pending *p = sql->table;
     assert_int_equal(p->state, DBR_PENDING_FORWARDED);
-    dbr_sql_stream_closed(sql, sql->upstream, DEBROS_EUNREACHABLE, f.world.now);
+    dbr_router_stream_closed(sql->router, sql->upstream, DEBROS_EUNREACHABLE,
+                             f.world.now);
     assert_int_equal(p->state, DBR_PENDING_WAITING);
     assert_true(p->retry_at > f.world.now);
     bool is_first = dbr_peer_id_equal(&sql->route_peer, &f.world.nodes[0].id);

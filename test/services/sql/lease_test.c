@@ -4,6 +4,7 @@
 #include "sim/transactions.h"
 #include "sql/internal.h"
 #include "sql/lease/times.h"
+#include "sql/route/state.h"
 
 #define GET "SELECT n FROM counter"
 #define ADD "UPDATE counter SET n = n + 1"
@@ -163,7 +164,8 @@ static void a_write_that_was_sent_twice_is_not_told_that_it_has_no_effect(void *
     (void)state;
     hold(other, 1);
     struct sim_op *write = tx_submit(&f, tx_op(&f, f.client, 0, ADD), 3000);
-    DBR_LIST_ENTRY(sql_of(f.client)->own.next, struct dbr_pending, write.own)->attempts++;
+    DBR_LIST_ENTRY(sql_of(f.client)->router->own.next, struct dbr_pending, write.own)
+        ->attempts++;
     for (int i = 0; i < 7; i++) {
         tenant_wait(&f, AT_ONCE_MS);
         assert_int_equal(tx_run(&f, other, 1, GET), 0);
@@ -205,8 +207,8 @@ static void a_call_of_a_tenant_holds_the_lease_for_the_age_at_most(void **state)
                                 .min_index = UINT32_MAX, /* so it does not end */
                                 .lease = DBR_LEASE_WANTED};
     dbr_time began = f.world.now;
-    assert_int_equal(dbr_sql_query(sql_of(f.client), 0, &read, false,
-                                   began + 2 * DBR_TX_AGE_MS, began),
+    assert_int_equal(dbr_router_query(sql_of(f.client)->router, 0, &read, false,
+                                      began + 2 * DBR_TX_AGE_MS, began),
                      0);
     dbr_buf_finish(&head);
     assert_int_equal(tx_query(&f, f.client, GET), 0);

@@ -6,6 +6,9 @@
 #include "group/group.h"
 #include "sim/activity.h"
 #include "sql/internal.h"
+#include "sql/route/near.h"
+#include "sql/route/own_writes.h"
+#include "sql/route/state.h"
 #include "swarm/swarm.h"
 
 static struct fixture f;
@@ -110,7 +113,7 @@ static void a_member_without_a_replica_is_asked_once(void **state)
     int learner = member_with(DEBROS_ROLE_LEARNER);
     name_only(learner);
     const struct dbr_near *near =
-        &dbr_group_sql(f.world.nodes[f.client].core->group)->near;
+        &dbr_group_sql(f.world.nodes[f.client].core->group)->router->near;
     assert_int_equal(who_answers(DEBROS_NONE, 1000), learner); /* it passes the read on */
     dbr_time paused_until = near->paused_until;
     assert_true(paused_until > f.world.now);

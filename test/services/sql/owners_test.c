@@ -2,6 +2,7 @@
 #include "group/group.h"
 #include "sim/transactions.h"
 #include "sql/internal.h"
+#include "sql/route/state.h"
 #include "store/store.h"
 
 #define GET "SELECT n FROM counter"
@@ -46,9 +47,9 @@ static void open_snapshot_at(int member, uint64_t seed)
     debros_value params[] = {dbr_sql_blob(head.data, head.len), dbr_sql_text(GET)};
     struct dbr_sql_read read = {.ns = "shop",
                                 .statement = {DBR_COMMAND(DBR_CMD_TX), params, 2}};
-    assert_int_equal(dbr_sql_query_at(dbr_group_sql(f.world.nodes[f.client].core->group),
-                                      0, &f.world.nodes[member].id, &read,
-                                      f.world.now + 5000, f.world.now),
+    assert_int_equal(dbr_router_query_at(f.world.nodes[f.client].core->router, 0,
+                                         &f.world.nodes[member].id, &read,
+                                         f.world.now + 5000, f.world.now),
                      0);
     dbr_buf_finish(&head);
     sim_drain(&f.world, f.client);
@@ -115,7 +116,7 @@ static void large_writes_that_wait_have_a_share_of_the_memory(void **state)
     tenant_become(&f, "shop", "writer");
     assert_int_equal(tenant_grant(&f, 0, "blog", "writer"), 0);
     struct dbr_pool *pool =
-        &dbr_group_sql(f.world.nodes[leader].core->group)->request_bytes;
+        &dbr_group_sql(f.world.nodes[leader].core->group)->router->request_bytes;
     pool->size = 60000;
     f.world.look_ms = 1;
     f.world.writers_busy_until = DBR_TIME_NEVER;

@@ -5,6 +5,7 @@
 #include "group/group.h"
 #include "sim/tenant.h"
 #include "sql/internal.h"
+#include "sql/route/state.h"
 
 #define MEMBERS 6
 #define FEED    7
@@ -72,7 +73,7 @@ static void a_streamed_result_outlives_a_change_of_the_leader(void **state)
     assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_TRANSFER, next), 0);
     tenant_wait(&f, 2000);
     const struct dbr_sql *sql = dbr_group_sql(f.world.nodes[learner].core->group);
-    assert_non_null(sql->pins.table);
+    assert_non_null(sql->router->pins.table);
     assert_true(got.rows < ROWS);
     for (int i = 0; i < 200 && !got.is_closed; i++) {
         size_t n = got.events;
@@ -83,7 +84,7 @@ static void a_streamed_result_outlives_a_change_of_the_leader(void **state)
     }
     assert_int_equal(got.status, 0);
     assert_int_equal(got.rows, ROWS);
-    assert_null(sql->pins.table);
+    assert_null(sql->router->pins.table);
     fixture_down(&f);
 }
 

@@ -13,6 +13,7 @@
 
 static const char insert[] = "INSERT INTO t VALUES(1)";
 
+static struct dbr_router *router;
 static struct dbr_sql *sql;
 static struct dbr_rng rng;
 
@@ -20,8 +21,9 @@ static int open_sql(void **state)
 {
     (void)state;
     dbr_rng_seed(&rng, 1);
+    assert_int_equal(dbr_router_create(&router, &(struct dbr_router_config){0}), 0);
     const struct dbr_sql_config config = {.rng = &rng};
-    assert_int_equal(dbr_sql_create(&sql, &config), 0);
+    assert_int_equal(dbr_sql_create(&sql, router, &config), 0);
     dbr_sql_set_feature_level(sql, DBR_FEATURE_KNOWN);
     return 0;
 }
@@ -30,6 +32,7 @@ static int close_sql(void **state)
 {
     (void)state;
     dbr_sql_destroy(sql);
+    dbr_router_destroy(router);
     return 0;
 }
 

@@ -2,10 +2,12 @@
 #include "test.h"
 
 #include "crypto/system.h"
+#include "sql/router.h"
 #include "sql/sql.h"
 
 static struct dbr_rng rng;
 static struct dbr_swarm *swarm;
+static struct dbr_router *router;
 static struct dbr_sql *sql;
 static struct dbr_keypair key;
 
@@ -17,20 +19,24 @@ static int up(void **state)
         .identity = &key, .agent = "t", .protocols = &protocol, .n_protocols = 1};
     (void)state;
     dbr_rng_seed(&rng, 1);
+    assert_int_equal(dbr_router_create(&router, &(struct dbr_router_config){0}), 0);
     dbr_keypair_generate(&key, &rng);
     dbr_swarm_limits_default(&config.limits);
     static const struct dbr_access no_rows;
+    static const int64_t wall_ms;
     struct dbr_sql_config sql_config = {
         .rng = &rng, .access = &no_rows, .limits = {.pending = 2}};
     assert_int_equal(dbr_swarm_create(&swarm, &config, &rng, 0), 0);
     sql_config.swarm = swarm;
-    return dbr_sql_create(&sql, &sql_config);
+    sql_config.wall_ms = &wall_ms;
+    return dbr_sql_create(&sql, router, &sql_config);
 }
 
 static int down(void **state)
 {
     (void)state;
     dbr_sql_destroy(sql);
+    dbr_router_destroy(router);
     dbr_swarm_destroy(swarm);
     return 0;
 }
@@ -81,12 +87,12 @@ static void a_namespace_cannot_fill_the_table(void **state)
     expect_done(3, DEBROS_EBUSY);
     assert_int_equal(exec(5, "other", 100), 0);
     expect_nothing();
-    dbr_sql_cancel(sql, 5, 0);
+    dbr_router_cancel(router, 5, 0);
     expect_done(5, DEBROS_ECANCELED);
-    dbr_sql_cancel(sql, 1, 0);
+    dbr_router_cancel(router, 1, 0);
     expect_done(1, DEBROS_ECANCELED);
     assert_int_equal(exec(4, "default", 100), 0);
-    dbr_sql_abort(sql, DEBROS_ECANCELED, 0);
+    dbr_router_abort(router, DEBROS_ECANCELED, 0);
     expect_done(2, DEBROS_ECANCELED);
     expect_done(4, DEBROS_ECANCELED);
     expect_nothing();
@@ -107,7 +113,7 @@ static void the_clusters_namespace_is_refused(void **state)
 static void cancel_of_an_unknown_token_does_nothing(void **state)
 {
     (void)state;
-    dbr_sql_cancel(sql, 99, 0);
+    dbr_router_cancel(router, 99, 0);
     expect_nothing();
 }
 
@@ -134,7 +140,7 @@ static void a_replica_answers_reads_of_level_none_itself(void **state)
         "default", {.sql = "SELECT 1"}, .level = DEBROS_NONE, .caller = member};
     (void)state;
     dbr_sql_set_replica(sql, true, true);
-    dbr_sql_query(sql, 5, &read, false, 100, 0);
+    dbr_router_query(router, 5, &read, false, 100, 0);
     dbr_sql_flush(sql, 0);
     assert_true(dbr_sql_poll(sql, &event));
     assert_int_equal(event.type, DBR_SQL_QUERY);
@@ -155,8 +161,8 @@ static void a_read_waits_for_the_entry_that_it_names(void **state)
     (void)state;
     dbr_sql_set_replica(sql, true, true);
     dbr_sql_applied(sql, NULL, 6, 0);
-    dbr_sql_query(sql, 5, &read, false, 100, 0);
-    dbr_sql_query(sql, 6, &read, false, 50, 0);
+    dbr_router_query(router, 5, &read, false, 100, 0);
+    dbr_router_query(router, 6, &read, false, 50, 0);
     dbr_sql_flush(sql, 0);
     assert_false(dbr_sql_poll(sql, &event));
     dbr_sql_expire(sql, 50);
@@ -183,7 +189,7 @@ static void none(uint64_t token, enum debros_level level, uint32_t freshness,
                                 .level = level,
                                 .freshness_ms = freshness,
                                 .caller = member};
-    dbr_sql_query(sql, token, &read, false, 5000, now);
+    dbr_router_query(router, token, &read, false, 5000, now);
     dbr_sql_flush(sql, now);
 }
 

@@ -123,7 +123,7 @@ static bool ask_for_successors(struct dbr_core *core, const struct dbr_operation
     const struct dbr_sql_read read = {
         .statement.sql = dbr_census_successors_query,
         .level = dbr_group_has_replica(core->group) ? DEBROS_NONE : DEBROS_LINEARIZABLE};
-    return dbr_question_ask(core, dbr_group_sql(core->group), read, op->token,
+    return dbr_question_ask(core, read, op->token,
                             now + dbr_time_min(left / 2, DBR_SURVEY_MS), take_successors,
                             now) != NULL;
 }

@@ -61,12 +61,11 @@ static void collect_groups(struct dbr_metrics_values *out, const struct dbr_core
 
 static void collect_requests(struct dbr_metrics_values *out, const struct dbr_core *core)
 {
-    const struct dbr_sql *sql = dbr_group_sql_view(core->group);
     out->node = *core->stats;
-    out->sql = *dbr_sql_stats(sql);
+    out->sql = *dbr_router_stats(core->router);
     dbr_request_stats_merge(&out->node.requests, &out->sql.clients);
     dbr_request_stats_merge(&out->node.requests, &out->host.requests);
-    out->pending = dbr_core_stats_pending(core) + dbr_sql_stats_pending(sql);
+    out->pending = dbr_core_stats_pending(core) + dbr_router_stats_pending(core->router);
 }
 
 void dbr_metrics_values_collect(struct dbr_metrics_values *out,

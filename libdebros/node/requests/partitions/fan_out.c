@@ -6,8 +6,7 @@
 #include "frame/frame.h"
 #include "frame/operations.h"
 #include "frame/request.h"
-#include "group/group.h"
-#include "sql/sql.h"
+#include "sql/router.h"
 
 /* Requests that are still on their way end by themselves, and find no fan. */
 static void destroy(struct dbr_core *core, struct dbr_operation *op)
@@ -87,7 +86,7 @@ static void note_failure(struct dbr_core *core, struct dbr_fan *fan,
     fan->failure = reply;
     for (uint32_t i = 0; !fan->writes && i < fan->count; i++) {
         if (fan->parts[i].token != 0) {
-            dbr_sql_cancel(dbr_group_sql(core->group), fan->parts[i].token, now);
+            dbr_router_cancel(core->router, fan->parts[i].token, now);
         }
     }
 }
@@ -97,7 +96,6 @@ static int send(struct dbr_core *core, const struct dbr_operation *op, uint32_t 
 {
     const struct dbr_fan *fan = op->work;
     const struct dbr_fan_part *part = &fan->parts[number];
-    struct dbr_sql *sql = dbr_group_sql(core->group);
     char name[DBR_PARTITION_NAME_SIZE];
     dbr_partition_name(name, dbr_bytes_str(fan->parent), number);
     const struct dbr_caller caller =
@@ -110,8 +108,8 @@ static int send(struct dbr_core *core, const struct dbr_operation *op, uint32_t 
                                                   .statements = &part->statement,
                                                   .n_statements = 1};
         return fan->is_internal
-                   ? dbr_sql_exec_in(sql, token, &write, fan->deadline, now)
-                   : dbr_sql_exec_for(sql, token, &write, fan->deadline, now);
+                   ? dbr_router_exec_in(core->router, token, &write, fan->deadline, now)
+                   : dbr_router_exec_for(core->router, token, &write, fan->deadline, now);
     }
     const struct dbr_sql_read read = {.caller = caller,
                                       .ns = name,
@@ -120,7 +118,8 @@ static int send(struct dbr_core *core, const struct dbr_operation *op, uint32_t 
                                       .level = fan->level,
                                       .may_be_near = dbr_sql_level_is_local(fan->level),
                                       .freshness_ms = op->request->freshness_ms};
-    return dbr_sql_query(sql, token, &read, fan->is_internal, fan->deadline, now);
+    return dbr_router_query(core->router, token, &read, fan->is_internal, fan->deadline,
+                            now);
 }
 
 static void answered(struct dbr_core *core, const struct dbr_operation *question,

@@ -6,8 +6,7 @@
 #include "frame/operations.h"
 #include "frame/request.h"
 #include "frame/wake.h"
-#include "group/group.h"
-#include "sql/sql.h"
+#include "sql/router.h"
 
 /* Without the lease, a short history travels with each call. That saves a round trip if
  * the leader has rolled the trial back. */
@@ -78,8 +77,8 @@ bool dbr_tx_steps_heartbeat(struct dbr_core *core, const struct dbr_transaction 
                                 .scope = scope_of(tx, NULL),
                                 .lease = DBR_LEASE_ALIVE};
     if (!bytes.failed) { /* else the next one may get through */
-        (void)dbr_sql_query(dbr_group_sql(core->group), 0, &read, false,
-                            dbr_time_add(now, HEARTBEAT_TIMEOUT_MS), now);
+        (void)dbr_router_query(core->router, 0, &read, false,
+                               dbr_time_add(now, HEARTBEAT_TIMEOUT_MS), now);
     }
     dbr_buf_finish(&bytes);
     return true;
@@ -117,8 +116,8 @@ static int send_query(struct dbr_core *core, const struct dbr_transaction *tx,
         op != NULL ? op->deadline : dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS);
     int err = bytes.failed || params.failed
                   ? DEBROS_ENOMEM
-                  : dbr_sql_query(dbr_group_sql(core->group), op != NULL ? op->token : 0,
-                                  &read, false, deadline, now);
+                  : dbr_router_query(core->router, op != NULL ? op->token : 0, &read,
+                                     false, deadline, now);
     dbr_buf_finish(&bytes);
     dbr_buf_finish(&params);
     return err;
@@ -194,10 +193,9 @@ static int send_write(struct dbr_core *core, const struct dbr_transaction *tx,
                                              .n_statements = list.len / sizeof(first),
                                              .scope = scope_of(tx, op),
                                              .lease = lease};
-    int err = bytes.failed || list.failed
-                  ? DEBROS_ENOMEM
-                  : dbr_sql_exec_for(dbr_group_sql(core->group), op->token, &step,
-                                     op->deadline, now);
+    int err = bytes.failed || list.failed ? DEBROS_ENOMEM
+                                          : dbr_router_exec_for(core->router, op->token,
+                                                                &step, op->deadline, now);
     dbr_buf_finish(&bytes);
     dbr_buf_finish(&list);
     return err;
@@ -227,8 +225,7 @@ static int send_request(struct dbr_core *core, struct dbr_transaction *tx,
                                     .caller = tx->caller,
                                     .statement = *statement,
                                     .level = DEBROS_LINEARIZABLE};
-        return dbr_sql_query(dbr_group_sql(core->group), op->token, &read, false,
-                             op->deadline, now);
+        return dbr_router_query(core->router, op->token, &read, false, op->deadline, now);
     }
     if (tx->step == DBR_TX_READ) {
         tx->has_snapshot = true;
@@ -586,8 +583,7 @@ void dbr_tx_steps_describe(struct dbr_core *core, struct dbr_transaction *tx,
     tx->call = op->token;
     op->state = DBR_OPERATION_IN_SQL;
     op->then = described;
-    int err = dbr_sql_query(dbr_group_sql(core->group), op->token, &read, false,
-                            op->deadline, now);
+    int err = dbr_router_query(core->router, op->token, &read, false, op->deadline, now);
     if (err != 0) {
         dbr_operation_done(core, op, err, DBR_OPERATION_TOO_MANY, now);
     }

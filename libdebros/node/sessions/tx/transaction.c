@@ -9,9 +9,8 @@
 #include "frame/frame.h"
 #include "frame/operations.h"
 #include "frame/request.h"
-#include "group/group.h"
 #include "sessions/tx/steps.h"
-#include "sql/sql.h"
+#include "sql/router.h"
 
 static void destroy(struct dbr_core *core, struct dbr_transaction *tx)
 {
@@ -256,7 +255,7 @@ static void end(struct dbr_core *core, struct dbr_transaction *tx, dbr_time now)
     }
     /* A call that waits would take the lease, and nobody would give it back. */
     if (tx->step != DBR_TX_COMMIT && dbr_operation_find(core, tx->call) != NULL) {
-        dbr_sql_cancel(dbr_group_sql(core->group), tx->call, now);
+        dbr_router_cancel(core->router, tx->call, now);
     }
     dbr_tx_steps_end(core, tx, now);
     destroy(core, tx);

@@ -263,19 +263,22 @@ static int cancel_here(struct dbr_sql *sql, struct dbr_cancel *cancel, dbr_time 
     return cancel->may_have_happened ? DEBROS_ETIMEDOUT : 0;
 }
 
-int dbr_cancel_request(struct dbr_sql *sql, struct dbr_cancel *cancel, dbr_time now)
+int dbr_cancel_request(struct dbr_router *router, struct dbr_cancel *cancel, dbr_time now)
 {
     int err = DEBROS_ENOTFOUND;
-    for (; sql != NULL && err == DEBROS_ENOTFOUND; sql = dbr_siblings_next(sql)) {
+    for (struct dbr_sql *sql = dbr_siblings_first(router);
+         sql != NULL && err == DEBROS_ENOTFOUND; sql = dbr_siblings_next(sql)) {
         dbr_siblings_wake(sql);
         err = cancel_here(sql, cancel, now);
     }
     return err;
 }
 
-void dbr_cancel_learn(struct dbr_sql *sql, const struct dbr_cancel *cancel, dbr_time now)
+void dbr_cancel_learn(struct dbr_router *router, const struct dbr_cancel *cancel,
+                      dbr_time now)
 {
-    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
+    DBR_FOREACH_SIBLING(sql, router)
+    {
         dbr_siblings_wake(sql);
         if (remember(&sql->cancels, cancel, now)) {
             end_all(sql, cancel, now);

@@ -17,6 +17,7 @@
 #define DBR_CANCELS_MAX     16384U  /* so many of them, */
 #define DBR_CANCELS_PER_KEY 1024U   /* and so many for one tenant key that cancels */
 
+struct dbr_router;
 struct dbr_sql;
 
 /* What was canceled, for the other members. */
@@ -38,9 +39,11 @@ void dbr_cancels_finish(struct dbr_cancels *cancels);
 /* Needs `id` and `by`, and fills in the rest. 0; ENOTFOUND: nothing that `by` may see has
  * the id here; ESTATE: it is in the log; ETIMEDOUT: it has ended here, but a log may have
  * a copy of it; ENOMEM. */
-int dbr_cancel_request(struct dbr_sql *sql, struct dbr_cancel *cancel, dbr_time now);
+int dbr_cancel_request(struct dbr_router *router, struct dbr_cancel *cancel,
+                       dbr_time now);
 /* Another member has canceled it. */
-void dbr_cancel_learn(struct dbr_sql *sql, const struct dbr_cancel *cancel, dbr_time now);
+void dbr_cancel_learn(struct dbr_router *router, const struct dbr_cancel *cancel,
+                      dbr_time now);
 
 /* `p` is new, or begins again. True: its id was canceled, and `p` has ended. */
 bool dbr_cancel_refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);

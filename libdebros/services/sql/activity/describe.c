@@ -28,8 +28,7 @@ uint64_t dbr_describe_transaction_id(const struct dbr_peer_id *caller, uint64_t 
 
 uint64_t dbr_describe_stream_id(const struct dbr_sql *sql, int64_t cursor)
 {
-    return hash(DBR_ACTIVITY_STREAM, dbr_bytes(sql->client, sizeof(sql->client)),
-                (uint64_t)cursor);
+    return hash(DBR_ACTIVITY_STREAM, dbr_router_client_id(sql->router), (uint64_t)cursor);
 }
 
 uint64_t dbr_describe_write_id(const struct dbr_sql_transaction *t)
@@ -51,7 +50,7 @@ uint64_t dbr_describe_id(const struct dbr_sql *sql, const struct dbr_pending *p)
     if (!p->is_query || dbr_lease_seed_of(p) != 0) {
         return dbr_describe_write_id(&p->transaction);
     }
-    return hash(DBR_ACTIVITY_READ, dbr_bytes(sql->client, sizeof(sql->client)), p->id);
+    return hash(DBR_ACTIVITY_READ, dbr_router_client_id(sql->router), p->id);
 }
 
 /* ---- What it is -------------------------------------------------------------------- */

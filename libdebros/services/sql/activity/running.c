@@ -93,11 +93,12 @@ static int keep(struct dbr_activities *out, struct dbr_arena *arena,
 }
 
 int dbr_running_list(struct dbr_activities *out, struct dbr_arena *arena,
-                     struct dbr_sql *sql, const struct dbr_activity_filter *filter,
+                     struct dbr_router *router, const struct dbr_activity_filter *filter,
                      dbr_time now)
 {
     size_t max = 0;
-    for (struct dbr_sql *s = sql; s != NULL; s = dbr_siblings_next(s)) {
+    DBR_FOREACH_SIBLING(s, router)
+    {
         dbr_sessions_sweep(s, now);
         max += (size_t)HASH_COUNT(s->table) + HASH_COUNT(s->sessions.table) +
                HASH_COUNT(s->leases.table);
@@ -106,7 +107,8 @@ int dbr_running_list(struct dbr_activities *out, struct dbr_arena *arena,
     if (list.items == NULL) {
         return DEBROS_ENOMEM;
     }
-    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
+    DBR_FOREACH_SIBLING(sql, router)
+    {
         add_requests(&list, sql, filter, now);
         add_sessions(&list, sql, filter, now);
         add_holders(&list, sql, filter, now);
@@ -133,21 +135,23 @@ static void add_slow(struct dbr_activities *list, const struct dbr_sql *sql,
 }
 
 int dbr_running_list_slow(struct dbr_activities *out, struct dbr_arena *arena,
-                          const struct dbr_sql *sql,
+                          const struct dbr_router *router,
                           const struct dbr_activity_filter *filter)
 {
     size_t max = 0;
-    for (const struct dbr_sql *s = sql; s != NULL; s = dbr_siblings_next(s)) {
+    DBR_FOREACH_SIBLING(s, router)
+    {
         max += s->slow.n < DBR_SLOW_MAX ? s->slow.n : DBR_SLOW_MAX;
     }
     struct dbr_activities list = {.items = dbr_calloc(max + 1, sizeof(*list.items))};
     if (list.items == NULL) {
         return DEBROS_ENOMEM;
     }
-    for (const struct dbr_sql *s = sql; s != NULL; s = dbr_siblings_next(s)) {
+    DBR_FOREACH_SIBLING(s, router)
+    {
         add_slow(&list, s, filter);
     }
-    if (dbr_siblings_next(sql) != NULL) {
+    if (dbr_siblings_next(dbr_siblings_first(router)) != NULL) {
         dbr_activities_order_slow(&list);
     }
     int err = keep(out, arena, &list);
@@ -155,11 +159,13 @@ int dbr_running_list_slow(struct dbr_activities *out, struct dbr_arena *arena,
     return err;
 }
 
-bool dbr_running_oldest(struct dbr_activity *out, const struct dbr_sql *sql,
+bool dbr_running_oldest(struct dbr_activity *out, const struct dbr_router *router,
                         const struct dbr_caller *viewer, dbr_time now)
 {
     const struct dbr_pending *oldest = NULL;
-    for (const struct dbr_sql *s = sql; s != NULL; s = dbr_siblings_next(s)) {
+    const struct dbr_sql *sql = NULL;
+    DBR_FOREACH_SIBLING(s, router)
+    {
         for (const struct dbr_pending *p = s->table; p != NULL; p = p->hh.next) {
             if (p->account.began_at != 0 &&
                 (oldest == NULL || p->account.began_at < oldest->account.began_at) &&

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "sql/activity/activity.h"
 
-struct dbr_sql;
+struct dbr_router;
 
 struct dbr_activity_filter {
     struct dbr_caller viewer;
@@ -15,15 +15,15 @@ struct dbr_activity_filter {
 
 /* Requests, transactions and streamed results. 0 or ENOMEM. */
 int dbr_running_list(struct dbr_activities *out, struct dbr_arena *arena,
-                     struct dbr_sql *sql, const struct dbr_activity_filter *filter,
+                     struct dbr_router *router, const struct dbr_activity_filter *filter,
                      dbr_time now);
 /* The last slow requests. 0 or ENOMEM. */
 int dbr_running_list_slow(struct dbr_activities *out, struct dbr_arena *arena,
-                          const struct dbr_sql *sql,
+                          const struct dbr_router *router,
                           const struct dbr_activity_filter *filter);
 /* The oldest request whose statements run now, without its SQL; all zero: there is none.
  * False: `viewer` may see only its age. */
-bool dbr_running_oldest(struct dbr_activity *out, const struct dbr_sql *sql,
+bool dbr_running_oldest(struct dbr_activity *out, const struct dbr_router *router,
                         const struct dbr_caller *viewer, dbr_time now);
 
 #endif

@@ -184,7 +184,7 @@ static void keep_slow(struct dbr_sql *sql, const struct dbr_pending *p,
     describe(kept, sql, p, now);
     kept->created = created_of(sql, kept->ns);
     a->state = DBR_ACTIVITY_ENDED;
-    a->ended_ms = sql->wall_ms;
+    a->ended_ms = *sql->config.wall_ms;
     a->status = outcome_of(p, reply).status;
     a->rows = count_rows(p, reply);
     if (a->status != 0) {

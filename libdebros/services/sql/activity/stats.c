@@ -1,16 +1,18 @@
 #include "sql/activity/stats.h"
 
 #include "sql/internal.h"
+#include "sql/route/state.h"
 
-const struct dbr_sql_stats *dbr_sql_stats(const struct dbr_sql *sql)
+const struct dbr_sql_stats *dbr_router_stats(const struct dbr_router *router)
 {
-    return &sql->stats;
+    return &router->stats;
 }
 
-size_t dbr_sql_stats_pending(const struct dbr_sql *sql)
+size_t dbr_router_stats_pending(const struct dbr_router *router)
 {
     size_t n = 0;
-    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
+    DBR_FOREACH_SIBLING(sql, router)
+    {
         for (const struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
             n += p->account.stats_kind != DBR_STATS_NONE;
         }
@@ -47,9 +49,9 @@ static void count_transaction(struct dbr_sql *sql, const struct dbr_pending *p,
 {
     enum dbr_tx_step step = dbr_sql_tx_step(p);
     if (status == DEBROS_ECONFLICT && (step == DBR_TX_TRY || step == DBR_TX_COMMIT)) {
-        sql->home->stats.transactions[DBR_TX_CONFLICT]++;
+        sql->router->stats.transactions[DBR_TX_CONFLICT]++;
     } else if (step == DBR_TX_COMMIT) {
-        sql->home->stats.transactions[status == 0 ? DBR_TX_COMMITTED : DBR_TX_FAILED]++;
+        sql->router->stats.transactions[status == 0 ? DBR_TX_COMMITTED : DBR_TX_FAILED]++;
     }
 }
 
@@ -68,7 +70,7 @@ void dbr_sql_stats_end(struct dbr_sql *sql, const struct dbr_pending *p,
     }
     if (p->origin.is_client && p->transaction.lease != DBR_LEASE_ALIVE) {
         dbr_request_stats_add(
-            &sql->home->stats.clients, p->account.stats_kind, status,
+            &sql->router->stats.clients, p->account.stats_kind, status,
             dbr_time_since_us(p->account.began_us, sql->config.now_us, now));
     }
 }
@@ -80,6 +82,6 @@ void dbr_sql_stats_refused(struct dbr_sql *sql, const struct dbr_caller *from,
         enum dbr_stats_kind kind = frame->kind == DBR_SQL_FRAME_QUERY
                                        ? dbr_stats_kind_of(&frame->query.statement, true)
                                        : kind_of(&frame->transaction, false);
-        dbr_request_stats_add(&sql->home->stats.clients, kind, status, 0);
+        dbr_request_stats_add(&sql->router->stats.clients, kind, status, 0);
     }
 }

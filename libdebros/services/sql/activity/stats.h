@@ -10,6 +10,7 @@
 
 struct dbr_caller;
 struct dbr_pending;
+struct dbr_router;
 struct dbr_sql;
 struct dbr_sql_frame;
 struct dbr_sql_reply;
@@ -22,9 +23,9 @@ struct dbr_sql_stats {
     uint64_t forwards;                  /* requests of clients that went to a peer */
 };
 
-const struct dbr_sql_stats *dbr_sql_stats(const struct dbr_sql *sql);
+const struct dbr_sql_stats *dbr_router_stats(const struct dbr_router *router);
 /* The requests of clients that wait for their answer, and will be counted. */
-size_t dbr_sql_stats_pending(const struct dbr_sql *sql);
+size_t dbr_router_stats_pending(const struct dbr_router *router);
 
 /* ---- For the files of this folder ---- */
 

@@ -158,10 +158,11 @@ void dbr_lease_announced(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
 
 void dbr_leases_inherit(struct dbr_sql *sql, dbr_time now)
 {
-    if (sql == sql->home || sql->config.access->is_open) {
+    if (sql->config.group == 0 || sql->config.access->is_open) {
         return;
     }
-    for (struct dbr_sql *s = sql->home; s != NULL; s = dbr_siblings_next(s)) {
+    DBR_FOREACH_SIBLING(s, sql->router)
+    {
         for (struct dbr_lease *l = s->leases.table; l != NULL; l = l->hh.next) {
             if (s != sql && dbr_lease_is_in_use(l, now) && dbr_moving_has(sql, l->ns)) {
                 (void)dbr_lease_of(&sql->leases, l->ns, now);
@@ -207,16 +208,17 @@ static bool add_leases(debros_status *out, debros_lease *list, struct dbr_arena 
     return is_whole;
 }
 
-int dbr_sql_view_leases(debros_status *out, struct dbr_arena *arena,
-                        const struct dbr_sql *sql, const struct dbr_caller *caller,
-                        dbr_time now)
+int dbr_router_view_leases(debros_status *out, struct dbr_arena *arena,
+                           const struct dbr_router *router,
+                           const struct dbr_caller *caller, dbr_time now)
 {
     debros_lease *list = dbr_arena_calloc(arena, DBR_LEASE_LIST_MAX, sizeof(*list));
     bool is_whole = list != NULL;
     out->leases = list;
     out->n_leases = out->leases_lost_idle = out->leases_lost_disconnected = 0;
-    for (; sql != NULL && is_whole; sql = dbr_siblings_next(sql)) {
-        is_whole = add_leases(out, list, arena, sql, caller, now);
+    DBR_FOREACH_SIBLING(sql, router)
+    {
+        is_whole = is_whole && add_leases(out, list, arena, sql, caller, now);
     }
     return is_whole ? 0 : DEBROS_ENOMEM;
 }

@@ -4,6 +4,7 @@
 #include "base/failpoint.h"
 #include "sql/internal.h"
 #include "sql/partition_check.h"
+#include "sql/route/own_writes.h"
 
 static bool waits_for(const struct dbr_sql *sql, const struct dbr_pending *p,
                       uint64_t index)
@@ -261,7 +262,7 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     }
     job->internal = p->internal;
     dbr_owners_prepare(sql, p, job);
-    job->wall_ms = sql->wall_ms;
+    job->wall_ms = *sql->config.wall_ms;
     job->caller = p->transaction.caller.peer;
     job->may_sign = dbr_command_is(&job->statement, DBR_CMD_UPLOAD_BEGIN) &&
                     (dbr_access_rights(sql->config.access, &job->caller,
@@ -299,7 +300,7 @@ static uint64_t missed_creation(const struct dbr_sql *sql, const struct dbr_pend
 {
     const struct dbr_access *access = sql->config.access;
     uint64_t seen = job->reply != NULL ? job->reply->index : 0;
-    if (sql != sql->home || p->internal || seen == 0 || seen >= access->index) {
+    if (sql->config.group != 0 || p->internal || seen == 0 || seen >= access->index) {
         return 0;
     }
     const struct dbr_access_namespace *ns =

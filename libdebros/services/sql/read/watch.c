@@ -535,7 +535,8 @@ void dbr_sql_changed(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time no
     }
     for (struct dbr_change *change = job->changes.first; change != NULL;) {
         struct dbr_change *next = change->next;
-        add(log, change, 1 + sql->home->siblings.n_replicas / DBR_WATCH_FULL_LOGS);
+        add(log, change,
+            1 + dbr_router_count_replicas(sql->router) / DBR_WATCH_FULL_LOGS);
         change = next;
     }
     job->changes = (struct dbr_changes){0};

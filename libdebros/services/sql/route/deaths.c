@@ -1,6 +1,7 @@
 #include "sql/route/deaths.h"
 
 #include "sql/internal.h"
+#include "sql/route/state.h"
 
 void dbr_deaths_begin(struct dbr_deaths *deaths, dbr_time now)
 {
@@ -72,10 +73,11 @@ void dbr_deaths_count(struct dbr_sql *sql, uint64_t stream,
     }
 }
 
-void dbr_sql_announce_stop(struct dbr_sql *sql, dbr_time now)
+void dbr_router_announce_stop(struct dbr_router *router, dbr_time now)
 {
-    sql->deaths.is_stopping = true;
-    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
+    router->is_stopping = true;
+    DBR_FOREACH_SIBLING(sql, router)
+    {
         for (const struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
             dbr_sql_send_notice(sql, p, now);
         }
@@ -91,7 +93,7 @@ void dbr_deaths_hear(struct dbr_sql *sql, struct dbr_pending *p,
         p->route.first_lost_at = now - dbr_time_min(frame->losses.age_ms, now);
         p->route.first_lost_peer = frame->losses.peer;
     }
-    if (sql->home->deaths.is_stopping) {
+    if (sql->router->is_stopping) {
         dbr_sql_send_notice(sql, p, now);
     }
 }

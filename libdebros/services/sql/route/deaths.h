@@ -26,7 +26,6 @@ struct dbr_sql_frame;
 
 struct dbr_deaths {
     bool has_begun;
-    bool is_stopping;                   /* only in the home */
     uint64_t term;                      /* of the last leader; 0: none is known yet */
     dbr_time leader_at[DBR_DEATHS_MAX]; /* when the last ones came, the oldest first */
 };

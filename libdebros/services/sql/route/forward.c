@@ -6,8 +6,13 @@
 #include "base/detail.h"
 #include "base/failpoint.h"
 #include "command/reason.h"
+#include "sql/activity/stats.h"
 #include "sql/internal.h"
 #include "sql/route/long_texts.h"
+#include "sql/route/near.h"
+#include "sql/route/pins.h"
+#include "sql/route/routes.h"
+#include "sql/route/state.h"
 #include "sql/route/streams.h"
 #include "sql/route/upstream.h"
 #include "sql/write/abandon.h"
@@ -64,7 +69,7 @@ static const struct dbr_peer_id *asked_peer(const struct dbr_sql *sql, uint64_t 
 static int open_stream(struct dbr_sql *sql, struct dbr_pending *p, uint64_t *stream,
                        dbr_time now)
 {
-    if (sql->routes.groups != NULL) {
+    if (sql->router->routes.groups != NULL) {
         return dbr_route_streams_open(sql, p, stream, now);
     }
     int err = dbr_upstream_open(sql, now);
@@ -111,7 +116,7 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     } else if (err != 0) {
         p->retry_at = now + sql->config.limits.retry_ms;
     } else {
-        sql->home->stats.forwards += p->origin.is_client;
+        sql->router->stats.forwards += p->origin.is_client;
         p->sent = true;
         p->route.lost = false;
         p->attempts++;
@@ -208,11 +213,14 @@ static void stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr_
     }
 }
 
-void dbr_sql_stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr_time now)
+void dbr_router_stream_closed(struct dbr_router *router, uint64_t stream, int status,
+                              dbr_time now)
 {
-    dbr_siblings_forget_stream(sql, stream);
-    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
-        if (sql->config.consensus != NULL || sql == sql->home || sql->table != NULL ||
+    dbr_siblings_forget_stream(router, stream);
+    DBR_FOREACH_SIBLING(sql, router)
+    {
+        if (sql->config.consensus != NULL || sql->config.group == 0 ||
+            sql->table != NULL ||
             sql->owners.table != NULL) { /* an idle forwarder gets no work from it */
             dbr_siblings_wake(sql);
         }
@@ -317,7 +325,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     p->route.epoch = is_query ? frame->query.route_epoch : frame->transaction.route_epoch;
     p->origin.is_client = from->kind != DBR_CALLER_MEMBER;
     p->transaction.caller = caller;
-    const struct dbr_peer_id *pinned = dbr_pins_find(&sql->home->pins, p);
+    const struct dbr_peer_id *pinned = dbr_pins_find(&sql->router->pins, p);
     if (pinned != NULL) {
         p->route.only = *pinned;
     }
@@ -326,7 +334,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     (void)dbr_sql_take_share(sql, p, now);
 }
 
-static void route_request(struct dbr_sql *home, uint64_t stream,
+static void route_request(struct dbr_router *router, uint64_t stream,
                           const struct dbr_caller *from, struct dbr_sql_frame *frame,
                           dbr_time now)
 {
@@ -336,20 +344,22 @@ static void route_request(struct dbr_sql *home, uint64_t stream,
         frame->query.min_copied = group = 0;
     }
     struct dbr_sql *sql = dbr_siblings_choose(
-        home, group, is_query ? frame->query.ns : frame->transaction.ns);
+        router, group, is_query ? frame->query.ns : frame->transaction.ns);
     if (sql != NULL) {
         recv_request(sql, stream, from, frame, now);
     } else {
-        answer_failure(home, stream, frame->id, DEBROS_EBUSY,
+        answer_failure(dbr_siblings_first(router), stream, frame->id, DEBROS_EBUSY,
                        "this member has no route to the group", now);
     }
 }
 
-static void recv_cancel(struct dbr_sql *sql, uint64_t stream, uint64_t id, dbr_time now)
+static void recv_cancel(struct dbr_router *router, uint64_t stream, uint64_t id,
+                        dbr_time now)
 {
     struct dbr_pending *p;
     struct dbr_pending *tmp;
-    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
+    DBR_FOREACH_SIBLING(sql, router)
+    {
         HASH_ITER(hh, sql->table, p, tmp)
         {
             if (!p->origin.is_local && p->origin.stream == stream &&
@@ -403,8 +413,8 @@ static void follow_redirect(struct dbr_sql *sql, struct dbr_pending *p,
 {
     p->attempts--;
     p->route.redirects++;
-    dbr_sql_reply_destroy(sql->redirect);
-    sql->redirect = reply;
+    dbr_sql_reply_destroy(sql->router->redirect);
+    sql->router->redirect = reply;
     dbr_sql_wait(sql, p, now + sql->config.limits.retry_ms * p->route.redirects);
     p->route.lost = true; /* the next route hurries it */
 }
@@ -458,7 +468,7 @@ static void take_hint(struct dbr_sql *sql, const struct dbr_pending *p,
     if (reply->status != 0) {
         return;
     }
-    if (sql != sql->home) { /* so a forwarder finds the leader */
+    if (sql->config.group != 0) { /* so a forwarder finds the leader */
         const struct dbr_peer_id last = reply->leader.len > 0 ? reply->leader : reply->by;
         if (!p->is_query ||
             (p->read.level != DEBROS_NONE && p->read.level != DEBROS_AUTO &&
@@ -508,7 +518,7 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
     frame->reply->by = *asked_peer(sql, stream);
     take_hint(sql, p, frame->reply, now);
     if (!p->origin.is_local) {
-        dbr_pins_note(&sql->home->pins, p, frame->reply, now);
+        dbr_pins_note(&sql->router->pins, p, frame->reply, now);
         dbr_lease_proxy_note(sql, p, frame->reply, now);
     }
     if (frame->reply->reason == 0 && frame->reply->status != 0) {
@@ -549,17 +559,17 @@ static void recv_notice(struct dbr_sql *sql, uint64_t stream,
     }
 }
 
-/* The sibling that has opened the stream, which it wakes; else the home. */
-static struct dbr_sql *owner_of(struct dbr_sql *home, uint64_t stream)
+/* The sibling that has opened the stream, which it wakes; else that of group 0. */
+static struct dbr_sql *owner_of(struct dbr_router *router, uint64_t stream)
 {
-    struct dbr_sql *sql = dbr_siblings_of_stream(home, stream);
+    struct dbr_sql *sql = dbr_siblings_of_stream(router, stream);
     if (sql == NULL) {
-        sql = home;
+        sql = dbr_siblings_first(router);
         while (sql != NULL && asked_peer(sql, stream) == NULL) {
             sql = dbr_siblings_next(sql);
         }
-        if (sql == NULL || sql == home) {
-            return home;
+        if (sql == NULL || sql->config.group == 0) {
+            return dbr_siblings_first(router);
         }
         dbr_siblings_note_stream(sql, stream);
     }
@@ -573,17 +583,19 @@ static bool reads_system(const struct dbr_sql_frame *frame)
            strcmp(frame->query.ns, DBR_SQL_SYSTEM_NAMESPACE) == 0;
 }
 
-static void recv_frame(struct dbr_sql *sql, uint64_t stream,
+static void recv_frame(struct dbr_router *router, uint64_t stream,
                        const struct dbr_caller *from, bool is_removed,
                        debros_bytes message, dbr_time now)
 {
+    struct dbr_sql *sql = dbr_siblings_first(router);
     struct dbr_arena arena;
     struct dbr_sql_frame frame;
+    dbr_siblings_wake(sql);
     dbr_arena_init(&arena, MESSAGE_ARENA_MAX);
     int err = dbr_sql_frame_decode(&frame, &arena, message);
     if (err == 0 &&
         (frame.kind == DBR_SQL_FRAME_REPLY || frame.kind == DBR_SQL_FRAME_NOTICE)) {
-        sql = owner_of(sql, stream);
+        sql = owner_of(router, stream);
     }
     bool is_ours = asked_peer(sql, stream) != NULL;
     if (err == 0 && frame.kind == DBR_SQL_FRAME_NOTICE) {
@@ -600,27 +612,27 @@ static void recv_frame(struct dbr_sql *sql, uint64_t stream,
         recv_reply(sql, stream, &frame, now);
         dbr_upstream_tidy(sql, now);
     } else if (frame.kind == DBR_SQL_FRAME_CANCEL) {
-        recv_cancel(sql, stream, frame.id, now);
+        recv_cancel(router, stream, frame.id, now);
     } else if (is_removed && !reads_system(&frame)) {
         /* Not EACCES: it may pass on the request of a client, which can ask others. */
         answer_failure(sql, stream, frame.id, DEBROS_EUNREACHABLE,
                        "this member was removed from the cluster: use another one", now);
     } else {
-        route_request(sql, stream, from, &frame, now);
+        route_request(router, stream, from, &frame, now);
     }
     dbr_arena_finish(&arena);
 }
 
-void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller *from,
-                  debros_bytes message, dbr_time now)
+void dbr_router_recv(struct dbr_router *router, uint64_t stream,
+                     const struct dbr_caller *from, debros_bytes message, dbr_time now)
 {
-    recv_frame(sql, stream, from, false, message, now);
+    recv_frame(router, stream, from, false, message, now);
 }
 
-void dbr_sql_recv_of_removed(struct dbr_sql *sql, uint64_t stream,
-                             const struct dbr_peer_id *peer, debros_bytes message,
-                             dbr_time now)
+void dbr_router_recv_of_removed(struct dbr_router *router, uint64_t stream,
+                                const struct dbr_peer_id *peer, debros_bytes message,
+                                dbr_time now)
 {
     const struct dbr_caller from = {.peer = *peer, .kind = DBR_CALLER_MEMBER};
-    recv_frame(sql, stream, &from, true, message, now);
+    recv_frame(router, stream, &from, true, message, now);
 }

@@ -72,7 +72,7 @@ bool dbr_moving_admits_any(struct dbr_sql *sql, struct dbr_pending *p, dbr_time 
     if (ns == NULL || !ns->moved) {
         return true;
     }
-    sql->siblings.wants_copy = sql != sql->home;
+    sql->siblings.wants_copy = sql->config.group != 0;
     hold(sql, p, now);
     return false;
 }
@@ -105,7 +105,7 @@ void dbr_moving_expire(struct dbr_sql *sql, dbr_time now)
         return;
     }
     sql->moving.notice_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
-    sql->siblings.wants_copy = sql != sql->home;
+    sql->siblings.wants_copy = sql->config.group != 0;
     for (struct dbr_list *item = held->next; item != held; item = item->next) {
         dbr_sql_send_notice(sql, DBR_LIST_ENTRY(item, struct dbr_pending, batch), now);
     }
@@ -113,15 +113,10 @@ void dbr_moving_expire(struct dbr_sql *sql, dbr_time now)
 
 /* ---- Following --------------------------------------------------------------------- */
 
-static uint32_t group_at_home(const struct dbr_sql *sql, const char *name)
-{
-    return dbr_access_group(sql->home->config.access, dbr_bytes_str(name));
-}
-
 /* The command that erases the source's file names its group. */
 uint32_t dbr_moving_group_of(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
-    uint32_t group = group_at_home(sql, p->transaction.ns);
+    uint32_t group = dbr_router_listed_group(sql->router, p->transaction.ns);
     return group > sql->config.group && dbr_sql_members_command(p) == NULL
                ? group
                : sql->config.group;
@@ -140,7 +135,8 @@ static bool has_left(const struct dbr_sql *sql, const struct dbr_pending *p)
         return ns->moved;
     }
     ns = dbr_access_namespace(access, dbr_partition_parent(name));
-    return sql != sql->home && (ns == NULL || (ns->dropped == 0 && ns->erasing == 0));
+    return sql->config.group != 0 &&
+           (ns == NULL || (ns->dropped == 0 && ns->erasing == 0));
 }
 
 /* A read that runs could find the file erased. One that waits for an index may have that
@@ -174,7 +170,8 @@ static bool is_behind(const struct dbr_sql *sql)
 {
     const struct dbr_access_namespace *ns = sql->config.access->namespaces;
     while (ns != NULL &&
-           (ns->created == 0 || group_at_home(sql, ns->name) <= sql->config.group)) {
+           (ns->created == 0 ||
+            dbr_router_listed_group(sql->router, ns->name) <= sql->config.group)) {
         ns = ns->hh.next;
     }
     return ns != NULL;
@@ -190,7 +187,7 @@ void dbr_moving_access_changed(struct dbr_sql *sql, dbr_time now)
     if (!dbr_sql_has_groups(sql)) {
         return;
     }
-    sql->moving.is_behind = sql != sql->home && is_behind(sql);
+    sql->moving.is_behind = sql->config.group != 0 && is_behind(sql);
     dbr_moving_release(sql, now);
     stop_reads(sql, now);
 }

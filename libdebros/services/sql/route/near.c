@@ -2,30 +2,33 @@
 
 #include "base/check.h"
 #include "sql/internal.h"
+#include "sql/route/routes.h"
+#include "sql/route/state.h"
 
-void dbr_sql_set_near(struct dbr_sql *sql, const struct dbr_peer_id *peer, bool votes)
+void dbr_router_set_near(struct dbr_router *router, const struct dbr_peer_id *peer,
+                         bool votes)
 {
     struct dbr_peer_id next = peer != NULL ? *peer : (struct dbr_peer_id){0};
-    if (!dbr_peer_id_equal(&next, &sql->near.peer)) {
-        sql->near.peer = next;
-        sql->near.paused_until = 0;
+    if (!dbr_peer_id_equal(&next, &router->near.peer)) {
+        router->near.peer = next;
+        router->near.paused_until = 0;
     }
-    sql->near.votes = votes;
+    router->near.votes = votes;
 }
 
-bool dbr_sql_wants_near(const struct dbr_sql *sql)
+bool dbr_router_wants_near(const struct dbr_router *router)
 {
-    return sql->near.is_wanted;
+    return router->near.is_wanted;
 }
 
 bool dbr_near_ask(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    struct dbr_near *near = &sql->near;
+    struct dbr_near *near = &sql->router->near;
     if (!p->route.may_be_near) {
         return false;
     }
     near->is_wanted = true;
-    if (dbr_routes_group(&sql->routes, p) != NULL) {
+    if (dbr_routes_group(&sql->router->routes, p) != NULL) {
         return false; /* that has its own near member */
     }
     p->route.group = NULL;
@@ -46,7 +49,7 @@ bool dbr_near_has(const struct dbr_sql *sql, const struct dbr_pending *p)
 
 void dbr_near_pause(struct dbr_sql *sql, dbr_time now)
 {
-    sql->near.paused_until = dbr_time_add(now, DBR_NEAR_PAUSE_MS);
+    sql->router->near.paused_until = dbr_time_add(now, DBR_NEAR_PAUSE_MS);
 }
 
 void dbr_near_take_back(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)

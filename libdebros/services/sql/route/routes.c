@@ -2,15 +2,17 @@
 
 #include "base/alloc.h"
 #include "sql/internal.h"
+#include "sql/route/state.h"
 
-struct dbr_routes *dbr_routes_of(struct dbr_sql *sql)
+struct dbr_routes *dbr_routes_of(struct dbr_router *router)
 {
-    return &sql->routes;
+    dbr_siblings_wake(dbr_siblings_first(router));
+    return &router->routes;
 }
 
-const struct dbr_routes *dbr_routes_view(const struct dbr_sql *sql)
+const struct dbr_routes *dbr_routes_view(const struct dbr_router *router)
 {
-    return &sql->routes;
+    return &router->routes;
 }
 
 void dbr_routes_finish(struct dbr_routes *routes)
@@ -127,8 +129,9 @@ static void count_sent_writes(struct dbr_sql *sql)
 {
     for (struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
         struct dbr_routed_namespace *ns =
-            p->sent && has_order(p) ? get_namespace(&sql->routes, p->transaction.ns)
-                                    : NULL;
+            p->sent && has_order(p)
+                ? get_namespace(&sql->router->routes, p->transaction.ns)
+                : NULL;
         if (ns != NULL) {
             count_write(ns, p, p->route.upstream);
         }
@@ -196,7 +199,7 @@ static void judge(struct dbr_routes *routes, const struct dbr_pending *p,
 /* NULL: there is no room. */
 static struct dbr_routed_group *get_group(struct dbr_sql *sql, uint32_t id, dbr_time now)
 {
-    struct dbr_routes *routes = &sql->routes;
+    struct dbr_routes *routes = &sql->router->routes;
     struct dbr_routed_group *group = NULL;
     bool is_first = routes->groups == NULL;
     HASH_FIND(hh, routes->groups, &id, sizeof(id), group);
@@ -244,7 +247,7 @@ static void take_replicas(struct dbr_routed_group *group,
 static void take_hint(struct dbr_sql *sql, const struct dbr_pending *p,
                       const struct dbr_sql_reply *reply, dbr_time now)
 {
-    struct dbr_routes *routes = &sql->routes;
+    struct dbr_routes *routes = &sql->router->routes;
     struct dbr_routed_group *group =
         reply->group != 0 ? get_group(sql, reply->group, now) : NULL;
     struct dbr_routed_namespace *ns = group != NULL
@@ -265,13 +268,13 @@ void dbr_routes_learn(struct dbr_sql *sql, const struct dbr_pending *p,
                       dbr_time now)
 {
     if (p->route.group != NULL) {
-        judge(&sql->routes, p, peer, reply->status, now);
+        judge(&sql->router->routes, p, peer, reply->status, now);
     }
     /* A replica without a leader would answer a watch for ever, and tell no change. */
     if (p->route.group != NULL && !p->route.is_near && reply->status == 0 &&
         reply->route_epoch == DBR_SQL_NO_ROUTE_EPOCH &&
         reply->group == p->route.group->id) {
-        dbr_routes_suspect(&sql->routes, p->route.group, peer, now);
+        dbr_routes_suspect(&sql->router->routes, p->route.group, peer, now);
     }
     if (reply->route_epoch != 0) {
         take_hint(sql, p, reply, now);
@@ -285,7 +288,8 @@ void dbr_routes_end(struct dbr_sql *sql, struct dbr_pending *p,
     struct dbr_routed_group *group = p->route.group;
     if (group != NULL && reply != NULL && p->state == DBR_PENDING_FORWARDED &&
         !p->route.is_near && p->route.sent_at >= group->chosen_at) {
-        judge(&sql->routes, p, &group->via, reply->status, now); /* it had no answer */
+        /* it had no answer */
+        judge(&sql->router->routes, p, &group->via, reply->status, now);
     }
     p->route.counted_in = NULL;
     if (ns != NULL && --ns->n_writes == 0 && ns->holds_writes) {

@@ -16,6 +16,7 @@
 #define DBR_ROUTES_SUSPECT_MS     10000U /* a member that has failed a group is avoided */
 #define DBR_ROUTES_LOOK_MS        1000U  /* between two looks at a route with a detour */
 
+struct dbr_router;
 struct dbr_sql;
 
 /* A group above 0. It stays until the client ends. */
@@ -55,8 +56,9 @@ struct dbr_routes {
     dbr_time stall_at;                       /* no request waits too long before this */
 };
 
-struct dbr_routes *dbr_routes_of(struct dbr_sql *sql);
-const struct dbr_routes *dbr_routes_view(const struct dbr_sql *sql);
+/* For a change, so it wakes the machine. */
+struct dbr_routes *dbr_routes_of(struct dbr_router *router);
+const struct dbr_routes *dbr_routes_view(const struct dbr_router *router);
 bool dbr_routes_suspects(const struct dbr_routed_group *group,
                          const struct dbr_peer_id *peer, dbr_time now);
 

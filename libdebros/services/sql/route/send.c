@@ -2,6 +2,7 @@
 #include "base/buf.h"
 #include "base/deadline.h"
 #include "sql/internal.h"
+#include "sql/route/state.h"
 
 static int send_frame(struct dbr_sql *sql, uint64_t stream, struct dbr_buf *frame,
                       dbr_time now)
@@ -22,7 +23,7 @@ static void add_losses(struct dbr_buf *frame, const struct dbr_sql *sql,
                                           .age_ms =
                                               (uint32_t)dbr_time_min(age_ms, UINT32_MAX),
                                           .peer = p->route.first_lost_peer,
-                                          .sender_stops = sql->home->deaths.is_stopping};
+                                          .sender_stops = sql->router->is_stopping};
     dbr_sql_frame_losses(frame, &losses);
 }
 

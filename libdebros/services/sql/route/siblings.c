@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/schedule.h"
 #include "sql/internal.h"
+#include "sql/route/state.h"
 
 struct dbr_sibling_stream {
     UT_hash_handle hh;
@@ -11,70 +12,80 @@ struct dbr_sibling_stream {
     struct dbr_sql *sql;
 };
 
-/* ---- The tables of the home -------------------------------------------------------- */
+/* ---- The tables of the router ------------------------------------------------------ */
 
 static uint64_t key_of(uint32_t group, bool is_replica)
 {
     return (uint64_t)group << 1 | is_replica;
 }
 
-static struct dbr_sql *find(const struct dbr_sql *home, uint32_t group, bool is_replica)
+static struct dbr_sql *find(const struct dbr_router *router, uint32_t group,
+                            bool is_replica)
 {
     struct dbr_sql_siblings *found = NULL;
     uint64_t key = key_of(group, is_replica);
-    HASH_FIND(hh, home->siblings.table, &key, sizeof(key), found);
+    HASH_FIND(hh, router->table, &key, sizeof(key), found);
     return found != NULL ? DBR_CONTAINER_OF(found, struct dbr_sql, siblings) : NULL;
 }
 
 bool dbr_siblings_join(struct dbr_sql *sql)
 {
+    struct dbr_router *router = sql->router;
     struct dbr_sql_siblings *own = &sql->siblings;
-    dbr_list_init(&own->ring);
-    if (sql == sql->home) {
-        return true;
+    dbr_assert((sql->config.group == 0) == dbr_list_is_empty(&router->machines));
+    if (sql->config.group == 0) {
+        dbr_rng_fill(sql->config.rng, router->client, sizeof(router->client));
+    } else {
+        own->key = key_of(sql->config.group, sql->config.consensus != NULL);
+        HASH_ADD(hh, router->table, key, sizeof(own->key), own);
+        if (!dbr_hash_added(own)) {
+            return false;
+        }
+        router->n_replicas += sql->config.consensus != NULL;
     }
-    own->key = key_of(sql->config.group, sql->config.consensus != NULL);
-    HASH_ADD(hh, sql->home->siblings.table, key, sizeof(own->key), own);
-    if (!dbr_hash_added(own)) {
-        return false;
-    }
-    dbr_list_push_back(&sql->home->siblings.ring, &own->ring);
-    sql->home->siblings.n_replicas += sql->config.consensus != NULL;
+    dbr_list_push_back(&router->machines, &own->link);
     return true;
 }
 
-static void unlist(struct dbr_sql *sql)
-{
-    struct dbr_sql_siblings *home = &sql->home->siblings;
-    struct dbr_sibling_stream *stream = NULL;
-    struct dbr_sibling_stream *tmp = NULL;
-    HASH_ITER(hh, home->streams, stream, tmp)
-    {
-        if (stream->sql == sql) {
-            dbr_siblings_forget_stream(sql->home, stream->id);
-        }
-    }
-    HASH_DELETE(hh, home->table, &sql->siblings);
-    dbr_list_remove(&sql->siblings.ring);
-    sql->siblings.key = 0;
-    home->n_replicas -= sql->config.consensus != NULL;
-}
-
-/* The home may go before its siblings. */
 void dbr_siblings_leave(struct dbr_sql *sql)
 {
-    if (sql->siblings.key != 0) {
-        unlist(sql);
+    struct dbr_router *router = sql->router;
+    struct dbr_sibling_stream *stream = NULL;
+    struct dbr_sibling_stream *tmp = NULL;
+    dbr_list_remove(&sql->siblings.link);
+    dbr_assert((sql->config.group == 0) == dbr_list_is_empty(&router->machines));
+    if (sql->config.group == 0) {
+        return;
     }
-    while (sql->siblings.table != NULL) {
-        unlist(dbr_siblings_next(sql));
+    HASH_ITER(hh, router->streams, stream, tmp)
+    {
+        if (stream->sql == sql) {
+            dbr_siblings_forget_stream(router, stream->id);
+        }
     }
+    HASH_DELETE(hh, router->table, &sql->siblings);
+    router->n_replicas -= sql->config.consensus != NULL;
 }
 
-static struct dbr_sibling_stream *find_stream(const struct dbr_sql *home, uint64_t id)
+struct dbr_sql *dbr_siblings_first(const struct dbr_router *router)
+{
+    dbr_assert(!dbr_list_is_empty(&router->machines));
+    return DBR_LIST_ENTRY(router->machines.next, struct dbr_sql, siblings.link);
+}
+
+struct dbr_sql *dbr_siblings_next(const struct dbr_sql *sql)
+{
+    const struct dbr_list *next = sql->siblings.link.next;
+    return next != &sql->router->machines
+               ? DBR_LIST_ENTRY(next, struct dbr_sql, siblings.link)
+               : NULL;
+}
+
+static struct dbr_sibling_stream *find_stream(const struct dbr_router *router,
+                                              uint64_t id)
 {
     struct dbr_sibling_stream *stream = NULL;
-    HASH_FIND(hh, home->siblings.streams, &id, sizeof(id), stream);
+    HASH_FIND(hh, router->streams, &id, sizeof(id), stream);
     return stream;
 }
 
@@ -85,51 +96,44 @@ void dbr_siblings_note_stream(struct dbr_sql *sql, uint64_t stream)
         return;
     }
     *item = (struct dbr_sibling_stream){.id = stream, .sql = sql};
-    HASH_ADD(hh, sql->home->siblings.streams, id, sizeof(item->id), item);
+    HASH_ADD(hh, sql->router->streams, id, sizeof(item->id), item);
     if (!dbr_hash_added(item)) {
         dbr_free(item);
     }
 }
 
-struct dbr_sql *dbr_siblings_of_stream(const struct dbr_sql *home, uint64_t stream)
+struct dbr_sql *dbr_siblings_of_stream(const struct dbr_router *router, uint64_t stream)
 {
-    const struct dbr_sibling_stream *item = find_stream(home, stream);
+    const struct dbr_sibling_stream *item = find_stream(router, stream);
     return item != NULL ? item->sql : NULL;
 }
 
-void dbr_siblings_forget_stream(struct dbr_sql *home, uint64_t stream)
+void dbr_siblings_forget_stream(struct dbr_router *router, uint64_t stream)
 {
-    struct dbr_sibling_stream *item = find_stream(home, stream);
+    struct dbr_sibling_stream *item = find_stream(router, stream);
     if (item != NULL) {
-        HASH_DELETE(hh, home->siblings.streams, item);
+        HASH_DELETE(hh, router->streams, item);
         dbr_free(item);
     }
 }
 
 /* ---- For the node ------------------------------------------------------------------ */
 
-void dbr_siblings_set_maker(struct dbr_sql *home, dbr_sql_make_forwarder make, void *data,
-                            struct dbr_task *task)
+void dbr_router_set_maker(struct dbr_router *router, dbr_sql_make_forwarder make,
+                          void *data, struct dbr_task *task)
 {
-    home->siblings.forwarders_task = task;
-    home->make_forwarder = make;
-    home->maker_data = data;
-}
-
-struct dbr_sql *dbr_siblings_next(const struct dbr_sql *sql)
-{
-    struct dbr_sql *next =
-        DBR_LIST_ENTRY(sql->siblings.ring.next, struct dbr_sql, siblings.ring);
-    return next != sql->home ? next : NULL;
+    router->forwarders_task = task;
+    router->make_forwarder = make;
+    router->maker_data = data;
 }
 
 void dbr_siblings_wake(struct dbr_sql *sql)
 {
-    struct dbr_task *forwarders = sql->home->siblings.forwarders_task;
+    struct dbr_task *forwarders = sql->router->forwarders_task;
     if (sql->config.task != NULL) {
         dbr_task_wake(sql->config.task);
     }
-    if (sql != sql->home && sql->config.consensus == NULL && forwarders != NULL) {
+    if (sql->config.group != 0 && sql->config.consensus == NULL && forwarders != NULL) {
         dbr_task_wake(forwarders);
     }
 }
@@ -156,15 +160,15 @@ bool dbr_siblings_has_request(const struct dbr_sql *sql)
 
 /* ---- The choice -------------------------------------------------------------------- */
 
-uint32_t dbr_siblings_group_of(const struct dbr_sql *home, const char *ns)
+uint32_t dbr_siblings_group_of(const struct dbr_router *router, const char *ns)
 {
     debros_bytes name = dbr_bytes_str(ns);
-    const struct dbr_access *access = home->config.access;
+    const struct dbr_access *access = router->config.access;
     if (access->is_current || access->has_groups) {
         return dbr_access_group(access, name);
     }
-    for (const struct dbr_sql *sql = dbr_siblings_next(home); sql != NULL;
-         sql = dbr_siblings_next(sql)) {
+    for (const struct dbr_sql *sql = dbr_siblings_next(dbr_siblings_first(router));
+         sql != NULL; sql = dbr_siblings_next(sql)) {
         const struct dbr_access_namespace *found =
             sql->has_replica ? dbr_access_namespace(sql->config.access, name) : NULL;
         if (found != NULL && found->created != 0) {
@@ -174,28 +178,31 @@ uint32_t dbr_siblings_group_of(const struct dbr_sql *home, const char *ns)
     return 0;
 }
 
-struct dbr_sql *dbr_siblings_of_group(struct dbr_sql *sql, uint32_t group)
+struct dbr_sql *dbr_siblings_of_group(struct dbr_router *router, uint32_t group)
 {
-    struct dbr_sql *home = sql->home;
-    struct dbr_sql *replica = group != 0 ? find(home, group, true) : home;
+    struct dbr_sql *replica =
+        group != 0 ? find(router, group, true) : dbr_siblings_first(router);
     if (group == 0 || (replica != NULL && replica->has_replica)) {
         return replica;
     }
-    struct dbr_sql *forwarder = find(home, group, false);
-    return forwarder != NULL || home->make_forwarder == NULL
+    struct dbr_sql *forwarder = find(router, group, false);
+    return forwarder != NULL || router->make_forwarder == NULL
                ? forwarder
-               : home->make_forwarder(home->maker_data, group);
+               : router->make_forwarder(router->maker_data, group);
 }
 
-struct dbr_sql *dbr_siblings_choose(struct dbr_sql *sql, uint32_t group, const char *ns)
+struct dbr_sql *dbr_siblings_choose(struct dbr_router *router, uint32_t group,
+                                    const char *ns)
 {
-    if (group == 0 && sql == sql->home && dbr_sql_has_groups(sql)) {
-        group = dbr_siblings_group_of(sql, ns);
+    struct dbr_sql *first = dbr_siblings_first(router);
+    dbr_siblings_wake(first);
+    if (group == 0 && dbr_sql_has_groups(first)) {
+        group = dbr_siblings_group_of(router, ns);
     }
     if (group == 0) {
-        return sql;
+        return first;
     }
-    struct dbr_sql *chosen = dbr_siblings_of_group(sql, group);
+    struct dbr_sql *chosen = dbr_siblings_of_group(router, group);
     if (chosen != NULL) {
         dbr_siblings_wake(chosen);
     }
@@ -212,19 +219,22 @@ void dbr_siblings_unpark(struct dbr_sql *sql)
     }
 }
 
-void dbr_siblings_hold(struct dbr_sql *home, bool holds)
+void dbr_router_hold(struct dbr_router *router, bool holds)
 {
-    home->siblings.holds = holds;
-    for (struct dbr_sql *sql = dbr_siblings_next(home); sql != NULL;
-         sql = dbr_siblings_next(sql)) {
-        dbr_siblings_unpark(sql);
+    router->holds = holds;
+    DBR_FOREACH_SIBLING(sql, router)
+    {
+        if (sql->config.group != 0) {
+            dbr_siblings_unpark(sql);
+        }
         dbr_siblings_wake(sql);
     }
 }
 
-void dbr_siblings_answered(struct dbr_sql *sql, uint64_t id,
+void dbr_siblings_answered(struct dbr_router *router, uint64_t id,
                            const struct dbr_sql_reply *reply)
 {
+    struct dbr_sql *sql = dbr_siblings_first(router);
     while (sql != NULL && sql->siblings.lookup.id != id) {
         sql = dbr_siblings_next(sql);
     }

@@ -1,6 +1,8 @@
 #include "sql/route/streams.h"
 
 #include "sql/internal.h"
+#include "sql/route/routes.h"
+#include "sql/route/state.h"
 #include "sql/route/upstream.h"
 
 #define STALL_LOOK_MS 250 /* between two looks at the requests that wait long */
@@ -44,7 +46,7 @@ static const struct dbr_peer_id *choose(struct dbr_routes *routes,
 int dbr_route_streams_open(struct dbr_sql *sql, struct dbr_pending *p, uint64_t *stream,
                            dbr_time now)
 {
-    struct dbr_routes *routes = &sql->routes;
+    struct dbr_routes *routes = &sql->router->routes;
     struct dbr_routed_group *group = dbr_routes_group(routes, p);
     const struct dbr_peer_id *peer = group != NULL ? choose(routes, group, p, now) : NULL;
     int err = 0;
@@ -90,7 +92,7 @@ static dbr_time look_at(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
         return at;
     }
     if (is_via) {
-        dbr_routes_suspect(&sql->routes, group, peer, now);
+        dbr_routes_suspect(&sql->router->routes, group, peer, now);
         return now;
     }
     if (p->is_query) {
@@ -113,5 +115,5 @@ void dbr_route_streams_expire(struct dbr_sql *sql, dbr_time now)
             next = dbr_time_min(next, look_at(sql, p, now));
         }
     }
-    sql->routes.stall_at = next > least ? next : least;
+    sql->router->routes.stall_at = next > least ? next : least;
 }

@@ -116,8 +116,7 @@ void dbr_sql_expire_keys(struct dbr_sql *sql, dbr_time now)
     const debros_statement statement = {DBR_COMMAND(DBR_CMD_KV_EXPIRE), params, 2};
     struct dbr_sql_transaction transaction = {
         .ns = sql->expiry.ns, .statements = &statement, .n_statements = 1};
-    memcpy(transaction.key.client, sql->client, sizeof(sql->client));
-    transaction.key.seq = ++sql->home->next_seq;
+    transaction.key = dbr_router_next_key(sql->router);
     struct dbr_pending *p =
         dbr_sql_admit(sql, &transaction, dbr_time_add(now, TIMEOUT_MS));
     clock->is_running = p != NULL;

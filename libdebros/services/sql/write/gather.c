@@ -7,7 +7,7 @@ void dbr_sql_batch_head(struct dbr_sql *sql, struct dbr_sql_entry *head, dbr_tim
 {
     uint64_t clock_ms = dbr_sql_clock(sql, now);
     *head = (struct dbr_sql_entry){.feature_level = sql->feature_level,
-                                   .time_ms = sql->wall_ms,
+                                   .time_ms = *sql->config.wall_ms,
                                    .clock_ms = clock_ms,
                                    .seed = dbr_rng_u64(sql->config.rng)};
 }

@@ -29,8 +29,7 @@ void dbr_refill_ask(struct dbr_sql *sql, const char *ns, dbr_time now)
         .sql = "SELECT 'fill the indexes of another SQLite'"};
     struct dbr_sql_transaction transaction = {
         .ns = ns, .statements = &statement, .n_statements = 1};
-    memcpy(transaction.key.client, sql->client, sizeof(sql->client));
-    transaction.key.seq = ++sql->home->next_seq;
+    transaction.key = dbr_router_next_key(sql->router);
     struct dbr_pending *p = dbr_sql_admit(sql, &transaction, DBR_TIME_NEVER);
     if (p != NULL) {
         p->write.is_expiry = p->write.refills = true;

@@ -1,6 +1,7 @@
-#include "sql/route/router.h"
+#include "sql/route/reroute.h"
 
 #include "sql/internal.h"
+#include "sql/route/state.h"
 
 #define PARK_MS   100  /* between two looks at a request, and between two questions */
 #define LOOKUP_MS 2000 /* for the answer of group 0 */
@@ -49,7 +50,7 @@ static void refuse_move(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
 /* A copy goes on, and `p` ends without an answer. So it may be in any state. */
 static void move(struct dbr_sql *sql, struct dbr_pending *p, uint32_t group, dbr_time now)
 {
-    struct dbr_sql *to = dbr_siblings_of_group(sql, group);
+    struct dbr_sql *to = dbr_siblings_of_group(sql->router, group);
     struct dbr_pending *copy =
         to != NULL ? dbr_sql_admit(to, &p->transaction, p->deadline) : NULL;
     if (copy == NULL) {
@@ -69,12 +70,12 @@ static void move(struct dbr_sql *sql, struct dbr_pending *p, uint32_t group, dbr
     (void)dbr_sql_take_share(to, copy, now);
 }
 
-static uint32_t group_of(const struct dbr_sql *home, const struct dbr_pending *p)
+static uint32_t group_of(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
-    return dbr_siblings_group_of(home, p->transaction.ns);
+    return dbr_siblings_group_of(sql->router, p->transaction.ns);
 }
 
-bool dbr_router_keeps(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+bool dbr_reroute_keeps(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     uint32_t group = sql->config.group;
     if (p->route.is_parked && p->retry_at > now) {
@@ -89,16 +90,16 @@ bool dbr_router_keeps(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     } else if (group != 0) {
         group = dbr_moving_group_of(sql, p);
     }
-    if (dbr_siblings_of_group(sql, group) == sql) {
+    if (dbr_siblings_of_group(sql->router, group) == sql) {
         return true;
     }
     move(sql, p, group, now);
     return false;
 }
 
-bool dbr_router_needs_leader(const struct dbr_sql *sql, const struct dbr_pending *p)
+bool dbr_reroute_needs_leader(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
-    if (sql != sql->home || sql->route == DBR_SQL_ROUTE_SELF || !p->is_query ||
+    if (sql->config.group != 0 || sql->route == DBR_SQL_ROUTE_SELF || !p->is_query ||
         p->transaction.ns[0] == '_' ||
         (p->read.min_index == 0 &&
          !dbr_command_is(p->transaction.statements, DBR_CMD_KV_WATCH))) {
@@ -109,11 +110,11 @@ bool dbr_router_needs_leader(const struct dbr_sql *sql, const struct dbr_pending
     return ns == NULL || ns->created == 0;
 }
 
-void dbr_router_evacuate(struct dbr_sql *sql, dbr_time now)
+void dbr_reroute_evacuate(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_pending *p = NULL;
     struct dbr_pending *tmp = NULL;
-    dbr_assert(sql != sql->home && sql->config.consensus != NULL);
+    dbr_assert(sql->config.group != 0 && sql->config.consensus != NULL);
     sql->has_replica = false;
     HASH_ITER(hh, sql->table, p, tmp)
     {
@@ -145,12 +146,13 @@ static void ask_directory(struct dbr_sql *sql, dbr_time now)
         return;
     }
     lookup->ask_at = dbr_time_add(now, PARK_MS);
+    struct dbr_sql *directory = dbr_siblings_first(sql->router);
     struct dbr_pending *p =
-        dbr_sql_admit_read(sql->home, &read, dbr_time_add(now, LOOKUP_MS));
+        dbr_sql_admit_read(directory, &read, dbr_time_add(now, LOOKUP_MS));
     if (p != NULL) {
         p->origin.is_local = p->internal = p->read.is_lookup = true;
         lookup->id = p->id;
-        dbr_siblings_wake(sql->home);
+        dbr_siblings_wake(directory);
     }
 }
 
@@ -172,7 +174,7 @@ static bool is_in_doubt(struct dbr_sql *sql, const struct dbr_pending *p)
         sql->siblings.wants_copy = true;
         return true;
     }
-    return sql->home->siblings.holds && !(p->is_query && p->read.level == DEBROS_NONE);
+    return sql->router->holds && !(p->is_query && p->read.level == DEBROS_NONE);
 }
 
 static bool group_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
@@ -203,7 +205,7 @@ static bool group_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     return false;
 }
 
-static bool home_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+static bool group_0_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_sql_transaction *t = &p->transaction;
     uint32_t group = group_of(sql, p);
@@ -220,12 +222,13 @@ static bool home_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
     return true;
 }
 
-bool dbr_router_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+bool dbr_reroute_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     /* A lane ends its own writes when their namespace is dropped. */
     if (!p->route.is_routed ||
         (p->state != DBR_PENDING_WAITING && p->state != DBR_PENDING_CATCHING)) {
         return true;
     }
-    return sql == sql->home ? home_admits(sql, p, now) : group_admits(sql, p, now);
+    return sql->config.group == 0 ? group_0_admits(sql, p, now)
+                                  : group_admits(sql, p, now);
 }
