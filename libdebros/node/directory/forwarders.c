@@ -435,12 +435,8 @@ static bool pump(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now,
         dbr_siblings_wake(f->sql); /* the flush has made a request */
     }
     while (dbr_sql_poll(f->sql, &event)) {
-        if (event.type == DBR_SQL_DONE) {
-            take(core, &event, now);
-        } else {
-            dbr_assert(event.type == DBR_SQL_QUERY); /* to free what no store has here */
-            dbr_query_job_destroy(event.job);
-        }
+        dbr_assert(event.type == DBR_SQL_DONE);
+        take(core, &event, now);
         busy = true;
     }
     return busy;

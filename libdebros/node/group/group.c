@@ -73,8 +73,10 @@ int dbr_group_create(struct dbr_group **out, const struct dbr_group_config *conf
         return err;
     }
     wake(group);
-    dbr_sql_begin(group->sql, group->applier.applied);
-    dbr_sql_applied(group->sql, NULL, group->applier.applied, now);
+    if (replica != NULL) {
+        dbr_sql_begin(group->sql, group->applier.applied);
+        dbr_sql_applied(group->sql, NULL, group->applier.applied, now);
+    }
     if (replica != NULL && replica->disk.has_fault) {
         dbr_repair_look_now(group);
     }
@@ -186,7 +188,9 @@ void dbr_group_set_short(struct dbr_group *group, int of, dbr_time now)
     wake(group);
     group->short_of = of;
     dbr_disk_part_tell(group);
-    dbr_sql_set_short(group->sql, of);
+    if (group->consensus != NULL) {
+        dbr_sql_set_short(group->sql, of);
+    }
     if (of != 0) {
         (void)hand_over(group, now);
     }

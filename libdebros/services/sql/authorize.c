@@ -7,6 +7,8 @@
 #include "crypto/hash.h"
 #include "sql/internal.h"
 #include "sql/partition_check.h"
+#include "sql/route/deaths.h"
+#include "sql/route/moving.h"
 #include "sql/route/reroute.h"
 
 /* A backup shows the request keys of other clients. With such a key, a tenant could get

@@ -3,9 +3,12 @@
 #include <stdio.h>
 
 #include "access/partitions.h"
+#include "sql/batch.h"
 #include "sql/internal.h"
 #include "sql/lease/notices.h"
+#include "sql/replica.h"
 #include "sql/write/refill.h"
+#include "sql/write/state.h"
 
 #define PENDING_OF(item) DBR_LIST_ENTRY(item, struct dbr_pending, batch)
 
@@ -45,7 +48,7 @@ static void fail(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     struct dbr_sql_reply *reply = dbr_sql_reply_create();
     if (reply != NULL) {
-        explain(reply, &sql->damaged, p);
+        explain(reply, &sql->replica->damaged, p);
         if (p->sent || p->transaction.is_repeated || p->write.is_successor) {
             dbr_sql_doubt_damage(p, reply);
         }
@@ -69,7 +72,7 @@ static bool time_out_stale(struct dbr_sql *sql, struct dbr_pending *p, dbr_time 
 
 bool dbr_damaged_time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    const struct dbr_damage *known = &sql->damaged.known;
+    const struct dbr_damage *known = &sql->replica->damaged.known;
     bool waits = p->fault == DBR_DAMAGED_WAITS || p->fault == DBR_DAMAGED_BEHIND;
     if (p->fault == DBR_DAMAGED_STALE) {
         return time_out_stale(sql, p, now);
@@ -94,18 +97,18 @@ bool dbr_damaged_time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
 static void hold(struct dbr_sql *sql, struct dbr_pending *p, enum dbr_pending_fault fault,
                  dbr_time now)
 {
-    if (dbr_list_is_empty(&sql->damaged.held)) {
-        sql->damaged.look_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
+    if (dbr_list_is_empty(&sql->replica->damaged.held)) {
+        sql->replica->damaged.look_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
     }
     p->fault = fault;
     dbr_list_remove(&p->batch);
-    dbr_list_push_back(&sql->damaged.held, &p->batch);
+    dbr_list_push_back(&sql->replica->damaged.held, &p->batch);
     dbr_sql_set_busy(sql, p, DBR_PENDING_HELD);
 }
 
 static void await_repair(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    const struct dbr_damaged *damaged = &sql->damaged;
+    const struct dbr_damaged *damaged = &sql->replica->damaged;
     if (p->n_repairs != damaged->known.n_repaired) { /* one has overtaken its job */
         p->n_repairs = damaged->known.n_repaired;
     } else if (p->write.is_expiry) {
@@ -142,9 +145,9 @@ void dbr_damaged_query(struct dbr_sql *sql, struct dbr_pending *p,
 {
     enum dbr_command_type type = dbr_command_type(job->statement.sql);
     dbr_sql_wait(sql, p, now);
-    if (p->internal && p->read.min_index < sql->applied) {
+    if (p->internal && p->read.min_index < sql->replica->applied) {
         /* the node looks for what it has just applied */
-        p->read.min_index = sql->applied;
+        p->read.min_index = sql->replica->applied;
     }
     if (dbr_command_is_rows(type) && type != DBR_CMD_ROWS_BEGIN) {
         dbr_sql_fail(sql, p, now, DEBROS_EBUSY,
@@ -177,7 +180,7 @@ void dbr_damaged_batch(struct dbr_sql *sql, const char *ns, dbr_time now)
         first->fault = DBR_DAMAGED_SUSPECT;
     }
     dbr_sql_wait_first(sql, items, now);
-    if (!sql->execution.is_shared) {
+    if (!sql->writes->execution.is_shared) {
         dbr_damaged_meet(sql, first, now);
     }
 }
@@ -195,8 +198,8 @@ static bool must_follow(const struct dbr_pending *p, const struct dbr_pending *h
 
 bool dbr_damaged_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    const struct dbr_list *held = &sql->damaged.held;
-    if (sql->damaged.lacks_system) {
+    const struct dbr_list *held = &sql->replica->damaged.held;
+    if (sql->replica->damaged.lacks_system) {
         await_repair(sql, p, now);
         return false;
     }
@@ -220,14 +223,14 @@ static void release(struct dbr_sql *sql, struct dbr_list *list, dbr_time now)
 {
     for (struct dbr_list *item = list->next; item != list; item = item->next) {
         PENDING_OF(item)->fault = DBR_DAMAGED_NONE;
-        PENDING_OF(item)->n_repairs = sql->damaged.known.n_repaired;
+        PENDING_OF(item)->n_repairs = sql->replica->damaged.known.n_repaired;
     }
     dbr_sql_wait_first(sql, list, now);
 }
 
 void dbr_damaged_release(struct dbr_sql *sql, dbr_time now)
 {
-    release(sql, &sql->damaged.held, now);
+    release(sql, &sql->replica->damaged.held, now);
 }
 
 /* A write that was behind another one looks again, for that one may have ended. So does a
@@ -235,7 +238,7 @@ void dbr_damaged_release(struct dbr_sql *sql, dbr_time now)
  * member. */
 static void look(struct dbr_sql *sql, dbr_time now)
 {
-    struct dbr_damaged *damaged = &sql->damaged;
+    struct dbr_damaged *damaged = &sql->replica->damaged;
     bool has_fault = damaged->known.n_pages > 0 || damaged->known.n_differing > 0;
     struct dbr_list *item = NULL;
     struct dbr_list *tmp = NULL;
@@ -260,7 +263,7 @@ static void look(struct dbr_sql *sql, dbr_time now)
 void dbr_sql_set_damage(struct dbr_sql *sql, const struct dbr_damage *damage,
                         const char *hopeless, dbr_time now)
 {
-    struct dbr_damaged *damaged = &sql->damaged;
+    struct dbr_damaged *damaged = &sql->replica->damaged;
     bool is_repaired = damage->n_repaired != damaged->known.n_repaired;
     bool gives_up = hopeless[0] != '\0' && damaged->hopeless[0] == '\0';
     damaged->known = *damage;
@@ -268,7 +271,7 @@ void dbr_sql_set_damage(struct dbr_sql *sql, const struct dbr_damage *damage,
         damage->n_differing > 0 && strcmp(damage->ns, DBR_SQL_SYSTEM_NAMESPACE) == 0;
     (void)snprintf(damaged->hopeless, sizeof(damaged->hopeless), "%s", hopeless);
     if (is_repaired) {
-        sql->clock.retry_at = dbr_time_min(sql->clock.retry_at, now);
+        sql->writes->clock.retry_at = dbr_time_min(sql->writes->clock.retry_at, now);
         dbr_damaged_release(sql, now);
     } else if (gives_up) {
         look(sql, now);
@@ -277,7 +280,8 @@ void dbr_sql_set_damage(struct dbr_sql *sql, const struct dbr_damage *damage,
 
 dbr_time dbr_damaged_deadline(const struct dbr_sql *sql)
 {
-    return dbr_list_is_empty(&sql->damaged.held) ? DBR_TIME_NEVER : sql->damaged.look_at;
+    return dbr_list_is_empty(&sql->replica->damaged.held) ? DBR_TIME_NEVER
+                                                          : sql->replica->damaged.look_at;
 }
 
 void dbr_damaged_expire(struct dbr_sql *sql, dbr_time now)

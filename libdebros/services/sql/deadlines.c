@@ -1,7 +1,11 @@
 /* Requests whose time is up, and what they are told. */
 #include <stdio.h>
 
+#include "sql/batch.h"
+#include "sql/damaged.h"
 #include "sql/internal.h"
+#include "sql/replica.h"
+#include "sql/route/moving.h"
 #include "sql/route/state.h"
 #include "sql/route/streams.h"
 #include "sql/route/upstream.h"
@@ -27,17 +31,10 @@ static dbr_time parked_until(const struct dbr_sql *sql)
 
 dbr_time dbr_sql_deadline(const struct dbr_sql *sql)
 {
-    dbr_time at = dbr_time_min(sql->next_deadline, dbr_sql_expiry_deadline(sql));
-    at = dbr_time_min(at, sql->sweep_at);
-    at = dbr_time_min(at, sql->own_until);
-    at = dbr_time_min(at, dbr_upstream_deadline(sql));
-    at = dbr_time_min(at, dbr_sql_log_deadline(sql));
-    at = dbr_time_min(at, dbr_sql_execution_deadline(sql));
-    at = dbr_time_min(at, dbr_stuck_deadline(sql));
-    at = dbr_time_min(at, dbr_leases_deadline(sql));
-    at = dbr_time_min(at, dbr_lanes_deadline(sql));
-    at = dbr_time_min(at, dbr_moving_deadline(sql));
-    at = dbr_time_min(at, dbr_damaged_deadline(sql));
+    dbr_time at = dbr_time_min(sql->next_deadline, dbr_upstream_deadline(sql));
+    if (sql->replica != NULL) {
+        at = dbr_time_min(at, dbr_sql_replica_deadline(sql));
+    }
     if (sql->table != NULL) {
         at = dbr_time_min(at, sql->slow.look_at);
     }
@@ -120,7 +117,8 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     if (p->state == DBR_PENDING_WATCHING) {
         dbr_sql_watch_ends(sql, p, now);
-    } else if (dbr_damaged_time_out(sql, p, now) || lacks_majority(sql, p, now)) {
+    } else if ((sql->replica != NULL && dbr_damaged_time_out(sql, p, now)) ||
+               lacks_majority(sql, p, now)) {
         return;
     } else if (p->sent && !p->is_query) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ETIMEDOUT, DEBROS_REASON_OUTCOME_UNKNOWN,
@@ -137,12 +135,13 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
             sql, p, now, DEBROS_EQUORUM,
             "group %u does not have the namespace %s yet: see `debros group list`",
             sql->config.group, p->transaction.ns);
-    } else if (p->state == DBR_PENDING_CATCHING && p->read.min_index > sql->applied) {
+    } else if (p->state == DBR_PENDING_CATCHING &&
+               p->read.min_index > sql->replica->applied) {
         dbr_sql_fail(sql, p, now, DEBROS_ETIMEDOUT,
                      "the read waits for entry %llu of the log, and this node holds "
                      "those up to %llu: is the number from this cluster?",
                      (unsigned long long)p->read.min_index,
-                     (unsigned long long)sql->applied);
+                     (unsigned long long)sql->replica->applied);
     } else if (p->sent && p->read.min_index > 0) {
         dbr_sql_fail(sql, p, now, DEBROS_ETIMEDOUT,
                      "no answer in time: the read waits for entry %llu of the log",
@@ -187,7 +186,6 @@ static dbr_time ends_at(const struct dbr_sql *sql, struct dbr_pending *p, dbr_ti
 
 void dbr_sql_expire(struct dbr_sql *sql, dbr_time now)
 {
-    dbr_sql_sweep(sql, now);
     if ((sql->table != NULL || sql->proxies != NULL) && sql->progress.look_at <= now) {
         dbr_lease_proxies_look(sql, now);
         dbr_progress_look(sql, now);
@@ -196,12 +194,8 @@ void dbr_sql_expire(struct dbr_sql *sql, dbr_time now)
     if (sql->router->routes.groups != NULL && sql->router->routes.stall_at <= now) {
         dbr_route_streams_expire(sql, now);
     }
-    dbr_sql_expire_log(sql, now);
-    dbr_stuck_expire(sql, now);
-    dbr_moving_expire(sql, now);
-    dbr_damaged_expire(sql, now);
-    if (sql->own_until <= now) {
-        dbr_sql_expire_reads(sql, now);
+    if (sql->replica != NULL) {
+        dbr_sql_replica_expire(sql, now);
     }
     if (sql->log.budgets != NULL) {
         dbr_request_log_expire(sql, now);

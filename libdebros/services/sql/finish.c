@@ -4,11 +4,14 @@
 
 #include "sql/activity/stats.h"
 #include "sql/internal.h"
+#include "sql/read/state.h"
+#include "sql/replica.h"
 #include "sql/route/hints.h"
 #include "sql/route/own_writes.h"
 #include "sql/route/routes.h"
 #include "sql/route/state.h"
 #include "sql/write/abandon.h"
+#include "sql/write/state.h"
 
 /* Whoever still works on a request that has ended, here or elsewhere, is told. A write
  * that is in the log cannot be called back. */
@@ -16,14 +19,15 @@ static void let_go(struct dbr_sql *sql, struct dbr_pending *p,
                    const struct dbr_sql_reply *reply, dbr_time now)
 {
     if (p->state == DBR_PENDING_WATCHING) {
-        dbr_pool_remove(&sql->changes.waiting, p->account.watch, 1);
+        dbr_pool_remove(&sql->reads->changes.waiting, p->account.watch, 1);
         p->account.watch = NULL;
     } else if (p->read.job != NULL) {
         atomic_store(&p->read.job->canceled, true);
         p->read.job = NULL;
     } else if (p->state == DBR_PENDING_FORWARDED) {
         dbr_sql_call_off(sql, p, now);
-    } else if (!p->is_query && (reply == NULL || reply->status != 0)) {
+    } else if (!p->is_query && sql->writes != NULL &&
+               (reply == NULL || reply->status != 0)) {
         dbr_abandon_one(sql, p);
     }
 }
@@ -91,7 +95,7 @@ static void end_own_write(struct dbr_sql *sql, const struct dbr_pending *p,
     if (!p->write.refills) {
         dbr_sql_expiry_done(sql, reply, now);
     } else if (reply != NULL && reply->status == 0) {
-        sql->damaged.look_at = now;
+        sql->replica->damaged.look_at = now;
     }
 }
 
@@ -156,7 +160,7 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
 void dbr_sql_skip_expiry(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     dbr_sql_finish(sql, p, NULL, now);
-    sql->clock.retry_at = dbr_time_add(now, sql->config.limits.retry_ms);
+    sql->writes->clock.retry_at = dbr_time_add(now, sql->config.limits.retry_ms);
 }
 
 static void fail(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now, int err,

@@ -10,23 +10,14 @@
 #include "sql/activity/request_log.h"
 #include "sql/activity/sessions.h"
 #include "sql/activity/slow.h"
-#include "sql/damaged.h"
 #include "sql/lease/proxy.h"
 #include "sql/lease/table.h"
 #include "sql/owners.h"
 #include "sql/pending.h"
-#include "sql/read/watch.h"
-#include "sql/route/deaths.h"
-#include "sql/route/moving.h"
 #include "sql/route/progress.h"
 #include "sql/route/siblings.h"
 #include "sql/router.h"
 #include "sql/sql.h"
-#include "sql/write/answers.h"
-#include "sql/write/batch_size.h"
-#include "sql/write/delays.h"
-#include "sql/write/lane.h"
-#include "sql/write/stuck.h"
 
 #define DBR_SQL_TOO_LARGE "the transaction is larger than %u bytes: split it"
 #define DBR_SQL_MEMBERS_ONLY "%s is for the cluster itself only"
@@ -39,52 +30,7 @@ enum { DBR_SQLITE_ERROR = 1, DBR_SQLITE_AUTH = 23 }; /* sqlite3.h is for the dat
  * cancel.h. */
 enum { DBR_SQL_REASON_CANCELED = 1001000 };
 
-/* Requests that share one log entry, or one read index. */
-struct dbr_sql_batch {
-    struct dbr_list link;
-    uint64_t index; /* of the entry, or the token of the read */
-    uint64_t term;
-    dbr_time proposed_at;
-    bool committed;        /* the outcomes are on their way */
-    bool writes_system;
-    struct dbr_delays deadlines; /* that it gives to keys */
-    bool is_trial;         /* steps TRY of command/tx.h: it has no entry of its own */
-    bool is_executed;      /* it ran before it was in the log */
-    dbr_time leave_at;     /* this node leads no longer: from then on, try elsewhere */
-    struct dbr_list items; /* dbr_pending.batch */
-};
-
-/* A batch that runs before it is in the log; see execute.c. */
-struct dbr_sql_execution {
-    struct dbr_list running;   /* that batch, or none */
-    struct dbr_apply_job *job; /* to be polled */
-    uint64_t term;             /* of the leadership */
-    uint64_t index;            /* of the next part that goes into the log */
-    uint64_t last;     /* the newest entry that is there whole; 0: none of this term */
-    bool has_more;     /* parts come when those before are committed */
-    uint32_t single;   /* so many batches have one request */
-    bool is_shared;    /* the batch began with several; some may have ended since */
-    bool is_cut;       /* the last entry has no end in the log */
-    dbr_time retry_at; /* the next one that nobody waits for, not before */
-    struct dbr_apply_request *requests; /* room for a whole batch; NULL: not needed yet */
-    size_t n_requests;                  /* of the job that the applier has */
-    struct dbr_room_need need;          /* of the batch that goes into the log */
-    struct dbr_stage_id offer;          /* whose commit record it is; or none */
-    struct dbr_arena refusals;          /* of `requests` */
-    struct dbr_batch_size size;
-};
-
-/* The leader's; see expiry.c. */
-struct dbr_sql_clock {
-    uint64_t term; /* of which the next two are; 0: none yet */
-    uint64_t base_ms;
-    dbr_time since;
-    uint64_t ready_term;  /* of which the next one is */
-    uint64_t ready_index; /* the last command of other leaders */
-    struct dbr_delays delays;
-    bool is_running;      /* a removal is on its way */
-    dbr_time retry_at;    /* the next one, not before */
-};
+struct dbr_sql_batch;
 
 #define DBR_SQL_MAX_TIMEOUT_MS 600000u /* of a read of a peer, and of a tenant's write */
 
@@ -95,63 +41,49 @@ struct dbr_sql_binding {
     uint8_t bound[DBR_SQL_CLIENT_SIZE];
 };
 
+/* The requests of one group at this node, and their route. A file that needs one of the
+ * parts behind the pointers includes its header. */
 struct dbr_sql {
     struct dbr_sql_config config;
-    struct dbr_router *router;
+    struct dbr_router *router; /* the node's: route/state.h */
     struct dbr_sql_siblings siblings;
-    struct dbr_sql_binding last_binding;
-    uint64_t next_read;
-    uint32_t feature_level;
-    struct dbr_sql_clock clock;
-    struct dbr_expiry expiry; /* as the databases say */
-    enum dbr_sql_route route;
-    struct dbr_peer_id route_peer;
-    bool has_replica;
-    bool votes;
-    bool route_keeps_caller;
-    int short_of;
-    uint32_t reachable; /* voters, of so many: */
-    uint32_t voters;
-    struct dbr_full *full;
-    struct dbr_room_debts debts;
-    dbr_time room_told_at;        /* the next warning of a refusal, not before */
-    struct dbr_sql_builds builds; /* of the members */
-    dbr_time fresh_at;            /* of the databases' own state; 0: never */
-    dbr_time next_fresh_at;
-    uint64_t next_fresh_index; /* which they hold then */
-    uint64_t upstream;         /* our stream to route_peer, 0: none */
-    struct dbr_list left;      /* upstream.c's: those to former ones */
-    struct dbr_answers answers;
-    uint64_t applied;
+
+    /* NULL in a client and in a forwarder. */
+    struct dbr_sql_replica *replica; /* replica.h */
+    struct dbr_sql_writes *writes;   /* write/state.h */
+    struct dbr_sql_reads *reads;     /* read/state.h */
+    bool has_replica;                /* it is there, and serves */
+
+    /* The requests. */
     struct dbr_pending *table; /* by id */
-    struct dbr_sql_owners owners;
     struct dbr_list waiting;
     struct dbr_list busy;
-    struct dbr_list done;    /* local ones, with their reply */
-    struct dbr_list entries; /* dbr_sql_batch */
-    struct dbr_sql_execution execution;
-    struct dbr_list reads;      /* dbr_sql_batch */
-    struct dbr_query_job *jobs; /* to be polled, in order */
-    struct dbr_query_job **jobs_tail;
-    struct dbr_watch_log changes;
-    uint64_t own_asked; /* the last entry for which reads.c has asked the leader */
-    dbr_time own_until; /* no later than that of any read; NEVER: none has one */
+    struct dbr_list done;   /* local ones, with their reply */
+    dbr_time next_deadline; /* no later than any pending's deadline */
     struct dbr_group_load load;
-    struct dbr_leases leases;
-    struct dbr_lanes lanes;
-    struct dbr_moving moving;
-    struct dbr_damaged damaged;
-    struct dbr_deaths deaths;
+    struct dbr_sql_binding last_binding;
+
+    /* The route. */
+    enum dbr_sql_route route;
+    struct dbr_peer_id route_peer;
+    bool route_keeps_caller;
+    uint32_t reachable; /* voters, of so many: */
+    uint32_t voters;
+    uint64_t upstream;       /* our stream to route_peer, 0: none */
+    struct dbr_list left;    /* upstream.c's: those to former ones */
+    struct dbr_list directs; /* direct.c's: streams to certain peers */
+    struct dbr_progress progress;
+
+    /* What callers hold between their requests. */
+    struct dbr_sql_owners owners;
     struct dbr_lease_proxy *proxies;
-    struct dbr_stuck stuck;
+    struct dbr_leases leases; /* a forwarder has only those that were announced */
     struct dbr_sessions sessions;
+
+    /* For the operator. */
     struct dbr_cancels cancels;
     struct dbr_slow slow;
-    struct dbr_progress progress;
     struct dbr_request_log log;
-    struct dbr_list directs; /* direct.c's: streams to certain peers */
-    dbr_time sweep_at;       /* the same: for results that nobody reads; NEVER: none */
-    dbr_time next_deadline;  /* no later than any pending's deadline */
 };
 
 static inline bool dbr_sql_has_groups(const struct dbr_sql *sql)
@@ -185,11 +117,6 @@ static inline enum dbr_tx_step dbr_sql_tx_step(const struct dbr_pending *p)
     return dbr_tx_step_of(p->transaction.statements);
 }
 
-static inline bool dbr_sql_may_stage(const struct dbr_sql *sql)
-{
-    return sql->config.staging != NULL && sql->feature_level >= DBR_FEATURE_STAGED;
-}
-
 /* queue.c */
 /* Takes a request in. `p` is in the table afterwards; NULL when there is no room. */
 struct dbr_pending *dbr_sql_admit(struct dbr_sql *sql,
@@ -212,17 +139,6 @@ void dbr_sql_set_busy(struct dbr_sql *sql, struct dbr_pending *p,
 struct dbr_pending *dbr_sql_next_write(const struct dbr_sql *sql, dbr_time now);
 /* Who has sent the write has the answers to all its writes below this number. */
 uint64_t dbr_sql_confirmed(const struct dbr_sql *sql, const struct dbr_pending *p);
-/* An empty one at the end of `list`; NULL: out of memory. */
-struct dbr_sql_batch *dbr_sql_batch_create(struct dbr_list *list, dbr_time now);
-/* Frees the batch and gives its requests back to the queue. */
-void dbr_sql_batch_retry(struct dbr_sql *sql, struct dbr_sql_batch *batch,
-                         dbr_time retry_at);
-/* Its requests are on their way into the log. */
-void dbr_sql_batch_sent(struct dbr_sql_batch *batch);
-struct dbr_sql_batch *dbr_sql_running(const struct dbr_sql *sql); /* or NULL */
-bool dbr_sql_is_executing(const struct dbr_sql *sql);
-/* Whether the leader can run writes now, or has to hear of others first. */
-bool dbr_sql_can_execute(const struct dbr_sql *sql);
 
 /* send.c */
 /* 0, ELIMIT, ENOMEM, or what the swarm says. */
@@ -272,6 +188,11 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
 void dbr_sql_set_applied(struct dbr_sql *sql, uint64_t applied);
 /* Starts the queries whose index the databases hold now. */
 void dbr_sql_catch_up(struct dbr_sql *sql, dbr_time now);
+/* A query has been answered here: if it was a part of a result, look after a while
+ * whether the rest is still wanted. */
+void dbr_sql_note_parts(struct dbr_sql *sql, const struct dbr_query_job *job,
+                        dbr_time now);
+void dbr_sql_sweep(struct dbr_sql *sql, dbr_time now); /* if it is due */
 /* Reads have waited long enough for the last write of their client. */
 void dbr_sql_expire_reads(struct dbr_sql *sql, dbr_time now);
 
@@ -314,8 +235,6 @@ void dbr_sql_answer_trials(struct dbr_sql *sql, struct dbr_sql_batch *batch,
  */
 void dbr_sql_execution_leave(struct dbr_sql *sql, dbr_time now);
 dbr_time dbr_sql_execution_deadline(const struct dbr_sql *sql);
-void dbr_sql_execution_init(struct dbr_sql_execution *execution);
-void dbr_sql_execution_finish(struct dbr_sql *sql);
 
 /* authorize.c */
 /* Returns for whom the request in `frame` runs. The request key of a tenant changes. */
@@ -401,10 +320,5 @@ bool dbr_sql_direct_closed(struct dbr_sql *sql, uint64_t stream, dbr_time now);
 void dbr_sql_directs_finish(struct dbr_sql *sql);
 /* Resets all streams that it has opened. */
 void dbr_sql_close_streams(struct dbr_sql *sql, dbr_time now);
-/* A query has been answered here: if it was a part of a result, look after a while
- * whether the rest is still wanted. */
-void dbr_sql_note_parts(struct dbr_sql *sql, const struct dbr_query_job *job,
-                        dbr_time now);
-void dbr_sql_sweep(struct dbr_sql *sql, dbr_time now); /* if it is due */
 
 #endif

@@ -268,7 +268,9 @@ static void abort_all(struct dbr_sql *sql, int status, dbr_time now)
 {
     struct dbr_pending *p = NULL;
     struct dbr_pending *tmp = NULL;
-    dbr_abandon_all(sql);
+    if (sql->writes != NULL) {
+        dbr_abandon_all(sql);
+    }
     HASH_ITER(hh, sql->table, p, tmp)
     {
         if (p->origin.is_local) {

@@ -1,5 +1,6 @@
 sql_sources = files(
   'authorize.c',
+  'batch.c',
   'connection_state.c',
   'damaged.c',
   'deadlines.c',
@@ -9,6 +10,7 @@ sql_sources = files(
   'partition_check.c',
   'pending.c',
   'queue.c',
+  'replica.c',
   'router.c',
   'shares.c',
   'sql.c',

@@ -2,6 +2,7 @@
 
 #include "base/alloc.h"
 #include "sql/internal.h"
+#include "sql/read/state.h"
 
 #define TELL_MS 10000u /* the time to find a leader */
 
@@ -107,7 +108,7 @@ void dbr_owners_job_done(struct dbr_sql *sql, const struct dbr_query_job *job,
                                 (uint64_t)job->statement.params->as.integer);
         /* The store has its own clock, which may have been read a moment later. */
         dbr_time at = dbr_time_add(now, DBR_OWNER_RETURN_MS + 100);
-        sql->sweep_at = dbr_time_min(sql->sweep_at, at);
+        sql->reads->sweep_at = dbr_time_min(sql->reads->sweep_at, at);
     } else if (kind != DBR_POOLS && job->reply != NULL &&
                job->reply->reason == DEBROS_REASON_QUOTA) {
         dbr_pool_refused(&sql->owners.logs[kind], sql->config.logger, kind,

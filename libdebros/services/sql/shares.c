@@ -4,6 +4,7 @@
  * a leader could fill the pools with its many namespaces. */
 #include "base/detail.h"
 #include "sql/internal.h"
+#include "sql/read/state.h"
 #include "sql/route/routes.h"
 #include "sql/route/state.h"
 
@@ -113,7 +114,7 @@ bool dbr_sql_take_share(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
 
 bool dbr_sql_take_watch(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    struct dbr_pool *pool = &sql->changes.waiting;
+    struct dbr_pool *pool = &sql->reads->changes.waiting;
     debros_bytes ns = dbr_bytes_str(p->transaction.ns);
     uint64_t limit = dbr_pool_limit(pool->kind, sql->config.access, ns);
     debros_detail why;
@@ -134,7 +135,8 @@ void dbr_router_view_pools(struct dbr_pool_view out[DBR_POOLS],
     const struct dbr_sql *sql = dbr_siblings_first(router);
     dbr_pool_view(&out[DBR_POOL_REQUESTS], &router->requests, sql->config.access);
     dbr_pool_view(&out[DBR_POOL_REQUEST_BYTES], &router->request_bytes, NULL);
-    dbr_pool_view(&out[DBR_POOL_WATCHES], &sql->changes.waiting, sql->config.access);
+    dbr_pool_view(&out[DBR_POOL_WATCHES], &sql->reads->changes.waiting,
+                  sql->config.access);
     for (size_t i = 0; i < DBR_STORE_POOLS; i++) {
         out[i].log = sql->owners.logs[i];
     }

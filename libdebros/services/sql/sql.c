@@ -4,6 +4,9 @@
 #include "base/check.h"
 #include "sql/internal.h"
 #include "sql/lease/notices.h"
+#include "sql/replica.h"
+#include "sql/route/deaths.h"
+#include "sql/route/moving.h"
 #include "sql/route/near.h"
 #include "sql/route/reroute.h"
 #include "sql/route/state.h"
@@ -38,21 +41,16 @@ int dbr_sql_create(struct dbr_sql **out, struct dbr_router *router,
     dbr_list_init(&sql->waiting);
     dbr_list_init(&sql->busy);
     dbr_list_init(&sql->done);
-    dbr_list_init(&sql->entries);
-    dbr_sql_execution_init(&sql->execution);
-    dbr_list_init(&sql->reads);
     dbr_list_init(&sql->directs);
     dbr_list_init(&sql->left);
-    dbr_answers_init(&sql->answers);
     dbr_leases_init(&sql->leases);
-    dbr_lanes_init(&sql->lanes);
-    dbr_list_init(&sql->moving.held);
-    dbr_list_init(&sql->damaged.held);
     dbr_sessions_init(&sql->sessions);
     sql->slow.look_at = DBR_TIME_NEVER;
-    sql->jobs_tail = &sql->jobs;
-    sql->next_deadline = sql->sweep_at = sql->own_until = DBR_TIME_NEVER;
-    dbr_watch_log_init(&sql->changes);
+    sql->next_deadline = DBR_TIME_NEVER;
+    if (config->consensus != NULL && !dbr_sql_replica_create(sql)) {
+        dbr_sql_destroy(sql);
+        return DEBROS_ENOMEM;
+    }
     *out = sql;
     return 0;
 }
@@ -64,14 +62,6 @@ static void destroy_pendings(struct dbr_list *list)
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         dbr_sql_reply_destroy(p->reply);
         dbr_pending_destroy(p);
-    }
-}
-
-static void destroy_batches(struct dbr_list *list)
-{
-    struct dbr_list *item;
-    while ((item = dbr_list_pop_front(list)) != NULL) {
-        dbr_free(DBR_LIST_ENTRY(item, struct dbr_sql_batch, link));
     }
 }
 
@@ -88,27 +78,18 @@ void dbr_sql_destroy(struct dbr_sql *sql)
     destroy_pendings(&sql->waiting);
     destroy_pendings(&sql->busy);
     destroy_pendings(&sql->done);
-    destroy_batches(&sql->entries);
-    dbr_sql_execution_finish(sql);
-    destroy_batches(&sql->reads);
+    if (sql->replica != NULL) {
+        dbr_sql_replica_destroy(sql);
+    }
     dbr_leases_finish(&sql->leases);
     dbr_lease_proxies_finish(sql);
-    dbr_lanes_finish(&sql->lanes);
     dbr_sessions_finish(&sql->sessions);
     dbr_cancels_finish(&sql->cancels);
     dbr_request_log_finish(&sql->log);
     dbr_free(sql->slow.ring);
     dbr_sql_directs_finish(sql);
     dbr_upstream_finish(sql);
-    dbr_answers_finish(&sql->answers);
     dbr_owners_finish(&sql->owners);
-    dbr_watch_log_finish(&sql->changes);
-    dbr_full_destroy(sql->full);
-    while (sql->jobs != NULL) {
-        struct dbr_query_job *next = sql->jobs->next;
-        dbr_query_job_destroy(sql->jobs);
-        sql->jobs = next;
-    }
     dbr_free(sql);
 }
 
@@ -119,10 +100,13 @@ void dbr_sql_set_route(struct dbr_sql *sql, enum dbr_sql_route route,
 {
     bool same_peer =
         route != DBR_SQL_ROUTE_PEER || dbr_peer_id_equal(peer, &sql->route_peer);
-    dbr_deaths_begin(&sql->deaths, now);
+    if (sql->replica != NULL) {
+        dbr_deaths_begin(&sql->replica->deaths, now);
+    }
     if (route == sql->route && same_peer) {
         return;
     }
+    dbr_assert(route != DBR_SQL_ROUTE_SELF || sql->replica != NULL);
     enum dbr_sql_route old = sql->route;
     struct dbr_peer_id old_peer = sql->route_peer;
     sql->route = route;
@@ -132,35 +116,15 @@ void dbr_sql_set_route(struct dbr_sql *sql, enum dbr_sql_route route,
             dbr_sql_note_deadline(sql, p);
         }
     }
-    if (old == DBR_SQL_ROUTE_SELF) {
-        dbr_sql_leave_log(sql, now);
-        dbr_sessions_leave(&sql->sessions);
-    } else if (old == DBR_SQL_ROUTE_PEER) {
+    if (old == DBR_SQL_ROUTE_PEER) {
         dbr_upstream_leave(sql, &old_peer, now);
     }
-    if (route != DBR_SQL_ROUTE_NONE && sql->config.consensus != NULL) {
-        dbr_deaths_see_leader(sql, now);
+    if (sql->replica != NULL) {
+        dbr_sql_replica_follow_route(sql, old == DBR_SQL_ROUTE_SELF, now);
     }
-    dbr_damaged_release(sql, now);
     if (route == DBR_SQL_ROUTE_PEER) {
         dbr_sql_hurry_lost(sql, now);
-    } else if (route == DBR_SQL_ROUTE_SELF) {
-        dbr_leases_lead(sql, now);
     }
-}
-
-void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes)
-{
-    if (has_replica && !sql->has_replica && sql->config.group != 0) {
-        DBR_FOREACH_SIBLING(s, sql->router)
-        {
-            if (s->config.group == sql->config.group || s->config.group == 0) {
-                dbr_siblings_wake(s); /* the forwarder gives it what waits */
-            }
-        }
-    }
-    sql->has_replica = has_replica;
-    sql->votes = votes;
 }
 
 void dbr_sql_set_route_keeps_caller(struct dbr_sql *sql, bool keeps_caller)
@@ -178,49 +142,13 @@ bool dbr_sql_has_replica(const struct dbr_sql *sql)
     return sql->has_replica;
 }
 
-void dbr_sql_set_short(struct dbr_sql *sql, int of)
-{
-    sql->short_of = of;
-}
-
-void dbr_sql_set_builds(struct dbr_sql *sql, const struct dbr_sql_builds *builds)
-{
-    sql->builds = *builds;
-}
-
-void dbr_sql_set_feature_level(struct dbr_sql *sql, uint32_t feature_level)
-{
-    sql->feature_level = feature_level;
-}
-
-void dbr_sql_access_changed(struct dbr_sql *sql, dbr_time now)
-{
-    struct dbr_list *item;
-    struct dbr_list *tmp;
-    dbr_moving_access_changed(sql, now);
-    dbr_leases_follow_moves(sql, now);
-    dbr_damaged_release(sql, now); /* their namespace may be dropped */
-    DBR_LIST_FOREACH(item, tmp, &sql->busy)
-    {
-        struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (p->state == DBR_PENDING_QUERYING) {
-            (void)dbr_sql_refuse_caller(sql, p, now);
-        } else if (p->state == DBR_PENDING_WATCHING &&
-                   !dbr_sql_refuse_caller(sql, p, now)) {
-            (void)dbr_sql_watch_is_orphan(sql, p, now);
-        }
-    }
-    dbr_lanes_access_changed(sql, now);
-    dbr_siblings_unpark(sql);
-}
-
 /* ---- Out --------------------------------------------------------------------------- */
 
 /* Whoever holds the databases decides what AUTO means; others send it on. */
 static void settle_auto(const struct dbr_sql *sql, struct dbr_pending *p)
 {
     if (p->is_query && p->read.level == DEBROS_AUTO && sql->has_replica) {
-        p->read.level = sql->votes ? DEBROS_WEAK : DEBROS_NONE;
+        p->read.level = sql->replica->votes ? DEBROS_WEAK : DEBROS_NONE;
     }
 }
 
@@ -228,13 +156,14 @@ static void settle_auto(const struct dbr_sql *sql, struct dbr_pending *p)
 static bool may_stay(const struct dbr_sql *sql, const struct dbr_pending *p,
                      bool has_groups)
 {
-    if (!p->is_query || (sql->route == DBR_SQL_ROUTE_PEER &&
-                         (p->fault == DBR_DAMAGED_PASSED || sql->damaged.lacks_system))) {
+    if (!p->is_query || sql->replica == NULL ||
+        (sql->route == DBR_SQL_ROUTE_PEER &&
+         (p->fault == DBR_DAMAGED_PASSED || sql->replica->damaged.lacks_system))) {
         return false;
     }
     /* Our own look at our own file is always possible. */
     return (sql->has_replica && !(has_groups && dbr_reroute_needs_leader(sql, p))) ||
-           (p->origin.is_local && p->internal && sql->config.consensus != NULL);
+           (p->origin.is_local && p->internal);
 }
 
 void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
@@ -242,7 +171,9 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
     struct dbr_list *item;
     struct dbr_list *tmp;
     bool has_groups = dbr_sql_has_groups(sql);
-    dbr_sql_expire_keys(sql, now);
+    if (sql->route == DBR_SQL_ROUTE_SELF) {
+        dbr_sql_expire_keys(sql, now);
+    }
     dbr_owners_flush(sql, now);
     DBR_LIST_FOREACH(item, tmp, &sql->waiting)
     {
@@ -283,13 +214,8 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
             dbr_lease_admit(sql, p, now);
         }
     }
-    if (sql->route == DBR_SQL_ROUTE_SELF) {
-        dbr_leases_flush(sql, now);
-        dbr_sql_start_reads(sql, now);
-        dbr_lanes_flush(sql, now);
-        dbr_sql_propose(sql, now);
-    } else {
-        dbr_lanes_flush(sql, now); /* those of the last leadership end */
+    if (sql->replica != NULL) {
+        dbr_sql_replica_flush(sql, now);
     }
 }
 
@@ -306,27 +232,7 @@ static void tell_redirect(struct dbr_sql *sql, struct dbr_sql_event *event)
 
 bool dbr_sql_poll(struct dbr_sql *sql, struct dbr_sql_event *event)
 {
-    struct dbr_query_job *job = sql->jobs;
-    if (job != NULL) {
-        sql->jobs = job->next;
-        if (sql->jobs == NULL) {
-            sql->jobs_tail = &sql->jobs;
-        }
-        job->next = NULL;
-        *event = (struct dbr_sql_event){.type = DBR_SQL_QUERY, .job = job};
-        return true;
-    }
-    if (sql->lanes.jobs != NULL) {
-        *event =
-            (struct dbr_sql_event){.type = DBR_SQL_EXECUTE, .execute = sql->lanes.jobs};
-        sql->lanes.jobs = event->execute->next;
-        event->execute->next = NULL;
-        return true;
-    }
-    if (sql->execution.job != NULL) {
-        *event = (struct dbr_sql_event){.type = DBR_SQL_EXECUTE,
-                                        .execute = sql->execution.job};
-        sql->execution.job = NULL;
+    if (sql->replica != NULL && dbr_sql_replica_poll(sql, event)) {
         return true;
     }
     if (sql->router->redirect != NULL) {
@@ -342,24 +248,6 @@ bool dbr_sql_poll(struct dbr_sql *sql, struct dbr_sql_event *event)
         .type = DBR_SQL_DONE, .token = p->origin.token, .reply = p->reply};
     dbr_pending_destroy(p);
     return true;
-}
-
-bool dbr_sql_has_long_writes(const struct dbr_sql *sql)
-{
-    return !dbr_list_is_empty(&sql->lanes.list);
-}
-
-bool dbr_sql_has_long_image(const struct dbr_sql *sql)
-{
-    const struct dbr_list *list = &sql->lanes.list;
-    for (struct dbr_list *item = list->next; item != list; item = item->next) {
-        const struct dbr_pending *p =
-            dbr_lane_own(DBR_LIST_ENTRY(item, struct dbr_lane, link));
-        if (p != NULL && dbr_command_is(p->transaction.statements, DBR_CMD_IMAGE)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 size_t dbr_sql_count_pending(const struct dbr_sql *sql)

@@ -55,7 +55,7 @@ struct dbr_sql_limits {
 
 struct dbr_sql_config {
     struct dbr_swarm *swarm;         /* borrowed */
-    struct dbr_consensus *consensus; /* borrowed; NULL: a client */
+    struct dbr_consensus *consensus; /* borrowed; NULL: a client or a forwarder */
     struct dbr_staging *staging;     /* borrowed; NULL: all changes go through the log */
     uint32_t protocol;               /* the swarm's index of /debros/sql/1.0.0 */
     struct dbr_rng *rng;             /* borrowed */
@@ -81,9 +81,6 @@ void dbr_sql_set_route(struct dbr_sql *sql, enum dbr_sql_route route,
                        const struct dbr_peer_id *peer, dbr_time now);
 /* There is a new route: what was lost with an old one need not wait any longer. */
 void dbr_sql_hurry_lost(struct dbr_sql *sql, dbr_time now);
-/* Whether local reads are possible: this node holds the databases; and whether it votes.
- */
-void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes);
 /* Whether the peer of the route is known to lead, or to pass on for whom a request is. A
  * member before 0.7 would make it a request of its own. */
 void dbr_sql_set_route_keeps_caller(struct dbr_sql *sql, bool keeps_caller);
@@ -92,40 +89,10 @@ bool dbr_sql_has_replica(const struct dbr_sql *sql);
 const struct dbr_peer_id *dbr_sql_route_peer(const struct dbr_sql *sql);
 /* Closes the streams of dbr_router_query_at(), unless a request waits on one of them. */
 void dbr_sql_close_directs(struct dbr_sql *sql, dbr_time now);
-/* The databases, once they hold `index`, are as the leader's were at `at` or later. */
-void dbr_sql_set_fresh(struct dbr_sql *sql, dbr_time at, uint64_t index);
-/* The databases are as the leader's were at this time, or later; 0: not known. */
-dbr_time dbr_sql_fresh_at(const struct dbr_sql *sql);
 /* Whether dbr_sql_expire() looks for requests whose time is up. */
 bool dbr_sql_is_due(const struct dbr_sql *sql, dbr_time now);
 /* Before that: how many voters this node can reach, of how many. They are told. */
 void dbr_sql_set_voters(struct dbr_sql *sql, uint32_t reachable, uint32_t voters);
-/* A peer has connected. A voter may have restarted, and lost what it knew. */
-void dbr_sql_server_connected(struct dbr_sql *sql, uint64_t server);
-/* What this node is short of (base/exhaustion.h), 0: nothing. As the leader it refuses
- * writes meanwhile that it has not sent on their way yet. */
-void dbr_sql_set_short(struct dbr_sql *sql, int of);
-/* The leader's: whether an ordinary write may use `bytes` of the voters' disks. */
-bool dbr_sql_has_room(struct dbr_sql *sql, struct dbr_room_refusal *refusal,
-                      uint64_t bytes);
-/* The databases that have reached their limit (taken). As the leader it refuses what can
- * make them grow. */
-void dbr_sql_set_full(struct dbr_sql *sql, struct dbr_full *full);
-/* The faults of this replica (damaged.h); both are copied. `hopeless` is "", or at most
- * 511 bytes for the callers of `damage->ns` if no replica can help: the members, the
- * file, and the next commands. These are `debros ns drop NAME --now --yes`, and then
- * `debros restore -n NAME FILE`. For a partition, NAME is that of its namespace. */
-void dbr_sql_set_damage(struct dbr_sql *sql, const struct dbr_damage *damage,
-                        const char *hopeless, dbr_time now);
-/* How the members' SQLite versions differ. As the leader it refuses functions that would
- * give unequal results. */
-void dbr_sql_set_builds(struct dbr_sql *sql, const struct dbr_sql_builds *builds);
-/* Sets the feature level that new entries name. */
-void dbr_sql_set_feature_level(struct dbr_sql *sql, uint32_t feature_level);
-/* The access table has changed: reads and watches that it forbids end now. */
-void dbr_sql_access_changed(struct dbr_sql *sql, dbr_time now);
-/* What expires next, as the databases say; before dbr_sql_applied() of the same job. */
-void dbr_sql_set_expiry(struct dbr_sql *sql, const struct dbr_expiry *expiry);
 
 /* ---- In: local requests; `token` names the answer ------------------------------ */
 
@@ -152,7 +119,47 @@ void dbr_sql_refuse(struct dbr_sql *sql, int status, const char *why, dbr_time n
  * see dbr_router_abort(). */
 void dbr_sql_abort(struct dbr_sql *sql, int status, dbr_time now);
 
-/* ---- In: the log and the databases ------------------------------------------------ */
+/* ---- Only with `consensus`: the replica -------------------------------------------- */
+
+/* Whether local reads are possible: this node holds the databases; and whether it votes.
+ */
+void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes);
+/* The databases, once they hold `index`, are as the leader's were at `at` or later. */
+void dbr_sql_set_fresh(struct dbr_sql *sql, dbr_time at, uint64_t index);
+/* The databases are as the leader's were at this time, or later; 0: not known. */
+dbr_time dbr_sql_fresh_at(const struct dbr_sql *sql);
+/* A peer has connected. A voter may have restarted, and lost what it knew. */
+void dbr_sql_server_connected(struct dbr_sql *sql, uint64_t server);
+/* What this node is short of (base/exhaustion.h), 0: nothing. As the leader it refuses
+ * writes meanwhile that it has not sent on their way yet. */
+void dbr_sql_set_short(struct dbr_sql *sql, int of);
+/* The leader's: whether an ordinary write may use `bytes` of the voters' disks. */
+bool dbr_sql_has_room(struct dbr_sql *sql, struct dbr_room_refusal *refusal,
+                      uint64_t bytes);
+/* The databases that have reached their limit (taken). As the leader it refuses what can
+ * make them grow. */
+void dbr_sql_set_full(struct dbr_sql *sql, struct dbr_full *full);
+/* The faults of this replica (damaged.h); both are copied. `hopeless` is "", or at most
+ * 511 bytes for the callers of `damage->ns` if no replica can help: the members, the
+ * file, and the next commands. These are `debros ns drop NAME --now --yes`, and then
+ * `debros restore -n NAME FILE`. For a partition, NAME is that of its namespace. */
+void dbr_sql_set_damage(struct dbr_sql *sql, const struct dbr_damage *damage,
+                        const char *hopeless, dbr_time now);
+/* How the members' SQLite versions differ. As the leader it refuses functions that would
+ * give unequal results. */
+void dbr_sql_set_builds(struct dbr_sql *sql, const struct dbr_sql_builds *builds);
+/* Sets the feature level that new entries name. */
+void dbr_sql_set_feature_level(struct dbr_sql *sql, uint32_t feature_level);
+/* The access table has changed: reads and watches that it forbids end now. */
+void dbr_sql_access_changed(struct dbr_sql *sql, dbr_time now);
+/* What expires next, as the databases say; before dbr_sql_applied() of the same job. */
+void dbr_sql_set_expiry(struct dbr_sql *sql, const struct dbr_expiry *expiry);
+/* Whether a write has a lane (lane.h). */
+bool dbr_sql_has_long_writes(const struct dbr_sql *sql);
+/* The same for a request for all pages of a database. */
+bool dbr_sql_has_long_image(const struct dbr_sql *sql);
+
+/* ---- Only with `consensus`: the log and the databases ------------------------------ */
 
 /* Entry (index, term) is committed. True: somebody here waits for its outcomes. */
 bool dbr_sql_committed(struct dbr_sql *sql, uint64_t index, uint64_t term, dbr_time now);
@@ -211,9 +218,5 @@ dbr_time dbr_sql_deadline(const struct dbr_sql *sql);
 void dbr_sql_expire(struct dbr_sql *sql, dbr_time now);
 
 size_t dbr_sql_count_pending(const struct dbr_sql *sql);
-/* Whether a write has a lane (lane.h). */
-bool dbr_sql_has_long_writes(const struct dbr_sql *sql);
-/* The same for a request for all pages of a database. */
-bool dbr_sql_has_long_image(const struct dbr_sql *sql);
 
 #endif

@@ -6,6 +6,8 @@
 #include "sim/activity.h"
 #include "sql/activity/describe.h"
 #include "sql/internal.h"
+#include "sql/write/lane.h"
+#include "sql/write/state.h"
 #include "store/internal.h"
 
 #define ADD  "UPDATE counter SET n = n + 1"
@@ -198,7 +200,7 @@ static void a_write_in_the_log_goes_on(void **state)
     (void)state;
     tenant_wait(&f, 500);
     struct sim_op *write = tx_start(&f, leader, 0, ADD);
-    while (dbr_list_is_empty(&sql_of(leader)->entries)) {
+    while (dbr_list_is_empty(&sql_of(leader)->writes->entries)) {
         assert_false(write->done);
         tenant_wait(&f, 1);
     }
@@ -233,11 +235,11 @@ static void a_long_write_in_the_log_goes_on_while_its_copy_has_a_lane(void **sta
     }
     uint64_t id = dbr_describe_id(sql, sql->table);
     f.world.writers_busy_until = 0;
-    for (int i = 0; dbr_list_is_empty(&sql->entries); i++) {
+    for (int i = 0; dbr_list_is_empty(&sql->writes->entries); i++) {
         assert_true(i < 1000);
         tenant_wait(&f, 1);
     }
-    assert_non_null(dbr_lane_find(&sql->lanes, "shop"));
+    assert_non_null(dbr_lane_find(&sql->writes->lanes, "shop"));
     assert_int_equal(cancel_at_once(id), DEBROS_ESTATE);
     dbr_sql_finish(sql, sql->table, NULL, f.world.now); /* its client gives it up */
     assert_int_equal(cancel_at_once(id), DEBROS_ETIMEDOUT);

@@ -11,6 +11,7 @@
 #include "group/group.h"
 #include "requests/verify.h"
 #include "sql/internal.h"
+#include "sql/read/watch.h"
 #include "store/internal.h"
 #include "store/write/replicate.h"
 

@@ -4,6 +4,7 @@
 #include "frame/frame.h"
 #include "group/group.h"
 #include "sql/internal.h"
+#include "sql/read/state.h"
 #include "store/internal.h"
 
 #define TOKEN 123456789 /* nobody's ticket: the answer is looked at here */
@@ -86,7 +87,7 @@ static void what_is_read_in_parts_is_looked_after(void **state)
     fixture_up(&f, 1);
     struct dbr_sql *sql = dbr_group_sql(f.world.nodes[0].core->group);
     f.world.nodes[0].store->config.now_ms = world_now;
-    assert_true(sql->sweep_at == DBR_TIME_NEVER);
+    assert_true(sql->reads->sweep_at == DBR_TIME_NEVER);
     struct sim_op *op = sim_test_op(&f.world, 0, DBR_REQUEST_QUERY);
     op->params[0] = (debros_value){.type = DEBROS_INTEGER, .as.integer = 1};
     op->params[1] = (debros_value){
@@ -95,11 +96,13 @@ static void what_is_read_in_parts_is_looked_after(void **state)
         (debros_statement){DBR_COMMAND(DBR_CMD_ROWS_BEGIN), op->params, 2};
     assert_int_equal(sim_test_run(&f.world, op, 1000), 0);
     sim_op_free(op);
-    assert_in_range(sql->sweep_at, f.world.now, f.world.now + DBR_ROWS_KEEP_MS / 2);
+    assert_in_range(sql->reads->sweep_at, f.world.now,
+                    f.world.now + DBR_ROWS_KEEP_MS / 2);
     sim_step_until(&f.world, f.world.now + DBR_ROWS_KEEP_MS / 2 + 1);
-    assert_in_range(sql->sweep_at, f.world.now, f.world.now + DBR_ROWS_KEEP_MS / 2);
+    assert_in_range(sql->reads->sweep_at, f.world.now,
+                    f.world.now + DBR_ROWS_KEEP_MS / 2);
     sim_step_until(&f.world, f.world.now + DBR_ROWS_KEEP_MS);
-    assert_true(sql->sweep_at == DBR_TIME_NEVER);
+    assert_true(sql->reads->sweep_at == DBR_TIME_NEVER);
     fixture_down(&f);
 }
 

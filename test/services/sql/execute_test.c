@@ -8,7 +8,9 @@
 #include "frame/request.h"
 #include "group/group.h"
 #include "group/status.h"
+#include "sql/batch.h"
 #include "sql/internal.h"
+#include "sql/write/state.h"
 #include "store/internal.h"
 
 #define IN_FLIGHT 8
@@ -33,8 +35,8 @@ static uint64_t last_index(int node)
 static size_t count_in_flight(const struct dbr_sql *sql)
 {
     size_t n = 0;
-    for (const struct dbr_list *item = sql->entries.next; item != &sql->entries;
-         item = item->next) {
+    for (const struct dbr_list *item = sql->writes->entries.next;
+         item != &sql->writes->entries; item = item->next) {
         n += !DBR_LIST_ENTRY(item, struct dbr_sql_batch, link)->committed;
     }
     return n;
@@ -217,7 +219,7 @@ static struct sim_op *begin_large(int node)
     assert_int_equal(job->status, 0);
     assert_true(job->has_more);
     applier_give_back(&f, node, job);
-    assert_true(dbr_group_sql(core_of(node)->group)->execution.has_more);
+    assert_true(dbr_group_sql(core_of(node)->group)->writes->execution.has_more);
     return op;
 }
 

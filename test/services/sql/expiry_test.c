@@ -6,6 +6,7 @@
 #include "group/group.h"
 #include "sql/internal.h"
 #include "sql/sql.h"
+#include "sql/write/state.h"
 
 static struct fixture f;
 
@@ -128,7 +129,7 @@ static void many_end_at_once(void **state)
         assert_int_equal(run(0, DBR_COMMAND(DBR_CMD_KV_PUT_TTL), params, 3), 0);
     }
     wait_ms(4000);
-    assert_true(dbr_group_sql(f.world.nodes[0].core->group)->expiry.due_ms == 0);
+    assert_true(dbr_group_sql(f.world.nodes[0].core->group)->writes->expiry.due_ms == 0);
     fixture_down(&f);
 }
 

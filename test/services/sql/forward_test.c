@@ -8,6 +8,7 @@
 #include "group/group.h"
 #include "membership/membership.h"
 #include "sql/internal.h"
+#include "sql/read/state.h"
 #include "sql/route/state.h"
 #include "sql/route/upstream.h"
 #include "sql/sql.h"
@@ -187,7 +188,7 @@ static void the_leader_is_told_when_nobody_waits(void **state)
     struct dbr_sql *there = dbr_group_sql(f.world.nodes[leader].core->group);
     struct dbr_sql *here = dbr_group_sql(f.world.nodes[other].core->group);
     uint64_t before = there->router->last_id;
-    uint64_t reads = there->next_read;
+    uint64_t reads = there->reads->last_token;
     recv_query(here, DEBROS_LINEARIZABLE);
     dbr_sql_flush(here, f.world.now);
     assert_int_equal(here->table->state, DBR_PENDING_FORWARDED);
@@ -199,9 +200,10 @@ static void the_leader_is_told_when_nobody_waits(void **state)
     }
     assert_true(there->router->last_id > before && there->table == NULL);
     /* It has not begun, or nobody has answered whether it may. */
-    assert_true(there->next_read == reads || !dbr_list_is_empty(&there->reads));
+    assert_true(there->reads->last_token == reads ||
+                !dbr_list_is_empty(&there->reads->batches));
     sim_step_until(&f.world, f.world.now + 1000);
-    assert_true(dbr_list_is_empty(&there->reads));
+    assert_true(dbr_list_is_empty(&there->reads->batches));
     fixture_down(&f);
 }
 

@@ -10,6 +10,9 @@
 #include "frame/frame.h"
 #include "group/group.h"
 #include "sql/internal.h"
+#include "sql/read/state.h"
+#include "sql/read/watch.h"
+#include "sql/write/state.h"
 
 #define COUNT_TO(n)                                                                      \
     "(WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c LIMIT " #n ") "     \
@@ -36,7 +39,7 @@ static int down(void **state)
     for (int i = 0; i < f.client; i++) {
         const struct dbr_core *core = f.world.nodes[i].core;
         assert_true(core == NULL ||
-                    dbr_list_is_empty(&dbr_group_sql(core->group)->lanes.list));
+                    dbr_list_is_empty(&dbr_group_sql(core->group)->writes->lanes.list));
     }
     fixture_down(&f);
     return 0;
@@ -274,7 +277,7 @@ static void check_deletions(uint64_t index, size_t n)
     tenant_wait(&f, 1000);
     for (int i = 0; i < f.client; i++) {
         const struct dbr_watch_log *log =
-            &dbr_group_sql(f.world.nodes[i].core->group)->changes;
+            &dbr_group_sql(f.world.nodes[i].core->group)->reads->changes;
         size_t found = 0;
         for (const struct dbr_change *c = log->table; c != NULL; c = c->hh.next) {
             found += c->is_deletion &&

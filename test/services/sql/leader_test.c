@@ -6,6 +6,7 @@
 #include "group/group.h"
 #include "group/internal.h"
 #include "sql/internal.h"
+#include "sql/write/state.h"
 
 static struct fixture f;
 
@@ -102,7 +103,7 @@ static void a_follower_does_not_lead_around_the_leaders_refusal(void **state)
     fixture_up(&f, 2);
     int leader = fixture_leader(&f);
     int follower = 1 - leader;
-    dbr_group_sql(f.world.nodes[leader].core->group)->short_of =
+    dbr_group_sql(f.world.nodes[leader].core->group)->writes->short_of =
         DEBROS_ENOSPC; /* and it leads on */
     assert_int_equal(fixture_status(&f, leader, DBR_REQUEST_EXEC, insert), DEBROS_ENOSPC);
     struct sim_op *op = fixture_ask(&f, follower, DBR_REQUEST_EXEC, insert, 5000);
@@ -111,7 +112,7 @@ static void a_follower_does_not_lead_around_the_leaders_refusal(void **state)
     sim_op_free(op);
     assert_int_equal(fixture_status(&f, follower, DBR_REQUEST_NS_CREATE, "one"),
                      DEBROS_ENOSPC);
-    dbr_group_sql(f.world.nodes[leader].core->group)->short_of = 0;
+    dbr_group_sql(f.world.nodes[leader].core->group)->writes->short_of = 0;
     assert_int_equal(fixture_status(&f, follower, DBR_REQUEST_NS_CREATE, "one"), 0);
     assert_int_equal(fixture_number(&f, follower, "SELECT count(*) FROM t"), 0);
     fixture_down(&f);

@@ -3,6 +3,7 @@
 #include "frame/request.h"
 #include "group/group.h"
 #include "sql/internal.h"
+#include "sql/write/state.h"
 
 static struct fixture f;
 
@@ -53,7 +54,8 @@ static struct dbr_core *answered(void)
 {
     for (int i = 0; i < 5000; i++) {
         for (int k = 0; k < f.client; k++) {
-            if (dbr_group_sql(f.world.nodes[k].core->group)->answers.pool.used > 0) {
+            if (dbr_group_sql(f.world.nodes[k].core->group)->writes->answers.pool.used >
+                0) {
                 return f.world.nodes[k].core;
             }
         }
@@ -87,7 +89,7 @@ static void an_answer_that_was_lost_comes_again(void **state)
     /* The next write says that this one has its answer. */
     assert_int_equal(
         fixture_status(&f, f.client, DBR_REQUEST_EXEC, "INSERT INTO t(id) VALUES(7)"), 0);
-    assert_int_equal(dbr_group_sql(leader->group)->answers.pool.used, 0);
+    assert_int_equal(dbr_group_sql(leader->group)->writes->answers.pool.used, 0);
     fixture_down(&f);
 }
 

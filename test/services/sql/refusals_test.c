@@ -7,6 +7,7 @@
 #include "frame/request.h"
 #include "group/group.h"
 #include "sql/internal.h"
+#include "sql/replica.h"
 
 #define NOW      1000
 #define CLOCK_MS 5000
@@ -24,6 +25,7 @@ static int open_sql(void **state)
     assert_int_equal(dbr_router_create(&router, &(struct dbr_router_config){0}), 0);
     const struct dbr_sql_config config = {.rng = &rng};
     assert_int_equal(dbr_sql_create(&sql, router, &config), 0);
+    assert_true(dbr_sql_replica_create(sql)); /* these refusals need no log */
     dbr_sql_set_feature_level(sql, DBR_FEATURE_KNOWN);
     return 0;
 }
@@ -75,7 +77,8 @@ static void assert_told(int status, int reason, const char *words)
 static bool refuses(struct dbr_pending *p)
 {
     return dbr_sql_refuse_write(sql, p, NOW) ||
-           (sql->feature_level < DBR_FEATURE_PAGES && dbr_sql_legacy_refuse(sql, p, NOW));
+           (sql->replica->feature_level < DBR_FEATURE_PAGES &&
+            dbr_sql_legacy_refuse(sql, p, NOW));
 }
 
 static void assert_refused(struct dbr_pending *p, int status, int reason,

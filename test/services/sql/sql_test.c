@@ -2,6 +2,7 @@
 #include "test.h"
 
 #include "crypto/system.h"
+#include "sql/replica.h"
 #include "sql/router.h"
 #include "sql/sql.h"
 
@@ -133,13 +134,20 @@ static void an_unreachable_route_is_retried(void **state)
 
 static const struct dbr_caller member = {.peer = {.len = 1}};
 
+/* These reads need no log. */
+static void become_replica(bool votes)
+{
+    assert_true(dbr_sql_replica_create(sql));
+    dbr_sql_set_replica(sql, true, votes);
+}
+
 static void a_replica_answers_reads_of_level_none_itself(void **state)
 {
     struct dbr_sql_event event;
     struct dbr_sql_read read = {
         "default", {.sql = "SELECT 1"}, .level = DEBROS_NONE, .caller = member};
     (void)state;
-    dbr_sql_set_replica(sql, true, true);
+    become_replica(true);
     dbr_router_query(router, 5, &read, false, 100, 0);
     dbr_sql_flush(sql, 0);
     assert_true(dbr_sql_poll(sql, &event));
@@ -159,7 +167,7 @@ static void a_read_waits_for_the_entry_that_it_names(void **state)
                                 .min_index = 7,
                                 .caller = member};
     (void)state;
-    dbr_sql_set_replica(sql, true, true);
+    become_replica(true);
     dbr_sql_applied(sql, NULL, 6, 0);
     dbr_router_query(router, 5, &read, false, 100, 0);
     dbr_router_query(router, 6, &read, false, 50, 0);
@@ -207,7 +215,7 @@ static void expect_job(uint64_t token)
 static void a_bound_of_freshness_refuses_older_state(void **state)
 {
     (void)state;
-    dbr_sql_set_replica(sql, true, false);
+    become_replica(false);
     none(1, DEBROS_NONE, 300, 1000);
     expect_done(1, DEBROS_ESTATE); /* no leader has spoken yet */
     dbr_sql_set_fresh(sql, 1000, 7);
@@ -228,7 +236,7 @@ static void a_bound_of_freshness_refuses_older_state(void **state)
 static void auto_is_none_without_a_vote_and_weak_with_one(void **state)
 {
     (void)state;
-    dbr_sql_set_replica(sql, true, false);
+    become_replica(false);
     none(1, DEBROS_AUTO, 0, 1000);
     expect_job(1);
     dbr_sql_set_replica(sql, true, true);

@@ -4,7 +4,9 @@
 
 #include "base/alloc.h"
 #include "sql/activity/describe.h"
+#include "sql/batch.h"
 #include "sql/internal.h"
+#include "sql/read/state.h"
 #include "sql/write/abandon.h"
 
 struct dbr_canceled {
@@ -141,8 +143,7 @@ static void free_in_databases(struct dbr_sql *sql, const struct dbr_session *ses
     dbr_buf_finish(&head);
     if (job != NULL) {
         job->caller = session->caller;
-        *sql->jobs_tail = job;
-        sql->jobs_tail = &job->next;
+        dbr_sql_reads_push(sql->reads, job);
     }
 }
 

@@ -5,6 +5,8 @@
 #include "crypto/hash.h"
 #include "sql/internal.h"
 #include "sql/write/abandon.h"
+#include "sql/write/lane.h"
+#include "sql/write/state.h"
 
 /* ---- Ids --------------------------------------------------------------------------- */
 
@@ -108,7 +110,8 @@ enum dbr_activity_state dbr_describe_state(const struct dbr_sql *sql,
     if (p->state == DBR_PENDING_PROPOSED
             ? dbr_abandon_runs_itself(sql, p)
             : p->write.is_successor && dbr_abandon_is_running(sql, p)) {
-        const struct dbr_lane *lane = dbr_lane_find(&sql->lanes, p->transaction.ns);
+        const struct dbr_lane *lane =
+            dbr_lane_find(&sql->writes->lanes, p->transaction.ns);
         if (lane != NULL && lane->state == DBR_LANE_STAGING) {
             return DBR_ACTIVITY_STAGING;
         }

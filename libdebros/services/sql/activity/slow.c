@@ -8,6 +8,8 @@
 #include "sql/activity/describe.h"
 #include "sql/internal.h"
 #include "sql/write/abandon.h"
+#include "sql/write/lane.h"
+#include "sql/write/state.h"
 
 static void inherit(struct dbr_sql *sql, struct dbr_pending *p)
 {
@@ -27,14 +29,14 @@ static void inherit(struct dbr_sql *sql, struct dbr_pending *p)
 static bool may_be_copy(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
     return p->transaction.is_repeated ||
-           (!dbr_list_is_empty(&sql->lanes.list) && !p->is_query &&
-            dbr_lane_find(&sql->lanes, p->transaction.ns) != NULL);
+           (!dbr_list_is_empty(&sql->writes->lanes.list) && !p->is_query &&
+            dbr_lane_find(&sql->writes->lanes, p->transaction.ns) != NULL);
 }
 
 void dbr_slow_begin(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     p->account.began_at = now;
-    if (may_be_copy(sql, p) && dbr_abandon_is_running(sql, p)) {
+    if (sql->writes != NULL && may_be_copy(sql, p) && dbr_abandon_is_running(sql, p)) {
         inherit(sql, p);
     }
     dbr_time ms = dbr_time_min(sql->config.limits.slow_ms, DBR_SLOW_NOTICE_MS);

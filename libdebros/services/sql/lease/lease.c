@@ -1,8 +1,13 @@
 #include "sql/lease/lease.h"
 
+#include "sql/batch.h"
 #include "sql/internal.h"
 #include "sql/lease/notices.h"
 #include "sql/lease/times.h"
+#include "sql/replica.h"
+#include "sql/route/moving.h"
+#include "sql/write/lane.h"
+#include "sql/write/state.h"
 
 /* For so long after a leader change, the holders of the last leader go first. */
 #define RETURN_MS 5000u
@@ -133,7 +138,7 @@ static void take_away(struct dbr_sql *sql, struct dbr_lease *lease, uint64_t *co
     struct dbr_leases *leases = &sql->leases;
     if (lease->state == DBR_LEASE_TAKEN) {
         uint64_t n = leases->n_lost_idle + leases->n_lost_disconnected;
-        leases->lost[n % DBR_LEASE_LOST_MAX] = lease->holder.seed;
+        sql->writes->lost_leases[n % DBR_LEASE_LOST_MAX] = lease->holder.seed;
         ++*count;
     }
     dbr_lease_release(lease);
@@ -153,11 +158,11 @@ static void expire(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
 }
 
 /* Why a transaction that has held the lease does not hold it now. */
-static int cause_of_loss(const struct dbr_leases *leases, const struct dbr_pending *p)
+static int cause_of_loss(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
     uint64_t seed = dbr_lease_seed_of(p);
     for (size_t i = 0; i < DBR_LEASE_LOST_MAX; i++) {
-        if (leases->lost[i] == seed) {
+        if (sql->writes->lost_leases[i] == seed) {
             return DEBROS_REASON_LEASE_LOST;
         }
     }
@@ -235,7 +240,7 @@ static void note_guest(struct dbr_lease *lease, const struct dbr_pending *p)
 static void grant(struct dbr_sql *sql, struct dbr_lease *lease,
                   struct dbr_lease_holder holder, dbr_time now)
 {
-    const struct dbr_lane *lane = dbr_lane_find(&sql->lanes, lease->ns);
+    const struct dbr_lane *lane = dbr_lane_find(&sql->writes->lanes, lease->ns);
     const struct dbr_sql_batch *running = dbr_sql_running(sql);
     struct dbr_list *item;
     struct dbr_list *tmp;
@@ -386,7 +391,7 @@ static bool runs_unknown_write(const struct dbr_sql *sql)
          i = i->next) {
         n++;
     }
-    return n == 0 || n < sql->execution.n_requests;
+    return n == 0 || n < sql->writes->execution.n_requests;
 }
 
 static void start_calls(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
@@ -397,7 +402,7 @@ static void start_calls(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time n
             continue;
         }
         /* A trial runs on top of proposed entries. A snapshot must wait for them. */
-        p->read.after = p->is_query ? sql->execution.last : 0;
+        p->read.after = p->is_query ? sql->writes->execution.last : 0;
         lease->holder.is_known = true;
         lease->holder.runs_since = now;
         let_run(sql, p, now);
@@ -545,9 +550,9 @@ void dbr_lease_admit(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         lease->lender.seed = wish == DBR_LEASE_DONE ? 0 : lease->lender.seed;
     }
     if (has_held(p) && p->turn.lease_lost == 0) {
-        p->turn.lease_lost = cause_of_loss(&sql->leases, p);
+        p->turn.lease_lost = cause_of_loss(sql, p);
     }
-    bool takes = takes_lease(p) && sql->feature_level >= DBR_FEATURE_ROLES;
+    bool takes = takes_lease(p) && sql->replica->feature_level >= DBR_FEATURE_ROLES;
     bool waits = lease != NULL && must_queue(p) &&
                  (lease->state != DBR_LEASE_FREE || lease->lender.seed != 0 ||
                   dbr_lease_has_waiters(lease)); /* it must not overtake them */

@@ -81,7 +81,6 @@ struct dbr_leases {
     dbr_time sweep_at;
     uint64_t n_lost_idle;
     uint64_t n_lost_disconnected;
-    uint64_t lost[DBR_LEASE_LOST_MAX]; /* the seeds of the last ones; a ring */
 };
 
 /* This node leads from now on, or no longer. */

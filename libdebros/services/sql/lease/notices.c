@@ -7,6 +7,7 @@
 #include "sql/lease/table.h"
 #include "sql/lease/times.h"
 #include "multi/base58.h"
+#include "sql/route/moving.h"
 
 /* Nobody waits for the answer. */
 static void send_to(struct dbr_sql *sql, const struct dbr_peer_id *peer,

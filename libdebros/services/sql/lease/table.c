@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "sql/batch.h"
 #include "sql/internal.h"
 #include "sql/lease/times.h"
 

@@ -2,16 +2,23 @@
 #include "base/check.h"
 #include "base/deadline.h"
 #include "base/failpoint.h"
+#include "sql/batch.h"
+#include "sql/damaged.h"
 #include "sql/internal.h"
 #include "sql/partition_check.h"
+#include "sql/read/state.h"
+#include "sql/replica.h"
+#include "sql/route/moving.h"
 #include "sql/route/own_writes.h"
+
+#define SWEEP_MS (DBR_ROWS_KEEP_MS / 2)
 
 static bool waits_for(const struct dbr_sql *sql, const struct dbr_pending *p,
                       uint64_t index)
 {
-    return index > sql->applied &&
-           (p->read.min_index <= sql->applied || !sql->config.access->has_partitions ||
-            !dbr_partition_check_is_astray(sql, p));
+    return index > sql->replica->applied && (p->read.min_index <= sql->replica->applied ||
+                                             !sql->config.access->has_partitions ||
+                                             !dbr_partition_check_is_astray(sql, p));
 }
 
 void dbr_sql_catch_up(struct dbr_sql *sql, dbr_time now)
@@ -29,30 +36,32 @@ void dbr_sql_catch_up(struct dbr_sql *sql, dbr_time now)
 
 static void settle_fresh(struct dbr_sql *sql)
 {
-    if (sql->next_fresh_at > sql->fresh_at && sql->applied >= sql->next_fresh_index) {
-        sql->fresh_at = sql->next_fresh_at;
+    if (sql->reads->next_fresh_at > sql->reads->fresh_at &&
+        sql->replica->applied >= sql->reads->next_fresh_index) {
+        sql->reads->fresh_at = sql->reads->next_fresh_at;
     }
 }
 
 void dbr_sql_set_fresh(struct dbr_sql *sql, dbr_time at, uint64_t index)
 {
     /* Wait for one index at a time. Otherwise a busy log never counts as fresh. */
-    if (at > sql->next_fresh_at && sql->applied >= sql->next_fresh_index) {
-        sql->next_fresh_at = at;
-        sql->next_fresh_index = index;
+    if (at > sql->reads->next_fresh_at &&
+        sql->replica->applied >= sql->reads->next_fresh_index) {
+        sql->reads->next_fresh_at = at;
+        sql->reads->next_fresh_index = index;
         settle_fresh(sql);
     }
 }
 
 dbr_time dbr_sql_fresh_at(const struct dbr_sql *sql)
 {
-    return sql->fresh_at;
+    return sql->reads->fresh_at;
 }
 
 void dbr_sql_set_applied(struct dbr_sql *sql, uint64_t applied)
 {
-    if (applied > sql->applied) {
-        sql->applied = applied;
+    if (applied > sql->replica->applied) {
+        sql->replica->applied = applied;
         settle_fresh(sql);
     }
 }
@@ -88,7 +97,7 @@ static void ask_for_commit(struct dbr_sql *sql, const struct dbr_pending *p, dbr
         head.failed ? NULL : dbr_sql_admit_read(sql, &read, deadline);
     if (ask != NULL) {
         ask->origin.is_local = true;
-        sql->own_asked = p->read.own_index;
+        sql->reads->own_asked = p->read.own_index;
     }
     dbr_buf_finish(&head);
 }
@@ -96,7 +105,7 @@ static void ask_for_commit(struct dbr_sql *sql, const struct dbr_pending *p, dbr
 /* See own_writes.h. The query keeps at least half of its time. */
 static void wait_for_own_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    if (sql->route == DBR_SQL_ROUTE_PEER && p->read.own_index != sql->own_asked) {
+    if (sql->route == DBR_SQL_ROUTE_PEER && p->read.own_index != sql->reads->own_asked) {
         ask_for_commit(sql, p, now);
     }
     p->read.index = p->read.own_index;
@@ -104,16 +113,17 @@ static void wait_for_own_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_t
     p->read.own_until =
         dbr_time_add(now, dbr_time_min(dbr_deadline_left(p->deadline, now) / 2,
                                        DBR_OWN_WRITE_WAIT_MS));
-    sql->own_until = dbr_time_min(sql->own_until, p->read.own_until);
+    sql->reads->own_until = dbr_time_min(sql->reads->own_until, p->read.own_until);
 }
 
 void dbr_sql_expire_reads(struct dbr_sql *sql, dbr_time now)
 {
-    sql->own_until = DBR_TIME_NEVER;
+    sql->reads->own_until = DBR_TIME_NEVER;
     for (struct dbr_list *i = sql->busy.next; i != &sql->busy; i = i->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
         if (p->read.own_until > now) {
-            sql->own_until = dbr_time_min(sql->own_until, p->read.own_until);
+            sql->reads->own_until =
+                dbr_time_min(sql->reads->own_until, p->read.own_until);
         } else if (p->read.own_until != 0 && p->read.level == DEBROS_NONE) {
             p->read.own_until = 0;
             p->read.index = p->read.min_index;
@@ -125,9 +135,9 @@ void dbr_sql_expire_reads(struct dbr_sql *sql, dbr_time now)
 void dbr_sql_read_here(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     dbr_assert(sql->has_replica || (p->origin.is_local && p->internal));
-    dbr_time age = now > sql->fresh_at ? now - sql->fresh_at : 0;
-    bool is_fresh =
-        p->read.freshness_ms == 0 || (sql->fresh_at != 0 && age <= p->read.freshness_ms);
+    dbr_time age = now > sql->reads->fresh_at ? now - sql->reads->fresh_at : 0;
+    bool is_fresh = p->read.freshness_ms == 0 ||
+                    (sql->reads->fresh_at != 0 && age <= p->read.freshness_ms);
     if (is_fresh && p->read.own_index > p->read.min_index &&
         waits_for(sql, p, p->read.own_index)) {
         wait_for_own_write(sql, p, now);
@@ -144,7 +154,7 @@ void dbr_sql_read_here(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     } else if (sql->route == DBR_SQL_ROUTE_SELF) {
         read_weak(sql, p); /* the leader's databases may lag behind its log */
         dbr_sql_catch_up(sql, now);
-    } else if (sql->fresh_at == 0) {
+    } else if (sql->reads->fresh_at == 0) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_STALE_READ,
                          "stale read: this node has not heard from a leader yet");
     } else {
@@ -168,7 +178,8 @@ static void start_batch(struct dbr_sql *sql, bool strong, dbr_time now)
             (p->read.level == DEBROS_STRONG) != strong) {
             continue;
         }
-        if (batch == NULL && (batch = dbr_sql_batch_create(&sql->reads, now)) == NULL) {
+        if (batch == NULL &&
+            (batch = dbr_sql_batch_create(&sql->reads->batches, now)) == NULL) {
             return;
         }
         p->sent = true;
@@ -178,7 +189,7 @@ static void start_batch(struct dbr_sql *sql, bool strong, dbr_time now)
     if (batch == NULL) {
         return;
     }
-    batch->index = ++sql->next_read;
+    batch->index = ++sql->reads->last_token;
     int err = strong ? dbr_consensus_read_strong(sql->config.consensus, batch->index, now)
                      : dbr_consensus_read(sql->config.consensus, batch->index, now);
     if (err != 0) {
@@ -217,7 +228,8 @@ void dbr_sql_read_ready(struct dbr_sql *sql, uint64_t token, int status, uint64_
                         dbr_time now)
 {
     struct dbr_list *item;
-    for (item = sql->reads.next; item != &sql->reads; item = item->next) {
+    for (item = sql->reads->batches.next; item != &sql->reads->batches;
+         item = item->next) {
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);
         if (batch->index != token) {
             continue;
@@ -275,8 +287,7 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     p->sent = true;
     p->read.job = job;
     dbr_sql_set_busy(sql, p, DBR_PENDING_QUERYING);
-    *sql->jobs_tail = job;
-    sql->jobs_tail = &job->next;
+    dbr_sql_reads_push(sql->reads, job);
 }
 
 /* A member that starts reads before it has the table, which may name another group. And
@@ -337,10 +348,48 @@ void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time
         job->reply = NULL;
         p->read.job = NULL;
         /* The index of a namespace that moves stands still, and this one is applied. */
-        if (reply != NULL && reply->status == 0 && p->read.min_index <= sql->applied) {
+        if (reply != NULL && reply->status == 0 &&
+            p->read.min_index <= sql->replica->applied) {
             reply->index = at_least(reply->index, p->read.min_index);
         }
         dbr_sql_finish(sql, p, reply, now);
     }
     dbr_query_job_destroy(job);
+}
+
+/* ---- Results that are read in parts here ------------------------------------------- */
+
+/* The databases end what nobody wants whenever they are asked something of the kind, or
+ * write much. This is for the time in which nothing else happens. */
+void dbr_sql_note_parts(struct dbr_sql *sql, const struct dbr_query_job *job,
+                        dbr_time now)
+{
+    const struct dbr_sql_reply *reply = job->reply;
+    bool has_more = dbr_command_is_rows(dbr_command_type(job->statement.sql)) &&
+                    reply != NULL && reply->status == 0 && reply->n_results > 0 &&
+                    reply->results[0].n_rows > 0 &&
+                    reply->results[0].cells[0].as.integer != 0;
+    if (has_more || dbr_tx_step_of(&job->statement) == DBR_TX_READ ||
+        dbr_command_is(&job->statement, DBR_CMD_BACKUP_BEGIN) ||
+        dbr_command_is(&job->statement, DBR_CMD_UPLOAD_BEGIN)) {
+        sql->reads->sweep_at =
+            dbr_time_min(sql->reads->sweep_at, dbr_time_add(now, SWEEP_MS));
+    }
+}
+
+void dbr_sql_sweep(struct dbr_sql *sql, dbr_time now)
+{
+    static const debros_statement statement = {.sql = DBR_COMMAND(DBR_CMD_ROWS_SWEEP)};
+    if (now < sql->reads->sweep_at) {
+        return;
+    }
+    sql->reads->sweep_at = DBR_TIME_NEVER;
+    struct dbr_query_job *job =
+        dbr_query_job_create(0, DBR_SQL_SYSTEM_NAMESPACE, &statement); /* nobody's */
+    if (job == NULL) {
+        sql->reads->sweep_at = dbr_time_add(now, SWEEP_MS);
+        return;
+    }
+    job->internal = true;
+    dbr_sql_reads_push(sql->reads, job);
 }

@@ -7,7 +7,11 @@
 #include "base/alloc.h"
 #include "base/failpoint.h"
 #include "base/large_hash.h"
+#include "sql/damaged.h"
 #include "sql/internal.h"
+#include "sql/read/state.h"
+#include "sql/replica.h"
+#include "sql/route/moving.h"
 
 void dbr_watch_log_init(struct dbr_watch_log *log)
 {
@@ -363,7 +367,7 @@ static void answer(struct dbr_sql *sql, struct dbr_pending *p, const struct wish
                    dbr_time now)
 {
     struct dbr_sql_reply *reply = dbr_sql_reply_create();
-    if (reply != NULL && (!fill(&sql->changes, wish, reply) ||
+    if (reply != NULL && (!fill(&sql->reads->changes, wish, reply) ||
                           (wish->set != NULL && !add_served(sql, wish, reply)))) {
         dbr_sql_reply_fail(reply, DEBROS_ENOMEM, "out of memory");
     }
@@ -387,7 +391,8 @@ bool dbr_sql_watch_is_orphan(struct dbr_sql *sql, struct dbr_pending *p, dbr_tim
 {
     const struct dbr_access *access = sql->config.access;
     struct wish wish;
-    uint64_t known = access->index > sql->applied ? access->index : sql->applied;
+    uint64_t known =
+        access->index > sql->replica->applied ? access->index : sql->replica->applied;
     if (!access->is_current || !read_wish(&wish, sql, p)) {
         return false;
     }
@@ -408,8 +413,8 @@ bool dbr_sql_watch_is_orphan(struct dbr_sql *sql, struct dbr_pending *p, dbr_tim
  * follower need not know which one it was: it can ask the leader. */
 static bool meets_gap(const struct dbr_sql *sql, const struct wish *wish)
 {
-    const struct dbr_watch_log *log = &sql->changes;
-    const struct dbr_damaged *damaged = &sql->damaged;
+    const struct dbr_watch_log *log = &sql->reads->changes;
+    const struct dbr_damaged *damaged = &sql->replica->damaged;
     bool follows = sql->route == DBR_SQL_ROUTE_PEER;
     if (log->differs[0] == '\0') {
         return follows && wish->after.index < log->gap_end;
@@ -428,9 +433,9 @@ void dbr_sql_watch(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     if (!read_wish(&wish, sql, p)) {
         dbr_sql_fail(sql, p, now, DEBROS_EINVAL, "this is no way to watch keys");
     } else if (meets_gap(sql, &wish)) {
-        p->n_repairs = sql->damaged.known.n_repaired; /* it had no job */
+        p->n_repairs = sql->replica->damaged.known.n_repaired; /* it had no job */
         dbr_damaged_meet(sql, p, now);
-    } else if (has_news(&sql->changes, &wish)) {
+    } else if (has_news(&sql->reads->changes, &wish)) {
         answer(sql, p, &wish, now);
     } else if (dbr_sql_take_watch(sql, p, now)) {
         dbr_time until = dbr_time_add(now, (uint64_t)wish.wait_ms);
@@ -470,7 +475,7 @@ static void tell(struct dbr_sql *sql, struct dbr_moment old, dbr_time now)
     struct dbr_list *tmp;
     struct wish wish;
     size_t told = 0;
-    if (sql->changes.waiting.used == 0) {
+    if (sql->reads->changes.waiting.used == 0) {
         return;
     }
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
@@ -480,8 +485,8 @@ static void tell(struct dbr_sql *sql, struct dbr_moment old, dbr_time now)
             continue;
         }
         wish.after = later(wish.after, old);
-        if (has_news(&sql->changes, &wish)) {
-            put_off_if_large(&sql->changes, &wish, &told);
+        if (has_news(&sql->reads->changes, &wish)) {
+            put_off_if_large(&sql->reads->changes, &wish, &told);
             answer(sql, p, &wish, now);
         }
     }
@@ -489,14 +494,14 @@ static void tell(struct dbr_sql *sql, struct dbr_moment old, dbr_time now)
 
 void dbr_sql_begin(struct dbr_sql *sql, uint64_t applied)
 {
-    begin_at(&sql->changes, dbr_moment_after(applied));
-    sql->changes.upto = dbr_moment_after(applied);
+    begin_at(&sql->reads->changes, dbr_moment_after(applied));
+    sql->reads->changes.upto = dbr_moment_after(applied);
 }
 
 /* Before the log goes on: the watches that wait look again whether they can stay. */
 static void note_gap(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time now)
 {
-    struct dbr_watch_log *log = &sql->changes;
+    struct dbr_watch_log *log = &sql->reads->changes;
     const char *differs = job->differs[0] != '\0' ? job->resync : "";
     struct dbr_list *item;
     struct dbr_list *tmp;
@@ -523,7 +528,7 @@ static void note_gap(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time no
 void dbr_sql_changed(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time now)
 {
     DBR_FAILPOINT("sql.watch.changed");
-    struct dbr_watch_log *log = &sql->changes;
+    struct dbr_watch_log *log = &sql->reads->changes;
     struct dbr_moment old = is_ready(log) ? log->upto : (struct dbr_moment){0};
     bool is_news = job->changes.first != NULL || !is_ready(log);
     if (job->differs[0] != '\0' || log->differs[0] != '\0') {

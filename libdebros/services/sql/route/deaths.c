@@ -1,6 +1,7 @@
 #include "sql/route/deaths.h"
 
 #include "sql/internal.h"
+#include "sql/replica.h"
 #include "sql/route/state.h"
 
 void dbr_deaths_begin(struct dbr_deaths *deaths, dbr_time now)
@@ -13,7 +14,7 @@ void dbr_deaths_begin(struct dbr_deaths *deaths, dbr_time now)
 
 void dbr_deaths_see_leader(struct dbr_sql *sql, dbr_time now)
 {
-    struct dbr_deaths *deaths = &sql->deaths;
+    struct dbr_deaths *deaths = &sql->replica->deaths;
     struct dbr_consensus_status status;
     dbr_consensus_status(sql->config.consensus, &status);
     if (status.term == deaths->term) {
@@ -101,7 +102,7 @@ void dbr_deaths_hear(struct dbr_sql *sql, struct dbr_pending *p,
 bool dbr_deaths_refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     if (p->route.n_losses < DBR_DEATHS_MAX ||
-        sql->deaths.leader_at[0] <= p->route.first_lost_at) {
+        sql->replica->deaths.leader_at[0] <= p->route.first_lost_at) {
         return false;
     }
     dbr_sql_fail_for(sql, p, now, DEBROS_ETIMEDOUT,

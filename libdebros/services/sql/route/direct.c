@@ -4,9 +4,8 @@
 #include "base/alloc.h"
 #include "sql/internal.h"
 #include "sql/lease/table.h"
+#include "sql/route/deaths.h"
 #include "sql/route/upstream.h"
-
-#define SWEEP_MS (DBR_ROWS_KEEP_MS / 2)
 
 struct direct {
     struct dbr_list link;
@@ -165,41 +164,4 @@ bool dbr_sql_direct_closed(struct dbr_sql *sql, uint64_t stream, dbr_time now)
         }
     }
     return true;
-}
-
-/* ---- Results that are read in parts here ------------------------------------------- */
-
-/* The databases end what nobody wants whenever they are asked something of the kind, or
- * write much. This is for the time in which nothing else happens. */
-void dbr_sql_note_parts(struct dbr_sql *sql, const struct dbr_query_job *job,
-                        dbr_time now)
-{
-    const struct dbr_sql_reply *reply = job->reply;
-    bool has_more = dbr_command_is_rows(dbr_command_type(job->statement.sql)) &&
-                    reply != NULL && reply->status == 0 && reply->n_results > 0 &&
-                    reply->results[0].n_rows > 0 &&
-                    reply->results[0].cells[0].as.integer != 0;
-    if (has_more || dbr_tx_step_of(&job->statement) == DBR_TX_READ ||
-        dbr_command_is(&job->statement, DBR_CMD_BACKUP_BEGIN) ||
-        dbr_command_is(&job->statement, DBR_CMD_UPLOAD_BEGIN)) {
-        sql->sweep_at = dbr_time_min(sql->sweep_at, dbr_time_add(now, SWEEP_MS));
-    }
-}
-
-void dbr_sql_sweep(struct dbr_sql *sql, dbr_time now)
-{
-    static const debros_statement statement = {.sql = DBR_COMMAND(DBR_CMD_ROWS_SWEEP)};
-    if (now < sql->sweep_at) {
-        return;
-    }
-    sql->sweep_at = DBR_TIME_NEVER;
-    struct dbr_query_job *job =
-        dbr_query_job_create(0, DBR_SQL_SYSTEM_NAMESPACE, &statement); /* nobody's */
-    if (job == NULL) {
-        sql->sweep_at = dbr_time_add(now, SWEEP_MS);
-        return;
-    }
-    job->internal = true;
-    *sql->jobs_tail = job;
-    sql->jobs_tail = &job->next;
 }

@@ -8,6 +8,7 @@
 #include "command/reason.h"
 #include "sql/activity/stats.h"
 #include "sql/internal.h"
+#include "sql/route/deaths.h"
 #include "sql/route/long_texts.h"
 #include "sql/route/near.h"
 #include "sql/route/pins.h"
@@ -16,6 +17,8 @@
 #include "sql/route/streams.h"
 #include "sql/route/upstream.h"
 #include "sql/write/abandon.h"
+#include "sql/write/answers.h"
+#include "sql/write/state.h"
 
 #define DEFAULT_TIMEOUT_MS 30000
 #define QUOTA_ATTEMPTS     20u
@@ -247,8 +250,8 @@ static bool answer_again(struct dbr_sql *sql, uint64_t stream,
                          const struct dbr_sql_frame *frame, dbr_time now)
 {
     const struct dbr_sql_transaction *t = &frame->transaction;
-    dbr_answers_confirm(&sql->answers, t->key.client, t->confirmed);
-    struct dbr_sql_reply *reply = dbr_answers_find(&sql->answers, &t->key);
+    dbr_answers_confirm(&sql->writes->answers, t->key.client, t->confirmed);
+    struct dbr_sql_reply *reply = dbr_answers_find(&sql->writes->answers, &t->key);
     if (reply != NULL) {
         reply->has_groups = t->ns[0] == '_' && dbr_sql_has_groups(sql);
         dbr_sql_answer(sql, stream, frame->id, reply, now);
@@ -294,7 +297,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
         return;
     }
     struct dbr_caller caller = dbr_sql_take_caller(sql, frame, from);
-    if (!is_query && answer_again(sql, stream, frame, now)) {
+    if (!is_query && sql->writes != NULL && answer_again(sql, stream, frame, now)) {
         return;
     }
     uint32_t timeout = frame->timeout_ms != 0 ? frame->timeout_ms : DEFAULT_TIMEOUT_MS;

@@ -3,6 +3,8 @@
 #include "access/partitions.h"
 #include "sql/internal.h"
 #include "sql/lease/notices.h"
+#include "sql/read/state.h"
+#include "sql/replica.h"
 
 /* NULL: it does not move from or to this group. */
 static const struct dbr_access_namespace *find(const struct dbr_sql *sql,
@@ -56,11 +58,11 @@ static void hold(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_MOVING,
                          "the namespace %s moves to another group", p->transaction.ns);
     } else {
-        if (dbr_list_is_empty(&sql->moving.held)) {
-            sql->moving.notice_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
+        if (dbr_list_is_empty(&sql->replica->moving.held)) {
+            sql->replica->moving.notice_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
         }
         dbr_list_remove(&p->batch);
-        dbr_list_push_back(&sql->moving.held, &p->batch);
+        dbr_list_push_back(&sql->replica->moving.held, &p->batch);
         dbr_sql_set_busy(sql, p, DBR_PENDING_HELD);
     }
 }
@@ -72,7 +74,7 @@ bool dbr_moving_admits_any(struct dbr_sql *sql, struct dbr_pending *p, dbr_time 
     if (ns == NULL || !ns->moved) {
         return true;
     }
-    sql->siblings.wants_copy = sql->config.group != 0;
+    sql->replica->wants_copy = sql->config.group != 0;
     hold(sql, p, now);
     return false;
 }
@@ -88,24 +90,25 @@ bool dbr_moving_admits_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_tim
 
 void dbr_moving_release(struct dbr_sql *sql, dbr_time now)
 {
-    dbr_sql_wait_first(sql, &sql->moving.held, now);
+    dbr_sql_wait_first(sql, &sql->replica->moving.held, now);
 }
 
 dbr_time dbr_moving_deadline(const struct dbr_sql *sql)
 {
-    return dbr_list_is_empty(&sql->moving.held) ? DBR_TIME_NEVER : sql->moving.notice_at;
+    return dbr_list_is_empty(&sql->replica->moving.held) ? DBR_TIME_NEVER
+                                                         : sql->replica->moving.notice_at;
 }
 
 /* A client turns to another member if this one is silent for too long. And this member
  * may hear late that the move has gone on, or was canceled. */
 void dbr_moving_expire(struct dbr_sql *sql, dbr_time now)
 {
-    struct dbr_list *held = &sql->moving.held;
+    struct dbr_list *held = &sql->replica->moving.held;
     if (dbr_moving_deadline(sql) > now) {
         return;
     }
-    sql->moving.notice_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
-    sql->siblings.wants_copy = sql->config.group != 0;
+    sql->replica->moving.notice_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
+    sql->replica->wants_copy = sql->config.group != 0;
     for (struct dbr_list *item = held->next; item != held; item = item->next) {
         dbr_sql_send_notice(sql, DBR_LIST_ENTRY(item, struct dbr_pending, batch), now);
     }
@@ -156,7 +159,7 @@ static void stop_reads(struct dbr_sql *sql, dbr_time now)
             continue;
         }
         if (is_watch) {
-            dbr_pool_remove(&sql->changes.waiting, p->account.watch, 1);
+            dbr_pool_remove(&sql->reads->changes.waiting, p->account.watch, 1);
             p->account.watch = NULL;
         } else if (runs) {
             atomic_store(&p->read.job->canceled, true);
@@ -179,7 +182,7 @@ static bool is_behind(const struct dbr_sql *sql)
 
 bool dbr_moving_is_behind(const struct dbr_sql *sql)
 {
-    return sql->moving.is_behind;
+    return sql->replica->moving.is_behind;
 }
 
 void dbr_moving_access_changed(struct dbr_sql *sql, dbr_time now)
@@ -187,7 +190,7 @@ void dbr_moving_access_changed(struct dbr_sql *sql, dbr_time now)
     if (!dbr_sql_has_groups(sql)) {
         return;
     }
-    sql->moving.is_behind = sql->config.group != 0 && is_behind(sql);
+    sql->replica->moving.is_behind = sql->config.group != 0 && is_behind(sql);
     dbr_moving_release(sql, now);
     stop_reads(sql, now);
 }

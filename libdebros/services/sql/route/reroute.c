@@ -1,6 +1,8 @@
 #include "sql/route/reroute.h"
 
 #include "sql/internal.h"
+#include "sql/replica.h"
+#include "sql/route/moving.h"
 #include "sql/route/state.h"
 
 #define PARK_MS   100  /* between two looks at a request, and between two questions */
@@ -138,7 +140,7 @@ static void park(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 /* Without memory, the next look at a parked request asks again. */
 static void ask_directory(struct dbr_sql *sql, dbr_time now)
 {
-    struct dbr_sql_lookup *lookup = &sql->siblings.lookup;
+    struct dbr_sql_lookup *lookup = &sql->replica->lookup;
     debros_value group = dbr_sql_integer(sql->config.group);
     const struct dbr_sql_read read = {.ns = DBR_SQL_SYSTEM_NAMESPACE,
                                       .statement = {last_change, &group, 1}};
@@ -171,7 +173,7 @@ static bool is_in_doubt(struct dbr_sql *sql, const struct dbr_pending *p)
         return false;
     }
     if (access->is_open && access->copied == 0) {
-        sql->siblings.wants_copy = true;
+        sql->replica->wants_copy = true;
         return true;
     }
     return sql->router->holds && !(p->is_query && p->read.level == DEBROS_NONE);
@@ -180,7 +182,7 @@ static bool is_in_doubt(struct dbr_sql *sql, const struct dbr_pending *p)
 static bool group_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_access *access = sql->config.access;
-    const struct dbr_sql_lookup *lookup = &sql->siblings.lookup;
+    const struct dbr_sql_lookup *lookup = &sql->replica->lookup;
     bool needs_namespace =
         p->transaction.ns[0] != '_' && dbr_sql_members_command(p) == NULL;
     bool lacks = needs_namespace && !is_listed(sql, p);
@@ -194,7 +196,7 @@ static bool group_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     if (!access->is_current) {
         park(sql, p, now);
     } else if (!lacks || access->copied < lookup->changed) {
-        sql->siblings.wants_copy = true;
+        sql->replica->wants_copy = true;
         park(sql, p, now);
     } else if (p->id < lookup->below) {
         move(sql, p, 0, now);

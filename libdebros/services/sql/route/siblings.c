@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/schedule.h"
 #include "sql/internal.h"
+#include "sql/replica.h"
 #include "sql/route/state.h"
 
 struct dbr_sibling_stream {
@@ -150,12 +151,12 @@ bool dbr_siblings_take_leader(struct dbr_sql *sql, struct dbr_peer_id *leader)
 
 void dbr_siblings_forget_request(struct dbr_sql *sql)
 {
-    sql->siblings.wants_copy = false;
+    sql->replica->wants_copy = false;
 }
 
 bool dbr_siblings_has_request(const struct dbr_sql *sql)
 {
-    return sql->siblings.wants_copy;
+    return sql->replica->wants_copy;
 }
 
 /* ---- The choice -------------------------------------------------------------------- */
@@ -235,13 +236,13 @@ void dbr_siblings_answered(struct dbr_router *router, uint64_t id,
                            const struct dbr_sql_reply *reply)
 {
     struct dbr_sql *sql = dbr_siblings_first(router);
-    while (sql != NULL && sql->siblings.lookup.id != id) {
+    while (sql != NULL && (sql->replica == NULL || sql->replica->lookup.id != id)) {
         sql = dbr_siblings_next(sql);
     }
     if (sql == NULL) {
         return; /* the replica that has asked is gone */
     }
-    struct dbr_sql_lookup *lookup = &sql->siblings.lookup;
+    struct dbr_sql_lookup *lookup = &sql->replica->lookup;
     lookup->id = 0;
     if (reply != NULL && reply->status == 0 && reply->n_results == 1 &&
         reply->results->n_rows == 1 && reply->results->cells->type == DEBROS_INTEGER) {

@@ -16,21 +16,11 @@ struct dbr_router;
 struct dbr_sql;
 struct dbr_sql_reply;
 
-/* What group 0 has said about the requests below an id: see reroute.h. */
-struct dbr_sql_lookup {
-    uint64_t id;      /* of the question that is on its way; 0: none */
-    uint64_t below;   /* the id of the last one that was answered */
-    uint64_t changed; /* the copy that decides about them */
-    dbr_time ask_at;  /* the next question, not before */
-};
-
 struct dbr_sql_siblings {
     struct dbr_list link; /* in `machines` of the router */
     UT_hash_handle hh;
-    uint64_t key; /* in `table` of the router */
-    struct dbr_sql_lookup lookup;
+    uint64_t key;              /* in `table` of the router */
     struct dbr_peer_id leader; /* that has answered a request; none: there is no news */
-    bool wants_copy;
 };
 
 /* Before an input that the owner of `sql` does not know of. */

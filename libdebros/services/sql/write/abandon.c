@@ -2,7 +2,11 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "sql/batch.h"
 #include "sql/internal.h"
+#include "sql/replica.h"
+#include "sql/write/lane.h"
+#include "sql/write/state.h"
 
 /* A client before 0.8 does not say that it has sent a write before. And while a write
  * waits at a follower, its client may reach the leader by another way. */
@@ -24,14 +28,15 @@ void dbr_abandon_describe(struct dbr_sql *sql, struct dbr_apply_request *request
     request->refills = p->write.refills;
     request->refusal = NULL;
     if (p->write.refusal != NULL) { /* without memory it runs again */
-        request->refusal = dbr_arena_strdup(&sql->execution.refusals, p->write.refusal);
+        request->refusal =
+            dbr_arena_strdup(&sql->writes->execution.refusals, p->write.refusal);
     }
     atomic_store_explicit(&request->is_abandoned, false, memory_order_relaxed);
 }
 
 bool dbr_abandon_has_room(struct dbr_sql *sql)
 {
-    struct dbr_sql_execution *execution = &sql->execution;
+    struct dbr_sql_execution *execution = &sql->writes->execution;
     if (execution->requests == NULL) {
         execution->requests =
             dbr_calloc(sql->config.limits.batch, sizeof(*execution->requests));
@@ -42,7 +47,7 @@ bool dbr_abandon_has_room(struct dbr_sql *sql)
 void dbr_abandon_begin(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
                        struct dbr_apply_job *job)
 {
-    struct dbr_sql_execution *execution = &sql->execution;
+    struct dbr_sql_execution *execution = &sql->writes->execution;
     const struct dbr_list *item;
     size_t n = 0;
     dbr_arena_finish(&execution->refusals);
@@ -83,7 +88,7 @@ struct dbr_pending *dbr_abandon_waiting_copy(struct dbr_sql *sql,
 static void pass_on(struct dbr_sql *sql, struct dbr_pending *p)
 {
     struct dbr_sql_batch *batch =
-        DBR_LIST_ENTRY(sql->execution.running.next, struct dbr_sql_batch, link);
+        DBR_LIST_ENTRY(sql->writes->execution.running.next, struct dbr_sql_batch, link);
     struct dbr_list *item = batch->items.next;
     while (item != &batch->items && item != &p->batch) {
         item = item->next;
@@ -101,8 +106,8 @@ void dbr_abandon_one(struct dbr_sql *sql, struct dbr_pending *p)
 {
     bool has_successor = false;
     dbr_lane_request_ends(sql, p);
-    for (size_t i = 0; i < sql->execution.n_requests; i++) {
-        struct dbr_apply_request *request = &sql->execution.requests[i];
+    for (size_t i = 0; i < sql->writes->execution.n_requests; i++) {
+        struct dbr_apply_request *request = &sql->writes->execution.requests[i];
         if (!dbr_sql_key_equal(&request->key, &p->transaction.key)) {
             continue;
         }
@@ -119,7 +124,7 @@ void dbr_abandon_one(struct dbr_sql *sql, struct dbr_pending *p)
 bool dbr_abandon_refuse_in_log(struct dbr_sql *sql, struct dbr_pending *p,
                                const char *why)
 {
-    if (p->write.refusal != NULL || sql->feature_level < DBR_FEATURE_PAGES ||
+    if (p->write.refusal != NULL || sql->replica->feature_level < DBR_FEATURE_PAGES ||
         dbr_sql_tx_step(p) == DBR_TX_TRY ||
         !(p->transaction.is_repeated || p->attempts > 0 || has_copy(sql, p))) {
         return false;
@@ -135,10 +140,10 @@ bool dbr_abandon_refuse_in_log(struct dbr_sql *sql, struct dbr_pending *p,
 
 void dbr_abandon_all(struct dbr_sql *sql)
 {
-    for (size_t i = 0; i < sql->execution.n_requests; i++) {
-        atomic_store(&sql->execution.requests[i].is_abandoned, true);
+    for (size_t i = 0; i < sql->writes->execution.n_requests; i++) {
+        atomic_store(&sql->writes->execution.requests[i].is_abandoned, true);
     }
-    const struct dbr_list *lanes = &sql->lanes.list;
+    const struct dbr_list *lanes = &sql->writes->lanes.list;
     for (struct dbr_list *item = lanes->next; item != lanes; item = item->next) {
         struct dbr_lane *lane = DBR_LIST_ENTRY(item, struct dbr_lane, link);
         atomic_store(&lane->request.is_abandoned, true);
@@ -149,12 +154,13 @@ void dbr_abandon_all(struct dbr_sql *sql)
 static const struct dbr_apply_request *find_run(const struct dbr_sql *sql,
                                                 const struct dbr_pending *p)
 {
-    for (size_t i = 0; i < sql->execution.n_requests; i++) {
-        if (dbr_sql_key_equal(&sql->execution.requests[i].key, &p->transaction.key)) {
-            return &sql->execution.requests[i];
+    for (size_t i = 0; i < sql->writes->execution.n_requests; i++) {
+        if (dbr_sql_key_equal(&sql->writes->execution.requests[i].key,
+                              &p->transaction.key)) {
+            return &sql->writes->execution.requests[i];
         }
     }
-    const struct dbr_lane *lane = dbr_lane_find(&sql->lanes, p->transaction.ns);
+    const struct dbr_lane *lane = dbr_lane_find(&sql->writes->lanes, p->transaction.ns);
     bool has_lane = lane != NULL && dbr_lane_own(lane) != NULL &&
                     dbr_sql_key_equal(&lane->request.key, &p->transaction.key);
     return has_lane ? &lane->request : NULL;
@@ -162,17 +168,17 @@ static const struct dbr_apply_request *find_run(const struct dbr_sql *sql,
 
 bool dbr_abandon_is_running(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
-    return find_run(sql, p) != NULL;
+    return sql->writes != NULL && find_run(sql, p) != NULL;
 }
 
 bool dbr_abandon_runs_itself(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
-    const struct dbr_lane *lane = dbr_lane_find(&sql->lanes, p->transaction.ns);
+    const struct dbr_lane *lane = dbr_lane_find(&sql->writes->lanes, p->transaction.ns);
     const struct dbr_sql_batch *batch = dbr_sql_running(sql);
     if (lane != NULL && dbr_lane_own(lane) == p) {
         return true;
     }
-    if (batch == NULL || sql->execution.n_requests == 0) {
+    if (batch == NULL || sql->writes->execution.n_requests == 0) {
         return false;
     }
     const struct dbr_list *item = batch->items.next;
@@ -184,8 +190,11 @@ bool dbr_abandon_runs_itself(const struct dbr_sql *sql, const struct dbr_pending
 
 bool dbr_abandon_is_new(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
+    if (sql->writes == NULL) {
+        return is_first_copy(sql, p);
+    }
     const struct dbr_apply_request *run = find_run(sql, p);
-    const struct dbr_lane *lane = dbr_lane_find(&sql->lanes, p->transaction.ns);
+    const struct dbr_lane *lane = dbr_lane_find(&sql->writes->lanes, p->transaction.ns);
     /* The applier lends no connection for a write that the database knows. */
     bool is_checked = lane != NULL && run == &lane->request &&
                       lane->state != DBR_LANE_WAITING && lane->state != DBR_LANE_HOLDING;

@@ -6,9 +6,17 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/exhaustion.h"
+#include "sql/batch.h"
+#include "sql/damaged.h"
 #include "sql/internal.h"
+#include "sql/read/state.h"
+#include "sql/replica.h"
 #include "sql/write/abandon.h"
+#include "sql/write/batch_size.h"
+#include "sql/write/lane.h"
 #include "sql/write/lane_stage.h"
+#include "sql/write/state.h"
+#include "sql/write/stuck.h"
 #include "sql/write/turns.h"
 
 #define SHORT_MS      500u /* after a shortage */
@@ -25,10 +33,10 @@ void dbr_sql_execution_init(struct dbr_sql_execution *execution)
 void dbr_sql_execution_finish(struct dbr_sql *sql)
 {
     struct dbr_sql_batch *batch = dbr_sql_running(sql);
-    dbr_apply_job_destroy(sql->execution.job);
-    sql->execution.job = NULL;
-    dbr_free(sql->execution.requests);
-    dbr_arena_finish(&sql->execution.refusals);
+    dbr_apply_job_destroy(sql->writes->execution.job);
+    sql->writes->execution.job = NULL;
+    dbr_free(sql->writes->execution.requests);
+    dbr_arena_finish(&sql->writes->execution.refusals);
     if (batch != NULL) {
         dbr_list_remove(&batch->link);
         dbr_free(batch);
@@ -45,7 +53,7 @@ static void give_back(struct dbr_sql *sql, dbr_time retry_at)
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
         p->sent = p->attempts > 0;
     }
-    sql->execution.retry_at = retry_at;
+    sql->writes->execution.retry_at = retry_at;
     dbr_sql_batch_retry(sql, batch, retry_at);
 }
 
@@ -71,7 +79,7 @@ static struct dbr_apply_job *create_job(const struct dbr_sql_execution *executio
 /* Parts wait here while others wait for a majority, or for the own disk. */
 static void go_on(struct dbr_sql *sql, const struct dbr_consensus_status *status)
 {
-    struct dbr_sql_execution *execution = &sql->execution;
+    struct dbr_sql_execution *execution = &sql->writes->execution;
     if (execution->has_more && status->commit_index + 1 >= execution->index &&
         status->stored_index + 1 >= execution->index) {
         execution->job = create_job(execution);
@@ -91,11 +99,12 @@ static bool must_run(const struct dbr_sql_execution *execution,
 static struct dbr_apply_job *gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
                                     dbr_time now)
 {
-    const struct dbr_sql_execution *execution = &sql->execution;
+    const struct dbr_sql_execution *execution = &sql->writes->execution;
     batch->is_trial =
         !execution->is_cut && dbr_sql_tx_step(dbr_sql_next_write(sql, now)) == DBR_TX_TRY;
     struct dbr_apply_job *job = create_job(execution);
-    uint32_t n_requests = HASH_COUNT(sql->table) - (uint32_t)sql->changes.waiting.used;
+    uint32_t n_requests =
+        HASH_COUNT(sql->table) - (uint32_t)sql->reads->changes.waiting.used;
     uint32_t most = execution->single > 0 ? 1 : sql->config.limits.batch;
     uint32_t max = dbr_batch_size_get(&execution->size, n_requests, most);
     if (job == NULL || !dbr_sql_gather(sql, batch, &job->batch, max, now) ||
@@ -112,7 +121,7 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
 {
     DBR_FAILPOINT("sql.execute.start");
     dbr_assert(!dbr_sql_is_executing(sql));
-    struct dbr_sql_execution *execution = &sql->execution;
+    struct dbr_sql_execution *execution = &sql->writes->execution;
     if (!dbr_abandon_has_room(sql)) {
         return;
     }
@@ -159,8 +168,9 @@ void dbr_sql_execute(struct dbr_sql *sql, dbr_time now)
         go_on(sql, &status);
         return;
     }
-    bool must = must_run(&sql->execution, &status) && sql->execution.retry_at <= now;
-    bool has_lanes = !dbr_list_is_empty(&sql->lanes.list);
+    bool must = must_run(&sql->writes->execution, &status) &&
+                sql->writes->execution.retry_at <= now;
+    bool has_lanes = !dbr_list_is_empty(&sql->writes->lanes.list);
     if (!(must || has_lanes || dbr_sql_next_write(sql, now) != NULL) ||
         !dbr_sql_can_execute(sql)) {
         return;
@@ -173,7 +183,7 @@ void dbr_sql_execute(struct dbr_sql *sql, dbr_time now)
 
 void dbr_sql_execution_leave(struct dbr_sql *sql, dbr_time now)
 {
-    struct dbr_sql_execution *execution = &sql->execution;
+    struct dbr_sql_execution *execution = &sql->writes->execution;
     dbr_abandon_all(sql); /* the entries of the next leader need the applier */
     if (execution->has_more) {
         execution->has_more = false;
@@ -184,9 +194,9 @@ void dbr_sql_execution_leave(struct dbr_sql *sql, dbr_time now)
 
 dbr_time dbr_sql_execution_deadline(const struct dbr_sql *sql)
 {
-    bool waits = sql->route == DBR_SQL_ROUTE_SELF && sql->execution.is_cut &&
+    bool waits = sql->route == DBR_SQL_ROUTE_SELF && sql->writes->execution.is_cut &&
                  dbr_sql_can_execute(sql);
-    return waits ? sql->execution.retry_at : DBR_TIME_NEVER;
+    return waits ? sql->writes->execution.retry_at : DBR_TIME_NEVER;
 }
 
 /* ---- Into the log ----------------------------------------------------------------- */
@@ -194,7 +204,7 @@ dbr_time dbr_sql_execution_deadline(const struct dbr_sql *sql)
 /* False: this node does not lead any more, or another entry has taken the place. */
 static bool propose(struct dbr_sql *sql, struct dbr_apply_part *part, dbr_time now)
 {
-    struct dbr_sql_execution *execution = &sql->execution;
+    struct dbr_sql_execution *execution = &sql->writes->execution;
     struct dbr_consensus_status status;
     uint64_t index = 0;
     uint64_t term = 0;
@@ -214,7 +224,7 @@ static void propose_all(struct dbr_sql *sql, const struct dbr_apply_job *job,
                         dbr_time now)
 {
     DBR_FAILPOINT("sql.execute.propose_all");
-    struct dbr_sql_execution *execution = &sql->execution;
+    struct dbr_sql_execution *execution = &sql->writes->execution;
     struct dbr_sql_batch *batch = dbr_sql_running(sql);
     for (struct dbr_apply_part *part = job->parts; part != NULL; part = part->next) {
         bool is_commit_record = job->is_staged && part == job->parts;
@@ -232,9 +242,9 @@ static void propose_all(struct dbr_sql *sql, const struct dbr_apply_job *job,
     execution->is_cut = false;
     batch->index = execution->last = execution->index - 1;
     batch->term = execution->term;
-    dbr_room_add_debt(&sql->debts, batch->index, &execution->need);
+    dbr_room_add_debt(&sql->writes->debts, batch->index, &execution->need);
     dbr_list_remove(&batch->link);
-    dbr_list_push_back(&sql->entries, &batch->link);
+    dbr_list_push_back(&sql->writes->entries, &batch->link);
     dbr_sql_batch_sent(batch);
     dbr_leases_proposed(batch);
 }
@@ -291,7 +301,7 @@ static void tried(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_time
     hold_replies(batch, job->outcomes);
     if (status.term != job->term || sql->route != DBR_SQL_ROUTE_SELF) {
         give_back(sql, now);
-    } else if (job->after <= sql->applied) {
+    } else if (job->after <= sql->replica->applied) {
         dbr_sql_answer_trials(sql, batch, now);
         give_back(sql, now);
     } else {
@@ -299,7 +309,7 @@ static void tried(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_time
         batch->term = job->term;
         batch->committed = status.commit_index >= job->after;
         dbr_list_remove(&batch->link);
-        dbr_list_push_back(&sql->entries, &batch->link);
+        dbr_list_push_back(&sql->writes->entries, &batch->link);
     }
 }
 
@@ -310,13 +320,13 @@ static bool run_single(struct dbr_sql *sql, dbr_time now)
     struct dbr_sql_batch *batch = dbr_sql_running(sql);
     uint32_t n = 0;
     struct dbr_list *item;
-    if (!sql->execution.is_shared) {
+    if (!sql->writes->execution.is_shared) {
         return false;
     }
     for (item = batch->items.next; item != &batch->items; item = item->next) {
         n++;
     }
-    sql->execution.single = n;
+    sql->writes->execution.single = n;
     give_back(sql, now);
     for (; n > 0; n--) { /* they are the last ones now */
         item = sql->waiting.prev;
@@ -389,7 +399,7 @@ static void lack_room(struct dbr_sql *sql, const struct dbr_room_refusal *refusa
         }
     }
     give_back(sql, again_at);
-    sql->execution.retry_at = now;
+    sql->writes->execution.retry_at = now;
 }
 
 /* False: the batch that has run does not go into the log. */
@@ -399,15 +409,15 @@ static bool finds_room(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr
     struct dbr_room_refusal refusal;
     const struct dbr_room_need need =
         job->is_staged ? dbr_lane_stage_need(job) : job->need;
-    sql->execution.need = need;
-    dbr_room_look(&room, sql->config.consensus, &sql->debts);
+    sql->writes->execution.need = need;
+    dbr_room_look(&room, sql->config.consensus, &sql->writes->debts);
     /* Most batches fit with the lowest rank, and nobody need read their texts. */
     if (sql->route != DBR_SQL_ROUTE_SELF ||
         dbr_room_fits(&refusal, &room, DBR_ROOM_ORDINARY, need.bytes) ||
         dbr_room_fits(&refusal, &room, rank_of(sql, &need), need.bytes)) {
         return true;
     }
-    sql->execution.is_cut = true; /* the next entry frees its pages */
+    sql->writes->execution.is_cut = true; /* the next entry frees its pages */
     lack_room(sql, &refusal, now);
     return false;
 }
@@ -417,7 +427,7 @@ static void fill_own_disk(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_room room;
     struct dbr_room_refusal refusal;
-    dbr_room_look(&room, sql->config.consensus, &sql->debts);
+    dbr_room_look(&room, sql->config.consensus, &sql->writes->debts);
     dbr_room_explain_own(&refusal, &room);
     if (dbr_consensus_release_log(sql->config.consensus)) {
         refusal.outlook = DBR_ROOM_COMES_BACK;
@@ -451,7 +461,7 @@ static void run_short(struct dbr_sql *sql, int err, dbr_time now)
 void dbr_sql_executed(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_time now)
 {
     DBR_FAILPOINT("sql.execute.executed");
-    struct dbr_sql_execution *execution = &sql->execution;
+    struct dbr_sql_execution *execution = &sql->writes->execution;
     bool went_on = job->batch.index == 0; /* parts before these are in the log */
     execution->has_more = false;
     execution->n_requests = 0;

@@ -5,7 +5,11 @@
  * `clock + ttl` is removed by an entry, too: so every member sees the same. A new leader
  * goes on where the newest of what expires was counted from, and so never too far: what
  * time went by since then, keys get in addition. */
+#include "sql/batch.h"
 #include "sql/internal.h"
+#include "sql/replica.h"
+#include "sql/write/delays.h"
+#include "sql/write/state.h"
 
 enum {
     KEYS_MAX = 1000, /* of one entry */
@@ -24,19 +28,19 @@ static uint64_t count(const struct dbr_sql_clock *clock, dbr_time now)
 
 bool dbr_sql_has_caught_up(struct dbr_sql *sql)
 {
-    struct dbr_sql_clock *clock = &sql->clock;
+    struct dbr_sql_clock *clock = &sql->writes->clock;
     struct dbr_consensus_status status;
     dbr_consensus_status(sql->config.consensus, &status);
     if (clock->ready_term != status.term) {
         clock->ready_term = status.term;
         clock->ready_index = status.last_command;
     }
-    return sql->applied >= clock->ready_index;
+    return sql->replica->applied >= clock->ready_index;
 }
 
 uint64_t dbr_sql_clock(struct dbr_sql *sql, dbr_time now)
 {
-    struct dbr_sql_clock *clock = &sql->clock;
+    struct dbr_sql_clock *clock = &sql->writes->clock;
     struct dbr_consensus_status status;
     if (sql->route != DBR_SQL_ROUTE_SELF) {
         return 0;
@@ -54,12 +58,14 @@ uint64_t dbr_sql_clock(struct dbr_sql *sql, dbr_time now)
     const struct dbr_access *access = sql->config.access;
     uint64_t first_ms = access != NULL ? access->clock_ms : 0;
     clock->base_ms =
-        (first_ms > sql->expiry.clock_ms ? first_ms : sql->expiry.clock_ms) + 1;
+        (first_ms > sql->writes->expiry.clock_ms ? first_ms
+                                                 : sql->writes->expiry.clock_ms) +
+        1;
     if (first_ms != 0 && !access->is_open) {
         return clock->base_ms; /* the target of a move: nobody can renew its keys yet */
     }
     clock->term = status.term;
-    clock->since = dbr_time_add(now, sql->expiry.due_ms == 0 ? 0 : GRACE_MS);
+    clock->since = dbr_time_add(now, sql->writes->expiry.due_ms == 0 ? 0 : GRACE_MS);
     clock->delays = (struct dbr_delays){0};
     return count(clock, now);
 }
@@ -68,18 +74,18 @@ void dbr_sql_clock_applied(struct dbr_sql *sql, const struct dbr_sql_batch *batc
                            dbr_time now)
 {
     uint64_t ms = now > batch->proposed_at ? now - batch->proposed_at : 0;
-    dbr_delays_add(&sql->clock.delays, &batch->deadlines, ms);
+    dbr_delays_add(&sql->writes->clock.delays, &batch->deadlines, ms);
 }
 
 void dbr_sql_set_expiry(struct dbr_sql *sql, const struct dbr_expiry *expiry)
 {
-    sql->expiry = *expiry;
+    sql->writes->expiry = *expiry;
 }
 
 static dbr_time ends_at(const struct dbr_sql *sql)
 {
-    const struct dbr_sql_clock *clock = &sql->clock;
-    const struct dbr_expiry *expiry = &sql->expiry;
+    const struct dbr_sql_clock *clock = &sql->writes->clock;
+    const struct dbr_expiry *expiry = &sql->writes->expiry;
     uint64_t due = dbr_delays_end_of(&clock->delays, expiry->due_ms);
     due = due > clock->base_ms ? due - clock->base_ms : 0;
     uint64_t save = expiry->clock_ms + SAVE_MS;
@@ -89,9 +95,9 @@ static dbr_time ends_at(const struct dbr_sql *sql)
 
 dbr_time dbr_sql_expiry_deadline(const struct dbr_sql *sql)
 {
-    const struct dbr_sql_clock *clock = &sql->clock;
+    const struct dbr_sql_clock *clock = &sql->writes->clock;
     if (sql->route != DBR_SQL_ROUTE_SELF || clock->is_running ||
-        sql->expiry.due_ms == 0) {
+        sql->writes->expiry.due_ms == 0) {
         return DBR_TIME_NEVER;
     }
     dbr_time at = clock->term == 0 ? 0 : ends_at(sql);
@@ -100,7 +106,7 @@ dbr_time dbr_sql_expiry_deadline(const struct dbr_sql *sql)
 
 void dbr_sql_expire_keys(struct dbr_sql *sql, dbr_time now)
 {
-    struct dbr_sql_clock *clock = &sql->clock;
+    struct dbr_sql_clock *clock = &sql->writes->clock;
     if (dbr_sql_expiry_deadline(sql) > now) {
         return;
     }
@@ -115,7 +121,7 @@ void dbr_sql_expire_keys(struct dbr_sql *sql, dbr_time now)
         {.type = DEBROS_INTEGER, .as.integer = KEYS_MAX}};
     const debros_statement statement = {DBR_COMMAND(DBR_CMD_KV_EXPIRE), params, 2};
     struct dbr_sql_transaction transaction = {
-        .ns = sql->expiry.ns, .statements = &statement, .n_statements = 1};
+        .ns = sql->writes->expiry.ns, .statements = &statement, .n_statements = 1};
     transaction.key = dbr_router_next_key(sql->router);
     struct dbr_pending *p =
         dbr_sql_admit(sql, &transaction, dbr_time_add(now, TIMEOUT_MS));
@@ -129,8 +135,8 @@ void dbr_sql_expire_keys(struct dbr_sql *sql, dbr_time now)
 void dbr_sql_expiry_done(struct dbr_sql *sql, const struct dbr_sql_reply *reply,
                          dbr_time now)
 {
-    sql->clock.is_running = false;
+    sql->writes->clock.is_running = false;
     if (reply == NULL || reply->status != 0) {
-        sql->clock.retry_at = dbr_time_add(now, AGAIN_MS);
+        sql->writes->clock.retry_at = dbr_time_add(now, AGAIN_MS);
     }
 }

@@ -1,12 +1,18 @@
 /* Which of the waiting writes go into the next batch of the leader. */
 #include "base/check.h"
+#include "sql/batch.h"
+#include "sql/damaged.h"
 #include "sql/internal.h"
 #include "sql/partition_check.h"
+#include "sql/replica.h"
+#include "sql/write/delays.h"
+#include "sql/write/lane.h"
+#include "sql/write/state.h"
 
 void dbr_sql_batch_head(struct dbr_sql *sql, struct dbr_sql_entry *head, dbr_time now)
 {
     uint64_t clock_ms = dbr_sql_clock(sql, now);
-    *head = (struct dbr_sql_entry){.feature_level = sql->feature_level,
+    *head = (struct dbr_sql_entry){.feature_level = sql->replica->feature_level,
                                    .time_ms = *sql->config.wall_ms,
                                    .clock_ms = clock_ms,
                                    .seed = dbr_rng_u64(sql->config.rng)};
@@ -49,7 +55,7 @@ bool dbr_sql_hand_over(const struct dbr_sql *sql, struct dbr_apply_batch *work,
 {
     struct dbr_sql_transaction transaction = p->transaction;
     transaction.confirmed = dbr_sql_confirmed(sql, p);
-    if (sql->feature_level < DBR_FEATURE_ROLES) {
+    if (sql->replica->feature_level < DBR_FEATURE_ROLES) {
         transaction.caller = (struct dbr_caller){0};
     }
     return dbr_apply_batch_add(work, &transaction, size);
@@ -72,7 +78,7 @@ bool dbr_sql_gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
         if (batch->writes_system && dbr_partition_check_is_blind(sql, p)) {
             break;
         }
-        if (dbr_lane_is_wanted(&sql->lanes, p, now)) {
+        if (dbr_lane_is_wanted(&sql->writes->lanes, p, now)) {
             break; /* it gets its lane when those before it have run */
         }
         /* Its trial is gone if a neighbour makes the batch run again. */

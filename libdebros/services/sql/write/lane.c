@@ -5,10 +5,14 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "sql/batch.h"
+#include "sql/damaged.h"
 #include "sql/internal.h"
 #include "sql/lease/notices.h"
+#include "sql/replica.h"
 #include "sql/write/abandon.h"
 #include "sql/write/lane_stage.h"
+#include "sql/write/state.h"
 
 #define HOLD_AGAIN_MS  20U  /* while the last large change moves to the database */
 #define STAGE_AGAIN_MS 500U /* after the voters could not take the pages */
@@ -20,7 +24,7 @@
 static void submit(struct dbr_sql *sql, struct dbr_lane *lane,
                    enum dbr_apply_job_type type)
 {
-    struct dbr_apply_job **end = &sql->lanes.jobs;
+    struct dbr_apply_job **end = &sql->writes->lanes.jobs;
     while (*end != NULL) {
         end = &(*end)->next;
     }
@@ -47,7 +51,8 @@ static struct dbr_stage_id next_stage_id(struct dbr_sql *sql)
 {
     struct dbr_consensus_status status;
     dbr_consensus_status(sql->config.consensus, &status);
-    return (struct dbr_stage_id){.term = status.term, .number = ++sql->lanes.last_id};
+    return (struct dbr_stage_id){.term = status.term,
+                                 .number = ++sql->writes->lanes.last_id};
 }
 
 /* `p` becomes the write of the lane. False: out of memory. */
@@ -84,10 +89,11 @@ static bool open_lane(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     if (lane == NULL) {
         return false;
     }
-    lane->id = ++sql->lanes.last_id;
+    lane->id = ++sql->writes->lanes.last_id;
     struct dbr_consensus_status status;
     dbr_consensus_status(sql->config.consensus, &status);
-    lane->after = sql->execution.term == status.term ? sql->execution.last : 0;
+    lane->after =
+        sql->writes->execution.term == status.term ? sql->writes->execution.last : 0;
     lane->notice_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
     memcpy(lane->ns, p->transaction.ns, strlen(p->transaction.ns) + 1);
     dbr_list_init(&lane->own);
@@ -96,7 +102,7 @@ static bool open_lane(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         dbr_free(lane);
         return false;
     }
-    dbr_list_push_back(&sql->lanes.list, &lane->link);
+    dbr_list_push_back(&sql->writes->lanes.list, &lane->link);
     return true;
 }
 
@@ -130,7 +136,7 @@ static void close_lane(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
 
 void dbr_lanes_leave(struct dbr_sql *sql, dbr_time now)
 {
-    struct dbr_list *list = &sql->lanes.list;
+    struct dbr_list *list = &sql->writes->lanes.list;
     for (struct dbr_list *item = list->next; item != list; item = item->next) {
         take_off(sql, LANE_OF(item), now);
         LANE_OF(item)->since = 0; /* if it is idle, it ends now */
@@ -165,7 +171,7 @@ static bool is_allowed(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
 
 void dbr_lanes_access_changed(struct dbr_sql *sql, dbr_time now)
 {
-    struct dbr_list *list = &sql->lanes.list;
+    struct dbr_list *list = &sql->writes->lanes.list;
     for (struct dbr_list *item = list->next; item != list; item = item->next) {
         (void)is_allowed(sql, LANE_OF(item), now);
     }
@@ -189,9 +195,9 @@ static dbr_time due_at(const struct dbr_sql *sql, const struct dbr_lane *lane)
     }
     bool can_go_on = false;
     if (lane->state == DBR_LANE_READY) {
-        can_go_on = sql->lanes.n_running < DBR_LANE_WRITERS;
+        can_go_on = sql->writes->lanes.n_running < DBR_LANE_WRITERS;
     } else {
-        can_go_on = sql->applied >= lane->after && dbr_sql_can_execute(sql);
+        can_go_on = sql->replica->applied >= lane->after && dbr_sql_can_execute(sql);
     }
     if (dbr_lane_own(lane) == NULL) {
         return 0;
@@ -244,8 +250,9 @@ static void step(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
         renew_head(sql, lane->job, now);
         lane->state = DBR_LANE_HOLDING;
         submit(sql, lane, DBR_APPLY_HOLD);
-    } else if (lane->state == DBR_LANE_READY && sql->lanes.n_running < DBR_LANE_WRITERS) {
-        sql->lanes.n_running++;
+    } else if (lane->state == DBR_LANE_READY &&
+               sql->writes->lanes.n_running < DBR_LANE_WRITERS) {
+        sql->writes->lanes.n_running++;
         lane->state = DBR_LANE_RUNNING;
         lane->since = now;
         lane->job->staged.id = next_stage_id(sql);
@@ -272,7 +279,7 @@ static void step_all(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_list *item = NULL;
     struct dbr_list *tmp = NULL;
-    DBR_LIST_FOREACH(item, tmp, &sql->lanes.list)
+    DBR_LIST_FOREACH(item, tmp, &sql->writes->lanes.list)
     {
         if (LANE_OF(item)->notice_at <= now) {
             notify(sql, LANE_OF(item), now);
@@ -291,7 +298,7 @@ static void queue_held(struct dbr_sql *sql, dbr_time now)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         struct dbr_lane *lane =
-            p->is_query ? NULL : dbr_lane_find(&sql->lanes, p->transaction.ns);
+            p->is_query ? NULL : dbr_lane_find(&sql->writes->lanes, p->transaction.ns);
         if (lane != NULL && p->write.is_expiry) {
             dbr_sql_skip_expiry(sql, p, now);
         } else if (lane != NULL) {
@@ -306,11 +313,12 @@ static void queue_held(struct dbr_sql *sql, dbr_time now)
 static bool open_next(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_pending *p = dbr_sql_next_write(sql, now);
-    if (p == NULL || !dbr_lane_is_wanted(&sql->lanes, p, now)) {
+    if (p == NULL || !dbr_lane_is_wanted(&sql->writes->lanes, p, now)) {
         return false;
     }
     if (p->write.is_expiry && !p->write.refills) {
-        sql->clock.is_running = false; /* the keys of other namespaces do not wait */
+        /* the keys of other namespaces do not wait */
+        sql->writes->clock.is_running = false;
     }
     if (dbr_sql_may_join(sql, p, dbr_sql_clock(sql, now), now) &&
         !open_lane(sql, p, now)) {
@@ -324,9 +332,9 @@ void dbr_lanes_flush(struct dbr_sql *sql, dbr_time now)
 {
     bool leads = sql->route == DBR_SQL_ROUTE_SELF;
     if (!dbr_sql_is_executing(sql)) {
-        dbr_lane_stage_end(sql, &sql->execution.offer);
+        dbr_lane_stage_end(sql, &sql->writes->execution.offer);
     }
-    if (!dbr_list_is_empty(&sql->lanes.list)) {
+    if (!dbr_list_is_empty(&sql->writes->lanes.list)) {
         if (leads) {
             queue_held(sql, now);
         }
@@ -343,7 +351,7 @@ void dbr_lanes_flush(struct dbr_sql *sql, dbr_time now)
 
 dbr_time dbr_lanes_deadline(const struct dbr_sql *sql)
 {
-    const struct dbr_list *list = &sql->lanes.list;
+    const struct dbr_list *list = &sql->writes->lanes.list;
     dbr_time at = DBR_TIME_NEVER;
     for (const struct dbr_list *item = list->next; item != list; item = item->next) {
         at = dbr_time_min(at, due_at(sql, LANE_OF(item)));
@@ -356,7 +364,7 @@ dbr_time dbr_lanes_deadline(const struct dbr_sql *sql)
 
 struct dbr_lane *dbr_lanes_next_done(struct dbr_sql *sql, dbr_time now)
 {
-    struct dbr_list *list = &sql->lanes.list;
+    struct dbr_list *list = &sql->writes->lanes.list;
     for (struct dbr_list *item = list->next; item != list; item = item->next) {
         struct dbr_lane *lane = LANE_OF(item);
         if (lane->state != DBR_LANE_DONE) {
@@ -380,8 +388,8 @@ struct dbr_apply_job *dbr_lane_make_commit_record(struct dbr_sql *sql,
     struct dbr_pending *p = dbr_lane_own(lane);
     dbr_assert(lane->state == DBR_LANE_DONE && p != NULL && !job->is_trial);
     renew_head(sql, job, now);
-    dbr_lane_stage_end(sql, &sql->execution.offer);
-    sql->execution.offer = lane->offer;
+    dbr_lane_stage_end(sql, &sql->writes->execution.offer);
+    sql->writes->execution.offer = lane->offer;
     job->type = DBR_APPLY_EXECUTE;
     job->is_staged = false;
     job->requests = NULL;
@@ -433,13 +441,13 @@ static void has_failed(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
 static void has_run(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
 {
     const struct dbr_apply_job *job = lane->job;
-    dbr_assert(sql->lanes.n_running > 0);
-    sql->lanes.n_running--;
+    dbr_assert(sql->writes->lanes.n_running > 0);
+    sql->writes->lanes.n_running--;
     lane->state = job->status == 0 && job->is_staged ? DBR_LANE_STAGING : DBR_LANE_DONE;
     lane->run_ms = now - lane->since;
     dbr_list_remove(&lane->link); /* the others get a thread first */
-    dbr_list_push_back(&sql->lanes.list, &lane->link);
-    dbr_lane_note_text(&sql->lanes, job->batch.entry.transactions,
+    dbr_list_push_back(&sql->writes->lanes.list, &lane->link);
+    dbr_lane_note_text(&sql->writes->lanes, job->batch.entry.transactions,
                        lane->run_ms >= DBR_LANE_BUDGET_MS || job->is_staged, now);
     if (job->status != 0) {
         has_failed(sql, lane, now);
@@ -457,7 +465,8 @@ void dbr_sql_lane_done(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time 
         dbr_apply_job_destroy(job);
         return;
     }
-    struct dbr_lane *lane = dbr_lane_find(&sql->lanes, job->batch.entry.transactions->ns);
+    struct dbr_lane *lane =
+        dbr_lane_find(&sql->writes->lanes, job->batch.entry.transactions->ns);
     dbr_assert(lane != NULL && lane->id == job->lane && lane->job == NULL);
     lane->job = job;
     if (job->type == DBR_APPLY_LONG) {
@@ -479,7 +488,8 @@ void dbr_sql_lane_done(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time 
     lane->state = DBR_LANE_READY;
     if (job->status != 0 && dbr_lane_own(lane) != NULL) {
         dbr_lane_own(lane)->write.is_long = false;
-        dbr_lane_note_text(&sql->lanes, job->batch.entry.transactions, false, now);
+        dbr_lane_note_text(&sql->writes->lanes, job->batch.entry.transactions, false,
+                           now);
         has_failed(sql, lane, now);
     }
 }

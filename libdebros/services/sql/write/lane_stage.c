@@ -3,6 +3,8 @@
 #include "base/failpoint.h"
 #include "consensus/commit_record.h"
 #include "sql/internal.h"
+#include "sql/write/lane.h"
+#include "sql/write/state.h"
 
 #define ROOM_AGAIN_MS       250U
 #define ROOM_WAITS          12U          /* for room that comes back */
@@ -11,7 +13,7 @@
 /* What the changes that other lanes are sending take of each disk. */
 static uint64_t bytes_of_others(const struct dbr_sql *sql)
 {
-    const struct dbr_list *list = &sql->lanes.list;
+    const struct dbr_list *list = &sql->writes->lanes.list;
     uint64_t bytes = 0;
     for (const struct dbr_list *item = list->next; item != list; item = item->next) {
         const struct dbr_lane *lane = DBR_LIST_ENTRY(item, struct dbr_lane, link);
@@ -28,7 +30,7 @@ static bool fits(struct dbr_sql *sql, struct dbr_room_refusal *refusal,
                  enum dbr_room_rank rank, uint64_t bytes)
 {
     struct dbr_room room;
-    dbr_room_look(&room, sql->config.consensus, &sql->debts);
+    dbr_room_look(&room, sql->config.consensus, &sql->writes->debts);
     room.voters[0].disk.free_bytes += bytes;
     return dbr_room_fits(refusal, &room, rank, bytes) ||
            refusal->outlook == DBR_ROOM_NOT_KNOWN;
@@ -96,15 +98,15 @@ bool dbr_lane_stage_mark(const struct dbr_sql *sql, const struct dbr_apply_job *
     struct dbr_consensus_status status;
     struct dbr_buf *data = &job->parts->data;
     struct dbr_buf marked = {0};
-    dbr_assert(sql->execution.offer.number != 0);
+    dbr_assert(sql->writes->execution.offer.number != 0);
     dbr_consensus_status(sql->config.consensus, &status);
-    dbr_commit_record_encode(
-        &marked, &(struct dbr_commit_record){.number = sql->execution.offer.number,
-                                             .committed = status.commit_index});
+    dbr_commit_record_encode(&marked, &(struct dbr_commit_record){
+                                          .number = sql->writes->execution.offer.number,
+                                          .committed = status.commit_index});
     dbr_buf_add(&marked, data->data, data->len);
     dbr_buf_finish(data);
     *data = marked;
-    return !data->failed && status.term == sql->execution.offer.term;
+    return !data->failed && status.term == sql->writes->execution.offer.term;
 }
 
 struct dbr_room_need dbr_lane_stage_need(const struct dbr_apply_job *job)

@@ -4,6 +4,8 @@
 #include "base/alloc.h"
 #include "crypto/hash.h"
 #include "sql/internal.h"
+#include "sql/write/lane.h"
+#include "sql/write/state.h"
 
 #define LANE_OF(item) DBR_LIST_ENTRY(item, struct dbr_lane, link)
 
@@ -112,7 +114,7 @@ static struct dbr_pending *find_copy(const struct dbr_lane *lane,
 
 void dbr_lane_request_ends(struct dbr_sql *sql, struct dbr_pending *p)
 {
-    struct dbr_lane *lane = dbr_lane_find(&sql->lanes, p->transaction.ns);
+    struct dbr_lane *lane = dbr_lane_find(&sql->writes->lanes, p->transaction.ns);
     if (lane == NULL || dbr_lane_own(lane) != p) {
         return;
     }

@@ -1,7 +1,14 @@
 /* The leader's batches in the log: they are committed and applied, or they run again. */
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "sql/batch.h"
 #include "sql/internal.h"
+#include "sql/read/state.h"
+#include "sql/replica.h"
+#include "sql/route/moving.h"
+#include "sql/write/batch_size.h"
+#include "sql/write/lane.h"
+#include "sql/write/state.h"
 
 /* After this node has led, the next leader commits its entries so soon, or never. */
 #define COMMIT_MS 500
@@ -9,7 +16,7 @@
 void dbr_sql_propose(struct dbr_sql *sql, dbr_time now)
 {
     dbr_assert(sql->route == DBR_SQL_ROUTE_SELF);
-    if (sql->feature_level < DBR_FEATURE_PAGES) {
+    if (sql->replica->feature_level < DBR_FEATURE_PAGES) {
         dbr_sql_legacy_propose(sql, now);
         return;
     }
@@ -23,9 +30,9 @@ bool dbr_sql_committed(struct dbr_sql *sql, uint64_t index, uint64_t term, dbr_t
     bool wanted = false;
     struct dbr_list *item;
     struct dbr_list *tmp;
-    dbr_batch_size_committed(&sql->execution.size, index,
+    dbr_batch_size_committed(&sql->writes->execution.size, index,
                              dbr_time_us(sql->config.now_us, now));
-    DBR_LIST_FOREACH(item, tmp, &sql->entries)
+    DBR_LIST_FOREACH(item, tmp, &sql->writes->entries)
     {
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);
         if (batch->index == index && batch->term == term) {
@@ -44,10 +51,10 @@ static void drop_applied(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_list *item;
     struct dbr_list *tmp;
-    DBR_LIST_FOREACH(item, tmp, &sql->entries)
+    DBR_LIST_FOREACH(item, tmp, &sql->writes->entries)
     {
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);
-        if (batch->index <= sql->applied) {
+        if (batch->index <= sql->replica->applied) {
             if (batch->is_trial && batch->committed) {
                 dbr_sql_answer_trials(sql, batch, now);
             }
@@ -76,12 +83,12 @@ void dbr_sql_leave_log(struct dbr_sql *sql, dbr_time now)
     dbr_lanes_leave(sql, now);
     dbr_leases_leave(sql, now);
     dbr_moving_release(sql, now);
-    DBR_LIST_FOREACH(item, tmp, &sql->entries)
+    DBR_LIST_FOREACH(item, tmp, &sql->writes->entries)
     {
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);
         batch->leave_at = dbr_time_add(now, COMMIT_MS);
     }
-    DBR_LIST_FOREACH(item, tmp, &sql->reads)
+    DBR_LIST_FOREACH(item, tmp, &sql->reads->batches)
     {
         dbr_sql_batch_retry(sql, DBR_LIST_ENTRY(item, struct dbr_sql_batch, link), now);
     }
@@ -91,7 +98,8 @@ dbr_time dbr_sql_log_deadline(const struct dbr_sql *sql)
 {
     const struct dbr_list *item;
     dbr_time at = DBR_TIME_NEVER;
-    for (item = sql->entries.next; item != &sql->entries; item = item->next) {
+    for (item = sql->writes->entries.next; item != &sql->writes->entries;
+         item = item->next) {
         const struct dbr_sql_batch *batch =
             DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);
         at = batch->committed ? at : dbr_time_min(at, batch->leave_at);
@@ -103,7 +111,7 @@ void dbr_sql_expire_log(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_list *item;
     struct dbr_list *tmp;
-    DBR_LIST_FOREACH(item, tmp, &sql->entries)
+    DBR_LIST_FOREACH(item, tmp, &sql->writes->entries)
     {
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);
         if (!batch->committed && batch->leave_at <= now) {

@@ -3,8 +3,11 @@
  * (store/write/legacy.h). */
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "sql/batch.h"
 #include "sql/internal.h"
+#include "sql/replica.h"
 #include "sql/route/long_texts.h"
+#include "sql/write/state.h"
 
 /* ---- Refusals ---------------------------------------------------------------------- */
 
@@ -25,7 +28,7 @@ static bool finds_no_disk(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
 /* True: it calls a function that gives unequal results on the members. */
 static bool gives_unequal_rows(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    const struct dbr_sql_builds *b = &sql->builds;
+    const struct dbr_sql_builds *b = &sql->writes->builds;
     char name[DBR_SQL_FUNCTION_MAX];
     if (p->internal || !dbr_sql_finds_unequal(&p->transaction, b, name)) {
         return false;
@@ -42,8 +45,9 @@ static bool gives_unequal_rows(struct dbr_sql *sql, struct dbr_pending *p, dbr_t
 
 bool dbr_sql_legacy_refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    dbr_assert(sql->feature_level < DBR_FEATURE_PAGES);
-    if (sql->feature_level < DBR_FEATURE_CLOCK && dbr_sql_needs_clock(&p->transaction)) {
+    dbr_assert(sql->replica->feature_level < DBR_FEATURE_PAGES);
+    if (sql->replica->feature_level < DBR_FEATURE_CLOCK &&
+        dbr_sql_needs_clock(&p->transaction)) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
                          "the cluster cannot do that yet: every member that holds a "
                          "replica must run libdebros 0.3 or later");
@@ -56,7 +60,7 @@ bool dbr_sql_legacy_refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time 
         return false;
     }
     /* Older members would skip the whole entry. */
-    if (sql->feature_level < DBR_FEATURE_SCRIPTS &&
+    if (sql->replica->feature_level < DBR_FEATURE_SCRIPTS &&
         p->transaction.n_statements > DBR_SQL_OLD_STATEMENTS) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ELIMIT, DEBROS_REASON_OLD_VERSION,
                          "more than %u statements need libdebros 0.4 on all members that "
@@ -121,7 +125,7 @@ static bool propose_one(struct dbr_sql *sql, dbr_time now)
 {
     DBR_FAILPOINT("sql.leader.propose_one");
     struct dbr_buf entry = {0};
-    struct dbr_sql_batch *batch = dbr_sql_batch_create(&sql->entries, now);
+    struct dbr_sql_batch *batch = dbr_sql_batch_create(&sql->writes->entries, now);
     if (batch == NULL) {
         return false;
     }

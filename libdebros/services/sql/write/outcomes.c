@@ -1,6 +1,9 @@
 /* Answers of writes that are applied: for those who wait, and for those who ask again. */
 #include "command/token.h"
+#include "sql/batch.h"
 #include "sql/internal.h"
+#include "sql/write/answers.h"
+#include "sql/write/state.h"
 
 /* The request that waits for `key`, in the batches up to `applied`. */
 static struct dbr_pending *find_waiter(struct dbr_sql *sql, const struct dbr_sql_key *key,
@@ -8,7 +11,7 @@ static struct dbr_pending *find_waiter(struct dbr_sql *sql, const struct dbr_sql
 {
     struct dbr_list *b;
     struct dbr_list *item;
-    for (b = sql->entries.next; b != &sql->entries; b = b->next) {
+    for (b = sql->writes->entries.next; b != &sql->writes->entries; b = b->next) {
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(b, struct dbr_sql_batch, link);
         if (batch->index > applied) {
             break;
@@ -60,7 +63,8 @@ static bool gives_rows(const struct dbr_sql_transaction *transaction)
 static struct dbr_sql_reply *complete(struct dbr_sql *sql, const struct dbr_pending *p,
                                       struct dbr_sql_reply *reply)
 {
-    struct dbr_sql_reply *kept = dbr_answers_find(&sql->answers, &p->transaction.key);
+    struct dbr_sql_reply *kept =
+        dbr_answers_find(&sql->writes->answers, &p->transaction.key);
     if (kept != NULL) {
         dbr_sql_reply_destroy(reply);
         return kept;
@@ -87,7 +91,7 @@ void dbr_sql_settle(struct dbr_sql *sql, struct dbr_apply_outcome *outcomes,
         if (reply->is_recalled && p != NULL) {
             reply = complete(sql, p, reply);
         } else if (!reply->is_recalled && !is_local && is_forgotten(p, reply)) {
-            dbr_answers_keep(&sql->answers, &outcomes->key,
+            dbr_answers_keep(&sql->writes->answers, &outcomes->key,
                              p != NULL ? p->transaction.ns : "", reply, now);
         }
         if (p != NULL) {

@@ -3,10 +3,12 @@
 #include <string.h>
 
 #include "sql/internal.h"
+#include "sql/write/lane.h"
+#include "sql/write/state.h"
 
 static bool has_begun(const struct dbr_sql *sql, const char *ns)
 {
-    if (dbr_lane_find(&sql->lanes, ns) != NULL) {
+    if (dbr_lane_find(&sql->writes->lanes, ns) != NULL) {
         return true;
     }
     for (const struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
@@ -20,8 +22,8 @@ static bool has_begun(const struct dbr_sql *sql, const char *ns)
 void dbr_refill_ask(struct dbr_sql *sql, const char *ns, dbr_time now)
 {
     if (dbr_sql_clock(sql, now) == 0 || has_begun(sql, ns) ||
-        (sql->builds.oldest != sql->builds.newest &&
-         now < dbr_time_add(sql->clock.since, DBR_REFILL_GRACE_MS))) {
+        (sql->writes->builds.oldest != sql->writes->builds.newest &&
+         now < dbr_time_add(sql->writes->clock.since, DBR_REFILL_GRACE_MS))) {
         return;
     }
     /* The text is for the lists of running and slow requests. */

@@ -1,7 +1,9 @@
 /* Writes that the leader refuses before they run. */
 #include "base/exhaustion.h"
 #include "sql/internal.h"
+#include "sql/replica.h"
 #include "sql/write/abandon.h"
+#include "sql/write/state.h"
 
 #define ROOM_TELL_MS 60000u /* between two warnings */
 
@@ -25,21 +27,21 @@ bool dbr_sql_lacks_clock(struct dbr_sql *sql, struct dbr_pending *p, uint64_t cl
 void dbr_sql_set_full(struct dbr_sql *sql, struct dbr_full *full)
 {
     for (const struct dbr_full *f = full; f != NULL; f = f->next) {
-        if (dbr_full_find(sql->full, f->ns) == NULL) {
+        if (dbr_full_find(sql->writes->full, f->ns) == NULL) {
             dbr_log(sql->config.logger, DEBROS_LOG_WARN, "sql",
                     "the database of the namespace %s has reached its limit: %llu of "
                     "%llu bytes",
                     f->ns, (unsigned long long)f->size, (unsigned long long)f->limit);
         }
     }
-    dbr_full_destroy(sql->full);
-    sql->full = full;
+    dbr_full_destroy(sql->writes->full);
+    sql->writes->full = full;
 }
 
 /* True: its database is as large as it may be, and it could make it larger. */
 static bool finds_no_room(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    const struct dbr_full *full = dbr_full_find(sql->full, p->transaction.ns);
+    const struct dbr_full *full = dbr_full_find(sql->writes->full, p->transaction.ns);
     if (full == NULL || !(dbr_full_grows(&p->transaction) ||
                           (full->is_own && dbr_full_stores_keys(&p->transaction)))) {
         return false;
@@ -58,15 +60,15 @@ bool dbr_sql_has_room(struct dbr_sql *sql, struct dbr_room_refusal *refusal,
                       uint64_t bytes)
 {
     struct dbr_room room;
-    dbr_room_look(&room, sql->config.consensus, &sql->debts);
+    dbr_room_look(&room, sql->config.consensus, &sql->writes->debts);
     return dbr_room_fits(refusal, &room, DBR_ROOM_ORDINARY, bytes);
 }
 
 void dbr_sql_warn_of_room(struct dbr_sql *sql, const struct dbr_pending *p,
                           const char *verb, const char *why, dbr_time now)
 {
-    if (sql->room_told_at <= now) {
-        sql->room_told_at = dbr_time_add(now, ROOM_TELL_MS);
+    if (sql->writes->room_told_at <= now) {
+        sql->writes->room_told_at = dbr_time_add(now, ROOM_TELL_MS);
         dbr_log(sql->config.logger, DEBROS_LOG_WARN, "sql",
                 "a write to the namespace %s %s: %s", p->transaction.ns, verb, why);
     }
@@ -92,10 +94,10 @@ void dbr_sql_refuse_for_room(struct dbr_sql *sql, struct dbr_pending *p,
 static bool refuse_exhausted(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     char why[DBR_SHORTAGE_REFUSAL];
-    if (sql->short_of == 0 || !p->transaction.for_user) {
+    if (sql->writes->short_of == 0 || !p->transaction.for_user) {
         return false;
     }
-    int err = dbr_exhaustion_refuse(why, sql->short_of, "the leader");
+    int err = dbr_exhaustion_refuse(why, sql->writes->short_of, "the leader");
     dbr_sql_fail_for(sql, p, now, err, dbr_exhaustion_reason(err), "%s", why);
     return true;
 }
@@ -103,7 +105,7 @@ static bool refuse_exhausted(struct dbr_sql *sql, struct dbr_pending *p, dbr_tim
 void dbr_sql_refuse_waiting(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_list *item = sql->waiting.next;
-    while (sql->short_of != 0 && item != &sql->waiting) {
+    while (sql->writes->short_of != 0 && item != &sql->waiting) {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         item = item->next;
         if (!p->is_query && !p->sent) {
@@ -117,7 +119,8 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
     if (p->sent) {
         return false;
     }
-    if (sql->feature_level < DBR_FEATURE_ROLES && dbr_sql_tx_step(p) != DBR_TX_NONE) {
+    if (sql->replica->feature_level < DBR_FEATURE_ROLES &&
+        dbr_sql_tx_step(p) != DBR_TX_NONE) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
                          DBR_TX_TOO_EARLY);
         return true;

@@ -1,21 +1,26 @@
 #include "sql/write/stuck.h"
 
+#include "sql/batch.h"
 #include "sql/internal.h"
+#include "sql/write/state.h"
 
 void dbr_stuck_begin(struct dbr_sql *sql, dbr_time now)
 {
-    sql->stuck = (struct dbr_stuck){.look_at = dbr_time_add(now, DBR_STUCK_LOOK_MS)};
+    sql->writes->stuck =
+        (struct dbr_stuck){.look_at = dbr_time_add(now, DBR_STUCK_LOOK_MS)};
 }
 
 dbr_time dbr_stuck_deadline(const struct dbr_sql *sql)
 {
-    return sql->execution.n_requests > 0 ? sql->stuck.look_at : DBR_TIME_NEVER;
+    return sql->writes->execution.n_requests > 0 ? sql->writes->stuck.look_at
+                                                 : DBR_TIME_NEVER;
 }
 
 uint64_t dbr_stuck_ms(const struct dbr_sql *sql)
 {
-    bool is_stuck = sql->execution.n_requests > 0 && sql->stuck.ms >= DBR_STUCK_MS;
-    return is_stuck ? sql->stuck.ms : 0;
+    bool is_stuck =
+        sql->writes->execution.n_requests > 0 && sql->writes->stuck.ms >= DBR_STUCK_MS;
+    return is_stuck ? sql->writes->stuck.ms : 0;
 }
 
 static void look(struct dbr_stuck *stuck, const struct dbr_sql_execution *execution)
@@ -34,7 +39,8 @@ static void look(struct dbr_stuck *stuck, const struct dbr_sql_execution *execut
 /* With all its copies. */
 static void fail_write(struct dbr_sql *sql, dbr_time now)
 {
-    const struct dbr_sql_key *key = &sql->execution.requests[sql->stuck.request].key;
+    const struct dbr_sql_key *key =
+        &sql->writes->execution.requests[sql->writes->stuck.request].key;
     for (struct dbr_pending *p = sql->table, *next = NULL; p != NULL; p = next) {
         next = p->hh.next;
         if (!p->is_query && dbr_sql_key_equal(&p->transaction.key, key)) {
@@ -51,7 +57,7 @@ static void fail_write(struct dbr_sql *sql, dbr_time now)
 static void hand_over(struct dbr_sql *sql, dbr_time now)
 {
     bool has_begun = dbr_consensus_transfer(sql->config.consensus, 0, now) == 0;
-    if (sql->stuck.ms == DBR_STUCK_MS) {
+    if (sql->writes->stuck.ms == DBR_STUCK_MS) {
         dbr_log(sql->config.logger, DEBROS_LOG_WARN, "sql",
                 "one write has held all others for %u ms, and cannot be stopped: %s",
                 DBR_STUCK_MS,
@@ -68,8 +74,8 @@ void dbr_stuck_expire(struct dbr_sql *sql, dbr_time now)
     if (dbr_stuck_deadline(sql) > now) {
         return;
     }
-    sql->stuck.look_at = dbr_time_add(now, DBR_STUCK_LOOK_MS);
-    look(&sql->stuck, &sql->execution);
+    sql->writes->stuck.look_at = dbr_time_add(now, DBR_STUCK_LOOK_MS);
+    look(&sql->writes->stuck, &sql->writes->execution);
     if (dbr_stuck_ms(sql) == 0) {
         return;
     }

@@ -1,6 +1,8 @@
 #include "sql/write/turns.h"
 
 #include "access/partitions.h"
+#include "sql/batch.h"
+#include "sql/damaged.h"
 #include "sql/internal.h"
 
 #define PENDING_OF(item) DBR_LIST_ENTRY(item, struct dbr_pending, batch)
