@@ -25,7 +25,9 @@ void dbr_sql_batch_retry(struct dbr_sql *sql, struct dbr_sql_batch *batch,
 {
     struct dbr_list *item = NULL;
     while ((item = dbr_list_pop_front(&batch->items)) != NULL) {
-        dbr_sql_wait(sql, DBR_LIST_ENTRY(item, struct dbr_pending, batch), retry_at);
+        struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
+        dbr_assert(p->state == DBR_PENDING_PROPOSED || p->state == DBR_PENDING_READING);
+        dbr_sql_wait(sql, p, retry_at);
     }
     dbr_list_remove(&batch->link);
     dbr_free(batch);

@@ -2,6 +2,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/check.h"
 #include "sql/activity/stats.h"
 #include "sql/internal.h"
 #include "sql/read/state.h"
@@ -52,6 +53,9 @@ void dbr_sql_give_share(struct dbr_sql *sql, struct dbr_pending *p)
     dbr_pool_remove(&sql->router->request_bytes, p->account.bytes, p->account.n_bytes);
     p->account.share = p->account.bytes = NULL;
     if (p->account.load != NULL) {
+        dbr_assert(p->account.load->n_all > 0);
+        dbr_assert(!p->account.is_call ||
+                   (p->account.load->n_calls > 0 && sql->router->n_calls > 0));
         p->account.load->n_all--;
         p->account.load->n_calls -= p->account.is_call;
         sql->router->n_calls -= p->account.is_call;

@@ -91,6 +91,8 @@ bool dbr_sql_is_copy(const struct dbr_pending *a, const struct dbr_pending *b)
 void dbr_sql_set_busy(struct dbr_sql *sql, struct dbr_pending *p,
                       enum dbr_pending_state state)
 {
+    dbr_assert(state != DBR_PENDING_WAITING && state != DBR_PENDING_ENDED);
+    dbr_assert(sql->replica != NULL || state == DBR_PENDING_FORWARDED);
     dbr_list_remove(&p->link);
     dbr_list_push_back(&sql->busy, &p->link);
     dbr_pending_set_state(p, state);

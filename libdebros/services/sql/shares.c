@@ -2,6 +2,7 @@
  * (access/pools.h). The cluster's own requests need no share. All groups of a node have
  * the same pools of requests. A group has a share too, by the same rule: else one without
  * a leader could fill the pools with its many namespaces. */
+#include "base/check.h"
 #include "base/detail.h"
 #include "sql/internal.h"
 #include "sql/read/state.h"
@@ -93,6 +94,8 @@ bool dbr_sql_take_share(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
     const struct dbr_access *access = sql->config.access;
     struct dbr_pool *pool = &sql->router->requests;
     debros_detail why;
+    dbr_assert(p->account.share == NULL && p->account.bytes == NULL &&
+               p->account.load == NULL);
     if (p->internal) {
         return true;
     }

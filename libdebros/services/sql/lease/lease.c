@@ -1,5 +1,6 @@
 #include "sql/lease/lease.h"
 
+#include "base/check.h"
 #include "sql/batch.h"
 #include "sql/internal.h"
 #include "sql/lease/notices.h"
@@ -87,6 +88,7 @@ static void activate(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
 static void put(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_list *list,
                 struct dbr_pending *p, dbr_time now)
 {
+    dbr_assert(p->turn.lease == NULL || p->turn.lease == lease);
     activate(sql, lease, now);
     dbr_list_remove(&p->turn.link);
     dbr_list_push_back(list, &p->turn.link);
@@ -102,6 +104,7 @@ static void hold_back(struct dbr_sql *sql, struct dbr_pending *p)
 static void let_run(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     if (p->state == DBR_PENDING_QUEUED) {
+        dbr_assert(sql->leases.n_queued > 0);
         sql->leases.n_queued--;
         dbr_sql_wait(sql, p, now);
     }
@@ -186,6 +189,7 @@ void dbr_leases_connection_lost(struct dbr_sql *sql, uint64_t stream)
 static void add_call(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pending *p,
                      dbr_time now)
 {
+    dbr_assert(lease->state == DBR_LEASE_TAKEN);
     lease->holder.stream = own_stream(p);
     lease->holder.via = p->origin.stream;
     lease->holder.tag = p->transaction.scope.tag;
@@ -245,6 +249,7 @@ static void grant(struct dbr_sql *sql, struct dbr_lease *lease,
     struct dbr_list *item;
     struct dbr_list *tmp;
     pass_keys(sql, lease, now);
+    dbr_assert(sql->route == DBR_SQL_ROUTE_SELF && dbr_list_is_empty(&lease->calls));
     lease->state = DBR_LEASE_TAKEN;
     lease->holder = holder;
     lease->waits_since = now;
@@ -578,6 +583,7 @@ static void resume_by_heartbeat(struct dbr_sql *sql, struct dbr_lease *lease,
         holder.lost_before = DEBROS_REASON_LEADER_CHANGED;
         holder.idle_since = now - dbr_time_min(head.first, now);
         lease->lender = holder; /* the flush gives it back */
+        dbr_assert(lease->state == DBR_LEASE_RESERVED && lease->holder.seed == 0);
         lease->state = DBR_LEASE_FREE;
         activate(sql, lease, now);
     }
@@ -607,6 +613,7 @@ void dbr_lease_heartbeat(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
 
 static void reserve(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
 {
+    dbr_assert(sql->route == DBR_SQL_ROUTE_SELF && lease->state == DBR_LEASE_FREE);
     lease->state = DBR_LEASE_RESERVED;
     lease->is_moving = dbr_moving_has(sql, lease->ns);
     lease->holder.taken_at = lease->holder.idle_since = now;
@@ -642,6 +649,7 @@ void dbr_leases_leave(struct dbr_sql *sql, dbr_time now)
     for (struct dbr_lease *l = sql->leases.table; l != NULL; l = l->hh.next) {
         end_lease(sql, l, now);
     }
+    dbr_assert(sql->leases.n_queued == 0 && dbr_list_is_empty(&sql->leases.active));
 }
 
 void dbr_leases_follow_moves(struct dbr_sql *sql, dbr_time now)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "sql/batch.h"
 #include "sql/internal.h"
 #include "sql/lease/times.h"
@@ -14,6 +15,8 @@ void dbr_leases_init(struct dbr_leases *leases)
 
 static void destroy(struct dbr_leases *leases, struct dbr_lease *lease)
 {
+    dbr_assert(!dbr_lease_has_waiters(lease) && dbr_list_is_empty(&lease->ahead) &&
+               dbr_list_is_empty(&lease->calls));
     HASH_DELETE(hh, leases->table, lease);
     dbr_list_remove(&lease->link);
     dbr_free(lease);
@@ -202,6 +205,7 @@ void dbr_lease_request_ends(struct dbr_sql *sql, struct dbr_pending *p,
     bool is_commit = is_commit_of_holder(p);
     bool is_call = dbr_lease_is_of_holder(lease, p);
     sql->leases.has_news = true;
+    dbr_assert(p->state != DBR_PENDING_QUEUED || sql->leases.n_queued > 0);
     sql->leases.n_queued -= p->state == DBR_PENDING_QUEUED;
     dbr_lease_detach(p);
     if (is_call && dbr_list_is_empty(&lease->calls)) {

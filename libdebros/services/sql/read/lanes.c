@@ -4,6 +4,7 @@
 
 #include "access/partitions.h"
 #include "base/alloc.h"
+#include "base/check.h"
 #include "command/command.h"
 #include "crypto/hash.h"
 
@@ -184,6 +185,7 @@ static bool may_take_slot(const struct dbr_read_lanes *lanes,
 static void take_slot(struct dbr_read_lanes *lanes, struct dbr_read_space *space,
                       enum dbr_read_slot_kind kind)
 {
+    dbr_assert(space->slots[kind].n < DBR_READ_OF_ONE);
     space->slots[kind].n++;
     lanes->n_slots[kind]++;
 }
@@ -232,6 +234,7 @@ static void ask_for_slot(struct dbr_read_lanes *lanes, struct dbr_read_space *sp
 static void give_slot_back(struct dbr_read_lanes *lanes, struct dbr_read_space *space,
                            enum dbr_read_slot_kind kind, uint64_t now)
 {
+    dbr_assert(space->slots[kind].n > 0 && lanes->n_slots[kind] >= space->slots[kind].n);
     space->slots[kind].n--;
     lanes->n_slots[kind]--;
     space->slots[kind].asked_at = now; /* behind those that have waited meanwhile */
@@ -342,6 +345,7 @@ static void leave_short_lane(struct dbr_read_lanes *lanes, struct dbr_reader_lan
                              uint64_t now)
 {
     uint64_t took = now - r->since;
+    dbr_assert(r->state == DBR_READER_SHORT && r->space->n_short > 0);
     r->space->n_short--;
     r->space->used_us = later(r->space->used_us, lanes->floor_us) + took;
     lanes->floor_us += took / lanes->n_spaces;
@@ -379,6 +383,8 @@ static bool has_turn(const struct dbr_read_lanes *lanes, const struct dbr_reader
 
 static void pause_read(struct dbr_read_lanes *lanes, struct dbr_reader_lane *r)
 {
+    dbr_assert(r->has_slot &&
+               (r->state == DBR_READER_SHORT || r->state == DBR_READER_LONG));
     r->state = DBR_READER_PAUSED;
     r->ticket = lanes->tickets++;
 }
@@ -500,6 +506,7 @@ enum dbr_read_verdict dbr_read_lanes_look(struct dbr_read_lanes *lanes, size_t r
     if (!has_turn(lanes, r, now)) {
         return DBR_READ_PAUSE;
     }
+    dbr_assert(r->state == DBR_READER_PAUSED);
     r->state = DBR_READER_LONG;
     r->since = now;
     return DBR_READ_GO;

@@ -189,6 +189,7 @@ static void start_batch(struct dbr_sql *sql, bool strong, dbr_time now)
     if (batch == NULL) {
         return;
     }
+    dbr_assert(sql->route == DBR_SQL_ROUTE_SELF);
     batch->index = ++sql->reads->last_token;
     int err = strong ? dbr_consensus_read_strong(sql->config.consensus, batch->index, now)
                      : dbr_consensus_read(sql->config.consensus, batch->index, now);

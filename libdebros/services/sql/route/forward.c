@@ -414,6 +414,7 @@ static uint32_t pause_before_retry(const struct dbr_sql *sql, const struct dbr_p
 static void follow_redirect(struct dbr_sql *sql, struct dbr_pending *p,
                             struct dbr_sql_reply *reply, dbr_time now)
 {
+    dbr_assert(p->state == DBR_PENDING_FORWARDED && p->attempts > 0);
     p->attempts--;
     p->route.redirects++;
     dbr_sql_reply_destroy(sql->router->redirect);

@@ -1,6 +1,7 @@
 #include "sql/route/routes.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "sql/internal.h"
 #include "sql/route/state.h"
 
@@ -100,6 +101,7 @@ static bool has_order(const struct dbr_pending *p)
 static void count_write(struct dbr_routed_namespace *ns, struct dbr_pending *p,
                         uint64_t stream)
 {
+    dbr_assert(!p->is_query && p->route.counted_in == NULL);
     ns->n_writes++;
     ns->stream = stream;
     p->route.counted_in = ns;
@@ -291,6 +293,7 @@ void dbr_routes_end(struct dbr_sql *sql, struct dbr_pending *p,
         /* it had no answer */
         judge(&sql->router->routes, p, &group->via, reply->status, now);
     }
+    dbr_assert(ns == NULL || ns->n_writes > 0);
     p->route.counted_in = NULL;
     if (ns != NULL && --ns->n_writes == 0 && ns->holds_writes) {
         release_writes(sql, ns);

@@ -1,6 +1,7 @@
 #include "sql/route/upstream.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "sql/internal.h"
 
 #define FINISH_MS 200 /* the least time that a peer gets for what was left with it */
@@ -93,6 +94,7 @@ int dbr_upstream_open(struct dbr_sql *sql, dbr_time now)
 {
     struct left *left = find_peer(sql, &sql->route_peer);
     struct dbr_list *item;
+    dbr_assert(sql->route == DBR_SQL_ROUTE_PEER);
     if (sql->upstream != 0) {
         return 0;
     }

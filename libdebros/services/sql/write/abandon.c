@@ -50,6 +50,7 @@ void dbr_abandon_begin(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
     struct dbr_sql_execution *execution = &sql->writes->execution;
     const struct dbr_list *item;
     size_t n = 0;
+    dbr_assert(execution->n_requests == 0); /* the applier reads them no more */
     dbr_arena_finish(&execution->refusals);
     for (item = batch->items.next; item != &batch->items; item = item->next, n++) {
         const struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);

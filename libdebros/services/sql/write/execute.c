@@ -82,6 +82,7 @@ static void go_on(struct dbr_sql *sql, const struct dbr_consensus_status *status
     struct dbr_sql_execution *execution = &sql->writes->execution;
     if (execution->has_more && status->commit_index + 1 >= execution->index &&
         status->stored_index + 1 >= execution->index) {
+        dbr_assert(execution->job == NULL);
         execution->job = create_job(execution);
         execution->has_more = execution->job == NULL;
     }
@@ -129,6 +130,7 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
     if (batch == NULL) {
         return;
     }
+    dbr_assert(!execution->has_more);
     execution->is_cut = must_run(execution, status);
     execution->last = execution->term == status->term ? execution->last : 0;
     execution->term = status->term;
@@ -239,6 +241,7 @@ static void propose_all(struct dbr_sql *sql, const struct dbr_apply_job *job,
     if (job->has_more) {
         return;
     }
+    dbr_assert(batch->is_executed && !batch->is_trial && batch->index == 0);
     execution->is_cut = false;
     batch->index = execution->last = execution->index - 1;
     batch->term = execution->term;
@@ -298,6 +301,7 @@ static void tried(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_time
     struct dbr_sql_batch *batch = dbr_sql_running(sql);
     struct dbr_consensus_status status;
     dbr_consensus_status(sql->config.consensus, &status);
+    dbr_assert(batch->is_trial && batch->index == 0);
     hold_replies(batch, job->outcomes);
     if (status.term != job->term || sql->route != DBR_SQL_ROUTE_SELF) {
         give_back(sql, now);

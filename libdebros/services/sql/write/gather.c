@@ -44,6 +44,7 @@ void dbr_sql_batch_add(struct dbr_sql *sql, struct dbr_sql_batch *batch,
                        struct dbr_pending *p, uint64_t clock_ms)
 {
     dbr_assert(p->state == DBR_PENDING_WAITING && dbr_list_is_empty(&p->batch));
+    dbr_assert(sql->route == DBR_SQL_ROUTE_SELF && batch->index == 0);
     dbr_sql_set_busy(sql, p, DBR_PENDING_PROPOSED);
     dbr_list_push_back(&batch->items, &p->batch);
     batch->writes_system = batch->writes_system || p->transaction.ns[0] == '_';

@@ -19,6 +19,27 @@
 
 #define LANE_OF(item) DBR_LIST_ENTRY(item, struct dbr_lane, link)
 
+#define FROM(state) (1U << DBR_LANE_##state)
+
+/* For each state, those from which a lane can come to it. */
+static const unsigned transitions[] = {
+    [DBR_LANE_WAITING] = FROM(HOLDING),
+    [DBR_LANE_HOLDING] = FROM(WAITING),
+    [DBR_LANE_READY] = FROM(HOLDING) | FROM(IDLE),
+    [DBR_LANE_RUNNING] = FROM(READY),
+    [DBR_LANE_STAGING] = FROM(RUNNING),
+    [DBR_LANE_DONE] = FROM(RUNNING) | FROM(STAGING),
+    [DBR_LANE_IDLE] = FROM(STAGING) | FROM(DONE) | FROM(RELEASING),
+    [DBR_LANE_RELEASING] = FROM(STAGING) | FROM(DONE),
+};
+
+static void set_state(struct dbr_lane *lane, enum dbr_lane_state state)
+{
+    dbr_assert((transitions[state] & 1U << lane->state) != 0);
+    dbr_assert(lane->job != NULL); /* no thread works for it */
+    lane->state = state;
+}
+
 /* ---- Jobs -------------------------------------------------------------------------- */
 
 static void submit(struct dbr_sql *sql, struct dbr_lane *lane,
@@ -63,6 +84,7 @@ static bool load(struct dbr_sql *sql, struct dbr_lane *lane, struct dbr_pending 
         dbr_apply_job_destroy(job);
         return false;
     }
+    dbr_assert(dbr_lane_own(lane) == NULL && strcmp(lane->ns, p->transaction.ns) == 0);
     dbr_apply_job_destroy(lane->job);
     lane->job = job;
     job->lane = lane->id;
@@ -217,7 +239,7 @@ static bool resume(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
         return false;
     }
     renew_head(sql, lane->job, now);
-    lane->state = DBR_LANE_READY;
+    set_state(lane, DBR_LANE_READY);
     return true;
 }
 
@@ -228,7 +250,7 @@ static void stage(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
     struct dbr_pending *p = dbr_lane_own(lane);
     enum dbr_offer_outcome outcome = dbr_lane_stage_step(sql, lane, &refusal, now);
     if (outcome == DBR_OFFER_READY) {
-        lane->state = DBR_LANE_DONE;
+        set_state(lane, DBR_LANE_DONE);
         lane->again_at = 0;
     } else if (outcome != DBR_OFFER_OPEN) {
         dbr_time again_at = dbr_time_add(now, STAGE_AGAIN_MS + lane->run_ms);
@@ -248,12 +270,12 @@ static void step(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
         close_lane(sql, lane, now);
     } else if (lane->state == DBR_LANE_WAITING) {
         renew_head(sql, lane->job, now);
-        lane->state = DBR_LANE_HOLDING;
+        set_state(lane, DBR_LANE_HOLDING);
         submit(sql, lane, DBR_APPLY_HOLD);
     } else if (lane->state == DBR_LANE_READY &&
                sql->writes->lanes.n_running < DBR_LANE_WRITERS) {
         sql->writes->lanes.n_running++;
-        lane->state = DBR_LANE_RUNNING;
+        set_state(lane, DBR_LANE_RUNNING);
         lane->since = now;
         lane->job->staged.id = next_stage_id(sql);
         submit(sql, lane, DBR_APPLY_LONG);
@@ -425,7 +447,7 @@ static void answer_trial(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time no
     }
     dbr_sql_finish(sql, p, reply, now);
     dbr_apply_job_clear(lane->job);
-    lane->state = DBR_LANE_IDLE;
+    set_state(lane, DBR_LANE_IDLE);
     lane->since = now > 0 ? now : 1;
 }
 
@@ -443,7 +465,8 @@ static void has_run(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
     const struct dbr_apply_job *job = lane->job;
     dbr_assert(sql->writes->lanes.n_running > 0);
     sql->writes->lanes.n_running--;
-    lane->state = job->status == 0 && job->is_staged ? DBR_LANE_STAGING : DBR_LANE_DONE;
+    set_state(lane,
+              job->status == 0 && job->is_staged ? DBR_LANE_STAGING : DBR_LANE_DONE);
     lane->run_ms = now - lane->since;
     dbr_list_remove(&lane->link); /* the others get a thread first */
     dbr_list_push_back(&sql->writes->lanes.list, &lane->link);
@@ -452,7 +475,7 @@ static void has_run(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
     if (job->status != 0) {
         has_failed(sql, lane, now);
     } else if (job->needs_release) { /* the room is back when the caller hears of it */
-        lane->state = DBR_LANE_RELEASING;
+        set_state(lane, DBR_LANE_RELEASING);
         submit(sql, lane, DBR_APPLY_RELEASE);
     } else if (job->is_trial && dbr_lane_own(lane) != NULL) {
         answer_trial(sql, lane, now);
@@ -481,11 +504,11 @@ void dbr_sql_lane_done(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time 
         return;
     }
     if (job->status == DEBROS_EBUSY) {
-        lane->state = DBR_LANE_WAITING;
+        set_state(lane, DBR_LANE_WAITING);
         lane->again_at = dbr_time_add(now, HOLD_AGAIN_MS);
         return;
     }
-    lane->state = DBR_LANE_READY;
+    set_state(lane, DBR_LANE_READY);
     if (job->status != 0 && dbr_lane_own(lane) != NULL) {
         dbr_lane_own(lane)->write.is_long = false;
         dbr_lane_note_text(&sql->writes->lanes, job->batch.entry.transactions, false,

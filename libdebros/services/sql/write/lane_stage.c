@@ -1,5 +1,6 @@
 #include "sql/write/lane_stage.h"
 
+#include "base/check.h"
 #include "base/failpoint.h"
 #include "consensus/commit_record.h"
 #include "sql/internal.h"
@@ -73,6 +74,7 @@ enum dbr_offer_outcome dbr_lane_stage_step(struct dbr_sql *sql, struct dbr_lane 
                                            struct dbr_room_refusal *refusal, dbr_time now)
 {
     uint64_t server = 0;
+    dbr_assert(lane->state == DBR_LANE_STAGING && dbr_lane_own(lane) != NULL);
     if (lane->offer.number == 0) {
         return offer(sql, lane, refusal, now);
     }
