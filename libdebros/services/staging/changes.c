@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "staging/internal.h"
 
 struct dbr_staging_change *dbr_staging_find(const struct dbr_staging *s,
@@ -31,10 +32,38 @@ struct dbr_staging_change *dbr_staging_add(struct dbr_staging *s,
 
 void dbr_staging_remove(struct dbr_staging *s, struct dbr_staging_change *change)
 {
+    dbr_assert(s->n_changes > 0);
     dbr_list_remove(&change->link);
     s->n_changes--;
     dbr_free(change->offer);
     dbr_free(change);
+}
+
+#define FROM(state) (1U << DBR_STAGING_##state)
+
+/* For each state, those from which a change can come to it. */
+static const unsigned transitions[] = {
+    [DBR_STAGING_IDLE] = FROM(ASKING) | FROM(BEGINNING) | FROM(PREPARED) | FROM(CLEARING),
+    [DBR_STAGING_ASKING] = FROM(IDLE),
+    [DBR_STAGING_WAITING] = FROM(IDLE) | FROM(ASKING) | FROM(BEGINNING),
+    [DBR_STAGING_BEGINNING] = FROM(WAITING),
+    [DBR_STAGING_FETCHING] = FROM(BEGINNING),
+    [DBR_STAGING_PREPARING] = FROM(FETCHING),
+    /* From the first two if the store has the pages already. */
+    [DBR_STAGING_PREPARED] = FROM(IDLE) | FROM(BEGINNING) | FROM(PREPARING),
+    /* A log may count on other pages, so these go only when the change is over. */
+    [DBR_STAGING_CLEARING] = FROM(FETCHING) | FROM(PREPARING),
+};
+
+void dbr_staging_set_state(struct dbr_staging_change *change, enum dbr_change_state state)
+{
+    dbr_assert(change->is_over ? state == DBR_STAGING_CLEARING
+                               : (transitions[state] & 1U << change->state) != 0);
+    /* Only these two wait for the jobs of the state before. */
+    if (state != DBR_STAGING_PREPARING && state != DBR_STAGING_CLEARING) {
+        dbr_assert(change->n_jobs == (state == DBR_STAGING_BEGINNING ? 1U : 0U));
+    }
+    change->state = state;
 }
 
 /* Whether both change the same namespace, and `a` was offered first. */

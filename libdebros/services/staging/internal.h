@@ -130,6 +130,9 @@ struct dbr_staging_change *dbr_staging_find(const struct dbr_staging *s,
 struct dbr_staging_change *dbr_staging_add(struct dbr_staging *s,
                                            const struct dbr_staged *staged);
 void dbr_staging_remove(struct dbr_staging *s, struct dbr_staging_change *change);
+/* Nothing else changes `state`. It asserts the transition. */
+void dbr_staging_set_state(struct dbr_staging_change *change,
+                           enum dbr_change_state state);
 /* Whether the log has passed every place where its commit record can be. */
 bool dbr_staging_is_passed(const struct dbr_staging *s,
                            const struct dbr_staging_change *change);

@@ -1,5 +1,6 @@
 /* The leader offers a change, and decides when its commit record is proposed. */
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/failpoint.h"
 #include "staging/internal.h"
 
@@ -144,6 +145,7 @@ static void go_on(struct dbr_staging *s, const struct dbr_staging_change *change
         offer->is_sent = true;
         offer->began_at = s->now;
     }
+    dbr_assert(offer->outcome == DBR_OFFER_OPEN && change->state == DBR_STAGING_PREPARED);
     offer->outcome = decide(s, offer);
     if (offer->outcome == DBR_OFFER_OPEN && dbr_staging_is_due(s, offer->repeat_at)) {
         send_offers(s, change);

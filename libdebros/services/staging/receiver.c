@@ -2,6 +2,7 @@
  * prepared, and stays until the log has passed it. */
 #include <string.h>
 
+#include "base/check.h"
 #include "base/failpoint.h"
 #include "staging/internal.h"
 
@@ -24,8 +25,8 @@ static void want(struct dbr_staging *s, struct dbr_staging_change *change)
 {
     change->heard_at = s->now;
     if (change->state == DBR_STAGING_IDLE && dbr_staging_is_due(s, change->retry_at)) {
-        change->state =
-            change->staged.ns[0] != '\0' ? DBR_STAGING_WAITING : DBR_STAGING_ASKING;
+        dbr_staging_set_state(change, change->staged.ns[0] != '\0' ? DBR_STAGING_WAITING
+                                                                   : DBR_STAGING_ASKING);
         change->repeat_at = 0;
     }
 }
@@ -35,7 +36,7 @@ static void give_up(struct dbr_staging *s, struct dbr_staging_change *change, in
 {
     bool has_begun =
         change->state == DBR_STAGING_FETCHING || change->state == DBR_STAGING_PREPARING;
-    change->state = has_begun ? DBR_STAGING_CLEARING : DBR_STAGING_IDLE;
+    dbr_staging_set_state(change, has_begun ? DBR_STAGING_CLEARING : DBR_STAGING_IDLE);
     change->status = status;
     change->retry_at = dbr_staging_after(s, s->now, DBR_STAGING_RETRY);
     change->repeat_at = 0;
@@ -60,6 +61,7 @@ static bool give_applier(struct dbr_staging *s, struct dbr_staging_change *chang
     if (job != NULL) {
         job->staged = change->staged;
     }
+    dbr_assert(change->n_jobs == 0 && change->offer == NULL);
     bool is_out = dbr_staging_push_apply(s, job);
     change->n_jobs += is_out;
     return is_out;
@@ -86,7 +88,7 @@ static void begin(struct dbr_staging *s, struct dbr_staging_change *change)
         dbr_staging_is_due(s, change->retry_at) &&
         give_applier(s, change, DBR_APPLY_STAGE)) {
         DBR_FAILPOINT("staging.receiver.begin");
-        change->state = DBR_STAGING_BEGINNING;
+        dbr_staging_set_state(change, DBR_STAGING_BEGINNING);
         change->is_beginning = true;
         change->is_doubted = false;
     }
@@ -95,7 +97,7 @@ static void begin(struct dbr_staging *s, struct dbr_staging_change *change)
 static void prepared(struct dbr_staging_change *change)
 {
     DBR_FAILPOINT("staging.receiver.sealed");
-    change->state = DBR_STAGING_PREPARED;
+    dbr_staging_set_state(change, DBR_STAGING_PREPARED);
     change->status = 0;
     change->repeat_at = 0;
 }
@@ -162,6 +164,8 @@ static void take_pages(struct dbr_staging *s, struct dbr_staging_change *change,
 {
     struct dbr_staging_fetch *fetch = &change->fetch;
     uint32_t n = (uint32_t)(m->data.len / DBR_STAGED_ITEM);
+    dbr_assert(change->state == DBR_STAGING_FETCHING &&
+               fetch->n_received <= fetch->limit);
     if (m->from < fetch->next || fetch->next == 0) {
         return;
     }
@@ -235,11 +239,11 @@ static void step(struct dbr_staging *s, struct dbr_staging_change *change)
     change->is_over =
         change->is_over || (change->offer == NULL && dbr_staging_is_passed(s, change));
     if (change->is_over) {
-        change->state = DBR_STAGING_CLEARING;
+        dbr_staging_set_state(change, DBR_STAGING_CLEARING);
     }
     make_way(s, change);
     if (change->state == DBR_STAGING_FETCHING && change->fetch.next == 0) {
-        change->state = DBR_STAGING_PREPARING;
+        dbr_staging_set_state(change, DBR_STAGING_PREPARING);
     }
     if (!change->is_over && leader_of(s) != 0) {
         tell_leader(s, change);
@@ -306,7 +310,7 @@ static void offered(struct dbr_staging *s, struct dbr_staging_change *change,
         change->staged = m->staged;
     }
     if (change->state == DBR_STAGING_ASKING) {
-        change->state = DBR_STAGING_WAITING;
+        dbr_staging_set_state(change, DBR_STAGING_WAITING);
     }
     change->committed = change->committed != 0 ? change->committed : m->index;
     if (change->state != DBR_STAGING_FETCHING) {
@@ -370,7 +374,7 @@ static bool adopt(struct dbr_staging *s, const struct dbr_apply_job *job)
     }
     struct dbr_staging_change *found = dbr_staging_add(s, &job->staged);
     if (found != NULL) {
-        found->state = DBR_STAGING_PREPARED;
+        dbr_staging_set_state(found, DBR_STAGING_PREPARED);
     }
     return found != NULL;
 }
@@ -379,14 +383,14 @@ static void begun(struct dbr_staging *s, struct dbr_staging_change *change,
                   const struct dbr_apply_job *job)
 {
     if (job->status == DEBROS_EAGAIN || change->is_doubted || adopt(s, job)) {
-        change->state = DBR_STAGING_WAITING;
+        dbr_staging_set_state(change, DBR_STAGING_WAITING);
         change->retry_at = dbr_time_add(s->now, AGAIN_MS);
     } else if (job->status != 0) {
         fail(s, change, job->status, job->detail.text);
     } else if (job->is_staged) {
         prepared(change);
     } else {
-        change->state = DBR_STAGING_FETCHING;
+        dbr_staging_set_state(change, DBR_STAGING_FETCHING);
         change->fetch = (struct dbr_staging_fetch){.next = 1};
         change->heard_at = s->now;
     }
@@ -412,7 +416,7 @@ void dbr_stage_receiver_applied(struct dbr_staging *s, const struct dbr_apply_jo
         change = dbr_staging_find(s, i->staged.id);
         if (change != NULL) {
             change->is_over = true;
-            change->state = DBR_STAGING_CLEARING;
+            dbr_staging_set_state(change, DBR_STAGING_CLEARING);
         }
     }
     if (job->type != DBR_APPLY_STAGE && job->type != DBR_APPLY_UNSTAGE) {
@@ -424,11 +428,13 @@ void dbr_stage_receiver_applied(struct dbr_staging *s, const struct dbr_apply_jo
         return;
     }
     change->n_jobs--;
+    dbr_assert(change->n_jobs == 0 && (change->state == DBR_STAGING_BEGINNING ||
+                                       change->state == DBR_STAGING_CLEARING));
     change->is_beginning = false;
     if (job->type == DBR_APPLY_UNSTAGE && change->is_over) {
         dbr_staging_remove(s, change);
     } else if (job->type == DBR_APPLY_UNSTAGE) {
-        change->state = DBR_STAGING_IDLE;
+        dbr_staging_set_state(change, DBR_STAGING_IDLE);
     } else if (change->state == DBR_STAGING_BEGINNING) {
         begun(s, change, job);
     }
@@ -442,6 +448,8 @@ void dbr_stage_receiver_bulk_done(struct dbr_staging *s, const struct dbr_bulk_j
     if (change->state == DBR_STAGING_CLEARING) {
         return;
     }
+    dbr_assert(change->state == DBR_STAGING_FETCHING ||
+               change->state == DBR_STAGING_PREPARING);
     if (job->status != 0) {
         fail(s, change, job->status, job->detail.text);
     } else if (job->type == DBR_BULK_WRITE_STAGED) {

@@ -2,6 +2,7 @@
  * a time, as far as the receiver allows. So the bulk thread has one read for each
  * transfer, and a connection has at most the receiver's window. */
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "staging/internal.h"
@@ -92,6 +93,7 @@ static void read_next(struct dbr_staging *s, struct dbr_staging_cursor *cursor,
         job->len = n < cursor->chunk ? n : cursor->chunk;
         job->stream = cursor->token;
     }
+    dbr_assert(cursor->reading == 0 && cursor->token != 0);
     cursor->reading = dbr_staging_push_bulk(s, job) ? cursor->token : 0;
 }
 
@@ -137,6 +139,7 @@ static void send_pages(struct dbr_staging *s, struct dbr_staging_cursor *cursor,
         forget(cursor);
         return;
     }
+    dbr_assert(cursor->next != 0 && cursor->reading == 0);
     cursor->next = m.next;
     cursor->n_sent += (uint32_t)(m.data.len / DBR_STAGED_ITEM);
     s->stats.sent_bytes += m.data.len;

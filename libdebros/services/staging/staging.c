@@ -34,7 +34,7 @@ int dbr_staging_create(struct dbr_staging **out, const struct dbr_staging_config
             dbr_staging_destroy(s);
             return DEBROS_ENOMEM;
         }
-        change->state = DBR_STAGING_PREPARED;
+        dbr_staging_set_state(change, DBR_STAGING_PREPARED);
     }
     *out = s;
     return 0;
@@ -96,7 +96,7 @@ int dbr_staging_offer(struct dbr_staging *s, const struct dbr_staged *staged,
     }
     offer->run_ms = run_ms;
     change->offer = offer;
-    change->state = DBR_STAGING_PREPARED;
+    dbr_staging_set_state(change, DBR_STAGING_PREPARED);
     change->committed = dbr_staging_is_own(s, staged->id) ? s->status.commit_index : 0;
     s->stats.offered++;
     return 0;
