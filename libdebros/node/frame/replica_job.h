@@ -45,7 +45,7 @@ struct dbr_replica_job {
     /* CREATE, in place of `first`: it founds a successor, unless `successor.group` is
      * 0. */
     struct dbr_successor successor;
-    uint64_t home_index; /* of group 0 */
+    uint64_t system_index; /* of group 0 */
     int64_t wall_ms;
     uint64_t random;
     struct dbr_arena arena;

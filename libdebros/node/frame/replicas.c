@@ -117,7 +117,7 @@ int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
 }
 
 int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
-                         uint64_t from, uint64_t home_index, int64_t wall_ms,
+                         uint64_t from, uint64_t system_index, int64_t wall_ms,
                          dbr_time now)
 {
     const struct dbr_replica *old = dbr_replicas_find(core, from);
@@ -134,7 +134,7 @@ int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
     if (err == 0) {
         struct dbr_replica_job *job = dbr_replicas_find(core, number)->creation;
         job->successor = successor;
-        job->home_index = home_index;
+        job->system_index = system_index;
         job->wall_ms = wall_ms;
         job->random = dbr_rng_u64(core->rng);
     }

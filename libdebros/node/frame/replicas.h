@@ -77,9 +77,9 @@ int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
                       const struct dbr_replica_seed *seed, dbr_time now);
 /* The same for the founder of a successor (cluster/recovery/recovery.h). It takes the
  * folder of the replica `from`; with 0 it begins empty. EBUSY also while that one has not
- * stopped. `home_index` is one of group 0. */
+ * stopped. `system_index` is one of group 0. */
 int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
-                         uint64_t from, uint64_t home_index, int64_t wall_ms,
+                         uint64_t from, uint64_t system_index, int64_t wall_ms,
                          dbr_time now);
 /* Both do nothing if the replica is unknown, or that far already. Its group ends in the
  * next pump: the requests of this node in it are DONE with ECANCELED. */

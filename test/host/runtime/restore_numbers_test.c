@@ -22,7 +22,7 @@ static bool rise(const char *cluster, const char *ns, uint64_t group, uint64_t i
 {
     const struct dbr_restore_place to = {.ns = ns,
                                          .cluster_id = cluster,
-                                         .home_index = 500,
+                                         .system_index = 500,
                                          .group = group,
                                          .index = index};
     return dbr_restore_numbers_rise(&from, &to);

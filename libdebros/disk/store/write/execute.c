@@ -329,7 +329,7 @@ static int execute_batch(struct dbr_apply *a)
         if (a->hold == NULL) {
             return DEBROS_EAGAIN; /* the applier has needed its namespace */
         }
-        store->idle.spared = a->hold->home;
+        store->idle.spared = a->hold->lender;
     }
     int err = drop_lost(a);
     if (err == 0 && store->proposed == NULL) {
@@ -341,7 +341,7 @@ static int execute_batch(struct dbr_apply *a)
     err = err == 0 ? run_batch(a) : err;
     a->job->is_staged = false;
     if (err == 0 && a->hold != NULL && a->hold->is_staged &&
-        dbr_proposals_commit_record_index(dbr_pages_of(a->hold->home->db)) ==
+        dbr_proposals_commit_record_index(dbr_pages_of(a->hold->lender->db)) ==
             a->proposes) {
         a->job->is_staged = true;
         a->hold->is_staged = false; /* the stage stays */

@@ -28,7 +28,7 @@ struct dbr_hold *dbr_hold_create(struct dbr_namespace *ns, uint64_t lane)
     }
     hold->lane = lane;
     hold->base = ns->applied;
-    hold->home = ns;
+    hold->lender = ns;
     hold->newest_ms = ns->db->kv.newest_ms;
     hold->missing_bytes =
         dbr_pages_missing_bytes(pages) + dbr_wal_owed_bytes(&pages->wal);
@@ -38,25 +38,25 @@ struct dbr_hold *dbr_hold_create(struct dbr_namespace *ns, uint64_t lane)
 
 void dbr_hold_lend(struct dbr_store *store, struct dbr_hold *hold)
 {
-    struct dbr_namespace *home = hold->home;
+    struct dbr_namespace *lender = hold->lender;
     struct dbr_namespace *ns = &hold->ns;
-    memcpy(ns->name, home->name, sizeof(ns->name));
-    ns->is_partition = home->is_partition;
-    ns->db = home->db;
-    ns->size = home->size;
-    ns->max_size = home->max_size;
-    ns->partitions = home->partitions;
-    ns->reserve_from = home->reserve_from;
-    ns->is_stale = home->is_stale;
+    memcpy(ns->name, lender->name, sizeof(ns->name));
+    ns->is_partition = lender->is_partition;
+    ns->db = lender->db;
+    ns->size = lender->size;
+    ns->max_size = lender->max_size;
+    ns->partitions = lender->partitions;
+    ns->reserve_from = lender->reserve_from;
+    ns->is_stale = lender->is_stale;
     ns->db->ends = &hold->ends;
-    hold->needs_image = home->image_at == DBR_PROPOSAL_UNNUMBERED;
+    hold->needs_image = lender->image_at == DBR_PROPOSAL_UNNUMBERED;
     hold->store = store;
     dbr_leader_file_stage_above(dbr_pages_of(ns->db),
                                 hold->may_stage ? store->config.stage_pages : 0);
-    home->db = NULL;
-    home->hold = hold;
-    home->begun = home->in_entry = false;
-    home->proposed_at = home->image_at = 0; /* so no entry looks for its pages here */
+    lender->db = NULL;
+    lender->hold = hold;
+    lender->begun = lender->in_entry = false;
+    lender->proposed_at = lender->image_at = 0; /* so no entry looks for its pages here */
     (void)pthread_mutex_lock(&store->lock);
     hold->next = store->holds;
     store->holds = hold;
@@ -86,14 +86,14 @@ struct dbr_hold *dbr_hold_take_back(struct dbr_store *store, uint64_t lane)
     }
     (void)pthread_mutex_unlock(&store->lock);
     if (hold != NULL) {
-        struct dbr_namespace *home = hold->home;
-        dbr_assert(home->hold == hold && home->db == NULL);
-        home->hold = NULL;
-        home->db = hold->ns.db;
-        home->db->ends = NULL;
-        dbr_leader_file_stage_above(dbr_pages_of(home->db), 0);
-        home->db->deadline.canceled = NULL; /* its request may be freed already */
-        home->is_stale = home->is_stale || hold->ns.is_stale;
+        struct dbr_namespace *lender = hold->lender;
+        dbr_assert(lender->hold == hold && lender->db == NULL);
+        lender->hold = NULL;
+        lender->db = hold->ns.db;
+        lender->db->ends = NULL;
+        dbr_leader_file_stage_above(dbr_pages_of(lender->db), 0);
+        lender->db->deadline.canceled = NULL; /* its request may be freed already */
+        lender->is_stale = lender->is_stale || hold->ns.is_stale;
     }
     return hold;
 }
@@ -103,7 +103,7 @@ void dbr_hold_destroy(struct dbr_hold *hold)
     if (hold == NULL) {
         return;
     }
-    struct dbr_namespace *ns = hold->home;
+    struct dbr_namespace *ns = hold->lender;
     struct dbr_db *db = ns->db;
     if (db->trial == 0 && sqlite3_get_autocommit(db->sql) == 0) {
         (void)dbr_leader_file_skip_journal(db->sql);
@@ -137,7 +137,7 @@ void dbr_holds_end(struct dbr_store *store)
         atomic_store(&hold->ends, true);
     }
     while (store->holds != NULL) {
-        dbr_hold_end(store, store->holds->home);
+        dbr_hold_end(store, store->holds->lender);
     }
 }
 

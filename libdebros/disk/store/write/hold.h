@@ -26,7 +26,7 @@ struct dbr_hold {
     atomic_bool ends;      /* the applier wants the connection back */
     uint64_t lane;
     struct dbr_store *store;
-    struct dbr_namespace *home;
+    struct dbr_namespace *lender;
     bool may_stage;
     uint64_t base; /* `applied` of the namespace */
     /* What the applier needs to know meanwhile. */
@@ -36,7 +36,7 @@ struct dbr_hold {
     uint64_t sum;
     uint8_t first_page[DBR_PAGE_SIZE];
     /* The writer thread's, while it runs. */
-    struct dbr_namespace ns; /* a copy of `home` that has the connection */
+    struct dbr_namespace ns; /* a copy of `lender` that has the connection */
     bool needs_image;        /* its entry gets all pages */
     bool must_replay;        /* a trial has begun, and no statement has run in it */
     bool commits_trial;      /* the write is the COMMIT of the trial that was open */

@@ -38,7 +38,7 @@ static struct dbr_apply_item item_of(const struct dbr_apply *a)
 static int begin_write(struct dbr_apply *a, const struct dbr_apply_item *item,
                        struct dbr_hold *hold)
 {
-    struct dbr_namespace *ns = hold->home;
+    struct dbr_namespace *ns = hold->lender;
     bool is_known = false;
     ns->reached = ns->applied;
     hold->commits_trial =
@@ -238,7 +238,7 @@ int dbr_long_write_run(struct dbr_apply *a)
         hold->status = run_write(a, &item);
         hold->detail = a->job->detail;
     }
-    dbr_checks_blame(&hold->home->checks);
+    dbr_checks_blame(&hold->lender->checks);
     hold->met = dbr_checks_met();
     if (err != 0 && dbr_checks_met() != NULL) {
         memcpy(a->job->damaged, hold->ns.name, sizeof(a->job->damaged));
@@ -284,7 +284,7 @@ int dbr_long_write_add_commit_record(struct dbr_apply *a,
     DBR_FAILPOINT("store.long_write.stamp");
     const struct dbr_hold *hold = a->hold;
     const struct dbr_hold_result *result = &hold->result;
-    dbr_assert(hold->home == ns && hold->has_run && !ns->begun);
+    dbr_assert(hold->lender == ns && hold->has_run && !ns->begun);
     ns->proposed_at = a->proposes;
     if (hold->status != 0) {
         ns->is_stale = true;
@@ -321,7 +321,7 @@ static void renew(struct dbr_store *store, struct dbr_namespace *ns)
 void dbr_long_write_release(struct dbr_store *store, uint64_t lane)
 {
     struct dbr_hold *hold = dbr_hold_take_back(store, lane);
-    struct dbr_namespace *ns = hold != NULL ? hold->home : NULL;
+    struct dbr_namespace *ns = hold != NULL ? hold->lender : NULL;
     dbr_hold_destroy(hold);
     if (ns != NULL && ns->db->trial == 0) {
         renew(store, ns);
@@ -331,7 +331,7 @@ void dbr_long_write_release(struct dbr_store *store, uint64_t lane)
 void dbr_long_writes_give_room(struct dbr_store *store)
 {
     while (store->holds != NULL) {
-        struct dbr_namespace *ns = store->holds->home;
+        struct dbr_namespace *ns = store->holds->lender;
         dbr_hold_end(store, ns);
         dbr_tx_drop(ns);
         ns->is_stale = true;

@@ -242,8 +242,8 @@ static bool may_go_on(void *data, uint64_t bytes, uint64_t total)
     dbr_backup_schedule_progress(r->node, r->ns);
     if (!has_room(r->folder.fs, total - bytes)) {
         r->lacks = r->folder.fs->root;
-    } else if (!has_room(r->folder.home, 0)) {
-        r->lacks = r->folder.home->root;
+    } else if (!has_room(r->folder.data_dir, 0)) {
+        r->lacks = r->folder.data_dir->root;
     }
     return r->lacks == NULL && !is_quitting(r);
 }
@@ -383,10 +383,11 @@ static int tidy_up(const struct round *r, struct ward *w, debros_detail *why)
         w->save_err = dbr_backup_folder_save(&r->folder, r->ns, &w->record);
     }
     if (w->save_err != 0) {
-        err = dbr_detail_set(why, w->save_err,
-                             "%s/" DBR_BACKUP_RECORDS "/%s cannot be written: %s: check "
-                             "its rights and the disk",
-                             r->folder.home->root, r->ns, debros_strerror(w->save_err));
+        err =
+            dbr_detail_set(why, w->save_err,
+                           "%s/" DBR_BACKUP_RECORDS "/%s cannot be written: %s: check "
+                           "its rights and the disk",
+                           r->folder.data_dir->root, r->ns, debros_strerror(w->save_err));
     }
     return err;
 }
@@ -469,7 +470,7 @@ static struct ward *ward_of(struct keeper *k, const struct round *r,
         dbr_log(&r->node->logger, DEBROS_LOG_WARN, MODULE,
                 "%s/" DBR_BACKUP_RECORDS "/%s cannot be read: %s: the earlier backups of "
                 "this namespace stay until you delete them",
-                r->folder.home->root, plan->ns,
+                r->folder.data_dir->root, plan->ns,
                 err == DEBROS_EPROTO ? "it is damaged" : debros_strerror(err));
     }
     return w;
@@ -551,7 +552,7 @@ static dbr_time make_round(struct keeper *k)
     debros_detail why = {.text = ""};
     dbr_backup_schedule_progress(k->node, "all namespaces");
     if (dbr_fs_posix_create(&r.folder.fs, c->backup_dir, &why) != 0 ||
-        dbr_fs_posix_create(&r.folder.home, c->data_dir, &why) != 0) {
+        dbr_fs_posix_create(&r.folder.data_dir, c->data_dir, &why) != 0) {
         fail(&r, "all namespaces", why.text);
     } else {
         if (k->clean_at <= dbr_loop_now()) {
@@ -566,7 +567,7 @@ static dbr_time make_round(struct keeper *k)
         look_for_forgotten(k, &r);
     }
     dbr_fs_posix_destroy(r.folder.fs);
-    dbr_fs_posix_destroy(r.folder.home);
+    dbr_fs_posix_destroy(r.folder.data_dir);
     report_all(&r);
     k->state = r.trouble.state;
     /* Many namespaces with a long interval share their rounds. */

@@ -44,7 +44,7 @@ int dbr_backup_folder_load(struct dbr_retention *out,
     struct dbr_buf bytes = {0};
     *out = (struct dbr_retention){0};
     dbr_path_format(path, DBR_BACKUP_RECORDS "/%s", ns);
-    int err = dbr_fs_read_file(folder->home, path, &bytes, DBR_RETENTION_BYTES_MAX);
+    int err = dbr_fs_read_file(folder->data_dir, path, &bytes, DBR_RETENTION_BYTES_MAX);
     err = err == 0 ? dbr_retention_decode(out, dbr_bytes(bytes.data, bytes.len)) : err;
     dbr_buf_finish(&bytes);
     return err == DEBROS_ENOTFOUND ? 0 : err;
@@ -54,13 +54,14 @@ int dbr_backup_folder_save(const struct dbr_backup_folder *folder, const char *n
                            const struct dbr_retention *record)
 {
     char path[DBR_PATH_MAX];
-    struct dbr_fs *home = folder->home;
+    struct dbr_fs *data_dir = folder->data_dir;
     struct dbr_buf bytes = {0};
     dbr_path_format(path, DBR_BACKUP_RECORDS "/%s", ns);
     dbr_retention_encode(&bytes, record);
-    int err = bytes.failed ? DEBROS_ENOMEM : home->ops->mkdir(home, DBR_BACKUP_RECORDS);
-    err =
-        err == 0 ? dbr_fs_write_file(home, path, dbr_bytes(bytes.data, bytes.len)) : err;
+    int err =
+        bytes.failed ? DEBROS_ENOMEM : data_dir->ops->mkdir(data_dir, DBR_BACKUP_RECORDS);
+    err = err == 0 ? dbr_fs_write_file(data_dir, path, dbr_bytes(bytes.data, bytes.len))
+                   : err;
     dbr_buf_finish(&bytes);
     return err;
 }

@@ -11,7 +11,7 @@
 
 struct dbr_backup_folder {
     struct dbr_fs *fs;
-    struct dbr_fs *home; /* the data folder */
+    struct dbr_fs *data_dir; /* the data folder */
 };
 
 /* "shop-20261231T235959Z.db" */

@@ -24,7 +24,7 @@ static bool continues_log(const struct dbr_backup_origin *from,
                       from->partitions == to->partitions &&
                       (from->group != 0 || from->partitions != 0);
     bool is_further =
-        from->group == 0 && to->home_index != 0 && to->index >= to->home_index;
+        from->group == 0 && to->system_index != 0 && to->index >= to->system_index;
     bool had_one_log = from->partitions == 0;
     return is_same_cluster(from->cluster_id, to->cluster_id) &&
            (has_stayed || (had_one_log && (from->group == to->group || is_further)));
@@ -94,7 +94,7 @@ static bool all_rise(const struct dbr_talk *t, const struct dbr_backup_origin *f
 {
     struct dbr_restore_place to = {.ns = t->ns,
                                    .cluster_id = status->cluster_id,
-                                   .home_index = status->commit_index};
+                                   .system_index = status->commit_index};
     if (dbr_partitions_are_valid(info->n_partitions) &&
         strlen(t->ns) <= DBR_PARENT_NAME_MAX) {
         to.partitions = (uint32_t)info->n_partitions;

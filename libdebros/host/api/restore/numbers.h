@@ -12,7 +12,7 @@
 struct dbr_restore_place {
     const char *ns;
     const char *cluster_id;
-    uint64_t home_index; /* of group 0; 0: unknown */
+    uint64_t system_index; /* of group 0; 0: unknown */
     uint32_t partitions;
     uint32_t number; /* of the partition */
     uint64_t group;

@@ -13,7 +13,7 @@
 struct work {
     struct dbr_replica_storage *storage;
     struct dbr_replica_job *job;
-    struct dbr_fs *home;            /* the data folder */
+    struct dbr_fs *data_dir;        /* the data folder */
     struct dbr_store_config config; /* with the folder of the replica */
     char path[DBR_PATH_MAX];
 };
@@ -28,10 +28,10 @@ void dbr_replica_storage_close(struct dbr_replica_storage *storage)
 
 static int explain(const struct work *w, int err, const char *what)
 {
-    return err == 0
-               ? 0
-               : dbr_detail_set(&w->job->detail, err, "%s/%s cannot be %s: %s",
-                                w->home->root, w->path, what, dbr_exhaustion_text(err));
+    return err == 0 ? 0
+                    : dbr_detail_set(&w->job->detail, err, "%s/%s cannot be %s: %s",
+                                     w->data_dir->root, w->path, what,
+                                     dbr_exhaustion_text(err));
 }
 
 static int open_log(struct work *w)
@@ -59,7 +59,7 @@ static int take_seed(struct work *w)
         dbr_path_format(from, "%s/%s", source, file);
         dbr_path_format(to, "%s/" DBR_DB_FOLDER "/%.*s.db", w->path, (int)name.len,
                         (const char *)name.data);
-        err = w->home->ops->rename(w->home, seed->group != 0 ? from : file, to);
+        err = w->data_dir->ops->rename(w->data_dir, seed->group != 0 ? from : file, to);
     }
     /* Each start compares the files with this one. It also syncs the new names. */
     struct dbr_buf checkpoint = {0};
@@ -75,7 +75,7 @@ static int take_seed(struct work *w)
 
 static int build(struct work *w)
 {
-    int err = explain(w, dbr_replica_folder_begin(w->home, w->path), "made");
+    int err = explain(w, dbr_replica_folder_begin(w->data_dir, w->path), "made");
     err = err != 0 ? err : open_log(w);
     err = err != 0 ? err : dbr_log_write(w->storage->log, w->job->first, &w->job->detail);
     dbr_log_close(w->storage->log);
@@ -92,31 +92,31 @@ static int inherit(struct work *w)
     struct dbr_subfolder folder = {0};
     struct dbr_store_config config = w->config;
     if (successor->from_group == 0) {
-        int failed = explain(w, dbr_replica_folder_begin(w->home, w->path), "made");
+        int failed = explain(w, dbr_replica_folder_begin(w->data_dir, w->path), "made");
         return failed != 0 ? failed : dbr_successor_log_write(w->job, &config);
     }
     dbr_replica_folder_path(from, successor->from_group, successor->from_number);
-    int err = w->home->ops->exists(w->home, from)
-                  ? dbr_subfolder_init(&folder, w->home, from)
+    int err = w->data_dir->ops->exists(w->data_dir, from)
+                  ? dbr_subfolder_init(&folder, w->data_dir, from)
                   : DEBROS_ENOTFOUND;
     config.fs = &folder.fs;
     err = err != 0 ? explain(w, err, "made") : dbr_successor_log_write(w->job, &config);
     dbr_subfolder_finish(&folder);
-    return err != 0
-               ? err
-               : explain(w, dbr_replica_folder_inherit(w->home, w->path, from), "made");
+    return err != 0 ? err
+                    : explain(w, dbr_replica_folder_inherit(w->data_dir, w->path, from),
+                              "made");
 }
 
 /* A whole folder is left from an attempt that has failed later. */
 static int create(struct work *w)
 {
-    int err = dbr_replica_folder_is_whole(w->home, w->path) ? 0
-              : w->job->successor.group != 0                ? inherit(w)
-                                                            : build(w);
+    int err = dbr_replica_folder_is_whole(w->data_dir, w->path) ? 0
+              : w->job->successor.group != 0                    ? inherit(w)
+                                                                : build(w);
     if (err != 0) {
         return err;
     }
-    return explain(w, dbr_replica_folder_complete(w->home, w->path, w->job->number),
+    return explain(w, dbr_replica_folder_complete(w->data_dir, w->path, w->job->number),
                    "made");
 }
 
@@ -170,8 +170,8 @@ static int open_all(struct work *w)
 static int start(struct work *w)
 {
     dbr_assert(w->storage->log == NULL);
-    int err =
-        explain(w, dbr_subfolder_init(&w->storage->folder, w->home, w->path), "opened");
+    int err = explain(w, dbr_subfolder_init(&w->storage->folder, w->data_dir, w->path),
+                      "opened");
     w->config.fs = &w->storage->folder.fs;
     if (err == 0 && w->job->type == DBR_REPLICA_CREATE) {
         err = create(w);
@@ -188,7 +188,7 @@ void dbr_replica_storage_run(struct dbr_replica_storage *storage,
                              const struct dbr_store_config *config)
 {
     struct work w = {
-        .storage = storage, .job = job, .home = config->fs, .config = *config};
+        .storage = storage, .job = job, .data_dir = config->fs, .config = *config};
     w.config.group = job->group;
     dbr_replica_folder_path(w.path, job->group, job->number);
     job->detail = (debros_detail){.text = ""};
@@ -197,7 +197,8 @@ void dbr_replica_storage_run(struct dbr_replica_storage *storage,
         return;
     }
     dbr_replica_storage_close(storage);
-    job->status = job->type == DBR_REPLICA_STOP
-                      ? explain(&w, dbr_replica_folder_stop(w.home, w.path), "stopped")
-                      : explain(&w, dbr_replica_folder_delete(w.home, w.path), "deleted");
+    job->status =
+        job->type == DBR_REPLICA_STOP
+            ? explain(&w, dbr_replica_folder_stop(w.data_dir, w.path), "stopped")
+            : explain(&w, dbr_replica_folder_delete(w.data_dir, w.path), "deleted");
 }
