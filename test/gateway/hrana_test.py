@@ -8,6 +8,7 @@ import math
 import re
 import sqlite3
 import subprocess
+import sys
 import threading
 import time
 import unittest
@@ -30,6 +31,9 @@ from hrana import (
     transaction,
     when,
 )
+
+sys.path.append(str(ROOT / "test/readme"))
+import pages
 
 HERE = Path(__file__).resolve().parent
 NUMBERS = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT {}) "
@@ -734,6 +738,7 @@ class Hrana(GatewayCase):
         page = (ROOT / "docs/use/libsql.md").read_text("utf-8")
         program = re.findall(r"^```js\n(.*?)^```$", page, re.M | re.S)[0]
         self.assertEqual(self.node_js("--input-type=module", program=program), "Solaris 1961\n")
+        pages.confirm(__file__, [program])
 
     def test_the_death_of_the_leader_causes_no_error(self) -> None:
         self.db.run("CREATE TABLE log(n PRIMARY KEY) WITHOUT ROWID")

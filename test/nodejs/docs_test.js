@@ -6,8 +6,10 @@ const fs = require('node:fs');
 const path = require('node:path');
 const { after, before, test } = require('node:test');
 const { Nodes } = require('./nodes');
+const pages = require('./pages');
 
 const root = path.join(__dirname, '..', '..');
+const ran = [];
 let nodes, folder;
 
 /** A reader's project: the package is installed, and the cluster is in data/dev. */
@@ -27,6 +29,7 @@ function run(program) {
   const done = spawnSync(process.execPath, ['program.mjs'],
     { cwd: folder, encoding: 'utf8', timeout: 120000 });
   assert.equal(done.status, 0, done.stderr);
+  ran.push(program);
   return done.stdout;
 }
 
@@ -52,6 +55,8 @@ for (const [page, tool] of [['drizzle', 'drizzle-orm'], ['kysely', 'kysely'], ['
     assert.match(run(/^```js\n(.*?)^```$/ms.exec(text)[1]), /^\[ \{ name: '\w+', count: 2 \} \]/);
   });
 }
+
+test('these were the first programs of the pages', () => pages.confirm(module.filename, ran));
 
 test('the knexfile of docs/use/knex.md', () => {
   const text = fs.readFileSync(path.join(root, 'docs', 'use', 'knex.md'), 'utf8');

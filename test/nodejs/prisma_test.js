@@ -1,9 +1,12 @@
 'use strict';
 const assert = require('node:assert/strict');
+const { execFileSync } = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 const { after, before, test } = require('node:test');
+const { Nodes } = require('./nodes');
+const pages = require('./pages');
 const { generatePrisma, page } = require('./prisma/generate');
 const { addAtOnce, banks, moneyOf, need, times } = require('./project');
 
@@ -134,13 +137,19 @@ test('a conflict of a statement or of the commit runs the transaction again', as
 });
 
 test('docs/use/prisma.md', async (t) => {
-  const database = Object.assign(await bank(), { close() {} });
-  const log = t.mock.fn();
-  const names = {
-    connect: () => database, console: { log }, retryOnConflict, PrismaDebros,
-    PrismaClient: PatientClient,
-  };
-  const program = /```js(.*?)```/s.exec(page)[1].replace(/^import .*/gm, '');
-  await new open.constructor(...Object.keys(names), program)(...Object.values(names));
-  assert.deepEqual(log.mock.calls[0].arguments, [[{ name: 'pot', count: 2 }]]);
+  const nodes = await Nodes.start();
+  t.after(() => nodes.stop());
+  const project = path.join(folder, 'project');
+  for (const name of ['data', 'generated', 'node_modules']) {
+    fs.mkdirSync(path.join(project, name), { recursive: true });
+  }
+  fs.symlinkSync(nodes.top, path.join(project, 'data/dev'));
+  fs.symlinkSync(path.join(__dirname, '../../bindings/node'), `${project}/node_modules/debros`);
+  fs.writeFileSync(path.join(project, 'generated/index.js'),
+    `const { PrismaClient } = require('../../generated'); exports.PrismaClient = ${PatientClient}`);
+  const program = /^```js\n(.*?)^```$/ms.exec(page)[1];
+  const said = execFileSync(process.execPath, ['--input-type=module'],
+    { cwd: project, input: program, encoding: 'utf8', timeout: 120000 });
+  assert.equal(said, "[ { name: 'pot', count: 2 } ]\n");
+  pages.confirm(module.filename, [program]);
 });

@@ -15,6 +15,9 @@ import tempfile
 
 import debros
 
+sys.path.append(os.path.join(os.path.dirname(__file__), '../readme'))
+import pages
+
 
 async def run(source, names):
     """Some snippets go on in the block of `async with debros.connect() as db`."""
@@ -55,6 +58,7 @@ def main(source, _build):
                  "[Row(title='Kindred')]", "b'light/kitchen' b'on'",
                  'statement 1: no such table: nowhere'):
         assert line in said.getvalue(), said.getvalue()
+    pages.confirm(__file__, snippets)
 
 
 if __name__ == '__main__':

@@ -33,6 +33,8 @@ ONLY_LOOKS = re.compile(
 )
 
 VARIES = [
+    # A page shows what a terminal gets, and this test reads a file.
+    (r" NULL$", " -"),
     # Times, and ports that the kernel chooses.
     (r"\d{4}-?\d\d-?\d\d[T ]\d\d:?\d\d:?\d\d(\.\d+)?(Z| UTC)?", "TIME"),
     (r"^(uptime) (\d+[a-z]+ ?)+$", r"\1 TIME"),
@@ -147,6 +149,7 @@ class Reader:
     def __init__(self, run, patience=PATIENCE):
         self.run, self.patience = run, patience
         self.real = {}  # for each id or token of the pages
+        self.ran = []  # for pages.confirm()
 
     def in_page_terms(self, step, text):
         """Returns the lines of an output with the page's ids, and the new bindings."""
@@ -188,6 +191,7 @@ class Reader:
         for step in steps:
             print(f"{page.name}:{step.line}: {step.command}", flush=True)
             is_right, code, lines = self.take(step)
+            self.ran.append(step.command)
             if is_right:
                 continue
             difference = difflib.unified_diff(step.shown, lines, "page", "printed", lineterm="")

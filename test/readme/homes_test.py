@@ -9,6 +9,7 @@ import re
 import tempfile
 
 import console
+import pages
 import routers
 from homes import PUBLIC, Machines, Router
 from nodes import eventually
@@ -37,7 +38,9 @@ def follow(machines: dict[str, Machine]) -> None:
             machines[command.removeprefix("lose ")].lose()
         return 0, ""
 
-    console.Reader(run_step).follow(SOURCE / "docs/operate/homes.md")
+    reader = console.Reader(run_step)
+    reader.follow(SOURCE / "docs/operate/homes.md")
+    pages.confirm(__file__, reader.ran)
 
 
 def main() -> None:

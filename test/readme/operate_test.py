@@ -26,17 +26,11 @@ import tempfile
 
 import console
 import namespaces
+import pages
 from harness import DEBROS, Process, environment, run
 from nodes import eventually
 
 SOURCE = pathlib.Path(sys.argv[1])
-STORY = ["deploy", "zones", "size", "monitor", "upgrade", "replace", "backup"]
-# docs_test.py, lost_keys_test.py and troubleshooting_test.py run these.
-OTHERS = ["groups", "security", "tenants", "lost-keys", "troubleshooting"]
-OTHERS += ["partitions"]  # docs_test.py
-OTHERS += ["recover"]  # recover_test.py
-OTHERS += ["homes"]  # homes_test.py
-OTHERS += ["http", "console"]  # test/gateway/
 MACHINES = ["db1", "db2", "db3", "db4", "app"]  # the first one has the address 10.77.0.1
 OWN_PATHS = re.compile(r"/var/lib/|/etc/debros")
 UNIT = (SOURCE / "conf/debros.service").read_text(encoding="utf-8")
@@ -129,14 +123,12 @@ def follow(machines):
             return 0, ""
         return machines[step.machine].run(command)
 
-    pages = SOURCE / "docs/operate"
-    unknown = {page.stem for page in pages.glob("*.md")} - {*STORY, *OTHERS}
-    assert not unknown, f"no test runs {unknown}"
     reader = console.Reader(run_step)
-    for name in STORY:
-        page = pages / f"{name}.md"
+    for name in pages.STORY:
+        page = SOURCE / f"docs/operate/{name}.md"
         assert "```sh" not in page.read_text(encoding="utf-8"), f"{page}: use a console block"
         reader.follow(page)
+    pages.confirm(__file__, reader.ran)
 
 
 def main():

@@ -14,6 +14,8 @@ import sys
 import tempfile
 import time
 
+import pages
+
 READY_S = 120
 
 
@@ -73,6 +75,7 @@ def main(source, build):
             stop(process)
     if done.returncode != 0 or done.stdout != shown:
         sys.exit(f'README.md shows:\n{shown}\nexit code {done.returncode}, with:\n{done.stdout}')
+    pages.confirm(__file__, [nodes[0], script])
 
 
 if __name__ == '__main__':

@@ -12,6 +12,7 @@ import tempfile
 
 import console
 import namespaces
+import pages
 import prescription
 from nodes import eventually
 from operate_test import SOURCE, Machine, have_all_writes
@@ -114,7 +115,9 @@ def main():
     with tempfile.TemporaryDirectory() as folder:
         story = Story(folder, network)
         try:
-            console.Reader(story.run).follow(SOURCE / "docs/operate/recover.md")
+            reader = console.Reader(story.run)
+            reader.follow(SOURCE / "docs/operate/recover.md")
+            pages.confirm(__file__, reader.ran)
         finally:
             story.end()
             network.close()

@@ -16,6 +16,7 @@ import sys
 import tempfile
 
 import console
+import pages
 from harness import DEBROS, Process, environment
 
 SOURCE = pathlib.Path(sys.argv[1]).resolve()
@@ -40,7 +41,9 @@ def main():
             return 0, "".join(process.stdout)
 
         try:
-            console.Reader(run_step).follow(SOURCE / "docs/start.md")
+            reader = console.Reader(run_step)
+            reader.follow(SOURCE / "docs/start.md")
+            pages.confirm(__file__, reader.ran)
         finally:
             for process in reversed(running):
                 process.stop(timeout=120)

@@ -3,9 +3,15 @@ and at most 15. The rest of its 25 minutes is for the first build."""
 
 import os
 import pathlib
+import re
+import shlex
+import sys
 from collections.abc import Iterator, Sequence
 
 from stage import Stage
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "readme"))
+import pages
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 BUILD = "scripts/build build -Dtests=true -Dwerror=true --"
@@ -245,6 +251,27 @@ def systems() -> Iterator[Stage]:
         yield Stage(f"debian-{version}", about, needs, [], limit_per_command=True)
 
 
+def manual() -> Iterator[Stage]:
+    """The first commands of the pages that install or compile. A chroot gets the packages."""
+    chroot = "test/soak/debian 12"
+    done = {command for stage in systems() for command in stage.needs}
+    for page in pages.all_pages():
+        lines = [x for x in pages.for_the_soak(page) if f"{chroot} run {x}" not in done]
+        script = "\n".join(lines)
+        name = "page-" + page.removeprefix("docs/").removesuffix(".md").replace("/", "-")
+        about = f"the first commands of {page}"
+        if re.search(r"\b(apt|pip|npm) install |scripts/setup", script):
+            steps = ["echo 'APT::Get::Assume-Yes true;' >/etc/apt/apt.conf.d/91yes"]
+            if "pip install " in script:
+                steps.append("scripts/setup python && python3 -m venv /venv")
+                script = f"source /venv/bin/activate\n{script}"
+            runs = [f"{chroot} run bash -ec {shlex.quote(x)}" for x in [*steps, script]]
+            needs = ["scripts/setup chroot", f"{chroot} create", *runs, f"{chroot} remove"]
+            yield Stage(name, about, needs, [], limit_per_command=True)
+        elif script:
+            yield Stage(name, about, ALL, [f"bash -ec {shlex.quote(script)}"])
+
+
 def plan(seeds: int = 100000, seconds: int = 60, garbage: int = 7200) -> list[Stage]:
     return [
         *suites(),
@@ -254,6 +281,7 @@ def plan(seeds: int = 100000, seconds: int = 60, garbage: int = 7200) -> list[St
         *applications(),
         *released(),
         *systems(),
+        *manual(),
         *histories(seeds),
         *topics(seeds),
         *whole_nodes(seeds),
