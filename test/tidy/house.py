@@ -241,6 +241,13 @@ MAX_FUNCTION_LINES = 60
 # Sources that no machine of ours wrote by hand, or that are data.
 NOT_OURS = ['subprojects/', 'generated/', 'test/vectors/', 'test/interop/node_modules/']
 
+# Only command/feature_gates.[ch] may name a certain level, compare one, or spell a version.
+LEVEL = r'(\w*feature_level(\.used|\(\w*\))?|dbr_agent_level\(\w*\)|DBR_(FEATURE|LEVEL)_\w+)'
+COMPARISON = r' ([<>]=?|[=!]=)\s+'
+LEVEL_DECISIONS = (rf'\b{LEVEL}{COMPARISON}\w*|{COMPARISON}[\w.>-]*?{LEVEL}(?![\w.])'
+                   r'|\bDBR_FEATURE_(?!(FIRST|KNOWN|VERSION)\b)\w+')
+AGENT_VERSION = r'"debros/\d'
+
 # The prefixes of the keys in the table `cluster`, in SQL. `ns::` begins a row of an answer.
 CLUSTER_KEYS = ("'(absent|at|away|emptied|ended|first|gone|handed|heir|invite|kept|lost|may|ns"
                 "|operator|placement|sure|switched):(?!:)")

@@ -275,6 +275,17 @@ def check_cluster_keys(source):
                f'{match.group()} spells a key of the table `cluster`: use cluster/schema.h')
 
 
+def check_feature_levels(source):
+    if source.folder is None or '/command/feature_gates.' in source.path:
+        return
+    with_literals = re.sub(r'/\*.*?\*/', spaces, source.text, flags=re.S)
+    for rule, text in (house.LEVEL_DECISIONS, source.code), (house.AGENT_VERSION, with_literals):
+        if re.search('_level|_LEVEL_|_FEATURE_|"debros/', text):  # the rules are slow
+            for match in re.finditer(rule, text):
+                yield (text.count('\n', 0, match.end()) + 1,
+                       'decides by a feature level or a version: ask command/feature_gates.h')
+
+
 def check_house(source, root):
     """Each source is built."""
     if source.folder is None or not source.name.endswith('.c'):
@@ -347,7 +358,8 @@ def check_sources(root):
                        check_includes(source, root)]
         if source.is_c:
             checks += [check_comments(source), check_types(source), check_calls(source),
-                       check_cluster_keys(source), check_house(source, root)]
+                       check_cluster_keys(source), check_feature_levels(source),
+                       check_house(source, root)]
         if path.endswith('.h'):
             checks.append(check_guard(source))
         for check in checks:

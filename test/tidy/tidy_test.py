@@ -60,6 +60,19 @@ class Sources(unittest.TestCase):
     def test_a_key_of_the_cluster_outside_its_schema(self):
         self.check_c('cluster/schema.h', """const char dbr_q[] = "key GLOB 'gone:*'";""")
 
+    def test_a_decision_by_level_outside_its_place(self):
+        for decision in ('db->feature_level >= DBR_FEATURE_PAGES', 'e.feature_level < 4',
+                         '4 ==\n    g->feature_level.used', 'n > DBR_FEATURE_KNOWN',
+                         'dbr_store_feature_level(s) != 0', 'n >= DBR_LEVEL_FOR_ROLES',
+                         'knows(DBR_FEATURE_ROLES)', 'strcmp(agent, "debros/0.9.5")'):
+            with self.subTest(decision):
+                self.check_c('command/feature_gates.h', f'int dbr_q = {decision};')
+
+    def test_levels_may_be_passed_on(self):
+        self.assertEqual([], self.found({'libdebros/net/conn/pipe.c': CODE + (
+            'int dbr_q = f(e->feature_level, DBR_FEATURE_KNOWN); /* "debros/0.4" */\n'
+            'int dbr_r = now >= g->feature_level.told_at;\n')}))
+
     def check_include(self, expected, include, folder='conn'):
         """In a header of `folder`."""
         guard = f'DBR_{folder.upper()}_X_H'

@@ -137,7 +137,7 @@ static int check_function(struct dbr_db *db, const char *name, const char *trigg
     if (trigger != NULL && strcasecmp(name, "changes") == 0) {
         db->schema_reads_changes = true;
     }
-    if (db->kind == DBR_DB_APPLIER && db->feature_level < DBR_FEATURE_ROLES &&
+    if (db->kind == DBR_DB_APPLIER && !dbr_level_knows_caller(db->feature_level) &&
         strcasecmp(name, DBR_DB_CALLER) == 0) {
         return refuse(db, name, DBR_DB_CALLER_TOO_EARLY);
     }

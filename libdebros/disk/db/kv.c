@@ -145,10 +145,9 @@ const char *dbr_kv_statement(const struct dbr_db *db, const char *text)
 void dbr_kv_begin(struct dbr_db *db, const char *text)
 {
     bool is_clocked = dbr_commands[dbr_command_type(text)].needs_clock;
-    bool has_names =
-        db->kind == DBR_DB_READER
-            ? !is_clocked
-            : db->feature_level >= (is_clocked ? DBR_FEATURE_CLOCK : DBR_FEATURE_DATES);
+    bool has_names = db->kind == DBR_DB_READER ? !is_clocked
+                     : is_clocked ? dbr_level_has_clock(db->feature_level)
+                                  : dbr_level_has_kv_commands(db->feature_level);
     db->kv.is_named = has_names && dbr_kv_statement(db, text) != NULL &&
                       (!is_clocked || db->kv.clock_ms != 0);
     db->kv.given = 0;
@@ -192,7 +191,7 @@ static bool has_column(const struct dbr_db *db, const char *name)
 int dbr_kv_make(struct dbr_db *db)
 {
     dbr_assert(db->kind == DBR_DB_APPLIER);
-    bool may_expire = db->feature_level >= DBR_FEATURE_CLOCK;
+    bool may_expire = dbr_level_has_clock(db->feature_level);
     const char *text = NULL;
     if (db->kv.table == DBR_KV_EXPIRING ||
         (db->kv.table == DBR_KV_PLAIN && !may_expire)) {

@@ -170,7 +170,8 @@ static int check_text(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vf
         return fail(out, DEBROS_EACCES, SQLITE_AUTH, "%s", refusal);
     }
     /* An earlier version could become the leader, and could not write to the table. */
-    bool is_mixed = db->proposes != 0 && db->feature_level < DBR_FEATURE_GRANT_TTL;
+    bool is_mixed =
+        db->proposes != 0 && !dbr_level_allows_extras_in_schema(db->feature_level);
     const char *function = is_mixed ? dbr_extra_in_schema(statement->sql) : NULL;
     if (function != NULL) {
         return fail(out, DEBROS_EACCES, SQLITE_AUTH,
@@ -353,7 +354,8 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     if (rc == SQLITE_DONE && db->kv.is_named) {
         dbr_kv_end(db, statement, out->rows_affected > 0, rows);
     }
-    bool gives_version = db->kv.is_named && db->feature_level >= DBR_FEATURE_CLOCK;
+    bool gives_version =
+        db->kv.is_named && dbr_level_tells_kv_versions(db->feature_level);
     out->last_insert_id = gives_version ? db->kv.given : dbr_counters_last_id(db);
     (void)sqlite3_reset(stmt);
     (void)sqlite3_clear_bindings(stmt);

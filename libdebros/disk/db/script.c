@@ -254,7 +254,7 @@ static void set_option(struct dbr_db *db, int setting, bool on)
 
 void dbr_script_begin(struct dbr_db *db, const struct dbr_sql_transaction *transaction)
 {
-    bool is_known = db->feature_level >= DBR_FEATURE_SCRIPTS;
+    bool is_known = dbr_level_has_scripts(db->feature_level);
     db->script = (struct dbr_script){.is_known = is_known,
                                      .is_one = is_known && transaction->n_statements > 1,
                                      .is_loading = is_known && !db->is_restricted &&

@@ -95,7 +95,7 @@ static uint64_t excess_wal(const struct dbr_namespace *ns)
 
 static void count_databases(struct dbr_disk *disk, const struct dbr_store *store)
 {
-    bool is_unpaged = store->feature_level < DBR_FEATURE_PAGES;
+    bool is_unpaged = !dbr_level_replicates_pages(store->feature_level);
     disk->unpaged = is_unpaged ? store->idle.largest : 0;
     for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         uint32_t n = 0;

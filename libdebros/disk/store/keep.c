@@ -55,7 +55,7 @@ void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns)
     struct dbr_fs *fs = store->fs;
     uint32_t n_pages = 0;
     (void)dbr_pages_count(dbr_pages_of(ns->db), DBR_PAGES_COMMITTED, &n_pages);
-    if (store->feature_level >= DBR_FEATURE_STAGED &&
+    if (dbr_level_stages_changes(store->feature_level) &&
         n_pages > DBR_STORE_STAGE_BYTES / DBR_PAGE_SIZE) {
         tell(store, ns->name, DEBROS_ELIMIT);
         return;

@@ -113,7 +113,7 @@ static bool can_use_ranges(const struct dbr_store *store)
             return false;
         }
     }
-    return store->feature_level >= DBR_FEATURE_STAGED;
+    return dbr_level_has_range_snapshots(store->feature_level);
 }
 
 /* A snapshot of whole files needs a connection to each database. */

@@ -96,7 +96,7 @@ uint64_t dbr_store_committed(const struct dbr_store *store);
 /* Why _system differs, at open; "": it does not. */
 const char *dbr_store_system_fault(const struct dbr_store *store);
 /* The feature level that the cluster uses, as _system said at open; see
- * command/types.h. */
+ * command/feature_gates.h. */
 uint32_t dbr_store_feature_level(const struct dbr_store *store);
 /* What expires next, as the databases said at open. */
 struct dbr_expiry dbr_store_expiry(struct dbr_store *store);

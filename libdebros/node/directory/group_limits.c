@@ -15,15 +15,18 @@ static uint32_t level_of_members(const struct dbr_core *core)
     const struct dbr_directory *table = &core->directory->table;
     uint32_t used = core->access->feature_level;
     uint32_t level = DBR_FEATURE_KNOWN;
-    if (used >= level || core->directory->index < core->access->index ||
+    if (dbr_level_includes(used, level) || core->directory->index < core->access->index ||
         !dbr_group_leads(core->group)) {
         return 0;
     }
-    for (size_t i = 0; i < table->n_assignments && level > used; i++) {
+    for (size_t i = 0; i < table->n_assignments; i++) {
         const struct dbr_assignment *assignment = &table->assignments[i];
-        while (level > used && dbr_assignment_is_live(assignment) &&
-               !dbr_group_peer_knows(core->group, &assignment->peer, level)) {
-            level--;
+        if (dbr_assignment_is_live(assignment)) {
+            const char *agent = dbr_group_peer_agent(core->group, &assignment->peer);
+            level = dbr_level_common(level, dbr_agent_level(agent));
+        }
+        if (dbr_level_includes(used, level)) {
+            return used;
         }
     }
     return level;

@@ -22,14 +22,13 @@
 static bool is_connected(const void *data, const struct dbr_peer_id *peer)
 {
     const struct dbr_core *core = data;
-    uint32_t level = core->access->feature_level;
-    return dbr_group_peer_knows(core->group, peer,
-                                level > DBR_FEATURE_GROUPS ? level : DBR_FEATURE_GROUPS);
+    const char *agent = dbr_group_peer_agent(core->group, peer);
+    return dbr_agent_has_groups(agent) &&
+           dbr_agent_supports(agent, core->access->feature_level);
 }
 
 size_t dbr_placer_list(struct dbr_place *out, const struct dbr_core *core)
 {
-    static const unsigned with_reserve[] = {0, 9, 6};
     const struct dbr_members *members = &core->membership->members;
     struct dbr_consensus_status status;
     size_t n = 0;
@@ -41,7 +40,7 @@ size_t dbr_placer_list(struct dbr_place *out, const struct dbr_core *core)
             .peer = *peer,
             .marks = members->items[i].marks,
             .has_group_0 = server != NULL && server->role != DBR_SERVER_SPARE,
-            .has_reserve = dbr_group_peer_runs(core->group, peer, with_reserve),
+            .has_reserve = dbr_agent_has_reserve(dbr_group_peer_agent(core->group, peer)),
             .is_online = is_connected(core, peer)};
         out[n - 1].is_far = dbr_zone_is_far(out[n - 1].marks.zone, members->leader_zone);
     }

@@ -28,7 +28,8 @@ static void entries_done(struct dbr_group *group, struct dbr_apply_job *job, dbr
     group->applier.moved_at = now;
     dbr_applier_plan_shrink(group, now);
     group->applier.database_size = job->database_size;
-    if (job->feature_level != 0 || job->differs[0] == '\0') { /* _system has told it */
+    /* _system has told it. */
+    if (dbr_level_is_set(job->feature_level) || job->differs[0] == '\0') {
         dbr_feature_level_set(group, job->feature_level);
     }
     dbr_resync_look(group, job, now);

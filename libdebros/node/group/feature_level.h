@@ -21,13 +21,9 @@ struct dbr_feature_level {
 /* The leader proposes a higher level if all replicas support it. */
 void dbr_feature_level_raise(struct dbr_group *group,
                              const struct dbr_consensus_status *status, dbr_time now);
-/* Whether `peer` is this node or connected, and has told a version with this level. */
-bool dbr_feature_level_peer_knows(const struct dbr_group *group,
-                                  const struct dbr_peer_id *peer, uint32_t feature_level);
-/* The same for a version without a level of its own: major, minor and patch. */
-bool dbr_feature_level_peer_runs(const struct dbr_group *group,
-                                 const struct dbr_peer_id *peer,
-                                 const unsigned version[3]);
+/* See dbr_group_peer_agent(). */
+const char *dbr_feature_level_agent(const struct dbr_group *group,
+                                    const struct dbr_peer_id *peer);
 /* Whether a member's program supports the level, so that it may hold a replica. */
 bool dbr_feature_level_is_supported(struct dbr_group *group,
                                     const struct dbr_peer_id *peer, dbr_time now);

@@ -69,8 +69,8 @@ void dbr_resync_answered(struct dbr_group *group, dbr_time now)
  * for an image. */
 static uint32_t level_of(const struct dbr_group *group)
 {
-    return group->feature_level.used == 0 && dbr_group_lacks_system(group)
-               ? DBR_FEATURE_STAGED
+    return !dbr_level_is_set(group->feature_level.used) && dbr_group_lacks_system(group)
+               ? DBR_LEVEL_WITHOUT_SYSTEM
                : group->feature_level.used;
 }
 
@@ -79,7 +79,7 @@ dbr_time dbr_resync_deadline(const struct dbr_group *group)
 {
     const struct dbr_resync *resync = &group->resync;
     bool is_needed =
-        resync->ns[0] != '\0' && level_of(group) >= DBR_FEATURE_PAGES &&
+        resync->ns[0] != '\0' && dbr_level_replicates_pages(level_of(group)) &&
         (resync->why[0] != '\0' || (!resync->is_asking && dbr_group_leads(group)));
     return is_needed && !group->is_stopping ? resync->ask_at : DBR_TIME_NEVER;
 }
@@ -99,7 +99,7 @@ static void ask_for_image(struct dbr_group *group, const char *ns, dbr_time now)
 {
     static const debros_statement statement = {.sql = DBR_COMMAND(DBR_CMD_IMAGE)};
     struct dbr_resync *resync = &group->resync;
-    dbr_time deadline = group->feature_level.used >= DBR_FEATURE_STAGED
+    dbr_time deadline = dbr_level_stages_changes(group->feature_level.used)
                             ? DBR_TIME_NEVER
                             : dbr_time_add(now, DBR_GROUP_TIMEOUT_MS);
     int err = dbr_sql_exec(group->sql, DBR_TOKEN_RESYNC, ns, &statement, 1, NULL,
@@ -174,7 +174,7 @@ static void ask_leader(struct dbr_group *group, dbr_time now)
     if (resync->is_asking || resync->n_restores > 0 || !look_at_leader(group, now)) {
         return;
     }
-    if (level_of(group) >= DBR_FEATURE_STAGED && resync->images_left == 0 &&
+    if (dbr_level_has_range_snapshots(level_of(group)) && resync->images_left == 0 &&
         resync->leader_faults < DBR_FAULT_DATABASE) {
         ask_for_snapshot(group);
         return;

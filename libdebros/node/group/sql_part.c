@@ -82,7 +82,7 @@ static enum dbr_sql_route to_gateway(const struct dbr_group *group)
 static bool gateway_keeps_caller(const struct dbr_group *group)
 {
     return group->route.gateway_votes ||
-           dbr_feature_level_peer_knows(group, &group->route.gateway, DBR_FEATURE_ROLES);
+           dbr_agent_keeps_caller(dbr_feature_level_agent(group, &group->route.gateway));
 }
 
 /* Above group 0, a spare gets no more entries, and may never hear that it has left. */

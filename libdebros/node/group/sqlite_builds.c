@@ -165,7 +165,7 @@ void dbr_sqlite_builds_set_unreadable(struct dbr_group *group,
 void dbr_sqlite_builds_hand_over(struct dbr_group *group,
                                  const struct dbr_consensus_status *status, dbr_time now)
 {
-    if (group->feature_level.used < DBR_FEATURE_PAGES ||
+    if (!dbr_level_runs_only_on_leader(group->feature_level.used) ||
         group->voters.hand_over_at > now) {
         return;
     }

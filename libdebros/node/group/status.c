@@ -157,8 +157,8 @@ bool dbr_group_lacks_system(const struct dbr_group *group)
 
 bool dbr_group_may_lack_system(const struct dbr_group *group)
 {
-    return group->feature_level.used == 0 && group->disk.measured.has_fault &&
-           !group->repair.has_looked;
+    return !dbr_level_is_set(group->feature_level.used) &&
+           group->disk.measured.has_fault && !group->repair.has_looked;
 }
 
 bool dbr_group_has_replica(const struct dbr_group *group)
@@ -178,16 +178,10 @@ bool dbr_group_has_rows(const struct dbr_group *group)
     return group->applier.applied > 0 || group->had_rows;
 }
 
-bool dbr_group_peer_knows(const struct dbr_group *group, const struct dbr_peer_id *peer,
-                          uint32_t feature_level)
+const char *dbr_group_peer_agent(const struct dbr_group *group,
+                                 const struct dbr_peer_id *peer)
 {
-    return dbr_feature_level_peer_knows(group, peer, feature_level);
-}
-
-bool dbr_group_peer_runs(const struct dbr_group *group, const struct dbr_peer_id *peer,
-                         const unsigned version[3])
-{
-    return dbr_feature_level_peer_runs(group, peer, version);
+    return dbr_feature_level_agent(group, peer);
 }
 
 dbr_time dbr_group_heard_at(const struct dbr_group *group, uint64_t server)

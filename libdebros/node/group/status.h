@@ -91,12 +91,10 @@ bool dbr_group_may_lack_system(const struct dbr_group *group);
 /* This node is in the group, and its _system has rows. False on a client. */
 bool dbr_group_has_replica(const struct dbr_group *group);
 
-/* Whether `peer` is this node or connected, and has told a version with this level. */
-bool dbr_group_peer_knows(const struct dbr_group *group, const struct dbr_peer_id *peer,
-                          uint32_t feature_level);
-/* The same for a version or a later one: major, minor and patch. */
-bool dbr_group_peer_runs(const struct dbr_group *group, const struct dbr_peer_id *peer,
-                         const unsigned version[3]);
+/* For the questions of command/feature_gates.h. `peer` may be this node. NULL: it is not
+ * connected, or has not told its version yet. */
+const char *dbr_group_peer_agent(const struct dbr_group *group,
+                                 const struct dbr_peer_id *peer);
 
 /* When the last message of a server came; 0: none has. */
 dbr_time dbr_group_heard_at(const struct dbr_group *group, uint64_t server);

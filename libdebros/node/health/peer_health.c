@@ -191,7 +191,7 @@ void dbr_health_check_sqlite(struct dbr_checks *v)
     uint32_t n_silent = 0;
     dbr_sqlite_builds(v->core->group, &b, &n_silent);
     dbr_checks_add(v, "sqlite", "members", n_silent, 0);
-    if (v->replica.feature_level < DBR_FEATURE_PAGES &&
+    if (!dbr_level_runs_only_on_leader(v->replica.feature_level) &&
         (b.oldest != b.newest || b.math_differs)) {
         dbr_checks_judge(
             v, DEBROS_DEGRADED,

@@ -8,9 +8,6 @@
 #include "membership/membership.h"
 #include "swarm/swarm.h"
 
-/* The version with this level is the first one that relays. */
-#define RELAYS_FROM DBR_FEATURE_GRANT_TTL
-
 static bool votes(const struct dbr_core *core, const struct dbr_consensus_status *status,
                   const struct dbr_peer_id *peer)
 {
@@ -23,7 +20,7 @@ static bool votes(const struct dbr_core *core, const struct dbr_consensus_status
 static bool helps(const struct dbr_core *core, const struct dbr_consensus_status *status,
                   const struct dbr_peer_id *peer)
 {
-    return dbr_group_peer_knows(core->group, peer, RELAYS_FROM) ||
+    return dbr_agent_relays(dbr_group_peer_agent(core->group, peer)) ||
            (dbr_swarm_is_connected(core->swarm, peer) && votes(core, status, peer));
 }
 

@@ -96,7 +96,7 @@ void dbr_copy_found(struct dbr_commands *c)
     }
     dbr_commands_add(c, NULL, CREATE_REPLICAS, NULL, 0);
     dbr_commands_add(c, NULL, "INSERT INTO cluster VALUES('copied', 0)", NULL, 0);
-    dbr_commands_feature_level(c, DBR_FEATURE_GROUPS);
+    dbr_commands_feature_level(c, DBR_LEVEL_FOR_GROUPS);
 }
 
 /* ---- Reading ----------------------------------------------------------------------- */

@@ -97,7 +97,7 @@ void dbr_groups_need_level(struct dbr_commands *c)
         DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
         "the cluster cannot have groups or partitions yet: update all members with a "
         "replica to libdebros 0.9 or later"};
-    debros_value level = dbr_sql_integer(DBR_FEATURE_GROUPS);
+    debros_value level = dbr_sql_integer(DBR_LEVEL_FOR_GROUPS);
     dbr_commands_add(c, &too_old,
                      REQUIRE "(SELECT value FROM cluster WHERE key = 'rules') >= ?1",
                      &level, 1);

@@ -136,7 +136,7 @@ static void need_feature_level(struct dbr_commands *c)
         DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
         "the cluster cannot do that yet: update all members with a replica to libdebros "
         "0.7 or later"};
-    need_level(c, DBR_FEATURE_ROLES, &too_old);
+    need_level(c, DBR_LEVEL_FOR_ROLES, &too_old);
 }
 
 static void need_namespace(struct dbr_commands *c, const debros_value *ns)
@@ -201,7 +201,7 @@ void dbr_tenancy_grant(struct dbr_commands *c, const char *ns, const char *peer,
         dbr_sql_text(by), dbr_sql_text(note), dbr_sql_integer(ttl_s)};
     debros_value demotion[] = {params[0], params[1], dbr_sql_integer(rights)};
     if (ttl_s != 0) {
-        need_level(c, DBR_FEATURE_GRANT_TTL, &too_old);
+        need_level(c, DBR_LEVEL_FOR_GRANT_TTL, &too_old);
     }
     need_namespace(c, params);
     dbr_revocation_begin(c, bar_if_demoted, demotion, DBR_COUNT(demotion));
@@ -325,7 +325,7 @@ void dbr_tenancy_need_limit(struct dbr_commands *c, const char *ns, const char *
         dbr_sql_integer(value),
         dbr_sql_integer(kind->setter == DBR_SET_BY_ADMIN ? kind->max : kind->initial)};
     if (is_ceiling || limit != DBR_LIMIT_SIZE) {
-        need_level(c, DBR_FEATURE_GRANT_TTL, &too_old);
+        need_level(c, DBR_LEVEL_FOR_LIMITS, &too_old);
     }
     if (by != NULL && is_for_admin) {
         dbr_commands_add(c, &too_high,

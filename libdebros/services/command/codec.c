@@ -159,7 +159,7 @@ static bool is_known(const void *message)
 /* A field that is skipped is a change that only some replicas make. */
 static bool knows_entry(const DbrPb__Entry *entry)
 {
-    if (entry->feature_level > DBR_FEATURE_KNOWN || !is_known(entry)) {
+    if (!dbr_level_is_known(entry->feature_level) || !is_known(entry)) {
         return false;
     }
     for (size_t i = 0; i < entry->n_transactions; i++) {

@@ -8,6 +8,7 @@ lib_command = static_library('dbr_command', files(
   'codec_statement.c',
   'command.c',
   'description.c',
+  'feature_gates.c',
   'full.c',
   'job.c',
   'like_mark.c',

@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/shared.h"
 #include "command/command.h"
+#include "command/feature_gates.h"
 #include "multi/multiaddr.h"
 #include "multi/peer_id.h"
 
@@ -101,25 +102,6 @@ struct dbr_sql_transaction {
     const int32_t *expect;
     struct dbr_shared *memory; /* of all this, if a job may hold it; else NULL */
 };
-
-/* The effect of an entry on the databases never changes, because a member that lags
- * applies the entry later. Each change of the effect is a new feature level, which
- * includes all lower ones. See group/feature_level.c. */
-enum dbr_sql_feature_level {
-    DBR_FEATURE_FIRST,   /* of libdebros 0.1 */
-    DBR_FEATURE_DATES,   /* 0.2: no index on the current time; VACUUM */
-    DBR_FEATURE_CLOCK,   /* 0.3: the cluster's clock; keys that expire */
-    DBR_FEATURE_SCRIPTS, /* 0.4: BEGIN, COMMIT, settings, more statements; a schema may
-                          use full text search */
-    DBR_FEATURE_PAGES,   /* 0.6: changed pages in the place of transactions */
-    DBR_FEATURE_ROLES,   /* 0.7: every leader checks roles, and knows the caller */
-    DBR_FEATURE_GRANT_TTL, /* 0.8: every replica ends the grants that expire */
-    DBR_FEATURE_STAGED,    /* 0.9: large changes and snapshots are staged */
-    DBR_FEATURE_GROUPS = DBR_FEATURE_STAGED, /* 0.9: several raft groups */
-    DBR_FEATURE_KNOWN = DBR_FEATURE_STAGED /* the newest of this program */
-};
-/* The libdebros that knows DBR_FEATURE_KNOWN. */
-#define DBR_FEATURE_VERSION "0.9"
 
 /* Why last_insert_rowid() and changes() are refused where they would be 0. */
 #define DBR_SQL_NO_EARLIER_WRITE                                                         \

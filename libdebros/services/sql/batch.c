@@ -75,6 +75,6 @@ static bool has_room(const struct dbr_sql *sql)
 
 bool dbr_sql_can_execute(const struct dbr_sql *sql)
 {
-    return sql->replica->feature_level < DBR_FEATURE_PAGES ||
+    return !dbr_level_replicates_pages(sql->replica->feature_level) ||
            (!dbr_sql_is_executing(sql) && has_room(sql));
 }

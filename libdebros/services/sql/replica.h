@@ -31,7 +31,7 @@ struct dbr_sql_replica {
 static inline bool dbr_sql_may_stage(const struct dbr_sql *sql)
 {
     return sql->config.staging != NULL &&
-           sql->replica->feature_level >= DBR_FEATURE_STAGED;
+           dbr_level_stages_changes(sql->replica->feature_level);
 }
 
 /* Sets `replica`, `writes` and `reads` of the machine. False: out of memory. */

@@ -97,7 +97,7 @@ int dbr_dates_needed(struct dbr_db *db, uint32_t feature_level,
                      struct dbr_dates_set *out)
 {
     *out = DBR_DATES_FIRST_SET;
-    if (feature_level < DBR_FEATURE_DATES) {
+    if (!dbr_level_checks_dates(feature_level)) {
         return SQLITE_OK;
     }
     int rc = db->dates_known ? SQLITE_OK : look_at_schema(db);
@@ -110,10 +110,10 @@ int dbr_dates_needed(struct dbr_db *db, uint32_t feature_level,
             add_needs(out, &found);
         }
     }
-    if (out->mode == DBR_DATES_MODIFIED && feature_level >= DBR_FEATURE_PAGES) {
+    if (out->mode == DBR_DATES_MODIFIED && dbr_level_runs_only_on_leader(feature_level)) {
         out->mode = DBR_DATES_SQLITE;
     }
-    if (feature_level < DBR_FEATURE_PAGES || !dbr_date_lacks_subsec()) {
+    if (!dbr_level_runs_only_on_leader(feature_level) || !dbr_date_lacks_subsec()) {
         out->kept = 0;
     }
     out->subsec =
@@ -124,7 +124,7 @@ int dbr_dates_needed(struct dbr_db *db, uint32_t feature_level,
 const char *dbr_dates_refusal(const struct dbr_db *db, const char *sql)
 {
     struct dbr_schema_dates found;
-    if (db->feature_level < DBR_FEATURE_DATES || !changes_schema(sql)) {
+    if (!dbr_level_checks_dates(db->feature_level) || !changes_schema(sql)) {
         return NULL;
     }
     dbr_schema_dates(sql, &found);

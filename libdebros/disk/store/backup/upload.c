@@ -27,7 +27,7 @@ static int find_member(bool *is_member, const struct dbr_upload *u, const char *
     *is_member =
         sqlite3_prepare_v2(system->sql, is_accepted, -1, &stmt, NULL) == SQLITE_OK &&
         sqlite3_bind_text(stmt, 1, name, -1, SQLITE_STATIC) == SQLITE_OK &&
-        sqlite3_bind_int(stmt, 2, DBR_FEATURE_STAGED) == SQLITE_OK &&
+        sqlite3_bind_int(stmt, 2, DBR_LEVEL_FOR_UPLOADS) == SQLITE_OK &&
         sqlite3_step(stmt) == SQLITE_ROW;
     (void)sqlite3_finalize(stmt);
     dbr_db_close(system);

@@ -465,7 +465,7 @@ int dbr_attempt_run(struct dbr_apply *a, const struct dbr_apply_item *item,
                         .is_replay = is_open || kind == DBR_ATTEMPT_TX_COMMIT,
                         .is_open = is_open,
                         .is_done = kind == DBR_ATTEMPT_DONE};
-    bool is_alone = item->feature_level >= DBR_FEATURE_SCRIPTS &&
+    bool is_alone = dbr_level_has_scripts(item->feature_level) &&
                     dbr_script_is_alone(item->transaction);
     int err = is_alone && !is_open ? stand_alone(a, ns) : 0;
     if (err == 0 && item->wanted) {

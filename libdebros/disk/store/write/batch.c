@@ -103,7 +103,7 @@ void dbr_apply_use_item(const struct dbr_apply *a, const struct dbr_apply_item *
     db->kv.clock_ms = item->clock_ms;
     db->caller = item->transaction->caller.peer;
     db->is_restricted = item->transaction->is_restricted;
-    dbr_db_trust_schema(db, item->feature_level >= DBR_FEATURE_SCRIPTS);
+    dbr_db_trust_schema(db, dbr_level_trusts_schema(item->feature_level));
     struct dbr_apply_request *request = item->request;
     db->deadline = (struct dbr_db_deadline){
         .canceled = request != NULL ? &request->is_abandoned : NULL};

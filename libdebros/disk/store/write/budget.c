@@ -72,7 +72,7 @@ bool dbr_budget_applies(const struct dbr_apply *a, const struct dbr_apply_item *
 bool dbr_budget_may_stage(const struct dbr_apply *a, const struct dbr_apply_item *item)
 {
     return a->job->may_stage && item->request != NULL &&
-           item->feature_level >= DBR_FEATURE_STAGED;
+           dbr_level_stages_changes(item->feature_level);
 }
 
 void dbr_budget_begin(struct dbr_apply *a, const struct dbr_apply_item *item,

@@ -69,7 +69,7 @@ static int fill(struct dbr_encoding *e, struct dbr_sql_pages_writer *w,
     if (!e->is_begun) {
         rc = dbr_page_encoder_begin(&e->pages, dbr_pages_of(ns->db), index,
                                     ns->image_at == index);
-        if (e->feature_level >= DBR_FEATURE_STAGED) {
+        if (dbr_level_has_value_places(e->feature_level)) {
             dbr_value_places_find(&e->proposed->changes, ns->name, dbr_pages_of(ns->db),
                                   index);
         }
@@ -104,7 +104,7 @@ static int find_replaced(const struct dbr_encoding *e, uint64_t *sum)
 {
     uint64_t index = e->proposed->index;
     return !e->is_begun && e->ns->image_at == index && e->ns->erased_at != index &&
-                   e->feature_level >= DBR_FEATURE_STAGED
+                   dbr_level_has_replaced_sum(e->feature_level)
                ? dbr_page_sum(dbr_pages_of(e->ns->db), index, sum)
                : SQLITE_OK;
 }

@@ -67,7 +67,7 @@ int dbr_long_write_hold(struct dbr_apply *a)
     if (err != 0 || ns == NULL || ns == a->store->system || !dbr_hold_is_possible(ns)) {
         return DEBROS_EAGAIN;
     }
-    bool may_stage = a->job->may_stage && item.feature_level >= DBR_FEATURE_STAGED;
+    bool may_stage = a->job->may_stage && dbr_level_stages_changes(item.feature_level);
     if (may_stage && dbr_stage_list_find(a->store, ns->name) != NULL) {
         dbr_stages_drop(a->store, ns);
     }

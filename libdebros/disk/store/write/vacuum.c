@@ -7,7 +7,7 @@
 bool dbr_vacuum_is(const struct dbr_apply_item *item, const struct dbr_namespace *ns)
 {
     const struct dbr_sql_transaction *t = item->transaction;
-    if (item->feature_level < DBR_FEATURE_DATES || t->n_statements != 1 ||
+    if (!dbr_level_has_vacuum(item->feature_level) || t->n_statements != 1 ||
         t->is_restricted || dbr_db_is_unreadable(ns->db)) {
         return false;
     }
@@ -16,7 +16,8 @@ bool dbr_vacuum_is(const struct dbr_apply_item *item, const struct dbr_namespace
         return false;
     }
     const char *rest = dbr_sql_skip_blanks(word + 6);
-    if (item->feature_level >= DBR_FEATURE_PAGES && strncasecmp(rest, "main", 4) == 0) {
+    if (dbr_level_has_vacuum_main(item->feature_level) &&
+        strncasecmp(rest, "main", 4) == 0) {
         rest = dbr_sql_skip_blanks(rest + 4);
     }
     return *rest == '\0';

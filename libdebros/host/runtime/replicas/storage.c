@@ -124,8 +124,8 @@ static int read_content(struct work *w)
 {
     struct dbr_store *store = w->storage->store;
     struct dbr_access *access = dbr_store_access(store);
-    bool has_roles =
-        dbr_store_feature_level(store) != 0 && dbr_store_system_fault(store)[0] == '\0';
+    bool has_roles = dbr_level_is_set(dbr_store_feature_level(store)) &&
+                     dbr_store_system_fault(store)[0] == '\0';
     if ((access == NULL && has_roles) || dbr_store_stages(&w->job->stages, store) != 0) {
         dbr_access_destroy(access);
         return explain(w, DEBROS_ENOMEM, "opened");

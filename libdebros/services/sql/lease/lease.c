@@ -557,7 +557,8 @@ void dbr_lease_admit(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     if (has_held(p) && p->turn.lease_lost == 0) {
         p->turn.lease_lost = cause_of_loss(sql, p);
     }
-    bool takes = takes_lease(p) && sql->replica->feature_level >= DBR_FEATURE_ROLES;
+    bool takes =
+        takes_lease(p) && dbr_level_has_transactions(sql->replica->feature_level);
     bool waits = lease != NULL && must_queue(p) &&
                  (lease->state != DBR_LEASE_FREE || lease->lender.seed != 0 ||
                   dbr_lease_has_waiters(lease)); /* it must not overtake them */

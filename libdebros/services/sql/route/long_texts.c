@@ -14,20 +14,11 @@ static bool has_long_text(const struct dbr_sql_transaction *transaction)
     return false;
 }
 
-/* Whether it is `prefix` and a number of one digit below `digit`. */
-static bool is_below(const char *agent, const char *prefix, char digit)
-{
-    size_t len = strlen(prefix);
-    return strncmp(agent, prefix, len) == 0 && strspn(agent + len, "0123456789") == 1 &&
-           agent[len] < digit;
-}
-
 static bool is_old(const struct dbr_sql *sql, const struct dbr_peer_id *peer)
 {
     struct dbr_peer_info info;
-    return dbr_swarm_peer_info(sql->config.swarm, peer, &info) && info.agent != NULL &&
-           (is_below(info.agent, "debros/0.", '9') ||
-            is_below(info.agent, "debros/0.9.", '5'));
+    return dbr_swarm_peer_info(sql->config.swarm, peer, &info) &&
+           dbr_agent_refuses_long_texts(info.agent);
 }
 
 bool dbr_long_texts_refuse(struct dbr_sql *sql, struct dbr_pending *p,

@@ -125,7 +125,8 @@ void dbr_abandon_one(struct dbr_sql *sql, struct dbr_pending *p)
 bool dbr_abandon_refuse_in_log(struct dbr_sql *sql, struct dbr_pending *p,
                                const char *why)
 {
-    if (p->write.refusal != NULL || sql->replica->feature_level < DBR_FEATURE_PAGES ||
+    if (p->write.refusal != NULL ||
+        !dbr_level_replicates_pages(sql->replica->feature_level) ||
         dbr_sql_tx_step(p) == DBR_TX_TRY ||
         !(p->transaction.is_repeated || p->attempts > 0 || has_copy(sql, p))) {
         return false;

@@ -56,7 +56,7 @@ bool dbr_sql_hand_over(const struct dbr_sql *sql, struct dbr_apply_batch *work,
 {
     struct dbr_sql_transaction transaction = p->transaction;
     transaction.confirmed = dbr_sql_confirmed(sql, p);
-    if (sql->replica->feature_level < DBR_FEATURE_ROLES) {
+    if (!dbr_level_knows_caller(sql->replica->feature_level)) {
         transaction.caller = (struct dbr_caller){0};
     }
     return dbr_apply_batch_add(work, &transaction, size);

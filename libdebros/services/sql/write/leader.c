@@ -16,7 +16,7 @@
 void dbr_sql_propose(struct dbr_sql *sql, dbr_time now)
 {
     dbr_assert(sql->route == DBR_SQL_ROUTE_SELF);
-    if (sql->replica->feature_level < DBR_FEATURE_PAGES) {
+    if (!dbr_level_replicates_pages(sql->replica->feature_level)) {
         dbr_sql_legacy_propose(sql, now);
         return;
     }

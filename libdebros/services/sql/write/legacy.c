@@ -45,8 +45,8 @@ static bool gives_unequal_rows(struct dbr_sql *sql, struct dbr_pending *p, dbr_t
 
 bool dbr_sql_legacy_refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    dbr_assert(sql->replica->feature_level < DBR_FEATURE_PAGES);
-    if (sql->replica->feature_level < DBR_FEATURE_CLOCK &&
+    dbr_assert(!dbr_level_replicates_pages(sql->replica->feature_level));
+    if (!dbr_level_has_clock(sql->replica->feature_level) &&
         dbr_sql_needs_clock(&p->transaction)) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
                          "the cluster cannot do that yet: every member that holds a "
@@ -60,7 +60,7 @@ bool dbr_sql_legacy_refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time 
         return false;
     }
     /* Older members would skip the whole entry. */
-    if (sql->replica->feature_level < DBR_FEATURE_SCRIPTS &&
+    if (!dbr_level_has_scripts(sql->replica->feature_level) &&
         p->transaction.n_statements > DBR_SQL_OLD_STATEMENTS) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ELIMIT, DEBROS_REASON_OLD_VERSION,
                          "more than %u statements need libdebros 0.4 on all members that "
@@ -95,7 +95,7 @@ static void gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
     uint32_t count = 0;
     dbr_sql_batch_head(sql, &head, now);
     dbr_sql_entry_head(entry, head.feature_level, head.time_ms, head.seed);
-    if (head.feature_level >= DBR_FEATURE_CLOCK) {
+    if (dbr_level_has_clock(head.feature_level)) {
         dbr_sql_entry_clock(entry, head.clock_ms);
     }
     DBR_LIST_FOREACH(item, tmp, &sql->waiting)

@@ -119,7 +119,7 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
     if (p->sent) {
         return false;
     }
-    if (sql->replica->feature_level < DBR_FEATURE_ROLES &&
+    if (!dbr_level_has_transactions(sql->replica->feature_level) &&
         dbr_sql_tx_step(p) != DBR_TX_NONE) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
                          DBR_TX_TOO_EARLY);
