@@ -114,7 +114,7 @@ static struct dbr_bulk_job *run(struct dbr_store *store, enum dbr_bulk_job_type 
 static struct dbr_buf describe(struct dbr_store *store)
 {
     struct dbr_apply_job *freeze = dbr_apply_job_create(DBR_APPLY_FREEZE);
-    freeze->freeze = 1;
+    freeze->snapshot.freeze = 1;
     dbr_store_apply(store, freeze);
     dbr_assert(freeze->status == 0);
     dbr_apply_job_destroy(freeze);
@@ -171,7 +171,7 @@ static uint64_t plan(struct side *from, struct side *to, const struct dbr_buf *d
                                                    DBR_BULK_ROOM};
     struct dbr_apply_job *prepare = dbr_apply_job_create(DBR_APPLY_PREPARE);
     struct dbr_bulk_job *job = dbr_bulk_job_create(DBR_BULK_WANT);
-    dbr_buf_add(&prepare->descriptor, descriptor->data, descriptor->len);
+    dbr_buf_add(&prepare->prepare.descriptor, descriptor->data, descriptor->len);
     dbr_store_apply(to->store, prepare);
     dbr_assert(prepare->status == 0);
     dbr_buf_add(&job->data, descriptor->data, descriptor->len);

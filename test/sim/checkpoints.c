@@ -43,7 +43,7 @@ void sim_checkpoint_event(struct sim_world *w, int i)
         }
         return;
     }
-    if (job->needs_plan) {
+    if (job->step.needs_plan) {
         sim_seen(w, SIM_SEEN_WAL_CHECKPOINT);
     }
     node->checkpoint_step = NULL;

@@ -78,18 +78,18 @@ static void note_skipped(struct sim_world *w, int i, uint64_t applied)
 void sim_commit_records_applied(struct sim_world *w, int i,
                                 const struct dbr_apply_job *job)
 {
-    if (job->type == DBR_APPLY_UNSTAGE && job->ended_stages != NULL) {
+    if (job->type == DBR_APPLY_UNSTAGE && job->report.ended_stages != NULL) {
         sim_seen(w, SIM_SEEN_UNSTAGED);
     }
     if (job->type == DBR_APPLY_SKIP_LOST) {
-        note_skipped(w, i, job->applied);
+        note_skipped(w, i, job->report.applied);
     }
-    if (job->type == DBR_APPLY_PREPARE && job->ended_stages != NULL) {
+    if (job->type == DBR_APPLY_PREPARE && job->report.ended_stages != NULL) {
         w->nodes[i].may_lack_pages = true;
     }
     if (w->config.stage_pages != 0 && job->type == DBR_APPLY_ENTRIES &&
-        job->differs[0] != '\0' && !w->nodes[i].may_lack_pages) {
-        sim_fail(w, "node %d: %s", i, job->differs);
+        job->report.differs[0] != '\0' && !w->nodes[i].may_lack_pages) {
+        sim_fail(w, "node %d: %s", i, job->report.differs);
     }
 }
 

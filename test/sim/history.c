@@ -37,7 +37,7 @@ void sim_history_committed(struct sim_world *w, int node,
 
 void sim_history_ran(struct sim_world *w, const struct dbr_apply_job *job)
 {
-    const struct dbr_apply_batch *batch = &job->batch;
+    const struct dbr_apply_batch *batch = &job->write.batch;
     const struct dbr_sql_entry *entry = &batch->entry;
     if (job->type != DBR_APPLY_EXECUTE || job->status != 0 || batch->index == 0) {
         return;
@@ -51,14 +51,14 @@ void sim_history_ran(struct sim_world *w, const struct dbr_apply_job *job)
         sim_seen(w, SIM_SEEN_RUN_AGAIN);
     }
     struct sim_run *run = &w->runs[w->n_runs++];
-    *run = (struct sim_run){.index = batch->index, .term = job->term};
+    *run = (struct sim_run){.index = batch->index, .term = job->write.term};
     dbr_sql_entry_head(&run->data, entry->feature_level, entry->time_ms, entry->seed);
     dbr_sql_entry_clock(&run->data, entry->clock_ms);
     for (size_t i = 0; i < entry->n_transactions; i++) {
         dbr_sql_entry_add(&run->data, &entry->transactions[i]);
     }
-    for (size_t i = 0; i < job->n_requests; i++) {
-        const struct dbr_apply_request *request = &job->requests[i];
+    for (size_t i = 0; i < job->write.n_requests; i++) {
+        const struct dbr_apply_request *request = &job->write.requests[i];
         bool is_left_out = request->is_put_off || atomic_load(&request->is_abandoned);
         uint8_t fate = is_left_out                ? SIM_RUN_ABANDONED
                        : request->refusal != NULL ? SIM_RUN_REFUSED

@@ -53,10 +53,10 @@ void sim_check_invariants(struct sim_world *w, int i, struct dbr_store *store,
         return;
     }
     if (store == node->store) { /* its replicas have the same rows */
-        if (applied->applied == w->invariants_index) {
+        if (applied->report.applied == w->invariants_index) {
             return;
         }
-        w->invariants_index = applied->applied;
+        w->invariants_index = applied->report.applied;
     }
     struct dbr_query_job *scopes = ask(w, store, dbr_invariant_scopes_query);
     if (scopes == NULL) {

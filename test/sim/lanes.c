@@ -117,6 +117,24 @@ void sim_log_read_done(struct sim_world *w, int i, struct dbr_log_read *read)
     sim_drain(w, i);
 }
 
+/* For the trace. */
+static uint64_t index_of(const struct dbr_apply_job *job)
+{
+    switch (job->type) {
+    case DBR_APPLY_ENTRIES:
+        return job->entries != NULL ? job->entries->index : 0;
+    case DBR_APPLY_CHECKPOINT:
+        return job->checkpoint.index;
+    case DBR_APPLY_FREEZE:
+    case DBR_APPLY_RESTORE:
+        return job->snapshot.index;
+    case DBR_APPLY_MEASURE:
+        return job->upkeep.turn;
+    default:
+        return dbr_apply_job_is_write(job) ? job->write.batch.index : 0;
+    }
+}
+
 void sim_apply_done(struct sim_world *w, int i)
 {
     struct sim_node *node = &w->nodes[i];
@@ -129,14 +147,13 @@ void sim_apply_done(struct sim_world *w, int i)
     if (died(w, i)) {
         return;
     }
-    uint64_t first =
-        job->entries != NULL ? job->entries->index : job->index + job->batch.index;
+    uint64_t first = index_of(job);
     sim_trace(w, "n%d apply type %d from %llu: applied %llu, %s", i, (int)job->type,
-              (unsigned long long)first, (unsigned long long)job->applied,
+              (unsigned long long)first, (unsigned long long)job->report.applied,
               debros_err_name(job->status));
     sim_history_ran(w, job);
     sim_commit_records_applied(w, i, job);
-    if (job->is_partial) {
+    if (job->report.is_partial) {
         sim_seen(w, SIM_SEEN_PARTS);
     }
     bool lacks_room = job->status == DEBROS_ENOSPC && job->type == DBR_APPLY_ENTRIES;
@@ -148,7 +165,8 @@ void sim_apply_done(struct sim_world *w, int i)
     if (w->config.disk_size != 0) {
         sim_trace(w, "n%d uses %llu bytes; free %llu, owed %llu", i,
                   (unsigned long long)sim_disk_used(node->disk),
-                  (unsigned long long)job->disk.free, (unsigned long long)job->disk.owed);
+                  (unsigned long long)job->report.disk.free,
+                  (unsigned long long)job->report.disk.owed);
     }
     if (dbr_is_exhaustion(job->status) && job->type != DBR_APPLY_FREEZE &&
         job->type != DBR_APPLY_EXPORT && job->type != DBR_APPLY_EXECUTE &&

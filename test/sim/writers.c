@@ -46,8 +46,8 @@ void sim_writer_event(struct sim_world *w, int i, struct dbr_apply_job *job, siz
 {
     struct sim_node *node = &w->nodes[i];
     if (phase == RETURNS) {
-        bool waits =
-            w->now < w->writers_busy_until && !atomic_load(&job->requests->is_abandoned);
+        bool waits = w->now < w->writers_busy_until &&
+                     !atomic_load(&job->write.requests->is_abandoned);
         if (waits) {
             push(w, i, job, RETURNS, LOOK_MS);
             return;

@@ -204,8 +204,10 @@ static void prepare_again(struct dbr_store *store, struct dbr_snapshot_targets *
 void dbr_catch_up_prepare(struct dbr_store *store, struct dbr_apply_job *job)
 {
     DBR_FAILPOINT("store.catch_up.prepare");
+    dbr_assert(job->type == DBR_APPLY_PREPARE);
     struct dbr_snapshot_targets *targets = dbr_snapshot_targets(store->snapshots);
-    debros_bytes descriptor = dbr_bytes(job->descriptor.data, job->descriptor.len);
+    debros_bytes descriptor =
+        dbr_bytes(job->prepare.descriptor.data, job->prepare.descriptor.len);
     uint8_t id[DBR_SNAPSHOT_ID_SIZE];
     (void)dbr_vfs_error(store->vfs, true);
     if (descriptor.len == 0) {
@@ -219,7 +221,7 @@ void dbr_catch_up_prepare(struct dbr_store *store, struct dbr_apply_job *job)
         return;
     }
     dbr_catch_up_cancel(store);
-    if (!job->is_staged) {
+    if (!job->prepare.has_accepted_commit_record) {
         drop_stages_without_commit_record(store);
     }
     job->status = prepare_all(store, descriptor, &job->detail);

@@ -17,8 +17,7 @@
 struct dbr_descriptor;
 struct dbr_store;
 
-/* The job PREPARE. Its `is_staged` says that the log may have accepted a commit record
- * since the start. */
+/* The job PREPARE. */
 void dbr_catch_up_prepare(struct dbr_store *store, struct dbr_apply_job *job);
 /* Before a database changes: drops the stages of the snapshot, if one is expected. */
 void dbr_catch_up_cancel(struct dbr_store *store);

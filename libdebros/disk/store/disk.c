@@ -209,11 +209,12 @@ struct dbr_room_need dbr_disk_need(const struct dbr_store *store, uint64_t index
         }
     }
     pages *= DBR_PAGE_SIZE + PAGE_OVERHEAD;
-    for (const struct dbr_apply_part *part = job->parts; part != NULL;
+    for (const struct dbr_apply_part *part = job->write.parts; part != NULL;
          part = part->next) {
         log += part->data.len;
     }
-    need.bytes = (job->has_more ? estimate_log(store, pages) : log) + pages + need.growth;
+    need.bytes =
+        (job->write.has_more ? estimate_log(store, pages) : log) + pages + need.growth;
     return need;
 }
 

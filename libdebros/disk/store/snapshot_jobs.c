@@ -151,7 +151,7 @@ void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
     if (job->status != 0) {
         return;
     }
-    if (store->partial != 0 && job->index >= store->partial) {
+    if (store->partial != 0 && job->snapshot.index >= store->partial) {
         job->status = dbr_detail_set(&job->detail, DEBROS_EBUSY,
                                      "snapshot: entry %llu is not whole yet",
                                      (unsigned long long)store->partial);
@@ -159,7 +159,7 @@ void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
     }
     /* The log of a move's founder begins behind its files, and only its first command
      * lists them. After a power failure, that may have to be applied again. */
-    if (job->index != 0 && store->system->applied == 0) {
+    if (job->snapshot.index != 0 && store->system->applied == 0) {
         job->status = dbr_detail_set(&job->detail, DEBROS_EBUSY,
                                      "snapshot: the namespaces are not listed yet");
         return;
@@ -173,20 +173,20 @@ void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
         return;
     }
     /* The last entries of the log may be barriers or configurations, which the store
-     * never sees. All commands up to job->index are applied before this job runs. */
+     * never sees. All commands up to its index are applied before this job runs. */
     uint64_t applied = atomic_load(&store->applied);
-    uint64_t index = job->index > applied ? job->index : applied;
+    uint64_t index = job->snapshot.index > applied ? job->snapshot.index : applied;
     (void)dbr_vfs_error(store->vfs, true);
     job->status = list_sources(store, sources, &count, &job->detail);
     if (job->status == 0 && by_ranges) {
         job->status = write_dirty(store, &job->detail);
     }
     if (job->status == 0 && by_ranges) {
-        job->status = dbr_snapshot_view_begin(store->snapshots, job->freeze, index,
-                                              sources, count, &job->detail);
+        job->status = dbr_snapshot_view_begin(store->snapshots, job->snapshot.freeze,
+                                              index, sources, count, &job->detail);
     } else if (job->status == 0) {
-        job->status = dbr_snapshot_take_begin(store->snapshots, job->freeze, index,
-                                              sources, count, &job->detail);
+        job->status = dbr_snapshot_take_begin(store->snapshots, job->snapshot.freeze,
+                                              index, sources, count, &job->detail);
     }
     dbr_free(sources);
 }
@@ -202,10 +202,10 @@ static int list_exports(struct dbr_store *store, struct dbr_apply_job *job,
                         struct dbr_snapshot_source *list, size_t *count)
 {
     struct dbr_reader names;
-    dbr_reader_init(&names, dbr_bytes(job->descriptor.data, job->descriptor.len));
-    job->batch.entry.clock_ms = dbr_store_clock(store);
-    job->gap_from = store->gap_from;
-    job->gap_to = store->gap_to;
+    dbr_reader_init(&names, dbr_bytes(job->export.names.data, job->export.names.len));
+    job->export.clock_ms = dbr_store_clock(store);
+    job->export.gap_from = store->gap_from;
+    job->export.gap_to = store->gap_to;
     while (dbr_reader_left(&names) > 0 && *count < HASH_COUNT(store->namespaces)) {
         debros_bytes name = dbr_reader_until(&names, ' ');
         struct dbr_namespace *ns = NULL;
@@ -222,9 +222,9 @@ static int list_exports(struct dbr_store *store, struct dbr_apply_job *job,
                                   : ns->differs   ? "it differs from the leader's"
                                                   : sqlite3_errstr(rc));
         }
-        job->need.bytes += (uint64_t)list[(*count)++].n_pages * DBR_PAGE_SIZE;
-        if (job->freeze == 0 && ns->moving != 0) { /* its keys stand still already */
-            job->batch.entry.clock_ms = 0;
+        job->export.bytes += (uint64_t)list[(*count)++].n_pages * DBR_PAGE_SIZE;
+        if (job->export.freeze == 0 && ns->moving != 0) {
+            job->export.clock_ms = 0; /* its keys stand still already */
         }
     }
     return 0;
@@ -232,6 +232,7 @@ static int list_exports(struct dbr_store *store, struct dbr_apply_job *job,
 
 void dbr_snapshot_job_export(struct dbr_store *store, struct dbr_apply_job *job)
 {
+    dbr_assert(job->type == DBR_APPLY_EXPORT);
     size_t count = 0;
     struct dbr_snapshot_source *sources =
         dbr_calloc(HASH_COUNT(store->namespaces), sizeof(*sources));
@@ -239,15 +240,14 @@ void dbr_snapshot_job_export(struct dbr_store *store, struct dbr_apply_job *job)
     job->status = sources != NULL
                       ? list_exports(store, job, sources, &count)
                       : dbr_detail_set(&job->detail, DEBROS_ENOMEM, "out of memory");
-    if (job->status == 0 && job->freeze != 0) {
-        dbr_buf_finish(&job->descriptor);
-        dbr_checkpoint_encode_some(&job->descriptor, store, sources, count);
-        job->status = job->descriptor.failed
+    if (job->status == 0 && job->export.freeze != 0) {
+        dbr_checkpoint_encode_some(&job->export.checkpoint, store, sources, count);
+        job->status = job->export.checkpoint.failed
                           ? dbr_detail_set(&job->detail, DEBROS_ENOMEM, "out of memory")
                           : write_dirty(store, &job->detail);
     }
-    if (job->status == 0 && job->freeze != 0) {
-        job->status = dbr_snapshot_view_begin(store->snapshots, job->freeze,
+    if (job->status == 0 && job->export.freeze != 0) {
+        job->status = dbr_snapshot_view_begin(store->snapshots, job->export.freeze,
                                               atomic_load(&store->applied), sources,
                                               count, &job->detail);
     }
@@ -296,7 +296,7 @@ static int open_again(struct dbr_store *store, debros_detail *detail)
 void dbr_snapshot_job_install(struct dbr_store *store, struct dbr_apply_job *job)
 {
     dbr_assert(job->type == DBR_APPLY_RESTORE);
-    uint64_t index = job->index;
+    uint64_t index = job->snapshot.index;
     (void)dbr_vfs_error(store->vfs, true);
     dbr_proposed_drop(store, 1);
     store->partial = 0;
@@ -313,7 +313,7 @@ void dbr_snapshot_job_install(struct dbr_store *store, struct dbr_apply_job *job
         atomic_store(&store->applied, index);
         dbr_namespaces_forget_changes(store);
         job->system_changed = true;
-        dbr_snapshot_install_end(store->snapshots, job->index);
+        dbr_snapshot_install_end(store->snapshots, job->snapshot.index);
     }
     dbr_store_resume_queries(store);
     job->status = err;

@@ -11,10 +11,7 @@ struct dbr_store;
 void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job);
 /* DBR_APPLY_RESTORE: the databases get the state of the received snapshot. */
 void dbr_snapshot_job_install(struct dbr_store *store, struct dbr_apply_job *job);
-/* EXPORT. `descriptor` has the names, with a space between two. With `freeze` 0 it only
- * measures. Out: `need.bytes` of the files, and `batch.entry.clock_ms` (0: see `expiry`).
- * With a view, `descriptor` becomes the db/checkpoint of the copies. EAGAIN: the
- * databases are not ready for it. */
+/* DBR_APPLY_EXPORT. EAGAIN: the databases are not ready for it. */
 void dbr_snapshot_job_export(struct dbr_store *store, struct dbr_apply_job *job);
 
 #endif

@@ -365,7 +365,7 @@ static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
         dbr_execute_long(store, job);
         break;
     case DBR_APPLY_RELEASE:
-        dbr_long_write_release(store, job->lane);
+        dbr_long_write_release(store, job->write.lane);
         break;
     case DBR_APPLY_STAGE:
     case DBR_APPLY_UNSTAGE:
@@ -419,9 +419,11 @@ void dbr_store_bulk(struct dbr_store *store, struct dbr_bulk_job *job)
 
 static uint64_t first_index(const struct dbr_apply_job *job)
 {
-    return job->type == DBR_APPLY_RESTORE ? job->index
-           : job->entries != NULL         ? job->entries->index
-                                          : 0;
+    if (job->type == DBR_APPLY_RESTORE) {
+        return job->snapshot.index;
+    }
+    const struct dbr_apply_entry *first = dbr_apply_job_entries(job);
+    return first != NULL ? first->index : 0;
 }
 
 /* Entries that failed must not be passed over, nor a snapshot in whose place the
@@ -432,7 +434,7 @@ static bool is_blocked(const struct dbr_store *store, const struct dbr_apply_job
         return false;
     }
     if (store->failed_restore) {
-        return job->type != DBR_APPLY_RESTORE || job->index < store->failed_at;
+        return job->type != DBR_APPLY_RESTORE || job->snapshot.index < store->failed_at;
     }
     return job->type != DBR_APPLY_ENTRIES || first_index(job) != store->failed_at;
 }
@@ -449,14 +451,15 @@ static void note_failure(struct dbr_store *store, const struct dbr_apply_job *jo
 /* One that is not equal everywhere, as far as is known here. */
 static void tell_resync(struct dbr_store *store, struct dbr_apply_job *job)
 {
+    struct dbr_store_report *report = &job->report;
     const struct dbr_namespace *ns = store->open;
     const struct dbr_namespace *other = dbr_idle_summary(store)->unpaged;
-    job->resync[0] = job->differs[0] = '\0';
-    bool takes_turns = job->type == DBR_APPLY_MEASURE && job->damage.n_differing > 0 &&
-                       !store->system->differs;
-    uint64_t skip = takes_turns ? job->index % job->damage.n_differing : 0;
+    report->resync[0] = report->differs[0] = '\0';
+    bool takes_turns = job->type == DBR_APPLY_MEASURE &&
+                       job->upkeep.damage.n_differing > 0 && !store->system->differs;
+    uint64_t skip = takes_turns ? job->upkeep.turn % job->upkeep.damage.n_differing : 0;
     for (; ns != NULL; ns = ns->next_open) {
-        job->disk.has_fault = job->disk.has_fault || dbr_namespace_has_fault(ns);
+        report->disk.has_fault = report->disk.has_fault || dbr_namespace_has_fault(ns);
         if (ns->differs && skip-- == 0) {
             break;
         }
@@ -464,18 +467,18 @@ static void tell_resync(struct dbr_store *store, struct dbr_apply_job *job)
         other = is_equal || !dbr_namespace_exists(store, ns) ? other : ns;
     }
     if (ns != NULL) {
-        memcpy(job->differs, ns->fault.why, sizeof(job->differs));
+        memcpy(report->differs, ns->fault.why, sizeof(report->differs));
     }
     ns = ns == NULL ? other : ns;
     if (ns != NULL) {
-        memcpy(job->resync, ns->name, sizeof(job->resync));
+        memcpy(report->resync, ns->name, sizeof(report->resync));
     }
 }
 
 /* On a full disk, committed entries need the room of the pages that views have saved. */
 static void tell_disk(struct dbr_store *store, struct dbr_apply_job *job)
 {
-    job->disk = store->disk;
+    job->report.disk = store->disk;
     if (store->disk.is_full || (job->status == DEBROS_ENOSPC && first_index(job) != 0)) {
         dbr_snapshot_view_give_room(store->snapshots);
     }
@@ -484,40 +487,41 @@ static void tell_disk(struct dbr_store *store, struct dbr_apply_job *job)
 /* What every job tells. */
 static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
 {
-    job->applied = atomic_load(&store->applied);
-    job->feature_level = store->feature_level;
-    job->expiry = dbr_store_expiry(store);
+    struct dbr_store_report *report = &job->report;
+    report->applied = atomic_load(&store->applied);
+    report->feature_level = store->feature_level;
+    report->expiry = dbr_store_expiry(store);
     if (job->type == DBR_APPLY_RESTORE) {
-        dbr_store_set_clock(store, job->expiry.clock_ms);
+        dbr_store_set_clock(store, report->expiry.clock_ms);
     }
-    job->changes_from = store->changes_from;
-    job->is_partial = store->partial != 0;
+    report->changes_from = store->changes_from;
+    report->is_partial = store->partial != 0;
     dbr_wal_plan_leftovers(store);
-    job->needs_step = job->needs_step || store->background.has_news ||
-                      dbr_leftovers_have_files(store->vfs);
+    report->needs_step = report->needs_step || store->background.has_news ||
+                         dbr_leftovers_have_files(store->vfs);
     store->background.has_news = false;
     if (job->type == DBR_APPLY_RESUME) {
         dbr_resume_tell(store, job);
     }
     dbr_stage_list_tell(store, job);
-    job->database_size = dbr_store_size(store);
-    dbr_disk_measure(store, job->type != DBR_APPLY_ENTRIES &&
-                                job->type != DBR_APPLY_EXECUTE && job->lane == 0);
+    report->database_size = dbr_store_size(store);
+    dbr_disk_measure(store,
+                     job->type != DBR_APPLY_ENTRIES && !dbr_apply_job_is_write(job));
     tell_disk(store, job);
     tell_resync(store, job);
-    dbr_full_destroy(job->full); /* of an attempt before */
-    job->full = dbr_store_full(store);
-    job->tells_full = true;
-    job->unreadable = dbr_store_unreadable(store);
+    dbr_full_destroy(report->full); /* of an attempt before */
+    report->full = dbr_store_full(store);
+    report->tells_full = true;
+    report->unreadable = dbr_store_unreadable(store);
     if (store->bad_index[0] != '\0') {
-        memcpy(job->bad_index, store->bad_index, sizeof(job->bad_index));
+        memcpy(report->bad_index, store->bad_index, sizeof(report->bad_index));
     }
 }
 
 static bool apply_inline(struct dbr_store *store, struct dbr_apply_job *job)
 {
     if (job->type == DBR_APPLY_EXECUTE) {
-        return !job->is_trial && dbr_execute(store, job, true);
+        return !job->write.is_trial && dbr_execute(store, job, true);
     }
     return job->type == DBR_APPLY_ENTRIES && dbr_apply_entries_inline(store, job);
 }
@@ -546,7 +550,7 @@ void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
         dbr_disk_measure(store, true);
         tell_disk(store, job);
         dbr_resume_tell(store, job);
-        job->expiry = dbr_store_expiry(store);
+        job->report.expiry = dbr_store_expiry(store);
         tell_resync(store, job);
         dbr_idle_tidy(store, job);
         dbr_turn_end(store);

@@ -48,13 +48,13 @@ static void take_access(struct dbr_core *core, struct dbr_apply_job *job, dbr_ti
 {
     bool goes_on = true;
     if (job->group == 0) {
-        dbr_tenants_take(core, job->access, job->applied, now);
+        dbr_tenants_take(core, job->access, job->report.applied, now);
         dbr_membership_changed(core, now);
     } else if (job->access != NULL) {
         goes_on =
             dbr_groups_set_access(dbr_groups_slot(core, job->group), job->access, now);
-    } else if (job->differs[0] != '\0' &&
-               strcmp(job->resync, DBR_SQL_SYSTEM_NAMESPACE) == 0) {
+    } else if (job->report.differs[0] != '\0' &&
+               strcmp(job->report.resync, DBR_SQL_SYSTEM_NAMESPACE) == 0) {
         dbr_groups_slot(core, job->group)->access.is_current = false; /* until a repair */
     } else {
         goes_on = false;

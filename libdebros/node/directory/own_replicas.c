@@ -85,8 +85,8 @@ static bool create(struct dbr_core *core, const struct dbr_assignment *assignmen
     const struct dbr_directory_group *group =
         dbr_directory_find(&core->directory->table, assignment->group);
     dbr_assert(assignment->state < DBR_ASSIGNMENT_LEAVING);
-    if (older !=
-        NULL) { /* a member gets a new assignment only when its last one has ended */
+    /* A member gets a new assignment only when its last one has ended. */
+    if (older != NULL) {
         dbr_replicas_stop(core, dbr_group_server(older), now);
     }
     if (assignment->founds_successor) {

@@ -89,34 +89,48 @@ void dbr_applier_add(struct dbr_group *group, const struct dbr_consensus_event *
     group->applier.handed_over = event->index;
 }
 
-void dbr_applier_job(struct dbr_group *group, enum dbr_apply_job_type type,
-                     uint64_t index, uint64_t freeze)
+void dbr_applier_submit_copy(struct dbr_group *group, const struct dbr_apply_job *values)
 {
     DBR_FAILPOINT("core.applier.job");
-    struct dbr_apply_job *job = dbr_apply_job_create(type);
+    struct dbr_apply_job *job = dbr_apply_job_create(values->type);
     if (job == NULL) {
         dbr_group_fail(group, DEBROS_ENOMEM, "out of memory for a job of the databases");
         return;
     }
-    job->index = index;
-    job->freeze = freeze;
-    job->has_no_repair = group->repair.has_asked_all;
+    *job = *values;
     dbr_applier_submit(group, job);
+}
+
+void dbr_applier_job(struct dbr_group *group, enum dbr_apply_job_type type)
+{
+    dbr_applier_submit_copy(group, &(struct dbr_apply_job){.type = type});
+}
+
+void dbr_applier_checkpoint(struct dbr_group *group, uint64_t index)
+{
+    const struct dbr_apply_job job = {
+        .type = DBR_APPLY_CHECKPOINT,
+        .checkpoint = {.index = index, .has_no_repair = group->repair.has_asked_all}};
+    dbr_applier_submit_copy(group, &job);
 }
 
 void dbr_applier_drive_checkpoints(struct dbr_group *group,
                                    const struct dbr_apply_job *job)
 {
     struct dbr_applier *applier = &group->applier;
-    applier->is_stepping = applier->is_stepping && job->type != DBR_APPLY_CHECKPOINT_STEP;
-    applier->needs_step = applier->needs_step || job->needs_step;
-    if (job->needs_plan && !group->has_failed) {
-        dbr_applier_job(group, DBR_APPLY_PLAN_WALS, 0, 0);
+    bool is_step = job->type == DBR_APPLY_CHECKPOINT_STEP;
+    if (is_step) {
+        dbr_assert(applier->is_stepping);
+        applier->is_stepping = false;
+    }
+    applier->needs_step = applier->needs_step || job->report.needs_step;
+    if (is_step && job->step.needs_plan && !group->has_failed) {
+        dbr_applier_job(group, DBR_APPLY_PLAN_WALS);
     }
     if (applier->needs_step && !applier->is_stepping && !group->has_failed) {
         applier->needs_step = false;
         applier->is_stepping = true;
-        dbr_applier_job(group, DBR_APPLY_CHECKPOINT_STEP, 0, 0);
+        dbr_applier_job(group, DBR_APPLY_CHECKPOINT_STEP);
     }
 }
 
@@ -130,9 +144,11 @@ void dbr_applier_plan_shrink(struct dbr_group *group, dbr_time now)
 void dbr_applier_shrunk(struct dbr_group *group, const struct dbr_apply_job *job,
                         dbr_time now)
 {
-    group->applier.database_size = job->database_size;
+    dbr_assert(job->type == DBR_APPLY_SHRINK &&
+               group->applier.shrink_at == DBR_TIME_NEVER);
+    group->applier.database_size = job->report.database_size;
     group->applier.shrink_at = 0;
-    if (job->has_more) {
+    if (job->upkeep.needs_shrink) {
         dbr_applier_plan_shrink(group, now);
     }
 }
@@ -149,6 +165,6 @@ void dbr_applier_expire(struct dbr_group *group, dbr_time now)
 {
     if (dbr_applier_deadline(group) <= now) {
         group->applier.shrink_at = DBR_TIME_NEVER; /* one job at a time */
-        dbr_applier_job(group, DBR_APPLY_SHRINK, 0, 0);
+        dbr_applier_job(group, DBR_APPLY_SHRINK);
     }
 }

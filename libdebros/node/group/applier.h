@@ -40,9 +40,11 @@ void dbr_applier_add(struct dbr_group *group, const struct dbr_consensus_event *
 void dbr_applier_flush(struct dbr_group *group);
 /* Takes another job. It runs after the entries gathered so far. */
 void dbr_applier_submit(struct dbr_group *group, struct dbr_apply_job *job);
-/* The same for a job that needs only these values. */
-void dbr_applier_job(struct dbr_group *group, enum dbr_apply_job_type type,
-                     uint64_t index, uint64_t freeze);
+/* The same for a copy of `values`, which owns no memory. */
+void dbr_applier_submit_copy(struct dbr_group *group, const struct dbr_apply_job *values);
+/* The same for a type without input. */
+void dbr_applier_job(struct dbr_group *group, enum dbr_apply_job_type type);
+void dbr_applier_checkpoint(struct dbr_group *group, uint64_t index);
 /* The next job as an event. False: there is none. */
 bool dbr_applier_take_job(struct dbr_group *group, struct dbr_group_event *event);
 void dbr_applier_finish(struct dbr_group *group);

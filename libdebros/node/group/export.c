@@ -18,9 +18,9 @@ bool dbr_export_begin(struct dbr_group *group, const char *names, bool copies)
     struct dbr_bulk_job *bulk = copies ? dbr_bulk_job_create(DBR_BULK_EXPORT) : NULL;
     dbr_assert(export->state == DBR_EXPORT_NONE && export->job == NULL);
     if (job != NULL) {
-        dbr_buf_str(&job->descriptor, names);
+        dbr_buf_str(&job->export.names, names);
     }
-    if (job == NULL || job->descriptor.failed || (copies && bulk == NULL)) {
+    if (job == NULL || job->export.names.failed || (copies && bulk == NULL)) {
         dbr_apply_job_destroy(job);
         dbr_bulk_job_destroy(bulk);
         return false;
@@ -30,7 +30,7 @@ bool dbr_export_begin(struct dbr_group *group, const char *names, bool copies)
                                   .number = copies ? OWN_NUMBERS + n : 0,
                                   .job = bulk,
                                   .n_begun = n};
-    job->freeze = export->number;
+    job->export.freeze = export->number;
     dbr_applier_submit(group, job);
     dbr_task_wake(group->config.task);
     return true;
@@ -79,19 +79,20 @@ static void go_on(struct dbr_export *export, int status, const debros_detail *de
 
 void dbr_export_frozen(struct dbr_group *group, struct dbr_apply_job *job)
 {
+    dbr_assert(job->type == DBR_APPLY_EXPORT);
     struct dbr_export *export = &group->export;
-    export->bytes = job->need.bytes;
-    export->index = job->applied;
-    export->gap_from = job->gap_from;
-    export->gap_to = job->gap_to;
-    uint64_t clock_ms = job->batch.entry.clock_ms;
-    export->clock_ms = clock_ms != 0 ? clock_ms : job->expiry.clock_ms;
+    export->bytes = job->export.bytes;
+    export->index = job->report.applied;
+    export->gap_from = job->export.gap_from;
+    export->gap_to = job->export.gap_to;
+    uint64_t clock_ms = job->export.clock_ms;
+    export->clock_ms = clock_ms != 0 ? clock_ms : job->report.expiry.clock_ms;
     if (job->status != 0) { /* there is no view */
         dbr_bulk_job_destroy(export->job);
         export->job = NULL;
     } else if (export->job != NULL) { /* it keeps the checkpoint until its end */
-        export->job->data = job->descriptor;
-        job->descriptor = (struct dbr_buf){0};
+        export->job->data = job->export.checkpoint;
+        job->export.checkpoint = (struct dbr_buf){0};
     }
     go_on(export, job->status, &job->detail, export->number == 0);
 }

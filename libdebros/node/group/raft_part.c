@@ -111,7 +111,7 @@ static void consensus_event(struct dbr_group *group,
         out->status = event->status;
         break;
     case DBR_CONSENSUS_CHECKPOINT:
-        dbr_applier_job(group, DBR_APPLY_CHECKPOINT, event->index, 0);
+        dbr_applier_checkpoint(group, event->index);
         break;
     case DBR_CONSENSUS_OFFER:
         dbr_transfer_ask(group->transfer, event->index, now);
@@ -121,7 +121,9 @@ static void consensus_event(struct dbr_group *group,
         break;
     case DBR_CONSENSUS_RESTORE:
         group->resync.n_restores++;
-        dbr_applier_job(group, DBR_APPLY_RESTORE, event->index, 0);
+        dbr_applier_submit_copy(group,
+                                &(struct dbr_apply_job){.type = DBR_APPLY_RESTORE,
+                                                        .snapshot.index = event->index});
         break;
     case DBR_CONSENSUS_FAILED:
         dbr_group_fail(group, event->status, "consensus stopped: %s; restart the node",

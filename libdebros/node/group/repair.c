@@ -252,7 +252,9 @@ void dbr_repair_look_now(struct dbr_group *group)
     repair->looks_again = repair->is_looking;
     if (!repair->is_looking && is_running(group)) {
         repair->is_looking = true;
-        dbr_applier_job(group, DBR_APPLY_MEASURE, group->resync.turn, 0);
+        dbr_applier_submit_copy(
+            group, &(struct dbr_apply_job){.type = DBR_APPLY_MEASURE,
+                                           .upkeep.turn = group->resync.turn});
     }
 }
 
@@ -315,7 +317,7 @@ static void looked(struct dbr_group *group, dbr_time now)
     if (repair->state == DBR_REPAIR_LOOKING) {
         if (repair->damage.can_resume && is_running(group) && !gets_snapshot(group)) {
             repair->state = DBR_REPAIR_RESUMING;
-            dbr_applier_job(group, DBR_APPLY_RESUME, 0, 0);
+            dbr_applier_job(group, DBR_APPLY_RESUME);
         } else {
             end_round(group, now);
         }
@@ -329,7 +331,7 @@ static bool is_look_due(const struct dbr_group *group, const struct dbr_apply_jo
                         dbr_time now)
 {
     if (faults_of(group) == 0) {
-        return job->disk.has_fault;
+        return job->report.disk.has_fault;
     }
     return job->type == DBR_APPLY_RESTORE ||
            dbr_time_add(group->repair.looked_at, LOOK_MS) <= now;
@@ -339,15 +341,15 @@ void dbr_repair_applied(struct dbr_group *group, const struct dbr_apply_job *job
                         dbr_time now)
 {
     if (job->type == DBR_APPLY_MEASURE) {
-        take_damage(group, &job->damage, now);
-        take_size(&group->repair, job->disk.databases);
+        take_damage(group, &job->upkeep.damage, now);
+        take_size(&group->repair, job->report.disk.databases);
         looked(group, now);
     } else if (job->type == DBR_APPLY_RESUME) {
         if (job->status == 0) {
-            take_damage(group, &job->damage, now);
+            take_damage(group, &job->upkeep.damage, now);
         }
         end_round(group, now);
-    } else if (job->damaged[0] != '\0' || is_look_due(group, job, now)) {
+    } else if (dbr_apply_job_met_damage(job) || is_look_due(group, job, now)) {
         dbr_repair_look_now(group);
     }
 }

@@ -25,17 +25,18 @@
 void dbr_resync_look(struct dbr_group *group, const struct dbr_apply_job *job,
                      dbr_time now)
 {
+    const struct dbr_store_report *report = &job->report;
     struct dbr_resync *resync = &group->resync;
     bool was_needed = resync->ns[0] != '\0';
-    bool is_repaired = resync->why[0] != '\0' && job->differs[0] == '\0';
+    bool is_repaired = resync->why[0] != '\0' && report->differs[0] == '\0';
     if (job->type == DBR_APPLY_MEASURE || resync->why[0] == '\0') {
-        memcpy(resync->next, job->resync, sizeof(resync->next));
+        memcpy(resync->next, report->resync, sizeof(resync->next));
     }
-    if (job->type != DBR_APPLY_MEASURE && strcmp(resync->why, job->differs) != 0) {
+    if (job->type != DBR_APPLY_MEASURE && strcmp(resync->why, report->differs) != 0) {
         dbr_repair_look_now(group);
     }
-    memcpy(resync->ns, job->resync, sizeof(resync->ns));
-    memcpy(resync->why, job->differs, sizeof(resync->why));
+    memcpy(resync->ns, report->resync, sizeof(resync->ns));
+    memcpy(resync->why, report->differs, sizeof(resync->why));
     if (!was_needed) {
         resync->ask_at = now;
     }
@@ -198,6 +199,6 @@ void dbr_resync_expire(struct dbr_group *group, dbr_time now)
     } else if (!dbr_group_leads(group)) {
         ask_leader(group, now);
     } else if (is_alone(group)) {
-        dbr_applier_job(group, DBR_APPLY_SKIP_LOST, 0, 0);
+        dbr_applier_job(group, DBR_APPLY_SKIP_LOST);
     }
 }

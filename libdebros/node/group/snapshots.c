@@ -117,14 +117,14 @@ static void prepare(struct dbr_group *group, debros_bytes descriptor)
 {
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_PREPARE);
     if (job != NULL) {
-        dbr_buf_add(&job->descriptor, descriptor.data, descriptor.len);
+        dbr_buf_add(&job->prepare.descriptor, descriptor.data, descriptor.len);
     }
-    if (job == NULL || job->descriptor.failed) {
+    if (job == NULL || job->prepare.descriptor.failed) {
         dbr_apply_job_destroy(job);
         dbr_group_fail(group, DEBROS_ENOMEM, "out of memory for a job of the databases");
         return;
     }
-    job->is_staged = group->has_accepted_commit_record;
+    job->prepare.has_accepted_commit_record = group->has_accepted_commit_record;
     dbr_applier_submit(group, job);
 }
 
@@ -134,7 +134,10 @@ static void transfer_event(struct dbr_group *group,
 {
     switch (event->type) {
     case DBR_TRANSFER_FREEZE:
-        dbr_applier_job(group, DBR_APPLY_FREEZE, event->index, event->freeze);
+        dbr_applier_submit_copy(
+            group, &(struct dbr_apply_job){
+                       .type = DBR_APPLY_FREEZE,
+                       .snapshot = {.index = event->index, .freeze = event->freeze}});
         break;
     case DBR_TRANSFER_PREPARE:
         prepare(group, event->data);

@@ -83,8 +83,8 @@ bool dbr_staging_part_applied(struct dbr_group *group, struct dbr_apply_job *job
                               dbr_time now)
 {
     dbr_staging_applied(group->staging, job, now);
-    dbr_staged_list_destroy(job->ended_stages); /* a lane uses its job again */
-    job->ended_stages = NULL;
+    dbr_staged_list_destroy(job->report.ended_stages); /* a lane uses its job again */
+    job->report.ended_stages = NULL;
     if (job->type != DBR_APPLY_STAGE && job->type != DBR_APPLY_UNSTAGE) {
         return false;
     }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 
 struct dbr_apply_job *dbr_apply_job_create(enum dbr_apply_job_type type)
 {
@@ -32,17 +33,57 @@ void dbr_staged_list_destroy(struct dbr_staged_list *list)
     }
 }
 
+static bool may_follow(enum dbr_apply_job_type before, enum dbr_apply_job_type type)
+{
+    switch (type) {
+    case DBR_APPLY_HOLD:
+    case DBR_APPLY_LONG:
+        return before == DBR_APPLY_HOLD;
+    case DBR_APPLY_EXECUTE:
+        return before == DBR_APPLY_LONG;
+    case DBR_APPLY_RELEASE:
+        return before != DBR_APPLY_EXECUTE;
+    default:
+        return false;
+    }
+}
+
+void dbr_apply_job_advance(struct dbr_apply_job *job, enum dbr_apply_job_type type)
+{
+    dbr_assert(dbr_apply_job_is_write(job) && job->write.lane != 0);
+    dbr_assert(may_follow(job->type, type));
+    job->type = type;
+}
+
 void dbr_apply_job_clear(struct dbr_apply_job *job)
 {
-    while (job->parts != NULL) {
-        struct dbr_apply_part *next = job->parts->next;
-        dbr_buf_finish(&job->parts->data);
-        dbr_free(job->parts);
-        job->parts = next;
+    while (dbr_apply_job_is_write(job) && job->write.parts != NULL) {
+        struct dbr_apply_part *next = job->write.parts->next;
+        dbr_buf_finish(&job->write.parts->data);
+        dbr_free(job->write.parts);
+        job->write.parts = next;
     }
     dbr_apply_outcomes_destroy(job->outcomes);
     job->outcomes = NULL;
     dbr_changes_cut(&job->changes, NULL);
+}
+
+static void destroy_entries(struct dbr_apply_entry *entry)
+{
+    while (entry != NULL) {
+        struct dbr_apply_entry *next = entry->next;
+        dbr_shared_release(entry->memory);
+        dbr_free(entry);
+        entry = next;
+    }
+}
+
+static void finish_batch(struct dbr_apply_batch *batch)
+{
+    for (size_t i = 0; i < batch->entry.n_transactions; i++) {
+        dbr_shared_release(batch->entry.transactions[i].memory);
+    }
+    dbr_free(batch->entry.transactions);
 }
 
 void dbr_apply_job_destroy(struct dbr_apply_job *job)
@@ -50,20 +91,19 @@ void dbr_apply_job_destroy(struct dbr_apply_job *job)
     if (job == NULL) {
         return;
     }
-    while (job->entries != NULL) {
-        struct dbr_apply_entry *next = job->entries->next;
-        dbr_shared_release(job->entries->memory);
-        dbr_free(job->entries);
-        job->entries = next;
+    if (job->type == DBR_APPLY_ENTRIES) {
+        destroy_entries(job->entries);
+    } else if (dbr_apply_job_is_write(job)) {
+        finish_batch(&job->write.batch);
+    } else if (job->type == DBR_APPLY_PREPARE) {
+        dbr_buf_finish(&job->prepare.descriptor);
+    } else if (job->type == DBR_APPLY_EXPORT) {
+        dbr_buf_finish(&job->export.names);
+        dbr_buf_finish(&job->export.checkpoint);
     }
-    for (size_t i = 0; i < job->batch.entry.n_transactions; i++) {
-        dbr_shared_release(job->batch.entry.transactions[i].memory);
-    }
-    dbr_free(job->batch.entry.transactions);
     dbr_apply_job_clear(job);
-    dbr_staged_list_destroy(job->ended_stages);
-    dbr_buf_finish(&job->descriptor);
-    dbr_full_destroy(job->full);
+    dbr_staged_list_destroy(job->report.ended_stages);
+    dbr_full_destroy(job->report.full);
     dbr_access_destroy(job->access);
     dbr_free(job);
 }

@@ -9,9 +9,9 @@
 #include "base/buf.h"
 #include "command/change.h"
 #include "command/damage.h"
-#include "command/full.h"
 #include "command/staged.h"
 #include "command/statement_limits.h"
+#include "command/store_report.h"
 #include "command/types.h"
 
 /* ---- Applier: one at a time, in order --------------------------------------- */
@@ -76,10 +76,8 @@ struct dbr_apply_part {
 
 enum dbr_apply_job_type {
     DBR_APPLY_ENTRIES, /* run `entries`; those that a database has already are skipped */
-    /* Make all databases durable: everything applied so far. `has_more`: it has only
-     * begun, and a CHECKPOINT_STEP ends it. */
-    DBR_APPLY_CHECKPOINT,
-    /* for the checkpoint thread: one step of store/checkpoint/background.h */
+    DBR_APPLY_CHECKPOINT, /* make all databases durable: everything applied so far */
+    /* For the checkpoint thread: one step of store/checkpoint/background.h. */
     DBR_APPLY_CHECKPOINT_STEP,
     DBR_APPLY_PLAN_WALS, /* finish its tasks that have ended, and plan the next ones */
     /* Run `batch`: `parts` are the entries that the leader proposes for it. Without a
@@ -90,56 +88,16 @@ enum dbr_apply_job_type {
     DBR_APPLY_RELEASE, /* take the namespace back, and forget the write of `lane` */
     DBR_APPLY_STAGE,   /* begin to receive `staged`: see staged.h */
     DBR_APPLY_UNSTAGE, /* drop it */
-    /* no other server can have lost pages: store/staging/lost_stage.h */
+    /* No other server can have lost pages: store/staging/lost_stage.h. */
     DBR_APPLY_SKIP_LOST,
-    DBR_APPLY_PREPARE, /* for the snapshot by ranges `descriptor`; empty: for none */
-    DBR_APPLY_RESTORE, /* the snapshot of `index` takes the databases' place */
-    DBR_APPLY_FREEZE,  /* keep the present state of all databases readable: `freeze` */
-    /* The same for the namespaces in `descriptor`, which move: store/snapshot_jobs.h */
-    DBR_APPLY_EXPORT,
-    /* Databases that differ try to go on, after their pages were repaired: damage.h.
-     * The outputs are those of ENTRIES. */
+    DBR_APPLY_PREPARE, /* for a snapshot by ranges: store/catch_up.h */
+    DBR_APPLY_RESTORE, /* a received snapshot takes the databases' place */
+    DBR_APPLY_FREEZE,  /* keep the present state of all databases readable */
+    DBR_APPLY_EXPORT,  /* the same for namespaces that move: store/snapshot_jobs.h */
+    /* Databases that differ try to go on, after their pages were repaired: damage.h. */
     DBR_APPLY_RESUME,
-    DBR_APPLY_SHRINK, /* cut files that are too long; `has_more`: do it again later */
-    /* Only `disk`, `damage` and `resync`. `index` picks among databases that differ.
-     * `has_more`: a SHRINK is needed. */
-    DBR_APPLY_MEASURE
-};
-
-#define DBR_BAD_INDEX 240u /* "index NAME of the namespace NS" */
-#define DBR_DIFFERS   200u
-
-#define DBR_UNREADABLE_WHY 112u
-
-/* Namespaces whose schema this member's SQLite cannot read (db/unreadable.h). */
-struct dbr_unreadable_schemas {
-    uint32_t n;
-    char ns[DBR_SQL_MAX_NAME + 1]; /* one of them */
-    char why[DBR_UNREADABLE_WHY];  /* SQLite's words about it */
-};
-
-/* What the databases know of keys that expire, by the cluster's clock
- * (sql/write/expiry.c). */
-struct dbr_expiry {
-    uint64_t clock_ms;             /* the newest that any of them was counted by */
-    uint64_t due_ms;               /* when the first one ends; 0: none does */
-    char ns[DBR_SQL_MAX_NAME + 1]; /* where that one is */
-};
-
-/* The disk of the node, in bytes; see store/disk.h. */
-struct dbr_disk {
-    uint64_t free;
-    uint64_t wal;        /* all WAL files */
-    uint64_t excess_log; /* above its usual size */
-    uint64_t excess_wal; /* that the databases give back when they are idle */
-    uint64_t owed;      /* to the log's usual size, and to the next checkpoints */
-    uint64_t temporary; /* of changes that are on their way to the databases */
-    uint64_t reserve;
-    uint64_t databases;
-    uint64_t unpaged; /* the largest database, before DBR_FEATURE_PAGES */
-    uint64_t index;   /* the databases held this entry */
-    bool is_full;     /* almost nothing is free */
-    bool has_fault;   /* a job MEASURE tells which: damage.h */
+    DBR_APPLY_SHRINK, /* cut files that are too long */
+    DBR_APPLY_MEASURE /* look at the disk, and for damage */
 };
 
 /* What a change takes of the disk of each member, in bytes. */
@@ -148,68 +106,122 @@ struct dbr_room_need {
     uint64_t growth; /* of the databases: this stays */
 };
 
+/* A long write is one job, which takes several types: see dbr_apply_job_advance(). */
+struct dbr_job_write {
+    struct dbr_apply_batch batch;
+    struct dbr_apply_request *requests; /* borrowed; may be fewer, or none */
+    size_t n_requests;
+    uint64_t term;  /* EXECUTE: of the leadership, and */
+    uint64_t after; /* the newest command that the log has */
+    uint64_t lane;  /* EXECUTE: `batch` has run there, and needs its index; 0: no */
+    bool is_trial;  /* steps TRY of tx.h; `outcomes` come at once, and no `parts` */
+    bool may_stage; /* see staged.h for these three */
+    struct dbr_staged staged;
+    /* out */
+    bool is_staged;
+    bool has_left_out;  /* `requests` may name some. With EAGAIN nothing has run */
+    bool needs_release; /* LONG: a trial has failed, and its files still take room */
+    bool has_more;      /* parts, for the next job */
+    struct dbr_apply_part *parts; /* each goes into the log behind the one before */
+    struct dbr_room_need need;    /* of all parts of `batch`; LONG: of the stage */
+    /* The status is ECANCELED and nothing has changed, because this namespace differs, or
+     * a page of it is damaged; "": no. `detail` names the file. */
+    char damaged[DBR_SQL_MAX_NAME + 1];
+};
+
+struct dbr_job_checkpoint {
+    uint64_t index;     /* that the log has asked for */
+    bool has_no_repair; /* make it also if a database differs */
+    bool goes_on;       /* out: it has only begun, and a CHECKPOINT_STEP ends it */
+};
+
+struct dbr_job_step {
+    bool needs_plan;      /* out: a PLAN_WALS must follow */
+    bool ends_checkpoint; /* out: `status` is that of the CHECKPOINT */
+};
+
+struct dbr_job_stage {
+    struct dbr_staged staged;
+    bool is_prepared; /* out */
+};
+
+struct dbr_job_prepare {
+    struct dbr_buf descriptor;       /* empty: no snapshot comes */
+    bool has_accepted_commit_record; /* the log may have, since the start */
+};
+
+struct dbr_job_snapshot {
+    uint64_t index;
+    uint64_t freeze; /* FREEZE: the number by which bulk jobs name it */
+};
+
+struct dbr_job_export {
+    struct dbr_buf names; /* with a space between two */
+    uint64_t freeze;      /* as above; 0: the job only measures */
+    /* out */
+    struct dbr_buf checkpoint; /* with `freeze`: the db/checkpoint of the copies */
+    uint64_t bytes;            /* of the files */
+    uint64_t clock_ms;         /* 0: see `expiry` of the report */
+    uint64_t gap_from, gap_to; /* the indexes that the log has skipped */
+};
+
+struct dbr_job_upkeep {
+    uint64_t turn;            /* MEASURE: picks among databases that differ */
+    bool needs_shrink;        /* out of MEASURE and SHRINK */
+    struct dbr_damage damage; /* out of MEASURE and RESUME */
+};
+
+/* It owns all that it points to, except `next` and `write.requests`. */
 struct dbr_apply_job {
     struct dbr_apply_job *next; /* free for the executor's queue */
     uint32_t group;             /* the raft group that it belongs to */
     enum dbr_apply_job_type type;
-    struct dbr_apply_entry *entries; /* ENTRIES; owned by the job */
-    struct dbr_apply_batch batch;    /* EXECUTE */
-    uint64_t index;
-    uint64_t freeze;           /* FREEZE, EXPORT */
-    struct dbr_buf descriptor; /* PREPARE, EXPORT */
-    bool is_trial;   /* EXECUTE: steps TRY of tx.h; `outcomes` come at once, no `parts`
-                    */
-    uint64_t term; /* EXECUTE: of the leadership, and */
-    uint64_t after;  /* the newest command that the log has */
-    struct dbr_apply_request *requests; /* EXECUTE: borrowed; may be fewer, or none */
-    size_t n_requests;
-    uint64_t
-        lane; /* EXECUTE: `batch` has run there, and needs its index; 0: it has not */
-    bool has_no_repair;       /* CHECKPOINT: also if a database differs */
-    bool may_stage;           /* EXECUTE, HOLD: see staged.h for these four */
-    struct dbr_staged staged; /* LONG, STAGE, UNSTAGE */
+    union {
+        struct dbr_job_write write;           /* EXECUTE, HOLD, LONG, RELEASE */
+        struct dbr_apply_entry *entries;      /* ENTRIES */
+        struct dbr_job_checkpoint checkpoint; /* CHECKPOINT */
+        struct dbr_job_step step;             /* CHECKPOINT_STEP */
+        struct dbr_job_stage stage;           /* STAGE, UNSTAGE */
+        struct dbr_job_prepare prepare;       /* PREPARE */
+        struct dbr_job_snapshot snapshot;     /* FREEZE, RESTORE */
+        struct dbr_job_export export;         /* EXPORT */
+        struct dbr_job_upkeep upkeep;         /* MEASURE, RESUME, SHRINK */
+    };
     /* out */
-    bool is_staged;
-    struct dbr_staged_list *ended_stages;
-    /* EXECUTE: `requests` may name some. With the status EAGAIN nothing has run. */
-    bool has_left_out;
-    bool needs_release; /* LONG: a trial has failed, and its files still take room */
     int status; /* a shortage: give the same job again; EIO: the node cannot go on */
     debros_detail detail;
-    struct dbr_apply_part
-        *parts;      /* EXECUTE: each goes into the log behind the one before */
-    bool has_more;   /* there are more of them */
-    struct dbr_room_need need; /* EXECUTE with a batch: of all its parts */
-    bool needs_step;           /* a CHECKPOINT_STEP is needed */
-    bool needs_plan;           /* CHECKPOINT_STEP: a PLAN_WALS is needed */
-    bool ends_checkpoint;      /* CHECKPOINT_STEP: `status` is that of the CHECKPOINT */
-    bool is_partial;           /* the databases wait for the rest of an entry in parts */
-    char resync[DBR_SQL_MAX_NAME + 1]; /* a namespace whose database is not known to be
-                                          equal on all replicas; "": none */
-    char differs[DBR_DIFFERS];         /* how it differs, in words; "": it may not */
-    struct dbr_damage damage; /* MEASURE, RESUME */
-    /* EXECUTE, HOLD, LONG: the status is ECANCELED and nothing has changed, because this
-     * namespace differs, or a page of it is damaged; "": no. `detail` names the file. */
-    char damaged[DBR_SQL_MAX_NAME + 1];
+    struct dbr_store_report report;
+    /* Out of each type that changes rows. */
     struct dbr_apply_outcome *outcomes;
     struct dbr_changes changes; /* of keys, as committed */
-    uint64_t changes_from;      /* those of entries up to this one are not known here */
-    uint64_t gap_from, gap_to;  /* EXPORT: the indexes that the log has skipped */
-    uint64_t applied;           /* index of the last entry that the databases hold */
     bool system_changed;        /* _system was written */
     struct dbr_access *access;  /* if so: the new table; NULL: it could not be read */
-    uint32_t feature_level;     /* that the cluster uses now, as _system says */
-    struct dbr_expiry expiry;
-    uint64_t database_size; /* bytes of all namespaces on disk */
-    struct dbr_disk disk;   /* as it was measured last */
-    bool tells_full;
-    struct dbr_full *full; /* if so: the databases that have reached their limit */
-    char bad_index[DBR_BAD_INDEX]; /* one that makes writes fail, in words; "": none */
-    struct dbr_unreadable_schemas unreadable;
 };
+
+/* These three take a job of any type. */
+
+static inline bool dbr_apply_job_is_write(const struct dbr_apply_job *job)
+{
+    return job->type == DBR_APPLY_EXECUTE || job->type == DBR_APPLY_HOLD ||
+           job->type == DBR_APPLY_LONG || job->type == DBR_APPLY_RELEASE;
+}
+
+static inline bool dbr_apply_job_met_damage(const struct dbr_apply_job *job)
+{
+    return dbr_apply_job_is_write(job) && job->write.damaged[0] != '\0';
+}
+
+static inline const struct dbr_apply_entry *
+dbr_apply_job_entries(const struct dbr_apply_job *job)
+{
+    return job->type == DBR_APPLY_ENTRIES ? job->entries : NULL;
+}
 
 struct dbr_apply_job *dbr_apply_job_create(enum dbr_apply_job_type type);
 void dbr_apply_job_destroy(struct dbr_apply_job *job); /* and all that it owns */
+/* The only change of a job's type. That of a lane is a HOLD until it has the namespace,
+ * then a LONG, and then an EXECUTE. Before that, a RELEASE can end it at any time. */
+void dbr_apply_job_advance(struct dbr_apply_job *job, enum dbr_apply_job_type type);
 /* Its parts, outcomes and changes go. */
 void dbr_apply_job_clear(struct dbr_apply_job *job);
 void dbr_apply_outcomes_destroy(struct dbr_apply_outcome *outcomes);

@@ -17,7 +17,7 @@
  *
  * A follower:
  *   STAGE    (applier) with the leader's `staged`. 0, also if it is here already; then
- *            `is_staged` says that it is prepared. EAGAIN: the base is not applied yet,
+ *            `is_prepared` says that it is whole. EAGAIN: the base is not applied yet,
  *            or the last large change needs its checkpoint; give the job again soon.
  *            ESTATE: the database is not in the state of the base. EBUSY: it has another
  *            prepared stage, and `staged` is now that one. ENOSPC: no room.

@@ -59,7 +59,7 @@ static bool give_applier(struct dbr_staging *s, struct dbr_staging_change *chang
 {
     struct dbr_apply_job *job = dbr_apply_job_create(type);
     if (job != NULL) {
-        job->staged = change->staged;
+        job->stage.staged = change->staged;
     }
     dbr_assert(change->n_jobs == 0 && change->offer == NULL);
     bool is_out = dbr_staging_push_apply(s, job);
@@ -369,10 +369,11 @@ void dbr_stage_receiver_lost(struct dbr_staging *s, uint64_t server)
  * found. True: it is known now, and goes when the log has passed it. */
 static bool adopt(struct dbr_staging *s, const struct dbr_apply_job *job)
 {
-    if (job->status != DEBROS_EBUSY || dbr_staging_find(s, job->staged.id) != NULL) {
+    if (job->status != DEBROS_EBUSY ||
+        dbr_staging_find(s, job->stage.staged.id) != NULL) {
         return false;
     }
-    struct dbr_staging_change *found = dbr_staging_add(s, &job->staged);
+    struct dbr_staging_change *found = dbr_staging_add(s, &job->stage.staged);
     if (found != NULL) {
         dbr_staging_set_state(found, DBR_STAGING_PREPARED);
     }
@@ -387,7 +388,7 @@ static void begun(struct dbr_staging *s, struct dbr_staging_change *change,
         change->retry_at = dbr_time_add(s->now, AGAIN_MS);
     } else if (job->status != 0) {
         fail(s, change, job->status, job->detail.text);
-    } else if (job->is_staged) {
+    } else if (job->stage.is_prepared) {
         prepared(change);
     } else {
         dbr_staging_set_state(change, DBR_STAGING_FETCHING);
@@ -412,7 +413,8 @@ static struct dbr_staging_change *find_beginning(const struct dbr_staging *s,
 void dbr_stage_receiver_applied(struct dbr_staging *s, const struct dbr_apply_job *job)
 {
     struct dbr_staging_change *change = NULL;
-    for (const struct dbr_staged_list *i = job->ended_stages; i != NULL; i = i->next) {
+    for (const struct dbr_staged_list *i = job->report.ended_stages; i != NULL;
+         i = i->next) {
         change = dbr_staging_find(s, i->staged.id);
         if (change != NULL) {
             change->is_over = true;
@@ -422,8 +424,8 @@ void dbr_stage_receiver_applied(struct dbr_staging *s, const struct dbr_apply_jo
     if (job->type != DBR_APPLY_STAGE && job->type != DBR_APPLY_UNSTAGE) {
         return;
     }
-    change = job->type == DBR_APPLY_STAGE ? find_beginning(s, job->staged.ns)
-                                          : dbr_staging_find(s, job->staged.id);
+    change = job->type == DBR_APPLY_STAGE ? find_beginning(s, job->stage.staged.ns)
+                                          : dbr_staging_find(s, job->stage.staged.id);
     if (change == NULL || change->n_jobs == 0) {
         return;
     }

@@ -16,7 +16,7 @@ static const struct dbr_sql_reply *run(const char *sql)
     const debros_statement statement = {.sql = sql};
     struct dbr_sql_transaction t = fixture_transaction(&f, "default", &statement, 1);
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_EXECUTE);
-    job->after = f.index;
+    job->write.after = f.index;
     leading_give(job, fixture_entry_by(f.feature_level, f.index + 1, &t, 1));
     dbr_store_apply(f.store, job);
     assert_int_equal(leading_commit(&f, job), 0);

@@ -105,11 +105,11 @@ static void old_rules_stay_for_old_entries(void **state)
     refused(&f, "VACUUM", DEBROS_EACCES, "VACUUM is not allowed");
     f.feature_level = DBR_FEATURE_KNOWN;
     refused(&f, "INSERT INTO t VALUES('y')", DEBROS_ESQL, "non-deterministic use");
-    assert_string_equal(f.job->bad_index, "index old of the namespace default");
+    assert_string_equal(f.job->report.bad_index, "index old of the namespace default");
     fixture_reopen(&f);
     fixture_must(&f, "default", "DROP INDEX old");
     fixture_must(&f, "default", "INSERT INTO t VALUES('y')");
-    assert_string_equal(f.job->bad_index, "");
+    assert_string_equal(f.job->report.bad_index, "");
     fixture_finish(&f);
 }
 

@@ -14,12 +14,12 @@ static int run(uint16_t caller, int64_t at_ms, const char *sql)
     const debros_statement statement = {.sql = sql};
     struct dbr_sql_transaction t = fixture_transaction(&f, "default", &statement, 1);
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_EXECUTE);
-    job->after = f.index;
+    job->write.after = f.index;
     leading_give(job, fixture_entry_by(f.feature_level, f.index + 1, &t, 1));
-    struct dbr_peer_id *peer = &job->batch.entry.transactions->caller.peer;
+    struct dbr_peer_id *peer = &job->write.batch.entry.transactions->caller.peer;
     peer->len = sizeof(caller);
     memcpy(peer->bytes, &caller, sizeof(caller));
-    job->batch.entry.time_ms = FIXTURE_TIME + at_ms;
+    job->write.batch.entry.time_ms = FIXTURE_TIME + at_ms;
     dbr_store_apply(f.store, job);
     assert_int_equal(leading_commit(&f, job), 0);
     dbr_apply_job_destroy(job);

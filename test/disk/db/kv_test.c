@@ -127,9 +127,9 @@ static void keys_end_in_order_and_never_before(void **state)
     assert_int_equal(put_for(&f, "a", 10000), 0);
     assert_int_equal(put_for(&f, "b", 10000), 0);
     assert_int_equal(put(&f, "d"), 0);
-    assert_true(f.job->expiry.due_ms == begin + 11000);
-    assert_true(f.job->expiry.clock_ms == begin + 2000);
-    assert_string_equal(f.job->expiry.ns, "default");
+    assert_true(f.job->report.expiry.due_ms == begin + 11000);
+    assert_true(f.job->report.expiry.clock_ms == begin + 2000);
+    assert_string_equal(f.job->report.expiry.ns, "default");
     assert_string_equal(list(&f), "a 8;b 9;c 27;d -1;");
     expire(&f, INT64_MAX); /* whoever says so: the entry's clock counts */
     assert_string_equal(list(&f), "a 7;b 8;c 26;d -1;");
@@ -139,7 +139,7 @@ static void keys_end_in_order_and_never_before(void **state)
     assert_string_equal(list(&f), "b 0;c 0;d -1;");
     expire(&f, INT64_MAX);
     assert_string_equal(list(&f), "d -1;");
-    assert_true(f.job->expiry.due_ms == 0);
+    assert_true(f.job->report.expiry.due_ms == 0);
     fixture_finish(&f);
 }
 

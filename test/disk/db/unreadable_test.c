@@ -100,9 +100,9 @@ static void a_follower_goes_on_with_each_kind_of_object(void **state)
          "DROP TRIGGER x"}};
     for (size_t i = 0; i < DBR_COUNT(objects); i++) {
         newer_writes(objects[i][0]);
-        assert_int_equal(older.job->unreadable.n, 1);
-        assert_string_equal(older.job->unreadable.ns, "default");
-        assert_non_null(strstr(older.job->unreadable.why, "(x)"));
+        assert_int_equal(older.job->report.unreadable.n, 1);
+        assert_string_equal(older.job->report.unreadable.ns, "default");
+        assert_non_null(strstr(older.job->report.unreadable.why, "(x)"));
         newer_writes("INSERT INTO t(b) VALUES(2)");
         assert_string_equal(rows("SELECT count(*) FROM t WHERE b = 2"), "1");
         fixture_reopen(&older);
@@ -113,7 +113,7 @@ static void a_follower_goes_on_with_each_kind_of_object(void **state)
             fixture_query(&older, "default", "SELECT * FROM pragma_table_list"));
         newer_writes("DELETE FROM t WHERE b = 2");
         newer_writes(objects[i][1]);
-        assert_int_equal(older.job->unreadable.n, 0);
+        assert_int_equal(older.job->report.unreadable.n, 0);
         assert_string_equal(rows("PRAGMA integrity_check"), "ok");
     }
 }
@@ -132,7 +132,7 @@ static void assert_snapshot_is_taken(struct fixture *from)
     assert_int_equal(fixture_verify(&to), 0);
     assert_int_equal(dbr_store_write_log(to.store, &op, &to.detail), 0);
     assert_int_equal(fixture_job(&to, DBR_APPLY_RESTORE, from->index), 0);
-    assert_int_equal(to.job->unreadable.n, 1);
+    assert_int_equal(to.job->report.unreadable.n, 1);
     assert_string_equal(fixture_rows(&to, "default", "SELECT count(*) FROM t"), "1");
     fixture_finish(&to);
     dbr_buf_finish(&bytes);
@@ -173,14 +173,14 @@ static void a_leader_refuses_sql_and_keeps_the_keys(void **state)
     assert_reply(
         older_runs(&(debros_statement){DBR_COMMAND(DBR_CMD_KV_PUT_TTL), put, 3}, 1), 0,
         "");
-    assert_int_not_equal(older.job->expiry.due_ms, 0);
+    assert_int_not_equal(older.job->report.expiry.due_ms, 0);
     assert_reply(
         older_runs(&(debros_statement){DBR_COMMAND(DBR_CMD_KV_EXPIRE), expire, 2}, 1), 0,
         "");
-    assert_int_equal(older.job->expiry.due_ms, 0);
+    assert_int_equal(older.job->report.expiry.due_ms, 0);
     assert_reply(older_writes(DBR_COMMAND(DBR_CMD_IMAGE)), 0, "");
     assert_reply(older_writes(DBR_COMMAND(DBR_CMD_ERASE)), 0, "");
-    assert_int_equal(older.job->unreadable.n, 0);
+    assert_int_equal(older.job->report.unreadable.n, 0);
     assert_string_equal(rows("PRAGMA integrity_check"), "ok");
 }
 
@@ -193,10 +193,10 @@ static void a_leader_drops_views_and_triggers(void **state)
     const debros_statement two[] = {{.sql = "DROP TRIGGER x"}, {.sql = "SELECT 1"}};
     assert_refused(older_runs(two, 2));
     assert_reply(older_writes("drop view if exists main.\"THE \"\"v\";"), 0, "");
-    assert_non_null(strstr(older.job->unreadable.why, "(x)"));
+    assert_non_null(strstr(older.job->report.unreadable.why, "(x)"));
     assert_refused(older_writes("DELETE FROM t"));
     assert_reply(older_writes("DROP TRIGGER x"), 0, "");
-    assert_int_equal(older.job->unreadable.n, 0);
+    assert_int_equal(older.job->report.unreadable.n, 0);
     assert_reply(older_writes("INSERT INTO t VALUES(2, 2)"), 0, "");
     assert_string_equal(
         rows("SELECT name FROM sqlite_schema WHERE name NOT LIKE '%debros%'"), "t");

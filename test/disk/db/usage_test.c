@@ -74,13 +74,13 @@ static const struct dbr_sql_reply *exec_list(const debros_statement *list, size_
     batch[1].n_statements = n;
     int64_t before = fixture_query(&f, "default", count)->results->cells->as.integer;
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_EXECUTE);
-    job->after = f.index;
-    job->requests = requests;
-    job->n_requests = 3;
+    job->write.after = f.index;
+    job->write.requests = requests;
+    job->write.n_requests = 3;
     leading_give(job, fixture_entry_by(DBR_FEATURE_KNOWN, f.index + 1, batch, 3));
     dbr_store_apply(f.store, job);
     assert_string_equal(job->detail.text, "");
-    assert_false(job->has_more);
+    assert_false(job->write.has_more);
     assert_int_equal(leading_commit(&f, job), 0);
     dbr_apply_job_destroy(job);
     assert_int_equal(fixture_query(&f, "default", count)->results->cells->as.integer,
@@ -472,7 +472,7 @@ static void copies_count_until_their_end_and_journals_until_the_commit(void **st
 static void set_room(uint64_t bytes)
 {
     assert_int_equal(fixture_job(&f, DBR_APPLY_MEASURE, 0), 0);
-    struct dbr_disk disk = f.job->disk;
+    struct dbr_disk disk = f.job->report.disk;
     sim_disk_set_size(f.disk, sim_disk_used(f.disk) + disk.reserve + disk.owed + bytes);
 }
 

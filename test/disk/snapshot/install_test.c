@@ -72,7 +72,7 @@ static void a_received_snapshot_takes_the_place(void **state)
     assert_int_equal(install(&f, &s), 0);
     assert_string_equal(fixture_rows(&f, "default", "SELECT a FROM t"), "old");
     assert_int_equal(fixture_job(&f, DBR_APPLY_RESTORE, s.index), 0);
-    assert_int_equal(f.job->applied, s.index);
+    assert_int_equal(f.job->report.applied, s.index);
     assert_true(f.job->system_changed);
     assert_new(&f);
     f.index = s.index;
@@ -239,13 +239,13 @@ static void nothing_passes_a_swap_that_failed(void **state)
         sim_disk_fail_after(f.disk, n, DEBROS_EIO);
         if (fixture_job(&f, DBR_APPLY_RESTORE, s.index) != 0) {
             sim_disk_fail_after(f.disk, UINT64_MAX, 0);
-            uint64_t applied = f.job->applied;
+            uint64_t applied = f.job->report.applied;
             /* Says nothing, but is the next one. */
             assert_int_equal(fixture_apply(&f, dbr_apply_entry_create(
                                                    s.index + 1, 1, false,
                                                    dbr_bytes("x", 1))),
                              DEBROS_EIO);
-            assert_int_equal(f.job->applied, applied);
+            assert_int_equal(f.job->report.applied, applied);
             assert_int_equal(fixture_job(&f, DBR_APPLY_CHECKPOINT, 0), DEBROS_EIO);
             assert_int_equal(fixture_job(&f, DBR_APPLY_RESTORE, s.index), 0);
         }

@@ -10,9 +10,9 @@ static void nobody_waits_nothing_is_built(void **state)
     entry->wanted = false;
     assert_int_equal(fixture_apply(&f, entry), 0);
     assert_null(f.job->outcomes);
-    assert_int_equal(f.job->applied, f.index);
+    assert_int_equal(f.job->report.applied, f.index);
     assert_false(f.job->system_changed);
-    assert_true(f.job->database_size > 8192);
+    assert_true(f.job->report.database_size > 8192);
     fixture_finish(&f);
 }
 

@@ -83,7 +83,7 @@ static void a_malformed_entry_does_nothing(void **state)
     struct dbr_apply_entry *bad =
         dbr_apply_entry_create(++f.index, 1, true, dbr_bytes("\xff", 1));
     assert_int_equal(fixture_apply(&f, bad), 0);
-    assert_int_equal(f.job->applied, f.index);
+    assert_int_equal(f.job->report.applied, f.index);
     assert_null(f.job->outcomes);
     fixture_finish(&f);
 }
@@ -100,7 +100,7 @@ static void an_io_error_stops(void **state)
                      DEBROS_EIO);
     assert_string_equal(f.job->detail.text, "sim/db/default.db: disk I/O error");
     assert_null(f.job->outcomes);
-    assert_int_equal(f.job->applied, f.index);
+    assert_int_equal(f.job->report.applied, f.index);
     fixture_finish(&f);
 }
 
@@ -132,7 +132,7 @@ static void a_checkpoint_makes_everything_durable(void **state)
     fixture_must(&f, "default", "INSERT INTO t VALUES(5)");
     uint64_t applied = f.index;
     assert_int_equal(fixture_job(&f, DBR_APPLY_CHECKPOINT, 0), 0);
-    assert_int_equal(f.job->applied, applied);
+    assert_int_equal(f.job->report.applied, applied);
     for (int i = 0; i < 8; i++) { /* whatever becomes of unsynced bytes */
         fixture_crash(&f);
         assert_string_equal(fixture_rows(&f, "default", "SELECT * FROM t"), "5");
@@ -157,7 +157,7 @@ static bool quick_times(struct fixture *f, const char *sql, size_t n)
         dbr_store_apply(f->store, f->job);
     }
     assert_int_equal(f->job->status, 0);
-    assert_int_equal(f->job->applied, f->index);
+    assert_int_equal(f->job->report.applied, f->index);
     assert_non_null(f->job->outcomes);
     assert_null(f->job->outcomes->next);
     return was_quick;

@@ -48,10 +48,11 @@ static struct step step(void)
 {
     struct dbr_apply_job job = {.type = DBR_APPLY_CHECKPOINT_STEP};
     dbr_store_checkpoint_step(f.store, &job);
-    struct step s = {job.status, job.needs_step, job.ends_checkpoint && job.status == 0};
-    if (job.needs_plan) {
+    struct step s = {job.status, job.report.needs_step,
+                     job.step.ends_checkpoint && job.status == 0};
+    if (job.step.needs_plan) {
         s.status = fixture_job(&f, DBR_APPLY_PLAN_WALS, 0);
-        s.needs_step = s.needs_step || f.job->needs_step;
+        s.needs_step = s.needs_step || f.job->report.needs_step;
     }
     return s;
 }
@@ -115,9 +116,9 @@ static void the_applier_neither_copies_nor_flushes(void **state)
     size_t before = size_of("db/default.db");
     n_syncs = 0;
     fixture_must(&f, "default", PAGES(500));
-    assert_true(f.job->needs_step);
+    assert_true(f.job->report.needs_step);
     assert_int_equal(fixture_job(&f, DBR_APPLY_CHECKPOINT, f.index), 0);
-    assert_true(f.job->has_more);
+    assert_true(f.job->checkpoint.goes_on);
     fixture_must(&f, "default", PAGES(1));
     assert_int_equal(size_of("db/default.db"), before);
     assert_int_equal(n_syncs, 0);
@@ -220,7 +221,7 @@ static void an_idle_namespace_gives_its_room_back(void **state)
         (void)run_thread();
     }
     assert_int_equal(fixture_job(&f, DBR_APPLY_SHRINK, 0), 0);
-    assert_false(f.job->has_more);
+    assert_false(f.job->checkpoint.goes_on);
     assert_in_range(size_of(WAL), 0, FRAME - 1);
     assert_in_range(size_of("db/default.db"), 0, 20 * DBR_PAGE_SIZE);
     assert_whole(0);
@@ -337,9 +338,9 @@ static void *checkpoint_thread(void *data)
     while (!atomic_load(&ends)) {
         struct dbr_apply_job job = {.type = DBR_APPLY_CHECKPOINT_STEP};
         dbr_store_checkpoint_step(f.store, &job);
-        if (job.needs_plan) {
+        if (job.step.needs_plan) {
             atomic_store(&needs_plan, true);
-        } else if (!job.needs_step) {
+        } else if (!job.report.needs_step) {
             (void)nanosleep(&(struct timespec){.tv_nsec = 100000}, NULL);
         }
     }

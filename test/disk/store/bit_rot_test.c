@@ -81,7 +81,7 @@ static const char *judge(struct sim_disk *disk, const struct workload *w,
     const char *wrong = NULL;
     bool is_open = fixture_try_open(&f) == 0;
     if (!is_open || fixture_damage(&f)->n_differing > 0) {
-        const char *why = is_open ? f.job->damage.what : f.detail.text;
+        const char *why = is_open ? f.job->upkeep.damage.what : f.detail.text;
         v->at_open++;
         if (!names(why, path) || (!is_open && strncmp(path, "log/", 4) != 0)) {
             (void)snprintf(words, sizeof(words), "not named, or no start: %s", why);

@@ -94,8 +94,8 @@ static int work(enum dbr_bulk_job_type type, uint64_t at, debros_bytes data)
 static int begin(void)
 {
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_PREPARE);
-    dbr_buf_add(&job->descriptor, descriptor.data, descriptor.len);
-    job->is_staged = has_accepted_commit_record;
+    dbr_buf_add(&job->prepare.descriptor, descriptor.data, descriptor.len);
+    job->prepare.has_accepted_commit_record = has_accepted_commit_record;
     dbr_store_apply(follower.store, job);
     int err = job->status;
     dbr_apply_job_destroy(job);
@@ -175,7 +175,7 @@ static void assert_caught_up(void)
 {
     assert_int_equal(hash_of(&follower), hash_of(&leader));
     leading_write(&leader, &follower, CHANGE_SOME);
-    assert_string_equal(follower.job->differs, "");
+    assert_string_equal(follower.job->report.differs, "");
     fixture_reopen(&follower);
     assert_int_equal(hash_of(&follower), hash_of(&leader));
     assert_string_equal(fixture_rows(&follower, "default", "PRAGMA integrity_check"),
@@ -553,11 +553,11 @@ static void write_staged(struct fixture *to)
     checkpoint(&leader);
     fixture_reopen(&leader);
     struct dbr_apply_job *job = staging_run(&leader, CHANGE_SOME);
-    assert_true(job->is_staged);
-    assert_int_equal(to == NULL ? 0 : staging_send(&leader, to, &job->staged), 0);
+    assert_true(job->write.is_staged);
+    assert_int_equal(to == NULL ? 0 : staging_send(&leader, to, &job->write.staged), 0);
     staging_make_commit_record(&leader, job);
     dbr_buf_clear(&commit_record);
-    dbr_buf_add(&commit_record, job->parts->data.data, job->parts->data.len);
+    dbr_buf_add(&commit_record, job->write.parts->data.data, job->write.parts->data.len);
     assert_int_equal(leading_commit(&leader, job), 0);
     dbr_apply_job_destroy(job);
 }
@@ -636,7 +636,7 @@ static void fill_disk_of_leader(void)
 {
     sim_disk_set_size(leader.disk, sim_disk_used(leader.disk));
     assert_int_equal(fixture_job(&leader, DBR_APPLY_MEASURE, 0), 0);
-    assert_true(leader.job->disk.is_full);
+    assert_true(leader.job->report.disk.is_full);
     sim_disk_set_size(leader.disk, 0);
 }
 

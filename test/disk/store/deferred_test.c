@@ -42,7 +42,7 @@ static void begin(void)
 
 static void finish(const char *rows)
 {
-    assert_string_equal(follower.job->differs, "");
+    assert_string_equal(follower.job->report.differs, "");
     assert_string_equal(fixture_rows(&follower, "default", count), rows);
     assert_string_equal(fixture_rows(&follower, "default", "PRAGMA integrity_check"),
                         "ok");
@@ -57,7 +57,7 @@ static struct dbr_apply_entry *replicate(const char *sql)
     struct dbr_apply_entry **end = &first;
     struct dbr_apply_job *job = leading_run(&leader, sql);
     while (job != NULL) {
-        bool has_more = job->has_more;
+        bool has_more = job->write.has_more;
         for (*end = leading_parts(job, leader.index + 1); *end != NULL;
              end = &(*end)->next) {
             struct dbr_log_entry entry = {
@@ -130,7 +130,7 @@ static void it_waits_with_a_free_disk_and_says_what_is_missing(void **state)
     assert_int_equal(again(), DEBROS_ENOSPC);
     sim_disk_set_size(follower.disk, used + 20000 + missing + 4096);
     assert_int_equal(again(), 0);
-    assert_int_equal(follower.job->applied, leader.index);
+    assert_int_equal(follower.job->report.applied, leader.index);
     finish("101");
 }
 
@@ -138,7 +138,7 @@ static void it_waits_with_a_free_disk_and_says_what_is_missing(void **state)
 static struct dbr_apply_entry *lose_leader(void)
 {
     struct dbr_apply_job *job = leading_run(&leader, LEADING_LARGE);
-    assert_true(job->has_more);
+    assert_true(job->write.has_more);
     struct dbr_apply_entry *parts = leading_parts(job, leader.index + 1);
     struct dbr_log_entry entry = {
         .term = 1, .type = DBR_ENTRY_COMMAND, .data = parts->data};
@@ -161,11 +161,11 @@ static void a_change_without_an_end_needs_no_room(void **state)
     sim_disk_set_full(follower.disk, true);
     fixture_reopen(&follower);
     assert_int_equal(fixture_apply(&follower, parts), 0);
-    assert_true(is_deferred() && follower.job->is_partial);
+    assert_true(is_deferred() && follower.job->report.is_partial);
     sim_disk_set_full(follower.disk, false);
     follower.index = leader.index;
     leading_write(&leader, &follower, "INSERT INTO t(b) VALUES(2)");
-    assert_false(is_deferred() || follower.job->is_partial);
+    assert_false(is_deferred() || follower.job->report.is_partial);
     finish("2");
 }
 
@@ -184,7 +184,7 @@ static void a_job_that_comes_again_does_not_miss_the_forgotten_parts(void **stat
     struct dbr_apply_job *job = leading_run_entry(
         &leader, fixture_statement(&leader, leader.index + 1, "_system",
                                    "CREATE TABLE later AS SELECT randomblob(20000)"));
-    assert_false(job->has_more);
+    assert_false(job->write.has_more);
     last->next = leading_parts(job, leader.index + 1);
     dbr_apply_job_destroy(job);
     sim_disk_fail_after(follower.disk, 0, DEBROS_ENOMEM);
@@ -224,8 +224,8 @@ static void parts_that_have_left_the_log_are_a_difference(void **state)
     sim_disk_set_size(follower.disk, 0);
     cut_log();
     assert_int_equal(again(), 0);
-    assert_string_equal(follower.job->resync, "default");
-    assert_string_not_equal(follower.job->differs, "");
+    assert_string_equal(follower.job->report.resync, "default");
+    assert_string_not_equal(follower.job->report.differs, "");
     fixture_finish(&follower);
     fixture_finish(&leader);
 }

@@ -9,7 +9,7 @@ static struct fixture f;
 static struct dbr_disk measure(void)
 {
     assert_int_equal(fixture_job(&f, DBR_APPLY_MEASURE, 0), 0);
-    return f.job->disk;
+    return f.job->report.disk;
 }
 
 static void the_reserve_follows_the_size_of_the_disk(void **state)
@@ -61,13 +61,13 @@ static void a_write_tells_what_it_needs(void **state)
     leading_open(&f);
     leading_write(&f, NULL, "DELETE FROM t"); /* the first has all pages */
     struct dbr_apply_job *job = leading_run(&f, LEADING_LARGE);
-    assert_in_range(job->need.growth, 200000, 220000);
-    assert_in_range(job->need.bytes, 600000, 660000);
+    assert_in_range(job->write.need.growth, 200000, 220000);
+    assert_in_range(job->write.need.bytes, 600000, 660000);
     assert_int_equal(leading_commit(&f, job), 0);
     dbr_apply_job_destroy(job);
     job = leading_run(&f, "UPDATE t SET b = randomblob(2000)");
-    assert_int_equal(job->need.growth, 0);
-    assert_in_range(job->need.bytes, 400000, 450000);
+    assert_int_equal(job->write.need.growth, 0);
+    assert_in_range(job->write.need.bytes, 400000, 450000);
     dbr_apply_job_destroy(job);
     fixture_finish(&f);
 }

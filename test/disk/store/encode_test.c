@@ -37,7 +37,7 @@ static void the_first_entry_after_statements_has_all_pages(void **state)
     leading_open(&f);
     for (size_t i = 0; i < DBR_COUNT(is_image); i++) {
         struct dbr_apply_job *job = leading_run(&f, "INSERT INTO t(b) VALUES(1)");
-        const struct dbr_sql_entry *entry = decode(&d, job->parts);
+        const struct dbr_sql_entry *entry = decode(&d, job->write.parts);
         assert_int_equal(entry->n_pages, 1);
         assert_string_equal(entry->pages[0].ns, "default");
         assert_int_equal(entry->pages[0].is_image, is_image[i]);
@@ -57,7 +57,7 @@ static void who_asks_for_all_pages_gets_them(void **state)
     leading_open(&f);
     leading_write(&f, NULL, "INSERT INTO t(b) VALUES(1)");
     struct dbr_apply_job *job = leading_run(&f, DBR_COMMAND(DBR_CMD_IMAGE));
-    const struct dbr_sql_entry *entry = decode(&d, job->parts);
+    const struct dbr_sql_entry *entry = decode(&d, job->write.parts);
     assert_true(entry->pages[0].is_image);
     assert_int_equal(entry->pages[0].sum_before, 0);
     dbr_arena_finish(&d.arena);
@@ -80,10 +80,10 @@ static void a_large_change_goes_out_in_parts(void **state)
     number = f.index + 1;
     while (has_more) {
         size_t n = 0;
-        for (const struct dbr_apply_part *part = job->parts; part != NULL;
+        for (const struct dbr_apply_part *part = job->write.parts; part != NULL;
              part = part->next, n++) {
             const struct dbr_sql_entry *entry = decode(&d, part);
-            bool is_last = part->next == NULL && !job->has_more;
+            bool is_last = part->next == NULL && !job->write.has_more;
             assert_int_equal(entry->n_pages, 1);
             assert_int_equal(entry->pages[0].number, number);
             assert_int_equal(entry->has_more, !is_last);
@@ -93,7 +93,7 @@ static void a_large_change_goes_out_in_parts(void **state)
         }
         assert_in_range(n, 1, DBR_PARTS_MAX);
         assert_string_equal(fixture_rows(&f, "default", "SELECT count(*) FROM t"), "1");
-        has_more = job->has_more;
+        has_more = job->write.has_more;
         assert_int_equal(leading_commit(&f, job), 0);
         assert_int_equal(f.job->outcomes == NULL, has_more);
         dbr_apply_job_destroy(job);
@@ -126,8 +126,8 @@ static void an_entry_has_all_databases_that_it_changes(void **state)
     struct dbr_apply_job *job =
         leading_run_entry(f, fixture_entry(f->index + 1, t, DBR_COUNT(t)));
     assert_int_equal(job->status, 0);
-    assert_null(job->parts->next);
-    assert_int_equal(decode(&d, job->parts)->n_pages, 2);
+    assert_null(job->write.parts->next);
+    assert_int_equal(decode(&d, job->write.parts)->n_pages, 2);
     dbr_arena_finish(&d.arena);
     for (size_t i = 0; i < 2; i++) {
         assert_int_equal(leading_commit(&stores[i], job), 0);
@@ -148,7 +148,7 @@ static void what_was_dropped_does_not_go_on(void **state)
     struct fixture f;
     open_with_parts(&f, PART);
     struct dbr_apply_job *job = leading_run(&f, LEADING_LARGE);
-    assert_true(job->has_more);
+    assert_true(job->write.has_more);
     dbr_apply_job_destroy(job);
     struct dbr_apply_entry *entry =
         fixture_statement(&f, ++f.index, "default", "INSERT INTO t(b) VALUES(8)");
@@ -156,7 +156,7 @@ static void what_was_dropped_does_not_go_on(void **state)
     assert_int_equal(fixture_apply(&f, entry), 0);
     job = leading_run_entry(&f, NULL);
     assert_int_equal(job->status, DEBROS_ECANCELED);
-    assert_null(job->parts);
+    assert_null(job->write.parts);
     dbr_apply_job_destroy(job);
     assert_string_equal(fixture_rows(&f, "default", "SELECT * FROM t"), "1|8");
     fixture_finish(&f);

@@ -20,12 +20,12 @@ static void readers_see_a_write_once_it_is_committed(void **state)
     leading_open(&f);
     struct dbr_apply_job *job = leading_run(&f, insert);
     assert_null(job->outcomes);
-    assert_int_equal(job->applied, f.index);
+    assert_int_equal(job->report.applied, f.index);
     assert_string_equal(fixture_rows(&f, "default", look), "");
     assert_int_equal(leading_commit(&f, job), 0);
     assert_reply(outcome(&f), 0, "");
     assert_int_equal(outcome(&f)->results[0].last_insert_id, 1);
-    assert_int_equal(f.job->applied, f.index);
+    assert_int_equal(f.job->report.applied, f.index);
     assert_string_equal(fixture_rows(&f, "default", look), "1|7");
     dbr_apply_job_destroy(job);
     fixture_finish(&f);
@@ -86,7 +86,7 @@ static void what_the_log_never_got_runs_anew(void **state)
     struct dbr_apply_entry *again =
         dbr_apply_entry_create(first->index, 1, true, first->data);
     struct dbr_apply_job *lost = leading_run_entry(&f, first);
-    assert_non_null(lost->parts);
+    assert_non_null(lost->write.parts);
     struct dbr_apply_job *job = leading_run_entry(&f, again);
     assert_int_equal(job->status, 0);
     assert_int_equal(leading_commit(&f, job), 0);
@@ -363,11 +363,11 @@ static void a_run_that_is_undone_leaves_no_outcome(void **state)
     requests[2].limits.time_ms = 60000; /* only this one reads the clock */
     f.store->config.now_ms = abandon_the_first_later;
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_EXECUTE);
-    job->term = 1;
-    job->after = f.index;
+    job->write.term = 1;
+    job->write.after = f.index;
     leading_give(job, fixture_entry(f.index + 1, batch, 3));
-    job->requests = requests;
-    job->n_requests = 3;
+    job->write.requests = requests;
+    job->write.n_requests = 3;
     dbr_store_apply(f.store, job);
     assert_int_equal(job->status, 0);
     assert_int_equal(leading_commit(&f, job), 0);
@@ -392,8 +392,8 @@ static void quick_commits_do_not_let_the_wal_grow(void **state)
         if (!dbr_store_apply_inline(f.store, commit)) {
             dbr_store_apply(f.store, commit);
         }
-        assert_true(commit->applied > f.index);
-        f.index = commit->applied;
+        assert_true(commit->report.applied > f.index);
+        f.index = commit->report.applied;
         dbr_apply_job_destroy(commit);
         dbr_apply_job_destroy(job);
     }
@@ -411,11 +411,11 @@ static void a_refused_write_does_not_fill_its_namespace(void **state)
     f.config.max_database_size = 100000;
     fixture_reopen(&f);
     struct dbr_apply_job *refused = leading_run(&f, LEADING_LARGE);
-    assert_non_null(refused->full);
+    assert_non_null(refused->report.full);
     struct dbr_apply_job *job =
         leading_run_entry(&f, fixture_entry(f.index + 1, NULL, 0));
     assert_int_equal(job->status, 0);
-    assert_null(job->full);
+    assert_null(job->report.full);
     dbr_apply_job_destroy(job);
     dbr_apply_job_destroy(refused);
     fixture_finish(&f);
@@ -429,7 +429,7 @@ static void a_write_in_the_place_of_a_refused_image_is_small(void **state)
     leading_write(&f, NULL, LEADING_LARGE);
     struct dbr_apply_job *refused = leading_run(&f, DBR_COMMAND(DBR_CMD_IMAGE));
     struct dbr_apply_job *job = leading_run(&f, insert);
-    assert_true(job->need.bytes < refused->need.bytes / 4);
+    assert_true(job->write.need.bytes < refused->write.need.bytes / 4);
     dbr_apply_job_destroy(job);
     dbr_apply_job_destroy(refused);
     fixture_finish(&f);

@@ -143,8 +143,14 @@ int fixture_job(struct fixture *f, enum dbr_apply_job_type type, uint64_t index)
 {
     dbr_apply_job_destroy(f->job);
     f->job = dbr_apply_job_create(type);
-    f->job->index = index;
-    f->job->freeze = ++f->freeze;
+    f->freeze++;
+    if (type == DBR_APPLY_CHECKPOINT) {
+        f->job->checkpoint.index = index;
+    } else if (type == DBR_APPLY_MEASURE) {
+        f->job->upkeep.turn = index;
+    } else if (type == DBR_APPLY_FREEZE || type == DBR_APPLY_RESTORE) {
+        f->job->snapshot = (struct dbr_job_snapshot){.index = index, .freeze = f->freeze};
+    }
     dbr_store_apply(f->store, f->job);
     return f->job->status;
 }
@@ -288,5 +294,5 @@ const char *fixture_rows(struct fixture *f, const char *ns, const char *sql)
 const struct dbr_damage *fixture_damage(struct fixture *f)
 {
     assert_int_equal(fixture_job(f, DBR_APPLY_MEASURE, 0), 0);
-    return &f->job->damage;
+    return &f->job->upkeep.damage;
 }

@@ -109,7 +109,7 @@ static void unused_databases_close_without_a_flush_of_the_applier(void **state)
         assert_string_equal(fixture_rows(&f, "a", READ), "1");
         uint64_t n_syncs = sim_disk_syncs(f.disk);
         assert_int_equal(fixture_job(&f, DBR_APPLY_SHRINK, 0), 0);
-        assert_true(f.job->has_more);
+        assert_true(f.job->upkeep.needs_shrink);
         assert_int_equal(sim_disk_syncs(f.disk), n_syncs);
         staging_checkpoint(&f);
     }
@@ -180,7 +180,7 @@ static void assert_found(enum finder finder)
     if (finder == WRITER) {
         struct dbr_apply_job *job =
             leading_run_entry(&f, fixture_statement(&f, f.index + 1, "a", ADD));
-        assert_string_equal(job->damaged, "a");
+        assert_string_equal(job->write.damaged, "a");
         dbr_apply_job_destroy(job);
     } else if (finder == SCRUB) {
         dbr_store_bulk(f.store, &scrub);
@@ -285,9 +285,9 @@ static struct dbr_apply_job *run_in_all(struct dbr_apply_request requests[N])
         all[i] = fixture_transaction(&f, names[i], &add, 1);
     }
     leading_give(job, fixture_entry_by(f.feature_level, f.index + 1, all, N));
-    job->after = f.index;
-    job->requests = requests;
-    job->n_requests = N;
+    job->write.after = f.index;
+    job->write.requests = requests;
+    job->write.n_requests = N;
     assert_int_equal(staging_apply(&f, job, DBR_APPLY_EXECUTE), 0);
     return job;
 }
@@ -326,12 +326,13 @@ static void jobs_tell_of_idle_namespaces_too(void **state)
     fixture_reopen(&f);
     assert_all_have("0");
     assert_int_equal(fixture_job(&f, DBR_APPLY_SHRINK, 0), 0);
-    for (const struct dbr_full *full = f.job->full; full != NULL; full = full->next) {
+    for (const struct dbr_full *full = f.job->report.full; full != NULL;
+         full = full->next) {
         n_full++;
     }
     assert_int_equal(n_full, N);
-    assert_string_equal(f.job->resync, "default");
-    assert_true(f.job->database_size > N * f.config.max_database_size);
+    assert_string_equal(f.job->report.resync, "default");
+    assert_true(f.job->report.database_size > N * f.config.max_database_size);
 }
 
 static void a_repair_still_counts_after_a_close(void **state)
@@ -363,7 +364,7 @@ static void the_node_thread_closes_nothing_for_a_new_namespace(void **state)
                               "INSERT INTO namespaces VALUES('z', debros_index())")));
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_EXECUTE);
     leading_give(job, fixture_statement(&f, f.index + 2, "c", ADD));
-    job->after = f.index + 1;
+    job->write.after = f.index + 1;
     uint64_t n_syncs = sim_disk_syncs(f.disk);
     bool is_done = dbr_store_apply_inline(f.store, job);
     assert_int_equal(sim_disk_syncs(f.disk), n_syncs);

@@ -39,14 +39,14 @@ static inline void leading_give(struct dbr_apply_job *job, struct dbr_apply_entr
     struct leading_memory *memory = dbr_calloc(1, sizeof(*memory));
     *memory = (struct leading_memory){{1, leading_destroy}, .entry = entry};
     assert_int_equal(dbr_sql_entry_decode(&decoded, &memory->arena, entry->data), 0);
-    job->batch = (struct dbr_apply_batch){entry->index, decoded};
-    job->batch.entry.transactions = NULL;
-    job->batch.entry.n_transactions = 0;
+    job->write.batch = (struct dbr_apply_batch){entry->index, decoded};
+    job->write.batch.entry.transactions = NULL;
+    job->write.batch.entry.n_transactions = 0;
     for (size_t i = 0; i < decoded.n_transactions; i++) {
         decoded.transactions[i].memory = &memory->shared;
-        assert_true(dbr_apply_batch_add(&job->batch, &decoded.transactions[i], 1));
+        assert_true(dbr_apply_batch_add(&job->write.batch, &decoded.transactions[i], 1));
     }
-    job->term = entry->term;
+    job->write.term = entry->term;
     dbr_shared_release(&memory->shared);
 }
 
@@ -55,8 +55,8 @@ static inline struct dbr_apply_job *leading_run_entry(struct fixture *f,
                                                       struct dbr_apply_entry *entry)
 {
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_EXECUTE);
-    job->term = 1;
-    job->after = f->index;
+    job->write.term = 1;
+    job->write.after = f->index;
     if (entry != NULL) {
         leading_give(job, entry);
     }
@@ -71,7 +71,7 @@ static inline struct dbr_apply_job *leading_run(struct fixture *f, const char *s
         leading_run_entry(f, fixture_statement(f, f->index + 1, "default", sql));
     assert_string_equal(job->detail.text, "");
     assert_int_equal(job->status, 0);
-    assert_non_null(job->parts);
+    assert_non_null(job->write.parts);
     return job;
 }
 
@@ -89,9 +89,9 @@ static inline struct dbr_apply_entry *leading_parts(const struct dbr_apply_job *
 {
     struct dbr_apply_entry *first = NULL;
     struct dbr_apply_entry **end = &first;
-    for (const struct dbr_apply_part *part = job->parts; part != NULL;
+    for (const struct dbr_apply_part *part = job->write.parts; part != NULL;
          part = part->next) {
-        *end = dbr_apply_entry_create(index++, job->term, true,
+        *end = dbr_apply_entry_create(index++, job->write.term, true,
                                       dbr_bytes(part->data.data, part->data.len));
         assert_non_null(*end);
         end = &(*end)->next;
@@ -103,7 +103,7 @@ static inline struct dbr_apply_entry *leading_parts(const struct dbr_apply_job *
 static inline int leading_commit(struct fixture *f, const struct dbr_apply_job *job)
 {
     int err = fixture_apply(f, leading_parts(job, f->index + 1));
-    for (const struct dbr_apply_part *part = job->parts; part != NULL;
+    for (const struct dbr_apply_part *part = job->write.parts; part != NULL;
          part = part->next) {
         f->index++;
     }
@@ -119,7 +119,7 @@ static inline size_t leading_write(struct fixture *f, struct fixture *follower,
     struct dbr_apply_job *job = leading_run(f, sql);
     bool has_more = true;
     while (has_more) {
-        has_more = job->has_more;
+        has_more = job->write.has_more;
         assert_int_equal(leading_commit(f, job), 0);
         assert_int_equal(follower == NULL ? 0 : leading_commit(follower, job), 0);
         dbr_apply_job_destroy(job);
@@ -143,7 +143,7 @@ leading_exec_list(struct fixture *f, const debros_statement *list, size_t count)
     struct dbr_apply_job *job =
         leading_run_entry(f, fixture_entry_by(f->feature_level, f->index + 1, &t, 1));
     assert_string_equal(job->detail.text, "");
-    assert_false(job->has_more);
+    assert_false(job->write.has_more);
     assert_int_equal(leading_commit(f, job), 0);
     dbr_apply_job_destroy(job);
     assert_non_null(f->job->outcomes);

@@ -49,9 +49,9 @@ static struct dbr_apply_job *create(enum dbr_apply_job_type type,
 {
     struct dbr_apply_job *job = dbr_apply_job_create(type);
     leading_give(job, fixture_entry_by(f.feature_level, f.index + 1, list, count));
-    job->after = f.index;
-    job->requests = requests;
-    job->n_requests = count;
+    job->write.after = f.index;
+    job->write.requests = requests;
+    job->write.n_requests = count;
     return job;
 }
 
@@ -60,7 +60,7 @@ static struct dbr_apply_job *run_long(const debros_statement *list, size_t count
 {
     struct dbr_sql_transaction t = fixture_transaction(&f, "default", list, count);
     struct dbr_apply_job *job = create(DBR_APPLY_HOLD, &t, 1);
-    job->lane = LANE;
+    job->write.lane = LANE;
     dbr_store_apply(f.store, job);
     assert_int_equal(job->status, 0);
     job->type = DBR_APPLY_LONG;
@@ -73,8 +73,8 @@ static struct dbr_apply_job *run_long(const debros_statement *list, size_t count
 static int end_lane(struct dbr_apply_job *job, enum dbr_apply_job_type type)
 {
     job->type = type;
-    job->after = f.index;
-    job->batch.index = f.index + 1;
+    job->write.after = f.index;
+    job->write.batch.index = f.index + 1;
     dbr_store_apply(f.store, job);
     int status = job->status;
     dbr_apply_job_destroy(job);

@@ -32,7 +32,7 @@ static void write_both(const char *sql)
     while (n_logged < bad.index) {
         log_entry(DBR_ENTRY_BARRIER, dbr_bytes(NULL, 0));
     }
-    log_entry(DBR_ENTRY_COMMAND, test_view(job->parts->data));
+    log_entry(DBR_ENTRY_COMMAND, test_view(job->write.parts->data));
     assert_int_equal(leading_commit(&good, job), 0);
     assert_int_equal(leading_commit(&bad, job), 0);
     dbr_apply_job_destroy(job);
@@ -180,8 +180,8 @@ static void no_write_is_computed_from_an_old_page(void **state)
     struct dbr_apply_job *job = leading_run_entry(
         &bad, fixture_statement(&good, bad.index + 1, "default", CHANGE));
     assert_int_equal(job->status, DEBROS_ECANCELED);
-    assert_string_equal(job->damaged, "default");
-    assert_null(job->parts);
+    assert_string_equal(job->write.damaged, "default");
+    assert_null(job->write.parts);
     dbr_apply_job_destroy(job);
     assert_string_equal(fixture_damage(&bad)->what, "page 9 of " DATABASE " is damaged");
     assert_int_equal(repair(), 1);
@@ -374,7 +374,7 @@ static int cut_log(void)
                             .index = n_logged,
                             .term = 1,
                             .keep_from = n_logged + 1};
-    job->has_no_repair = true;
+    job->checkpoint.has_no_repair = true;
     dbr_store_apply(bad.store, job);
     int err = job->status != 0 ? job->status : dbr_store_write_log(bad.store, &op, NULL);
     dbr_apply_job_destroy(job);

@@ -75,12 +75,12 @@ static void a_large_change_follows_a_new_schema(void **state)
     assert_null(entries->next);
     assert_int_equal(leading_commit(&two.leader, first), 0);
     struct dbr_apply_job *job = leading_run(&two.leader, LEADING_LARGE);
-    assert_true(job->has_more);
+    assert_true(job->write.has_more);
     entries->next = leading_parts(job, two.leader.index + 1);
     assert_int_equal(leading_commit(&two.leader, job), 0);
     assert_int_equal(fixture_apply(&two.follower, entries), 0);
     two.follower.index = two.leader.index;
-    while (job->has_more) {
+    while (job->write.has_more) {
         dbr_apply_job_destroy(job);
         job = leading_go_on(&two.leader);
         assert_int_equal(leading_commit(&two.leader, job), 0);
@@ -100,23 +100,23 @@ static void readers_see_a_change_when_it_is_whole(void **state)
     open_two(&two, 4096);
     uint64_t before = two.follower.index;
     struct dbr_apply_job *job = leading_run(&two.leader, LEADING_LARGE);
-    assert_true(job->has_more);
+    assert_true(job->write.has_more);
     assert_int_equal(leading_commit(&two.leader, job), 0);
     assert_int_equal(leading_commit(&two.follower, job), 0);
-    assert_true(two.follower.job->is_partial);
-    assert_int_equal(two.follower.job->applied, before);
+    assert_true(two.follower.job->report.is_partial);
+    assert_int_equal(two.follower.job->report.applied, before);
     assert_string_equal(fixture_rows(&two.follower, "default", count), "1");
     assert_int_equal(fixture_job(&two.follower, DBR_APPLY_CHECKPOINT, 0), 0);
-    assert_true(two.follower.job->is_partial);
-    assert_int_equal(two.follower.job->applied, before);
+    assert_true(two.follower.job->report.is_partial);
+    assert_int_equal(two.follower.job->report.applied, before);
     assert_int_equal(fixture_job(&two.follower, DBR_APPLY_CHECKPOINT, 0), DEBROS_EBUSY);
-    while (job->has_more) {
+    while (job->write.has_more) {
         dbr_apply_job_destroy(job);
         job = leading_go_on(&two.leader);
         assert_int_equal(leading_commit(&two.leader, job), 0);
         assert_int_equal(leading_commit(&two.follower, job), 0);
     }
-    assert_int_equal(two.follower.job->applied, two.follower.index);
+    assert_int_equal(two.follower.job->report.applied, two.follower.index);
     assert_int_equal(fixture_job(&two.follower, DBR_APPLY_CHECKPOINT, 0), 0);
     assert_same_rows(&two);
     dbr_apply_job_destroy(job);
@@ -135,7 +135,7 @@ static void a_change_without_an_end_is_forgotten(void **state)
     dbr_apply_job_destroy(job);
     fixture_reopen(&two.leader);
     leading_write(&two.leader, &two.follower, insert);
-    assert_false(two.follower.job->is_partial);
+    assert_false(two.follower.job->report.is_partial);
     assert_string_equal(fixture_rows(&two.follower, "default", count), "2");
     assert_same_rows(&two);
     finish_two(&two);
@@ -159,13 +159,14 @@ static void a_database_that_differs_waits_for_all_pages(void **state)
     two.leader.index++; /* an entry that has run at the follower alone */
     two.follower.index++;
     change_behind_its_back(&two);
-    assert_string_equal(two.follower.job->differs, "");
+    assert_string_equal(two.follower.job->report.differs, "");
 
     leading_write(&two.leader, &two.follower, insert);
-    assert_string_equal(two.follower.job->resync, "default");
-    assert_non_null(strstr(two.follower.job->differs,
+    assert_string_equal(two.follower.job->report.resync, "default");
+    assert_non_null(strstr(two.follower.job->report.differs,
                            "namespace default differs from the leader's since entry"));
-    assert_string_equal(two.leader.job->resync, "_system"); /* by statements until now */
+    /* by statements until now */
+    assert_string_equal(two.leader.job->report.resync, "_system");
     const struct dbr_sql_reply *reply = fixture_query(&two.follower, "default", count);
     assert_int_equal(reply->status, DEBROS_ESTATE);
     assert_int_equal(reply->reason, DEBROS_REASON_STALE_READ);
@@ -177,16 +178,16 @@ static void a_database_that_differs_waits_for_all_pages(void **state)
         &two.follower,
         fixture_statement(&two.follower, two.follower.index + 1, "default", insert));
     assert_int_equal(job->status, DEBROS_ECANCELED);
-    assert_null(job->parts);
+    assert_null(job->write.parts);
     dbr_apply_job_destroy(job);
 
     leading_write(&two.leader, &two.follower, insert); /* does not help */
-    assert_string_equal(two.follower.job->resync, "default");
+    assert_string_equal(two.follower.job->report.resync, "default");
     leading_write(&two.leader, &two.follower, DBR_COMMAND(DBR_CMD_IMAGE));
-    assert_string_equal(two.follower.job->differs, "");
+    assert_string_equal(two.follower.job->report.differs, "");
     assert_same_rows(&two);
     leading_write(&two.leader, &two.follower, insert);
-    assert_string_equal(two.follower.job->differs, "");
+    assert_string_equal(two.follower.job->report.differs, "");
     assert_same_rows(&two);
     finish_two(&two);
 }
@@ -210,7 +211,7 @@ static void a_difference_outlives_a_restart(void **state)
     assert_true(dbr_store_applied(two.follower.store) < two.follower.index);
     two.follower.index--;
     assert_int_equal(leading_commit(&two.follower, job), 0);
-    assert_string_equal(two.follower.job->resync, "default");
+    assert_string_equal(two.follower.job->report.resync, "default");
     dbr_apply_job_destroy(job);
     leading_write(&two.leader, &two.follower, DBR_COMMAND(DBR_CMD_IMAGE));
     assert_int_equal(fixture_job(&two.follower, DBR_APPLY_CHECKPOINT, 0), 0);
@@ -231,7 +232,7 @@ static void a_full_disk_only_delays(void **state)
     sim_disk_set_full(two.follower.disk, false);
     dbr_store_apply(two.follower.store, two.follower.job);
     assert_int_equal(two.follower.job->status, 0);
-    assert_string_equal(two.follower.job->differs, "");
+    assert_string_equal(two.follower.job->report.differs, "");
     assert_same_rows(&two);
     dbr_apply_job_destroy(job);
     finish_two(&two);
@@ -283,7 +284,7 @@ static void a_large_key_is_told_in_parts(void **state)
     const struct dbr_change *change = NULL;
     size_t n_parts = 0;
     while (job != NULL) {
-        bool has_more = job->has_more;
+        bool has_more = job->write.has_more;
         assert_int_equal(job->status, 0);
         assert_null(change);
         assert_int_equal(leading_commit(&two.leader, job), 0);
@@ -328,8 +329,8 @@ static size_t put_and_compare(struct two *two, uint32_t feature_level,
         leading_run_entry(f, fixture_entry_by(feature_level, f->index + 1, &t, 1));
     size_t size = 0;
     while (job != NULL) {
-        bool has_more = job->has_more;
-        for (const struct dbr_apply_part *p = job->parts; p != NULL; p = p->next) {
+        bool has_more = job->write.has_more;
+        for (const struct dbr_apply_part *p = job->write.parts; p != NULL; p = p->next) {
             size += p->data.len;
         }
         assert_int_equal(leading_commit(f, job), 0);
@@ -436,9 +437,9 @@ static void the_databases_of_a_change_share_its_end(void **state)
         struct two two;
         open_two(&two, 16384);
         struct dbr_apply_job *job = run_small_and_large(&two);
-        assert_true(job->has_more);
+        assert_true(job->write.has_more);
         while (job != NULL) {
-            bool goes_on = job->has_more && has_end;
+            bool goes_on = job->write.has_more && has_end;
             assert_int_equal(leading_commit(&two.leader, job), 0);
             assert_int_equal(leading_commit(&two.follower, job), 0);
             assert_same_rows(&two);
@@ -447,7 +448,7 @@ static void the_databases_of_a_change_share_its_end(void **state)
         }
         fixture_reopen(&two.leader);
         leading_write(&two.leader, &two.follower, insert);
-        assert_string_equal(two.follower.job->differs, "");
+        assert_string_equal(two.follower.job->report.differs, "");
         assert_string_equal(fixture_rows(&two.follower, "default", count),
                             has_end ? "3" : "2");
         assert_string_equal(fixture_rows(&two.follower, "other", count),

@@ -29,7 +29,7 @@ static int commit(struct dbr_apply_job *job)
 {
     assert_string_equal(job->detail.text, "");
     for (bool has_more = true; has_more;) {
-        has_more = job->has_more;
+        has_more = job->write.has_more;
         assert_int_equal(leading_commit(&f, job), 0);
         assert_int_equal(leading_commit(&follower, job), 0);
         dbr_apply_job_destroy(job);
@@ -172,15 +172,15 @@ static struct dbr_apply_job *run_long(const char *ns, debros_value id)
     restoring = fixture_transaction(&f, ns, &statement, 1);
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_HOLD);
     leading_give(job, fixture_entry_by(f.feature_level, f.index + 1, &restoring, 1));
-    job->after = f.index;
-    job->requests = &request;
-    job->n_requests = 1;
-    job->lane = STAGING_LANE;
-    job->may_stage = may_stage;
+    job->write.after = f.index;
+    job->write.requests = &request;
+    job->write.n_requests = 1;
+    job->write.lane = STAGING_LANE;
+    job->write.may_stage = may_stage;
     dbr_store_apply(f.store, job);
     assert_int_equal(job->status, 0);
     job->type = DBR_APPLY_LONG;
-    job->staged.id = (struct dbr_stage_id){.term = 1, .number = f.seq};
+    job->write.staged.id = (struct dbr_stage_id){.term = 1, .number = f.seq};
     dbr_store_write_long(f.store, job);
     assert_int_equal(job->status, 0);
     return job;
@@ -189,9 +189,9 @@ static struct dbr_apply_job *run_long(const char *ns, debros_value id)
 static int restore_to(const char *ns, debros_value id)
 {
     struct dbr_apply_job *job = run_long(ns, id);
-    assert_int_equal(job->is_staged, may_stage);
+    assert_int_equal(job->write.is_staged, may_stage);
     if (may_stage) {
-        assert_int_equal(staging_send(&f, &follower, &job->staged), 0);
+        assert_int_equal(staging_send(&f, &follower, &job->write.staged), 0);
     }
     job->type = DBR_APPLY_EXECUTE;
     dbr_store_apply(f.store, job);

@@ -34,7 +34,7 @@ static bool contains(struct fixture *f, const char *path, const char *word)
 static bool shrink(struct fixture *f)
 {
     assert_int_equal(fixture_job(f, DBR_APPLY_SHRINK, 0), 0);
-    return f->job->has_more;
+    return f->job->upkeep.needs_shrink;
 }
 
 static void fill(void)
@@ -64,9 +64,9 @@ static void freed_pages_are_not_in_the_log(void **state)
     (void)state;
     fill();
     struct dbr_apply_job *job = leading_run(&leader, "DROP TABLE t");
-    assert_false(job->has_more);
-    assert_null(job->parts->next);
-    assert_in_range(job->parts->data.len, 1, 20000);
+    assert_false(job->write.has_more);
+    assert_null(job->write.parts->next);
+    assert_in_range(job->write.parts->data.len, 1, 20000);
     assert_int_equal(leading_commit(&leader, job), 0);
     assert_int_equal(leading_commit(&follower, job), 0);
     dbr_apply_job_destroy(job);
@@ -171,7 +171,7 @@ static void the_wal_of_a_change_that_is_half_moved_stays(void **state)
     struct dbr_apply_job *job = leading_run(
         &leader, "INSERT INTO t(b) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL "
                  "SELECT i + 1 FROM n LIMIT 20) SELECT zeroblob(1e6) FROM n");
-    assert_false(job->has_more);
+    assert_false(job->write.has_more);
     assert_int_equal(leading_commit(&leader, job), 0);
     assert_int_equal(leading_commit(&follower, job), DEBROS_ENOSPC);
     assert_true(size_of(&follower, WAL) > (4u << 20));

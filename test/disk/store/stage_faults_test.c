@@ -118,7 +118,7 @@ static void assert_can_finish(const struct dbr_apply_job *job, uint64_t *digest)
 {
     for (int i = 0; i < 2; i++) {
         assert_int_equal(apply_commit_record(job), 0);
-        assert_string_equal(victim.job->differs, "");
+        assert_string_equal(victim.job->report.differs, "");
         *digest = *digest == 0 ? staging_digest(&victim) : *digest;
         assert_true(staging_digest(&victim) == *digest);
         crash();
@@ -136,12 +136,12 @@ static void checkpoint(void)
 
 static void follow(void)
 {
-    if (staging_send(&leader, &victim, &commit_record->staged) != 0) {
-        (void)staging_tell(&victim, DBR_APPLY_UNSTAGE, &commit_record->staged);
+    if (staging_send(&leader, &victim, &commit_record->write.staged) != 0) {
+        (void)staging_tell(&victim, DBR_APPLY_UNSTAGE, &commit_record->write.staged);
         crash();
         assert_true(staging_digest(&victim) == before);
-        (void)staging_tell(&victim, DBR_APPLY_UNSTAGE, &commit_record->staged);
-        assert_int_equal(staging_send(&leader, &victim, &commit_record->staged), 0);
+        (void)staging_tell(&victim, DBR_APPLY_UNSTAGE, &commit_record->write.staged);
+        assert_int_equal(staging_send(&leader, &victim, &commit_record->write.staged), 0);
     } else if (apply_commit_record(commit_record) == 0) {
         checkpoint();
     }
@@ -155,7 +155,7 @@ static void lead(void)
     struct dbr_apply_job *job = staging_run_list(&victim, change, DBR_COUNT(change));
     bool has_commit_record = job->status == 0 &&
                              staging_apply(&victim, job, DBR_APPLY_EXECUTE) == 0 &&
-                             job->is_staged;
+                             job->write.is_staged;
     if (has_commit_record && apply_commit_record(job) == 0) {
         checkpoint();
     }
@@ -194,7 +194,7 @@ static void a_follower_keeps_its_word(void **state)
     (void)state;
     begin(POWER, UINT64_MAX);
     uint64_t n_ops = sim_disk_ops(victim.disk);
-    assert_int_equal(staging_send(&leader, &victim, &commit_record->staged), 0);
+    assert_int_equal(staging_send(&leader, &victim, &commit_record->write.staged), 0);
     assert_int_equal(apply_commit_record(commit_record), 0);
     after = staging_digest(&victim);
     checkpoint();

@@ -82,7 +82,7 @@ static void the_commit_record_of_a_wrong_leader_destroys_no_right_copy(void **st
     (void)leading_write(&follower, NULL, "DELETE FROM t WHERE a = 2");
     leader.index = follower.index;
     struct dbr_apply_job *job = staging_run(&leader, STAGING_ROWS(30));
-    assert_int_equal(staging_send(&leader, &follower, &job->staged), DEBROS_ESTATE);
+    assert_int_equal(staging_send(&leader, &follower, &job->write.staged), DEBROS_ESTATE);
     staging_make_commit_record(&leader, job);
     assert_int_equal(leading_commit(&follower, job), 0);
     dbr_apply_job_destroy(job);
@@ -95,10 +95,11 @@ static void commit_both(struct dbr_apply_job *job)
 {
     assert_int_equal(leading_commit(&leader, job), 0);
     assert_int_equal(leading_commit(&follower, job), 0);
-    assert_string_equal(follower.job->differs, "");
-    assert_true(dbr_stage_id_equal(leader.job->ended_stages->staged.id, job->staged.id));
-    assert_true(
-        dbr_stage_id_equal(follower.job->ended_stages->staged.id, job->staged.id));
+    assert_string_equal(follower.job->report.differs, "");
+    assert_true(dbr_stage_id_equal(leader.job->report.ended_stages->staged.id,
+                                   job->write.staged.id));
+    assert_true(dbr_stage_id_equal(follower.job->report.ended_stages->staged.id,
+                                   job->write.staged.id));
     dbr_apply_job_destroy(job);
 }
 
@@ -106,8 +107,8 @@ static void commit_both(struct dbr_apply_job *job)
 static struct dbr_apply_job *prepare(struct dbr_apply_job *job)
 {
     assert_string_equal(job->detail.text, "");
-    assert_true(job->is_staged);
-    assert_int_equal(staging_send(&leader, &follower, &job->staged), 0);
+    assert_true(job->write.is_staged);
+    assert_int_equal(staging_send(&leader, &follower, &job->write.staged), 0);
     staging_make_commit_record(&leader, job);
     return job;
 }
@@ -125,7 +126,7 @@ static void readers_see_a_change_only_after_its_commit_record(void **state)
     (void)state;
     (void)snprintf(before, sizeof(before), "%s", ask(&leader, STATE));
     struct dbr_apply_job *job = prepare(staging_run_list(&leader, list, DBR_COUNT(list)));
-    assert_in_range(job->staged.n_staged, 80, 85); /* each page once */
+    assert_in_range(job->write.staged.n_staged, 80, 85); /* each page once */
     assert_int_equal(fixture_job(&follower, DBR_APPLY_CHECKPOINT, follower.index), 0);
     assert_int_equal(fixture_job(&follower, DBR_APPLY_SHRINK, 0), 0);
     staging_checkpoint(&follower);
@@ -180,7 +181,7 @@ static void a_savepoint_goes_back_to_the_pages_below(void **state)
                                             {.sql = "UPDATE t SET b = 1 WHERE a = 2"}};
     (void)state;
     struct dbr_apply_job *job = prepare(staging_run_list(&leader, list, DBR_COUNT(list)));
-    assert_int_equal(job->staged.n_pages, job->staged.n_before);
+    assert_int_equal(job->write.staged.n_pages, job->write.staged.n_before);
     commit_both(job);
     assert_string_equal(
         ask(&follower, "SELECT count(*), total(b = zeroblob(1900)) > 0 FROM t"), "99|0");
@@ -194,7 +195,7 @@ static void freed_pages_leave_the_change(void **state)
                                             {.sql = "DELETE FROM t WHERE a < 80"}};
     (void)state;
     struct dbr_apply_job *job = prepare(staging_run_list(&leader, list, DBR_COUNT(list)));
-    assert_in_range(job->staged.n_staged, 10, 16);
+    assert_in_range(job->write.staged.n_staged, 10, 16);
     commit_both(job);
     write_staged(STAGING_ROWS(100));
     assert_equal_files();
@@ -261,7 +262,7 @@ static void watches_hear_of_the_keys_of_a_staged_change(void **state)
     (void)state;
     for (key[0] = 1; key[0] <= 40; key[0]++) {
         struct dbr_apply_job *job = staging_job(&leader, DBR_APPLY_EXECUTE, &put, 1);
-        job->may_stage = false;
+        job->write.may_stage = false;
         assert_int_equal(staging_apply(&leader, job, DBR_APPLY_EXECUTE), 0);
         assert_int_equal(leading_commit(&leader, job) | leading_commit(&follower, job),
                          0);
@@ -270,9 +271,10 @@ static void watches_hear_of_the_keys_of_a_staged_change(void **state)
     leader.store->config.stage_pages = 1;
     leader.store->config.part_size = 3000;
     struct dbr_apply_job *job = staging_run_list(&leader, &clear, 1);
-    assert_int_equal(staging_send(&leader, &follower, &job->staged), 0);
+    assert_int_equal(staging_send(&leader, &follower, &job->write.staged), 0);
     assert_int_equal(staging_apply(&leader, job, DBR_APPLY_EXECUTE), 0);
-    assert_true(job->is_staged && job->parts->next != NULL && !job->has_more);
+    assert_true(job->write.is_staged && job->write.parts->next != NULL &&
+                !job->write.has_more);
     commit_both(job);
     assert_int_equal(count_deletions(&leader), 40);
     assert_int_equal(count_deletions(&follower), 40);
@@ -287,10 +289,10 @@ static void a_large_write_leaves_the_short_lane(void **state)
     for (size_t i = 0; i < 2 * DBR_COUNT(texts); i++) {
         struct dbr_apply_job *job = staging_job(
             &leader, DBR_APPLY_EXECUTE, &(debros_statement){.sql = texts[i / 2]}, 1);
-        job->may_stage = i % 2 == 0;
+        job->write.may_stage = i % 2 == 0;
         assert_int_equal(staging_apply(&leader, job, DBR_APPLY_EXECUTE),
-                         job->may_stage ? DEBROS_EAGAIN : 0);
-        assert_int_equal(staging_request.is_long, job->may_stage);
+                         job->write.may_stage ? DEBROS_EAGAIN : 0);
+        assert_int_equal(staging_request.is_long, job->write.may_stage);
         dbr_apply_job_destroy(job);
     }
 }
@@ -304,15 +306,15 @@ static void a_change_without_a_commit_record_leaves_nothing(void **state)
     assert_equal_files();
     uint64_t used = sim_disk_used(leader.disk);
     struct dbr_apply_job *job = staging_run_list(&leader, fails, 2);
-    assert_int_equal(staging_send(&leader, &follower, &job->staged), 0);
+    assert_int_equal(staging_send(&leader, &follower, &job->write.staged), 0);
     assert_int_equal(staging_apply(&leader, job, DBR_APPLY_RELEASE), 0);
-    assert_non_null(job->ended_stages);
-    assert_int_equal(staging_tell(&follower, DBR_APPLY_UNSTAGE, &job->staged), 0);
+    assert_non_null(job->report.ended_stages);
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_UNSTAGE, &job->write.staged), 0);
     dbr_apply_job_destroy(job);
     staging_checkpoint(&leader);
     assert_in_range(sim_disk_used(leader.disk), used, used + 32);
     job = staging_run_list(&leader, fails, 3);
-    assert_false(job->is_staged);
+    assert_false(job->write.is_staged);
     assert_in_range(sim_disk_used(leader.disk), used, used + 32);
     assert_int_equal(staging_apply(&leader, job, DBR_APPLY_EXECUTE), 0);
     assert_int_equal(leading_commit(&leader, job), 0);
@@ -329,11 +331,11 @@ static void drop_large_stage(void)
     static const debros_statement list[] = {{.sql = STAGING_UPDATE},
                                             {.sql = STAGING_ROWS(100)}};
     struct dbr_apply_job *job = staging_run_list(&leader, list, DBR_COUNT(list));
-    assert_int_equal(staging_send(&leader, &follower, &job->staged), 0);
+    assert_int_equal(staging_send(&leader, &follower, &job->write.staged), 0);
     uint64_t used = sim_disk_used(follower.disk);
     assert_int_equal(staging_apply(&leader, job, DBR_APPLY_RELEASE), 0);
-    assert_int_equal(staging_tell(&follower, DBR_APPLY_UNSTAGE, &job->staged), 0);
-    assert_true(job->needs_step && follower.job->needs_step);
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_UNSTAGE, &job->write.staged), 0);
+    assert_true(job->report.needs_step && follower.job->report.needs_step);
     assert_in_range(used - sim_disk_used(follower.disk), 0, 512); /* the record */
     dbr_apply_job_destroy(job);
 }
@@ -345,7 +347,7 @@ static void the_checkpoint_thread_cuts_a_dropped_stage_in_steps(void **state)
     assert_equal_files();
     uint64_t before = sim_disk_used(follower.disk);
     drop_large_stage();
-    for (int i = 0; i < STAGING_STEPS && !step.needs_plan; i++) {
+    for (int i = 0; i < STAGING_STEPS && !step.step.needs_plan; i++) {
         uint64_t used = sim_disk_used(follower.disk);
         dbr_store_checkpoint_step(follower.store, &step);
         assert_in_range(used - sim_disk_used(follower.disk), 0, 6 * 4096);
@@ -406,7 +408,7 @@ static void the_checkpoint_thread_frees_a_large_temporary_file(void **state)
     assert_int_equal(file.base.pMethods->xClose(&file.base), 0);
     assert_int_equal(sim_disk_used(leader.disk), before + 20 * sizeof(data));
     assert_int_equal(fixture_job(&leader, DBR_APPLY_RELEASE, 0), 0);
-    assert_true(leader.job->needs_step);
+    assert_true(leader.job->report.needs_step);
     staging_checkpoint(&leader);
     assert_int_equal(sim_disk_used(leader.disk), before);
 }
@@ -440,7 +442,8 @@ static void a_start_reads_the_change_and_not_the_database(void **state)
             struct dbr_log_entry commit_record = {
                 .term = 1,
                 .type = DBR_ENTRY_COMMAND,
-                .data = dbr_bytes(job->parts->data.data, job->parts->data.len)};
+                .data =
+                    dbr_bytes(job->write.parts->data.data, job->write.parts->data.len)};
             struct dbr_log_op op = {.type = DBR_LOG_APPEND,
                                     .index = 1,
                                     .entries = &commit_record,
@@ -485,13 +488,13 @@ static void another_entry_drops_the_stage(void **state)
     job = dbr_apply_job_create(DBR_APPLY_EXECUTE); /* the follower leads now */
     leading_give(job, fixture_statement(&follower, follower.index + 1, "default",
                                         "DELETE FROM t WHERE a = 2"));
-    job->term = 2;
+    job->write.term = 2;
     assert_int_equal(staging_apply(&follower, job, DBR_APPLY_EXECUTE), 0);
-    assert_null(job->ended_stages); /* its entry may be lost too */
+    assert_null(job->report.ended_stages); /* its entry may be lost too */
     assert_int_equal(leading_commit(&follower, job), 0);
     assert_int_equal(leading_commit(&leader, job), 0);
-    assert_non_null(follower.job->ended_stages);
-    assert_non_null(leader.job->ended_stages);
+    assert_non_null(follower.job->report.ended_stages);
+    assert_non_null(leader.job->report.ended_stages);
     dbr_apply_job_destroy(job);
     assert_equal_files();
 }
@@ -520,9 +523,9 @@ static void a_start_finds_the_stage_and_serves_it(void **state)
         fixture_reopen(&leader);
         fixture_crash(&follower);
         assert_int_equal(staging_count(&leader) + staging_count(&follower), 2);
-        assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &job->staged), 0);
-        assert_true(follower.job->is_staged);
-        assert_int_equal(staging_send(&follower, &third, &job->staged), 0);
+        assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &job->write.staged), 0);
+        assert_true(follower.job->stage.is_prepared);
+        assert_int_equal(staging_send(&follower, &third, &job->write.staged), 0);
         assert_int_equal(leading_commit(&third, job), 0);
         commit_both(job);
         assert_true(staging_digest(&third) == staging_digest(&leader));
@@ -547,7 +550,7 @@ static void an_image_repairs_a_replica_that_has_lost_the_pages(void **state)
     assert_int_equal(staging_count(&follower) + staging_size(&follower, STAGING_FILE), 0);
     assert_string_equal(ask(&follower, "PRAGMA integrity_check"), "ok");
     assert_int_equal(leading_commit(&leader, job) | leading_commit(&follower, job), 0);
-    assert_non_null(strstr(follower.job->differs, "differs"));
+    assert_non_null(strstr(follower.job->report.differs, "differs"));
     dbr_apply_job_destroy(job);
 
     job = staging_job(&leader, DBR_APPLY_EXECUTE, &image, 1);
@@ -556,7 +559,7 @@ static void an_image_repairs_a_replica_that_has_lost_the_pages(void **state)
     dbr_apply_job_destroy(job);
     uint64_t used = sim_disk_used(leader.disk) + sim_disk_used(follower.disk);
     job = prepare(staging_run_list(&leader, &image, 1));
-    assert_int_equal(job->staged.n_staged, job->staged.n_pages);
+    assert_int_equal(job->write.staged.n_staged, job->write.staged.n_pages);
     assert_true(sim_disk_used(leader.disk) + sim_disk_used(follower.disk) <
                 used + (uint64_t)35 * 4096);
     /* The follower gets the commit record and the next entry in one job. */
@@ -566,7 +569,7 @@ static void an_image_repairs_a_replica_that_has_lost_the_pages(void **state)
     struct dbr_apply_entry *entries = leading_parts(job, ++follower.index);
     entries->next = leading_parts(next, ++follower.index);
     assert_int_equal(fixture_apply(&follower, entries), 0);
-    assert_string_equal(follower.job->differs, "");
+    assert_string_equal(follower.job->report.differs, "");
     dbr_apply_job_destroy(job);
     dbr_apply_job_destroy(next);
     assert_equal_files();
@@ -590,7 +593,7 @@ static const char *replay(uint64_t index, struct dbr_apply_job *const *jobs, siz
     for (size_t i = 0; i < count; i++) {
         assert_int_equal(leading_commit(&follower, jobs[i]), 0);
     }
-    return follower.job->differs;
+    return follower.job->report.differs;
 }
 
 /* The follower is that server. With a state, its next write is staged. */
@@ -608,22 +611,23 @@ static void the_only_server_goes_on_without_a_lost_change(void **state)
         fixture_crash(&follower);
         assert_non_null(strstr(replay(base, log, 2), "debros cluster recover"));
         assert_int_equal(fixture_job(&follower, DBR_APPLY_SKIP_LOST, 0), 0);
-        assert_string_equal(follower.job->differs, "");
-        assert_string_equal(follower.job->resync, "default");
+        assert_string_equal(follower.job->report.differs, "");
+        assert_string_equal(follower.job->report.resync, "default");
         assert_string_equal(ask(&follower, "SELECT count(*) FROM t"), "99");
     }
     follower.seq = leader.seq;
     log[2] = is_staged ? staging_run(&follower, STAGING_ROWS(2))
                        : leading_run(&follower, STAGING_ROWS(2));
     if (is_staged) {
-        assert_true(log[2]->staged.is_image);
+        assert_true(log[2]->write.staged.is_image);
         staging_make_commit_record(&follower, log[2]);
     }
-    assert_false(log[2]->has_more);
+    assert_false(log[2]->write.has_more);
     assert_int_equal(leading_commit(&follower, log[2]), 0);
-    assert_string_not_equal(follower.job->resync, "default");
+    assert_string_not_equal(follower.job->report.resync, "default");
     log[3] = leading_run(&follower, STAGING_ROWS(3));
-    assert_true(log[3]->parts->next == NULL && log[3]->parts->data.len < 32768);
+    assert_true(log[3]->write.parts->next == NULL &&
+                log[3]->write.parts->data.len < 32768);
     assert_int_equal(leading_commit(&follower, log[3]), 0);
     assert_int_equal(staging_size(&follower, "db/default.dropped"), 0);
     fixture_crash(&follower);
@@ -655,7 +659,7 @@ static void a_change_that_was_applied_is_never_skipped(void **state)
     sim_disk_destroy(disk);
     assert_non_null(strstr(replay(base, &job, 1), "differs"));
     assert_int_equal(fixture_job(&follower, DBR_APPLY_SKIP_LOST, 0), 0);
-    assert_non_null(strstr(follower.job->differs, "differs"));
+    assert_non_null(strstr(follower.job->report.differs, "differs"));
     dbr_apply_job_destroy(job);
 }
 
@@ -663,12 +667,12 @@ static void a_follower_refuses_what_does_not_fit(void **state)
 {
     (void)state;
     struct dbr_apply_job *job = staging_run(&leader, STAGING_UPDATE);
-    struct dbr_staged other = job->staged;
+    struct dbr_staged other = job->write.staged;
     other.base++;
     assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &other), DEBROS_EAGAIN);
     other.base -= 2;
     assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &other), DEBROS_ESTATE);
-    other = job->staged;
+    other = job->write.staged;
     other.sum++;
     assert_int_equal(staging_send(&leader, &follower, &other), DEBROS_EPROTO);
     assert_int_equal(staging_tell(&follower, DBR_APPLY_UNSTAGE, &other), 0);
@@ -679,8 +683,8 @@ static void a_follower_refuses_what_does_not_fit(void **state)
     assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &other), DEBROS_ENOSPC);
     sim_disk_set_size(follower.disk, 0);
     fixture_reopen(&follower); /* its WAL is short now */
-    assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &job->staged), 0);
-    struct dbr_bulk_job bulk = {.staged = job->staged};
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &job->write.staged), 0);
+    struct dbr_bulk_job bulk = {.staged = job->write.staged};
     memset(dbr_buf_extend(&bulk.data, DBR_STAGED_ITEM), 0xff, DBR_STAGED_ITEM);
     assert_int_equal(staging_bulk(&follower, &bulk, DBR_BULK_WRITE_STAGED),
                      DEBROS_EPROTO);
@@ -699,11 +703,11 @@ static void the_stage_of_a_snapshot_does_not_give_way(void **state)
     (void)state;
     struct dbr_apply_job *job = staging_run(&leader, STAGING_UPDATE);
     struct dbr_namespace *ns = dbr_namespace_find(follower.store, "default");
-    struct dbr_staged snapshot = job->staged;
+    struct dbr_staged snapshot = job->write.staged;
     snapshot.id.term = 0;
     assert_int_equal(dbr_stages_begin(follower.store, ns, &snapshot, &follower.detail),
                      0);
-    assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &job->staged),
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &job->write.staged),
                      DEBROS_ESTATE);
     assert_true(dbr_namespace_is_staged(ns));
     dbr_apply_job_destroy(job);

@@ -65,11 +65,11 @@ static inline struct dbr_apply_job *staging_job(struct fixture *f,
     struct dbr_apply_job *job = dbr_apply_job_create(type);
     leading_give(job, fixture_entry_by(f->feature_level, f->index + 1, &t, 1));
     memset(&staging_request, 0, sizeof(staging_request));
-    job->after = f->index;
-    job->requests = &staging_request;
-    job->n_requests = 1;
-    job->may_stage = true;
-    job->is_trial = dbr_tx_step_of(list) == DBR_TX_TRY;
+    job->write.after = f->index;
+    job->write.requests = &staging_request;
+    job->write.n_requests = 1;
+    job->write.may_stage = true;
+    job->write.is_trial = dbr_tx_step_of(list) == DBR_TX_TRY;
     return job;
 }
 
@@ -89,11 +89,11 @@ static inline void staging_checkpoint(struct fixture *f)
         struct dbr_apply_job job = {.type = DBR_APPLY_CHECKPOINT_STEP};
         assert_true(i < STAGING_STEPS);
         dbr_store_checkpoint_step(f->store, &job);
-        needs_step = job.needs_step;
-        if (job.needs_plan) {
-            needs_step =
-                (fixture_job(f, DBR_APPLY_PLAN_WALS, 0) == 0 && f->job->needs_step) ||
-                needs_step;
+        needs_step = job.report.needs_step;
+        if (job.step.needs_plan) {
+            needs_step = (fixture_job(f, DBR_APPLY_PLAN_WALS, 0) == 0 &&
+                          f->job->report.needs_step) ||
+                         needs_step;
         }
     }
 }
@@ -103,14 +103,14 @@ static inline struct dbr_apply_job *
 staging_run_list(struct fixture *f, const debros_statement *list, size_t count)
 {
     struct dbr_apply_job *job = staging_job(f, DBR_APPLY_HOLD, list, count);
-    job->lane = STAGING_LANE;
+    job->write.lane = STAGING_LANE;
     if (staging_apply(f, job, DBR_APPLY_HOLD) == DEBROS_EBUSY) {
         staging_checkpoint(f);
         (void)staging_apply(f, job, DBR_APPLY_HOLD);
     }
     if (job->status == 0) {
         job->type = DBR_APPLY_LONG;
-        job->staged.id = (struct dbr_stage_id){.term = 1, .number = f->seq};
+        job->write.staged.id = (struct dbr_stage_id){.term = 1, .number = f->seq};
         dbr_store_write_long(f->store, job);
     }
     return job;
@@ -127,7 +127,7 @@ static inline int staging_tell(struct fixture *f, enum dbr_apply_job_type type,
 {
     dbr_apply_job_destroy(f->job);
     f->job = dbr_apply_job_create(type);
-    f->job->staged = *staged;
+    f->job->stage.staged = *staged;
     return staging_apply(f, f->job, type);
 }
 
@@ -170,8 +170,8 @@ static inline void staging_make_commit_record(struct fixture *f,
                                               struct dbr_apply_job *job)
 {
     assert_int_equal(staging_apply(f, job, DBR_APPLY_EXECUTE), 0);
-    assert_true(job->is_staged);
-    assert_true(job->parts->next == NULL && job->parts->data.len < 8192);
+    assert_true(job->write.is_staged);
+    assert_true(job->write.parts->next == NULL && job->write.parts->data.len < 8192);
 }
 
 /* The stages that a start has found. */

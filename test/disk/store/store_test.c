@@ -423,12 +423,12 @@ static void a_database_that_reaches_its_limit_is_told_of(void **state)
     fixture_reopen(&f);
     fixture_must(&f, "default", "CREATE TABLE t(a)");
     fixture_must(&f, "default", insert);
-    assert_true(f.job->tells_full);
-    assert_null(f.job->full);
+    assert_true(f.job->report.tells_full);
+    assert_null(f.job->report.full);
     for (int i = 0; i < 2; i++) {
         fixture_must(&f, "default", insert);
     }
-    const struct dbr_full *full = f.job->full;
+    const struct dbr_full *full = f.job->report.full;
     assert_non_null(full);
     assert_string_equal(full->ns, "default");
     assert_int_equal(full->limit, 250000);
@@ -441,7 +441,7 @@ static void a_database_that_reaches_its_limit_is_told_of(void **state)
     assert_int_equal(known->size, size);
     dbr_full_destroy(known);
     fixture_must(&f, "default", "DELETE FROM t WHERE rowid > 1");
-    assert_null(f.job->full);
+    assert_null(f.job->report.full);
     assert_int_equal(file_size(&f), size); /* the room is there, and free */
     fixture_finish(&f);
 }

@@ -59,7 +59,8 @@ static void the_log_has_the_newer_sums(void **state)
             .type = DBR_LOG_APPEND, .index = index, .entries = &entry, .n_entries = 1};
         if (index > follower.index) {
             entry.type = DBR_ENTRY_COMMAND;
-            entry.data = dbr_bytes(job->parts->data.data, job->parts->data.len);
+            entry.data =
+                dbr_bytes(job->write.parts->data.data, job->write.parts->data.len);
         }
         assert_int_equal(dbr_store_write_log(follower.store, &op, NULL), 0);
     }

@@ -293,7 +293,7 @@ static void a_rollback_inside_hurts_no_neighbour(void **state)
     assert_reply(o->next->next->next->reply, 0, "");
     assert_null(o->next->next->next->next);
     assert_string_equal(fixture_rows(&f, "default", "SELECT a, b FROM t"), "1|1;2|1;3|1");
-    assert_int_equal(f.job->applied, f.index);
+    assert_int_equal(f.job->report.applied, f.index);
     fixture_finish(&f);
 }
 

@@ -4,7 +4,7 @@
 
 static uint64_t size_of(const struct fixture *f)
 {
-    return f->job->database_size;
+    return f->job->report.database_size;
 }
 
 static void room_of_deleted_rows_comes_back(void **state)
@@ -94,11 +94,11 @@ static struct dbr_apply_job *run_until(struct fixture *f, unsigned reads)
     ((struct vfs_file *)file)->progress = counting;
     reads_left = reads;
     atomic_store(&request.is_abandoned, false);
-    job->term = 1;
-    job->after = f->index;
+    job->write.term = 1;
+    job->write.after = f->index;
     leading_give(job, fixture_statement(f, f->index + 1, "default", "VACUUM"));
-    job->requests = &request;
-    job->n_requests = 1;
+    job->write.requests = &request;
+    job->write.n_requests = 1;
     dbr_store_apply(f->store, job);
     return job;
 }
@@ -118,7 +118,7 @@ static void it_stops_when_nobody_waits(void **state)
     for (unsigned reads = 20; reads < 1800; reads += 400) {
         struct dbr_apply_job *job = run_until(&f, reads);
         assert_int_equal(job->status, DEBROS_ECANCELED);
-        assert_null(job->parts);
+        assert_null(job->write.parts);
         dbr_apply_job_destroy(job);
         assert_string_equal(fixture_rows(&f, "default", count), "1000");
         assert_string_not_equal(fixture_rows(&f, "default", free_pages), "0");

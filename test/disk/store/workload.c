@@ -67,8 +67,9 @@ static void make_pages(void)
     }
     while (f.index + 1 < WORKLOAD_ENTRIES) {
         struct dbr_apply_job *job = leading_run_entry(&f, statement_of(f.index + 1));
-        assert_true(job->parts != NULL && job->parts->next == NULL && !job->has_more);
-        const struct dbr_buf *data = &job->parts->data;
+        assert_true(job->write.parts != NULL && job->write.parts->next == NULL &&
+                    !job->write.has_more);
+        const struct dbr_buf *data = &job->write.parts->data;
         assert_true(used + data->len <= sizeof(bytes));
         memcpy(bytes + used, data->data, data->len);
         pages[f.index + 1] = dbr_bytes(bytes + used, data->len);

@@ -53,10 +53,10 @@ static bool step(struct fixture *one, int *status)
     struct dbr_apply_job job = {.type = DBR_APPLY_CHECKPOINT_STEP};
     dbr_store_checkpoint_step(one->store, &job);
     *status = job.status != 0 ? job.status : *status;
-    if (job.needs_plan) {
+    if (job.step.needs_plan) {
         assert_int_equal(fixture_job(one, DBR_APPLY_PLAN_WALS, 0), 0);
     }
-    return job.needs_step || (job.needs_plan && one->job->needs_step);
+    return job.report.needs_step || (job.step.needs_plan && one->job->report.needs_step);
 }
 
 static int run_thread(struct fixture *one)
@@ -208,14 +208,14 @@ static void an_idle_namespace_writes_its_pages(void **state)
     for (int i = 0; i < 3; i++) {
         change(1, 3000, NULL);
         assert_int_equal(fixture_job(&f, DBR_APPLY_SHRINK, 0), 0);
-        assert_true(f.job->has_more);
+        assert_true(f.job->upkeep.needs_shrink);
         assert_int_equal(run_thread(&f), 0);
         assert_true(n_used() > 0);
     }
     assert_int_equal(fixture_job(&f, DBR_APPLY_SHRINK, 0), 0);
     assert_int_equal(run_thread(&f), 0);
     assert_int_equal(fixture_job(&f, DBR_APPLY_SHRINK, 0), 0);
-    assert_false(f.job->has_more);
+    assert_false(f.job->upkeep.needs_shrink);
     assert_null(dbr_vfs_dirty_pool(f.store->vfs)->free);
     assert_true(wal_size() > FRAME);
 }
@@ -288,7 +288,7 @@ static void a_checkpoint_gives_the_database_the_size_of_what_is_written(void **s
     change(1, 20000, NULL);
     long n_pages = strtol(fixture_rows(&f, "default", "PRAGMA page_count"), NULL, 10);
     assert_int_equal(fixture_job(&f, DBR_APPLY_CHECKPOINT, f.index), 0);
-    for (int i = 0; !job.ends_checkpoint; i++) {
+    for (int i = 0; !job.step.ends_checkpoint; i++) {
         assert_true(i < STEPS_MAX);
         dbr_store_checkpoint_step(f.store, &job);
     }
@@ -310,11 +310,11 @@ static void the_disk_owes_them_room(void **state)
     change(1, 3000, NULL);
     fixture_reopen(&f);
     assert_int_equal(fixture_job(&f, DBR_APPLY_MEASURE, 0), 0);
-    uint64_t before = f.job->disk.owed;
+    uint64_t before = f.job->report.disk.owed;
     uint64_t used = sim_disk_used(f.disk);
     change(1, 100000, NULL);
     assert_int_equal(fixture_job(&f, DBR_APPLY_MEASURE, 0), 0);
-    uint64_t owed = f.job->disk.owed - before;
+    uint64_t owed = f.job->report.disk.owed - before;
     assert_int_equal(sim_disk_used(f.disk), used);
     assert_int_equal(checkpoint(&f), 0);
     uint64_t taken = sim_disk_used(f.disk) - used;
@@ -450,9 +450,9 @@ static void *checkpoint_thread(void *data)
         struct dbr_apply_job job = {.type = DBR_APPLY_CHECKPOINT_STEP};
         dbr_store_checkpoint_step(f.store, &job);
         n_wrong += job.status != 0;
-        if (job.needs_plan) {
+        if (job.step.needs_plan) {
             atomic_store(&needs_plan, true);
-        } else if (!job.needs_step) {
+        } else if (!job.report.needs_step) {
             pause_briefly();
         }
     }

@@ -52,7 +52,7 @@ static int down(void **state)
 /* Only the log gets the first part. Destroys `job`. */
 static void append(struct dbr_apply_job *job)
 {
-    const struct dbr_buf *part = &job->parts->data;
+    const struct dbr_buf *part = &job->write.parts->data;
     struct dbr_log_entry entry = {1, DBR_ENTRY_COMMAND, dbr_bytes(part->data, part->len)};
     write_log((struct dbr_log_op){
         .type = DBR_LOG_APPEND, .index = ++f.index, .entries = &entry, .n_entries = 1});
@@ -62,7 +62,7 @@ static void append(struct dbr_apply_job *job)
 static struct dbr_apply_job *prepare(void)
 {
     struct dbr_apply_job *job = staging_run(&leader, STAGING_ROWS(30));
-    assert_int_equal(staging_send(&leader, &f, &job->staged), 0);
+    assert_int_equal(staging_send(&leader, &f, &job->write.staged), 0);
     staging_make_commit_record(&leader, job);
     return job;
 }
@@ -182,7 +182,7 @@ static void half_a_change_is_left_out(void **state)
     leader.config.part_size = 16384;
     fixture_reopen(&leader);
     struct dbr_apply_job *job = leading_run(&leader, STAGING_ROWS(30));
-    assert_non_null(job->parts->next);
+    assert_non_null(job->write.parts->next);
     append(job);
     assert_recovers("20");
 }

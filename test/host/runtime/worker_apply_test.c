@@ -29,10 +29,13 @@ static void neighbours_are_applied_as_one(void **state)
     assert_int_equal(index, 4);
     assert_null(jobs[1]->entries);
     jobs[0]->status = DEBROS_ENOSPC;
-    jobs[0]->applied = 3;
+    jobs[0]->report.applied = 3;
+    jobs[0]->report.tells_full = dbr_full_add(&jobs[0]->report.full, "a", 2, 1);
     dbr_workers_split(jobs[0], jobs[2]);
+    assert_false(jobs[2]->report.tells_full);
+    assert_null(jobs[2]->report.full);
     assert_int_equal(jobs[2]->status, DEBROS_ENOSPC);
-    assert_int_equal(jobs[2]->applied, 3);
+    assert_int_equal(jobs[2]->report.applied, 3);
     assert_int_equal(jobs[3]->status, 0);
     assert_ptr_equal(dbr_workers_merge(jobs[3]), jobs[3]);
     assert_ptr_equal(dbr_workers_merge(jobs[4]), jobs[4]);

@@ -16,8 +16,8 @@ static bool goes_on_after(enum dbr_apply_job_type type, int status)
     struct dbr_core *core = f.world.nodes[0].core;
     struct dbr_apply_job *job = dbr_apply_job_create(type);
     job->status = status;
-    job->applied = core->group->applier.applied;
-    job->feature_level = core->group->feature_level.used;
+    job->report.applied = core->group->applier.applied;
+    job->report.feature_level = core->group->feature_level.used;
     dbr_core_job_done(core, DBR_JOB_APPLY, job, f.world.now);
     dbr_core_pump(core, f.world.now);
     bool goes_on = !core->is_fatal;

@@ -39,7 +39,7 @@ static void make_durable(int node)
         struct dbr_apply_job step = {.type = DBR_APPLY_CHECKPOINT_STEP};
         dbr_store_checkpoint_step(f.world.nodes[node].store, &step);
         assert_int_equal(step.status, 0);
-        needs_step = step.needs_step;
+        needs_step = step.report.needs_step;
     }
 }
 

@@ -108,7 +108,7 @@ static void job_done(struct dbr_apply_job result)
 
 static void snapshots_are_told(void **state)
 {
-    struct dbr_apply_job job = {.type = DBR_APPLY_CHECKPOINT, .index = 77};
+    struct dbr_apply_job job = {.type = DBR_APPLY_CHECKPOINT, .checkpoint.index = 77};
     (void)state;
     fixture_up(&f, 1);
     listen_from_now();
@@ -116,7 +116,7 @@ static void snapshots_are_told(void **state)
     job.status = DEBROS_ENOSPC;
     job_done(job);
     assert_int_equal(count("durable up to entry 77"), 1);
-    job = (struct dbr_apply_job){.type = DBR_APPLY_RESTORE, .applied = 99};
+    job = (struct dbr_apply_job){.type = DBR_APPLY_RESTORE, .report.applied = 99};
     job_done(job);
     job.type = DBR_APPLY_ENTRIES;
     job_done(job);

@@ -308,7 +308,7 @@ static size_t run_slowly(const char *sql, uint32_t ms)
     dbr_list_push_back(&f.world.nodes[0].ops, &op->link);
     dbr_core_request(f.world.nodes[0].core, &op->request, f.world.now);
     struct dbr_apply_job *job = applier_take_job(&f, 0);
-    size_t size = job->batch.size;
+    size_t size = job->write.batch.size;
     sim_step_until(&f.world, f.world.now + ms);
     dbr_store_apply(f.world.nodes[0].store, job);
     applier_give_back(&f, 0, job);

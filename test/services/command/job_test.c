@@ -25,14 +25,28 @@ static void an_entry_has_its_own_bytes(void **state)
 static void a_job_frees_all_that_it_owns(void **state)
 {
     (void)state;
-    struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_CHECKPOINT);
-    assert_int_equal(job->type, DBR_APPLY_CHECKPOINT);
+    struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_ENTRIES);
+    assert_int_equal(job->type, DBR_APPLY_ENTRIES);
     job->entries = dbr_apply_entry_create(1, 1, true, dbr_bytes("a", 1));
     job->entries->next = dbr_apply_entry_create(2, 1, true, dbr_bytes("b", 1));
     job->outcomes = dbr_calloc(1, sizeof(*job->outcomes));
     job->outcomes->reply = dbr_sql_reply_create();
     dbr_apply_job_destroy(job);
+    job = dbr_apply_job_create(DBR_APPLY_EXPORT);
+    dbr_buf_str(&job->export.names, "a b");
+    dbr_buf_str(&job->export.checkpoint, "c");
+    dbr_apply_job_destroy(job);
     dbr_apply_job_destroy(NULL);
+}
+
+static void no_member_of_another_type_is_read(void **state)
+{
+    (void)state;
+    struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_MEASURE);
+    memset(&job->write, 0xff, sizeof(job->write));
+    assert_null(dbr_apply_job_entries(job));
+    assert_false(dbr_apply_job_met_damage(job));
+    dbr_apply_job_destroy(job);
 }
 
 static void a_query_has_its_own_statement(void **state)
@@ -83,6 +97,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_entry_has_its_own_bytes),
         cmocka_unit_test(a_job_frees_all_that_it_owns),
+        cmocka_unit_test(no_member_of_another_type_is_read),
         cmocka_unit_test(a_query_has_its_own_statement),
         cmocka_unit_test(short_memory_is_no_job),
     };

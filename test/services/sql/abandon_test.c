@@ -33,7 +33,7 @@ static struct dbr_apply_job *begin_three(struct sim_op **ops, uint32_t timeout_m
     ops[1] = applier_begin(&f, 0, ENDLESS, timeout_ms);
     ops[2] = applier_begin(&f, 0, "INSERT INTO t(id) VALUES(2)", 20000);
     struct dbr_apply_job *job = applier_take_job(&f, 0);
-    assert_int_equal(job->n_requests, 3);
+    assert_int_equal(job->write.n_requests, 3);
     return job;
 }
 
@@ -41,7 +41,7 @@ static void only_the_short_ones_happen(struct sim_op **ops, struct dbr_apply_job
                                        int status)
 {
     for (size_t i = 0; i < 3; i++) {
-        assert_int_equal(atomic_load(&job->requests[i].is_abandoned), i == 1);
+        assert_int_equal(atomic_load(&job->write.requests[i].is_abandoned), i == 1);
     }
     run_and_give_back(job);
     for (size_t i = 0; i < 3; i++) {
@@ -57,7 +57,7 @@ static void a_write_ends_at_its_deadline(void **state)
     struct sim_op *ops[3];
     struct dbr_apply_job *job = begin_three(ops, 500);
     sim_step_until(&f.world, f.world.now + 400);
-    assert_false(atomic_load(&job->requests[1].is_abandoned));
+    assert_false(atomic_load(&job->write.requests[1].is_abandoned));
     sim_step_until(&f.world, f.world.now + 200);
     only_the_short_ones_happen(ops, job, DEBROS_ETIMEDOUT);
 }
@@ -100,10 +100,10 @@ static void a_slow_trial_runs_once(void **state)
         node->apply_running = true; /* its next job waits for the test */
         struct sim_op *op = begin_at_client(DBR_REQUEST_TX_RUN);
         sim_step_until(&f.world, f.world.now + durations[i]);
-        assert_true(node->apply_head->is_trial);
+        assert_true(node->apply_head->write.is_trial);
         sim_apply_done(&f.world, leader);
         sim_drain(&f.world, leader);
-        assert_true(node->apply_head == NULL || !node->apply_head->is_trial);
+        assert_true(node->apply_head == NULL || !node->apply_head->write.is_trial);
         assert_int_equal(applier_end(&f, op), 0);
         assert_int_equal(applier_end(&f, begin_at_client(DBR_REQUEST_TX_COMMIT)), 0);
         assert_int_equal(fixture_number(&f, leader, "SELECT count(*) FROM t"), 1);
@@ -141,7 +141,8 @@ static void a_write_goes_on_while_its_client_changes_members(void **state)
         }
         sim_drain(&f.world, 0);
         sim_step_until(&f.world, f.world.now + DBR_ABANDON_ORPHAN_MS + 1000);
-        assert_int_equal(atomic_load(&job->requests[0].is_abandoned), stream == 1003);
+        assert_int_equal(atomic_load(&job->write.requests[0].is_abandoned),
+                         stream == 1003);
     }
     run_and_give_back(job);
     fixture_down(&f);

@@ -52,7 +52,8 @@ static void a_long_write_and_its_copies_end(void **state)
     assert_true(dbr_peer_id_equal(&item.caller, &f.world.nodes[f.client].id));
     assert_int_equal(activity_cancel(&f, follower, id), 0);
     tx_fails(&f, write, DEBROS_ECANCELED, 0, "canceled by 12D3");
-    assert_true(atomic_load(&f.world.nodes[leader].apply_head->requests->is_abandoned));
+    assert_true(
+        atomic_load(&f.world.nodes[leader].apply_head->write.requests->is_abandoned));
     activity_resume(&f, leader);
     assert_int_equal(activity_cancel(&f, leader, id), DEBROS_ENOTFOUND);
     assert_int_equal(activity_count(&f, leader, DBR_REQUEST_ACTIVITY_LIST, ""), 0);
@@ -70,9 +71,10 @@ static void a_write_that_has_run_already_does_not_commit(void **state)
         applier_begin(&f, leader, "INSERT INTO t(id) VALUES(2)", 9000)};
     struct dbr_apply_job *job = applier_take_job(&f, leader);
     dbr_store_apply(f.world.nodes[leader].store, job);
-    assert_true(job->status == 0 && job->n_requests == 2);
+    assert_true(job->status == 0 && job->write.n_requests == 2);
     assert_int_equal(
-        activity_cancel(&f, leader, dbr_describe_write_id(job->batch.entry.transactions)),
+        activity_cancel(&f, leader,
+                        dbr_describe_write_id(job->write.batch.entry.transactions)),
         0);
     applier_give_back(&f, leader, job);
     assert_int_equal(applier_end(&f, ops[0]), DEBROS_ECANCELED);

@@ -36,8 +36,9 @@ static int runner(const char *sql)
     for (int i = 0; i < f.client; i++) {
         for (struct dbr_apply_job *job = f.world.nodes[i].apply_head; job != NULL;
              job = job->next) {
-            const struct dbr_sql_entry *entry = &job->batch.entry;
-            for (size_t k = 0; k < entry->n_transactions; k++) {
+            const struct dbr_sql_entry *entry = &job->write.batch.entry;
+            for (size_t k = 0; dbr_apply_job_is_write(job) && k < entry->n_transactions;
+                 k++) {
                 if (strcmp(entry->transactions[k].statements->sql, sql) == 0) {
                     return i;
                 }
@@ -185,10 +186,10 @@ static void a_stuck_leader_hands_over(void **state)
     node->apply_running = true;
     struct sim_op *stuck = applier_begin(&f, leader, WRITE, 60000);
     struct sim_op *other = begin(leader, "INSERT INTO t(id) VALUES(2)");
-    assert_int_equal(node->apply_head->n_requests, 2);
+    assert_int_equal(node->apply_head->write.n_requests, 2);
     pass(2 * DBR_STUCK_MS); /* work without a budget may take long */
     assert_false(says_stuck(leader));
-    atomic_store(&node->apply_head->requests[0].is_in_budget, true);
+    atomic_store(&node->apply_head->write.requests[0].is_in_budget, true);
     assert_int_equal(applier_end(&f, stuck), DEBROS_ETIMEDOUT);
     assert_int_equal(applier_end(&f, other), 0);
     assert_int_not_equal(fixture_leader(&f), leader);

@@ -217,7 +217,7 @@ static struct sim_op *begin_large(int node)
     struct dbr_apply_job *job = applier_take_job(&f, node);
     dbr_store_apply(f.world.nodes[node].store, job);
     assert_int_equal(job->status, 0);
-    assert_true(job->has_more);
+    assert_true(job->write.has_more);
     applier_give_back(&f, node, job);
     assert_true(dbr_group_sql(core_of(node)->group)->writes->execution.has_more);
     return op;
@@ -252,7 +252,7 @@ static struct dbr_apply_job *take_rest(int node)
     for (int i = 0; i < 1000; i++) {
         struct dbr_apply_job *job = n->apply_head;
         if (job != NULL && job->type == DBR_APPLY_EXECUTE) {
-            assert_int_equal(job->batch.index, 0);
+            assert_int_equal(job->write.batch.index, 0);
             assert_null(job->next);
             n->apply_head = dbr_apply_job_create(DBR_APPLY_ENTRIES);
             n->apply_tail = &n->apply_head->next;
@@ -316,7 +316,7 @@ static void a_write_is_not_refused_for_a_neighbour_that_has_ended(void **state)
     struct dbr_apply_job *job = applier_take_job(&f, 0);
     dbr_store_apply(f.world.nodes[0].store, job);
     dbr_core_cancel(core_of(0), &gone->request, f.world.now);
-    job->need.bytes = UINT64_MAX / 2;
+    job->write.need.bytes = UINT64_MAX / 2;
     applier_give_back(&f, 0, job);
     assert_int_equal(applier_end(&f, gone), DEBROS_ECANCELED);
     assert_int_equal(applier_end(&f, op), 0);

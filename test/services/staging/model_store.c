@@ -112,8 +112,8 @@ static void end_stage(struct model_node *node, size_t ns, struct dbr_apply_job *
     struct model_stage *stage = &node->disk.stages[ns];
     if (stage->is_prepared) {
         struct dbr_staged_list *item = dbr_calloc(1, sizeof(*item));
-        *item = (struct dbr_staged_list){out->ended_stages, stage->staged};
-        out->ended_stages = item;
+        *item = (struct dbr_staged_list){out->report.ended_stages, stage->staged};
+        out->report.ended_stages = item;
     }
     *stage = (struct model_stage){0};
 }
@@ -186,27 +186,27 @@ void model_store_prepare(struct model_node *node, size_t ns, struct dbr_apply_jo
 
 void model_store_job(struct model_node *node, struct dbr_apply_job *job)
 {
-    size_t ns = (size_t)(job->staged.ns[0] - 'a');
+    size_t ns = (size_t)(job->stage.staged.ns[0] - 'a');
     struct model_stage *stage = &node->disk.stages[ns];
-    bool is_here = dbr_stage_id_equal(stage->staged.id, job->staged.id);
+    bool is_here = dbr_stage_id_equal(stage->staged.id, job->stage.staged.id);
     uint64_t index = node->disk.state.dbs[ns].index;
     if (job->type == DBR_APPLY_UNSTAGE) {
         if (is_here) {
             model_store_drop(node, ns, true, job);
         }
     } else if (is_here && stage->is_prepared) {
-        job->is_staged = true;
-    } else if (index < job->staged.base) {
+        job->stage.is_prepared = true;
+    } else if (index < job->stage.staged.base) {
         job->status = DEBROS_EAGAIN;
-    } else if (index > job->staged.base || node->differs) {
+    } else if (index > job->stage.staged.base || node->differs) {
         job->status = DEBROS_ESTATE;
     } else if (stage->is_prepared) {
         job->status = DEBROS_EBUSY;
-        job->staged = stage->staged;
+        job->stage.staged = stage->staged;
     } else if (node->lacks_room) {
         job->status = DEBROS_ENOSPC;
     } else {
-        *stage = (struct model_stage){.staged = job->staged};
+        *stage = (struct model_stage){.staged = job->stage.staged};
     }
 }
 

@@ -120,7 +120,7 @@ void dbr_store_checkpoint_step(struct dbr_store *store, struct dbr_apply_job *jo
     struct dbr_background *background = &store->background;
     dbr_assert(job->type == DBR_APPLY_CHECKPOINT_STEP);
     dbr_leftovers_step(store->vfs);
-    job->needs_step = dbr_leftovers_have_files(store->vfs);
+    job->report.needs_step = dbr_leftovers_have_files(store->vfs);
     (void)pthread_mutex_lock(&background->lock);
     struct dbr_background_task *task = task_of(dbr_list_pop_front(&background->waiting));
     background->running = task;
@@ -132,23 +132,25 @@ void dbr_store_checkpoint_step(struct dbr_store *store, struct dbr_apply_job *jo
     if (task->ns == NULL) {
         bool is_write = checkpoint_of(task)->is_write;
         has_ended = step_store(store, checkpoint_of(task), job);
-        job->ends_checkpoint = has_ended && !is_write;
-        job->needs_plan = has_ended && task->status == 0 && store->config.dirty_pages > 0;
+        job->step.ends_checkpoint = has_ended && !is_write;
+        job->step.needs_plan =
+            has_ended && task->status == 0 && store->config.dirty_pages > 0;
         if (has_ended && is_write) {
             atomic_store(&background->is_writing, false);
         }
     } else {
-        job->needs_plan = step_wal(store, task);
+        job->step.needs_plan = step_wal(store, task);
     }
     (void)pthread_mutex_lock(&background->lock);
     if (has_ended) {
         destroy_checkpoint(checkpoint_of(task));
     } else {
-        dbr_list_push_back(job->needs_plan ? &background->done : &background->waiting,
-                           &task->link);
+        dbr_list_push_back(
+            job->step.needs_plan ? &background->done : &background->waiting, &task->link);
     }
     background->running = NULL;
-    job->needs_step = job->needs_step || !dbr_list_is_empty(&background->waiting);
+    job->report.needs_step =
+        job->report.needs_step || !dbr_list_is_empty(&background->waiting);
     (void)pthread_cond_broadcast(&background->changed);
     (void)pthread_mutex_unlock(&background->lock);
 }

@@ -101,16 +101,17 @@ static int make_checkpoint(struct dbr_store *store, debros_detail *detail)
 void dbr_apply_checkpoint(struct dbr_store *store, struct dbr_apply_job *job)
 {
     DBR_FAILPOINT("store.apply.checkpoint");
+    dbr_assert(job->type == DBR_APPLY_CHECKPOINT);
     /* The log must keep the parts of a change that is not whole. So the checkpoint ends
-     * before them, at job->applied. */
+     * before them, at `applied` of the report. */
     if (store->partial != 0 && store->partial - 1 <= atomic_load(&store->checkpointed)) {
         job->status = dbr_detail_set(&job->detail, DEBROS_EBUSY,
                                      "checkpoint: entry %llu is not whole yet",
                                      (unsigned long long)store->partial);
         return;
     }
-    job->status = job->has_no_repair ? dbr_missed_save(store, &job->detail)
-                                     : dbr_replicate_check(store, job);
+    job->status = job->checkpoint.has_no_repair ? dbr_missed_save(store, &job->detail)
+                                                : dbr_replicate_check(store, job);
     job->status = job->status == 0 ? dbr_missed_tidy(store, &job->detail) : job->status;
     if (job->status != 0) {
         return;
@@ -122,6 +123,6 @@ void dbr_apply_checkpoint(struct dbr_store *store, struct dbr_apply_job *job)
         job->status = make_checkpoint(store, &job->detail);
     } else {
         job->status = plan_checkpoint(store, &job->detail);
-        job->has_more = job->status == 0;
+        job->checkpoint.goes_on = job->status == 0;
     }
 }

@@ -77,13 +77,14 @@ static bool is_for_thread(const struct dbr_store *store, const struct dbr_namesp
 
 void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job)
 {
+    dbr_assert(job->type == DBR_APPLY_SHRINK);
     struct dbr_dirty_pool *pool = dbr_vfs_dirty_pool(store->vfs);
     size_t n = 0;
-    job->has_more = false;
+    job->upkeep.needs_shrink = false;
     for (struct dbr_namespace *ns = store->open; ns != NULL && job->status == 0;
          ns = ns->next_open) {
         if (ns->hold != NULL || dbr_namespace_is_staged(ns)) {
-            job->has_more = true;
+            job->upkeep.needs_shrink = true;
             continue;
         }
         dbr_pages_catch_up(dbr_pages_of(ns->db));
@@ -100,11 +101,12 @@ void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job)
             job->status = dbr_apply_cut_wal(store, ns, &job->detail);
             n += !is_oversized(ns) && !has_long_wal(ns);
         }
-        job->has_more = job->has_more || is_oversized(ns) || has_long_wal(ns);
+        job->upkeep.needs_shrink =
+            job->upkeep.needs_shrink || is_oversized(ns) || has_long_wal(ns);
     }
     if (job->status == 0) {
         job->status = dbr_write_back_start(store, DBR_WAL_OLD, &job->detail);
     }
-    job->has_more = job->has_more || atomic_load(&pool->n_used) > 0;
+    job->upkeep.needs_shrink = job->upkeep.needs_shrink || atomic_load(&pool->n_used) > 0;
     dbr_dirty_pool_trim(pool);
 }

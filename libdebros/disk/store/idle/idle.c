@@ -303,6 +303,7 @@ void dbr_idle_tidy(struct dbr_store *store, struct dbr_apply_job *job)
         leave_some(store, is_look ? AT_A_LOOK : AT_A_TIME);
     }
     if (is_look || job->type == DBR_APPLY_MEASURE) {
-        job->has_more = job->has_more || store->idle.n_open > DBR_IDLE_KEPT;
+        job->upkeep.needs_shrink =
+            job->upkeep.needs_shrink || store->idle.n_open > DBR_IDLE_KEPT;
     }
 }

@@ -116,6 +116,7 @@ static int resume(struct dbr_apply *a, struct dbr_namespace *ns)
 
 void dbr_resume_all(struct dbr_store *store, struct dbr_apply_job *job)
 {
+    dbr_assert(job->type == DBR_APPLY_RESUME);
     struct dbr_apply a = {.store = store, .job = job};
     for (struct dbr_namespace *ns = store->open; ns != NULL && job->status == 0;
          ns = ns->next_open) {
@@ -171,7 +172,8 @@ static void describe(struct dbr_damage *out, struct dbr_namespace *ns)
 
 void dbr_resume_tell(struct dbr_store *store, struct dbr_apply_job *job)
 {
-    struct dbr_damage *out = &job->damage;
+    dbr_assert(job->type == DBR_APPLY_MEASURE || job->type == DBR_APPLY_RESUME);
+    struct dbr_damage *out = &job->upkeep.damage;
     dbr_idle_wake_damaged(store);
     *out = (struct dbr_damage){.n_repaired = store->n_repaired,
                                .has_fork = dbr_fork_exists(store)};

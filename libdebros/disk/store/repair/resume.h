@@ -9,7 +9,7 @@
 struct dbr_store;
 
 void dbr_resume_all(struct dbr_store *store, struct dbr_apply_job *job);
-/* Fills job->damage. A database whose files are lost differs from now on. */
+/* Fills the job's `damage`. A database whose files are lost differs from now on. */
 void dbr_resume_tell(struct dbr_store *store, struct dbr_apply_job *job);
 
 #endif

@@ -163,8 +163,8 @@ void dbr_stage_list_tell(struct dbr_store *store, struct dbr_apply_job *job)
     while (store->stages.ended != NULL) {
         struct dbr_staged_list *head = store->stages.ended;
         store->stages.ended = head->next;
-        head->next = job->ended_stages;
-        job->ended_stages = head;
+        head->next = job->report.ended_stages;
+        job->report.ended_stages = head;
     }
 }
 

@@ -249,7 +249,7 @@ static int check_room(struct dbr_store *store, struct dbr_namespace *ns,
 
 static int stage(struct dbr_store *store, struct dbr_apply_job *job)
 {
-    struct dbr_staged *staged = &job->staged;
+    struct dbr_staged *staged = &job->stage.staged;
     struct dbr_namespace *ns = dbr_namespace_find(store, staged->ns);
     if (atomic_load(&store->applied) < staged->base &&
         (ns == NULL || ns->applied < staged->base)) {
@@ -265,7 +265,7 @@ static int stage(struct dbr_store *store, struct dbr_apply_job *job)
     const struct dbr_staged *prepared =
         had != NULL ? dbr_stage_prepared(had->stage) : NULL;
     if (had != NULL && dbr_stage_id_equal(had->head.staged.id, staged->id)) {
-        job->is_staged = prepared != NULL;
+        job->stage.is_prepared = prepared != NULL;
         return 0;
     }
     if (had != NULL && had->head.staged.id.term == 0) { /* its INSTALL may be logged */
@@ -294,14 +294,15 @@ static int stage(struct dbr_store *store, struct dbr_apply_job *job)
 
 void dbr_stages_apply(struct dbr_store *store, struct dbr_apply_job *job)
 {
-    job->is_staged = false;
+    dbr_assert(job->type == DBR_APPLY_STAGE || job->type == DBR_APPLY_UNSTAGE);
+    job->stage.is_prepared = false;
     if (job->type == DBR_APPLY_STAGE) {
         job->status = stage(store, job);
         job->status = dbr_fault_met(job->status) != NULL ? DEBROS_ESTATE : job->status;
         return;
     }
-    const struct dbr_stage_item *item = dbr_stage_list_find(store, job->staged.ns);
-    if (item != NULL && dbr_stage_id_equal(item->head.staged.id, job->staged.id)) {
-        dbr_stages_drop(store, dbr_namespace_find(store, job->staged.ns));
+    const struct dbr_stage_item *item = dbr_stage_list_find(store, job->stage.staged.ns);
+    if (item != NULL && dbr_stage_id_equal(item->head.staged.id, job->stage.staged.id)) {
+        dbr_stages_drop(store, dbr_namespace_find(store, job->stage.staged.ns));
     }
 }

@@ -63,7 +63,7 @@ static int apply_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry)
 
 static int apply_all(struct dbr_apply *a)
 {
-    dbr_assert(a->proposes == 0 && a->job->batch.index == 0);
+    dbr_assert(a->proposes == 0 && a->job->type == DBR_APPLY_ENTRIES);
     for (const struct dbr_apply_entry *e = a->job->entries; e != NULL; e = e->next) {
         int err = apply_entry(a, e);
         if (err != 0) {

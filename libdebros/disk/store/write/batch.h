@@ -86,7 +86,8 @@ struct dbr_apply_item {
 static inline struct dbr_apply_request *dbr_apply_request_at(const struct dbr_apply *a,
                                                              size_t i)
 {
-    return i < a->job->n_requests ? &a->job->requests[i] : NULL;
+    bool has_one = dbr_apply_job_is_write(a->job) && i < a->job->write.n_requests;
+    return has_one ? &a->job->write.requests[i] : NULL;
 }
 
 static inline bool dbr_apply_is_abandoned(const struct dbr_apply_item *item)

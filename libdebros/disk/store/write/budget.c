@@ -6,8 +6,8 @@
 
 static bool is_measured(const struct dbr_apply *a)
 {
-    return !a->is_inline && !a->is_long && a->proposes != 0 && a->job->n_requests > 0 &&
-           a->store->config.budget_ms != NULL;
+    return !a->is_inline && !a->is_long && a->proposes != 0 &&
+           a->job->write.n_requests > 0 && a->store->config.budget_ms != NULL;
 }
 
 static int64_t read_clock(const struct dbr_apply *a)
@@ -36,7 +36,7 @@ static void begin_turn(struct dbr_apply *a, struct dbr_namespace *ns)
 static bool lacks_room(struct dbr_apply *a, const struct dbr_apply_item *item,
                        const struct dbr_namespace *ns)
 {
-    if (!ns->is_idle || item->request == a->job->requests) {
+    if (!ns->is_idle || item->request == a->job->write.requests) {
         return false;
     }
     a->lacks_room = a->lacks_room || !dbr_idle_make_room(a->store);
@@ -54,7 +54,7 @@ bool dbr_budget_puts_off(struct dbr_apply *a, const struct dbr_apply_item *item,
     item->request->is_put_off =
         ns != NULL && ns != a->store->system &&
         (ns->spent_ms >= DBR_LANE_SHARE_MS || lacks_room(a, item, ns));
-    a->job->has_left_out = a->job->has_left_out || item->request->is_put_off;
+    a->job->write.has_left_out = a->job->write.has_left_out || item->request->is_put_off;
     return item->request->is_put_off;
 }
 
@@ -71,7 +71,7 @@ bool dbr_budget_applies(const struct dbr_apply *a, const struct dbr_apply_item *
 
 bool dbr_budget_may_stage(const struct dbr_apply *a, const struct dbr_apply_item *item)
 {
-    return a->job->may_stage && item->request != NULL &&
+    return item->request != NULL && a->job->write.may_stage &&
            dbr_level_stages_changes(item->feature_level);
 }
 
@@ -116,5 +116,5 @@ void dbr_budget_move(struct dbr_apply *a, const struct dbr_apply_item *item)
 {
     dbr_assert(item->request != NULL && !a->is_long);
     item->request->is_long = true;
-    a->job->has_left_out = true;
+    a->job->write.has_left_out = true;
 }

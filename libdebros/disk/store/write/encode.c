@@ -205,8 +205,9 @@ static int add_first_part(struct dbr_apply *a, struct dbr_apply_part *part)
 int dbr_encode_run(struct dbr_apply *a)
 {
     DBR_FAILPOINT("store.encode.run");
+    dbr_assert(a->job->type == DBR_APPLY_EXECUTE);
     struct dbr_encoding *e = &a->store->encoding;
-    struct dbr_apply_part **end = &a->job->parts;
+    struct dbr_apply_part **end = &a->job->write.parts;
     size_t n = 0;
     int err = 0;
     do {
@@ -219,7 +220,7 @@ int dbr_encode_run(struct dbr_apply *a)
         err = e->proposed->n_parts++ == 0 ? add_first_part(a, part) : add_part(a, part);
     } while (err == 0 && has_more(e) && ++n < DBR_PARTS_MAX);
     e->proposed->is_whole = err == 0 && !has_more(e);
-    a->job->has_more = !e->proposed->is_whole;
+    a->job->write.has_more = !e->proposed->is_whole;
     if (e->proposed->is_whole) {
         e->proposed = NULL;
     }

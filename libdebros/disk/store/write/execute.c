@@ -250,7 +250,8 @@ static void renew_undone(struct dbr_store *store, uint64_t index)
 static int drop_lost(struct dbr_apply *a)
 {
     const struct dbr_proposed *p = a->store->proposed;
-    while (p != NULL && p->term == a->job->term && p->index <= a->job->after) {
+    while (p != NULL && p->term == a->job->write.term &&
+           p->index <= a->job->write.after) {
         p = p->next;
     }
     if (p == NULL) {
@@ -276,7 +277,7 @@ static void distrust(struct dbr_store *store)
 
 static int run_all(struct dbr_apply *a)
 {
-    int err = dbr_apply_transactions(a, &a->job->batch.entry, a->proposes, true);
+    int err = dbr_apply_transactions(a, &a->job->write.batch.entry, a->proposes, true);
     return err == 0 ? dbr_apply_commit(a) : err;
 }
 
@@ -290,9 +291,9 @@ static int propose(struct dbr_apply *a)
     if (p == NULL) {
         return dbr_detail_set(&a->job->detail, DEBROS_ENOMEM, "entry: out of memory");
     }
-    err = dbr_encode_begin(a, p, &a->job->batch.entry);
+    err = dbr_encode_begin(a, p, &a->job->write.batch.entry);
     if (err == 0) {
-        a->job->need = dbr_disk_need(a->store, a->proposes, a->job);
+        a->job->write.need = dbr_disk_need(a->store, a->proposes, a->job);
     }
     return err;
 }
@@ -300,9 +301,10 @@ static int propose(struct dbr_apply *a)
 static int run_batch(struct dbr_apply *a)
 {
     a->mode = &execute;
-    a->proposes = a->job->batch.index;
+    a->proposes = a->job->write.batch.index;
     dbr_vfs_set_proposing(a->store->vfs, true);
-    int err = a->job->is_trial ? dbr_tx_try(a, &a->job->batch.entry) : propose(a);
+    int err =
+        a->job->write.is_trial ? dbr_tx_try(a, &a->job->write.batch.entry) : propose(a);
     dbr_vfs_set_proposing(a->store->vfs, false);
     dbr_checks_blame(&a->store->system->checks); /* it concerns each request */
     if (err == DEBROS_ESQL || dbr_fault_met(err) != NULL) {
@@ -321,11 +323,11 @@ static int run_batch(struct dbr_apply *a)
 static int execute_batch(struct dbr_apply *a)
 {
     struct dbr_store *store = a->store;
-    if (a->job->lane != 0) {
+    if (a->job->write.lane != 0) {
         if (a->is_inline) {
             return DBR_APPLY_LATER;
         }
-        a->hold = dbr_hold_take_back(store, a->job->lane);
+        a->hold = dbr_hold_take_back(store, a->job->write.lane);
         if (a->hold == NULL) {
             return DEBROS_EAGAIN; /* the applier has needed its namespace */
         }
@@ -339,11 +341,11 @@ static int execute_batch(struct dbr_apply *a)
         err = dbr_fault_refuse(store->system, &a->job->detail);
     }
     err = err == 0 ? run_batch(a) : err;
-    a->job->is_staged = false;
+    a->job->write.is_staged = false;
     if (err == 0 && a->hold != NULL && a->hold->is_staged &&
         dbr_proposals_commit_record_index(dbr_pages_of(a->hold->lender->db)) ==
             a->proposes) {
-        a->job->is_staged = true;
+        a->job->write.is_staged = true;
         a->hold->is_staged = false; /* the stage stays */
     }
     dbr_hold_destroy(a->hold);
@@ -354,11 +356,11 @@ static int execute_batch(struct dbr_apply *a)
 /* Nothing is in the log, so damage ends only these requests. */
 static void tell_damage(struct dbr_apply_job *job)
 {
-    const struct dbr_sql_entry *entry = &job->batch.entry;
+    const struct dbr_sql_entry *entry = &job->write.batch.entry;
     struct dbr_namespace *ns = dbr_fault_met(job->status);
-    job->damaged[0] = '\0';
+    job->write.damaged[0] = '\0';
     if (ns != NULL) {
-        memcpy(job->damaged, ns->name, sizeof(job->damaged));
+        memcpy(job->write.damaged, ns->name, sizeof(job->write.damaged));
         job->status = DEBROS_ECANCELED;
         if (entry->n_transactions == 1 && entry->transactions->n_statements == 1 &&
             dbr_command_is(entry->transactions->statements, DBR_CMD_KV_EXPIRE)) {
@@ -369,6 +371,7 @@ static void tell_damage(struct dbr_apply_job *job)
 
 void dbr_execute_long(struct dbr_store *store, struct dbr_apply_job *job)
 {
+    dbr_assert(job->type == DBR_APPLY_HOLD || job->type == DBR_APPLY_LONG);
     struct dbr_apply a = {.store = store,
                           .job = job,
                           .mode = &execute,
@@ -388,10 +391,10 @@ void dbr_execute_long(struct dbr_store *store, struct dbr_apply_job *job)
 bool dbr_execute(struct dbr_store *store, struct dbr_apply_job *job, bool is_inline)
 {
     DBR_FAILPOINT("store.propose.run");
-    dbr_assert(job->type == DBR_APPLY_EXECUTE && job->entries == NULL);
+    dbr_assert(job->type == DBR_APPLY_EXECUTE);
     struct dbr_apply a = {.store = store, .job = job, .is_inline = is_inline};
     dbr_vfs_error(store->vfs, true);
-    if (job->batch.index != 0) {
+    if (job->write.batch.index != 0) {
         job->status = execute_batch(&a);
     } else if (store->encoding.proposed == NULL || is_inline) {
         job->status = DEBROS_ECANCELED; /* it was dropped */

@@ -22,15 +22,15 @@
 
 static struct dbr_apply_item item_of(const struct dbr_apply *a)
 {
-    const struct dbr_apply_batch *batch = &a->job->batch;
-    dbr_assert(batch->entry.n_transactions == 1 && a->job->n_requests == 1);
+    const struct dbr_apply_batch *batch = &a->job->write.batch;
+    dbr_assert(batch->entry.n_transactions == 1 && a->job->write.n_requests == 1);
     return (struct dbr_apply_item){.index = batch->index,
                                    .feature_level = batch->entry.feature_level,
                                    .seed = batch->entry.seed,
                                    .clock_ms = batch->entry.clock_ms,
                                    .time_ms = batch->entry.time_ms,
                                    .transaction = batch->entry.transactions,
-                                   .request = a->job->requests};
+                                   .request = a->job->write.requests};
 }
 
 /* ---- HOLD -------------------------------------------------------------------------- */
@@ -67,19 +67,20 @@ int dbr_long_write_hold(struct dbr_apply *a)
     if (err != 0 || ns == NULL || ns == a->store->system || !dbr_hold_is_possible(ns)) {
         return DEBROS_EAGAIN;
     }
-    bool may_stage = a->job->may_stage && dbr_level_stages_changes(item.feature_level);
+    bool may_stage =
+        a->job->write.may_stage && dbr_level_stages_changes(item.feature_level);
     if (may_stage && dbr_stage_list_find(a->store, ns->name) != NULL) {
         dbr_stages_drop(a->store, ns);
     }
     err = may_stage ? dbr_stages_shorten_wal(a->store, ns, &a->job->detail) : 0;
-    struct dbr_hold *hold = err == 0 ? dbr_hold_create(ns, a->job->lane) : NULL;
+    struct dbr_hold *hold = err == 0 ? dbr_hold_create(ns, a->job->write.lane) : NULL;
     if (hold == NULL) {
         return err == DEBROS_EBUSY ? err : DEBROS_EAGAIN;
     }
     hold->may_stage = may_stage;
     dbr_vfs_set_time(a->store->vfs, item.time_ms);
-    err = a->job->is_trial ? dbr_tx_prepare(a, &item, ns, &hold->must_replay)
-                           : begin_write(a, &item, hold);
+    err = a->job->write.is_trial ? dbr_tx_prepare(a, &item, ns, &hold->must_replay)
+                                 : begin_write(a, &item, hold);
     if (err != 0) { /* the short lane meets the same error, and reports it */
         dbr_tx_drop(ns);
         dbr_apply_rollback(a);
@@ -102,8 +103,8 @@ static void roll_back(struct dbr_namespace *ns)
     dbr_db_clear_cache(ns->db);
     dbr_changes_drop(ns->db);
     ns->db->kv.used_ms = 0;
-    if (dbr_proposals_commit_record_index(dbr_pages_of(ns->db)) !=
-        0) { /* a stage without a preparation */
+    /* A stage that is not prepared. */
+    if (dbr_proposals_commit_record_index(dbr_pages_of(ns->db)) != 0) {
         (void)dbr_proposals_drop(dbr_pages_of(ns->db), DBR_PROPOSAL_UNNUMBERED);
         ns->is_stale = true;
     }
@@ -138,7 +139,7 @@ static int prepare(struct dbr_apply *a, const struct dbr_apply_item *item)
     struct dbr_pages *pages = dbr_pages_of(hold->ns.db);
     struct dbr_stage *stage = dbr_stage_of(pages);
     struct dbr_staged staged = {
-        .id = a->job->staged.id, .base = hold->base, .is_image = hold->needs_image};
+        .id = a->job->write.staged.id, .base = hold->base, .is_image = hold->needs_image};
     dbr_assert(staged.id.term != 0 && staged.id.number != 0);
     memcpy(staged.ns, hold->ns.name, sizeof(staged.ns));
     (void)dbr_pages_count(pages, DBR_PAGES_NEWEST, &staged.n_pages); /* the stage's */
@@ -156,9 +157,9 @@ static int prepare(struct dbr_apply *a, const struct dbr_apply_item *item)
                               a->store->fs->root, DBR_DB_FOLDER, staged.ns,
                               debros_strerror(err));
     }
-    hold->is_staged = a->job->is_staged = true;
-    a->job->staged = *dbr_stage_prepared(stage);
-    a->job->need = dbr_disk_need_of_stage(&a->job->staged);
+    hold->is_staged = a->job->write.is_staged = true;
+    a->job->write.staged = *dbr_stage_prepared(stage);
+    a->job->write.need = dbr_disk_need_of_stage(&a->job->write.staged);
     return 0;
 }
 
@@ -217,21 +218,21 @@ int dbr_long_write_run(struct dbr_apply *a)
 {
     const struct dbr_apply_item item = item_of(a);
     struct dbr_vfs_thread vfs = {.is_proposing = true};
-    struct dbr_hold *hold = dbr_hold_enter(a->store, a->job->lane);
+    struct dbr_hold *hold = dbr_hold_enter(a->store, a->job->write.lane);
     int err = 0;
     if (hold == NULL) {
         return DEBROS_EAGAIN;
     }
     a->hold = hold;
-    a->job->is_staged = false;
-    a->job->damaged[0] = '\0';
+    a->job->write.is_staged = false;
+    a->job->write.damaged[0] = '\0';
     vfs.is_awaited = &hold->ends;
     dbr_vfs_enter(&vfs);
     dbr_vfs_set_time(a->store->vfs, item.time_ms);
-    if (a->job->is_trial) {
+    if (a->job->write.is_trial) {
         err = dbr_tx_try_long(a, &item);
         err = atomic_load(&hold->ends) ? DEBROS_EAGAIN : err;
-        a->job->needs_release =
+        a->job->write.needs_release =
             hold->ns.db->trial == 0 && (hold->ns.is_stale || hold->ns.db->is_outdated);
     } else {
         dbr_assert(!hold->has_run);
@@ -241,7 +242,7 @@ int dbr_long_write_run(struct dbr_apply *a)
     dbr_checks_blame(&hold->lender->checks);
     hold->met = dbr_checks_met();
     if (err != 0 && dbr_checks_met() != NULL) {
-        memcpy(a->job->damaged, hold->ns.name, sizeof(a->job->damaged));
+        memcpy(a->job->write.damaged, hold->ns.name, sizeof(a->job->write.damaged));
         err = DEBROS_ECANCELED;
     }
     hold->has_run = true;

@@ -56,6 +56,7 @@ void dbr_proposed_drop(struct dbr_store *store, uint64_t from)
 
 struct dbr_proposed *dbr_proposed_add(struct dbr_apply *a)
 {
+    dbr_assert(a->job->type == DBR_APPLY_EXECUTE);
     struct dbr_proposed *p = dbr_calloc(1, sizeof(*p));
     struct dbr_proposed **end = &a->store->proposed;
     if (p == NULL) {
@@ -67,7 +68,7 @@ struct dbr_proposed *dbr_proposed_add(struct dbr_apply *a)
     }
     *end = p;
     p->index = a->proposes;
-    p->term = a->job->term;
+    p->term = a->job->write.term;
     p->system_ran = a->system_ran;
     p->lost_changes = a->lost_changes;
     p->outcomes = a->job->outcomes;

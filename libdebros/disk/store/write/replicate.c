@@ -306,8 +306,8 @@ static int try_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t inde
         } else {
             dbr_replicate_differs(a->store, ns, index);
         }
-        if (part->staged.number !=
-            0) { /* no stage that is here can have a later commit record */
+        /* No stage that is here can have a later commit record. */
+        if (part->staged.number != 0) {
             dbr_stage_list_drop(a->store, ns);
         }
         return 0;

@@ -375,7 +375,7 @@ static int try_item(struct dbr_apply *a, struct dbr_namespace *ns,
     if (err != 0) {
         return err;
     }
-    reply->index = a->job->after;
+    reply->index = a->job->write.after;
     if (ns == NULL) {
         dbr_sql_reply_fail(reply, DEBROS_ENOTFOUND, "there is no namespace '%s'",
                            item->transaction->ns);
@@ -411,6 +411,7 @@ static int try_item(struct dbr_apply *a, struct dbr_namespace *ns,
 
 int dbr_tx_try(struct dbr_apply *a, const struct dbr_sql_entry *entry)
 {
+    dbr_assert(a->job->type == DBR_APPLY_EXECUTE && a->job->write.is_trial);
     a->store->n_runs++;
     for (size_t i = 0; i < entry->n_transactions; i++) {
         struct dbr_apply_item item = {.index = a->proposes,

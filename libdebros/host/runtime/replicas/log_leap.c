@@ -32,9 +32,10 @@ static int run(const struct work *w, struct dbr_apply_job *apply)
     if (err != 0) {
         dbr_detail_set(w->detail, err, "%s", apply->detail.text);
     } else {
-        dbr_detail_set(w->detail, 0, "%s", apply->differs);
+        dbr_detail_set(w->detail, 0, "%s", apply->report.differs);
     }
-    if (err == DEBROS_EBUSY && apply->has_no_repair && apply->differs[0] != '\0') {
+    if (err == DEBROS_EBUSY && apply->type == DBR_APPLY_CHECKPOINT &&
+        apply->report.differs[0] != '\0') {
         err = DBR_LOG_LEAP_DIFFERS;
     }
     dbr_apply_job_destroy(apply);
@@ -69,7 +70,7 @@ static int checkpoint(const struct work *w)
 {
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_CHECKPOINT);
     if (job != NULL) {
-        job->has_no_repair = true;
+        job->checkpoint.has_no_repair = true;
     }
     return run(w, job);
 }

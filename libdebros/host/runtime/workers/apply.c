@@ -29,25 +29,25 @@ void dbr_workers_split(struct dbr_apply_job *first, struct dbr_apply_job *last)
 {
     for (struct dbr_apply_job *job = first; job != last;) {
         job = job->next;
+        dbr_assert(first->type == DBR_APPLY_ENTRIES && job->type == DBR_APPLY_ENTRIES);
+        dbr_assert(job->entries == NULL);
         job->status = first->status;
         job->detail = first->detail;
-        job->applied = first->applied;
-        job->feature_level = first->feature_level;
-        job->expiry = first->expiry;
-        job->database_size = first->database_size;
-        job->disk = first->disk;
-        job->unreadable = first->unreadable;
-        memcpy(job->resync, first->resync, sizeof(job->resync));
-        memcpy(job->differs, first->differs, sizeof(job->differs));
-        memcpy(job->bad_index, first->bad_index, sizeof(job->bad_index));
+        job->report = first->report;
+        /* The first job alone tells these, and owns the lists. */
+        job->report.changes_from = 0;
+        job->report.is_partial = job->report.needs_step = job->report.tells_full = false;
+        job->report.full = NULL;
+        job->report.ended_stages = NULL;
     }
 }
 
 /* Bytes of one job. */
 static size_t count_bytes(const struct dbr_apply_job *job)
 {
-    size_t bytes = job->batch.size;
-    for (const struct dbr_apply_entry *e = job->entries; e != NULL; e = e->next) {
+    size_t bytes = dbr_apply_job_is_write(job) ? job->write.batch.size : 0;
+    for (const struct dbr_apply_entry *e = dbr_apply_job_entries(job); e != NULL;
+         e = e->next) {
         bytes += e->data.len;
     }
     return bytes;
@@ -68,7 +68,7 @@ static bool are_small_jobs(const struct dbr_apply_job *job, size_t limit)
 
 static bool is_wanted(const struct dbr_apply_job *job)
 {
-    const struct dbr_apply_entry *e = job->entries;
+    const struct dbr_apply_entry *e = dbr_apply_job_entries(job);
     while (e != NULL && !e->wanted) {
         e = e->next;
     }

@@ -304,7 +304,7 @@ bool dbr_cancel_refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 
 bool dbr_cancel_forbids(const struct dbr_sql *sql, const struct dbr_apply_job *job)
 {
-    const struct dbr_sql_entry *entry = &job->batch.entry;
+    const struct dbr_sql_entry *entry = &job->write.batch.entry;
     for (size_t i = 0; sql->cancels.table != NULL && i < entry->n_transactions; i++) {
         const struct dbr_sql_transaction *t = &entry->transactions[i];
         bool may_be = dbr_peer_id_is_none(&t->caller.peer) || /* see gather.c */

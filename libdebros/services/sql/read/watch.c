@@ -501,17 +501,19 @@ void dbr_sql_begin(struct dbr_sql *sql, uint64_t applied)
 /* Before the log goes on: the watches that wait look again whether they can stay. */
 static void note_gap(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time now)
 {
+    struct dbr_store_report *report = &job->report;
     struct dbr_watch_log *log = &sql->reads->changes;
-    const char *differs = job->differs[0] != '\0' ? job->resync : "";
+    const char *differs = report->differs[0] != '\0' ? report->resync : "";
     struct dbr_list *item;
     struct dbr_list *tmp;
     if (strcmp(differs, log->differs) == 0 && job->type != DBR_APPLY_RESUME) {
         return;
     }
     if (log->differs[0] != '\0') {
-        log->gap_end = job->applied;
-        job->changes_from =
-            job->changes_from > job->applied ? job->changes_from : job->applied;
+        log->gap_end = report->applied;
+        report->changes_from = report->changes_from > report->applied
+                                   ? report->changes_from
+                                   : report->applied;
     }
     memcpy(log->differs, differs, strlen(differs) + 1);
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
@@ -531,12 +533,12 @@ void dbr_sql_changed(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time no
     struct dbr_watch_log *log = &sql->reads->changes;
     struct dbr_moment old = is_ready(log) ? log->upto : (struct dbr_moment){0};
     bool is_news = job->changes.first != NULL || !is_ready(log);
-    if (job->differs[0] != '\0' || log->differs[0] != '\0') {
+    if (job->report.differs[0] != '\0' || log->differs[0] != '\0') {
         note_gap(sql, job, now);
     }
     if (!sort(&job->changes)) {
         dbr_changes_cut(&job->changes, NULL);
-        job->changes_from = job->applied;
+        job->report.changes_from = job->report.applied;
     }
     for (struct dbr_change *change = job->changes.first; change != NULL;) {
         struct dbr_change *next = change->next;
@@ -545,13 +547,13 @@ void dbr_sql_changed(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time no
         change = next;
     }
     job->changes = (struct dbr_changes){0};
-    struct dbr_moment from = dbr_moment_after(job->changes_from);
+    struct dbr_moment from = dbr_moment_after(job->report.changes_from);
     if (dbr_moment_compare(log->from, from) < 0) {
         begin_at(log, from);
         old = (struct dbr_moment){0}; /* what they have seen says nothing now */
         is_news = true;
     }
-    log->upto = later(log->upto, dbr_moment_after(job->applied));
+    log->upto = later(log->upto, dbr_moment_after(job->report.applied));
     if (is_news) {
         tell(sql, old, now);
     }

@@ -57,8 +57,8 @@ void dbr_abandon_begin(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
         dbr_assert(n < sql->config.limits.batch);
         dbr_abandon_describe(sql, &execution->requests[n], p);
     }
-    job->requests = execution->requests;
-    job->n_requests = execution->n_requests = n;
+    job->write.requests = execution->requests;
+    job->write.n_requests = execution->n_requests = n;
 }
 
 static bool has_copy(const struct dbr_sql *sql, const struct dbr_pending *p)

@@ -70,8 +70,8 @@ static struct dbr_apply_job *create_job(const struct dbr_sql_execution *executio
 {
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_EXECUTE);
     if (job != NULL) {
-        job->term = execution->term;
-        job->after = execution->last;
+        job->write.term = execution->term;
+        job->write.after = execution->last;
     }
     return job;
 }
@@ -108,7 +108,7 @@ static struct dbr_apply_job *gather(struct dbr_sql *sql, struct dbr_sql_batch *b
         HASH_COUNT(sql->table) - (uint32_t)sql->reads->changes.waiting.used;
     uint32_t most = execution->single > 0 ? 1 : sql->config.limits.batch;
     uint32_t max = dbr_batch_size_get(&execution->size, n_requests, most);
-    if (job == NULL || !dbr_sql_gather(sql, batch, &job->batch, max, now) ||
+    if (job == NULL || !dbr_sql_gather(sql, batch, &job->write.batch, max, now) ||
         (dbr_list_is_empty(&batch->items) && !execution->is_cut)) {
         dbr_apply_job_destroy(job);
         return NULL;
@@ -146,12 +146,12 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
     dbr_abandon_begin(sql, batch, job);
     dbr_stuck_begin(sql, now);
     dbr_assert(execution->job == NULL &&
-               job->n_requests == job->batch.entry.n_transactions);
-    job->term = execution->term;
-    job->after = execution->last;
-    job->batch.index = execution->index;
-    job->is_trial = batch->is_trial;
-    job->may_stage = lane != NULL ? job->may_stage : dbr_sql_may_stage(sql);
+               job->write.n_requests == job->write.batch.entry.n_transactions);
+    job->write.term = execution->term;
+    job->write.after = execution->last;
+    job->write.batch.index = execution->index;
+    job->write.is_trial = batch->is_trial;
+    job->write.may_stage = lane != NULL ? job->write.may_stage : dbr_sql_may_stage(sql);
     execution->job = job;
     execution->is_shared = execution->n_requests > 1;
     execution->single -= execution->single > 0 && !batch->is_trial && lane == NULL;
@@ -228,8 +228,9 @@ static void propose_all(struct dbr_sql *sql, const struct dbr_apply_job *job,
     DBR_FAILPOINT("sql.execute.propose_all");
     struct dbr_sql_execution *execution = &sql->writes->execution;
     struct dbr_sql_batch *batch = dbr_sql_running(sql);
-    for (struct dbr_apply_part *part = job->parts; part != NULL; part = part->next) {
-        bool is_commit_record = job->is_staged && part == job->parts;
+    for (struct dbr_apply_part *part = job->write.parts; part != NULL;
+         part = part->next) {
+        bool is_commit_record = job->write.is_staged && part == job->write.parts;
         if ((is_commit_record && !dbr_lane_stage_mark(sql, job)) ||
             !propose(sql, part, now)) {
             execution->is_cut = true;
@@ -237,8 +238,8 @@ static void propose_all(struct dbr_sql *sql, const struct dbr_apply_job *job,
             return;
         }
     }
-    execution->has_more = job->has_more;
-    if (job->has_more) {
+    execution->has_more = job->write.has_more;
+    if (job->write.has_more) {
         return;
     }
     dbr_assert(batch->is_executed && !batch->is_trial && batch->index == 0);
@@ -303,15 +304,15 @@ static void tried(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_time
     dbr_consensus_status(sql->config.consensus, &status);
     dbr_assert(batch->is_trial && batch->index == 0);
     hold_replies(batch, job->outcomes);
-    if (status.term != job->term || sql->route != DBR_SQL_ROUTE_SELF) {
+    if (status.term != job->write.term || sql->route != DBR_SQL_ROUTE_SELF) {
         give_back(sql, now);
-    } else if (job->after <= sql->replica->applied) {
+    } else if (job->write.after <= sql->replica->applied) {
         dbr_sql_answer_trials(sql, batch, now);
         give_back(sql, now);
     } else {
-        batch->index = job->after;
-        batch->term = job->term;
-        batch->committed = status.commit_index >= job->after;
+        batch->index = job->write.after;
+        batch->term = job->write.term;
+        batch->committed = status.commit_index >= job->write.after;
         dbr_list_remove(&batch->link);
         dbr_list_push_back(&sql->writes->entries, &batch->link);
     }
@@ -412,7 +413,7 @@ static bool finds_room(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr
     struct dbr_room room;
     struct dbr_room_refusal refusal;
     const struct dbr_room_need need =
-        job->is_staged ? dbr_lane_stage_need(job) : job->need;
+        job->write.is_staged ? dbr_lane_stage_need(job) : job->write.need;
     sql->writes->execution.need = need;
     dbr_room_look(&room, sql->config.consensus, &sql->writes->debts);
     /* Most batches fit with the lowest rank, and nobody need read their texts. */
@@ -465,30 +466,32 @@ static void run_short(struct dbr_sql *sql, int err, dbr_time now)
 void dbr_sql_executed(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_time now)
 {
     DBR_FAILPOINT("sql.execute.executed");
+    dbr_assert(job->type == DBR_APPLY_EXECUTE);
     struct dbr_sql_execution *execution = &sql->writes->execution;
-    bool went_on = job->batch.index == 0; /* parts before these are in the log */
+    bool went_on = job->write.batch.index == 0; /* parts before these are in the log */
     execution->has_more = false;
     execution->n_requests = 0;
     if (dbr_sql_running(sql) == NULL) {
         return;
     }
     execution->is_cut = execution->is_cut || (job->status != 0 && went_on);
-    if (job->has_left_out && (job->status == 0 || job->status == DEBROS_EAGAIN)) {
+    if (job->write.has_left_out && (job->status == 0 || job->status == DEBROS_EAGAIN)) {
         dbr_turns_sort_out(sql, job, now);
     }
     if (job->status == DEBROS_EAGAIN) {
         give_back(sql, now);
-    } else if (job->status != 0 && job->damaged[0] != '\0') {
-        dbr_damaged_batch(sql, job->damaged, now);
+    } else if (job->status != 0 && job->write.damaged[0] != '\0') {
+        dbr_damaged_batch(sql, job->write.damaged, now);
         give_back(sql, dbr_time_add(now, SHORT_MS));
-    } else if (job->status == 0 && job->is_trial) {
+    } else if (job->status == 0 && job->write.is_trial) {
         tried(sql, job, now);
     } else if (job->status == 0 && dbr_cancel_forbids(sql, job)) {
         execution->is_cut = true; /* the next entry frees its pages */
         dbr_cancel_clear_batch(sql, now);
         give_back(sql, now);
     } else if (job->status == 0) {
-        dbr_batch_size_ran(&execution->size, (uint32_t)job->batch.entry.n_transactions,
+        dbr_batch_size_ran(&execution->size,
+                           (uint32_t)job->write.batch.entry.n_transactions,
                            dbr_time_us(sql->config.now_us, now));
         if (went_on || finds_room(sql, job, now)) {
             propose_all(sql, job, now);

@@ -14,7 +14,7 @@
 #include "sql/write/lane_stage.h"
 #include "sql/write/state.h"
 
-#define HOLD_AGAIN_MS  20U  /* while the last large change moves to the database */
+#define HOLD_AGAIN_MS  20U  /* during the checkpoint of the last large change */
 #define STAGE_AGAIN_MS 500U /* after the voters could not take the pages */
 
 #define LANE_OF(item) DBR_LIST_ENTRY(item, struct dbr_lane, link)
@@ -50,7 +50,7 @@ static void submit(struct dbr_sql *sql, struct dbr_lane *lane,
         end = &(*end)->next;
     }
     dbr_assert(lane->job != NULL && lane->job->next == NULL);
-    lane->job->type = type;
+    dbr_apply_job_advance(lane->job, type);
     *end = lane->job;
     lane->job = NULL;
 }
@@ -62,10 +62,10 @@ static void renew_head(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time 
     struct dbr_sql_entry head;
     dbr_consensus_status(sql->config.consensus, &status);
     dbr_sql_batch_head(sql, &head, now);
-    head.transactions = job->batch.entry.transactions;
-    head.n_transactions = job->batch.entry.n_transactions;
-    job->batch.entry = head;
-    job->batch.index = status.last_index + 1;
+    head.transactions = job->write.batch.entry.transactions;
+    head.n_transactions = job->write.batch.entry.n_transactions;
+    job->write.batch.entry = head;
+    job->write.batch.index = status.last_index + 1;
 }
 
 static struct dbr_stage_id next_stage_id(struct dbr_sql *sql)
@@ -80,20 +80,20 @@ static struct dbr_stage_id next_stage_id(struct dbr_sql *sql)
 static bool load(struct dbr_sql *sql, struct dbr_lane *lane, struct dbr_pending *p)
 {
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_HOLD);
-    if (job == NULL || !dbr_sql_hand_over(sql, &job->batch, p, 0)) {
+    if (job == NULL || !dbr_sql_hand_over(sql, &job->write.batch, p, 0)) {
         dbr_apply_job_destroy(job);
         return false;
     }
     dbr_assert(dbr_lane_own(lane) == NULL && strcmp(lane->ns, p->transaction.ns) == 0);
     dbr_apply_job_destroy(lane->job);
     lane->job = job;
-    job->lane = lane->id;
-    job->may_stage = dbr_sql_may_stage(sql);
-    job->is_trial = dbr_sql_tx_step(p) == DBR_TX_TRY;
-    job->requests = &lane->request;
-    job->n_requests = 1;
+    job->write.lane = lane->id;
+    job->write.may_stage = dbr_sql_may_stage(sql);
+    job->write.is_trial = dbr_sql_tx_step(p) == DBR_TX_TRY;
+    job->write.requests = &lane->request;
+    job->write.n_requests = 1;
     dbr_abandon_describe(sql, &lane->request, p);
-    lane->seed = job->is_trial ? dbr_lease_seed_of(p) : 0;
+    lane->seed = job->write.is_trial ? dbr_lease_seed_of(p) : 0;
     lane->is_restricted = p->transaction.is_restricted;
     dbr_list_remove(&p->batch);
     dbr_list_push_back(&lane->own, &p->batch);
@@ -146,8 +146,8 @@ static void close_lane(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
     dbr_assert(lane->job != NULL);
     take_off(sql, lane, now);
     if (lane->state != DBR_LANE_WAITING) {
-        lane->job->requests = NULL;
-        lane->job->n_requests = 0;
+        lane->job->write.requests = NULL;
+        lane->job->write.n_requests = 0;
         submit(sql, lane, DBR_APPLY_RELEASE);
     }
     dbr_lane_stage_end(sql, &lane->offer);
@@ -277,7 +277,7 @@ static void step(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
         sql->writes->lanes.n_running++;
         set_state(lane, DBR_LANE_RUNNING);
         lane->since = now;
-        lane->job->staged.id = next_stage_id(sql);
+        lane->job->write.staged.id = next_stage_id(sql);
         submit(sql, lane, DBR_APPLY_LONG);
     } else if (lane->state == DBR_LANE_STAGING) {
         stage(sql, lane, now);
@@ -408,16 +408,16 @@ struct dbr_apply_job *dbr_lane_make_commit_record(struct dbr_sql *sql,
     DBR_FAILPOINT("sql.lane.stamp");
     struct dbr_apply_job *job = lane->job;
     struct dbr_pending *p = dbr_lane_own(lane);
-    dbr_assert(lane->state == DBR_LANE_DONE && p != NULL && !job->is_trial);
+    dbr_assert(lane->state == DBR_LANE_DONE && p != NULL && !job->write.is_trial);
     renew_head(sql, job, now);
     dbr_lane_stage_end(sql, &sql->writes->execution.offer);
     sql->writes->execution.offer = lane->offer;
-    job->type = DBR_APPLY_EXECUTE;
-    job->is_staged = false;
-    job->requests = NULL;
-    job->n_requests = 0;
+    dbr_apply_job_advance(job, DBR_APPLY_EXECUTE);
+    job->write.is_staged = false;
+    job->write.requests = NULL;
+    job->write.n_requests = 0;
     dbr_sql_wait(sql, p, now);
-    dbr_sql_batch_add(sql, batch, p, job->batch.entry.clock_ms);
+    dbr_sql_batch_add(sql, batch, p, job->write.batch.entry.clock_ms);
     /* So a lock is renewed before the keys of the namespace can expire again. */
     dbr_sql_wait_first(sql, &lane->queue, now);
     dbr_list_remove(&lane->link);
@@ -455,7 +455,7 @@ static void has_failed(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
 {
     struct dbr_pending *p = dbr_lane_own(lane);
     take_off(sql, lane, now);
-    if (p != NULL && lane->job->damaged[0] != '\0') {
+    if (p != NULL && lane->job->write.damaged[0] != '\0') {
         dbr_damaged_meet(sql, p, now);
     }
 }
@@ -463,46 +463,50 @@ static void has_failed(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
 static void has_run(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
 {
     const struct dbr_apply_job *job = lane->job;
-    dbr_assert(sql->writes->lanes.n_running > 0);
+    dbr_assert(lane->state == DBR_LANE_RUNNING && sql->writes->lanes.n_running > 0);
     sql->writes->lanes.n_running--;
-    set_state(lane,
-              job->status == 0 && job->is_staged ? DBR_LANE_STAGING : DBR_LANE_DONE);
+    set_state(lane, job->status == 0 && job->write.is_staged ? DBR_LANE_STAGING
+                                                             : DBR_LANE_DONE);
     lane->run_ms = now - lane->since;
     dbr_list_remove(&lane->link); /* the others get a thread first */
     dbr_list_push_back(&sql->writes->lanes.list, &lane->link);
-    dbr_lane_note_text(&sql->writes->lanes, job->batch.entry.transactions,
-                       lane->run_ms >= DBR_LANE_BUDGET_MS || job->is_staged, now);
+    dbr_lane_note_text(&sql->writes->lanes, job->write.batch.entry.transactions,
+                       lane->run_ms >= DBR_LANE_BUDGET_MS || job->write.is_staged, now);
     if (job->status != 0) {
         has_failed(sql, lane, now);
-    } else if (job->needs_release) { /* the room is back when the caller hears of it */
+    } else if (job->write.needs_release) {
+        /* The room is back when the caller hears of it. */
         set_state(lane, DBR_LANE_RELEASING);
         submit(sql, lane, DBR_APPLY_RELEASE);
-    } else if (job->is_trial && dbr_lane_own(lane) != NULL) {
+    } else if (job->write.is_trial && dbr_lane_own(lane) != NULL) {
         answer_trial(sql, lane, now);
     }
 }
 
 void dbr_sql_lane_done(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time now)
 {
-    if (job->requests == NULL) { /* its lane has ended */
+    dbr_assert(dbr_apply_job_is_write(job) && job->write.lane != 0);
+    if (job->write.requests == NULL) { /* its lane has ended */
         dbr_apply_job_destroy(job);
         return;
     }
     struct dbr_lane *lane =
-        dbr_lane_find(&sql->writes->lanes, job->batch.entry.transactions->ns);
-    dbr_assert(lane != NULL && lane->id == job->lane && lane->job == NULL);
+        dbr_lane_find(&sql->writes->lanes, job->write.batch.entry.transactions->ns);
+    dbr_assert(lane != NULL && lane->id == job->write.lane && lane->job == NULL);
     lane->job = job;
     if (job->type == DBR_APPLY_LONG) {
         has_run(sql, lane, now);
         return;
     }
     if (job->type == DBR_APPLY_RELEASE) {
+        dbr_assert(lane->state == DBR_LANE_RELEASING);
         if (dbr_lane_own(lane) != NULL) {
             answer_trial(sql, lane, now);
         }
         close_lane(sql, lane, now);
         return;
     }
+    dbr_assert(job->type == DBR_APPLY_HOLD && lane->state == DBR_LANE_HOLDING);
     if (job->status == DEBROS_EBUSY) {
         set_state(lane, DBR_LANE_WAITING);
         lane->again_at = dbr_time_add(now, HOLD_AGAIN_MS);
@@ -511,8 +515,8 @@ void dbr_sql_lane_done(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time 
     set_state(lane, DBR_LANE_READY);
     if (job->status != 0 && dbr_lane_own(lane) != NULL) {
         dbr_lane_own(lane)->write.is_long = false;
-        dbr_lane_note_text(&sql->writes->lanes, job->batch.entry.transactions, false,
-                           now);
+        dbr_lane_note_text(&sql->writes->lanes, job->write.batch.entry.transactions,
+                           false, now);
         has_failed(sql, lane, now);
     }
 }

@@ -19,7 +19,7 @@ static uint64_t bytes_of_others(const struct dbr_sql *sql)
     for (const struct dbr_list *item = list->next; item != list; item = item->next) {
         const struct dbr_lane *lane = DBR_LIST_ENTRY(item, struct dbr_lane, link);
         if (lane->state == DBR_LANE_STAGING && lane->offer.number != 0) {
-            bytes += lane->job->need.bytes;
+            bytes += lane->job->write.need.bytes;
         }
     }
     return bytes;
@@ -41,22 +41,22 @@ static enum dbr_offer_outcome offer(struct dbr_sql *sql, struct dbr_lane *lane,
                                     struct dbr_room_refusal *refusal, dbr_time now)
 {
     DBR_FAILPOINT("sql.lane.offer");
-    const struct dbr_apply_job *job = lane->job;
+    const struct dbr_job_write *write = &lane->job->write;
     enum dbr_room_rank rank =
-        dbr_room_rank_of(&dbr_lane_own(lane)->transaction, &job->need);
+        dbr_room_rank_of(&dbr_lane_own(lane)->transaction, &write->need);
     lane->again_at = dbr_time_add(now, ROOM_AGAIN_MS);
-    if (!fits(sql, refusal, rank, job->need.bytes)) {
+    if (!fits(sql, refusal, rank, write->need.bytes)) {
         bool waits =
             refusal->outlook != DBR_ROOM_LACKS && lane->room_waits++ < ROOM_WAITS;
         return waits ? DBR_OFFER_OPEN : DBR_OFFER_NO_ROOM;
     }
-    if (!fits(sql, refusal, rank, job->need.bytes + bytes_of_others(sql))) {
+    if (!fits(sql, refusal, rank, write->need.bytes + bytes_of_others(sql))) {
         return DBR_OFFER_OPEN;
     }
-    if (dbr_staging_offer(sql->config.staging, &job->staged, lane->run_ms, now) != 0) {
+    if (dbr_staging_offer(sql->config.staging, &write->staged, lane->run_ms, now) != 0) {
         return DBR_OFFER_FAILED;
     }
-    lane->offer = job->staged.id;
+    lane->offer = write->staged.id;
     return DBR_OFFER_OPEN;
 }
 
@@ -82,7 +82,7 @@ enum dbr_offer_outcome dbr_lane_stage_step(struct dbr_sql *sql, struct dbr_lane 
         dbr_staging_outcome(sql->config.staging, lane->offer, &server);
     if (outcome == DBR_OFFER_NO_ROOM) {
         dbr_room_explain_other(refusal, sql->config.consensus, server,
-                               lane->job->need.bytes);
+                               lane->job->write.need.bytes);
     }
     return outcome;
 }
@@ -98,7 +98,7 @@ void dbr_lane_stage_end(struct dbr_sql *sql, struct dbr_stage_id *offer)
 bool dbr_lane_stage_mark(const struct dbr_sql *sql, const struct dbr_apply_job *job)
 {
     struct dbr_consensus_status status;
-    struct dbr_buf *data = &job->parts->data;
+    struct dbr_buf *data = &job->write.parts->data;
     struct dbr_buf marked = {0};
     dbr_assert(sql->writes->execution.offer.number != 0);
     dbr_consensus_status(sql->config.consensus, &status);
@@ -114,9 +114,10 @@ bool dbr_lane_stage_mark(const struct dbr_sql *sql, const struct dbr_apply_job *
 struct dbr_room_need dbr_lane_stage_need(const struct dbr_apply_job *job)
 {
     uint64_t bytes = COMMIT_RECORD_BYTES;
-    for (const struct dbr_apply_part *p = job->parts; p != NULL; p = p->next) {
+    for (const struct dbr_apply_part *p = job->write.parts; p != NULL; p = p->next) {
         bytes += p->data.len;
     }
     return (struct dbr_room_need){
-        .bytes = bytes, .growth = job->need.growth < bytes ? job->need.growth : bytes};
+        .bytes = bytes,
+        .growth = job->write.need.growth < bytes ? job->write.need.growth : bytes};
 }

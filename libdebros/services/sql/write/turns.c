@@ -54,8 +54,8 @@ void dbr_turns_sort_out(struct dbr_sql *sql, const struct dbr_apply_job *job,
     bool is_undone = job->status == DEBROS_EAGAIN;
     dbr_list_init(&back);
     /* Both have the same order, but some requests may have ended. */
-    for (size_t i = 0; i < job->n_requests && item != items; i++) {
-        const struct dbr_apply_request *request = &job->requests[i];
+    for (size_t i = 0; i < job->write.n_requests && item != items; i++) {
+        const struct dbr_apply_request *request = &job->write.requests[i];
         struct dbr_pending *p = PENDING_OF(item);
         if (!dbr_sql_key_equal(&p->transaction.key, &request->key)) {
             continue;
