@@ -238,7 +238,7 @@ static void bench(const char *root, uint64_t mib)
     }
     double moved = now_s() - start;
     start = now_s();
-    dbr_bulk_job_destroy(run(to.store, DBR_BULK_SEAL));
+    dbr_bulk_job_destroy(run(to.store, DBR_BULK_PREPARE));
     double verified = now_s() - start;
     printf("%.0f MB of databases\n", (double)d.total / 1e6);
     report("counted, if a sum is not known", d.total, counted, 0, "");
