@@ -15,7 +15,7 @@ static int open_place(void **state)
     assert_int_equal(set_up(state), 0);
     assert_int_equal(dbr_fs_posix_create(&place.fs, harness_path(&folder, "safe"), &why),
                      0);
-    place.home = place.fs;
+    place.data_dir = place.fs;
     return 0;
 }
 
