@@ -46,11 +46,12 @@ static const char forget_keys[] =
     "SELECT 1 FROM codes WHERE codes.ns IN (barred.ns, '*') AND " IS_OLDER ") "
     "AND NOT (ns = '*' AND EXISTS(SELECT 1 FROM codes WHERE " IS_OLDER "))";
 /* A revocation must not fail. So the namespaces with more than their share of the rows
- * lose their codes, and then need no rows. Codes that have expired go first. */
-static const char make_room_gently[] =
-    "DELETE FROM codes WHERE expires <= iif(" IS_FULL ", unixepoch('now'), NULL)";
-static const char make_room[] =
-    "DELETE FROM codes WHERE CASE WHEN " IS_FULL " THEN " IS_FOR(FULLEST) " END";
+ * lose their codes, and then need no rows. Their expired codes go first: so the clock can
+ * only spare codes. */
+#define MAKE_ROOM \
+    "DELETE FROM codes WHERE CASE WHEN " IS_FULL " THEN " IS_FOR(FULLEST) " END"
+static const char make_room_gently[] = MAKE_ROOM " AND expires <= unixepoch('now')";
+static const char make_room[] = MAKE_ROOM;
 static const char note_last_code[] =
     "UPDATE barred SET last_code = (SELECT max(rowid) FROM codes) "
     "WHERE last_code IS NULL";
@@ -83,6 +84,7 @@ void dbr_revocation_end(struct dbr_commands *c)
     dbr_commands_add(c, NULL, cancel_codes, NULL, 0);
     dbr_commands_add(c, NULL, cancel_invites, NULL, 0);
     dbr_commands_add(c, NULL, mark_codes, NULL, 0);
+    dbr_commands_add(c, NULL, forget_keys, &max, 1);
     dbr_commands_add(c, NULL, make_room_gently, &max, 1);
     dbr_commands_add(c, NULL, forget_keys, &max, 1);
     dbr_commands_add(c, NULL, make_room, &max, 1);

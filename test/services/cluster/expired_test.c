@@ -75,16 +75,47 @@ static void a_grant_that_waits_for_its_proof_is_like_a_revoked_one(void **state)
     assert_int_equal(redeem("joe", &later), DEBROS_ELIMIT);
 }
 
-static void rows_without_a_proof_do_not_fill_their_pool(void **state)
+static void count(uint64_t id_of_run, uint64_t steady_s)
+{
+    const struct dbr_proven_time time = {0, (uint64_t)unix_time, steady_s};
+    dbr_expired_count(&c, time, id_of_run);
+    assert_int_equal(run(), 0);
+}
+
+static void a_full_pool_is_no_proof(void **state)
 {
     (void)state;
     sql("WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 16384) INSERT INTO "
         "invites SELECT i, 1000 + i, NULL FROM n");
     unix_time += MONTH;
-    delete_by(1000, 0);
-    assert_int_equal(number("SELECT min(key) FROM invites"), 1);
     delete_by(0, 0);
-    assert_int_equal(number("SELECT min(key) FROM invites"), DBR_INVITES_MAX / 4 + 1);
+    count(1, 60);
+    assert_int_equal(number("SELECT count(*) FROM invites"), DBR_INVITES_MAX);
+    count(1, 60 + DBR_INVITE_TTL_MAX_S);
+    assert_int_equal(number("SELECT count(*) FROM invites"), 0);
+    assert_int_equal(number("SELECT count(*) FROM lifetimes"), 0);
+}
+
+static void short_runs_add_up_to_a_lifetime(void **state)
+{
+    (void)state;
+    assert_int_equal(grant("default", "bob", DBR_RIGHT_READ, 600), 0);
+    assert_int_equal(grant("default", "joe", DBR_RIGHT_READ, 600), 0);
+    (void)add_code("default", DBR_RIGHT_READ, 9);
+    unix_time += MONTH;
+    count(1, 100);
+    assert_int_equal(number("SELECT count(*) FROM codes"), 1);
+    count(1, 400);
+    count(1, 100); /* late */
+    count(1, 400);
+    assert_int_equal(grant("default", "joe", DBR_RIGHT_READ, 600), 0);
+    unix_time += MONTH;
+    count(2, 200);
+    count(2, 499);
+    assert_int_equal(number(GRANTS), 3);
+    count(2, 500);
+    assert_int_equal(number(GRANTS), 2);
+    assert_int_equal(number("SELECT count(*) FROM codes"), 0);
 }
 
 int main(void)
@@ -93,6 +124,6 @@ int main(void)
         TEST(all_work_again_when_a_wrong_clock_is_set_right),
         TEST(a_steady_clock_proves_a_lifetime),
         TEST(a_grant_that_waits_for_its_proof_is_like_a_revoked_one),
-        TEST(rows_without_a_proof_do_not_fill_their_pool)};
+        TEST(a_full_pool_is_no_proof), TEST(short_runs_add_up_to_a_lifetime)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

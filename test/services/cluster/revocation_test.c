@@ -117,7 +117,10 @@ static void barred_keys_have_a_limit(void **state)
         "barred SELECT 'default', i, 2 FROM n");
     assert_int_equal(redeem("cat", &busy) || revoke_key("default", "cat"), 0);
     assert_int_equal(number("SELECT count(*) FROM barred"), 16384);
-    assert_int_equal(redeem("dan", &busy) || revoke_key("default", "dan"), 0);
+    assert_int_equal(redeem("dan", &busy), 0);
+    unix_time += 86400; /* a wrong clock must not cost the quiet one its code */
+    assert_int_equal(revoke_key("default", "dan"), 0);
+    unix_time -= 86400;
     assert_int_equal(number("SELECT count(*) FROM barred"), 1);
     assert_int_equal(redeem("dan", &busy), DEBROS_ENOTFOUND);
     assert_int_equal(redeem("bob", &quiet), DEBROS_ENOTFOUND);
