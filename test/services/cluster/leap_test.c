@@ -65,9 +65,21 @@ static void one_leap_catches_up_with_group_0_on_each_scale(void **state)
     }
 }
 
+static void the_last_write_bounds_the_clock(void **state)
+{
+    int64_t ms = 0;
+    (void)state;
+    assert_true(dbr_leap_time(&ms, NOW_MS - 3600000, NOW_MS) && ms == NOW_MS);
+    assert_true(dbr_leap_time(&ms, NOW_MS, NOW_MS - YEAR_MS / 2) && ms == NOW_MS);
+    assert_true(dbr_leap_time(&ms, NOW_MS, 0) && ms == NOW_MS);
+    assert_true(!dbr_leap_time(&ms, NOW_MS, NOW_MS + YEAR_MS / 12) && ms == NOW_MS);
+    assert_true(!dbr_leap_time(&ms, NOW_MS + 2 * YEAR_MS, NOW_MS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_last_write_bounds_the_clock),
         cmocka_unit_test(numbers_rise_with_the_years_and_fit_into_signed_integers),
         cmocka_unit_test(a_clock_that_is_behind_skips_a_million_of_what_is_known),
         cmocka_unit_test(a_successor_of_0_9_keeps_its_high_lock_numbers),

@@ -10,6 +10,8 @@
 #include "api/recover/guard.h"
 #include "base/check.h"
 #include "base/detail.h"
+#include "cluster/clocks.h"
+#include "cluster/recovery/leap.h"
 #include "crypto/system.h"
 #include "driver/loop.h"
 #include "driver/thread.h"
@@ -31,6 +33,7 @@ struct folder {
     struct dbr_recovered_groups groups;
     struct dbr_cluster_file file;
     struct dbr_buf addresses; /* debros_recovery has no room for all */
+    int64_t leap_ms;
 };
 
 /* ---- What is there --------------------------------------------------------------- */
@@ -108,10 +111,14 @@ static int look(struct folder *f, debros_recovery *out, debros_detail *detail)
                : dbr_recovered_groups_look(&f->groups, config, f->store, out, detail);
 }
 
+static bool may_refuse(const debros_recovery *recovery)
+{
+    return !recovery->may_lose_writes && (!recovery->only_look || recovery->asks_members);
+}
+
 static int guard(struct folder *f, const debros_recovery *recovery, debros_detail *detail)
 {
-    if (f->config->guard == NULL || recovery->may_lose_writes ||
-        (recovery->only_look && !recovery->asks_members)) {
+    if (f->config->guard == NULL || !may_refuse(recovery)) {
         return 0;
     }
     dbr_buf_u8(&f->addresses, 0);
@@ -119,6 +126,23 @@ static int guard(struct folder *f, const debros_recovery *recovery, debros_detai
                ? dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory")
                : f->config->guard(f->config, recovery, (const char *)f->addresses.data,
                                   detail);
+}
+
+/* After guard(), so that who overrides this refusal knows that there is no other. */
+static int check_clock(struct folder *f, const debros_recovery *recovery,
+                       debros_detail *detail)
+{
+    int64_t wall_ms = f->config->wall_ms;
+    if (dbr_leap_time(&f->leap_ms, wall_ms, recovery->time_ms) || !may_refuse(recovery)) {
+        return 0;
+    }
+    return dbr_detail_set(
+        detail, DEBROS_ECONFLICT,
+        "the clock is %.1f days %s the last write in this folder, and new versions and "
+        "lock numbers come from it: set the clock. If it is right, add --force "
+        "(may_lose_writes)",
+        (double)dbr_clocks_distance(wall_ms, recovery->time_ms) / 86400e3,
+        wall_ms < recovery->time_ms ? "before" : "after");
 }
 
 /* ---- The new beginning ----------------------------------------------------------- */
@@ -129,7 +153,7 @@ static int write_beginning(struct folder *f, debros_detail *detail)
     struct dbr_arena arena;
     struct dbr_log_op *ops = NULL;
     const char *sure = (const char *)f->groups.sure.data;
-    uint64_t leap = dbr_log_leap_index(f->log, 0, c->wall_ms);
+    uint64_t leap = dbr_log_leap_index(f->log, 0, f->leap_ms);
     dbr_arena_init(&arena, 0);
     int err = dbr_core_recover(&ops, &arena, dbr_log_state(f->log), f->file.cluster_id,
                                c->node_key, c->operator_key, sure, leap, c->rng,
@@ -181,6 +205,7 @@ int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recove
     if (err == 0 && recovery->group == 0) {
         err = look(&f, recovery, detail);
         err = err != 0 ? err : guard(&f, recovery, detail);
+        err = err != 0 ? err : check_clock(&f, recovery, detail);
         err = err != 0 || recovery->only_look ? err : begin_anew(&f, detail);
     } else if (err == 0) {
         err = dbr_folder_lock(f.fs, detail);

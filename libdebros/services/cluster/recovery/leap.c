@@ -3,6 +3,7 @@
 #define LOCK_SPAN   (UINT64_C(1) << 48) /* after so many indexes, lock numbers repeat */
 #define FIRST_INDEX (8 * LOCK_SPAN)
 #define ENTRIES_PER_MS 64
+#define DAY_MS         INT64_C(86400000)
 
 /* Successors up to 0.9.1 have leapt to the seconds since 1970, times 2^20. That is below
  * FIRST_INDEX, but has higher lock numbers. So such a log stays on its scale, which ends
@@ -19,6 +20,17 @@ static uint64_t old_index_at(int64_t wall_ms)
 {
     uint64_t index = within_the_years(wall_ms) / 1000 * DBR_RECOVERY_LEAP;
     return index < OLD_SCALE_END ? index : OLD_SCALE_END;
+}
+
+bool dbr_leap_time(int64_t *out, int64_t wall_ms, int64_t written_ms)
+{
+    if (written_ms < DBR_LEAP_FIRST_MS || written_ms > DBR_LEAP_LAST_MS) {
+        written_ms = wall_ms;
+    }
+    bool agree = written_ms <= wall_ms + DBR_LEAP_BEHIND_DAYS * DAY_MS &&
+                 written_ms >= wall_ms - DBR_LEAP_AHEAD_DAYS * DAY_MS;
+    *out = agree && written_ms > wall_ms ? written_ms : wall_ms;
+    return agree;
 }
 
 uint64_t dbr_recovery_index_at(int64_t wall_ms)
