@@ -20,6 +20,7 @@
 #include "membership/event_log.h"
 #include "membership/group_view.h"
 #include "membership/membership.h"
+#include "sql/sql.h"
 #include "swarm/swarm.h"
 
 #define SILENT_ELECTIONS 3 /* election timeouts without a leader */
@@ -181,6 +182,10 @@ static void note_unlisted(struct dbr_core *core, dbr_time now)
     if (core->learner->unlisted_at == 0) {
         core->learner->unlisted_at = now;
     } else if (dbr_group_is_unlisted(core)) {
+        if (!core->learner->was_unlisted) {
+            dbr_sql_refuse(dbr_group_sql(core->group), DEBROS_EUNREACHABLE,
+                           DBR_MEMBER_IS_REMOVED, now);
+        }
         dbr_event_log_unlisted(core);
         dbr_clients_changed(core, now);
     }

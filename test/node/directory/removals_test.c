@@ -144,6 +144,28 @@ static void a_cancel_brings_back_the_member_and_its_key(void **state)
 }
 
 /* As a member has it that has missed a cancel. No other one would know this request. */
+static void a_removed_member_refuses_requests_at_once(void **state)
+{
+    static const enum dbr_request_type types[] = {DBR_REQUEST_QUERY, DBR_REQUEST_EXEC,
+                                                  DBR_REQUEST_NS_LIST};
+    (void)state;
+    fixture_up(&f, 4);
+    for (int node = 3; node >= 2; node--) {
+        assert_int_equal(ask(0, DBR_REQUEST_REMOVE, node), 0);
+        for (size_t i = 0; i < 24; i++) {
+            groups_pass(&f, 700);
+            struct sim_op *op = tenant_op(&f, node, types[i % 3], "default");
+            op->statements[0].sql = "SELECT 1";
+            op->request.as = i % 2 == 0 ? w->nodes[f.client].id : (struct dbr_peer_id){0};
+            dbr_time before = w->now;
+            assert_int_equal(tenant_run(&f, op), DEBROS_EUNREACHABLE);
+            /* The first one waits until the member knows. */
+            assert_true(w->now < before + (i == 0 ? 9000 : 100));
+        }
+        assert_int_equal(fixture_status(&f, node, DBR_REQUEST_HEALTH, ""), 0);
+    }
+}
+
 static void a_cancel_keeps_the_replica_of_a_group(void **state)
 {
     (void)state;
@@ -304,6 +326,7 @@ int main(void)
         CASE(a_voter_that_has_just_fallen_silent_does_not_count),
         CASE(a_voter_waits_for_its_successor_without_rights),
         CASE(a_cancel_brings_back_the_member_and_its_key),
+        CASE(a_removed_member_refuses_requests_at_once),
         CASE(a_cancel_keeps_the_replica_of_a_group),
         CASE(a_voter_that_is_behind_in_a_group_does_not_count),
         CASE(only_a_group_without_namespaces_ends),
