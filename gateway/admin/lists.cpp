@@ -2,6 +2,9 @@
 
 #include "gateway/admin/answers.hpp"
 
+#include <memory>
+#include <set>
+
 namespace gateway::admin
 {
 namespace
@@ -11,15 +14,85 @@ constexpr debros_msec leader_patience_ms = 1000;
 constexpr debros_msec survey_patience_ms = 3000; // members get half of it
 constexpr unsigned unavailable = 503;
 
-template <typename Req>
-void reply_list(Exchange &exchange, const Req &result,
-                void (*write)(JsonWriter &, const Req &))
+// An answer whose rows have ids of members. It ends with their names.
+struct NamedList {
+    std::string body;
+    JsonWriter json{body};
+    std::set<std::string> ids;
+};
+
+void add_name(NamedList &list, const char *id, const char *name)
+{
+    if (name[0] != '\0' && list.ids.erase(id) > 0) {
+        list.json.key(id).text(name);
+    }
+}
+
+void reply_named(Exchange &exchange, NamedList &list)
+{
+    list.json.end_object().end_object();
+    exchange.reply_json(std::move(list.body));
+}
+
+// It needs no leader, and knows removed members.
+void name_by_survey(Exchange &exchange, const std::shared_ptr<NamedList> &list)
+{
+    debros_cluster req{};
+    req.base.timeout = leader_patience_ms;
+    exchange.call<debros_cluster>(
+        debros_cluster_survey, req,
+        [&exchange, list](const debros_cluster &result, const Error &error) {
+            for (std::size_t i = 0; !error && i < result.survey->n_members; i++) {
+                const debros_survey_member &member = result.survey->members[i];
+                add_name(*list, member.id, member.name);
+            }
+            reply_named(exchange, *list);
+        });
+}
+
+// The list does not fail for its names: a key may lack the right to see them.
+void reply_with_names(Exchange &exchange, const std::shared_ptr<NamedList> &list)
+{
+    list->json.key("names").begin_object();
+    if (list->ids.empty()) {
+        reply_named(exchange, *list);
+        return;
+    }
+    debros_cluster req{};
+    req.base.timeout = leader_patience_ms;
+    exchange.call<debros_cluster>(
+        debros_cluster_members, req,
+        [&exchange, list](const debros_cluster &result, const Error &error) {
+            for (std::size_t i = 0; !error && i < result.n_members; i++) {
+                const debros_member &member = result.members[i];
+                add_name(*list, member.id, debros_member_name(&member));
+            }
+            list->ids.empty() || error.code == DEBROS_EACCES
+                ? reply_named(exchange, *list)
+                : name_by_survey(exchange, list);
+        });
+}
+
+void reply_members(Exchange &exchange, const debros_cluster &result)
 {
     std::string body;
     JsonWriter json(body);
-    write(json.begin_object(), result);
+    write_members(json.begin_object(), result);
     json.end_object();
     exchange.reply_json(std::move(body));
+}
+
+void reply_groups(Exchange &exchange, const debros_ns &result)
+{
+    auto list = std::make_shared<NamedList>();
+    write_groups(list->json.begin_object(), result);
+    for (std::size_t i = 0; i < result.info->n_groups; i++) {
+        const debros_group &group = result.info->groups[i];
+        for (std::size_t k = 0; k < group.n_replicas; k++) {
+            list->ids.emplace(group.replicas[k].peer);
+        }
+    }
+    reply_with_names(exchange, list);
 }
 
 void reply_last_known(Exchange &exchange, const Error &error,
@@ -58,10 +131,10 @@ void fall_back(Exchange &exchange, const Error &cause, void (*ask_leader)(Exchan
         });
 }
 
-template <typename Req, auto submit, auto write> void ask_for_list(Exchange &exchange)
+template <typename Req, auto submit, auto reply> void ask_for_list(Exchange &exchange)
 {
     exchange.call<Req>(submit, Req{}, [&exchange](const Req &result, const Error &error) {
-        error ? fall_back(exchange, error, nullptr) : reply_list(exchange, result, write);
+        error ? fall_back(exchange, error, nullptr) : reply(exchange, result);
     });
 }
 
@@ -75,16 +148,32 @@ void get_members(Exchange &exchange)
         debros_cluster_members, req,
         [&exchange](const debros_cluster &result, const Error &error) {
             auto *ask =
-                ask_for_list<debros_cluster, debros_cluster_members, write_members>;
-            error ? fall_back(exchange, error, ask)
-                  : reply_list(exchange, result, write_members);
+                ask_for_list<debros_cluster, debros_cluster_members, reply_members>;
+            error ? fall_back(exchange, error, ask) : reply_members(exchange, result);
         });
 }
 
 // It waits for a majority, as each read does.
 void get_groups(Exchange &exchange)
 {
-    ask_for_list<debros_ns, debros_group_list, write_groups>(exchange);
+    ask_for_list<debros_ns, debros_group_list, reply_groups>(exchange);
+}
+
+void list_requests(Exchange &exchange, decltype(debros_requests_list) *submit,
+                   const debros_requests &req)
+{
+    exchange.call<debros_requests>(
+        submit, req, [&exchange](const debros_requests &result, const Error &error) {
+            if (error) {
+                throw Refusal(error);
+            }
+            auto list = std::make_shared<NamedList>();
+            write_requests(list->json.begin_object(), result);
+            for (std::size_t i = 0; i < result.n_requests; i++) {
+                list->ids.emplace(result.requests[i].member);
+            }
+            reply_with_names(exchange, list);
+        });
 }
 
 } // namespace gateway::admin

@@ -1,5 +1,5 @@
-// The lists of members and groups. Without a leader they fail, and the error has what
-// this member last knew.
+// The lists that name members. Without a leader, those of members and groups fail, and
+// the error has what this member last knew.
 #pragma once
 #include "gateway/http/exchange.hpp"
 
@@ -8,5 +8,7 @@ namespace gateway::admin
 
 void get_members(Exchange &exchange);
 void get_groups(Exchange &exchange);
+void list_requests(Exchange &exchange, decltype(debros_requests_list) *submit,
+                   const debros_requests &req);
 
 } // namespace gateway::admin

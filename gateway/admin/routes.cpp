@@ -195,12 +195,12 @@ debros_requests listing_of(const Exchange &exchange)
 
 void get_requests(Exchange &exchange)
 {
-    ask(exchange, debros_requests_list, listing_of(exchange), {200, write_requests});
+    list_requests(exchange, debros_requests_list, listing_of(exchange));
 }
 
 void get_slow_requests(Exchange &exchange)
 {
-    ask(exchange, debros_requests_slow, listing_of(exchange), {200, write_requests});
+    list_requests(exchange, debros_requests_slow, listing_of(exchange));
 }
 
 void delete_request(Exchange &exchange)

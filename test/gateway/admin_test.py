@@ -125,6 +125,11 @@ class Admin(GatewayCase):
             self.assertIn("canceled", query.result().stderr)
         (slow,) = until(lambda: listed("/admin/requests/slow"))
         self.assertEqual((slow["id"], slow["status"]), (request["id"], "ECANCELED"))
+        names = {m["id"]: m["name"] for m in self.get("/admin/members")["members"]}
+        self.assertEqual(self.get("/admin/groups")["names"], names)
+        named = self.get("/admin/requests/slow")["names"]
+        self.assertEqual(named[slow["member"]], names[slow["member"]])
+        self.assertEqual(self.request("GET", "/admin/requests/slow").json["names"], {})
 
     def test_bad_input_names_its_cause_and_changes_nothing(self) -> None:
         before = self.get("/admin/grants"), self.get("/admin/namespaces")

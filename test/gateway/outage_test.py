@@ -7,7 +7,7 @@ import unittest
 from http import HTTPStatus
 
 from console_test import node
-from harness import NodeCase, debros, until
+from harness import NodeCase, debros, run, until
 
 
 class Outage(NodeCase):
@@ -43,6 +43,27 @@ class Outage(NodeCase):
         until(lambda: tells("/admin/members") and tells("/admin/groups"))
         cluster = json.dumps({"url": last.url, "token": token})
         node("test/gateway/console/outage_test.mjs", DEBROS_CLUSTER=cluster)
+
+    def test_a_removed_member_refuses_and_keeps_its_name(self) -> None:
+        nodes = [self.single({"node.name": "db1"})]
+        first, token = nodes[0], nodes[0].token("*", "reader")
+        for name in ("db2", "db3"):
+            folder = os.path.join(self.folder, name)
+            debros("join", debros("invite", "--node", first.dir), "--data-dir", folder)
+            nodes.append(self.single({"node.name": name}, folder))
+        until(lambda: first.request("GET", "/admin/status", token=token).json["voters"] == 3)
+        nodes[1].process.kill()
+        debros("cluster", "remove", "db3", "--force", "--node", first.dir)
+        until(lambda: "removed" in nodes[2].request("GET", "/admin/health", token=token).text)
+        # rqlite has the errors of statements in its results.
+        for path, status in (("/kv/a", 503), ("/db/query?q=SELECT+1", 200), ("/whoami", 503)):
+            answer = nodes[2].request("GET", path, token=token)
+            self.assertEqual(answer.status, status, answer.text)
+            self.assertIn("this member was removed", answer.text)
+        names = first.request("GET", "/admin/groups", token=token).json["names"]
+        self.assertEqual(sorted(names.values()), ["db1", "db2", "db3"])
+        nodes[2].process.kill()
+        self.assertIn("db3", run("cluster", "doctor", "--node", first.dir).stdout)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 #include "requests/members/census.h"
 
 #include "base/alloc.h"
+#include "cluster/members/removals.h"
 #include "cluster/message.h"
 #include "cluster/recovery/census_codec.h"
 #include "directory/questions.h"
@@ -116,16 +117,69 @@ static void take_successors(struct dbr_core *core, const struct dbr_operation *q
 
 /* ---- Questions --------------------------------------------------------------------- */
 
-static bool ask_for_successors(struct dbr_core *core, const struct dbr_operation *op,
-                               dbr_time now)
+/* False: `then` does not follow. */
+static bool ask_tables(struct dbr_core *core, const struct dbr_operation *op,
+                       const char *sql, dbr_operation_cb then, dbr_time now)
 {
     dbr_time left = op->deadline > now ? op->deadline - now : 0;
     const struct dbr_sql_read read = {
-        .statement.sql = dbr_census_successors_query,
+        .statement.sql = sql,
         .level = dbr_group_has_replica(core->group) ? DEBROS_NONE : DEBROS_LINEARIZABLE};
     return dbr_question_ask(core, read, op->token,
-                            now + dbr_time_min(left / 2, DBR_SURVEY_MS), take_successors,
+                            now + dbr_time_min(left / 2, DBR_SURVEY_MS), then,
                             now) != NULL;
+}
+
+static void ask_for_successors(struct dbr_core *core, struct dbr_operation *op,
+                               dbr_time now)
+{
+    struct work *w = op->work;
+    if (!dbr_census_has_unlisted(&w->census) ||
+        !ask_tables(core, op, dbr_census_successors_query, take_successors, now)) {
+        complete(core, op, now);
+    }
+}
+
+static bool lacks_name(const debros_survey_member *member)
+{
+    return !member->is_listed && member->name[0] == '\0';
+}
+
+/* A removed member that is silent has its name only in the table `removals`. */
+static void take_names(struct dbr_core *core, const struct dbr_operation *question,
+                       struct dbr_sql_reply *reply, dbr_time now)
+{
+    struct dbr_operation *op = dbr_operation_find(core, question->id);
+    const debros_result *rows = dbr_question_rows(reply);
+    struct work *w = op != NULL ? op->work : NULL;
+    struct dbr_members all = {0};
+    bool has_rows = w != NULL && rows != NULL && dbr_members_take(&all, rows) == 0;
+    for (size_t i = 0; has_rows && i < w->census.survey.n_members; i++) {
+        const struct dbr_peer_id peer = peer_of(&w->members[i]);
+        const struct dbr_member *row =
+            lacks_name(&w->members[i]) ? dbr_members_find(&all, &peer) : NULL;
+        const char *name =
+            row != NULL ? dbr_arena_strdup(&op->request->arena, row->marks.name) : NULL;
+        w->members[i].name = name != NULL ? name : w->members[i].name;
+    }
+    dbr_members_finish(&all);
+    dbr_sql_reply_destroy(reply);
+    if (w != NULL) {
+        ask_for_successors(core, op, now);
+    }
+}
+
+static void ask_for_names(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    const struct work *w = op->work;
+    bool lacks_one = false;
+    for (size_t i = 0; i < w->census.survey.n_members; i++) {
+        lacks_one = lacks_one || lacks_name(&w->members[i]);
+    }
+    if (!lacks_one || op->kind != DBR_OPERATION_REQUEST ||
+        !ask_tables(core, op, dbr_removals_roster_query(true), take_names, now)) {
+        ask_for_successors(core, op, now);
+    }
 }
 
 static void ask_more(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
@@ -138,9 +192,8 @@ static void ask_more(struct dbr_core *core, struct dbr_operation *op, dbr_time n
             dbr_survey_reach(core, op, &peer, now);
         }
     }
-    if (w->survey.n_open == 0 &&
-        !(dbr_census_has_unlisted(&w->census) && ask_for_successors(core, op, now))) {
-        complete(core, op, now);
+    if (w->survey.n_open == 0) {
+        ask_for_names(core, op, now);
     }
 }
 
