@@ -1,5 +1,5 @@
 /* A database for each customer: three members have many namespaces with data, and 100 of
- * them are in use. The exit status is 1 if a figure is above its limit.
+ * them are in use. Each has a grant. The exit status is 1 if a figure is above its limit.
  *
  *   namespaces_bench [COUNT [groups]]
  *
@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 
 #include "cluster.h"
+#include "multi/peer_id.h"
 
 #define IN_USE 100U
 #define SAMPLE 100U /* of the first and of the last creations */
@@ -32,12 +33,32 @@ static const char *name_of(size_t number)
     return name;
 }
 
-/* These three return microseconds. */
+/* These return microseconds. */
 static double create(size_t number)
 {
     debros_ns req = {.ns = name_of(number), .group = DEBROS_ANY_GROUP};
     double begin = now_s();
     must(debros_ns_create_in(client, &req, NULL), client, &req.base, "create");
+    debros_release(client, &req.base);
+    return (now_s() - begin) * 1e6;
+}
+
+static const char *key_of(size_t number, char id[DBR_PEER_ID_TEXT_SIZE])
+{
+    struct dbr_peer_id peer;
+    uint8_t key[32] = {0};
+    memcpy(key, &number, sizeof(number));
+    dbr_peer_id_from_key(&peer, key);
+    return dbr_peer_id_text(&peer, id);
+}
+
+static double change(int (*call)(debros_node *, debros_ns *, debros_ns_cb), size_t number)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    debros_ns req = {
+        .ns = name_of(number), .roles = "writer", .peer = key_of(number, id)};
+    double begin = now_s();
+    must(call(client, &req, NULL), client, &req.base, "change");
     debros_release(client, &req.base);
     return (now_s() - begin) * 1e6;
 }
@@ -94,18 +115,20 @@ static void create_all(size_t count)
     static const debros_statement fill[] = {
         {.sql = "CREATE TABLE t(id INTEGER PRIMARY KEY, v)"}, {.sql = ADD}};
     double times[SAMPLE];
+    double grants[SAMPLE];
     double first = 0;
     for (size_t i = 0; i < count; i++) {
         times[i % SAMPLE] = create(i);
+        grants[i % SAMPLE] = change(debros_ns_grant, i);
         (void)write_to(i, fill, 2);
         if (i % SAMPLE == SAMPLE - 1) {
             first = first == 0 ? median(times, SAMPLE) : first;
             look_at_files();
         }
         if (i + 1 == SAMPLE || (i + 1) % 1000 == 0) {
-            printf("%6zu namespaces: ns create %.0f us; the members have used %.1f s of "
-                   "CPU\n",
-                   i + 1, median(times, SAMPLE), cpu_s());
+            printf("%6zu namespaces: ns create %.0f us, ns grant %.0f us; the members "
+                   "have used %.1f s of CPU\n",
+                   i + 1, median(times, SAMPLE), median(grants, SAMPLE), cpu_s());
         }
     }
     report("the last ns create", median(times, SAMPLE), 2 * first, "us");
@@ -128,6 +151,18 @@ static void use_some(size_t count)
         }
         look_at_files();
     }
+}
+
+static void end_some(void)
+{
+    double revokes[ROUNDS];
+    double drops[ROUNDS];
+    for (size_t i = 0; i < ROUNDS; i++) {
+        revokes[i] = change(debros_ns_revoke, i);
+        drops[i] = change(debros_ns_drop, i);
+    }
+    printf("ns revoke %.0f us, ns drop %.0f us\n", median(revokes, ROUNDS),
+           median(drops, ROUNDS));
 }
 
 static void start_again(int number, int signal, const char *what)
@@ -162,6 +197,7 @@ int main(int argc, char **argv)
     (void)nanosleep(&(struct timespec){.tv_sec = 5}, NULL); /* all get their votes */
     create_all(count);
     use_some(count);
+    end_some();
     debros_node_destroy(client);
     report("memory of a member, at most", peak_mib(), 512, "MiB");
     start_again(1, SIGKILL, "a start after a kill");

@@ -336,6 +336,23 @@ class Rest(GatewayCase):
             self.assertEqual((event.name, event.data["error"]), ("closed", "EACCES"))
             self.assertTrue(events.has_ended())
 
+    @soak
+    def test_a_revoke_closes_the_streams_among_many_namespaces(self) -> None:
+        for n in range(66):
+            self.request(
+                "POST", "/admin/namespaces", {"name": f"many{n}"}, token=self.admin_token
+            )
+        token = self.token("default", "reader")
+        peer = self.request("GET", "/whoami", token=token).json["peer"]
+        self.debros("ns", "grant", "many65", "reader", peer)
+        headers = {"Authorization": f"Bearer {token}"}
+        streams = [self.events(path, headers, 1) for path in ("/watch", "/topics/%3E")]
+        self.debros("ns", "revoke", "default", token)
+        for events in streams:
+            self.assertEqual(events.next().data["error"], "EACCES")
+        self.debros("ns", "revoke", "many65", token)
+        until(lambda: self.request("GET", "/whoami", token=token).status == 401)
+
     def test_a_stop_closes_the_streams(self) -> None:
         node = self.single()
         headers = {"Authorization": f"Bearer {node.token()}"}

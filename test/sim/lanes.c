@@ -402,6 +402,7 @@ static void run_effect(struct sim_world *w, int i, struct dbr_effect *effect)
     case DBR_CORE_RECOVERED:
         (void)dbr_recovery_requests_clear(sim_disk_fs(w->nodes[i].disk), effect->group);
         break;
+    case DBR_CORE_ROLES:
     case DBR_CORE_SETTINGS:
     case DBR_CORE_MEMBERS:
         break;

@@ -202,6 +202,9 @@ struct dbr_access *dbr_namespaces_next_access(struct dbr_store *store)
         dbr_namespace_renew(store, store->system, &unused) == 0) {
         news = look_at_journal(store, store->journal.access);
     }
+    if (news.last / DBR_JOURNAL_RENEW != store->journal.access / DBR_JOURNAL_RENEW) {
+        news.is_plain = false;
+    }
     struct dbr_access *access =
         try_access(store, news.is_plain ? store->journal.access : 0);
     if (access == NULL) {

@@ -100,6 +100,14 @@ static void add_job(debros_node *node, enum dbr_job_kind kind, void *job)
     }
 }
 
+static void take_settings(debros_node *node)
+{
+    dbr_node_renew_keys(node);
+    if (node->phase == DBR_PHASE_RUNNING) {
+        dbr_backup_schedule_update(node);
+    }
+}
+
 void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
 {
     switch (effect->type) {
@@ -130,11 +138,11 @@ void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
     case DBR_CORE_MEASURE:
         dbr_health_measure(node);
         break;
+    case DBR_CORE_ROLES:
+        dbr_node_renew_key(node, &effect->peer);
+        break;
     case DBR_CORE_SETTINGS:
-        dbr_node_renew_keys(node);
-        if (node->phase == DBR_PHASE_RUNNING) {
-            dbr_backup_schedule_update(node);
-        }
+        take_settings(node);
         break;
     case DBR_CORE_MEMBERS:
         keep_members(node);

@@ -9,7 +9,7 @@ struct dbr_known_key {
     UT_hash_handle hh;
     struct dbr_peer_id peer;
     uint64_t until;
-    const char *names; /* of its namespaces, each with its NUL, and then "" */
+    char names[]; /* of its namespaces, each with its NUL, and then "" */
 };
 
 static uint64_t until_of(const struct dbr_access_key *key)
@@ -22,39 +22,40 @@ static uint64_t until_of(const struct dbr_access_key *key)
     return until;
 }
 
-static const char *names_of(struct dbr_arena *arena, const struct dbr_access_key *key)
+static int add(struct dbr_known_keys *keys, const struct dbr_access_key *key)
 {
-    if (key->is_operator) {
-        return DBR_ALL_NAMESPACES "\0";
-    }
-    size_t size = 1;
-    for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
+    static const struct dbr_grant all = {.ns = DBR_ALL_NAMESPACES};
+    const struct dbr_grant *grants = key->is_operator ? &all : key->grants;
+    size_t size = sizeof(struct dbr_known_key) + 1;
+    for (const struct dbr_grant *g = grants; g != NULL; g = g->next) {
         size += strlen(g->ns) + 1;
     }
-    char *names = dbr_arena_calloc(arena, size, 1);
-    char *at = names;
-    for (const struct dbr_grant *g = key->grants; g != NULL && at != NULL; g = g->next) {
+    struct dbr_known_key *known = dbr_calloc(1, size);
+    if (known == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    char *at = known->names;
+    for (const struct dbr_grant *g = grants; g != NULL; g = g->next) {
         size = strlen(g->ns) + 1;
         memcpy(at, g->ns, size);
         at += size;
     }
-    return names;
+    known->peer = key->peer;
+    known->until = until_of(key);
+    HASH_ADD(hh, keys->table, peer, sizeof(known->peer), known);
+    if (!dbr_hash_added(known)) {
+        dbr_free(known);
+        return DEBROS_ENOMEM;
+    }
+    return 0;
 }
 
 int dbr_known_keys_init(struct dbr_known_keys *keys, const struct dbr_access *access)
 {
-    struct dbr_known_key *next = dbr_calloc(HASH_COUNT(access->keys) + 1, sizeof(*next));
-    *keys = (struct dbr_known_keys){.block = next};
-    if (next == NULL) {
-        return DEBROS_ENOMEM;
-    }
+    *keys = (struct dbr_known_keys){0};
     for (const struct dbr_access_key *key = access->keys; key != NULL;
-         key = key->hh.next, next++) {
-        next->peer = key->peer;
-        next->until = until_of(key);
-        next->names = names_of(&keys->names, key);
-        HASH_ADD(hh, keys->table, peer, sizeof(next->peer), next);
-        if (!dbr_hash_added(next) || next->names == NULL) {
+         key = key->hh.next) {
+        if (add(keys, key) != 0) {
             dbr_known_keys_finish(keys);
             return DEBROS_ENOMEM;
         }
@@ -62,12 +63,28 @@ int dbr_known_keys_init(struct dbr_known_keys *keys, const struct dbr_access *ac
     return 0;
 }
 
+int dbr_known_keys_update(struct dbr_known_keys *keys, const struct dbr_access *access,
+                          const struct dbr_peer_id *peer)
+{
+    const struct dbr_access_key *key = dbr_access_key(access, peer);
+    struct dbr_known_key *old = NULL;
+    HASH_FIND(hh, keys->table, peer, sizeof(*peer), old);
+    if (old != NULL) {
+        HASH_DELETE(hh, keys->table, old);
+        dbr_free(old);
+    }
+    return key != NULL ? add(keys, key) : 0;
+}
+
 void dbr_known_keys_finish(struct dbr_known_keys *keys)
 {
+    struct dbr_known_key *key = keys->table;
     HASH_CLEAR(hh, keys->table);
-    dbr_free(keys->block);
-    keys->block = NULL;
-    dbr_arena_finish(&keys->names);
+    while (key != NULL) {
+        struct dbr_known_key *next = key->hh.next;
+        dbr_free(key);
+        key = next;
+    }
 }
 
 uint64_t dbr_known_keys_until(const struct dbr_known_keys *keys,

@@ -115,6 +115,14 @@ void dbr_node_renew_keys(debros_node *node)
     dbr_known_keys_finish(&old);
 }
 
+void dbr_node_renew_key(debros_node *node, const struct dbr_peer_id *peer)
+{
+    pthread_mutex_lock(&node->completion.lock);
+    int err = dbr_known_keys_update(&node->known_keys, dbr_core_access(node->core), peer);
+    pthread_mutex_unlock(&node->completion.lock);
+    node->keys_are_old = node->keys_are_old || err != 0;
+}
+
 int dbr_node_short_of(debros_node *node)
 {
     int of = 0;

@@ -160,6 +160,7 @@ void dbr_node_end(debros_node *node);
 void dbr_node_fail(debros_node *node, int status, int reason, const char *detail);
 /* Copies the keys of the access table to `known_keys`. */
 void dbr_node_renew_keys(debros_node *node);
+void dbr_node_renew_key(debros_node *node, const struct dbr_peer_id *peer);
 /* The resource that writes wait for; 0: none. */
 int dbr_node_short_of(debros_node *node);
 

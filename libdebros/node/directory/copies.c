@@ -30,7 +30,7 @@ struct dbr_copier {
     struct dbr_copy own;
     struct position at;
     struct position next; /* of the steps that are on their way */
-    bool has_added;       /* namespaces that `own_rows` lacks */
+    bool has_added;       /* news that `own_rows` lacks */
     bool needs_all;       /* the news were not enough: the next step compares all rows */
     bool is_copying;      /* one of the steps is on its way */
     bool is_reporting;
@@ -234,7 +234,7 @@ static void news_read(struct dbr_core *core, const struct dbr_operation *op,
     dbr_sql_reply_destroy(reply);
 }
 
-/* With many namespaces, a new one must not cost a comparison of all. */
+/* With many namespaces, a new one or a grant must not cost a comparison of all. */
 static bool asks_for_news(const struct dbr_core *core, const struct dbr_copier *copier)
 {
     return !copier->needs_all && dbr_access_is_large(core->access);

@@ -22,6 +22,7 @@ enum dbr_effect_type {
     DBR_CORE_DONE,     /* `request` has completed */
     DBR_CORE_EVENT,    /* `event` is for its feed; you own it */
     DBR_CORE_MEASURE,  /* answer with dbr_core_measured() */
+    DBR_CORE_ROLES,    /* those of `peer` have changed: dbr_core_access() */
     DBR_CORE_SETTINGS, /* the settings of namespaces may have changed: dbr_core_access()
                         */
     DBR_CORE_MEMBERS,  /* the members may have changed: dbr_core_members() */
@@ -57,6 +58,7 @@ struct dbr_effect {
     debros_bytes packet;                   /* valid until the next call */
     bool same_host; /* MULTICAST: only for processes of this machine */
     uint32_t group; /* RECOVERED */
+    struct dbr_peer_id peer; /* ROLES */
     int status;
     int reason;         /* FATAL: the reason of `status`, DEBROS_REASON_* or 0 */
     const char *detail; /* valid until the next call; never NULL */

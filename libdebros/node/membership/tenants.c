@@ -192,6 +192,7 @@ static void delete_expired(struct dbr_core *core, dbr_time now)
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
+    dbr_wall_clocks_count(core, now);
     dbr_expired_delete_grants(&commands, time);
     (void)dbr_operation_propose(core, op, &commands, now);
     dbr_arena_finish(&arena);
@@ -238,23 +239,42 @@ void dbr_tenants_expire(struct dbr_core *core, dbr_time now)
 
 /* ---- A new table ------------------------------------------------------------------- */
 
-static void log_grants(const struct dbr_core *core, const struct dbr_access *old)
+/* A grant that does not exist is NULL, or has no rights. */
+static void log_grant(const struct dbr_core *core, const struct dbr_peer_id *peer,
+                      const struct dbr_grant *was, const struct dbr_grant *g)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
+    if (g != NULL &&
+        (was == NULL || was->rights != g->rights || was->expires != g->expires)) {
+        dbr_peer_id_text(peer, id);
+        dbr_log_peer(core->config.logger, DEBROS_LOG_INFO, MODULE, id,
+                     "granted %s in '%s' to %s%s, by %s", dbr_roles_text(g->rights),
+                     g->ns, id, g->expires != 0 ? " for a time" : "", g->by);
+    } else if (g == NULL && was != NULL && was->rights != 0) {
+        bool has_expired = dbr_grant_has_expired(was, core->access->time);
+        dbr_peer_id_text(peer, id);
+        dbr_log_peer(core->config.logger, DEBROS_LOG_INFO, MODULE, id,
+                     "revoked %s in '%s' from %s%s", dbr_roles_text(was->rights), was->ns,
+                     id, has_expired ? ": it has expired" : "");
+    }
+}
+
+static void log_new_grants(const struct dbr_core *core, const struct dbr_access *old)
+{
     const struct dbr_access_key *key;
     for (key = core->access->keys; key != NULL; key = key->hh.next) {
         for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
-            const struct dbr_grant *was = dbr_access_grant(old, &key->peer, g->ns);
-            if (was == NULL || was->rights != g->rights || was->expires != g->expires) {
-                dbr_peer_id_text(&key->peer, id);
-                dbr_log_peer(core->config.logger, DEBROS_LOG_INFO, MODULE, id,
-                             "granted %s in '%s' to %s%s, by %s",
-                             dbr_roles_text(g->rights), g->ns, id,
-                             g->expires != 0 ? " for a time" : "", g->by);
+            if (dbr_access_grant(old, &key->peer, g->ns) == NULL) {
+                log_grant(core, &key->peer, NULL, g);
             }
         }
     }
-    for (key = old->keys; key != NULL; key = key->hh.next) {
+}
+
+static void log_changed_grants(const struct dbr_core *core, const struct dbr_access *old)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    for (const struct dbr_access_key *key = old->keys; key != NULL; key = key->hh.next) {
         const struct dbr_access_key *left = dbr_access_key(core->access, &key->peer);
         if (key->is_operator && (left == NULL || !left->is_operator)) {
             dbr_peer_id_text(&key->peer, id);
@@ -262,13 +282,8 @@ static void log_grants(const struct dbr_core *core, const struct dbr_access *old
                          "revoked the admin key %s", id);
         }
         for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
-            if (dbr_access_grant(core->access, &key->peer, g->ns) == NULL) {
-                dbr_peer_id_text(&key->peer, id);
-                dbr_log_peer(
-                    core->config.logger, DEBROS_LOG_INFO, MODULE, id,
-                    "revoked %s in '%s' from %s%s", dbr_roles_text(g->rights), g->ns, id,
-                    dbr_grant_has_expired(g, old->time) ? ": it has expired" : "");
-            }
+            log_grant(core, &key->peer, g,
+                      dbr_access_grant(core->access, &key->peer, g->ns));
         }
     }
 }
@@ -293,6 +308,23 @@ static void notice_drops(struct dbr_core *core, const struct dbr_access *old)
     }
 }
 
+/* `old` has only the grants that have changed. */
+static void act_on_grants(struct dbr_core *core, const struct dbr_access *old,
+                          dbr_time now)
+{
+    uint64_t acted_time = core->tenants->acted_time;
+    log_changed_grants(core, old);
+    act_on_losses(core, *old, now);
+    core->tenants->acted_time = acted_time; /* others may have expired since then */
+    if (core->access->first_expiry == 0 || core->tenants->expiry_at == DBR_TIME_NEVER) {
+        plan_expiry(core, now);
+    }
+    for (const struct dbr_access_key *key = old->keys; key != NULL; key = key->hh.next) {
+        dbr_core_effect(core,
+                        &(struct dbr_effect){.type = DBR_CORE_ROLES, .peer = key->peer});
+    }
+}
+
 /* The host looks at all namespaces for its backups. A new one is still empty, and can
  * wait for that. */
 static void take_patch(struct dbr_core *core, struct dbr_access *patch, dbr_time now)
@@ -303,9 +335,14 @@ static void take_patch(struct dbr_core *core, struct dbr_access *patch, dbr_time
         is_urgent = is_urgent || ns->backup != 0 ||
                     dbr_access_namespace(core->access, dbr_bytes_str(ns->name)) != NULL;
     }
-    (void)dbr_access_patch(core->access, patch); /* or membership.c reads the table */
+    /* If that fails, membership.c reads the table. */
+    if (dbr_access_patch(core->access, patch) && patch->keys != NULL) {
+        act_on_grants(core, patch, now);
+    }
+    if (patch->keys == NULL || patch->namespaces != NULL) {
+        act_on_losses(core, *core->access, now);
+    }
     dbr_access_destroy(patch);
-    act_on_losses(core, *core->access, now);
     dbr_clients_members_changed(core, now);
     core->tenants->tell_at =
         dbr_time_min(core->tenants->tell_at, dbr_time_add(now, TELL_MS));
@@ -335,7 +372,8 @@ void dbr_tenants_take(struct dbr_core *core, struct dbr_access *table, uint64_t 
     core->access->time = old.time;
     *table = old;
     if (old.keys != NULL) {
-        log_grants(core, &old);
+        log_new_grants(core, &old);
+        log_changed_grants(core, &old);
         notice_drops(core, &old);
     }
     act_on_losses(core, old, now);

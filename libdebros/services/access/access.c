@@ -5,6 +5,8 @@
 #include "base/detail.h"
 #include "base/reader.h"
 
+#define FEW_GRANTS 8 /* of a key: they need no hash table */
+
 enum { COLUMN_KIND, COLUMN_NAME, COLUMN_VALUE, N_COLUMNS };
 
 static struct dbr_access_key *find_key(const struct dbr_access *access,
@@ -28,6 +30,19 @@ static struct dbr_access_namespace *find_namespace(const struct dbr_access *acce
 static bool is_text(debros_bytes bytes, const char *text)
 {
     return dbr_bytes_equal(bytes, dbr_bytes_str(text));
+}
+
+static struct dbr_grant *find_grant(const struct dbr_access_key *key, debros_bytes ns)
+{
+    struct dbr_grant *grant = key != NULL && ns.len > 0 ? key->grants : NULL;
+    if (grant != NULL && key->by_ns != NULL) {
+        HASH_FIND(hh, key->by_ns, ns.data, ns.len, grant);
+        return grant;
+    }
+    while (grant != NULL && !is_text(ns, grant->ns)) {
+        grant = grant->next;
+    }
+    return grant;
 }
 
 /* ---- Reading the rows; false and NULL mean out of memory ----------------------------
@@ -95,34 +110,60 @@ uint64_t dbr_access_expiry_of(debros_bytes roles)
     return time;
 }
 
+/* It has no rights yet. */
+static struct dbr_grant *new_grant(struct dbr_access *access,
+                                   const struct dbr_peer_id *peer, debros_bytes ns)
+{
+    struct dbr_access_key *key = add_key(access, peer);
+    struct dbr_grant *grant = dbr_arena_alloc(&access->arena, sizeof(*grant));
+    const char *name = copy(access, ns);
+    if (key == NULL || grant == NULL || name == NULL) {
+        return NULL;
+    }
+    *grant = (struct dbr_grant){.next = key->grants, .ns = name, .by = ""};
+    key->grants = grant;
+    bool is_hashed = ++key->n_grants > FEW_GRANTS || key->by_ns != NULL;
+    for (struct dbr_grant *g = grant; is_hashed && g != NULL && !dbr_hash_added(g);
+         g = g->next) {
+        HASH_ADD_KEYPTR(hh, key->by_ns, g->ns, strlen(g->ns), g);
+        if (!dbr_hash_added(g)) {
+            return NULL;
+        }
+    }
+    return grant;
+}
+
+static void note_expiry(struct dbr_access *access, const struct dbr_grant *grant)
+{
+    if (access->first_expiry == 0 || dbr_grant_has_expired(grant, access->first_expiry)) {
+        access->first_expiry = grant->expires;
+    }
+}
+
 static bool add_grant(struct dbr_access *access, debros_bytes ns, debros_bytes id,
-                      debros_bytes value)
+                      const debros_value *row, size_t n_bytes)
 {
     struct dbr_peer_id peer;
     struct dbr_reader fields;
     uint32_t rights;
-    dbr_reader_init(&fields, value);
+    dbr_reader_init(&fields, row[COLUMN_VALUE].as.bytes);
     debros_bytes roles = dbr_reader_until(&fields, ' ');
     (void)dbr_roles_parse(&rights, roles);
     (void)dbr_reader_until(&fields, ' '); /* since when */
-    if (rights == 0 || dbr_peer_id_parse(&peer, (const char *)id.data, id.len) != 0) {
+    if ((rights == 0 && row[COLUMN_KIND].as.integer == DBR_ACCESS_GRANT) ||
+        dbr_peer_id_parse(&peer, (const char *)id.data, id.len) != 0) {
         return true;
     }
-    struct dbr_access_key *key = add_key(access, &peer);
-    struct dbr_grant *grant = dbr_arena_alloc(&access->arena, sizeof(*grant));
-    if (key == NULL || grant == NULL) {
-        return false;
+    struct dbr_grant *grant = new_grant(access, &peer, ns);
+    if (grant == NULL || rights == 0) {
+        return grant != NULL;
     }
-    *grant = (struct dbr_grant){.next = key->grants,
-                                .ns = copy(access, ns),
-                                .rights = rights,
-                                .by = copy(access, dbr_reader_until(&fields, ' ')),
-                                .expires = dbr_access_expiry_of(roles)};
-    key->grants = grant;
-    if (access->first_expiry == 0 || dbr_grant_has_expired(grant, access->first_expiry)) {
-        access->first_expiry = grant->expires;
-    }
-    return grant->ns != NULL && grant->by != NULL;
+    grant->rights = rights;
+    grant->by = copy(access, dbr_reader_until(&fields, ' '));
+    grant->expires = dbr_access_expiry_of(roles);
+    grant->n_bytes = n_bytes;
+    note_expiry(access, grant);
+    return grant->by != NULL;
 }
 
 static bool add_number(struct dbr_access *access, debros_bytes name, debros_bytes setting,
@@ -209,8 +250,9 @@ static bool add_row(struct dbr_access *access, const debros_value *row)
     case DBR_ACCESS_OPERATOR:
         return add_operator(access, first);
     case DBR_ACCESS_GRANT:
+    case DBR_ACCESS_CHANGED_GRANT:
         return value->type != DEBROS_TEXT ||
-               add_grant(access, first, second, value->as.bytes);
+               add_grant(access, first, second, row, n_bytes);
     case DBR_ACCESS_SETTING:
         return add_number(access, first, second, number, n_bytes);
     case DBR_ACCESS_NAMESPACE:
@@ -271,8 +313,78 @@ struct dbr_access *dbr_access_create(const debros_result *rows, uint64_t index)
     return access;
 }
 
-bool dbr_access_patch(struct dbr_access *access, const struct dbr_access *patch)
+/* ---- Patches. What they replace stays in the arena: see DBR_JOURNAL_RENEW ---------- */
+
+static void remove_grant(struct dbr_access *access, struct dbr_access_key *key,
+                         struct dbr_grant *grant)
 {
+    struct dbr_grant **link = &key->grants;
+    while (*link != grant) {
+        link = &(*link)->next;
+    }
+    *link = grant->next;
+    if (key->by_ns != NULL) {
+        HASH_DELETE(hh, key->by_ns, grant);
+    }
+    if (--key->n_grants == 0 && !key->is_operator) {
+        HASH_DELETE(hh, access->keys, key);
+    }
+}
+
+static bool swap_grant(struct dbr_access *access, const struct dbr_peer_id *peer,
+                       struct dbr_grant *change)
+{
+    debros_bytes ns = dbr_bytes_str(change->ns);
+    struct dbr_grant *grant = find_grant(find_key(access, peer), ns);
+    const char *by = copy(access, dbr_bytes_str(change->by));
+    if (by == NULL || (grant == NULL && (grant = new_grant(access, peer, ns)) == NULL)) {
+        return false;
+    }
+    const struct dbr_grant old = *grant;
+    access->n_bytes += change->n_bytes - old.n_bytes;
+    grant->rights = change->rights;
+    grant->by = by;
+    grant->expires = change->expires;
+    grant->n_bytes = change->n_bytes;
+    change->rights = old.rights;
+    change->expires = old.expires;
+    note_expiry(access, grant);
+    if (grant->rights == 0) {
+        remove_grant(access, find_key(access, peer), grant);
+    }
+    return true;
+}
+
+static void find_first_expiry(struct dbr_access *access)
+{
+    access->first_expiry = 0;
+    for (struct dbr_access_key *key = access->keys; key != NULL; key = key->hh.next) {
+        for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
+            note_expiry(access, g);
+        }
+    }
+}
+
+static bool swap_grants(struct dbr_access *access, struct dbr_access *patch)
+{
+    bool has_lost_first = false;
+    for (struct dbr_access_key *key = patch->keys; key != NULL; key = key->hh.next) {
+        for (struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
+            if (!swap_grant(access, &key->peer, g)) {
+                return false;
+            }
+            has_lost_first |= dbr_grant_has_expired(g, access->first_expiry);
+        }
+    }
+    if (has_lost_first) {
+        find_first_expiry(access);
+    }
+    return true;
+}
+
+bool dbr_access_patch(struct dbr_access *access, struct dbr_access *patch)
+{
+    access->is_current = access->is_current && swap_grants(access, patch);
     access->index = patch->index;
     for (const struct dbr_access_namespace *from = patch->namespaces;
          from != NULL && access->is_current; from = from->hh.next) {
@@ -294,6 +406,9 @@ bool dbr_access_patch(struct dbr_access *access, const struct dbr_access *patch)
 
 void dbr_access_finish(struct dbr_access *access)
 {
+    for (struct dbr_access_key *key = access->keys; key != NULL; key = key->hh.next) {
+        HASH_CLEAR(hh, key->by_ns);
+    }
     HASH_CLEAR(hh, access->keys);
     HASH_CLEAR(hh, access->namespaces);
     dbr_arena_finish(&access->arena);
@@ -337,17 +452,13 @@ uint64_t dbr_access_limit(const struct dbr_access *access, debros_bytes ns,
 const struct dbr_grant *dbr_access_grant(const struct dbr_access *access,
                                          const struct dbr_peer_id *peer, const char *ns)
 {
-    const struct dbr_access_key *key = find_key(access, peer);
-    const struct dbr_grant *grant = key != NULL ? key->grants : NULL;
-    while (grant != NULL && strcmp(grant->ns, ns) != 0) {
-        grant = grant->next;
-    }
-    return grant;
+    return find_grant(find_key(access, peer), dbr_bytes_str(ns));
 }
 
 static uint32_t rights_of(const struct dbr_access *access, const struct dbr_grant *grant)
 {
-    return dbr_grant_has_expired(grant, access->time) ? 0 : grant->rights;
+    bool counts = grant != NULL && !dbr_grant_has_expired(grant, access->time);
+    return counts ? grant->rights : 0;
 }
 
 bool dbr_access_admits(const struct dbr_access *access, const struct dbr_peer_id *client)
@@ -367,14 +478,11 @@ uint32_t dbr_access_rights(const struct dbr_access *access,
     if (key == NULL) {
         return 0;
     }
-    uint32_t rights = key->is_operator ? DBR_RIGHTS_ALL : 0;
-    ns = dbr_partition_parent(ns);
-    for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
-        if (is_text(ns, g->ns) || strcmp(g->ns, DBR_ALL_NAMESPACES) == 0) {
-            rights |= rights_of(access, g);
-        }
+    if (key->is_operator) {
+        return DBR_RIGHTS_ALL;
     }
-    return rights;
+    return rights_of(access, find_grant(key, dbr_partition_parent(ns))) |
+           rights_of(access, find_grant(key, dbr_bytes_str(DBR_ALL_NAMESPACES)));
 }
 
 int dbr_access_check(const struct dbr_access *access, const struct dbr_caller *caller,

@@ -39,15 +39,16 @@ enum dbr_access_row {
     DBR_ACCESS_SETTING,
     DBR_ACCESS_NAMESPACE,
     DBR_ACCESS_GROUP,
-    DBR_ACCESS_MARK
+    DBR_ACCESS_MARK,
+    DBR_ACCESS_CHANGED_GRANT /* only in a patch; without roles it has ended */
 };
 
 /* The end of a note is cut off, so that all grants fit into one result. */
+#define DBR_ACCESS_GRANT_VALUE \
+    "CAST(substr(CAST(replace(value, '@', ',@') AS BLOB), 1, 160) AS TEXT)"
 #define DBR_ACCESS_QUERY                                                                 \
     "SELECT 1, peer, '' FROM clients UNION ALL "                                         \
-    "SELECT 2, substr(key, 5), "                                                         \
-    "CAST(substr(CAST(replace(value, '@', ',@') AS BLOB), 1, 160) AS TEXT) FROM "        \
-    "cluster "                                                                           \
+    "SELECT 2, substr(key, 5), " DBR_ACCESS_GRANT_VALUE " FROM cluster "                 \
     "WHERE key GLOB 'may:*' UNION ALL "                                                  \
     "SELECT 3, substr(key, 4), value FROM cluster WHERE key GLOB 'ns:*' UNION ALL "      \
     "SELECT 5, substr(key, 4), value FROM cluster WHERE key GLOB 'at:*' UNION ALL "      \
@@ -62,6 +63,8 @@ struct dbr_grant {
     uint32_t rights;
     const char *by;   /* the peer id of the admin */
     uint64_t expires; /* Unix time; 0: never */
+    size_t n_bytes;   /* of its row */
+    UT_hash_handle hh;
 };
 
 struct dbr_access_key {
@@ -69,6 +72,8 @@ struct dbr_access_key {
     struct dbr_peer_id peer;
     bool is_operator;
     struct dbr_grant *grants;
+    size_t n_grants;
+    struct dbr_grant *by_ns; /* all of them, once it has had many; else NULL */
 };
 
 /* A value of 0 means that there is no such row. */
@@ -114,8 +119,8 @@ struct dbr_access {
     uint32_t n_listed; /* namespaces, for DBR_NAMESPACES_MAX */
     size_t n_bytes;    /* of its rows, as a result counts them */
     bool has_journal;  /* journal.h; only a replica knows it */
-    /* It has only `copied`, and the namespaces with a plain change (journal.h) since the
-     * table before. */
+    /* It has only `copied`, and the namespaces and grants with a plain change (journal.h)
+     * since the table before. */
     bool is_patch;
     struct dbr_arena arena;
 };
@@ -125,8 +130,9 @@ struct dbr_access {
 struct dbr_access *dbr_access_create(const debros_result *rows, uint64_t index);
 void dbr_access_destroy(struct dbr_access *access);
 void dbr_access_finish(struct dbr_access *access);
-/* False: out of memory, or `access` was not current. Then it is not current. */
-bool dbr_access_patch(struct dbr_access *access, const struct dbr_access *patch);
+/* False: out of memory, or `access` was not current. Then it is not current.
+ * The grants of `patch` get the rights and the ends that `access` had for them. */
+bool dbr_access_patch(struct dbr_access *access, struct dbr_access *patch);
 
 /* Whether work for each namespace should be avoided. Then it usually has a journal. */
 static inline bool dbr_access_is_large(const struct dbr_access *access)

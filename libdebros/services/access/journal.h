@@ -1,11 +1,16 @@
 /* The table `journal` of _system has the keys of the rows that have changed last. So a
- * replica need not read all namespaces again after each new one. A leader adds it when
- * there are many. Triggers fill it, so older versions keep it right.
+ * replica need not read all namespaces again after each new one, or each grant. A leader
+ * adds it when there are many. Triggers fill it, so older versions keep it right.
  *
  * A new row of `namespaces` has the key new:NAME. The empty key stands for any other
  * change of `namespaces` or `clients`. */
 #ifndef DBR_ACCESS_JOURNAL_H
 #define DBR_ACCESS_JOURNAL_H
+
+#include "access/access.h"
+
+/* After so many changes a replica reads all rows, which frees what patches have left. */
+#define DBR_JOURNAL_RENEW 8192U
 
 /* clang-format off */
 #define DBR_JOURNAL_ON(name, event, keys) \
@@ -28,11 +33,14 @@
     DBR_JOURNAL_ON("client_deleted", "DELETE ON clients", "VALUES('')") \
     DBR_JOURNAL_ON("client_changed", "UPDATE ON clients", "VALUES('')")
 
-/* The columns key and name, of the rows behind ?1. */
-#define DBR_JOURNAL_NEWS \
+/* The columns key and name, of the rows behind ?1: the grants, and all others. */
+#define DBR_JOURNAL_ROWS(which) \
     "(SELECT key, substr(rest, 1, instr(rest || ':', ':') - 1) AS name FROM " \
     "(SELECT key, substr(key, instr(key, ':') + 1) AS rest FROM journal " \
-    "WHERE id > ?1 AND key <> 'copied'))"
+    "WHERE id > ?1 AND " which "))"
+#define DBR_JOURNAL_GRANTS \
+    "(SELECT DISTINCT key, name FROM " DBR_JOURNAL_ROWS("key GLOB 'may:*'") ")"
+#define DBR_JOURNAL_NEWS DBR_JOURNAL_ROWS("key <> 'copied' AND key NOT GLOB 'may:*'")
 #define DBR_JOURNAL_NAMES "(SELECT DISTINCT name FROM " DBR_JOURNAL_NEWS ")"
 
 /* A partition of news.name has such a row. */
@@ -40,8 +48,8 @@
     "EXISTS(SELECT 1 FROM " table " AS r WHERE " column " BETWEEN " \
     "'" prefix "' || news.name || '~' AND '" prefix "' || news.name || '~:')"
 
-/* The last id, and whether each change behind ?1 is known and *plain*: it concerns one
- * listed namespace without partitions, and is no grant, no drop and no move. */
+/* The last id, and whether each change behind ?1 is known and *plain*: it is of a
+ * grant; or of one listed namespace without partitions, and no drop and no move. */
 #define DBR_JOURNAL_LOOK \
     "SELECT (SELECT max(id) FROM journal), " \
     "EXISTS(SELECT 1 FROM journal WHERE id = ?1) AND " \
@@ -56,16 +64,18 @@
     "EXISTS(SELECT 1 FROM cluster AS r WHERE r.key IN ('ns:' || name || ':partitions', " \
     "'ns:' || name || ':moving', 'ns:' || name || ':moved')))"
 
-/* Whether the changes behind ?1 are known, and only add namespaces. */
+/* Whether the changes behind ?1 are known, and only add namespaces or change grants. */
 #define DBR_JOURNAL_ONLY_ADDS \
     "EXISTS(SELECT 1 FROM journal WHERE id = ?1) AND " \
     "NOT EXISTS(SELECT 1 FROM " DBR_JOURNAL_NEWS " GROUP BY name HAVING " \
     "instr(name, '~') OR NOT max(key GLOB 'new:*') OR " \
     "NOT min(key GLOB 'new:*' OR key GLOB 'at:*'))"
 
-/* After plain changes: the rows of DBR_ACCESS_QUERY for their namespaces. */
+/* After plain changes: the rows of DBR_ACCESS_QUERY for what they concern. */
 #define DBR_JOURNAL_ACCESS \
     "WITH names AS MATERIALIZED " DBR_JOURNAL_NAMES " " \
+    "SELECT 7, substr(key, 5), ifnull(" DBR_ACCESS_GRANT_VALUE ", '') " \
+    "FROM " DBR_JOURNAL_GRANTS " LEFT JOIN cluster USING(key) UNION ALL " \
     "SELECT 3, substr(key, 4), value FROM names CROSS JOIN cluster " \
     "ON key > 'ns:' || name || ':' AND key < 'ns:' || name || ';' UNION ALL " \
     "SELECT 5, name, value FROM names CROSS JOIN cluster ON key = 'at:' || name " \

@@ -51,8 +51,12 @@ const char dbr_copy_news_query[] =
     "SELECT 0, 'journal', max(id) FROM journal UNION ALL "
     "SELECT 0, 'open', 1 FROM groups WHERE id = ?2 AND state = 'open' "
     "AND " DBR_JOURNAL_ONLY_ADDS " AND NOT EXISTS(SELECT 1 FROM " DBR_JOURNAL_NAMES " "
-    "WHERE EXISTS(SELECT 1 FROM cluster WHERE " IS_GRANT_IN("name") ") "
-    "OR EXISTS(SELECT 1 FROM cluster WHERE " IS_SETTING_IN("name") ")) UNION ALL "
+    "WHERE " PLACE_OF("name") " = ?2 "
+    "AND (EXISTS(SELECT 1 FROM cluster WHERE " IS_GRANT_IN("name") ") "
+    "OR EXISTS(SELECT 1 FROM cluster WHERE " IS_SETTING_IN("name") "))) UNION ALL "
+    "SELECT 0, key, ifnull(" ROLES ", '') FROM " DBR_JOURNAL_GRANTS " "
+    "LEFT JOIN cluster USING(key) WHERE name = '*' OR ?2 IN " PLACES_OF_ALL("name")
+    " UNION ALL "
     "SELECT 1, name, 0 FROM " DBR_JOURNAL_NAMES " WHERE " PLACE_OF("name") " = ?2 "
     "UNION ALL " ASSIGNMENTS "group_id = ?2 AND " IS_LIVE " UNION ALL "
     "SELECT 4, '', changed FROM groups WHERE id = ?2 AND state <> 'away' ORDER BY 1, 2";
@@ -259,6 +263,11 @@ bool dbr_copy_additions(struct dbr_sql_transaction *out, struct dbr_arena *arena
                 1};
             all[n++] = (debros_statement){
                 "DELETE FROM cluster WHERE key = " KEY_KEPT("?1"), &row[KEY], 1};
+        } else if (row[TABLE].as.integer == OF_CLUSTER &&
+                   row[VALUE].type == DEBROS_TEXT) {
+            all[n++] = row[VALUE].as.bytes.len > 0
+                           ? (debros_statement){tables[OF_CLUSTER].put, &row[KEY], 2}
+                           : (debros_statement){tables[OF_CLUSTER].delete, &row[KEY], 1};
         }
     }
     for (size_t i = 0; i < n; i++) {

@@ -22,8 +22,8 @@ extern const char dbr_copy_source_query[];
 extern const char dbr_copy_own_query[];
 
 /* For group 0, with an id of its journal (access/journal.h) as ?1 and the group as ?2:
- * the assignments, and the namespaces that are new since then. The rows count as open
- * only if nothing else has changed. */
+ * the assignments, and its new namespaces and changed grants since then. A grant that has
+ * ended has no roles. The rows count as open only if nothing else has changed. */
 extern const char dbr_copy_news_query[];
 
 /* The rows of one of them. */
@@ -46,7 +46,7 @@ bool dbr_copy_difference(struct dbr_sql_transaction *out, struct dbr_arena *aren
                          uint32_t group, const struct dbr_copy *own,
                          const struct dbr_copy *source);
 
-/* Whether the new namespaces of `news` are all that `own` lacks. */
+/* Whether the namespaces and grants of `news` are all that `own` lacks. */
 bool dbr_copy_lacks_only(const struct dbr_copy *own, const struct dbr_copy *news);
 /* The transaction for that case. It does not read the rows of `own`. */
 bool dbr_copy_additions(struct dbr_sql_transaction *out, struct dbr_arena *arena,

@@ -39,6 +39,7 @@
 #define ALL_CODES \
     "(" COUNT("codes") " - " COUNT(USED_UP) " - " \
     COUNT("codes WHERE uses > 0 AND ns IN (SELECT name FROM " DROPPED_NAMESPACES ")") ")"
+#define OWN_GRANTS COUNT("cluster WHERE " IS_GRANT_IN("?1") " AND NOT " HAS_EXPIRED)
 /* SQLite counts a whole table very quickly. That is enough while it is small. */
 #define IS_SMALL(table, limit) HAS_SHARE(COUNT(table), COUNT(table), limit)
 #define HAS_SHARE_OF_CODES \
@@ -51,9 +52,9 @@
 
 static const char require_share_of_grants[] =
     REQUIRE "CASE WHEN EXISTS(" OWN_GRANT " AND NOT " HAS_EXPIRED ") THEN 1 "
-    "WHEN " IS_SMALL("cluster", "max_grants") " THEN 1 ELSE "
-    HAS_SHARE(COUNT("cluster WHERE " IS_GRANT_IN("?1") " AND NOT " HAS_EXPIRED),
-              COUNT(GRANTS), "max_grants") " END";
+    "WHEN " IS_SMALL("cluster", "max_grants") " THEN 1 "
+    "WHEN " HAS_SHARE(OWN_GRANTS, COUNT("cluster"), "max_grants") " THEN 1 "
+    "ELSE " HAS_SHARE(OWN_GRANTS, COUNT(GRANTS), "max_grants") " END";
 /* Version 0.7 revokes an admin, and leaves its codes. They are looked for only when their
  * room may be needed. */
 static const char delete_orphans[] =

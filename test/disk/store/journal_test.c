@@ -7,10 +7,19 @@
 #include "store/internal.h"
 
 #define NAMES 6U
-#define STEPS 400
+#define STEPS 600
+#define PEER  "':12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5S'"
+/* One key gets few grants, and the other one many. */
+#define FEW  "'may:' || ?1 || " PEER " || 'A'"
+#define MANY "'may:' || ?1 || (debros_index() % 7) || " PEER " || 'B'"
 
 static const char *const names[NAMES] = {"a", "b", "c", "d", "a-", "a~00"};
 static const char *const changes[] = {
+    ("REPLACE INTO cluster VALUES(" FEW ", 'reader 1 ann ')"),
+    ("REPLACE INTO cluster VALUES(" FEW ", 'admin@' || debros_index() || ' 1 bob note')"),
+    ("REPLACE INTO cluster VALUES(" MANY ", 'writer 1 ann ')"),
+    ("DELETE FROM cluster WHERE key IN (" FEW ", " MANY ")"),
+    "DELETE FROM cluster WHERE key GLOB 'may:*A' AND ?1 <> ''",
     "INSERT OR IGNORE INTO namespaces VALUES(?1, debros_index())",
     "INSERT OR IGNORE INTO namespaces VALUES(?1, 1)",
     "DELETE FROM namespaces WHERE name = ?1",
@@ -32,6 +41,7 @@ struct replica {
 
 static struct replica leader;
 static struct replica follower;
+static bool has_hashed_grants;
 
 static void open_replica(struct replica *r)
 {
@@ -40,6 +50,23 @@ static void open_replica(struct replica *r)
     fixture_must(&r->f, "_system", "CREATE TABLE clients(peer TEXT PRIMARY KEY)");
     fixture_must(&r->f, "_system", "INSERT INTO cluster VALUES('copied', 1)");
     r->f.store->config.journal_from = 0;
+}
+
+static void compare_grants(const struct dbr_access *ours, const struct dbr_access *whole)
+{
+    assert_int_equal(HASH_COUNT(ours->keys), HASH_COUNT(whole->keys));
+    assert_int_equal(ours->first_expiry, whole->first_expiry);
+    for (const struct dbr_access_key *key = whole->keys; key != NULL;
+         key = key->hh.next) {
+        assert_int_equal(dbr_access_key(ours, &key->peer)->n_grants, key->n_grants);
+        for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
+            const struct dbr_grant *own = dbr_access_grant(ours, &key->peer, g->ns);
+            assert_non_null(own);
+            assert_true(own->rights == g->rights && own->expires == g->expires);
+            assert_string_equal(own->by, g->by);
+        }
+        has_hashed_grants = has_hashed_grants || key->by_ns != NULL;
+    }
 }
 
 static void compare_access(const struct dbr_access *ours, const struct dbr_access *whole)
@@ -96,6 +123,7 @@ static void commit(struct replica *r, const struct dbr_apply_job *job)
     }
     struct dbr_access *whole = dbr_store_access(r->f.store);
     compare_access(r->access, whole);
+    compare_grants(r->access, whole);
     dbr_access_destroy(whole);
     compare_registry(r->f.store);
 }
@@ -142,7 +170,8 @@ static void patches_give_the_whole_table(void **state)
                         "SELECT i + 1 FROM n LIMIT 300) "
                         "SELECT iif(i, 'copied', 'ns:' || ?1 || ':backup'), 1000 FROM n",
                         "default"));
-    assert_true(leader.n_patches > STEPS / 4 && follower.n_patches > STEPS / 4);
+    assert_true(leader.n_patches > STEPS / 3 && follower.n_patches > STEPS / 3);
+    assert_true(has_hashed_grants);
     dbr_access_destroy(leader.access);
     dbr_access_destroy(follower.access);
     fixture_finish(&leader.f);

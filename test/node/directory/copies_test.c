@@ -241,7 +241,23 @@ static void assert_copied(const char *ns, uint64_t read_only)
     assert_int_equal(copy->read_only, read_only);
 }
 
-/* Then a group copies only the news, unless they are more than new namespaces. */
+/* `scope` is `ns` or "*". */
+static void assert_grant_is_copied(const char *ns, const char *scope, uint32_t rights)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    struct dbr_peer_id key;
+    dbr_peer_id_from_key(&key, (const uint8_t[DBR_PUBLIC_KEY_SIZE]){1});
+    const struct dbr_access *copy =
+        dbr_group_access(groups_at(&f, 0, (uint32_t)group_of(ns)));
+    struct sim_op *op = tenant_op(
+        &f, 0, rights != 0 ? DBR_REQUEST_NS_GRANT : DBR_REQUEST_NS_REVOKE, scope);
+    op->request.subject = dbr_peer_id_text(&key, id);
+    op->request.rights = rights;
+    assert_int_equal(tenant_run(&f, op), 0);
+    assert_int_equal(dbr_access_rights(copy, &key, dbr_bytes_str(ns)), rights);
+}
+
+/* Then a group copies only the news, if these are new namespaces and grants. */
 static void many_namespaces_are_spread_and_copied(void **state)
 {
     char name[16];
@@ -263,6 +279,10 @@ static void many_namespaces_are_spread_and_copied(void **state)
         }
     }
     assert_int_equal(n_in_first, (DBR_NAMESPACES_MANY + 32) / directory_at(0)->n_groups);
+    for (size_t i = 0; i < 6; i++) {
+        const uint32_t rights[] = {DBR_RIGHTS_ALL, DBR_RIGHT_READ, 0};
+        assert_grant_is_copied(name, i < 3 ? name : "*", rights[i % 3]);
+    }
     fixture_down(&f);
 }
 

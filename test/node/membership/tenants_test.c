@@ -15,6 +15,19 @@ static int up(void **state)
     return tenant_up(&f);
 }
 
+/* With this seed _system has its journal, so grants come as patches. */
+static int up_with_journal(void **state)
+{
+    (void)state;
+    sim_init(&f.world, &(struct sim_config){.seed = 44, .n_nodes = 3}, &f.result);
+    sim_bring_up(&f.world);
+    f.client = 3;
+    tenant_wait(&f, 2000);
+    return fixture_status(&f, 0, DBR_REQUEST_NS_CREATE, "shop") ||
+           tenant_sql(&f, 0, DBR_REQUEST_EXEC, "shop", "CREATE TABLE t(id)") ||
+           !f.world.nodes[0].core->access->has_journal;
+}
+
 static int down(void **state)
 {
     (void)state;
@@ -273,6 +286,10 @@ int main(void)
             an_admin_that_erases_its_last_namespace_gets_the_answer, up, down),
         cmocka_unit_test_setup_teardown(a_grant_ends_in_an_idle_cluster, up, down),
         cmocka_unit_test_setup_teardown(a_grant_ends_without_a_leader, up, down),
+        cmocka_unit_test_setup_teardown(the_class_follows_the_roles_and_the_connection,
+                                        up_with_journal, down),
+        cmocka_unit_test_setup_teardown(a_grant_ends_in_an_idle_cluster, up_with_journal,
+                                        down),
         cmocka_unit_test_setup_teardown(a_demoted_admin_key_stays_connected_as_a_tenant,
                                         up, down),
         cmocka_unit_test_setup_teardown(an_admin_key_that_revokes_itself_gets_the_answer,
