@@ -63,11 +63,10 @@ class Examination
         if (member.state == "foreign") {
             // A second recovery would make a third cluster.
             is_unclear_ = true;
-            add("foreign",
-                member.is_listed
-                    ? " runs, but not in one cluster with the asked member. If "
-                      "it was recovered, run this command there"
-                    : " runs, and has not joined the recovered cluster");
+            add("foreign", member.is_listed
+                               ? " runs, but does not know the asked member. If "
+                                 "it was recovered, run this command there"
+                               : " runs, and has not joined the recovered cluster");
         } else if (!is_up(member) && !member.is_listed) {
             add("gone", " is no member any more, and its replicas are not replaced yet: "
                         "`debros group list` shows what they wait for. After a recovery, "
@@ -107,7 +106,11 @@ class Examination
                  "has no leader yet, and " + votes_of(group) +
                      ": if this stays so, run `debros health` on its members");
         } else if (condition == Condition::away) {
-            tell("away", group, "has a leader, but has not reported to group 0 yet");
+            tell("away", group,
+                 "has a leader, but has not reported to group 0 yet. If this stays so, "
+                 "and only removed members have it, cancel a removal. If it had never "
+                 "opened, end it with `debros group recover " +
+                     std::to_string(group.id) + " --empty` on a stopped member");
         } else if (condition == Condition::works && group.voters_up < group.voters) {
             tell("lacks_voter", group, "works, but only " + votes_of(group));
         }

@@ -46,6 +46,17 @@ bool has_replica(const debros::SurveyGroup &group, const std::string &member)
                        [&](const auto &replica) { return replica.member == member; });
 }
 
+// As in the guard of the library: the best log may end before this folder has stopped.
+bool may_be_best(const debros::SurveyGroup &group, const debros::SurveyReplica &folder)
+{
+    auto is_later = [&](const auto &replica) {
+        return replica.role != DEBROS_ROLE_NONE && replica.number > folder.number;
+    };
+    return folder.state == "stopped" &&
+           (best_replica(group) == nullptr || folder.role != DEBROS_ROLE_NONE ||
+            std::none_of(group.replicas.begin(), group.replicas.end(), is_later));
+}
+
 class Plan
 {
   public:
@@ -70,6 +81,8 @@ class Plan
             bool is_foreign = member.state == "foreign";
             if (!is_up(member) && !member.is_listed && (is_awaited || is_foreign)) {
                 add_join(member, is_foreign);
+            } else if (is_foreign) {
+                add_trust(member);
             } else if (!is_up(member) && !is_foreign && is_needed) {
                 steps_.push_back({"start", member.id, start_node});
             }
@@ -86,10 +99,10 @@ class Plan
             }
             if (group.id == 0) {
                 first = &group;
+            } else if (first == nullptr) { // only group 0 knows which folders count
+                request_best(group);
             } else if (const debros::SurveyReplica *best = best_replica(group)) {
                 request(group, *best);
-            } else if (first == nullptr) { // only group 0 knows which folders count
-                request_without_replica(group);
             }
         }
         if (first == nullptr) {
@@ -130,12 +143,14 @@ class Plan
     }
 
     // A running member does not open a stopped folder, so it cannot tell how good it is.
-    void request_without_replica(const debros::SurveyGroup &group)
+    void request_best(const debros::SurveyGroup &group)
     {
         std::vector<debros::SurveyReplica> folders;
         std::copy_if(group.replicas.begin(), group.replicas.end(),
-                     std::back_inserter(folders),
-                     [](const auto &replica) { return replica.state == "stopped"; });
+                     std::back_inserter(folders), [&](const auto &replica) {
+                         return &replica == best_replica(group) ||
+                                may_be_best(group, replica);
+                     });
         if (folders.empty()) {
             append(requests_[home_.id],
                    recovery(group, home_.id, " --empty",
@@ -150,7 +165,7 @@ class Plan
             Step step{"compare", folders[i].member, stop_node};
             append(step, recovery(group, step.member, flags, ""));
             append(step.command, " && ", start_node);
-            step.note = "if this stopped folder has the highest last_term, and then "
+            step.note = "if this folder has the highest last_term, and then "
                         "last_index, repeat the line with --lose-data for --dry-run";
             steps_.push_back(step);
         }
@@ -180,6 +195,24 @@ class Plan
         append(step.command, " && ",
                "debros join - --keep-groups" + folder_flags(member));
         add_at_home("invite", "invite", "");
+        add_with_start(step);
+    }
+
+    // It changes nothing for a member of another cluster, or with a newer table.
+    void add_trust(const debros::SurveyMember &member)
+    {
+        if (!home_.is_listed || home_.addrs.empty()) {
+            return;
+        }
+        Step step{"trust", member.id, "printf '%s\\n'",
+                  "if it was down while the members changed: let it trust " +
+                      names_.word_for(home_.id) + ". The file belongs in its folder"};
+        for (const std::string &addr : home_.addrs) {
+            append(step.command, " ", shell_word(addr));
+        }
+        append(step.command, " | ",
+               "install -m 644 /dev/stdin " + folder_of(member) + "/trust.info");
+        append(step.command, " && ", stop_node);
         add_with_start(step);
     }
 

@@ -135,6 +135,30 @@ void after_a_recovery_the_others_join_first(void ** /*state*/)
     assert_steps(diagnose(survey).if_lost, "c:recover! a:wait");
 }
 
+void a_member_that_was_down_learns_whom_to_trust(void ** /*state*/)
+{
+    auto survey = survey_without("c", {"abc"});
+    survey.members[0].addrs = {"/dns/a/tcp/1/p2p/a"};
+    survey.members[2].state = "foreign";
+    assert_steps(diagnose(survey).first, "c:trust");
+    assert_string_equal(diagnose(survey).first[0].command.c_str(),
+                        "printf '%s\\n' /dns/a/tcp/1/p2p/a | "
+                        "install -m 644 /dev/stdin /c/trust.info && "
+                        "systemctl stop debros && systemctl start debros");
+    survey.members[0].is_listed = false;
+    assert_steps(diagnose(survey).first, "");
+}
+
+void a_folder_that_has_stopped_later_is_compared(void ** /*state*/)
+{
+    auto survey = survey_without("de", {"abc", "cde"});
+    survey.groups[1].replicas.push_back({"b", 2, "", "stopped"});
+    assert_steps(diagnose(survey).if_lost, "c:recover! a:wait a:remove a:remove");
+    survey.groups[1].replicas.back().number = 5;
+    assert_steps(diagnose(survey).if_lost,
+                 "c:compare b:compare a:wait a:remove a:remove");
+}
+
 } // namespace
 
 int main()
@@ -145,6 +169,8 @@ int main()
         cmocka_unit_test(group_0_comes_before_the_other_groups),
         cmocka_unit_test(a_group_begins_empty_only_without_any_folder),
         cmocka_unit_test(in_doubt_nothing_is_given_up),
+        cmocka_unit_test(a_member_that_was_down_learns_whom_to_trust),
+        cmocka_unit_test(a_folder_that_has_stopped_later_is_compared),
         cmocka_unit_test(after_a_recovery_the_others_join_first),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);

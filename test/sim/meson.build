@@ -108,7 +108,7 @@ foreach nodes : ['3', '5', '8', '12']
   endforeach
 endforeach
 # A careless operator. `operator_sim --first S --verbose 1` replays one run.
-operator_sim = executable('operator_sim', 'operator_sim.c', 'operator_commands.c', 'operator_judge.c',
+operator_sim = executable('operator_sim', 'operator_sim.c', 'operator_commands.c', 'operator_doctor.c', 'operator_judge.c',
   dependencies: dep_sim)
 test('sim-operator-ended-group', operator_sim, suite: ['sim', 'large'], timeout: 300, args: ['--first', '239'])
 test('sim-operator', operator_sim, suite: 'sim', timeout: 300, args: ['--first', '3', '--count', few == '1' ? '1' : '6'])

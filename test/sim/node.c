@@ -276,6 +276,14 @@ static void start_member(struct sim_world *w, int i)
         return;
     }
     memcpy(config.cluster_id, w->cluster_id, sizeof(w->cluster_id));
+    struct dbr_multiaddr bootstrap[1 + DBR_COUNT(node->members)];
+    if (node->trusted != NULL) {
+        bootstrap[config.n_trusted++] = *node->trusted;
+        memcpy(&bootstrap[1], node->members, sizeof(node->members));
+        config.bootstrap = bootstrap;
+        config.n_bootstrap++;
+        node->trusted = NULL;
+    }
     config.log_state = dbr_log_state(node->log);
     config.applied = dbr_store_applied(node->store);
     config.committed = dbr_store_committed(node->store);

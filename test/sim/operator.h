@@ -5,6 +5,7 @@
  *
  *   operator_sim.c       the scenario, and the machines that fail
  *   operator_commands.c  the commands
+ *   operator_doctor.c    the steps of `cluster doctor`, after the faults
  *   operator_judge.c     the majorities, as the logs of the replicas have them */
 #ifndef DBR_TEST_SIM_OPERATOR_H
 #define DBR_TEST_SIM_OPERATOR_H
@@ -51,6 +52,7 @@ struct sim_operator {
     int wrong_clock; /* the node; -1: none */
     int64_t wrong_ms;
     dbr_time calm_until;
+    dbr_time doctor_at; /* the next survey, if the need lasts */
     /* Open commands about members. can-stop reserves nothing, so it runs alone. */
     int n_open;
     bool asks_to_stop; /* the last one does */
@@ -66,9 +68,13 @@ void sim_operator_give(struct sim_trial *t, enum sim_command command, int node);
 void sim_operator_give_any(struct sim_trial *t);
 void sim_operator_recover_group(struct sim_trial *t);
 void sim_operator_recover_cluster(struct sim_trial *t);
-/* After that, a group that had not opened can stay away. The manual says: --empty. */
-void sim_operator_end_away_group(struct sim_trial *t);
 void sim_operator_end_machine(struct sim_trial *t, int node);
+
+/* operator_doctor.c */
+/* Whether a member does not know the leader, or a group has not reported. */
+bool sim_doctor_is_needed(const struct sim_trial *t);
+/* If that lasts, the operator asks for a survey, and acts on it. */
+void sim_doctor_tick(struct sim_trial *t);
 
 /* operator_judge.c */
 /* Whether the loss of this machine is one that the cluster must survive. */

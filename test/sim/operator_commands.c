@@ -231,27 +231,6 @@ void sim_operator_recover_group(struct sim_trial *t)
     sim_turn_on(&t->w, node);
 }
 
-void sim_operator_end_away_group(struct sim_trial *t)
-{
-    struct sim_operator *o = t->data;
-    const struct dbr_directory *directory = sim_directory(&t->w);
-    if (directory == NULL || o->calm_until > t->w.now) {
-        return;
-    }
-    for (size_t i = 0; i < directory->n_groups; i++) {
-        uint32_t group = directory->groups[i].id;
-        int node =
-            directory->groups[i].is_away ? sim_trial_pick(t, SIM_OPERATOR_NODES) : -1;
-        if (node >= 0 && t->w.nodes[node].phase == SIM_MEMBER) {
-            o->calm_until = t->w.now + 2 * REQUEST_MS;
-            sim_turn_off(&t->w, node);
-            (void)sim_recover_guarded(&t->w, node, group, true);
-            sim_turn_on(&t->w, node);
-            return;
-        }
-    }
-}
-
 /* The command needs all members stopped, and the folder with the newest log. */
 void sim_operator_recover_cluster(struct sim_trial *t)
 {

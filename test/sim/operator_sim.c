@@ -139,7 +139,7 @@ static void tick(struct sim_trial *t)
     int node = sim_trial_pick(t, SIM_OPERATOR_NODES);
     sim_judge_majorities(t, "a change of the voters");
     if (t->is_healed) {
-        sim_operator_end_away_group(t);
+        sim_doctor_tick(t);
         (void)tidy_up(t, node);
     } else if (!t->w.faults) {
         return;
@@ -165,7 +165,7 @@ static bool is_done(struct sim_trial *t)
             return false;
         }
     }
-    return true;
+    return !sim_doctor_is_needed(t);
 }
 
 static void check(struct sim_trial *t)

@@ -298,6 +298,7 @@ struct sim_node {
     char *invite;
     struct dbr_multiaddr members[8];
     size_t n_members;
+    const struct dbr_multiaddr *trusted; /* trust.info, for the next start */
     struct dbr_log_op *log_head, **log_tail; /* queued */
     struct dbr_log_op *log_batch;            /* at the disk */
     struct dbr_apply_job *apply_head, **apply_tail;

@@ -25,6 +25,7 @@ lib_api = static_library('dbr_api', files(
   'backup/auto_backup.c',
   'backup/backup.c',
   'backup/folder.c',
+  'recover/addresses.c',
   'recover/groups.c',
   'recover/guard.c',
   'recover/recover.c',

@@ -10,6 +10,8 @@
 
 #define DBR_FOLDER_OWN_FILE     "peer.info"
 #define DBR_FOLDER_MEMBERS_FILE "members.info"
+#define DBR_FOLDER_TRUST_FILE   "trust.info" /* the operator writes it for one start */
+#define DBR_FOLDER_MAX_TRUSTED  8u
 #define DBR_FOLDER_MAX_MEMBERS  16u /* the oldest ones */
 #define DBR_FOLDER_MEMBER_ADDRS 4u
 #define DBR_FOLDER_MAX_ADDRS    (DBR_FOLDER_MAX_MEMBERS * DBR_FOLDER_MEMBER_ADDRS)

@@ -281,15 +281,41 @@ static size_t all_bootstrap(const debros_node *node, struct dbr_multiaddr *out)
     return n;
 }
 
+/* The file is deleted first, so that it cannot outlast the membership of its peers. */
+static int take_trusted(struct dbr_multiaddr *out, size_t *n, struct dbr_fs *fs,
+                        debros_detail *detail)
+{
+    if (!fs->ops->exists(fs, DBR_FOLDER_TRUST_FILE)) {
+        return 0;
+    }
+    *n = dbr_folder_address_read(out, DBR_FOLDER_MAX_TRUSTED, fs->root,
+                                 DBR_FOLDER_TRUST_FILE);
+    if (*n == 0) {
+        return dbr_detail_set(detail, DEBROS_EINVAL,
+                              "'%s/%s' cannot be read, or has no address that ends in "
+                              "/p2p/PEER_ID: correct the file, or delete it",
+                              fs->root, DBR_FOLDER_TRUST_FILE);
+    }
+    int err = fs->ops->remove(fs, DBR_FOLDER_TRUST_FILE);
+    return err == 0 ? 0
+                    : dbr_detail_set(detail, err, "cannot remove '%s/%s': %s", fs->root,
+                                     DBR_FOLDER_TRUST_FILE, debros_strerror(err));
+}
+
 static int open_member(debros_node *node, debros_detail *detail)
 {
-    struct dbr_multiaddr
-        bootstrap[DBR_CONFIG_MAX_BOOTSTRAP + DBR_CLUSTER_FILE_MAX_MEMBERS];
+    struct dbr_multiaddr bootstrap[DBR_FOLDER_MAX_TRUSTED + DBR_CONFIG_MAX_BOOTSTRAP +
+                                   DBR_CLUSTER_FILE_MAX_MEMBERS];
     struct dbr_core_config config = core_config(node, DBR_CORE_MEMBER);
+    int err = take_trusted(bootstrap, &config.n_trusted, node->fs, detail);
+    if (err != 0) {
+        return err;
+    }
     memcpy(config.cluster_id, node->cluster.cluster_id, sizeof(config.cluster_id));
     config.agent = name_agent(node);
     config.bootstrap = bootstrap;
-    config.n_bootstrap = all_bootstrap(node, bootstrap);
+    config.n_bootstrap =
+        config.n_trusted + all_bootstrap(node, &bootstrap[config.n_trusted]);
     config.log_state = dbr_log_state(node->log);
     config.applied = dbr_store_applied(node->store);
     config.committed = dbr_store_committed(node->store);
@@ -301,7 +327,7 @@ static int open_member(debros_node *node, debros_detail *detail)
     config.network = &node->peer_cache.found;
     struct dbr_staged_list *stages = NULL;
     struct dbr_replica_folders folders;
-    int err = dbr_replica_folders_find(&folders, node->fs, detail);
+    err = dbr_replica_folders_find(&folders, node->fs, detail);
     if (err == 0 && dbr_store_stages(&stages, node->store) != 0) {
         err = dbr_detail_set(detail, DEBROS_ENOMEM, "start: out of memory");
     }

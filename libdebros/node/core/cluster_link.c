@@ -11,6 +11,7 @@
 #include "membership/clients.h"
 #include "membership/joins.h"
 #include "membership/learner.h"
+#include "membership/membership.h"
 #include "membership/other_clusters.h"
 #include "requests/ask_leader.h"
 #include "requests/survey.h"
@@ -24,8 +25,13 @@ static void recv_question(struct dbr_core *core, const struct dbr_swarm_event *e
     struct dbr_peer_info info = {0};
     if (dbr_learner_recv(core, event, frame, now) ||
         dbr_survey_recv(core, event, frame, now) ||
-        dbr_ask_leader_recv(core, event, frame, now) ||
-        dbr_other_clusters_recv(core, event, frame, now)) {
+        dbr_ask_leader_recv(core, event, frame, now)) {
+        return;
+    }
+    if (dbr_other_clusters_recv(core, event, frame, now)) {
+        if (dbr_introductions_take(core, &event->peer, frame, now)) {
+            dbr_membership_keep(core, now);
+        }
         return;
     }
     dbr_swarm_peer_info(core->swarm, &event->peer, &info);

@@ -401,7 +401,7 @@ static void group_event(struct dbr_core *core, struct dbr_group *group,
 static void wake_observers(struct dbr_core *core)
 {
     dbr_wake(core, DBR_PART_CLIENT); /* it measures how long requests wait */
-    if (core->learner->stream != 0) {
+    if (dbr_learner_is_active(core->learner)) {
         dbr_wake(core, DBR_PART_LEARNER); /* a message of the leader ends its work */
     }
     if (core->wakeups->has_replica !=

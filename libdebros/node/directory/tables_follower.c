@@ -61,7 +61,11 @@ static bool take_tables(struct dbr_core *core, const struct dbr_table tables[DBR
         return false;
     }
     memcpy(state->follower.taken, digests, sizeof(digests));
+    size_t n_introduced = dbr_introductions_count(core);
     state->follower.taken_index = core->membership->fed_index = index;
+    if (n_introduced != dbr_introductions_count(core)) {
+        dbr_membership_keep(core, now);
+    }
     directory->access_index = core->access->index;
     return core->access->is_current && core->membership->is_known;
 }

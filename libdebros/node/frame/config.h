@@ -42,6 +42,8 @@ struct dbr_core_config {
     bool open;
     const struct dbr_multiaddr *bootstrap; /* copied; each ends in /p2p/ID */
     size_t n_bootstrap;
+    /* MEMBER: so many at the start of `bootstrap` are members, as the operator says. */
+    size_t n_trusted;
     size_t n_fallback; /* CLIENT: so many at the end of `bootstrap` are dialed only if the
                           others do not answer at the start */
     const struct dbr_multiaddr *advertise; /* borrowed for create; addresses that others

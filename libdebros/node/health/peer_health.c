@@ -9,6 +9,7 @@
 #include "group/sqlite_builds.h"
 #include "health/relay_health.h"
 #include "membership/group_view.h"
+#include "membership/learner.h"
 #include "membership/membership.h"
 #include "membership/other_clusters.h"
 #include "sql/sql.h"
@@ -57,7 +58,7 @@ void dbr_health_check_leader(struct dbr_checks *v)
     if (ms > lost) {
         dbr_checks_judge(v, DEBROS_UNHEALTHY,
                          "there was no message from a leader for %" PRIu64
-                         " ms: writes and linearizable reads wait",
+                         " ms: writes and linearizable reads wait; " DBR_TRUST_ADVICE,
                          ms);
     } else if (ms > limit) {
         dbr_checks_judge(v, DEBROS_DEGRADED,
@@ -121,8 +122,12 @@ void dbr_health_check_peers(struct dbr_checks *v)
     } else if (connected == 0 && known > 0 && !v->has_place) {
         dbr_checks_judge(
             v, DEBROS_UNHEALTHY,
-            "no member of the cluster is connected: requests wait; missing: %s",
-            dbr_short_ids_text(&lost));
+            "no member of the cluster is connected: requests wait; missing: %s; %s",
+            dbr_short_ids_text(&lost), DBR_TRUST_ADVICE);
+    } else if (connected == 0 && !v->has_place && core->learner->lost_at != 0 &&
+               core->learner->has_warned) {
+        dbr_checks_judge(v, DEBROS_UNHEALTHY,
+                         "no member names a leader: requests wait; " DBR_TRUST_ADVICE);
     } else if (lost.n > 0) {
         dbr_checks_judge(
             v, DEBROS_DEGRADED,

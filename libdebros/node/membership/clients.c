@@ -98,9 +98,11 @@ static void answer_hello(struct dbr_core *core, uint64_t stream, uint64_t id,
                                       .listed = listed};
     dbr_group_raft_status(core->group, &status);
     if (dbr_group_is_unlisted(core)) {
-        cls = DBR_PEER_STRANGER; /* this peer cannot do anything for a client */
-        reply.cls = on_the_wire[cls];
+        /* It can do nothing for a client. But a member may know nobody else. */
+        cls = cls == DBR_PEER_MEMBER ? cls : DBR_PEER_STRANGER;
+        reply.cls = on_the_wire[DBR_PEER_STRANGER];
     }
+    reply.members_index = cls == DBR_PEER_MEMBER ? core->membership->index : 0;
     if (cls != DBR_PEER_STRANGER) {
         const char *leader = status.leader_address;
         reply.n_listed = list_members(core, &status, cls, listed, names);

@@ -84,6 +84,9 @@ void dbr_group_peers_list(struct dbr_group_peers *out, const struct dbr_core *co
 {
     out->n = 0;
     out->has_removed = false;
+    for (size_t i = 0; i < dbr_introductions_count(core); i++) {
+        add(out, core, &core->membership->introductions.peers[i]);
+    }
     for (const struct dbr_group *group = dbr_groups_next(core, core->group);
          group != NULL; group = dbr_groups_next(core, group)) {
         add_servers(out, core, group);

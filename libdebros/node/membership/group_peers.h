@@ -3,7 +3,9 @@
  *
  * A member that was removed is a group peer until its replicas have left, because their
  * groups may need its vote for that. The replicas of group 0 keep it too, so that it
- * learns that it must hand over. It has no other right: see tenants.h. */
+ * learns that it must hand over. It has no other right: see tenants.h.
+ *
+ * The list also has the voters of group 0 from introductions.h. */
 #ifndef DBR_MEMBERSHIP_GROUP_PEERS_H
 #define DBR_MEMBERSHIP_GROUP_PEERS_H
 

@@ -5,7 +5,8 @@
  * A member that was away may have lost its place in the group without knowing it, because
  * its own log does not say so. When it hears no leader, it asks too, and believes a
  * member that names a leader and does not list it among the voters. The next message of a
- * leader ends this state. */
+ * leader ends this state. Until then it asks one member after the other, because it may
+ * not know this leader (introductions.h). */
 #include "membership/learner.h"
 
 #include "base/failpoint.h"
@@ -30,6 +31,7 @@
  * not all read it at once, nor after each of many joins. */
 #define LOOK_MS 2000
 #define CHANGES_MAX 3
+#define WARN_MS     15000 /* of questions that have led to no leader */
 
 /* The time from which a member of the group asks; NEVER: it is the leader. */
 static dbr_time asks_from(const struct dbr_core *core)
@@ -90,6 +92,7 @@ static bool choose(struct dbr_core *core, struct dbr_peer_id *peer)
         unsigned worth = worth_as_host(core, &info.id);
         /* The best ones may be those that do not answer, or know nothing. */
         worth = core->learner->is_informed ? worth : worth > 0;
+        worth = dbr_group_is_in_group(core->group) ? 0 : worth;
         if (info.cls != DBR_PEER_MEMBER || worth < best) {
             continue;
         }
@@ -100,6 +103,19 @@ static bool choose(struct dbr_core *core, struct dbr_peer_id *peer)
         }
     }
     return n > 0;
+}
+
+static void note_lost(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_learner *learner = core->learner;
+    if (learner->lost_at == 0) {
+        learner->lost_at = now;
+        learner->has_warned = false;
+    } else if (!learner->has_warned && dbr_time_add(learner->lost_at, WARN_MS) <= now) {
+        learner->has_warned = true;
+        dbr_log(core->config.logger, DEBROS_LOG_WARN, "cluster",
+                "no member that this node knows leads it to a leader; " DBR_TRUST_ADVICE);
+    }
 }
 
 static void ask(struct dbr_core *core, dbr_time now)
@@ -119,6 +135,7 @@ static void ask(struct dbr_core *core, dbr_time now)
     }
     learner->n_changes += learner->is_informed;
     learner->is_informed = false;
+    note_lost(core, now);
 }
 
 /* The node is in the group now, so the information from others is not needed. */
@@ -141,7 +158,7 @@ dbr_time dbr_learner_deadline(const struct dbr_core *core)
         return ask_at;
     }
     dbr_time from = asks_from(core);
-    if (core->learner->stream != 0 && from > core->now) {
+    if (dbr_learner_is_active(core->learner) && from > core->now) {
         return 0; /* it leads or has heard a leader, so it closes the stream */
     }
     return from > ask_at ? from : ask_at;
@@ -151,7 +168,7 @@ void dbr_learner_expire(struct dbr_core *core, dbr_time now)
 {
     struct dbr_learner *learner = core->learner;
     if (!is_learner(core, now)) {
-        if (learner->stream != 0) {
+        if (dbr_learner_is_active(learner)) {
             graduate(core, now);
         }
     } else if (learner->ask_at <= now && !core->is_stopping) {
@@ -222,10 +239,15 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
         frame->kind != DBR_CLUSTER_HELLO_REPLY) {
         return false;
     }
+    if (dbr_introductions_take(core, &event->peer, frame, now)) {
+        dbr_membership_keep(core, now);
+    }
     if (frame->cls == DBR_PEER_STRANGER ||
         !dbr_bytes_equal(frame->cluster_id, dbr_core_cluster(core))) {
-        note_unlisted(core, now); /* or the table does not list it yet; another member is
-                                     asked soon */
+        /* With an index, it is the host that was removed. */
+        if (frame->cls != DBR_PEER_STRANGER || frame->members_index == 0) {
+            note_unlisted(core, now); /* or the table does not list it yet */
+        }
         learner->ask_at = dbr_time_min(learner->ask_at, dbr_time_add(now, ASK_MS));
         return true;
     }
@@ -237,7 +259,11 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
     }
     /* Two removed members may take each other for voters, and their groups wait. */
     bool may_be_removed = core->access->has_groups && dbr_peer_id_is_none(&frame->leader);
-    if (dbr_group_knows_voter(core, &learner->host) && !may_be_removed) {
+    bool is_outside = !dbr_group_is_in_group(core->group);
+    if (is_outside && !dbr_peer_id_is_none(&frame->leader)) {
+        learner->lost_at = 0;
+    }
+    if (is_outside && dbr_group_knows_voter(core, &learner->host) && !may_be_removed) {
         plan_change_of_host(core, now);
     }
     uint64_t look = LOOK_MS + dbr_rng_below(core->rng, LOOK_MS);

@@ -28,7 +28,15 @@ struct dbr_learner {
     size_t n_voters;
     struct dbr_peer_id leader;
     uint64_t term;
+    dbr_time lost_at; /* since when it asks in vain; 0: it has a leader */
+    bool has_warned;
 };
+
+/* It has asked, and has not heard a leader in the group since. */
+static inline bool dbr_learner_is_active(const struct dbr_learner *learner)
+{
+    return learner->stream != 0 || learner->unlisted_at != 0 || learner->lost_at != 0;
+}
 
 dbr_time dbr_learner_deadline(const struct dbr_core *core);
 void dbr_learner_expire(struct dbr_core *core, dbr_time now);

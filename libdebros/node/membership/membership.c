@@ -282,8 +282,12 @@ static void take_members(struct dbr_core *core, const debros_result *rows, uint6
     if (!core->membership->is_known) {
         dbr_other_clusters_start(core, now);
     }
+    bool is_first = !core->membership->is_known;
     core->membership->is_known = true;
     core->membership->listener->members_changed(core, now);
+    if (is_first) { /* it may lack a peer that was introduced */
+        dbr_membership_keep(core, now);
+    }
     dbr_clients_members_changed(core, now);
     dbr_clients_changed(core, now);
     core->advertised->announce_at = dbr_time_min(core->advertised->announce_at, now);

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "cluster/members/members.h"
+#include "membership/introductions.h"
 #include "membership/removed_voters.h"
 
 struct dbr_core;
@@ -30,6 +31,7 @@ struct dbr_membership {
     struct dbr_members members;
     uint64_t index; /* of group 0, which `members` has */
     struct dbr_removed_voters removed_voters;
+    struct dbr_introductions introductions;
     bool is_known;
     bool is_looking;
     bool reads_access; /* that query reads the access table too */

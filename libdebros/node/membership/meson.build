@@ -6,6 +6,7 @@ membership_sources = files(
   'group_peers.c',
   'group_view.c',
   'hubs.c',
+  'introductions.c',
   'joins.c',
   'learner.c',
   'membership.c',

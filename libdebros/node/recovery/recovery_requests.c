@@ -199,6 +199,8 @@ static void guard(struct dbr_core *core, size_t i, const debros_survey *survey,
     int err = dbr_successor_guard(survey, &source, &why);
     if (err == 0) {
         propose(core, i, now);
+    } else if (err == DEBROS_ENOTFOUND) {
+        refuse(core, request);
     } else if (err == DEBROS_ECONFLICT) {
         (void)snprintf(how, sizeof(how), "is not recovered: %s", why.text);
         decide(core, request, how);

@@ -63,6 +63,7 @@ struct dbr_cluster_frame {
     uint64_t term;
     const struct dbr_listed_member *listed;
     size_t n_listed;
+    uint64_t members_index; /* HELLO_REPLY to a member: of the table with `listed` */
     debros_bytes invite_key; /* JOIN: 32 bytes */
     debros_bytes signature;
     debros_bytes operator_key; /* 32 bytes or none */

@@ -121,6 +121,55 @@ class Doctor(FolderCase):
         prescription.follow(eventually(self.advice, 1), self.shell, are_lost=True)
         self.assertEqual(self.cluster.json(1, "kv", "get", "k")["value"], "v")
 
+    def add_member(self, at: int) -> None:
+        self.cluster.nodes += 1
+        n = self.cluster.nodes
+        self.cluster.launch(n, "--invite", self.cluster.run(at, "invite").stdout.strip())
+        self.cluster.processes[n].wait_ready()
+
+    @soak
+    def test_a_member_returns_that_knows_nobody(self) -> None:
+        self.up(3)
+        self.cluster.settle()
+        self.cluster.kill(3)
+        self.add_member(1)
+        done = self.cluster.run(1, "cluster", "remove", "db2", "--wait")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.cluster.json(4, "kv", "put", "k", "v")
+        self.cluster.kill(1, 2)
+        trust = Path(self.cluster.dir(3), "trust.info")
+        trust.write_text("db4\n")
+        done = run("node", "--data-dir", str(trust.parent), "--listen", self.cluster.listen(3))
+        self.assertIn("correct the file", done.stderr)
+        trust.unlink()
+        self.cluster.start(3)
+        eventually(lambda: "trust.info" in self.cluster.run(4, "cluster", "doctor").stdout)
+        printed = self.cluster.run(4, "cluster", "doctor").stdout
+        prescription.follow(  # db3 does not tell its folder to a stranger
+            printed.replace("/var/lib/debros", shlex.quote(str(trust.parent))),
+            lambda machine, line: self.shell(machine, line) if machine == "db3" else (0, ""),
+            are_lost=False,
+        )
+        self.assertEqual(eventually(self.cluster.json, 3, "kv", "get", "k")["value"], "v")
+        self.assertFalse(trust.exists())
+
+    def test_recover_asks_voters_that_the_table_lacks(self) -> None:
+        self.up(1)
+        self.cluster.processes[1].stop()
+        home, old = Path(self.cluster.dir(1)), Path(self.folder, "old")
+        shutil.copytree(home / "db", old)
+        self.cluster.start(1)
+        self.add_member(1)
+        self.add_member(1)
+        eventually(self.cluster.has_voters)
+        eventually(lambda: len((home / "members.info").read_text().split()) >= 2)
+        self.cluster.kill(1)
+        shutil.rmtree(home / "db")  # as if the pages had never left the memory
+        old.rename(home / "db")
+        self.fails(self.recover(1), 6, "answers")
+        (home / "members.info").unlink()
+        self.fails(self.recover(1), 6, "no address")
+
     def test_root_leaves_the_files_to_their_owner(self) -> None:
         if os.geteuid() != 0:
             self.skipTest("it needs root")

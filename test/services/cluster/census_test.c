@@ -1,4 +1,4 @@
-/* Group 2 has the voters a to e, with the replicas 1 to 5. The member f has none. */
+/* Group 2 has the voters a to e, with the replicas 2 to 6. The member f had 1. */
 #include "cluster/recovery/census.h"
 
 #include "cluster/recovery/guard.h"
@@ -14,7 +14,7 @@ static struct dbr_arena arena;
 static debros_survey_replica voter(int i)
 {
     return (debros_survey_replica){.member = ids[i],
-                                   .number = (uint64_t)i + 1,
+                                   .number = i == F ? 1 : (uint64_t)i + 2,
                                    .seat = "wanted",
                                    .state = "running",
                                    .role = DEBROS_ROLE_FOLLOWER};
@@ -120,7 +120,7 @@ static void the_folder_of_a_lost_group_counts_for_its_successor(void **state)
 {
     const debros_value cells[] = {{.type = DEBROS_INTEGER, .as.integer = 1},
                                   {.type = DEBROS_INTEGER, .as.integer = 2}};
-    const struct dbr_successor_source folder = {.replica = F + 1, .term = 7, .index = 99};
+    const struct dbr_successor_source folder = {.replica = 1, .term = 7, .index = 99};
     (void)state;
     report(F, 1, 7, 99, B);
     assert_true(dbr_census_has_unlisted(&census));
@@ -134,6 +134,54 @@ static void the_folder_of_a_lost_group_counts_for_its_successor(void **state)
     report(A, 2, 1, 5, E);
     assert_int_equal(guard(F, folder), DEBROS_ECONFLICT);
     assert_int_equal(guard(A, own), 0);
+}
+
+static void report_stopped(int member, uint64_t number)
+{
+    static debros_survey_replica folder;
+    static const debros_survey_group group = {
+        .id = 2, .leader = "", .replicas = &folder, .n_replicas = 1};
+    folder = (debros_survey_replica){
+        .member = ids[member], .number = number, .state = "stopped"};
+    members[member].state = "answers";
+    dbr_census_add_report(&census, &(debros_survey){.groups = &group, .n_groups = 1});
+}
+
+static void a_replica_that_has_stopped_later_may_have_more(void **state)
+{
+    report(A, 2, 3, 10, E);
+    report_stopped(F, 1); /* the log has gone on without it */
+    assert_int_equal(guard(A, own), 0);
+    report_stopped(F, 9); /* the log ends before its birth */
+    assert_int_equal(guard(A, own), DEBROS_ECONFLICT);
+    assert_false(down(state) || up(state));
+    report(A, 2, 3, 10, E);
+    report_stopped(B, voter(B).number); /* the log still lists it */
+    assert_int_equal(guard(A, own), DEBROS_ECONFLICT);
+}
+
+static void a_group_that_the_tables_lack_is_not_taken_for_lost(void **state)
+{
+    const struct dbr_successor_source source = {.group = 7, .member = "a"};
+    debros_detail why;
+    (void)state;
+    members[F].state = "stalled";
+    assert_int_equal(guard(A, empty), 0);
+    assert_int_equal(dbr_successor_guard(&census.survey, &source, &why),
+                     DEBROS_ENOTFOUND);
+    report(A, 7, 3, 10, C);
+    assert_int_equal(dbr_census_complete(&census, &arena), 0);
+    assert_int_equal(dbr_successor_guard(&census.survey, &source, &why), DEBROS_EBUSY);
+}
+
+static void replicas_without_a_log_are_no_majority(void **state)
+{
+    (void)state;
+    for (int i = B; i <= E; i++) {
+        report(i, 2, 0, 0, -1);
+    }
+    assert_int_equal(guard(B, empty), 0);
+    assert_int_equal(census.survey.groups->voters_up, 0);
 }
 
 static void no_list_is_newer_than_the_last_leader(void **state)
@@ -157,6 +205,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CENSUS_TEST(no_list_is_newer_than_the_last_leader),
         CENSUS_TEST(the_term_counts_before_the_index),
+        CENSUS_TEST(replicas_without_a_log_are_no_majority),
+        CENSUS_TEST(a_replica_that_has_stopped_later_may_have_more),
+        CENSUS_TEST(a_group_that_the_tables_lack_is_not_taken_for_lost),
         CENSUS_TEST(the_best_log_says_what_a_majority_is),
         CENSUS_TEST(a_member_that_does_not_tell_may_have_more),
         CENSUS_TEST(the_folder_of_a_lost_group_counts_for_its_successor),

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/recover/addresses.h"
 #include "api/recover/groups.h"
 #include "api/recover/guard.h"
 #include "base/check.h"
@@ -116,10 +117,38 @@ static bool may_refuse(const debros_recovery *recovery)
     return !recovery->may_lose_writes && (!recovery->only_look || recovery->asks_members);
 }
 
+/* The query fails in a cluster that has never removed a member. */
+static int complete_addresses(struct folder *f, debros_detail *detail)
+{
+    const debros_statement statement = {
+        .sql = "SELECT ifnull(group_concat(addrs, char(10)), '') "
+               "FROM (SELECT addrs FROM removals ORDER BY rowid DESC)"};
+    struct dbr_address_sources from = {
+        .folder = f->fs->root, .log = dbr_log_state(f->log), .file = &f->file};
+    struct dbr_query_job *job =
+        dbr_query_job_create(1, DBR_SQL_SYSTEM_NAMESPACE, &statement);
+    if (job == NULL) {
+        return dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory");
+    }
+    job->internal = true;
+    dbr_store_query(f->store, job, 0);
+    if (job->reply != NULL && job->reply->status == 0) {
+        from.removed = job->reply->results->cells->as.bytes;
+    }
+    dbr_peer_id_from_key(&from.self, f->config->node_key);
+    int err = dbr_recover_addresses_complete(&f->addresses, &from, detail);
+    dbr_query_job_destroy(job);
+    return err;
+}
+
 static int guard(struct folder *f, const debros_recovery *recovery, debros_detail *detail)
 {
     if (f->config->guard == NULL || !may_refuse(recovery)) {
         return 0;
+    }
+    int err = recovery->group == 0 ? complete_addresses(f, detail) : 0;
+    if (err != 0) {
+        return err;
     }
     dbr_buf_u8(&f->addresses, 0);
     return f->addresses.failed

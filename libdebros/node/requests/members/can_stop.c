@@ -20,6 +20,8 @@
 
 #define DETAIL_SIZE (DBR_LABEL_SIZE + DBR_WAITS_SIZE)
 #define NO_MAJORITY "the other voters are no majority: see `debros cluster doctor`"
+#define IS_AWAY                                                                          \
+    "it has not reported since the recovery: see `debros cluster doctor`, or --cancel"
 
 struct replica {
     struct dbr_peer_id peer;
@@ -35,6 +37,7 @@ struct tally {
     uint32_t group;
     bool has_leader;
     bool is_concerned;
+    bool is_away; /* so its assignments may be wrong, and cannot change */
     const struct dbr_named_member *removed; /* that still has a replica */
     uint32_t voters;
     uint32_t left;           /* of these, that go on */
@@ -119,7 +122,12 @@ static struct tally count_other(const struct inquiry *q, size_t at)
 {
     const struct dbr_group_survey *s = q->survey;
     struct tally tally = {.group = s->table.groups[at].id,
-                          .has_leader = s->ranks[at] % 2 != 0};
+                          .has_leader = s->ranks[at] % 2 != 0,
+                          .is_away = s->table.groups[at].is_away};
+    const struct dbr_roster *r = q->request->roster;
+    for (size_t i = 0; tally.is_away && i < r->n_named; i++) {
+        tally.removed = r->named[i].is_listed ? tally.removed : &r->named[i];
+    }
     for (size_t i = 0; i < s->table.n_assignments; i++) {
         const struct dbr_assignment *assignment = &s->table.assignments[i];
         const struct dbr_assignment_news *news = &s->assignments[i];
@@ -148,6 +156,10 @@ static bool explain_removal(char out[DETAIL_SIZE], const struct inquiry *q,
 {
     char waits[DBR_WAITS_SIZE];
     enum dbr_placement_wait_type block = DBR_WAIT_NONE;
+    if (tally->is_away) {
+        (void)snprintf(out, DETAIL_SIZE, IS_AWAY);
+        return true;
+    }
     if (tally->group == 0) {
         dbr_removal_successor_text(waits, sizeof(waits), q->core);
         if (dbr_voters_need_of(q->core->group, &q->core->membership->members,

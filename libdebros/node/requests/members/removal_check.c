@@ -87,12 +87,30 @@ static void find_ending(bool *ends, const struct dbr_core *core, uint32_t n_memb
     }
 }
 
+/* 0: none. Until it has reported, nobody knows which members it needs. */
+static uint32_t find_away_group(const struct dbr_core *core)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    for (size_t i = 0; i < table->n_groups; i++) {
+        if (table->groups[i].is_away) {
+            return table->groups[i].id;
+        }
+    }
+    return 0;
+}
+
 static int check_assignments(struct dbr_core *core, const struct dbr_peer_id *peer,
                              uint32_t n_members, debros_detail *why, dbr_time now)
 {
     const struct dbr_directory *table = &core->directory->table;
     struct dbr_placement trial = {0};
-    uint32_t group = 0;
+    uint32_t group = find_away_group(core);
+    if (group != 0) {
+        return dbr_detail_set(why, DEBROS_ESTATE,
+                              "group %u has not reported since the recovery, and may "
+                              "need this member for that: see `debros cluster doctor`",
+                              group);
+    }
     bool *ends = dbr_calloc(table->n_groups + 1, sizeof(*ends));
     if (ends == NULL || dbr_placer_show(&trial, core, table, peer, now) != 0) {
         dbr_free(ends);
@@ -117,7 +135,7 @@ static int check_assignments(struct dbr_core *core, const struct dbr_peer_id *pe
 static int check_cancel(const struct dbr_core *core, const struct dbr_peer_id *peer,
                         debros_detail *why)
 {
-    return votes_in(core, 0, peer) ||
+    return votes_in(core, 0, peer) || find_away_group(core) != 0 ||
                    dbr_directory_has_peer(&core->directory->table, 0, peer)
                ? 0
                : dbr_detail_set(

@@ -42,6 +42,11 @@ const char *dbr_removals_roster_query(bool has_table)
                      : "SELECT 0, peer, addrs FROM members";
 }
 
+void dbr_removals_make_table(struct dbr_commands *c)
+{
+    dbr_commands_add(c, NULL, create_table, NULL, 0);
+}
+
 void dbr_removals_note(struct dbr_commands *c, const char *peer, uint32_t n_members,
                        const char *caller)
 {
@@ -52,7 +57,7 @@ void dbr_removals_note(struct dbr_commands *c, const char *peer, uint32_t n_memb
     const debros_value kept = dbr_sql_integer(DBR_REMOVALS_KEPT);
     dbr_commands_add(c, &has_changed, REQUIRE "(SELECT count(*) FROM members) = ?1", &n,
                      1);
-    dbr_commands_add(c, NULL, create_table, NULL, 0);
+    dbr_removals_make_table(c);
     dbr_commands_add(c, NULL, create_trigger, NULL, 0);
     dbr_commands_add(c, NULL, add_row, ids, 2);
     dbr_commands_add(c, NULL, forget_old_rows, &kept, 1);

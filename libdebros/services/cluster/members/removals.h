@@ -21,5 +21,7 @@ void dbr_removals_note(struct dbr_commands *c, const char *peer, uint32_t n_memb
                        const char *caller);
 /* The member and its admin key come back. The cluster must have the table. */
 void dbr_removals_cancel(struct dbr_commands *c, const char *peer);
+/* Before a statement that reads the table. */
+void dbr_removals_make_table(struct dbr_commands *c);
 
 #endif

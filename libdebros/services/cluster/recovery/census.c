@@ -234,7 +234,9 @@ static size_t merge_replicas(debros_survey_replica *out, const struct row *rows,
 static void count_replica(debros_survey_group *group, debros_survey_replica *replica,
                           const debros_survey *survey)
 {
-    bool is_up = !dbr_census_is(replica->state, "stopped");
+    /* Replicas that their founder has never reached cannot elect anyone. */
+    bool is_blank = dbr_census_is(replica->state, "running") && replica->index == 0;
+    bool is_up = !dbr_census_is(replica->state, "stopped") && !is_blank;
     if (dbr_census_is(replica->state, "unknown")) {
         const debros_survey_member *member = dbr_census_member(survey, replica->member);
         const char *state = member != NULL ? member->state : "";

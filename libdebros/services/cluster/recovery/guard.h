@@ -16,7 +16,8 @@ struct dbr_successor_source {
     uint64_t index;
 };
 
-/* 0; ECONFLICT: it can lose such a write; EBUSY: ask again later. Both with `why`. */
+/* 0; ECONFLICT: it can lose such a write; EBUSY: ask again later; ENOTFOUND: the survey
+ * lacks the group. All with `why`. */
 int dbr_successor_guard(const debros_survey *survey,
                         const struct dbr_successor_source *source, debros_detail *why);
 

@@ -2,12 +2,20 @@
 
 #include "base/buf.h"
 #include "cluster/copy.h"
+#include "cluster/members/removals.h"
 #include "cluster/recovery/moves.h"
 #include "cluster/recovery/sql.h"
 
 /* clang-format off */
+#define ENDED     "-1"   /* for `changed`: a committed entry has ended the group */
+#define ENDED_MAX "1024" /* of the newest ids, among which it looks for these */
+
 const char dbr_recovery_sure_query[] =
-    "SELECT ifnull(group_concat('(' || id || ',' || changed || ')'), '') FROM groups";
+    "WITH RECURSIVE used(id) AS (SELECT seq FROM sqlite_sequence WHERE name = 'groups' "
+    "UNION ALL SELECT id - 1 FROM used WHERE id > 1 LIMIT " ENDED_MAX ") "
+    "SELECT ifnull(group_concat('(' || id || ',' || changed || ')'), '') FROM ("
+    "SELECT id, changed FROM groups UNION ALL SELECT id, " ENDED " FROM used "
+    "WHERE id > " OLD_NUMBERS " AND id NOT IN (SELECT id FROM groups))";
 
 const char dbr_recovery_strays_begin[] = "SELECT column2 FROM (VALUES ";
 const char dbr_recovery_strays_end[] =
@@ -28,10 +36,11 @@ static const char note_ended[] =
 static const char note_return[] =
     "CREATE TRIGGER IF NOT EXISTS member_returned AFTER INSERT ON members "
     "BEGIN DELETE FROM cluster WHERE key = " KEY_ABSENT("NEW.peer") "; END";
+/* One that has joined again and was removed then must know that, and hand over. */
 static const char note_absent[] =
     "INSERT OR IGNORE INTO cluster SELECT " KEY_ABSENT("peer") ", 1 FROM replicas "
     "WHERE ?1 IN (0, group_id) AND " IS_LIVE " AND peer NOT IN (SELECT peer FROM "
-    "members)";
+    "members) AND (?1 = 0 OR peer NOT IN (SELECT peer FROM removals))";
 
 /* A replica that has left may have the last folder, or even found the successor. */
 static const char *const retire[] = {
@@ -52,6 +61,7 @@ void dbr_recovery_triggers(struct dbr_commands *c)
 void dbr_recovery_note_absent(struct dbr_commands *c, uint32_t group)
 {
     debros_value id = dbr_sql_integer(group);
+    dbr_removals_make_table(c);
     dbr_commands_add(c, NULL, note_absent, &id, 1);
 }
 
@@ -93,27 +103,39 @@ static const char send_away[] =
 static const char skip_numbers[] =
     "UPDATE sqlite_sequence SET seq = max(seq, " OLD_NUMBERS ") "
     "WHERE name IN ('groups', 'replicas')";
+static const char note_sure[] =
+    "INSERT OR IGNORE INTO cluster SELECT " KEY_SURE("id") ", changed FROM sure "
+    "WHERE id IN (SELECT id FROM groups)";
+/* Else a replica that has missed the end would wait for ever to report. */
+static const char note_ended_groups[] =
+    "INSERT OR IGNORE INTO cluster SELECT " KEY_LOST("id") ", 0 FROM sure "
+    "WHERE changed = " ENDED;
 /* clang-format on */
+
+static void add_with_sure(struct dbr_commands *c, const char *sure, const char *statement)
+{
+    struct dbr_buf sql = {0};
+    dbr_buf_str(&sql, "WITH sure(id, changed) AS (VALUES ");
+    dbr_buf_str(&sql, sure[0] != '\0' ? sure : "(0, 0)");
+    dbr_buf_str(&sql, ") ");
+    dbr_buf_str(&sql, statement);
+    dbr_buf_u8(&sql, 0);
+    dbr_commands_add(c, NULL, sql.failed ? "" : (const char *)sql.data, NULL, 0);
+    c->failed = c->failed || sql.failed;
+    dbr_buf_finish(&sql);
+}
 
 /* A group that is still away from an earlier recovery keeps its rows. */
 void dbr_recovery_send_away(struct dbr_commands *c, const char *sure)
 {
     debros_value leap = dbr_sql_integer(DBR_RECOVERY_LEAP);
-    struct dbr_buf sql = {0};
     dbr_commands_expect(c, 1, REQUIRE VALUE_OF("'groups'") " IS NOT NULL", NULL, 0);
     dbr_commands_add(
         c, NULL,
         "INSERT OR IGNORE INTO cluster SELECT " KEY_AWAY("id") ", changed FROM groups",
         NULL, 0);
-    dbr_buf_str(&sql, "INSERT OR IGNORE INTO cluster SELECT " KEY_SURE(
-                          "column1") ", column2 "
-                                     "FROM (VALUES ");
-    dbr_buf_str(&sql, sure[0] != '\0' ? sure : "(0, 0)");
-    dbr_buf_str(&sql, ") WHERE column1 IN (SELECT id FROM groups)");
-    dbr_buf_u8(&sql, 0);
-    dbr_commands_add(c, NULL, sql.failed ? "" : (const char *)sql.data, NULL, 0);
-    c->failed = c->failed || sql.failed;
-    dbr_buf_finish(&sql);
+    add_with_sure(c, sure, note_sure);
+    add_with_sure(c, sure, note_ended_groups);
     dbr_move_recovery_lose_home(c);
     dbr_commands_add(c, NULL, DELETE_ALL(ENDED_ROWS), NULL, 0);
     dbr_commands_add(c, NULL, keep_folders, NULL, 0);

@@ -15,7 +15,7 @@
  *   sure:GROUP    the same, without the entries that may never have been committed
  *   absent:PEER   it has an assignment, and has not joined again
  *   ended:KEY     the row KEY was deleted after the recovery; no report brings it back
- *   lost:GROUP    its successor; 0: it had no namespace
+ *   lost:GROUP    its successor; 0: it had no namespace, or had ended before
  *   heir:REPLICA  the replica whose folder this founder takes; 0: it begins empty
  *
  * recovery/moves.h has those for moves that were under way. */

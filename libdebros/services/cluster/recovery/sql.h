@@ -22,7 +22,8 @@
 
 /* Creates the triggers that keep the rows `absent` and `ended` true. */
 void dbr_recovery_triggers(struct dbr_commands *c);
-/* Adds the rows `absent` for the assignments of those who are no members. */
+/* Adds the rows `absent` for the assignments of those who are no members. `group`
+ * has reported; 0: group 0 is recovered. */
 void dbr_recovery_note_absent(struct dbr_commands *c, uint32_t group);
 /* Ends the group in the row `lost`, which must exist: its successor gets its
  * namespaces. */
