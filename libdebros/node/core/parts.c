@@ -66,10 +66,13 @@ static bool pump_forwarders(struct dbr_core *core, dbr_time now)
     return dbr_forwarders_pump(core, now, dbr_sql_answer_take);
 }
 
+/* The directory may create the first replica, which recovery/ must watch at once. */
 static void expire_directory(struct dbr_core *core, dbr_time now)
 {
-    dbr_recovery_watch_replicas(core, now);
-    dbr_directory_part_expire(core, now);
+    if (dbr_directory_part_deadline(core) <= now) {
+        dbr_directory_part_expire(core, now);
+        dbr_recovery_watch_replicas(core, now);
+    }
 }
 
 /* The parts are created and expire from the first to the last, and are destroyed from the
