@@ -12,14 +12,15 @@ import sys
 TESTS = pathlib.Path(__file__).resolve().parents[1] / "test"
 # lib/ has no tests. Those of readme/ and runtime/ belong to other suites.
 NO_SUITES = {"lib", "readme", "runtime"}
-SUITE_OF = {"nodejs": "node"}
+# The suite `sessions` is that of node/sessions/.
+SUITE_OF = {TESTS / "nodejs": "node", TESTS / "sessions": "oracle"}
 
 
 def main(build: str) -> None:
     tests = json.loads(pathlib.Path(build, "meson-info/intro-tests.json").read_text())
     found = {suite.rpartition(":")[2] for test in tests for suite in test["suite"]}
     builds = [*TESTS.glob("*/meson.build"), *TESTS.glob("*/*/meson.build")]
-    wanted = {SUITE_OF.get(path.parent.name, path.parent.name) for path in builds} - NO_SUITES
+    wanted = {SUITE_OF.get(path.parent, path.parent.name) for path in builds} - NO_SUITES
     if missing := sorted(wanted - found):
         sys.exit(
             f"{build} lacks these suites: {', '.join(missing)}. Run scripts/setup test, and "

@@ -3,6 +3,6 @@ if not (is_variable('node_env') and is_variable('python_package'))
   subdir_done()
 endif
 test('sessions-oracle', python_module, args: [files('oracle.py'), '--count', '16'],
-  depends: [debros, python_package, node_addon], suite: ['sessions', 'process'], timeout: 120,
+  depends: [debros, python_package, node_addon], suite: ['oracle', 'process'], timeout: 120,
   env: node_env + {'PYTHONPYCACHEPREFIX': python_cache,
                    'PYTHONPATH': meson.project_build_root() / 'bindings/python'})
