@@ -1,4 +1,4 @@
-/* The replicas as a part of the node. It turns the requests of replicas.h into jobs, and
+/* The replicas as a part of the node. It turns the calls of replicas.h into jobs, and
  * starts and ends their groups. */
 #ifndef DBR_CORE_REPLICA_PART_H
 #define DBR_CORE_REPLICA_PART_H

@@ -15,12 +15,12 @@
 #define DBR_FORWARDERS_MAX 1024U
 
 struct dbr_core;
+struct dbr_peer_id;
 struct dbr_sql_event;
 
 /* Takes the reply of an event DBR_SQL_DONE. */
 typedef void (*dbr_answer_cb)(struct dbr_core *core, const struct dbr_sql_event *event,
                               dbr_time now);
-struct dbr_peer_id;
 
 int dbr_forwarders_create(struct dbr_core *core, dbr_time now);
 void dbr_forwarders_destroy(struct dbr_core *core);

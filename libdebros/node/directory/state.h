@@ -23,8 +23,8 @@ struct dbr_directory_state {
     struct dbr_own_disk disk;
 
     struct dbr_tables_state *tables;
-    struct dbr_recovery *recovery; /* see recovery_part.h; can be NULL */
-    /* see recovery_requests.h; can be NULL */
+    struct dbr_recovery *recovery; /* see recovery/recovery_part.h; can be NULL */
+    /* see recovery/recovery_requests.h; can be NULL */
     struct dbr_recovery_requests *recovery_requests;
     struct dbr_copier *copiers;                  /* by replica: see copies.h */
     struct dbr_forwarder *forwarders;            /* by group: see forwarders.h */

@@ -27,7 +27,7 @@ struct dbr_discovery_limits {
     uint32_t low_water;   /* connections; default 8 */
     uint32_t high_water;  /* default 64 */
     uint32_t grace_ms;    /* younger connections are not closed; default 20,000 */
-    uint32_t mesh;        /* the most hubs (hubs.h); default 64 */
+    uint32_t mesh;        /* the most hubs (membership/hubs.h); default 64 */
 };
 
 struct dbr_core_config {

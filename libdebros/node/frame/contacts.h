@@ -1,5 +1,5 @@
 /* The members that a client or a joiner knows: their addresses, the state of each
- * connection, and the last errors. This is only a table; client.c uses it. */
+ * connection, and the last errors. This is only a table; client/ uses it. */
 #ifndef DBR_FRAME_CONTACTS_H
 #define DBR_FRAME_CONTACTS_H
 

@@ -143,8 +143,7 @@
 #define KEY_FIRST(target) "'first:' || " target
 #define FIRST_ASSIGNMENTS       SCHEMA_NUMBERED("first:", "target", "seat")
 
-/* ---- Recoveries: recovery.h and recovery/moves.h
- * ------------------------------------ */
+/* ---- Recoveries: recovery/recovery.h and recovery/moves.h -------------------------- */
 
 #define KEY_AWAY(group)    "'away:' || " group
 #define AWAY_GROUPS        SCHEMA_NUMBERED("away:", "id", "changed")

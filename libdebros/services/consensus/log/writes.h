@@ -16,7 +16,7 @@ void dbr_writes_promise(struct dbr_consensus *c, uint64_t term, uint64_t vote);
 /* The log has these entries from `index` on, and no others. */
 void dbr_writes_append(struct dbr_consensus *c, uint64_t index,
                        const struct dbr_log_entry *entries, size_t n);
-/* The snapshot that inbox.h has delivered takes the place of the log. */
+/* The snapshot that messages/inbox.h has delivered takes the place of the log. */
 void dbr_writes_install(struct dbr_consensus *c);
 /* Gives an op that is complete to the disk; NULL: memory was short. */
 void dbr_writes_tell(struct dbr_consensus *c, struct dbr_log_item *item);
