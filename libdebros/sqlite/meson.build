@@ -47,7 +47,8 @@ foreach name : ['ALLOW_ROWID_IN_VIEW', 'ENABLE_COLUMN_METADATA', 'ENABLE_DBSTAT_
   sqlite_args += '-DSQLITE_' + name
 endforeach
 sqlite_changed = custom_target(input: sqlite_source / 'sqlite3.c', output: 'sqlite3.c', capture: true,
-  command: [find_program('sed'), '-f', files('changes.sed'), '-f', files('stops.sed'), '@INPUT@'])
+  command: [find_program('sed'), '-f', files('changes.sed'), '-f', files('stops.sed'),
+            '-f', files('spellings.sed'), '@INPUT@'])
 # The compiler sees no folder. So ccache compiles once for all build folders.
 sqlite_object = custom_target(input: sqlite_changed, output: 'sqlite3.o',
   command: [find_program('sh'), '-c', 'cd "$0" && exec "$@"', '@OUTDIR@', cc.cmd_array(), sqlite_args,

@@ -29,6 +29,7 @@ from nodes import Load, Nodes, NodesCase, eventually  # noqa: E402
 
 NAMESPACES = 20
 WRITES_BETWEEN_STEPS = 300
+THOUSAND = "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 1000)"
 PREBUILT = os.environ.get("DEBROS_RELEASED")
 
 
@@ -248,20 +249,33 @@ class From091Indexes(Update, NodesCase):
     def is_whole(self, n: int, ns: str) -> bool:
         return self.value(n, ns, "PRAGMA integrity_check") == "ok"
 
+    def write_without(self, old: int, n: int) -> None:
+        """An old voter would lead. So it is away, and comes back with its old version."""
+        self.assertEqual(self.cluster.processes[old].stop(), 0)
+        for sql in "INSERT INTO users VALUES('Ann')", "INSERT INTO notes VALUES('word')":
+            self.old_program(n, "query", "-n", "plain", sql)
+        refused = [
+            self.cluster.run(n, "query", "--timeout", "3s", "-n", ns, sql)
+            for ns, sql in (
+                ("written", "UPDATE d SET x = x"),
+                ("idle", self.missed),
+                ("plain", "INSERT INTO notes VALUES(1 / 7.0)"),
+            )
+        ]
+        self.cluster.start(old)
+        eventually(self.cluster.is_healthy, old)
+        self.assertEqual(self.value(old, "written", self.missed), 0)
+        for done in refused:
+            self.assertIn("a member before 0.9.6", done.stderr)
+        self.replace_half(old, "written")
+
     def after_step(self, n: int) -> None:
         self.replace_half(n, "written")
         if len(self.cluster.updated) == self.nodes - 1:
-            # An old voter would lead. So it is away while a new leader writes.
             (old,) = set(self.cluster.numbers()) - self.cluster.updated
-            self.assertEqual(self.cluster.processes[old].stop(), 0)
-            self.replace_half(n, "written")
-            self.cluster.start(old)
-            eventually(self.cluster.is_healthy, old)
-            eventually(self.finds_all, old, "written")
-            self.replace_half(old, "written")
+            self.write_without(old, n)
         for member, ns in itertools.product(self.cluster.numbers(), ("written", "idle")):
-            if ns == "idle" or member in self.cluster.updated:
-                self.assertEqual(self.value(member, ns, self.missed), 0, (member, ns))
+            self.assertEqual(self.value(member, ns, self.missed), 0, (member, ns))
             eventually(self.finds_all, member, ns)
 
     def check_zero_bytes(self, ns: str) -> None:
@@ -276,6 +290,14 @@ class From091Indexes(Update, NodesCase):
             for sql in self.schema:
                 self.old_program(1, "query", "-n", ns, sql)
             self.replace_half(1, ns)
+        self.old_program(1, "ns", "create", "plain")
+        for sql in (
+            "CREATE TABLE users(name TEXT)",
+            "CREATE INDEX by_name ON users(lower(name))",
+            "CREATE VIRTUAL TABLE notes USING fts5(a)",
+            *self.schema[:2],
+        ):
+            self.old_program(1, "query", "-n", "plain", sql)
         folder = self.enterContext(tempfile.TemporaryDirectory())
         self.old_program(1, "backup", f"{folder}/pages", "-n", "idle")
         with contextlib.closing(sqlite3.connect(f"{folder}/rows")) as plain:
@@ -290,6 +312,86 @@ class From091Indexes(Update, NodesCase):
             eventually(self.is_whole, 1, command + file)
         for member, ns in itertools.product(self.cluster.numbers(), ("written", "idle")):
             eventually(self.is_whole, member, ns)
+
+
+class From091Standby(NodesCase):
+    """The voters are updated first."""
+
+    kind = Updating
+    nodes = 4
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        Updating.old = build("b3773bee") / "cli/debros"
+        super().setUpClass()
+
+    def test_the_old_standby_misses_no_row(self) -> None:
+        cluster = self.cluster
+        for sql in From091Indexes.schema[:5]:
+            cluster.query(1, sql)
+        for n in 1, 2, 3:
+            cluster.update(n)
+        cluster.query(1, f"{THOUSAND} INSERT INTO d SELECT i, i / 7.0, '' FROM n")
+        for n in cluster.numbers():
+            self.assertEqual(cluster.query(n, "SELECT count(*) AS n FROM d"), [{"n": 1000}])
+            rows = cluster.query(n, f"SELECT ({From091Indexes.missed}) AS n", "--level", "none")
+            self.assertEqual(rows, [{"n": 0}], n)
+        cluster.update(4)
+        rows = cluster.query(4, "PRAGMA integrity_check")
+        self.assertEqual(rows, [{"integrity_check": "ok"}])
+
+
+class From091Searches(NodesCase):
+    """Full-text indexes that do not have just the texts of a table."""
+
+    kind = Updating
+    indexes = (
+        ("bare", "fts5(a, content='')", "a FROM c"),
+        ("four", "fts4(a, content=c)", "a FROM c"),
+        ("part", "fts5(a, content=c, tokenize=trigram)", "a FROM c WHERE rowid <> 1"),
+        ("other", "fts5(a, content=c)", "'mine' FROM c"),
+        ("mixed", "fts5(a, content=c)", "iif(rowid = 1, 'mine', a) FROM c"),
+    )
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        Updating.old = build("b3773bee") / "cli/debros"
+        super().setUpClass()
+        # Each number lies near the middle of two texts with 15 digits.
+        statements = [
+            "CREATE TABLE c(a)",
+            "INSERT INTO c VALUES('first'), ('before' || char(0) || 'behind')",
+            f"{THOUSAND} INSERT INTO c SELECT 1e14 + i * 7919000003 + 0.5 FROM n",
+        ]
+        for name, module, rows in cls.indexes:
+            statements.append(f"CREATE VIRTUAL TABLE {name} USING {module}")
+            statements.append(f"INSERT INTO {name}(rowid, a) SELECT rowid, {rows}")
+        for sql in statements:
+            cls.cluster.query(1, sql)
+        for n in cls.cluster.numbers():
+            cls.cluster.update(n)
+
+    def count(self, rows: str) -> int:
+        return self.cluster.query(1, f"SELECT count(*) AS n FROM {rows}")[0]["n"]
+
+    def test_a_deleted_row_leaves_no_words(self) -> None:
+        sql = "INSERT INTO bare(bare, rowid, a) SELECT 'delete', rowid, a FROM c"
+        self.cluster.query(1, sql)
+        self.assertEqual(self.count("bare('1*')"), 0)
+
+    def test_the_same_rows_get_the_new_words(self) -> None:
+        self.assertEqual((self.count("part('behind')"), self.count("part('first')")), (1, 0))
+        self.cluster.query(1, "INSERT INTO four(four) VALUES('integrity-check')")
+
+    def test_other_texts_stay(self) -> None:
+        self.assertEqual(self.count("other('mine')"), self.count("c"))
+
+    def test_other_texts_beside_old_words_are_an_error(self) -> None:
+        for sql in "SELECT * FROM mixed('mine')", "INSERT INTO mixed(rowid, a) VALUES(0, 'x')":
+            self.assertIn("create and fill it again", self.cluster.run(1, "query", sql).stderr)
+        self.cluster.query(1, "DROP TABLE mixed")
+        self.cluster.query(1, "CREATE VIRTUAL TABLE mixed USING fts5(a, content=c)")
+        self.assertEqual(self.count("mixed('mine')"), 0)
 
 
 def main() -> None:

@@ -284,13 +284,13 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
     case SQLITE_SELECT:
     case SQLITE_RECURSIVE:
         return SQLITE_OK;
-    case SQLITE_READ:
-        dbr_stale_see_read(&db->stale, a);
-        return check_names(db, a, NULL);
     case SQLITE_INSERT:
     case SQLITE_UPDATE:
     case SQLITE_DELETE: /* also for DROP TABLE */
         dbr_orphans_see_write(&db->script.orphans, a);
+        __attribute__((fallthrough));
+    case SQLITE_READ:
+        dbr_stale_see_table(&db->stale, a);
         return check_names(db, a, NULL);
     case SQLITE_ANALYZE:
     case SQLITE_REINDEX:

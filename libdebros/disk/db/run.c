@@ -196,6 +196,17 @@ static int refuse_write(struct dbr_run *out)
                 "this statement writes: use exec");
 }
 
+/* The whole request is undone. A short one waits, and runs again. */
+static int await_old_replicas(struct dbr_run *out, struct dbr_db *db)
+{
+    bool waits = db->budget.now_ms != NULL && db->stale.awaits_refill != NULL;
+    if (waits) {
+        *db->stale.awaits_refill = true;
+    }
+    db->stopped = db->stopped || db->quick || waits;
+    return fail(out, DEBROS_EBUSY, DEBROS_REASON_LOCKED, DBR_SQL_OLD_REPLICA);
+}
+
 static int check_indexes(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                          const debros_statement *statement, sqlite3_stmt *stmt)
 {
@@ -203,6 +214,12 @@ static int check_indexes(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     int rc = dbr_stale_find(&index, db, stmt, statement, bind);
     if (rc != SQLITE_OK || index == NULL) {
         return rc != SQLITE_OK ? explain(out, db, vfs, rc) : 0;
+    }
+    if (index->is_broken && index->search != NULL) {
+        return fail(out, DEBROS_ESQL, SQLITE_CORRUPT_INDEX,
+                    "the full-text index %.80s has words of another SQLite, and differs "
+                    "from its table: drop it, and create and fill it again",
+                    index->name);
     }
     if (index->is_broken) {
         return fail(out, DEBROS_ESQL, SQLITE_CORRUPT_INDEX,
@@ -213,6 +230,9 @@ static int check_indexes(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     }
     if (dbr_db_is_unreadable(db)) {
         return refuse_unreadable(out, db, "another SQLite has filled its index");
+    }
+    if (db->kind == DBR_DB_APPLIER) {
+        return await_old_replicas(out, db);
     }
     db->stopped = db->quick; /* only the node knows what to do */
     return fail(out, DEBROS_ESTATE, DBR_SQL_REASON_STALE_INDEX,
@@ -321,6 +341,19 @@ static int run_word(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs)
                              : 0;
 }
 
+/* After a statement, also one that has failed: OR FAIL keeps rows. SQLite's code. */
+static int review_indexes(struct dbr_run *out, struct dbr_db *db)
+{
+    bool has_failed = out->err != 0;
+    bool misleads = false;
+    int rc = !has_failed && db->changes_schema ? dbr_stale_forget_dropped(db) : SQLITE_OK;
+    rc = rc == SQLITE_OK ? dbr_old_replicas_after(&misleads, db, has_failed) : rc;
+    if (misleads) {
+        (void)await_old_replicas(out, db);
+    }
+    return rc;
+}
+
 static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                          const debros_statement *statement, struct dbr_rows *rows)
 {
@@ -335,7 +368,8 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
         }
         return db->kv.is_named ? 0 : run_word(out, db, vfs);
     }
-    int rc = dbr_counters_before(db, statement->sql);
+    int rc = dbr_old_replicas_before(db, statement->sql);
+    rc = rc == SQLITE_OK ? dbr_counters_before(db, statement->sql) : rc;
     int64_t before = sqlite3_total_changes64(db->sql);
     /* The limit in steps begins anew with each run of a kept statement. */
     (void)sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_VM_STEP, 1);
@@ -360,9 +394,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     (void)sqlite3_reset(stmt);
     (void)sqlite3_clear_bindings(stmt);
     rc = dbr_cached_settings_publish(db, statement->sql);
-    if (rc == SQLITE_OK && out->err == 0 && db->changes_schema) {
-        rc = dbr_stale_forget_dropped(db);
-    }
+    rc = rc == SQLITE_OK && !out->trouble ? review_indexes(out, db) : rc;
     if (rc != SQLITE_OK) {
         explain(out, db, vfs, rc);
         out->undone = sqlite3_get_autocommit(db->sql) != 0;

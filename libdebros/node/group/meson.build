@@ -7,6 +7,7 @@ lib_group = static_library('dbr_group', files(
   'group.c',
   'lead.c',
   'news.c',
+  'old_replicas.c',
   'quorum.c',
   'raft_link.c',
   'raft_part.c',

@@ -7,6 +7,7 @@
 #include "group/applier.h"
 #include "group/feature_level.h"
 #include "group/internal.h"
+#include "group/old_replicas.h"
 #include "group/quorum.h"
 #include "group/voters.h"
 #include "sql/sql.h"
@@ -90,6 +91,7 @@ void dbr_sqlite_builds(const struct dbr_group *group, struct dbr_sql_builds *out
         }
     }
     *out = all.builds;
+    out->has_old_replica = dbr_group_has_old_replica(group, &status);
 }
 
 /* The voter with the oldest SQLite that holds nearly all of the log; 0: there is none.

@@ -12,10 +12,12 @@
 #include "group/applier.h"
 #include "group/feature_level.h"
 #include "group/internal.h"
+#include "group/old_replicas.h"
 #include "group/quorum.h"
 #include "group/raft_link.h"
 #include "group/sqlite_builds.h"
 #include "group/status.h"
+#include "sql/sql.h"
 
 #define LOOK_MS        500
 #define STANDSTILL_MS  2000 /* between two checks */
@@ -96,6 +98,12 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
                 .is_far = dbr_zone_is_far(member->marks.zone, members->leader_zone),
                 .is_settled = is_settled(group, &member->peer, now),
                 .is_online = dbr_feature_level_is_supported(group, &member->peer, now)};
+        }
+    }
+    /* Without an old replica, the indexes may have been filled again. */
+    if (!dbr_group_has_old_replica(group, status)) {
+        for (struct dbr_group_member *c = out; c < out + n; c++) {
+            c->is_online = c->is_online && !dbr_group_is_old_member(group, &c->peer);
         }
     }
     return n;
@@ -235,6 +243,38 @@ static void lead_from_zone(struct dbr_group *group, const struct dbr_group_membe
     }
 }
 
+/* A request waits until an old member leads, and only a standby is old. It gets a vote
+ * and then the lead, and takes the surplus vote from another member. */
+static bool find_old_leader(size_t *which, struct dbr_group *group,
+                            const struct dbr_group_member *all, size_t n, dbr_time now)
+{
+    bool is_found = false;
+    if (!dbr_sql_awaits_old_replica(group->sql) || group->voters.hand_over_at > now) {
+        return false;
+    }
+    for (const struct dbr_group_member *m = all; m < all + n; m++) {
+        struct dbr_peer_info info;
+        bool is_old = dbr_group_is_old_member(group, &m->peer);
+        if (m->is_removed ||
+            (m->suffrage == DBR_SUFFRAGE_VOTER && (is_old || m->is_silent))) {
+            return false;
+        }
+        if (is_old && m->suffrage == DBR_SUFFRAGE_STANDBY && m->is_current &&
+            !m->is_silent && !m->is_unproven && m->reach == DBR_REACH_DIRECT &&
+            dbr_swarm_peer_info(group->config.swarm, &m->peer, &info)) {
+            uint32_t version = dbr_sqlite_version_of(info.agent);
+            struct dbr_disk_room room =
+                dbr_consensus_room_of(group->consensus, dbr_server_id(&m->peer));
+            if (version != 0 && version < dbr_sqlite_version_of(group->config.agent) &&
+                !dbr_disk_room_is_filled(&room)) {
+                *which = (size_t)(m - all);
+                is_found = true;
+            }
+        }
+    }
+    return is_found;
+}
+
 void dbr_voters_choose(struct dbr_group *group, const struct dbr_members *members,
                        dbr_time now)
 {
@@ -252,6 +292,9 @@ void dbr_voters_choose(struct dbr_group *group, const struct dbr_members *member
     }
     size_t n = candidates(group, members, &status, all, now);
     enum dbr_voter_change change = dbr_voters_next(all, n, group->config.voters, &which);
+    if (change == DBR_CHANGE_NOTHING && find_old_leader(&which, group, all, n, now)) {
+        change = DBR_CHANGE_VOTER;
+    }
     if (change != DBR_CHANGE_NOTHING) {
         int err = change_place(group, change, &all[which].peer, now);
         tell_change(group, members, change, &all[which], err);
@@ -355,13 +398,13 @@ static void look(struct dbr_group *group, dbr_time now)
     voters->looked_at = now;
     note_progress(group, &status, now);
     voters->look_at = dbr_time_add(now, LOOK_MS);
+    dbr_sqlite_builds_look(group);
     if (!status.ready || group->is_stopping || dbr_group_lacks_system(group)) {
         return;
     }
     dbr_feature_level_raise(group, &status, now);
-    dbr_sqlite_builds_look(group);
     /* The last leader may have handed over so that it can lose its vote. */
-    if (!has_passing_voters(group, now)) {
+    if (!has_passing_voters(group, now) || dbr_sql_awaits_old_replica(group->sql)) {
         dbr_sqlite_builds_hand_over(group, &status, now);
     }
     group->news.needs_members = may_change(group, &status);

@@ -73,6 +73,11 @@ bool dbr_agent_has_groups(const char *agent)
     return dbr_agent_supports(agent, DBR_LEVEL_FOR_GROUPS);
 }
 
+bool dbr_agent_checks_indexes(const char *agent)
+{
+    return version_of(agent) >= VERSION(0, 9, 6);
+}
+
 bool dbr_agent_has_reserve(const char *agent)
 {
     return version_of(agent) >= VERSION(0, 9, 6);

@@ -175,6 +175,8 @@ bool dbr_agent_supports(const char *agent, uint32_t level);
 bool dbr_agent_keeps_caller(const char *agent);
 bool dbr_agent_relays(const char *agent);
 bool dbr_agent_has_groups(const char *agent);
+/* It uses no index that another SQLite has filled. */
+bool dbr_agent_checks_indexes(const char *agent);
 /* It runs DBR_ASSIGNMENTS_WITH_RESERVE replicas. */
 bool dbr_agent_has_reserve(const char *agent);
 /* It is known to take no statement of more than DBR_SQL_OLD_TEXT bytes. */

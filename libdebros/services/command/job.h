@@ -55,6 +55,7 @@ struct dbr_apply_request {
     const char *refusal; /* it does not run, and fails with this: a disk has no room */
     bool is_first;       /* no log can have a copy of it */
     bool refills;        /* sql/write/refill.h */
+    bool has_old_replica; /* db/reindex/old_replicas.h */
     bool awaits_refill;  /* out, with the next one: it needs that write first */
     bool is_long;        /* out: it needs the long lane */
     bool is_put_off;     /* out: it has not run, and needs the next batch */
@@ -67,6 +68,9 @@ struct dbr_apply_request {
 
 /* Of a read that would use a stale index. It never leaves the member: sql/damaged.h. */
 enum { DBR_SQL_REASON_STALE_INDEX = 1001001 };
+#define DBR_SQL_OLD_REPLICA                                                              \
+    "database is locked: a member before 0.9.6 has another SQLite, and could misread "   \
+    "an index that this request needs: start that member, update it, or remove it"
 
 /* An entry to be proposed. */
 struct dbr_apply_part {

@@ -62,6 +62,11 @@ static bool time_out_stale(struct dbr_sql *sql, struct dbr_pending *p, dbr_time 
     if (p->sent && !p->is_query) {
         return false;
     }
+    if (sql->writes->builds.has_old_replica) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_LOCKED,
+                         DBR_SQL_OLD_REPLICA);
+        return true;
+    }
     dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_LOCKED,
                      "database is locked: another SQLite has filled indexes of the "
                      "namespace %s, and no leader has filled them again in time: try "
@@ -138,6 +143,17 @@ void dbr_damaged_meet_stale(struct dbr_sql *sql, struct dbr_pending *p, dbr_time
         hold(sql, p, DBR_DAMAGED_STALE, now);
         dbr_refill_ask(sql, p->transaction.ns, now);
     }
+}
+
+bool dbr_sql_awaits_old_replica(const struct dbr_sql *sql)
+{
+    const struct dbr_list *held = &sql->replica->damaged.held;
+    for (struct dbr_list *item = held->next; item != held; item = item->next) {
+        if (PENDING_OF(item)->fault == DBR_DAMAGED_STALE) {
+            return sql->writes->builds.has_old_replica;
+        }
+    }
+    return false;
 }
 
 void dbr_damaged_query(struct dbr_sql *sql, struct dbr_pending *p,
@@ -248,6 +264,12 @@ static void look(struct dbr_sql *sql, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &damaged->held)
     {
         struct dbr_pending *p = PENDING_OF(item);
+        /* During another try, its timeout would not tell the cause. */
+        if (p->fault == DBR_DAMAGED_STALE && sql->writes->builds.has_old_replica &&
+            p->deadline <= dbr_time_add(damaged->look_at, DBR_LEASE_NOTICE_MS) &&
+            time_out_stale(sql, p, now)) {
+            continue;
+        }
         dbr_sql_send_notice(sql, p, now);
         if (p->fault == DBR_DAMAGED_BEHIND || p->fault == DBR_DAMAGED_STALE ||
             !has_fault || (p->is_query && dbr_sql_is_watch(p))) {

@@ -148,6 +148,8 @@ void dbr_sql_set_damage(struct dbr_sql *sql, const struct dbr_damage *damage,
 /* How the members' SQLite versions differ. As the leader it refuses functions that would
  * give unequal results. */
 void dbr_sql_set_builds(struct dbr_sql *sql, const struct dbr_sql_builds *builds);
+/* Whether a request waits for a stale index, and an old replica forbids to fill it. */
+bool dbr_sql_awaits_old_replica(const struct dbr_sql *sql);
 /* Sets the feature level that new entries name. */
 void dbr_sql_set_feature_level(struct dbr_sql *sql, uint32_t feature_level);
 /* The access table has changed: reads and watches that it forbids end now. */

@@ -75,42 +75,6 @@ static void only_indexes_that_can_differ_are_stale(void **state)
     expect("(sin(x))", OWN, false);
 }
 
-/* The table c has the rows 1 and 2, and f gets the first `n_rows`. */
-static bool needs_rebuild(const char *module, const char *value, int n_rows)
-{
-    bool is_needed = false;
-    char *create = sqlite3_mprintf("CREATE VIRTUAL TABLE f USING %s", module);
-    sqlite3 *sql = open_with(
-        sqlite3_mprintf("CREATE TABLE c(a, b); INSERT INTO c(b) VALUES(%s), ('x'); %s;"
-                        "INSERT INTO f(rowid, b) SELECT rowid, b FROM c LIMIT %d",
-                        value, create, n_rows));
-    assert_int_equal(dbr_search_needs_rebuild(&is_needed, sql, "f", create), SQLITE_OK);
-    sqlite3_free(create);
-    (void)sqlite3_close(sql);
-    return is_needed;
-}
-
-static void a_rebuild_needs_a_reason_and_the_same_rows(void **state)
-{
-    (void)state;
-    static const char real[] = "1 / 7.0";
-    static const char zero[] = "'abc' || char(0) || 'def'";
-    assert_true(needs_rebuild("fts5(a UNINDEXED, b)", real, 1));
-    assert_true(needs_rebuild("fts3(a, b)", real, 1));
-    assert_true(needs_rebuild("fts5(b, tokenize = 'trigram')", zero, 1));
-    assert_true(needs_rebuild("fts5(b, content = c)", real, 2));
-    assert_true(needs_rebuild("fts4(b, content=c)", real, 2));
-    assert_true(needs_rebuild("fts4(a, b, notindexed=a)", real, 2));
-    assert_false(needs_rebuild("fts4(content=c, notindexed='B')", real, 2));
-    assert_false(needs_rebuild("fts5(b)", zero, 2));
-    assert_false(needs_rebuild("fts5(b)", "19.99", 2));
-    assert_false(needs_rebuild("fts5(a, prefix = 2, b UNINDEXED)", real, 2));
-    assert_false(needs_rebuild("fts5(b, content = c)", real, 1));
-    assert_false(needs_rebuild("fts4(b, content=c)", real, 1));
-    assert_false(needs_rebuild("fts5(b, content = '')", real, 2));
-    assert_false(needs_rebuild("fts4(b, content='')", real, 2));
-}
-
 static void a_rebuild_that_fails_keeps_the_words(void **state)
 {
     (void)state;
@@ -134,7 +98,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_indexes_that_can_differ_are_stale),
-        cmocka_unit_test(a_rebuild_needs_a_reason_and_the_same_rows),
         cmocka_unit_test(a_rebuild_that_fails_keeps_the_words),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

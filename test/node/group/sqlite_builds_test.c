@@ -22,8 +22,8 @@
 #define ROUND    "UPDATE t SET v = round(id * 0.5, 2)"
 #define SINE     "UPDATE t SET v = sin(id)"
 
-#define OLDER "debros/0.6.0 sqlite/3.40.1 math/0000aaaa"
-#define NEWER "debros/0.6.0 sqlite/3.46.1 math/0000aaaa"
+#define OLDER "debros/0.9.6 sqlite/3.40.1 math/0000aaaa"
+#define NEWER "debros/0.9.6 sqlite/3.46.1 math/0000aaaa"
 
 static struct fixture f;
 
@@ -137,6 +137,28 @@ static void the_oldest_sqlite_leads(void **state)
     (void)state;
     assert_int_equal(leader_of(NEWER, OLDER, NEWER), 1);
     assert_int_equal(leader_of(NEWER, NEWER, OLDER), 2);
+}
+
+static void an_old_member_gets_no_new_replica(void **state)
+{
+    (void)state;
+    struct dbr_consensus_status status;
+    fixture_up(&f, 4);
+    for (int i = 0; i < 3; i++) {
+        restart_as(i, NEWER);
+    }
+    sim_crash_node(&f.world, 3, false);
+    const struct dbr_group *group = f.world.nodes[0].core->group;
+    sim_step_until(&f.world, f.world.now + group->config.replace_ms + 5000);
+    f.world.nodes[3].agent = "debros/0.9.1 sqlite/3.40.1 math/0000aaaa";
+    sim_start_node(&f.world, 3);
+    sim_step_until(&f.world, f.world.now + 10000);
+    dbr_group_raft_status(group, &status);
+    assert_int_equal(status.n_servers, 3);
+    restart_as(3, OLDER);
+    dbr_group_raft_status(group, &status);
+    assert_int_equal(status.n_servers, 4);
+    fixture_down(&f);
 }
 
 static void first_argument(sqlite3_context *context, int n, sqlite3_value **values)
@@ -257,6 +279,7 @@ int main(void)
         cmocka_unit_test(unequal_processors_refuse_mathematics),
         cmocka_unit_test(older_members_are_counted),
         cmocka_unit_test(the_oldest_sqlite_leads),
+        cmocka_unit_test(an_old_member_gets_no_new_replica),
         cmocka_unit_test(the_oldest_sqlite_does_not_lead_without_room),
         cmocka_unit_test(a_leader_without_room_passes_over_who_cannot_read_a_schema),
         cmocka_unit_test(a_member_that_cannot_read_a_schema_does_not_lead),

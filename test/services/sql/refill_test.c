@@ -171,6 +171,66 @@ static void an_index_is_dropped_without_being_filled(void **state)
     assert_int_equal(tx_query(&f, follower, BY_INDEX), 2);
 }
 
+static void restart_as(int node, const char *agent)
+{
+    sim_crash_node(&f.world, node, false);
+    f.world.nodes[node].agent = agent;
+    sim_start_node(&f.world, node);
+    tenant_wait(&f, 4000);
+}
+
+static void must_await_update(debros_tx tx, const char *sql)
+{
+    tx_fails(&f, tx_submit(&f, tx_op(&f, leader, tx, sql), 3000), DEBROS_EBUSY,
+             DEBROS_REASON_LOCKED, "before 0.9.6");
+}
+
+static void an_old_replica_gets_no_index_that_it_misreads(void **state)
+{
+    (void)state;
+    static const char updated[] = "debros/0.9.7 sqlite/3.53.4 math/0000aaaa";
+    must("UPDATE d SET a = 1"); /* the simulation checks the indexes at each start */
+    must("CREATE VIRTUAL TABLE s USING fts5(a)");
+    run_as_another_build("CREATE INDEX i ON d(abs(a))");
+    restart_as(0, "debros/0.9.1 sqlite/3.40.1 math/0000aaaa");
+    restart_as(1, updated);
+    restart_as(2, updated);
+    sim_crash_node(&f.world, 0, false);
+    for (int round = 0; round < 2; round++) {
+        tenant_wait(&f, 5000);
+        leader = sim_leader(&f.world);
+        must_await_update(0, "INSERT INTO d VALUES(-1)");
+        must_await_update(0, "REINDEX");
+        must_await_update(0, "CREATE INDEX j ON counter(n || '')");
+        tx_fails(&f, start_read(leader, BY_INDEX, 900), DEBROS_EBUSY,
+                 DEBROS_REASON_LOCKED, "before 0.9.6");
+        must("CREATE TABLE IF NOT EXISTS users(name TEXT)");
+        must("CREATE INDEX IF NOT EXISTS by_name ON users(lower(name))");
+        must("INSERT INTO users VALUES('Ann')");
+        tx_begin(&f, leader, 1, DEBROS_TX_IMMEDIATE);
+        assert_int_equal(tx_run(&f, leader, 1, "INSERT INTO s VALUES('word')"), 0);
+        assert_int_equal(tx_commit(&f, leader, 1), 0);
+        assert_int_equal(tx_query(&f, leader, "SELECT count(*) FROM s('word')"),
+                         round + 1);
+        tx_begin(&f, leader, 2, DEBROS_TX_IMMEDIATE);
+        must_await_update(2, "INSERT INTO d VALUES(-1)");
+        restart_as(1, updated); /* so nobody knows the version of the old member */
+        restart_as(2, updated);
+    }
+    tx_begin(&f, 1, 3, DEBROS_TX_IMMEDIATE);
+    assert_int_equal(tx_run(&f, 1, 3, "UPDATE counter SET n = n + 1"), 0);
+    struct sim_op *write = tx_start(&f, 1, 3, "INSERT INTO d VALUES(-1)");
+    tenant_wait(&f, 1000);
+    assert_false(write->done);
+    f.world.nodes[0].agent = updated;
+    sim_start_node(&f.world, 0);
+    assert_int_equal(tx_finish(&f, write), 0);
+    assert_int_equal(tx_commit(&f, 1, 3), 0);
+    assert_int_equal(tx_query(&f, 0, BY_INDEX), 3);
+    assert_int_equal(tx_query(&f, 0, "SELECT n FROM counter"), 1);
+    must("CREATE INDEX j ON counter(n || '')");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -184,6 +244,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_full_and_read_only_namespace_is_filled_too, up,
                                         down),
         cmocka_unit_test_setup_teardown(an_index_is_dropped_without_being_filled, up,
+                                        down),
+        cmocka_unit_test_setup_teardown(an_old_replica_gets_no_index_that_it_misreads, up,
                                         down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

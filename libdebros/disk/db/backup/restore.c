@@ -185,8 +185,7 @@ static void change_file(struct work *w, const struct dbr_restore *from)
     require(w, number(w, w->file, has_our_format) != 0);
     run(w, clear);
     check_schema(w);
-    w->is_ok =
-        w->is_ok && dbr_reindex_file(w->file, from->filled_by, w->db->build) == SQLITE_OK;
+    w->is_ok = w->is_ok && dbr_reindex_file(w->file, from->filled_by, w->db) == SQLITE_OK;
     run(w, DBR_SCRIPT_BEGIN_RESTORE);
     copy_our_tables(w);
     run(w, "COMMIT");

@@ -137,7 +137,10 @@ static bool is_drift(sqlite3 *sql, const char *finding)
         const char *name = (const char *)sqlite3_column_text(row, 0);
         const char *create = (const char *)sqlite3_column_text(row, 1);
         if (name != NULL && create != NULL) {
-            (void)dbr_search_needs_rebuild(&is_found, sql, name, create);
+            char *refill = NULL;
+            (void)dbr_search_plan_refill(&refill, sql, name, create);
+            is_found = refill != NULL;
+            sqlite3_free(refill);
         }
     }
     (void)sqlite3_finalize(row);

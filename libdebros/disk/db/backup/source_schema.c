@@ -355,12 +355,16 @@ static const char numbers[] =
 /* Its shadow tables travel, and any SQLite may have filled them. */
 static void add_rebuild(struct reading *r, const struct dbr_source_table *t)
 {
-    bool is_needed = false;
-    note(r, r->sql, dbr_search_needs_rebuild(&is_needed, r->sql, t->name, t->create));
-    if (is_needed) {
-        const char *rebuild = format(r, DBR_SEARCH_REBUILD, t->name, t->name);
-        add_statements(r, format(r, "SELECT %Q", rebuild));
+    char *refill = NULL;
+    int rc = dbr_search_plan_refill(&refill, r->sql, t->name, t->create);
+    if (refill != NULL) {
+        add_statements(r, format(r, "SELECT %Q", refill));
+    } else if (rc == SQLITE_CONSTRAINT) {
+        r->schema->stale_index = t->name;
+    } else {
+        note(r, r->sql, rc);
     }
+    sqlite3_free(refill);
 }
 
 static void add_settings(struct reading *r)
@@ -452,6 +456,14 @@ int dbr_source_schema_check(const struct dbr_source_schema *schema, sqlite3 *sql
     }
     if (by_rows && schema->unreadable != NULL) {
         return dbr_detail_set(detail, DEBROS_ESQL, "%s", schema->unreadable);
+    }
+    if (by_rows && schema->stale_index != NULL) {
+        return dbr_detail_set(
+            detail, DEBROS_ESQL,
+            "the full-text index %.60s has words of another SQLite, and "
+            "differs from its table: drop it in a copy of the file, "
+            "and create and fill it afterwards",
+            schema->stale_index);
     }
     int err = 0;
     const struct dbr_source_table *t = by_rows ? schema->virtual_tables : NULL;

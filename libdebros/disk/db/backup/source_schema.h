@@ -57,6 +57,8 @@ struct dbr_source_schema {
     const struct dbr_source_statement *triggers; /* also shadow tables can have some */
     /* Why this SQLite cannot open one of the virtual tables; NULL: it can open all. */
     const char *unreadable;
+    /* A full-text index that only its application can fill again; NULL: none. */
+    const char *stale_index;
 };
 
 /* Leaves out the tables of a node. ENOMEM; EINVAL, with SQLite's message. */

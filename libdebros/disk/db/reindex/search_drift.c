@@ -1,15 +1,16 @@
 #include "db/reindex/search_drift.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "command/token.h"
+#include "db/reindex/search_words.h"
+#include "db/reindex/spellings.h"
 
 #define MAX_COLUMNS 2000
 
 struct options {
-    bool has_content; /* its texts are elsewhere, or nowhere */
+    struct dbr_sql_token content; /* if it is given, the texts are there, or nowhere */
+    bool has_languages;
     bool has_trigrams;
     bool is_unindexed[MAX_COLUMNS];
 };
@@ -46,7 +47,10 @@ static void read_options(struct options *out, struct dbr_sql_token module)
          token.type != DBR_TOKEN_END; last = token, token = dbr_sql_token_after(token)) {
         if (dbr_sql_token_is_sign(token, '=')) {
             is_option = true; /* FTS5 takes each beginning of a name */
-            out->has_content |= sqlite3_strnicmp(last.at, "content", (int)last.len) == 0;
+            if (sqlite3_strnicmp(last.at, "content", (int)last.len) == 0) {
+                out->content = dbr_sql_token_exact(token.at + token.len);
+            }
+            out->has_languages |= dbr_sql_token_is(last, "LANGUAGEID");
         } else if (dbr_sql_token_is_sign(token, ',')) {
             column += !is_option;
             is_option = false;
@@ -78,19 +82,6 @@ static void read_not_indexed(struct options *out, struct dbr_sql_token module,
     }
 }
 
-static bool may_drift(sqlite3_stmt *row, int column, bool has_trigrams)
-{
-    if (sqlite3_column_type(row, column) == SQLITE_FLOAT) {
-        char text[32];
-        double value = sqlite3_column_double(row, column);
-        (void)snprintf(text, sizeof(text), "%.15g", value);
-        return strtod(text, NULL) != value;
-    }
-    const char *text =
-        has_trigrams ? (const char *)sqlite3_column_text(row, column) : NULL;
-    return text != NULL && strlen(text) < (size_t)sqlite3_column_bytes(row, column);
-}
-
 /* Takes `text`. Returns the code of the first step. */
 static int query(sqlite3_stmt **out, sqlite3 *sql, char *text)
 {
@@ -111,8 +102,8 @@ static int find_value(sqlite3 *sql, const char *table, struct dbr_sql_token modu
     }
     while (rc == SQLITE_ROW && !is_found) {
         for (int i = 0; i < sqlite3_column_count(row) && i < MAX_COLUMNS; i++) {
-            is_found |=
-                !options->is_unindexed[i] && may_drift(row, i, options->has_trigrams);
+            is_found |= !options->is_unindexed[i] &&
+                        dbr_spellings_differ(row, i, options->has_trigrams);
         }
         rc = is_found ? rc : sqlite3_step(row);
     }
@@ -134,15 +125,90 @@ static int compare_rows(sqlite3 *sql, const char *table)
     return rc;
 }
 
-int dbr_search_needs_rebuild(bool *out, sqlite3 *sql, const char *table,
-                             const char *create)
+static int list_columns(char **out, sqlite3 *sql, const char *table)
+{
+    sqlite3_stmt *row = NULL;
+    sqlite3_str *list = sqlite3_str_new(NULL);
+    int rc =
+        query(&row, sql, sqlite3_mprintf("SELECT * FROM main.\"%w\" LIMIT 0", table));
+    for (int i = 0; i < sqlite3_column_count(row); i++) {
+        sqlite3_str_appendf(list, "%s\"%w\"", i > 0 ? ", " : "",
+                            sqlite3_column_name(row, i));
+    }
+    (void)sqlite3_finalize(row);
+    rc = rc == SQLITE_DONE ? sqlite3_str_errcode(list) : rc;
+    *out = sqlite3_str_finish(list);
+    return rc;
+}
+
+static int plan_rebuild(char **out, const char *table)
+{
+    *out = sqlite3_mprintf(DBR_SEARCH_REBUILD, table, table);
+    return *out != NULL ? SQLITE_OK : SQLITE_NOMEM;
+}
+
+/* The statement reads the table that it writes, so SQLite reads all rows first. */
+static int plan_part(char **out, const struct dbr_search_table *t)
+{
+    *out = sqlite3_mprintf("INSERT INTO \"%w\"(\"%w\", _rowid_, %s) "
+                           "SELECT 'delete-all', * FROM (%s LIMIT 1) UNION ALL "
+                           "SELECT NULL, * FROM (%s)",
+                           t->name, t->name, t->columns, t->rows, t->rows);
+    return *out != NULL ? SQLITE_OK : SQLITE_NOMEM;
+}
+
+/* The texts of the content table replace the index only if it was made from them. */
+static int plan_external(char **out, sqlite3 *sql, struct dbr_search_table t,
+                         bool has_languages)
+{
+#define ROWS "SELECT _rowid_, * FROM main.\"%w\""
+    struct dbr_search_words words = {0};
+    char *columns = NULL;
+    int rc = compare_rows(sql, t.name); /* SQLITE_ERROR: it has no list of them */
+    bool is_part = rc == SQLITE_DONE;
+    if (rc != SQLITE_ROW && rc != SQLITE_ERROR && !is_part) {
+        return rc;
+    }
+    char *rows =
+        is_part ? sqlite3_mprintf(
+                      ROWS " WHERE +_rowid_ IN (SELECT rowid FROM main.\"%w_docsize\")",
+                      t.name, t.name)
+                : sqlite3_mprintf(ROWS, t.name);
+    rc = rows != NULL ? list_columns(&columns, sql, t.name) : SQLITE_NOMEM;
+    t.rows = rows;
+    t.columns = columns;
+    rc = rc == SQLITE_OK ? dbr_search_words_compare(&words, sql, &t) : rc;
+    /* FTS4 lists only the words of language 0, and it has no 'delete-all'. */
+    if (rc == SQLITE_OK &&
+        (words.has_drifted || (has_languages && words.has_other_texts))) {
+        rc = words.has_other_texts || (is_part && !t.is_fts5) ? SQLITE_CONSTRAINT
+             : is_part                                        ? plan_part(out, &t)
+                                                              : plan_rebuild(out, t.name);
+    }
+    sqlite3_free(rows);
+    sqlite3_free(columns);
+    return rc == SQLITE_ERROR || rc == SQLITE_CORRUPT_VTAB ? SQLITE_CONSTRAINT : rc;
+}
+
+int dbr_search_plan_refill(char **out, sqlite3 *sql, const char *table,
+                           const char *create)
 {
     struct options options;
     struct dbr_sql_token module = module_of(create);
     read_options(&options, module);
+    *out = NULL;
     int rc = has_index(module) ? find_value(sql, table, module, &options) : SQLITE_DONE;
-    rc = rc == SQLITE_ROW && options.has_content ? compare_rows(sql, table) : rc;
-    *out = rc == SQLITE_ROW;
-    bool lacks_texts = rc == SQLITE_ERROR || rc == SQLITE_CORRUPT_VTAB;
-    return rc == SQLITE_ROW || rc == SQLITE_DONE || lacks_texts ? SQLITE_OK : rc;
+    if (rc != SQLITE_ROW) {
+        bool lacks_texts = rc == SQLITE_ERROR || rc == SQLITE_CORRUPT_VTAB;
+        return rc == SQLITE_DONE || lacks_texts ? SQLITE_OK : rc;
+    }
+    const struct dbr_search_table external = {.name = table,
+                                              .create = create,
+                                              .content = options.content,
+                                              .is_fts5 =
+                                                  dbr_sql_token_names(module, "FTS5"),
+                                              .has_trigrams = options.has_trigrams};
+    return options.content.at != NULL
+               ? plan_external(out, sql, external, options.has_languages)
+               : plan_rebuild(out, table);
 }

@@ -1,6 +1,4 @@
-/* A full-text index has the words that one SQLite has found. Another one finds the same,
- * but for two kinds of values: a REAL with more than 15 digits, whose text can round the
- * other way, and a text with a zero byte, at which the tokenizer trigram used to stop. */
+/* What a full-text index needs if another SQLite may have filled it (spellings.h). */
 #ifndef DBR_DB_REINDEX_SEARCH_DRIFT_H
 #define DBR_DB_REINDEX_SEARCH_DRIFT_H
 
@@ -13,9 +11,10 @@
 
 /* Whether the statement makes a virtual table of full-text search. */
 bool dbr_search_is_made_by(const char *create);
-/* Reads the table. *out: it has such a value, and its command `rebuild` would index the
- * same rows that it has now. SQLite's code. */
-int dbr_search_needs_rebuild(bool *out, sqlite3 *sql, const char *table,
-                             const char *create);
+/* Reads the table. *out: a statement that changes only the spellings in the index, for
+ * sqlite3_free(); NULL if it needs none. SQLite's code; SQLITE_CONSTRAINT: it needs one,
+ * but only the application knows its texts. */
+int dbr_search_plan_refill(char **out, sqlite3 *sql, const char *table,
+                           const char *create);
 
 #endif

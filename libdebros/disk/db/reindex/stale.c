@@ -36,7 +36,10 @@ static int add_if_stale(struct dbr_stale *stale, sqlite3_stmt *row, int64_t buil
     int64_t root = sqlite3_column_int64(row, ROOT);
     int rc = SQLITE_OK;
     if (root == 0) {
-        is_stale = !is_same_version && dbr_search_is_made_by(text.create);
+        int64_t checked = build | DBR_STALE_PUT_OFF | DBR_STALE_SEARCH_FITS;
+        is_stale |= !is_same_version &&
+                    !dbr_db_is_same_version(stale->filled_by, checked) &&
+                    dbr_search_is_made_by(text.create);
     } else if (!is_stale && stale->filled_by != build) {
         rc = dbr_index_may_drift(&is_stale, sqlite3_db_handle(row), &text,
                                  is_same_version);
@@ -180,7 +183,7 @@ static void see_pragma(struct dbr_stale *stale, const char *text)
     }
 }
 
-void dbr_stale_see_read(struct dbr_stale *stale, const char *table)
+void dbr_stale_see_table(struct dbr_stale *stale, const char *table)
 {
     if (stale->list != NULL) {
         see_pragma(stale, table);
@@ -219,10 +222,12 @@ int dbr_stale_find(const struct dbr_stale_index **out, struct dbr_db *db,
     if (!stale->is_checked || db->kv.is_named) {
         return SQLITE_OK;
     }
-    /* The applier changes the marks itself. The store lets it meet only broken ones. */
+    /* The applier changes the marks itself. The store lets it meet only indexes that are
+     * broken or put off. */
     int rc = reads || !stale->is_known ? dbr_stale_load(db) : SQLITE_OK;
     if (rc != SQLITE_OK || stale->list == NULL || !dbr_db_runs_alone(db) ||
-        !(reads || stale->list->is_broken)) {
+        !(reads || stale->list->is_broken ||
+          dbr_stale_is_put_off(stale->filled_by, db->build))) {
         return rc;
     }
     struct dbr_sql_token verb = dbr_sql_token(sqlite3_sql(stmt));

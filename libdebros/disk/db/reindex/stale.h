@@ -12,11 +12,23 @@
 #include <stdint.h>
 
 #include "base/arena.h"
+#include "db/reindex/old_replicas.h"
 #include "debros.h"
 
 /* Its row of _debros_meta has this for each row `s` of the schema that is broken. */
 #define DBR_STALE_BROKEN_ROW "4"
 #define DBR_STALE_NAME       "'(' || hex(s.name) || ')'"
+
+/* Bits beside the build that has filled the indexes. With the first one it has left them
+ * as they were (old_replicas.h), so they are stale for all builds. With both it has found
+ * that the full-text indexes need nothing. */
+#define DBR_STALE_PUT_OFF     (INT64_C(1) << 61)
+#define DBR_STALE_SEARCH_FITS (INT64_C(1) << 60)
+
+static inline bool dbr_stale_is_put_off(int64_t filled_by, int64_t build)
+{
+    return (filled_by & ~DBR_STALE_SEARCH_FITS) == (build | DBR_STALE_PUT_OFF);
+}
 
 struct dbr_db;
 
@@ -38,6 +50,8 @@ struct dbr_stale {
     struct dbr_arena arena;
     struct dbr_stale_index *list;
     const struct dbr_stale_index *seen; /* by the authorizer */
+    struct dbr_old_replicas old_replicas;
+    bool *awaits_refill; /* of the request that the applier runs; may be NULL */
 };
 
 /* Lists them for any file. `broken` is the text of that row. SQLite's code. */
@@ -57,7 +71,7 @@ int dbr_stale_find(const struct dbr_stale_index **out, struct dbr_db *db,
                    sqlite3_stmt *stmt, const debros_statement *statement,
                    int (*bind)(sqlite3_stmt *stmt, const debros_statement *statement));
 /* For the authorizer. */
-void dbr_stale_see_read(struct dbr_stale *stale, const char *table);
+void dbr_stale_see_table(struct dbr_stale *stale, const char *table);
 /* After a change of the schema: a new index may get the name of a broken one. SQLite's
  * code. */
 int dbr_stale_forget_dropped(struct dbr_db *db);

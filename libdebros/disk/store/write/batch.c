@@ -105,6 +105,8 @@ void dbr_apply_use_item(const struct dbr_apply *a, const struct dbr_apply_item *
     db->is_restricted = item->transaction->is_restricted;
     dbr_db_trust_schema(db, dbr_level_trusts_schema(item->feature_level));
     struct dbr_apply_request *request = item->request;
+    db->stale.old_replicas.exist = request != NULL && request->has_old_replica;
+    db->stale.awaits_refill = request != NULL ? &request->awaits_refill : NULL;
     db->deadline = (struct dbr_db_deadline){
         .canceled = request != NULL ? &request->is_abandoned : NULL};
     bool has_limits = a->mode->limits_time && request != NULL;

@@ -29,6 +29,8 @@ int dbr_refill_admit(struct dbr_apply *a, const struct dbr_apply_item *item,
                      struct dbr_namespace *ns)
 {
     bool is_due = false;
+    ns->db->stale.old_replicas.exist =
+        item->request != NULL && item->request->has_old_replica;
     int rc = dbr_reindex_is_due(&is_due, ns->db);
     if (is_due && !may_use_index(item->transaction)) {
         return 0;

@@ -94,7 +94,8 @@ static int run_statement(struct trial *t, size_t i, struct dbr_rows *rows,
     if (dbr_run(&t->run, t->db, t->db->vfs, &t->statements[i], rows) != 0) {
         bool is_replayed = !t->describes || i < t->n_known;
         bool ends = t->run.trouble || (t->run.err == DEBROS_ELIMIT && is_replayed) ||
-                    t->run.err == DEBROS_ENOSPC || t->db->stopped;
+                    t->run.err == DEBROS_ENOSPC || t->db->stopped ||
+                    t->run.reason == DEBROS_REASON_LOCKED;
         return ends ? t->run.err : 0;
     }
     if (rows->too_large) {

@@ -400,7 +400,8 @@ static void take_error(struct dbr_transaction *tx, struct dbr_sql_reply *reply)
     if (tx->step == DBR_TX_TRY) {
         reply->failed = 0; /* it would count the history too */
     }
-    if (reply->reason == DEBROS_REASON_LOCKED) {
+    if (reply->reason == DEBROS_REASON_LOCKED &&
+        strcmp(reply->detail, DBR_SQL_OLD_REPLICA) != 0) {
         dbr_sql_reply_fail(reply, DEBROS_EBUSY,
                            "database is locked: other transactions held the writer of "
                            "the namespace %s for too long. The statement has no effect, "

@@ -26,6 +26,8 @@ void dbr_abandon_describe(struct dbr_sql *sql, struct dbr_apply_request *request
     request->is_first = is_first_copy(sql, p);
     request->is_long = request->is_put_off = request->awaits_refill = false;
     request->refills = p->write.refills;
+    request->has_old_replica = sql->writes->builds.has_old_replica &&
+                               strcmp(p->transaction.ns, DBR_SQL_SYSTEM_NAMESPACE) != 0;
     request->refusal = NULL;
     if (p->write.refusal != NULL) { /* without memory it runs again */
         request->refusal =

@@ -1,0 +1,179 @@
+/* An index gets the text that another SQLite would have made of a value. */
+#include "db/reindex/search_drift.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "lib/test.h"
+
+#define REAL     "1 / 7.0"
+#define OLD_REAL "'0.142857142857142'"
+#define ZERO     "'abc' || char(0) || 'def'"
+#define OLD_ZERO "'abc'"
+#define TRIGRAM  "fts5(a, b, content=c, tokenize=trigram)"
+
+enum outcome { KEPT, FILLED, REFUSED };
+
+static void must(sqlite3 *sql, char *text)
+{
+    if (sqlite3_exec(sql, text, NULL, NULL, NULL) != SQLITE_OK) {
+        fail_msg("%s: %s", text, sqlite3_errmsg(sql));
+    }
+    sqlite3_free(text);
+}
+
+static int number(sqlite3 *sql, const char *text)
+{
+    sqlite3_stmt *stmt = NULL;
+    assert_int_equal(sqlite3_prepare_v2(sql, text, -1, &stmt, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_step(stmt), SQLITE_ROW);
+    int found = sqlite3_column_int(stmt, 0);
+    (void)sqlite3_finalize(stmt);
+    return found;
+}
+
+/* The builds of systems have this option. */
+static bool is_private(void)
+{
+    return sqlite3_libversion_number() >= 3053000 &&
+           !sqlite3_compileoption_used("ENABLE_UNLOCK_NOTIFY");
+}
+
+/* The table has `value` and 'two'. The index gets `indexed`, and `second` unless NULL. */
+static enum outcome refill(const char *module, const char *value, const char *indexed,
+                           const char *second)
+{
+    sqlite3 *sql = NULL;
+    char *plan = NULL;
+    char *create = sqlite3_mprintf("CREATE VIRTUAL TABLE f USING %s", module);
+    assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+    must(sql, sqlite3_mprintf("CREATE TABLE c(a, b); %s;"
+                              "INSERT INTO c VALUES('one', %s), ('one', 'two');"
+                              "INSERT INTO f(rowid, a, b) VALUES(1, 'one', %s);"
+                              "INSERT INTO f(rowid, a, b) SELECT 2, 'one', %Q WHERE %d",
+                              create, value, indexed, second, second != NULL));
+    int rc = dbr_search_plan_refill(&plan, sql, "f", create);
+    enum outcome outcome = rc != SQLITE_OK ? REFUSED : plan != NULL ? FILLED : KEPT;
+    assert_true(rc == SQLITE_OK || (rc == SQLITE_CONSTRAINT && plan == NULL));
+    if (plan != NULL) {
+        must(sql, plan);
+    }
+    if (outcome == FILLED && strstr(module, "content") != NULL) {
+        assert_int_equal(number(sql, "SELECT count(*) FROM f WHERE f MATCH 'one'"),
+                         1 + (second != NULL));
+        assert_int_equal(
+            number(sql, "SELECT count(*) FROM f WHERE f MATCH 'def OR 142857142857143'"),
+            1);
+    }
+    sqlite3_free(create);
+    assert_int_equal(sqlite3_close(sql), SQLITE_OK);
+    return outcome;
+}
+
+static void a_refill_needs_a_reason(void **state)
+{
+    (void)state;
+    assert_int_equal(refill("fts5(a UNINDEXED, b)", REAL, REAL, NULL), FILLED);
+    assert_int_equal(refill("fts3(a, b)", REAL, REAL, NULL), FILLED);
+    assert_int_equal(refill("fts5(a, b, tokenize = 'trigram')", ZERO, ZERO, NULL),
+                     FILLED);
+    assert_int_equal(refill("fts4(a, b, notindexed=a)", REAL, REAL, NULL), FILLED);
+    assert_int_equal(refill("fts4(a, b, notindexed='B')", REAL, REAL, NULL), KEPT);
+    assert_int_equal(refill("fts5(a, b)", ZERO, ZERO, NULL), KEPT);
+    assert_int_equal(refill("fts5(a, b)", "19.99", "19.99", NULL), KEPT);
+    assert_int_equal(refill("fts5(a, prefix = 2, b UNINDEXED)", REAL, REAL, NULL), KEPT);
+    assert_int_equal(refill("fts5(a, b, content = '')", REAL, REAL, NULL), KEPT);
+    assert_int_equal(refill("fts4(a, b, content='')", REAL, REAL, NULL), KEPT);
+}
+
+static void a_refill_changes_only_spellings(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *module;
+        enum outcome of_part;
+    } all[] = {{"fts5(a, b, content = 'c', prefix=2)", FILLED},
+               {"fts5(b, a, content=c, detail=column)", FILLED},
+               {"fts5(a, b, content=c, detail=none)", FILLED},
+               {TRIGRAM, FILLED},
+               {"fts5(a, b, content=c, columnsize=0)", REFUSED},
+               {"fts4(a, b, content=\"c\")", REFUSED},
+               {"fts4(content=c)", REFUSED}};
+    for (size_t i = 0; i < DBR_COUNT(all); i++) {
+        const char *m = all[i].module;
+        assert_int_equal(refill(m, REAL, REAL, "two"), KEPT);
+        assert_int_equal(refill(m, REAL, REAL, "other"), KEPT);
+        assert_int_equal(refill(m, REAL, REAL, NULL), KEPT);
+        assert_int_equal(refill(m, REAL, "'0.14 other'", "two"), KEPT);
+        assert_int_equal(refill(m, REAL, OLD_REAL, "two"), FILLED);
+        assert_int_equal(refill(m, REAL, "printf('%!.17g', " REAL ")", "two"), FILLED);
+        assert_int_equal(refill(m, REAL, OLD_REAL, "other"), REFUSED);
+        assert_int_equal(refill(m, REAL, OLD_REAL, NULL), all[i].of_part);
+    }
+    if (is_private()) {
+        assert_int_equal(refill(TRIGRAM, ZERO, OLD_ZERO, NULL), FILLED);
+        assert_int_equal(refill(TRIGRAM, ZERO, "'abc def'", "two"), KEPT);
+        assert_int_equal(refill(TRIGRAM, ZERO, OLD_ZERO, "other"), REFUSED);
+    }
+}
+
+static void a_row_is_deleted_in_each_spelling(void **state)
+{
+    (void)state;
+    static const char *const options[] = {"prefix=2", "tokenize=trigram",
+                                          "tokenize=trigram, detail=none, columnsize=0"};
+    static const char *const values[][2] = {{REAL, OLD_REAL},
+                                            {"-" REAL, "'-' || " OLD_REAL},
+                                            {REAL, "printf('%!.17g', " REAL ")"},
+                                            {ZERO, OLD_ZERO}};
+    for (size_t i = 0; is_private() && i < DBR_COUNT(options) * DBR_COUNT(values); i++) {
+        const char *const *value = values[i / DBR_COUNT(options)];
+        sqlite3 *sql = NULL;
+        assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+        must(sql,
+             sqlite3_mprintf("CREATE VIRTUAL TABLE f USING fts5(a, content='', %s);"
+                             "CREATE VIRTUAL TABLE words USING fts5vocab(f, instance);"
+                             "INSERT INTO f(rowid, a) VALUES(1, %s), (2, 'def');"
+                             "INSERT INTO f(f, rowid, a) VALUES('delete', 1, %s);"
+                             "INSERT INTO f(f) VALUES('integrity-check')",
+                             options[i % DBR_COUNT(options)], value[1], value[0]));
+        assert_int_equal(number(sql, "SELECT sum(doc) FROM words"), 2);
+        (void)sqlite3_close(sql);
+    }
+}
+
+static void an_index_tells_of_values_with_spellings(void **state)
+{
+    (void)state;
+#if SQLITE_VERSION_NUMBER >= 3053000
+    static const char *const cases[][2] = {
+        {"fts4(a)", REAL}, {"fts5(a)", REAL}, {"fts5(a, tokenize=trigram)", ZERO}};
+    for (size_t i = 0; is_private() && i < DBR_COUNT(cases); i++) {
+        sqlite3 *sql = NULL;
+        int is_told = 0;
+        assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+        (void)sqlite3_set_clientdata(sql, "debros_spellings", &is_told, NULL);
+        must(sql, sqlite3_mprintf("CREATE VIRTUAL TABLE f USING %s;"
+                                  "INSERT INTO f VALUES('word'), (19.99), (NULL)",
+                                  cases[i][0]));
+        assert_false(is_told);
+        must(sql, sqlite3_mprintf("INSERT INTO f VALUES(%s)", cases[i][1]));
+        assert_true(is_told);
+        is_told = 0;
+        must(sql, sqlite3_mprintf(DBR_SEARCH_REBUILD, "f", "f"));
+        assert_true(is_told);
+        (void)sqlite3_close(sql);
+    }
+#endif
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_refill_needs_a_reason),
+        cmocka_unit_test(a_refill_changes_only_spellings),
+        cmocka_unit_test(a_row_is_deleted_in_each_spelling),
+        cmocka_unit_test(an_index_tells_of_values_with_spellings),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
