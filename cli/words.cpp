@@ -115,9 +115,12 @@ class Reader
             operands_.push_back(mark + text);
             return;
         }
+        // In `invite -t 2m list`, the flag belongs to `list`.
+        size_t place = needs_command(*command_) ? words_.size() : behind_name_;
+        words_.insert(words_.begin() + static_cast<std::ptrdiff_t>(place), text);
+        behind_name_ = place + 1;
         command_ = next;
         name_ += (name_.empty() ? "" : " ") + text;
-        words_.push_back(text);
         if (!needs_command(*command_)) {
             words_.insert(words_.end(), early_.begin(), early_.end());
             early_.clear();
@@ -141,6 +144,7 @@ class Reader
     std::string name_;
     std::vector<std::string> words_, operands_;
     std::vector<std::string> early_; // flags before the command
+    size_t behind_name_ = 0;         // of the command, in words_
     std::string unknown_;
     bool lacks_value_ = false; // the last flag needs one
 };

@@ -26,7 +26,6 @@ struct Args : Options {
     bool keep_groups = false;
     bool for_restore = false;
     std::vector<std::string> cancel;
-    std::vector<std::string> ids; // of `invite cancel`
 };
 
 // The same data folder and key that `debros node` will use with this configuration file.
@@ -111,7 +110,7 @@ int cancel_invites(const Args &args)
 int invite(const Args &args)
 {
     if (args.list + !args.cancel.empty() + !args.ttl.empty() > 1) {
-        throw UsageError("use only one of list, cancel and --ttl");
+        throw UsageError("use only one of --list, --cancel and --ttl");
     }
     if (args.list || !args.cancel.empty()) {
         return args.list ? list_invites(args) : cancel_invites(args);
@@ -192,19 +191,13 @@ void add_invite(Command app, const std::shared_ptr<Args> &args)
 
     Command command = top.command("list", "list the join tokens that can still be used");
     add_client_options(command, *args);
-    command.run([args] {
-        args->list = true;
-        return invite(*args);
-    });
+    command.run(list_invites, args);
 
     command = top.command("cancel", "cancel join tokens");
-    command.option("ID", args->ids, "an id from `debros invite list`, or the token")
+    command.option("ID", args->cancel, "an id from `debros invite list`, or the token")
         .required();
     add_client_options(command, *args);
-    command.run([args] {
-        args->cancel.insert(args->cancel.end(), args->ids.begin(), args->ids.end());
-        return invite(*args);
-    });
+    command.run(cancel_invites, args);
 }
 
 } // namespace

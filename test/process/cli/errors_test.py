@@ -260,7 +260,13 @@ class Usage(unittest.TestCase):
         self.says(["invite", "lst"], "unknown command lst: did you mean list?")
         self.says(["invite", "cancel"], "ID is required")
         self.says(["invite", "--ttl"], "--ttl needs a value")
-        self.says(["invite", "--ttl", "1h", "list"], "only one of")
+        self.says(["invite", "--ttl", "1h", "list"], "unknown argument --ttl")
+        self.says(["invite", "--ttl", "1h", "--list"], "only one of")
+
+    def test_no_flag_before_a_second_command_is_lost(self):
+        self.says(["invite", "--node", "a", "list", "--node", "b"], "--node", "received 2")
+        later = ["--node", "a", "--set", "client.connect_timeout=1s"]
+        self.says(["--set", "no.such=1", "invite", "list", *later], "no.such")
 
     def test_group_recover_never_recovers_the_cluster(self):
         for group in ("0", "00", "", "x", "-1"):
