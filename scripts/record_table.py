@@ -158,7 +158,10 @@ class Field:
     about: str = ""
     about_in: dict[str, str] = field(default_factory=dict)  # another text for a language
     none: str = ""  # what 0 or "" means. In JavaScript such a time is null,
-    optional: bool = False  # or with this, it is missing
+    omitted: bool = False  # or with this, it is missing
+    # TypeScript or OpenAPI had the record before this field, and so must not require it:
+    # programs build such objects, and older members answer without it.
+    optional_in: list[str] = field(default_factory=list)
     words: list[str] = field(default_factory=list)  # all values of a text
     cpp: str = ""  # its name there; by default `name` without _ms or _us
     python: str = ""  # by default that of C++
@@ -171,11 +174,17 @@ class Field:
 
     def __post_init__(self) -> None:
         _check_words("the language", [*self.hidden_in, *self.about_in], LANGUAGES)
+        _check_words("the language", self.optional_in, ("javascript", "http"))
         self.cpp = self.cpp or re.sub(r"_[mu]s$", "", self.name)
         self.python = self.python or self.cpp
         self.javascript = self.javascript or camel_case(self.python)
         if self.only_http:
             self.hidden_in = [language for language in LANGUAGES if language != "http"]
+
+    def is_required(self, language: str) -> bool:
+        """In TypeScript or OpenAPI."""
+        is_omitted = self.omitted and language == "javascript"
+        return not is_omitted and language not in self.optional_in
 
     def describe(self, language: str) -> str:
         """Its comment, or ""."""
@@ -183,7 +192,7 @@ class Field:
         if self.words and language != "javascript":
             *others, last = (f'"{word}"' for word in self.words)
             parts.insert(0, f"One of {', '.join(others)} and {last}.")
-        if self.optional and language == "javascript":
+        if self.omitted and language == "javascript":
             parts.append(f"Missing: {self.none}.")
         elif self.none:
             parts.append(f"{self.type.nothing.get(language, '0')}: {self.none}.")

@@ -133,9 +133,9 @@ def _python_conversions(table: Table) -> Lines:
 
 
 def _js_type(f: Field) -> Type:
-    if f.words:
+    if f.words and f.type.typescript == "string":
         return replace(f.type, typescript=" | ".join(f"'{word}'" for word in f.words))
-    if f.type.typescript == "Date" and f.none and not f.optional:
+    if f.type.typescript == "Date" and f.none and not f.omitted:
         return replace(f.type, typescript="Date | null", to_js="date_or_null(env, {})")
     return f.type
 
@@ -148,7 +148,8 @@ def _typescript(table: Table) -> Lines:
         for f in record.fields_in("javascript"):
             if comment := f.describe("javascript"):
                 yield from wrap(comment, "  /** ", "   * ", " */")
-            yield f"  {f.javascript}{'?' if f.optional else ''}: {_js_type(f).typescript};"
+            mark = "" if f.is_required("javascript") else "?"
+            yield f"  {f.javascript}{mark}: {_js_type(f).typescript};"
         yield "}"
 
 
@@ -165,7 +166,7 @@ def _js_conversions(table: Table) -> Lines:
         yield f"\n{_js_head(record)}\n{{\n    Object object(env);"
         for f in record.fields_in("javascript"):
             code = f'object("{f.javascript}", {_js_type(f).to_js.format(f"r.{f.cpp}")});'
-            if f.optional:
+            if f.omitted:
                 yield f"    if (r.{f.cpp} != decltype(r.{f.cpp}){{}}) {{"
                 yield from _statement(code, 8)
                 yield "    }"
@@ -215,7 +216,8 @@ def _schema(name: str, about: str, required: list[str], properties: dict[str, An
 def _openapi(table: Table) -> Lines:
     for record in table.records_in("http"):
         about, properties = spelled(record.about, "http"), _properties(record)
-        yield from _schema(record.name_in("http"), about, list(properties), properties)
+        required = [f.name for f in record.fields_in("http") if f.is_required("http")]
+        yield from _schema(record.name_in("http"), about, required, properties)
     error = {"error": STRING, "reason": {"type": "integer"}, "message": STRING}
     survey = _properties(table.records["Survey"])
     yield from _schema("LastKnown", "An error with a Survey.", list(error), error | survey)

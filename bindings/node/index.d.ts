@@ -78,7 +78,7 @@ export interface Entry<K = string> {
 
 /** For roles, codes, tokens and values of the DHT. */
 export interface TtlOptions extends CallOptions {
-  /** Milliseconds, at least 1,000. They are rounded down to whole seconds. */
+  /** Milliseconds, at least 1,000. They are rounded down to whole seconds. 0: the default, but not in grant(). */
   ttlMs?: number;
   /** The older form, in seconds. It counts only without `ttlMs`. */
   ttl?: number;
@@ -474,9 +474,9 @@ export interface Status {
   /** Provider records of the DHT that the node stores. */
   providers: number;
   /** Members that carry pub/sub for the others. */
-  hubs: number;
+  hubs?: number;
   /** The peer id of the node's hub, or its own. Empty: it has none. */
-  hub: string;
+  hub?: string;
 }
 
 /** One measurement of a node; debros_health_get() describes the names. */
@@ -600,9 +600,10 @@ export interface Replica {
  * docs/operate/groups.md. */
 export interface Group {
   id: number;
-  /** It is new until it has its voters, and away until it has reported to a recovered
-   * group 0. */
-  state: 'new' | 'open' | 'away';
+  /** It is 'new' until it has its voters. It can also be 'away', until it has reported to
+   * a recovered group 0. The type lacks this word, so that older programs compile: test
+   * `String(state) === 'away'`. */
+  state: 'new' | 'open';
   /** A peer id. Empty: unknown. */
   leader: string;
   /** Why a move or a repair waits. Empty: none does. */
@@ -756,7 +757,7 @@ export interface NamespaceInfo {
   /** The setting of the name '*'. Empty: none. */
   leaderZone: string;
   /** On rqlite's routes, foreign keys are off by default, as in rqlite. */
-  rqliteNoForeignKeys: boolean;
+  rqliteNoForeignKeys?: boolean;
   /** In bytes. 0: `maxDatabaseSize` of the leader counts. */
   maxSize: number;
   /** The time between automatic backups. In milliseconds. 0: `backupInterval` of each

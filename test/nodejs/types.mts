@@ -1,7 +1,14 @@
 // Checked by tsc --strict alone: what editors and compilers know of the package.
 import { connect, SqlError, type Connection, type Message, type Value } from 'debros';
+import type { Group, NamespaceInfo, NamespaceSettings, Status } from 'debros';
 
 interface Book { title: string; year: number }
+
+// Programs for released versions build records, and list all words of a field.
+export const status = (old: Omit<Status, 'hubs' | 'hub'>): Status => old;
+export const info = (old: Omit<NamespaceInfo, 'rqliteNoForeignKeys'>): NamespaceInfo => old;
+export const settings = (shown: NamespaceInfo): NamespaceSettings => shown;
+export const colors: Record<Group['state'], string> = { new: 'gray', open: 'green' };
 
 export async function use(): Promise<void> {
   await using db: Connection = await connect('data/dev/node1', { requestTimeout: 1000 });

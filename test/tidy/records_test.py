@@ -57,6 +57,17 @@ class Records(unittest.TestCase):
     def test_the_table_fits_the_header(self) -> None:
         self.assertEqual(list(differences(HEADER, TABLE)), [])
 
+    def test_no_record_requires_more_than_at_its_release(self) -> None:
+        released = (ROOT / "test/released/required.txt").read_text("utf-8").splitlines()[1:]
+        present = []
+        for language in ("javascript", "http"):
+            for record in Table(TABLE).records_in(language):
+                fields = [f for f in record.fields_in(language) if f.is_required(language)]
+                names = sorted(f.name if language == "http" else f.javascript for f in fields)
+                present.append(f"{language} {record.name_in(language)}: {' '.join(names)}")
+        advice = "a new field needs `optional_in`; a new record, a line in required.txt"
+        self.assertCountEqual(present, released, advice)
+
     def test_a_change_of_the_header_is_found(self) -> None:
         member, end = "uint32_t n_waiting;", "} debros_lease;"
         for old, new, finding in (
