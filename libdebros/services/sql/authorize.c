@@ -4,32 +4,25 @@
  * table can be behind, and it would refuse a role that was just granted. */
 #include "access/partitions.h"
 #include "base/detail.h"
-#include "crypto/hash.h"
+#include "command/bound_key.h"
 #include "sql/internal.h"
 #include "sql/partition_check.h"
 #include "sql/route/deaths.h"
 #include "sql/route/moving.h"
 #include "sql/route/reroute.h"
 
-/* A backup shows the request keys of other clients. With such a key, a tenant could get
- * their saved answers, or make their next write look like a repeated one. */
 static void bind_client(uint8_t *out, struct dbr_sql_binding *last, const uint8_t *client,
                         const struct dbr_peer_id *peer)
 {
     if (!dbr_peer_id_equal(&last->peer, peer) ||
         memcmp(last->client, client, DBR_SQL_CLIENT_SIZE) != 0) {
-        uint8_t digest[DBR_SHA256_SIZE];
-        dbr_sha256_two(digest, dbr_bytes(client, DBR_SQL_CLIENT_SIZE),
-                       dbr_bytes(peer->bytes, peer->len));
         last->peer = *peer;
         memcpy(last->client, client, DBR_SQL_CLIENT_SIZE);
-        memcpy(last->bound, digest, DBR_SQL_CLIENT_SIZE);
+        dbr_sql_bind_client(last->bound, client, peer);
     }
     memcpy(out, last->bound, DBR_SQL_CLIENT_SIZE);
 }
 
-/* A key can be a tenant in one try of a write, and an admin key in the next: its role
- * changes, or two members differ about it. So each try also has the other request key. */
 struct dbr_caller dbr_sql_take_caller(struct dbr_sql *sql, struct dbr_sql_frame *frame,
                                       const struct dbr_caller *from)
 {
@@ -41,9 +34,6 @@ struct dbr_caller dbr_sql_take_caller(struct dbr_sql *sql, struct dbr_sql_frame 
     if (!is_query && from->kind == DBR_CALLER_TENANT) {
         t->alias = t->key;
         bind_client(t->key.client, &sql->last_binding, t->alias.client, &caller.peer);
-    } else if (!is_query && caller.kind == DBR_CALLER_OPERATOR) {
-        t->alias = t->key;
-        bind_client(t->alias.client, &sql->last_binding, t->key.client, &caller.peer);
     }
     return caller;
 }
@@ -125,6 +115,19 @@ static bool is_always_allowed(const struct dbr_pending *p)
             dbr_sql_members_command(p) != NULL);
 }
 
+/* A member that does not know an admin key takes it for a tenant, and binds its request
+ * key. One before 0.9.7 sends no alias, so an earlier try would not be found. */
+static bool is_wrongly_bound(const struct dbr_access *access, const struct dbr_pending *p)
+{
+    const struct dbr_sql_transaction *t = &p->transaction;
+    if (p->is_query || p->origin.is_local || t->caller.kind != DBR_CALLER_TENANT ||
+        t->alias.seq != 0) {
+        return false;
+    }
+    const struct dbr_access_key *key = dbr_access_key(access, &t->caller.peer);
+    return key != NULL && key->is_operator && key->grants == NULL;
+}
+
 static bool has_role(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_access *access = sql->config.access;
@@ -143,6 +146,11 @@ static bool has_role(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         return false;
     }
     if (dbr_sql_refuse_caller(sql, p, now)) {
+        return false;
+    }
+    if (is_wrongly_bound(access, p)) {
+        dbr_sql_fail(sql, p, now, DEBROS_EBUSY,
+                     "a member does not know this admin key yet: try again");
         return false;
     }
     bool may_need_admin =

@@ -51,6 +51,25 @@ static void what_became_of_a_request_is_kept(void **state)
     db_close(&f);
 }
 
+/* The aliases of others make the file forget its clients, and load this one again. */
+static void a_request_that_waits_is_known_after_many_aliases(void **state)
+{
+    (void)state;
+    struct db_fixture f;
+    struct dbr_dedup_record found = {0};
+    struct dbr_sql_transaction t = {.key.seq = 1, .alias = key};
+    dedup_begin(&f);
+    add(f.db, key.seq, 5);
+    for (uint32_t i = 0; i <= DBR_DEDUP_MAX_CLIENTS; i++) {
+        memcpy(t.key.client, &i, sizeof(i));
+        assert_int_equal(dbr_dedup_find_alias(f.db, &t, 0, 9), SQLITE_DONE);
+    }
+    t.key.seq = key.seq;
+    assert_int_equal(dbr_dedup_find_alias(f.db, &t, 0, 9), SQLITE_ROW);
+    assert_int_equal(dedup_find(f.db, &key, 0, 9, &found), SQLITE_ROW);
+    db_close(&f);
+}
+
 static void requests_in_a_row_share_one(void **state)
 {
     (void)state;
@@ -236,6 +255,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_index_is_kept),
         cmocka_unit_test(what_became_of_a_request_is_kept),
+        cmocka_unit_test(a_request_that_waits_is_known_after_many_aliases),
         cmocka_unit_test(requests_in_a_row_share_one),
         cmocka_unit_test(a_gap_is_no_request),
         cmocka_unit_test(what_was_rolled_back_is_dropped),

@@ -143,7 +143,6 @@ static void a_cancel_brings_back_the_member_and_its_key(void **state)
     assert_int_equal(write_at(0), 0);
 }
 
-/* As a member has it that has missed a cancel. No other one would know this request. */
 static void a_removed_member_refuses_requests_at_once(void **state)
 {
     static const enum dbr_request_type types[] = {DBR_REQUEST_QUERY, DBR_REQUEST_EXEC,

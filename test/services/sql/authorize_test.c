@@ -1,3 +1,4 @@
+#include "command/bound_key.h"
 #include "base/check.h"
 #include "frame/frame.h"
 #include "group/group.h"
@@ -149,6 +150,11 @@ static void send_as(enum dbr_caller_kind kind, int node, uint64_t seq, const cha
                                     .statements = &statement,
                                     .n_statements = 1};
     struct dbr_caller from = {f.world.nodes[f.client].id, kind};
+    if (kind == DBR_CALLER_MEMBER) { /* an older one, which has bound the request key */
+        t.caller = (struct dbr_caller){from.peer, DBR_CALLER_TENANT};
+        dbr_sql_bind_client(t.key.client, t.key.client, &from.peer);
+        from.peer = f.world.nodes[(node + 1) % 3].id;
+    }
     dbr_sql_frame_exec(&frame, seq, 20000, 1, &t);
     dbr_router_recv(f.world.nodes[node].core->router, 999999, &from,
                     dbr_bytes(frame.data, frame.len), f.world.now);
@@ -215,6 +221,17 @@ static void a_write_runs_once_when_the_role_of_its_key_changes(void **state)
     send_as(DBR_CALLER_OPERATOR, nodes[1], 16, SIGN);
     send_as(DBR_CALLER_OPERATOR, nodes[1], 17, SIGN);
     assert_rows(nodes[1], 17);
+}
+
+static void an_older_member_does_not_repeat_the_write_of_an_admin_key(void **state)
+{
+    (void)state;
+    send_as(DBR_CALLER_OPERATOR, fixture_leader(&f), 1, SIGN);
+    send_as(DBR_CALLER_MEMBER, fixture_leader(&f), 1, SIGN);
+    assert_rows(0, 1);
+    tenant_become(&f, "shop", "writer");
+    send_as(DBR_CALLER_MEMBER, fixture_leader(&f), 2, SIGN);
+    assert_rows(0, 2);
 }
 
 static void a_new_leader_honours_the_last_revocation(void **state)
@@ -362,6 +379,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_caller_travels_to_the_leader, up, down),
         cmocka_unit_test_setup_teardown(
             a_write_runs_once_when_the_role_of_its_key_changes, up, down),
+        cmocka_unit_test_setup_teardown(
+            an_older_member_does_not_repeat_the_write_of_an_admin_key, up, down),
         cmocka_unit_test_setup_teardown(a_new_leader_honours_the_last_revocation, up,
                                         down),
     };

@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "base/reader.h"
 #include "db/run.h"
+#include "command/bound_key.h"
 #include "command/reason.h"
 
 #define FORMAT      3
@@ -175,6 +176,7 @@ int dbr_dedup_set_filled_by(struct dbr_db *db, int64_t build)
 static void forget_clients(struct dbr_dedup *dedup)
 {
     struct dbr_dedup_client *client, *tmp;
+    dedup->recent = NULL;
     HASH_ITER(hh, dedup->clients, client, tmp)
     {
         HASH_DEL(dedup->clients, client);
@@ -192,8 +194,17 @@ void dbr_dedup_destroy(struct dbr_dedup *dedup)
     }
 }
 
+static void note_number(struct dbr_dedup_client *client, int64_t seq)
+{
+    if (!client->any || seq > client->last) {
+        client->any = true;
+        client->last = seq;
+    }
+}
+
 static int load_client(struct dbr_db *db, struct dbr_dedup_client *client)
 {
+    const struct dbr_dedup *dedup = db->dedup;
     sqlite3_stmt *stmt = NULL;
     int rc = dbr_builtin_get(db, DBR_BUILTIN_REQUEST_LAST, &stmt);
     if (rc != SQLITE_OK) {
@@ -204,6 +215,10 @@ static int load_client(struct dbr_db *db, struct dbr_dedup_client *client)
     client->any = rc == SQLITE_ROW;
     client->last = client->any ? sqlite3_column_int64(stmt, 0) : 0;
     (void)sqlite3_reset(stmt);
+    if (dedup->count != 0 &&
+        memcmp(dedup->client, client->client, DBR_SQL_CLIENT_SIZE) == 0) {
+        note_number(client, dedup->first + (dedup->count - 1)); /* not in the file yet */
+    }
     return rc == SQLITE_ROW || rc == SQLITE_DONE ? SQLITE_OK : rc;
 }
 
@@ -211,9 +226,11 @@ static int find_client(struct dbr_db *db, const uint8_t *id,
                        struct dbr_dedup_client **out)
 {
     struct dbr_dedup *dedup = db->dedup;
-    struct dbr_dedup_client *client = NULL;
-    HASH_FIND(hh, dedup->clients, id, DBR_SQL_CLIENT_SIZE, client);
-    *out = client;
+    struct dbr_dedup_client *client = dedup->recent;
+    if (client == NULL || memcmp(client->client, id, DBR_SQL_CLIENT_SIZE) != 0) {
+        HASH_FIND(hh, dedup->clients, id, DBR_SQL_CLIENT_SIZE, client);
+    }
+    *out = dedup->recent = client;
     if (client != NULL) {
         return SQLITE_OK;
     }
@@ -236,7 +253,7 @@ static int find_client(struct dbr_db *db, const uint8_t *id,
         *out = NULL;
         return SQLITE_NOMEM;
     }
-    *out = client;
+    *out = dedup->recent = client;
     return SQLITE_OK;
 }
 
@@ -334,6 +351,49 @@ int dbr_dedup_find(struct dbr_db *db, const struct dbr_sql_key *key, uint64_t mi
                                                                         : SQLITE_DONE;
 }
 
+/* Once for each client, so that a write needs no hash and no search for its alias. */
+static int link_alias(struct dbr_db *db, const struct dbr_sql_transaction *t,
+                      struct dbr_dedup_client **client)
+{
+    struct dbr_dedup_client *alias = NULL;
+    struct dbr_sql_key key = t->alias;
+    if (t->caller.kind == DBR_CALLER_OPERATOR) {
+        dbr_sql_bind_client(key.client, t->key.client, &t->caller.peer);
+    }
+    if (HASH_COUNT(db->dedup->clients) >= DBR_DEDUP_MAX_CLIENTS - 1) {
+        forget_clients(db->dedup); /* not between the two */
+    }
+    int rc = find_client(db, key.client, &alias);
+    rc = rc == SQLITE_OK ? find_client(db, t->key.client, client) : rc;
+    if (rc == SQLITE_OK) {
+        (*client)->alias = alias;
+    }
+    return rc;
+}
+
+int dbr_dedup_find_alias(struct dbr_db *db, const struct dbr_sql_transaction *t,
+                         uint64_t min, uint64_t max)
+{
+    struct dbr_dedup_client *client = NULL;
+    if (t->caller.kind != DBR_CALLER_OPERATOR && t->alias.seq == 0) {
+        return SQLITE_DONE;
+    }
+    int rc = find_client(db, t->key.client, &client);
+    if (rc == SQLITE_OK && client->alias == NULL) {
+        rc = link_alias(db, t, &client);
+    }
+    if (rc != SQLITE_OK || !client->alias->any) {
+        return rc != SQLITE_OK ? rc : SQLITE_DONE;
+    }
+    struct dbr_sql_key key = {.seq = t->key.seq};
+    struct dbr_dedup_record unused = {0};
+    sqlite3_stmt *stmt = NULL;
+    memcpy(key.client, client->alias->client, DBR_SQL_CLIENT_SIZE);
+    rc = dbr_dedup_find(db, &key, min, max, &unused, &stmt);
+    (void)sqlite3_reset(stmt);
+    return rc;
+}
+
 /* Whether `key` goes on the run that waits. */
 static bool follows(const struct dbr_dedup *dedup, const struct dbr_sql_key *key,
                     uint64_t index)
@@ -363,10 +423,7 @@ int dbr_dedup_add(struct dbr_db *db, const struct dbr_sql_key *key,
     if (rc != SQLITE_OK) {
         return rc;
     }
-    if (!client->any || (int64_t)key->seq > client->last) {
-        client->any = true;
-        client->last = (int64_t)key->seq;
-    }
+    note_number(client, (int64_t)key->seq);
     dedup->index = request->index;
     dedup->oldest = oldest;
     dedup->count++;

@@ -58,6 +58,7 @@ struct dbr_dedup_client {
     uint8_t client[DBR_SQL_CLIENT_SIZE];
     bool any;
     int64_t last;
+    const struct dbr_dedup_client *alias; /* NULL: not known yet */
 };
 
 /* The applier's, beside a file: what it will hold with the next flush. */
@@ -67,6 +68,7 @@ struct dbr_dedup {
     int64_t filled_by;                /* reindex.h */
     bool says_it_all;                 /* _debros_meta does not count alone */
     struct dbr_dedup_client *clients; /* hash */
+    struct dbr_dedup_client *recent;  /* the one that was found last, or NULL */
     struct dbr_dedup_row newest;
     uint8_t client[DBR_SQL_CLIENT_SIZE];
     int64_t first;
@@ -81,6 +83,11 @@ void dbr_dedup_destroy(struct dbr_dedup *dedup); /* NULL allowed */
  * or an error. Only requests of indexes from `min` to `max` count. */
 int dbr_dedup_find(struct dbr_db *db, const struct dbr_sql_key *key, uint64_t min,
                    uint64_t max, struct dbr_dedup_record *out, sqlite3_stmt **stmt);
+/* A key can be a tenant in one try of a write, and an admin key in the next: its role
+ * changes, or two members differ about it. This finds the request key that `t` has in the
+ * other role. It gives no record, because a tenant chooses its alias freely. */
+int dbr_dedup_find_alias(struct dbr_db *db, const struct dbr_sql_transaction *t,
+                         uint64_t min, uint64_t max);
 /* Remembers; in the file with the next flush. Requests of indexes below `oldest` may be
  * forgotten. SQLite's code. */
 int dbr_dedup_add(struct dbr_db *db, const struct dbr_sql_key *key,

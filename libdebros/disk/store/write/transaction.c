@@ -7,23 +7,6 @@
 #include "base/failpoint.h"
 #include "store/write/attempt.h"
 
-/* Like dbr_dedup_find(), for the alias of the request. */
-static int find_alias(const struct dbr_apply *a, const struct dbr_apply_item *item,
-                      struct dbr_namespace *ns, uint64_t max)
-{
-    const struct dbr_sql_key *alias = &item->transaction->alias;
-    struct dbr_dedup_record request = {0};
-    sqlite3_stmt *stmt = NULL;
-    if (alias->seq == 0) {
-        return SQLITE_DONE;
-    }
-    int rc =
-        dbr_dedup_find(ns->db, alias, dbr_attempt_oldest(a, item), max, &request, &stmt);
-    (void)sqlite3_reset(stmt);
-    return rc;
-}
-
-/* A tenant chooses its alias freely, so it must not get the answer of that request. */
 static int answer_alias(struct dbr_apply *a, const struct dbr_apply_item *item,
                         const struct dbr_namespace *ns)
 {
@@ -48,12 +31,12 @@ static int recall(struct dbr_apply *a, const struct dbr_apply_item *item,
     struct dbr_dedup_record request = {0};
     sqlite3_stmt *stmt = NULL;
     int err = 0;
-    int rc = dbr_dedup_find(ns->db, &item->transaction->key, dbr_attempt_oldest(a, item),
-                            max, &request, &stmt);
+    uint64_t min = dbr_attempt_oldest(a, item);
+    int rc = dbr_dedup_find(ns->db, &item->transaction->key, min, max, &request, &stmt);
     bool is_own = rc != SQLITE_DONE;
     if (!is_own) {
         (void)sqlite3_reset(stmt);
-        rc = find_alias(a, item, ns, max);
+        rc = dbr_dedup_find_alias(ns->db, item->transaction, min, max);
     }
     *known = rc == SQLITE_ROW;
     if (*known && item->wanted) {
@@ -173,10 +156,10 @@ static bool is_new(const struct dbr_apply *a, const struct dbr_apply_item *item,
 {
     struct dbr_dedup_record request = {0};
     sqlite3_stmt *stmt = NULL;
-    int rc = dbr_dedup_find(ns->db, &item->transaction->key, dbr_attempt_oldest(a, item),
-                            max, &request, &stmt);
+    uint64_t min = dbr_attempt_oldest(a, item);
+    int rc = dbr_dedup_find(ns->db, &item->transaction->key, min, max, &request, &stmt);
     (void)sqlite3_reset(stmt);
-    return rc == SQLITE_DONE && find_alias(a, item, ns, max) == SQLITE_DONE;
+    return rc == SQLITE_DONE && dbr_dedup_find_alias(ns->db, item->transaction, min, max) == SQLITE_DONE;
 }
 
 bool dbr_apply_is_new_item(const struct dbr_apply *a, const struct dbr_apply_item *item,
