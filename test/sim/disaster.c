@@ -69,10 +69,6 @@ static int recover(struct sim_world *w, int node, debros_recovery recovery)
         (void)power_on(w, node);
         plan_failure(w, node, attempt, 80);
         err = dbr_recover(&config, &recovery, &detail);
-        if (err == DEBROS_ECONFLICT && strstr(detail.text, "the clock is") != NULL) {
-            recovery.may_lose_writes = true; /* the last leader had the wrong one */
-            attempt--;
-        }
     }
     sim_trace(w, "n%d recovers group %u: %s", node, group, err == 0 ? "" : detail.text);
     if (err == 0 && group == 0) {

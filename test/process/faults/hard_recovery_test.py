@@ -58,12 +58,8 @@ class HardRecovery(FolderCase):
         for shift in ("-1d", "+1d", "+30d"):
             said = self.recover("--dry-run", inside=(*env, "faketime", "-f", shift))
             self.assertEqual("the last write was at" in said, shift != "+1d", said)
-        for shift, word in (("-2d", "2.0 days before"), ("+400d", "400.0 days after")):
-            wrong = (*env, "faketime", "-f", shift)
-            done = run("cluster", "recover", "--data-dir", self.home, inside=wrong)
-            self.assertNotEqual(done.returncode, 0)
-            self.assertIn(word, done.stderr)
-        self.recover("--force", inside=wrong)
+        said = self.recover(inside=(*env, "faketime", "-f", "+800d"))
+        self.assertIn("the last write was at", said)
 
 
 if __name__ == "__main__":

@@ -67,13 +67,12 @@ static void one_leap_catches_up_with_group_0_on_each_scale(void **state)
 
 static void the_last_write_bounds_the_clock(void **state)
 {
-    int64_t ms = 0;
     (void)state;
-    assert_true(dbr_leap_time(&ms, NOW_MS - 3600000, NOW_MS) && ms == NOW_MS);
-    assert_true(dbr_leap_time(&ms, NOW_MS, NOW_MS - YEAR_MS / 2) && ms == NOW_MS);
-    assert_true(dbr_leap_time(&ms, NOW_MS, 0) && ms == NOW_MS);
-    assert_true(!dbr_leap_time(&ms, NOW_MS, NOW_MS + YEAR_MS / 12) && ms == NOW_MS);
-    assert_true(!dbr_leap_time(&ms, NOW_MS + 2 * YEAR_MS, NOW_MS));
+    assert_int_equal(dbr_leap_time(NOW_MS - 3600000, NOW_MS), NOW_MS);
+    assert_int_equal(dbr_leap_time(1000, NOW_MS), NOW_MS);
+    assert_int_equal(dbr_leap_time(NOW_MS, 0), NOW_MS);
+    assert_int_equal(dbr_leap_time(NOW_MS, NOW_MS + YEAR_MS / 12), NOW_MS);
+    assert_int_equal(dbr_leap_time(NOW_MS + 2 * YEAR_MS, NOW_MS), NOW_MS + 2 * YEAR_MS);
 }
 
 int main(void)

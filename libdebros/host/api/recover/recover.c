@@ -11,7 +11,6 @@
 #include "api/recover/guard.h"
 #include "base/check.h"
 #include "base/detail.h"
-#include "cluster/clocks.h"
 #include "cluster/recovery/leap.h"
 #include "crypto/system.h"
 #include "driver/loop.h"
@@ -157,23 +156,6 @@ static int guard(struct folder *f, const debros_recovery *recovery, debros_detai
                                   detail);
 }
 
-/* After guard(), so that who overrides this refusal knows that there is no other. */
-static int check_clock(struct folder *f, const debros_recovery *recovery,
-                       debros_detail *detail)
-{
-    int64_t wall_ms = f->config->wall_ms;
-    if (dbr_leap_time(&f->leap_ms, wall_ms, recovery->time_ms) || !may_refuse(recovery)) {
-        return 0;
-    }
-    return dbr_detail_set(
-        detail, DEBROS_ECONFLICT,
-        "the clock is %.1f days %s the last write in this folder, and new versions and "
-        "lock numbers come from it: set the clock. If it is right, add --force "
-        "(may_lose_writes)",
-        (double)dbr_clocks_distance(wall_ms, recovery->time_ms) / 86400e3,
-        wall_ms < recovery->time_ms ? "before" : "after");
-}
-
 /* ---- The new beginning ----------------------------------------------------------- */
 
 static int write_beginning(struct folder *f, debros_detail *detail)
@@ -234,7 +216,7 @@ int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recove
     if (err == 0 && recovery->group == 0) {
         err = look(&f, recovery, detail);
         err = err != 0 ? err : guard(&f, recovery, detail);
-        err = err != 0 ? err : check_clock(&f, recovery, detail);
+        f.leap_ms = dbr_leap_time(config->wall_ms, recovery->time_ms);
         err = err != 0 || recovery->only_look ? err : begin_anew(&f, detail);
     } else if (err == 0) {
         err = dbr_folder_lock(f.fs, detail);

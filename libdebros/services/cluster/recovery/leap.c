@@ -22,15 +22,10 @@ static uint64_t old_index_at(int64_t wall_ms)
     return index < OLD_SCALE_END ? index : OLD_SCALE_END;
 }
 
-bool dbr_leap_time(int64_t *out, int64_t wall_ms, int64_t written_ms)
+int64_t dbr_leap_time(int64_t wall_ms, int64_t written_ms)
 {
-    if (written_ms < DBR_LEAP_FIRST_MS || written_ms > DBR_LEAP_LAST_MS) {
-        written_ms = wall_ms;
-    }
-    bool agree = written_ms <= wall_ms + DBR_LEAP_BEHIND_DAYS * DAY_MS &&
-                 written_ms >= wall_ms - DBR_LEAP_AHEAD_DAYS * DAY_MS;
-    *out = agree && written_ms > wall_ms ? written_ms : wall_ms;
-    return agree;
+    int64_t latest_ms = wall_ms < DBR_LEAP_FIRST_MS ? DBR_LEAP_LAST_MS : wall_ms + DAY_MS;
+    return written_ms > wall_ms && written_ms <= latest_ms ? written_ms : wall_ms;
 }
 
 uint64_t dbr_recovery_index_at(int64_t wall_ms)

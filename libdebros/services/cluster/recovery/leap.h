@@ -18,15 +18,11 @@
 #define DBR_LEAP_FIRST_MS INT64_C(1735689600000) /* the beginning of 2025 */
 #define DBR_LEAP_LAST_MS  INT64_C(3786912000000) /* of 2090 */
 
-/* A clock that is behind gives lost numbers out again. One that is ahead makes each
- * later leap too short, until its time has come. A folder alone has one more witness: the
- * time of its last write. The clock may differ from that by so much. */
-#define DBR_LEAP_BEHIND_DAYS 1
-#define DBR_LEAP_AHEAD_DAYS  365
-
-/* The time for a leap: the later one of the two. False: they differ too much, and it is
- * `wall_ms`. A `written_ms` outside the years, such as 0, does not count. */
-bool dbr_leap_time(int64_t *out, int64_t wall_ms, int64_t written_ms);
+/* The time for the leap of a folder. It is never before the clock: the folder may be an
+ * old copy, and too short a leap gives lost numbers out again. It is that of the last
+ * write if this is up to a day later, or if the clock is before the years. A later write
+ * may have had the wrong clock itself, which would make all further leaps too short. */
+int64_t dbr_leap_time(int64_t wall_ms, int64_t written_ms);
 uint64_t dbr_recovery_index_at(int64_t wall_ms);
 /* Whether a log with this index has leapt. */
 bool dbr_leap_is_made(uint64_t index);
