@@ -19,7 +19,8 @@ static bool view_grants(struct dbr_pool_view *out, const struct dbr_access *acce
     for (const struct dbr_access_key *key = access->keys; key != NULL;
          key = key->hh.next) {
         for (const struct dbr_grant *g = key->grants; g != NULL && ok; g = g->next) {
-            ok = dbr_pool_add(&pool, dbr_bytes_str(g->ns), 1) != NULL;
+            ok = dbr_grant_has_expired(g, access->time) ||
+                 dbr_pool_add(&pool, dbr_bytes_str(g->ns), 1) != NULL;
         }
     }
     dbr_pool_view(out, &pool, access);

@@ -192,7 +192,6 @@ static void delete_expired(struct dbr_core *core, dbr_time now)
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
-    dbr_wall_clocks_count(core, now);
     dbr_expired_delete_grants(&commands, time);
     (void)dbr_operation_propose(core, op, &commands, now);
     dbr_arena_finish(&arena);
@@ -313,7 +312,6 @@ static void act_on_grants(struct dbr_core *core, const struct dbr_access *old,
                           dbr_time now)
 {
     uint64_t acted_time = core->tenants->acted_time;
-    log_changed_grants(core, old);
     act_on_losses(core, *old, now);
     core->tenants->acted_time = acted_time; /* others may have expired since then */
     if (core->access->first_expiry == 0 || core->tenants->expiry_at == DBR_TIME_NEVER) {
@@ -335,8 +333,13 @@ static void take_patch(struct dbr_core *core, struct dbr_access *patch, dbr_time
         is_urgent = is_urgent || ns->backup != 0 ||
                     dbr_access_namespace(core->access, dbr_bytes_str(ns->name)) != NULL;
     }
-    /* If that fails, membership.c reads the table. */
-    if (dbr_access_patch(core->access, patch) && patch->keys != NULL) {
+    /* If that fails, membership.c reads the table. A comparison with that one will not
+     * show the grants that this patch has ended before it failed. */
+    bool was_current = core->access->is_current;
+    if (dbr_access_patch(core->access, patch)) {
+        log_changed_grants(core, patch);
+    }
+    if (was_current && patch->keys != NULL) {
         act_on_grants(core, patch, now);
     }
     if (patch->keys == NULL || patch->namespaces != NULL) {

@@ -3,10 +3,7 @@
 #include <inttypes.h>
 
 #include "base/check.h"
-#include "base/rng.h"
-#include "cluster/expired.h"
 #include "frame/frame.h"
-#include "frame/operations.h"
 #include "frame/protocols.h"
 #include "group/status.h"
 #include "membership/membership.h"
@@ -19,7 +16,6 @@
 #define PAUSE_MS       60000U
 #define PER_MEMBER_MS  500U
 #define JUMP_MS        2000U
-#define COUNT_S        60U
 #define GAP_MS         60000U
 #define CANDIDATES_MAX 64U /* the hubs: each member is connected with one */
 
@@ -73,26 +69,6 @@ struct dbr_proven_time dbr_wall_clocks_prove(const struct dbr_core *core, dbr_ti
         time.steady_s = seconds_of((int64_t)now - (int64_t)core->clocks->steady_since);
     }
     return time;
-}
-
-void dbr_wall_clocks_count(struct dbr_core *core, dbr_time now)
-{
-    struct dbr_wall_clocks *clocks = core->clocks;
-    struct dbr_proven_time time = dbr_wall_clocks_prove(core, now);
-    struct dbr_commands commands;
-    struct dbr_arena arena;
-    if (time.agreed_s != 0 || time.steady_s < clocks->counted_s + COUNT_S) {
-        return;
-    }
-    clocks->counted_s = time.steady_s;
-    clocks->run = clocks->run != 0 ? clocks->run : dbr_rng_u64(core->rng) >> 1 | 1;
-    struct dbr_operation *op =
-        dbr_operation_create(core, DBR_OPERATION_END_GRANTS, DBR_TIME_NEVER);
-    dbr_arena_init(&arena, 0);
-    dbr_commands_init(&commands, &arena);
-    dbr_expired_count(&commands, time, clocks->run);
-    (void)dbr_operation_propose(core, op, &commands, now);
-    dbr_arena_finish(&arena);
 }
 
 int64_t dbr_wall_clocks_best(const struct dbr_core *core, dbr_time now)
@@ -244,7 +220,6 @@ void dbr_wall_clocks_expire(struct dbr_core *core, dbr_time now)
     clocks->own_base = is_new ? own_base(core, now) : clocks->own_base;
     if (is_new || !dbr_group_leads(core->group)) {
         clocks->steady_since = now;
-        clocks->run = clocks->counted_s = 0;
     }
     choose_peers(core, now);
     for (size_t i = 0; i < clocks->n && !core->is_stopping; i++) {

@@ -26,14 +26,9 @@ struct dbr_wall_clocks {
     int64_t own_base; /* after its last jump */
     dbr_time steady_since;
     dbr_time look_at;
-    uint64_t run;       /* names the time since `steady_since`; 0: it has no count yet */
-    uint64_t counted_s; /* of that time, at its last count */
 };
 
 struct dbr_proven_time dbr_wall_clocks_prove(const struct dbr_core *core, dbr_time now);
-/* Without an agreed time, the leader proposes dbr_expired_count() now and then. It is a
- * transaction of its own, because the request of the caller may be refused. */
-void dbr_wall_clocks_count(struct dbr_core *core, dbr_time now);
 /* For what cannot wait: the agreed Unix time in ms, or else that of this member. */
 int64_t dbr_wall_clocks_best(const struct dbr_core *core, dbr_time now);
 /* The base of most clocks. False: there is none, and `out` is the own base. */

@@ -24,6 +24,7 @@
 #include "sql/router.h"
 
 #define CODE_TTL_S      604800u
+#define CODE_TTL_MAX_S  31536000u
 #define CODE_USES_MAX   (DBR_GRANTS_MAX / 2)
 #define GRANT_TTL_MAX_S 3155760000u
 #define ROWS_MAX        (DBR_CLUSTER_MAX_MESSAGE - 1024) /* bytes of a list */
@@ -242,7 +243,7 @@ void dbr_ns_request_code(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     if (!dbr_ns_request_has_scope(core, op, now) || !has_roles(core, op, now)) {
         return;
     }
-    if (r->ttl_s > DBR_CODE_TTL_MAX_S || r->number > CODE_USES_MAX) {
+    if (r->ttl_s > CODE_TTL_MAX_S || r->number > CODE_USES_MAX) {
         invalid(core, op, now,
                 "an access code is valid for at most 365 days and 16,384 uses");
         return;
@@ -262,7 +263,6 @@ void dbr_ns_request_code(struct dbr_core *core, struct dbr_operation *op, dbr_ti
                             .uses = r->number != 0 ? (uint32_t)r->number : 1};
     op->expires = (uint64_t)(core->wall_ms / 1000) + code.ttl_s;
     dbr_operation_commands(&commands, op, r->target);
-    dbr_wall_clocks_count(core, now);
     dbr_expired_delete_codes(&commands, dbr_wall_clocks_prove(core, now));
     dbr_tenancy_add_code(&commands, &code, dbr_peer_id_text(&op->caller.peer, by));
     (void)dbr_operation_propose(core, op, &commands, now);

@@ -92,7 +92,6 @@ void dbr_system_request_invite(struct dbr_core *core, struct dbr_operation *op,
     op->expires = (uint64_t)(core->wall_ms / 1000) + ttl;
     dbr_keypair_from_seed(&key, op->seed);
     dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
-    dbr_wall_clocks_count(core, now);
     dbr_expired_delete_invites(&commands, dbr_wall_clocks_prove(core, now));
     dbr_commands_invite(&commands, key.public_key, op->expires,
                         dbr_peer_id_text(&op->caller.peer, by));

@@ -137,7 +137,7 @@ void dbr_commands_invite(struct dbr_commands *c, const uint8_t key[32], uint64_t
                      NULL, 0);
     dbr_commands_add(c, &too_many,
                      "INSERT INTO invites(key, expires) SELECT ?1, ?2 WHERE "
-                     "(SELECT count(*) FROM invites WHERE used_by IS NULL) < ?3",
+                     "(SELECT count(*) FROM invites WHERE " IS_OPEN ") < ?3",
                      params, 3);
     dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES(" KEY_INVITE("?1") ", ?2)",
                      maker, 2);

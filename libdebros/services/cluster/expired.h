@@ -3,13 +3,10 @@
  *
  * Without an agreed time, the end of a row is proven when the leader's clock shows it,
  * and has been steady for the row's whole lifetime: the row is older than that, or has
- * its time from this clock. A lone member that restarts often proves little in this way.
- * So leaders also add up the seconds that they have measured:
- *
- *   uptime(run, seen, counted)      one row, as in drops.h
- *   lifetimes(id, expires, began)   `counted` when a count has first found the row
- *
- * A full pool is no proof: then new rows are refused. */
+ * its time from this clock. A lone member that restarts often proves little. So a row
+ * that waits for its proof has no slot of its pool. No more rows than slots were valid at
+ * once. So if more of them wait, the earliest ones have ended, whatever the clock says.
+ */
 #ifndef DBR_CLUSTER_EXPIRED_H
 #define DBR_CLUSTER_EXPIRED_H
 
@@ -20,8 +17,5 @@
 void dbr_expired_delete_grants(struct dbr_commands *c, struct dbr_proven_time time);
 void dbr_expired_delete_codes(struct dbr_commands *c, struct dbr_proven_time time);
 void dbr_expired_delete_invites(struct dbr_commands *c, struct dbr_proven_time time);
-/* Counts, and deletes all that is older than its lifetime by the count. `run` names the
- * time in which the clock has been steady. */
-void dbr_expired_count(struct dbr_commands *c, struct dbr_proven_time time, uint64_t run);
 
 #endif

@@ -37,8 +37,10 @@
     COUNT("codes WHERE ns = ?1") " - " COUNT(USED_UP " AND ns = ?1") " - " \
     COUNT(EXPIRED " AND ns = ?1")
 #define ALL_CODES \
-    "(" COUNT("codes") " - " COUNT(USED_UP) " - " \
-    COUNT("codes WHERE uses > 0 AND ns IN (SELECT name FROM " DROPPED_NAMESPACES ")") ")"
+    "(" COUNT("codes") " - " COUNT(USED_UP) " - " COUNT(EXPIRED) " - " \
+    COUNT("codes WHERE uses > 0 AND +expires > unixepoch('now') " \
+          "AND ns IN (SELECT name FROM " DROPPED_NAMESPACES ")") ")"
+#define ALL_GRANTS COUNT("cluster WHERE " IS_GRANT " AND NOT " HAS_EXPIRED)
 #define OWN_GRANTS COUNT("cluster WHERE " IS_GRANT_IN("?1") " AND NOT " HAS_EXPIRED)
 /* SQLite counts a whole table very quickly. That is enough while it is small. */
 #define IS_SMALL(table, limit) HAS_SHARE(COUNT(table), COUNT(table), limit)
@@ -54,7 +56,7 @@ static const char require_share_of_grants[] =
     REQUIRE "CASE WHEN EXISTS(" OWN_GRANT " AND NOT " HAS_EXPIRED ") THEN 1 "
     "WHEN " IS_SMALL("cluster", "max_grants") " THEN 1 "
     "WHEN " HAS_SHARE(OWN_GRANTS, COUNT("cluster"), "max_grants") " THEN 1 "
-    "ELSE " HAS_SHARE(OWN_GRANTS, COUNT(GRANTS), "max_grants") " END";
+    "ELSE " HAS_SHARE(OWN_GRANTS, ALL_GRANTS, "max_grants") " END";
 /* Version 0.7 revokes an admin, and leaves its codes. They are looked for only when their
  * room may be needed. */
 static const char delete_orphans[] =

@@ -11,8 +11,6 @@
 
 #define DBR_CODES_MAX 8192 /* the size of their pool: see access/pools.h */
 
-#define DBR_CODE_TTL_MAX_S 31536000U
-
 struct dbr_code {
     const uint8_t *key; /* the public key, 32 bytes */
     debros_bytes ns;

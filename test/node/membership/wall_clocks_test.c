@@ -61,24 +61,6 @@ static void a_clock_that_is_ahead_deletes_nothing(void **state)
     }
 }
 
-static void a_lone_member_adds_up_its_runs(void **state)
-{
-    struct dbr_peer_id key;
-    (void)state;
-    dbr_peer_id_from_key(&key, (const uint8_t[DBR_PUBLIC_KEY_SIZE]){1});
-    begin(1);
-    grant_for(&key, 170);
-    set_clock(0, DAY_MS);
-    for (int i = 0; i < 3; i++) {
-        assert_non_null(dbr_access_key(f.world.nodes[0].core->access, &key));
-        sim_crash_node(&f.world, 0, false);
-        sim_start_node(&f.world, 0);
-        tenant_wait(&f, 150000);
-    }
-    assert_null(dbr_access_key(f.world.nodes[0].core->access, &key));
-    fixture_down(&f);
-}
-
 static void a_wrong_stamp_neither_shortens_nor_lengthens_the_week(void **state)
 {
     (void)state;
@@ -172,7 +154,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_clock_that_is_ahead_deletes_nothing),
-        cmocka_unit_test(a_lone_member_adds_up_its_runs),
         cmocka_unit_test(a_wrong_stamp_neither_shortens_nor_lengthens_the_week),
         cmocka_unit_test(a_lone_member_erases_after_a_week_of_its_monotonic_clock),
         cmocka_unit_test(a_jump_of_the_monotonic_clock_deletes_nothing),

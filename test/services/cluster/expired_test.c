@@ -75,47 +75,36 @@ static void a_grant_that_waits_for_its_proof_is_like_a_revoked_one(void **state)
     assert_int_equal(redeem("joe", &later), DEBROS_ELIMIT);
 }
 
-static void count(uint64_t id_of_run, uint64_t steady_s)
+#define ROWS(n) "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT " #n ") "
+
+static void assert_pools_are_full(int64_t n_more)
 {
-    const struct dbr_proven_time time = {0, (uint64_t)unix_time, steady_s};
-    dbr_expired_count(&c, time, id_of_run);
-    assert_int_equal(run(), 0);
+    assert_int_equal(number("SELECT count(*) FROM invites"), DBR_INVITES_MAX + n_more);
+    assert_int_equal(number("SELECT count(*) FROM codes"), DBR_CODES_MAX + n_more);
+    assert_int_equal(number(GRANTS " AND instr(value, '@')"), 32768 + n_more);
 }
 
-static void a_full_pool_is_no_proof(void **state)
+/* As a leader that has just started, or a member whose clock agrees with no other. */
+static void rows_without_a_proof_do_not_fill_their_pool(void **state)
 {
     (void)state;
-    sql("WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 16384) INSERT INTO "
-        "invites SELECT i, 1000 + i, NULL FROM n");
+    assert_int_equal(grant("default", "ann", DBR_RIGHTS_ALL, 0), 0);
+    (void)add_code("default", DBR_RIGHT_READ, 1);
+    sql(ROWS(16384) "INSERT INTO invites SELECT i, 1000 + i, NULL FROM n");
+    sql(ROWS(8191) "INSERT INTO codes(public_key, ns, roles, expires, uses, made_by) "
+                   "SELECT i, ns, roles, expires, 1, made_by FROM n, codes");
+    sql(ROWS(32768) "INSERT INTO cluster SELECT 'may:a:' || i, 'reader@9 1 ann ' FROM n");
     unix_time += MONTH;
     delete_by(0, 0);
-    count(1, 60);
-    assert_int_equal(number("SELECT count(*) FROM invites"), DBR_INVITES_MAX);
-    count(1, 60 + DBR_INVITE_TTL_MAX_S);
-    assert_int_equal(number("SELECT count(*) FROM invites"), 0);
-    assert_int_equal(number("SELECT count(*) FROM lifetimes"), 0);
-}
-
-static void short_runs_add_up_to_a_lifetime(void **state)
-{
-    (void)state;
     assert_int_equal(grant("default", "bob", DBR_RIGHT_READ, 600), 0);
-    assert_int_equal(grant("default", "joe", DBR_RIGHT_READ, 600), 0);
-    (void)add_code("default", DBR_RIGHT_READ, 9);
+    (void)add_code("default", DBR_RIGHT_READ, 1);
+    dbr_commands_invite(&c, key_of(1), (uint64_t)unix_time + 600, id(KEY));
+    assert_int_equal(run(), 0);
+    assert_pools_are_full(1);
     unix_time += MONTH;
-    count(1, 100);
-    assert_int_equal(number("SELECT count(*) FROM codes"), 1);
-    count(1, 400);
-    count(1, 100); /* late */
-    count(1, 400);
-    assert_int_equal(grant("default", "joe", DBR_RIGHT_READ, 600), 0);
-    unix_time += MONTH;
-    count(2, 200);
-    count(2, 499);
-    assert_int_equal(number(GRANTS), 3);
-    count(2, 500);
-    assert_int_equal(number(GRANTS), 2);
-    assert_int_equal(number("SELECT count(*) FROM codes"), 0);
+    delete_by(0, 0);
+    assert_pools_are_full(0);
+    assert_int_equal(number("SELECT min(key) FROM invites"), 2);
 }
 
 int main(void)
@@ -124,6 +113,6 @@ int main(void)
         TEST(all_work_again_when_a_wrong_clock_is_set_right),
         TEST(a_steady_clock_proves_a_lifetime),
         TEST(a_grant_that_waits_for_its_proof_is_like_a_revoked_one),
-        TEST(a_full_pool_is_no_proof), TEST(short_runs_add_up_to_a_lifetime)};
+        TEST(rows_without_a_proof_do_not_fill_their_pool)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
