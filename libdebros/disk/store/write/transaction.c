@@ -159,7 +159,8 @@ static bool is_new(const struct dbr_apply *a, const struct dbr_apply_item *item,
     uint64_t min = dbr_attempt_oldest(a, item);
     int rc = dbr_dedup_find(ns->db, &item->transaction->key, min, max, &request, &stmt);
     (void)sqlite3_reset(stmt);
-    return rc == SQLITE_DONE && dbr_dedup_find_alias(ns->db, item->transaction, min, max) == SQLITE_DONE;
+    return rc == SQLITE_DONE &&
+           dbr_dedup_find_alias(ns->db, item->transaction, min, max) == SQLITE_DONE;
 }
 
 bool dbr_apply_is_new_item(const struct dbr_apply *a, const struct dbr_apply_item *item,
