@@ -110,7 +110,8 @@ class Examination
                  "has a leader, but has not reported to group 0 yet. If this stays so, "
                  "and only removed members have it, cancel a removal. If it had never "
                  "opened, end it with `debros group recover " +
-                     std::to_string(group.id) + " --empty` on a stopped member");
+                     std::to_string(group.id) +
+                     " --empty` on a stopped member that was not removed");
         } else if (condition == Condition::works && group.voters_up < group.voters) {
             tell("lacks_voter", group, "works, but only " + votes_of(group));
         }

@@ -79,7 +79,10 @@ static void mend_group(struct sim_trial *t, const debros_survey *survey,
     if (!lists(survey, best) && (group->leader[0] == '\0' || !has_listed_voter)) {
         sim_trace(&t->w, "doctor: cancel the removal of n%d", node);
         sim_operator_give(t, SIM_CANCEL_REMOVE, node);
-    } else if (t->w.nodes[node].phase == SIM_MEMBER) {
+        return;
+    }
+    node = lists(survey, best) ? node : node_of(t->data, survey->member);
+    if (t->w.nodes[node].phase == SIM_MEMBER) {
         sim_turn_off(&t->w, node);
         (void)sim_recover_guarded(&t->w, node, (uint32_t)group->id, true);
         sim_turn_on(&t->w, node);

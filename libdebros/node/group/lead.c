@@ -18,7 +18,8 @@ static bool is_fit(const struct dbr_group *group,
     const struct dbr_server *server = dbr_group_find(&status, assignment->number);
     struct dbr_disk_room room =
         dbr_consensus_room_of(group->consensus, assignment->number);
-    return server != NULL && dbr_quorum_reaches(group, &status, server, now) &&
+    return server != NULL && dbr_quorum_may_lead(group, server) &&
+           dbr_quorum_reaches(group, &status, server, now) &&
            dbr_consensus_match_index(group->consensus, assignment->number) != 0 &&
            !dbr_consensus_lags(group->consensus, assignment->number) &&
            room.index + DBR_VOTERS_LAG_MAX >= group->applier.applied &&
