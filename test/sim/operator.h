@@ -42,6 +42,7 @@ struct sim_machine {
     bool is_gone;           /* for ever */
     bool may_leave;         /* a command may have removed it */
     bool is_awaited;        /* its removal was confirmed */
+    bool must_return;       /* doctor says: cancel its removal */
     dbr_time back_at;       /* 0: it is not away */
     dbr_time fetches_until; /* its snapshot of group 0 takes so long */
 };

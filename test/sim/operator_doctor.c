@@ -64,9 +64,10 @@ static bool lists(const debros_survey *survey, const char *id)
 static void mend_group(struct sim_trial *t, const debros_survey *survey,
                        const debros_survey_group *group)
 {
+    struct sim_operator *o = t->data;
     bool has_data = group->n_replicas > 0 && group->replicas->index > 0;
     const char *best = has_data ? group->replicas->member : survey->member;
-    int node = node_of(t->data, best);
+    int node = node_of(o, best);
     bool has_listed_voter = false;
     for (size_t i = 0; i < group->n_replicas; i++) {
         const debros_survey_replica *replica = &group->replicas[i];
@@ -78,10 +79,10 @@ static void mend_group(struct sim_trial *t, const debros_survey *survey,
     }
     if (!lists(survey, best) && (group->leader[0] == '\0' || !has_listed_voter)) {
         sim_trace(&t->w, "doctor: cancel the removal of n%d", node);
-        sim_operator_give(t, SIM_CANCEL_REMOVE, node);
+        o->machines[node].must_return = true;
         return;
     }
-    node = lists(survey, best) ? node : node_of(t->data, survey->member);
+    node = lists(survey, best) ? node : node_of(o, survey->member);
     if (t->w.nodes[node].phase == SIM_MEMBER) {
         sim_turn_off(&t->w, node);
         (void)sim_recover_guarded(&t->w, node, (uint32_t)group->id, true);
@@ -120,6 +121,12 @@ void sim_doctor_tick(struct sim_trial *t)
 {
     struct sim_operator *o = t->data;
     struct sim_call *call = NULL;
+    for (int i = 0; i < SIM_OPERATOR_NODES && o->n_open == 0; i++) {
+        if (o->machines[i].must_return) {
+            sim_operator_give(t, SIM_CANCEL_REMOVE, i);
+            o->machines[i].must_return = o->n_open == 0;
+        }
+    }
     if (o->doctor_at == 0 || !sim_doctor_is_needed(t)) {
         o->doctor_at = t->w.now + PATIENCE_MS;
     }
