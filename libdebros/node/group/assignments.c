@@ -41,6 +41,18 @@ static bool can_vote(const struct view *v, const struct dbr_server *server)
            dbr_quorum_reaches(v->group, &v->status, server, v->now);
 }
 
+/* A voter without room stops the writes, so it replaces no other one. Its member tells
+ * placement, but that takes longer than to catch up (directory/own_disk.h). */
+static bool is_too_full_to_succeed(const struct view *v, const struct dbr_server *server)
+{
+    struct dbr_disk_room room = dbr_consensus_room_of(v->group->consensus, server->id);
+    bool has_leaving = false;
+    for (size_t i = 0; i < v->n; i++) {
+        has_leaving = has_leaving || v->assignments[i].is_leaving;
+    }
+    return has_leaving && room.free_bytes < room.owed_bytes + room.reserve_bytes;
+}
+
 /* Raft has one server for each address. So the older replica of a member goes first. */
 static const struct dbr_server *in_the_way(const struct view *v,
                                            const struct dbr_group_assignment *assignment)
@@ -87,6 +99,7 @@ static bool raise_assignment(const struct view *v,
                                          DBR_SERVER_STANDBY, v->now));
     }
     return server->role == DBR_SERVER_STANDBY && can_vote(v, server) &&
+           !is_too_full_to_succeed(v, server) &&
            tell(v, assignment->number, "becomes a voter",
                 dbr_consensus_assign(consensus, assignment->number, DBR_SERVER_VOTER,
                                      v->now));
@@ -197,8 +210,8 @@ void dbr_assignments_fill(struct dbr_group *group,
     }
     if (wanted_leader(&v) != NULL) {
         dbr_lead_look(group, wanted_leader(&v), now);
-    } else if (
-        has_assignment) { /* else the group would shrink to its leader, and never grow */
+    } else if (has_assignment) {
+        /* Without one, the group would shrink to its leader, and never grow. */
         lower_next(&v);
     }
 }
