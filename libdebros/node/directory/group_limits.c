@@ -14,22 +14,22 @@ static uint32_t level_of_members(const struct dbr_core *core)
 {
     const struct dbr_directory *table = &core->directory->table;
     uint32_t used = core->access->feature_level;
-    uint32_t level = DBR_FEATURE_KNOWN;
-    if (dbr_level_includes(used, level) || core->directory->index < core->access->index ||
-        !dbr_group_leads(core->group)) {
+    uint32_t common = DBR_FEATURE_KNOWN;
+    if (dbr_level_includes(used, common) ||
+        core->directory->index < core->access->index || !dbr_group_leads(core->group)) {
         return 0;
     }
     for (size_t i = 0; i < table->n_assignments; i++) {
         const struct dbr_assignment *assignment = &table->assignments[i];
         if (dbr_assignment_is_live(assignment)) {
             const char *agent = dbr_group_peer_agent(core->group, &assignment->peer);
-            level = dbr_level_common(level, dbr_agent_level(agent));
+            common = dbr_level_common(common, dbr_agent_level(agent));
         }
-        if (dbr_level_includes(used, level)) {
+        if (dbr_level_includes(used, common)) {
             return used;
         }
     }
-    return level;
+    return common;
 }
 
 static bool is_listed(const struct dbr_core *core, const struct dbr_peer_id *peer)
