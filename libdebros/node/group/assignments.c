@@ -43,14 +43,18 @@ static bool can_vote(const struct view *v, const struct dbr_server *server)
 
 /* A voter without room stops the writes, so it replaces no other one. Its member tells
  * placement, but that takes longer than to catch up (directory/own_disk.h). */
-static bool is_too_full_to_succeed(const struct view *v, const struct dbr_server *server)
+static bool may_lack_room(const struct view *v, const struct dbr_server *server)
 {
     struct dbr_disk_room room = dbr_consensus_room_of(v->group->consensus, server->id);
     bool has_leaving = false;
     for (size_t i = 0; i < v->n; i++) {
         has_leaving = has_leaving || v->assignments[i].is_leaving;
     }
-    return has_leaving && room.free_bytes < room.owed_bytes + room.reserve_bytes;
+    /* A measurement counts if the data had arrived. */
+    bool is_old = room.index < v->group->voters.added_index ||
+                  room.index < v->group->voters.ready_index;
+    return has_leaving && room.reserve_bytes != 0 &&
+           (is_old || room.free_bytes < room.owed_bytes + room.reserve_bytes);
 }
 
 /* Raft has one server for each address. So the older replica of a member goes first. */
@@ -86,9 +90,12 @@ static bool raise_assignment(const struct view *v,
     const struct dbr_server *server = dbr_group_find(&v->status, assignment->number);
     char address[DBR_PEER_ID_TEXT_SIZE];
     if (server == NULL) {
-        return in_the_way(v, assignment) == NULL &&
-               dbr_feature_level_is_supported(v->group, &assignment->peer, v->now) &&
-               tell(v, assignment->number, "becomes a standby",
+        if (in_the_way(v, assignment) != NULL ||
+            !dbr_feature_level_is_supported(v->group, &assignment->peer, v->now)) {
+            return false;
+        }
+        v->group->voters.added_index = v->status.last_command;
+        return tell(v, assignment->number, "becomes a standby",
                     dbr_consensus_add(consensus, assignment->number,
                                       dbr_peer_id_text(&assignment->peer, address),
                                       v->now));
@@ -99,7 +106,7 @@ static bool raise_assignment(const struct view *v,
                                          DBR_SERVER_STANDBY, v->now));
     }
     return server->role == DBR_SERVER_STANDBY && can_vote(v, server) &&
-           !is_too_full_to_succeed(v, server) &&
+           !may_lack_room(v, server) &&
            tell(v, assignment->number, "becomes a voter",
                 dbr_consensus_assign(consensus, assignment->number, DBR_SERVER_VOTER,
                                      v->now));

@@ -22,6 +22,7 @@ struct dbr_voters {
     uint64_t led_term; /* at the last check */
     dbr_time led_at;   /* since when this node is the leader and can receive messages */
     dbr_time added_at; /* when it last added a server */
+    uint64_t added_index; /* above group 0: the newest command at that time */
     uint64_t fetched;  /* a sum that changes while standbys catch up, */
     dbr_time fetched_at; /* and when it has, or none was behind */
     dbr_time
