@@ -47,7 +47,8 @@ static enum outcome refill(const char *module, const char *value, const char *in
     char *plan = NULL;
     char *create = sqlite3_mprintf("CREATE VIRTUAL TABLE f USING %s", module);
     assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
-    must(sql, sqlite3_mprintf("CREATE TABLE c(a, b); %s;"
+    must(sql, sqlite3_mprintf("CREATE TABLE c(a, b);"
+                              "CREATE VIEW [order] AS SELECT rowid, * FROM c; %s;"
                               "INSERT INTO c VALUES('one', %s), ('one', 'two');"
                               "INSERT INTO f(rowid, a, b) VALUES(1, 'one', %s);"
                               "INSERT INTO f(rowid, a, b) SELECT 2, 'one', %Q WHERE %d",
@@ -98,6 +99,7 @@ static void a_refill_changes_only_spellings(void **state)
                {TRIGRAM, FILLED},
                {"fts5(a, b, content=c, columnsize=0)", REFUSED},
                {"fts4(a, b, content=\"c\")", REFUSED},
+               {"fts4(a, b, content=order)", REFUSED},
                {"fts4(content=c)", REFUSED}};
     for (size_t i = 0; i < DBR_COUNT(all); i++) {
         const char *m = all[i].module;

@@ -82,9 +82,10 @@ static void open_index(struct comparison *c, struct list *list)
     check(c, sqlite3_open_v2("", &list->sql, flags, vfs->zName));
     (void)run(c, list->sql, sqlite3_mprintf("BEGIN"));
     if (!t->is_fts5) { /* it can take its columns from there */
+        const char *quote = t->content.type == DBR_TOKEN_WORD ? "\"" : "";
         (void)run(c, list->sql,
-                  sqlite3_mprintf("CREATE TABLE %.*s(%s)", (int)t->content.len,
-                                  t->content.at, t->columns));
+                  sqlite3_mprintf("CREATE TABLE %s%.*s%s(%s)", quote, (int)t->content.len,
+                                  t->content.at, quote, t->columns));
     }
     (void)run(c, list->sql, sqlite3_mprintf("%s", t->create));
     sqlite3_str *insert = sqlite3_str_new(NULL);
