@@ -15,6 +15,7 @@
 #include "frame/replicas.h"
 #include "group/export.h"
 #include "group/group.h"
+#include "group/sqlite_builds.h"
 #include "group/status.h"
 #include "membership/wall_clocks.h"
 
@@ -283,6 +284,24 @@ static bool reaches_assignments(const struct founding *f)
                                                                 CONNECT_MS) <= f->now);
 }
 
+/* False: the attempt has failed. */
+static bool check_receivers(const struct founding *f, struct dbr_group *source)
+{
+    const struct dbr_directory *table = &f->core->directory->table;
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        const struct dbr_assignment *assignment = &table->assignments[i];
+        if (assignment->group == f->move->target &&
+            assignment->state < DBR_ASSIGNMENT_LEAVING &&
+            !dbr_group_may_copy_to(source, &assignment->peer, f->now)) {
+            fail(f, DEBROS_ESTATE,
+                 "the new group has a member before 0.9.6 with another SQLite, which "
+                 "could misread indexes: update all members first");
+            return false;
+        }
+    }
+    return true;
+}
+
 /* A store knows one gap. So a new gap also gets the length of that of the source. */
 static void add_gap(struct dbr_commands *first, const struct dbr_export *export,
                     uint64_t index)
@@ -342,7 +361,7 @@ static bool prepare(const struct founding *f)
         measure(f, source);
     }
     if (f->assignment->phase == DBR_FOUNDER_HOLDS && f->assignment->status == 0 &&
-        reaches_assignments(f)) {
+        reaches_assignments(f) && check_receivers(f, source)) {
         propose(f, NULL);
     }
     if (f->assignment->phase != DBR_FOUNDER_COPIES) {
@@ -353,7 +372,7 @@ static bool prepare(const struct founding *f)
         return false;
     }
     const struct dbr_export *export = export_from(f, source, true);
-    return export != NULL && create(f, source, export);
+    return export != NULL && check_receivers(f, source) && create(f, source, export);
 }
 
 bool dbr_move_founder_create(struct dbr_core *core,

@@ -3,8 +3,10 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "access/access.h"
 #include "group/internal.h"
 #include "group/quorum.h"
+#include "group/sqlite_builds.h"
 
 struct view {
     struct dbr_group *group;
@@ -83,6 +85,13 @@ static bool is_replaced_at_home(const struct view *v, const struct dbr_server *s
     return false;
 }
 
+/* A group that is not open has filled no index. A move checks its source. */
+static bool may_copy_to(const struct view *v, const struct dbr_peer_id *peer)
+{
+    return !v->group->config.access->is_open ||
+           dbr_group_may_copy_to(v->group, peer, v->now);
+}
+
 static bool raise_assignment(const struct view *v,
                              const struct dbr_group_assignment *assignment)
 {
@@ -91,7 +100,8 @@ static bool raise_assignment(const struct view *v,
     char address[DBR_PEER_ID_TEXT_SIZE];
     if (server == NULL) {
         if (in_the_way(v, assignment) != NULL ||
-            !dbr_feature_level_is_supported(v->group, &assignment->peer, v->now)) {
+            !dbr_feature_level_is_supported(v->group, &assignment->peer, v->now) ||
+            !may_copy_to(v, &assignment->peer)) {
             return false;
         }
         v->group->voters.added_index = v->status.last_command;
@@ -101,7 +111,8 @@ static bool raise_assignment(const struct view *v,
                                       v->now));
     }
     if (server->role == DBR_SERVER_SPARE) {
-        return tell(v, assignment->number, "becomes a standby",
+        return may_copy_to(v, &assignment->peer) &&
+               tell(v, assignment->number, "becomes a standby",
                     dbr_consensus_assign(consensus, assignment->number,
                                          DBR_SERVER_STANDBY, v->now));
     }

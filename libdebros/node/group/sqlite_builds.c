@@ -16,6 +16,7 @@
 #define PART_MAX     1000u  /* largest part of a version number */
 #define LAG_MAX      100u   /* entries that the next leader may lack */
 #define HAND_OVER_MS 10000u /* between two tries */
+#define TELL_MS      3600000 /* between two warnings */
 #define UNREADABLE   " schema/unreadable"
 
 /* Returns the text after " NAME/" in an agent string; NULL: none. */
@@ -196,4 +197,25 @@ bool dbr_sqlite_builds_cannot_read(const struct dbr_group *group, const char *ad
     return dbr_peer_id_parse(&peer, address, strlen(address)) == 0 &&
            dbr_swarm_peer_info(group->config.swarm, &peer, &info) &&
            find_word(info.agent, UNREADABLE) != NULL;
+}
+
+bool dbr_group_may_copy_to(struct dbr_group *group, const struct dbr_peer_id *peer,
+                           dbr_time now)
+{
+    struct dbr_consensus_status status;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    dbr_consensus_status(group->consensus, &status);
+    if (!dbr_group_is_old_member(group, peer) ||
+        dbr_group_has_old_replica(group, &status)) {
+        return true;
+    }
+    if (group->feature_level.told_at <= now) {
+        group->feature_level.told_at = dbr_time_add(now, TELL_MS);
+        dbr_log_peer(group->config.logger, DEBROS_LOG_WARN, "cluster",
+                     dbr_peer_id_text(peer, id),
+                     "%s gets no replica: it has another SQLite, and could misread "
+                     "indexes; it needs 0.9.6 or later",
+                     id);
+    }
+    return false;
 }

@@ -100,11 +100,8 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
                 .is_online = dbr_feature_level_is_supported(group, &member->peer, now)};
         }
     }
-    /* Without an old replica, the indexes may have been filled again. */
-    if (!dbr_group_has_old_replica(group, status)) {
-        for (struct dbr_group_member *c = out; c < out + n; c++) {
-            c->is_online = c->is_online && !dbr_group_is_old_member(group, &c->peer);
-        }
+    for (struct dbr_group_member *c = out; c < out + n; c++) {
+        c->is_online = c->is_online && dbr_group_may_copy_to(group, &c->peer, now);
     }
     return n;
 }

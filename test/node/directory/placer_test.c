@@ -147,6 +147,56 @@ static void a_silent_member_is_replaced_and_deletes_its_folder_later(void **stat
     assert_int_equal(directory_at(3)->n_assignments, 3);
 }
 
+#define OLD     "debros/0.9.1 sqlite/3.40.1 math/0"
+#define UPDATED "debros/" DEBROS_VERSION " sqlite/3.53.4 math/0"
+
+static void restart_as(int node, const char *agent)
+{
+    sim_crash_node(&f.world, node, false);
+    f.world.nodes[node].agent = agent;
+    sim_start_node(&f.world, node);
+    groups_pass(&f, 3000);
+}
+
+static int move_namespace(const char *name)
+{
+    struct sim_op *op = tenant_op(&f, f.client, DBR_REQUEST_NS_MOVE, "");
+    op->request.subject = name;
+    return tenant_run(&f, op);
+}
+
+static void an_old_member_gets_no_files_of_an_updated_group(void **state)
+{
+    (void)state;
+    assert_int_equal(shop_up_with(4) || shop_exec(0, INSERT), 0);
+    for (int i = 0; i < 4; i++) {
+        restart_as(i, i < 3 ? UPDATED : OLD);
+    }
+    assert_int_equal(move_namespace("shop"), DEBROS_ESTATE);
+    assert_int_equal(move_namespace("default"), 0); /* it has a replica of group 0 */
+    assert_int_equal(move(1, 0, 3), 0);
+    groups_pass(&f, 8000);
+    assert_true(has_replica(0));
+    assert_false(dbr_group_has_rows(groups_at(&f, 3, 1)));
+    assert_int_equal(shop_exec(3, INSERT), 0);
+    restart_as(3, UPDATED);
+    settle();
+    assert_false(has_replica(0));
+    assert_int_equal(shop_rows(3, DEBROS_NONE), 2);
+}
+
+static void an_old_member_gets_a_replica_of_a_new_group(void **state)
+{
+    (void)state;
+    fixture_up(&f, 3);
+    for (int i = 0; i < 3; i++) {
+        restart_as(i, i < 2 ? UPDATED : OLD);
+    }
+    assert_int_equal(create_in(0, "shop", DEBROS_NEW_GROUP), 0);
+    groups_pass(&f, 3000);
+    assert_true(dbr_group_has_rows(groups_at(&f, 2, 1)));
+}
+
 static void an_operator_moves_the_replica_of_the_leader(void **state)
 {
     (void)state;
@@ -302,6 +352,8 @@ int main(void)
         TEST(a_disk_that_gets_room_during_a_snapshot_loses_its_mark),
         TEST_SOAK(TEST(a_silent_member_is_replaced_and_deletes_its_folder_later)),
         TEST_SOAK(TEST(an_operator_moves_the_replica_of_the_leader)),
+        TEST(an_old_member_gets_no_files_of_an_updated_group),
+        TEST(an_old_member_gets_a_replica_of_a_new_group),
         TEST(a_member_that_has_lost_all_folders_gets_new_numbers),
         TEST_SOAK(TEST(a_full_disk_gets_no_replica)),
         TEST_SOAK(TEST(a_replica_that_has_filled_a_disk_does_not_come_again)),
