@@ -16,3 +16,7 @@
 # With contentless_unindexed, DROP TABLE leaves the table _content and its rows. Defensive mode
 # then refuses to drop that, and so the index cannot be created again. RENAME forgets it too.
 /^static int sqlite3Fts5\(DropAll\|StorageRename\)(.*{/,/^}/s/pConfig->eContent==FTS5_CONTENT_NORMAL/(& || pConfig->eContent==FTS5_CONTENT_UNINDEXED)/
+
+# With detail=none and secure-delete, a row that is replaced makes FTS5 forget the later rows of the
+# transaction that have the same word.
+/^static void fts5FlushOneHash(.*{/,/^}/{/^ *iOff++;$/{N;s/\n *nDoclist = 0;//;}}

@@ -71,6 +71,23 @@ static void unindexed_columns_follow_their_table(void **state)
     (void)sqlite3_close(sql);
 }
 
+static void a_secure_delete_keeps_the_words_of_later_rows(void **state)
+{
+    (void)state;
+    static const char script[] =
+        "CREATE VIRTUAL TABLE s USING fts5(a, detail=none);"
+        "INSERT INTO s(s, rank) VALUES('secure-delete', 1); INSERT INTO s VALUES('x');"
+        "REPLACE INTO s(rowid, a) VALUES(1, 'x'), (2, 'x');"
+        "INSERT INTO s(s) VALUES('integrity-check')";
+    if (sqlite3_libversion_number() < 3053000) {
+        return; /* that of the system */
+    }
+    sqlite3 *sql = NULL;
+    assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(sql, script, NULL, NULL, NULL), SQLITE_OK);
+    (void)sqlite3_close(sql);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -78,6 +95,7 @@ int main(void)
         cmocka_unit_test(supplied_functions_make_another_build),
         cmocka_unit_test(full_text_tables_of_debian_12_stay_usable),
         cmocka_unit_test(unindexed_columns_follow_their_table),
+        cmocka_unit_test(a_secure_delete_keeps_the_words_of_later_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
