@@ -91,8 +91,8 @@ MAY_ALSO_INCLUDE = {
 
 # Folders that hide their state -> the only headers that other folders may include.
 ENTRANCES = {
-    'group': ['group.h', 'status.h', 'quorum.h', 'sqlite_builds.h', 'export.h', 'scrub.h',
-              'voters.h'],
+    'group': ['group.h', 'status.h', 'quorum.h', 'export.h', 'scrub.h',
+              'voters.h', 'versions/sqlite_builds.h'],
     'conn': ['session.h', 'limits.h', 'quic.h'],
     'quic': ['transport.h'],
     'tls': ['tls.h'],

@@ -260,7 +260,7 @@ static int create_core(debros_node *node, struct dbr_core_config *config,
     return err;
 }
 
-/* Members compare their programs (group/sqlite_builds.h). */
+/* Members compare their programs (group/versions/sqlite_builds.h). */
 static const char *name_agent(debros_node *node)
 {
     char build[DBR_DB_BUILD_MAX];

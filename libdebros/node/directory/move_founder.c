@@ -15,8 +15,8 @@
 #include "frame/replicas.h"
 #include "group/export.h"
 #include "group/group.h"
-#include "group/sqlite_builds.h"
 #include "group/status.h"
+#include "group/versions/sqlite_builds.h"
 #include "membership/wall_clocks.h"
 
 #define LOOK_MS    20

@@ -6,7 +6,7 @@
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "group/internal.h"
-#include "group/sqlite_builds.h"
+#include "group/versions/sqlite_builds.h"
 
 /* The log may hand out more. */
 static void release_entries(struct dbr_group *group, const struct dbr_apply_job *job,

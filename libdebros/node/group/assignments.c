@@ -6,7 +6,7 @@
 #include "access/access.h"
 #include "group/internal.h"
 #include "group/quorum.h"
-#include "group/sqlite_builds.h"
+#include "group/versions/sqlite_builds.h"
 
 struct view {
     struct dbr_group *group;

@@ -6,7 +6,7 @@
 #include "group/applier.h"
 #include "group/internal.h"
 #include "group/quorum.h"
-#include "group/sqlite_builds.h"
+#include "group/versions/sqlite_builds.h"
 #include "sql/sql.h"
 #include "sql/write/room.h"
 #include "transfer/transfer.h"

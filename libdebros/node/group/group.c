@@ -11,7 +11,7 @@
 #include "group/raft_part.h"
 #include "group/assignments.h"
 #include "group/snapshots.h"
-#include "group/sqlite_builds.h"
+#include "group/versions/sqlite_builds.h"
 #include "group/staging_part.h"
 #include "group/status.h"
 #include "group/stream_head.h"

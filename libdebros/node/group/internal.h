@@ -8,7 +8,6 @@
 #include "group/applier.h"
 #include "group/disk.h"
 #include "group/export.h"
-#include "group/feature_level.h"
 #include "group/group.h"
 #include "group/lead.h"
 #include "group/news.h"
@@ -18,6 +17,7 @@
 #include "group/scrub.h"
 #include "group/sql_part.h"
 #include "group/status.h"
+#include "group/versions/feature_level.h"
 #include "group/voters.h"
 
 /* The group's own SQL requests. At most one of each kind waits. */

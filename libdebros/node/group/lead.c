@@ -4,7 +4,7 @@
 
 #include "group/internal.h"
 #include "group/quorum.h"
-#include "group/sqlite_builds.h"
+#include "group/versions/sqlite_builds.h"
 
 #define GAP_MS    1200U   /* between two looks at which it is fit */
 #define FORGET_MS 600000U /* after a pause: the next one is short again */

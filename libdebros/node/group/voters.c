@@ -10,13 +10,13 @@
 #include "cluster/server_id.h"
 #include "consensus/consensus.h"
 #include "group/applier.h"
-#include "group/feature_level.h"
 #include "group/internal.h"
-#include "group/old_replicas.h"
 #include "group/quorum.h"
 #include "group/raft_link.h"
-#include "group/sqlite_builds.h"
 #include "group/status.h"
+#include "group/versions/feature_level.h"
+#include "group/versions/old_replicas.h"
+#include "group/versions/sqlite_builds.h"
 #include "sql/sql.h"
 
 #define LOOK_MS        500

@@ -6,7 +6,7 @@
 #include "cluster/server_id.h"
 #include "frame/frame.h"
 #include "group/quorum.h"
-#include "group/sqlite_builds.h"
+#include "group/versions/sqlite_builds.h"
 #include "health/relay_health.h"
 #include "membership/group_view.h"
 #include "membership/learner.h"

@@ -8,7 +8,7 @@
 
 /* The effect of an entry on the databases never changes, because a member that lags
  * applies the entry later. Each change of the effect is a new feature level, which
- * includes all lower ones. See group/feature_level.c. */
+ * includes all lower ones. See group/versions/feature_level.c. */
 enum dbr_sql_feature_level {
     DBR_FEATURE_FIRST,     /* of libdebros 0.1 */
     DBR_FEATURE_DATES,     /* 0.2: no index on the current time; VACUUM */

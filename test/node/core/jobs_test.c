@@ -4,8 +4,8 @@
 #include "frame/frame.h"
 #include "frame/jobs.h"
 #include "group/applier.h"
-#include "group/feature_level.h"
 #include "group/internal.h"
+#include "group/versions/feature_level.h"
 
 static struct fixture f;
 

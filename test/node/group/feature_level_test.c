@@ -5,10 +5,10 @@
 #include "frame/frame.h"
 #include "frame/operations.h"
 #include "frame/request.h"
-#include "group/feature_level.h"
 #include "group/group.h"
 #include "group/internal.h"
 #include "group/status.h"
+#include "group/versions/feature_level.h"
 #include "sql/sql.h"
 
 #define OLD "debros/0.1.0"

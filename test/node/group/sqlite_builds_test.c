@@ -1,5 +1,5 @@
 /* Members whose SQLite or whose mathematical functions differ. */
-#include "group/sqlite_builds.h"
+#include "group/versions/sqlite_builds.h"
 
 #include "fixture.h"
 

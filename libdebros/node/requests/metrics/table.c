@@ -6,7 +6,7 @@
 
 #include "base/alloc.h"
 #include "frame/frame.h"
-#include "group/sqlite_builds.h"
+#include "group/versions/sqlite_builds.h"
 #include "requests/metrics/codec.h"
 #include "requests/metrics/values.h"
 

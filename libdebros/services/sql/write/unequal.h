@@ -12,7 +12,7 @@ struct dbr_sql_builds {
     uint32_t oldest;
     uint32_t newest;
     bool math_differs;
-    bool has_old_replica; /* group/old_replicas.h */
+    bool has_old_replica; /* group/versions/old_replicas.h */
 };
 
 #define DBR_SQL_FUNCTION_MAX 24u

@@ -1,4 +1,4 @@
-#include "group/old_replicas.h"
+#include "group/versions/old_replicas.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
  * Each group has its own level. Group 0 also waits for the members with a replica of
  * another group, and no group goes above group 0. So a member that supports the level of
  * group 0 can take a replica of any group. */
-#include "group/feature_level.h"
+#include "group/versions/feature_level.h"
 
 #include "cluster/commands.h"
 #include "command/feature_gates.h"

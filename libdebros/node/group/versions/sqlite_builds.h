@@ -1,7 +1,7 @@
 /* The SQLite version and the mathematical functions of each member. Members report them
  * in identify: "debros/0.6.0 sqlite/3.40.1 math/1a2b3c4d". */
-#ifndef DBR_GROUP_SQLITE_BUILDS_H
-#define DBR_GROUP_SQLITE_BUILDS_H
+#ifndef DBR_GROUP_VERSIONS_SQLITE_BUILDS_H
+#define DBR_GROUP_VERSIONS_SQLITE_BUILDS_H
 
 #include "base/clock.h"
 #include "sql/write/unequal.h"

@@ -1,6 +1,6 @@
 /* The feature level of the cluster, and which members support it. */
-#ifndef DBR_GROUP_FEATURE_LEVEL_H
-#define DBR_GROUP_FEATURE_LEVEL_H
+#ifndef DBR_GROUP_VERSIONS_FEATURE_LEVEL_H
+#define DBR_GROUP_VERSIONS_FEATURE_LEVEL_H
 
 #include <stdbool.h>
 #include <stdint.h>

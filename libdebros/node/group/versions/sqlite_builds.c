@@ -1,14 +1,14 @@
-#include "group/sqlite_builds.h"
+#include "group/versions/sqlite_builds.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "consensus/consensus.h"
 #include "group/applier.h"
-#include "group/feature_level.h"
 #include "group/internal.h"
-#include "group/old_replicas.h"
 #include "group/quorum.h"
+#include "group/versions/feature_level.h"
+#include "group/versions/old_replicas.h"
 #include "group/voters.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"

@@ -1,7 +1,7 @@
 /* An old member has a program before 0.9.6, and another SQLite than this one. It would
  * misread some indexes that this one writes (db/reindex/old_replicas.h). */
-#ifndef DBR_GROUP_OLD_REPLICAS_H
-#define DBR_GROUP_OLD_REPLICAS_H
+#ifndef DBR_GROUP_VERSIONS_OLD_REPLICAS_H
+#define DBR_GROUP_VERSIONS_OLD_REPLICAS_H
 
 #include <stdbool.h>
 
