@@ -82,6 +82,9 @@ static void mend_group(struct sim_trial *t, const debros_survey *survey,
         o->machines[node].must_return = true;
         return;
     }
+    if (has_data && group->n_namespaces > 0 && group->leader[0] != '\0') {
+        return; /* it must report by itself, and a restart would hide that it does not */
+    }
     node = lists(survey, best) ? node : node_of(o, survey->member);
     if (t->w.nodes[node].phase == SIM_MEMBER) {
         sim_turn_off(&t->w, node);
@@ -101,6 +104,9 @@ static void on_survey(struct sim_trial *t, const struct sim_call *call, int stat
         if (member->is_listed && dbr_census_is(member->state, "foreign") &&
             t->w.nodes[node].phase == SIM_MEMBER) {
             has_foreign = true;
+            if (!lists(survey, survey->member)) {
+                continue; /* a removed member prints no such step */
+            }
             sim_trace(&t->w, "doctor: n%d trusts n%d", node, node_of(o, survey->member));
             sim_turn_off(&t->w, node);
             t->w.nodes[node].trusted = &t->w.nodes[node_of(o, survey->member)].addr;

@@ -29,6 +29,17 @@ void dbr_folder_address_encode(struct dbr_buf *out, const struct dbr_members *me
     }
 }
 
+/* People write such files too, and their editors add a BOM, CR or blanks. */
+static const char *trim(char *line, size_t len)
+{
+    while (len > 0 && strchr(" \t\r", line[len - 1]) != NULL) {
+        len--;
+    }
+    line[len] = '\0';
+    line += strncmp(line, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    return line + strspn(line, " \t");
+}
+
 size_t dbr_folder_address_decode(struct dbr_multiaddr *out, size_t max, debros_bytes text)
 {
     char line[DBR_MULTIADDR_TEXT_SIZE];
@@ -41,8 +52,7 @@ size_t dbr_folder_address_decode(struct dbr_multiaddr *out, size_t max, debros_b
             continue;
         }
         if (len < sizeof(line)) {
-            line[len] = '\0';
-            n += dbr_multiaddr_parse(&out[n], line, NULL) == 0 &&
+            n += dbr_multiaddr_parse(&out[n], trim(line, len), NULL) == 0 &&
                  dbr_multiaddr_peer(&out[n], &peer) && dbr_multiaddr_is_dialable(&out[n]);
         }
         len = 0;

@@ -297,6 +297,7 @@ static int take_trusted(struct dbr_multiaddr *out, size_t *n, struct dbr_fs *fs,
                               fs->root, DBR_FOLDER_TRUST_FILE);
     }
     int err = fs->ops->remove(fs, DBR_FOLDER_TRUST_FILE);
+    err = err != 0 ? err : fs->ops->sync_dir(fs, ".");
     return err == 0 ? 0
                     : dbr_detail_set(detail, err, "cannot remove '%s/%s': %s", fs->root,
                                      DBR_FOLDER_TRUST_FILE, debros_strerror(err));

@@ -49,6 +49,19 @@ static bool is_named_by_operator(const struct dbr_core *core,
     return false;
 }
 
+void dbr_introductions_note_removals(struct dbr_core *core, const struct dbr_members *old)
+{
+    struct dbr_membership *m = core->membership;
+    struct dbr_peer_id named;
+    for (size_t i = 0; i < core->config.n_trusted; i++) {
+        if (dbr_multiaddr_peer(&core->bootstrap.addrs[i], &named) &&
+            dbr_members_find(old, &named) != NULL &&
+            dbr_members_find(&m->members, &named) == NULL) {
+            m->introductions = (struct dbr_introductions){.has_used_trusted = true};
+        }
+    }
+}
+
 static void add(struct dbr_core *core, const struct dbr_listed_member *member,
                 const struct dbr_peer_id *from, dbr_time now)
 {

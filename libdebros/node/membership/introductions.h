@@ -5,7 +5,8 @@
  * Only a newer table counts, so no key returns that this node knows as removed. Its
  * voters count as members (group_peers.h) until the own table advances, because that may
  * remove the one who has introduced them. If no trusted member is left, the operator
- * names one (config.n_trusted). Its word holds until the own table is as new. */
+ * names one (config.n_trusted). Its word holds until the own table is as new, or removes
+ * it. */
 #ifndef DBR_MEMBERSHIP_INTRODUCTIONS_H
 #define DBR_MEMBERSHIP_INTRODUCTIONS_H
 
@@ -21,6 +22,7 @@
 
 struct dbr_core;
 struct dbr_cluster_frame;
+struct dbr_members;
 
 struct dbr_introductions {
     struct dbr_peer_id peers[DBR_INTRODUCED_MAX];
@@ -32,6 +34,9 @@ struct dbr_introductions {
 /* Takes an answer to HELLO from any peer. True: call dbr_membership_keep(). */
 bool dbr_introductions_take(struct dbr_core *core, const struct dbr_peer_id *from,
                             const struct dbr_cluster_frame *reply, dbr_time now);
+/* Call it when a newer table has replaced `old`. */
+void dbr_introductions_note_removals(struct dbr_core *core,
+                                     const struct dbr_members *old);
 /* How many of `peers` count now. */
 size_t dbr_introductions_count(const struct dbr_core *core);
 

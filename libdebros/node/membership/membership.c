@@ -251,6 +251,9 @@ static void take_members(struct dbr_core *core, const debros_result *rows, uint6
     }
     /* A new replica replays tables that are older than the one that it has fetched. */
     dbr_removed_voters_look(core, index >= core->membership->index ? &old : NULL);
+    if (index >= core->membership->index) {
+        dbr_introductions_note_removals(core, &old);
+    }
     core->membership->index = index;
     dbr_event_log_members(core, &old);
     for (size_t i = 0; i < core->membership->members.n; i++) {

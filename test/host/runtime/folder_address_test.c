@@ -39,6 +39,20 @@ static void the_oldest_other_members_are_listed(void **state)
     dbr_buf_finish(&text);
 }
 
+static void an_editor_may_have_written_the_file(void **state)
+{
+    struct dbr_multiaddr addrs[2];
+    struct dbr_peer_id peer;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    char text[DBR_MULTIADDR_TEXT_SIZE];
+    (void)state;
+    dbr_peer_id_from_key(&peer, (const uint8_t[DBR_PUBLIC_KEY_SIZE]){1});
+    (void)snprintf(text, sizeof(text),
+                   "\xef\xbb\xbf /ip4/127.0.0.1/tcp/1/p2p/%s \r\n\r\n",
+                   dbr_peer_id_text(&peer, id));
+    assert_int_equal(dbr_folder_address_decode(addrs, 2, dbr_bytes_str(text)), 1);
+}
+
 static void put(const struct harness_folder *folder, const char *name, const char *line)
 {
     FILE *file = fopen(harness_path(folder, name), "w");
@@ -94,6 +108,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_oldest_other_members_are_listed),
+        cmocka_unit_test(an_editor_may_have_written_the_file),
         cmocka_unit_test(a_client_takes_a_folder_for_an_address),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -124,6 +124,18 @@ static void no_introduction_outweighs_the_own_table(void **state)
     assert_false(introduces_second(FIRST, 1000000));
 }
 
+static void the_trust_of_the_operator_ends_with_a_removal(void **state)
+{
+    (void)state;
+    start(AWAY, 4000);
+    sim_turn_off(w, LATE);
+    w->nodes[LATE].trusted = &w->nodes[FIRST].addr;
+    start(LATE, 4000);
+    assert_int_equal(ask(f.client, DBR_REQUEST_FORCE_REMOVE, FIRST), 0);
+    groups_pass(&f, 4000);
+    assert_false(introduces_second(FIRST, 1000000));
+}
+
 /* ---- Recoveries -------------------------------------------------------------------- */
 
 static void recover_first(void)
@@ -206,6 +218,7 @@ int main(void)
         CHANGED_TEST(so_does_a_voter_that_was_removed_meanwhile),
         CHANGED_TEST(without_a_known_member_only_the_operator_gives_trust),
         CHANGED_TEST(no_introduction_outweighs_the_own_table),
+        CHANGED_TEST(the_trust_of_the_operator_ends_with_a_removal),
         SHOP_TEST(a_replica_of_a_group_that_had_ended_stops),
         SHOP_TEST(a_report_does_not_take_a_removed_member_for_absent),
         cmocka_unit_test_teardown(no_removal_ends_while_a_group_is_away, shop_down)};

@@ -73,6 +73,7 @@ class Doctor(FolderCase):
             self.cluster.query(1, "CREATE TABLE t(n)", "-n", name)
 
     def shell(self, machine: str, command: str) -> tuple[int, str]:
+        self.assertNotRegex(command, "/var/lib/debros|/etc/debros")  # not the test's own
         n = int(machine[2:])
         if command == "systemctl stop debros":
             return self.cluster.processes[n].stop(), ""
