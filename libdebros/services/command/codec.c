@@ -5,10 +5,10 @@
 #include "base/check.h"
 #include "base/proto.h"
 #include "base/proto_writer.h"
-#include "command/codec_pb.h"
-#include "command/codec_reply.h"
-#include "command/codec_request.h"
-#include "command/codec_statement.h"
+#include "command/codec/pb.h"
+#include "command/codec/reply.h"
+#include "command/codec/request.h"
+#include "command/codec/statement.h"
 
 /* Bytes besides texts and values: tags, lengths and numbers. */
 #define ENTRY_HEAD_MAX       30u  /* with the transaction's own tag and length */

@@ -2,10 +2,6 @@ lib_command = static_library('dbr_command', files(
   'change.c',
   'check.c',
   'codec.c',
-  'codec_pb.c',
-  'codec_reply.c',
-  'codec_request.c',
-  'codec_statement.c',
   'command.c',
   'description.c',
   'feature_gates.c',
@@ -20,6 +16,10 @@ lib_command = static_library('dbr_command', files(
   'tx.c',
   'types.c',
   'writes.c',
+  'codec/pb.c',
+  'codec/reply.c',
+  'codec/request.c',
+  'codec/statement.c',
 ), proto_gen.process('sql.proto'), include_directories: inc,
   dependencies: [dep_proto], pic: true)
 layers += lib_command

@@ -1,10 +1,10 @@
 /* What a peer may not say: each is one change of a good message. */
-#include "command/codec_pb.h"
+#include "command/codec/pb.h"
 
 #include "base/proto.h"
 #include "test.h"
 #include "command/codec.h"
-#include "command/codec_reply.h"
+#include "command/codec/reply.h"
 
 /* A message of each kind that decodes. */
 struct good {

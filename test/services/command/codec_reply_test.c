@@ -1,10 +1,10 @@
 /* Answers as protobuf-c writes and reads them, and as we do. */
-#include "command/codec_reply.h"
+#include "command/codec/reply.h"
 
 #include "base/alloc.h"
 #include "base/proto.h"
 #include "base/rng.h"
-#include "command/codec_pb.h"
+#include "command/codec/pb.h"
 #include "test.h"
 
 #define COLUMNS 3

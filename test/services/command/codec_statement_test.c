@@ -1,8 +1,8 @@
-#include "command/codec_statement.h"
+#include "command/codec/statement.h"
 
 #include "base/proto.h"
 #include "command/codec.h"
-#include "command/codec_pb.h"
+#include "command/codec/pb.h"
 #include "test.h"
 
 static void protobuf_c_reads_and_writes_the_same(void **state)

@@ -1,4 +1,4 @@
-#include "command/codec_statement.h"
+#include "command/codec/statement.h"
 #include "command/types.h"
 #include "test.h"
 

@@ -3,7 +3,7 @@
 #include "base/alloc.h"
 #include "base/buf.h"
 #include "base/hash.h"
-#include "command/codec_reply.h"
+#include "command/codec/reply.h"
 
 struct answer {
     struct dbr_list in_all;

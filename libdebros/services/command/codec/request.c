@@ -1,9 +1,9 @@
-#include "command/codec_request.h"
+#include "command/codec/request.h"
 
 #include <string.h>
 
-#include "command/codec_internal.h"
-#include "command/codec_statement.h"
+#include "command/codec/internal.h"
+#include "command/codec/statement.h"
 
 /* Fields, as sql.proto numbers them. */
 enum {

@@ -1,10 +1,10 @@
-#include "command/codec_pb.h"
+#include "command/codec/pb.h"
 
 #include <string.h>
 
 #include "base/proto.h"
 #include "command/codec.h"
-#include "command/codec_statement.h"
+#include "command/codec/statement.h"
 
 /* ---- Ours to protobuf's ---------------------------------------------------------- */
 

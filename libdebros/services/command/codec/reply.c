@@ -1,9 +1,9 @@
-#include "command/codec_reply.h"
+#include "command/codec/reply.h"
 
 #include <string.h>
 
 #include "command/codec.h"
-#include "command/codec_internal.h"
+#include "command/codec/internal.h"
 
 /* Fields, as sql.proto numbers them. */
 enum { FRAME_ID = 1, FRAME_EXEC = 2, FRAME_QUERY = 3, FRAME_REPLY = 4 };

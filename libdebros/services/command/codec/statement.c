@@ -1,8 +1,8 @@
-#include "command/codec_statement.h"
+#include "command/codec/statement.h"
 
 #include "base/check.h"
 #include "command/codec.h"
-#include "command/codec_internal.h"
+#include "command/codec/internal.h"
 
 enum { SQL = 1, PARAMS };
 

@@ -1,5 +1,5 @@
-/* Writes and reads sql.proto's Value, and reads fields of protobuf, for codec_reply.c and
- * codec_statement.c. The functions are inline, because they run for each value. */
+/* Writes and reads sql.proto's Value, and reads fields of protobuf, for codec/reply.c and
+ * codec/statement.c. The functions are inline, because they run for each value. */
 #ifndef DBR_COMMAND_CODEC_INTERNAL_H
 #define DBR_COMMAND_CODEC_INTERNAL_H
 
