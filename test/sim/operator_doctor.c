@@ -2,6 +2,7 @@
 #include "disaster.h"
 #include "frame/frame.h"
 #include "frame/groups.h"
+#include "group/internal.h"
 #include "group/status.h"
 #include "membership/membership.h"
 #include "operator.h"
@@ -60,6 +61,14 @@ static bool lists(const debros_survey *survey, const char *id)
     return member != NULL && member->is_listed;
 }
 
+/* For a group that has not, the finding `away` advises --empty. */
+static bool has_opened(const struct sim_world *w, uint32_t id)
+{
+    int leader = sim_group_leader(w, id);
+    return leader < 0 ||
+           dbr_groups_find(w->nodes[leader].core, id)->config.access->is_open;
+}
+
 /* Never with --lose-data, so the guard still refuses a wrong step. */
 static void mend_group(struct sim_trial *t, const debros_survey *survey,
                        const debros_survey_group *group)
@@ -82,7 +91,8 @@ static void mend_group(struct sim_trial *t, const debros_survey *survey,
         o->machines[node].must_return = true;
         return;
     }
-    if (has_data && group->n_namespaces > 0 && group->leader[0] != '\0') {
+    if (has_data && group->n_namespaces > 0 && group->leader[0] != '\0' &&
+        has_opened(&t->w, (uint32_t)group->id)) {
         return; /* it must report by itself, and a restart would hide that it does not */
     }
     node = lists(survey, best) ? node : node_of(o, survey->member);
