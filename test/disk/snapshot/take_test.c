@@ -114,6 +114,16 @@ static void a_full_disk_is_an_answer(void **state)
     fixture_finish(&f);
 }
 
+/* So it is at the founder of a move, until its first command is applied. */
+static void none_is_taken_before_the_namespaces_are_listed(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_init(&f);
+    assert_int_equal(fixture_job(&f, DBR_APPLY_FREEZE, 5), DEBROS_EBUSY);
+    fixture_finish(&f);
+}
+
 static void there_are_never_many(void **state)
 {
     (void)state;
@@ -139,6 +149,7 @@ int main(void)
         cmocka_unit_test(a_dropped_copy_is_gone),
         cmocka_unit_test(a_copy_does_not_outlive_its_process),
         cmocka_unit_test(a_full_disk_is_an_answer),
+        cmocka_unit_test(none_is_taken_before_the_namespaces_are_listed),
         cmocka_unit_test(there_are_never_many),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,5 @@
 /* Removals, their cancels, can-stop, and the end of groups. */
+#include "membership/tenants.h"
 #include "shop.h"
 
 #include <stdio.h>
@@ -74,6 +75,10 @@ static void the_wrong_member_stays_until_the_lost_one_has_left(void **state)
     groups_pass(&f, 2000);
     assert_int_equal(write_at(0), 0);
     assert_int_not_equal(write_at(2), 0);
+    /* It refuses that by itself, but the leader must not depend on this. */
+    assert_int_equal(
+        dbr_tenants_caller(w->nodes[0].core, &w->nodes[2].id, DBR_PEER_MEMBER).kind,
+        DBR_CALLER_TENANT);
     assert_int_equal(ask(0, DBR_REQUEST_REMOVE, 1), 0);
     groups_pass(&f, 3000);
     assert_int_equal(count_obstacles(1, 2), 0);

@@ -1,4 +1,7 @@
 /* Lists, clears and watches over several partitions. */
+#include "frame/groups.h"
+#include "group/group.h"
+#include "sql/internal.h"
 #include "requests/partitioned.h"
 
 #include "requests/partitions/fan_out.h"
@@ -208,6 +211,41 @@ static void keys_roles_and_watches_follow_a_partition_and_the_parent(void **stat
     assert_int_equal(kv_count(1), 0);
 }
 
+/* As if the questions of all watches had waited their whole time. */
+static void end_waiting_watches(struct dbr_core *core)
+{
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    DBR_FOREACH_GROUP(group, core)
+    {
+        struct dbr_sql *sql = dbr_group_sql(group);
+        DBR_LIST_FOREACH(item, tmp, &sql->busy)
+        {
+            struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
+            if (p->state == DBR_PENDING_WATCHING) {
+                p->deadline = sql->next_deadline = f.world.now;
+            }
+        }
+    }
+}
+
+/* The client sleeps until the new group of partition 7 has passed the old one's index. */
+static void write_after_the_move_unseen(void)
+{
+    int key = 0;
+    while (dbr_partition_of(dbr_bytes_str(key_of(key)), 8) != 7) {
+        key++;
+    }
+    groups_pass(&f, 500);
+    dbr_time wakes = f.world.nodes[f.client].paused_until = f.world.now + 20000;
+    groups_pass(&f, 10000);
+    for (int i = 0; i < 60; i++) {
+        assert_int_equal(kv_put(0, key_of(key), "x"), 0);
+    }
+    assert_true(f.world.now < wakes);
+    groups_pass(&f, 10000);
+}
+
 /* The new group is slow. A watch asks through the last partition of a group. */
 static void a_watch_goes_on_beside_a_partition_that_moves(void **state)
 {
@@ -220,7 +258,7 @@ static void a_watch_goes_on_beside_a_partition_that_moves(void **state)
         f.world.nodes[node].hanging_group = 3;
         f.world.nodes[node].group_hangs_until = f.world.now + 9000;
     }
-    struct sim_op *op = kv_op(f.client, DBR_REQUEST_NS_MOVE);
+    struct sim_op *op = kv_op(0, DBR_REQUEST_NS_MOVE);
     op->request.subject = "kv~07";
     begin(op, 60000);
     groups_pass(&f, 1000);
@@ -241,8 +279,14 @@ static void a_watch_goes_on_beside_a_partition_that_moves(void **state)
                                     "CREATE TABLE IF NOT EXISTS t(x)"),
                          0);
     }
+    for (int node = 0; node < f.client; node++) {
+        end_waiting_watches(f.world.nodes[node].core);
+    }
+    write_after_the_move_unseen();
     kv_wait_for(op);
-    groups_pass(&f, 1000);
+    groups_pass(&f, 10000);
+    assert_int_equal(got.others, 1); /* it must list again */
+    n = got.puts;
     kv_fill(0, 20, "w");
     groups_pass(&f, 1000);
     assert_int_equal(got.puts, n + 20);

@@ -146,7 +146,7 @@ static void a_read_waits_a_moment_for_the_last_write_of_its_client(void **state)
         assert_int_equal(tx_commit(&f, f.client, n), 0);
         assert_int_equal(count_rows(&ms), n);
     }
-    assert_in_range(ms / 20, 0, DBR_OWN_WRITE_WAIT_MS / 5); /* links differ */
+    assert_in_range(ms / 20, 0, DBR_OWN_WRITE_WAIT_MS / 7); /* below a heartbeat */
     activity_hold(&f, named);
     assert_int_equal(tx_run(&f, f.client, 0, insert), 0);
     ms = 0;
