@@ -69,6 +69,12 @@ database:
   # (default: 1s)
   election_timeout: 1s
 
+  # Time for which a voter promises its leader to elect no other. Meanwhile the leader
+  # answers linearizable reads without asking the voters. This relies on clocks that never
+  # stand still, and can delay a failover by this time. Set it on all members. From 10ms
+  # to 1s. If not set: the leader asks the voters for each read. (default: none)
+  read_lease: ""
+
   # Silence of a voter or standby after which another member replaces it. The value of the
   # leader counts. From 1s to 24h. (default: 20s)
   replace_after: 20s

@@ -102,6 +102,13 @@ const Setting working[] = {
      "Silence of the leader after which another voter starts an election. From 100ms"
      " to 1m.",
      Use::works, 100, 60000, "election_timeout", true, false, false},
+    {"database.read_lease", Kind::duration, "",
+     "Time for which a voter promises its leader to elect no other. Meanwhile the "
+     "leader answers linearizable reads without asking the voters. This relies on "
+     "clocks that never stand still, and can delay a failover by this time. Set it "
+     "on all members. From 10ms to 1s. If not set: the leader asks the voters for "
+     "each read.",
+     Use::works, 10, 1000, "read_lease", true, false, false},
     {"database.replace_after", Kind::duration, "20s",
      "Silence of a voter or standby after which another member replaces it. The "
      "value of the leader counts. From 1s to 24h.",

@@ -70,6 +70,7 @@ enum class Key {
     invite,
     request_timeout,
     election_timeout,
+    read_lease,
     replace_after,
     voters,
     snapshot_rate,
@@ -108,7 +109,7 @@ enum class Key {
     http_origins,
     http_max_connections,
 };
-constexpr std::size_t key_count = 51;
+constexpr std::size_t key_count = 52;
 // END keys
 // clang-format on
 

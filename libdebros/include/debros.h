@@ -400,6 +400,11 @@ typedef struct debros_config {
      * data center. The voters of each group are spread over the zones. If not set: the
      * member is a zone of its own. */
     const char *zone;
+    /* Time for which a voter promises its leader to elect no other. Meanwhile the leader
+     * answers linearizable reads without asking the voters. This relies on clocks that
+     * never stand still, and can delay a failover by this time. Set it on all members.
+     * From 10ms to 1s. If not set: the leader asks the voters for each read. */
+    debros_msec read_lease;
     /* END settings */
     /* clang-format on */
 } debros_config;
@@ -675,7 +680,8 @@ typedef struct debros_result {
  * does it see? */
 enum debros_level {
     /* The default: all of them. The leader asks the voters whether it is still the
-     * leader. Concurrent queries share this check, and nothing is written. */
+     * leader. Concurrent queries share this check, and nothing is written. With the
+     * setting `read_lease` the answers of the voters are valid for a time. */
     DEBROS_LINEARIZABLE,
     /* The writes that this node (a client: its member) has applied. They can be old;
      * `freshness` limits their age. Needs no leader and no other node. A client's member

@@ -71,6 +71,11 @@ export interface NodeSettings {
   /** Silence of the leader after which another voter starts an election. From 100ms to
    * 1m. Default: 1s. In milliseconds. */
   electionTimeout?: number;
+  /** Time for which a voter promises its leader to elect no other. Meanwhile the leader
+   * answers linearizable reads without asking the voters. This relies on clocks that
+   * never stand still, and can delay a failover by this time. Set it on all members. From
+   * 10ms to 1s. If not set: the leader asks the voters for each read. In milliseconds. */
+  readLease?: number;
   /** Silence of a voter or standby after which another member replaces it. The value of
    * the leader counts. From 1s to 24h. Default: 20s. In milliseconds. */
   replaceAfter?: number;

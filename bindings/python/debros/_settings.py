@@ -79,6 +79,11 @@ class NodeSettings(ClientSettings, total=False):
     election_timeout: float
     """Silence of the leader after which another voter starts an election. From 100ms to
     1m. Default: 1s."""
+    read_lease: float
+    """Time for which a voter promises its leader to elect no other. Meanwhile the leader
+    answers linearizable reads without asking the voters. This relies on clocks that never
+    stand still, and can delay a failover by this time. Set it on all members. From 10ms
+    to 1s. If not set: the leader asks the voters for each read."""
     replace_after: float
     """Silence of a voter or standby after which another member replaces it. The value of
     the leader counts. From 1s to 24h. Default: 20s."""

@@ -48,6 +48,8 @@ static const struct setting settings[] = {
      .min = 1u, .max = 4294967295u, .unit = " ms"},
     {NUMBER(election_timeout, 1000u),
      .min = 100u, .max = 60000u, .unit = " ms"},
+    {NUMBER(read_lease, 0u),
+     .min = 10u, .max = 1000u, .unit = " ms"},
     {NUMBER(replace_after, 20000u),
      .min = 1000u, .max = 86400000u, .unit = " ms"},
     {NUMBER(voters, 3u),

@@ -174,6 +174,11 @@ struct Config {
     // data center. The voters of each group are spread over the zones. If not set: the
     // member is a zone of its own.
     std::string zone;
+    // Time for which a voter promises its leader to elect no other. Meanwhile the leader
+    // answers linearizable reads without asking the voters. This relies on clocks that
+    // never stand still, and can delay a failover by this time. Set it on all members.
+    // From 10ms to 1s. If not set: the leader asks the voters for each read.
+    std::chrono::milliseconds read_lease{0};
     // END settings
     // clang-format on
 };
@@ -208,6 +213,7 @@ template <typename Visit> void for_each_setting(Visit visit)
     visit("strict_names", &Config::strict_names, &debros_config::strict_names);
     visit("election_timeout", &Config::election_timeout,
           &debros_config::election_timeout);
+    visit("read_lease", &Config::read_lease, &debros_config::read_lease);
     visit("replace_after", &Config::replace_after, &debros_config::replace_after);
     visit("voters", &Config::voters, &debros_config::voters);
     visit("snapshot_rate", &Config::snapshot_rate, &debros_config::snapshot_rate);
