@@ -532,6 +532,16 @@ DEBROS_API int debros_dispatch(debros_node *node, size_t max);
  * without a callback; then `cb` can be NULL. */
 DEBROS_API int debros_wait(debros_node *node, debros_req *req);
 
+/* Waits like debros_wait() for a request without a callback, but at most `timeout_ms`. A
+ * signal can end the wait earlier. True: the request has completed, and debros_wait()
+ * gives its status. False: it goes on. */
+DEBROS_API bool debros_wait_for(debros_node *node, debros_req *req,
+                                debros_msec timeout_ms);
+
+/* Promises that this thread submits `req` next, without a callback, and then waits for it
+ * at once. A client can then leave the sending to the wait, which saves system calls. */
+DEBROS_API void debros_will_wait(debros_req *req);
+
 /* False in a callback with `inline_callbacks`: the node stands still there, so waiting
  * for it is a programming error. Other callbacks can wait for another request. While one
  * does so with `callback_thread`, debros_wait() can return before earlier callbacks. */
