@@ -40,6 +40,7 @@ struct dbr_apply_outcome {
     struct dbr_apply_outcome *next;
     struct dbr_sql_key key;
     struct dbr_sql_reply *reply; /* the receiver's */
+    uint64_t after; /* a trial: the newest uncommitted entry that it has seen; or 0 */
 };
 
 /* The two lanes of writes: see store/write/budget.h and sql/write/lane.h. */

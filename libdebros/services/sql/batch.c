@@ -57,8 +57,9 @@ bool dbr_sql_is_executing(const struct dbr_sql *sql)
 }
 
 /* Entries of before DBR_FEATURE_PAGES run when they are committed: nothing may run before
- * them. A change of _system must be applied first too: it decides who may write. */
-static bool has_room(const struct dbr_sql *sql)
+ * them. A change of _system must be applied first too: it decides who may write.
+ * Both give SIZE_MAX. */
+static size_t count_in_flight(const struct dbr_sql *sql)
 {
     size_t n = 0;
     for (const struct dbr_list *item = sql->writes->entries.next;
@@ -66,15 +67,47 @@ static bool has_room(const struct dbr_sql *sql)
         const struct dbr_sql_batch *batch =
             DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);
         if (!batch->is_executed || batch->writes_system) {
-            return false;
+            return SIZE_MAX;
         }
         n += !batch->committed && !batch->is_trial;
     }
-    return n < IN_FLIGHT_MAX;
+    return n;
 }
 
 bool dbr_sql_can_execute(const struct dbr_sql *sql)
 {
     return !dbr_level_replicates_pages(sql->replica->feature_level) ||
-           (!dbr_sql_is_executing(sql) && has_room(sql));
+           (!dbr_sql_is_executing(sql) && count_in_flight(sql) < IN_FLIGHT_MAX);
+}
+
+bool dbr_sql_log_is_full(const struct dbr_sql *sql)
+{
+    return count_in_flight(sql) == IN_FLIGHT_MAX;
+}
+
+static bool may_change(const struct dbr_sql_batch *batch, const char *ns)
+{
+    size_t n = 0;
+    for (const struct dbr_list *i = batch->items.next; i != &batch->items; i = i->next) {
+        if (strcmp(DBR_LIST_ENTRY(i, struct dbr_pending, batch)->transaction.ns, ns) ==
+            0) {
+            return true;
+        }
+        n++;
+    }
+    return batch->writes_system || n < batch->n_run;
+}
+
+uint64_t dbr_sql_last_change(const struct dbr_sql *sql, const char *ns)
+{
+    const struct dbr_list *entries = &sql->writes->entries;
+    struct dbr_consensus_status status;
+    dbr_consensus_status(sql->config.consensus, &status);
+    for (const struct dbr_list *i = entries->prev; i != entries; i = i->prev) {
+        const struct dbr_sql_batch *batch = DBR_LIST_ENTRY(i, struct dbr_sql_batch, link);
+        if (!batch->is_trial && batch->term == status.term && may_change(batch, ns)) {
+            return batch->index;
+        }
+    }
+    return 0;
 }

@@ -19,6 +19,7 @@ struct dbr_sql_batch {
     bool is_trial;         /* steps TRY of command/tx.h: it has no entry of its own */
     bool is_executed;      /* it ran before it was in the log */
     dbr_time leave_at;     /* this node leads no longer: from then on, try elsewhere */
+    size_t n_run;          /* requests; those that end leave `items` */
     struct dbr_list items; /* dbr_pending.batch */
 };
 
@@ -33,5 +34,9 @@ struct dbr_sql_batch *dbr_sql_running(const struct dbr_sql *sql); /* or NULL */
 bool dbr_sql_is_executing(const struct dbr_sql *sql);
 /* Whether the leader can run writes now, or has to hear of others first. */
 bool dbr_sql_can_execute(const struct dbr_sql *sql);
+/* Only the number of uncommitted entries forbids that. Trials need no entry. */
+bool dbr_sql_log_is_full(const struct dbr_sql *sql);
+/* The newest entry of this leadership that is not applied, and may change `ns`; or 0. */
+uint64_t dbr_sql_last_change(const struct dbr_sql *sql, const char *ns);
 
 #endif

@@ -228,9 +228,6 @@ bool dbr_sql_legacy_refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time 
 /* execute.c */
 /* Starts the next batch, or asks for the next parts of a large one. */
 void dbr_sql_execute(struct dbr_sql *sql, dbr_time now);
-/* All entries that a batch of trials has seen are committed: its answers go out. */
-void dbr_sql_answer_trials(struct dbr_sql *sql, struct dbr_sql_batch *batch,
-                           dbr_time now);
 /* This node does not lead any more: the rest of a large change has no place in the log.
  */
 void dbr_sql_execution_leave(struct dbr_sql *sql, dbr_time now);

@@ -63,6 +63,7 @@ sql_sources = files(
   'write/refusals.c',
   'write/room.c',
   'write/stuck.c',
+  'write/trials.c',
   'write/turns.c',
   'write/unequal.c',
 )

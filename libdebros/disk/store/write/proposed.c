@@ -77,6 +77,17 @@ struct dbr_proposed *dbr_proposed_add(struct dbr_apply *a)
     return p;
 }
 
+uint64_t dbr_proposed_last(const struct dbr_store *store, const struct dbr_namespace *ns)
+{
+    uint64_t last = 0;
+    for (const struct dbr_proposed *p = store->proposed; p != NULL; p = p->next) {
+        if (dbr_proposals_find(dbr_pages_of(ns->db), p->index) != NULL) {
+            last = p->index + p->n_parts - 1;
+        }
+    }
+    return last;
+}
+
 /* ---- Committed -------------------------------------------------------------------- */
 
 static int show(struct dbr_apply *a, const struct dbr_proposed *p)

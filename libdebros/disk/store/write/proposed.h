@@ -22,6 +22,8 @@ struct dbr_proposed {
 
 /* Takes the answers and the changed keys of the job. NULL: out of memory. */
 struct dbr_proposed *dbr_proposed_add(struct dbr_apply *a);
+/* The last part of the newest one that changes `ns`; 0: none does. */
+uint64_t dbr_proposed_last(const struct dbr_store *store, const struct dbr_namespace *ns);
 /* The log has committed `entry`. *done: that was all, for it is one that was run here.
  * DBR_APPLY_LATER or a storage error. */
 int dbr_proposed_commit(struct dbr_apply *a, const struct dbr_apply_entry *entry,

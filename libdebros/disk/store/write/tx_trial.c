@@ -11,6 +11,7 @@
 #include "pages/leader_file.h"
 #include "store/write/budget.h"
 #include "store/write/hold.h"
+#include "store/write/proposed.h"
 #include "store/write/refill.h"
 #include "store/write/reserve.h"
 
@@ -376,7 +377,9 @@ static int try_item(struct dbr_apply *a, struct dbr_namespace *ns,
     if (err != 0) {
         return err;
     }
-    reply->index = a->job->write.after;
+    struct dbr_apply_outcome *outcome = a->pending->outcome;
+    reply->index = atomic_load(&a->store->applied);
+    outcome->after = ns != NULL && !a->is_long ? dbr_proposed_last(a->store, ns) : 0;
     if (ns == NULL) {
         dbr_sql_reply_fail(reply, DEBROS_ENOTFOUND, "there is no namespace '%s'",
                            item->transaction->ns);

@@ -407,7 +407,7 @@ static void start_calls(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time n
             continue;
         }
         /* A trial runs on top of proposed entries. A snapshot must wait for them. */
-        p->read.after = p->is_query ? sql->writes->execution.last : 0;
+        p->read.after = p->is_query ? dbr_sql_last_change(sql, lease->ns) : 0;
         lease->holder.is_known = true;
         lease->holder.runs_since = now;
         let_run(sql, p, now);

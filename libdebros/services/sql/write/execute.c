@@ -17,11 +17,11 @@
 #include "sql/write/lane_stage.h"
 #include "sql/write/state.h"
 #include "sql/write/stuck.h"
+#include "sql/write/trials.h"
 #include "sql/write/turns.h"
 
-#define SHORT_MS      500u /* after a shortage */
-#define SLOW_TRIAL_MS 500u /* a quicker one is not worth the search for copies */
-#define ROOM_WAITS    3u   /* times that a write runs again for room that comes back */
+#define SHORT_MS   500u /* after a shortage */
+#define ROOM_WAITS 3u   /* times that a write runs again for room that comes back */
 
 void dbr_sql_execution_init(struct dbr_sql_execution *execution)
 {
@@ -102,7 +102,8 @@ static struct dbr_apply_job *gather(struct dbr_sql *sql, struct dbr_sql_batch *b
 {
     const struct dbr_sql_execution *execution = &sql->writes->execution;
     batch->is_trial =
-        !execution->is_cut && dbr_sql_tx_step(dbr_sql_next_write(sql, now)) == DBR_TX_TRY;
+        !execution->is_cut && (dbr_sql_log_is_full(sql) ||
+                               dbr_sql_tx_step(dbr_sql_next_write(sql, now)) == DBR_TX_TRY);
     struct dbr_apply_job *job = create_job(execution);
     uint32_t n_requests =
         HASH_COUNT(sql->table) - (uint32_t)sql->reads->changes.waiting.used;
@@ -153,6 +154,7 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
     job->write.is_trial = batch->is_trial;
     job->write.may_stage = lane != NULL ? job->write.may_stage : dbr_sql_may_stage(sql);
     execution->job = job;
+    batch->n_run = execution->n_requests;
     execution->is_shared = execution->n_requests > 1;
     execution->single -= execution->single > 0 && !batch->is_trial && lane == NULL;
     mark_sent(batch);
@@ -173,8 +175,14 @@ void dbr_sql_execute(struct dbr_sql *sql, dbr_time now)
     bool must = must_run(&sql->writes->execution, &status) &&
                 sql->writes->execution.retry_at <= now;
     bool has_lanes = !dbr_list_is_empty(&sql->writes->lanes.list);
-    if (!(must || has_lanes || dbr_sql_next_write(sql, now) != NULL) ||
-        !dbr_sql_can_execute(sql)) {
+    if (!(must || has_lanes || dbr_sql_next_write(sql, now) != NULL)) {
+        return;
+    }
+    if (!dbr_sql_can_execute(sql)) {
+        if (!must_run(&sql->writes->execution, &status) && dbr_sql_log_is_full(sql) &&
+            dbr_trials_wait(sql, now)) {
+            start(sql, &status, NULL, now);
+        }
         return;
     }
     struct dbr_lane *lane = has_lanes ? dbr_lanes_next_done(sql, now) : NULL;
@@ -251,71 +259,6 @@ static void propose_all(struct dbr_sql *sql, const struct dbr_apply_job *job,
     dbr_list_push_back(&sql->writes->entries, &batch->link);
     dbr_sql_batch_sent(batch);
     dbr_leases_proposed(batch);
-}
-
-/* No database remembers a trial, so the copies that a client has sent meanwhile would run
- * it again. They get the reply of `p` instead. */
-static void answer_copies(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
-                          const struct dbr_pending *p, dbr_time now)
-{
-    struct dbr_pending *copy;
-    if (p->reply == NULL || now - batch->proposed_at < SLOW_TRIAL_MS) {
-        return;
-    }
-    while ((copy = dbr_abandon_waiting_copy(sql, p)) != NULL) {
-        dbr_sql_answer(sql, copy->origin.stream, copy->origin.remote_id, p->reply, now);
-        dbr_sql_finish(sql, copy, NULL, now);
-    }
-}
-
-void dbr_sql_answer_trials(struct dbr_sql *sql, struct dbr_sql_batch *batch, dbr_time now)
-{
-    struct dbr_list *item;
-    struct dbr_list *tmp;
-    DBR_LIST_FOREACH(item, tmp, &batch->items)
-    {
-        struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
-        answer_copies(sql, batch, p, now);
-        dbr_sql_finish(sql, p, p->reply, now);
-    }
-}
-
-static void hold_replies(struct dbr_sql_batch *batch, struct dbr_apply_outcome *outcome)
-{
-    struct dbr_list *item = batch->items.next;
-    /* Both have the same order, but some requests may have ended. */
-    for (; outcome != NULL && item != &batch->items; outcome = outcome->next) {
-        struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
-        if (dbr_sql_key_equal(&p->transaction.key, &outcome->key)) {
-            dbr_sql_reply_destroy(p->reply);
-            p->reply = outcome->reply;
-            outcome->reply = NULL;
-            item = item->next;
-        }
-    }
-}
-
-/* Trials see entries that are only proposed. Nobody may learn of these before they are
- * committed, so the answers share the fate of the last one. */
-static void tried(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_time now)
-{
-    struct dbr_sql_batch *batch = dbr_sql_running(sql);
-    struct dbr_consensus_status status;
-    dbr_consensus_status(sql->config.consensus, &status);
-    dbr_assert(batch->is_trial && batch->index == 0);
-    hold_replies(batch, job->outcomes);
-    if (status.term != job->write.term || sql->route != DBR_SQL_ROUTE_SELF) {
-        give_back(sql, now);
-    } else if (job->write.after <= sql->replica->applied) {
-        dbr_sql_answer_trials(sql, batch, now);
-        give_back(sql, now);
-    } else {
-        batch->index = job->write.after;
-        batch->term = job->write.term;
-        batch->committed = status.commit_index >= job->write.after;
-        dbr_list_remove(&batch->link);
-        dbr_list_push_back(&sql->writes->entries, &batch->link);
-    }
 }
 
 /* True: each request of the batch runs alone once, for one may be at fault. They go
@@ -477,6 +420,9 @@ void dbr_sql_executed(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_
     execution->is_cut = execution->is_cut || (job->status != 0 && went_on);
     if (job->write.has_left_out && (job->status == 0 || job->status == DEBROS_EAGAIN)) {
         dbr_turns_sort_out(sql, job, now);
+        for (size_t i = 0; i < job->write.n_requests; i++) {
+            dbr_sql_running(sql)->n_run -= job->write.requests[i].is_put_off;
+        }
     }
     if (job->status == DEBROS_EAGAIN) {
         give_back(sql, now);
@@ -484,7 +430,8 @@ void dbr_sql_executed(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_
         dbr_damaged_batch(sql, job->write.damaged, now);
         give_back(sql, dbr_time_add(now, SHORT_MS));
     } else if (job->status == 0 && job->write.is_trial) {
-        tried(sql, job, now);
+        dbr_trials_done(sql, job, now);
+        give_back(sql, now);
     } else if (job->status == 0 && dbr_cancel_forbids(sql, job)) {
         execution->is_cut = true; /* the next entry frees its pages */
         dbr_cancel_clear_batch(sql, now);

@@ -112,10 +112,7 @@ static bool open_lane(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         return false;
     }
     lane->id = ++sql->writes->lanes.last_id;
-    struct dbr_consensus_status status;
-    dbr_consensus_status(sql->config.consensus, &status);
-    lane->after =
-        sql->writes->execution.term == status.term ? sql->writes->execution.last : 0;
+    lane->after = dbr_sql_last_change(sql, p->transaction.ns);
     lane->notice_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
     memcpy(lane->ns, p->transaction.ns, strlen(p->transaction.ns) + 1);
     dbr_list_init(&lane->own);
@@ -435,7 +432,7 @@ static void answer_trial(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time no
     struct dbr_list *item = NULL;
     struct dbr_list *tmp = NULL;
     lane->job->outcomes->reply = NULL;
-    reply->index = lane->after;
+    reply->index = sql->replica->applied;
     dbr_list_remove(&p->batch);
     DBR_LIST_FOREACH(item, tmp, &lane->queue)
     {

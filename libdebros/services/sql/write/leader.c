@@ -9,6 +9,7 @@
 #include "sql/write/batch_size.h"
 #include "sql/write/lane.h"
 #include "sql/write/state.h"
+#include "sql/write/trials.h"
 
 /* After this node has led, the next leader commits its entries so soon, or never. */
 #define COMMIT_MS 500
@@ -56,7 +57,7 @@ static void drop_applied(struct dbr_sql *sql, dbr_time now)
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);
         if (batch->index <= sql->replica->applied) {
             if (batch->is_trial && batch->committed) {
-                dbr_sql_answer_trials(sql, batch, now);
+                dbr_trials_answer(sql, batch, now);
             }
             dbr_sql_clock_applied(sql, batch, now);
             dbr_sql_batch_retry(sql, batch, now);
