@@ -8,7 +8,7 @@
  * Without --flight: with 1, 64 and 256. Beside each figure stands its limit, measured in
  * the same run: a round trip over loopback, and for a write an fdatasync of 256 bytes.
  * --json prints one line for each figure, for bench/compare. The variable VALUE_SIZE
- * sets another size. */
+ * sets another size, and WORKS=write,read-none selects works. */
 #include "load.h"
 
 #define ROWS       10000
@@ -78,6 +78,9 @@ static void bench(debros_node *client, int flight, double sync_us, double trip_u
 {
     for (size_t i = 0; i < sizeof(works) / sizeof(works[0]); i++) {
         work = &works[i];
+        if (!is_selected(work->name)) {
+            continue;
+        }
         (void)load_run(client, submit, flight, 0.2);
         struct figures f = load_run(client, submit, flight, seconds);
         /* A write on three nodes: the leader's flush runs beside the followers'. */
@@ -95,8 +98,8 @@ int main(int argc, char **argv)
     dbr_assert(value_size <= VALUE_MAX);
     memset(value, 'v', sizeof(value));
     dbr_assert(mkdtemp(folder) != NULL);
-    double sync_us = 1e6 / fdatasyncs(folder, 0.5);
-    double trip_us = round_trip_us();
+    double sync_us = as_json ? 0 : 1e6 / fdatasyncs(folder, 0.5);
+    double trip_us = as_json ? 0 : round_trip_us();
     if (!as_json) {
         printf("fdatasync of 256 B %.0f us, loopback round trip of 256 B %.0f us\n",
                sync_us, trip_us);

@@ -8,7 +8,7 @@
  *
  * Without --flight: with 1 and 64. --json prints one line for each figure, for
  * bench/compare, which runs etcd and redis beside. The variable KEY_COUNT sets another
- * number of keys. */
+ * number of keys, and WORKS=put,get selects works. */
 #include "keys.h"
 
 #define LISTED   100u
@@ -106,11 +106,16 @@ int main(int argc, char **argv)
     }
     start_cluster();
     debros_node *client = open_client(1);
-    create_seal(client);
     fill(client, NULL);
-    fill(client, SEALED);
+    if (is_selected("put-sealed") || is_selected("get-sealed")) {
+        create_seal(client);
+        fill(client, SEALED);
+    }
     for (size_t i = 0; i < (flight == 0 ? 2 : 1); i++) {
         for (work = PUT; work < WORKS; work++) {
+            if (!is_selected(works[work].name)) {
+                continue;
+            }
             int n = flight == 0 ? flights[i] : flight;
             (void)load_run(client, submit, n, 0.2);
             struct figures f = load_run(client, submit, n, seconds);

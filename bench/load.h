@@ -131,6 +131,20 @@ static inline void print_figures(const char *name, int flight, const struct figu
     fflush(stdout);
 }
 
+/* The variable WORKS can name the only works to run, with commas between them. */
+static inline bool is_selected(const char *work)
+{
+    const char *at = getenv("WORKS");
+    while (at != NULL && *at != '\0') {
+        size_t len = strcspn(at, ",");
+        if (len == strlen(work) && strncmp(at, work, len) == 0) {
+            return true;
+        }
+        at += len + (at[len] == ',');
+    }
+    return at == NULL;
+}
+
 /* [--nodes N] [--flight F] [--seconds S] [--json]. Returns F; 0: not given. */
 static inline int load_arguments(int argc, char **argv, const char *program)
 {

@@ -1,5 +1,5 @@
 /* The work of rows_bench.c and rows_postgres.c: the same statements, each figure the
- * median of as many runs as fit into a second, three at least, and their p99.
+ * median of as many runs as fit into half a second, three at least, and their p99.
  * The variable WORK chooses one work by its number, for a profiler. */
 #ifndef DBR_BENCH_ROWS_WORK_H
 #define DBR_BENCH_ROWS_WORK_H
@@ -72,7 +72,7 @@ static inline void work_all(size_t (*run)(void *data, size_t work), void *data)
         }
         size_t n = 0;
         (void)run(data, i); /* once before */
-        double end = work_now_ms() + 1000;
+        double end = work_now_ms() + 500;
         while (n < 3 || (n < RUNS_MAX && work_now_ms() < end)) {
             double begin = work_now_ms();
             size_t rows = run(data, i);

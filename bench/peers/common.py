@@ -16,13 +16,17 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 Figures = dict[str, float]
 
 
-def parser_of(description: str | None, rounds: int = 3) -> argparse.ArgumentParser:
+def parser_of(description: str | None, rounds: int | None = 3) -> argparse.ArgumentParser:
     """The options that each comparison has."""
     parser = argparse.ArgumentParser(
         description=description, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("--build", type=os.path.abspath, default=str(ROOT / "build"))
-    parser.add_argument("--rounds", type=positive, default=rounds, help=f"default: {rounds}")
+    parser.add_argument("--no-build", action="store_true", help="install and build nothing")
+    if rounds:
+        parser.add_argument(
+            "--rounds", type=positive, default=rounds, help=f"default: {rounds}"
+        )
     return parser
 
 
@@ -33,12 +37,14 @@ def positive(text: str) -> int:
     return int(text)
 
 
-def prepare(build: str, peers: Sequence[str], targets: Sequence[str]) -> None:
+def prepare(args: argparse.Namespace, peers: Sequence[str], targets: Sequence[str]) -> None:
     """Installs the peers that are missing, and builds our programs."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the servers end too
+    if args.no_build:
+        return
     for command in (
         [str(ROOT / "scripts/setup"), "build", *peers],
-        [str(ROOT / "scripts/build"), build, "--", "--quiet", *targets],
+        [str(ROOT / "scripts/build"), args.build, "--", "--quiet", *targets],
     ):
         if subprocess.run(command, stdout=sys.stderr, check=False).returncode != 0:
             sys.exit(1)
@@ -75,18 +81,20 @@ def figures_of(command: Sequence[object], folder: str) -> Figures:
 def median(rounds: Sequence[Figures], figure: str) -> str:
     """The median of a figure, as a table shows it."""
     value = statistics.median(one[figure] for one in rounds)
-    return f"{value:,.0f}" if value >= 100 else f"{value:.1f}"
+    return f"{value:,.0f}" if value >= 100 else f"{value:#.3g}".rstrip(".")
 
 
 def ratio(ours: Sequence[Figures], theirs: Sequence[Figures], figure: str) -> str:
-    """The quotient of the two medians, which the table shows beside it."""
-    a, b = (statistics.median(one[figure] for one in side) for side in (ours, theirs))
-    return f"{a / b:.2f}"
+    """The quotient of the two medians, as the table shows them. It is bold if we lose."""
+    a, b = (float(median(side, figure).replace(",", "")) for side in (ours, theirs))
+    quotient = round(a / b, 2)
+    loses = quotient < 1 if figure == "per_s" else quotient > 1
+    return f"**{quotient:.2f}**" if loses else f"{quotient:.2f}"
 
 
 def print_row(*cells: str) -> None:
     """Prints a row of a Markdown table."""
-    print("|" + "".join(f" {cell} |" if cell else " |" for cell in cells))
+    print("|" + "".join(f" {cell} |" if cell else " |" for cell in cells), flush=True)
 
 
 def print_head(*cells: str) -> None:

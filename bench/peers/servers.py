@@ -7,11 +7,13 @@ import json
 import os
 import pathlib
 import shutil
+import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
 
 from .common import ROOT
 
@@ -19,6 +21,14 @@ from .common import ROOT
 UNPACKED = ROOT / ".deps/servers/usr"
 PATH = f"{os.environ.get('PATH', '')}:/usr/sbin:{UNPACKED}/bin:{UNPACKED}/sbin"
 START_SECONDS = 60
+
+
+@dataclasses.dataclass(frozen=True)
+class Host:
+    """A machine: its address, and the words before a command that runs there."""
+
+    address: str = "127.0.0.1"
+    inside: tuple[str, ...] = ()
 
 
 @dataclasses.dataclass(frozen=True)
@@ -52,6 +62,34 @@ def free_ports(n: int) -> list[int]:
         for one in sockets:
             one.bind(("127.0.0.1", 0))
         return [one.getsockname()[1] for one in sockets]
+
+
+@contextlib.contextmanager
+def process(command: Sequence[object], folder: str, end: int = signal.SIGKILL) -> Iterator[int]:
+    """Runs a server, and gives its process id. Shows its log if it has ended by itself."""
+    words = list(map(str, command))
+    with (
+        tempfile.TemporaryFile("w+", errors="replace") as log,
+        subprocess.Popen(words, cwd=folder, stdout=log, stderr=log) as server,
+    ):
+        try:
+            yield server.pid
+        finally:
+            if server.poll() is not None:
+                log.seek(0)
+                print(*words, "has ended:\n", *log.readlines()[-20:], file=sys.stderr)
+            server.send_signal(end)
+
+
+def wait_for(what: str, is_ready: Callable[..., object], *args: object) -> None:
+    """An error of the network or of a program counts as not ready."""
+    deadline = time.monotonic() + START_SECONDS
+    while time.monotonic() < deadline:
+        with contextlib.suppress(OSError, subprocess.CalledProcessError):
+            if is_ready(*args):
+                return
+        time.sleep(0.1)
+    sys.exit(f"waited {START_SECONDS} s in vain for {what}")
 
 
 def redis(folder: str) -> list[Server]:

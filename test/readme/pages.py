@@ -31,9 +31,9 @@ FOLLOWED = {
 }
 # These are about a checkout, and need no cluster. The soak runs their first block.
 OF_A_CHECKOUT = [
+    "docs/internals/benchmarks.md",
     "docs/internals/testing.md",
     "docs/reference/api.md",
-    "docs/reference/performance.md",
     "docs/use/install.md",
 ]
 

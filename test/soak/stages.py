@@ -226,6 +226,20 @@ def released() -> Iterator[Stage]:
     yield Stage("repair", "damaged pages are repaired under writes", ALL, [check])
 
 
+def comparisons() -> Stage:
+    types = ".deps/check/bin/mypy --allow-untyped-calls --follow-imports silent"
+    files = "bench/applications bench/peers bench/compare-applications bench/write-page"
+    checks = [
+        f"MYPYPATH=test/process/harness {types} --scripts-are-modules {files}",
+        "bench/compare-applications --rounds 1 --seconds 0.1 --costs",
+        "bench/compare --rounds 1 --seconds 0.1 --only 'durable (write|put), p50'",
+        "bench/compare-topics --rounds 1 --seconds 0.1 --only '256 bytes'",
+        "bench/compare-sql --rounds 1",
+        "bench/compare-start --rounds 1",
+    ]
+    return Stage("comparisons", "the benchmarks beside other products still work", ALL, checks)
+
+
 def extremes() -> list[Stage]:
     walk = f"{DEBROS} python3 test/gateway/extremes_test.py"
     parts = [[f"WALK_PART={k}/6 {walk}"] for k in range(1, 7)]
@@ -279,6 +293,7 @@ def plan(seeds: int = 100000, seconds: int = 60, garbage: int = 7200) -> list[St
         *fuzzers(seconds),
         *extremes(),
         *applications(),
+        comparisons(),
         *released(),
         *systems(),
         *manual(),

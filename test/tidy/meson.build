@@ -11,6 +11,7 @@ test('folders_test', find_program('folders_test.py'), env: tidy_env, suite: 'tid
 foreach table : ['settings', 'records']
   test(table + '_generated', find_program('../../scripts' / table + '.py'), args: '--check', env: tidy_env, suite: 'tidy')
 endforeach
+test('ratios_test', find_program('ratios_test.py'), env: tidy_env, suite: 'tidy')
 test('records_test', find_program('records_test.py'), env: tidy_env, suite: 'tidy')
 # The linters, on the files that are newer than version 0.7.0. clang-tidy reads generated headers.
 foreach linter : ['clang-format', 'clang-tidy', 'ruff', 'shellcheck']

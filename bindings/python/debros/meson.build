@@ -18,3 +18,4 @@ foreach part : ['', '_feeds', '_kv', '_requests', '_roles', '_seal', '_tx', '_ve
     install: install_python, install_dir: package_dir, install_tag: 'python-runtime')
 endforeach
 subdir('django')
+alias_target('python-package', python_package)
