@@ -142,6 +142,8 @@ void sim_apply_done(struct sim_world *w, int i)
     /* In life the node thread tries small ones itself. */
     if (w->now % 2 == 0 || !dbr_store_apply_inline(node->store, job)) {
         dbr_store_apply(node->store, job);
+    } else if (job->type == DBR_APPLY_EXECUTE && job->write.is_trial) {
+        sim_seen(w, SIM_SEEN_QUICK_STEP);
     }
     sim_check_invariants(w, i, node->store, job);
     if (died(w, i)) {

@@ -69,6 +69,7 @@
     X(CRASH_STAGING, "  crashes in the middle of their transfer", 1)                     \
     X(UPGRADED, "logs that went over from statements to pages", 1)                       \
     X(QUICK_QUERY, "queries answered in a moment", 1)                                    \
+    X(QUICK_STEP, "steps of transactions that ran in a moment", 0)                       \
     X(POOR, "calls that found no memory", 0)                                             \
     X(TRUNCATE, "logs whose end was cut for a new leader", 1)                            \
     X(COMPACT, "logs whose beginning was cut behind a snapshot", 1)                      \

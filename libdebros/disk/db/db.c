@@ -38,7 +38,7 @@ bool dbr_db_is_over_budget(struct dbr_db *db)
     bool is_over =
         (budget->now_ms != NULL && budget->now_ms(budget->data) >= budget->at_ms) ||
         dbr_db_is_too_large(db);
-    is_over = is_over || (db->quick && db->quick_steps > DBR_DB_QUICK_STEPS);
+    is_over = is_over || (db->quick && db->quick_steps > DBR_QUICK_STEPS);
     db->stopped = db->stopped || is_over;
     return is_over;
 }
@@ -89,9 +89,9 @@ static int page_was_read(void *data)
 {
     struct dbr_db *db = data;
     bool counts = db->quick || db->kind == DBR_DB_READER || db->proposes != 0;
-    return counts && ++db->pages_read % DBR_DB_PAGE_UNIT == 0 && dbr_db_progress(db) != 0
-               ? SQLITE_INTERRUPT
-               : SQLITE_OK;
+    bool looks =
+        counts && (++db->pages_read % DBR_DB_PAGE_UNIT == 0 || dbr_quick_is_late(db));
+    return looks && dbr_db_progress(db) != 0 ? SQLITE_INTERRUPT : SQLITE_OK;
 }
 
 void dbr_db_use_old_limits(struct dbr_db *db, bool is_old)
@@ -253,6 +253,8 @@ static int open_db(struct dbr_db **out, struct dbr_vfs *vfs, enum dbr_db_kind ki
     db->ns = "";
     db->dates = dates;
     db->vfs = vfs;
+    dbr_cache_init(&db->cache, &dbr_vfs_memory(vfs)->prepared,
+                   applier ? DBR_CACHE_WRITER : DBR_CACHE_READER);
     db->build = dbr_db_build_number(vfs);
     int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE |
                 (applier ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY);
@@ -323,105 +325,24 @@ void dbr_db_close(struct dbr_db *db)
 
 /* ---- Statements of users ----------------------------------------------------------- */
 
-static void cached_free(struct dbr_db_cached *cached)
-{
-    (void)sqlite3_finalize(cached->stmt);
-    dbr_free(cached->text);
-    *cached = (struct dbr_db_cached){0};
-}
-
 void dbr_db_clear_cache(struct dbr_db *db)
 {
     db->kv.table = DBR_KV_UNKNOWN;
     db->dates_known = false; /* whoever calls this has changed the schema, or undone it */
     db->stale.is_known = false;
-    for (size_t i = 0; i < DBR_DB_STATEMENTS; i++) {
-        cached_free(&db->cache[i]);
-    }
-}
-
-/* The statement of this very text, or NULL and in *place where to put it: a free place
- * or the least recently used. */
-static bool has_text(const struct dbr_db_cached *cached, const char *text, size_t len,
-                     struct dbr_counters_place mark)
-{
-    size_t rest = mark.at + mark.len;
-    return cached->len == len - mark.len &&
-           cached->mark_at == (mark.len > 0 ? mark.at : SIZE_MAX) &&
-           memcmp(cached->text + mark.at, text + rest, len - rest) == 0 &&
-           memcmp(cached->text, text, mark.at) == 0;
-}
-
-static struct dbr_db_cached *cache_find(struct dbr_db *db, const char *text, size_t len,
-                                        struct dbr_db_cached **place)
-{
-    bool is_command = dbr_command_type(text) > DBR_CMD_UNKNOWN;
-    struct dbr_counters_place mark = dbr_counters_find(text);
-    *place = &db->cache[0];
-    for (size_t i = 0; i < DBR_DB_STATEMENTS; i++) {
-        struct dbr_db_cached *cached = &db->cache[i];
-        if (cached->stmt != NULL && has_text(cached, text, len, mark) &&
-            cached->is_command == is_command &&
-            cached->runs_alone == dbr_db_runs_alone(db) &&
-            cached->is_case_sensitive == db->script.is_case_sensitive) {
-            return cached;
-        }
-        if (cached->used < (*place)->used) {
-            *place = cached;
-        }
-    }
-    return NULL;
-}
-
-uint32_t dbr_db_quick_steps(struct dbr_db *db, const char *text)
-{
-    struct dbr_db_cached *place = NULL;
-    struct dbr_db_cached *cached = cache_find(db, text, strlen(text), &place);
-    if (cached == NULL || cached->changes_schema ||
-        sqlite3_stmt_status(cached->stmt, SQLITE_STMTSTATUS_RUN, 0) == 0) {
-        return 0;
-    }
-    int steps = sqlite3_stmt_status(cached->stmt, SQLITE_STMTSTATUS_VM_STEP, 0);
-    return steps >= DBR_DB_STEP_UNIT ? 0 : steps > 0 ? (uint32_t)steps : 1;
-}
-
-bool dbr_db_was_quick(struct dbr_db *db, const char *text)
-{
-    return dbr_db_quick_steps(db, text) != 0;
-}
-
-bool dbr_db_was_slow(struct dbr_db *db, const char *text)
-{
-    struct dbr_db_cached *place = NULL;
-    struct dbr_db_cached *cached = cache_find(db, text, strlen(text), &place);
-    return cached != NULL && sqlite3_stmt_status(cached->stmt, SQLITE_STMTSTATUS_VM_STEP,
-                                                 0) >= DBR_DB_STEP_UNIT;
+    dbr_cache_clear(&db->cache);
 }
 
 /* Takes the statement. */
-static int cache_put(struct dbr_db *db, struct dbr_db_cached *place, sqlite3_stmt *stmt,
-                     const char *text, size_t len)
+static int keep(struct dbr_db *db, const struct dbr_cache_key *key, sqlite3_stmt *stmt)
 {
-    char *copy = dbr_memdup(text, len);
-    if (copy == NULL) {
-        (void)sqlite3_finalize(stmt);
+    struct dbr_cached *cached = dbr_cache_add(&db->cache, key, stmt);
+    if (cached == NULL) {
         return SQLITE_NOMEM;
     }
-    struct dbr_counters_place mark = dbr_counters_find(text);
-    memmove(copy + mark.at, copy + mark.at + mark.len, len - mark.at - mark.len);
-    cached_free(place);
-    *place =
-        (struct dbr_db_cached){.stmt = stmt,
-                               .text = copy,
-                               .len = len - mark.len,
-                               .mark_at = mark.len > 0 ? mark.at : SIZE_MAX,
-                               .used = ++db->uses,
-                               .is_command = dbr_command_type(text) > DBR_CMD_UNKNOWN,
-                               .changes_schema = db->changes_schema,
-                               .needs_admin = db->needs_admin,
-                               .has_slow_call = db->has_slow_call,
-                               .is_case_sensitive = db->script.is_case_sensitive,
-                               .runs_alone = dbr_db_runs_alone(db)};
+    cached->changes_schema = db->changes_schema;
+    cached->needs_admin = db->needs_admin;
+    cached->has_slow_call = db->has_slow_call;
     return SQLITE_OK;
 }
 
@@ -509,9 +430,8 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
 
 int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool *more)
 {
-    size_t len = strlen(text);
-    struct dbr_db_cached *place = NULL;
-    struct dbr_db_cached *cached = cache_find(db, text, len, &place);
+    struct dbr_cache_key key = dbr_db_cache_key(db, text);
+    struct dbr_cached *cached = dbr_cache_find(&db->cache, &key);
     *out = NULL;
     *more = false;
     db->refusal[0] = '\0';
@@ -519,9 +439,10 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
     db->script.word = DBR_SCRIPT_NONE;
     db->needs_admin = db->has_slow_call = false;
     if (cached != NULL && cached->needs_admin && db->is_restricted) {
-        cached_free(cached); /* the authorizer must see it again */
-    } else if (db->kind == DBR_DB_READER &&
-               strncasecmp(dbr_sql_skip_blanks(text), "EXPLAIN", 7) == 0) {
+        cached = NULL; /* the authorizer must see it again */
+    }
+    if (db->kind == DBR_DB_READER &&
+        strncasecmp(dbr_sql_skip_blanks(text), "EXPLAIN", 7) == 0) {
         /* EXPLAIN does not notice that another connection has changed the schema. So a
          * real query loads the schema, and the statement is prepared again. */
         int rc = sqlite3_exec(db->sql, "SELECT 1 FROM sqlite_schema LIMIT 1", NULL, NULL,
@@ -529,9 +450,8 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
         if (rc != SQLITE_OK) {
             return rc;
         }
-        place = cached != NULL ? cached : place;
     } else if (cached != NULL) {
-        cached->used = ++db->uses;
+        dbr_cache_use(&db->cache, cached);
         db->changes_schema = cached->changes_schema;
         db->has_slow_call = cached->has_slow_call;
         *out = cached->stmt;
@@ -545,7 +465,7 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
     }
     rc = name_column(db, &stmt);
     if (rc == SQLITE_OK) {
-        rc = cache_put(db, place, stmt, text, len);
+        rc = keep(db, &key, stmt);
     }
     *out = rc == SQLITE_OK ? stmt : NULL;
     return rc;

@@ -18,17 +18,17 @@
 #include "script.h"
 #include "command/job.h"
 #include "db/reindex/stale.h"
+#include "db/statements/cache.h"
+#include "db/statements/quick.h"
 #include "unreadable.h"
 #include "usage.h"
 #include "vfs/vfs.h"
 #include "db/functions/wildcards.h"
 
-#define DBR_DB_STATEMENTS 32u            /* kept prepared per connection */
 #define DBR_DB_MAX_LENGTH (64 << 20)     /* bytes of one value or row */
 #define DBR_DB_MAX_ARGS   1000           /* of a function, if SQLite allows so many */
 #define DBR_DB_MAX_TRIGGERS 1000         /* within each other */
 #define DBR_DB_STEP_UNIT  1000           /* virtual machine steps between looks */
-#define DBR_DB_QUICK_STEPS 4000u          /* of a transaction on the node thread */
 #define DBR_DB_PAGE_UNIT  128u           /* pages that are read between looks */
 #define DBR_DB_INTERNAL   "_debros_"     /* our tables begin so */
 #define DBR_DB_CLOCK      "debros_clock" /* functions of kv.c, for its statements only */
@@ -43,21 +43,6 @@
 #define DBR_DB_PIN "BEGIN; PRAGMA schema_version"
 
 enum dbr_db_kind { DBR_DB_APPLIER, DBR_DB_READER };
-
-struct dbr_db_cached {
-    sqlite3_stmt *stmt; /* NULL: free */
-    char *text;         /* without the mark of counters.h, which changes each time */
-    size_t len;
-    size_t mark_at; /* a comment behind it may have no effect; SIZE_MAX: it had none */
-    uint64_t used; /* when, for the least recently used */
-    bool is_command; /* a text with the same letters does not find it */
-    bool changes_schema;
-    bool needs_admin;
-    bool has_slow_call;
-    /* It was rewritten for these: */
-    bool is_case_sensitive; /* the setting of its script */
-    bool runs_alone;
-};
 
 /* What lets a query end early. */
 struct dbr_db_deadline {
@@ -86,8 +71,7 @@ struct dbr_db {
     struct dbr_vfs *vfs;
     struct dbr_pages *pages; /* below `sql`; NULL: a reader */
     enum dbr_db_kind kind;
-    struct dbr_db_cached cache[DBR_DB_STATEMENTS];
-    uint64_t uses;
+    struct dbr_cache cache;
     uint64_t used_at; /* a reader: number of the store's query */
     sqlite3_stmt *internal[DBR_BUILTIN_COUNT];
     /* authorizer.c */
@@ -111,7 +95,8 @@ struct dbr_db {
     uint32_t feature_level;           /* of the entry that runs */
     struct dbr_dates_set dates;       /* the functions that the connection has; set at
                                          open */
-    bool dates_known;                 /* the next two are as the schema is */
+    bool dates_known;                 /* the next three are as the schema is */
+    bool has_virtual_table;
     struct dbr_dates_set schema_dates; /* the functions that it needs */
     unsigned subsec_forms;            /* a reader: those that are ours */
     char dates_fault[120]; /* "index NAME", which is on the current time; or "" */
@@ -147,6 +132,7 @@ struct dbr_db {
     /* names the open transaction of store/write/tx_trial.c; 0: none */
     uint64_t trial;
     uint32_t trial_ms;       /* that it has run, */
+    uint64_t trial_steps;    /* the steps of its statements, */
     uint64_t trial_bytes;    /* and the size of its requests */
                              /* progress */
     unsigned max_steps; /* applier: millions, of one transaction */
@@ -155,6 +141,7 @@ struct dbr_db {
     uint32_t quick_steps; /* of the transaction's statements so far, if `quick` */
     bool quick;   /* give up at the first look */
     int quick_bytes; /* that look comes after so many allocated bytes; 0: as usual */
+    struct dbr_quick_deadline quick_deadline; /* or with the first page after this */
     bool may_stop; /* also our own statement ends by `deadline` */
     bool stopped; /* it did */
     struct dbr_db_budget budget; /* it ends our own statements too, with `stopped` */
@@ -215,12 +202,15 @@ int dbr_db_prepare_once(struct dbr_db *db, const char *text, sqlite3_stmt **out,
 void dbr_db_use_old_limits(struct dbr_db *db, bool is_old);
 /* From now on: see DBR_FEATURE_SCRIPTS. */
 void dbr_db_trust_schema(struct dbr_db *db, bool trusted);
-/* The text was run before, in fewer than DBR_DB_STEP_UNIT steps. */
-bool dbr_db_was_quick(struct dbr_db *db, const char *text);
-/* The steps that it took then; 0: it was not quick. */
-uint32_t dbr_db_quick_steps(struct dbr_db *db, const char *text);
-/* It was run before, and took more. */
-bool dbr_db_was_slow(struct dbr_db *db, const char *text);
+/* A text is rewritten by these settings, and a text with the letters of a command is
+ * not that command. */
+static inline struct dbr_cache_key dbr_db_cache_key(const struct dbr_db *db,
+                                                    const char *text)
+{
+    bool is_command = dbr_command_type(text) > DBR_CMD_UNKNOWN;
+    return dbr_cache_key_of(text, (uint8_t)(is_command | dbr_db_runs_alone(db) << 1 |
+                                            db->script.is_case_sensitive << 2));
+}
 /* Forgets all prepared statements of users. */
 void dbr_db_clear_cache(struct dbr_db *db);
 

@@ -18,6 +18,8 @@ lib_db = static_library('dbr_db', files(
   'rows.c',
   'run.c',
   'script.c',
+  'statements/cache.c',
+  'statements/quick.c',
   'temp.c',
   'tokenizers.c',
   'unreadable.c',

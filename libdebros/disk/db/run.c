@@ -373,17 +373,15 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     int64_t before = sqlite3_total_changes64(db->sql);
     /* The limit in steps begins anew with each run of a kept statement. */
     (void)sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_VM_STEP, 1);
+    struct dbr_quick_start start = dbr_quick_before_run(db);
     rc = rc == SQLITE_OK ? step_all(db, stmt, rows) : rc;
+    dbr_quick_after_run(db, stmt, start);
     dbr_counters_after(db, statement->sql);
     if (rc != SQLITE_DONE) {
         explain(out, db, vfs, rc);
         out->undone = db->kind == DBR_DB_APPLIER && sqlite3_get_autocommit(db->sql) != 0;
     } else if (sqlite3_total_changes64(db->sql) != before) {
         out->rows_affected = sqlite3_changes64(db->sql);
-    }
-    if (db->quick && db->kind == DBR_DB_APPLIER) {
-        db->quick_steps +=
-            (uint32_t)sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_VM_STEP, 0);
     }
     if (rc == SQLITE_DONE && db->kv.is_named) {
         dbr_kv_end(db, statement, out->rows_affected > 0, rows);

@@ -30,12 +30,6 @@
  * transactions of the batch. */
 #define CACHED_PAGES 1024u
 
-/* What the prepared statements of a connection may keep. A namespace has one writer, and
- * can have many readers. They are measured after each statement that has left more than
- * its share. */
-#define PREPARED_OF_WRITER (8 << 20)
-#define PREPARED_OF_READER (2 << 20)
-
 static struct dbr_db *db_of(struct dbr_meter *meter)
 {
     return DBR_CONTAINER_OF(meter, struct dbr_db, usage.meter);
@@ -285,9 +279,16 @@ static bool may_spill(struct dbr_meter *meter, int64_t bytes)
 }
 
 /* SQLite makes the file longer only if it has no free pages. */
-static bool may_grow(struct dbr_meter *meter, uint32_t n_pages, uint32_t number)
+static bool may_write(struct dbr_meter *meter, uint32_t n_pages, uint32_t number)
 {
-    struct dbr_usage *u = &db_of(meter)->usage;
+    struct dbr_db *db = db_of(meter);
+    struct dbr_usage *u = &db->usage;
+    if (db->quick && !db->stopped) {
+        return leave_thread(db); /* zeroblob() fills pages without steps or memory */
+    }
+    if (number <= n_pages) {
+        return true;
+    }
     if (u->first_size == 0) {
         u->first_size = n_pages;
     }
@@ -300,7 +301,7 @@ static bool may_grow(struct dbr_meter *meter, uint32_t n_pages, uint32_t number)
 }
 
 static const struct dbr_meter_ops meter_ops = {may_allocate, is_too_deep, may_spill,
-                                               may_grow};
+                                               may_write};
 
 /* ---- Between steps ----------------------------------------------------------------- */
 
@@ -385,7 +386,7 @@ void dbr_usage_reset(struct dbr_db *db)
     if (u->pooled != 0) {
         (void)hold(db, 0);
     }
-    u->meter.memory = u->memory_before = u->meter.temp = u->spent_ms = u->wanted = 0;
+    u->meter.memory = u->meter.temp = u->spent_ms = u->wanted = 0;
     u->first_size = 0;
     u->has_estimate = false;
 }
@@ -446,6 +447,9 @@ bool dbr_usage_allows_values(struct dbr_db *db, const debros_statement *statemen
             bytes += has_bytes ? value->as.bytes.len : 0;
         }
         u->meter.large = DBR_USAGE_SHARED_VALUE;
+        if (db->quick_bytes != 0 && u->meter.until_look > DBR_QUICK_SLOW_CALL_BYTES) {
+            u->meter.until_look = DBR_QUICK_SLOW_CALL_BYTES;
+        }
         if (bytes > DBR_USAGE_SHARED_VALUE) {
             return leave_thread(db);
         }
@@ -468,22 +472,7 @@ void dbr_usage_end(struct dbr_db *db)
     if (u->pooled != 0) {
         (void)hold(db, 0);
     }
-    int most = db->kind == DBR_DB_READER ? PREPARED_OF_READER : PREPARED_OF_WRITER;
-    size_t texts = 0; /* SQLite does not count ours, nor a comment behind a statement */
-    for (size_t i = 0; i < DBR_DB_STATEMENTS; i++) {
-        texts += db->cache[i].len;
-    }
-    if (texts > (size_t)most) {
-        dbr_db_clear_cache(db);
-    } else if (u->meter.memory - u->memory_before > most / (int)DBR_DB_STATEMENTS) {
-        int bytes = 0;
-        int unused = 0;
-        (void)sqlite3_db_status(db->sql, SQLITE_DBSTATUS_STMT_USED, &bytes, &unused, 0);
-        if (bytes > most) {
-            dbr_db_clear_cache(db);
-        }
-    }
-    u->memory_before = u->meter.memory;
+    dbr_cache_trim(&db->cache);
 }
 
 void dbr_usage_trim(struct dbr_db *db)

@@ -71,7 +71,6 @@ struct dbr_usage {
     bool is_running;
     bool is_counted; /* by `meter` */
     bool can_restart;
-    int64_t memory_before;
     enum dbr_excess_kind excess;
 };
 

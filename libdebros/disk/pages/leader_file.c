@@ -173,8 +173,7 @@ static int database_write(sqlite3_file *base, const void *data, int len,
         data = first;
     }
     int rc = begin_change(leader);
-    if (rc == SQLITE_OK && number > leader->n_pages &&
-        !dbr_meter_may_grow(leader->n_pages, number)) {
+    if (rc == SQLITE_OK && !dbr_meter_may_write(leader->n_pages, number)) {
         /* After SQLITE_FULL, SQLite would not roll back: it would look for a journal. */
         return SQLITE_INTERRUPT;
     }

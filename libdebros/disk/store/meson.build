@@ -55,6 +55,7 @@ store_sources = files(
   'write/execute.c',
   'write/hold.c',
   'write/legacy.c',
+  'write/light.c',
   'write/long_write.c',
   'write/proposed.c',
   'write/refill.c',

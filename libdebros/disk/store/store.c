@@ -13,6 +13,7 @@
 #include "snapshot/send_pages.h"
 #include "store/catch_up.h"
 #include "store/idle/notes.h"
+#include "store/write/light.h"
 #include "store/write/long_write.h"
 #include "store/write/proposed.h"
 #include "store/write/reserve.h"
@@ -521,7 +522,7 @@ static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
 static bool apply_inline(struct dbr_store *store, struct dbr_apply_job *job)
 {
     if (job->type == DBR_APPLY_EXECUTE) {
-        return !job->write.is_trial && dbr_execute(store, job, true);
+        return dbr_light_admits(store, job) && dbr_execute(store, job, true);
     }
     return job->type == DBR_APPLY_ENTRIES && dbr_apply_entries_inline(store, job);
 }

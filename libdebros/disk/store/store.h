@@ -129,7 +129,7 @@ void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job);
 void dbr_store_write_long(struct dbr_store *store, struct dbr_apply_job *job);
 /* Any thread, while the applier's has nothing to do: entries of short statements that
  * were short before, done in a moment, without a sync. False: it would take longer,
- * nothing was done, the job is the applier's. */
+ * nothing was done, the job is the applier's. A trial may be gone then: write/light.h. */
 bool dbr_store_apply_inline(struct dbr_store *store, struct dbr_apply_job *job);
 /* The `max_open` for a process with this limit of open files. */
 size_t dbr_store_max_open(size_t max_files);

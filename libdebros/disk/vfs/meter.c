@@ -39,6 +39,7 @@ static bool may_allocate(struct dbr_meter *meter, int64_t bytes)
         meter->ops->is_too_deep(meter);
         return false;
     }
+    meter->allocated += bytes;
     meter->until_look -= bytes > meter->least ? bytes : meter->least;
     if (meter->until_look >= 0 && bytes <= meter->large &&
         meter->memory + bytes <= meter->memory_mark) {
@@ -163,8 +164,8 @@ struct dbr_spill *dbr_meter_spill(void)
     return meter != NULL ? meter->spill : NULL;
 }
 
-bool dbr_meter_may_grow(uint32_t n_pages, uint32_t number)
+bool dbr_meter_may_write(uint32_t n_pages, uint32_t number)
 {
     struct dbr_meter *meter = current;
-    return meter == NULL || meter->ops->may_grow(meter, n_pages, number);
+    return meter == NULL || meter->ops->may_write(meter, n_pages, number);
 }

@@ -23,8 +23,8 @@ struct dbr_meter_ops {
     /* An allocation below `stack_floor` has failed. */
     void (*is_too_deep)(struct dbr_meter *meter);
     bool (*may_spill)(struct dbr_meter *meter, int64_t bytes);
-    /* The database has `n_pages`, and would have `number`. */
-    bool (*may_grow)(struct dbr_meter *meter, uint32_t n_pages, uint32_t number);
+    /* The database has `n_pages`, and SQLite writes the page `number`. */
+    bool (*may_write)(struct dbr_meter *meter, uint32_t n_pages, uint32_t number);
 };
 
 /* In bytes. What a statement gives back of earlier ones counts too, so `memory` and
@@ -33,6 +33,7 @@ struct dbr_meter {
     const struct dbr_meter_ops *ops;
     int64_t memory;
     int64_t memory_mark;
+    int64_t allocated;     /* ever */
     int64_t until_look;    /* each allocation takes from it, and nothing gives back */
     int64_t least;         /* that one takes */
     int64_t large;         /* for one block */
@@ -52,6 +53,6 @@ bool dbr_meter_counts_memory(void);
 bool dbr_meter_may_spill(uint64_t bytes);
 void dbr_meter_add_temp(int64_t bytes);
 struct dbr_spill *dbr_meter_spill(void); /* may be NULL */
-bool dbr_meter_may_grow(uint32_t n_pages, uint32_t number);
+bool dbr_meter_may_write(uint32_t n_pages, uint32_t number);
 
 #endif

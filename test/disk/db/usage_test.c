@@ -299,13 +299,14 @@ static void long_comments_are_not_kept(void **state)
     struct dbr_buf sql = {0};
     size_t bytes = 0;
     (void)state;
-    for (int i = 0; i < 5; i++) {
+    for (int i = 0; i < 10; i++) { /* each one twice, so that the cache grows */
         sql.len = 0;
-        dbr_buf_printf(&sql, "SELECT %d; -- %600000d%c", i, 0, 0);
+        dbr_buf_printf(&sql, "SELECT %d; -- %600000d%c", i / 2, 0, 0);
         assert_reply(query((const char *)sql.data), 0, "");
     }
-    for (size_t i = 0; i < DBR_DB_STATEMENTS; i++) {
-        bytes += dbr_namespace_find(f.store, "default")->readers[0]->cache[i].len;
+    const struct dbr_db *db = dbr_namespace_find(f.store, "default")->readers[0];
+    for (const struct dbr_cached *c = db->cache.table; c != NULL; c = c->hh.next) {
+        bytes += c->len;
     }
     assert_in_range(bytes, 1, 2 * MIB);
     dbr_buf_finish(&sql);

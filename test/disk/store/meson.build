@@ -9,7 +9,7 @@ exhaustive = {'suite': ['store', 'exhaustive'], 'timeout': 600}
 threads = {'suite': ['store', 'threads']}
 test_programs += {'store_tests': {
   'files': ['apply', 'apply_outcomes', 'background', 'backup', 'bit_rot', 'catch_up', 'checkpoint', 'crash', 'cursor', 'deferred',
-            'disk', 'encode', 'erase', 'execute', 'flush', 'idle', 'journal', 'keep', 'long_write', 'namespace',
+            'disk', 'encode', 'erase', 'execute', 'flush', 'idle', 'journal', 'keep', 'light', 'long_write', 'namespace',
             'query', 'repair', 'replicate', 'reserve', 'restore', 'shrink', 'slots', 'stages',
             'store', 'sums', 'transaction', 'vacuum',
             'write_back'],

@@ -35,6 +35,7 @@ static struct fixture f;
 static struct history h;
 static bool is_calm; /* no pauses, and no leader dies */
 static size_t n_conflicts;
+static uint64_t n_quick_steps;
 
 /* ---- The checker ------------------------------------------------------------------- */
 
@@ -224,6 +225,7 @@ static void record_history(uint64_t seed)
         h.order[i] = op->request.sql->results->cells[i].as.integer;
     }
     sim_op_free(op);
+    n_quick_steps += f.world.result->seen[SIM_SEEN_QUICK_STEP];
     fixture_down(&f);
 }
 
@@ -241,6 +243,7 @@ static void histories_are_serializable_while_leaders_die(void **state)
         }
     }
     assert_true(n_conflicts > 0); /* leases were lost */
+    assert_true(n_quick_steps > 0);
 }
 
 static void a_holder_that_keeps_its_lease_has_no_conflict(void **state)

@@ -32,6 +32,7 @@ static int look_at_schema(struct dbr_db *db)
     sqlite3_stmt *stmt = NULL;
     db->schema_dates = DBR_DATES_FIRST_SET;
     db->dates_fault[0] = '\0';
+    db->has_virtual_table = false;
     db->trusted = true;
     int rc = sqlite3_prepare_v2(db->sql, text, -1, &stmt, NULL);
     while (rc == SQLITE_OK && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
@@ -41,6 +42,8 @@ static int look_at_schema(struct dbr_db *db)
         if (rc == SQLITE_OK) {
             dbr_schema_dates(sql, &found);
             add_needs(&db->schema_dates, &found);
+            db->has_virtual_table =
+                db->has_virtual_table || strncasecmp(sql, "CREATE VIRTUAL", 14) == 0;
             if (dbr_date_lacks_subsec()) {
                 struct dbr_subsec_forms forms = dbr_schema_subsec(sql);
                 db->schema_dates.subsec |=

@@ -11,9 +11,7 @@
 #define REST_MS           100  /* queries wait so long for a WAL's new beginning */
 #define REST_PAUSE_MS     1000 /* until the next time; twice that after each in vain */
 #define REST_PAUSE_MAX_MS 64000
-/* A few steps take long if their values are large. So the node thread gives a query up
- * that allocates more than this, and does not begin one with larger parameters. */
-#define QUICK_BYTES       (64 << 10)
+/* The node thread begins no query with larger parameters. */
 #define QUICK_PARAM_BYTES 4096u
 #define OPEN_TRIES        3u
 #define READERS_SHARE     4u /* a reader connects to this part of `max_open`, at most */
@@ -338,32 +336,23 @@ static struct dbr_db *find_quick(const struct dbr_store *store,
 {
     for (size_t i = 0; i < store->config.n_readers; i++) {
         struct dbr_db *db = ns->readers[i];
-        if (db != NULL && dbr_db_was_quick(db, text)) {
+        if (db != NULL && dbr_quick_steps(db, text, false) != 0) {
             return db;
         }
     }
     return NULL;
 }
 
-/* False: it was stopped, without a reply. */
-static bool try_query(struct dbr_store *store, struct dbr_query_job *job,
-                      struct dbr_db *db)
+/* If it is stopped, the job has no reply. */
+static void try_query(struct dbr_store *store, struct dbr_query_job *job,
+                      struct dbr_db *db, bool is_local)
 {
     job->reply = dbr_sql_reply_create();
-    if (job->reply == NULL) {
-        return false;
+    if (job->reply != NULL) {
+        dbr_store_begin_quick(store, db, is_local);
+        run_query(store, job, db, job->reply);
+        dbr_store_end_quick(job, db);
     }
-    db->quick = true;
-    db->stopped = false;
-    db->pages_read = 0;
-    run_query(store, job, db, job->reply);
-    db->quick = false;
-    db->stopped = db->stopped || dbr_checks_met() != NULL;
-    if (db->stopped) {
-        dbr_sql_reply_destroy(job->reply);
-        job->reply = NULL;
-    }
-    return !db->stopped;
 }
 
 static bool has_small_params(const debros_statement *statement)
@@ -383,14 +372,14 @@ bool dbr_store_query_quick(struct dbr_store *store, struct dbr_query_job *job)
     if (enter(store, job, false, &ns) != ENTERED) {
         return false;
     }
-    struct dbr_db *db = ns == NULL ? NULL : find_quick(store, ns, job->statement.sql);
-    bool done = db != NULL && !differs(store, ns) && has_small_params(&job->statement);
-    if (done) {
-        db->quick_bytes = QUICK_BYTES;
-        done = try_query(store, job, db);
-        db->quick_bytes = 0;
+    struct dbr_db *db = NULL;
+    bool may_run = ns != NULL && !differs(store, ns) && has_small_params(&job->statement);
+    if (may_run && dbr_command_is(&job->statement, DBR_CMD_TX)) {
+        dbr_tx_snapshot_query_quick(store, job);
+    } else if (may_run && (db = find_quick(store, ns, job->statement.sql)) != NULL) {
+        try_query(store, job, db, false);
     }
-    return leave(store, job, ns, false) && done;
+    return leave(store, job, ns, false);
 }
 
 void dbr_store_query_local(struct dbr_store *store, struct dbr_query_job *job,
@@ -405,8 +394,8 @@ void dbr_store_query_local(struct dbr_store *store, struct dbr_query_job *job,
         return;
     }
     if (ns != NULL && !differs(store, ns) && open_reader(store, ns, i, &detail) == 0 &&
-        !dbr_db_was_slow(ns->readers[i], job->statement.sql)) {
-        (void)try_query(store, job, ns->readers[i]);
+        !dbr_quick_was_slow(ns->readers[i], job->statement.sql)) {
+        try_query(store, job, ns->readers[i], true);
     }
     if (ns != NULL && dbr_checks_met() != NULL) {
         dbr_db_close(ns->readers[i]);

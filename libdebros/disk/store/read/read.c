@@ -118,3 +118,26 @@ void dbr_store_read(struct dbr_db *db, const debros_statement *statement,
     fill_reply(reply, &run, &rows, result);
     dbr_rows_finish(&rows);
 }
+
+void dbr_store_begin_quick(const struct dbr_store *store, struct dbr_db *db,
+                           bool is_local)
+{
+    struct dbr_quick_deadline deadline = {.now_ms =
+                                              is_local ? NULL : store->config.budget_ms,
+                                          .data = store->config.clock_data};
+    if (deadline.now_ms != NULL) {
+        deadline.at_ms = deadline.now_ms(deadline.data) + DBR_QUICK_MS;
+    }
+    dbr_quick_begin(db, deadline);
+    db->quick_bytes = is_local ? 0 : db->quick_bytes;
+}
+
+void dbr_store_end_quick(struct dbr_query_job *job, struct dbr_db *db)
+{
+    dbr_quick_end(db);
+    if (db->stopped || dbr_checks_met() != NULL) {
+        dbr_sql_reply_destroy(job->reply);
+        job->reply = NULL;
+    }
+    db->stopped = false;
+}

@@ -18,4 +18,11 @@ void dbr_store_read(struct dbr_db *db, const debros_statement *statement,
 void dbr_store_set_deadline(const struct dbr_store *store,
                             const struct dbr_query_job *job, struct dbr_db *db);
 
+/* Around a read within the limits of db/statements/quick.h. If it passes one, or meets
+ * damage, the job loses its reply. `is_local`: only its caller waits for this thread, so
+ * bytes and time do not count. */
+void dbr_store_begin_quick(const struct dbr_store *store, struct dbr_db *db,
+                           bool is_local);
+void dbr_store_end_quick(struct dbr_query_job *job, struct dbr_db *db);
+
 #endif

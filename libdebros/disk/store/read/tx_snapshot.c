@@ -179,21 +179,43 @@ static void add_outcome(struct dbr_sql_reply *reply, int64_t time_ms)
     dbr_buf_finish(&digest);
 }
 
-static void run(struct dbr_store *store, struct dbr_tx_snapshot *s,
-                struct dbr_query_job *job, const struct dbr_tx_head *head)
+/* One request. */
+struct step {
+    struct dbr_tx_head head;
+    debros_statement statement; /* of a READ */
+};
+
+/* False: the reply says why not. */
+static bool decode(struct step *out, struct dbr_query_job *job)
 {
-    debros_bytes text = job->statement.params[1].as.bytes;
-    debros_statement statement = {
-        dbr_arena_strndup(&job->reply->arena, (const char *)text.data, text.len),
-        job->statement.params + 2, job->statement.n_params - 2};
-    if (statement.sql == NULL) {
-        (void)dbr_sql_reply_fail(job->reply, DEBROS_ENOMEM, "out of memory");
-        return;
+    const debros_statement *statement = &job->statement;
+    bool has_text = statement->n_params >= 2 && statement->params[1].type == DEBROS_TEXT;
+    if (!dbr_tx_head_decode(&out->head, statement) ||
+        out->head.step != (has_text ? DBR_TX_READ : DBR_TX_END)) {
+        (void)dbr_sql_reply_fail(job->reply, DEBROS_EINVAL,
+                                 "the head of the transaction is malformed");
+        return false;
     }
+    if (!has_text) {
+        return true;
+    }
+    debros_bytes text = statement->params[1].as.bytes;
+    out->statement = (debros_statement){
+        dbr_arena_strndup(&job->reply->arena, (const char *)text.data, text.len),
+        statement->params + 2, statement->n_params - 2};
+    if (out->statement.sql == NULL) {
+        (void)dbr_sql_reply_fail(job->reply, DEBROS_ENOMEM, "out of memory");
+    }
+    return out->statement.sql != NULL;
+}
+
+static void run(struct dbr_store *store, struct dbr_tx_snapshot *s,
+                struct dbr_query_job *job, const struct step *step)
+{
     dbr_store_set_deadline(store, job, s->db);
-    dbr_rng_seed(&s->db->rng, head->seed + head->first);
+    dbr_rng_seed(&s->db->rng, step->head.seed + step->head.first);
     dbr_vfs_set_reader_time(s->time_ms);
-    dbr_store_read(s->db, &statement, job->reply);
+    dbr_store_read(s->db, &step->statement, job->reply);
     dbr_vfs_set_reader_time(0);
     s->db->deadline = (struct dbr_db_deadline){0};
     job->reply->index = s->index;
@@ -202,9 +224,9 @@ static void run(struct dbr_store *store, struct dbr_tx_snapshot *s,
     }
 }
 
-/* Holds the lock, except while the statement runs. */
-static void read_step(struct dbr_store *store, struct dbr_query_job *job,
-                      const struct dbr_tx_head *head)
+/* The snapshot for a READ. NULL: the reply says why there is none. */
+static struct dbr_tx_snapshot *take(struct dbr_store *store, struct dbr_query_job *job,
+                                    const struct dbr_tx_head *head)
 {
     struct dbr_tx_snapshot *s = find(store, job, head->seed);
     bool is_first = head->time_ms == 0;
@@ -212,19 +234,25 @@ static void read_step(struct dbr_store *store, struct dbr_query_job *job,
         (void)dbr_sql_reply_fail(job->reply, DEBROS_ECONFLICT,
                                  "the snapshot is gone, after a minute without a call, "
                                  "very many writes, or a leader change" DBR_TX_AGAIN);
-        return;
+        return NULL;
     }
     if (s != NULL && s->is_busy) {
         (void)dbr_sql_reply_fail(job->reply, DEBROS_EBUSY,
                                  "another read of this transaction is still running: try "
                                  "again later");
-        return;
+        return NULL;
     }
     if (s == NULL) {
-        s = add(store, job, head->seed);
-    } else if (!dbr_slot_take_or_fail(store, &s->slot, DBR_POOL_SNAPSHOTS, job)) {
-        s = NULL;
+        return add(store, job, head->seed);
     }
+    return dbr_slot_take_or_fail(store, &s->slot, DBR_POOL_SNAPSHOTS, job) ? s : NULL;
+}
+
+/* Holds the lock, except while the statement runs. */
+static void read_step(struct dbr_store *store, struct dbr_query_job *job,
+                      const struct step *step)
+{
+    struct dbr_tx_snapshot *s = take(store, job, &step->head);
     if (s == NULL) {
         return;
     }
@@ -232,7 +260,7 @@ static void read_step(struct dbr_store *store, struct dbr_query_job *job,
     (void)pthread_mutex_unlock(&store->cursors.lock);
     bool is_pinned = s->pin != NULL || pin(store, s, job);
     if (is_pinned) {
-        run(store, s, job, head);
+        run(store, s, job, step);
     }
     (void)pthread_mutex_lock(&store->cursors.lock);
     s->is_busy = false;
@@ -243,27 +271,75 @@ static void read_step(struct dbr_store *store, struct dbr_query_job *job,
     }
 }
 
-void dbr_tx_snapshot_query(struct dbr_store *store, struct dbr_query_job *job)
+static void end_step(struct dbr_store *store, const struct dbr_query_job *job,
+                     uint64_t seed)
 {
-    const debros_statement *statement = &job->statement;
-    struct dbr_tx_head head;
-    bool has_text = statement->n_params >= 2 && statement->params[1].type == DEBROS_TEXT;
-    if (!dbr_tx_head_decode(&head, statement) ||
-        head.step != (has_text ? DBR_TX_READ : DBR_TX_END)) {
-        (void)dbr_sql_reply_fail(job->reply, DEBROS_EINVAL,
-                                 "the head of the transaction is malformed");
-        return;
-    }
-    (void)pthread_mutex_lock(&store->cursors.lock);
-    struct dbr_tx_snapshot *s = has_text ? NULL : find(store, job, head.seed);
-    if (has_text) {
-        read_step(store, job, &head);
-    } else if (s != NULL && s->is_busy) {
+    struct dbr_tx_snapshot *s = find(store, job, seed);
+    if (s != NULL && s->is_busy) {
         s->is_ended = true;
     } else if (s != NULL) {
         release(store, s);
     }
+}
+
+void dbr_tx_snapshot_query(struct dbr_store *store, struct dbr_query_job *job)
+{
+    struct step step = {0};
+    if (!decode(&step, job)) {
+        return;
+    }
+    (void)pthread_mutex_lock(&store->cursors.lock);
+    if (step.head.step == DBR_TX_READ) {
+        read_step(store, job, &step);
+    } else {
+        end_step(store, job, step.head.seed);
+    }
     (void)pthread_mutex_unlock(&store->cursors.lock);
+}
+
+/* Holds the lock throughout. False: it is for a reader. */
+static bool read_quickly(struct dbr_store *store, struct dbr_query_job *job,
+                         const struct step *step)
+{
+    struct dbr_tx_snapshot *s = find(store, job, step->head.seed);
+    s = s != NULL ? s : find(store, job, 0);
+    if (s == NULL || s->is_busy ||
+        dbr_quick_steps(s->db, step->statement.sql, false) == 0 ||
+        take(store, job, &step->head) != s) {
+        return false;
+    }
+    s->used_ms = now_ms(store);
+    if (s->pin == NULL && !pin(store, s, job)) {
+        release(store, s);
+        s->is_ended = true;
+        return false;
+    }
+    dbr_store_begin_quick(store, s->db, false);
+    run(store, s, job, step);
+    dbr_store_end_quick(job, s->db);
+    return job->reply != NULL;
+}
+
+void dbr_tx_snapshot_query_quick(struct dbr_store *store, struct dbr_query_job *job)
+{
+    struct step step = {0};
+    job->reply = dbr_sql_reply_create();
+    if (job->reply == NULL || !decode(&step, job)) {
+        return;
+    }
+    bool is_done = pthread_mutex_trylock(&store->cursors.lock) == 0;
+    if (is_done) {
+        if (step.head.step == DBR_TX_READ) {
+            is_done = read_quickly(store, job, &step);
+        } else {
+            end_step(store, job, step.head.seed);
+        }
+        (void)pthread_mutex_unlock(&store->cursors.lock);
+    }
+    if (!is_done) {
+        dbr_sql_reply_destroy(job->reply);
+        job->reply = NULL;
+    }
 }
 
 bool dbr_tx_snapshot_describe(struct dbr_store *store, struct dbr_query_job *job)

@@ -411,7 +411,6 @@ static int run_statements(struct attempt *t)
         dbr_db_begin_transaction(db, t->item->seed, t->item->index);
         dbr_script_begin(db, t->item->transaction);
     }
-    db->quick = t->a->is_inline;
     bool was_unreadable = dbr_db_is_unreadable(db);
     if (!t->is_open) { /* a large trial cannot run again */
         dbr_budget_begin(t->a, t->item, t->ns);
@@ -422,7 +421,7 @@ static int run_statements(struct attempt *t)
     t->err = t->is_partial ? DEBROS_ESQL : t->err;
     t->counters = db->counters.own;
     t->ns->is_stale = t->ns->is_stale || (was_unreadable && db->schema_changed);
-    db->quick = db->is_restricted = false;
+    db->is_restricted = false;
     dbr_script_end(db);
     return db->stopped ? DBR_APPLY_LATER : err;
 }

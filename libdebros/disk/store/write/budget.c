@@ -75,11 +75,27 @@ bool dbr_budget_may_stage(const struct dbr_apply *a, const struct dbr_apply_item
            dbr_level_stages_changes(item->feature_level);
 }
 
+/* All requests of a job share the time. */
+static void begin_quick(struct dbr_apply *a, struct dbr_namespace *ns)
+{
+    const struct dbr_store_config *config = &a->store->config;
+    if (a->turn_of == NULL && config->budget_ms != NULL) {
+        a->turn_of = ns;
+        a->turn_ms = read_clock(a);
+    }
+    dbr_quick_begin(ns->db,
+                    (struct dbr_quick_deadline){.now_ms = config->budget_ms,
+                                                .data = config->clock_data,
+                                                .at_ms = a->turn_ms + DBR_QUICK_MS});
+}
+
 void dbr_budget_begin(struct dbr_apply *a, const struct dbr_apply_item *item,
                       struct dbr_namespace *ns)
 {
     const struct dbr_store_config *config = &a->store->config;
-    if (dbr_budget_applies(a, item, ns)) {
+    if (a->is_inline) {
+        begin_quick(a, ns);
+    } else if (dbr_budget_applies(a, item, ns)) {
         ns->db->budget =
             (struct dbr_db_budget){.now_ms = config->budget_ms,
                                    .data = config->clock_data,
@@ -99,7 +115,8 @@ void dbr_budget_begin(struct dbr_apply *a, const struct dbr_apply_item *item,
 
 uint32_t dbr_budget_used(const struct dbr_apply *a)
 {
-    return is_measured(a) ? (uint32_t)(read_clock(a) - a->turn_ms) : 0;
+    bool has_turn = a->is_inline ? a->turn_of != NULL : is_measured(a);
+    return has_turn ? (uint32_t)(read_clock(a) - a->turn_ms) : 0;
 }
 
 void dbr_budget_end(struct dbr_namespace *ns)
@@ -110,6 +127,7 @@ void dbr_budget_end(struct dbr_namespace *ns)
         atomic_store_explicit(ns->db->budget.is_running, false, memory_order_relaxed);
     }
     ns->db->budget = (struct dbr_db_budget){0};
+    dbr_quick_end(ns->db);
 }
 
 void dbr_budget_move(struct dbr_apply *a, const struct dbr_apply_item *item)

@@ -20,11 +20,12 @@ bool dbr_budget_applies(const struct dbr_apply *a, const struct dbr_apply_item *
                         const struct dbr_namespace *ns);
 /* Whether a change above config.stage_pages is staged, in the long lane. */
 bool dbr_budget_may_stage(const struct dbr_apply *a, const struct dbr_apply_item *item);
-/* Around its statements. If the budget ends them, ns->db->stopped is set. */
+/* Around its statements. If the budget ends them, ns->db->stopped is set. The node
+ * thread has the budget of db/statements/quick.h. */
 void dbr_budget_begin(struct dbr_apply *a, const struct dbr_apply_item *item,
                       struct dbr_namespace *ns);
 void dbr_budget_end(struct dbr_namespace *ns);
-/* Milliseconds that the present item has taken on the applier. */
+/* Milliseconds that the present item has taken on the applier or the node thread. */
 uint32_t dbr_budget_used(const struct dbr_apply *a);
 /* Asks for the long lane. */
 void dbr_budget_move(struct dbr_apply *a, const struct dbr_apply_item *item);

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "store/write/attempt.h"
+#include "store/write/tx_trial.h"
 
 static int answer_alias(struct dbr_apply *a, const struct dbr_apply_item *item,
                         const struct dbr_namespace *ns)
@@ -140,11 +141,14 @@ static bool is_quick(const struct dbr_apply *a, const struct dbr_apply_item *ite
     if (ns == a->store->system || dbr_wal_plan_is_due(a->store, ns)) {
         return false;
     }
+    if (a->proposes != 0 && dbr_tx_can_commit(ns, item)) {
+        return true; /* its statements have run, and light.h has admitted it */
+    }
     uint32_t steps = 0;
     for (size_t i = 0; i < transaction->n_statements; i++) {
-        uint32_t last = dbr_db_quick_steps(ns->db, transaction->statements[i].sql);
+        uint32_t last = dbr_quick_steps(ns->db, transaction->statements[i].sql, false);
         steps += last;
-        if (last == 0 || steps > DBR_DB_QUICK_STEPS) {
+        if (last == 0 || steps > DBR_QUICK_STEPS) {
             return false;
         }
     }

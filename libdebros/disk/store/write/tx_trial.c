@@ -227,13 +227,17 @@ static int begin(struct dbr_apply *a, struct dbr_namespace *ns,
         return err;
     }
     int rc = dbr_dates_needed(ns->db, item->feature_level, item->transaction, &dates);
-    if (rc == SQLITE_OK && !dbr_dates_equal(dates, ns->db->dates) &&
-        (err = dbr_namespace_open_again(a->store, ns, dates, &a->job->detail)) != 0) {
+    if (rc == SQLITE_OK && !dbr_dates_equal(dates, ns->db->dates)) {
+        err = a->is_inline
+                  ? DBR_APPLY_LATER
+                  : dbr_namespace_open_again(a->store, ns, dates, &a->job->detail);
+    }
+    if (err != 0) {
         return err;
     }
     ns->db->trial = 1;
     ns->db->trial_ms = 0;
-    ns->db->trial_bytes = 0;
+    ns->db->trial_bytes = ns->db->trial_steps = 0;
     rc = rc == SQLITE_OK ? dbr_db_propose(ns->db, a->proposes) : rc;
     rc = rc == SQLITE_OK ? dbr_builtin_run(ns->db, DBR_BUILTIN_BEGIN) : rc;
     if (rc != SQLITE_OK) {
@@ -397,7 +401,7 @@ static int try_item(struct dbr_apply *a, struct dbr_namespace *ns,
     }
     if (err == DEBROS_ENOSPC && t.run.reason != DEBROS_REASON_DATABASE_FULL) {
         debros_detail unused; /* SQLite keeps its temporary files until then */
-        if (!a->is_long) {
+        if (!a->is_long && !a->is_inline) {
             (void)dbr_namespace_renew(a->store, ns, &unused);
         }
         (void)fail(&t, err,
@@ -433,7 +437,7 @@ int dbr_tx_try(struct dbr_apply *a, const struct dbr_sql_entry *entry)
             err = ns != NULL ? dbr_idle_use(a->store, ns, &a->job->detail) : 0;
             err = err == 0 ? try_item(a, ns, &item) : err;
         }
-        if (err == DBR_APPLY_LATER) {
+        if (err == DBR_APPLY_LATER && !a->is_inline) {
             dbr_budget_move(a, &item);
         } else if (err != 0) {
             return err;

@@ -8,7 +8,7 @@
 #include "db/run.h"
 #include "store/write/batch.h"
 
-/* Runs a job with `is_trial`. 0 or ENOMEM. */
+/* Runs a job with `is_trial`. 0 or ENOMEM; on the node thread also DBR_APPLY_LATER. */
 int dbr_tx_try(struct dbr_apply *a, const struct dbr_sql_entry *entry);
 /* The two halves of that in the long lane (long_write.h). The applier begins a trial
  * unless the item can go on with the open one. */

@@ -1,6 +1,7 @@
 /* Applies log entries to the databases, on a separate thread or, when that is faster, on
  * the node thread. */
 #include "base/exhaustion.h"
+#include "command/tx.h"
 #include "runtime/metrics.h"
 #include "runtime/node.h"
 #include "runtime/workers/workers.h"
@@ -73,6 +74,15 @@ static bool is_wanted(const struct dbr_apply_job *job)
         e = e->next;
     }
     return job->type != DBR_APPLY_ENTRIES || e != NULL;
+}
+
+/* Whether it is one call or the commit of an interactive transaction. */
+static bool is_step(const struct dbr_apply_job *job)
+{
+    if (job->type != DBR_APPLY_EXECUTE || job->write.batch.entry.n_transactions != 1) {
+        return false;
+    }
+    return dbr_tx_step_of(job->write.batch.entry.transactions->statements) != DBR_TX_NONE;
 }
 
 /* ---- The thread ------------------------------------------------------------------ */
@@ -165,6 +175,8 @@ void dbr_worker_apply_gather(struct dbr_replica_workers *replica,
                              const struct dbr_apply_job *job)
 {
     bool is_first = replica->queue[DBR_JOB_APPLY].head == job;
+    replica->near_step = is_step(job) ? DBR_WORKERS_NEAR_STEP
+                                      : replica->near_step - (replica->near_step > 0);
     replica->gathered = (is_first ? 0 : replica->gathered) + count_bytes(job);
     if (is_wanted(job) || replica->gathered > DBR_WORKERS_GATHER_BYTES) {
         replica->gather_until = 0;
@@ -182,36 +194,60 @@ static bool gathers(const struct dbr_replica_workers *replica)
            replica->node->phase != DBR_PHASE_CLOSING;
 }
 
-bool dbr_worker_apply_inline(struct dbr_replica_workers *replica, bool has_time)
+/* Whether the node thread should run `job`, the first one of the queue. */
+static bool is_mine(struct dbr_replica_workers *replica, const struct dbr_apply_job *job)
+{
+    if (!dbr_workers_is_short(&replica->apply_us)) {
+        return false;
+    }
+    if (replica->near_step > 0 && (job->type == DBR_APPLY_ENTRIES || is_step(job))) {
+        return are_small_jobs(job, DBR_WORKERS_LONE_BYTES);
+    }
+    /* Other work of two kinds shows a load, under which the threads run in parallel. */
+    for (const struct dbr_apply_job *next = job->next; next != NULL; next = next->next) {
+        if (next->type != job->type) {
+            return false;
+        }
+    }
+    size_t limit = dbr_workers_inline_limit(replica->node, DBR_WORKERS_QUICK_BYTES);
+    return replica->calm >= DBR_WORKERS_CALM && are_small_jobs(job, limit);
+}
+
+/* Moves the first job, and those that were merged into it, to `done`. */
+static bool run_first(struct dbr_replica_workers *replica, struct dbr_chain *done)
 {
     struct dbr_chain *queue = &replica->queue[DBR_JOB_APPLY];
     struct dbr_apply_job *job = queue->head;
-    bool done = false;
-    if (job == NULL || gathers(replica)) {
+    uint64_t begin = dbr_loop_now_us();
+    struct dbr_apply_job *last = dbr_workers_merge(job);
+    bool is_done = dbr_store_apply_inline(replica->store, job);
+    dbr_workers_measure(&replica->apply_us, begin);
+    if (!is_done) {
+        return false;
+    }
+    dbr_workers_split(job, last);
+    dbr_host_metrics_applied(replica, job, begin);
+    dbr_gauges_applied(replica->gauges, job->status, job->detail.text);
+    while (done->tail != last) {
+        dbr_chain_push(done, dbr_chain_pop(queue));
+    }
+    return true;
+}
+
+bool dbr_worker_apply_inline(struct dbr_replica_workers *replica, bool has_time)
+{
+    struct dbr_chain *queue = &replica->queue[DBR_JOB_APPLY];
+    struct dbr_chain done;
+    if (queue->head == NULL || gathers(replica)) {
         return false;
     }
     replica->gather_until = 0;
-    size_t limit = dbr_workers_inline_limit(replica->node, DBR_WORKERS_QUICK_BYTES);
-    if (has_time && replica->calm >= DBR_WORKERS_CALM && are_small_jobs(job, limit) &&
-        dbr_workers_is_short(&replica->apply_us) &&
-        dbr_worker_is_idle(replica->worker[DBR_JOB_APPLY])) {
-        uint64_t begin = dbr_loop_now_us();
-        struct dbr_apply_job *last = dbr_workers_merge(job);
-        done = last->next == NULL && dbr_store_apply_inline(replica->store, job);
-        if (done) {
-            dbr_workers_split(job, last);
-        }
-        dbr_workers_measure(&replica->apply_us, begin);
-        if (done) {
-            dbr_host_metrics_applied(replica, job, begin);
-        }
+    dbr_chain_init(&done, queue->offset);
+    bool goes_on = has_time && dbr_worker_is_idle(replica->worker[DBR_JOB_APPLY]);
+    while (goes_on && queue->head != NULL) {
+        goes_on = is_mine(replica, queue->head) && run_first(replica, &done);
     }
-    if (!done) {
-        dbr_workers_give_own(replica, DBR_JOB_APPLY);
-        return false;
-    }
-    dbr_gauges_applied(replica->gauges, job->status, job->detail.text);
-    dbr_chain_init(queue, queue->offset);
-    dbr_worker_apply_done(replica, job);
-    return true;
+    dbr_workers_give_own(replica, DBR_JOB_APPLY);
+    dbr_worker_apply_done(replica, done.head);
+    return done.head != NULL;
 }

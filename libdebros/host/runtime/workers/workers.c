@@ -22,14 +22,21 @@ static void query_done(void *data, void *jobs)
     dbr_workers_done(data, DBR_JOB_QUERY, jobs);
 }
 
-/* A single query waits for the node thread, which is faster than waking a reader. When
- * there are several, the readers answer some of them while the node thread sends
- * others. */
+static bool are_few(const struct dbr_query_job *job)
+{
+    for (size_t n = 0; n < DBR_WORKERS_FEW_QUERIES && job != NULL; n++) {
+        job = job->next;
+    }
+    return job == NULL;
+}
+
+/* A few queries wait for the node thread, which is faster than waking a reader. When
+ * there are more, the readers answer some of them while the node thread sends others. */
 static void give_queries(debros_node *node)
 {
     struct dbr_workers *workers = &node->workers;
     const struct dbr_query_job *job = workers->queue[DBR_JOB_QUERY].head;
-    bool is_mine = job != NULL && job->next == NULL && node->phase != DBR_PHASE_CLOSING &&
+    bool is_mine = job != NULL && are_few(job) && node->phase != DBR_PHASE_CLOSING &&
                    dbr_workers_is_short(&workers->query_us) &&
                    dbr_readers_are_idle(workers->readers);
     if (!is_mine) {
@@ -37,24 +44,28 @@ static void give_queries(debros_node *node)
     }
 }
 
-/* True: the query was answered. A long query goes to the readers. */
+/* True: a query was answered. A long one goes to the readers, with those behind it. */
 static bool query_inline(debros_node *node)
 {
     struct dbr_workers *workers = &node->workers;
     struct dbr_chain *queue = &workers->queue[DBR_JOB_QUERY];
-    struct dbr_query_job *job = queue->head;
-    if (job == NULL) {
-        return false;
+    struct dbr_chain done;
+    dbr_chain_init(&done, queue->offset);
+    while (queue->head != NULL && dbr_workers_is_short(&workers->query_us)) {
+        struct dbr_query_job *job = queue->head;
+        uint64_t begin = dbr_loop_now_us();
+        bool is_done = dbr_store_query_quick(store_of(node, job->group), job);
+        if (is_done || dbr_loop_now_us() - begin > DBR_WORKERS_INLINE_US) {
+            dbr_workers_measure(&workers->query_us, begin);
+        }
+        if (!is_done) {
+            break;
+        }
+        dbr_chain_push(&done, dbr_chain_pop(queue));
     }
-    uint64_t begin = dbr_loop_now_us();
-    if (!dbr_store_query_quick(store_of(node, job->group), job)) {
-        dbr_workers_give(node, DBR_JOB_QUERY);
-        return false;
-    }
-    dbr_workers_measure(&workers->query_us, begin);
-    dbr_chain_init(queue, queue->offset);
-    query_done(node, job);
-    return true;
+    dbr_workers_give(node, DBR_JOB_QUERY);
+    query_done(node, done.head);
+    return done.head != NULL;
 }
 
 /* ---- Long writes ------------------------------------------------------------------ */

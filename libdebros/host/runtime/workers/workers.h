@@ -37,6 +37,11 @@
  * thread idle. With more work, the threads run in parallel, and a node thread that waits
  * for the disk would slow them down. */
 #define DBR_WORKERS_CALM 16u
+/* The steps of a transaction wait for each other, so a second thread only delays them.
+ * So do entries that keep the applier busy: for so many jobs after a step, the node
+ * thread applies them too, however busy the log is. */
+#define DBR_WORKERS_NEAR_STEP 4u
+#define DBR_WORKERS_FEW_QUERIES 3u /* take less time than to wake a reader */
 
 /* Entries whose result nobody on this node waits for, as on followers, are collected for
  * this time and applied together: a transaction of SQLite takes longer than the work of
@@ -68,6 +73,7 @@ struct dbr_replica_workers {
     uint64_t number; /* of the replica; 0: none, or that of group 0 */
     size_t n_jobs;   /* of all kinds, that are not back in the core */
     uint32_t calm;
+    uint32_t near_step;    /* counts down from DBR_WORKERS_NEAR_STEP */
     dbr_time gather_until; /* 0: the applier's queue is handed over at once */
     size_t gathered;       /* bytes in that queue */
     /* Moving averages of the time: for any flush, and for small batches of entries. */
@@ -124,7 +130,7 @@ bool dbr_workers_are_flushing(debros_node *node);
 /* When dbr_workers_run_inline() must be called, even if no event occurs. */
 dbr_time dbr_workers_deadline(debros_node *node);
 /* Call it after the sockets have been served. It runs small jobs on the node thread when
- * no other job is before them: a single short query, the flush of a small batch of the
+ * no other job is before them: a few short queries, the flush of a small batch of the
  * log, the application of a small batch of entries. Larger jobs go to their threads.
  * All replicas share one budget, and with several of them no log is flushed here: a slow
  * flush would delay all groups. True: the core was told that a job is done. */
