@@ -11,6 +11,7 @@ static struct dbr_swarm *swarm;
 static struct dbr_router *router;
 static struct dbr_sql *sql;
 static struct dbr_keypair key;
+static struct dbr_access table;
 
 static int up(void **state)
 {
@@ -20,13 +21,14 @@ static int up(void **state)
         .identity = &key, .agent = "t", .protocols = &protocol, .n_protocols = 1};
     (void)state;
     dbr_rng_seed(&rng, 1);
-    assert_int_equal(dbr_router_create(&router, &(struct dbr_router_config){0}), 0);
+    const struct dbr_router_config router_config = {.access = &table};
+    assert_int_equal(dbr_router_create(&router, &router_config), 0);
     dbr_keypair_generate(&key, &rng);
     dbr_swarm_limits_default(&config.limits);
-    static const struct dbr_access no_rows;
+    table = (struct dbr_access){0};
     static const int64_t wall_ms;
     struct dbr_sql_config sql_config = {
-        .rng = &rng, .access = &no_rows, .limits = {.pending = 2}};
+        .rng = &rng, .access = &table, .limits = {.pending = 2}};
     assert_int_equal(dbr_swarm_create(&swarm, &config, &rng, 0), 0);
     sql_config.swarm = swarm;
     sql_config.wall_ms = &wall_ms;
@@ -212,6 +214,30 @@ static void expect_job(uint64_t token)
     expect_done(token, 0);
 }
 
+/* The move is canceled before the reader has noticed it. */
+static void a_stopped_job_does_not_answer_the_next_run(void **state)
+{
+    struct dbr_access_namespace ns = {.name = "default", .created = 1};
+    struct dbr_sql_event stopped;
+    (void)state;
+    table.has_groups = table.is_current = true;
+    HASH_ADD_KEYPTR(hh, table.namespaces, ns.name, strlen(ns.name), &ns);
+    become_replica(true);
+    none(1, DEBROS_NONE, 0, 0);
+    assert_true(dbr_sql_poll(sql, &stopped));
+    ns.moved = true;
+    dbr_sql_access_changed(sql, 1);
+    assert_true(atomic_load(&stopped.job->canceled));
+    ns.moved = false;
+    dbr_sql_access_changed(sql, 2);
+    dbr_sql_flush(sql, 2);
+    stopped.job->reply = dbr_sql_reply_create();
+    stopped.job->reply->status = DEBROS_ECANCELED;
+    dbr_sql_query_done(sql, stopped.job, 3);
+    expect_job(1);
+    HASH_CLEAR(hh, table.namespaces);
+}
+
 static void a_bound_of_freshness_refuses_older_state(void **state)
 {
     (void)state;
@@ -257,6 +283,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_read_waits_for_the_entry_that_it_names, up,
                                         down),
         cmocka_unit_test_setup_teardown(a_replica_answers_reads_of_level_none_itself, up,
+                                        down),
+        cmocka_unit_test_setup_teardown(a_stopped_job_does_not_answer_the_next_run, up,
                                         down),
         cmocka_unit_test_setup_teardown(a_bound_of_freshness_refuses_older_state, up,
                                         down),

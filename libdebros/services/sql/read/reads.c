@@ -327,24 +327,25 @@ void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time
     HASH_FIND(hh, sql->table, &job->token, sizeof(job->token), p);
     dbr_sql_note_parts(sql, job, now);
     dbr_owners_job_done(sql, job, now);
-    if (p != NULL && p->state == DBR_PENDING_QUERYING && is_hasty(sql, job)) {
+    /* A read that a move has stopped can run again, with the same id and another job. */
+    bool is_wanted = p != NULL && p->read.job == job;
+    if (is_wanted && is_hasty(sql, job)) {
         p->read.job = NULL;
         p->route.is_parked = true;
         dbr_sql_wait(sql, p, now + sql->config.limits.retry_ms / 10);
-    } else if (p != NULL && p->state == DBR_PENDING_QUERYING && job->is_damaged) {
+    } else if (is_wanted && job->is_damaged) {
         p->read.job = NULL;
         dbr_damaged_query(sql, p, job, now);
-    } else if (p != NULL && p->state == DBR_PENDING_QUERYING && job->reply != NULL &&
+    } else if (is_wanted && job->reply != NULL &&
                job->reply->reason == DBR_SQL_REASON_STALE_INDEX) {
         p->read.job = NULL;
         dbr_damaged_meet_stale(sql, p, now);
-    } else if (p != NULL && p->state == DBR_PENDING_QUERYING &&
-               missed_creation(sql, p, job) != 0) {
+    } else if (is_wanted && missed_creation(sql, p, job) != 0) {
         p->read.job = NULL;
         p->read.index = missed_creation(sql, p, job);
         dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
         dbr_sql_catch_up(sql, now);
-    } else if (p != NULL && p->state == DBR_PENDING_QUERYING) {
+    } else if (is_wanted) {
         struct dbr_sql_reply *reply = job->reply;
         job->reply = NULL;
         p->read.job = NULL;
