@@ -6,9 +6,7 @@
 #include "runtime/calls/kv_answer.h"
 #include "runtime/calls/kv_statement.h"
 
-#define TOO_OLD                                                                          \
-    "the member that answered does not know this call: every member must run libdebros " \
-    "0.3 or later"
+#define TOO_OLD "a member is too old for this key-value call: update all members"
 
 #define LOST "the operation was applied, but its result was lost on the way back"
 
