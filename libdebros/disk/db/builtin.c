@@ -31,6 +31,9 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
     [DBR_BUILTIN_KEYS_OFF] = "SELECT format, applied FROM _debros_meta WHERE id = ?1",
     [DBR_BUILTIN_REQUEST_LAST] = "SELECT seq + count - 1 FROM _debros_requests WHERE "
                                  "client = ?1 ORDER BY seq DESC LIMIT 1",
+    [DBR_BUILTIN_REQUEST_NEXT_CLIENT] =
+        "SELECT client FROM _debros_requests WHERE client > ?1 AND length(client) = 16"
+        " ORDER BY client LIMIT 1",
     [DBR_BUILTIN_REQUEST_FIND] =
         "SELECT seq, count, idx, outcomes FROM _debros_requests"
         " WHERE client = ?1 AND seq <= ?2 ORDER BY seq DESC LIMIT 8",

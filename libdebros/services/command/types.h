@@ -82,7 +82,7 @@ struct dbr_lease_scope {
 struct dbr_sql_transaction {
     struct dbr_sql_key key;
     /* On the way to the leader, and never in the log: */
-    struct dbr_sql_key alias; /* the key that another try may have; seq 0: none */
+    struct dbr_sql_key alias; /* the key that another try may have; seq 0: unknown */
     uint64_t confirmed;       /* the client has the answers to all its writes below it */
     bool for_user;            /* somebody waits for it who can be told to try later */
     bool is_repeated;         /* it was sent before: there may be copies of it */

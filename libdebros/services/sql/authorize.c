@@ -115,19 +115,6 @@ static bool is_always_allowed(const struct dbr_pending *p)
             dbr_sql_members_command(p) != NULL);
 }
 
-/* A member that does not know an admin key takes it for a tenant, and binds its request
- * key. One before 0.9.7 sends no alias, so an earlier try would not be found. */
-static bool is_wrongly_bound(const struct dbr_access *access, const struct dbr_pending *p)
-{
-    const struct dbr_sql_transaction *t = &p->transaction;
-    if (p->is_query || p->origin.is_local || t->caller.kind != DBR_CALLER_TENANT ||
-        t->alias.seq != 0) {
-        return false;
-    }
-    const struct dbr_access_key *key = dbr_access_key(access, &t->caller.peer);
-    return key != NULL && key->is_operator && key->grants == NULL;
-}
-
 static bool has_role(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_access *access = sql->config.access;
@@ -146,11 +133,6 @@ static bool has_role(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         return false;
     }
     if (dbr_sql_refuse_caller(sql, p, now)) {
-        return false;
-    }
-    if (is_wrongly_bound(access, p)) {
-        dbr_sql_fail(sql, p, now, DEBROS_EBUSY,
-                     "a member does not know this admin key yet: try again");
         return false;
     }
     bool may_need_admin =

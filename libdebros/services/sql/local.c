@@ -77,6 +77,7 @@ static void make_local(struct dbr_sql *sql, struct dbr_pending *p, uint64_t toke
         return;
     }
     p->transaction.caller = *caller;
+    p->transaction.alias = p->transaction.key; /* it has this key in each role */
     if (p->is_query || caller->kind == DBR_CALLER_TENANT) {
         p->deadline = dbr_time_min(p->deadline, now + DBR_SQL_MAX_TIMEOUT_MS);
         dbr_sql_note_deadline(sql, p);

@@ -1,5 +1,6 @@
 #include "db/dedup/dedup.h"
 
+#include "command/bound_key.h"
 #include "dedup_fixture.h"
 
 static const struct dbr_sql_key key = {.client = "client of a tes", .seq = INT64_MAX};
@@ -67,6 +68,29 @@ static void a_request_that_waits_is_known_after_many_aliases(void **state)
     t.key.seq = key.seq;
     assert_int_equal(dbr_dedup_find_alias(f.db, &t, 0, 9), SQLITE_ROW);
     assert_int_equal(dedup_find(f.db, &key, 0, 9, &found), SQLITE_ROW);
+    db_close(&f);
+}
+
+static void an_alias_is_found_among_more_clients_than_are_cached(void **state)
+{
+    (void)state;
+    enum { CLIENTS = 2 * DBR_DEDUP_MAX_CLIENTS };
+    static const uint32_t sought[] = {CLIENTS - 1, 0, 255, CLIENTS};
+    const struct dbr_dedup_record record = {.index = 5};
+    struct dbr_sql_transaction t = {.key.seq = 1, .caller.kind = DBR_CALLER_TENANT};
+    struct dbr_sql_key plain = {.seq = 1};
+    struct db_fixture f;
+    dedup_begin(&f);
+    for (uint32_t i = 0; i < CLIENTS; i++) {
+        memcpy(plain.client, &i, sizeof(i));
+        assert_int_equal(dbr_dedup_add(f.db, &plain, &record, 0), SQLITE_OK);
+    }
+    for (size_t i = 0; i < sizeof(sought) / sizeof(*sought); i++) {
+        memcpy(plain.client, &sought[i], sizeof(*sought));
+        dbr_sql_bind_client(t.key.client, plain.client, &t.caller.peer);
+        assert_int_equal(dbr_dedup_find_alias(f.db, &t, 0, 9),
+                         sought[i] < CLIENTS ? SQLITE_ROW : SQLITE_DONE);
+    }
     db_close(&f);
 }
 
@@ -256,6 +280,7 @@ int main(void)
         cmocka_unit_test(an_index_is_kept),
         cmocka_unit_test(what_became_of_a_request_is_kept),
         cmocka_unit_test(a_request_that_waits_is_known_after_many_aliases),
+        cmocka_unit_test(an_alias_is_found_among_more_clients_than_are_cached),
         cmocka_unit_test(requests_in_a_row_share_one),
         cmocka_unit_test(a_gap_is_no_request),
         cmocka_unit_test(what_was_rolled_back_is_dropped),

@@ -8,6 +8,7 @@
 #define FRAMES 2000
 
 static struct fixture f;
+static uint8_t client; /* the first byte in the request keys of send_as() */
 
 static int up(void **state)
 {
@@ -144,7 +145,7 @@ static void send_as(enum dbr_caller_kind kind, int node, uint64_t seq, const cha
 {
     struct dbr_buf frame = {0};
     debros_statement statement = {.sql = sql};
-    struct dbr_sql_transaction t = {.key.seq = seq,
+    struct dbr_sql_transaction t = {.key = {.client = {client}, .seq = seq},
                                     .caller.peer = f.world.nodes[0].id,
                                     .ns = "shop",
                                     .statements = &statement,
@@ -232,6 +233,29 @@ static void an_older_member_does_not_repeat_the_write_of_an_admin_key(void **sta
     tenant_become(&f, "shop", "writer");
     send_as(DBR_CALLER_MEMBER, fixture_leader(&f), 2, SIGN);
     assert_rows(0, 2);
+}
+
+/* In both directions, and at the next leader, which has only the file. */
+static void an_older_member_repeats_no_write_when_a_role_changes(void **state)
+{
+    (void)state;
+    static const enum dbr_caller_kind kinds[] = {DBR_CALLER_OPERATOR, DBR_CALLER_MEMBER};
+    int leader = fixture_leader(&f);
+    tenant_become(&f, "shop", "writer");
+    for (client = 0; client < 4; client++) {
+        for (uint32_t seq = 1; seq <= 2; seq++) {
+            send_as(kinds[(client + seq) % 2], leader, seq, SIGN);
+            send_as(kinds[(client + seq + 1) % 2], leader, seq, SIGN);
+        }
+    }
+    assert_rows(0, 8);
+    sim_crash_node(&f.world, leader, false);
+    for (client = 0; client < 4; client++) {
+        for (uint32_t seq = 1; seq <= 3; seq++) {
+            send_as(DBR_CALLER_MEMBER, (leader + 1) % 3, seq, SIGN);
+        }
+    }
+    assert_rows((leader + 1) % 3, 12);
 }
 
 static void a_new_leader_honours_the_last_revocation(void **state)
@@ -381,6 +405,8 @@ int main(void)
             a_write_runs_once_when_the_role_of_its_key_changes, up, down),
         cmocka_unit_test_setup_teardown(
             an_older_member_does_not_repeat_the_write_of_an_admin_key, up, down),
+        cmocka_unit_test_setup_teardown(
+            an_older_member_repeats_no_write_when_a_role_changes, up, down),
         cmocka_unit_test_setup_teardown(a_new_leader_honours_the_last_revocation, up,
                                         down),
     };

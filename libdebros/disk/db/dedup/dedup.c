@@ -351,22 +351,53 @@ int dbr_dedup_find(struct dbr_db *db, const struct dbr_sql_key *key, uint64_t mi
                                                                         : SQLITE_DONE;
 }
 
+static bool is_alias(const uint8_t *client, const struct dbr_sql_transaction *t)
+{
+    uint8_t bound[DBR_SQL_CLIENT_SIZE];
+    dbr_sql_bind_client(bound, client, &t->caller.peer);
+    return memcmp(bound, t->key.client, sizeof(bound)) == 0;
+}
+
+/* A member before 0.9.7 sends only the bound key. So this tries each client that the file
+ * remembers. If none fits, `out` is the client of `t`. */
+static int search_alias(uint8_t *out, struct dbr_db *db,
+                        const struct dbr_sql_transaction *t)
+{
+    sqlite3_stmt *stmt = NULL;
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_REQUEST_NEXT_CLIENT, &stmt);
+    memcpy(out, db->dedup->client, DBR_SQL_CLIENT_SIZE); /* may not be in the file yet */
+    for (int len = 0; rc == SQLITE_OK && !is_alias(out, t); len = DBR_SQL_CLIENT_SIZE) {
+        (void)sqlite3_bind_blob(stmt, 1, out, len, SQLITE_STATIC);
+        rc = dbr_builtin_step(db, stmt);
+        const void *next = rc == SQLITE_ROW ? sqlite3_column_blob(stmt, 0) : NULL;
+        memcpy(out, next != NULL ? next : t->key.client, DBR_SQL_CLIENT_SIZE);
+        rc = rc != SQLITE_ROW ? rc : next != NULL ? SQLITE_OK : SQLITE_NOMEM;
+        (void)sqlite3_reset(stmt);
+    }
+    return rc == SQLITE_DONE ? SQLITE_OK : rc;
+}
+
 /* Once for each client, so that a write needs no hash and no search for its alias. */
 static int link_alias(struct dbr_db *db, const struct dbr_sql_transaction *t,
                       struct dbr_dedup_client **client)
 {
     struct dbr_dedup_client *alias = NULL;
     struct dbr_sql_key key = t->alias;
-    if (t->caller.kind == DBR_CALLER_OPERATOR) {
+    bool is_bound = t->caller.kind != DBR_CALLER_OPERATOR;
+    int rc = is_bound && key.seq == 0 ? search_alias(key.client, db, t) : SQLITE_OK;
+    if (!is_bound) {
         dbr_sql_bind_client(key.client, t->key.client, &t->caller.peer);
     }
     if (HASH_COUNT(db->dedup->clients) >= DBR_DEDUP_MAX_CLIENTS - 1) {
         forget_clients(db->dedup); /* not between the two */
     }
-    int rc = find_client(db, key.client, &alias);
+    rc = rc == SQLITE_OK ? find_client(db, key.client, &alias) : rc;
     rc = rc == SQLITE_OK ? find_client(db, t->key.client, client) : rc;
     if (rc == SQLITE_OK) {
         (*client)->alias = alias;
+    }
+    if (rc == SQLITE_OK && !is_bound) {
+        alias->alias = *client; /* an earlier search could not find it */
     }
     return rc;
 }
@@ -375,14 +406,14 @@ int dbr_dedup_find_alias(struct dbr_db *db, const struct dbr_sql_transaction *t,
                          uint64_t min, uint64_t max)
 {
     struct dbr_dedup_client *client = NULL;
-    if (t->caller.kind != DBR_CALLER_OPERATOR && t->alias.seq == 0) {
+    if (t->caller.kind == DBR_CALLER_MEMBER && t->alias.seq == 0) {
         return SQLITE_DONE;
     }
     int rc = find_client(db, t->key.client, &client);
     if (rc == SQLITE_OK && client->alias == NULL) {
         rc = link_alias(db, t, &client);
     }
-    if (rc != SQLITE_OK || !client->alias->any) {
+    if (rc != SQLITE_OK || client->alias == client || !client->alias->any) {
         return rc != SQLITE_OK ? rc : SQLITE_DONE;
     }
     struct dbr_sql_key key = {.seq = t->key.seq};

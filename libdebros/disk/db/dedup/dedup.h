@@ -58,7 +58,7 @@ struct dbr_dedup_client {
     uint8_t client[DBR_SQL_CLIENT_SIZE];
     bool any;
     int64_t last;
-    const struct dbr_dedup_client *alias; /* NULL: not known yet */
+    const struct dbr_dedup_client *alias; /* NULL: not known yet; itself: none */
 };
 
 /* The applier's, beside a file: what it will hold with the next flush. */
