@@ -23,6 +23,7 @@ fuzz_targets = [
   'envelope',
   'folder_address',
   'frame',
+  'fts4_words',
   'gossip',
   'identify',
   'mdns',

@@ -347,6 +347,9 @@ class From091Searches(NodesCase):
     kind = Updating
     indexes = (
         ("bare", "fts5(a, content='')", "a FROM c"),
+        ("bare4", "fts4(a, content='')", "a FROM c"),
+        ("bare5", "fts5(a, content='')", "a FROM c"),
+        ("turned", "fts4(a, content=c)", "iif(rowid = 1, 'row first', a) FROM c"),
         ("four", "fts4(a, content=c)", "a FROM c"),
         ("part", "fts5(a, content=c, tokenize=trigram)", "a FROM c WHERE rowid <> 1"),
         ("other", "fts5(a, content=c)", "'mine' FROM c"),
@@ -360,8 +363,10 @@ class From091Searches(NodesCase):
         # Each number lies near the middle of two texts with 15 digits.
         statements = [
             "CREATE TABLE c(a)",
-            "INSERT INTO c VALUES('first'), ('before' || char(0) || 'behind')",
+            "INSERT INTO c VALUES('first row'), ('before' || char(0) || 'behind')",
             f"{THOUSAND} INSERT INTO c SELECT 1e14 + i * 7919000003 + 0.5 FROM n",
+            "CREATE TABLE texts(a TEXT)",
+            "INSERT INTO texts SELECT a FROM c",
         ]
         for name, module, rows in cls.indexes:
             statements.append(f"CREATE VIRTUAL TABLE {name} USING {module}")
@@ -382,6 +387,17 @@ class From091Searches(NodesCase):
     def test_the_same_rows_get_the_new_words(self) -> None:
         self.assertEqual((self.count("part('behind')"), self.count("part('first')")), (1, 0))
         self.cluster.query(1, "INSERT INTO four(four) VALUES('integrity-check')")
+
+    def test_an_index_without_texts_agrees_with_a_text_column(self) -> None:
+        """Both keep the text that the number has become when it was written."""
+        for table in "bare4", "bare5":
+            rows = f"SELECT rowid FROM {table} WHERE {table} MATCH substr(t.a, 1, 15)"
+            found = self.count(f"texts t WHERE t.rowid > 2 AND t.rowid IN ({rows})")
+            self.assertEqual(found, 1000)
+
+    def test_words_in_another_order_are_not_replaced(self) -> None:
+        done = self.cluster.run(1, "query", "SELECT * FROM turned WHERE turned MATCH 'row'")
+        self.assertIn("create and fill it again", done.stderr)
 
     def test_other_texts_stay(self) -> None:
         self.assertEqual(self.count("other('mine')"), self.count("c"))

@@ -50,6 +50,7 @@ lib_db = static_library('dbr_db', files(
   'functions/supplied.c',
   'functions/variance.c',
   'functions/wildcards.c',
+  'reindex/fts4_words.c',
   'reindex/index_drift.c',
   'reindex/old_replicas.c',
   'reindex/reindex.c',
@@ -64,6 +65,6 @@ lib_db = static_library('dbr_db', files(
   'rewrite/operands.c',
   'rewrite/rewrite.c',
   'rewrite/strict_names.c',
-), include_directories: inc,
+), include_directories: inc, c_args: has_private_sqlite ? [] : '-DDBR_SYSTEM_SQLITE',
   dependencies: [dep_sqlite, dep_pcre2, dep_math, dep_proto, dep_threads], pic: true)
 layers += lib_db

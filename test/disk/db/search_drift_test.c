@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "db/reindex/fts4_words.h"
 #include "lib/test.h"
 
 #define REAL     "1 / 7.0"
@@ -100,6 +101,7 @@ static void a_refill_changes_only_spellings(void **state)
                {"fts5(a, b, content=c, columnsize=0)", REFUSED},
                {"fts4(a, b, content=\"c\")", REFUSED},
                {"fts4(a, b, content=order)", REFUSED},
+               {"fts4(a, b, content=c, order='desc', prefix=2)", REFUSED},
                {"fts4(content=c)", REFUSED}};
     for (size_t i = 0; i < DBR_COUNT(all); i++) {
         const char *m = all[i].module;
@@ -116,6 +118,70 @@ static void a_refill_changes_only_spellings(void **state)
         assert_int_equal(refill(TRIGRAM, ZERO, OLD_ZERO, NULL), FILLED);
         assert_int_equal(refill(TRIGRAM, ZERO, "'abc def'", "two"), KEPT);
         assert_int_equal(refill(TRIGRAM, ZERO, OLD_ZERO, "other"), REFUSED);
+    }
+}
+
+static void the_same_words_in_other_places_are_other_texts(void **state)
+{
+    (void)state;
+    static const char *const all[] = {"fts5(a, b, content=c)", "fts4(a, b, content=c)"};
+    for (size_t i = 0; i < DBR_COUNT(all); i++) {
+        assert_int_equal(refill(all[i], REAL, "'two'", "0.142857142857142"), KEPT);
+        assert_int_equal(refill(all[i], REAL, "'142857142857142 0'", "two"), KEPT);
+    }
+}
+
+static void assert_same_words(sqlite3 *sql, bool is_descending)
+{
+    struct dbr_fts4_words words;
+    struct dbr_word word;
+    sqlite3_stmt *row = NULL;
+    (void)sqlite3_prepare_v2(sql,
+                             "SELECT term, iif(?, ~doc, doc), 1 + (col = 'b'), offset "
+                             "FROM words ORDER BY 1, 2, 3, 4",
+                             -1, &row, NULL);
+    assert_int_equal(sqlite3_bind_int(row, 1, is_descending), SQLITE_OK);
+    assert_int_equal(dbr_fts4_words_open(&words, sql, "f4", is_descending), SQLITE_OK);
+    while (sqlite3_step(row) == SQLITE_ROW) {
+        const char *term = (const char *)sqlite3_column_text(row, 0);
+        assert_int_equal(dbr_fts4_words_next(&word, &words), SQLITE_ROW);
+        assert_true(dbr_bytes_equal(word.term, dbr_bytes_str(term)));
+        assert_int_equal(word.row, sqlite3_column_int64(row, 1));
+        assert_int_equal(word.column, sqlite3_column_int64(row, 2));
+        assert_int_equal(word.offset, sqlite3_column_int64(row, 3));
+    }
+    assert_int_equal(dbr_fts4_words_next(&word, &words), SQLITE_DONE);
+    dbr_fts4_words_close(&words);
+    (void)sqlite3_finalize(row);
+}
+
+/* With deleted and replaced rows, several levels, and merges that are half done. */
+static void fts4_lists_what_fts5_lists(void **state)
+{
+    (void)state;
+    static const char change[] =
+        "WITH n(i) AS (SELECT %d UNION ALL SELECT i + 7 FROM n LIMIT 40) "
+        "REPLACE INTO f%d(rowid, a, b) SELECT (i %% 200 - 100) << 40, "
+        "printf('all w%%d all %%x', i %% 9, i * i), iif(i %% 3, i || ' all', '') FROM n;"
+        "DELETE FROM f%d WHERE (rowid >> 40) %% 11 = %d";
+    for (int is_descending = 0; is_descending < 2; is_descending++) {
+        sqlite3 *sql = NULL;
+        assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+        must(sql, sqlite3_mprintf(
+                      "PRAGMA page_size = 512;"
+                      "CREATE VIRTUAL TABLE f4 USING fts4(a, b, prefix=2, order=%s);"
+                      "CREATE VIRTUAL TABLE f5 USING fts5(a, b);"
+                      "CREATE VIRTUAL TABLE words USING fts5vocab(f5, instance)",
+                      is_descending ? "desc" : "asc"));
+        for (int i = 0; i < 40; i++) {
+            must(sql, sqlite3_mprintf(change, i * 131, 4, 4, i % 11));
+            must(sql, sqlite3_mprintf(change, i * 131, 5, 5, i % 11));
+            if (i % 3 == 2) {
+                must(sql, sqlite3_mprintf("INSERT INTO f4(f4) VALUES('merge=2,2')"));
+            }
+            assert_same_words(sql, is_descending);
+        }
+        assert_int_equal(sqlite3_close(sql), SQLITE_OK);
     }
 }
 
@@ -174,6 +240,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_refill_needs_a_reason),
         cmocka_unit_test(a_refill_changes_only_spellings),
+        cmocka_unit_test(the_same_words_in_other_places_are_other_texts),
+        cmocka_unit_test(fts4_lists_what_fts5_lists),
         cmocka_unit_test(a_row_is_deleted_in_each_spelling),
         cmocka_unit_test(an_index_tells_of_values_with_spellings),
     };

@@ -1,6 +1,7 @@
 /* The indexes of another build, with whole nodes in virtual time. */
 #include "sql/write/refill.h"
 
+#include "db/reindex/old_replicas.h"
 #include "sim/transactions.h"
 #include "store/internal.h"
 
@@ -185,6 +186,19 @@ static void must_await_update(debros_tx tx, const char *sql)
              DEBROS_REASON_LOCKED, "before 0.9.6");
 }
 
+static void add_plain_word(int total)
+{
+    if (!dbr_old_replicas_sees_spellings()) {
+        must_await_update(0, "INSERT INTO s VALUES('word')");
+        must_await_update(0, "CREATE VIRTUAL TABLE other USING fts4(a)");
+        return;
+    }
+    tx_begin(&f, leader, 1, DEBROS_TX_IMMEDIATE);
+    assert_int_equal(tx_run(&f, leader, 1, "INSERT INTO s VALUES('word')"), 0);
+    assert_int_equal(tx_commit(&f, leader, 1), 0);
+    assert_int_equal(tx_query(&f, leader, "SELECT count(*) FROM s('word')"), total);
+}
+
 static void an_old_replica_gets_no_index_that_it_misreads(void **state)
 {
     (void)state;
@@ -207,11 +221,7 @@ static void an_old_replica_gets_no_index_that_it_misreads(void **state)
         must("CREATE TABLE IF NOT EXISTS users(name TEXT)");
         must("CREATE INDEX IF NOT EXISTS by_name ON users(lower(name))");
         must("INSERT INTO users VALUES('Ann')");
-        tx_begin(&f, leader, 1, DEBROS_TX_IMMEDIATE);
-        assert_int_equal(tx_run(&f, leader, 1, "INSERT INTO s VALUES('word')"), 0);
-        assert_int_equal(tx_commit(&f, leader, 1), 0);
-        assert_int_equal(tx_query(&f, leader, "SELECT count(*) FROM s('word')"),
-                         round + 1);
+        add_plain_word(round + 1);
         tx_begin(&f, leader, 2, DEBROS_TX_IMMEDIATE);
         must_await_update(2, "INSERT INTO d VALUES(-1)");
         restart_as(1, updated); /* so nobody knows the version of the old member */

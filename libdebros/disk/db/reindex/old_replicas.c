@@ -3,6 +3,15 @@
 #include "command/token.h"
 #include "db/db.h"
 
+bool dbr_old_replicas_sees_spellings(void)
+{
+#ifdef DBR_SYSTEM_SQLITE
+    return false;
+#else
+    return true;
+#endif
+}
+
 static int count_indexes(size_t *out, struct dbr_db *db)
 {
     struct dbr_stale all = {0};
@@ -11,7 +20,7 @@ static int count_indexes(size_t *out, struct dbr_db *db)
     db->trusted = false;
     *out = 0;
     for (const struct dbr_stale_index *i = all.list; i != NULL; i = i->next) {
-        *out += i->search == NULL;
+        *out += i->search == NULL || !dbr_old_replicas_sees_spellings();
     }
     dbr_stale_finish(&all);
     return rc;
@@ -25,7 +34,7 @@ int dbr_old_replicas_before(struct dbr_db *db, const char *sql)
         return rc;
     }
     old->has_spellings = 0;
-#if SQLITE_VERSION_NUMBER >= 3053000
+#ifndef DBR_SYSTEM_SQLITE
     rc = sqlite3_set_clientdata(db->sql, "debros_spellings", &old->has_spellings, NULL);
 #endif
     old->creates = dbr_sql_token_is(dbr_sql_token(sql), "CREATE");

@@ -19,6 +19,8 @@ struct dbr_old_replicas {
     int has_spellings; /* sqlite/spellings.sed sets it */
 };
 
+/* False with the system's SQLite. Then each value of a full-text index may mislead. */
+bool dbr_old_replicas_sees_spellings(void);
 /* Around a statement. *misleads: it must be undone. SQLite's code. */
 int dbr_old_replicas_before(struct dbr_db *db, const char *sql);
 int dbr_old_replicas_after(bool *misleads, struct dbr_db *db, bool has_failed);

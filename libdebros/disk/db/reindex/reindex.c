@@ -67,7 +67,8 @@ static int put_off(int64_t *mark, struct dbr_db *db)
             continue;
         }
         rc = dbr_search_plan_refill(&refill, db->sql, i->name, i->search);
-        search_fits = rc == SQLITE_OK && refill == NULL;
+        search_fits =
+            rc == SQLITE_OK && refill == NULL && dbr_old_replicas_sees_spellings();
         sqlite3_free(refill);
     }
     db->trusted = false;

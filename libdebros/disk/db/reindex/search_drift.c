@@ -12,6 +12,7 @@ struct options {
     struct dbr_sql_token content; /* if it is given, the texts are there, or nowhere */
     bool has_languages;
     bool has_trigrams;
+    bool is_descending;
     bool is_unindexed[MAX_COLUMNS];
 };
 
@@ -49,6 +50,10 @@ static void read_options(struct options *out, struct dbr_sql_token module)
             is_option = true; /* FTS5 takes each beginning of a name */
             if (sqlite3_strnicmp(last.at, "content", (int)last.len) == 0) {
                 out->content = dbr_sql_token_exact(token.at + token.len);
+            }
+            if (dbr_sql_token_is(last, "ORDER")) {
+                out->is_descending =
+                    dbr_sql_token_names(dbr_sql_token_after(token), "DESC");
             }
             out->has_languages |= dbr_sql_token_is(last, "LANGUAGEID");
         } else if (dbr_sql_token_is_sign(token, ',')) {
@@ -178,12 +183,14 @@ static int plan_external(char **out, sqlite3 *sql, struct dbr_search_table t,
     t.rows = rows;
     t.columns = columns;
     rc = rc == SQLITE_OK ? dbr_search_words_compare(&words, sql, &t) : rc;
-    /* FTS4 lists only the words of language 0, and it has no 'delete-all'. */
+    /* Only language 0 was compared. And FTS4 has no 'delete-all'. */
     if (rc == SQLITE_OK &&
         (words.has_drifted || (has_languages && words.has_other_texts))) {
-        rc = words.has_other_texts || (is_part && !t.is_fts5) ? SQLITE_CONSTRAINT
-             : is_part                                        ? plan_part(out, &t)
-                                                              : plan_rebuild(out, t.name);
+        bool would_lose =
+            words.has_other_texts || has_languages || (is_part && !t.is_fts5);
+        rc = would_lose ? SQLITE_CONSTRAINT
+             : is_part  ? plan_part(out, &t)
+                        : plan_rebuild(out, t.name);
     }
     sqlite3_free(rows);
     sqlite3_free(columns);
@@ -207,6 +214,7 @@ int dbr_search_plan_refill(char **out, sqlite3 *sql, const char *table,
                                               .content = options.content,
                                               .is_fts5 =
                                                   dbr_sql_token_names(module, "FTS5"),
+                                              .is_descending = options.is_descending,
                                               .has_trigrams = options.has_trigrams};
     return options.content.at != NULL
                ? plan_external(out, sql, external, options.has_languages)

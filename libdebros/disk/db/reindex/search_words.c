@@ -1,13 +1,13 @@
 #include "db/reindex/search_words.h"
 
 #include <stdint.h>
-#include <string.h>
 
+#include "db/reindex/fts4_words.h"
 #include "db/reindex/spellings.h"
 
 /* The lists of words. Those of the spellings come first. */
 enum { PLAIN = DBR_SPELLINGS, ACTUAL, LISTS };
-enum { TERM, ROW, COLUMN, OFFSET, COUNT };
+enum { TERM, ROW, COLUMN, OFFSET };
 
 /* Sets of the spellings that do not fit the index. */
 #define NOT_OWN (1U << DBR_SPELLING_OWN)
@@ -16,7 +16,9 @@ enum { TERM, ROW, COLUMN, OFFSET, COUNT };
 struct list {
     sqlite3 *sql;
     sqlite3_stmt *insert;
-    sqlite3_stmt *word;
+    sqlite3_stmt *fts5;
+    struct dbr_fts4_words fts4;
+    struct dbr_word word;
     bool has_word;
 };
 
@@ -124,76 +126,60 @@ static void add_row(struct comparison *c)
 
 static void open_words(struct comparison *c, struct list *list)
 {
-#define CREATE "CREATE VIRTUAL TABLE temp._debros_words USING "
-    bool is_fts5 = c->table->is_fts5;
+    const struct dbr_search_table *t = c->table;
+    if (c->rc != SQLITE_OK) {
+        return;
+    }
+    if (!t->is_fts5) {
+        c->rc = dbr_fts4_words_open(&list->fts4, list->sql, t->name, t->is_descending);
+        return;
+    }
     (void)run(c, list->sql,
-              sqlite3_mprintf(is_fts5 ? CREATE "fts5vocab(main, %Q, instance)"
-                                      : CREATE "fts4aux(main, %Q)",
-                              c->table->name));
+              sqlite3_mprintf("CREATE VIRTUAL TABLE temp._debros_words "
+                              "USING fts5vocab(main, %Q, instance)",
+                              t->name));
     sqlite3_str *text = sqlite3_str_new(NULL);
-    if (is_fts5) {
-        sqlite3_str_appendall(text, "SELECT term, doc, CASE col");
-        for (int i = 1; i < sqlite3_column_count(c->row); i++) {
-            sqlite3_str_appendf(text, " WHEN %Q THEN %d", sqlite3_column_name(c->row, i),
-                                i);
-        }
-        sqlite3_str_appendall(text, " END, offset, 1 FROM temp._debros_words");
-    } else {
-        sqlite3_str_appendall(text, "SELECT term, 0, col, 0, occurrences FROM "
-                                    "temp._debros_words WHERE col <> '*'");
+    sqlite3_str_appendall(text, "SELECT term, doc, CASE col");
+    for (int i = 1; i < sqlite3_column_count(c->row); i++) {
+        sqlite3_str_appendf(text, " WHEN %Q THEN %d", sqlite3_column_name(c->row, i), i);
     }
-    list->word = prepare(c, list->sql, sqlite3_str_finish(text));
+    sqlite3_str_appendall(text, " END, offset FROM temp._debros_words");
+    list->fts5 = prepare(c, list->sql, sqlite3_str_finish(text));
 }
 
-static int order(sqlite3_stmt *a, sqlite3_stmt *b)
+static void next_word(struct comparison *c, struct list *list)
 {
-    const void *term_a = sqlite3_column_text(a, TERM);
-    const void *term_b = sqlite3_column_text(b, TERM);
-    int len_a = sqlite3_column_bytes(a, TERM);
-    int len_b = sqlite3_column_bytes(b, TERM);
-    int sign = term_a != NULL && term_b != NULL
-                   ? memcmp(term_a, term_b, (size_t)(len_a < len_b ? len_a : len_b))
-                   : 0;
-    sign = sign != 0 ? sign : len_a - len_b;
-    for (int i = ROW; sign == 0 && i < COUNT; i++) {
-        int64_t x = sqlite3_column_int64(a, i);
-        int64_t y = sqlite3_column_int64(b, i);
-        sign = (x > y) - (x < y);
+    sqlite3_stmt *row = list->fts5;
+    int rc = c->rc;
+    if (rc == SQLITE_OK) {
+        rc = row != NULL ? sqlite3_step(row)
+                         : dbr_fts4_words_next(&list->word, &list->fts4);
     }
-    return sign;
-}
-
-/* For a word that can come from several values, each in a spelling of its own. */
-static bool do_spellings_explain(const int64_t n[LISTS])
-{
-    int64_t most = n[PLAIN];
-    bool varies = false;
-    for (int i = 0; i < DBR_SPELLINGS; i++) {
-        most += n[i];
-        varies |= n[i] != n[DBR_SPELLING_OWN];
+    if (rc == SQLITE_ROW && row != NULL) {
+        const void *term = sqlite3_column_text(row, TERM);
+        int len = term != NULL ? sqlite3_column_bytes(row, TERM) : 0;
+        list->word = (struct dbr_word){.term = dbr_bytes(term, (size_t)len),
+                                       .row = sqlite3_column_int64(row, ROW),
+                                       .column = sqlite3_column_int64(row, COLUMN),
+                                       .offset = sqlite3_column_int64(row, OFFSET)};
     }
-    return varies && n[PLAIN] <= n[ACTUAL] && n[ACTUAL] <= most;
+    check(c, rc);
+    list->has_word = rc == SQLITE_ROW;
 }
 
-static void judge_count(struct comparison *c, const int64_t n[LISTS])
-{
-    int64_t own = n[PLAIN] + n[DBR_SPELLING_OWN];
-    c->out->has_drifted |= n[ACTUAL] > own && do_spellings_explain(n);
-    c->out->has_other_texts |= n[ACTUAL] != own && !do_spellings_explain(n);
-}
-
-static void judge_place(struct comparison *c, sqlite3_stmt *word, const int64_t n[LISTS])
+static void judge(struct comparison *c, const struct dbr_word *word,
+                  const bool has_it[LISTS])
 {
     unsigned misfits = 0;
     for (unsigned i = 0; i < DBR_SPELLINGS; i++) {
-        misfits |= (n[ACTUAL] > 0) != (n[PLAIN] + n[i] > 0) ? 1U << i : 0;
+        misfits |= has_it[ACTUAL] != (has_it[PLAIN] || has_it[i]) ? 1U << i : 0;
     }
-    if (sqlite3_column_type(word, COLUMN) == SQLITE_NULL && misfits != NOT_ANY) {
+    if (word->column == 0 && misfits != NOT_ANY) {
         misfits &= NOT_OWN; /* detail=none mixes the values of a row */
     }
     if (misfits != 0) {
-        (void)sqlite3_bind_int64(c->note, 1, sqlite3_column_int64(word, ROW));
-        (void)sqlite3_bind_int64(c->note, 2, sqlite3_column_int64(word, COLUMN));
+        (void)sqlite3_bind_int64(c->note, 1, word->row);
+        (void)sqlite3_bind_int64(c->note, 2, word->column);
         (void)sqlite3_bind_int64(c->note, 3, misfits);
         (void)step(c, c->note);
     }
@@ -202,30 +188,24 @@ static void judge_place(struct comparison *c, sqlite3_stmt *word, const int64_t 
 /* False: all lists have ended. */
 static bool compare_word(struct comparison *c)
 {
-    sqlite3_stmt *least = NULL;
-    int64_t n[LISTS] = {0};
+    const struct dbr_word *least = NULL;
     bool has_it[LISTS] = {false};
     for (const struct list *l = c->lists; l < c->lists + LISTS; l++) {
-        if (l->has_word && (least == NULL || order(l->word, least) < 0)) {
-            least = l->word;
+        if (l->has_word && (least == NULL || dbr_word_compare(&l->word, least) < 0)) {
+            least = &l->word;
         }
     }
     if (least == NULL || c->rc != SQLITE_OK) {
         return false;
     }
     for (int i = 0; i < LISTS; i++) {
-        sqlite3_stmt *word = c->lists[i].word;
-        has_it[i] = word == least || (c->lists[i].has_word && order(word, least) == 0);
-        n[i] = has_it[i] ? sqlite3_column_int64(word, COUNT) : 0;
+        has_it[i] =
+            c->lists[i].has_word && dbr_word_compare(&c->lists[i].word, least) == 0;
     }
-    if (c->table->is_fts5) {
-        judge_place(c, least, n);
-    } else {
-        judge_count(c, n);
-    }
+    judge(c, least, has_it);
     for (int i = 0; i < LISTS; i++) {
         if (has_it[i]) {
-            c->lists[i].has_word = step(c, c->lists[i].word);
+            next_word(c, &c->lists[i]);
         }
     }
     return true;
@@ -247,14 +227,14 @@ static void compare_words(struct comparison *c)
                 sqlite3_mprintf("INSERT INTO _debros_values VALUES(?1, ?2, ?3) "
                                 "ON CONFLICT DO UPDATE SET misfits = misfits | ?3"));
     for (int i = 0; i < LISTS; i++) {
-        c->lists[i].has_word = step(c, c->lists[i].word);
+        next_word(c, &c->lists[i]);
     }
     while (compare_word(c)) {
     }
-    c->out->has_drifted |=
+    c->out->has_drifted =
         run(c, notes,
             sqlite3_mprintf(FIND "misfits & %u AND misfits <> %u", NOT_OWN, NOT_ANY));
-    c->out->has_other_texts |=
+    c->out->has_other_texts =
         run(c, notes, sqlite3_mprintf(FIND "misfits = %u", NOT_ANY));
 }
 
@@ -278,7 +258,8 @@ int dbr_search_words_compare(struct dbr_search_words *out, sqlite3 *sql,
     (void)sqlite3_finalize(c.note);
     for (int i = 0; i < LISTS; i++) {
         (void)sqlite3_finalize(c.lists[i].insert);
-        (void)sqlite3_finalize(c.lists[i].word);
+        (void)sqlite3_finalize(c.lists[i].fts5);
+        dbr_fts4_words_close(&c.lists[i].fts4);
         (void)sqlite3_close(i != ACTUAL ? c.lists[i].sql : NULL);
     }
     check(&c,

@@ -2,8 +2,7 @@
  * it other texts, of which the index then has the only copy.
  *
  * Temporary files get an index of the plain values, and one for each spelling of the
- * others (spellings.h). All lists of words are sorted, so one pass compares them. FTS5
- * lists each place of a word, and FTS4 only how often a column has it. */
+ * others (spellings.h). All lists of words are sorted, so one pass compares them. */
 #ifndef DBR_DB_REINDEX_SEARCH_WORDS_H
 #define DBR_DB_REINDEX_SEARCH_WORDS_H
 
@@ -19,6 +18,7 @@ struct dbr_search_table {
     const char *rows;             /* a query: the rowid and the columns of indexed rows */
     struct dbr_sql_token content; /* the value of that option */
     bool is_fts5;
+    bool is_descending;
     bool has_trigrams;
 };
 
