@@ -5,12 +5,14 @@
 #include "cluster/copy.h"
 #include "cluster/groups.h"
 #include "cluster/placement/rows.h"
+#include "directory/move_list.h"
 #include "directory/questions.h"
 #include "directory/state.h"
 #include "frame/frame.h"
 #include "frame/groups.h"
 #include "group/group.h"
 #include "group/status.h"
+#include "group/versions/sqlite_builds.h"
 #include "sql/route/siblings.h"
 
 #define AGAIN_MS 50 /* after a step that has failed, or has found nothing new */
@@ -398,6 +400,20 @@ static void report(struct dbr_core *core, struct dbr_copier *copier,
 
 /* ---- In ---------------------------------------------------------------------------- */
 
+/* A new group has no index. The target of a move has those of its source. */
+static bool may_copy_before_open(struct dbr_core *core,
+                                 const struct dbr_directory_group *row,
+                                 const struct dbr_peer_id *peer, dbr_time now)
+{
+    if (row == NULL || !row->is_seeded) {
+        return row != NULL && !row->is_open;
+    }
+    const struct dbr_ns_move *move = dbr_move_list_find(core, row->id);
+    struct dbr_group *source = move != NULL ? dbr_groups_find(core, move->source) : NULL;
+    return source != NULL && dbr_group_has_replica(source) &&
+           dbr_group_may_copy_to(source, peer, now);
+}
+
 void dbr_copies_fill_assignments(struct dbr_core *core, struct dbr_group *group,
                                  dbr_time now)
 {
@@ -419,6 +435,8 @@ void dbr_copies_fill_assignments(struct dbr_core *core, struct dbr_group *group,
             .number = assignment->number,
             .peer = assignment->peer,
             .is_leaving = assignment->state == DBR_ASSIGNMENT_LEAVING,
+            .may_copy = !copier->own.is_open &&
+                        may_copy_before_open(core, row, &assignment->peer, now),
             .should_lead = is_current && row->leader == assignment->number};
     }
     report(core, copier, group, now);

@@ -294,8 +294,8 @@ static bool check_receivers(const struct founding *f, struct dbr_group *source)
             assignment->state < DBR_ASSIGNMENT_LEAVING &&
             !dbr_group_may_copy_to(source, &assignment->peer, f->now)) {
             fail(f, DEBROS_ESTATE,
-                 "the new group has a member before 0.9.6 with another SQLite, which "
-                 "could misread indexes: update all members first");
+                 "the new group has a member before 0.9.6, which could misread the "
+                 "indexes of another SQLite: update all members first");
             return false;
         }
     }

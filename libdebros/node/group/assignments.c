@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "access/access.h"
 #include "group/internal.h"
 #include "group/quorum.h"
 #include "group/versions/sqlite_builds.h"
@@ -85,11 +84,11 @@ static bool is_replaced_at_home(const struct view *v, const struct dbr_server *s
     return false;
 }
 
-/* A group that is not open has filled no index. A move checks its source. */
-static bool may_copy_to(const struct view *v, const struct dbr_peer_id *peer)
+static bool may_copy_to(const struct view *v,
+                        const struct dbr_group_assignment *assignment)
 {
-    return !v->group->config.access->is_open ||
-           dbr_group_may_copy_to(v->group, peer, v->now);
+    return assignment->may_copy ||
+           dbr_group_may_copy_to(v->group, &assignment->peer, v->now);
 }
 
 static bool raise_assignment(const struct view *v,
@@ -101,7 +100,7 @@ static bool raise_assignment(const struct view *v,
     if (server == NULL) {
         if (in_the_way(v, assignment) != NULL ||
             !dbr_feature_level_is_supported(v->group, &assignment->peer, v->now) ||
-            !may_copy_to(v, &assignment->peer)) {
+            !may_copy_to(v, assignment)) {
             return false;
         }
         v->group->voters.added_index = v->status.last_command;
@@ -111,7 +110,7 @@ static bool raise_assignment(const struct view *v,
                                       v->now));
     }
     if (server->role == DBR_SERVER_SPARE) {
-        return may_copy_to(v, &assignment->peer) &&
+        return may_copy_to(v, assignment) &&
                tell(v, assignment->number, "becomes a standby",
                     dbr_consensus_assign(consensus, assignment->number,
                                          DBR_SERVER_STANDBY, v->now));

@@ -117,6 +117,7 @@ struct dbr_group_assignment {
     struct dbr_peer_id peer;
     bool is_leaving;  /* it loses its place when all other assignments vote */
     bool should_lead; /* see lead.h */
+    bool may_copy;    /* the group is not open, and has no index that it could misread */
 };
 /* The answer to NEEDS_MEMBERS in a group above 0. The leader makes one step: each
  * assignment becomes a standby, and a voter when it has the log. A server without an

@@ -10,6 +10,7 @@
 #include "runtime/calls/ns_info.h"
 #include "runtime/replicas/folders.h"
 #include "sample.h"
+#include "sim/disaster.h"
 #include "sim/groups_cluster.h"
 
 #define MIB ((uint64_t)1 << 20)
@@ -158,6 +159,15 @@ static void restart_as(int node, const char *agent)
     groups_pass(&f, 3000);
 }
 
+/* Only the last member is old, and it has no replica of "shop". */
+static void update_all_but(int last, const char *agent)
+{
+    assert_int_equal(shop_up_with(last + 1) || shop_exec(0, INSERT), 0);
+    for (int i = 0; i <= last; i++) {
+        restart_as(i, i < last ? UPDATED : agent);
+    }
+}
+
 static int move_namespace(const char *name)
 {
     struct sim_op *op = tenant_op(&f, f.client, DBR_REQUEST_NS_MOVE, "");
@@ -168,10 +178,7 @@ static int move_namespace(const char *name)
 static void an_old_member_gets_no_files_of_an_updated_group(void **state)
 {
     (void)state;
-    assert_int_equal(shop_up_with(4) || shop_exec(0, INSERT), 0);
-    for (int i = 0; i < 4; i++) {
-        restart_as(i, i < 3 ? UPDATED : OLD);
-    }
+    update_all_but(3, OLD);
     assert_int_equal(move_namespace("shop"), DEBROS_ESTATE);
     assert_int_equal(move_namespace("default"), 0); /* it has a replica of group 0 */
     assert_int_equal(move(1, 0, 3), 0);
@@ -183,6 +190,78 @@ static void an_old_member_gets_no_files_of_an_updated_group(void **state)
     settle();
     assert_false(has_replica(0));
     assert_int_equal(shop_rows(3, DEBROS_NONE), 2);
+}
+
+static void gets_files_after_its_update(int node)
+{
+    groups_pass(&f, 10000);
+    const struct dbr_group *group = groups_at(&f, node, sim_group_of(&f.world, "shop"));
+    assert_non_null(group);
+    assert_false(dbr_group_has_rows(group));
+    restart_as(node, UPDATED);
+    groups_pass(&f, 3000);
+    assert_true(dbr_group_has_rows(groups_at(&f, node, sim_group_of(&f.world, "shop"))));
+}
+
+/* Also with the founder's SQLite: a lost member may have had another one. */
+static void an_old_member_gets_no_files_of_a_recovered_group(void **state)
+{
+    (void)state;
+    update_all_but(3, "debros/0.9.5 sqlite/3.53.4 math/0");
+    assert_int_equal(set("replace_after", 5000), 0);
+    for (int i = 0; i < f.world.n_nodes; i++) {
+        sim_turn_off(&f.world, i);
+    }
+    assert_int_equal(sim_recover(&f.world, 0, 0, true), 0);
+    sim_turn_on(&f.world, 0);
+    groups_pass(&f, 8000);
+    sim_rejoin(&f.world, 1, 0);
+    sim_rejoin(&f.world, 3, 0);
+    groups_pass(&f, 3000);
+    assert_false(dbr_group_has_replica(f.world.nodes[3].core->group));
+    gets_files_after_its_update(3);
+}
+
+/* The recovered cluster does not know the version of member 2. */
+static void an_old_member_does_not_replace_a_lost_one(void **state)
+{
+    (void)state;
+    update_all_but(3, OLD);
+    assert_int_equal(set("replace_after", 5000), 0);
+    for (int i = 0; i < f.world.n_nodes; i++) {
+        sim_turn_off(&f.world, i);
+    }
+    assert_int_equal(sim_recover(&f.world, 0, 0, false), 0);
+    sim_turn_on(&f.world, 0);
+    groups_pass(&f, 3000);
+    sim_rejoin(&f.world, 1, 0);
+    sim_rejoin(&f.world, 3, 0);
+    gets_files_after_its_update(3);
+}
+
+/* As if it had replaced another member, after the founder's check. */
+static void an_old_member_gets_no_files_late_in_a_move(void **state)
+{
+    (void)state;
+    int holders[4];
+    update_all_but(3, UPDATED);
+    struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_NS_MOVE, "");
+    op->request.subject = "shop";
+    (void)begin(op, 100000);
+    for (int ms = 0; sim_holders(holders, &f.world, 2) < 3; ms++) {
+        assert_true(ms < 5000);
+        groups_pass(&f, 1);
+    }
+    restart_as(3, OLD);
+    for (int s = 0; !op->done; s++) {
+        assert_true(s < 100);
+        assert_true(groups_at(&f, 3, 2) == NULL ||
+                    !dbr_group_has_rows(groups_at(&f, 3, 2)));
+        groups_pass(&f, 1000);
+    }
+    sim_op_free(op);
+    assert_true(groups_at(&f, 3, 2) == NULL || !dbr_group_has_rows(groups_at(&f, 3, 2)));
+    assert_int_equal(shop_exec(0, INSERT), 0);
 }
 
 static void an_old_member_gets_a_replica_of_a_new_group(void **state)
@@ -353,6 +432,9 @@ int main(void)
         TEST_SOAK(TEST(a_silent_member_is_replaced_and_deletes_its_folder_later)),
         TEST_SOAK(TEST(an_operator_moves_the_replica_of_the_leader)),
         TEST(an_old_member_gets_no_files_of_an_updated_group),
+        TEST_SOAK(TEST(an_old_member_gets_no_files_of_a_recovered_group)),
+        TEST(an_old_member_does_not_replace_a_lost_one),
+        TEST_SOAK(TEST(an_old_member_gets_no_files_late_in_a_move)),
         TEST(an_old_member_gets_a_replica_of_a_new_group),
         TEST(a_member_that_has_lost_all_folders_gets_new_numbers),
         TEST_SOAK(TEST(a_full_disk_gets_no_replica)),

@@ -14,5 +14,11 @@ bool dbr_group_is_old_member(const struct dbr_group *group,
                              const struct dbr_peer_id *peer);
 bool dbr_group_has_old_replica(const struct dbr_group *group,
                                const struct dbr_consensus_status *status);
+/* Whether the member could misread a copy of the group's files. Only a replica that is
+ * known to be as old proves that no other SQLite has filled their indexes. After a
+ * recovery, nothing is known of the lost members. */
+bool dbr_group_could_mislead(const struct dbr_group *group,
+                             const struct dbr_consensus_status *status,
+                             const struct dbr_peer_id *peer);
 
 #endif

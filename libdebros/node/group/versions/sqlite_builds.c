@@ -205,16 +205,15 @@ bool dbr_group_may_copy_to(struct dbr_group *group, const struct dbr_peer_id *pe
     struct dbr_consensus_status status;
     char id[DBR_PEER_ID_TEXT_SIZE];
     dbr_consensus_status(group->consensus, &status);
-    if (!dbr_group_is_old_member(group, peer) ||
-        dbr_group_has_old_replica(group, &status)) {
+    if (!dbr_group_could_mislead(group, &status, peer)) {
         return true;
     }
     if (group->feature_level.told_at <= now) {
         group->feature_level.told_at = dbr_time_add(now, TELL_MS);
         dbr_log_peer(group->config.logger, DEBROS_LOG_WARN, "cluster",
                      dbr_peer_id_text(peer, id),
-                     "%s gets no replica: it has another SQLite, and could misread "
-                     "indexes; it needs 0.9.6 or later",
+                     "%s gets no replica: it could misread the indexes of another "
+                     "SQLite; it needs 0.9.6 or later",
                      id);
     }
     return false;

@@ -33,8 +33,7 @@ bool dbr_sqlite_builds_is_ours(const struct dbr_group *group,
                                const struct dbr_peer_id *peer);
 /* Whether the member says that it cannot read a schema, so that it would hand back. */
 bool dbr_sqlite_builds_cannot_read(const struct dbr_group *group, const char *address);
-/* Whether the member may get a copy of the group's files. An old one may only while the
- * group has an old replica: else the indexes may have been filled again. */
+/* Whether the member may get a copy of the group's files. If not, it logs why. */
 bool dbr_group_may_copy_to(struct dbr_group *group, const struct dbr_peer_id *peer,
                            dbr_time now);
 
