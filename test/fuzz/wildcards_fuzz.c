@@ -45,7 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     dbr_assert(!copies.failed);
     char *text = (char *)copies.data;
     (void)dbr_depth_is_passed_by_text(text, true);
-    (void)dbr_depth_is_passed_by_values(&(debros_statement){.sql = text});
+    (void)dbr_depth_is_passed_by_values(NULL, &(debros_statement){.sql = text});
     text[size] = '\0';
     char *end = strchr(text, '\n');
     if (end != NULL) {

@@ -73,6 +73,23 @@ class Node01(unittest.TestCase):
         self.ask("VACUUM")
         node.stop()
 
+    @unittest.skipUnless(os.environ.get("PRIVATE_SQLITE") == "true", "it has only one SQLite")
+    def test_its_log_waits_for_the_sqlite_of_the_system(self):
+        (self.folder / "db/default.db-wal").unlink()  # as by a power cut
+        (self.folder.parent / "libsqlite3.so.0").touch()
+        start = ("node", "--data-dir", self.folder, "--listen", "/ip4/127.0.0.1/tcp/0")
+        hidden = {"LD_LIBRARY_PATH": str(self.folder.parent)}
+        done = harness.run(*start, timeout=30, **hidden)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("install it (libsqlite3-0)", done.stderr)
+        node = self.start()
+        eventually(self.ask, "UPDATE visit SET person = person "
+                   "RETURNING json_array_insert('[]', '$[0]', 1)")  # of our own SQLite
+        self.assertEqual(node.stop(), 0)
+        self.addCleanup(harness.Process(*start, **hidden).wait_ready().kill)
+        self.ask("INSERT INTO visit(person) VALUES(2)")
+        self.assertEqual(self.ask("SELECT count(*) FROM visit"), ["4"])
+
     def test_ten_years_later_only_the_value_in_the_dht_is_gone(self):
         self.folder = extract("0.1", self.addCleanup, TEN_YEARS)
         self.start()

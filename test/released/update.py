@@ -12,6 +12,7 @@ import contextlib
 import itertools
 import os
 import pathlib
+import shutil
 import sqlite3
 import subprocess
 import sys
@@ -24,6 +25,7 @@ os.environ["DEBROS"] = str(BUILD / "cli/debros")
 os.environ["DEBROS_LOAD"] = str(BUILD / "test/process/load")
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(ROOT / "test/process/harness"))
+import computed  # noqa: E402
 import harness  # noqa: E402
 from nodes import Load, Nodes, NodesCase, eventually  # noqa: E402
 
@@ -47,6 +49,13 @@ def build(commit):
     command = [tree / "scripts/build", "build", *options, "--", "--quiet", *targets]
     subprocess.run(command, check=True)
     return tree / "build"
+
+
+def own_sqlite() -> str:
+    """The version that today's program has."""
+    if (BUILD / "libdebros/sqlite/sqlite3.o").exists():
+        return (ROOT / ".deps/sqlite/version").read_text().strip()
+    return sqlite3.sqlite_version
 
 
 class Updating(Nodes):
@@ -131,6 +140,102 @@ class From04LeaderFirst(Update, NodesCase):
 
 class From04LeaderLast(From04LeaderFirst):
     leader_first = False
+
+
+class Computing:
+    """Each member keeps what the writes of computed.py have answered."""
+
+    def sql(self, n: int, sql: str, *more: str) -> list:
+        return self.cluster.query(n, sql, "-n", "computed", *more)
+
+    def create_tables(self) -> None:
+        self.acknowledged = []
+        self.cluster.run(1, "ns", "create", "computed", program=Updating.old)
+        for sql in computed.SCHEMA:
+            self.sql(1, sql)
+
+    def compute(self, n: int) -> None:
+        self.sql(n, "VACUUM")
+        self.acknowledged += self.sql(n, computed.WRITE)
+        for sql in computed.NEWER_WRITES:
+            with contextlib.suppress(AssertionError):
+                self.acknowledged += self.sql(n, sql)
+        gone = {row["id"] for row in self.sql(n, computed.DELETE)}
+        self.acknowledged = [row for row in self.acknowledged if row["id"] not in gone]
+
+    def compare(self) -> None:
+        self.cluster.settle()
+        for n in self.cluster.numbers():
+            rows = self.sql(n, "SELECT * FROM results ORDER BY id", "--level", "none")
+            pairs = itertools.zip_longest(self.acknowledged, rows)
+            self.none([f"member {n}: {a} is {b}" for a, b in pairs if repr(a) != repr(b)])
+            for sql in computed.CHECKS:
+                self.assertEqual(self.sql(n, sql), [{"ok": 1}], (n, sql))
+        for n in self.cluster.updated:
+            rows = self.sql(n, computed.ADDED_FUNCTIONS, "--level", "none")
+            self.assertEqual(rows, [{"ok": 1}])
+
+    def has_own_sqlite(self, n: int) -> bool:
+        read = self.sql(n, "SELECT sqlite_version() AS v", "--level", "none")
+        wrote = self.sql(n, "UPDATE one SET v = sqlite_version() RETURNING v")
+        return read == wrote == [{"v": own_sqlite()}]
+
+
+class From04Values(Computing, Update, NodesCase):
+    """An old and a new member lead in turn."""
+
+    commit = "99f47bbb"
+
+    def hands_over_to(self, n: int) -> bool:
+        self.cluster.run(n, "cluster", "transfer", self.cluster.status(n)["node_id"])
+        return self.cluster.leads(n) == n
+
+    def after_step(self, n: int) -> None:
+        old = sorted(set(self.cluster.numbers()) - self.cluster.updated)
+        for leader in *old[:1], n:
+            eventually(self.hands_over_to, leader)
+            self.compute(leader)
+            self.compare()
+
+    def test_nothing_is_lost(self) -> None:
+        self.create_tables()
+        self.compute(1)
+        super().test_nothing_is_lost()
+        for n in self.cluster.numbers():
+            eventually(self.has_own_sqlite, n)
+        self.compute(1)
+        self.compare()
+
+
+class From04Crash(Computing, NodesCase):
+    """After a power cut, only the log has the last writes."""
+
+    kind = Updating
+    nodes = 1
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        Updating.old = build("99f47bbb") / "cli/debros"
+        super().setUpClass()
+
+    def test_the_log_gives_the_same_rows(self) -> None:
+        cluster = self.cluster
+        self.create_tables()
+        self.compute(1)
+        cluster.stop()
+        databases = pathlib.Path(cluster.dir(1), "db")
+        flushed = shutil.copytree(databases, pathlib.Path(self.folder, "flushed"))
+        cluster.start()
+        self.compute(1)
+        cluster.kill()
+        shutil.rmtree(databases)
+        flushed.rename(databases)
+        cluster.updated.add(1)
+        cluster.start()
+        self.compare()
+        eventually(self.has_own_sqlite, 1)
+        self.compute(1)
+        self.compare()
 
 
 class From07LeaderFirst(Update, NodesCase):

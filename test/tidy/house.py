@@ -138,6 +138,9 @@ NO_CIRCLES = [NODE, ['gossip'], ['pubsub'], ['sql'], ['staging'],
 
 # ---- Fences: foreign headers and symbols, and where alone they may appear ------------
 
+# They take no handle, or never one of the old SQLite (vfs/old_sqlite.h).
+OWN_SQLITE_CALLS = (r'backup_\w+|config|errstr|free|libversion\w*|malloc(64)?|memory_used|'
+                    r'mutex_\w+|open|randomness|set_clientdata|sleep|\w+printf|str\w+|vfs_\w+')
 ON_SQLITE = ['vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'store']
 
 HEADER_FENCES = {

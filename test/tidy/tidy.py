@@ -267,6 +267,18 @@ def check_calls(source):
                 yield source.code.count('\n', 0, match.start()) + 1, f'calls {match.group(1)}()'
 
 
+def check_sqlite_calls(source, root):
+    if source.folder not in house.ON_SQLITE:
+        return
+    table = read(os.path.join(root, home_of('vfs'), 'sqlite_calls.h'))
+    for match in re.finditer(r'\bsqlite3_(\w+)\(', source.code):
+        name = match.group(1)
+        if not (f' {name},' in table or f'X({name})' in table
+                or re.fullmatch(house.OWN_SQLITE_CALLS, name)):
+            yield (source.code.count('\n', 0, match.start()) + 1,
+                   f'sqlite3_{name}() needs a row in vfs/sqlite_calls.h')
+
+
 def check_cluster_keys(source):
     if source.folder in (None, 'access') or source.path.endswith('cluster/schema.h'):
         return
@@ -359,7 +371,7 @@ def check_sources(root):
         if source.is_c:
             checks += [check_comments(source), check_types(source), check_calls(source),
                        check_cluster_keys(source), check_feature_levels(source),
-                       check_house(source, root)]
+                       check_house(source, root), check_sqlite_calls(source, root)]
         if path.endswith('.h'):
             checks.append(check_guard(source))
         for check in checks:

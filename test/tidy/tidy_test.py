@@ -143,6 +143,12 @@ class Sources(unittest.TestCase):
         self.check_include('below the line', '<sys/socket.h>', 'swarm')
         self.allow_include('<time.h>', 'driver')
 
+    def test_a_call_that_cannot_reach_the_old_sqlite(self):
+        files = {'libdebros/disk/db/meson.build': "'x.c'\n",
+                 'libdebros/disk/db/x.c': 'int x = sqlite3_step(sqlite3_malloc(1));\n'}
+        (found,) = self.found(files)
+        self.assertIn('sqlite3_step() needs a row', found)
+
     def test_unknown_headers(self):
         self.check_include('is not in conn/', '"nowhere.h"')
         self.check_include('is in no layer', '"nowhere/x.h"')

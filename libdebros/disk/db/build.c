@@ -7,6 +7,9 @@
 #include "crypto/hash.h"
 #include "db/functions/supplied.h"
 #include "vfs/vfs.h"
+#include "vfs/old_sqlite.h"
+
+#define SUPPLIED (INT64_C(1) << 62)
 
 /* 0: this SQLite has no mathematical functions. */
 static uint32_t math_checksum(void)
@@ -46,8 +49,17 @@ int64_t dbr_db_build_number(struct dbr_vfs *vfs)
     if (*build == 0) {
         /* Without the supplied functions, the same SQLite has filled an index on 'subsec'
          * with NULL. */
-        int64_t supplied = dbr_supplied_is_needed() ? INT64_C(1) << 62 : 0;
+        int64_t supplied = dbr_supplied_is_needed() ? SUPPLIED : 0;
         *build = supplied | (int64_t)sqlite3_libversion_number() << 32 | math_checksum();
     }
     return *build;
+}
+
+/* The bit makes it differ from ours also if it has the same version. */
+int64_t dbr_db_build_of(struct dbr_vfs *vfs, const sqlite3 *sql)
+{
+    int64_t own = dbr_db_build_number(vfs);
+    return dbr_sqlite_is_old(sql)
+               ? SUPPLIED | (int64_t)dbr_sqlite_version(sql) << 32 | (uint32_t)own
+               : own;
 }

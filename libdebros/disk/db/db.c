@@ -21,6 +21,7 @@
 #include "command/token.h"
 #include "vfs/page.h"
 #include "db/rewrite/strict_names.h"
+#include "vfs/old_sqlite.h"
 
 #define BUSY_MS 10000
 
@@ -240,23 +241,22 @@ static int open_checkpointer(struct dbr_db *db, const char *path)
     return rc;
 }
 
-static int open_db(struct dbr_db **out, struct dbr_vfs *vfs, enum dbr_db_kind kind,
-                   const char *path, bool system, struct dbr_dates_set dates,
-                   debros_detail *detail)
+int dbr_db_open_with(struct dbr_db **out, struct dbr_vfs *vfs, const char *path,
+                     const struct dbr_db_options *options, debros_detail *detail)
 {
     struct dbr_db *db = dbr_calloc(1, sizeof(*db));
     if (db == NULL) {
         return dbr_detail_set(detail, DEBROS_ENOMEM, "%s: out of memory", path);
     }
-    bool applier = kind == DBR_DB_APPLIER;
-    db->kind = kind;
+    bool applier = options->kind == DBR_DB_APPLIER;
+    db->kind = options->kind;
     db->ns = "";
-    db->dates = dates;
+    db->dates = options->dates;
     db->vfs = vfs;
     dbr_cache_init(&db->cache, &dbr_vfs_memory(vfs)->prepared,
                    applier ? DBR_CACHE_WRITER : DBR_CACHE_READER);
-    db->build = dbr_db_build_number(vfs);
     int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE |
+                (options->has_old_sqlite ? DBR_OPEN_OLD_SQLITE : 0) |
                 (applier ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY);
     const char *name = applier ? dbr_leader_file_vfs(vfs) : dbr_vfs_reader(vfs);
     if (dbr_spill_open(&db->usage.spill, vfs, path) != 0) {
@@ -268,7 +268,8 @@ static int open_db(struct dbr_db **out, struct dbr_vfs *vfs, enum dbr_db_kind ki
         rc = sqlite3_open_v2(path, &db->sql, flags, name);
     }
     if (rc == SQLITE_OK) {
-        rc = configure(db, name, system);
+        db->build = dbr_db_build_of(vfs, db->sql);
+        rc = configure(db, name, options->is_system);
     }
     if (rc == SQLITE_OK) {
         *out = db;
@@ -291,13 +292,9 @@ static int open_db(struct dbr_db **out, struct dbr_vfs *vfs, enum dbr_db_kind ki
 int dbr_db_open(struct dbr_db **out, struct dbr_vfs *vfs, enum dbr_db_kind kind,
                 const char *path, bool system, debros_detail *detail)
 {
-    return open_db(out, vfs, kind, path, system, DBR_DATES_FIRST_SET, detail);
-}
-
-int dbr_db_open_applier(struct dbr_db **out, struct dbr_vfs *vfs, const char *path,
-                        bool system, struct dbr_dates_set dates, debros_detail *detail)
-{
-    return open_db(out, vfs, DBR_DB_APPLIER, path, system, dates, detail);
+    const struct dbr_db_options options = {
+        .kind = kind, .is_system = system, .dates = DBR_DATES_FIRST_SET};
+    return dbr_db_open_with(out, vfs, path, &options, detail);
 }
 
 void dbr_db_close(struct dbr_db *db)

@@ -150,12 +150,18 @@ struct dbr_db {
     const atomic_bool *ends; /* its statement ends when this is true; may be NULL */
 };
 
+struct dbr_db_options {
+    enum dbr_db_kind kind;
+    bool is_system;
+    bool has_old_sqlite; /* vfs/old_sqlite.h; it is loaded */
+    struct dbr_dates_set dates;
+};
+
 /* Opens `path`; an applier creates it. 0, ENOMEM, ENOSPC, EIO. */
 int dbr_db_open(struct dbr_db **out, struct dbr_vfs *vfs, enum dbr_db_kind kind,
                 const char *path, bool system, debros_detail *detail);
-/* An applier's, with other date functions than DBR_DATES_FIRST_SET. */
-int dbr_db_open_applier(struct dbr_db **out, struct dbr_vfs *vfs, const char *path,
-                        bool system, struct dbr_dates_set dates, debros_detail *detail);
+int dbr_db_open_with(struct dbr_db **out, struct dbr_vfs *vfs, const char *path,
+                     const struct dbr_db_options *options, debros_detail *detail);
 void dbr_db_close(struct dbr_db *db); /* NULL allowed */
 /* Of the applier's connection. */
 static inline struct dbr_pages *dbr_pages_of(const struct dbr_db *db)

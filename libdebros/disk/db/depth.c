@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "command/token.h"
 #include "db/rewrite/rewrite.h"
+#include "vfs/old_sqlite.h"
 
 #define MAX_GROUPS       2500U /* within each other: SQLite's parser takes no more */
 #define LEVELS_PER_TABLE 4U
@@ -207,9 +208,9 @@ static bool is_deep(debros_bytes value)
     return levels > DBR_DEPTH_MAX;
 }
 
-bool dbr_depth_is_passed_by_values(const debros_statement *statement)
+bool dbr_depth_is_passed_by_values(sqlite3 *sql, const debros_statement *statement)
 {
-    if (sqlite3_libversion_number() >= HAS_VALUE_LIMITS) {
+    if (dbr_sqlite_version(sql) >= HAS_VALUE_LIMITS) {
         return false;
     }
     for (size_t i = 0; i < statement->n_params; i++) {

@@ -27,7 +27,7 @@
 bool dbr_depth_is_passed_by_text(const char *sql, bool counts_tables);
 /* Whether a parameter or string, taken as a query of FTS5 or as a path of JSON, has more
  * levels. Only for an SQLite that has no such limits. */
-bool dbr_depth_is_passed_by_values(const debros_statement *statement);
+bool dbr_depth_is_passed_by_values(sqlite3 *sql, const debros_statement *statement);
 
 /* The first read of a user's file. SQLite's code; SQLITE_TOOBIG: an object passes
  * DBR_DEPTH_MAX, and the connection can only be closed. */

@@ -66,5 +66,5 @@ lib_db = static_library('dbr_db', files(
   'rewrite/rewrite.c',
   'rewrite/strict_names.c',
 ), include_directories: inc, c_args: has_private_sqlite ? [] : '-DDBR_SYSTEM_SQLITE',
-  dependencies: [dep_sqlite, dep_pcre2, dep_math, dep_proto, dep_threads], pic: true)
+  dependencies: [dep_sqlite_calls, dep_pcre2, dep_math, dep_proto, dep_threads], pic: true)
 layers += lib_db

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "vfs/old_sqlite.h"
 
 static const char trigram[] = "trigram";
 
@@ -34,7 +35,7 @@ static fts5_api *find_api(sqlite3 *sql)
 
 static int repair_trigram(sqlite3 *sql)
 {
-    fts5_api *api = sqlite3_libversion_number() < 3041000 ? find_api(sql) : NULL;
+    fts5_api *api = dbr_sqlite_version(sql) < 3041000 ? find_api(sql) : NULL;
     struct original *original = NULL;
     if (api == NULL) {
         return SQLITE_OK;

@@ -454,7 +454,8 @@ bool dbr_usage_allows_values(struct dbr_db *db, const debros_statement *statemen
             return leave_thread(db);
         }
     }
-    return !dbr_depth_is_passed_by_values(statement) || refuse(u, DBR_EXCESS_DEPTH);
+    return !dbr_depth_is_passed_by_values(db->sql, statement) ||
+           refuse(u, DBR_EXCESS_DEPTH);
 }
 
 static enum dbr_excess_kind stop_counting(struct dbr_usage *u)

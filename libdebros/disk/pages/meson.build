@@ -16,5 +16,5 @@ lib_pages = static_library('dbr_pages', files(
   'stage_prepare.c',
   'value_places.c',
   'written.c',
-), include_directories: inc, dependencies: [dep_sqlite, dep_proto, dep_threads], pic: true)
+), include_directories: inc, dependencies: [dep_sqlite_calls, dep_proto, dep_threads], pic: true)
 layers += lib_pages

@@ -11,5 +11,5 @@ lib_snapshot = static_library('dbr_snapshot', files(
   'whole_file.c',
   'legacy/receive.c',
   'legacy/take.c',
-), include_directories: inc, dependencies: [dep_sqlite, dep_proto, dep_threads], pic: true)
+), include_directories: inc, dependencies: [dep_sqlite_calls, dep_proto, dep_threads], pic: true)
 layers += lib_snapshot

@@ -187,6 +187,8 @@ struct dbr_store {
         uint64_t access;
     } journal; /* access/journal.h */
     uint32_t feature_level;         /* that the cluster uses */
+    atomic_bool replicates_statements; /* that level does; false while it is not known */
+    bool is_in_old_entry;              /* the applier replays one of such a level */
     /* the indexes that the log of a successor has skipped */
     uint64_t gap_from, gap_to;
     _Atomic int64_t clock_ahead_ms; /* of config.now_ms: the cluster's clock, about */
@@ -293,9 +295,14 @@ int dbr_namespace_open_files(struct dbr_store *store, struct dbr_namespace *ns,
 int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
                              struct dbr_dates_set dates, debros_detail *detail);
 /* The same, where entries have brought pages below the connection, or those that it has
- * changed were dropped. */
+ * changed were dropped, or it needs the other SQLite. */
 int dbr_namespace_renew(struct dbr_store *store, struct dbr_namespace *ns,
                         debros_detail *detail);
+bool dbr_namespace_needs_renewal(const struct dbr_store *store,
+                                 const struct dbr_namespace *ns);
+/* Readers need the SQLite that fills the indexes (vfs/old_sqlite.h). Any thread. */
+bool dbr_namespace_reads_with_old_sqlite(const struct dbr_store *store,
+                                         const struct dbr_namespace *ns);
 /* Closes its connections and forgets it. It is not held, and no query runs. */
 void dbr_namespace_remove(struct dbr_store *store, struct dbr_namespace *ns);
 /* Closes all connections and forgets all namespaces. */

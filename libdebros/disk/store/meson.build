@@ -67,5 +67,5 @@ store_sources = files(
   'write/vacuum.c',
 )
 lib_store = static_library('dbr_store', store_sources, include_directories: inc,
-  dependencies: [dep_sqlite, dep_proto, dep_threads], pic: true)
+  dependencies: [dep_sqlite_calls, dep_proto, dep_threads], pic: true)
 layers += lib_store

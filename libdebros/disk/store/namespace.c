@@ -21,6 +21,7 @@
 #include "vfs/leftovers.h"
 #include "vfs/vfs_file.h"
 #include "vfs/wal_dirty.h"
+#include "vfs/old_sqlite.h"
 
 #define CACHE_PAGES    500u /* SQLite's default */
 #define STAND_IN       DBR_VFS_TEMPORARY "/stand-in.db"
@@ -221,6 +222,36 @@ void dbr_namespace_limit_cache(const struct dbr_namespace *ns, struct dbr_db *db
     }
 }
 
+/* The statements of _system are ours, and each SQLite gives them the same effect. */
+static bool may_use_old_sqlite(const struct dbr_store *store,
+                               const struct dbr_namespace *ns)
+{
+    return store->config.loads_old_sqlite &&
+           strcmp(ns->name, DBR_SQL_SYSTEM_NAMESPACE) != 0 && dbr_meter_load_old_sqlite();
+}
+
+bool dbr_namespace_reads_with_old_sqlite(const struct dbr_store *store,
+                                         const struct dbr_namespace *ns)
+{
+    return store->replicates_statements && may_use_old_sqlite(store, ns);
+}
+
+/* An old entry can also follow the one that raises the level. */
+static bool applies_with_old_sqlite(const struct dbr_store *store,
+                                    const struct dbr_namespace *ns)
+{
+    return (store->replicates_statements || store->is_in_old_entry) &&
+           may_use_old_sqlite(store, ns);
+}
+
+bool dbr_namespace_needs_renewal(const struct dbr_store *store,
+                                 const struct dbr_namespace *ns)
+{
+    return ns->is_stale || ns->db->is_outdated ||
+           (!ns->begun &&
+            dbr_sqlite_is_old(ns->db->sql) != applies_with_old_sqlite(store, ns));
+}
+
 /* A connection of the applier, and what it has found. */
 struct opened {
     bool is_stand_in;
@@ -235,7 +266,12 @@ static int open_applier(struct dbr_store *store, struct dbr_namespace *ns,
 {
     const char *path = out->is_stand_in ? STAND_IN : ns->checks.checksums.database;
     bool system = strcmp(ns->name, DBR_SQL_SYSTEM_NAMESPACE) == 0;
-    int err = dbr_db_open_applier(&out->db, store->vfs, path, system, dates, detail);
+    const struct dbr_db_options options = {
+        .kind = DBR_DB_APPLIER,
+        .is_system = system,
+        .has_old_sqlite = !out->is_stand_in && applies_with_old_sqlite(store, ns),
+        .dates = dates};
+    int err = dbr_db_open_with(&out->db, store->vfs, path, &options, detail);
     if (err == 0) {
         out->db->max_steps = store->config.max_steps;
         out->db->ns = out->is_stand_in ? "" : ns->name;
@@ -469,7 +505,7 @@ int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
 int dbr_namespace_renew(struct dbr_store *store, struct dbr_namespace *ns,
                         debros_detail *detail)
 {
-    if (ns->fault.is_closed || (!ns->is_stale && !ns->db->is_outdated)) {
+    if (ns->fault.is_closed || !dbr_namespace_needs_renewal(store, ns)) {
         return 0;
     }
     int err = dbr_namespace_open_again(store, ns, ns->db->dates, detail);

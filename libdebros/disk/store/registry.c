@@ -93,6 +93,7 @@ static int reload_feature_level(struct dbr_store *store)
     if (rc == SQLITE_ROW || rc == SQLITE_DONE) {
         bool is_there = rc == SQLITE_ROW;
         store->feature_level = is_there ? (uint32_t)sqlite3_column_int64(stmt, 0) : 0;
+        store->replicates_statements = !dbr_level_replicates_pages(store->feature_level);
         store->gap_from = is_there ? (uint64_t)sqlite3_column_int64(stmt, 1) : 0;
         store->gap_to = is_there ? (uint64_t)sqlite3_column_int64(stmt, 2) : 0;
         rc = SQLITE_DONE;

@@ -60,6 +60,7 @@ struct dbr_store_config {
                          several entries; default 1 MiB */
     uint32_t stage_pages; /* a change of more pages is staged, if its jobs allow that;
                              default 4,096 (16 MiB) */
+    bool loads_old_sqlite; /* for old entries: vfs/old_sqlite.h; default false */
     uint64_t seed;    /* of random() in queries; in life a random number */
     size_t bulk_step; /* bytes that one bulk job copies or hashes; default 8 MiB */
     size_t bulk_sync; /* bytes received between two syncs; default 16 MiB */

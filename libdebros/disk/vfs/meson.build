@@ -5,6 +5,7 @@ lib_vfs = static_library('dbr_vfs', files(
   'frozen.c',
   'leftovers.c',
   'meter.c',
+  'old_sqlite.c',
   'page.c',
   'repair.c',
   'room.c',
@@ -26,3 +27,5 @@ lib_vfs = static_library('dbr_vfs', files(
 ), include_directories: inc,
   dependencies: [dep_sqlite, dep_threads, cc.find_library('dl', required: false)], pic: true)
 layers += lib_vfs
+# For the folders whose connections can be of either SQLite.
+dep_sqlite_calls = declare_dependency(dependencies: dep_sqlite, compile_args: '-includevfs/sqlite_calls.h')

@@ -7,6 +7,8 @@
 #include <stdatomic.h>
 #include <stddef.h>
 
+#include "vfs/old_sqlite.h"
+
 static _Thread_local struct dbr_meter *current;
 /* To read `current` in a shared library is a call, and SQLite allocates very often. */
 static atomic_uint n_meters;
@@ -31,6 +33,7 @@ static bool has_meters(void)
 /* ---- Memory ------------------------------------------------------------------------ */
 
 static sqlite3_mem_methods plain; /* never changes after install() */
+static sqlite3_mem_methods counting;
 static atomic_bool is_in_use;
 
 static bool may_allocate(struct dbr_meter *meter, int64_t bytes)
@@ -127,7 +130,7 @@ __attribute__((constructor)) static void install(void)
     if (sqlite3_config(SQLITE_CONFIG_GETMALLOC, &plain) != SQLITE_OK) {
         return;
     }
-    sqlite3_mem_methods counting = plain;
+    counting = plain;
     counting.xMalloc = allocate;
     counting.xRealloc = reallocate;
     counting.xFree = release;
@@ -135,6 +138,11 @@ __attribute__((constructor)) static void install(void)
     if (sqlite3_config(SQLITE_CONFIG_MALLOC, &counting) == SQLITE_OK) {
         stay_loaded();
     }
+}
+
+bool dbr_meter_load_old_sqlite(void)
+{
+    return dbr_old_sqlite_load(counting.xMalloc != NULL ? &counting : NULL);
 }
 
 bool dbr_meter_counts_memory(void)

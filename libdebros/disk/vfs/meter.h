@@ -48,6 +48,8 @@ void dbr_meter_end(void);
 /* False: the program has started SQLite before it loaded this library, or has replaced
  * the allocator. Valid once a VFS exists. */
 bool dbr_meter_counts_memory(void);
+/* dbr_old_sqlite_load() with this allocator. */
+bool dbr_meter_load_old_sqlite(void);
 
 /* For the files. Without a meter, everything is allowed. */
 bool dbr_meter_may_spill(uint64_t bytes);

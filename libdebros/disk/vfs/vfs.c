@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "vfs/internal.h"
 #include "vfs/leftovers.h"
+#include "vfs/sqlite_calls.h"
 
 #define JULIAN_UNIX_MS 210866760000000 /* of 1970-01-01 */
 

@@ -6,6 +6,7 @@
 #include "vfs/internal.h"
 #include "vfs/leftovers.h"
 #include "vfs/meter.h"
+#include "vfs/sqlite_calls.h"
 
 #define SECTOR_SIZE     4096
 #define FILE_HEAD       100U

@@ -125,6 +125,7 @@ static int open_store(debros_node *node, debros_detail *detail)
     config.n_readers = DBR_READERS;
     config.checkpoint_pages = DBR_STORE_CHECKPOINT_PAGES;
     config.dirty_pages = DBR_STORE_DIRTY_PAGES;
+    config.loads_old_sqlite = true;
     config.n_local = DBR_LOCAL_READERS;
     config.max_open = dbr_store_max_open(dbr_fs_posix_max_files());
     config.wall_ms = store_wall_ms;

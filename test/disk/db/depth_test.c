@@ -118,7 +118,7 @@ static void only_operators_make_a_value_deep(void **state)
     (void)state;
     for (size_t i = 0; i < DBR_COUNT(units); i++) {
         debros_statement statement = {.sql = nest("SELECT '", units[i], "'", "", 11000)};
-        assert_int_equal(dbr_depth_is_passed_by_values(&statement),
+        assert_int_equal(dbr_depth_is_passed_by_values(NULL, &statement),
                          i == 0 && sqlite3_libversion_number() < 3053000);
     }
     dbr_buf_finish(&text);
@@ -130,7 +130,7 @@ static void a_long_date_call_never_ignores_subsec(void **state)
     (void)state;
     leading_open_newest(&f);
     const char *sql = nest("SELECT time('12:00',", "'0 day',", "'subsec')", "", 10);
-    if (dbr_date_lacks_subsec()) {
+    if (dbr_date_lacks_subsec(NULL)) {
         assert_non_null(strstr(leading_exec(&f, sql)->detail, "too many modifiers"));
     } else {
         assert_string_equal(leading_rows(&f, sql), "12:00:00.000");

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "vfs/old_sqlite.h"
+
 #define TEXT_SIZE     96
 #define HAS_SUBSEC    3042000
 #define DAY_MS        86400000.0
@@ -16,9 +18,9 @@ struct args {
     sqlite3_value *values[DBR_DATE_MAX_ARGS]; /* NULL: 'now' */
 };
 
-bool dbr_date_lacks_subsec(void)
+bool dbr_date_lacks_subsec(sqlite3 *sql)
 {
-    return sqlite3_libversion_number() < HAS_SUBSEC;
+    return dbr_sqlite_version(sql) < HAS_SUBSEC;
 }
 
 void dbr_date_caller_finish(struct dbr_date_caller *caller)
@@ -149,7 +151,7 @@ static const char *word_of(sqlite3_value *value)
 void dbr_date_call_long(const struct dbr_date_call *call)
 {
     for (int i = 0; i < call->argc; i++) {
-        if (dbr_date_is_subsec(word_of(call->argv[i])) && dbr_date_lacks_subsec()) {
+        if (dbr_date_is_subsec(word_of(call->argv[i])) && dbr_date_lacks_subsec(NULL)) {
             sqlite3_result_error(call->context, "too many modifiers beside 'subsec'", -1);
             return;
         }

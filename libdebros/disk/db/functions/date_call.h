@@ -28,7 +28,7 @@ struct dbr_date_call {
 };
 
 /* Whether the linked SQLite is older than 'subsec' and 'subsecond'. */
-bool dbr_date_lacks_subsec(void);
+bool dbr_date_lacks_subsec(sqlite3 *sql);
 /* Answers as the linked SQLite does. */
 void dbr_date_call(const struct dbr_date_call *call);
 /* The same, but it knows 'subsec' as SQLite 3.42 does. */

@@ -183,7 +183,7 @@ int dbr_dates_add(sqlite3 *sql, const char *vfs, struct dbr_dates_set set,
     }
     *dates = (struct dates){.set = set,
                             .proposes = proposes,
-                            .lacks_subsec = dbr_date_lacks_subsec(),
+                            .lacks_subsec = dbr_date_lacks_subsec(sql),
                             .refs = 1,
                             .caller = {.vfs = vfs}};
     for (int i = 0; rc == SQLITE_OK && i < DBR_DATE_FUNCTIONS; i++) {

@@ -44,7 +44,7 @@ static int look_at_schema(struct dbr_db *db)
             add_needs(&db->schema_dates, &found);
             db->has_virtual_table =
                 db->has_virtual_table || strncasecmp(sql, "CREATE VIRTUAL", 14) == 0;
-            if (dbr_date_lacks_subsec()) {
+            if (dbr_date_lacks_subsec(db->sql)) {
                 struct dbr_subsec_forms forms = dbr_schema_subsec(sql);
                 db->schema_dates.subsec |=
                     db->kind == DBR_DB_READER ? forms.possible : forms.certain;
@@ -116,7 +116,8 @@ int dbr_dates_needed(struct dbr_db *db, uint32_t feature_level,
     if (out->mode == DBR_DATES_MODIFIED && dbr_level_runs_only_on_leader(feature_level)) {
         out->mode = DBR_DATES_SQLITE;
     }
-    if (!dbr_level_runs_only_on_leader(feature_level) || !dbr_date_lacks_subsec()) {
+    if (!dbr_level_runs_only_on_leader(feature_level) ||
+        !dbr_date_lacks_subsec(db->sql)) {
         out->kept = 0;
     }
     out->subsec =
@@ -153,7 +154,7 @@ const char *dbr_dates_refusal(const struct dbr_db *db, const char *sql)
 
 static bool may_need_subsec(const struct dbr_db *db)
 {
-    return db->kind == DBR_DB_READER && dbr_date_lacks_subsec();
+    return db->kind == DBR_DB_READER && dbr_date_lacks_subsec(db->sql);
 }
 
 static int supply(struct dbr_db *db, unsigned forms)

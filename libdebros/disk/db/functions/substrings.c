@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "db/functions/characters.h"
+#include "vfs/old_sqlite.h"
 
 #define FLAGS (SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_INNOCUOUS)
 /* memmem() takes linear time, but it first makes a table. */
@@ -223,7 +224,7 @@ int dbr_substrings_add(sqlite3 *sql, struct dbr_work *work)
 {
     sqlite3_stmt *stmt = NULL;
     /* Later versions are not asked, because their SELECT reads the schema. */
-    int rc = sqlite3_libversion_number() < 3047000
+    int rc = dbr_sqlite_version(sql) < 3047000
                  ? sqlite3_prepare_v2(sql, "SELECT replace(0, '', '')", -1, &stmt, NULL)
                  : SQLITE_OK;
     bool is_older = stmt != NULL && sqlite3_step(stmt) == SQLITE_ROW &&

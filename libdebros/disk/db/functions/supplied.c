@@ -12,6 +12,7 @@
 #include "db/functions/string_agg.h"
 #include "db/functions/work.h"
 #include "db/tokenizers.h"
+#include "vfs/old_sqlite.h"
 
 #define FLAGS (SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_INNOCUOUS)
 
@@ -185,7 +186,7 @@ bool dbr_supplied_is_needed(void)
 
 int dbr_supplied_switch(sqlite3 *sql, bool is_on)
 {
-    int version = sqlite3_libversion_number();
+    int version = dbr_sqlite_version(sql);
     int rc = version < HAS_CONCAT ? dbr_string_agg_switch(sql, is_on) : SQLITE_OK;
     for (size_t i = 0; rc == SQLITE_OK && i < DBR_COUNT(functions); i++) {
         const struct function *f = &functions[i];
@@ -207,7 +208,7 @@ int dbr_supplied_add(sqlite3 *sql)
     int rc = dbr_supplied_switch(sql, true);
     rc = rc == SQLITE_OK ? dbr_extra_switch(sql, NULL, true) : rc;
     rc = rc == SQLITE_OK ? dbr_tokenizers_repair(sql) : rc;
-    return rc == SQLITE_OK && dbr_date_lacks_subsec()
+    return rc == SQLITE_OK && dbr_date_lacks_subsec(sql)
                ? dbr_dates_add_subsec(sql, NULL, DBR_DATE_ALL_FORMS)
                : rc;
 }

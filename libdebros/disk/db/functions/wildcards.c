@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "db/functions/characters.h"
+#include "vfs/old_sqlite.h"
 
 #define FLAGS (SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_INNOCUOUS)
 
@@ -200,7 +201,7 @@ static void call(sqlite3_context *context, int argc, sqlite3_value **argv)
 
 int dbr_wildcards_add(struct dbr_wildcards out[2], sqlite3 *sql, struct dbr_work *work)
 {
-    bool skips_blobs = sqlite3_compileoption_used("LIKE_DOESNT_MATCH_BLOBS") != 0;
+    bool skips_blobs = dbr_sqlite_has_option(sql, "LIKE_DOESNT_MATCH_BLOBS");
     out[0] = (struct dbr_wildcards){'*', '?', '[', skips_blobs, false, work};
     out[1] = (struct dbr_wildcards){'%', '_', 0, skips_blobs, false, work};
     int rc = sqlite3_create_function(sql, "glob", 2, FLAGS, &out[0], call, NULL, NULL);

@@ -4,6 +4,7 @@
 
 #include "db/reindex/fts4_words.h"
 #include "db/reindex/spellings.h"
+#include "vfs/old_sqlite.h"
 
 /* The lists of words. Those of the spellings come first. */
 enum { PLAIN = DBR_SPELLINGS, ACTUAL, LISTS };
@@ -78,6 +79,7 @@ static void open_index(struct comparison *c, struct list *list)
 {
     const struct dbr_search_table *t = c->table;
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
+    flags |= dbr_sqlite_is_old(c->lists[ACTUAL].sql) ? DBR_OPEN_OLD_SQLITE : 0;
     sqlite3_vfs *vfs = NULL;
     (void)sqlite3_file_control(c->lists[ACTUAL].sql, "main", SQLITE_FCNTL_VFS_POINTER,
                                (void *)&vfs);

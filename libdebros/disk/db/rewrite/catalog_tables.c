@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "db/db.h"
+#include "vfs/old_sqlite.h"
 
 #define SCHEMA_COLUMNS                                                                   \
     "CREATE TABLE x(type text, name text, tbl_name text, rootpage int, sql text)"
@@ -84,8 +85,7 @@ static int plan(sqlite3_vtab *table, sqlite3_index_info *info)
 
 static int fail(sqlite3_vtab *base, int rc)
 {
-    sqlite3_free(base->zErrMsg);
-    base->zErrMsg = sqlite3_mprintf("%s", sqlite3_errmsg(((struct table *)base)->sql));
+    dbr_sqlite_set_table_error(base, sqlite3_errmsg(((struct table *)base)->sql));
     return rc;
 }
 

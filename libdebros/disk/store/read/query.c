@@ -7,6 +7,7 @@
 #include "store/read/read.h"
 #include "command/check.h"
 #include "store/read/tx_snapshot.h"
+#include "vfs/old_sqlite.h"
 
 #define REST_MS           100  /* queries wait so long for a WAL's new beginning */
 #define REST_PAUSE_MS     1000 /* until the next time; twice that after each in vain */
@@ -179,18 +180,30 @@ static bool close_oldest(struct dbr_store *store, size_t reader)
     return n > max || weight > max_weight;
 }
 
+static bool is_usable(const struct dbr_store *store, const struct dbr_namespace *ns,
+                      const struct dbr_db *db)
+{
+    return db != NULL &&
+           dbr_sqlite_is_old(db->sql) == dbr_namespace_reads_with_old_sqlite(store, ns);
+}
+
 static int open_reader(struct dbr_store *store, struct dbr_namespace *ns, size_t reader,
                        debros_detail *detail)
 {
     char path[DBR_PATH_MAX];
-    if (ns->readers[reader] != NULL) {
+    if (is_usable(store, ns, ns->readers[reader])) {
         return 0;
     }
+    dbr_db_close(ns->readers[reader]);
+    ns->readers[reader] = NULL;
     dbr_namespace_path(path, ns->name);
     while (close_oldest(store, reader)) {
     }
-    int err =
-        dbr_db_open(&ns->readers[reader], store->vfs, DBR_DB_READER, path, false, detail);
+    const struct dbr_db_options options = {
+        .kind = DBR_DB_READER,
+        .has_old_sqlite = dbr_namespace_reads_with_old_sqlite(store, ns),
+        .dates = DBR_DATES_FIRST_SET};
+    int err = dbr_db_open_with(&ns->readers[reader], store->vfs, path, &options, detail);
     if (err == 0) {
         dbr_namespace_limit_cache(ns, ns->readers[reader], UINT32_MAX);
     }
@@ -336,7 +349,7 @@ static struct dbr_db *find_quick(const struct dbr_store *store,
 {
     for (size_t i = 0; i < store->config.n_readers; i++) {
         struct dbr_db *db = ns->readers[i];
-        if (db != NULL && dbr_quick_steps(db, text, false) != 0) {
+        if (is_usable(store, ns, db) && dbr_quick_steps(db, text, false) != 0) {
             return db;
         }
     }

@@ -67,7 +67,8 @@ int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
     if (err != 0) {
         return err;
     }
-    if (a->is_inline && (ns->is_stale || ns->db->is_outdated || ns->db->trial != 0)) {
+    if (a->is_inline &&
+        (dbr_namespace_needs_renewal(a->store, ns) || ns->db->trial != 0)) {
         return DBR_APPLY_LATER;
     }
     if (a->proposes == 0 && dbr_namespace_is_staged(ns)) { /* a committed entry */

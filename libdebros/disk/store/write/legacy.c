@@ -1,11 +1,13 @@
 #include "store/write/legacy.h"
 
 #include "base/check.h"
+#include "base/detail.h"
 #include "store/write/attempt.h"
 #include "store/write/refill.h"
 #include "store/write/replicate.h"
 #include "store/write/transaction.h"
 #include "store/write/vacuum.h"
+#include "vfs/old_sqlite.h"
 
 /* Each member runs it at the same entry, because rows without a key may get other
  * numbers. The file shrinks with the checkpoint. */
@@ -37,6 +39,21 @@ static bool leaves_out(struct dbr_store *store, const struct dbr_apply_item *ite
     return true;
 }
 
+/* After the begin of its transaction, which has tried to load it. */
+static int check_sqlite(struct dbr_apply *a, const struct dbr_apply_item *item,
+                        const struct dbr_namespace *ns)
+{
+    const char *why = dbr_old_sqlite_error();
+    if (why == NULL || !a->store->is_in_old_entry || ns == a->store->system) {
+        return 0;
+    }
+    return dbr_detail_set(&a->job->detail, DEBROS_ESTATE,
+                          "entry %llu has statements of version 0.4 or older, which need "
+                          "the system's SQLite: install it (libsqlite3-0), and start the "
+                          "node again; nothing is lost (%s)",
+                          (unsigned long long)item->index, why);
+}
+
 static int run(struct dbr_apply *a, const struct dbr_apply_item *item)
 {
     struct dbr_namespace *ns = NULL;
@@ -58,7 +75,8 @@ static int run(struct dbr_apply *a, const struct dbr_apply_item *item)
         err = dbr_apply_begin_item(a, item, ns, &is_answered);
     }
     if (err == 0 && !is_answered) {
-        err = dbr_refill_admit(a, item, ns);
+        err = check_sqlite(a, item, ns);
+        err = err == 0 ? dbr_refill_admit(a, item, ns) : err;
     }
     if (err != 0 || is_answered) {
         return err;
@@ -99,6 +117,10 @@ int dbr_legacy_replay(struct dbr_apply *a, const struct dbr_apply_entry *entry,
     dbr_assert(a->proposes == 0 && decoded->n_transactions > 0);
     int err = dbr_replicate_settle(a);
     a->mode = &replay;
-    return err != 0 ? err
-                    : dbr_apply_transactions(a, decoded, entry->index, entry->wanted);
+    if (err == 0) {
+        a->store->is_in_old_entry = !dbr_level_replicates_pages(decoded->feature_level);
+        err = dbr_apply_transactions(a, decoded, entry->index, entry->wanted);
+        a->store->is_in_old_entry = false;
+    }
+    return err;
 }

@@ -1,5 +1,6 @@
 /* Entries with statements, which every member runs. Versions before 0.6 wrote them, and
- * `init` and `recover` still do. So this stays for ever, and its effect never changes. */
+ * `init` and `recover` still do. So this stays for ever, and its effect never changes.
+ * That is why the entries of those versions run in their SQLite: vfs/old_sqlite.h. */
 #ifndef DBR_STORE_WRITE_LEGACY_H
 #define DBR_STORE_WRITE_LEGACY_H
 

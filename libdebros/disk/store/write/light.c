@@ -7,8 +7,8 @@
 static bool is_ready(const struct dbr_store *store, const struct dbr_namespace *ns)
 {
     return ns != NULL && ns != store->system && !ns->is_idle && ns->hold == NULL &&
-           !ns->differs && !ns->is_stale && !ns->db->is_outdated && ns->db->dates_known &&
-           dbr_namespace_has_sum(ns);
+           !ns->differs && !dbr_namespace_needs_renewal(store, ns) &&
+           ns->db->dates_known && dbr_namespace_has_sum(ns);
 }
 
 static bool is_light(const struct dbr_db *db)
