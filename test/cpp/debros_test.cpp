@@ -213,6 +213,29 @@ static void a_canceler_asks_once_and_may_outlive_the_node(void **)
     assert_int_equal(fake.canceled, 1);
 }
 
+static void a_wait_ends_with_its_patience(void **)
+{
+    using std::chrono::milliseconds;
+    Node node(quiet());
+    auto wait = [&node](const debros::Patience &patience) {
+        return node.sql().query("SELECT 1").wait(patience);
+    };
+    int ms = 0;
+    answer_rows();
+    assert_int_equal(wait([&] { return milliseconds(++ms); }).value().size(), 2);
+    assert_int_equal(ms, 10);
+    assert_int_equal(wait([&] { return milliseconds(--ms); }).error().err(),
+                     DEBROS_ECANCELED);
+    try {
+        (void)wait([]() -> milliseconds { throw 7; });
+    } catch (int thrown) {
+        ms = thrown;
+    }
+    assert_int_equal(ms, 7);
+    assert_int_equal(fake.canceled, 2);
+    assert_int_equal(fake.released, 3);
+}
+
 static void futures_complete_from_the_callback_thread(void **)
 {
     Node node{Config{}};
@@ -679,6 +702,7 @@ int main()
         T(then_runs_once_when_refused),
         T(destroying_the_node_completes_what_waits),
         T(a_canceler_asks_once_and_may_outlive_the_node),
+        T(a_wait_ends_with_its_patience),
         T(futures_complete_from_the_callback_thread),
         T(a_node_moves),
         T(network_calls_give_values),

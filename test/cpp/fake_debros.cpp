@@ -273,6 +273,15 @@ int debros_wait(debros_node *node, debros_req *req)
     return fake.status;
 }
 
+bool debros_wait_for(debros_node *, debros_req *, debros_msec timeout_ms)
+{
+    return timeout_ms >= 10;
+}
+
+void debros_will_wait(debros_req *)
+{
+}
+
 void debros_release(debros_node *, debros_req *)
 {
     fake.released++;

@@ -23,6 +23,7 @@ const LACKS = {
   debros_rpc_call: 'a matter for the HTTP gateway',
   debros_rpc_accept: 'a matter for the HTTP gateway',
   debros_rpc_reply: 'a matter for the HTTP gateway',
+  debros_wait_for: 'it blocks',
   debros_sql_exec_now: 'it blocks',
   debros_sql_query_now: 'it blocks',
 };

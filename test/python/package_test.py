@@ -502,6 +502,42 @@ class Blocking(unittest.TestCase):
                     wait()
             self.assertEqual(db.execute("SELECT 1"), [(1,)])
 
+    def test_a_signal_handler_can_use_the_connection_that_waits(self):
+        slow = ("WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n) "
+                "SELECT count(*) FROM n")
+        seen = []
+
+        def handle(*_):
+            seen.append(db.fetch_value("SELECT 2"))
+            raise InterruptedError
+
+        self.addCleanup(signal.signal, signal.SIGUSR1, signal.signal(signal.SIGUSR1, handle))
+        with self.connect() as db:
+            for i in range(3):  # from now on this thread runs the loop of the client
+                self.assertEqual(db.fetch_value("SELECT ?", (i,)), i)
+            with self.assertRaises(InterruptedError):
+                threading.Timer(0.02, os.kill, [os.getpid(), signal.SIGUSR1]).start()
+                db.execute(slow)
+            self.assertEqual((seen, db.fetch_value("SELECT 3")), ([2], 3))
+
+    def test_a_close_ends_the_calls_of_other_threads(self):
+        db, has_run = self.connect().open(), threading.Barrier(4)
+
+        def work():
+            with self.assertRaises((debros.StateError, debros.CanceledError)):
+                for i in range(1_000_000):
+                    self.assertEqual(db.fetch_value("SELECT ?", (i,)), i)
+                    if i == 10:
+                        has_run.wait(30)
+
+        with concurrent.futures.ThreadPoolExecutor(3) as threads:
+            ends = [threads.submit(work) for _ in range(3)]
+            has_run.wait(30)
+            db.execute("SELECT 1")
+            db.close()
+            for end in ends:
+                end.result()
+
     def test_use_after_close(self):
         db = self.connect().open()
         subscription = db.subscribe("a").__enter__()

@@ -14,6 +14,18 @@ namespace
 
 unsigned forks; // that this process has come from since the module was loaded
 
+// How often a thread that waits in the library looks for signals. Only the main thread
+// runs their handlers.
+constexpr std::chrono::milliseconds signal_interval{50};
+constexpr std::chrono::milliseconds other_interval{1000};
+
+bool is_main_thread()
+{
+    py::object threading = py::module_::import("threading");
+    py::object main = threading.attr("main_thread")().attr("ident");
+    return main.equal(threading.attr("get_ident")());
+}
+
 // The library's own limit; 0: its default.
 std::size_t half_of(std::size_t max_pending)
 {
@@ -59,10 +71,11 @@ Connection::Connection(debros::Config config, py::object reply)
     : make_reply_(reply.is_none() ? py::object() : std::move(reply)),
       max_flying_(half_of(config.max_pending)), born_(forks)
 {
-    // A thread that blocks is woken by the node's own one where that is a client's. What
-    // belongs to a cluster never stands still for it.
+    // A client needs no thread for its few callbacks. What belongs to a cluster never
+    // stands still for them.
+    is_blocking_client_ = !is_async() && config.client;
     config.callback_thread = !is_async() && !config.client;
-    config.inline_callbacks = !is_async() && config.client;
+    config.inline_callbacks = is_blocking_client_;
     config.only_dispatch = is_async(); // futures are their loop's alone
     config.log = push_log;
     node_ = std::make_shared<debros::Node>(config);
@@ -117,6 +130,49 @@ void Connection::wait_for_turn()
         }
         Unlocked unlocked;
         std::this_thread::sleep_for(std::chrono::milliseconds{1});
+    }
+}
+
+Connection::Wait::Wait(Connection &connection)
+    : connection_(connection), node_(connection.node()), scope_(scope::current(true))
+{
+    connection_.wait_for_turn();
+    connection_.n_flying_++;
+    unlocked_.emplace();
+}
+
+Connection::Wait::~Wait()
+{
+    unlocked_.reset();
+    connection_.n_flying_--;
+}
+
+debros::Patience Connection::Wait::patience()
+{
+    return [this] {
+        return std::exchange(has_waited_, true) ? look_for_signals() : signal_interval;
+    };
+}
+
+std::chrono::milliseconds Connection::Wait::look_for_signals()
+{
+    py::gil_scoped_acquire gil;
+    try {
+        if (PyErr_CheckSignals() != 0) { // Ctrl-C
+            throw py::error_already_set();
+        }
+        return is_main_thread() ? signal_interval : other_interval;
+    } catch (const py::error_already_set &) {
+        error_ = std::current_exception();
+        return std::chrono::milliseconds{0};
+    }
+}
+
+void Connection::Wait::end()
+{
+    unlocked_.reset();
+    if (error_) {
+        std::rethrow_exception(error_);
     }
 }
 

@@ -2,10 +2,14 @@
 // call, or a thread that blocks without the interpreter's lock.
 #pragma once
 #include "convert.hpp"
+#include "scope.hpp"
+#include "unlocked.hpp"
 
 #include <deque>
+#include <exception>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <unordered_map>
 #include <utility>
@@ -44,13 +48,19 @@ class Connection
     template <typename T, typename Convert>
     py::object run(debros::Operation<T> operation, Convert convert)
     {
-        return run_call([operation = std::move(operation), convert](Done done) mutable {
-            return std::move(operation).then(
-                [done = std::move(done), convert](debros::Result<T> result) {
-                    auto kept = std::make_shared<debros::Result<T>>(std::move(result));
-                    done([kept, convert] { return convert(std::move(*kept)); });
-                });
-        });
+        if (!is_blocking_client_) {
+            return run_by_callback(std::move(operation), convert);
+        }
+        Wait wait(*this);
+        debros::Result<T> result = std::move(operation).wait(wait.patience());
+        wait.end();
+        return convert(std::move(result));
+    }
+    // The same for a start and a stop. They do not end at once when they are canceled,
+    // so Ctrl-C leaves them behind.
+    py::object run_long(debros::Operation<debros::Done> operation)
+    {
+        return run_by_callback(std::move(operation), convert_result<debros::Done>);
     }
     template <typename T> py::object run(debros::Operation<T> operation)
     {
@@ -105,6 +115,31 @@ class Connection
         bool is_canceled = false;
     };
 
+    // This thread waits inside the library, where it can run the client's loop. Until
+    // end() it does not have the interpreter's lock.
+    class Wait
+    {
+      public:
+        explicit Wait(Connection &connection);
+        ~Wait();
+        Wait(const Wait &) = delete;
+        Wait &operator=(const Wait &) = delete;
+        // Runs the handlers of signals, and cancels the call if one raises an exception.
+        debros::Patience patience();
+        // Throws that exception.
+        void end();
+
+      private:
+        std::chrono::milliseconds look_for_signals();
+
+        Connection &connection_;
+        std::shared_ptr<debros::Node> node_; // another thread may close the connection
+        scope::Applied scope_;
+        std::exception_ptr error_;
+        bool has_waited_ = false;
+        std::optional<Unlocked> unlocked_;
+    };
+
     // Makes the value of a call, or throws its error. Needs the interpreter's lock.
     using Answer = std::function<py::object()>;
     using Done = std::function<void(Answer)>;
@@ -113,6 +148,18 @@ class Connection
     template <typename T> static py::object convert_result(debros::Result<T> &&result)
     {
         return to_python(std::move(result).value());
+    }
+
+    template <typename T, typename Convert>
+    py::object run_by_callback(debros::Operation<T> operation, Convert convert)
+    {
+        return run_call([operation = std::move(operation), convert](Done done) mutable {
+            return std::move(operation).then(
+                [done = std::move(done), convert](debros::Result<T> result) {
+                    auto kept = std::make_shared<debros::Result<T>>(std::move(result));
+                    done([kept, convert] { return convert(std::move(*kept)); });
+                });
+        });
     }
 
     py::object run_call(Call call);
@@ -135,6 +182,7 @@ class Connection
     // way than half of its own limit: it refuses what comes beyond that.
     std::size_t n_flying_ = 0;
     std::size_t max_flying_;
+    bool is_blocking_client_ = false;
     bool goes_first_ = false;
     std::set<Lock *> locks_;
     unsigned born_; // after so many forks

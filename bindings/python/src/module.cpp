@@ -451,11 +451,11 @@ void bind_life(py::class_<Connection, Shared> &c)
     c.def(
         "start", +[](Connection &self, double timeout) {
             auto started = self.node()->start();
-            return self.run(std::move(started).timeout(
+            return self.run_long(std::move(started).timeout(
                 time_from<std::chrono::milliseconds>(timeout)));
         });
     c.def(
-        "stop", +[](Connection &self) { return self.run(self.node()->stop()); });
+        "stop", +[](Connection &self) { return self.run_long(self.node()->stop()); });
     c.def("close", &Connection::close);
     c.def("cancel", &Connection::cancel);
     c.def("dispatch", &Connection::dispatch);

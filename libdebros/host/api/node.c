@@ -70,6 +70,10 @@ static int create_parts(debros_node *node)
         err = dbr_mailbox_open(&node->mailbox, node->loop, dbr_lifecycle_mail, node);
     }
     node->completion.feeds.mailbox = node->mailbox;
+    if (err == 0 && node->config.c.client) {
+        dbr_borrow_init(&node->completion.borrow, node->loop, node->mailbox,
+                        node->config.c.client_busy_poll);
+    }
     if (err != 0) {
         dbr_loop_destroy(node->loop);
         dbr_completion_stop(&node->completion);

@@ -329,6 +329,7 @@ static int run_now(debros_node *node, debros_sql *req, submit_call call)
                                "a callback cannot wait for another request: submit the "
                                "request with its own callback");
     }
+    dbr_completion_mark_awaited(&req->base);
     int err = call(node, req, NULL);
     return err != 0 ? err : debros_wait(node, &req->base);
 }

@@ -23,16 +23,33 @@ static bool is_of_other_key(const debros_node *node, const debros_req *req)
     return call != NULL && !dbr_handle_owns(node, &call->request.as);
 }
 
-int debros_wait(debros_node *node, debros_req *req)
+static bool is_foreign(const debros_node *node, const debros_req *req)
 {
     struct dbr_completion *c = dbr_handle_completion(node);
-    bool is_foreign = false;
+    bool is_other = false;
     if (dbr_is_handle(node)) {
         pthread_mutex_lock(&c->lock);
-        is_foreign = is_of_other_key(node, req);
+        is_other = is_of_other_key(node, req);
         pthread_mutex_unlock(&c->lock);
     }
-    return is_foreign ? DEBROS_EACCES : dbr_completion_wait(c, req);
+    return is_other;
+}
+
+int debros_wait(debros_node *node, debros_req *req)
+{
+    return is_foreign(node, req) ? DEBROS_EACCES
+                                 : dbr_completion_wait(dbr_handle_completion(node), req);
+}
+
+bool debros_wait_for(debros_node *node, debros_req *req, debros_msec timeout_ms)
+{
+    return is_foreign(node, req) ||
+           dbr_completion_await(dbr_handle_completion(node), req, timeout_ms);
+}
+
+void debros_will_wait(debros_req *req)
+{
+    dbr_completion_mark_awaited(req);
 }
 
 bool debros_may_wait(const debros_node *node)

@@ -18,5 +18,9 @@ struct dbr_busy_poll {
 
 /* Reports that a wait of that length has ended. */
 void dbr_busy_poll_waited(struct dbr_busy_poll *poll, uint64_t us);
+/* A thread that polls gives its processor to others, and an answer does not bring it
+ * back, as it does for one that sleeps. So polling harms where processors are scarce.
+ * Returns for how long not to poll, after a poll has ended `late_us` too late. */
+uint64_t dbr_busy_poll_pause_us(uint64_t late_us);
 
 #endif

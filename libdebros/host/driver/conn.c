@@ -1,6 +1,9 @@
 /* The socket of one connection: reading, writing and closing. */
 #include "driver/conn.h"
 
+#include <errno.h>
+#include <sys/socket.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "driver/address.h"
@@ -271,6 +274,7 @@ static void on_write(uv_write_t *request, int status)
     struct tcp_conn *conn = request->data;
     size_t len = conn->slice;
     dbr_loop_woke(conn->loop);
+    conn->loop->n_writes--;
     dbr_buf_consume(&conn->writing, len);
     bool done = status != 0 || conn->state == TCP_GONE || conn->writing.len == 0;
     if (done) {
@@ -305,11 +309,35 @@ static void write_slice(struct tcp_conn *conn)
     uv_buf_t buf = uv_buf_init((char *)conn->writing.data, (unsigned)conn->slice);
     if (uv_write(&conn->write, (uv_stream_t *)&conn->handle, &buf, 1, on_write) != 0) {
         lost(conn);
+    } else {
+        conn->loop->n_writes++;
     }
+}
+
+/* A write of libuv can raise SIGPIPE, and only the loop's own thread blocks this signal.
+ * So a borrower sends what the socket takes at once, and leaves the rest to that one. */
+static int try_write(struct tcp_conn *conn)
+{
+    uv_buf_t buf = uv_buf_init((char *)conn->pending.data, (unsigned)conn->pending.len);
+    uv_os_fd_t fd = -1;
+    if (!conn->loop->is_lent) {
+        return uv_try_write((uv_stream_t *)&conn->handle, &buf, 1);
+    }
+    (void)uv_fileno((uv_handle_t *)&conn->handle, &fd);
+    ssize_t n = send(fd, buf.base, buf.len, MSG_NOSIGNAL);
+    if (n >= 0) {
+        return (int)n;
+    }
+    return errno == EINTR || errno == ENOBUFS ? UV_EAGAIN : uv_translate_sys_error(errno);
 }
 
 static void write_rest(struct tcp_conn *conn)
 {
+    if (conn->loop->is_lent) {
+        conn->loop->is_recalled = true;
+        mark_dirty(conn);
+        return;
+    }
     conn->writing = dbr_buf_take(&conn->pending);
     write_slice(conn);
 }
@@ -320,8 +348,7 @@ static bool flush_conn(struct tcp_conn *conn)
     if (conn->writing.len > 0 || conn->state == TCP_DIALING) {
         return false; /* when the write ends, the connection is marked again */
     }
-    uv_buf_t buf = uv_buf_init((char *)conn->pending.data, (unsigned)conn->pending.len);
-    int n = uv_try_write((uv_stream_t *)&conn->handle, &buf, 1);
+    int n = try_write(conn);
     if (n < 0 && n != UV_EAGAIN) {
         bool told = conn->state == TCP_OPEN;
         lost(conn);
@@ -343,7 +370,7 @@ bool dbr_tcp_flush(struct dbr_loop *loop)
 {
     bool facts = false;
     struct dbr_list *item;
-    while ((item = dbr_list_pop_front(&loop->dirty)) != NULL) {
+    while (!loop->is_recalled && (item = dbr_list_pop_front(&loop->dirty)) != NULL) {
         facts = flush_conn(DBR_LIST_ENTRY(item, struct tcp_conn, dirty)) || facts;
     }
     return facts;

@@ -7,6 +7,7 @@
 
 #include "base/list.h"
 #include "driver/busy_poll.h"
+#include "driver/loan.h"
 #include "driver/loop.h"
 
 struct dbr_multicast;
@@ -34,7 +35,14 @@ struct dbr_loop {
     uint64_t woken;        /* uv_hrtime() of the first callback in this turn; 0: none has
                               run yet */
     struct dbr_list wakes; /* of dbr_wake */
+    dbr_time until;        /* the next turn must begin by then */
+    struct dbr_loan loan;
+    bool is_lent;
+    bool is_recalled;        /* the borrower has left work for the own thread */
+    int cancel_state;        /* of the borrower, before it took the loop */
+    uint64_t polls_again_at; /* uv_hrtime() before which no borrower polls */
     /* tcp.c */
+    size_t n_writes; /* that libuv has not finished */
     struct dbr_list listeners;
     struct tcp_conn *conns;  /* by id; only those that the owner knows */
     struct dbr_list dirty;   /* those with bytes to write */
@@ -81,6 +89,10 @@ dbr_time dbr_tcp_deadline(const struct dbr_loop *loop);
 int dbr_listen_explain(int err, const struct dbr_endpoint *endpoint,
                        debros_detail *detail);
 void dbr_udp_kill_all(struct dbr_loop *loop);
+/* uv_getaddrinfo(). */
+int dbr_name_resolve(struct dbr_loop *loop, uv_getaddrinfo_t *request, const char *name,
+                     const char *port, const struct addrinfo *hints,
+                     uv_getaddrinfo_cb resolved);
 void dbr_name_init(struct dbr_loop *loop);
 void dbr_name_kill_all(struct dbr_loop *loop);
 void dbr_name_expire(struct dbr_loop *loop, dbr_time now);

@@ -18,6 +18,7 @@
 #include "multi/datagrams.h"
 #include "multi/multiaddr.h"
 
+struct dbr_busy_poll;
 struct dbr_loop;
 
 /* The events of the loop. Bytes and texts are valid only during the call. Each connection
@@ -26,6 +27,9 @@ struct dbr_loop;
 struct dbr_loop_handler {
     /* Ends a turn. Returns the time by which the next turn must begin. */
     dbr_time (*tick)(void *data, dbr_time now);
+    /* May be NULL. Follows each tick of the loop's own thread, when a borrower can
+     * already have the loop. */
+    void (*ticked)(void *data);
     void (*accepted)(void *data, uint64_t conn, const struct dbr_endpoint *remote,
                      dbr_time now);
     void (*dialed)(void *data, uint64_t conn, dbr_time now);
@@ -61,6 +65,23 @@ void dbr_loop_destroy(struct dbr_loop *loop);
 /* Runs turns until dbr_loop_end(), then closes every socket at once and returns. */
 void dbr_loop_run(struct dbr_loop *loop);
 void dbr_loop_end(struct dbr_loop *loop);
+
+/* Any thread can borrow the loop while its own thread has nothing to do (loan.h). It is
+ * then the thread that runs the loop. It gets no SIGPIPE, and cannot be canceled. False:
+ * the loop is in use, or the stack of this thread is too small. */
+bool dbr_loop_borrow(struct dbr_loop *loop);
+void dbr_loop_give_back(struct dbr_loop *loop);
+/* For the borrower: calls `tick`. False: it must give the loop back. */
+bool dbr_loop_tick(struct dbr_loop *loop);
+/* The same after a wait for events. Also false if `until` has come. */
+bool dbr_loop_turn(struct dbr_loop *loop, struct dbr_busy_poll *busy, dbr_time until);
+/* Whether a turn would find something to do at once. */
+bool dbr_loop_has_events(const struct dbr_loop *loop);
+/* Any thread, before work that no borrower may do. True: this thread is one. Its loan
+ * ends, and the loop's own thread makes the next tick at once. */
+bool dbr_loop_recall(void);
+bool dbr_loop_is_lent(const struct dbr_loop *loop);
+bool dbr_loop_is_recalled(const struct dbr_loop *loop);
 
 /* Sets how long the loop polls at most before it sleeps, while it is busy (busy_poll.h).
  * Call it before the loop runs. Default 0: it never polls. */

@@ -9,6 +9,7 @@
 struct dbr_mailbox {
     pthread_mutex_t lock;
     struct dbr_list mail; /* protected by `lock` */
+    bool is_announced;    /* the same; a post has woken the loop for `mail` */
     struct dbr_wake *wake;
     void (*deliver)(void *data, struct dbr_list *mail);
     void *data;
@@ -27,16 +28,22 @@ static void splice(struct dbr_list *to, struct dbr_list *from)
     dbr_list_init(from);
 }
 
-static void on_wake(void *data)
+bool dbr_mailbox_deliver(struct dbr_mailbox *box)
 {
-    struct dbr_mailbox *box = data;
     struct dbr_list mail;
     dbr_list_init(&mail);
     dbr_mailbox_take(box, &mail);
-    if (!dbr_list_is_empty(&mail)) {
-        box->deliver(box->data, &mail);
-        dbr_assert(dbr_list_is_empty(&mail));
+    if (dbr_list_is_empty(&mail)) {
+        return false;
     }
+    box->deliver(box->data, &mail);
+    dbr_assert(dbr_list_is_empty(&mail));
+    return true;
+}
+
+static void on_wake(void *data)
+{
+    (void)dbr_mailbox_deliver(data);
 }
 
 int dbr_mailbox_open(struct dbr_mailbox **out, struct dbr_loop *loop,
@@ -59,32 +66,35 @@ int dbr_mailbox_open(struct dbr_mailbox **out, struct dbr_loop *loop,
     return 0;
 }
 
-/* True: the mailbox was empty before. */
-static bool add(struct dbr_mailbox *box, struct dbr_list *mail)
-{
-    pthread_mutex_lock(&box->lock);
-    bool first = dbr_list_is_empty(&box->mail);
-    dbr_list_push_back(&box->mail, mail);
-    pthread_mutex_unlock(&box->lock);
-    return first;
-}
-
 void dbr_mailbox_post(struct dbr_mailbox *box, struct dbr_list *mail)
 {
-    if (add(box, mail)) {
+    pthread_mutex_lock(&box->lock);
+    bool was_announced = box->is_announced;
+    box->is_announced = true;
+    dbr_list_push_back(&box->mail, mail);
+    pthread_mutex_unlock(&box->lock);
+    if (!was_announced) {
         dbr_wake_send(box->wake);
     }
 }
 
 void dbr_mailbox_put(struct dbr_mailbox *box, struct dbr_list *mail)
 {
-    (void)add(box, mail);
+    pthread_mutex_lock(&box->lock);
+    dbr_list_push_back(&box->mail, mail);
+    pthread_mutex_unlock(&box->lock);
+}
+
+void dbr_mailbox_wake(struct dbr_mailbox *box)
+{
+    dbr_wake_send(box->wake);
 }
 
 void dbr_mailbox_take(struct dbr_mailbox *box, struct dbr_list *out)
 {
     pthread_mutex_lock(&box->lock);
     splice(out, &box->mail);
+    box->is_announced = false;
     pthread_mutex_unlock(&box->lock);
 }
 

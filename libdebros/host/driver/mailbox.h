@@ -14,9 +14,12 @@ int dbr_mailbox_open(struct dbr_mailbox **out, struct dbr_loop *loop,
                      void (*deliver)(void *data, struct dbr_list *mail), void *data);
 /* May be called from any thread. */
 void dbr_mailbox_post(struct dbr_mailbox *box, struct dbr_list *mail);
-/* Posts from the loop's thread. Nobody is woken: the loop reads its mailbox before it
- * sleeps. */
+/* Posts, but wakes nobody. The caller sees to it that the loop reads its mailbox. */
 void dbr_mailbox_put(struct dbr_mailbox *box, struct dbr_list *mail);
+/* Any thread: the loop makes a turn, and reads its mailbox. */
+void dbr_mailbox_wake(struct dbr_mailbox *box);
+/* The loop's thread: calls `deliver` now. False: there was no message. */
+bool dbr_mailbox_deliver(struct dbr_mailbox *box);
 /* Moves the messages that wait to the end of `out`. */
 void dbr_mailbox_take(struct dbr_mailbox *box, struct dbr_list *out);
 /* Call it when the loop has ended and no thread posts any more. NULL is allowed. */

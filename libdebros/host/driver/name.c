@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "driver/conn.h"
+#include "driver/thread.h"
 
 struct name_dial {
     UT_hash_handle hh; /* of loop->names, while the owner knows it */
@@ -26,6 +27,19 @@ struct name_dial {
 void dbr_name_init(struct dbr_loop *loop)
 {
     dbr_list_init(&loop->trying);
+}
+
+/* The first call starts the threads of libuv. They must not inherit the signals of a
+ * thread that has borrowed the loop. */
+int dbr_name_resolve(struct dbr_loop *loop, uv_getaddrinfo_t *request, const char *name,
+                     const char *port, const struct addrinfo *hints,
+                     uv_getaddrinfo_cb resolved)
+{
+    sigset_t before;
+    dbr_thread_block_signals(&before);
+    int err = uv_getaddrinfo(&loop->uv, request, resolved, name, port, hints);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return err;
 }
 
 static void name_free(struct name_dial *name)
@@ -137,8 +151,8 @@ void dbr_tcp_dial_name(struct dbr_loop *loop, uint64_t id, const struct dbr_name
                       : wanted->ip_version == 6 ? AF_INET6
                                                 : AF_UNSPEC;
     snprintf(port, sizeof(port), "%u", wanted->port);
-    int err = uv_getaddrinfo(&loop->uv, &name->request, on_resolved, name->name.text,
-                             port, &hints);
+    int err = dbr_name_resolve(loop, &name->request, name->name.text, port, &hints,
+                               on_resolved);
     if (err != 0) {
         give_up(name, err);
         return;

@@ -21,13 +21,19 @@ static void fill_mask(sigset_t *mask)
     }
 }
 
+void dbr_thread_block_signals(sigset_t *before)
+{
+    sigset_t mask;
+    fill_mask(&mask);
+    pthread_sigmask(SIG_SETMASK, &mask, before);
+}
+
 static int start(pthread_t *out, const char *name, void *(*run)(void *data), void *data,
                  const pthread_attr_t *attributes)
 {
-    sigset_t mask, before;
-    fill_mask(&mask);
+    sigset_t before;
     /* A new thread inherits this mask, so that it never runs without it. */
-    pthread_sigmask(SIG_SETMASK, &mask, &before);
+    dbr_thread_block_signals(&before);
     int err = pthread_create(out, attributes, run, data);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (err != 0) {
@@ -135,7 +141,7 @@ int dbr_thread_call(int (*step)(void *data), void *data, debros_detail *detail)
     return call.err;
 }
 
-bool dbr_thread_may_run_sql(void)
+static bool has_stack(size_t needed)
 {
     static _Thread_local struct {
         bool is_known;
@@ -149,5 +155,15 @@ bool dbr_thread_may_run_sql(void)
     }
     stack.is_known = true;
     uintptr_t room = (uintptr_t)__builtin_frame_address(0) - (uintptr_t)stack.low;
-    return room >= DBR_THREAD_CALLER_STACK && room <= stack.size;
+    return room >= needed && room <= stack.size;
+}
+
+bool dbr_thread_may_run_sql(void)
+{
+    return has_stack(DBR_THREAD_CALLER_STACK);
+}
+
+bool dbr_thread_may_run_loop(void)
+{
+    return has_stack(DBR_THREAD_LOOP_STACK);
 }

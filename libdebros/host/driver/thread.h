@@ -5,6 +5,7 @@
 #define DBR_DRIVER_THREAD_H
 
 #include <pthread.h>
+#include <signal.h>
 #include <stdbool.h>
 
 #include "debros.h"
@@ -14,6 +15,7 @@
 #define DBR_THREAD_STACK        (32u << 20)
 #define DBR_THREAD_SMALL_STACK  (1u << 20)
 #define DBR_THREAD_CALLER_STACK (6u << 20) /* for a schema, and a short query */
+#define DBR_THREAD_LOOP_STACK   (256u << 10) /* for the turns of a client */
 
 struct dbr_thread {
     pthread_t id;
@@ -35,5 +37,9 @@ int dbr_thread_call(int (*step)(void *data), void *data, debros_detail *detail);
 /* Whether this thread of the application has DBR_THREAD_CALLER_STACK left. False on a
  * stack of unknown size, such as that of a coroutine. */
 bool dbr_thread_may_run_sql(void);
+/* The same for DBR_THREAD_LOOP_STACK. */
+bool dbr_thread_may_run_loop(void);
+/* Gives this thread the signal mask of the library's threads. */
+void dbr_thread_block_signals(sigset_t *before);
 
 #endif

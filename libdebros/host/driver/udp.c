@@ -242,8 +242,8 @@ void dbr_udp_dial_name(struct dbr_loop *loop, uint64_t conn, const struct dbr_na
                              .ai_family = name->ip_version == 4   ? AF_INET
                                           : name->ip_version == 6 ? AF_INET6
                                                                   : AF_UNSPEC};
-    int err = uv_getaddrinfo(&loop->uv, &dial->request, on_resolved, dial->name.text, "0",
-                             &hints);
+    int err =
+        dbr_name_resolve(loop, &dial->request, dial->name.text, "0", &hints, on_resolved);
     dial->is_resolving = err == 0;
     if (err != 0) {
         cannot_resolve(dial, err);

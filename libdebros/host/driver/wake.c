@@ -34,12 +34,16 @@ int dbr_wake_open(struct dbr_wake **out, struct dbr_loop *loop, void (*run)(void
 
 void dbr_wake_send(struct dbr_wake *wake)
 {
+    int state;
+    /* The write is a cancellation point, and a thread of the program holds locks here. */
+    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &state);
     /* The lock ensures that the handle stays open during the call. */
     pthread_mutex_lock(&wake->lock);
     if (wake->open) {
         uv_async_send(&wake->async);
     }
     pthread_mutex_unlock(&wake->lock);
+    pthread_setcancelstate(state, &state);
 }
 
 void dbr_wake_shut(struct dbr_wake *wake)

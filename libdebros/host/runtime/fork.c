@@ -78,7 +78,7 @@ static void end(debros_node *node)
     for (unsigned i = 0; i < DBR_COMPLETION_CONDS; i++) {
         pthread_cond_init(&c->changed[i], NULL);
     }
-    pthread_cond_init(&c->inner, NULL);
+    pthread_cond_init(&c->all_back, NULL);
     pthread_cond_init(&c->feeds.arrived, NULL);
     if (c->mode == DBR_CALLBACKS_RING) {
         /* The parent's loop may watch this descriptor with an epoll instance that the

@@ -157,24 +157,13 @@ static void abort_core(debros_node *node)
     dbr_workers_close(node);
 }
 
-/* True: there were messages. */
-static bool take_mail(debros_node *node)
-{
-    struct dbr_list mail;
-    dbr_list_init(&mail);
-    dbr_mailbox_take(node->mailbox, &mail);
-    bool any = !dbr_list_is_empty(&mail);
-    dbr_lifecycle_mail(node, &mail);
-    return any;
-}
-
 /* From now on no call goes to the core, and the core has none left. */
 static void begin_close(debros_node *node)
 {
     refuse_new(node);
     node->ending = true;
     node->phase = DBR_PHASE_CLOSING;
-    (void)take_mail(node);
+    (void)dbr_mailbox_deliver(node->mailbox);
     if (node->core != NULL) {
         abort_core(node);
     }
@@ -207,7 +196,7 @@ static void finish(debros_node *node)
     pthread_mutex_lock(&node->completion.lock);
     node->state = DBR_NODE_STOPPED;
     pthread_mutex_unlock(&node->completion.lock);
-    (void)take_mail(node);
+    (void)dbr_mailbox_deliver(node->mailbox);
     if (!node->config.c.client) {
         dbr_log(&node->logger, DEBROS_LOG_INFO, MODULE, "has stopped");
     }
@@ -221,7 +210,9 @@ static void finish(debros_node *node)
                             node->failure == 0 ? NULL : node->failure_detail.text);
         dbr_node_complete(node, node->stop_call);
     }
+    dbr_log_sink_expire(&node->sink, dbr_loop_now());
     dbr_completion_publish(&node->completion, &node->finished);
+    dbr_completion_wake_waiters(&node->completion);
 }
 
 /* ---- Turns ----------------------------------------------------------------------- */
@@ -323,13 +314,16 @@ static dbr_time tick_once(debros_node *node, dbr_time now)
         begin_close(node);
     }
     if (node->phase == DBR_PHASE_CLOSING) {
+        dbr_log_sink_expire(&node->sink, now);
         next = dbr_datagrams_leave(node);
         (void)dbr_tcp_flush(node->loop);
         if (dbr_tcp_count(node->loop) == 0 && next == DBR_TIME_NEVER) {
             dbr_loop_end(node->loop);
         }
     }
-    dbr_completion_publish(&node->completion, &node->finished);
+    if (!dbr_loop_is_recalled(node->loop)) { /* log lines come before their answers */
+        dbr_completion_publish(&node->completion, &node->finished);
+    }
     return next;
 }
 
@@ -340,7 +334,7 @@ static dbr_time on_tick(void *data, dbr_time now)
     /* Callbacks on the node thread may have submitted requests, for which nobody wakes
      * the loop. */
     bool is_inline = node->completion.mode == DBR_CALLBACKS_INLINE;
-    for (int n = 0; is_inline && take_mail(node); n++) {
+    for (int n = 0; is_inline && dbr_mailbox_deliver(node->mailbox); n++) {
         next = dbr_loop_now();
         if (n == TICK_ROUNDS_MAX) {
             break;
@@ -354,8 +348,15 @@ static dbr_time on_tick(void *data, dbr_time now)
     return next;
 }
 
+static void on_ticked(void *data)
+{
+    debros_node *node = data;
+    dbr_completion_wake_waiters(&node->completion);
+}
+
 const struct dbr_loop_handler dbr_lifecycle_handler = {
     .tick = on_tick,
+    .ticked = on_ticked,
     .accepted = dbr_effects_accepted,
     .dialed = dbr_effects_dialed,
     .dial_failed = dbr_effects_dial_failed,

@@ -1,19 +1,27 @@
 /* Passes log lines from the library's threads to the application: one line at a time,
- * with its time. Repeated lines are held back and counted. */
+ * with its time. Repeated lines are held back and counted.
+ *
+ * A thread of the application that has borrowed a loop may hold a lock that the callback
+ * needs. So its lines wait for a thread of the library. */
 #ifndef DBR_RUNTIME_LOG_SINK_H
 #define DBR_RUNTIME_LOG_SINK_H
 
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "base/list.h"
 #include "base/log_limit.h"
+
+#define DBR_LOG_SINK_WAITING 4096u /* lines of one turn; more are only counted */
 
 struct dbr_log_sink {
     pthread_mutex_t lock;
     debros_log_cb log;
     void *data;
     struct dbr_log_limit limit;   /* protected by `lock` */
-    _Atomic dbr_time deadline_at; /* the deadline of the limit */
+    struct dbr_list waiting;      /* the same */
+    size_t n_waiting;             /* the same; with those that were only counted */
+    _Atomic dbr_time deadline_at; /* the deadline of the limit; 0 while lines wait */
 };
 
 void dbr_log_sink_init(struct dbr_log_sink *sink, debros_log_cb log, void *data);

@@ -22,6 +22,7 @@ runtime_sources = files(
   'storage.c',
   'backup/retention.c',
   'backup/schedule.c',
+  'calls/borrow.c',
   'calls/call.c',
   'calls/completion.c',
   'calls/feed.c',

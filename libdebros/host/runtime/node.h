@@ -78,7 +78,7 @@ struct debros_node {
     char *addr_texts[DBR_NODE_MAX_ADDRS];
     atomic_size_t n_addr_texts;
 
-    /* The rest belongs to the node thread. */
+    /* The rest belongs to the node thread, or to the borrower of its loop. */
     enum dbr_node_phase phase;
     int told_short;  /* the shortage that was last reported to the core */
     dbr_time look_at; /* when open files are counted again */

@@ -326,6 +326,7 @@ static void a_key_has_a_share_of_the_pending_requests(void **state)
     assert_int_equal(err, DEBROS_EBUSY);
     assert_int_equal(debros_reason(&reads[n].req.base), DEBROS_REASON_QUOTA);
     assert_int_equal(n, 7);
+    assert_true(debros_wait_for(admin, &reads[0].req.base, 0));
     assert_int_equal(debros_wait(admin, &reads[0].req.base), DEBROS_EACCES);
     debros_cancel(admin, &reads[0].req.base);
     assert_int_equal(harness_exec(admin, "DELETE FROM t WHERE 0"), 0);

@@ -8,7 +8,7 @@ api_test_env = {'TSAN_OPTIONS': 'suppressions=' + meson.current_source_dir() / '
                 'LSAN_OPTIONS': 'suppressions=' + lsan_supp}
 api_tests_run = {'timeout': 180, 'env': api_test_env}
 test_programs += {'api_tests': {
-  'files': ['auto_backup', 'backup', 'backup_folder', 'cluster', 'describe', 'dht', 'init', 'kv', 'lanes', 'metrics', 'net',
+  'files': ['auto_backup', 'backup', 'backup_folder', 'borrow', 'cluster', 'describe', 'dht', 'init', 'kv', 'lanes', 'metrics', 'net',
             'handle', 'node', 'ns', 'partitions', 'pubsub', 'recover',
             'result_cursor', 'seal', 'sql', 'sql_route', 'tx', 'watch'],
   'dependencies': dep_api_test, 'run': api_tests_run}}

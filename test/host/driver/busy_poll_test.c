@@ -51,6 +51,14 @@ static void no_maximum_is_never(void **state)
     assert_int_equal(poll.us, 0);
 }
 
+static void a_lost_time_slice_pauses_it(void **state)
+{
+    (void)state;
+    assert_int_equal(dbr_busy_poll_pause_us(100), 0);
+    assert_int_equal(dbr_busy_poll_pause_us(3000), 96000);
+    assert_int_equal(dbr_busy_poll_pause_us(UINT64_MAX), 500000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -59,6 +67,7 @@ int main(void)
         cmocka_unit_test(longer_waits_halve_it),
         cmocka_unit_test(one_long_wait_closes_it),
         cmocka_unit_test(no_maximum_is_never),
+        cmocka_unit_test(a_lost_time_slice_pauses_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,7 @@ lib_driver_bench = static_library('dbr_driver_bench', 'bench.c',
 dep_driver_test = declare_dependency(
   link_with: [lib_driver_bench, lib_driver, lib_files, lib_multi, lib_crypto, lib_base],
   dependencies: [dep_uv, dep_crypto, dep_proto, dep_threads, dep_test])
-test_programs += {'driver_tests': {'files': ['address', 'busy_poll', 'chain', 'clock', 'conn', 'interfaces', 'listen', 'loop',
+test_programs += {'driver_tests': {'files': ['address', 'busy_poll', 'chain', 'clock', 'conn', 'interfaces', 'listen', 'loan', 'loop',
                                              'mailbox', 'multicast', 'name', 'socket', 'source_port', 'tcp', 'thread', 'udp',
                                              'wake', 'worker'],
   # resolver.c: names that the tests need, among the system's.

@@ -43,6 +43,9 @@ class Canceler
     std::shared_ptr<Target> target_;
 };
 
+// Says how long a thread waits before it asks again. Zero cancels the operation.
+using Patience = std::function<std::chrono::milliseconds()>;
+
 namespace detail
 {
 
@@ -252,11 +255,11 @@ inline void check_may_wait(const debros_node *node)
 class Waited
 {
   public:
-    explicit Waited(Call &call)
-        : call_(call), refusal_(submit(call)),
-          status_(refusal_ ? refusal_ : debros_wait(call.node(), &call.base()))
+    explicit Waited(Call &call) : Waited(call, nullptr, nullptr)
     {
-        call.note_counters();
+    }
+    Waited(Call &call, const Patience &patience) : Waited(call, wait_or_cancel, &patience)
+    {
     }
     Waited(const Waited &) = delete;
     Waited &operator=(const Waited &) = delete;
@@ -272,10 +275,40 @@ class Waited
     }
 
   private:
+    Waited(Call &call, void (*first)(Call &, const Patience &), const Patience *patience)
+        : call_(call), refusal_(submit(call)), status_(refusal_)
+    {
+        if (refusal_ == 0) {
+            // An exception of `patience`, or pthread_cancel(), frees the request.
+            std::unique_ptr<Call, void (*)(Call *)> guard(&call, abandon);
+            if (first) {
+                first(call, *patience);
+            }
+            status_ = debros_wait(call.node(), &call.base());
+            (void)guard.release();
+        }
+        call.note_counters();
+    }
     static int submit(Call &call)
     {
         check_may_wait(call.node());
+        debros_will_wait(&call.base());
         return call.submit(false);
+    }
+    static void abandon(Call *call)
+    {
+        debros_cancel(call->node(), &call->base());
+        (void)debros_wait(call->node(), &call->base());
+        debros_release(call->node(), &call->base());
+    }
+    static void wait_or_cancel(Call &call, const Patience &patience)
+    {
+        for (auto time = patience(); time.count() > 0; time = patience()) {
+            if (debros_wait_for(call.node(), &call.base(), to_msec(time))) {
+                return;
+            }
+        }
+        debros_cancel(call.node(), &call.base());
     }
 
     Call &call_;
@@ -353,6 +386,12 @@ template <typename T> class [[nodiscard]] Operation
     Result<T> wait() &&
     {
         detail::Waited waited(*call_);
+        return outcome(*call_, read_, waited.status());
+    }
+    // Like wait(), for a thread that must also look at something else, such as a signal.
+    Result<T> wait(const Patience &patience) &&
+    {
+        detail::Waited waited(*call_, patience);
         return outcome(*call_, read_, waited.status());
     }
     // Like wait(), but throws Error.

@@ -102,6 +102,7 @@ struct dbr_call {
     bool unclaimed;   /* its callback has run; its results are kept for a waiting
                          thread */
     bool canceling;
+    bool is_unsent; /* nobody was woken for its message: the wait sees to it */
     struct dbr_pool_holder *share; /* of its key among the pending calls; or NULL */
     /* Used only by the node thread. */
     bool with_core;

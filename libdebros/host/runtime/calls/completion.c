@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "driver/loop.h"
+#include "driver/mailbox.h"
 #include "driver/thread.h"
 #include "runtime/calls/tx_scope.h"
 #include "runtime/cond.h"
@@ -20,12 +22,24 @@ static bool is_inner(const debros_req *req)
     return req->reserved[2] == req->reserved;
 }
 
+void dbr_completion_mark_awaited(debros_req *req)
+{
+    if (!is_inner(req)) {
+        req->reserved[2] = &req->reserved[1]; /* the outcome replaces it */
+    }
+}
+
+static bool is_awaited(const debros_req *req)
+{
+    return req->reserved[2] == &req->reserved[1];
+}
+
 #define ALL_CONDS UINT32_MAX
 
 static unsigned cond_of(const struct dbr_call *call)
 {
-    return (unsigned)((uintptr_t)call * UINT64_C(0x9e3779b97f4a7c15) >> 40) %
-           DBR_COMPLETION_CONDS;
+    unsigned hash = (unsigned)((uintptr_t)call * UINT64_C(0x9e3779b97f4a7c15) >> 40);
+    return 1 + hash % (DBR_COMPLETION_CONDS - 1); /* 0 is that of the callback thread */
 }
 
 /* `conds` has a bit for each. */
@@ -184,13 +198,6 @@ static void deliver(struct dbr_completion *c, struct dbr_call *call)
     wake_conds(c, hand_over(c, call));
 }
 
-static void deliver_inner(struct dbr_completion *c, struct dbr_call *call)
-{
-    dbr_assert(!call->has_callback);
-    deliver(c, call);
-    pthread_cond_broadcast(&c->inner);
-}
-
 /* Calls and feeds take turns. The callback of debros_stop() comes last. */
 static bool is_feeds_turn(const struct dbr_completion *c)
 {
@@ -248,12 +255,31 @@ bool dbr_completion_is_here(const struct dbr_completion *c)
 
 static void deliver_here(struct dbr_completion *c)
 {
+    if (dbr_loop_recall()) { /* they were promised the node's own thread */
+        c->feeds.is_fed = true;
+        return;
+    }
+    dbr_completion_wake_waiters(c);
     c->thread.id = pthread_self();
     c->in_callback = true;
     while (!is_quiet(c)) {
         (void)deliver_next(c, SIZE_MAX);
     }
     c->in_callback = false;
+}
+
+/* Whether `call` can skip the ring: no callback has to run before it, and no program
+ * expects it at the descriptor. */
+static bool may_skip_ring(const struct dbr_completion *c, const struct dbr_call *call)
+{
+    return !call->has_callback && is_quiet(c) && !c->in_callback &&
+           (call->waiters > 0 || c->mode != DBR_CALLBACKS_RING);
+}
+
+void dbr_completion_wake_waiters(struct dbr_completion *c)
+{
+    wake_conds(c, c->owed);
+    c->owed = 0;
 }
 
 void dbr_completion_publish(struct dbr_completion *c, struct dbr_list *list)
@@ -267,18 +293,16 @@ void dbr_completion_publish(struct dbr_completion *c, struct dbr_list *list)
     uint32_t conds = 0;
     while ((item = dbr_list_pop_front(list)) != NULL) {
         struct dbr_call *call = DBR_LIST_ENTRY(item, struct dbr_call, link);
-        if (is_inner(call->req)) {
-            deliver_inner(c, call);
-        } else if (call->waiters > 0 && !call->has_callback && is_quiet(c) &&
-                   c->mode == DBR_CALLBACKS_RING) {
-            conds |= hand_over(c, call); /* no callback has to run before it */
+        if (is_inner(call->req) || may_skip_ring(c, call)) {
+            conds |= hand_over(c, call);
         } else {
             conds |= 1u << cond_of(call);
             call->state = DBR_CALL_READY;
             dbr_list_push_back(&c->ready, item);
         }
     }
-    if (c->mode == DBR_CALLBACKS_INLINE) {
+    if (c->mode == DBR_CALLBACKS_INLINE && !is_quiet(c)) {
+        wake_conds(c, c->waiting > 0 ? conds : 0);
         deliver_here(c);
     }
     if (c->feeds.in_child) { /* a callback has called fork(), and this is the child */
@@ -293,14 +317,27 @@ void dbr_completion_publish(struct dbr_completion *c, struct dbr_list *list)
     wake = wake || c->apart > 0;
     pthread_mutex_unlock(&c->lock);
     /* Release the lock first, so that the woken thread can take it at once. */
-    wake_conds(c, wake ? conds : 0);
+    if (wake && c->borrow.loop != NULL && !dbr_loop_is_lent(c->borrow.loop)) {
+        c->owed |= conds;
+    } else if (wake) {
+        wake_conds(c, conds);
+    }
     if (signal) {
         send_signal(c);
     }
 }
 
+/* Callbacks are ready. A waiter that runs the loop sleeps on no condition. */
+static void wake_borrower(struct dbr_completion *c)
+{
+    if (c->borrow.is_running && c->waiting > 0 && c->mode == DBR_CALLBACKS_RING) {
+        dbr_mailbox_wake(c->feeds.mailbox);
+    }
+}
+
 void dbr_completion_wake(struct dbr_completion *c)
 {
+    wake_borrower(c);
     if (c->waiting > 0 || c->has_thread) {
         wake_conds(c, c->has_thread ? 1 : ALL_CONDS);
     } else if (c->mode == DBR_CALLBACKS_RING) {
@@ -313,7 +350,10 @@ static void *thread_main(void *data)
     struct dbr_completion *c = data;
     pthread_mutex_lock(&c->lock);
     while (!c->quitting) {
-        if (deliver_next(c, SIZE_MAX) == 0) {
+        c->in_callback = true;
+        size_t n = deliver_next(c, SIZE_MAX);
+        c->in_callback = false;
+        if (n == 0) {
             pthread_cond_wait(&c->changed[0], &c->lock);
         }
         c->is_blocked = false;
@@ -348,7 +388,7 @@ int dbr_completion_init(struct dbr_completion *c, enum dbr_callbacks mode)
     for (unsigned i = 0; i < DBR_COMPLETION_CONDS; i++) {
         dbr_cond_init(&c->changed[i]);
     }
-    pthread_cond_init(&c->inner, NULL);
+    pthread_cond_init(&c->all_back, NULL);
     bool done = true;
     if (mode == DBR_CALLBACKS_THREAD) {
         c->has_thread = true; /* set it before the thread checks it */
@@ -380,6 +420,13 @@ void dbr_completion_stop(struct dbr_completion *c)
 
 void dbr_completion_finish(struct dbr_completion *c)
 {
+    /* Threads that still wait have their answers, but they need the lock to return. */
+    pthread_mutex_lock(&c->lock);
+    c->quitting = true;
+    while (c->n_away > 0) {
+        pthread_cond_wait(&c->all_back, &c->lock);
+    }
+    pthread_mutex_unlock(&c->lock);
     dbr_assert(dbr_list_is_empty(&c->ready) && dbr_list_is_empty(&c->delivering));
     struct dbr_list *item;
     while ((item = dbr_list_pop_front(&c->kept)) != NULL) {
@@ -395,8 +442,52 @@ void dbr_completion_finish(struct dbr_completion *c)
     for (unsigned i = 0; i < DBR_COMPLETION_CONDS; i++) {
         pthread_cond_destroy(&c->changed[i]);
     }
-    pthread_cond_destroy(&c->inner);
+    pthread_cond_destroy(&c->all_back);
     pthread_mutex_destroy(&c->lock);
+}
+
+/* ---- Sending ---------------------------------------------------------------------- */
+
+static void come_back(struct dbr_completion *c)
+{
+    if (--c->n_away == 0 && c->quitting) {
+        pthread_cond_broadcast(&c->all_back);
+    }
+}
+
+/* Whether a thread may run the loop for `call`. `n_more`: threads that will wait soon.
+ * With more calls than waiting threads, the program gains from a second thread. */
+static bool may_borrow(const struct dbr_completion *c, const struct dbr_call *call,
+                       size_t n_more)
+{
+    return c->borrow.loop != NULL && call->state == DBR_CALL_FLYING &&
+           call->kind != DBR_CALL_START && call->kind != DBR_CALL_STOP &&
+           (!call->has_callback || c->mode == DBR_CALLBACKS_RING) &&
+           c->pending <= DBR_BORROW_PENDING &&
+           c->pending <= c->waiting + c->apart + n_more;
+}
+
+/* The program may never wait, so a call without debros_will_wait() must leave now. */
+void dbr_completion_send(struct dbr_completion *c, struct dbr_call *call)
+{
+    struct dbr_mailbox *mailbox = c->feeds.mailbox;
+    bool blocks = !call->has_callback && may_borrow(c, call, 1);
+    c->borrow.n_submitted++;
+    if (dbr_completion_is_here(c)) {
+        dbr_mailbox_put(mailbox, &call->submit.link);
+    } else if (blocks && is_awaited(call->req)) {
+        dbr_mailbox_put(mailbox, &call->submit.link);
+        call->is_unsent = true;
+    } else if (blocks && c->borrow.is_serial) {
+        dbr_mailbox_put(mailbox, &call->submit.link);
+        c->n_away++;
+        if (!dbr_borrow_send(&c->borrow, &c->lock)) {
+            dbr_mailbox_wake(mailbox);
+        }
+        come_back(c);
+    } else {
+        dbr_mailbox_post(mailbox, &call->submit.link);
+    }
 }
 
 /* ---- Waiting --------------------------------------------------------------------- */
@@ -417,20 +508,118 @@ struct dbr_call *dbr_completion_find(struct dbr_completion *c, const debros_req 
     return NULL;
 }
 
-/* Waits without running the callbacks of other calls; the thread that dispatches runs
- * them. */
-static void wait_apart(struct dbr_completion *c, struct dbr_call *call)
+/* A thread that waits for a call. */
+struct waiter {
+    struct dbr_completion *c;
+    struct dbr_call *call;
+    size_t *count;    /* `waiting` or `apart` */
+    bool runs_others; /* the callbacks of other calls */
+    dbr_time borrows_until;
+};
+
+static struct waiter begin_wait(struct dbr_completion *c, struct dbr_call *call)
 {
-    c->apart++;
-    while (call->state != DBR_CALL_DELIVERED && !c->feeds.in_child) {
-        if (call->state == DBR_CALL_READY) {
-            dbr_list_remove(&call->link);
-            deliver(c, call);
-        } else {
-            pthread_cond_wait(&c->changed[cond_of(call)], &c->lock);
+    bool is_apart = c->only_dispatch || is_inner(call->req);
+    struct waiter w = {c, call, is_apart ? &c->apart : &c->waiting,
+                       !is_apart && c->mode == DBR_CALLBACKS_RING, 0};
+    ++*w.count;
+    call->waiters++;
+    call->refs++;
+    dbr_borrow_note_wait(&c->borrow);
+    return w;
+}
+
+/* Releases the lock. `req` gets the results that a callback has left for a waiter. */
+static void end_wait(const struct waiter *w, const debros_req *req)
+{
+    struct dbr_completion *c = w->c;
+    struct dbr_call *call = w->call;
+    --*w->count;
+    call->waiters--;
+    if (w->runs_others && !is_quiet(c)) { /* another thread has to run the rest */
+        wake_borrower(c);
+        if (c->waiting == 0) {
+            signal_ready(c);
         }
     }
-    c->apart--;
+    if (call->unclaimed) {
+        call->unclaimed = false;
+        if (req != NULL && req->reserved[0] == NULL) {
+            keep(c, call);
+        } else {
+            dbr_completion_unref(call); /* its callback has submitted the request again */
+        }
+    }
+    dbr_completion_unref(call);
+    pthread_mutex_unlock(&c->lock);
+}
+
+static void on_thread_canceled(void *data)
+{
+    const struct waiter *w = data;
+    come_back(w->c);
+    end_wait(w, NULL);
+}
+
+static void sleep_once(const struct waiter *w, dbr_time until)
+{
+    pthread_cond_t *cond = &w->c->changed[cond_of(w->call)];
+    if (until == DBR_TIME_NEVER) {
+        pthread_cond_wait(cond, &w->c->lock);
+        return;
+    }
+    dbr_time left = until - dbr_time_min(until, dbr_loop_now());
+    struct timespec at = dbr_cond_time_after((int)dbr_time_min(left, INT32_MAX));
+    (void)pthread_cond_timedwait(cond, &w->c->lock, &at);
+}
+
+static void sleep_cancelably(struct waiter *w, dbr_time until)
+{
+    w->c->n_away++;
+    pthread_cleanup_push(on_thread_canceled, w);
+    sleep_once(w, until);
+    pthread_cleanup_pop(0);
+    come_back(w->c);
+}
+
+static bool has_nothing_to_do(const void *data)
+{
+    const struct waiter *w = data;
+    return w->call->state == DBR_CALL_FLYING && (!w->runs_others || is_quiet(w->c));
+}
+
+static bool run_loop(struct waiter *w, dbr_time until)
+{
+    struct dbr_completion *c = w->c;
+    if (!may_borrow(c, w->call, 0) || !has_nothing_to_do(w)) {
+        return false;
+    }
+    dbr_time now = dbr_loop_now();
+    if (w->borrows_until == 0) {
+        w->borrows_until = dbr_time_min(until, dbr_time_add(now, DBR_BORROW_MS));
+    }
+    c->n_away++;
+    bool has_run = now < w->borrows_until &&
+                   dbr_borrow_wait(&c->borrow, &c->lock, w->call, w->borrows_until,
+                                   has_nothing_to_do, w);
+    come_back(c);
+    return has_run;
+}
+
+/* Runs the loop, runs a callback, or sleeps. Callbacks never run during a loan. */
+static void wait_step(struct waiter *w, dbr_time until)
+{
+    bool is_unsent = w->call->is_unsent;
+    w->call->is_unsent = false;
+    if (run_loop(w, until)) {
+        return;
+    }
+    if (is_unsent) {
+        dbr_mailbox_wake(w->c->feeds.mailbox);
+    }
+    if (!w->runs_others || deliver_next(w->c, SIZE_MAX) == 0) {
+        sleep_cancelably(w, until);
+    }
 }
 
 /* A callback that waits on the callback thread delivers its call itself. It may also
@@ -446,52 +635,24 @@ static bool may_overtake(struct dbr_completion *c, const struct dbr_call *call)
            (c->is_blocked && !call->has_callback && call->kind != DBR_CALL_STOP);
 }
 
-static void wait_until_delivered(struct dbr_completion *c, struct dbr_call *call)
+bool dbr_completion_await(struct dbr_completion *c, const debros_req *req, uint32_t ms)
 {
-    if (is_inner(call->req)) {
-        while (call->state != DBR_CALL_DELIVERED && !c->feeds.in_child) {
-            pthread_cond_wait(&c->inner, &c->lock);
-        }
-        return;
-    }
-    c->waiting++;
-    while (call->state != DBR_CALL_DELIVERED && !c->feeds.in_child) {
-        if (may_overtake(c, call) && call->state == DBR_CALL_READY) {
-            dbr_list_remove(&call->link);
-            deliver(c, call);
-        } else if (c->mode != DBR_CALLBACKS_RING || deliver_next(c, SIZE_MAX) == 0) {
-            pthread_cond_wait(&c->changed[cond_of(call)], &c->lock);
-        }
-    }
-    c->waiting--;
-    if (c->waiting == 0 && !is_quiet(c)) {
-        signal_ready(c); /* the thread that dispatches has to handle what arrived
-                            meanwhile */
-    }
-}
-
-bool dbr_completion_await(struct dbr_completion *c, const debros_req *req, int ms)
-{
-    struct timespec until = dbr_cond_time_after(ms);
-    bool runs_others = c->mode == DBR_CALLBACKS_RING && !c->only_dispatch;
-    size_t *waiters = c->only_dispatch ? &c->apart : &c->waiting;
-    bool has_time = true;
+    dbr_time until = dbr_time_add(dbr_loop_now(), ms);
     pthread_mutex_lock(&c->lock);
-    const struct dbr_call *call = req->reserved[0];
-    ++*waiters;
-    while (call != NULL && call->state == DBR_CALL_FLYING && has_time &&
-           !c->feeds.in_child) {
-        if (!runs_others || deliver_next(c, SIZE_MAX) == 0) {
-            has_time =
-                pthread_cond_timedwait(&c->changed[cond_of(call)], &c->lock, &until) == 0;
-        }
+    dbr_assert(!dbr_completion_is_here(c)); /* the call would never complete */
+    struct dbr_call *call = req->reserved[0];
+    if (call == NULL || call->state != DBR_CALL_FLYING || c->feeds.in_child) {
+        pthread_mutex_unlock(&c->lock);
+        return true;
     }
-    --*waiters;
-    if (c->waiting == 0 && !is_quiet(c)) {
-        signal_ready(c);
-    }
-    pthread_mutex_unlock(&c->lock);
-    return has_time;
+    struct waiter w = begin_wait(c, call);
+    bool is_over;
+    do {
+        wait_step(&w, until);
+        is_over = call->state != DBR_CALL_FLYING || c->feeds.in_child;
+    } while (!is_over && dbr_loop_now() < until);
+    end_wait(&w, req);
+    return is_over;
 }
 
 int dbr_completion_wait(struct dbr_completion *c, debros_req *req)
@@ -504,27 +665,20 @@ int dbr_completion_wait(struct dbr_completion *c, debros_req *req)
         pthread_mutex_unlock(&c->lock);
         return status;
     }
-    call->waiters++;
-    call->refs++;
-    if (c->only_dispatch) {
-        wait_apart(c, call);
-    } else {
-        wait_until_delivered(c, call);
+    struct waiter w = begin_wait(c, call);
+    while (call->state != DBR_CALL_DELIVERED && !c->feeds.in_child) {
+        bool delivers_itself = c->only_dispatch || may_overtake(c, call);
+        if (delivers_itself && call->state == DBR_CALL_READY) {
+            dbr_list_remove(&call->link);
+            deliver(c, call);
+        } else {
+            wait_step(&w, DBR_TIME_NEVER);
+        }
     }
     int status = call->status;
     if (call->state != DBR_CALL_DELIVERED) {
         status = dbr_call_refuse(req, DEBROS_ESTATE, DBR_FORK_REFUSAL);
     }
-    call->waiters--;
-    if (call->unclaimed) {
-        call->unclaimed = false;
-        if (req->reserved[0] == NULL) {
-            keep(c, call);
-        } else {
-            dbr_completion_unref(call); /* its callback has submitted the request again */
-        }
-    }
-    dbr_completion_unref(call);
-    pthread_mutex_unlock(&c->lock);
+    end_wait(&w, req);
     return status;
 }

@@ -7,6 +7,7 @@
 #include <pthread.h>
 
 #include "driver/thread.h"
+#include "runtime/calls/borrow.h"
 #include "runtime/calls/call.h"
 #include "runtime/calls/feed.h"
 
@@ -37,13 +38,15 @@ struct dbr_completion {
     size_t waiting;             /* threads in debros_wait() that run callbacks, */
     size_t apart;               /* and threads there that do not */
     bool only_dispatch;         /* RING: no thread in debros_wait() runs callbacks */
-    pthread_cond_t inner;       /* signals that one of the library's own requests is
-                                   complete */
+    pthread_cond_t all_back;    /* `n_away` has become 0 */
     bool signaled;              /* a byte is in the pipe to fds[0], or was read from it */
     bool quitting;
     bool has_thread;
     bool is_blocked;  /* THREAD: the running callback has waited for a request */
-    bool in_callback; /* INLINE: the node thread, `thread`, is running callbacks */
+    bool in_callback; /* THREAD and INLINE: `thread` is running callbacks */
+    size_t n_away;    /* threads that have released the lock to sleep, or for a loan */
+    uint32_t owed;    /* only for the node's own thread: conditions that it will wake */
+    struct dbr_borrow borrow;
     struct dbr_thread thread;
     int fds[2]; /* RING: the application polls [0]; otherwise -1 */
 };
@@ -57,6 +60,12 @@ void dbr_completion_finish(struct dbr_completion *c);
 /* Node thread: makes the calls of `list` ready, or runs their callbacks (INLINE). The
  * list is empty afterwards. */
 void dbr_completion_publish(struct dbr_completion *c, struct dbr_list *list);
+/* The node's own thread, after it has published. A client wakes the waiting threads only
+ * here, so that their next calls find the loop on offer. */
+void dbr_completion_wake_waiters(struct dbr_completion *c);
+/* The caller holds the lock. Puts an accepted call into the mailbox. After that it may
+ * release the lock for a moment, and the call may complete. */
+void dbr_completion_send(struct dbr_completion *c, struct dbr_call *call);
 /* The caller holds the lock. A feed has something for its callback. */
 void dbr_completion_wake(struct dbr_completion *c);
 /* Runs callbacks on the calling thread, for at most `max` calls (0: for all that are
@@ -66,7 +75,9 @@ int dbr_completion_dispatch(struct dbr_completion *c, size_t max);
 int dbr_completion_wait(struct dbr_completion *c, debros_req *req);
 /* Waits like debros_wait() for a request without a callback, but at most `ms`. True:
  * debros_wait() returns its status at once. */
-bool dbr_completion_await(struct dbr_completion *c, const debros_req *req, int ms);
+bool dbr_completion_await(struct dbr_completion *c, const debros_req *req, uint32_t ms);
+/* debros_will_wait(). */
+void dbr_completion_mark_awaited(debros_req *req);
 /* Marks a request that a thread of the library makes, without a callback. It never enters
  * the ring, and a thread that waits for it runs no callbacks. Call it before the request
  * is submitted. */

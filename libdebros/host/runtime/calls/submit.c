@@ -103,11 +103,7 @@ static int submit(debros_node *node, const struct dbr_handle *handle,
         }
         /* Keep the lock, so that whoever closes the node finds the messages of all
          * accepted calls. */
-        if (dbr_completion_is_here(c)) {
-            dbr_mailbox_put(node->mailbox, &call->submit.link);
-        } else {
-            dbr_mailbox_post(node->mailbox, &call->submit.link);
-        }
+        dbr_completion_send(c, call);
     }
     pthread_mutex_unlock(&c->lock);
     return 0;
