@@ -278,45 +278,6 @@ int dbr_sql_entry_decode(struct dbr_sql_entry *out, struct dbr_arena *arena,
 
 /* ---- Frames ------------------------------------------------------------------------ */
 
-void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
-                         uint32_t hops, const struct dbr_sql_read *read)
-{
-    struct dbr_arena arena;
-    dbr_arena_init(&arena, 0);
-    DbrPb__Query query = DBR_PB__QUERY__INIT;
-    query.ns = dbr_proto_text(read->ns);
-    ProtobufCBinaryData statement =
-        dbr_proto_bytes(dbr_sql_statement_encode(&arena, &read->statement));
-    query.statement = &statement;
-    query.n_statement = 1;
-    query.level = (uint32_t)read->level;
-    query.freshness_ms = read->freshness_ms;
-    query.min_index = read->min_index;
-    query.own_index = read->own_index;
-    DbrPb__Frame frame = DBR_PB__FRAME__INIT;
-    frame.id = id;
-    frame.timeout_ms = timeout_ms;
-    frame.hops = hops;
-    frame.body_case = DBR_PB__FRAME__BODY_QUERY;
-    frame.query = &query;
-    frame.lease = read->lease;
-    frame.tx_tag = read->scope.tag;
-    frame.max_pause_ms = read->scope.max_pause_ms;
-    frame.pass_ms = read->scope.pass_ms;
-    frame.outer_tags = dbr_sql_two_tags(&read->scope.outer[0]);
-    frame.more_outer_tags = dbr_sql_two_tags(&read->scope.outer[2]);
-    frame.takes_notices = true;
-    frame.owner = read->owner;
-    frame.group = read->group;
-    frame.route_epoch = read->route_epoch;
-    frame.partitions = read->partitions;
-    frame.min_copied = read->min_copied;
-    frame.caller = id_of(&read->caller);
-    frame.caller_kind = read->caller.kind;
-    pack(out, statement.data == NULL ? NULL : &frame);
-    dbr_arena_finish(&arena);
-}
-
 void dbr_sql_frame_cancel(struct dbr_buf *out, uint64_t id)
 {
     DbrPb__Query query = DBR_PB__QUERY__INIT;

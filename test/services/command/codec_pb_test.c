@@ -121,6 +121,48 @@ static void transactions(void **state)
     expect_bad(read_transaction, g.transaction.ns = text(name));
 }
 
+static void a_query_has_the_bytes_of_protobuf_c(void **state)
+{
+    (void)state;
+    const struct dbr_sql_read read = {
+        .ns = "shop",
+        .statement = {.sql = "SELECT 1"},
+        .level = DEBROS_AUTO,
+        .lease = DBR_LEASE_ALIVE,
+        .caller = {.kind = DBR_CALLER_TENANT, .peer = {.len = 3}},
+        .freshness_ms = 1003,
+        .min_index = 1004,
+        .own_index = 1005,
+        .route_epoch = 1006,
+        .owner = 1007,
+        .group = 1008,
+        .min_copied = 1009,
+        .partitions = 1010,
+        .scope = {.tag = 1011, .max_pause_ms = 1012, .pass_ms = 1013,
+                  .outer = {1014, 0, 1015}}};
+    struct dbr_buf ours = {0};
+    struct dbr_buf theirs = {0};
+    dbr_sql_frame_query(&ours, 1000, 1001, 1002, &read);
+    DbrPb__Frame *f = dbr_pb__frame__unpack(NULL, ours.len, ours.data);
+    const DbrPb__Query *q = f->query;
+    const uint64_t numbers[] = {
+        f->id, f->timeout_ms, f->hops, q->freshness_ms, q->min_index, q->own_index,
+        f->route_epoch, f->owner, f->group, f->min_copied, f->partitions, f->tx_tag,
+        f->max_pause_ms, f->pass_ms, f->outer_tags, f->more_outer_tags};
+    for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
+        assert_int_equal(numbers[i], 1000 + i);
+    }
+    assert_true(q->level == DEBROS_AUTO && q->ns.len == 4 && q->n_statement == 1);
+    assert_true(f->lease == DBR_LEASE_ALIVE && f->takes_notices);
+    assert_true(f->caller_kind == DBR_CALLER_TENANT && f->caller.len == 3);
+    dbr_proto_pack(&f->base, &theirs);
+    assert_int_equal(ours.len, theirs.len);
+    assert_memory_equal(ours.data, theirs.data, ours.len);
+    dbr_pb__frame__free_unpacked(f, NULL);
+    dbr_buf_finish(&ours);
+    dbr_buf_finish(&theirs);
+}
+
 static void a_request_has_the_bytes_of_protobuf_c(void **state)
 {
     (void)state;
@@ -215,6 +257,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(transactions),
+        cmocka_unit_test(a_query_has_the_bytes_of_protobuf_c),
         cmocka_unit_test(a_request_has_the_bytes_of_protobuf_c),
         cmocka_unit_test(replies),
         cmocka_unit_test(what_is_no_message_at_all),

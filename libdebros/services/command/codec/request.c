@@ -104,6 +104,20 @@ static void append_number(struct dbr_buf *out, unsigned field, uint64_t n)
     }
 }
 
+static uint64_t two_tags(const uint32_t *tags)
+{
+    return tags[0] | (uint64_t)tags[1] << 32;
+}
+
+static void append_scope(struct dbr_buf *out, const struct dbr_lease_scope *scope)
+{
+    append_number(out, TX_TAG, scope->tag);
+    append_number(out, MAX_PAUSE_MS, scope->max_pause_ms);
+    append_number(out, PASS_MS, scope->pass_ms);
+    append_number(out, OUTER_TAGS, two_tags(&scope->outer[0]));
+    append_number(out, MORE_OUTER_TAGS, two_tags(&scope->outer[2]));
+}
+
 void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
                         uint32_t hops, const struct dbr_sql_transaction *transaction)
 {
@@ -139,12 +153,67 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     append_number(out, ROUTE_EPOCH, transaction->route_epoch);
     append_number(out, GROUP, transaction->group);
     append_number(out, FOLLOWS_GROUPS, transaction->knows_groups);
-    append_number(out, TX_TAG, transaction->scope.tag);
-    append_number(out, MAX_PAUSE_MS, transaction->scope.max_pause_ms);
-    append_number(out, PASS_MS, transaction->scope.pass_ms);
-    append_number(out, OUTER_TAGS, dbr_sql_two_tags(&transaction->scope.outer[0]));
-    append_number(out, MORE_OUTER_TAGS, dbr_sql_two_tags(&transaction->scope.outer[2]));
+    append_scope(out, &transaction->scope);
     append_number(out, PARTITIONS, transaction->partitions);
+}
+
+static size_t ns_size(const struct dbr_sql_read *read)
+{
+    return read->ns != NULL ? strlen(read->ns) : 0;
+}
+
+static size_t query_size(const struct dbr_sql_read *read)
+{
+    return dbr_proto_nonempty_size(ns_size(read)) +
+           dbr_proto_bytes_size(dbr_sql_statement_size(&read->statement)) +
+           dbr_proto_number_size(read->level) +
+           dbr_proto_number_size(read->freshness_ms) +
+           dbr_proto_number_size(read->min_index) +
+           dbr_proto_number_size(read->own_index);
+}
+
+static void put_query(uint8_t **at, const struct dbr_sql_read *read)
+{
+    const uint8_t *end = *at;
+    dbr_proto_put_number(at, OWN_INDEX, read->own_index);
+    dbr_proto_put_number(at, MIN_INDEX, read->min_index);
+    dbr_proto_put_number(at, FRESHNESS_MS, read->freshness_ms);
+    dbr_proto_put_number(at, LEVEL, read->level);
+    const uint8_t *next = *at;
+    dbr_sql_statement_put(at, &read->statement);
+    dbr_proto_put_length(at, STATEMENT, next);
+    dbr_proto_put_nonempty(at, QUERY_NS, read->ns, ns_size(read));
+    dbr_proto_put_length(at, QUERY, end);
+}
+
+void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
+                         uint32_t hops, const struct dbr_sql_read *read)
+{
+    const struct dbr_peer_id *caller = &read->caller.peer;
+    size_t size = dbr_proto_number_size(id) + dbr_proto_bytes_size(query_size(read)) +
+                  dbr_proto_number_size(timeout_ms) + dbr_proto_number_size(hops) +
+                  dbr_proto_nonempty_size(caller->len) +
+                  dbr_proto_number_size(read->caller.kind) +
+                  dbr_proto_number_size(read->lease) + dbr_proto_number_size(true);
+    uint8_t *at = dbr_buf_extend(out, size);
+    if (at == NULL) {
+        return;
+    }
+    at += size;
+    dbr_proto_put_number(&at, TAKES_NOTICES, true);
+    dbr_proto_put_number(&at, LEASE, read->lease);
+    dbr_proto_put_number(&at, CALLER_KIND, read->caller.kind);
+    dbr_proto_put_nonempty(&at, CALLER, caller->bytes, caller->len);
+    dbr_proto_put_number(&at, HOPS, hops);
+    dbr_proto_put_number(&at, TIMEOUT_MS, timeout_ms);
+    put_query(&at, read);
+    dbr_proto_put_number(&at, ID, id);
+    append_number(out, ROUTE_EPOCH, read->route_epoch);
+    append_number(out, OWNER, read->owner);
+    append_number(out, GROUP, read->group);
+    append_number(out, MIN_COPIED, read->min_copied);
+    append_scope(out, &read->scope);
+    append_number(out, PARTITIONS, read->partitions);
 }
 
 void dbr_sql_frame_losses(struct dbr_buf *out, const struct dbr_sql_losses *losses)
