@@ -11,7 +11,7 @@ gateway_groups += {'http': files('gateway.cpp', 'probes.cpp', 'routes.cpp', 'htt
   'http/browser_rules.cpp', 'http/memory.cpp', 'http/call.cpp', 'http/caller.cpp', 'http/callers.cpp',
   'http/certificate.cpp', 'http/connection.cpp', 'http/credentials.cpp', 'http/exchange.cpp',
   'http/context.cpp', 'http/worker.cpp', 'http/handshake.cpp',
-  'http/forward.cpp', 'http/forward_message.cpp', 'http/forwarded.cpp', 'http/json_repair.cpp',
+  'http/forward.cpp', 'http/forward_message.cpp', 'http/forwarded.cpp', 'http/json_plain.cpp', 'http/json_repair.cpp',
   'http/json_reader.cpp', 'http/json_writer.cpp', 'http/loop.cpp', 'http/refusal.cpp', 'http/request.cpp',
   'http/request_head.cpp', 'http/router.cpp', 'http/seats.cpp', 'http/server.cpp', 'http/setting_file.cpp', 'http/target.cpp')}
 gateway_groups += {'sql': files('sql/errors.cpp', 'sql/foreign_keys.cpp', 'sql/session.cpp',

@@ -1,6 +1,8 @@
 #include "gateway/http/json_reader.hpp"
 
+#include "gateway/http/json_plain.hpp"
 #include "gateway/http/json_repair.hpp"
+#include "gateway/http/json_text.hpp"
 #include "gateway/http/limits.hpp"
 #include "gateway/http/refusal.hpp"
 
@@ -36,7 +38,7 @@ TreeSize measure_tree(std::string_view text)
             is_in_string = !is_in_string;
             size.bytes += is_in_string ? json_string_bytes : 0;
         } else if (is_in_string) {
-            at += c == '\\' ? 1 : 0;
+            at = c == '\\' ? at + 1 : skip_plain_ascii(text, at + 1) - 1;
         } else if (c == ',' || c == '[' || c == '{') {
             size.n_values++;
             size.bytes += json_value_bytes + (c == '{' ? json_object_bytes : 0) +
@@ -68,12 +70,15 @@ Json parse_json(std::string_view text, std::size_t flags, Claim memory)
                                          " JSON values: send it in several requests");
     }
     memory.add(size.bytes);
+    flags |= JSON_ALLOW_NUL;
+    Json json(load_plain_json(text, flags), {std::move(memory)});
+    if (json) {
+        return json;
+    }
     json_error_t error;
-    Json json(json_loadb(text.data(), text.size(), JSON_ALLOW_NUL | flags, &error),
-              {std::move(memory)});
+    json.reset(json_loadb(text.data(), text.size(), flags, &error));
     if (std::string other; !json && (other = repair_json(text)) != text) {
-        json.reset(
-            json_loadb(other.data(), other.size(), JSON_ALLOW_NUL | flags, &error));
+        json.reset(json_loadb(other.data(), other.size(), flags, &error));
     }
     if (!json) {
         throw Refusal(DEBROS_EINVAL,

@@ -1,6 +1,7 @@
 #include "gateway/http/json_writer.hpp"
 
 #include "byte_text.hpp"
+#include "gateway/http/json_text.hpp"
 #include "gateway/http/limits.hpp"
 
 #include <charconv>
@@ -125,7 +126,7 @@ JsonWriter &JsonWriter::text(std::string_view value)
     for (std::size_t at = 0; at < value.size();) {
         auto c = static_cast<unsigned char>(value[at]);
         if (c >= ' ' && c < 0x80 && c != '"' && c != '\\') {
-            at++;
+            at = skip_plain_ascii(value, at + 1);
         } else if (std::size_t length = character_length(value.substr(at))) {
             at += length;
         } else {

@@ -4,6 +4,7 @@
 #include "gateway/http/browser_rules.hpp"
 #include "gateway/http/credentials.hpp"
 #include "gateway/http/forward_message.hpp"
+#include "gateway/http/json_plain.hpp"
 #include "gateway/http/json_repair.hpp"
 #include "gateway/http/json_reader.hpp"
 #include "gateway/http/json_writer.hpp"
@@ -51,6 +52,13 @@ static void check_writer(std::string_view text)
     must((gateway::text_of(json_array_get(json.get(), 0)) == text) == is_utf8);
 }
 
+static void check_plain_json(std::string_view text, std::size_t flags)
+{
+    gateway::Json ours(gateway::load_plain_json(text, flags));
+    gateway::Json judge(json_loadb(text.data(), text.size(), flags, nullptr));
+    must(!ours || json_equal(ours.get(), judge.get()) != 0);
+}
+
 static void check_forwarding(std::string_view text)
 {
     if (auto call = gateway::decode_forward_call(text)) {
@@ -69,6 +77,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     read_or_refuse([&] { gateway::parse_credentials(text); });
     read_or_refuse([&] { gateway::parse_address(std::string(text)); });
     read_or_refuse([&] { gateway::parse_json(text); });
+    check_plain_json(text, JSON_ALLOW_NUL);
+    check_plain_json(text, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL);
     check_writer(text);
     check_forwarding(text);
     // A repair changes nothing that Jansson takes.

@@ -39,5 +39,5 @@ test('gateway_moves', python, args: files('moves_test.py'), depends: debros,
 
 # The parts that need no node.
 test_programs += {'gateway_tests': {
-  'files': ['lost_counters', 'memory', 'openapi_routes'],
+  'files': ['json_plain', 'lost_counters', 'memory', 'openapi_routes'],
   'ending': '.cpp', 'include_directories': ['cpp'], 'dependencies': [dep_cli, dep_cmocka]}}
