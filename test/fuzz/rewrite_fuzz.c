@@ -6,6 +6,7 @@
 #include "db/rewrite/column_names.h"
 #include "db/functions/counters.h"
 #include "db/rewrite/like.h"
+#include "db/rewrite/new_rowids.h"
 #include "db/orphans.h"
 #include "fuzz.h"
 #include "command/like_mark.h"
@@ -65,6 +66,26 @@ static void read_counters(const char *text)
     dbr_buf_finish(&rewrite.text);
 }
 
+static void give_rowids(const char *text)
+{
+    sqlite3 *sql = NULL;
+    sqlite3_stmt *names = NULL;
+    struct dbr_insert insert;
+    struct dbr_rewrite rewrite;
+    if (!dbr_insert_parse(&insert, text)) {
+        return;
+    }
+    dbr_assert(sqlite3_open(":memory:", &sql) == SQLITE_OK);
+    dbr_assert(sqlite3_prepare_v2(sql, "SELECT 1 id, 2 n, 3 id", -1, &names, NULL) == 0);
+    if (dbr_insert_rewrite(&rewrite, &text, &insert, names)) {
+        size_t n_kept = (size_t)(insert.columns.at - insert.sql);
+        dbr_assert(strncmp(text, insert.sql, n_kept) == 0);
+    }
+    dbr_buf_finish(&rewrite.text);
+    (void)sqlite3_finalize(names);
+    dbr_assert(sqlite3_close(sql) == SQLITE_OK);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = dbr_calloc(1, size + 1);
@@ -76,6 +97,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     hide_tables(text);
     name_columns(text);
     read_counters(text);
+    give_rowids(text);
     dbr_free(text);
     return 0;
 }

@@ -6,14 +6,16 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     debros_value blob = dbr_sql_blob(data, size);
-    debros_result results[2] = {{.cells = &blob, .n_columns = 1, .n_rows = 1}};
+    debros_value values[] = {blob, blob, blob}; /* also as predecessors */
+    debros_result results[2] = {{.cells = values, .n_columns = 2, .n_rows = 1}};
     struct dbr_tx_outcome outcome;
     struct dbr_tx_head head;
     if (dbr_tx_head_decode(&head,
-                           &(debros_statement){DBR_COMMAND(DBR_CMD_TX), &blob, 1})) {
+                           &(debros_statement){DBR_COMMAND(DBR_CMD_TX), values, 3})) {
         struct dbr_buf again = {0};
         dbr_tx_head_encode(&again, &head);
         dbr_assert(again.len == size);
+        dbr_assert(head.predecessors.len % DBR_TX_PREDECESSOR_SIZE == 0);
         dbr_buf_finish(&again);
     }
     if (dbr_tx_outcome_decode(

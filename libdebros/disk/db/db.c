@@ -263,9 +263,12 @@ int dbr_db_open_with(struct dbr_db **out, struct dbr_vfs *vfs, const char *path,
         dbr_free(db);
         return dbr_detail_set(detail, DEBROS_ENOMEM, "%s: out of memory", path);
     }
-    int rc = applier ? open_checkpointer(db, path) : SQLITE_OK;
+    int rc = applier && !options->is_shadow ? open_checkpointer(db, path) : SQLITE_OK;
     if (rc == SQLITE_OK) {
         rc = sqlite3_open_v2(path, &db->sql, flags, name);
+    }
+    if (rc == SQLITE_OK && options->is_shadow) {
+        dbr_leader_file_renew_shadow(db->sql);
     }
     if (rc == SQLITE_OK) {
         db->build = dbr_db_build_of(vfs, db->sql);

@@ -153,6 +153,9 @@ struct dbr_db {
 struct dbr_db_options {
     enum dbr_db_kind kind;
     bool is_system;
+    /* A second applier that sees only committed pages. It uses the files of the first,
+     * so it must be closed before that. */
+    bool is_shadow;
     bool has_old_sqlite; /* vfs/old_sqlite.h; it is loaded */
     struct dbr_dates_set dates;
 };

@@ -62,6 +62,7 @@ lib_db = static_library('dbr_db', files(
   'rewrite/catalog_tables.c',
   'rewrite/column_names.c',
   'rewrite/like.c',
+  'rewrite/new_rowids.c',
   'rewrite/operands.c',
   'rewrite/rewrite.c',
   'rewrite/strict_names.c',

@@ -13,6 +13,7 @@
 #include "vfs/meter.h"
 #include "vfs/vfs_file.h"
 
+#define PAGE1_COUNTER 24 /* be32: SQLite empties its cache when this has changed */
 #define PAGE1_SIZE    28 /* be32: pages of the database */
 
 /* A database and its journal, as one connection sees them. */
@@ -25,6 +26,7 @@ struct leader {
     uint32_t n_pages;    /* if so: of the database */
     uint32_t in_wal;     /* n_pages as the WAL got it; 0: it has nothing yet */
     bool is_rolled_back; /* the journal is being read: nothing is left to undo */
+    uint32_t counter;    /* a shadow's, in the place of PAGE1_COUNTER */
 };
 
 static struct leader *self(sqlite3_file *base)
@@ -102,6 +104,9 @@ static bool is_proposal(const struct leader *leader)
 static int prepare(struct leader *leader)
 {
     uint32_t n_pages = 0;
+    if (leader->pages.is_shadow) {
+        return SQLITE_READONLY;
+    }
     if (is_proposal(leader)) {
         return SQLITE_OK;
     }
@@ -114,6 +119,7 @@ static int prepare(struct leader *leader)
 static int commit(struct leader *leader)
 {
     int rc = SQLITE_OK;
+    dbr_assert(!leader->pages.is_shadow);
     if (is_proposal(leader)) {
         rc = dbr_written_propose(&leader->written, *leader->proposes, leader->n_pages);
     } else {
@@ -151,6 +157,11 @@ static int database_read(sqlite3_file *base, void *out, int len, sqlite3_int64 o
     rc = dbr_written_read(&leader->written, number, out, from, (size_t)len);
     if (number == 1) {
         dbr_journal_hide_wal(out, from, (size_t)len);
+    }
+    if (number == 1 && leader->pages.is_shadow && from <= PAGE1_COUNTER &&
+        from + (size_t)len >= PAGE1_SIZE) {
+        memcpy((uint8_t *)out + PAGE1_COUNTER - from, &leader->counter,
+               sizeof(leader->counter));
     }
     return rc;
 }
@@ -285,7 +296,7 @@ static int journal_truncate(sqlite3_file *base, sqlite3_int64 size)
 static int journal_size(sqlite3_file *base, sqlite3_int64 *out)
 {
     struct leader *leader = self(base);
-    *out = (sqlite3_int64)leader->journal.size;
+    *out = leader->pages.is_shadow ? 0 : (sqlite3_int64)leader->journal.size;
     forget(leader);
     leader->is_rolled_back = true;
     return SQLITE_OK;
@@ -484,6 +495,13 @@ struct dbr_pages *dbr_leader_file_join(sqlite3 *sql, const uint64_t *proposes,
     leader->pages.frames = wal_pages;
     leader->proposes = proposes;
     return &leader->pages;
+}
+
+void dbr_leader_file_renew_shadow(sqlite3 *sql)
+{
+    struct leader *leader = leader_of(sql);
+    leader->pages.is_shadow = true;
+    leader->counter--;
 }
 
 bool dbr_leader_file_skip_journal(sqlite3 *sql)

@@ -46,6 +46,11 @@ bool dbr_leader_file_is_staged(const struct dbr_pages *pages);
  * is none. SQLite's code. */
 int dbr_leader_file_stage(struct dbr_pages *pages);
 
+/* Makes `sql` a shadow (pages.h), whose locking mode must be NORMAL. Commits change the
+ * pages below it, and its ROLLBACK reads none. So it needs this call before each
+ * transaction: SQLite and its virtual tables then forget what they have read. */
+void dbr_leader_file_renew_shadow(sqlite3 *sql);
+
 /* Before a ROLLBACK. True: the transaction is large, so SQLite will not read its journal.
  * Its cache is wrong afterwards, and the connection must be opened anew. */
 bool dbr_leader_file_skip_journal(sqlite3 *sql);

@@ -17,7 +17,8 @@
 
 static struct dbr_proposal *proposal_below(const struct dbr_pages *pages, uint64_t index)
 {
-    struct dbr_proposal *p = pages->wal.database->node->proposals;
+    struct dbr_proposal *p =
+        pages->is_shadow ? NULL : pages->wal.database->node->proposals;
     while (p != NULL && p->index >= index) {
         p = p->below;
     }
@@ -26,7 +27,8 @@ static struct dbr_proposal *proposal_below(const struct dbr_pages *pages, uint64
 
 static bool has_stage_below(const struct dbr_pages *pages, uint64_t index)
 {
-    return index != DBR_PAGES_COMMITTED && pages->wal.database->node->stage_at != 0;
+    return index != DBR_PAGES_COMMITTED && !pages->is_shadow &&
+           pages->wal.database->node->stage_at != 0;
 }
 
 static int read_staged(struct dbr_pages *pages, uint32_t number, void *out, size_t from,

@@ -17,6 +17,7 @@ struct dbr_pages {
     struct vfs_side *side;
     struct dbr_wal wal;
     int *frames; /* gets the length of the WAL after each commit; may be NULL */
+    bool is_shadow; /* it sees no proposals, and never commits */
 };
 
 /* The database as it is below the entry `index`: its size, and bytes of a page. A page

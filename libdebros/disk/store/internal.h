@@ -165,6 +165,7 @@ struct dbr_store {
     bool failed_restore;
     struct dbr_proposed *proposed; /* the oldest first: proposed.h */
     struct dbr_encoding encoding;
+    struct dbr_shadow *shadows; /* write/shadow.h */
     struct dbr_hold *holds; /* changed under lock */
     uint64_t n_runs;        /* of batches */
     uint64_t

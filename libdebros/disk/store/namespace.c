@@ -17,6 +17,7 @@
 #include "store/internal.h"
 #include "store/write/hold.h"
 #include "store/write/proposed.h"
+#include "store/write/shadow_list.h"
 #include "vfs/frozen.h"
 #include "vfs/leftovers.h"
 #include "vfs/vfs_file.h"
@@ -128,6 +129,7 @@ static void close_connections(struct dbr_store *store, struct dbr_namespace *ns)
     if (ns->db == NULL) {
         return;
     }
+    dbr_shadow_close(store, ns);
     if (ns->db != store->stand_in) {
         (void)dbr_proposals_drop(dbr_pages_of(ns->db), 0);
         dbr_incoming_drop(dbr_pages_of(ns->db));
@@ -496,6 +498,7 @@ int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
         return err;
     }
     o.db->wal_pages = ns->db->wal_pages;
+    dbr_shadow_close(store, ns);
     dbr_db_close(ns->db);
     ns->db = o.db;
     ns->is_paged = o.is_paged;

@@ -41,6 +41,8 @@ struct dbr_apply_outcome {
     struct dbr_sql_key key;
     struct dbr_sql_reply *reply; /* the receiver's */
     uint64_t after; /* a trial: the newest uncommitted entry that it has seen; or 0 */
+    bool is_early;  /* but its shadow agrees: store/write/shadow.h */
+    bool fits_shadow; /* it had none, and could run again with one */
 };
 
 /* The two lanes of writes: see store/write/budget.h and sql/write/lane.h. */
@@ -56,6 +58,7 @@ struct dbr_apply_request {
     const char *refusal; /* it does not run, and fails with this: a disk has no room */
     bool is_first;       /* no log can have a copy of it */
     bool refills;        /* sql/write/refill.h */
+    bool wants_shadow;   /* sql/write/trials.h */
     bool has_old_replica; /* db/reindex/old_replicas.h */
     bool awaits_refill;  /* out, with the next one: it needs that write first */
     bool is_long;        /* out: it needs the long lane */

@@ -16,13 +16,31 @@ enum dbr_tx_step dbr_tx_step_of(const debros_statement *s)
 void dbr_tx_head_encode(struct dbr_buf *out, const struct dbr_tx_head *head)
 {
     dbr_buf_u8(out, (uint8_t)head->step);
-    dbr_buf_u8(out, head->hides_insert_id);
+    dbr_buf_u8(out, head->hides_insert_id || head->may_try);
     dbr_buf_le64(out, head->seed);
     dbr_buf_le64(out, (uint64_t)head->time_ms);
     dbr_buf_le32(out, head->first);
     dbr_buf_le32(out, head->n_reads);
     dbr_buf_le64(out, head->resumes);
     dbr_buf_add(out, head->digests.data, head->digests.len);
+}
+
+debros_statement dbr_tx_head_statement(debros_value params[DBR_TX_HEAD_PARAMS],
+                                       const struct dbr_tx_head *head,
+                                       const struct dbr_buf *encoded)
+{
+    params[0] = dbr_sql_blob(encoded->data, encoded->len);
+    params[1] = dbr_sql_text("");
+    params[2] = dbr_sql_blob(head->predecessors.data, head->predecessors.len);
+    return (debros_statement){DBR_COMMAND(DBR_CMD_TX), params,
+                              head->keeps_predecessors ? DBR_TX_HEAD_PARAMS : 1};
+}
+
+static bool has_predecessors(const debros_value *value)
+{
+    return value->type == DEBROS_BLOB &&
+           value->as.bytes.len % DBR_TX_PREDECESSOR_SIZE == 0 &&
+           value->as.bytes.len / DBR_TX_PREDECESSOR_SIZE <= DBR_TX_PREDECESSORS_MAX;
 }
 
 bool dbr_tx_head_decode(struct dbr_tx_head *out, const debros_statement *statement)
@@ -34,6 +52,12 @@ bool dbr_tx_head_decode(struct dbr_tx_head *out, const debros_statement *stateme
     dbr_reader_init(&r, statement->params[0].as.bytes);
     out->step = (enum dbr_tx_step)dbr_reader_u8(&r);
     out->hides_insert_id = dbr_reader_u8(&r) != 0;
+    out->may_try = out->step == DBR_TX_READ && out->hides_insert_id;
+    out->keeps_predecessors = out->step != DBR_TX_READ &&
+                              statement->n_params >= DBR_TX_HEAD_PARAMS &&
+                              has_predecessors(&statement->params[2]);
+    out->predecessors =
+        out->keeps_predecessors ? statement->params[2].as.bytes : (debros_bytes){0};
     out->seed = dbr_reader_le64(&r);
     out->time_ms = (int64_t)dbr_reader_le64(&r);
     out->first = dbr_reader_le32(&r);
@@ -73,14 +97,32 @@ bool dbr_tx_outcome_encode(debros_result *out, struct dbr_arena *arena,
     return is_kept && out->cells != NULL;
 }
 
+bool dbr_tx_outcome_add_predecessors(struct dbr_sql_reply *reply, debros_bytes list)
+{
+    static const char *const names[] = {"", ""};
+    debros_result *first = reply->results;
+    debros_value cells[] = {first->cells[0], dbr_sql_blob(list.data, list.len)};
+    const debros_value *kept = dbr_sql_value_keep(&reply->arena, &cells[1])
+                                   ? dbr_arena_memdup(&reply->arena, cells, sizeof(cells))
+                                   : NULL;
+    if (kept != NULL) {
+        first->columns = first->types = names;
+        first->cells = kept;
+        first->n_columns = 2;
+    }
+    return kept != NULL;
+}
+
 bool dbr_tx_outcome_decode(struct dbr_tx_outcome *out, const struct dbr_sql_reply *reply)
 {
     struct dbr_reader r;
     const debros_result *first = reply->results;
-    if (reply->n_results < 2 || first->n_rows != 1 || first->n_columns != 1 ||
+    if (reply->n_results < 2 || first->n_rows != 1 || first->n_columns == 0 ||
         first->cells->type != DEBROS_BLOB) {
         return false;
     }
+    bool is_early = first->n_columns > 1 && has_predecessors(&first->cells[1]);
+    out->predecessors = is_early ? first->cells[1].as.bytes : (debros_bytes){0};
     dbr_reader_init(&r, first->cells->as.bytes);
     out->time_ms = (int64_t)dbr_reader_le64(&r);
     out->state = dbr_reader_le64(&r);

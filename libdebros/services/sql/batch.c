@@ -111,3 +111,15 @@ uint64_t dbr_sql_last_change(const struct dbr_sql *sql, const char *ns)
     }
     return 0;
 }
+
+dbr_time dbr_sql_commits_since(const struct dbr_sql *sql)
+{
+    const struct dbr_list *entries = &sql->writes->entries;
+    for (const struct dbr_list *i = entries->next; i != entries; i = i->next) {
+        const struct dbr_sql_batch *batch = DBR_LIST_ENTRY(i, struct dbr_sql_batch, link);
+        if (!batch->is_trial && !batch->committed) {
+            return batch->proposed_at;
+        }
+    }
+    return DBR_TIME_NEVER;
+}

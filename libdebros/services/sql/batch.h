@@ -16,9 +16,11 @@ struct dbr_sql_batch {
     bool committed; /* the outcomes are on their way */
     bool writes_system;
     struct dbr_delays deadlines; /* that it gives to keys */
-    bool is_trial;         /* steps TRY of command/tx.h: it has no entry of its own */
-    bool is_executed;      /* it ran before it was in the log */
-    dbr_time leave_at;     /* this node leads no longer: from then on, try elsewhere */
+    bool is_trial;    /* steps TRY of command/tx.h: it has no entry of its own */
+    bool is_executed; /* it ran before it was in the log */
+    /* Unless it is committed, its requests run again then: this node leads no longer, or
+     * the commit is slow enough for a shadow. */
+    dbr_time leave_at;
     size_t n_run;          /* requests; those that end leave `items` */
     struct dbr_list items; /* dbr_pending.batch */
 };
@@ -38,5 +40,7 @@ bool dbr_sql_can_execute(const struct dbr_sql *sql);
 bool dbr_sql_log_is_full(const struct dbr_sql *sql);
 /* The newest entry of this leadership that is not applied, and may change `ns`; or 0. */
 uint64_t dbr_sql_last_change(const struct dbr_sql *sql, const char *ns);
+/* When the oldest uncommitted entry began to run, or DBR_TIME_NEVER. */
+dbr_time dbr_sql_commits_since(const struct dbr_sql *sql);
 
 #endif

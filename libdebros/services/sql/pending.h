@@ -118,6 +118,7 @@ struct dbr_pending_turn {
     struct dbr_list link;    /* in a list of `lease` */
     struct dbr_lease *lease; /* that it waits for, goes ahead of, or holds; or NULL */
     int lease_lost;          /* why its transaction has lost the lease; 0: it has not */
+    uint64_t round;          /* the token of its read index: first_read.h; 0: none */
 };
 
 /* What it takes of the pools, and how it is counted. */

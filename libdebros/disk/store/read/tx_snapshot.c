@@ -106,7 +106,7 @@ static void make_room(struct dbr_store *store)
 
 /* NULL: the reply says why not. */
 static struct dbr_tx_snapshot *add(struct dbr_store *store, struct dbr_query_job *job,
-                                   uint64_t seed)
+                                   const struct dbr_tx_head *head)
 {
     struct dbr_tx_snapshot *s = find(store, job, 0);
     bool is_new = s == NULL;
@@ -127,9 +127,11 @@ static struct dbr_tx_snapshot *add(struct dbr_store *store, struct dbr_query_job
         s->next = store->cursors.snapshots;
         store->cursors.snapshots = s;
     }
-    s->seed = seed;
+    s->seed = head->seed;
     s->caller = job->caller;
-    s->time_ms = job->wall_ms;
+    bool has_time =
+        head->resumes != 0 && (uint64_t)job->wall_ms - head->resumes <= DBR_TX_AGE_MS;
+    s->time_ms = has_time ? (int64_t)head->resumes : job->wall_ms;
     s->begun_ms = now_ms(store);
     return s;
 }
@@ -243,7 +245,7 @@ static struct dbr_tx_snapshot *take(struct dbr_store *store, struct dbr_query_jo
         return NULL;
     }
     if (s == NULL) {
-        return add(store, job, head->seed);
+        return add(store, job, head);
     }
     return dbr_slot_take_or_fail(store, &s->slot, DBR_POOL_SNAPSHOTS, job) ? s : NULL;
 }

@@ -14,6 +14,7 @@
 #include "store/write/proposed.h"
 #include "store/write/refill.h"
 #include "store/write/reserve.h"
+#include "store/write/shadow.h"
 
 /* An open trial with so many bytes of statements goes on in the long lane. The budget
  * would roll it back, and its client may not have all statements any more. */
@@ -28,6 +29,8 @@ struct trial {
     size_t n_known;     /* so many have a digest */
     bool describes;     /* the only new one is DBR_CMD_DESCRIBE */
     struct dbr_run run; /* of the last statement, or the error of the request */
+    bool sees_proposals;
+    struct dbr_shadow *shadow; /* or NULL */
 };
 
 static int fail(struct trial *t, int err, const char *why)
@@ -152,6 +155,7 @@ static int replay(struct trial *t)
                 i + 1);
             err = fail(t, DEBROS_ECONFLICT, why);
         }
+        dbr_shadow_note(t->shadow, &t->statements[i], &t->run, &result);
         dbr_rows_finish(&rows);
         dbr_arena_finish(&arena);
     }
@@ -277,6 +281,7 @@ static int run_new(struct trial *t, uint64_t state, struct dbr_sql_reply *reply)
             results[n].last_insert_id = 0;
         }
         dbr_buf_le64(&digests, dbr_tx_digest(t->run.err, t->run.reason, &results[n]));
+        dbr_shadow_note(t->shadow, &t->statements[i], &t->run, &results[n]);
     }
     for (; t->describes && t->run.err == 0 && n <= n_new; n++) {
         results[n] = t->run.described[n - 2];
@@ -356,7 +361,12 @@ static int try_in(struct trial *t, struct dbr_apply *a, struct dbr_namespace *ns
     bool has_begun = a->is_long && a->hold->must_replay && !a->hold->has_run;
     bool is_open = !has_begun && can_resume(t, ns, item);
     if (t->head.first > 0 && !is_open) {
+        t->sees_proposals = false;
         return fail(t, DEBROS_EAGAIN, "the leader needs all statements");
+    }
+    if (t->sees_proposals && a->is_inline && !is_open &&
+        dbr_shadow_must_open(a, ns, item)) {
+        return DBR_APPLY_LATER;
     }
     if (!is_open && !has_begun) {
         int err = a->is_long ? DBR_APPLY_LATER : begin(a, ns, item);
@@ -366,6 +376,9 @@ static int try_in(struct trial *t, struct dbr_apply *a, struct dbr_namespace *ns
         }
     }
     ns->db->trial_bytes += dbr_sql_transaction_size(item->transaction);
+    if (t->sees_proposals && !t->describes) {
+        t->shadow = dbr_shadow_enter(a, ns, item, is_open ? t->head.resumes : 0);
+    }
     return is_open && is_heavy(a, ns, item) ? DBR_APPLY_LATER
                                             : run_call(t, a, ns, item, is_open, reply);
 }
@@ -383,13 +396,20 @@ static int try_item(struct dbr_apply *a, struct dbr_namespace *ns,
     }
     struct dbr_apply_outcome *outcome = a->pending->outcome;
     reply->index = atomic_load(&a->store->applied);
-    outcome->after = ns != NULL && !a->is_long ? dbr_proposed_last(a->store, ns) : 0;
+    uint64_t after = ns != NULL && !a->is_long ? dbr_proposed_last(a->store, ns) : 0;
+    t.sees_proposals = after != 0;
     if (ns == NULL) {
         dbr_sql_reply_fail(reply, DEBROS_ENOTFOUND, "there is no namespace '%s'",
                            item->transaction->ns);
         reply->reason = DEBROS_REASON_NO_SUCH_NAMESPACE;
     } else if ((err = read_request(&t, item)) == 0) {
         err = try_in(&t, a, ns, item, reply);
+    }
+    outcome->after = t.sees_proposals ? after : 0;
+    if (err == 0 && t.sees_proposals) {
+        outcome->is_early = dbr_shadow_agrees(t.shadow, a, item, &t.head);
+        outcome->fits_shadow =
+            t.head.first == 0 && dbr_shadow_fits(item) && !item->request->wants_shadow;
     }
     if (err == DBR_APPLY_LATER) {
         dbr_apply_drop_outcomes(a);

@@ -48,6 +48,42 @@ static struct dbr_lease_scope scope_of(const struct dbr_transaction *tx,
     return scope;
 }
 
+static debros_bytes predecessors_of(const struct dbr_transaction *tx)
+{
+    return dbr_bytes(tx->predecessors.data, tx->predecessors.len);
+}
+
+/* READ needs two parameters for itself. */
+static bool is_read(const struct dbr_transaction *tx, const struct dbr_request *request)
+{
+    return tx->n == tx->n_reads && !request->is_write && request->n_statements == 1 &&
+           request->statements->n_params + 2 <= DBR_SQL_MAX_PARAMS;
+}
+
+/* A trial gives it the result that a snapshot gives, which is not true of each PRAGMA. */
+static bool is_select(const struct dbr_request *request)
+{
+    struct dbr_sql_token verb = dbr_sql_verb(request->statements->sql);
+    return dbr_sql_token_is(verb, "SELECT") || dbr_sql_token_is(verb, "VALUES");
+}
+
+static bool is_tried_read(const struct dbr_transaction *tx,
+                          const struct dbr_request *request)
+{
+    return tx->tries_reads && is_read(tx, request) && is_select(request);
+}
+
+/* The earlier reads run again on it. */
+static enum dbr_tx_step go_to_snapshot(struct dbr_transaction *tx)
+{
+    tx->tries_reads = false;
+    tx->tried_ms = tx->time_ms;
+    tx->time_ms = 0;
+    tx->n_checked = 0;
+    tx->state = 0;
+    return DBR_TX_READ;
+}
+
 /* It is the END of a transaction that never was, so a member before 0.9.4 does nothing.
  * `resumes` has the real seed, and `first` the milliseconds of the pause. */
 bool dbr_tx_steps_heartbeat(struct dbr_core *core, const struct dbr_transaction *tx,
@@ -66,13 +102,15 @@ bool dbr_tx_steps_heartbeat(struct dbr_core *core, const struct dbr_transaction 
     struct dbr_tx_head head = {.step = DBR_TX_END,
                                .seed = 2,
                                .first = runs ? 0 : (uint32_t)(now - tx->idle_since),
-                               .resumes = tx->seed};
+                               .resumes = tx->seed,
+                               .keeps_predecessors = tx->predecessors.len > 0,
+                               .predecessors = predecessors_of(tx)};
     struct dbr_buf bytes = {0};
+    debros_value params[DBR_TX_HEAD_PARAMS];
     dbr_tx_head_encode(&bytes, &head);
-    debros_value param = dbr_sql_blob(bytes.data, bytes.len);
     struct dbr_sql_read read = {.ns = tx->ns,
                                 .caller = tx->caller,
-                                .statement = {DBR_COMMAND(DBR_CMD_TX), &param, 1},
+                                .statement = dbr_tx_head_statement(params, &head, &bytes),
                                 .level = DEBROS_WEAK,
                                 .scope = scope_of(tx, NULL),
                                 .lease = DBR_LEASE_ALIVE};
@@ -92,6 +130,8 @@ static int send_query(struct dbr_core *core, const struct dbr_transaction *tx,
     struct dbr_tx_head head = {.step = statement != NULL ? DBR_TX_READ : DBR_TX_END,
                                .seed = tx->seed,
                                .time_ms = tx->time_ms,
+                               .may_try = statement != NULL && tx->may_try,
+                               .resumes = (uint64_t)tx->tried_ms,
                                .first = tx->n_checked};
     struct dbr_buf bytes = {0};
     struct dbr_buf params = {0};
@@ -170,6 +210,8 @@ static int send_write(struct dbr_core *core, const struct dbr_transaction *tx,
         .first = is_whole ? 0 : tx->n,
         .n_reads = tx->n_reads,
         .resumes = tx->state,
+        .keeps_predecessors = tx->lease != DBR_LEASE_NONE,
+        .predecessors = predecessors_of(tx),
         .digests = dbr_bytes(history->digests.data, is_whole ? history->digests.len : 0)};
     if (tx->step == DBR_TX_COMMIT && !is_whole) {
         /* A leader before 0.8 would commit nothing and report success. This digest gives
@@ -182,8 +224,8 @@ static int send_write(struct dbr_core *core, const struct dbr_transaction *tx,
     struct dbr_buf list = {0};
     enum dbr_lease_request lease = history->is_dropped ? DBR_LEASE_NEEDED : tx->lease;
     dbr_tx_head_encode(&bytes, &head);
-    debros_value param = dbr_sql_blob(bytes.data, bytes.len);
-    debros_statement first = {DBR_COMMAND(DBR_CMD_TX), &param, 1};
+    debros_value params[DBR_TX_HEAD_PARAMS];
+    debros_statement first = dbr_tx_head_statement(params, &head, &bytes);
     dbr_buf_add(&list, &first, sizeof(first));
     dbr_buf_add(&list, history->statements.data, is_whole ? history->statements.len : 0);
     dbr_buf_add(&list, statements, n * sizeof(first));
@@ -228,6 +270,8 @@ static int send_request(struct dbr_core *core, struct dbr_transaction *tx,
         return dbr_router_query(core->router, op->token, &read, false, op->deadline, now);
     }
     if (tx->step == DBR_TX_READ) {
+        tx->may_try = tx->lease == DBR_LEASE_WANTED && tx->n == 0 && !tx->has_snapshot &&
+                      tx->n_restarts == 0 && is_select(op->request);
         tx->has_snapshot = true;
         if (tx->n_checked < tx->n) {
             statement = dbr_tx_history_at(&tx->history, tx->n_checked);
@@ -308,8 +352,12 @@ static void take_outcome(struct dbr_transaction *tx, const struct dbr_request *r
         tx->has_own_schema = changes_schema(statements[i].sql);
     }
     (void)dbr_earlier_follow(&tx->earlier, statements, n_run);
+    tx->tries_reads = is_tried_read(tx, request);
+    if (tx->tries_reads) {
+        reply->counters = (debros_counters){0};
+    }
     tx->n += (uint32_t)n_run;
-    tx->n_reads += tx->step == DBR_TX_READ;
+    tx->n_reads += tx->step == DBR_TX_READ || tx->tries_reads;
     tx->n_checked = tx->n_reads;
     tx->state = outcome->state;
     if (outcome->status != 0) {
@@ -338,6 +386,8 @@ static bool take_success(struct dbr_transaction *tx, const struct dbr_request *r
     if (tx->lease == DBR_LEASE_WANTED && (tx->step == DBR_TX_TRY || tx->time_ms == 0)) {
         tx->lease = DBR_LEASE_HELD; /* a later read does not wait for it */
     }
+    tx->predecessors.len = 0; /* without memory it only loses its place */
+    dbr_buf_add(&tx->predecessors, outcome.predecessors.data, outcome.predecessors.len);
     tx->time_ms = outcome.time_ms;
     tx->index = reply->index;
     if (tx->step != DBR_TX_READ || tx->n_checked == tx->n) {
@@ -419,11 +469,19 @@ static void take_error(struct dbr_transaction *tx, struct dbr_sql_reply *reply)
     }
 }
 
-/* READ needs two parameters for itself. */
-static bool is_read(const struct dbr_transaction *tx, const struct dbr_request *request)
+/* For the answer to a tried read. A leader that was deposed can have an older state than
+ * the proven one. And the errors of a read are those that a snapshot gives. */
+static bool needs_snapshot(const struct dbr_transaction *tx,
+                           const struct dbr_sql_reply *reply)
 {
-    return tx->n == tx->n_reads && !request->is_write && request->n_statements == 1 &&
-           request->statements->n_params + 2 <= DBR_SQL_MAX_PARAMS;
+    struct dbr_tx_outcome outcome;
+    if (reply->status == 0) {
+        return reply->index < tx->index ||
+               (dbr_tx_outcome_decode(&outcome, reply) && outcome.status != 0);
+    }
+    return reply->status == DEBROS_EACCES || reply->status == DEBROS_ENOSPC ||
+           reply->status == DEBROS_ELIMIT || reply->status == DEBROS_ENOMEM ||
+           reply->status == DEBROS_ESQL;
 }
 
 /* The step that can succeed where this one has failed; DBR_TX_NONE: there is none. */
@@ -439,6 +497,12 @@ static enum dbr_tx_step other_way(struct dbr_transaction *tx,
     if (!is_trial &&
         (reply->reason == DEBROS_REASON_STATEMENT_WRITES ||
          (reply->reason == SQLITE_AUTH && tx->mode != DEBROS_TX_READ_ONLY))) {
+        return DBR_TX_TRY;
+    }
+    if (tx->step == DBR_TX_READ && tx->may_try && reply->status == DEBROS_EAGAIN) {
+        tx->tries_reads = true;
+        tx->has_snapshot = false;
+        tx->index = reply->index;
         return DBR_TX_TRY;
     }
     if (tx->history.is_dropped) {
@@ -477,7 +541,10 @@ static void answered(struct dbr_core *core, struct dbr_operation *op, dbr_time n
         tx->ends_at = dbr_time_add(tx->ends_at, now - tx->sent_at);
     }
     enum dbr_tx_step next = DBR_TX_NONE;
-    if (reply->status != 0) {
+    if (is_tried_read(tx, op->request) && needs_snapshot(tx, reply)) {
+        tx->n_restarts++;
+        next = go_to_snapshot(tx);
+    } else if (reply->status != 0) {
         next = other_way(tx, op->request);
     } else if (tx->step == DBR_TX_NONE) {
         tx->index = reply->index;
@@ -551,6 +618,12 @@ void dbr_tx_steps_run(struct dbr_core *core, struct dbr_transaction *tx,
     }
     tx->n_restarts = 0;
     enum dbr_tx_step read = dbr_transaction_is_outside(tx) ? DBR_TX_NONE : DBR_TX_READ;
+    if (tx->tries_reads && !is_trial) {
+        struct dbr_sql_token verb = dbr_sql_token(request->statements->sql);
+        bool needs_reader =
+            dbr_sql_token_is(verb, "PRAGMA") || dbr_sql_token_is(verb, "EXPLAIN");
+        read = needs_reader || tx->n == 0 ? go_to_snapshot(tx) : DBR_TX_TRY;
+    }
     (void)send_step(core, tx, op, is_trial ? DBR_TX_TRY : read, now);
 }
 

@@ -34,6 +34,8 @@ struct dbr_transaction {
     bool has_snapshot;   /* perhaps */
     bool has_own_schema; /* perhaps: then only its trial can describe a statement */
     bool has_ended;      /* the leader was told */
+    bool tries_reads;    /* trials stand for its snapshot: sql/lease/first_read.h */
+    int64_t tried_ms;    /* their 'now', if a snapshot has taken their place; or 0 */
     uint32_t n;          /* statements that have run, */
     uint32_t n_reads;    /* how many of them on a snapshot, */
     uint32_t n_checked;  /* and on the present one */
@@ -43,12 +45,14 @@ struct dbr_transaction {
     dbr_time idle_since; /* its last answer */
     int lease_lost;      /* the reason that came with the loss of the snapshot */
     struct dbr_tx_history history;
+    struct dbr_buf predecessors; /* of its last answer */
     struct dbr_earlier earlier;
     /* The call that runs now: */
     uint64_t call;         /* its operation, if that still exists */
     enum dbr_tx_step step; /* DBR_TX_NONE: a read outside the transaction */
     dbr_time sent_at;
     uint32_t n_restarts;
+    bool may_try;    /* the leader may ask for trials in the place of this READ */
     bool is_opening; /* the step sends only the history: the call is too large for both */
 };
 

@@ -16,6 +16,7 @@ static void destroy(struct dbr_core *core, struct dbr_transaction *tx)
 {
     HASH_DELETE(hh, core->transactions, tx);
     dbr_tx_history_finish(&tx->history);
+    dbr_buf_finish(&tx->predecessors);
     dbr_free(tx);
 }
 

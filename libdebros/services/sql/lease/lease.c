@@ -3,7 +3,9 @@
 #include "base/check.h"
 #include "sql/batch.h"
 #include "sql/internal.h"
+#include "sql/lease/first_read.h"
 #include "sql/lease/notices.h"
+#include "sql/lease/order.h"
 #include "sql/lease/times.h"
 #include "sql/replica.h"
 #include "sql/route/moving.h"
@@ -35,39 +37,6 @@ static bool takes_lease(const struct dbr_pending *p)
            dbr_tx_head_decode(&head, p->transaction.statements) &&
            (p->is_query ? head.step == DBR_TX_READ && head.time_ms == 0
                         : head.step == DBR_TX_TRY);
-}
-
-/* The cluster's own writes do not wait, and a key must not expire because its renewal
- * waits. */
-static bool must_queue(const struct dbr_pending *p)
-{
-    const struct dbr_sql_transaction *t = &p->transaction;
-    size_t n = 0;
-    while (n < t->n_statements && dbr_command_is(&t->statements[n], DBR_CMD_KV_TOUCH)) {
-        n++;
-    }
-    return !p->is_query && !p->internal && !p->write.is_expiry && n < t->n_statements &&
-           dbr_sql_members_command(p) == NULL;
-}
-
-static bool writes_only_keys(const struct dbr_pending *p)
-{
-    const struct dbr_sql_transaction *t = &p->transaction;
-    size_t n = 0;
-    while (n < t->n_statements &&
-           dbr_command_is_kv(dbr_command_type(t->statements[n].sql))) {
-        n++;
-    }
-    return n == t->n_statements;
-}
-
-/* Each new stream of a pool may send it, also beside a transaction of its program. In a
- * replay it can only keep rows, which an ON cannot promise. See db/foreign_keys.h. */
-static bool remembers_keys_off(const struct dbr_pending *p)
-{
-    return p->transaction.n_statements == 1 &&
-           strcmp(p->transaction.statements->sql,
-                  "/*debros:remember*/PRAGMA foreign_keys = OFF") == 0;
 }
 
 /* A member that has passed the call on can fail while the holder lives. */
@@ -203,7 +172,7 @@ static void put_ahead(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_p
                       dbr_time now)
 {
     if (p->turn.lease == NULL && strcmp(p->transaction.ns, lease->ns) == 0 &&
-        must_queue(p)) {
+        dbr_lease_must_queue(p)) {
         put(sql, lease, &lease->ahead, p, now);
     }
 }
@@ -281,6 +250,21 @@ static bool returns(const struct dbr_sql *sql, const struct dbr_pending *p, dbr_
            now - sql->leases.leads_since < RETURN_MS;
 }
 
+/* False: `p` waits for one that has not come yet. */
+static bool pass_predecessors(struct dbr_sql *sql, struct dbr_lease *lease,
+                              const struct dbr_pending *p, dbr_time now)
+{
+    struct dbr_pending *next = NULL;
+    while (dbr_lease_order_next(&next, sql, lease, p, now)) {
+        if (next == NULL) {
+            return true;
+        }
+        dbr_lease_order_note(lease, next);
+        go_ahead(sql, lease, next, now);
+    }
+    return false;
+}
+
 /* The holder of the last leader goes on before anything else is written. */
 static void resume_former_holder(struct dbr_sql *sql, struct dbr_lease *lease,
                                  dbr_time now)
@@ -290,7 +274,9 @@ static void resume_former_holder(struct dbr_sql *sql, struct dbr_lease *lease,
     DBR_LIST_FOREACH(item, tmp, &lease->queue)
     {
         struct dbr_pending *p = DBR_LEASE_PENDING(item);
-        if (!returns(sql, p, now)) {
+        bool goes_on = returns(sql, p, now) && pass_predecessors(sql, lease, p, now);
+        tmp = item->next; /* it may have been one of them */
+        if (!goes_on) {
             continue;
         }
         if (takes_lease(p) && dbr_sql_may_write(sql, p)) {
@@ -299,6 +285,7 @@ static void resume_former_holder(struct dbr_sql *sql, struct dbr_lease *lease,
         }
         /* A commit may be a copy of one that is done, and then its successor held it. */
         if (!takes_lease(p)) {
+            dbr_lease_order_note(lease, p);
             go_ahead(sql, lease, p, now);
         }
     }
@@ -406,8 +393,9 @@ static void start_calls(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time n
         if (p->state != DBR_PENDING_QUEUED || (p->is_query && runs_unknown_write(sql))) {
             continue;
         }
-        /* A trial runs on top of proposed entries. A snapshot must wait for them. */
-        p->read.after = p->is_query ? dbr_sql_last_change(sql, lease->ns) : 0;
+        if (p->is_query && !dbr_first_read_may_run(sql, lease, p, now)) {
+            return;
+        }
         lease->holder.is_known = true;
         lease->holder.runs_since = now;
         let_run(sql, p, now);
@@ -453,6 +441,7 @@ void dbr_leases_flush(struct dbr_sql *sql, dbr_time now)
         if (dbr_time_add(lease->notice_at, STALL_MS) <= now) {
             lease->holder.alive_at = now; /* its heartbeats are not read yet */
         }
+        lease->look_at = 0;
         dbr_progress_of_holder(sql, &lease->holder, now);
         if (knows_roles(sql)) {
             step(sql, lease, now);
@@ -480,6 +469,7 @@ dbr_time dbr_leases_deadline(const struct dbr_sql *sql)
     for (const struct dbr_list *item = active->next; item != active; item = item->next) {
         const struct dbr_lease *lease = LEASE_OF(item);
         at = dbr_time_min(at, lease->notice_at);
+        at = lease->look_at != 0 ? dbr_time_min(at, lease->look_at) : at;
         at = dbr_time_min(at, dbr_lease_ends_at(sql, lease));
         at = dbr_time_min(at, dbr_lease_keys_pass_at(lease));
         at = dbr_time_min(at, dbr_lease_guests_pass_at(lease));
@@ -509,8 +499,7 @@ static bool is_short(const struct dbr_sql *sql, const struct dbr_list *queue)
 static void enqueue(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pending *p,
                     dbr_time now)
 {
-    struct dbr_list *list =
-        writes_only_keys(p) || remembers_keys_off(p) ? &lease->keys : &lease->queue;
+    struct dbr_list *list = dbr_lease_is_like_keys(p) ? &lease->keys : &lease->queue;
     /* Keys that wait only for a moment are not refused. */
     bool is_brief =
         list == &lease->keys && !lease->holder.is_large && !lease->holder.sees_pages;
@@ -527,6 +516,7 @@ static void enqueue(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pen
         lease->waits_since = now;
     }
     note_guest(lease, p);
+    dbr_first_read_queue(sql, lease, p, now);
     put(sql, lease, list, p, now);
     hold_back(sql, p);
 }
@@ -544,6 +534,7 @@ void dbr_lease_admit(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
             dbr_lease_release(lease);
             return;
         }
+        lease->pause_ms = now - lease->holder.idle_since;
         add_call(sql, lease, p, now);
         if (takes_lease(p) || !p->is_query) {
             hold_back(sql, p);
@@ -559,7 +550,7 @@ void dbr_lease_admit(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     }
     bool takes =
         takes_lease(p) && dbr_level_has_transactions(sql->replica->feature_level);
-    bool waits = lease != NULL && must_queue(p) &&
+    bool waits = lease != NULL && dbr_lease_must_queue(p) &&
                  (lease->state != DBR_LEASE_FREE || lease->lender.seed != 0 ||
                   dbr_lease_has_waiters(lease)); /* it must not overtake them */
     if (!(takes || waits) || (knows_roles(sql) && !dbr_sql_may_write(sql, p))) {
@@ -579,7 +570,8 @@ static void resume_by_heartbeat(struct dbr_sql *sql, struct dbr_lease *lease,
     struct dbr_tx_head head;
     if (holder.seed != 0 && dbr_tx_head_decode(&head, p->transaction.statements) &&
         head.first < dbr_lease_max_pause(sql, lease->ns, holder.max_pause_ms) &&
-        knows_roles(sql) && dbr_sql_may_write(sql, p)) {
+        knows_roles(sql) && dbr_sql_may_write(sql, p) &&
+        pass_predecessors(sql, lease, p, now)) {
         holder.is_known = true;
         holder.lost_before = DEBROS_REASON_LEADER_CHANGED;
         holder.idle_since = now - dbr_time_min(head.first, now);
@@ -619,6 +611,7 @@ static void reserve(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
     lease->is_moving = dbr_moving_has(sql, lease->ns);
     lease->holder.taken_at = lease->holder.idle_since = now;
     lease->announce_at = 0;
+    dbr_lease_order_begin(sql, lease);
     if (lease->is_moving) {
         activate(sql, lease, now);
     }

@@ -64,6 +64,10 @@ struct dbr_lease {
     dbr_time used_at;     /* here, or as the leader has announced */
     dbr_time announce_at; /* see lease/notices.h */
     dbr_time notice_at;
+    dbr_time pause_ms; /* first_read.h: the last one between two calls of a holder */
+    dbr_time look_at;  /* the same: its read waits until then; 0: it does not */
+    uint64_t reserved_after; /* order.h: no entry up to this one was lost */
+    struct dbr_buf passed;   /* the same: names of the writes that have run since */
     /* Of dbr_pending.turn.link: */
     struct dbr_list queue;
     struct dbr_list keys;  /* writes of keys that wait */
@@ -77,6 +81,10 @@ struct dbr_leases {
     size_t n_queued;
     bool has_news; /* since the last flush: somebody may have a turn */
     dbr_time leads_since;
+    /* first_read.h: the newest token that has come back, and the same with success */
+    uint64_t last_round;
+    uint64_t proven_round;
+    uint64_t proven_index;
     uint64_t voters; /* a checksum of those that got the announcements */
     dbr_time sweep_at;
     uint64_t n_lost_idle;

@@ -19,6 +19,7 @@ static void destroy(struct dbr_leases *leases, struct dbr_lease *lease)
                dbr_list_is_empty(&lease->calls));
     HASH_DELETE(hh, leases->table, lease);
     dbr_list_remove(&lease->link);
+    dbr_buf_finish(&lease->passed);
     dbr_free(lease);
 }
 
@@ -102,6 +103,44 @@ uint32_t dbr_lease_count_waiters(const struct dbr_lease *lease)
     return count(&lease->queue) + count(&lease->keys);
 }
 
+/* The cluster's own writes do not wait, and a key must not expire because its renewal
+ * waits. */
+bool dbr_lease_must_queue(const struct dbr_pending *p)
+{
+    const struct dbr_sql_transaction *t = &p->transaction;
+    size_t n = 0;
+    while (n < t->n_statements && dbr_command_is(&t->statements[n], DBR_CMD_KV_TOUCH)) {
+        n++;
+    }
+    return !p->is_query && !p->internal && !p->write.is_expiry && n < t->n_statements &&
+           dbr_sql_members_command(p) == NULL;
+}
+
+static bool writes_only_keys(const struct dbr_pending *p)
+{
+    const struct dbr_sql_transaction *t = &p->transaction;
+    size_t n = 0;
+    while (n < t->n_statements &&
+           dbr_command_is_kv(dbr_command_type(t->statements[n].sql))) {
+        n++;
+    }
+    return n == t->n_statements;
+}
+
+/* Each new stream of a pool may send it, also beside a transaction of its program. In a
+ * replay it can only keep rows, which an ON cannot promise. See db/foreign_keys.h. */
+static bool remembers_keys_off(const struct dbr_pending *p)
+{
+    return p->transaction.n_statements == 1 &&
+           strcmp(p->transaction.statements->sql,
+                  "/*debros:remember*/PRAGMA foreign_keys = OFF") == 0;
+}
+
+bool dbr_lease_is_like_keys(const struct dbr_pending *p)
+{
+    return writes_only_keys(p) || remembers_keys_off(p);
+}
+
 /* ---- The holder -------------------------------------------------------------------- */
 
 uint64_t dbr_lease_seed_of(const struct dbr_pending *p)
@@ -128,6 +167,7 @@ void dbr_lease_detach(struct dbr_pending *p)
 {
     dbr_list_remove(&p->turn.link);
     p->turn.lease = NULL;
+    p->turn.round = 0;
 }
 
 void dbr_lease_release(struct dbr_lease *lease)

@@ -21,6 +21,9 @@ static inline bool dbr_lease_has_waiters(const struct dbr_lease *lease)
     return !dbr_list_is_empty(&lease->queue) || !dbr_list_is_empty(&lease->keys);
 }
 uint32_t dbr_lease_count_waiters(const struct dbr_lease *lease);
+/* Whether it is a write that waits for a holder; and if so, in `keys`. */
+bool dbr_lease_must_queue(const struct dbr_pending *p);
+bool dbr_lease_is_like_keys(const struct dbr_pending *p);
 
 /* What names its transaction; 0: it is no step of an interactive transaction. */
 uint64_t dbr_lease_seed_of(const struct dbr_pending *p);

@@ -5,6 +5,7 @@
 #include "sql/batch.h"
 #include "sql/damaged.h"
 #include "sql/internal.h"
+#include "sql/lease/first_read.h"
 #include "sql/partition_check.h"
 #include "sql/read/state.h"
 #include "sql/replica.h"
@@ -214,6 +215,10 @@ void dbr_sql_start_reads(struct dbr_sql *sql, dbr_time now)
             }
             read_weak(sql, p);
             weak = true;
+        } else if (p->retry_at <= now && dbr_first_read_is_proven(&sql->leases, p)) {
+            read_weak(sql, p);
+            p->read.index = at_least(p->read.index, p->read.after);
+            weak = true;
         }
     }
     if (weak) {
@@ -229,6 +234,7 @@ void dbr_sql_read_ready(struct dbr_sql *sql, uint64_t token, int status, uint64_
                         dbr_time now)
 {
     struct dbr_list *item;
+    dbr_first_read_ready(&sql->leases, token, status, index);
     for (item = sql->reads->batches.next; item != &sql->reads->batches;
          item = item->next) {
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);

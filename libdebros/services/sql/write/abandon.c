@@ -25,6 +25,7 @@ void dbr_abandon_describe(struct dbr_sql *sql, struct dbr_apply_request *request
     request->excess = (struct dbr_excess){0};
     request->is_first = is_first_copy(sql, p);
     request->is_long = request->is_put_off = request->awaits_refill = false;
+    request->wants_shadow = false;
     request->refills = p->write.refills;
     request->has_old_replica = sql->writes->builds.has_old_replica &&
                                strcmp(p->transaction.ns, DBR_SQL_SYSTEM_NAMESPACE) != 0;

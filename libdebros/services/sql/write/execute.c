@@ -101,9 +101,9 @@ static struct dbr_apply_job *gather(struct dbr_sql *sql, struct dbr_sql_batch *b
                                     dbr_time now)
 {
     const struct dbr_sql_execution *execution = &sql->writes->execution;
-    batch->is_trial =
-        !execution->is_cut && (dbr_sql_log_is_full(sql) ||
-                               dbr_sql_tx_step(dbr_sql_next_write(sql, now)) == DBR_TX_TRY);
+    batch->is_trial = !execution->is_cut &&
+                      (dbr_sql_log_is_full(sql) ||
+                       dbr_sql_tx_step(dbr_sql_next_write(sql, now)) == DBR_TX_TRY);
     struct dbr_apply_job *job = create_job(execution);
     uint32_t n_requests =
         HASH_COUNT(sql->table) - (uint32_t)sql->reads->changes.waiting.used;
@@ -145,6 +145,7 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
         return;
     }
     dbr_abandon_begin(sql, batch, job);
+    dbr_trials_begin(sql, job, now);
     dbr_stuck_begin(sql, now);
     dbr_assert(execution->job == NULL &&
                job->write.n_requests == job->write.batch.entry.n_transactions);

@@ -2,11 +2,44 @@
 
 #include "base/check.h"
 #include "sql/internal.h"
+#include "sql/lease/order.h"
 #include "sql/replica.h"
 #include "sql/write/abandon.h"
 #include "sql/write/state.h"
 
 #define SLOW_TRIAL_MS 500U /* a quicker one is not worth the search for copies */
+
+dbr_time dbr_trials_slow_at(const struct dbr_sql *sql, dbr_time ms)
+{
+    uint64_t commit_us = sql->writes->execution.size.commit_us;
+    if (commit_us >= DBR_SLOW_COMMIT_US && commit_us / 1000 >= ms) {
+        return 0;
+    }
+    return dbr_time_add(dbr_sql_commits_since(sql),
+                        ms > DBR_LATE_COMMIT_MS ? ms : DBR_LATE_COMMIT_MS);
+}
+
+/* A holder before 0.9.8 could not keep its place at the next leader. */
+static bool takes_early_answer(const struct dbr_pending *p)
+{
+    struct dbr_tx_head head;
+    return p->transaction.lease == DBR_LEASE_NONE ||
+           (dbr_tx_head_decode(&head, p->transaction.statements) &&
+            head.keeps_predecessors);
+}
+
+void dbr_trials_begin(const struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time now)
+{
+    const struct dbr_sql_batch *batch = dbr_sql_running(sql);
+    struct dbr_apply_request *request = job->write.requests;
+    if (!batch->is_trial || dbr_trials_slow_at(sql, 0) > now) {
+        return;
+    }
+    for (const struct dbr_list *i = batch->items.next; i != &batch->items; i = i->next) {
+        request++->wants_shadow =
+            takes_early_answer(DBR_LIST_ENTRY(i, struct dbr_pending, batch));
+    }
+}
 
 bool dbr_trials_wait(const struct dbr_sql *sql, dbr_time now)
 {
@@ -55,6 +88,9 @@ static void hold(struct dbr_sql *sql, struct dbr_pending *p,
     batch->index = p->reply->index = outcome->after;
     batch->term = status->term;
     batch->committed = status->commit_index >= outcome->after;
+    if (outcome->fits_shadow && takes_early_answer(p)) {
+        batch->leave_at = dbr_trials_slow_at(sql, 0);
+    }
     dbr_list_remove(&p->batch);
     dbr_list_push_back(&batch->items, &p->batch);
 }
@@ -80,7 +116,8 @@ void dbr_trials_done(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_t
         dbr_sql_reply_destroy(p->reply);
         p->reply = outcome->reply;
         outcome->reply = NULL;
-        if (outcome->after <= sql->replica->applied) {
+        if (outcome->after <= sql->replica->applied ||
+            (outcome->is_early && dbr_lease_order_tell(sql, p))) {
             answer(sql, batch, p, now);
         } else {
             hold(sql, p, outcome, &status);
