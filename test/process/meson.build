@@ -31,7 +31,7 @@ process_otherwise = {
 # Those that need network or mount namespaces say what is missing and are skipped where
 # these are not allowed.
 foreach path : [
-  'faults/abandon', 'faults/client', 'faults/cluster', 'faults/copies',
+  'faults/abandon', 'faults/client', 'faults/cluster', 'faults/copies', 'faults/read_lease',
   'faults/disk_full', 'faults/doctor', 'faults/failover', 'faults/full',
   'faults/hard_recovery', 'faults/health', 'faults/kill', 'faults/lost_system',
   'faults/numbers', 'faults/partition', 'faults/power_loss', 'faults/ranges',

@@ -213,6 +213,22 @@ static void set_small_limits(const struct sim_world *w, struct dbr_core_config *
     }
 }
 
+static dbr_time lease_clock(void *data)
+{
+    const struct sim_node *node = data;
+    return *node->true_now * node->clock_rate / 1000;
+}
+
+static void set_read_lease(struct sim_world *w, int i, struct dbr_core_config *config)
+{
+    struct sim_node *node = &w->nodes[i];
+    node->true_now = &w->now;
+    node->clock_rate = 900 + 100 * dbr_rng_below(&node->rng, 3);
+    config->read_lease_ms = dbr_rng_below(&node->rng, 4) == 0 ? 200 : 500;
+    config->lease_clock = lease_clock;
+    config->lease_clock_data = node;
+}
+
 static int create_core(struct sim_world *w, int i, struct dbr_core_config *config)
 {
     struct sim_node *node = &w->nodes[i];
@@ -231,6 +247,9 @@ static int create_core(struct sim_world *w, int i, struct dbr_core_config *confi
         set_small_limits(w, config);
     }
     config->logger = &w->logger;
+    if (w->config.read_lease) {
+        set_read_lease(w, i, config);
+    }
     config->scrub_ms = w->config.scrub_ms;
     config->bare = w->config.bare;
     config->mdns = w->config.mdns;

@@ -6,6 +6,7 @@
  *       --public N                      only the first N members can be dialed
  *       --poor                          and now and then no memory
  *       --quic                          all addresses are those of QUIC
+ *       --lease                         the read lease, with clocks that drift
  *       --slow                          each node sends 1 Mbit/s
  *   sim_test --matrix --first SEED --count COUNT    every kind of faults with every load
  *       --diagonal                      only with one load each, which takes turns
@@ -47,11 +48,12 @@ static void set_replay(const struct sim_config *c)
 {
     snprintf(replay, sizeof(replay),
              "build/test/sim/sim_test --nodes %d --voters %d --fault-ms %u --nemesis %s "
-             "--work %s%s%s%s%s%s --seed %llu",
+             "--work %s%s%s%s%s%s%s --seed %llu",
              c->n_nodes, c->voters != 0 ? c->voters : 3, c->fault_ms,
              sim_nemesis_names[c->nemesis],
              c->workload < SIM_WORK_COUNT ? sim_workload_names[c->workload] : "any",
              c->poor ? " --poor" : "", c->quic ? " --quic" : "",
+             c->read_lease ? " --lease" : "",
              c->line.kbit != 0 ? " --slow" : "",
              c->failpoint == NULL                ? ""
              : strchr(c->failpoint, ',') == NULL ? " --points "
@@ -361,6 +363,7 @@ static bool parse_flag(struct options *o, const char *flag)
                : strcmp(flag, "--twice") == 0    ? &o->twice
                : strcmp(flag, "--poor") == 0     ? &o->config.poor
                : strcmp(flag, "--quic") == 0     ? &o->config.quic
+               : strcmp(flag, "--lease") == 0    ? &o->config.read_lease
                : strcmp(flag, "--bare") == 0     ? &o->bare
                : strcmp(flag, "--matrix") == 0   ? &o->matrix
                : strcmp(flag, "--diagonal") == 0 ? &o->diagonal

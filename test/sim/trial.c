@@ -203,6 +203,7 @@ int sim_trial_main(const struct sim_scenario *scenario, int argc, char **argv)
             .fault_ms = (uint32_t)sim_option(argc, argv, "--ms", 15000),
             .stage_pages = (first + i) % 5 < 3 ? 6 : 0,
             .poor = sim_option(argc, argv, "--poor", 0) != 0,
+            .read_lease = sim_option(argc, argv, "--lease", 0) != 0,
             .is_lean = sim_option(argc, argv, "--lean", 0) != 0,
             .verbose = sim_option(argc, argv, "--verbose", 0) != 0};
         if (scenario->configure != NULL) {

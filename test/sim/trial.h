@@ -112,6 +112,7 @@ void sim_trial_send(struct sim_trial *t, struct sim_call *call, sim_call_cb cb);
 int sim_trial_node(const struct sim_trial *t);
 void sim_trial_pass(struct sim_trial *t, dbr_time ms, bool has_load);
 /* --nodes N --first SEED --count COUNT [--ms MS] [--poor 1] [--lean 1] [--verbose 1]
+ * [--lease 1]: the members have the read lease.
  * [--stop 1]: it ends at the first failure.
  * [--public N]: all members but the first N are behind routers, and so is the client. */
 int sim_trial_main(const struct sim_scenario *scenario, int argc, char **argv);

@@ -99,6 +99,7 @@ struct sim_config {
     uint32_t stage_pages;       /* a larger change is staged; 0: default */
     uint32_t scrub_ms;          /* for one pass over all pages; 0: none */
     struct sim_line line;
+    bool read_lease;            /* with clocks that drift */
     bool quic;                  /* all addresses are those of QUIC */
     bool mdns;                  /* nodes ask the local network, which a test has to be */
     bool poor;                  /* now and then a node finds no memory */
@@ -319,6 +320,8 @@ struct sim_node {
     dbr_time deadline;   /* as its core told it, */
     bool is_timed;       /* and nobody has called that since */
     bool slept_leading;
+    const dbr_time *true_now;
+    uint64_t clock_rate;     /* of the read lease: milliseconds in a true second */
     int64_t clock_ms;        /* how far its wall clock is wrong */
     uint64_t led_term, term; /* as last seen */
     bool leads;

@@ -96,6 +96,12 @@ def whole_nodes(seeds: int) -> Iterator[Stage]:
         runs += seed_runs(f"sim_test {homes} --stop", seeds // 100 + 1, 340)
         runs += seed_runs(f"topics_sim {homes}", seeds // 1000 + 1, 340)
     yield from simulated("homes", "simulated members behind routers", runs, 4)
+    runs = []
+    for nodes in (3, 5):
+        runs += seed_runs(f"sim_test --lease --nodes {nodes}", seeds // 100 + 1, 130)
+    for program in ("ns_move_sim", "placement_sim"):
+        runs += seed_runs(f"{program} --lease 1 --nodes 4", seeds // 1000 + 1, 30)
+    yield from simulated("read-lease", "the read lease, with clocks that drift", runs, 6)
     runs = ["room_sim --nodes 1 --count 4", "room_sim --nodes 3 --count 4"]
     for nodes in (1, 3, 5):
         runs += seed_runs(f"room_sim --nodes {nodes}", seeds // 1000 + 5, 120)

@@ -14,6 +14,13 @@ uint64_t dbr_loop_now_us(void)
     return uv_hrtime() / 1000;
 }
 
+dbr_time dbr_loop_boot_ms(void)
+{
+    struct timespec ts;
+    clock_gettime(CLOCK_BOOTTIME, &ts);
+    return ((dbr_time)ts.tv_sec * 1000) + ((dbr_time)ts.tv_nsec / 1000000);
+}
+
 int64_t dbr_loop_wall_ms(void)
 {
     struct timespec ts;

@@ -36,6 +36,7 @@ runtime_sources = files(
   'calls/submit.c',
   'calls/tx_scope.c',
   'replicas/folders.c',
+  'replicas/lease_mark.c',
   'replicas/log_leap.c',
   'replicas/rejoin.c',
   'replicas/replicas.c',

@@ -21,6 +21,7 @@
 #include "runtime/last_ports.h"
 #include "runtime/node.h"
 #include "runtime/replicas/folders.h"
+#include "runtime/replicas/lease_mark.h"
 #include "runtime/replicas/log_leap.h"
 #include "runtime/replicas/rejoin.h"
 #include "runtime/replicas/replicas.h"
@@ -304,6 +305,31 @@ static int take_trusted(struct dbr_multiaddr *out, size_t *n, struct dbr_fs *fs,
                                      DBR_FOLDER_TRUST_FILE, debros_strerror(err));
 }
 
+static dbr_time lease_clock(void *data)
+{
+    (void)data;
+    return dbr_loop_boot_ms();
+}
+
+/* A member must start on a full disk too. */
+static void set_read_lease(struct dbr_core_config *config, debros_node *node)
+{
+    uint32_t ms = node->config.c.read_lease;
+    int err = ms != 0 ? dbr_lease_mark_set(node->fs) : 0;
+    if (err != 0) {
+        dbr_log(&node->logger, DEBROS_LOG_WARN, "raft",
+                "cannot write '%s/%s': %s; this member runs without the read lease: "
+                "check its disk, and restart it",
+                node->fs->root, DBR_LEASE_MARK_FILE, debros_strerror(err));
+        ms = 0;
+    }
+    if (ms == 0) {
+        dbr_lease_mark_outlast(node->fs);
+    }
+    config->read_lease_ms = ms;
+    config->lease_clock = lease_clock;
+}
+
 static int open_member(debros_node *node, debros_detail *detail)
 {
     struct dbr_multiaddr bootstrap[DBR_FOLDER_MAX_TRUSTED + DBR_CONFIG_MAX_BOOTSTRAP +
@@ -314,6 +340,7 @@ static int open_member(debros_node *node, debros_detail *detail)
         return err;
     }
     memcpy(config.cluster_id, node->cluster.cluster_id, sizeof(config.cluster_id));
+    set_read_lease(&config, node);
     config.agent = name_agent(node);
     config.bootstrap = bootstrap;
     config.n_bootstrap =

@@ -39,6 +39,9 @@ static void set_log(struct dbr_consensus_config *log,
 {
     dbr_consensus_config_default(log);
     log->bare = config->bare;
+    log->lease_ms = config->read_lease_ms;
+    log->lease_clock = config->lease_clock;
+    log->lease_clock_data = config->lease_clock_data;
     size_t kept = log->trailing_bytes + LOG_SLACK;
     if (log_bytes > log->snapshot_bytes + kept) {
         log->checkpoint_bytes = log_bytes - kept;

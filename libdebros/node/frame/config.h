@@ -2,6 +2,7 @@
 #ifndef DBR_FRAME_CONFIG_H
 #define DBR_FRAME_CONFIG_H
 
+#include "base/clock.h"
 #include "base/logger.h"
 #include "command/job.h"
 #include "consensus/log_op.h"
@@ -71,6 +72,9 @@ struct dbr_core_config {
     uint32_t replace_ms; /* after this time of silence, another member replaces a voter or
                             standby; 20,000 */
     uint32_t voters;     /* 3, 5 or 7; 0: 3 */
+    uint32_t read_lease_ms; /* with its clock: see struct dbr_consensus_config */
+    dbr_time (*lease_clock)(void *data);
+    void *lease_clock_data;
     uint32_t snapshot_threshold; /* 0: default (entries) */
     uint32_t snapshot_trailing;  /* 0: default */
     size_t log_bytes;            /* that the log's entries may have; 0: default */

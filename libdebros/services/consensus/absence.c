@@ -33,6 +33,20 @@ static uint64_t rank(const struct dbr_consensus *c)
     return n;
 }
 
+/* It asks only once. So it waits until the promises of the others have ended too, which
+ * can be younger than its own (read_lease.h). */
+static dbr_time first_stand_at(const struct dbr_consensus *c)
+{
+    dbr_time usual = after(c, c->now, STAND_AFTER);
+    uint64_t bound_ms = dbr_read_lease_bound_ms(c);
+    if (bound_ms == 0) {
+        return usual;
+    }
+    bound_ms = bound_ms > c->lease.ms ? bound_ms : c->lease.ms;
+    dbr_time free_at = after(c, c->now + bound_ms, STAND_AFTER - GRANT_AFTER);
+    return free_at > usual ? free_at : usual;
+}
+
 void dbr_absence_note(struct dbr_consensus *c, uint64_t id, bool is_open)
 {
     struct dbr_absence *a = &c->absence;
@@ -42,7 +56,7 @@ void dbr_absence_note(struct dbr_consensus *c, uint64_t id, bool is_open)
         a->leader = id;
         a->term = c->view.term;
         a->since = c->now;
-        a->stand_at = after(c, c->now, STAND_AFTER + rank(c));
+        a->stand_at = after(c, first_stand_at(c), rank(c));
     }
 }
 

@@ -304,14 +304,16 @@ bool dbr_consensus_poll(struct dbr_consensus *c, struct dbr_consensus_event *eve
 
 dbr_time dbr_consensus_deadline(const struct dbr_consensus *c)
 {
-    return dbr_consensus_is_running(c)
-               ? dbr_time_min(c->next_tick, dbr_absence_deadline(c))
-               : DBR_TIME_NEVER;
+    if (!dbr_consensus_is_running(c)) {
+        return DBR_TIME_NEVER;
+    }
+    dbr_time at = dbr_time_min(c->next_tick, dbr_absence_deadline(c));
+    return dbr_time_min(at, dbr_reads_deadline(c));
 }
 
 static void look_at_clock(struct dbr_consensus *c)
 {
-    bool is_due = dbr_step_is_due(c);
+    bool is_due = dbr_step_is_due(c) && dbr_read_lease_bound_ms(c) == 0;
     if (!dbr_slow_disk_holds_back(c, is_due) && is_due && c->lost_log.index == 0) {
         dbr_repair_new_term(c);
         dbr_step_timeout(c, dbr_repair_stands(c));
@@ -344,5 +346,6 @@ void dbr_consensus_expire(struct dbr_consensus *c, dbr_time now)
     if (c->now >= c->next_tick) {
         tick(c);
     }
+    dbr_reads_expire(c);
     dbr_consensus_settle(c);
 }

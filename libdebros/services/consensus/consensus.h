@@ -95,6 +95,11 @@ struct dbr_consensus_config {
      * are. */
     bool (*has_pages)(void *pages_data, uint64_t term, uint64_t number);
     void *pages_data;
+    /* See read_lease.h; 0: off. The clock gives the time of the call, and also runs while
+     * the machine is suspended. */
+    uint32_t lease_ms;
+    dbr_time (*lease_clock)(void *data);
+    void *lease_clock_data;
     bool bare;                       /* tests only: libraft without the repairs */
     const struct dbr_logger *logger; /* borrowed, may be NULL */
 };
@@ -185,7 +190,7 @@ int dbr_consensus_propose_buf(struct dbr_consensus *c, struct dbr_buf *data,
                               uint64_t *index, uint64_t *term, dbr_time now);
 /* Asks for a read index: READ follows with `token`: status 0 and the index of the last
  * command that a linearizable read must see, or ENOTLEADER. Reads share rounds of probes,
- * which write nothing: see reads.h. */
+ * which write nothing: see reads.h. Under a read lease, READ comes without a message. */
 int dbr_consensus_read(struct dbr_consensus *c, uint64_t token, dbr_time now);
 /* The same by an entry of the log, which several calls may share. */
 int dbr_consensus_read_strong(struct dbr_consensus *c, uint64_t token, dbr_time now);
@@ -278,6 +283,8 @@ struct dbr_consensus_status {
     const struct dbr_divergence *divergences; /* with the leader; a leader's: with all */
     size_t n_divergences;
     uint64_t lost_index; /* it has acknowledged this entry, and lacks it; 0: none */
+    uint64_t read_rounds; /* that have waited for acks, since the start */
+    uint64_t lease_reads; /* rounds that the read lease has confirmed at once */
 };
 /* Views are valid until the next call. */
 void dbr_consensus_status(const struct dbr_consensus *c,

@@ -19,6 +19,8 @@ struct dbr_follower {
     bool takes_pulses;         /* the same: pulse.h */
     dbr_time spoke_at;         /* its last answer; 0: none */
     dbr_time pulsed_at;        /* its last pulse; the same */
+    uint32_t lease_ms;         /* of its last ack: read_lease.h */
+    dbr_time lease_until;      /* its promises count before this, by the lease's clock */
 };
 
 struct dbr_followers {

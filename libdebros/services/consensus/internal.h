@@ -23,6 +23,7 @@
 #include "consensus/messages/outbox.h"
 #include "consensus/messages/post.h"
 #include "consensus/messages/pulse.h"
+#include "consensus/read_lease.h"
 #include "consensus/reads.h"
 #include "consensus/refetch.h"
 #include "consensus/repair/repairs.h"
@@ -111,6 +112,7 @@ struct dbr_consensus {
     struct dbr_snapshots snapshots;
     struct dbr_requests requests;
     struct dbr_reads reads;
+    struct dbr_read_lease lease;
     struct dbr_lag lag;
     struct dbr_slow_disk slow_disk;
     bool role_changed;

@@ -55,6 +55,9 @@ bool dbr_lost_log_denies(const struct dbr_consensus *c, const struct dbr_message
 void dbr_lost_log_settle(struct dbr_consensus *c)
 {
     struct dbr_lost_log *lost = &c->lost_log;
+    if (c->view.leader != 0) {
+        lost->resigned_term = 0; /* it would pass the promises to that leader */
+    }
     if (lost->index == 0 || c->view.installing) {
         return;
     }

@@ -8,6 +8,7 @@ consensus_sources = files(
   'followers.c',
   'lag.c',
   'lost_log.c',
+  'read_lease.c',
   'reads.c',
   'refetch.c',
   'replication.c',

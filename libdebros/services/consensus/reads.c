@@ -95,23 +95,27 @@ static bool is_confirmed(const struct dbr_consensus *c)
            (committed == newest || committed == NULL || is_majority(c, committed));
 }
 
-static void post(struct dbr_consensus *c, enum dbr_message_type type, uint64_t to,
-                 uint64_t round)
+static void probe(struct dbr_consensus *c, uint64_t id)
 {
-    struct dbr_message m = {.type = type, .server = to, .term = c->view.term};
-    m.read.round = round;
+    struct dbr_message m = {.type = DBR_MESSAGE_READ_PROBE,
+                            .server = id,
+                            .term = c->view.term,
+                            .read.round = c->reads.round};
+    dbr_read_lease_ask(&m, c);
     dbr_post(c, &m);
 }
 
+/* With a lease it also asks those that have answered, for a new promise. */
 static void probe_all(struct dbr_consensus *c)
 {
     const struct dbr_configuration *members = dbr_history_newest(&c->members);
     c->reads.repeat_at = dbr_time_add(c->now, c->config.heartbeat_ms);
+    c->lease.probed_at = c->now;
     for (size_t i = 0; i < members->n; i++) {
         uint64_t id = members->servers[i].id;
         if (id != c->config.id && members->servers[i].role == DBR_SERVER_VOTER &&
-            !has_acked(&c->reads, id)) {
-            post(c, DBR_MESSAGE_READ_PROBE, id, c->reads.round);
+            (c->lease.ms != 0 || !has_acked(&c->reads, id))) {
+            probe(c, id);
         }
     }
 }
@@ -137,9 +141,12 @@ static void begin_round(struct dbr_consensus *c)
     q->term = c->view.term;
     q->round++;
     q->index = committed_command(c);
-    q->n_acks = 0;
+    q->n_acks = dbr_read_lease_use(q->acks, c);
     if (!is_confirmed(c)) {
+        q->n_probed++;
         probe_all(c);
+    } else if (q->n_acks > 0) {
+        q->n_leased++;
     }
 }
 
@@ -164,7 +171,12 @@ static void recv_probe(struct dbr_consensus *c, const struct dbr_message *m)
     const struct dbr_step_view *v = &c->view;
     if (m->term == v->term && v->role == DBR_CONSENSUS_FOLLOWER &&
         v->leader == m->server) {
-        post(c, DBR_MESSAGE_READ_ACK, m->server, m->read.round);
+        struct dbr_message ack = {.type = DBR_MESSAGE_READ_ACK,
+                                  .server = m->server,
+                                  .term = v->term,
+                                  .read.round = m->read.round};
+        dbr_read_lease_promise(&ack, c, m);
+        dbr_post(c, &ack);
     }
 }
 
@@ -172,6 +184,7 @@ static void recv_ack(struct dbr_consensus *c, const struct dbr_message *m)
 {
     DBR_FAILPOINT("consensus.reads.recv_ack");
     struct dbr_reads *q = &c->reads;
+    dbr_read_lease_acked(c, m);
     if (q->out && m->term == q->term && m->read.round == q->round &&
         !has_acked(q, m->server) && q->n_acks < DBR_CONFIGURATION_SERVERS_MAX) {
         q->acks[q->n_acks++] = m->server;
@@ -190,6 +203,18 @@ void dbr_reads_recv(struct dbr_consensus *c, const struct dbr_message *message)
 void dbr_reads_tick(struct dbr_consensus *c)
 {
     if (c->reads.out && dbr_consensus_leads(c) && c->reads.repeat_at <= c->now) {
+        probe_all(c);
+    }
+}
+
+dbr_time dbr_reads_deadline(const struct dbr_consensus *c)
+{
+    return dbr_read_lease_deadline(c);
+}
+
+void dbr_reads_expire(struct dbr_consensus *c)
+{
+    if (dbr_reads_deadline(c) <= c->now) {
         probe_all(c);
     }
 }

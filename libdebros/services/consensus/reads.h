@@ -22,6 +22,7 @@
  *     it is durable, and terms do not fall: that is a contradiction.
  * An ack belongs to its round by term and number: a server leads a term once (a sole
  * voter raises its term before it leads again), and counts its rounds up.
+ * With read_lease.h, a round can have its acks when it begins.
  *
  * Through the log ("strong"): a barrier entry is appended; when it is applied, so is all
  * that was acknowledged before. At most two barriers are in flight. */
@@ -56,6 +57,8 @@ struct dbr_reads {
     uint64_t acks[DBR_CONFIGURATION_SERVERS_MAX];
     size_t n_acks;
     dbr_time repeat_at;
+    uint64_t n_probed; /* rounds */
+    uint64_t n_leased;
     /* Through the log. */
     struct dbr_ring strong;
     struct dbr_read_barrier barriers[DBR_READS_BARRIERS];
@@ -84,5 +87,8 @@ void dbr_reads_recv(struct dbr_consensus *c, const struct dbr_message *message);
 void dbr_reads_heard(struct dbr_consensus *c, uint64_t commit);
 /* Repeats a round whose messages may be lost. */
 void dbr_reads_tick(struct dbr_consensus *c);
+/* For probes that cannot wait for a heartbeat. */
+dbr_time dbr_reads_deadline(const struct dbr_consensus *c);
+void dbr_reads_expire(struct dbr_consensus *c);
 
 #endif

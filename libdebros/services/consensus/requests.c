@@ -253,6 +253,7 @@ static bool hand_over(struct dbr_consensus *c)
     if (q->told) {
         if (!dbr_step_is_transferring(c)) {
             end_transfer(c, DEBROS_ETIMEDOUT);
+            dbr_read_lease_handover_failed(c);
         }
         return false;
     }
@@ -260,6 +261,7 @@ static bool hand_over(struct dbr_consensus *c)
         dbr_step_match_index(c, q->transferee) == dbr_entries_last(&c->entries);
     if (has_all && dbr_step_transfer(c, q->transferee) == 0) {
         q->told = true;
+        dbr_read_lease_handover(c);
         return true;
     }
     if (c->now >= q->catch_up_by) {

@@ -42,6 +42,8 @@ static bool config_ok(const struct dbr_consensus_config *config)
            config->election_ms < INT32_MAX / 2 && config->install_ms > 0 &&
            config->snapshot_threshold > 0 && config->snapshot_bytes > 0 &&
            config->max_descriptor > 0 && config->cache_bytes > 0 &&
+           config->lease_ms <= DBR_READ_LEASE_MAX_MS &&
+           (config->lease_ms == 0 || config->lease_clock != NULL) &&
            config->window_bytes >= DBR_REPLICATION_FLIGHTS;
 }
 
@@ -116,6 +118,7 @@ static void set_up(struct dbr_consensus *c, const struct dbr_consensus_config *c
     dbr_outbox_init(&c->outbox,
                     OUTBOX_FACTOR * (config->max_message + config->max_descriptor));
     dbr_reads_init(c);
+    dbr_read_lease_init(c);
 }
 
 static int start_machine(struct dbr_consensus *c, const struct dbr_log_state *state)

@@ -52,7 +52,9 @@ void dbr_consensus_status(const struct dbr_consensus *c, struct dbr_consensus_st
         .changing = is_changing(c),
         .divergences = divergences->items,
         .n_divergences = divergences->n,
-        .lost_index = c->lost_log.index};
+        .lost_index = c->lost_log.index,
+        .read_rounds = c->reads.n_probed,
+        .lease_reads = c->reads.n_leased};
 }
 
 uint64_t dbr_consensus_match_index(const struct dbr_consensus *c, uint64_t id)

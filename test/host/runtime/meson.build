@@ -14,5 +14,5 @@ foreach name : ['health', 'replicas', 'worker_log']
   test_programs += {'runtime_' + name + '_tests': {'files': [name], 'dependencies': dep_api_test,
     'link_args': '-Wl,--wrap=dbr_store_write_log', 'run': runtime_tests_run}}
 endforeach
-test_programs += {'runtime_storage_tests': {'files': ['log_leap', 'replica_storage', 'storage'], 'dependencies': dep_store_fixture,
+test_programs += {'runtime_storage_tests': {'files': ['lease_mark', 'log_leap', 'replica_storage', 'storage'], 'dependencies': dep_store_fixture,
   'run': runtime_tests_run}}

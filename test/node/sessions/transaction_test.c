@@ -207,7 +207,8 @@ static void record_history(uint64_t seed)
     h = (struct history){0};
     f.result = (struct sim_result){0};
     f.client = 3;
-    sim_init(&f.world, &(struct sim_config){.seed = seed, .n_nodes = 3}, &f.result);
+    struct sim_config config = {.seed = seed, .n_nodes = 3, .read_lease = seed % 3 == 0};
+    sim_init(&f.world, &config, &f.result);
     sim_bring_up(&f.world);
     tenant_wait(&f, 3000);
     assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_CREATE, "shop"), 0);

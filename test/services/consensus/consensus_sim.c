@@ -82,14 +82,23 @@ int sim_propose(struct sim *s, int i, size_t size)
     return rv;
 }
 
-static void read_at(struct sim *s, int i)
+/* A suspended machine gets the read as if it had just woken up, with its old `now`. */
+void sim_read_at(struct sim *s, int i)
 {
+    const struct node *node = &s->nodes[i];
+    struct dbr_consensus_status before, after;
     if (s->n_reads < COMMANDS_MAX) {
-        s->read_needs[s->n_reads] = s->acked_index;
+        bool is_deposed = !s->config.bare && node->led_term < s->led_term;
+        s->read_needs[s->n_reads] = is_deposed ? DEPOSED : s->acked_index;
+        s->counts.deposed_reads += is_deposed;
+        dbr_consensus_status(node->c, &before);
         sim_short(s);
-        dbr_consensus_read(s->nodes[i].c, s->n_reads++, s->now);
+        dbr_consensus_read(node->c, s->n_reads++,
+                           s->now < node->wakes_at ? node->slept_at : s->now);
         sim_enough(s);
         sim_drain(s, i);
+        dbr_consensus_status(node->c, &after);
+        s->counts.lease_reads += after.lease_reads - before.lease_reads;
     }
 }
 
@@ -102,8 +111,11 @@ static void client(struct sim *s)
         if (!is_ready(s, i) || s->counts.proposed + 1 >= COMMANDS_MAX) {
             continue;
         }
-        if (sim_below(s, 4) == 0) {
-            read_at(s, i);
+        if (s->now < s->nodes[i].wakes_at) {
+            continue;
+        }
+        if (s->config.lease ? sim_below(s, 8) != 0 : sim_below(s, 4) == 0) {
+            sim_read_at(s, i);
         } else {
             sim_propose(s, i, size);
         }
@@ -227,7 +239,9 @@ static void grow(struct sim *s)
 static void deliver(struct sim *s, struct event *e)
 {
     struct node *node = &s->nodes[e->node];
-    if (node->c == NULL || node->side != s->nodes[e->from].side) {
+    bool arrives = node->side == s->nodes[e->from].side;
+    arrives = s->config.lease ? sim_lease_arrives(s, e, arrives) : arrives;
+    if (node->c == NULL || !arrives) {
         return;
     }
     sim_short(s);
@@ -288,6 +302,11 @@ static void act_on_node(struct sim *s, struct event *e)
 
 static void act(struct sim *s, struct event *e)
 {
+    if (e->node >= 0 && s->now < s->nodes[e->node].wakes_at) {
+        *sim_schedule(s, s->nodes[e->node].wakes_at, e->action, e->node) = *e;
+        e->data = (struct dbr_buf){0};
+        return;
+    }
     switch (e->action) {
     case A_MESSAGE:
         deliver(s, e);
@@ -296,9 +315,12 @@ static void act(struct sim *s, struct event *e)
         client(s);
         break;
     case A_FAULT:
-        if (!s->healed) {
+        if (!s->healed && !(s->config.lease && sim_lease_fault(s))) {
             fault(s);
         }
+        break;
+    case A_ELECTED:
+        sim_lease_read(s);
         break;
     case A_GROW:
         grow(s);
@@ -497,6 +519,7 @@ void sim_config_of(struct sim_config *config, uint64_t seed)
                                   .grow = (bits & 8) != 0,
                                   .hasty = (bits & 16) != 0,
                                   .slow_disk = (bits & 32) != 0,
+                                  .lease = seed >= SIM_LEASE_SEED,
                                   .faults_ms = 30000,
                                   .threshold = (bits & 192) == 0 ? 0 : 40,
                                   .max_message = 4096,

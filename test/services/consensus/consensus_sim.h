@@ -5,7 +5,7 @@
  *
  * - terms never go back on the wire, nobody votes twice or shares a term's leadership;
  * - all apply the same commands in the same order, none is applied twice or lost;
- * - a read sees what was acknowledged before it;
+ * - a read sees what was acknowledged before it, and its leader had no successor then;
  * - memory has no more entries than its limits allow;
  * - once the faults end, a leader comes up and all members hold the same. */
 #ifndef DBR_TEST_CONSENSUS_SIM_H
@@ -19,6 +19,7 @@
 #include "consensus/consensus.h"
 
 #define SIM_NODES_MAX 5
+#define SIM_LEASE_SEED 100000000 /* this seed and all later ones have the read lease */
 
 struct sim;
 
@@ -33,6 +34,7 @@ struct sim_config {
     bool slow_disk;  /* now and then a write takes seconds */
     bool quiet_disk; /* no slow writes, no lost messages */
     bool poor;       /* now and then a machine finds no memory, and starts anew */
+    bool lease;      /* see consensus_sim_lease.c */
     bool verbose;
     uint32_t faults_ms; /* 0: none */
     uint32_t threshold; /* entries between snapshots; 0: never */
@@ -46,6 +48,8 @@ struct sim_counts {
     uint64_t proposed;
     uint64_t acked;
     uint64_t reads;
+    uint64_t lease_reads;
+    uint64_t deposed_reads; /* asked of a leader that had a successor */
     uint64_t crashes;
     uint64_t leaders;
     uint64_t messages;

@@ -17,6 +17,7 @@
 #define TERM_MAX     50000
 #define COMMANDS_MAX INDEX_MAX
 #define TRAILING     10
+#define DEPOSED      UINT64_MAX /* in read_needs: no answer is right */
 
 struct entry {
     uint64_t term;
@@ -61,6 +62,12 @@ struct node {
     uint8_t *votes; /* by term: for whom, on the wire */
     int took[DBR_CONSENSUS_FAILED + 1];
     uint64_t led_term;
+    /* With the read lease: */
+    uint32_t lease_ms, election_ms;
+    const dbr_time *true_now;
+    uint64_t clock_base, clock_rate;
+    dbr_time crashed_at, stalls_at;
+    dbr_time slept_at, wakes_at; /* between them it is suspended */
 };
 
 enum action {
@@ -77,7 +84,8 @@ enum action {
     A_OFFER,
     A_FETCH,
     A_CONNECTION,
-    A_GROW
+    A_GROW,
+    A_ELECTED
 };
 
 struct event {
@@ -102,6 +110,7 @@ struct sim {
     struct dbr_rng rng;
     dbr_time now;
     bool healed;
+    bool strikes_next; /* the last fault has prepared it */
     bool quiet; /* no more clients */
     struct node nodes[SIM_NODES_MAX];
     struct timeline timeline; /* struct event */
@@ -112,6 +121,7 @@ struct sim {
     uint64_t acked_index;
     uint64_t *read_needs; /* by token */
     uint64_t n_reads;
+    uint64_t led_term; /* the highest one */
     uint8_t *leaders; /* by term: who, on the wire */
     uint64_t max_message;
     bool is_short; /* of memory, until the call returns */
@@ -133,6 +143,14 @@ __attribute__((format(printf, 2, 3))) void sim_fail(struct sim *s, const char *f
 uint64_t sim_below(struct sim *s, uint64_t bound);
 void sim_mix(struct sim *s, uint64_t value); /* into the hash of the run */
 struct event *sim_schedule(struct sim *s, dbr_time at, enum action action, int node);
+void sim_read_at(struct sim *s, int i);
+
+/* consensus_sim_lease.c */
+void sim_lease_configure(struct dbr_consensus_config *config, struct sim *s, int i);
+void sim_lease_read(struct sim *s);
+uint64_t sim_lease_delay_ms(struct sim *s, int from, int type);
+bool sim_lease_arrives(struct sim *s, const struct event *e, bool is_connected);
+bool sim_lease_fault(struct sim *s); /* false: it is time for an ordinary one */
 
 /* consensus_sim_memory.c */
 /* Around each call on a machine. True: it found no memory. */

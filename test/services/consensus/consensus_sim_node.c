@@ -149,14 +149,15 @@ static uint64_t checked_term(struct sim *s, int i, const struct dbr_message *m)
     }
 }
 
-static void check_wire(struct sim *s, int i, const struct dbr_consensus_event *e)
+/* Returns the type of the message. */
+static int check_wire(struct sim *s, int i, const struct dbr_consensus_event *e)
 {
     struct dbr_message m;
     char address[DBR_SERVER_ADDRESS_MAX];
     struct dbr_message_limits limits = {1 << 26, 1 << 26};
     if (dbr_message_decode(&m, address, e->to, e->data, &limits) != 0) {
         sim_fail(s, "node %d sends what cannot be decoded", i + 1);
-        return;
+        return 0;
     }
     uint64_t term = checked_term(s, i, &m);
     s->counts.pauses += m.type == DBR_MESSAGE_APPEND_RESULT && m.append_result.is_busy;
@@ -170,7 +171,9 @@ static void check_wire(struct sim *s, int i, const struct dbr_consensus_event *e
     }
     sim_say(s, "n%d -> n%llu type %d term %llu\n", i + 1, (unsigned long long)e->to,
             (int)m.type, (unsigned long long)term);
+    int type = (int)m.type;
     dbr_message_finish(&m);
+    return type;
 }
 
 static void on_send(struct sim *s, int i, const struct dbr_consensus_event *e)
@@ -185,7 +188,7 @@ static void on_send(struct sim *s, int i, const struct dbr_consensus_event *e)
                  (unsigned long long)e->to, e->address);
         return;
     }
-    check_wire(s, i, e);
+    int type = check_wire(s, i, e);
     sim_mix(s, e->data.len);
     s->counts.messages++;
     s->max_message = e->data.len > s->max_message ? e->data.len : s->max_message;
@@ -203,8 +206,10 @@ static void on_send(struct sim *s, int i, const struct dbr_consensus_event *e)
         at = node->link_free[to];
     }
     node->link_free[to] = at;
+    at += s->config.lease ? sim_lease_delay_ms(s, i, type) : 0;
     struct event *m = sim_schedule(s, at, A_MESSAGE, (int)to);
     m->from = i;
+    m->value = (uint64_t)type;
     sim_copy(&m->data, e->data);
 }
 
@@ -219,6 +224,10 @@ static void on_role(struct sim *s, int i)
     if (st.role == DBR_CONSENSUS_LEADER && node->led_term != st.term) {
         node->led_term = st.term;
         s->counts.leaders++;
+        s->led_term = st.term > s->led_term ? st.term : s->led_term;
+        if (s->config.lease) {
+            sim_schedule(s, s->now, A_ELECTED, -1);
+        }
     }
     sim_say(s, "n%d role %d term %llu leader %llu ready %d changing %d\n", i + 1,
             (int)st.role, (unsigned long long)st.term, (unsigned long long)st.leader,
@@ -231,6 +240,9 @@ static void on_read(struct sim *s, int i, const struct dbr_consensus_event *e)
         return;
     }
     s->counts.reads++;
+    if (s->read_needs[e->token] == DEPOSED) {
+        sim_fail(s, "node %d confirms a read that came after its successor", i + 1);
+    }
     if (e->index < s->read_needs[e->token] || e->index > s->nodes[i].handed_index) {
         sim_fail(s, "node %d reads at %llu, acknowledged before it %llu, handed out %llu",
                  i + 1, (unsigned long long)e->index,
@@ -364,7 +376,7 @@ void sim_drain(struct sim *s, int i)
     dbr_time deadline = dbr_consensus_deadline(node->c);
     if (deadline != node->timer && deadline != DBR_TIME_NEVER) {
         node->timer = deadline;
-        sim_schedule(s, deadline, A_TIMER, i);
+        sim_schedule(s, deadline > s->now ? deadline : s->now, A_TIMER, i);
     }
 }
 
@@ -418,6 +430,7 @@ void sim_crash(struct sim *s, int i)
     dbr_consensus_destroy(node->c);
     node->c = NULL;
     node->life++;
+    node->crashed_at = s->now;
     node->writing = false;
     if (node->db_index > node->durable_index) {
         db_cut(node, node->durable_index +
@@ -491,6 +504,9 @@ void sim_restart(struct sim *s, int i)
     char address[DBR_SERVER_ADDRESS_MAX];
     snprintf(address, sizeof(address), "n%d", i + 1);
     struct dbr_consensus_config config = config_of(s, i, address);
+    if (s->config.lease) {
+        sim_lease_configure(&config, s, i);
+    }
     if (node->disk.image_index > node->db_index) {
         db_load_image(node); /* staged before the crash */
     }

@@ -7,7 +7,8 @@
  *   consensus_sim_test poor FIRST COUNT the same with memory that fails
  *   consensus_sim_test bare FIRST COUNT what libraft does without the repairs
  *
- * DEBROS_SIM_SEEDS sets the number of seeds of the suite. */
+ * DEBROS_SIM_SEEDS sets the number of seeds of the suite. Seeds from 100000000 on have
+ * the read lease. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -19,12 +20,13 @@
 
 #define SEEDS      150
 #define BARE_SEEDS 200
+#define FAILED_MAX 3 /* then a batch ends */
 
 static uint64_t run_seeds(uint64_t first, uint64_t count, bool poor,
                           struct sim_counts *sum)
 {
     uint64_t failed = 0;
-    for (uint64_t seed = first; seed < first + count; seed++) {
+    for (uint64_t seed = first; seed < first + count && failed < FAILED_MAX; seed++) {
         struct sim_config config;
         struct sim_counts c;
         sim_config_of(&config, seed);
@@ -39,6 +41,8 @@ static uint64_t run_seeds(uint64_t first, uint64_t count, bool poor,
         }
         sum->acked += c.acked;
         sum->reads += c.reads;
+        sum->lease_reads += c.lease_reads;
+        sum->deposed_reads += c.deposed_reads;
         sum->crashes += c.crashes;
         sum->leaders += c.leaders;
         sum->messages += c.messages;
@@ -95,6 +99,18 @@ static void nothing_goes_wrong_without_memory(void **state)
     assert_int_equal(run_seeds(1000001 + test_first_seed() / 4, seeds, true, &sum), 0);
     print_sum(&sum);
     assert_true(sum.poor > seeds && sum.ended > seeds);
+}
+
+static void nothing_goes_wrong_with_the_read_lease(void **state)
+{
+    (void)state;
+    struct sim_counts sum = {0};
+    uint64_t seeds = seeds_wanted() / 4 + 1;
+    uint64_t first = SIM_LEASE_SEED + test_first_seed() / 4;
+    assert_int_equal(run_seeds(first, seeds, false, &sum), 0);
+    print_sum(&sum);
+    assert_true(sum.lease_reads > sum.reads / 10 && sum.deposed_reads > seeds);
+    assert_true(sum.changes > 0 && sum.transfers > 0 && sum.crashes > seeds);
 }
 
 static void a_seed_is_a_run(void **state)
@@ -197,6 +213,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_seed_is_a_run),
         cmocka_unit_test(nothing_goes_wrong_under_faults),
         cmocka_unit_test(nothing_goes_wrong_without_memory),
+        cmocka_unit_test(nothing_goes_wrong_with_the_read_lease),
         cmocka_unit_test(bare_libraft_is_seen_to_fail),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -199,7 +199,8 @@ static void torment(int i, struct dbr_rng *rng)
 /* What the checker says of one seed. */
 static const char *run(uint64_t seed, enum debros_level level)
 {
-    struct sim_config config = {.seed = seed, .n_nodes = MEMBERS};
+    struct sim_config config = {
+        .seed = seed, .n_nodes = MEMBERS, .read_lease = seed % 3 == 0};
     struct dbr_rng rng;
     dbr_rng_seed(&rng, seed);
     f.result = (struct sim_result){0};

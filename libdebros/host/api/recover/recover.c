@@ -19,6 +19,7 @@
 #include "runtime/config.h"
 #include "runtime/folder_address.h"
 #include "runtime/identity.h"
+#include "runtime/replicas/lease_mark.h"
 #include "runtime/replicas/log_leap.h"
 #include "runtime/replicas/rejoin.h"
 #include "runtime/storage.h"
@@ -184,6 +185,7 @@ static int write_beginning(struct folder *f, debros_detail *detail)
  * between would claim to belong to the old cluster, but with the new log. */
 static int begin_anew(struct folder *f, debros_detail *detail)
 {
+    dbr_lease_mark_outlast(f->fs); /* a sole voter leads at once */
     int err = dbr_log_leap_mark(f->fs, true, detail);
     if (err != 0) {
         return err;
@@ -226,6 +228,7 @@ int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recove
         err = err != 0 ? err : guard(&f, recovery, detail);
     }
     if (err == 0 && !recovery->only_look) {
+        dbr_lease_mark_outlast(f.fs); /* for the successor of a single group */
         /* No group of a new cluster can return before this member runs. */
         int64_t wall_ms = recovery->group != 0 ? config->wall_ms : 0;
         /* A member that goes on alone has given up all other folders. */

@@ -107,6 +107,8 @@ GROUP_METRIC(is_leader)
 GROUP_METRIC(commit_index)
 GROUP_METRIC(applied_index)
 GROUP_METRIC(leader_changes)
+GROUP_METRIC(read_rounds)
+GROUP_METRIC(lease_reads)
 GROUP_METRIC(voters)
 GROUP_METRIC(voters_reachable)
 
@@ -298,6 +300,10 @@ static const struct row rows[] = {
      .help = "The last entry that the databases hold."},
     {COUNTER("debros_raft_leader_changes_total"), .at = AT(group.leader_changes),
      .help = "New leaders that this member has seen, including the first one."},
+    {COUNTER("debros_raft_read_rounds_total"), .at = AT(raft.read_rounds),
+     .help = "Batches of reads for which this leader has asked the voters."},
+    {COUNTER("debros_raft_lease_reads_total"), .at = AT(raft.lease_reads),
+     .help = "Batches of reads that the read lease has confirmed at once."},
     {GAUGE("debros_voters"), .at = AT(voters),
      .help = "Voters of the cluster."},
     {GAUGE("debros_voters_reachable"), .at = AT(voters_reachable),
@@ -333,6 +339,12 @@ static const struct row rows[] = {
     {COUNTER("debros_group_leader_changes_total"), .write = group_leader_changes,
      .needs_all = true,
      .help = "New leaders that the replica of a group above 0 has seen."},
+    {COUNTER("debros_group_read_rounds_total"), .write = group_read_rounds,
+     .needs_all = true,
+     .help = "Batches of reads that have asked the voters of a group above 0."},
+    {COUNTER("debros_group_lease_reads_total"), .write = group_lease_reads,
+     .needs_all = true,
+     .help = "Batches of reads under the read lease of a group above 0."},
     {GAUGE("debros_group_voters"), .write = group_voters,
      .needs_all = true,
      .help = "Voters of a group above 0."},

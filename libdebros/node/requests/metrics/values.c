@@ -34,6 +34,8 @@ static struct dbr_metrics_replica collect_replica(struct dbr_metrics_values *out
         .applied_index =
             replica.applied >= replica.handed_over ? raft.commit_index : replica.applied,
         .leader_changes = dbr_group_stats(group)->leader_changes,
+        .read_rounds = raft.read_rounds,
+        .lease_reads = raft.lease_reads,
         .voters = is_in_group ? voters : UINT64_MAX,
         .voters_reachable = is_in_group ? reachable : UINT64_MAX};
 }

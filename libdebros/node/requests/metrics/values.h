@@ -22,6 +22,8 @@ struct dbr_metrics_replica {
     uint64_t commit_index;
     uint64_t applied_index;
     uint64_t leader_changes;
+    uint64_t read_rounds;
+    uint64_t lease_reads;
     uint64_t voters;
     uint64_t voters_reachable;
 };

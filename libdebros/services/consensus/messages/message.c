@@ -135,6 +135,8 @@ static int encode_small(struct dbr_buf *out, DbrPb__RaftMessage *header,
         header->timeout = &timeout;
     } else {
         read.round = m->read.round;
+        read.lease_ms = m->read.lease_ms;
+        read.asked_at = m->read.asked_at;
         bool is_probe = m->type == DBR_MESSAGE_READ_PROBE;
         header->body_case = is_probe ? DBR_PB__RAFT_MESSAGE__BODY_READ_PROBE
                                      : DBR_PB__RAFT_MESSAGE__BODY_READ_ACK;
@@ -322,6 +324,14 @@ static int decode_result(struct dbr_message *m, const DbrPb__RaftAppendResult *b
     return all < DBR_MESSAGE_NUMBER_MAX ? 0 : DEBROS_EPROTO;
 }
 
+static int decode_read(struct dbr_message *m, const DbrPb__RaftRead *b)
+{
+    m->read.round = b->round;
+    m->read.lease_ms = b->lease_ms;
+    m->read.asked_at = b->asked_at;
+    return (b->round | b->asked_at) < DBR_MESSAGE_NUMBER_MAX ? 0 : DEBROS_EPROTO;
+}
+
 static int decode_small(struct dbr_message *m, const DbrPb__RaftMessage *h)
 {
     switch (h->body_case) {
@@ -343,12 +353,10 @@ static int decode_small(struct dbr_message *m, const DbrPb__RaftMessage *h)
                    : DEBROS_EPROTO;
     case DBR_PB__RAFT_MESSAGE__BODY_READ_PROBE:
         m->type = DBR_MESSAGE_READ_PROBE;
-        m->read.round = h->read_probe->round;
-        return m->read.round < DBR_MESSAGE_NUMBER_MAX ? 0 : DEBROS_EPROTO;
+        return decode_read(m, h->read_probe);
     case DBR_PB__RAFT_MESSAGE__BODY_READ_ACK:
         m->type = DBR_MESSAGE_READ_ACK;
-        m->read.round = h->read_ack->round;
-        return m->read.round < DBR_MESSAGE_NUMBER_MAX ? 0 : DEBROS_EPROTO;
+        return decode_read(m, h->read_ack);
     default:
         return DEBROS_EPROTO;
     }

@@ -80,6 +80,8 @@ struct dbr_message {
         } timeout;
         struct {
             uint64_t round;
+            uint32_t lease_ms; /* see read_lease.h; 0: none */
+            uint64_t asked_at;
         } read;
     };
 };

@@ -1,0 +1,38 @@
+/* Who uses a folder without the read lease waits for the promises of the last run. */
+#include "runtime/replicas/lease_mark.h"
+
+#include "consensus/read_lease.h"
+#include "driver/loop.h"
+#include "test.h"
+
+static dbr_time removed_at;
+
+static bool exists(struct dbr_fs *fs, const char *path)
+{
+    (void)fs;
+    return strcmp(path, DBR_LEASE_MARK_FILE) == 0;
+}
+
+static int remove_file(struct dbr_fs *fs, const char *path)
+{
+    assert_true(exists(fs, path));
+    removed_at = dbr_loop_boot_ms();
+    return 0;
+}
+
+static void the_mark_stays_until_the_promises_have_ended(void **state)
+{
+    (void)state;
+    static const struct dbr_fs_ops ops = {.exists = exists, .remove = remove_file};
+    dbr_time began_at = dbr_loop_boot_ms();
+    dbr_lease_mark_outlast(&(struct dbr_fs){.ops = &ops});
+    assert_true(removed_at >= began_at + DBR_READ_LEASE_MAX_MS);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_mark_stays_until_the_promises_have_ended),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
