@@ -142,7 +142,7 @@ dbr_time dbr_read_lease_deadline(const struct dbr_consensus *c)
     for (size_t i = 0; i < n; i++) {
         uint32_t pause_ms = c->followers.items[i].lease_ms / DBR_READ_LEASE_RENEWALS;
         if (pause_ms != 0) {
-            at = dbr_time_min(at, c->lease.probed_at + pause_ms);
+            at = dbr_time_min(at, c->reads.probed_at + pause_ms);
         }
     }
     return at <= c->lease.wanted_until ? at : DBR_TIME_NEVER;

@@ -41,8 +41,7 @@ struct dbr_read_lease {
     /* Of the leader: */
     uint64_t handover_term;
     uint64_t handover_index; /* that the last TimeoutNow has named */
-    dbr_time probed_at;      /* by `now`: when it has last asked all voters */
-    dbr_time wanted_until;   /* the same clock */
+    dbr_time wanted_until;   /* by `now` */
 };
 
 void dbr_read_lease_init(struct dbr_consensus *c);

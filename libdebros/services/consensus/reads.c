@@ -110,13 +110,31 @@ static void probe_all(struct dbr_consensus *c)
 {
     const struct dbr_configuration *members = dbr_history_newest(&c->members);
     c->reads.repeat_at = dbr_time_add(c->now, c->config.heartbeat_ms);
-    c->lease.probed_at = c->now;
+    c->reads.probed_at = c->now;
+    c->reads.widen_at = DBR_TIME_NEVER;
     for (size_t i = 0; i < members->n; i++) {
         uint64_t id = members->servers[i].id;
         if (id != c->config.id && members->servers[i].role == DBR_SERVER_VOTER &&
             (c->lease.ms != 0 || !has_acked(&c->reads, id))) {
             probe(c, id);
         }
+    }
+}
+
+/* Whether the acks of the last round name the voters for the next one. */
+static bool knows_quickest(const struct dbr_consensus *c)
+{
+    const struct dbr_reads *q = &c->reads;
+    return c->lease.ms == 0 && q->term == c->view.term &&
+           c->now < q->probed_at + DBR_READS_QUICK_MS && is_confirmed(c);
+}
+
+/* `n`: the acks of the last round, which are still in their place. */
+static void probe_quickest(struct dbr_consensus *c, size_t n)
+{
+    c->reads.widen_at = dbr_time_add(c->now, DBR_READS_QUICK_MS);
+    for (size_t i = 0; i < n; i++) {
+        probe(c, c->reads.acks[i]);
     }
 }
 
@@ -136,17 +154,23 @@ static void begin_round(struct dbr_consensus *c)
 {
     DBR_FAILPOINT("consensus.reads.begin_round");
     struct dbr_reads *q = &c->reads;
+    size_t n_quickest = knows_quickest(c) ? q->n_acks : 0;
     swap(&q->waiting, &q->asking);
     q->out = true;
     q->term = c->view.term;
     q->round++;
     q->index = committed_command(c);
     q->n_acks = dbr_read_lease_use(q->acks, c);
-    if (!is_confirmed(c)) {
-        q->n_probed++;
+    q->widen_at = DBR_TIME_NEVER;
+    if (is_confirmed(c)) {
+        q->n_leased += q->n_acks > 0;
+        return;
+    }
+    q->n_probed++;
+    if (n_quickest > 0) {
+        probe_quickest(c, n_quickest);
+    } else {
         probe_all(c);
-    } else if (q->n_acks > 0) {
-        q->n_leased++;
     }
 }
 
@@ -209,7 +233,9 @@ void dbr_reads_tick(struct dbr_consensus *c)
 
 dbr_time dbr_reads_deadline(const struct dbr_consensus *c)
 {
-    return dbr_read_lease_deadline(c);
+    bool asks = c->reads.out && dbr_consensus_leads(c);
+    return dbr_time_min(asks ? c->reads.widen_at : DBR_TIME_NEVER,
+                        dbr_read_lease_deadline(c));
 }
 
 void dbr_reads_expire(struct dbr_consensus *c)

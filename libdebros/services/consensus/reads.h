@@ -7,6 +7,9 @@
  * arrived when the round began. One round is out at a time; reads that come meanwhile
  * share the next one; a heartbeat's pause repeats a round's lost messages.
  *
+ * While rounds follow each other quickly, only the voters that have confirmed the last
+ * one are asked. The others are asked if these are late, and now and then in any case.
+ *
  * Why that is safe. The leader's barrier of term T has committed, so its commit index
  * covers all that any earlier leader acknowledged. It remains that no leader of a term
  * above T had committed anything before the round began. Say the first of them, L' of
@@ -39,6 +42,7 @@
 
 #define DBR_READS_MAX      65536 /* that wait for one round or barrier */
 #define DBR_READS_BARRIERS 2     /* of strong reads in flight */
+#define DBR_READS_QUICK_MS 5U    /* "late", and "now and then" */
 
 /* Reads that share one barrier. */
 struct dbr_read_barrier {
@@ -57,6 +61,8 @@ struct dbr_reads {
     uint64_t acks[DBR_CONFIGURATION_SERVERS_MAX];
     size_t n_acks;
     dbr_time repeat_at;
+    dbr_time probed_at; /* when all voters were last asked */
+    dbr_time widen_at;  /* when this round asks the others too; NEVER: it has */
     uint64_t n_probed; /* rounds */
     uint64_t n_leased;
     /* Through the log. */

@@ -434,10 +434,41 @@ static void an_old_follower_gets_nothing_out_of_order(void **state)
     rig_finish(&rig);
 }
 
+static size_t probes_of_a_read(struct rig *rig)
+{
+    rig_forget(rig);
+    read_at(rig, 1);
+    rig_drain(rig);
+    return rig_count(rig, DBR_CONSENSUS_SEND);
+}
+
+static void quick_rounds_ask_only_the_quickest_voters(void **state)
+{
+    (void)state;
+    struct rig rig;
+    lead(&rig, 3, 0);
+    assert_int_equal(probes_of_a_read(&rig), 2);
+    ack(&rig, 3, 2, asked_round(&rig));
+    assert_int_equal(probes_of_a_read(&rig), 1);
+    assert_int_equal(rig_sent(&rig, DBR_MESSAGE_READ_PROBE)->e.to, 3);
+    rig_wait(&rig, DBR_READS_QUICK_MS); /* it is late */
+    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_READ), 0);
+    assert_int_equal(rig_event(&rig, DBR_CONSENSUS_SEND, 1)->e.to, 2);
+    ack(&rig, 2, 2, asked_round(&rig));
+    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_READ), 1);
+    assert_int_equal(probes_of_a_read(&rig), 1);
+    assert_int_equal(rig_sent(&rig, DBR_MESSAGE_READ_PROBE)->e.to, 2);
+    ack(&rig, 2, 2, asked_round(&rig));
+    rig_wait(&rig, DBR_READS_QUICK_MS);
+    assert_int_equal(probes_of_a_read(&rig), 2);
+    rig_finish(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reads_share_a_round_that_writes_nothing),
+        cmocka_unit_test(quick_rounds_ask_only_the_quickest_voters),
         cmocka_unit_test(a_later_read_waits_for_the_next_round),
         cmocka_unit_test(only_voters_of_the_term_count_and_each_once),
         cmocka_unit_test(a_lost_round_is_repeated_for_those_who_are_silent),
