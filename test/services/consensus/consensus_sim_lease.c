@@ -21,7 +21,7 @@ static dbr_time read_clock(void *data)
 /* Each start is that of a new machine, with new settings. */
 void sim_lease_configure(struct dbr_consensus_config *config, struct sim *s, int i)
 {
-    static const uint32_t leases_ms[] = {0, 0, 100, 400, 1000, 1000, 1000, 1000};
+    static const uint32_t leases_ms[] = {0, 0, 100, 100, 400, 1000, 1000, 1000};
     struct node *node = &s->nodes[i];
     node->true_now = &s->now;
     node->clock_base = sim_below(s, 100000);
@@ -66,7 +66,7 @@ uint64_t sim_lease_delay_ms(struct sim *s, int from, int type)
     if (s->healed) {
         return 0;
     }
-    if (type == DBR_MESSAGE_TIMEOUT && one_in(s, 2)) {
+    if (type == DBR_MESSAGE_TIMEOUT && one_in(s, 4)) {
         uint64_t given_up_ms = s->nodes[from].election_ms;
         s->nodes[from].stalls_at = s->now + given_up_ms;
         return given_up_ms + sim_below(s, 300);
@@ -82,7 +82,7 @@ bool sim_lease_arrives(struct sim *s, const struct event *e, bool is_connected)
         s->now < stalls_at + STALL_MS) {
         return false;
     }
-    if (e->value == DBR_MESSAGE_TIMEOUT && !s->healed && !one_in(s, 4)) {
+    if (e->value == DBR_MESSAGE_TIMEOUT && !s->healed && one_in(s, 2)) {
         cut_off(s, e->from);
     }
     return is_connected || e->value == DBR_MESSAGE_READ_ACK;
@@ -137,9 +137,24 @@ static void change_voters(struct sim *s, int leader)
                         : dbr_consensus_assign(c, standby, DBR_SERVER_VOTER, s->now));
 }
 
+/* Else those with short timeouts would lead, which have little of a lease. */
+static bool prefers_another(struct sim *s, int leader)
+{
+    for (size_t i = 0; i < s->config.n; i++) {
+        if (s->nodes[i].lease_ms > s->nodes[leader].lease_ms &&
+            dbr_consensus_transfer(s->nodes[leader].c, i + 1, s->now) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns the time until the next fault. */
 static uint64_t aim_at(struct sim *s, int leader)
 {
+    if (!s->strikes_next && prefers_another(s, leader)) {
+        return 500;
+    }
     uint64_t dice = s->strikes_next ? 0 : sim_below(s, 5);
     s->strikes_next = dice >= 2;
     if (dice == 0) {
