@@ -112,12 +112,9 @@ static size_t find_moved(const struct encoder *e, size_t i, size_t *from)
     }
     for (size_t k = 0; k < 4; k++) {
         size_t at = places[k];
-        size_t n = at >= BODY
-                       ? 0
-                       : count_same(e->old + at, e->next + i, BODY - (at > i ? at : i));
-        if (n >= WORD) {
+        if (at <= BODY - WORD && word_at(e->old + at) == word_at(e->next + i)) {
             *from = at;
-            return n;
+            return count_same(e->old + at, e->next + i, BODY - (at > i ? at : i));
         }
     }
     return 0;

@@ -6,6 +6,7 @@
 
 #include "core/core.h"
 #include "crypto/aead_context.h"
+#include "crypto/system.h"
 #include "db/build.h"
 #include "driver/loop.h"
 #include "driver/mailbox.h"
@@ -87,6 +88,7 @@ struct debros_node {
     bool ending;     /* the node closes at the end of this turn, or has closed */
     size_t received; /* bytes since the core's effects were last carried out */
     struct dbr_rng rng;
+    struct dbr_rng_buffered core_rng; /* each batch of writes needs a seed */
     char agent[DBR_DB_BUILD_MAX + 32]; /* the program's name and version for other
                                           members */
     struct dbr_keypair identity;

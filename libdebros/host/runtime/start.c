@@ -254,7 +254,8 @@ static int create_core(debros_node *node, struct dbr_core_config *config,
         return dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory");
     }
     config->quic = node->quic;
-    int err = dbr_core_create(&node->core, config, &node->rng, dbr_loop_now(),
+    dbr_rng_buffered_init(&node->core_rng);
+    int err = dbr_core_create(&node->core, config, &node->core_rng.rng, dbr_loop_now(),
                               dbr_loop_wall_ms(), detail);
     if (err == 0) {
         dbr_addresses_tell(node);

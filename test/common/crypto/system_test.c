@@ -14,10 +14,12 @@ static void the_systems_bytes_never_repeat(void **state)
 {
     (void)state;
     struct dbr_rng rng;
+    struct dbr_rng_buffered buffered;
     uint64_t seen[1000];
+    dbr_rng_buffered_init(&buffered);
     dbr_rng_system(&rng);
     for (size_t i = 0; i < DBR_COUNT(seen); i++) {
-        seen[i] = dbr_rng_u64(&rng);
+        seen[i] = dbr_rng_u64(i % 2 == 0 ? &rng : &buffered.rng);
         for (size_t j = 0; j < i; j++) {
             assert_int_not_equal(seen[i], seen[j]);
         }

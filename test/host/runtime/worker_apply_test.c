@@ -83,9 +83,25 @@ static void only_what_nobody_waits_for_may_gather(void **state)
     assert_true(deadline_with(make_job(DBR_APPLY_ENTRIES, 1), full) == DBR_TIME_NEVER);
 }
 
+static void only_a_lasting_load_ends_the_calm(void **state)
+{
+    (void)state;
+    uint32_t calm = 0;
+    for (int i = 0; i < 200; i++) {
+        calm = dbr_worker_log_calm(calm, i % 10 != 0, true);
+        assert_true(i < 50 || calm >= DBR_WORKERS_CALM);
+    }
+    assert_int_equal(dbr_worker_log_calm(calm, true, false), 0);
+    for (int i = 0; i < 50; i++) {
+        calm = dbr_worker_log_calm(calm, i % 2 == 0, true);
+        assert_true(i < 12 || calm < DBR_WORKERS_CALM);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_lasting_load_ends_the_calm),
         cmocka_unit_test(neighbours_are_applied_as_one),
         cmocka_unit_test(only_what_nobody_waits_for_may_gather),
     };

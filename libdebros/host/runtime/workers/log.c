@@ -114,7 +114,7 @@ bool dbr_workers_are_flushing(debros_node *node)
 /* ---- By the node thread ---------------------------------------------------------- */
 
 /* Changes of term and vote, and entries with few bytes. */
-static bool is_small(const struct dbr_log_op *op, size_t limit)
+static bool are_small(const struct dbr_log_op *op, size_t limit)
 {
     size_t bytes = 0;
     for (; op != NULL && bytes <= limit; op = op->next) {
@@ -128,6 +128,17 @@ static bool is_small(const struct dbr_log_op *op, size_t limit)
     return bytes <= limit;
 }
 
+uint32_t dbr_worker_log_calm(uint32_t calm, bool is_small, bool is_thread_idle)
+{
+    if (!is_thread_idle) {
+        return 0;
+    }
+    if (is_small) {
+        return calm + (calm < 2 * DBR_WORKERS_CALM);
+    }
+    return calm > DBR_WORKERS_LARGE_COSTS ? calm - DBR_WORKERS_LARGE_COSTS : 0;
+}
+
 bool dbr_worker_log_inline(struct dbr_replica_workers *replica, bool may_flush)
 {
     struct dbr_chain *queue = &replica->queue[DBR_JOB_LOG];
@@ -136,10 +147,10 @@ bool dbr_worker_log_inline(struct dbr_replica_workers *replica, bool may_flush)
         return false;
     }
     size_t limit = dbr_workers_inline_limit(replica->node, DBR_WORKERS_INLINE_BYTES);
-    bool is_calm =
-        is_small(queue->head, limit) && dbr_worker_is_idle(replica->worker[DBR_JOB_LOG]);
-    replica->calm = !is_calm ? 0 : replica->calm + (replica->calm < DBR_WORKERS_CALM);
-    if (!may_flush || replica->calm < DBR_WORKERS_CALM ||
+    bool is_small = are_small(queue->head, limit);
+    bool is_idle = dbr_worker_is_idle(replica->worker[DBR_JOB_LOG]);
+    replica->calm = dbr_worker_log_calm(replica->calm, is_small, is_idle);
+    if (!may_flush || !is_small || replica->calm < DBR_WORKERS_CALM ||
         atomic_load(&replica->log_status) != 0 ||
         atomic_load(&replica->log_short_of) != 0 ||
         !dbr_workers_is_short(&replica->flush_us)) {

@@ -33,10 +33,13 @@
 #define DBR_WORKERS_QUICK_BYTES  4096u /* limit for the entries that are applied */
 /* Both limits for a request that is alone: no other request waits for the node thread. */
 #define DBR_WORKERS_LONE_BYTES (64u << 10)
-/* The node thread flushes only after so many small batches in a row found the log's
+/* The node thread flushes only after so many small batches have found the log's
  * thread idle. With more work, the threads run in parallel, and a node thread that waits
  * for the disk would slow them down. */
 #define DBR_WORKERS_CALM 16u
+/* A batch that is only larger takes so many from this count, which goes up to twice the
+ * limit: small writes too split a page now and then. */
+#define DBR_WORKERS_LARGE_COSTS 4u
 /* The steps of a transaction wait for each other, so a second thread only delays them.
  * So do entries that keep the applier busy: for so many jobs after a step, the node
  * thread applies them too, however busy the log is. */
@@ -173,6 +176,8 @@ void dbr_worker_log_done(void *data, void *jobs);
 void dbr_worker_apply_run(void *data, struct dbr_worker *worker, size_t thread,
                           void *jobs);
 void dbr_worker_apply_done(void *data, void *jobs);
+/* The `calm` of a replica after one more batch for its log. */
+uint32_t dbr_worker_log_calm(uint32_t calm, bool is_small, bool is_thread_idle);
 /* True: the job is done and the core was told. */
 bool dbr_worker_log_inline(struct dbr_replica_workers *replica, bool may_flush);
 bool dbr_worker_apply_inline(struct dbr_replica_workers *replica, bool has_time);

@@ -157,10 +157,22 @@ static void touch(struct dbr_sessions *sessions, struct dbr_session *session,
     dbr_list_push_back(&sessions->order, &session->link);
 }
 
+/* An id needs a SHA-256, and the steps of a holder follow each other. */
+static uint64_t id_of_step(const struct dbr_sql *sql, const struct dbr_pending *p)
+{
+    const struct dbr_list *order = &sql->sessions.order;
+    const struct dbr_session *last =
+        dbr_list_is_empty(order) ? NULL : SESSION_OF(order->prev);
+    bool is_same = last != NULL && last->kind == DBR_ACTIVITY_TRANSACTION &&
+                   last->number == dbr_lease_seed_of(p) &&
+                   dbr_peer_id_equal(&last->caller, &p->transaction.caller.peer);
+    return is_same ? last->id : dbr_describe_id(sql, p);
+}
+
 static void note_step(struct dbr_sql *sql, const struct dbr_pending *p, bool has_run,
                       dbr_time now)
 {
-    uint64_t id = dbr_describe_id(sql, p);
+    uint64_t id = id_of_step(sql, p);
     struct dbr_session *session = dbr_session_find(&sql->sessions, id);
     enum dbr_tx_step step = dbr_sql_tx_step(p);
     if (step == DBR_TX_COMMIT || step == DBR_TX_END) {
