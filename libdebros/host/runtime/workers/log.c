@@ -128,6 +128,17 @@ static bool are_small(const struct dbr_log_op *op, size_t limit)
     return bytes <= limit;
 }
 
+/* A call of the next transaction waits, and may be answered before this flush has ended:
+ * see sql/write/trials.h. */
+static bool has_early_call(const struct dbr_replica_workers *replica)
+{
+    const struct dbr_apply_job *job = replica->queue[DBR_JOB_APPLY].head;
+    while (job != NULL && job->type != DBR_APPLY_EXECUTE) {
+        job = job->next;
+    }
+    return job != NULL && job->write.n_requests > 0 && job->write.requests->wants_shadow;
+}
+
 uint32_t dbr_worker_log_calm(uint32_t calm, bool is_small, bool is_thread_idle)
 {
     if (!is_thread_idle) {
@@ -150,6 +161,10 @@ bool dbr_worker_log_inline(struct dbr_replica_workers *replica, bool may_flush)
     bool is_small = are_small(queue->head, limit);
     bool is_idle = dbr_worker_is_idle(replica->worker[DBR_JOB_LOG]);
     replica->calm = dbr_worker_log_calm(replica->calm, is_small, is_idle);
+    if (has_early_call(replica)) { /* without `flushing`, the loop polls for its calls */
+        dbr_worker_add(replica->worker[DBR_JOB_LOG], queue);
+        return false;
+    }
     if (!may_flush || !is_small || replica->calm < DBR_WORKERS_CALM ||
         atomic_load(&replica->log_status) != 0 ||
         atomic_load(&replica->log_short_of) != 0 ||
