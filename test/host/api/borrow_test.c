@@ -369,7 +369,7 @@ static void *call_in_all_ways(void *data)
     return NULL;
 }
 
-static void stress(int rounds)
+static void stress(uint32_t n_threads, int rounds)
 {
     n_rounds = rounds;
     for (enum mode mode = RING; mode < MODES; mode++) {
@@ -378,12 +378,12 @@ static void stress(int rounds)
         open_client(mode, NULL);
         subscribe();
         n_published = 0;
-        for (uint32_t i = 0; i < N_THREADS; i++) {
+        for (uint32_t i = 0; i < n_threads; i++) {
             seeds[i] = i + N_THREADS * mode;
             assert_int_equal(
                 pthread_create(&threads[i], NULL, call_in_all_ways, &seeds[i]), 0);
         }
-        for (size_t i = 0; i < N_THREADS; i++) {
+        for (size_t i = 0; i < n_threads; i++) {
             assert_int_equal(pthread_join(threads[i], NULL), 0);
         }
         AWAIT((debros_dispatch(client, 0), n_callbacks == n_published));
@@ -395,13 +395,15 @@ static void stress(int rounds)
 static void threads_share_a_client(void **state)
 {
     (void)state;
-    stress(100);
+    stress(2, 100);
+    stress(N_THREADS, 50);
 }
 
 static void threads_share_a_client_for_long(void **state)
 {
     (void)state;
-    stress(3000);
+    stress(2, 3000);
+    stress(N_THREADS, 1500);
 }
 
 int main(void)

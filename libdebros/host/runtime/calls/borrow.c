@@ -12,6 +12,16 @@ void dbr_borrow_init(struct dbr_borrow *b, struct dbr_loop *loop,
     }
 }
 
+void dbr_borrow_note_call(struct dbr_borrow *b, size_t n_pending)
+{
+    b->n_submitted++;
+    if (n_pending > DBR_BORROW_PENDING) {
+        b->n_barred = DBR_BORROW_CALM;
+    } else if (b->n_barred > 0) {
+        b->n_barred--;
+    }
+}
+
 void dbr_borrow_note_wait(struct dbr_borrow *b)
 {
     if (b->n_submitted > 0) {

@@ -10,8 +10,10 @@
 
 /* A longer wait gains nothing, so the thread gives the loop back and sleeps. */
 #define DBR_BORROW_MS 100u
-/* With more pending calls the node thread is better: it sends several in one write. */
+/* With more pending calls the node thread is better: it sends several in one write. It
+ * then keeps the loop for DBR_BORROW_CALM calls, because a crowd has short gaps. */
 #define DBR_BORROW_PENDING 2u
+#define DBR_BORROW_CALM    8u
 
 struct dbr_loop;
 struct dbr_mailbox;
@@ -34,6 +36,7 @@ struct dbr_borrow {
     bool is_running;    /* a caller has the loop */
     size_t n_submitted; /* calls since the last wait */
     bool is_serial;     /* the program has waited after a single call */
+    unsigned n_barred;  /* calls for which nobody borrows, after a crowd */
     /* These belong to the thread that has the loop. */
     debros_tx last_tx;
     struct dbr_busy_poll polls[DBR_WAIT_KINDS];
@@ -41,6 +44,8 @@ struct dbr_borrow {
 
 void dbr_borrow_init(struct dbr_borrow *b, struct dbr_loop *loop,
                      struct dbr_mailbox *mailbox, uint32_t poll_us);
+/* `n_pending` includes the new call. */
+void dbr_borrow_note_call(struct dbr_borrow *b, size_t n_pending);
 /* A thread begins to wait. */
 void dbr_borrow_note_wait(struct dbr_borrow *b);
 

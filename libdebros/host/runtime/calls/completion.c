@@ -463,16 +463,15 @@ static bool may_borrow(const struct dbr_completion *c, const struct dbr_call *ca
     return c->borrow.loop != NULL && call->state == DBR_CALL_FLYING &&
            call->kind != DBR_CALL_START && call->kind != DBR_CALL_STOP &&
            (!call->has_callback || c->mode == DBR_CALLBACKS_RING) &&
-           c->pending <= DBR_BORROW_PENDING &&
-           c->pending <= c->waiting + c->apart + n_more;
+           c->borrow.n_barred == 0 && c->pending <= c->waiting + c->apart + n_more;
 }
 
 /* The program may never wait, so a call without debros_will_wait() must leave now. */
 void dbr_completion_send(struct dbr_completion *c, struct dbr_call *call)
 {
     struct dbr_mailbox *mailbox = c->feeds.mailbox;
+    dbr_borrow_note_call(&c->borrow, c->pending);
     bool blocks = !call->has_callback && may_borrow(c, call, 1);
-    c->borrow.n_submitted++;
     if (dbr_completion_is_here(c)) {
         dbr_mailbox_put(mailbox, &call->submit.link);
     } else if (blocks && is_awaited(call->req)) {
