@@ -14,6 +14,7 @@ namespace
 {
 
 constexpr std::size_t max_together_bytes = 16U << 20U; // the limit of the library
+constexpr std::size_t max_waiting_savepoints = 4;      // with savepoint_takes_lease
 constexpr int sqlite_constraint = 19;
 constexpr const char *nested_begin = "cannot start a transaction within a transaction";
 
@@ -147,6 +148,10 @@ Step Session::begin(unsigned flags, bool is_implicit)
     Step step;
     step.action = Action::tx_begin;
     step.flags = options_.only_reads ? flags_of(Begin::read_only) : flags;
+    if (options_.read_level != DEBROS_LINEARIZABLE &&
+        options_.read_level != DEBROS_STRONG) {
+        step.flags |= 256U /*WEAK_READS*/;
+    }
     step.is_begin_ = true;
     return step;
 }
@@ -159,9 +164,10 @@ Step Session::after_begin(const Step &step, const Reply &reply)
         tx_ = {};
         return end;
     }
-    bool takes_lease = tx_.began_with_savepoint ? options_.savepoint_takes_lease
-                                                : options_.begin_takes_lease &&
-                                                      step.flags == DEBROS_TX_IMMEDIATE;
+    bool takes_lease =
+        tx_.began_with_savepoint
+            ? options_.savepoint_takes_lease
+            : options_.begin_takes_lease && (step.flags & DEBROS_TX_IMMEDIATE) != 0;
     if (step.action != Action::tx_begin || !takes_lease) {
         tx_.n_sent_savepoints = step.n_savepoints_;
         return {};
@@ -227,6 +233,14 @@ Step Session::call_inside() const
     return step;
 }
 
+void Session::add_release(Step &step) const
+{
+    if (tx_.owes_release) {
+        step.before.push_back(savepoint_sql("RELEASE", tx_.n_sent_savepoints));
+        step.releases_ = true;
+    }
+}
+
 void Session::add_savepoints(Step &step) const
 {
     for (; step.n_savepoints_ < tx_.savepoints.size(); step.n_savepoints_++) {
@@ -250,10 +264,13 @@ Step Session::open_savepoint(const Text &text)
         tx_.began_with_savepoint = true;
         return begin(DEBROS_TX_DEFERRED);
     }
-    if (!options_.savepoint_takes_lease) {
+    std::size_t n_waiting = tx_.savepoints.size() - tx_.n_sent_savepoints;
+    if (!options_.savepoint_takes_lease ||
+        (tx_.has_written && n_waiting <= max_waiting_savepoints)) {
         return {};
     }
     Step step = call_inside();
+    add_release(step);
     add_savepoints(step);
     return step;
 }
@@ -307,12 +324,17 @@ Step Session::end_savepoint(const Text &text)
         return commit();
     }
     tx_.temp_tables.end_savepoints(n_left, !releases);
+    if (releases && place < tx_.n_sent_savepoints) {
+        tx_.n_sent_savepoints = place;
+        tx_.owes_release = true;
+    }
     if (place >= tx_.n_sent_savepoints) {
         tx_.savepoints.resize(n_left);
         return {};
     }
     Step step = call_inside();
-    step.before = {savepoint_sql(releases ? "RELEASE" : "ROLLBACK TO", place)};
+    add_release(step);
+    step.before.push_back(savepoint_sql("ROLLBACK TO", place));
     step.n_savepoints_ = n_left;
     return step;
 }
@@ -344,6 +366,7 @@ Step Session::run_alone(std::vector<SharedText> texts, Form form) const
     const Text &first = *step.texts[0];
     if (step.texts.size() == 1 && !first.writes) {
         step.action = options_.only_reads ? Action::query : Action::run;
+        step.level = options_.read_level;
         return step;
     }
     step.action = Action::exec;
@@ -407,12 +430,17 @@ Step Session::run_inside(std::vector<SharedText> texts, unsigned flags)
     mark_counters(step, false);
     step.settings_ = tx_.sent_settings;
     step.n_savepoints_ = tx_.n_sent_savepoints;
-    if (has_any(step.texts, &Text::writes)) {
+    add_release(step);
+    bool writes = has_any(step.texts, &Text::writes);
+    if (writes) {
         step.settings_ = settings_for(step.texts);
         if ((tx_.sent_settings & ~step.settings_ & keys_bit) != 0) {
-            step.before = {"PRAGMA foreign_keys"}; // without it, a later ON has no effect
+            // Without it, a later ON has no effect.
+            step.before.emplace_back("PRAGMA foreign_keys");
         }
         add_settings(step, tx_.sent_settings, step.settings_);
+    }
+    if (writes || options_.savepoint_takes_lease) {
         add_savepoints(step);
     }
     tx_.changes_schema |= step.changes_schema;
@@ -425,10 +453,16 @@ Step Session::after_inside(const Step &step, const Reply &reply)
         tx_.sent_settings = step.settings_;
         tx_.n_sent_savepoints = step.n_savepoints_;
     }
-    if (step.texts.empty() && (!reply.error || options_.savepoint_takes_lease)) {
+    if (step.releases_ && (!reply.error || reply.failed > 1)) {
+        tx_.owes_release = false;
+    }
+    if (step.texts.empty() && !reply.error) {
         tx_.savepoints.resize(tx_.n_sent_savepoints);
+    } else if (step.texts.empty() && step.n_savepoints_ > tx_.n_sent_savepoints) {
+        tx_.savepoints.resize(step.n_savepoints_ - 1); // a SAVEPOINT has failed
     }
     if ((step.flags & DEBROS_TX_DESCRIBE) == 0) {
+        tx_.has_written |= !reply.error && has_any(step.texts, &Text::writes);
         note_changes(step, reply);
     }
     if (!reply.error || reply.is_open) {
@@ -550,8 +584,12 @@ Step Session::run(const SharedText &text, unsigned flags)
         drop_lost(*text);
         return {};
     }
-    return in_transaction() ? run_inside({text}, flags)
-                            : run_alone({text}, Form::statement);
+    Step step =
+        in_transaction() ? run_inside({text}, flags) : run_alone({text}, Form::statement);
+    if ((flags & DEBROS_TX_FOR_UPDATE) != 0) {
+        step.level = DEBROS_LINEARIZABLE;
+    }
+    return step;
 }
 
 // Why these statements cannot run in one call.
@@ -618,6 +656,7 @@ Step Session::describe(const SharedText &text) const
     Step step = call_inside();
     step.action = in_transaction() && !tx_.abort ? Action::tx_run : Action::describe;
     step.flags = DEBROS_TX_DESCRIBE;
+    step.level = options_.read_level;
     step.texts = {text};
     return step;
 }

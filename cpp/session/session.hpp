@@ -33,12 +33,15 @@ struct Options {
     bool switches_keys_inside = false;
     // BEGIN IMMEDIATE waits for the lease. Otherwise its first statement does.
     bool begin_takes_lease = false;
-    // A savepoint goes to the leader at once. Otherwise it goes with the next write.
+    // A savepoint goes to the leader at once, or with the next statement if a write has
+    // taken the lease. Otherwise it goes with the next write.
     bool savepoint_takes_lease = false;
     // The result of a write that inserts no row has the id of the last one, not 0.
     bool shows_last_id = false;
     std::size_t max_savepoints = 1000000; // that are open
     std::size_t max_savepoint_name = 65535;
+    // Of reads that are not for update. In a transaction it is at least weak.
+    debros_level read_level = DEBROS_LINEARIZABLE;
 };
 
 constexpr unsigned bit_of(Setting setting)
@@ -82,6 +85,7 @@ class Step
     // ---- A call. Its statements are `before`, and then sql(i) for each of `texts`.
     unsigned flags = 0;              // of tx_begin and tx_run
     std::vector<std::string> before; // they have no values, and nobody wants their rows
+    debros_level level = DEBROS_LINEARIZABLE; // of run, query and describe
     // Empty, or all that the caller gave. Then this is the last call, and has their
     // results. A driver may send a single text many times, with different values.
     std::vector<SharedText> texts;
@@ -106,6 +110,7 @@ class Step
     std::vector<std::string> rewritten_; // by text; missing or empty: it is unchanged
     bool is_begin_ = false;              // if it fails, there is no transaction
     bool is_together_ = false;
+    bool releases_ = false; // `before` begins with the RELEASE that has waited
     std::optional<bool> keeps_child_rows_; // at the end of a script
     // What the leader has after `before`. Of a script: the settings at its end.
     unsigned settings_ = 0;
@@ -163,6 +168,12 @@ class Session
         keeps_child_rows_ = keeps;
     }
 
+    // A transaction keeps the level with which it has begun.
+    void set_read_level(debros_level level)
+    {
+        options_.read_level = level;
+    }
+
     // Outside a transaction, for a driver that runs a failed call again.
     void set_counters(const Counters &counters)
     {
@@ -207,6 +218,7 @@ class Session
     Step run_alone(std::vector<SharedText> texts, Form form) const;
     Step run_inside(std::vector<SharedText> texts, unsigned flags);
     Step call_inside() const;
+    void add_release(Step &step) const;
     void add_savepoints(Step &step) const;
     Step open_savepoint(const Text &text);
     bool names_transaction(const Text &text) const;
@@ -236,6 +248,9 @@ class Session
         unsigned sent_settings = default_settings;
         std::vector<std::string> savepoints;
         std::size_t n_sent_savepoints = 0;
+        // The leader still has the savepoints behind those. A commit ends them too.
+        bool owes_release = false;
+        bool has_written = false;
         bool began_with_savepoint = false;
         bool changes_schema = false;
         bool keeps_child_rows = false; // it has seen PRAGMA foreign_keys = OFF

@@ -184,6 +184,7 @@ class Cursor final : public BatchRun
         debros_stream req{};
         req.ns = exchange_.ns().c_str();
         req.statement = &streamed_;
+        req.level = stream_->session->read_level();
         auto take = [self = std::static_pointer_cast<Cursor>(shared_from_this())](
                         const debros_stream &opened, const Error &error) {
             self->take_feed(opened, error);

@@ -41,7 +41,8 @@ Usage::Amount node_limit(const Usage::Amount &of_key)
 } // namespace
 
 Stream::Stream(const Exchange &exchange, sql::State state)
-    : session(std::make_shared<sql::Session>(exchange, sql::Options(), std::move(state))),
+    : session(std::make_shared<sql::Session>(
+          exchange, sql::Options{exchange.target().read_level}, std::move(state))),
       account_(exchange.account())
 {
 }

@@ -55,7 +55,41 @@ std::string_view without_authority(std::string_view path)
     return path;
 }
 
+// It is in the path because libSQL's clients refuse a query that they do not know.
+debros_level take_read_level(std::string_view &path)
+{
+    constexpr std::string_view prefix = "/read_level/";
+    if (path.substr(0, prefix.size()) != prefix) {
+        return DEBROS_LINEARIZABLE;
+    }
+    path.remove_prefix(prefix.size());
+    std::string_view word = path.substr(0, path.find('/'));
+    std::optional<debros_level> level = level_named(word);
+    if (!level) {
+        throw Refusal(DEBROS_EINVAL, "read_level is " + in_quotes(word) + ": use " +
+                                         level_names + ", with a slash behind it");
+    }
+    path = with_one_slash(path.substr(word.size()));
+    return *level;
+}
+
 } // namespace
+
+std::optional<debros_level> level_named(std::string_view word)
+{
+    constexpr std::pair<std::string_view, debros_level> levels[] = {
+        {"linearizable", DEBROS_LINEARIZABLE},
+        {"none", DEBROS_NONE},
+        {"weak", DEBROS_WEAK},
+        {"strong", DEBROS_LINEARIZABLE}, // the same answer, and GET never writes
+        {"auto", DEBROS_AUTO}};
+    for (const auto &[name, level] : levels) {
+        if (name == word) {
+            return level;
+        }
+    }
+    return std::nullopt;
+}
 
 std::optional<std::string_view> Target::parameter(std::string_view name) const
 {
@@ -143,6 +177,7 @@ Target parse_target(std::string_view text)
         }
         path = with_one_slash(path.substr(end));
     }
+    target.read_level = take_read_level(path);
     target.path = path;
     while (!text.empty()) {
         std::string_view value = take_until(text, '&');

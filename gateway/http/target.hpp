@@ -1,5 +1,7 @@
 // The target of a request line: a path and a query (RFC 9112, section 3.2).
 #pragma once
+#include <debros.h>
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -12,8 +14,9 @@ namespace gateway
 
 struct Target {
     std::string ns;   // NAME of /ns/NAME/..., decoded; else ""
-    std::string path; // without /ns/NAME, and not decoded
+    std::string path; // without the two prefixes, and not decoded
     std::vector<std::pair<std::string, std::string>> query; // decoded
+    debros_level read_level = DEBROS_LINEARIZABLE; // of [/ns/NAME]/read_level/LEVEL/...
 
     // The first value with this name; "" if it has no '='.
     std::optional<std::string_view> parameter(std::string_view name) const;
@@ -26,6 +29,9 @@ struct Target {
 
 // Throws Refusal. It does not resolve "." and "..", because keys are in paths.
 Target parse_target(std::string_view text);
+
+constexpr const char *level_names = "linearizable, strong, weak, none or auto";
+std::optional<debros_level> level_named(std::string_view word);
 
 // Replaces each %XX, once. Throws Refusal for any other '%'.
 std::string percent_decode(std::string_view text);

@@ -6,7 +6,6 @@
 #include "gateway/rest/version.hpp"
 
 #include <algorithm>
-#include <array>
 
 namespace gateway::rest
 {
@@ -28,19 +27,14 @@ constexpr std::size_t max_key_bytes = 1024;
 
 debros_level level_of(const Target &target)
 {
-    constexpr std::array<std::pair<std::string_view, debros_level>, 5> levels{
-        {{"linearizable", DEBROS_LINEARIZABLE},
-         {"none", DEBROS_NONE},
-         {"weak", DEBROS_WEAK},
-         {"strong", DEBROS_LINEARIZABLE}, // the same answer, and GET never writes
-         {"auto", DEBROS_AUTO}}};
-    std::string_view word = target.parameter("level").value_or("linearizable");
-    for (const auto &[name, level] : levels) {
-        if (name == word) {
-            return level;
-        }
+    std::optional<std::string_view> word = target.parameter("level");
+    if (!word) {
+        return target.read_level;
     }
-    refuse_value("level", word, "linearizable, strong, weak, none or auto");
+    if (std::optional<debros_level> level = level_named(*word)) {
+        return *level;
+    }
+    refuse_value("level", *word, level_names);
 }
 
 // NAME, or NAME_base64 as an answer has it.

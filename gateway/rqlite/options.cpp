@@ -53,6 +53,9 @@ debros_msec duration_option(const Target &target, const char *name)
 debros_level level_option(const Target &target)
 {
     std::string level = session::upper_case(target.parameter("level").value_or(""));
+    if (level.empty()) {
+        return target.read_level;
+    }
     if (level == "NONE") {
         return DEBROS_NONE;
     }
@@ -67,6 +70,7 @@ debros_level level_option(const Target &target)
 Options read_options(const Target &target)
 {
     Options options;
+    options.level = target.read_level;
     if (target.query.empty()) {
         return options;
     }

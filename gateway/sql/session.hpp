@@ -20,7 +20,7 @@ constexpr std::size_t max_savepoints = 4096; // that are open
 constexpr std::size_t max_savepoint_name = 255;
 
 struct Options {
-    debros_level level = DEBROS_LINEARIZABLE; // of reads outside a transaction
+    debros_level level = DEBROS_LINEARIZABLE; // see session::Options
     debros_msec freshness = 0;
     // Of each call. 0: that of the node, and none for a change of the schema.
     debros_msec timeout = 0;
@@ -102,6 +102,10 @@ class Session : public std::enable_shared_from_this<Session>
     }
     // Whether debros_sql_stream() gives the same rows as run(), unless it writes.
     bool can_stream(const Text &text) const;
+    debros_level read_level() const
+    {
+        return options_.level;
+    }
     const State &state() const
     {
         return machine_.state();

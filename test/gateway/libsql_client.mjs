@@ -17,6 +17,14 @@ test('values', async () => {
   assert.equal((await db.execute(insert('first'))).lastInsertRowid, 1n);
 });
 
+test('the URL can have a read level', async () => {
+  const [node] = process.env.DB_URLS.split(' ');
+  const read = (rest) => createClient({ url: `${node}/read_level/${rest}`, authToken }).execute('SELECT 7');
+  assert.equal((await read('weak/')).rows[0][0], 7);
+  await assert.rejects(read('week/'), /read_level is .week/);
+  await assert.rejects(read('weak'), /with a slash/);
+});
+
 test('a batch is atomic, and names the statement that failed', async () => {
   await assert.rejects(db.batch([insert(1), insert('first'), insert(2)], 'write'),
     { code: 'SQLITE_CONSTRAINT', statementIndex: 1 });

@@ -11,4 +11,16 @@ function levelOf({ level = 'linearizable' } = {}) {
   return LEVELS[level];
 }
 
-module.exports = { levelOf };
+function checkReadLevel(level = 'linearizable') {
+  if (!Object.hasOwn(LEVELS, level)) {
+    throw new TypeError(`readLevel is '${level}': use ${Object.keys(LEVELS).join(', ')}`);
+  }
+  return level;
+}
+
+const WEAK_READS = 256; // debros_tx_flag
+
+const flagOfReadLevel = (level) =>
+  (['linearizable', 'strong'].includes(checkReadLevel(level)) ? 0 : WEAK_READS);
+
+module.exports = { checkReadLevel, flagOfReadLevel, levelOf };

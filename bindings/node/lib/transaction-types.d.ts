@@ -1,4 +1,4 @@
-import type { ArrayResult, CallOptions, Description, Params, Result, Row, Statement, Table, Value } from '../index.js';
+import type { ArrayResult, CallOptions, Description, Level, Params, Result, Row, Statement, Table, Value } from '../index.js';
 
 export interface StatementOptions extends CallOptions {
   /** false: lastInsertId is 0. Then it is no conflict if another INSERT takes that id. */
@@ -25,6 +25,8 @@ export interface TransactionOptions extends StatementOptions {
   readOnly?: boolean;
   /** Default: optimistic. A form that retries makes this and deferred immediate from its third attempt. */
   mode?: TransactionMode;
+  /** With weak, none or auto, its reads before the lease are weak. Default: linearizable. */
+  readLevel?: Level;
 }
 
 export interface RetryOptions {

@@ -2,6 +2,7 @@
 // An interactive transaction: see docs/use/transactions.md.
 
 const { classes } = require('./errors');
+const { flagOfReadLevel } = require('./levels');
 const { copyOf } = require('./link');
 const { checkMode, flagOf, modeOfAttempt } = require('./modes');
 const { flatten } = require('./params');
@@ -46,11 +47,12 @@ class Transaction {
     const { readOnly, signal, timeout, insertId } = options;
     const chosen = modeOfAttempt(checkMode(options.mode), Math.max(attempt, currentAttempt()));
     const mode = readOnly ? 'optimistic' : chosen;
+    const flags = flagOf(mode, readOnly) | flagOfReadLevel(options.readLevel);
     signal?.throwIfAborted();
     const entry = scope.claim(ns);
     link.beginWork();
     try {
-      entry.id = await link.request('txBegin', [ns, flagOf(mode, readOnly)], { timeout });
+      entry.id = await link.request('txBegin', [ns, flags], { timeout });
       return new Transaction(link, entry, mode, { signal, timeout, insertId });
     } catch (error) {
       link.endWork();

@@ -343,6 +343,43 @@ static void a_long_statement_does_not_end_the_transaction_of_an_admin(void **sta
     fixture_down(&f);
 }
 
+static int call_at(int node, debros_tx tx, unsigned flags, const char *sql)
+{
+    struct sim_op *op = sim_test_op(
+        &f.world, node, *sql == '\0' ? DBR_REQUEST_TX_BEGIN : DBR_REQUEST_TX_RUN);
+    op->request.tx = tx;
+    op->request.tx_flags = flags;
+    op->statements[0].sql = sql;
+    return tenant_run(&f, op);
+}
+
+static void cut_off(int node, bool is_cut)
+{
+    for (int i = 0; i < SIM_NODES_MAX; i++) {
+        f.world.blocked[node][i] = f.world.blocked[i][node] = is_cut && i != node;
+    }
+}
+
+static void weak_reads_of_a_deposed_leader_lead_to_no_write(void **state)
+{
+    (void)state;
+    const char *count = "SELECT count(*) FROM t";
+    const char *add = "INSERT INTO t(id) VALUES(1)";
+    fixture_up(&f, 3);
+    tenant_wait(&f, 2000);
+    int old = fixture_leader(&f);
+    cut_off(old, true);
+    assert_int_equal(call_at(old, 1, 256U /*WEAK_READS*/, ""), 0);
+    assert_int_equal(call_at(old, 2, 256U /*WEAK_READS*/, ""), 0);
+    assert_int_equal(call_at(old, 1, 0, count), 0);
+    assert_int_not_equal(call_at(old, 2, DEBROS_TX_FOR_UPDATE, count), 0);
+    assert_int_equal(fixture_status(&f, (old + 1) % 3, DBR_REQUEST_EXEC, add), 0);
+    cut_off(old, false);
+    tenant_wait(&f, 20000);
+    assert_int_equal(call_at(old, 1, 0, "INSERT INTO t(id) VALUES(2)"), DEBROS_ECONFLICT);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -350,6 +387,7 @@ int main(void)
         cmocka_unit_test(a_holder_that_keeps_its_lease_has_no_conflict),
         cmocka_unit_test(the_checker_finds_planted_violations),
         cmocka_unit_test(roles_count_in_each_call_and_at_commit),
+        cmocka_unit_test(weak_reads_of_a_deposed_leader_lead_to_no_write),
         cmocka_unit_test(a_long_statement_does_not_end_the_transaction_of_an_admin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

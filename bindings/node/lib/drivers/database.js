@@ -1,6 +1,7 @@
 'use strict';
 // What the drivers share.
 
+const { checkReadLevel } = require('../levels');
 const { checkMode } = require('../modes');
 const { currentAttempt } = require('../retry');
 
@@ -42,4 +43,6 @@ function modeFor(mode, isolationLevel) {
   return mode ?? (currentAttempt() > 0 ? 'optimistic' : 'immediate');
 }
 
-module.exports = { FOR_UPDATE, checkDatabase, checkMode, inBackticks, modeFor, textOf };
+module.exports = {
+  FOR_UPDATE, checkDatabase, checkMode, checkReadLevel, inBackticks, modeFor, textOf,
+};

@@ -4,7 +4,7 @@
 
 const { retryOnConflict } = require('../retry');
 const { aroundTransaction } = require('../scope');
-const { checkMode, inBackticks, modeFor, textOf } = require('./database');
+const { checkMode, checkReadLevel, inBackticks, modeFor, textOf } = require('./database');
 const { SharedConnection } = require('./session');
 const { errorsLike } = require('./sqlite-errors');
 
@@ -107,10 +107,11 @@ module.exports = (orm) => {
   const Dialect = dialectClass(orm);
   const Session = sessionClass(orm);
 
-  function drizzle(database, { schema, casing, logger, cache, mode, errors } = {}) {
+  function drizzle(database, { schema, casing, logger, cache, mode, readLevel, errors } = {}) {
     const dialect = new Dialect({ casing });
     const relations = schema && relationsOf(orm, schema);
-    const connection = new SharedConnection(database, errorsLike(errors));
+    const connection =
+      new SharedConnection(database, checkReadLevel(readLevel), errorsLike(errors));
     const session = new Session(connection, dialect, relations, {
       logger: logger === true ? new orm.DefaultLogger() : logger || undefined,
       cache,

@@ -3,7 +3,7 @@ import type { DrizzleConfig, ExtractTablesWithRelations } from 'drizzle-orm';
 import type { BatchItem, BatchResponse } from 'drizzle-orm/batch';
 import type { MigrationConfig } from 'drizzle-orm/migrator';
 import type { BaseSQLiteDatabase, SQLiteTransaction, SQLiteTransactionConfig } from 'drizzle-orm/sqlite-core';
-import type { Namespace, Row, TransactionMode } from '../../index.js';
+import type { Level, Namespace, Row, TransactionMode } from '../../index.js';
 
 export interface RunResult {
   rows: Row[];
@@ -27,6 +27,8 @@ export interface DebrosDatabase<S extends Record<string, unknown> = Record<strin
 export interface DebrosOptions {
   /** Of transactions without `behavior`. Default: immediate; in retryOnConflict(), optimistic. */
   mode?: TransactionMode;
+  /** Of reads without the lease. Default: linearizable. */
+  readLevel?: Level;
   /** The package whose `code` and `message` an error of SQLite has. Default: debros. */
   errors?: 'debros' | 'sqlite3' | 'better-sqlite3';
 }

@@ -1,9 +1,11 @@
 import type { Knex } from 'knex';
-import type { Namespace, TransactionMode } from '../../index.js';
+import type { Level, Namespace, TransactionMode } from '../../index.js';
 
 export interface KnexOptions {
   /** Of transactions. Default: immediate; in retryOnConflict(), optimistic. */
   mode?: TransactionMode;
+  /** Of reads without the lease. Default: linearizable. */
+  readLevel?: Level;
   /** The package whose `code` and `message` an error of SQLite has. Default: debros. */
   errors?: 'debros' | 'sqlite3' | 'better-sqlite3';
   /** false: insert() returns no id, so transactions that insert have fewer conflicts. */

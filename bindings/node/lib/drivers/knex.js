@@ -8,7 +8,7 @@ const SqliteQueryCompiler = require('knex/lib/dialects/sqlite3/query/sqlite-quer
 const SqliteDdl = require('knex/lib/dialects/sqlite3/schema/ddl');
 const KnexTransaction = require('knex/lib/execution/transaction');
 const { aroundTransaction } = require('../scope');
-const { FOR_UPDATE, checkDatabase, checkMode, modeFor } = require('./database');
+const { FOR_UPDATE, checkDatabase, checkMode, checkReadLevel, modeFor } = require('./database');
 const { SharedConnection } = require('./session');
 const { errorsLike } = require('./sqlite-errors');
 
@@ -168,7 +168,9 @@ class Client extends SqliteClient {
       return;
     }
     try {
-      await pipeline(connection.session.stream(query.sql, toParams(query.bindings)), stream);
+      const rows = connection.session
+        .stream(query.sql, toParams(query.bindings), { forUpdate: query.sql.includes(FOR_UPDATE) });
+      await pipeline(rows, stream);
     } catch (error) {
       if (!['ERR_STREAM_PREMATURE_CLOSE', 'ABORT_ERR'].includes(error.code)) { // the reader left
         throw error;
@@ -177,11 +179,13 @@ class Client extends SqliteClient {
   }
 }
 
-function knexConfig(database, { insertId = true, migrationTimeout = Infinity, mode, errors } = {}) {
+function knexConfig(database, options = {}) {
+  const { insertId = true, migrationTimeout = Infinity, mode, errors } = options;
+  const readLevel = checkReadLevel(options.readLevel);
   const [checked, adapt] = [checkDatabase(database), errorsLike(errors)];
   const settings = { insertId, migrationTimeout, mode: checkMode(mode) };
   const open = () => ({ ...settings });
-  const share = () => new SharedConnection(checked, adapt);
+  const share = () => new SharedConnection(checked, readLevel, adapt);
   return {
     client: Client,
     // Knex copies these settings, but not what a function refers to. It warns without a filename.

@@ -5,7 +5,9 @@ import {
 } from 'kysely';
 import errors from '../errors.js';
 import scope from '../scope.js';
-import { FOR_UPDATE, checkDatabase, checkMode, inBackticks, modeFor, textOf } from './database.js';
+import {
+  FOR_UPDATE, checkDatabase, checkMode, checkReadLevel, inBackticks, modeFor, textOf,
+} from './database.js';
 import { SharedConnection } from './session.js';
 import { errorsLike } from './sqlite-errors.js';
 
@@ -66,6 +68,7 @@ class Connection {
   #insertId;
   #mode;
   #timeout;
+  #level; // instead of readLevel
   #txOptions; // of the next BEGIN
 
   constructor(session, insertId, mode) {
@@ -80,6 +83,7 @@ class Connection {
 
   serveMigrator(timeout) {
     this.#mode = 'immediate';
+    this.#level = 'linearizable';
     this.#timeout = timeout;
   }
 
@@ -106,7 +110,8 @@ class Connection {
   #optionsFor({ sql, query }) {
     const insertId = this.#insertId && ['InsertQueryNode', 'RawNode'].includes(query.kind)
       && !query.returning;
-    return { insertId, forUpdate: sql.includes(FOR_UPDATE), timeout: this.#timeout };
+    const forUpdate = sql.includes(FOR_UPDATE);
+    return { insertId, forUpdate, timeout: this.#timeout, level: this.#level };
   }
 
   async #run(compiled) {
@@ -198,9 +203,13 @@ export class DebrosDialect extends SqliteDialect {
   #insertId;
   #migrationTimeout;
   #mode;
+  #readLevel;
 
-  constructor({ database, insertId = true, migrationTimeout = Infinity, mode, errors: style }) {
+  constructor({
+    database, insertId = true, migrationTimeout = Infinity, mode, readLevel, errors: style,
+  }) {
     super({});
+    this.#readLevel = checkReadLevel(readLevel);
     this.#adapt = errorsLike(style);
     this.#mode = checkMode(mode);
     this.#migrationTimeout = migrationTimeout;
@@ -212,7 +221,7 @@ export class DebrosDialect extends SqliteDialect {
     const command = (verb) => async (connection, name) => {
       await connection.executeQuery(CompiledQuery.raw(`${verb} ${quoted(name)}`));
     };
-    const shared = new SharedConnection(this.#database, this.#adapt);
+    const shared = new SharedConnection(this.#database, this.#readLevel, this.#adapt);
     return {
       init: async () => {},
       destroy: () => shared.close(),

@@ -1,9 +1,11 @@
 import type { SqlDriverAdapterFactory } from '@prisma/client/runtime/client';
-import type { Namespace, TransactionMode } from '../../index.js';
+import type { Level, Namespace, TransactionMode } from '../../index.js';
 
 export interface PrismaDebrosOptions {
   /** Of transactions. Default: immediate; in retryOnConflict(), optimistic. */
   mode?: TransactionMode;
+  /** Of reads without the lease. Default: linearizable. */
+  readLevel?: Level;
   /** How a DateTime is stored. The default is 'iso8601'. */
   timestampFormat?: 'iso8601' | 'unixepoch-ms';
 }

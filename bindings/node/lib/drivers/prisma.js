@@ -4,7 +4,7 @@
 
 const { isDate } = require('node:util/types');
 const { Reason, classes } = require('../errors');
-const { checkDatabase, checkMode, modeFor } = require('./database');
+const { checkDatabase, checkMode, checkReadLevel, modeFor } = require('./database');
 const { SharedConnection } = require('./session');
 
 const OPTIONS = { arrays: true, insertId: false }; // Prisma reads new ids with RETURNING
@@ -127,19 +127,21 @@ class PrismaDebros {
   adapterName = 'debros';
   #database;
   #mode;
+  #readLevel;
   #toTimestamp;
 
-  constructor(database, { timestampFormat = 'iso8601', mode } = {}) {
+  constructor(database, { timestampFormat = 'iso8601', mode, readLevel } = {}) {
     if (!Object.hasOwn(TIMESTAMPS, timestampFormat)) {
       throw new RangeError(`timestampFormat is ${timestampFormat}: use iso8601 or unixepoch-ms`);
     }
     this.#database = checkDatabase(database);
     this.#mode = checkMode(mode);
+    this.#readLevel = checkReadLevel(readLevel);
     this.#toTimestamp = TIMESTAMPS[timestampFormat];
   }
 
   async connect() {
-    const shared = new SharedConnection(await this.#database);
+    const shared = new SharedConnection(await this.#database, this.#readLevel);
     const run = (...args) => shared.withSession((session) => session.run(...args));
     return {
       ...queryable({ run }, this.#toTimestamp),

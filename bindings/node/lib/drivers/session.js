@@ -202,9 +202,11 @@ class Session {
 
   async #call(action, flags, statements, options) {
     const database = this.#shared.database ?? await this.#shared.promised;
+    const level = options.forUpdate ? 'linearizable' : options.level ?? this.#shared.readLevel;
     switch (action) {
       case TX_BEGIN:
-        this.#tx = await database.begin(options.begin ?? optionsOfFlag(flags));
+        this.#tx = await database.begin(
+          { ...options.begin ?? optionsOfFlag(flags), readLevel: level });
         return [];
       case TX_RUN:
         return this.#tx.batch(statements, options);
@@ -214,8 +216,8 @@ class Session {
         return database.transaction(statements, options);
       default:
         return [options.streams
-          ? { rows: database.stream(...statements[0]), rowsAffected: 0, lastInsertId: 0 }
-          : await database.run(...statements[0], options)];
+          ? { rows: database.stream(...statements[0], { level }), rowsAffected: 0, lastInsertId: 0 }
+          : await database.run(...statements[0], { ...options, level })];
     }
   }
 }
@@ -230,10 +232,11 @@ class SharedConnection {
   #waiting = new Set();
 
   /** `adapt` gives an error the form that the programs of the query builder know. */
-  constructor(database, adapt = (error) => error) {
+  constructor(database, readLevel, adapt = (error) => error) {
     const checked = checkDatabase(database);
     this[checked.then ? 'promised' : 'database'] = checked;
     this.adapt = adapt;
+    this.readLevel = readLevel;
   }
 
   /** The caller releases it. */

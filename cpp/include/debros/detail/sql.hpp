@@ -194,6 +194,8 @@ class Sql
 
     // Begins an interactive transaction, without a request to the cluster.
     Operation<Tx> begin(TxMode mode = TxMode::read_write) const;
+    // With weak, none or automatic, its reads before the lease are weak.
+    Operation<Tx> begin(TxMode mode, Level read_level) const;
     // Calls work(Tx &), commits, and returns the result of `work`. An exception rolls
     // back. After ECONFLICT it waits a moment and calls `work` again, from the
     // third attempt with the lease. It blocks like Operation::wait().

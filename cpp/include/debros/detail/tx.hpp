@@ -273,8 +273,16 @@ inline TxMode mode_of_attempt(TxMode mode, unsigned attempt) noexcept
 
 inline Operation<Tx> Sql::begin(TxMode mode) const
 {
+    return begin(mode, Level::linearizable);
+}
+
+inline Operation<Tx> Sql::begin(TxMode mode, Level read_level) const
+{
     detail::TxInputs inputs{
         {ns_, {}, Level::linearizable}, 0, static_cast<unsigned>(mode)};
+    if (read_level != Level::linearizable && read_level != Level::strong) {
+        inputs.flags |= 256U /*WEAK_READS*/;
+    }
     detail::Call *made =
         new detail::TxCall(node_, detail::TxCall::begins, std::move(inputs));
     return {std::shared_ptr<detail::Call>(made), [](const detail::Call &call) {

@@ -122,6 +122,14 @@ bool dbr_tx_steps_heartbeat(struct dbr_core *core, const struct dbr_transaction 
     return true;
 }
 
+/* The first read chooses the state. The others only have to find the leader. Who wants
+ * the lease is promised the newest state. */
+static enum debros_level level_of(const struct dbr_transaction *tx)
+{
+    bool may_be_old = tx->has_weak_reads && tx->lease == DBR_LEASE_NONE;
+    return tx->time_ms != 0 || may_be_old ? DEBROS_WEAK : DEBROS_LINEARIZABLE;
+}
+
 /* READ with `statement`, END without. */
 static int send_query(struct dbr_core *core, const struct dbr_transaction *tx,
                       const debros_statement *statement, enum dbr_lease_request lease,
@@ -143,15 +151,14 @@ static int send_query(struct dbr_core *core, const struct dbr_transaction *tx,
         dbr_buf_add(&params, &value, sizeof(value));
         dbr_buf_add(&params, statement->params, statement->n_params * sizeof(value));
     }
-    /* The first read chooses the state. The others only have to find the leader. */
-    struct dbr_sql_read read = {
-        .ns = tx->ns,
-        .caller = tx->caller,
-        .statement = {DBR_COMMAND(DBR_CMD_TX), (const void *)params.data,
-                      params.len / sizeof(value)},
-        .level = tx->time_ms == 0 ? DEBROS_LINEARIZABLE : DEBROS_WEAK,
-        .scope = scope_of(tx, op),
-        .lease = lease};
+    struct dbr_sql_read read = {.ns = tx->ns,
+                                .caller = tx->caller,
+                                .statement = {DBR_COMMAND(DBR_CMD_TX),
+                                              (const void *)params.data,
+                                              params.len / sizeof(value)},
+                                .level = level_of(tx),
+                                .scope = scope_of(tx, op),
+                                .lease = lease};
     dbr_time deadline =
         op != NULL ? op->deadline : dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS);
     int err = bytes.failed || params.failed
@@ -266,7 +273,7 @@ static int send_request(struct dbr_core *core, struct dbr_transaction *tx,
         struct dbr_sql_read read = {.ns = tx->ns,
                                     .caller = tx->caller,
                                     .statement = *statement,
-                                    .level = DEBROS_LINEARIZABLE};
+                                    .level = level_of(tx)};
         return dbr_router_query(core->router, op->token, &read, false, op->deadline, now);
     }
     if (tx->step == DBR_TX_READ) {
@@ -652,8 +659,7 @@ void dbr_tx_steps_describe(struct dbr_core *core, struct dbr_transaction *tx,
     struct dbr_sql_read read = {.ns = tx->ns,
                                 .caller = tx->caller,
                                 .statement = *request->statements,
-                                .level =
-                                    tx->time_ms == 0 ? DEBROS_LINEARIZABLE : DEBROS_WEAK};
+                                .level = level_of(tx)};
     tx->call = op->token;
     op->state = DBR_OPERATION_IN_SQL;
     op->then = described;

@@ -23,6 +23,7 @@ struct dbr_transaction {
     char ns[DBR_SQL_MAX_NAME + 1];
     unsigned mode;          /* the flag of debros_tx_begin(), or 0 */
     bool is_case_sensitive; /* LIKE: command/like_mark.h */
+    bool has_weak_reads;    /* DEBROS_TX_WEAK_READS */
     dbr_time ends_at;
     int status; /* not 0: it has failed, and only waits for its end */
     int reason; /* of `status`, if that is EACCES */
