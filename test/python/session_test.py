@@ -14,6 +14,7 @@ import debros
 import package_test
 import sqlalchemy as sa
 from debros import dbapi
+from debros._text_cache import MAX_BYTES, TextCache
 from package_test import setUpModule  # noqa: F401  the same node
 from sqlalchemy import orm
 
@@ -47,6 +48,20 @@ class _Point:
         return "1;2"
 
 
+class Texts(unittest.TestCase):
+    """A cache reads each text once, within its bytes."""
+
+    def test_the_bounds(self) -> None:
+        cache = TextCache(str.upper)
+        for i in range(200):
+            sql = f"select {i}".ljust(MAX_BYTES // 40)
+            self.assertIs(cache[sql], cache[sql])
+            self.assertLessEqual(2 * sum(map(len, cache)), MAX_BYTES)
+        large = "a" * (MAX_BYTES // 4)
+        self.assertEqual(cache[large], large.upper())
+        self.assertNotIn(large, cache)
+
+
 class Connections(unittest.TestCase):
     """debros.dbapi beside sqlite3."""
 
@@ -67,6 +82,45 @@ class Connections(unittest.TestCase):
                 db = self._connect(level, **options)
                 self.assertEqual(program(db), program(own))
                 db.commit()
+
+    def test_savepoints_travel_with_the_next_statement(self) -> None:
+        db = self._connect("SERIALIZABLE")
+        send, answers = db._session._run_step, []
+        db.execute("DELETE FROM child")
+        db._session._run_step = lambda *args: answers.append(send(*args)) or answers[-1]
+        for sql in ("SAVEPOINT a", "INSERT INTO child VALUES (1)", "RELEASE a") * 2:
+            db.execute(sql)
+        db.commit()
+        self.assertEqual(sum(map(bool, answers)), 3)
+        self.assertEqual(db.execute("SELECT * FROM child").fetchall(), [(1,), (1,)])
+
+    def test_savepoints_that_wait_survive_errors(self) -> None:
+        def program(db: Any) -> object:
+            seen = []
+            db.execute("BEGIN")
+            for depth, end in itertools.product((1, 5, 7), ("RELEASE", "ROLLBACK TO")):
+                for i in range(depth):
+                    db.execute(f"SAVEPOINT s{i}")
+                self.assertRaises(sqlite3.Error, db.execute, "SELECT ?", [object()])
+                for sql in (
+                    "INSERT INTO child VALUES (9)",
+                    "INSERT INTO child VALUES (1)",
+                    f"RELEASE s{depth - 1}",
+                    "SAVEPOINT last",
+                    f"{end} s0",
+                    "SELECT count(*), changes() FROM child",
+                ):
+                    seen.append(_result(db, sql))
+            return seen
+
+        self._compare(program)
+
+    def test_each_result_has_its_own_names(self) -> None:
+        cursor = self._connect("autocommit").cursor()
+        for name in [*(f"c{i}" for i in range(100)), "long" * 1000] * 2:
+            row = cursor.execute(f"SELECT 7 AS {name}").fetchone()
+            self.assertEqual((row[name], row[-1], row[:1]), (7, 7, (7,)))
+            self.assertEqual(cursor.description[0][0], name)
 
     def _compare_script(self, script: str) -> None:
         """A line is a transaction."""

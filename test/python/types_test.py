@@ -43,10 +43,6 @@ debros._native.Feed.__init__
 debros._native.Lock
 debros._native.Lock.__init__
 debros._native.Session
-debros._native.Step
-debros._native.Step.__init__
-debros._native.Text
-debros._native.Text.__init__
 """
 # These are added to the program, and each must be found.
 MISTAKES = ['node.execute("SELECT 1", level="strongest")', 'debros.connect("a", timeout=1)',

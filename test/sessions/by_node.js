@@ -15,17 +15,18 @@ const folder = process.argv[2];
 let prisma;
 
 const DRIVERS = {
-  knex: (database) => ({
-    db: need('knex')(need('debros/knex').knexConfig(database)),
+  knex: (database, options) => ({
+    db: need('knex')(need('debros/knex').knexConfig(database, options)),
     run: async (db, sql) => ({ rows: await db.raw(sql) }),
     // Knex calls the function after a failed BEGIN too.
     transaction: (db, work) => db.transaction((tx) => tx.isCompleted() || work(tx)),
     close: (db) => db.destroy(),
   }),
-  kysely(database) {
+  kysely(database, options) {
     const { Kysely, sql: { raw } } = need('kysely');
+    const dialect = new (need('debros/kysely').DebrosDialect)({ database, ...options });
     return {
-      db: new Kysely({ dialect: new (need('debros/kysely').DebrosDialect)({ database }) }),
+      db: new Kysely({ dialect }),
       async run(db, sql) {
         const { rows, numAffectedRows, insertId } = await raw(sql).execute(db);
         return { rows, changes: numAffectedRows, last_id: insertId };
@@ -34,8 +35,8 @@ const DRIVERS = {
       close: (db) => db.destroy(),
     };
   },
-  drizzle: (database) => ({
-    db: need('debros/drizzle').drizzle(database),
+  drizzle: (database, options) => ({
+    db: need('debros/drizzle').drizzle(database, options),
     async run(db, sql) {
       const { rows, rowsAffected, lastInsertId } = await db.run(sql);
       return { rows, changes: rowsAffected, last_id: lastInsertId };
@@ -43,9 +44,9 @@ const DRIVERS = {
     transaction: (db, work) => db.transaction(work),
     close: (db) => db.run('ROLLBACK').catch(() => {}), // Drizzle has no close()
   }),
-  prisma(database) {
+  prisma(database, options) {
     prisma ??= generatePrisma(path.dirname(folder));
-    const adapter = new (need('debros/prisma').PrismaDebros)(database);
+    const adapter = new (need('debros/prisma').PrismaDebros)(database, options);
     return {
       db: new prisma.PrismaClient({ adapter, transactionOptions: PATIENT }),
       run: async (db, sql) => ({ rows: await db.$queryRawUnsafe(sql) }),
@@ -117,4 +118,8 @@ async function main() {
   await database.close();
 }
 
-main();
+if (require.main === module) {
+  main();
+}
+
+module.exports = { DRIVERS, need };

@@ -145,14 +145,22 @@ class AsyncNamespace:
         """Returns the columns and the parameters of a statement, and does not run it."""
         return self._native.describe(self.name, sql)
 
-    def begin(self, *, read_only: bool = False, mode: Mode = "optimistic") -> AsyncTx:
+    def begin(
+        self,
+        *,
+        read_only: bool = False,
+        mode: Mode = "optimistic",
+        read_level: Level = "linearizable",
+    ) -> AsyncTx:
         """A block with an interactive transaction: each statement returns its result.
 
         `mode` says when it takes the lease, so that other writes wait for it. "optimistic":
         never. "deferred": at its first write. "immediate": at its first statement.
         "read_committed": at its first write, and earlier reads are outside the transaction.
+
+        With the `read_level` "weak", "none" or "auto", its reads before the lease are weak.
         """
-        return AsyncTx(self._native, self.name, read_only, mode)
+        return AsyncTx(self._native, self.name, read_only, mode, read_level)
 
     @overload
     def transaction(self) -> AsyncTransaction: ...

@@ -27,12 +27,13 @@ class AsyncTx:
     """
 
     def __init__(
-        self, native: _native.Connection, name: str, read_only: bool, mode: Mode
+        self, native: _native.Connection, name: str, read_only: bool, mode: Mode, level: str
     ) -> None:
         self._native = native
         self._name = name
         self._read_only = read_only
         self._mode = mode
+        self._level = level
         self._id: int | None = None
         self._running: asyncio.Future[Any] | None = None
 
@@ -45,7 +46,9 @@ class AsyncTx:
         """Begins the transaction without a block. End it with commit() or rollback()."""
         if self.is_open:
             raise StateError("the transaction is already open: use SAVEPOINT to nest one")
-        self._id = await self._native.tx_begin(self._name, self._read_only, self._mode)
+        self._id = await self._native.tx_begin(
+            self._name, self._read_only, self._mode, self._level
+        )
         return self
 
     def _open_id(self) -> int:
@@ -60,7 +63,7 @@ class AsyncTx:
         if self._running is not None and not self._running.done():
             raise StateError("another call of this transaction is running: `await` each call")
         result = call(self._open_id(), *args)
-        self._running = result if asyncio.isfuture(result) else None
+        self._running = result if isinstance(result, asyncio.Future) else None
         return result
 
     def execute(

@@ -4,18 +4,22 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Sequence
-from typing import Any, NamedTuple
+from dataclasses import dataclass
+from typing import Any
 
 from . import _native
 from ._blocking import Namespace
 from ._errors import Error
 from ._large import count_from
+from ._text_cache import TextCache
 from ._values import Rows, _row_type
 
 
-class Text(NamedTuple):
+@dataclass(slots=True)
+class Text:
     """What the session has read in a statement."""
 
+    sql: str
     native: _native.Text
     kind: str
     """empty, several, ordinary, begin, begin immediate, commit, rollback, savepoint, other."""
@@ -24,13 +28,21 @@ class Text(NamedTuple):
     changes_rows: bool
     may_insert: bool
     creates_temp: bool
+    native_bytes: int
+
+
+_TEXT_BYTES = 400  # of the objects of one Text
+_texts: TextCache[Text] = TextCache(
+    lambda sql: Text(sql, *_native.parse_sql(sql)),
+    lambda text: _TEXT_BYTES + len(text.verb) + text.native_bytes,
+)
 
 
 def parse(sql: str) -> Text:
     """Reads one statement."""
     if not isinstance(sql, str):
         raise TypeError(f"the statement is of the type {type(sql).__name__}: use a str")
-    return Text(*_native.parse_sql(sql))
+    return _texts[sql]
 
 
 def _setting(name: str, value: int) -> Rows:
@@ -44,54 +56,49 @@ class Session:
     """One SQLite connection in a namespace. Outside a transaction, its calls may overlap."""
 
     def __init__(self, database: Namespace, keeps_child_rows: bool) -> None:
-        self.machine = _native.Session(keeps_child_rows)
+        self.machine = _native.Session(database.name, keeps_child_rows)
         self.send_rollback: Callable[[int], object] = database._native.tx_rollback
         self._native = database._native
-        self._name = database.name
-        self._tx = 0
+        self._run_step = database._native.run_step
 
     def drive(
         self,
-        step: _native.Step,
-        rows: Sequence[Sequence[Any]] = (),
+        run: _native.Run,
+        values: Sequence[Any] = (),
         timeout: float = 0.0,
-        *,
         is_many: bool = False,
     ) -> Rows | None:
-        """Makes all calls. The statement runs for each of `rows`; `rowcount` is the total."""
-        result = None
-        self._roll_back_for(step)
-        step.check()
-        while not step.is_done:
+        """Makes all calls. With `is_many`, `values` are rows, and `rowcount` is their total."""
+        while True:
             try:
-                answer = self._native.run_step(
-                    self._name, self._tx, step, step.sql, rows, is_many, timeout
-                )
+                answer = self._run_step(run, values, is_many, timeout)
             except BaseException as error:
-                self._fail(step, error)
+                self._fail(run, error)
                 raise
-            if step.begins:
-                self._tx = answer
-                step = self.machine.after_success(step, 0, 0, 0)
-                continue
-            result, n_before = answer
-            step = self.machine.after_success(step, result.lastrowid, result.rowcount, n_before)
-            result.rowcount += n_before
-        return result if step.column is None else _setting(step.column, step.value)
+            if answer is not None:
+                if _native.after_success(run, answer):
+                    result: Rows | None = answer[0]
+                    return result
+            elif _native.take_rollback(run):
+                self._send_rollback()
+            else:
+                column, value = _native.own_result(run)
+                return None if column is None else _setting(column, value)
 
     def roll_back(self) -> None:
         """Ends the transaction, if there is one."""
-        self._roll_back_for(self.machine.roll_back())
+        if self.machine.roll_back():
+            self._send_rollback()
 
-    def _roll_back_for(self, step: _native.Step) -> None:
-        if step.rolls_back:
-            with contextlib.suppress(Error):  # it has no effect in any case
-                self.send_rollback(self._tx)
+    def _send_rollback(self) -> None:
+        with contextlib.suppress(Error):  # it has no effect in any case
+            self.send_rollback(self.machine.tx)
 
-    def _fail(self, step: _native.Step, error: BaseException) -> None:
+    def _fail(self, run: _native.Run, error: BaseException) -> None:
         # A wrong parameter or an interrupt counts as a canceled call.
         cause = error if isinstance(error, Error) else Error("the call was canceled")
-        is_open = self._native.tx_is_open(self._tx)
-        self._roll_back_for(self.machine.after_error(step, cause, is_open))
-        if cause.statement > step.n_before:
-            count_from(cause, -step.n_before)
+        n_before = _native.after_error(run, cause, self._native.tx_is_open(self.machine.tx))
+        if _native.take_rollback(run):
+            self._send_rollback()
+        if cause.statement > n_before:
+            count_from(cause, -n_before)

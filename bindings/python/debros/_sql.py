@@ -17,6 +17,7 @@ from typing import Any, cast
 from uuid import UUID
 
 from ._errors import InvalidError
+from ._text_cache import TextCache
 
 Params = Sequence[Any] | Mapping[str, Any]
 
@@ -32,11 +33,28 @@ _WHOLE_QUOTED = re.compile(rf'(?:"[^"]*")+|{_QUOTED}', re.S)
 STRICT_NAMES = "/*strict_names*/"  # DEBROS_STRICT_NAMES of debros.h
 
 
-def first_words(sql: str, count: int) -> tuple[str, ...]:
-    """The first tokens of a statement in upper case, without comments and semicolons."""
+def _size_of_words(words: Sequence[str]) -> int:
+    return sys.getsizeof(words) + sum(map(sys.getsizeof, words))
+
+
+def _read_words(sql: str) -> tuple[str, ...]:
     tokens = (found[0] for found in _TOKENS.finditer(sql))
     words = (token.upper() for token in tokens if not token.startswith(("--", "/*")))
-    return tuple(itertools.islice(words, count))
+    return tuple(itertools.islice(words, 3))
+
+
+def _read_names(sql: str) -> list[str]:
+    """Including the sign: :a and $a are two parameters."""
+    return list(dict.fromkeys(sign + name for sign, name in _NAMES.findall(sql) if name))
+
+
+_words = TextCache(_read_words, _size_of_words)
+_names = TextCache(_read_names, _size_of_words)
+
+
+def first_words(sql: str, count: int) -> tuple[str, ...]:
+    """Up to three first tokens in upper case, without comments and semicolons."""
+    return _words[sql][:count]
 
 
 def in_backticks(name: str) -> str:
@@ -74,10 +92,9 @@ def in_order(sql: str, params: Params, row: int = 0) -> Sequence[Any]:
 
     `row` counts from 1 if there are several.
     """
-    if not isinstance(params, Mapping):
-        return params
-    # Including the sign: :a and $a are two parameters.
-    names = list(dict.fromkeys(sign + name for sign, name in _NAMES.findall(sql) if name))
+    if type(params) in (tuple, list) or not isinstance(params, Mapping):
+        return params  # type: ignore[return-value]
+    names = _names[sql]
     for name in names:
         if name[1:] not in params:
             where = f"row {row}: " if row else ""

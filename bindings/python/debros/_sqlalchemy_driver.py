@@ -80,7 +80,9 @@ class Connection(dbapi.Connection):
         super().rollback()
 
     def ping(self) -> bool:
-        return not self._is_lost() and bool(_call(self._database().execute, "SELECT 1"))
+        return not self._is_lost() and bool(
+            _call(lambda: self._database().execute("SELECT 1", level=self.read_level))
+        )
 
 
 class _Awaiting:
@@ -94,7 +96,7 @@ class _Awaiting:
 
         def call(*args: Any) -> Any:
             result = function(*args)
-            if asyncio.isfuture(result):
+            if isinstance(result, asyncio.Future):
                 result = _await(result)
             return _Awaiting(result) if isinstance(result, _native.Feed) else result
 

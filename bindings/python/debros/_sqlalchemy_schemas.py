@@ -15,6 +15,7 @@ from sqlalchemy.dialects.sqlite.base import SQLiteCompiler, SQLiteDDLCompiler, S
 from sqlalchemy.sql.compiler import DDLCompiler
 
 from ._sql import first_words, in_backticks
+from ._text_cache import TextCache
 
 _NAME = r"""(?:"[^"]*")+|(?:`[^`]*`)+|\[[^]]*]|[\w$]+"""
 # A text or a comment; or a name with up to three parts.
@@ -34,7 +35,6 @@ def _quote(schema: str, name: str, sign: str) -> str:
     return sign + f"{schema}.{_unquote(name)}".replace(sign, sign * 2) + sign
 
 
-@functools.lru_cache(maxsize=256)
 def with_stored_names(sql: str, schemas: tuple[str, ...]) -> str:
     """Replaces each schema.name of a statement by one quoted name."""
     known = {schema.lower(): schema for schema in schemas}
@@ -146,11 +146,12 @@ class SchemaDialect(SQLiteDialect):
     def _declare(self, schemas: tuple[str, ...]) -> None:
         self.schemas = schemas
         if schemas:
+            self._texts = TextCache(functools.partial(with_stored_names, schemas=schemas))
             self.statement_compiler = _SchemaCompiler
             self.ddl_compiler = _DDLCompiler
 
     def _stored(self, sql: str) -> str:
-        return with_stored_names(sql, self.schemas) if self.schemas else sql
+        return self._texts[sql] if self.schemas else sql
 
     def _split(self, stored: str) -> tuple[str | None, str]:
         schema, dot, name = stored.partition(".")

@@ -34,7 +34,7 @@ def _adapted(value: Any) -> Any:
 
 def adapted(values: Sequence[Any]) -> Sequence[Any]:
     """Applies what sqlite3.register_adapter() has got."""
-    if not isinstance(values, list | tuple) or _PLAIN.issuperset(map(type, values)):
+    if not isinstance(values, (tuple, list)) or _PLAIN.issuperset(map(type, values)):
         return values
     result = copy.copy(values) if isinstance(values, list) else []  # a list may have names
     result[:] = [value if type(value) in _PLAIN else _adapted(value) for value in values]
@@ -72,7 +72,7 @@ class Functions:
 
     def __init__(self) -> None:
         self._names: set[str] = set()
-        self._uses: dict[str, re.Pattern[str]] = {}  # of those without a warning so far
+        self.unwarned: dict[str, re.Pattern[str]] = {}  # finds the use of each
 
     def add(self, name: str) -> None:
         """Notes a name."""
@@ -80,7 +80,7 @@ class Functions:
         word = rf"\b{re.escape(name)}\b"
         use = word if name in _OPERATORS else rf"{word}\s*\(|\bCOLLATE\W+{word}"
         self._names.add(name)
-        self._uses[name] = re.compile(use, re.IGNORECASE)
+        self.unwarned[name] = re.compile(use, re.IGNORECASE)
 
     def explain(self, error: Exception) -> None:
         """Extends an error that says that the node lacks one of them."""
@@ -92,8 +92,8 @@ class Functions:
 
     def warn(self, sql: str) -> None:
         """Takes a statement that has run, and so has used the node's own functions."""
-        for name, use in list(self._uses.items()):
-            if use.search(sql) and self._uses.pop(name, None):
+        for name, use in list(self.unwarned.items()):
+            if use.search(sql) and self.unwarned.pop(name, None):
                 warnings.warn(
                     f"the statement has used the node's own {name}, because a node cannot "
                     "call your Python function: if their results differ, write yours in SQL",

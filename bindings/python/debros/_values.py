@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 from dis import opmap
 from functools import lru_cache
 from types import MappingProxyType
-from typing import Any, ClassVar, NamedTuple, overload
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, overload
 
 
 class Row(tuple[Any, ...]):
@@ -29,17 +29,19 @@ class Row(tuple[Any, ...]):
         """The names of the columns."""
         return list(self._columns)
 
-    @overload  # type: ignore[override]
-    def __getitem__(self, key: int | str) -> Any: ...
-    @overload
-    def __getitem__(self, key: slice) -> tuple[Any, ...]: ...
-    def __getitem__(self, key: int | str | slice) -> Any:
-        if isinstance(key, str):
-            place = self._places.get(key.lower())
-            if place is None:
-                raise IndexError(f"no column {key!r}; there are: {', '.join(self._columns)}")
-            return tuple.__getitem__(self, place)
-        return tuple.__getitem__(self, key)
+    if TYPE_CHECKING:  # the compiled part adds it
+
+        @overload  # type: ignore[override]
+        def __getitem__(self, key: int | str) -> Any: ...
+        @overload
+        def __getitem__(self, key: slice) -> tuple[Any, ...]: ...
+        def __getitem__(self, key: int | str | slice) -> Any: ...
+
+    def _by_name(self, name: str) -> Any:
+        place = self._places.get(name.lower())
+        if place is None:
+            raise IndexError(f"no column {name!r}; there are: {', '.join(self._columns)}")
+        return self[place]
 
     def __repr__(self) -> str:
         items = (f"{name}={item!r}" for name, item in zip(self._columns, self, strict=True))

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import itertools
 import sqlite3
 import sys
 import threading
@@ -23,16 +24,17 @@ from datetime import date as Date  # noqa: N812  the names are the standard's
 from datetime import datetime as Timestamp  # noqa: N812
 from datetime import time as Time  # noqa: N812
 from types import TracebackType
-from typing import Any, NamedTuple, Self, TypeVar, Unpack, cast
+from typing import Any, Self, TypeVar, Unpack, cast, get_args
 
 from . import _errors, _large, _native
 from ._blocking import Namespace
 from ._blocking_feeds import Stream
+from ._blocking_kv import Level
 from ._errors import Reason
 from ._open import Folder
 from ._open import connect as _connect
 from ._retry import Attempt, Mode
-from ._secret import Key
+from ._secret import Key, hide_secrets
 from ._session import Session, Text, parse
 from ._settings import REQUEST_TIMEOUT, ClientSettings
 from ._sql import Params, in_order, rows_in_order
@@ -40,6 +42,7 @@ from ._sqlite3_hooks import ERROR_NAMES, Functions, adapted, convert
 from ._values import Row, Rows
 
 T = TypeVar("T")
+_Description = list[tuple[str, str, None, None, None, None, None]] | None
 
 apilevel = "2.0"
 threadsafety = 2
@@ -65,6 +68,8 @@ _LOST_SCHEMA = (
 
 _LEVELS: dict[str, Mode] = {"SERIALIZABLE": "deferred", "READ COMMITTED": "read_committed"}
 _LEVELS_OF_SQLITE3 = (None, "", "DEFERRED", "IMMEDIATE", "EXCLUSIVE")
+_READ_LEVELS = get_args(Level)
+_NO_ROWS: Iterator[Row] = iter(())
 
 
 class Warning(sqlite3.Warning):
@@ -138,26 +143,36 @@ _CLASSES: dict[type[_errors.Error], type[DatabaseError]] = {
     _errors.NotFoundError: ProgrammingError,
     _errors.StateError: ProgrammingError,
 }
+_CAUSES = (_errors.Error, TypeError, OverflowError)
+
+
+def _error_for(cause: Exception) -> DatabaseError:
+    """Converts one of _CAUSES."""
+    if not isinstance(cause, _errors.Error):
+        is_of_type = isinstance(cause, TypeError)
+        return (ParameterTypeError if is_of_type else ParameterRangeError)(str(cause))
+    kind = _CLASSES.get(type(cause), OperationalError)
+    if cause.sqlite_errorcode & 0xFF == sqlite3.SQLITE_CONSTRAINT:
+        kind = IntegrityError
+    elif cause.sqlite_errorcode == sqlite3.SQLITE_MISMATCH:
+        kind = _MismatchError
+    error = kind(str(cause))
+    is_locked = cause.reason == Reason.LOCKED
+    error.sqlite_errorcode = sqlite3.SQLITE_BUSY if is_locked else cause.sqlite_errorcode
+    error.sqlite_errorname = ERROR_NAMES.get(error.sqlite_errorcode, "")
+    return error
 
 
 def _call(function: Callable[..., T], *args: Any) -> T:
     try:
         return function(*args)
-    except _errors.Error as error:
-        kind = _CLASSES.get(type(error), OperationalError)
-        if error.sqlite_errorcode & 0xFF == sqlite3.SQLITE_CONSTRAINT:
-            kind = IntegrityError
-        elif error.sqlite_errorcode == sqlite3.SQLITE_MISMATCH:
-            kind = _MismatchError
-        raised = kind(str(error))
-        is_locked = error.reason == Reason.LOCKED
-        raised.sqlite_errorcode = sqlite3.SQLITE_BUSY if is_locked else error.sqlite_errorcode
-        raised.sqlite_errorname = ERROR_NAMES.get(raised.sqlite_errorcode, "")
-        raise raised from error
-    except TypeError as error:
-        raise ParameterTypeError(str(error)) from error
-    except OverflowError as error:
-        raise ParameterRangeError(str(error)) from error
+    except _CAUSES as cause:
+        raise _error_for(cause) from cause
+
+
+def _check_read_level(level: object, error: type[Exception] = ProgrammingError) -> None:
+    if level not in _READ_LEVELS:
+        raise error(f"read_level is {hide_secrets(repr(level))}: use {', '.join(_READ_LEVELS)}")
 
 
 class _Kind:
@@ -196,14 +211,14 @@ def TimestampFromTicks(ticks: float) -> Timestamp:  # noqa: N802
     return Timestamp(*time.localtime(ticks)[:6])
 
 
-class _Run(NamedTuple):
-    """The arguments of Cursor.execute()."""
+class _Unsaved:
+    """Whether a transaction has writes. It outlives its connection, to warn of their loss."""
 
-    sql: str
-    values: Sequence[Any]
-    wants_id: bool = False
-    for_update: bool = False
-    may_begin: bool = True
+    has_writes = False
+
+    def warn(self) -> None:
+        if self.has_writes:
+            warnings.warn(_LOST, stacklevel=2)
 
 
 def _values(sql: str, params: Params) -> Sequence[Any]:
@@ -217,12 +232,28 @@ class Cursor:
 
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
-        self.description: list[tuple[str, str, None, None, None, None, None]] | None = None
+        self._description: _Description = None
+        self._columns: tuple[str, ...] = ()  # of the last result, until they are described
+        self._types: tuple[str, ...] = ()
         self.rowcount = -1
         self.lastrowid: int | None = None
         self.row_factory = connection.row_factory
         self._rows: Iterator[Row] | None = None
         self._is_closed = False
+
+    @property
+    def description(self) -> _Description:
+        """The name and the declared type of each column; None if the result has no columns."""
+        if self._columns:
+            self.description = [
+                (name, kind, None, None, None, None, None)
+                for name, kind in zip(self._columns, self._types, strict=True)
+            ]
+        return self._description
+
+    @description.setter
+    def description(self, description: _Description) -> None:
+        self._description, self._columns = description, ()
 
     def execute(
         self, sql: str, params: Params = (), *, lastrowid: bool = True, for_update: bool = False
@@ -235,14 +266,18 @@ class Cursor:
         """
         self._reset()
         connection = self.connection
-        text = _call(parse, sql)
-        run = _Run(sql, _call(_values, sql, params), lastrowid and text.may_insert, for_update)
-        shows_id = run.wants_id or connection._commits_at_once()
-        rows = connection._call(connection._execute, text, run)
+        try:
+            text = parse(sql)
+            wants_id = lastrowid and text.may_insert
+            shows_id = wants_id or connection._commits_at_once()
+            rows = connection._execute(text, _values(sql, params), wants_id, for_update)
+        except _CAUSES as cause:
+            raise connection._error_for(cause) from cause
         if rows is not None:
             self._take(rows, len(rows) if rows.columns else rows.rowcount)
             self.lastrowid = rows.lastrowid if shows_id else None
-            connection._functions.warn(sql)
+            if connection._functions.unwarned:
+                connection._functions.warn(sql)
         return self
 
     def executemany(self, sql: str, rows: Iterable[Params]) -> Self:
@@ -262,8 +297,9 @@ class Cursor:
         connection = self.connection
         statements = _call(_native.split_sql, script)
         connection.commit()
+        execute = functools.partial(connection._execute, may_begin=False)
         for sql in statements:
-            connection._call(connection._execute, parse(sql), _Run(sql, (), may_begin=False))
+            connection._call(execute, parse(sql), ())
             connection._functions.warn(sql)
         return self
 
@@ -271,8 +307,8 @@ class Cursor:
         # Programs for versions before 0.7, which have autocommit, may use a closed cursor.
         if self._is_closed and not self.connection.autocommit:
             raise ProgrammingError("the cursor is closed: create a new one with cursor()")
-        self._rows = iter(())
-        self.description = None
+        self._rows = _NO_ROWS
+        self._description, self._columns = None, ()
         self.rowcount = -1
 
     def _take(self, rows: Rows, count: int) -> None:
@@ -284,10 +320,7 @@ class Cursor:
         if factory is not None and factory is not sqlite3.Row:  # our rows work like those
             self._rows = map(functools.partial(factory, self), map(tuple, rows))
         self.rowcount = count
-        self.description = [
-            (name, kind, None, None, None, None, None)
-            for name, kind in zip(rows.columns, rows.types, strict=True)
-        ] or None
+        self._columns, self._types = rows.columns, rows.types
 
     def __iter__(self) -> Iterator[Row]:
         if self._rows is None:
@@ -304,7 +337,7 @@ class Cursor:
     def fetchmany(self, size: int | None = None) -> list[Row]:
         """Returns the next `size` rows."""
         wanted = self.arraysize if size is None else size
-        return [row for _, row in zip(range(wanted), self, strict=False)]
+        return list(itertools.islice(self, min(max(wanted, 0), sys.maxsize)))
 
     def fetchall(self) -> list[Row]:
         """Returns all remaining rows."""
@@ -373,8 +406,20 @@ class Connection:
         self._holds_schema = False  # a change that the module sqlite3 would have committed
         self._functions = Functions()
         self._turn: contextlib.AbstractContextManager[Any] = threading.Lock()
-        # It exists while the transaction has writes, and also runs when the program ends.
-        self._warning: weakref.finalize[Any, Any] | None = None
+        self._read_level: Level = "linearizable"
+        self._unsaved = _Unsaved()
+        self._warn = weakref.finalize(self, self._unsaved.warn)  # also when the program ends
+
+    @property
+    def read_level(self) -> Level:
+        """The level of reads without the lease. An open transaction keeps its level."""
+        return self._read_level
+
+    @read_level.setter
+    def read_level(self, level: Level) -> None:
+        _check_read_level(level)
+        self._machine.set_read_level(level)
+        self._read_level = level
 
     @property
     def autocommit(self) -> bool:
@@ -418,7 +463,7 @@ class Connection:
         return self._machine.in_transaction
 
     def _commits_at_once(self) -> bool:
-        return self._autocommit and not self.in_transaction
+        return self._autocommit and not self._machine.in_transaction
 
     def _reads_newest(self) -> bool:
         """Whether a query runs outside any transaction."""
@@ -458,103 +503,132 @@ class Connection:
     @contextlib.contextmanager
     def _migrating(self, timeout: float, is_atomic: bool = False) -> Iterator[None]:
         """Gives `timeout` to the statements of the block and the rest of their transaction."""
-        before = self._timeout, self._commits_schema
+        before = self._timeout, self._commits_schema, self.read_level
+        self.read_level = "linearizable"  # it must see what other migrations have done
         self._timeout = timeout
         self._commits_schema &= not is_atomic
         try:
             yield
         finally:
-            self._timeout, self._commits_schema = before
+            self._timeout, self._commits_schema, self.read_level = before
 
     def _call(self, function: Callable[..., T], *args: Any) -> T:
         """Runs a statement of a cursor."""
         try:
-            return _call(function, *args)
-        except ConflictError as error:
-            if self._attempt is not None:
-                self._attempt.conflict = error
-            raise
-        except OperationalError as error:
+            return function(*args)
+        except _CAUSES as cause:
+            raise self._error_for(cause) from cause
+
+    def _error_for(self, cause: Exception) -> Exception:
+        error = _error_for(cause)
+        if isinstance(error, ConflictError) and self._attempt is not None:
+            self._attempt.conflict = error
+        elif isinstance(error, OperationalError):
             self._functions.explain(error)
-            raise
+        return error
 
     def _lasts_at_once(self, text: Text) -> bool:
         """Whether it changes the schema, and needs no commit(), as in the module sqlite3."""
         is_of_schema = text.writes and not (text.changes_rows or text.creates_temp)
         return is_of_schema and self._commits_schema and self._next_mode() == "read_committed"
 
-    def _begins_transaction(self, text: Text, run: _Run) -> bool:
-        if self._autocommit or self.in_transaction or not run.may_begin:
-            return False
+    def _begins_transaction(self, text: Text, for_update: bool) -> bool:
+        """Without autocommit, and outside a transaction."""
         if text.kind != "ordinary" or text.verb == "VACUUM":
             return text.kind == "savepoint"
         if text.writes:
             return not self._lasts_at_once(text)
-        return run.for_update or self._next_mode() != "read_committed"
+        return for_update or self._next_mode() != "read_committed"
 
     def _send(
-        self, text: Text, rows: list[Sequence[Any]], wants_id: bool, is_many: bool = False
+        self, text: Text, values: Sequence[Any], wants_id: bool, is_many: bool = False
     ) -> Rows | None:
-        """Runs a statement in a transaction, or one that can begin or end it."""
-        for_update = self._wants_lease and text.kind == "ordinary"
-        was_open = self.in_transaction
-        if text.writes or for_update or text.kind == "savepoint":
+        """Runs an ordinary statement in a transaction. Only an error can end that."""
+        for_update = self._wants_lease
+        if text.writes or for_update:
             self._has_only_read = False
         self._tx_timeout = self._timeout or self._tx_timeout
         try:
-            step = self._machine.run(text.native, wants_id, for_update)
-            result = self._session.drive(step, rows, self._tx_timeout, is_many=is_many)
-        finally:
+            run = self._machine.run(text.native, wants_id, for_update)
+            result = self._session.drive(run, values, self._tx_timeout, is_many)
+        except BaseException:
             if not self.in_transaction:
+                self._leave()
+            raise
+        self._wants_lease = self._has_written = False
+        if text.writes:
+            self._unsaved.has_writes = self._warns_of_lost_writes
+            if not text.changes_rows:
+                self._holds_schema |= self._lasts_at_once(text) and self._machine.is_implicit
+        return result
+
+    def _send_own(self, text: Text) -> Rows | None:
+        """Runs a statement about the session, which can begin or end a transaction."""
+        was_open = self.in_transaction
+        self._has_only_read &= text.kind != "savepoint"
+        self._tx_timeout = self._timeout or self._tx_timeout
+        try:
+            run = self._machine.run(text.native, False, False)
+            result = self._session.drive(run, (), self._tx_timeout)
+        finally:
+            if not (is_open := self.in_transaction):
                 self._tx_timeout, self._has_only_read = 0.0, True
                 if was_open:
                     self._leave()
-        self._wants_lease &= not for_update
-        self._has_written &= not self.in_transaction
-        if text.writes:
-            self._holds_schema |= self._lasts_at_once(text) and self._machine.is_implicit
-            if self._warning is None and self._warns_of_lost_writes:
-                self._warning = weakref.finalize(self, warnings.warn, _LOST)
+        self._has_written &= not is_open
         return result
 
-    def _execute_inside(self, text: Text, run: _Run) -> Rows | None:
-        self._wants_lease |= run.for_update and self.in_transaction
+    def _execute_inside(
+        self, text: Text, values: Sequence[Any], wants_id: bool, for_update: bool
+    ) -> Rows | None:
+        self._wants_lease |= for_update
+        if text.kind != "ordinary":
+            return self._send_own(text)
         try:
-            return self._send(text, [run.values], run.wants_id)
+            return self._send(text, values, wants_id)
         except _errors.LimitError as error:
-            if not _large.is_large_query(error, run.sql):
+            if not _large.is_large_query(error, text.sql):
                 raise
             if self._reads_newest():
-                return _large.read_stream(self._stream(run.sql, run.values))
-            if not _large.has_pages(run.sql):
+                return _large.read_stream(self._stream(text.sql, values, for_update))
+            if not _large.has_pages(text.sql):
                 raise
         # The write that was to take the lease may have failed. Pages need one state.
         self._wants_lease |= self._next_mode() == "read_committed"
         return _large.read_pages(
-            lambda page: cast(Rows, self._send(parse(page), [run.values], False)), run.sql
+            lambda page: cast(Rows, self._send(parse(page), values, False)), text.sql
         )
 
-    def _execute_first(self, text: Text, run: _Run) -> Rows | None:
+    def _execute_first(
+        self, text: Text, values: Sequence[Any], wants_id: bool, for_update: bool
+    ) -> Rows | None:
         """In the module sqlite3, a statement that does not compile begins no transaction."""
         self._open(is_implicit=True)
         try:
-            return self._execute_inside(text, run)
+            return self._execute_inside(text, values, wants_id, for_update)
         except _errors.SqlError as error:
             if error.reason == sqlite3.SQLITE_ERROR and self._next_mode() == "read_committed":
                 try:
-                    self._database().describe(run.sql)
+                    self._database().describe(text.sql)
                 except _errors.SqlError:
                     self._leave()
             raise
 
-    def _execute_alone(self, step: _native.Step, text: Text, run: _Run) -> Rows | None:
+    def _execute_alone(
+        self,
+        run: _native.Run,
+        text: Text,
+        values: Sequence[Any],
+        for_update: bool,
+        may_begin: bool,
+    ) -> Rows | None:
         try:
-            rows = self._session.drive(step, [run.values], self._timeout)
+            rows = self._session.drive(run, values, self._timeout)
         except _errors.Error as error:
-            if _large.is_large_query(error, run.sql):
-                return _large.read_stream(self._stream(run.sql, run.values))
+            if _large.is_large_query(error, text.sql):
+                return _large.read_stream(self._stream(text.sql, values, for_update))
             ignores_keys = self._keeps_child_rows or not self._machine.has_foreign_keys
-            can_wait = ignores_keys and run.may_begin and not self._autocommit
+            can_wait = ignores_keys and may_begin
             if not can_wait or error.reason != sqlite3.SQLITE_CONSTRAINT_FOREIGNKEY:
                 raise
         else:
@@ -564,16 +638,16 @@ class Connection:
         with self._turn:
             if not self.in_transaction:
                 self._open(is_implicit=True)
-            return self._execute_inside(text, run)
+            return self._execute_inside(text, values, text.may_insert, for_update)
 
-    def _stream(self, sql: str, values: Sequence[Any]) -> Stream:
-        step = self._machine.run(parse(sql).native, False, False)
-        step.check()
-        return self._database().stream(step.sql, values)
+    def _stream(self, sql: str, values: Sequence[Any], for_update: bool = False) -> Stream:
+        level: Level = "linearizable" if for_update else self._read_level
+        sql = _native.sql_of(self._machine.run(parse(sql).native, False, False))
+        return self._database().stream(sql, values, level=level)
 
-    def _execute(self, text: Text, run: _Run) -> Rows | None:
-        self._database()
-        if text.kind not in ("ordinary", "several") and run.values:
+    def _controls(self, text: Text, values: Sequence[Any]) -> bool:
+        """Takes a statement that is not ordinary. False: the session must run it."""
+        if text.kind != "several" and values:
             raise ProgrammingError("the statement has no parameters, but has got values")
         if text.kind == "commit":
             self.commit()
@@ -581,15 +655,32 @@ class Connection:
             self.rollback()
         elif text.kind.startswith("begin"):
             self._begin("immediate" if text.kind == "begin immediate" else "deferred")
-        elif text.kind != "empty":
-            with self._turn:
-                if self._begins_transaction(text, run):
-                    return self._execute_first(text, run)
-                if self.in_transaction or text.kind != "ordinary":
-                    return self._execute_inside(text, run)
-                step = self._machine.run(text.native, True, False)
-            return self._execute_alone(step, text, run)
-        return None
+        else:
+            return text.kind == "empty"
+        return True
+
+    def _execute(
+        self,
+        text: Text,
+        values: Sequence[Any],
+        wants_id: bool = False,
+        for_update: bool = False,
+        may_begin: bool = True,
+    ) -> Rows | None:
+        self._database()
+        is_ordinary = text.kind == "ordinary"
+        if not is_ordinary and self._controls(text, values):
+            return None
+        may_begin = may_begin and not self._autocommit
+        with self._turn:
+            if self._machine.in_transaction:
+                return self._execute_inside(text, values, wants_id, for_update)
+            if may_begin and self._begins_transaction(text, for_update):
+                return self._execute_first(text, values, wants_id, for_update)
+            if not is_ordinary:
+                return self._send_own(text)
+            run = self._machine.run(text.native, True, for_update)
+        return self._execute_alone(run, text, values, for_update, may_begin)
 
     def _write_parts(self, text: Text, rows: list[Sequence[Any]]) -> Rows | None:
         self._has_only_read = False
@@ -606,18 +697,18 @@ class Connection:
                 if not self.in_transaction:
                     self._open(is_implicit=True)
                 return self._write_parts(text, values)
-            step = self._machine.run(text.native, True, False)
-        result = self._write_all(step, text, values) if values else None
+            run = self._machine.run(text.native, True, False)
+        result = self._write_all(run, text, values) if values else None
         self._has_written |= bool(values)
         return result
 
     def _write_all(
-        self, step: _native.Step, text: Text, rows: list[Sequence[Any]]
+        self, run: _native.Run, text: Text, rows: list[Sequence[Any]]
     ) -> Rows | None:
         """Writes `rows` as one transaction, in one call if that is possible."""
         if len(rows) <= _large.MAX_ROWS:
             try:
-                return self._session.drive(step, rows, self._timeout, is_many=True)
+                return self._session.drive(run, rows, self._timeout, is_many=True)
             except _errors.LimitError as error:
                 if not _large.is_large_call(error):
                     raise
@@ -647,9 +738,7 @@ class Connection:
         self._attempt = None
         self._has_written = self._wants_lease = self._holds_schema = False
         self._tx_timeout, self._has_only_read = 0.0, True
-        if self._warning is not None:
-            self._warning.detach()
-            self._warning = None
+        self._unsaved.has_writes = False
         self._session.roll_back()
 
     def _database(self) -> Namespace:
@@ -715,8 +804,7 @@ class Connection:
         self._namespace = None
         self._session.roll_back()
         self._close()
-        if self._warning is not None:
-            self._warning()
+        self._warn()
 
     def __enter__(self) -> Self:
         return self
@@ -741,13 +829,16 @@ def connect(
     identity: Key | None = None,
     autocommit: bool = True,
     isolation_level: str = "SERIALIZABLE",
+    read_level: Level = "linearizable",
     detect_types: int = 0,
     **settings: Unpack[ClientSettings],
 ) -> Connection:
     """Connects like debros.connect(). With `autocommit=False`, writes need commit()."""
+    _check_read_level(read_level)
     client = _call(_connect(node, identity=identity, **settings).open)
     connection = Connection(client.namespace(namespace), client.close, autocommit=autocommit)
     connection._detect_types = detect_types
+    connection.read_level = read_level
     try:
         connection.isolation_level = isolation_level
     except ProgrammingError:

@@ -12,9 +12,9 @@ import itertools
 import math
 import re
 import sys
-import traceback
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
+from types import FrameType
 from typing import Any, Protocol, TypeVar, get_type_hints
 
 from sqlalchemy import URL, Connection, Engine, Table, event, exc, orm, pool, util
@@ -56,6 +56,7 @@ _OPTIONS = {
     "identity": Secret,
     "schema": str,
     "migration_timeout": float,
+    "read_level": str,
     **get_type_hints(ClientSettings),
 }
 _OF_SQLITE3 = {
@@ -161,12 +162,16 @@ def _is_of_alembic(context: Any) -> bool:
 
 def _is_autobegin() -> bool:
     """Whether SQLAlchemy begins by itself. It does not tell a dialect, but the callers do."""
-    for frame, _ in itertools.islice(traceback.walk_stack(sys._getframe()), _BEGIN_DEPTH):
+    frame: FrameType | None = sys._getframe()
+    for _ in range(_BEGIN_DEPTH):
+        if frame is None:
+            break
         if frame.f_code.co_name == "_autobegin":
             return True
         if frame.f_code.co_name == "_connection_for_bind":
             origin = getattr(frame.f_locals["self"], "origin", None)
             return origin is orm.SessionTransactionOrigin.AUTOBEGIN
+        frame = frame.f_back
     return False
 
 
@@ -248,6 +253,8 @@ class Dialect(SchemaDialect):
         if url.database and "node" in url.query:
             raise exc.ArgumentError(f"the URL has a folder and the option node: {_URLS}")
         options = {name: _option(name, text, self._options) for name, text in url.query.items()}
+        if "read_level" in options:
+            _dbapi._check_read_level(options["read_level"], exc.ArgumentError)
         self._declare(options.pop("schema", ()))
         self._migration_timeout = options.pop("migration_timeout", math.inf)
         return [], {"node": url.database or None, **options}
@@ -258,8 +265,11 @@ class Dialect(SchemaDialect):
         autocommit = options.pop("autocommit", None)
         level = options.pop("isolation_level", self._level)
         detect_types = options.pop("detect_types", 0)
+        read_level = options.pop("read_level", "linearizable")
+        _dbapi._check_read_level(read_level, exc.ArgumentError)
         connection = self._open(*args, **_dbapi._with_busy_timeout(options))
         connection._detect_types = detect_types
+        connection.read_level = read_level
         connection._commits_schema = self._level == "READ COMMITTED"
         connection.isolation_level = "SERIALIZABLE" if autocommit is False else self._level
         if level != self._level:
@@ -318,13 +328,13 @@ class Dialect(SchemaDialect):
         """Runs one statement."""
         statement = self._stored(statement)
         words = first_words(statement, 2)
-        with self._timed(cursor, context, words[:1] in _DDL), _checked(cursor, words):
-            cursor.execute(
-                statement,
-                parameters,
-                lastrowid=_needs_lastrowid(context),
-                for_update=_is_for_update(context),
-            )
+        is_ddl = words[:1] in _DDL
+        lastrowid, for_update = _needs_lastrowid(context), _is_for_update(context)
+        if not (is_ddl or _is_of_alembic(context)):
+            cursor.execute(statement, parameters, lastrowid=lastrowid, for_update=for_update)
+            return
+        with self._timed(cursor, context, is_ddl), _checked(cursor, words):
+            cursor.execute(statement, parameters, lastrowid=lastrowid, for_update=for_update)
 
     def do_execute_no_params(self, cursor: Any, statement: str, context: Any = None) -> None:
         """Runs one statement without parameters."""

@@ -1,5 +1,6 @@
 #include "convert.hpp"
 
+#include <array>
 #include <type_traits>
 #include <utility>
 
@@ -158,13 +159,56 @@ py::object class_of(int err)
                  : py::object(module.attr("Error"));
 }
 
+// Row.__getitem__. In Python it would cost more than the row itself.
+PyObject *item_of_row(PyObject *row, PyObject *key)
+{
+    static PyObject *const by_name = PyUnicode_InternFromString("_by_name");
+    return PyUnicode_Check(key) ? PyObject_CallMethodOneArg(row, by_name, key)
+                                : PyTuple_Type.tp_as_mapping->mp_subscript(row, key);
+}
+
+// What the results of one statement have in common.
+struct Shape {
+    py::object columns;
+    py::object types;
+    py::object row_type;
+};
+
+Shape shape_of(const debros::Rows &rows)
+{
+    constexpr std::size_t max_shapes = 512;
+    constexpr std::size_t max_shape_bytes = 2048; // of the names of one that is kept
+    static const py::handle row_type = type_named("_row_type");
+    static auto &known = *new std::array<std::pair<std::string, Shape>, max_shapes>();
+    std::string key;
+    for (const auto *names : {&rows.columns, &rows.types}) {
+        for (const std::string &name : *names) {
+            key.append(name.c_str(), name.size() + 1);
+        }
+    }
+    auto &slot = known[std::hash<std::string>()(key) % max_shapes];
+    if (slot.second.columns && slot.first == key) {
+        return slot.second;
+    }
+    py::tuple columns = tuple_of(rows.columns);
+    Shape shape{columns, tuple_of(rows.types), row_type(columns)};
+    if (key.size() <= max_shape_bytes) {
+        std::pair entry(std::move(key), shape);
+        slot.swap(entry); // no Python runs while the slot is half changed
+    }
+    return shape;
+}
+
 } // namespace
 
 // An import may let other threads run, and so must not happen later, in a static's
 // making.
 void load_classes()
 {
-    type_named("Row");
+    static PyMethodDef get_item{"__getitem__", item_of_row, METH_O, nullptr};
+    py::handle row = type_named("Row");
+    row.attr(get_item.ml_name) =
+        own(PyDescr_NewMethod(reinterpret_cast<PyTypeObject *>(row.ptr()), &get_item));
     class_of(0);
     adapter();
     blame();
@@ -196,6 +240,24 @@ std::string bytes_from(py::handle object)
         throw py::error_already_set();
     }
     return out;
+}
+
+debros::Level level_from(const std::string &name)
+{
+    static const std::pair<const char *, debros::Level> levels[] = {
+        {"linearizable", debros::Level::linearizable},
+        {"none", debros::Level::none},
+        {"weak", debros::Level::weak},
+        {"strong", debros::Level::strong},
+        {"auto", debros::Level::automatic},
+    };
+    for (const auto &[known, level] : levels) {
+        if (name == known) {
+            return level;
+        }
+    }
+    throw debros::Error(DEBROS_EINVAL, "there is no level '" + name +
+                                           "': linearizable, none, weak, strong, auto");
 }
 
 debros::Value value_from(py::handle object)
@@ -239,6 +301,8 @@ debros::Statement statement_from(const std::string &sql, py::handle params, Plac
         }
         py::object items =
             own(PySequence_Fast(params.ptr(), "parameters are a sequence"));
+        statement.params.reserve(
+            static_cast<std::size_t>(PySequence_Fast_GET_SIZE(items.ptr())));
         for (i = 0; i < PySequence_Fast_GET_SIZE(items.ptr()); i++) {
             statement.params.push_back(
                 value_from(PySequence_Fast_GET_ITEM(items.ptr(), i)));
@@ -306,25 +370,21 @@ static void set_field(const py::object &object, const char *name, const py::obje
 py::object to_python(const debros::Rows &rows)
 {
     static const py::handle type = type_named("Rows");
-    static const py::handle row_type = type_named("_row_type");
     py::object out = type();
-    py::tuple columns = tuple_of(rows.columns);
-    if (rows.n_rows > 0) {
-        py::object row_of = row_type(columns);
-        auto cell = rows.cells.begin();
-        for (std::size_t r = 0; r < rows.n_rows; r++) {
-            py::object row = new_tuple(row_of, rows.columns.size());
-            for (std::size_t c = 0; c < rows.columns.size(); c++, ++cell) {
-                PyTuple_SET_ITEM(row.ptr(), static_cast<Py_ssize_t>(c),
-                                 cell_to_python(*cell).release().ptr());
-            }
-            if (PyList_Append(out.ptr(), row.ptr()) != 0) {
-                throw py::error_already_set();
-            }
+    Shape shape = shape_of(rows);
+    auto cell = rows.cells.begin();
+    for (std::size_t r = 0; r < rows.n_rows; r++) {
+        py::object row = new_tuple(shape.row_type, rows.columns.size());
+        for (std::size_t c = 0; c < rows.columns.size(); c++, ++cell) {
+            PyTuple_SET_ITEM(row.ptr(), static_cast<Py_ssize_t>(c),
+                             cell_to_python(*cell).release().ptr());
+        }
+        if (PyList_Append(out.ptr(), row.ptr()) != 0) {
+            throw py::error_already_set();
         }
     }
-    set_field<0>(out, "columns", columns);
-    set_field<1>(out, "types", tuple_of(rows.types));
+    set_field<0>(out, "columns", shape.columns);
+    set_field<1>(out, "types", shape.types);
     set_field<2>(out, "rowcount", py::int_(rows.rows_affected));
     set_field<3>(out, "lastrowid", py::int_(rows.last_insert_id));
     set_field<4>(out, "log_index", py::int_(rows.index));

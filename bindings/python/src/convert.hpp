@@ -30,6 +30,7 @@ debros::Statement statement_from(const std::string &sql, py::handle params,
                                  Place place = {});
 // One for each of `rows`.
 std::vector<debros::Statement> statements_from(const std::string &sql, py::handle rows);
+debros::Level level_from(const std::string &name);
 debros::Config config_from(const py::dict &settings);
 
 // ---- To Python ------------------------------------------------------------------------

@@ -22,24 +22,6 @@ using Shared = std::shared_ptr<Connection>;
 // The lambdas below are handed over as pointers (+): pybind11's templates are then made
 // once for each signature, and not for each call.
 
-debros::Level level_from(const std::string &name)
-{
-    static const std::pair<const char *, debros::Level> levels[] = {
-        {"linearizable", debros::Level::linearizable},
-        {"none", debros::Level::none},
-        {"weak", debros::Level::weak},
-        {"strong", debros::Level::strong},
-        {"auto", debros::Level::automatic},
-    };
-    for (const auto &[known, level] : levels) {
-        if (name == known) {
-            return level;
-        }
-    }
-    throw debros::Error(DEBROS_EINVAL, "there is no level '" + name +
-                                           "': linearizable, none, weak, strong, auto");
-}
-
 template <typename Time> Time time_from(double seconds)
 {
     // Out of range stays so: the library refuses it.
@@ -560,7 +542,7 @@ PYBIND11_MODULE(_native, m)
     py::class_<Connection, Shared> connection(m, "Connection");
     bind_life(connection);
     bind_sql(connection);
-    bind_sql_session(m);
+    bind_sql_session(m, connection);
     bind_transactions(connection);
     bind_kv(connection);
     bind_kv_reads(connection);

@@ -1,11 +1,14 @@
-// Gives the library the debros_tx_scope of Python's thread or task: see _scope.py. All of
-// it needs the interpreter's lock.
+// The transactions that wait for Python's running thread, greenlet or task:
+// debros_tx_scope. A task inherits the scope of its creator, because gather() and
+// wait_for() run their arguments in new tasks. The functions need the interpreter's lock.
 #pragma once
 #include "convert.hpp"
 
 namespace binding::scope
 {
 
+// Once, when the module is loaded.
+void load();
 // Both return whether the caller has used `tx` before.
 bool enter(debros_tx tx);
 bool leave(debros_tx tx);

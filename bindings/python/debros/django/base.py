@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import math
 import os
 import sys
 import threading
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
-from typing import Any, Self, cast
+from typing import Any, Self
 
 from django.core import signals
 from django.core.exceptions import ImproperlyConfigured
@@ -25,7 +26,8 @@ from .. import _open, dbapi
 from .._retry import Attempt, Mode
 from .._secret import is_code, is_key, path_or_text
 from .._sql import Params, with_strict_names
-from .._values import Row, Rows
+from .._text_cache import TextCache
+from .._values import Rows
 from .operations import DatabaseOperations
 
 # Django expects Python's types for these declared types, also from raw SQL.
@@ -51,12 +53,30 @@ _request = _Request()
 signals.request_started.connect(_request.note)
 signals.request_finished.connect(_request.note)
 
+_marked = TextCache(lambda sql: "%".join(part.replace("%s", "?") for part in sql.split("%%")))
+_Converters = list[tuple[int, Callable[[str], object]]]  # each with its column
+
 
 def _with_marks(sql: str, params: Params) -> str:
     """Replaces %s and %(name)s by the marks of SQLite."""
-    if isinstance(params, Mapping):
+    if type(params) is not tuple and isinstance(params, Mapping):
         return sql % {name: f":{name}" for name in params}
-    return "%".join(part.replace("%s", "?") for part in sql.split("%%"))
+    return _marked[sql]
+
+
+@functools.lru_cache(maxsize=512)
+def _converters(types: tuple[str, ...]) -> _Converters:
+    kinds = enumerate(map(str.lower, types))
+    return [(place, _CONVERTERS[kind]) for place, kind in kinds if kind in _CONVERTERS]
+
+
+def _converted(rows: Rows, converters: _Converters) -> Iterator[Any]:
+    for row in rows:
+        values = [*row]
+        for place, convert in converters:
+            if values[place] is not None:
+                values[place] = convert(str(values[place]))
+        yield tuple(values)
 
 
 class _Cursor(dbapi.Cursor):
@@ -105,12 +125,7 @@ class _Cursor(dbapi.Cursor):
 
     def _take(self, rows: Rows, count: int) -> None:
         super()._take(rows, count)
-        kinds = [_CONVERTERS.get(kind.lower()) for kind in rows.types]
-
-        def convert(kind: Callable[[str], object] | None, value: object) -> object:
-            return value if kind is None or value is None else kind(str(value))
-
-        self._rows = (cast(Row, tuple(map(convert, kinds, row))) for row in rows)
+        self._rows = _converted(rows, _converters(rows.types))
 
 
 class DatabaseFeatures(sqlite.DatabaseFeatures):
@@ -217,6 +232,7 @@ class DatabaseCreation(BaseDatabaseCreation):
         options = self.connection.get_connection_params()
         del options["namespace"]
         options.pop("isolation_level", None)
+        options.pop("read_level", None)
         return _open.connect(**options)
 
 
@@ -292,6 +308,8 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
             )
         params = {"node": given["HOST"] or None, "namespace": given["NAME"], **given["OPTIONS"]}
         params.pop("migration_timeout", None)
+        if "read_level" in params:
+            dbapi._check_read_level(params["read_level"], ImproperlyConfigured)
         self.init_commands = params.pop("init_command", "").split(";")
         if (mode := params.pop("transaction_mode", None)) is not None:
             if mode.upper() not in self.transaction_modes:
@@ -323,6 +341,11 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
             self.close()
         super().ensure_connection()
 
+    def prepare_database(self) -> None:
+        """`migrate` calls this first. It must see all migrations that are applied."""
+        self.ensure_connection()
+        self.connection.read_level = "linearizable"
+
     def is_usable(self) -> bool:
         """A client replaces a lost node by itself, so this needs no request."""
         return not self.connection._is_lost()
@@ -333,7 +356,8 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
             self.ensure_connection()
             with self.wrap_database_errors:
                 read = self.connection._database().fetch_value  # outside the transaction
-                version = dbapi._call(read, "SELECT sqlite_version()")
+                level = self.connection.read_level
+                version = dbapi._call(lambda: read("SELECT sqlite_version()", level=level))
             self._version = tuple(map(int, version.split(".")))
         return self._version
 

@@ -22,6 +22,7 @@ _FUNCTIONS = {
     ("RPAD", 3): f"substr({{0}} || {_PADDING}, 1, {{1}})",
 }
 _ANY_VALUE = getattr(aggregates, "AnyValue", ())  # since Django 6.0
+_OWN_NODES = (Func, CombinedExpression)  # no others need SQL of ours
 # From microseconds since the year 1, which are never negative, to the text of str(datetime).
 _YEAR_1 = 62135596800
 _DATE = f"date({{0}} / 1000000 - {_YEAR_1}, 'unixepoch')"
@@ -62,6 +63,9 @@ class SQLCompiler(compiler.SQLCompiler):
         return super().execute_sql(*args, **options)
 
     def compile(self, node: Any) -> Any:
+        if not isinstance(node, _OWN_NODES):
+            # As in the base class. A query has many columns, so one call less counts.
+            return (getattr(node, "as_sqlite", None) or node.as_sql)(self, self.connection)
         if isinstance(node, _ANY_VALUE):
             return node.as_sql(self, self.connection, function="MIN")
         if (template := _template(node)) is not None:

@@ -101,7 +101,7 @@ class DatabaseOperations(sqlite.DatabaseOperations):
     quoted_names: set[str] | None = None  # a schema editor collects them
 
     def quote_name(self, name: str) -> str:
-        quoted: str = super().quote_name(name)
+        quoted = name if name[:1] == '"' == name[-1:] else f'"{name}"'
         if self.quoted_names is not None:
             self.quoted_names.add(quoted)
         return quoted
