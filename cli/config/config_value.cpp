@@ -70,6 +70,10 @@ std::string duration_error(const Setting &setting, const std::string &text)
     if (ms >= setting.min && ms <= setting.max) {
         return "";
     }
+    if (&setting == &cli::setting(Key::read_lease)) { // its name suggests true or false
+        return in_quotes(text) + " is not a time from 10ms to 1s: use a time such as " +
+               "200ms to turn the lease on, or remove the setting to turn it off";
+    }
     return in_quotes(text) + is_not_a_time(std::chrono::milliseconds(setting.min),
                                            std::chrono::milliseconds(setting.max));
 }

@@ -204,6 +204,9 @@
     {"discovery:\n  discovery_interval: 300\n",
      "f:2: discovery.discovery_interval: '300' is not a time from 1s to 1h with a unit, "
      "such as 30s, 500ms or 1h30m"},
+    {"database:\n  read_lease: true\n",
+     "f:2: database.read_lease: 'true' is not a time from 10ms to 1s: use a time such as "
+     "200ms to turn the lease on, or remove the setting to turn it off"},
     {"discovery:\n  max_dials: 0\n",
      "f:2: discovery.max_dials: '0' is not an integer from 1 to 64"},
     {"discovery:\n  max_dials: 65\n",
