@@ -1,5 +1,6 @@
 #include "consensus/read_lease.h"
 
+#include "base/check.h"
 #include "consensus/internal.h"
 
 static dbr_time read_clock(const struct dbr_consensus *c)
@@ -10,6 +11,38 @@ static dbr_time read_clock(const struct dbr_consensus *c)
 static uint32_t shorter(uint32_t a_ms, uint32_t b_ms)
 {
     return a_ms < b_ms ? a_ms : b_ms;
+}
+
+/* ---- Older versions --------------------------------------------------------- */
+
+static bool is_updated(const struct dbr_consensus *c, uint64_t id)
+{
+    for (size_t i = 0; i < c->lease.n_updated; i++) {
+        if (c->lease.updated[i] == id) {
+            return true;
+        }
+    }
+    return id == c->config.id;
+}
+
+void dbr_read_lease_heard(struct dbr_consensus *c, const struct dbr_message *message)
+{
+    struct dbr_read_lease *lease = &c->lease;
+    bool knows = !message->predates_lease;
+    if (lease->ms == 0 || is_updated(c, message->server) == knows) {
+        return;
+    }
+    const struct dbr_configuration *members = dbr_history_newest(&c->members);
+    for (size_t i = lease->n_updated; i > 0; i--) {
+        uint64_t id = lease->updated[i - 1];
+        if (id == message->server || dbr_configuration_find(members, id) == NULL) {
+            lease->updated[i - 1] = lease->updated[--lease->n_updated];
+        }
+    }
+    if (knows && dbr_configuration_find(members, message->server) != NULL) {
+        dbr_assert(lease->n_updated < DBR_CONFIGURATION_SERVERS_MAX);
+        lease->updated[lease->n_updated++] = message->server;
+    }
 }
 
 /* ---- The voter -------------------------------------------------------------- */
@@ -96,18 +129,29 @@ static bool is_handing_over(const struct dbr_consensus *c)
            c->view.commit <= c->lease.handover_index;
 }
 
-/* Else there can be a sole voter, which libraft elects at its start in any case. */
-static bool is_voter(const struct dbr_consensus *c)
+/* Whether promises stop each election among these voters. Without this leader there can
+ * be a sole voter, which libraft elects at its start in any case. */
+static bool promises_bind(const struct dbr_consensus *c,
+                          const struct dbr_configuration *members)
 {
-    const struct dbr_configuration *committed =
-        dbr_history_committed(&c->members, c->applied);
-    return committed != NULL && dbr_configuration_is_voter(committed, c->config.id);
+    if (members == NULL || !dbr_configuration_is_voter(members, c->config.id)) {
+        return false;
+    }
+    for (size_t i = 0; i < members->n; i++) {
+        const struct dbr_server *server = &members->servers[i];
+        if (server->role == DBR_SERVER_VOTER && !is_updated(c, server->id)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 size_t dbr_read_lease_use(uint64_t *ids, struct dbr_consensus *c)
 {
     c->lease.wanted_until = dbr_time_add(c->now, DBR_READ_LEASE_IDLE_MS);
-    if (!may_have_promises(c) || is_handing_over(c) || !is_voter(c)) {
+    if (!may_have_promises(c) || is_handing_over(c) ||
+        !promises_bind(c, dbr_history_newest(&c->members)) ||
+        !promises_bind(c, dbr_history_committed(&c->members, c->applied))) {
         return 0;
     }
     size_t n = 0;

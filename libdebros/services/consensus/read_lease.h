@@ -17,7 +17,12 @@
  * Handovers. Promises do not hold against TimeoutNow and the requests that follow it
  * (`disrupt_leader`). That message can come at any time, but libraft takes it only if the
  * log ends at the entry that it names, and a candidate's log does not grow. So it elects
- * nobody once a later entry is committed. Until then, the leader uses no promise. */
+ * nobody once a later entry is committed. Until then, the leader uses no promise.
+ *
+ * Older versions. A leader before 0.9.8 that has resigned (lost_log.h) can send such
+ * requests much later, against its successor. So a leader uses promises only if each
+ * voter has told it of a newer version. A server remembers that across terms, so the
+ * successor of a dead leader has a lease. */
 #ifndef DBR_CONSENSUS_READ_LEASE_H
 #define DBR_CONSENSUS_READ_LEASE_H
 
@@ -26,6 +31,7 @@
 #include <stdint.h>
 
 #include "base/clock.h"
+#include "consensus/configuration.h"
 
 #define DBR_READ_LEASE_MAX_MS      1000U
 #define DBR_READ_LEASE_DRIFT_SHARE 5U    /* the leader does not use this part */
@@ -38,6 +44,8 @@ struct dbr_message;
 struct dbr_read_lease {
     uint32_t ms;             /* that this server asks for, and grants at most; 0: off */
     dbr_time promised_until; /* by the lease's clock */
+    uint64_t updated[DBR_CONFIGURATION_SERVERS_MAX]; /* members that know the lease */
+    size_t n_updated;
     /* Of the leader: */
     uint64_t handover_term;
     uint64_t handover_index; /* that the last TimeoutNow has named */
@@ -45,6 +53,8 @@ struct dbr_read_lease {
 };
 
 void dbr_read_lease_init(struct dbr_consensus *c);
+/* Each message tells whether its sender knows the lease. */
+void dbr_read_lease_heard(struct dbr_consensus *c, const struct dbr_message *message);
 
 /* ---- The voter ---- */
 

@@ -55,9 +55,18 @@ static void ack(struct dbr_message probe, uint64_t from, uint32_t lease_ms)
     assert_int_equal(rig_recv(&rig, from, &probe), 0);
 }
 
+static void hear(uint64_t from, bool predates_lease)
+{
+    const struct dbr_message pulse = {
+        .type = DBR_MESSAGE_READ_ACK, .term = TERM, .predates_lease = predates_lease};
+    assert_int_equal(rig_recv(&rig, from, &pulse), 0);
+}
+
+/* Server 3 has led before, and is silent now. */
 static struct dbr_message lead_and_ask(void)
 {
     begin(LEASE_MS);
+    assert_int_equal(rig_append(&rig, 3, TERM - 1, 1, 1, 1, 0, 0), 0);
     rig_lead(&rig);
     assert_false(reads_at_once());
     return last_probe();
@@ -99,6 +108,72 @@ static void a_change_of_the_voters_needs_both_majorities(void **state)
     ack(lead_and_ask(), 3, LEASE_MS);
     assert_int_equal(dbr_consensus_assign(rig.c, 3, DBR_SERVER_STANDBY, rig.now), 0);
     assert_false(reads_at_once());
+}
+
+/* Server 2 confirms the read in any case. */
+static bool has_lease(void)
+{
+    bool at_once = reads_at_once();
+    if (!at_once) {
+        ack(last_probe(), 2, LEASE_MS);
+        assert_int_equal(rig_count(&rig, DBR_CONSENSUS_READ), 1);
+    }
+    return at_once;
+}
+
+static void no_lease_while_a_voter_may_be_older(void **state)
+{
+    (void)state;
+    begin(LEASE_MS);
+    rig_lead(&rig);
+    assert_false(has_lease());
+    assert_false(has_lease()); /* it has a promise, but has never heard server 3 */
+    hear(3, true);
+    assert_false(has_lease());
+    hear(3, false);
+    hear(4, true); /* a standby */
+    assert_true(has_lease());
+    hear(3, true);
+    assert_false(has_lease());
+    assert_int_equal(dbr_consensus_assign(rig.c, 3, DBR_SERVER_STANDBY, rig.now), 0);
+    assert_false(has_lease());
+    store_all();
+    assert_true(has_lease());
+}
+
+static void no_lease_while_an_older_server_gets_a_vote(void **state)
+{
+    (void)state;
+    struct dbr_message probe = lead_and_ask();
+    ack(probe, 2, LEASE_MS);
+    ack(probe, 3, LEASE_MS);
+    assert_int_equal(rig_result(&rig, 4, TERM, 0, rig_status(&rig).last_index), 0);
+    hear(4, true);
+    assert_true(reads_at_once());
+    assert_int_equal(dbr_consensus_assign(rig.c, 4, DBR_SERVER_VOTER, rig.now), 0);
+    assert_false(reads_at_once());
+}
+
+/* It leads only to commit the entry that makes server 2 the sole voter. */
+static void a_leader_without_a_vote_answers_no_read(void **state)
+{
+    (void)state;
+    rig_init(&rig, 2, 0);
+    rig.config.lease_ms = LEASE_MS;
+    rig.config.lease_clock = read_clock;
+    struct dbr_buf change = rig_change(&rig, 1, DBR_SERVER_STANDBY);
+    rig_entry(&rig, 1, "");
+    rig.entries[1].type = DBR_ENTRY_CHANGE;
+    rig.entries[1].data = test_view(change);
+    assert_int_equal(rig_start(&rig), 0);
+    rig_elect(&rig);
+    ack((struct dbr_message){.term = TERM, .read = {1, 0, read_clock(NULL)}}, 2,
+        LEASE_MS);
+    assert_false(reads_at_once());
+    store_all();
+    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_READ), 1);
+    assert_int_equal(rig_event(&rig, DBR_CONSENSUS_READ, 0)->e.status, DEBROS_ENOTLEADER);
+    dbr_buf_finish(&change);
 }
 
 /* The round trip is longer than the pause between two renewals. */
@@ -201,6 +276,21 @@ static void a_handover_does_not_wait(void **state)
     assert_true(votes(true));
 }
 
+/* The lease returns after a failed handover because libraft does this. */
+static void a_late_timeout_now_is_ignored_after_a_later_entry(void **state)
+{
+    (void)state;
+    struct dbr_message timeout = {
+        .type = DBR_MESSAGE_TIMEOUT, .term = TERM, .timeout = {2, TERM}};
+    begin(LEASE_MS);
+    assert_int_equal(rig_append(&rig, 2, TERM, 1, 1, 1, TERM, 2), 0);
+    assert_int_equal(rig_recv(&rig, 2, &timeout), 0);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_FOLLOWER);
+    timeout.timeout.last_index++;
+    assert_int_equal(rig_recv(&rig, 2, &timeout), 0);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_CANDIDATE);
+}
+
 static void a_closed_connection_waits_only_for_the_promise(void **state)
 {
     (void)state;
@@ -239,12 +329,17 @@ int main(void)
         cmocka_unit_test_teardown(a_lease_counts_from_the_probe_and_ends_early, down),
         cmocka_unit_test_teardown(only_the_promise_of_a_voter_in_this_term_counts, down),
         cmocka_unit_test_teardown(a_change_of_the_voters_needs_both_majorities, down),
+        cmocka_unit_test_teardown(no_lease_while_a_voter_may_be_older, down),
+        cmocka_unit_test_teardown(no_lease_while_an_older_server_gets_a_vote, down),
+        cmocka_unit_test_teardown(a_leader_without_a_vote_answers_no_read, down),
         cmocka_unit_test_teardown(steady_reads_never_wait, down),
         cmocka_unit_test_teardown(renewals_need_promises_and_reads, down),
         cmocka_unit_test_teardown(the_lease_returns_with_a_commit_after_a_failed_handover,
                                   down),
         cmocka_unit_test_teardown(a_start_keeps_the_longest_promise, down),
         cmocka_unit_test_teardown(a_handover_does_not_wait, down),
+        cmocka_unit_test_teardown(a_late_timeout_now_is_ignored_after_a_later_entry,
+                                  down),
         cmocka_unit_test(a_closed_connection_waits_only_for_the_promise),
         cmocka_unit_test_teardown(who_has_resigned_does_not_disrupt_a_successor, down),
     };

@@ -320,6 +320,7 @@ int dbr_inbox_recv(struct dbr_consensus *c, uint64_t from, debros_bytes bytes)
     if (dbr_repair_refuses(c, &m)) {
         rv = DEBROS_EPROTO;
     } else {
+        dbr_read_lease_heard(c, &m);
         dispatch(c, &m);
     }
     dbr_message_finish(&m);

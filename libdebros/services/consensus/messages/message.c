@@ -158,6 +158,7 @@ int dbr_message_encode(struct dbr_buf *out, const struct dbr_message *message,
 {
     DbrPb__RaftMessage header = DBR_PB__RAFT_MESSAGE__INIT;
     header.term = message->term;
+    header.knows_lease = !message->predates_lease;
     if (names_sender(message->type)) {
         header.address = dbr_proto_text(own_address);
     }
@@ -376,6 +377,7 @@ static int decode_body(struct dbr_message *m, char address[DBR_SERVER_ADDRESS_MA
     }
     address[text.len] = '\0';
     m->term = h->term;
+    m->predates_lease = !h->knows_lease;
     if (h->body_case == DBR_PB__RAFT_MESSAGE__BODY_APPEND) {
         return decode_append(m, h->append, payload, limits);
     }

@@ -84,6 +84,7 @@ struct dbr_message {
             uint64_t asked_at;
         } read;
     };
+    bool predates_lease; /* its sender does: see read_lease.h */
 };
 
 struct dbr_message_limits {
