@@ -246,17 +246,9 @@ static bool is_for_writers(int action)
     }
 }
 
-int dbr_db_authorize(void *data, int action, const char *a, const char *b,
-                     const char *schema, const char *inner)
+static int check_action(struct dbr_db *db, int action, const char *a, const char *b,
+                        const char *schema, const char *inner)
 {
-    struct dbr_db *db = data;
-    if (action == SQLITE_INSERT) {
-        db->trigger_inserts = db->trigger_inserts || inner != NULL;
-        dbr_cached_settings_see_insert(db, a);
-    }
-    if (db->trusted || db->kv.is_named) {
-        return SQLITE_OK;
-    }
     if (!is_for_writers(action) &&
         dbr_db_need_admin(db, "a change of the schema") != SQLITE_OK) {
         return SQLITE_DENY;
@@ -305,4 +297,22 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
         db->changes_schema = true;
         return check_names(db, a, b);
     }
+}
+
+int dbr_db_authorize(void *data, int action, const char *a, const char *b,
+                     const char *schema, const char *inner)
+{
+    struct dbr_db *db = data;
+    if (db->keeps_schema) {
+        db->stopped = true;
+        return SQLITE_DENY;
+    }
+    if (action == SQLITE_INSERT) {
+        db->trigger_inserts = db->trigger_inserts || inner != NULL;
+        dbr_cached_settings_see_insert(db, a);
+    }
+    if (db->trusted || db->kv.is_named) {
+        return SQLITE_OK;
+    }
+    return check_action(db, action, a, b, schema, inner);
 }

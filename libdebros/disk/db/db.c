@@ -95,6 +95,19 @@ static int page_was_read(void *data)
     return looks && dbr_db_progress(db) != 0 ? SQLITE_INTERRUPT : SQLITE_OK;
 }
 
+/* In a table that has the largest rowid, SQLite takes new ones of 62 bits from a
+ * generator that no connection can seed. One in a billion has only 32 bits. */
+static void row_was_written(void *data, int action, const char *schema, const char *table,
+                            sqlite3_int64 rowid)
+{
+    struct dbr_db *db = data;
+    (void)schema;
+    (void)table;
+    if (action == SQLITE_INSERT && rowid > UINT32_MAX) {
+        db->has_large_rowid = true;
+    }
+}
+
 void dbr_db_use_old_limits(struct dbr_db *db, bool is_old)
 {
     static const struct {
@@ -219,6 +232,7 @@ static int configure(struct dbr_db *db, const char *vfs, bool system)
         rc = dbr_builtin_exec(db, "PRAGMA synchronous = FULL");
     }
     if (rc == SQLITE_OK && db->kind == DBR_DB_APPLIER) {
+        (void)sqlite3_update_hook(sql, row_was_written, db);
         db->pages = dbr_leader_file_join(sql, &db->proposes, &db->wal_pages);
         if (!system) {
             dbr_leader_file_shorten_journal(db->pages);
@@ -253,7 +267,7 @@ int dbr_db_open_with(struct dbr_db **out, struct dbr_vfs *vfs, const char *path,
     db->ns = "";
     db->dates = options->dates;
     db->vfs = vfs;
-    dbr_cache_init(&db->cache, &dbr_vfs_memory(vfs)->prepared,
+    dbr_cache_init(&db->cache, dbr_vfs_memory(vfs)->prepared,
                    applier ? DBR_CACHE_WRITER : DBR_CACHE_READER);
     int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE |
                 (options->has_old_sqlite ? DBR_OPEN_OLD_SQLITE : 0) |
@@ -528,6 +542,7 @@ void dbr_db_begin_transaction(struct dbr_db *db, uint64_t seed, uint64_t index)
     dbr_rng_seed(&db->rng, seed);
     db->index = index;
     db->versions = 0;
+    db->has_large_rowid = false;
     db->deletions = 0;
     db->changes_base = sqlite3_total_changes64(db->sql);
     db->units_left = (uint64_t)db->max_steps * (1000000 / DBR_DB_STEP_UNIT);

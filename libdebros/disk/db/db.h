@@ -124,6 +124,7 @@ struct dbr_db {
     uint16_t versions; /* and how many debros_version() has given in it */
     struct dbr_rng rng;
     uint64_t index;          /* of the entry, for debros_index() */
+    bool has_large_rowid;    /* the transaction has inserted one that may be random */
     int64_t changes_base;    /* total changes when the transaction began */
     int wal_pages;           /* applier: frames of the WAL that are still needed */
     uint64_t proposes;       /* applier: the entry that its commits propose; 0: they are
@@ -142,6 +143,7 @@ struct dbr_db {
     bool quick;   /* give up at the first look */
     int quick_bytes; /* that look comes after so many allocated bytes; 0: as usual */
     struct dbr_quick_deadline quick_deadline; /* or with the first page after this */
+    bool keeps_schema; /* stop instead of preparing a statement, which would load it */
     bool may_stop; /* also our own statement ends by `deadline` */
     bool stopped; /* it did */
     struct dbr_db_budget budget; /* it ends our own statements too, with `stopped` */

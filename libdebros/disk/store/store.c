@@ -117,6 +117,10 @@ static int create_parts(struct dbr_store *store, debros_detail *detail)
     const struct dbr_store_config *config = &store->config;
     struct dbr_vfs_clock clock = {.wall_ms = config->wall_ms, .data = config->clock_data};
     int err = dbr_vfs_create(&store->vfs, store->fs, &clock);
+    if (err == 0 && config->neighbor != NULL) {
+        dbr_vfs_memory(store->vfs)->prepared =
+            dbr_vfs_memory(config->neighbor->vfs)->prepared;
+    }
     if (err == 0 && config->checkpoint_pages != 0) {
         dbr_wal_checkpoints_enable(store->vfs);
         dbr_leftovers_enable(store->vfs,

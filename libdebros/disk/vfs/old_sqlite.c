@@ -125,6 +125,7 @@ typedef int (*on_progress)(void *);
 typedef void (*on_result)(sqlite3_context *);
 typedef int (*on_row)(void *, int, char **, char **);
 typedef int (*on_trace)(unsigned, void *, void *, void *);
+typedef void (*on_update)(void *, int, const char *, const char *, sqlite3_int64);
 
 /* EACH(F, int, char) is F(int, a), F(char, b). */
 #define EACH(F, ...)                                                                     \

@@ -95,6 +95,7 @@
     X(PLAIN, sqlite3_int64, total_changes64, sqlite3 *)                                  \
     X(PLAIN, int, trace_v2, sqlite3 *, unsigned, on_trace, void *)                       \
     X(PLAIN, int, txn_state, sqlite3 *, const char *)                                    \
+    X(PLAIN, void *, update_hook, sqlite3 *, on_update, void *)                          \
     X(PLAIN, void *, user_data, sqlite3_context *)                                       \
     X(PLAIN, const void *, value_blob, sqlite3_value *)                                  \
     X(PLAIN, int, value_bytes, sqlite3_value *)                                          \

@@ -170,6 +170,7 @@ int dbr_vfs_create(struct dbr_vfs **out, struct dbr_fs *fs,
     }
     vfs->fs = fs;
     vfs->clock = *clock;
+    vfs->memory.prepared = &vfs->memory.own_prepared;
     vfs->applier_side = (struct vfs_side){.vfs = vfs, .applier = true};
     vfs->reader_side = (struct vfs_side){.vfs = vfs};
     (void)snprintf(vfs->applier_name, sizeof(vfs->applier_name), "debros-%p-a",

@@ -94,7 +94,9 @@ int dbr_vfs_error(struct dbr_vfs *vfs, bool clear);
 struct dbr_vfs_memory {
     _Atomic int64_t all;
     _Atomic int64_t writes;
-    _Atomic int64_t prepared; /* a pool of its own: db/statements/cache.h */
+    /* The pool of db/statements/cache.h: the next field of the node's first VFS. */
+    _Atomic int64_t *prepared;
+    _Atomic int64_t own_prepared;
 };
 struct dbr_vfs_memory *dbr_vfs_memory(struct dbr_vfs *vfs);
 

@@ -195,6 +195,44 @@ static void a_step_that_is_stopped_changes_no_result(void **state)
     }
 }
 
+static void a_random_rowid_is_never_risked(void **state)
+{
+    static const char *const texts[] = {"INSERT INTO u VALUES(1)",
+                                        "UPDATE t SET b = 1 WHERE a = 2"};
+    (void)state;
+    (void)leading_rows(&f, "INSERT INTO u(rowid) VALUES(9223372036854775807)");
+    (void)leading_rows(&f, "CREATE TRIGGER copy AFTER UPDATE ON t WHEN new.a = 2 "
+                           "BEGIN INSERT INTO u VALUES(2); END");
+    for (size_t i = 0; i < DBR_COUNT(texts); i++) {
+        assert_int_equal(call(COUNT, 1), APPLIER);
+        assert_int_equal(call(COUNT, 1), INLINE);
+        (void)call(texts[i], 0);
+        (void)call("SELECT rowid FROM u", 0);
+        assert_int_equal(call(COUNT, 1000), APPLIER);
+        (void)commit();
+    }
+}
+
+static void a_replay_keeps_savepoints_and_counters(void **state)
+{
+    static const char fill[] =
+        "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT ?) "
+        "INSERT OR FAIL INTO child SELECT 99 FROM n";
+    (void)state;
+    (void)leading_rows(&f, "CREATE TABLE child(a REFERENCES t DEFERRABLE "
+                           "INITIALLY DEFERRED)");
+    (void)call(fill, 1);
+    (void)call("SAVEPOINT mine", 0);
+    assert_int_equal(call(fill, 2), INLINE);
+    assert_int_equal(call(fill, 500), REPLAYED);
+    (void)call("SELECT changes(), total_changes(), last_insert_rowid()", 0);
+    assert_string_equal(f.text, "500|503|503");
+    (void)call("ROLLBACK TO mine", 0);
+    (void)call("INSERT INTO t VALUES(99, 0)", 0);
+    (void)commit();
+    assert_string_equal(fixture_rows(&f, "default", "SELECT a FROM child"), "99");
+}
+
 static void a_statement_that_was_stopped_pauses(void **state)
 {
     (void)state;
@@ -340,6 +378,18 @@ static void a_read_that_is_stopped_keeps_its_snapshot(void **state)
     assert_false(reads_inline(READ, 0)); /* it needs another connection */
 }
 
+static void a_reader_loads_the_new_schema_of_a_snapshot(void **state)
+{
+    (void)state;
+    assert_false(reads_inline(READ, 0));
+    assert_true(try_read(NULL, 0));
+    (void)leading_rows(&f, "CREATE TABLE more(a)");
+    begin();
+    assert_false(reads_inline(READ, 7));
+    assert_string_equal(f.text, "7");
+    assert_true(reads_inline(READ, 0));
+}
+
 static void a_read_waits_for_no_lock(void **state)
 {
     (void)state;
@@ -357,6 +407,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_short_transaction_needs_no_applier),
         TEST(a_step_that_is_stopped_changes_no_result),
+        TEST(a_random_rowid_is_never_risked),
+        TEST(a_replay_keeps_savepoints_and_counters),
         TEST(a_statement_that_was_stopped_pauses),
         TEST(what_may_be_slow_does_not_begin),
         TEST(a_trial_without_a_history_is_never_risked),
@@ -365,6 +417,7 @@ int main(void)
         TEST(the_applier_commits_beside_a_search_index),
         TEST(a_step_with_a_neighbour_is_for_the_applier),
         TEST(a_read_that_is_stopped_keeps_its_snapshot),
+        TEST(a_reader_loads_the_new_schema_of_a_snapshot),
         TEST(a_read_waits_for_no_lock),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -203,6 +203,56 @@ static void a_few_steps_with_large_values_are_for_a_reader(void **state)
     fixture_finish(&f);
 }
 
+static int schema_bytes(const struct dbr_db *db)
+{
+    int bytes = 0;
+    int unused = 0;
+    (void)sqlite3_db_status(db->sql, SQLITE_DBSTATUS_SCHEMA_USED, &bytes, &unused, 0);
+    return bytes;
+}
+
+static void a_new_schema_is_for_a_reader(void **state)
+{
+    (void)state;
+    struct fixture f;
+    const debros_statement all = {.sql = "SELECT * FROM t"};
+    fixture_init_default(&f);
+    fixture_must(&f, "default", "CREATE TABLE t AS SELECT 1 AS a");
+    assert_false(quick(&f, all.sql));
+    const struct dbr_db *db = dbr_namespace_find(f.store, "default")->readers[0];
+    int before = schema_bytes(db);
+    fixture_must(&f, "default", "ALTER TABLE t ADD b DEFAULT 2");
+    struct dbr_query_job *job = dbr_query_job_create(1, "default", &all);
+    assert_false(dbr_store_query_quick(f.store, job));
+    assert_true(schema_bytes(db) < before);
+    assert_int_equal(db->cache.bytes, 0);
+    dbr_query_job_destroy(job);
+    assert_false(quick(&f, all.sql));
+    assert_true(quick(&f, all.sql));
+    assert_string_equal(answer(&f), "1|2");
+    fixture_finish(&f);
+}
+
+static void replicas_share_the_pool_of_statements(void **state)
+{
+    (void)state;
+    static struct fixture first;
+    static struct fixture f;
+    static char sql[2 * DBR_CACHE_OWN];
+    (void)snprintf(sql, sizeof(sql), "SELECT 1; -- %*d", DBR_CACHE_OWN, 0);
+    fixture_init(&first);
+    fixture_init_default(&f);
+    f.config.neighbor = first.store;
+    fixture_reopen(&f);
+    _Atomic int64_t *pool = dbr_vfs_memory(first.store->vfs)->prepared;
+    assert_false(quick(&f, sql));
+    assert_false(quick(&f, sql));
+    assert_true(atomic_load(pool) > 0);
+    fixture_finish(&f);
+    assert_int_equal(atomic_load(pool), 0);
+    fixture_finish(&first);
+}
+
 static void a_question_of_a_moment_does_not_wait(void **state)
 {
     (void)state;
@@ -262,6 +312,8 @@ int main(void)
         cmocka_unit_test(too_large_an_answer_is_a_limit),
         cmocka_unit_test(what_was_short_is_answered_in_a_moment),
         cmocka_unit_test(a_few_steps_with_large_values_are_for_a_reader),
+        cmocka_unit_test(a_new_schema_is_for_a_reader),
+        cmocka_unit_test(replicas_share_the_pool_of_statements),
         cmocka_unit_test(a_question_of_a_moment_does_not_wait),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -157,9 +157,51 @@ static void a_large_batch_has_it_too(void **state)
     assert_string_equal(who_writes(0, sql), "debros-log");
 }
 
+/* A calm replica has a small batch, and a call waits behind an entry. Its worker has no
+ * thread and its disk is full, so the batch stays. True: this thread has tried it. */
+static bool flushes_before_call(bool wants_shadow)
+{
+    static const struct dbr_loop_handler handler;
+    static debros_node idle;
+    const struct dbr_worker_config config = {
+        .n_threads = 1, .n_later = 1, .link_offset = offsetof(struct dbr_log_op, next)};
+    struct dbr_replica_workers *replica = &idle.workers.first;
+    struct dbr_worker **worker = &replica->worker[DBR_JOB_LOG];
+    struct dbr_apply_request request = {.wants_shadow = wants_shadow};
+    struct dbr_apply_job entry = {.type = DBR_APPLY_ENTRIES};
+    struct dbr_apply_job call = {.type = DBR_APPLY_EXECUTE,
+                                 .write = {.requests = &request, .n_requests = 1}};
+    struct dbr_log_op op = {.type = DBR_LOG_APPEND};
+    idle = (debros_node){0};
+    dbr_workers_init_replica(replica, &idle, &idle.gauges);
+    assert_int_equal(dbr_loop_create(&idle.loop, &handler, NULL), 0);
+    assert_int_equal(dbr_worker_create(worker, idle.loop, &config), 0);
+    dbr_chain_push(&replica->queue[DBR_JOB_LOG], &op);
+    dbr_chain_push(&replica->queue[DBR_JOB_APPLY], &entry);
+    dbr_chain_push(&replica->queue[DBR_JOB_APPLY], &call);
+    replica->calm = DBR_WORKERS_CALM;
+    writer[0] = '\0';
+    atomic_store(&disk, DEBROS_ENOSPC);
+    assert_false(dbr_worker_log_inline(replica, true));
+    assert_int_equal(dbr_workers_are_flushing(&idle), !wants_shadow);
+    dbr_worker_stop(*worker, false);
+    assert_ptr_equal(dbr_worker_take(*worker), &op);
+    dbr_loop_destroy(idle.loop);
+    dbr_worker_free(*worker);
+    return writer[0] != '\0';
+}
+
+static void an_early_call_waits_for_no_flush(void **state)
+{
+    (void)state;
+    assert_true(flushes_before_call(false));
+    assert_false(flushes_before_call(true));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_early_call_waits_for_no_flush),
         cmocka_unit_test_setup_teardown(a_full_disk_delays_and_loses_nothing, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_broken_disk_stops_the_node_with_its_reason,

@@ -2,7 +2,7 @@
  *
  * Each cache has DBR_CACHE_OWN bytes, and the least recently used statement goes first.
  * It grows only when a statement that it has dropped comes again, so texts that run once
- * take no more memory. All caches of a replica take this growth from one pool. */
+ * take no more memory. All caches of a node take this growth from one pool. */
 #ifndef DBR_DB_STATEMENTS_CACHE_H
 #define DBR_DB_STATEMENTS_CACHE_H
 

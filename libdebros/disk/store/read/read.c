@@ -69,6 +69,20 @@ static uint64_t floor_of(struct dbr_store *store, const char *name)
     return floor;
 }
 
+/* This first statement notices a new schema. That can have any size, and a stop in the
+ * middle could leave the planner without its statistics. So the node thread stops before.
+ * Without its statements, it does not choose this connection again. */
+static int read_applied(struct dbr_db *db, sqlite3_stmt **meta, uint64_t *out)
+{
+    db->keeps_schema = db->quick_bytes != 0 && !dbr_db_is_unreadable(db);
+    int rc = dbr_dedup_applied(db, meta, out);
+    if (db->keeps_schema && db->stopped) {
+        dbr_db_clear_cache(db);
+    }
+    db->keeps_schema = false;
+    return rc;
+}
+
 bool dbr_store_begin_read(struct dbr_store *store, const struct dbr_query_job *job,
                           struct dbr_db *db, sqlite3_stmt **meta, uint64_t *index)
 {
@@ -83,7 +97,7 @@ bool dbr_store_begin_read(struct dbr_store *store, const struct dbr_query_job *j
     db->stale.is_checked = strcmp(job->ns, DBR_SQL_SYSTEM_NAMESPACE) != 0;
     db->caller = job->caller;
     db->kv.clock_ms = dbr_store_clock(store);
-    int rc = dbr_dedup_applied(db, meta, &seen);
+    int rc = read_applied(db, meta, &seen);
     *index = seen > floor ? seen : floor;
     /* The schema has changed. SQLite would prepare the kept statements again by itself,
      * without the check of db/rewrite/strict_names.h. */

@@ -311,15 +311,17 @@ static bool read_quickly(struct dbr_store *store, struct dbr_query_job *job,
         return false;
     }
     s->used_ms = now_ms(store);
-    if (s->pin == NULL && !pin(store, s, job)) {
-        release(store, s);
-        s->is_ended = true;
-        return false;
-    }
     dbr_store_begin_quick(store, s->db, false);
-    run(store, s, job, step);
+    bool is_pinned = s->pin != NULL || (pin(store, s, job) && !s->db->stopped);
+    if (is_pinned) {
+        run(store, s, job, step);
+    } else {
+        release(store, s);
+        s->is_ended = !s->db->stopped;
+        s->db->deadline = (struct dbr_db_deadline){0};
+    }
     dbr_store_end_quick(job, s->db);
-    return job->reply != NULL;
+    return is_pinned && job->reply != NULL;
 }
 
 void dbr_tx_snapshot_query_quick(struct dbr_store *store, struct dbr_query_job *job)

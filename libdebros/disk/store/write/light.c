@@ -15,7 +15,7 @@ static bool is_light(const struct dbr_db *db)
 {
     return db->trial_bytes < DBR_LIGHT_BYTES && db->trial_steps < DBR_LIGHT_STEPS &&
            db->trial_ms < DBR_LIGHT_MS && !db->schema_changed &&
-           !db->script.orphans.are_possible &&
+           !db->script.orphans.are_possible && !db->has_large_rowid &&
            dbr_leader_file_written(dbr_pages_of(db)) == 0;
 }
 

@@ -2,7 +2,8 @@
  *
  * A step that passes a limit of db/statements/quick.h drops its trial. The applier then
  * replays it, with the statements of the client. So the trial must be light: its client
- * still has all statements, and a rollback, a replay or a commit takes only a moment. */
+ * still has all statements, they give the same results again, and a rollback, a replay or
+ * a commit takes only a moment. */
 #ifndef DBR_STORE_WRITE_LIGHT_H
 #define DBR_STORE_WRITE_LIGHT_H
 
