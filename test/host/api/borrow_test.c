@@ -320,6 +320,58 @@ static void a_wait_ends_after_earlier_callbacks(void **state)
     assert_int_equal(n, 2);
 }
 
+static void on_answer_wait(debros_sql *req, int status)
+{
+    on_answer(req, status);
+    count();
+    bool is_over = debros_wait_for(client, &its_request.base, PATIENCE_MS);
+    its_status = is_over ? finish(client, &its_request.base) : DEBROS_ETIMEDOUT;
+    count();
+}
+
+static void a_callback_that_waits_for_a_time_stops_no_other_thread(void **state)
+{
+    (void)state;
+    debros_sql req = quick;
+    open_client(THREAD, NULL);
+    its_request = endless;
+    assert_int_equal(debros_sql_query(client, &its_request, NULL), 0);
+    assert_int_equal(debros_sql_query(client, &req, on_answer_wait), 0);
+    AWAIT(n_callbacks == 1);
+    assert_int_equal(harness_count(client, one.sql), 1);
+    debros_cancel(client, &its_request.base);
+    AWAIT(n_callbacks == 2);
+    debros_node_destroy(client);
+    assert_int_equal(its_status, DEBROS_ECANCELED);
+}
+
+static void on_answer_stay(debros_sql *req, int status)
+{
+    on_answer(req, status);
+    count();
+    for (int ms = 0; ms < PATIENCE_MS && n_callbacks == 1; ms++) {
+        usleep(1000);
+    }
+}
+
+/* Otherwise debros_wait() would then block without a limit. */
+static void a_request_behind_a_callback_is_not_complete(void **state)
+{
+    (void)state;
+    debros_sql first = quick;
+    debros_sql second = quick;
+    open_client(THREAD, NULL);
+    assert_int_equal(debros_sql_query(client, &first, on_answer_stay), 0);
+    AWAIT(n_callbacks == 1);
+    assert_int_equal(debros_sql_query(client, &second, NULL), 0);
+    bool is_early = debros_wait_for(client, &second.base, 100);
+    count();
+    assert_true(debros_wait_for(client, &second.base, PATIENCE_MS));
+    assert_int_equal(finish(client, &second.base), 0);
+    debros_node_destroy(client);
+    assert_false(is_early);
+}
+
 /* ---- All at once, also for the thread sanitizer ------------------------------------ */
 
 enum way { NOW, SPLIT, SLICES, CALLBACK, CANCEL, PUBLISH, PAUSE, WAYS };
@@ -416,6 +468,8 @@ int main(void)
         cmocka_unit_test(signals_and_a_fork_disturb_no_borrower),
         cmocka_unit_test(a_client_works_while_nobody_waits),
         cmocka_unit_test(a_wait_ends_after_earlier_callbacks),
+        cmocka_unit_test(a_callback_that_waits_for_a_time_stops_no_other_thread),
+        cmocka_unit_test(a_request_behind_a_callback_is_not_complete),
         cmocka_unit_test(threads_share_a_client),
         TEST_SOAK(cmocka_unit_test(threads_share_a_client_for_long)),
     };

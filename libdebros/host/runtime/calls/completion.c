@@ -634,22 +634,39 @@ static bool may_overtake(struct dbr_completion *c, const struct dbr_call *call)
            (c->is_blocked && !call->has_callback && call->kind != DBR_CALL_STOP);
 }
 
+/* False: `until` has come first. */
+static bool wait_until(struct waiter *w, dbr_time until)
+{
+    struct dbr_completion *c = w->c;
+    struct dbr_call *call = w->call;
+    bool has_waited = false;
+    while (call->state != DBR_CALL_DELIVERED && !c->feeds.in_child) {
+        bool delivers_itself = c->only_dispatch || may_overtake(c, call);
+        if (delivers_itself && call->state == DBR_CALL_READY) {
+            dbr_list_remove(&call->link);
+            deliver(c, call);
+        } else if (has_waited && dbr_loop_now() >= until) {
+            return false;
+        } else {
+            wait_step(w, until);
+            has_waited = true;
+        }
+    }
+    return true;
+}
+
 bool dbr_completion_await(struct dbr_completion *c, const debros_req *req, uint32_t ms)
 {
     dbr_time until = dbr_time_add(dbr_loop_now(), ms);
     pthread_mutex_lock(&c->lock);
     dbr_assert(!dbr_completion_is_here(c)); /* the call would never complete */
     struct dbr_call *call = req->reserved[0];
-    if (call == NULL || call->state != DBR_CALL_FLYING || c->feeds.in_child) {
+    if (call == NULL) {
         pthread_mutex_unlock(&c->lock);
         return true;
     }
     struct waiter w = begin_wait(c, call);
-    bool is_over;
-    do {
-        wait_step(&w, until);
-        is_over = call->state != DBR_CALL_FLYING || c->feeds.in_child;
-    } while (!is_over && dbr_loop_now() < until);
+    bool is_over = wait_until(&w, until);
     end_wait(&w, req);
     return is_over;
 }
@@ -665,15 +682,7 @@ int dbr_completion_wait(struct dbr_completion *c, debros_req *req)
         return status;
     }
     struct waiter w = begin_wait(c, call);
-    while (call->state != DBR_CALL_DELIVERED && !c->feeds.in_child) {
-        bool delivers_itself = c->only_dispatch || may_overtake(c, call);
-        if (delivers_itself && call->state == DBR_CALL_READY) {
-            dbr_list_remove(&call->link);
-            deliver(c, call);
-        } else {
-            wait_step(&w, DBR_TIME_NEVER);
-        }
-    }
+    (void)wait_until(&w, DBR_TIME_NEVER);
     int status = call->status;
     if (call->state != DBR_CALL_DELIVERED) {
         status = dbr_call_refuse(req, DEBROS_ESTATE, DBR_FORK_REFUSAL);
