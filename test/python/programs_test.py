@@ -27,6 +27,20 @@ asyncio.run(main())""",
 db = debros.connect().open()
 s = db.subscribe('a').__enter__()
 threading.Thread(target=next, args=(s, None), daemon=True).start()""",
+    "a thread that connects during the end": """
+import atexit, time
+atexit._run_exitfuncs()
+def work():
+    db = debros.connect().open()
+    is_open.set()
+    for _ in range(100_000):
+        db.execute('SELECT 1')
+class SlowEnd:
+    def __del__(self, sleep=time.sleep):
+        sleep(0.2)
+is_open, sys.slow_end = threading.Event(), SlowEnd()
+threading.Thread(target=work, daemon=True).start()
+is_open.wait(20)""",
     "a lock": "db = debros.connect().open(); lock = db.kv.lock('end').__enter__()",
     "a task that waits for a lock": """
 async def main():

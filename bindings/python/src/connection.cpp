@@ -5,6 +5,7 @@
 #include "scope.hpp"
 #include "semaphore.hpp"
 
+#include <sys/syscall.h>
 #include <thread>
 
 namespace binding
@@ -19,11 +20,10 @@ unsigned forks; // that this process has come from since the module was loaded
 constexpr std::chrono::milliseconds signal_interval{50};
 constexpr std::chrono::milliseconds other_interval{1000};
 
+// The module `threading` cannot tell: with green threads it names a greenlet.
 bool is_main_thread()
 {
-    py::object threading = py::module_::import("threading");
-    py::object main = threading.attr("main_thread")().attr("ident");
-    return main.equal(threading.attr("get_ident")());
+    return syscall(SYS_gettid) == getpid();
 }
 
 // The library's own limit; 0: its default.
@@ -156,16 +156,15 @@ debros::Patience Connection::Wait::patience()
 
 std::chrono::milliseconds Connection::Wait::look_for_signals()
 {
-    py::gil_scoped_acquire gil;
-    try {
-        if (PyErr_CheckSignals() != 0) { // Ctrl-C
-            throw py::error_already_set();
-        }
-        return is_main_thread() ? signal_interval : other_interval;
-    } catch (const py::error_already_set &) {
-        error_ = std::current_exception();
+    unlocked_.reset();
+    if (PyErr_CheckSignals() != 0) { // Ctrl-C
+        error_ = std::make_exception_ptr(py::error_already_set());
+    }
+    unlocked_.emplace();
+    if (error_) {
         return std::chrono::milliseconds{0};
     }
+    return is_main_thread() ? signal_interval : other_interval;
 }
 
 void Connection::Wait::end()
@@ -308,7 +307,7 @@ void Connection::close()
                                                      "the connection was closed")));
         }
     }
-    py::gil_scoped_release release;
+    Released released;
     if (node && !is_async()) {
         (void)node->stop().wait(); // subscriptions may keep it
     } else if (node) {
@@ -325,7 +324,7 @@ void Connection::close_all(const py::iterable &connections)
     end_log();
     const int patience_ms = 2000; // their threads have an answer now
     for (int i = 0; i < patience_ms && Unlocked::count() > 0; i++) {
-        py::gil_scoped_release release;
+        Released released;
         std::this_thread::sleep_for(std::chrono::milliseconds{1});
     }
 }

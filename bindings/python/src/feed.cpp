@@ -201,7 +201,7 @@ class BlockingFeed final : public Feed
             new debros::Subscription(std::move(subscription_));
             return;
         }
-        py::gil_scoped_release release;
+        Released released;
         debros::Subscription(std::move(subscription_));
         node_.reset();
     }

@@ -493,7 +493,7 @@ void bind_module(py::module_ &m)
     m.def("close_all", &Connection::close_all);
     m.def("init", [](const py::dict &settings) {
         debros::Config config = config_from(settings);
-        py::gil_scoped_release release;
+        Released released;
         debros::init(config);
     });
     m.def("recover", [](const py::dict &settings, bool only_look, bool may_lose_groups,
@@ -502,7 +502,7 @@ void bind_module(py::module_ &m)
         debros::Config config = config_from(settings);
         debros_recovery found;
         {
-            py::gil_scoped_release release;
+            Released released;
             found = debros::recover(config, only_look, may_lose_groups, group, replica,
                                     may_lose_writes);
         }
@@ -510,7 +510,7 @@ void bind_module(py::module_ &m)
     });
     m.def("keep_groups", [](const py::dict &settings) {
         debros::Config config = config_from(settings);
-        py::gil_scoped_release release;
+        Released released;
         debros::keep_groups(config);
     });
     m.def("new_identity", &debros::new_identity);
