@@ -94,6 +94,23 @@ static void an_alias_is_found_among_more_clients_than_are_cached(void **state)
     db_close(&f);
 }
 
+/* Members send the alias with the number of the request. */
+static void a_tenant_cannot_cause_a_search(void **state)
+{
+    (void)state;
+    struct dbr_sql_transaction t = {.caller.kind = DBR_CALLER_TENANT};
+    sqlite3_stmt *search = NULL;
+    struct db_fixture f;
+    dedup_begin(&f);
+    for (uint8_t seq = 0; seq < 2; seq++) {
+        t.alias.seq = t.key.seq = t.key.client[0] = seq;
+        assert_int_equal(dbr_dedup_find_alias(f.db, &t, 0, 9), SQLITE_DONE);
+    }
+    assert_int_equal(dbr_builtin_get(f.db, DBR_BUILTIN_REQUEST_NEXT_CLIENT, &search), 0);
+    assert_int_equal(sqlite3_stmt_status(search, SQLITE_STMTSTATUS_RUN, 0), 0);
+    db_close(&f);
+}
+
 static void requests_in_a_row_share_one(void **state)
 {
     (void)state;
@@ -281,6 +298,7 @@ int main(void)
         cmocka_unit_test(what_became_of_a_request_is_kept),
         cmocka_unit_test(a_request_that_waits_is_known_after_many_aliases),
         cmocka_unit_test(an_alias_is_found_among_more_clients_than_are_cached),
+        cmocka_unit_test(a_tenant_cannot_cause_a_search),
         cmocka_unit_test(requests_in_a_row_share_one),
         cmocka_unit_test(a_gap_is_no_request),
         cmocka_unit_test(what_was_rolled_back_is_dropped),

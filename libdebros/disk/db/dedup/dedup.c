@@ -409,6 +409,10 @@ int dbr_dedup_find_alias(struct dbr_db *db, const struct dbr_sql_transaction *t,
     if (t->caller.kind == DBR_CALLER_MEMBER && t->alias.seq == 0) {
         return SQLITE_DONE;
     }
+    /* Clients count from 1. With 0, a tenant would hide its alias and cause a search. */
+    if (t->caller.kind == DBR_CALLER_TENANT && t->key.seq == 0) {
+        return SQLITE_DONE;
+    }
     int rc = find_client(db, t->key.client, &client);
     if (rc == SQLITE_OK && client->alias == NULL) {
         rc = link_alias(db, t, &client);
