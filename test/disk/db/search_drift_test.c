@@ -131,6 +131,32 @@ static void the_same_words_in_other_places_are_other_texts(void **state)
     }
 }
 
+/* Only the words of language 0 can be compared. */
+static void an_index_with_languages_is_never_replaced(void **state)
+{
+    (void)state;
+    static const char create[] =
+        "CREATE VIRTUAL TABLE f USING fts4(a, content=c, languageid=l)";
+    static const struct {
+        const char *value, *indexed;
+        int language, rc;
+    } all[] = {{REAL, REAL, 0, SQLITE_OK},
+               {"'word'", "'word'", 1, SQLITE_OK},
+               {REAL, OLD_REAL, 0, SQLITE_CONSTRAINT},
+               {REAL, OLD_REAL, 1, SQLITE_CONSTRAINT}};
+    for (size_t i = 0; i < DBR_COUNT(all); i++) {
+        sqlite3 *sql = NULL;
+        char *plan = NULL;
+        assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+        must(sql, sqlite3_mprintf("CREATE TABLE c AS SELECT %s a, %d l; %s;"
+                                  "INSERT INTO f(rowid, a, l) SELECT 1, %s, l FROM c",
+                                  all[i].value, all[i].language, create, all[i].indexed));
+        assert_int_equal(dbr_search_plan_refill(&plan, sql, "f", create), all[i].rc);
+        assert_null(plan);
+        assert_int_equal(sqlite3_close(sql), SQLITE_OK);
+    }
+}
+
 static void assert_same_words(sqlite3 *sql, bool is_descending)
 {
     struct dbr_fts4_words words;
@@ -241,6 +267,7 @@ int main(void)
         cmocka_unit_test(a_refill_needs_a_reason),
         cmocka_unit_test(a_refill_changes_only_spellings),
         cmocka_unit_test(the_same_words_in_other_places_are_other_texts),
+        cmocka_unit_test(an_index_with_languages_is_never_replaced),
         cmocka_unit_test(fts4_lists_what_fts5_lists),
         cmocka_unit_test(a_row_is_deleted_in_each_spelling),
         cmocka_unit_test(an_index_tells_of_values_with_spellings),
