@@ -218,6 +218,9 @@ class From04Crash(Computing, NodesCase):
         Updating.old = build("99f47bbb") / "cli/debros"
         super().setUpClass()
 
+    def before_start(self) -> None:
+        """The folder is as the power cut has left it."""
+
     def test_the_log_gives_the_same_rows(self) -> None:
         cluster = self.cluster
         self.create_tables()
@@ -230,12 +233,50 @@ class From04Crash(Computing, NodesCase):
         cluster.kill()
         shutil.rmtree(databases)
         flushed.rename(databases)
+        self.before_start()
         cluster.updated.add(1)
         cluster.start()
         self.compare()
         eventually(self.has_own_sqlite, 1)
         self.compute(1)
         self.compare()
+
+
+class From04Recovery(From04Crash):
+    """A recovery applies the log without a node."""
+
+    def before_start(self) -> None:
+        recover = ("cluster", "recover", "--force", "--data-dir", self.cluster.dir(1))
+        if own_sqlite() != sqlite3.sqlite_version:
+            pathlib.Path(self.folder, "libsqlite3.so.0").touch()
+            done = harness.run(*recover, LD_LIBRARY_PATH=str(self.folder))
+            self.assertIn("install it (libsqlite3-0)", done.stderr)
+        done = harness.run(*recover)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+
+class From04SharedSqlite(NodesCase):
+    """The program has loaded the system's SQLite first, as Python does."""
+
+    kind = Updating
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        Updating.old = build("99f47bbb") / "cli/debros"
+        super().setUpClass()
+
+    @unittest.skipIf(own_sqlite() == sqlite3.sqlite_version, "it has only one SQLite")
+    def test_depth_has_a_limit_without_our_allocator(self) -> None:
+        cluster = self.cluster
+        cluster.env = lambda n: {**cluster.program_of(n), "LD_PRELOAD": "libsqlite3.so.0"}
+        cluster.update(3)
+        cluster.query(3, "CREATE TABLE t0 AS SELECT sqlite_version() AS v")
+        cluster.settle()
+        rows = cluster.query(3, "SELECT v FROM t0", "--level", "none")
+        self.assertEqual(rows, [{"v": sqlite3.sqlite_version}])
+        chain = ",".join(f"t{i + 1} AS (SELECT v FROM t{i})" for i in range(3000))
+        done = cluster.run(3, "query", "--level", "none", f"WITH {chain} SELECT v FROM t3000")
+        self.assertIn("depth", done.stderr)
 
 
 class From07LeaderFirst(Update, NodesCase):

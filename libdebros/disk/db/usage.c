@@ -13,6 +13,7 @@
 #include "db/depth.h"
 #include "db/run.h"
 #include "vfs/page.h"
+#include "vfs/old_sqlite.h"
 
 #define POOL_UNIT (1 << 20)
 #define PAUSE_MS  5
@@ -429,7 +430,8 @@ bool dbr_usage_allows_text(struct dbr_db *db, const char *sql)
     if (shares_thread(db) && strlen(sql) > DBR_USAGE_SHARED_TEXT) {
         return leave_thread(db);
     }
-    return !dbr_depth_is_passed_by_text(sql, !dbr_meter_counts_memory()) ||
+    bool watches_stack = dbr_meter_counts_memory() && !dbr_sqlite_is_shared(db->sql);
+    return !dbr_depth_is_passed_by_text(sql, !watches_stack) ||
            refuse(&db->usage, DBR_EXCESS_DEPTH);
 }
 

@@ -24,7 +24,7 @@ lib_vfs = static_library('dbr_vfs', files(
   'wal_append.c',
   'wal_checkpoint.c',
   'wal_dirty.c',
-), include_directories: inc,
+), include_directories: inc, c_args: has_private_sqlite ? [] : '-DDBR_SYSTEM_SQLITE',
   dependencies: [dep_sqlite, dep_threads, cc.find_library('dl', required: false)], pic: true)
 layers += lib_vfs
 # For the folders whose connections can be of either SQLite.

@@ -14,13 +14,20 @@
 #include "vfs/sqlite_calls.h"
 
 #define LIBRARY "libsqlite3.so.0"
+#define INSTALL "install it (libsqlite3-0); "
+
+#ifdef DBR_SYSTEM_SQLITE
+#define IS_OWN true
+#else
+#define IS_OWN false
+#endif
 
 /* NOLINTBEGIN(bugprone-macro-parentheses,performance-no-int-to-ptr) */
 #define OTHER_CALLS(X)                                                                   \
     DBR_SQLITE_SPECIAL_CALLS(X)                                                          \
     X(compileoption_used)                                                                \
     X(config)                                                                            \
-    X(free) X(libversion) X(libversion_number) X(mprintf) X(vfs_find) X(vfs_register)
+    X(free) X(libversion_number) X(mprintf) X(vfs_find) X(vfs_register)
 
 #define FIELD(name)                      __typeof__(sqlite3_##name) *name;
 #define FIELD_ROW(kind, type, name, ...) FIELD(name)
@@ -32,6 +39,7 @@ static struct {
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static atomic_bool was_tried;
 static atomic_bool is_loaded;
+static bool has_allocator;
 static char error[160];
 static _Thread_local unsigned depth; /* of calls into the old library */
 
@@ -41,39 +49,57 @@ static void *find(void *library, const char *name)
 {
     void *function = dlsym(library, name);
     if (function == NULL) {
-        (void)snprintf(error, sizeof(error), LIBRARY " lacks %s()", name);
+        (void)snprintf(error, sizeof(error), INSTALL "it lacks %s()", name);
     }
     return function;
 }
 
+/* A program or a plugin with the static library can export our SQLite. */
+static bool exports_own(void *scope)
+{
+    bool is_found = false;
+#define LOOK(name) is_found |= dlsym(scope, "sqlite3_" #name) == (void *)sqlite3_##name;
+#define LOOK_ROW(kind, type, name, ...) LOOK(name)
+    DBR_SQLITE_CALLS(LOOK_ROW)
+    OTHER_CALLS(LOOK)
+    return is_found;
+}
+
 static bool load(const sqlite3_mem_methods *allocator)
 {
+    /* The system's library would call those functions in the place of its own. */
+    if (exports_own(dlopen(NULL, RTLD_LAZY))) {
+        (void)snprintf(error, sizeof(error),
+                       "this program exports another one, so link it with "
+                       "-Wl,--exclude-libs,libdebros.a");
+        return false;
+    }
     /* As the dynamic linker has chosen for the old program. */
     void *library = RTLD_DEFAULT;
-    bool is_shared = dlsym(library, "sqlite3_libversion") != NULL ||
-                     (library = dlopen(LIBRARY, RTLD_NOW | RTLD_NOLOAD)) != NULL;
+    bool is_shared =
+        (dlsym(library, "sqlite3_libversion") != NULL && !exports_own(library)) ||
+        (library = dlopen(LIBRARY, RTLD_NOW | RTLD_NOLOAD)) != NULL;
     if (!is_shared && (library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL)) == NULL) {
-        (void)snprintf(error, sizeof(error), "%s", dlerror());
+        (void)snprintf(error, sizeof(error), INSTALL "%s", dlerror());
         return false;
     }
 #define FIND(name) old.name = (__typeof__(old.name))find(library, "sqlite3_" #name);
 #define FIND_ROW(kind, type, name, ...) FIND(name)
     DBR_SQLITE_CALLS(FIND_ROW)
     OTHER_CALLS(FIND)
-    if (error[0] != '\0' || old.libversion() == sqlite3_libversion()) {
+    if (error[0] != '\0') {
         return false;
     }
-    if (!is_shared && allocator != NULL) {
-        /* With statistics, it would hold a global lock while the allocator pauses. */
-        (void)old.config(SQLITE_CONFIG_MEMSTATUS, 0);
-        (void)old.config(SQLITE_CONFIG_MALLOC, allocator);
-    }
+    /* With statistics, it would hold a global lock while the allocator pauses. */
+    has_allocator = !is_shared && allocator != NULL &&
+                    old.config(SQLITE_CONFIG_MEMSTATUS, 0) == SQLITE_OK &&
+                    old.config(SQLITE_CONFIG_MALLOC, allocator) == SQLITE_OK;
     return true;
 }
 
 bool dbr_old_sqlite_load(const sqlite3_mem_methods *allocator)
 {
-    if (!was_tried) {
+    if (!IS_OWN && !was_tried) {
         (void)pthread_mutex_lock(&lock);
         is_loaded = was_tried ? is_loaded : load(allocator);
         was_tried = true;
@@ -280,6 +306,11 @@ sqlite3_str *dbr_sqlite3_str_new(sqlite3 *sql)
 int dbr_sqlite_version(const void *handle)
 {
     return OF(handle, libversion_number)();
+}
+
+bool dbr_sqlite_is_shared(const void *handle)
+{
+    return dbr_sqlite_is_old(handle) && !has_allocator;
 }
 
 bool dbr_sqlite_has_option(const void *handle, const char *name)

@@ -16,12 +16,14 @@
 /* The first call loads it, for the life of the process. It gets `allocator` unless the
  * program has loaded it too. False: it is missing, or it is our own SQLite. */
 bool dbr_old_sqlite_load(const sqlite3_mem_methods *allocator);
-/* After that: why it is missing, or NULL. */
+/* After that: what to do because it is missing, or NULL. */
 const char *dbr_old_sqlite_error(void);
 
 bool dbr_sqlite_is_old(const void *handle);
 /* Like sqlite3_libversion_number(). `handle` may be NULL. */
 int dbr_sqlite_version(const void *handle);
+/* Whether it is of the old SQLite, and that has not got `allocator`. */
+bool dbr_sqlite_is_shared(const void *handle);
 /* Like sqlite3_compileoption_used(). */
 bool dbr_sqlite_has_option(const void *handle, const char *name);
 /* In a method of the table. SQLite frees this copy itself. */

@@ -44,13 +44,13 @@ static int check_sqlite(struct dbr_apply *a, const struct dbr_apply_item *item,
                         const struct dbr_namespace *ns)
 {
     const char *why = dbr_old_sqlite_error();
-    if (why == NULL || !a->store->is_in_old_entry || ns == a->store->system) {
+    if (why == NULL || !a->store->config.loads_old_sqlite || !a->store->is_in_old_entry ||
+        ns == a->store->system) {
         return 0;
     }
     return dbr_detail_set(&a->job->detail, DEBROS_ESTATE,
-                          "entry %llu has statements of version 0.4 or older, which need "
-                          "the system's SQLite: install it (libsqlite3-0), and start the "
-                          "node again; nothing is lost (%s)",
+                          "nothing is lost, but entry %llu has statements of version 0.4 "
+                          "or older, which need the system's SQLite: %s",
                           (unsigned long long)item->index, why);
 }
 

@@ -260,6 +260,7 @@ static int recover_with_keys(struct dbr_fs *fs, const struct dbr_config *config,
     dbr_store_config_default(&c.store);
     c.store.max_open = dbr_store_max_open(dbr_fs_posix_max_files());
     c.store.fs = fs;
+    c.store.loads_old_sqlite = true;
     c.guard = dbr_recover_guard;
     (void)snprintf(path, sizeof(path), "%s/operator.key", config->c.data_dir);
     /* Without cluster.json, the error names that file. */
