@@ -8,7 +8,6 @@ void dbr_reads_init(struct dbr_consensus *c)
 {
     struct dbr_reads *q = &c->reads;
     dbr_ring_init(&q->waiting, sizeof(uint64_t), DBR_READS_MAX);
-    dbr_ring_init(&q->asking, sizeof(uint64_t), DBR_READS_MAX);
     dbr_ring_init(&q->strong, sizeof(uint64_t), DBR_READS_MAX);
     for (size_t i = 0; i < DBR_READS_BARRIERS; i++) {
         dbr_ring_init(&q->barriers[i].tokens, sizeof(uint64_t), DBR_READS_MAX);
@@ -19,10 +18,19 @@ void dbr_reads_finish(struct dbr_consensus *c)
 {
     struct dbr_reads *q = &c->reads;
     dbr_ring_finish(&q->waiting);
-    dbr_ring_finish(&q->asking);
     dbr_ring_finish(&q->strong);
     for (size_t i = 0; i < DBR_READS_BARRIERS; i++) {
         dbr_ring_finish(&q->barriers[i].tokens);
+    }
+}
+
+static void answer_first(struct dbr_consensus *c, struct dbr_ring *tokens, size_t n,
+                         int status, uint64_t index)
+{
+    struct dbr_event_item item = {.type = DBR_CONSENSUS_READ, .status = status};
+    item.index = status == 0 ? index : 0;
+    for (size_t i = 0; i < n && dbr_ring_pop(tokens, &item.token); i++) {
+        dbr_consensus_push(c, &item);
     }
 }
 
@@ -30,11 +38,7 @@ void dbr_reads_finish(struct dbr_consensus *c)
 static void answer_reads(struct dbr_consensus *c, struct dbr_ring *tokens, int status,
                          uint64_t index)
 {
-    struct dbr_event_item item = {.type = DBR_CONSENSUS_READ, .status = status};
-    item.index = status == 0 ? index : 0;
-    while (dbr_ring_pop(tokens, &item.token)) {
-        dbr_consensus_push(c, &item);
-    }
+    answer_first(c, tokens, tokens->len, status, index);
 }
 
 static void swap(struct dbr_ring *a, struct dbr_ring *b)
@@ -64,35 +68,46 @@ int dbr_reads_add_strong(struct dbr_consensus *c, uint64_t token)
 
 /* ---- By probes -------------------------------------------------------------- */
 
-static bool has_acked(const struct dbr_reads *q, uint64_t id)
+static const struct dbr_read_round *newest_round(const struct dbr_reads *q)
 {
-    for (size_t i = 0; i < q->n_acks; i++) {
-        if (q->acks[i] == id) {
+    return &q->rounds[q->round % DBR_READS_ROUNDS];
+}
+
+static bool is_asking(const struct dbr_consensus *c)
+{
+    return c->reads.settled < c->reads.round && dbr_consensus_leads(c);
+}
+
+static bool has_acked(const struct dbr_read_round *round, uint64_t id)
+{
+    for (size_t i = 0; i < round->n_acks; i++) {
+        if (round->acks[i] == id) {
             return true;
         }
     }
     return false;
 }
 
-static bool is_majority(const struct dbr_consensus *c,
+static bool is_majority(const struct dbr_consensus *c, const struct dbr_read_round *round,
                         const struct dbr_configuration *configuration)
 {
     unsigned confirmed = 0;
     for (size_t i = 0; i < configuration->n; i++) {
         const struct dbr_server *server = &configuration->servers[i];
         confirmed += server->role == DBR_SERVER_VOTER &&
-                     (server->id == c->config.id || has_acked(&c->reads, server->id));
+                     (server->id == c->config.id || has_acked(round, server->id));
     }
     return confirmed > dbr_configuration_voters(configuration) / 2;
 }
 
-static bool is_confirmed(const struct dbr_consensus *c)
+static bool is_confirmed(const struct dbr_consensus *c,
+                         const struct dbr_read_round *round)
 {
     const struct dbr_configuration *newest = dbr_history_newest(&c->members);
     const struct dbr_configuration *committed =
         dbr_history_committed(&c->members, c->applied);
-    return is_majority(c, newest) &&
-           (committed == newest || committed == NULL || is_majority(c, committed));
+    return is_majority(c, round, newest) &&
+           (committed == newest || committed == NULL || is_majority(c, round, committed));
 }
 
 static void probe(struct dbr_consensus *c, uint64_t id)
@@ -115,7 +130,7 @@ static void probe_all(struct dbr_consensus *c)
     for (size_t i = 0; i < members->n; i++) {
         uint64_t id = members->servers[i].id;
         if (id != c->config.id && members->servers[i].role == DBR_SERVER_VOTER &&
-            (c->lease.ms != 0 || !has_acked(&c->reads, id))) {
+            (c->lease.ms != 0 || !has_acked(newest_round(&c->reads), id))) {
             probe(c, id);
         }
     }
@@ -126,15 +141,14 @@ static bool knows_quickest(const struct dbr_consensus *c)
 {
     const struct dbr_reads *q = &c->reads;
     return c->lease.ms == 0 && q->term == c->view.term &&
-           c->now < q->probed_at + DBR_READS_QUICK_MS && is_confirmed(c);
+           c->now < q->probed_at + DBR_READS_QUICK_MS && is_confirmed(c, newest_round(q));
 }
 
-/* `n`: the acks of the last round, which are still in their place. */
-static void probe_quickest(struct dbr_consensus *c, size_t n)
+static void probe_quickest(struct dbr_consensus *c, const struct dbr_read_round *last)
 {
     c->reads.widen_at = dbr_time_add(c->now, DBR_READS_QUICK_MS);
-    for (size_t i = 0; i < n; i++) {
-        probe(c, c->reads.acks[i]);
+    for (size_t i = 0; i < last->n_acks; i++) {
+        probe(c, last->acks[i]);
     }
 }
 
@@ -150,43 +164,64 @@ static uint64_t committed_command(const struct dbr_consensus *c)
     return index > c->applied ? index : c->last_command;
 }
 
+/* Rounds that overlap are spread over a round trip, so that a place is free for each. */
+static dbr_time next_round_at(const struct dbr_consensus *c)
+{
+    const struct dbr_reads *q = &c->reads;
+    if (q->waiting.len == q->n_asking || !dbr_repair_is_ready(c)) {
+        return DBR_TIME_NEVER;
+    }
+    if (q->settled == q->round) {
+        return 0;
+    }
+    if (q->round - q->settled == DBR_READS_ROUNDS || q->term != c->view.term) {
+        return DBR_TIME_NEVER;
+    }
+    return newest_round(q)->began_at + DBR_READS_GAP_MS + q->took_ms / DBR_READS_ROUNDS;
+}
+
 static void begin_round(struct dbr_consensus *c)
 {
     DBR_FAILPOINT("consensus.reads.begin_round");
     struct dbr_reads *q = &c->reads;
-    size_t n_quickest = knows_quickest(c) ? q->n_acks : 0;
-    swap(&q->waiting, &q->asking);
-    q->out = true;
+    const struct dbr_read_round *last = knows_quickest(c) ? newest_round(q) : NULL;
+    struct dbr_read_round *round = &q->rounds[++q->round % DBR_READS_ROUNDS];
+    round->began_at = c->now;
+    round->index = committed_command(c);
+    round->n_tokens = q->waiting.len - q->n_asking;
+    round->n_acks = dbr_read_lease_use(round->acks, c);
+    q->n_asking = q->waiting.len;
     q->term = c->view.term;
-    q->round++;
-    q->index = committed_command(c);
-    q->n_acks = dbr_read_lease_use(q->acks, c);
     q->widen_at = DBR_TIME_NEVER;
-    if (is_confirmed(c)) {
-        q->n_leased += q->n_acks > 0;
+    if (is_confirmed(c, round)) {
+        q->n_leased += round->n_acks > 0;
         return;
     }
     q->n_probed++;
-    if (n_quickest > 0) {
-        probe_quickest(c, n_quickest);
+    if (last != NULL) {
+        probe_quickest(c, last);
     } else {
         probe_all(c);
     }
 }
 
-/* The round ends: confirmed, or with the leadership of its term. */
-static void settle_round(struct dbr_consensus *c)
+/* Rounds end in their order: confirmed, or with the leadership of their term. */
+static void settle_rounds(struct dbr_consensus *c)
 {
     struct dbr_reads *q = &c->reads;
-    if (!q->out) {
-        return;
-    }
     bool leads = dbr_consensus_leads(c) && c->failed == 0 && c->view.term == q->term;
-    if (leads && (!is_confirmed(c) || q->index > c->last_command)) {
-        return;
+    while (q->settled < q->round) {
+        const struct dbr_read_round *round =
+            &q->rounds[(q->settled + 1) % DBR_READS_ROUNDS];
+        if (leads && (!is_confirmed(c, round) || round->index > c->last_command)) {
+            return;
+        }
+        q->settled++;
+        q->n_asking -= round->n_tokens;
+        q->took_ms = c->now - dbr_time_min(round->began_at, c->now);
+        answer_first(c, &q->waiting, round->n_tokens, leads ? 0 : DEBROS_ENOTLEADER,
+                     round->index);
     }
-    q->out = false;
-    answer_reads(c, &q->asking, leads ? 0 : DEBROS_ENOTLEADER, q->index);
 }
 
 static void recv_probe(struct dbr_consensus *c, const struct dbr_message *m)
@@ -209,9 +244,15 @@ static void recv_ack(struct dbr_consensus *c, const struct dbr_message *m)
     DBR_FAILPOINT("consensus.reads.recv_ack");
     struct dbr_reads *q = &c->reads;
     dbr_read_lease_acked(c, m);
-    if (q->out && m->term == q->term && m->read.round == q->round &&
-        !has_acked(q, m->server) && q->n_acks < DBR_CONFIGURATION_SERVERS_MAX) {
-        q->acks[q->n_acks++] = m->server;
+    if (m->term != q->term || m->read.round > q->round) {
+        return;
+    }
+    for (uint64_t i = q->settled + 1; i <= m->read.round; i++) {
+        struct dbr_read_round *round = &q->rounds[i % DBR_READS_ROUNDS];
+        if (!has_acked(round, m->server) &&
+            round->n_acks < DBR_CONFIGURATION_SERVERS_MAX) {
+            round->acks[round->n_acks++] = m->server;
+        }
     }
 }
 
@@ -226,21 +267,27 @@ void dbr_reads_recv(struct dbr_consensus *c, const struct dbr_message *message)
 
 void dbr_reads_tick(struct dbr_consensus *c)
 {
-    if (c->reads.out && dbr_consensus_leads(c) && c->reads.repeat_at <= c->now) {
+    if (is_asking(c) && c->reads.repeat_at <= c->now) {
         probe_all(c);
     }
 }
 
+static dbr_time probes_all_at(const struct dbr_consensus *c)
+{
+    return dbr_time_min(is_asking(c) ? c->reads.widen_at : DBR_TIME_NEVER,
+                        dbr_read_lease_deadline(c));
+}
+
+/* The flush after it begins the round. */
 dbr_time dbr_reads_deadline(const struct dbr_consensus *c)
 {
-    bool asks = c->reads.out && dbr_consensus_leads(c);
-    return dbr_time_min(asks ? c->reads.widen_at : DBR_TIME_NEVER,
-                        dbr_read_lease_deadline(c));
+    return dbr_time_min(is_asking(c) ? next_round_at(c) : DBR_TIME_NEVER,
+                        probes_all_at(c));
 }
 
 void dbr_reads_expire(struct dbr_consensus *c)
 {
-    if (dbr_reads_deadline(c) <= c->now) {
+    if (probes_all_at(c) <= c->now) {
         probe_all(c);
     }
 }
@@ -281,7 +328,7 @@ bool dbr_reads_flush(struct dbr_consensus *c)
             any = true;
         }
     }
-    if (q->waiting.len > 0 && !q->out && dbr_repair_is_ready(c)) {
+    if (next_round_at(c) <= c->now) {
         begin_round(c);
         any = true;
     }
@@ -319,7 +366,7 @@ void dbr_reads_settle(struct dbr_consensus *c)
 {
     struct dbr_reads *q = &c->reads;
     bool leads = dbr_consensus_leads(c) && c->failed == 0;
-    settle_round(c);
+    settle_rounds(c);
     settle_freshness(c);
     settle_barriers(c, leads);
     if (!leads) {

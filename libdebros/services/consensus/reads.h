@@ -4,8 +4,11 @@
  * last committed command, asks every voter with READ_PROBE {T, round}, and a server whose
  * term is T and which follows that leader answers READ_ACK {T, round}. A majority of
  * acks, the leader's own voice included, confirms the noted index for every read that had
- * arrived when the round began. One round is out at a time; reads that come meanwhile
- * share the next one; a heartbeat's pause repeats a round's lost messages.
+ * arrived when the round began. Reads that come meanwhile share the next one; a
+ * heartbeat's pause repeats a round's lost messages.
+ *
+ * Slow rounds overlap, or a read would wait for two round trips. An ack also counts for
+ * the earlier rounds of its term, because they began before its probe was sent.
  *
  * While rounds follow each other quickly, only the voters that have confirmed the last
  * one are asked. The others are asked if these are late, and now and then in any case.
@@ -40,9 +43,19 @@
 #include "consensus/consensus.h"
 #include "consensus/messages/message.h"
 
-#define DBR_READS_MAX      65536 /* that wait for one round or barrier */
+#define DBR_READS_MAX      65536 /* that wait for rounds, or for one barrier */
 #define DBR_READS_BARRIERS 2     /* of strong reads in flight */
 #define DBR_READS_QUICK_MS 5U    /* "late", and "now and then" */
+#define DBR_READS_ROUNDS   16U   /* that are out at a time */
+#define DBR_READS_GAP_MS   2U    /* at least, between the beginnings of two of them */
+
+struct dbr_read_round {
+    dbr_time began_at;
+    uint64_t index; /* noted when it began; answered when it has been given to APPLY */
+    size_t n_tokens;
+    uint64_t acks[DBR_CONFIGURATION_SERVERS_MAX];
+    size_t n_acks;
+};
 
 /* Reads that share one barrier. */
 struct dbr_read_barrier {
@@ -52,14 +65,13 @@ struct dbr_read_barrier {
 
 struct dbr_reads {
     /* By probes. */
-    struct dbr_ring waiting; /* tokens for the next round */
-    struct dbr_ring asking;  /* tokens of the round that is out */
-    bool out;
-    uint64_t term; /* of the round */
-    uint64_t round;
-    uint64_t index; /* noted when it began; answered when it has been given to APPLY */
-    uint64_t acks[DBR_CONFIGURATION_SERVERS_MAX];
-    size_t n_acks;
+    struct dbr_ring waiting; /* tokens, the oldest first */
+    size_t n_asking;         /* so many of them have a round */
+    uint64_t term;           /* of the rounds */
+    uint64_t round;          /* the number of the newest one */
+    uint64_t settled;        /* those above this number are out */
+    struct dbr_read_round rounds[DBR_READS_ROUNDS]; /* a ring, by their numbers */
+    dbr_time took_ms;                               /* the last one that has ended */
     dbr_time repeat_at;
     dbr_time probed_at; /* when all voters were last asked */
     dbr_time widen_at;  /* when this round asks the others too; NEVER: it has */

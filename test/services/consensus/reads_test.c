@@ -116,6 +116,36 @@ static void a_later_read_waits_for_the_next_round(void **state)
     rig_finish(&rig);
 }
 
+static void slow_rounds_overlap(void **state)
+{
+    (void)state;
+    struct rig rig;
+    lead(&rig, 3, 0);
+    read_at(&rig, 0);
+    rig_drain(&rig);
+    uint64_t first = asked_round(&rig);
+    for (uint64_t i = 1; i < DBR_READS_ROUNDS + 2; i++) {
+        rig_forget(&rig);
+        read_at(&rig, i);
+        rig_wait(&rig, DBR_READS_GAP_MS);
+        assert_int_equal(rig_sent(&rig, DBR_MESSAGE_READ_PROBE) != NULL,
+                         i < DBR_READS_ROUNDS);
+    }
+    ack(&rig, 2, 2, first + DBR_READS_ROUNDS); /* it has not begun */
+    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_READ), 0);
+    ack(&rig, 2, 2, first + 2); /* the two acks before it were lost */
+    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_READ), 3);
+    assert_int_equal(asked_round(&rig), first + DBR_READS_ROUNDS);
+    ack(&rig, 3, 2, first); /* the newest round has its place now */
+    assert_int_equal(rig_append(&rig, 3, 9, 1, 1, 1, 1, 0), 0);
+    for (size_t i = 0; i < DBR_READS_ROUNDS + 2; i++) {
+        const struct rig_event *e = rig_event(&rig, DBR_CONSENSUS_READ, i);
+        assert_int_equal(e->e.token, i);
+        assert_int_equal(e->e.status, i < 3 ? 0 : DEBROS_ENOTLEADER);
+    }
+    rig_finish(&rig);
+}
+
 static void only_voters_of_the_term_count_and_each_once(void **state)
 {
     (void)state;
@@ -470,6 +500,7 @@ int main(void)
         cmocka_unit_test(reads_share_a_round_that_writes_nothing),
         cmocka_unit_test(quick_rounds_ask_only_the_quickest_voters),
         cmocka_unit_test(a_later_read_waits_for_the_next_round),
+        cmocka_unit_test(slow_rounds_overlap),
         cmocka_unit_test(only_voters_of_the_term_count_and_each_once),
         cmocka_unit_test(a_lost_round_is_repeated_for_those_who_are_silent),
         cmocka_unit_test(a_sole_voter_needs_nobody),
