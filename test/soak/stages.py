@@ -130,6 +130,7 @@ def histories(seeds: int) -> Iterator[Stage]:
     for name, variable, count, size, command in (
         ("keys", "KV", seeds // 20, 2500, "sql_tests kv_history"),
         ("transactions", "TX", seeds // 100 + 3, 1500, "sessions_tests transaction"),
+        ("overlaps", "TX", seeds // 200 + 3, 600, "sessions_tests overlap"),
         ("consensus", "SIM", seeds // 5, 10000, "services/consensus/consensus_sim_test"),
     ):
         needs = ["scripts/setup build", f"{BUILD} test/{command.split()[0]}"]

@@ -227,6 +227,7 @@ static void run_seed(uint64_t seed)
     const struct sim_config config = {.seed = seed,
                                       .n_nodes = VOTERS + CALLERS - 1,
                                       .is_shipped = true,
+                                      .read_lease = (seed + has_late_callers) % 2 == 0,
                                       .verbose = getenv("SIM_VERBOSE") != NULL};
     acknowledged = 0;
     f.result = (struct sim_result){0};
