@@ -46,7 +46,9 @@ struct dbr_tx_head {
     uint64_t seed;    /* names the transaction; statement i gets random() from seed + i */
     int64_t time_ms;  /* 'now' for all statements; 0: the leader chooses */
     uint32_t first;   /* so many earlier statements are not in the request */
-    uint32_t n_reads; /* so many statements at the start have run on the snapshot */
+    /* So many statements at the start have run on the snapshot. A TRY that stands for a
+     * READ counts itself too. */
+    uint32_t n_reads;
     /* The last `state`, or 0. With first > 0 the leader needs it open: else TRY gets
      * EAGAIN, and COMMIT a conflict. A first READ has the 'now' of earlier trials. */
     uint64_t resumes;

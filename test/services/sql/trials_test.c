@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sessions/tx/steps.h"
 #include "sim/transactions.h"
+#include "sql/lease/times.h"
 
 #define HANG_MS 900 /* of the followers' disks */
 #define SOON_MS 200
@@ -249,6 +250,103 @@ static void few_namespaces_have_a_shadow_at_a_time(void **state)
     }
 }
 
+/* ---- Holders that have only read --------------------------------------------------- */
+
+#define SECOND_ROW "SELECT n, julianday(), random() FROM a WHERE id = 2"
+
+enum loss { PAUSE, CUT, GUEST };
+
+/* Another write changes the row that the reader has got early. */
+static void pass_reader(debros_tx reader, enum loss loss)
+{
+    struct sim_op *op = tx_op(&f, leader, 0, "UPDATE a SET n = 9");
+    if (loss == GUEST) {
+        op->request.scope.outer[0] = (uint32_t)reader;
+        op->request.scope.pass_ms = 100;
+    }
+    for (struct sim_link *link = f.world.links; link != NULL; link = link->next) {
+        if (loss == CUT && (link->node[0] == f.client || link->node[1] == f.client)) {
+            sim_cut(&f.world, link);
+        }
+    }
+    tenant_wait(&f, 50);
+    assert_true((tx_await(&f, tx_submit(&f, op, TX_TIMEOUT_MS)) > 10000) ==
+                (loss == PAUSE));
+    assert_int_equal(tx_finish(&f, op), 0);
+}
+
+static void a_reader_keeps_its_state_without_the_lease(void **state)
+{
+    (void)state;
+    for (enum loss loss = PAUSE; loss <= GUEST; loss++) {
+        run("UPDATE a SET n = 0");
+        tenant_wait(&f, 50);
+        hang_followers();
+        struct sim_op *write = propose("shop", SEVEN);
+        debros_tx reader = begin(f.client, DEBROS_TX_IMMEDIATE);
+        assert_int_equal(tx_run(&f, f.client, reader, SECOND_ROW), 0);
+        assert_false(write->done);
+        pass_reader(reader, loss);
+        assert_int_equal(tx_finish(&f, write), 0);
+        debros_tx next = begin(leader, DEBROS_TX_IMMEDIATE);
+        assert_true(loss == GUEST || tx_run(&f, leader, next, NEW_ROW) == 0);
+        struct sim_op *read = tx_start(&f, f.client, reader, "SELECT sum(n) FROM a");
+        assert_true(tx_await(&f, read) < 2000); /* it does not wait for the lease */
+        assert_int_equal(tx_finish(&f, read), 7);
+        tx_rollback(&f, leader, next);
+        if (loss == CUT) {
+            assert_int_equal(tx_run(&f, f.client, reader, NEW_ROW), DEBROS_ECONFLICT);
+        } else {
+            assert_int_equal(tx_commit(&f, f.client, reader), 0);
+        }
+    }
+}
+
+static void a_tried_read_has_the_result_of_a_snapshot(void **state)
+{
+    (void)state;
+    static const char *const reads[] = {
+        "SELECT 1, datetime('now', 'localtime'), current_timestamp, sqlite_version()",
+        "SELECT 1, randomblob(9), * FROM sqlite_master", "SELECT 1, total_changes()",
+        "SELECT 1, * FROM 'pragma_function_list'"};
+    for (size_t i = 0; i < DBR_COUNT(reads); i++) {
+        int64_t results[2];
+        for (int is_tried = 0; is_tried < 2; is_tried++) {
+            hang_followers();
+            struct sim_op *write = is_tried ? propose("shop", SEVEN) : NULL;
+            debros_tx tx = begin(leader, DEBROS_TX_IMMEDIATE);
+            results[is_tried] = tx_run(&f, leader, tx, reads[i]);
+            /* After an error, a snapshot repeats the read. */
+            assert_int_equal(tx_run(&f, leader, tx, "SELECT none"), DEBROS_ESQL);
+            tx_rollback(&f, leader, tx);
+            assert_true(write == NULL || tx_finish(&f, write) == 0);
+            tenant_wait(&f, 50);
+        }
+        assert_int_equal(results[0], results[1]);
+    }
+}
+
+/* ---- The life of a shadow ---------------------------------------------------------- */
+
+static void a_shadow_follows_what_happens_to_its_database(void **state)
+{
+    (void)state;
+    static const struct example early = {NEW_ROW, NEW_ROW " RETURNING id", 4, NULL};
+    static const char *const changes[] = {"CREATE TABLE big AS SELECT zeroblob(3000000)",
+                                          "DELETE FROM big", "VACUUM"};
+    check(&early, leader, DEBROS_TX_IMMEDIATE, true);
+    for (size_t i = 0; i < DBR_COUNT(changes); i++) {
+        run(changes[i]);
+        check(&early, leader, DEBROS_TX_IMMEDIATE, true);
+    }
+    struct sim_op *drop = tenant_op(&f, leader, DBR_REQUEST_NS_DROP, "shop");
+    drop->request.number = DBR_DROP_ERASE;
+    assert_int_equal(tx_finish(&f, tx_submit(&f, drop, TX_TIMEOUT_MS)), 0);
+    assert_int_equal(fixture_status(&f, leader, DBR_REQUEST_NS_CREATE, "shop"), 0);
+    run("CREATE TABLE a(id INTEGER PRIMARY KEY, n)");
+    check(&early, leader, DEBROS_TX_IMMEDIATE, true);
+}
+
 /* ---- Lost leaders ------------------------------------------------------------------ */
 
 static void the_first_read_proves_the_leadership(void **state)
@@ -281,11 +379,32 @@ static void a_read_takes_no_trial_on_an_older_state(void **state)
     struct dbr_transaction *tx = dbr_transaction_find(
         f.world.nodes[f.client].core, begin(f.client, DEBROS_TX_IMMEDIATE));
     assert_int_equal(tx_run(&f, f.client, last_tx, "SELECT 1"), 1);
-    assert_false(tx->has_snapshot);
+    assert_true(tx->tries_reads);
     tx->index++; /* as if a newer leader had given that answer */
     assert_int_equal(tx_run(&f, f.client, last_tx, "SELECT 2"), 2);
-    assert_true(tx->has_snapshot);
+    assert_false(tx->tries_reads);
     assert_int_equal(tx_finish(&f, write), 0);
+}
+
+static void false_predecessors_delay_nobody_for_long(void **state)
+{
+    (void)state;
+    int other = (leader + 1) % 3;
+    struct dbr_transaction *tx = dbr_transaction_find(f.world.nodes[other].core,
+                                                      begin(other, DEBROS_TX_IMMEDIATE));
+    assert_int_equal(tx_run(&f, other, last_tx, NEW_ROW), 0);
+    for (uint64_t i = 0; i < DBR_TX_PREDECESSORS_MAX; i++) {
+        dbr_buf_le64(&tx->predecessors, UINT64_MAX - i);
+        dbr_buf_le64(&tx->predecessors, i);
+    }
+    tenant_wait(&f, 100);
+    sim_crash_node(&f.world, leader, true);
+    struct sim_op *commit = tx_start_call(&f, other, last_tx, DBR_REQUEST_TX_COMMIT, 0);
+    assert_int_equal(tx_query(&f, other, "SELECT count(*) FROM a"), 2);
+    struct sim_op *write = tx_start(&f, other, 0, NEW_ROW " RETURNING id");
+    assert_true(tx_await(&f, write) < DBR_LEASE_IDLE_MS + SOON_MS);
+    assert_int_equal(tx_finish(&f, write), 4);
+    assert_int_equal(tx_finish(&f, commit), 0);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
@@ -299,6 +418,10 @@ int main(void)
         TEST(what_shows_a_proposal_waits),
         TEST(a_holder_that_has_only_read_ends_without_an_entry),
         TEST(few_namespaces_have_a_shadow_at_a_time),
+        TEST(a_reader_keeps_its_state_without_the_lease),
+        TEST(a_shadow_follows_what_happens_to_its_database),
+        TEST(false_predecessors_delay_nobody_for_long),
+        TEST(a_tried_read_has_the_result_of_a_snapshot),
         TEST(a_read_takes_no_trial_on_an_older_state),
         TEST(the_first_read_proves_the_leadership),
     };

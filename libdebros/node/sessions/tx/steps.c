@@ -60,7 +60,21 @@ static bool is_read(const struct dbr_transaction *tx, const struct dbr_request *
            request->statements->n_params + 2 <= DBR_SQL_MAX_PARAMS;
 }
 
-/* A trial gives it the result that a snapshot gives, which is not true of each PRAGMA. */
+/* It can ask about the connection, so a trial would not give a snapshot's result. */
+static bool needs_reader(const struct dbr_request *request)
+{
+    static const char prefix[] = "PRAGMA";
+    const size_t len = sizeof(prefix) - 1;
+    struct dbr_sql_token t = dbr_sql_token(request->statements->sql);
+    bool asks = dbr_sql_token_is(t, "EXPLAIN");
+    for (; !asks && t.type != DBR_TOKEN_END; t = dbr_sql_token_after(t)) {
+        size_t quote = t.type == DBR_TOKEN_QUOTED;
+        asks = (t.len >= quote + len && dbr_sql_is_word(t.at + quote, len, prefix)) ||
+               dbr_sql_token_is(t, "TOTAL_CHANGES");
+    }
+    return asks;
+}
+
 static bool is_select(const struct dbr_request *request)
 {
     struct dbr_sql_token verb = dbr_sql_verb(request->statements->sql);
@@ -73,12 +87,11 @@ static bool is_tried_read(const struct dbr_transaction *tx,
     return tx->tries_reads && is_read(tx, request) && is_select(request);
 }
 
-/* The earlier reads run again on it. */
+/* The earlier reads run again on it. The leader may have one with their time already. */
 static enum dbr_tx_step go_to_snapshot(struct dbr_transaction *tx)
 {
     tx->tries_reads = false;
     tx->tried_ms = tx->time_ms;
-    tx->time_ms = 0;
     tx->n_checked = 0;
     tx->state = 0;
     return DBR_TX_READ;
@@ -215,7 +228,7 @@ static int send_write(struct dbr_core *core, const struct dbr_transaction *tx,
         .seed = tx->seed,
         .time_ms = tx->time_ms,
         .first = is_whole ? 0 : tx->n,
-        .n_reads = tx->n_reads,
+        .n_reads = tx->n_reads + (n > 0 && is_tried_read(tx, op->request)),
         .resumes = tx->state,
         .keeps_predecessors = tx->lease != DBR_LEASE_NONE,
         .predecessors = predecessors_of(tx),
@@ -278,7 +291,8 @@ static int send_request(struct dbr_core *core, struct dbr_transaction *tx,
     }
     if (tx->step == DBR_TX_READ) {
         tx->may_try = tx->lease == DBR_LEASE_WANTED && tx->n == 0 && !tx->has_snapshot &&
-                      tx->n_restarts == 0 && is_select(op->request);
+                      tx->n_restarts == 0 && is_select(op->request) &&
+                      !needs_reader(op->request);
         tx->has_snapshot = true;
         if (tx->n_checked < tx->n) {
             statement = dbr_tx_history_at(&tx->history, tx->n_checked);
@@ -488,7 +502,8 @@ static bool needs_snapshot(const struct dbr_transaction *tx,
     }
     return reply->status == DEBROS_EACCES || reply->status == DEBROS_ENOSPC ||
            reply->status == DEBROS_ELIMIT || reply->status == DEBROS_ENOMEM ||
-           reply->status == DEBROS_ESQL;
+           reply->status == DEBROS_ESQL || reply->reason == DEBROS_REASON_QUOTA ||
+           reply->reason == DEBROS_REASON_LEASE_LOST;
 }
 
 /* The step that can succeed where this one has failed; DBR_TX_NONE: there is none. */
@@ -508,7 +523,6 @@ static enum dbr_tx_step other_way(struct dbr_transaction *tx,
     }
     if (tx->step == DBR_TX_READ && tx->may_try && reply->status == DEBROS_EAGAIN) {
         tx->tries_reads = true;
-        tx->has_snapshot = false;
         tx->index = reply->index;
         return DBR_TX_TRY;
     }
@@ -519,8 +533,11 @@ static enum dbr_tx_step other_way(struct dbr_transaction *tx,
         tx->state = 0;
         return DBR_TX_TRY;
     }
-    if (tx->step == DBR_TX_READ && reply->status == DEBROS_ECONFLICT) {
-        tx->lease_lost = reply->reason;
+    /* The leader is just taking the late snapshot. A first read waits for that. */
+    bool is_early =
+        reply->status == DEBROS_EBUSY && tx->n_checked == 0 && tx->time_ms != 0;
+    if (tx->step == DBR_TX_READ && (reply->status == DEBROS_ECONFLICT || is_early)) {
+        tx->lease_lost = is_early ? DEBROS_REASON_LEASE_LOST : reply->reason;
         tx->time_ms = 0; /* a new snapshot, on which the earlier reads run again */
         tx->n_checked = 0;
         return DBR_TX_READ;
@@ -626,10 +643,7 @@ void dbr_tx_steps_run(struct dbr_core *core, struct dbr_transaction *tx,
     tx->n_restarts = 0;
     enum dbr_tx_step read = dbr_transaction_is_outside(tx) ? DBR_TX_NONE : DBR_TX_READ;
     if (tx->tries_reads && !is_trial) {
-        struct dbr_sql_token verb = dbr_sql_token(request->statements->sql);
-        bool needs_reader =
-            dbr_sql_token_is(verb, "PRAGMA") || dbr_sql_token_is(verb, "EXPLAIN");
-        read = needs_reader || tx->n == 0 ? go_to_snapshot(tx) : DBR_TX_TRY;
+        read = needs_reader(request) || tx->n == 0 ? go_to_snapshot(tx) : DBR_TX_TRY;
     }
     (void)send_step(core, tx, op, is_trial ? DBR_TX_TRY : read, now);
 }

@@ -224,7 +224,7 @@ static void note_part(struct dbr_sql *sql, const struct dbr_pending *p, int64_t 
 void dbr_sessions_note(struct dbr_sql *sql, const struct dbr_pending *p,
                        const struct dbr_sql_reply *reply, dbr_time now)
 {
-    if (p->transaction.lease == DBR_LEASE_ALIVE) {
+    if (p->transaction.lease == DBR_LEASE_ALIVE || dbr_lease_is_pin(p)) {
         return;
     }
     if (dbr_lease_seed_of(p) != 0) {

@@ -105,9 +105,22 @@ static void detach_all(struct dbr_sql *sql, struct dbr_list *list, dbr_time now)
 
 /* ---- The end of a lease ------------------------------------------------------------ */
 
-static void take_away(struct dbr_sql *sql, struct dbr_lease *lease, uint64_t *count)
+/* Others are about to write. True: they must wait for the holder's snapshot. */
+static bool pin_snapshot(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
+{
+    struct dbr_pending *p = dbr_first_read_pin(sql, lease, now);
+    if (p != NULL) {
+        put(sql, lease, &lease->ahead, p, now);
+        lease->pin = p;
+    }
+    return p != NULL;
+}
+
+static void take_away(struct dbr_sql *sql, struct dbr_lease *lease, uint64_t *count,
+                      dbr_time now)
 {
     struct dbr_leases *leases = &sql->leases;
+    (void)pin_snapshot(sql, lease, now);
     if (lease->state == DBR_LEASE_TAKEN) {
         uint64_t n = leases->n_lost_idle + leases->n_lost_disconnected;
         sql->writes->lost_leases[n % DBR_LEASE_LOST_MAX] = lease->holder.seed;
@@ -124,7 +137,7 @@ static void expire(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
     }
     if (dbr_lease_ends_at(sql, lease) <= now) {
         dbr_lease_log_loss(sql, lease, now);
-        take_away(sql, lease, &sql->leases.n_lost_idle);
+        take_away(sql, lease, &sql->leases.n_lost_idle, now);
         pass_keys(sql, lease, now);
     }
 }
@@ -141,14 +154,14 @@ static int cause_of_loss(const struct dbr_sql *sql, const struct dbr_pending *p)
     return DEBROS_REASON_LEADER_CHANGED;
 }
 
-void dbr_leases_connection_lost(struct dbr_sql *sql, uint64_t stream)
+void dbr_leases_connection_lost(struct dbr_sql *sql, uint64_t stream, dbr_time now)
 {
     for (struct dbr_lease *l = sql->leases.table; l != NULL; l = l->hh.next) {
         if (l->lender.stream == stream) {
             l->lender.seed = 0;
         }
         if (l->state == DBR_LEASE_TAKEN && l->holder.stream == stream) {
-            take_away(sql, l, &sql->leases.n_lost_disconnected);
+            take_away(sql, l, &sql->leases.n_lost_disconnected, now);
         }
     }
 }
@@ -410,10 +423,13 @@ static bool knows_roles(struct dbr_sql *sql)
 static void step(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
 {
     if (lease->state != DBR_LEASE_TAKEN && now - sql->leases.leads_since < RETURN_MS &&
-        lease->lender.seed == 0) {
+        lease->lender.seed == 0 && lease->pin == NULL) {
         resume_former_holder(sql, lease, now);
     }
     expire(sql, lease, now);
+    if (lease->pin != NULL) {
+        return;
+    }
     if (lease->state == DBR_LEASE_FREE && lease->lender.seed != 0) {
         grant(sql, lease, lease->lender, now);
         lease->lender.seed = 0;
@@ -421,7 +437,7 @@ static void step(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
     }
     if (lease->state == DBR_LEASE_FREE) {
         next_turn(sql, lease, now);
-    } else if (dbr_lease_guests_pass_at(lease) <= now) {
+    } else if (dbr_lease_guests_pass_at(lease) <= now && !pin_snapshot(sql, lease, now)) {
         pass_guests(sql, lease, now);
     }
     if (dbr_list_is_empty(&lease->ahead)) {
@@ -536,7 +552,7 @@ void dbr_lease_admit(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         }
         lease->pause_ms = now - lease->holder.idle_since;
         add_call(sql, lease, p, now);
-        if (takes_lease(p) || !p->is_query) {
+        if (!dbr_first_read_refuse(sql, p, now) && (takes_lease(p) || !p->is_query)) {
             hold_back(sql, p);
         }
         return;
@@ -548,10 +564,14 @@ void dbr_lease_admit(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     if (has_held(p) && p->turn.lease_lost == 0) {
         p->turn.lease_lost = cause_of_loss(sql, p);
     }
+    if (dbr_first_read_refuse(sql, p, now)) {
+        return;
+    }
     bool takes =
         takes_lease(p) && dbr_level_has_transactions(sql->replica->feature_level);
     bool waits = lease != NULL && dbr_lease_must_queue(p) &&
                  (lease->state != DBR_LEASE_FREE || lease->lender.seed != 0 ||
+                  lease->pin != NULL ||
                   dbr_lease_has_waiters(lease)); /* it must not overtake them */
     if (!(takes || waits) || (knows_roles(sql) && !dbr_sql_may_write(sql, p))) {
         return;

@@ -46,6 +46,7 @@ struct dbr_lease_holder {
     dbr_time runs_since; /* its call */
     dbr_time keys_at;    /* writes of keys wait until then */
     size_t size;         /* of its statements */
+    int64_t tried_ms;    /* its 'now', while trials stand for its snapshot; or 0 */
     bool is_large;       /* it must not be replayed */
     bool has_created;    /* a table or an index, perhaps */
     bool sees_pages;     /* a write of a key could change one of its results */
@@ -66,6 +67,8 @@ struct dbr_lease {
     dbr_time notice_at;
     dbr_time pause_ms; /* first_read.h: the last one between two calls of a holder */
     dbr_time look_at;  /* the same: its read waits until then; 0: it does not */
+    /* The same: the read in `ahead` that takes a late snapshot; or NULL */
+    const struct dbr_pending *pin;
     uint64_t reserved_after; /* order.h: no entry up to this one was lost */
     struct dbr_buf passed;   /* the same: names of the writes that have run since */
     /* Of dbr_pending.turn.link: */
@@ -106,6 +109,6 @@ dbr_time dbr_leases_deadline(const struct dbr_sql *sql);
 
 /* `p` has DBR_LEASE_ALIVE, and ends. */
 void dbr_lease_heartbeat(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
-void dbr_leases_connection_lost(struct dbr_sql *sql, uint64_t stream);
+void dbr_leases_connection_lost(struct dbr_sql *sql, uint64_t stream, dbr_time now);
 
 #endif

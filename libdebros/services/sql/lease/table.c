@@ -143,6 +143,14 @@ bool dbr_lease_is_like_keys(const struct dbr_pending *p)
 
 /* ---- The holder -------------------------------------------------------------------- */
 
+bool dbr_lease_is_tried_read(const struct dbr_pending *p)
+{
+    struct dbr_tx_head head;
+    return dbr_tx_head_decode(&head, p->transaction.statements) &&
+           head.step == DBR_TX_TRY &&
+           head.n_reads > head.first + head.digests.len / DBR_TX_DIGEST_SIZE;
+}
+
 uint64_t dbr_lease_seed_of(const struct dbr_pending *p)
 {
     struct dbr_tx_head head;
@@ -165,6 +173,9 @@ bool dbr_lease_is_of_holder(const struct dbr_lease *lease, const struct dbr_pend
 
 void dbr_lease_detach(struct dbr_pending *p)
 {
+    if (dbr_lease_is_pin(p)) {
+        p->turn.lease->pin = NULL;
+    }
     dbr_list_remove(&p->turn.link);
     p->turn.lease = NULL;
     p->turn.round = 0;
@@ -243,7 +254,12 @@ void dbr_lease_request_ends(struct dbr_sql *sql, struct dbr_pending *p,
         return;
     }
     bool is_commit = is_commit_of_holder(p);
-    bool is_call = dbr_lease_is_of_holder(lease, p);
+    bool is_call = dbr_lease_is_of_holder(lease, p) && !dbr_lease_is_pin(p);
+    struct dbr_tx_outcome outcome;
+    if (is_call && reply != NULL && reply->status == 0 &&
+        dbr_tx_outcome_decode(&outcome, reply)) {
+        lease->holder.tried_ms = dbr_lease_is_tried_read(p) ? outcome.time_ms : 0;
+    }
     sql->leases.has_news = true;
     dbr_assert(p->state != DBR_PENDING_QUEUED || sql->leases.n_queued > 0);
     sql->leases.n_queued -= p->state == DBR_PENDING_QUEUED;

@@ -20,11 +20,17 @@ static inline bool dbr_lease_has_waiters(const struct dbr_lease *lease)
 {
     return !dbr_list_is_empty(&lease->queue) || !dbr_list_is_empty(&lease->keys);
 }
+static inline bool dbr_lease_is_pin(const struct dbr_pending *p)
+{
+    return p->turn.lease != NULL && p->turn.lease->pin == p;
+}
 uint32_t dbr_lease_count_waiters(const struct dbr_lease *lease);
 /* Whether it is a write that waits for a holder; and if so, in `keys`. */
 bool dbr_lease_must_queue(const struct dbr_pending *p);
 bool dbr_lease_is_like_keys(const struct dbr_pending *p);
 
+/* Whether it is a trial that stands for a read: first_read.h. */
+bool dbr_lease_is_tried_read(const struct dbr_pending *p);
 /* What names its transaction; 0: it is no step of an interactive transaction. */
 uint64_t dbr_lease_seed_of(const struct dbr_pending *p);
 /* Whether `p` is a step or a heartbeat of this transaction. */

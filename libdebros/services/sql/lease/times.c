@@ -52,7 +52,7 @@ dbr_time dbr_lease_keys_pass_at(const struct dbr_lease *lease)
 
 dbr_time dbr_lease_guests_pass_at(const struct dbr_lease *lease)
 {
-    return lease->pass_ms != 0 && dbr_list_is_empty(&lease->calls)
+    return lease->pass_ms != 0 && lease->pin == NULL && dbr_list_is_empty(&lease->calls)
                ? dbr_time_add(lease->holder.idle_since, lease->pass_ms)
                : DBR_TIME_NEVER;
 }

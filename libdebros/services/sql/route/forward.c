@@ -211,7 +211,7 @@ static void stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr_
         }
     }
     if (status == DEBROS_EUNREACHABLE) { /* after a reset, it may come another way */
-        dbr_leases_connection_lost(sql, stream);
+        dbr_leases_connection_lost(sql, stream, now);
         dbr_sessions_connection_lost(&sql->sessions, stream);
     }
 }
