@@ -1,6 +1,7 @@
 'use strict';
 // Reads by key: client.js TARGET IN_FLIGHT ROWS. It takes turns as client.py does.
 
+const { performance } = require('node:perf_hooks');
 const { createInterface } = require('node:readline');
 
 const [target, flight, rows] = process.argv.slice(2).map((word) => JSON.parse(word));
