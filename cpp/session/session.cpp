@@ -14,7 +14,6 @@ namespace
 {
 
 constexpr std::size_t max_together_bytes = 16U << 20U; // the limit of the library
-constexpr std::size_t max_waiting_savepoints = 4;      // with savepoint_takes_lease
 constexpr int sqlite_constraint = 19;
 constexpr const char *nested_begin = "cannot start a transaction within a transaction";
 
@@ -264,9 +263,7 @@ Step Session::open_savepoint(const Text &text)
         tx_.began_with_savepoint = true;
         return begin(DEBROS_TX_DEFERRED);
     }
-    std::size_t n_waiting = tx_.savepoints.size() - tx_.n_sent_savepoints;
-    if (!options_.savepoint_takes_lease ||
-        (tx_.has_written && n_waiting <= max_waiting_savepoints)) {
+    if (!options_.savepoint_takes_lease) {
         return {};
     }
     Step step = call_inside();
@@ -431,16 +428,13 @@ Step Session::run_inside(std::vector<SharedText> texts, unsigned flags)
     step.settings_ = tx_.sent_settings;
     step.n_savepoints_ = tx_.n_sent_savepoints;
     add_release(step);
-    bool writes = has_any(step.texts, &Text::writes);
-    if (writes) {
+    if (has_any(step.texts, &Text::writes)) {
         step.settings_ = settings_for(step.texts);
         if ((tx_.sent_settings & ~step.settings_ & keys_bit) != 0) {
             // Without it, a later ON has no effect.
             step.before.emplace_back("PRAGMA foreign_keys");
         }
         add_settings(step, tx_.sent_settings, step.settings_);
-    }
-    if (writes || options_.savepoint_takes_lease) {
         add_savepoints(step);
     }
     tx_.changes_schema |= step.changes_schema;
@@ -453,16 +447,16 @@ Step Session::after_inside(const Step &step, const Reply &reply)
         tx_.sent_settings = step.settings_;
         tx_.n_sent_savepoints = step.n_savepoints_;
     }
-    if (step.releases_ && (!reply.error || reply.failed > 1)) {
+    // A canceled call may have run. A second RELEASE would then fail, but a savepoint
+    // that stays does no harm: the next one at its place hides it.
+    if (step.releases_ &&
+        (!reply.error || reply.failed > 0 || reply.error.code == DEBROS_ECANCELED)) {
         tx_.owes_release = false;
     }
-    if (step.texts.empty() && !reply.error) {
+    if (step.texts.empty() && (!reply.error || options_.savepoint_takes_lease)) {
         tx_.savepoints.resize(tx_.n_sent_savepoints);
-    } else if (step.texts.empty() && step.n_savepoints_ > tx_.n_sent_savepoints) {
-        tx_.savepoints.resize(step.n_savepoints_ - 1); // a SAVEPOINT has failed
     }
     if ((step.flags & DEBROS_TX_DESCRIBE) == 0) {
-        tx_.has_written |= !reply.error && has_any(step.texts, &Text::writes);
         note_changes(step, reply);
     }
     if (!reply.error || reply.is_open) {

@@ -33,8 +33,8 @@ struct Options {
     bool switches_keys_inside = false;
     // BEGIN IMMEDIATE waits for the lease. Otherwise its first statement does.
     bool begin_takes_lease = false;
-    // A savepoint goes to the leader at once, or with the next statement if a write has
-    // taken the lease. Otherwise it goes with the next write.
+    // A savepoint goes to the leader at once, so ROLLBACK TO also undoes a write whose
+    // answer an interrupt has lost. Otherwise it goes with the next write.
     bool savepoint_takes_lease = false;
     // The result of a write that inserts no row has the id of the last one, not 0.
     bool shows_last_id = false;
@@ -250,7 +250,6 @@ class Session
         std::size_t n_sent_savepoints = 0;
         // The leader still has the savepoints behind those. A commit ends them too.
         bool owes_release = false;
-        bool has_written = false;
         bool began_with_savepoint = false;
         bool changes_schema = false;
         bool keeps_child_rows = false; // it has seen PRAGMA foreign_keys = OFF

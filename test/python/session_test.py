@@ -83,7 +83,7 @@ class Connections(unittest.TestCase):
                 self.assertEqual(program(db), program(own))
                 db.commit()
 
-    def test_savepoints_travel_with_the_next_statement(self) -> None:
+    def test_a_release_travels_with_the_next_statement(self) -> None:
         db = self._connect("SERIALIZABLE")
         send, answers = db._session._run_step, []
         db.execute("DELETE FROM child")
@@ -91,10 +91,54 @@ class Connections(unittest.TestCase):
         for sql in ("SAVEPOINT a", "INSERT INTO child VALUES (1)", "RELEASE a") * 2:
             db.execute(sql)
         db.commit()
-        self.assertEqual(sum(map(bool, answers)), 3)
+        self.assertEqual(sum(map(bool, answers)), 5)
         self.assertEqual(db.execute("SELECT * FROM child").fetchall(), [(1,), (1,)])
 
-    def test_savepoints_that_wait_survive_errors(self) -> None:
+    def _interrupt(self, db: Any, sql: str, has_run: bool) -> None:
+        """Python runs the handler of a signal before a short call, or behind it."""
+        send = db._session._run_step
+
+        def interrupted(*args: Any) -> None:
+            if has_run:
+                send(*args)
+            raise KeyboardInterrupt
+
+        db._session._run_step = interrupted
+        self.assertRaises(KeyboardInterrupt, db.execute, sql)
+        db._session._run_step = send
+
+    def test_rollback_to_undoes_an_interrupted_write(self) -> None:
+        db = self._connect("SERIALIZABLE")
+        kept = ("DELETE FROM child", "INSERT INTO child VALUES (1)")
+        for has_run, before in itertools.product(
+            (False, True),
+            (
+                (*kept, "SAVEPOINT a"),
+                (*kept, "SAVEPOINT a", "SAVEPOINT b", "DELETE FROM child", "RELEASE b"),
+                ("SAVEPOINT b", *kept, "RELEASE b", "SAVEPOINT a"),
+            ),
+        ):
+            with self.subTest(has_run=has_run, before=before):
+                db.rollback()
+                for sql in before:
+                    db.execute(sql)
+                self._interrupt(db, "INSERT INTO child VALUES (2)", has_run)
+                db.execute("ROLLBACK TO a")
+                db.commit()
+                self.assertEqual(db.execute("SELECT * FROM child").fetchall(), [(1,)])
+
+    def test_a_release_that_waits_changes_no_count_and_no_check(self) -> None:
+        def program(db: Any) -> object:
+            block = ("SAVEPOINT a", "INSERT INTO child VALUES (8), (9)", "RELEASE a")
+            for sql in ("BEGIN", "PRAGMA defer_foreign_keys = ON", *block):
+                db.execute(sql)
+            count = db.execute("DELETE FROM child WHERE id > 7").rowcount
+            rest = (*block, "COMMIT", "ROLLBACK", "SELECT * FROM child")
+            return count, [_result(db, sql) for sql in rest]
+
+        self._compare(program)
+
+    def test_savepoints_survive_errors(self) -> None:
         def program(db: Any) -> object:
             seen = []
             db.execute("BEGIN")
