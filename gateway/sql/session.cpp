@@ -18,7 +18,8 @@ constexpr debros_result no_rows{};
 session::Options machine_options(const Options &options)
 {
     session::Options own;
-    own.read_level = options.level;
+    // Only for transactions. Some of rqlite's clients send level=weak by themselves.
+    own.read_level = options.is_of_rqlite ? DEBROS_LINEARIZABLE : options.level;
     own.only_reads = options.only_reads;
     own.begin_takes_lease = true;
     own.shows_last_id = !options.is_of_rqlite;
@@ -191,8 +192,8 @@ void Session::drive(Exchange &exchange, Step step, const Statement *statements, 
     req.ns = ns_.c_str();
     req.statements = sent_.data();
     req.n_statements = sent_.size();
-    req.level = step_.level;
-    req.freshness = step_.level == options_.level ? options_.freshness : 0;
+    req.level = options_.level;
+    req.freshness = options_.freshness;
     auto take = [self = shared_from_this(), &exchange,
                  done = std::move(done)](const debros_sql &sent, const Error &error) {
         self->take(exchange, sent, error, done);

@@ -54,6 +54,7 @@ class Levels(FolderCase):
         cls.dir = cls.cluster.dir(cls.leader)
         cls.db = cls.enterClassContext(debros.connect(cls.dir))
         cls.db.execute("CREATE TABLE t AS SELECT 7 AS n")
+        cls.db.kv.put("n", "7")
 
     @contextmanager
     def without_majority(self) -> Iterator[None]:
@@ -96,34 +97,36 @@ class Levels(FolderCase):
 
         return asyncio.run(read())
 
-    def post(self, path: str, body: Any, read_level: str = "") -> list[Any]:
+    def fetch(self, path: str, body: Any, read_level: str = "") -> list[Any]:
         address = self.cluster.read(self.leader, "http.url").removeprefix("http://")
         prefix = read_level and f"/ns/default/read_level/{read_level}"
         with closing(HTTPConnection(address, timeout=60)) as http:
-            http.request("POST", prefix + path, json.dumps(body))
+            http.request("POST" if body else "GET", prefix + path, body and json.dumps(body))
             return list(map(json.loads, http.getresponse().read().splitlines()))
 
     def hrana(self, *before: str, **options: Any) -> Any:
         requests = [{"type": "execute", "stmt": {"sql": sql}} for sql in (*before, READ)]
         body = {"requests": [*requests, {"type": "close"}]}
-        result = self.post("/v2/pipeline", body, **options)[0]["results"][-2]
+        result = self.fetch("/v2/pipeline", body, **options)[0]["results"][-2]
         return int(result["response"]["result"]["rows"][0][0]["value"])
 
     def cursor(self, **options: Any) -> Any:
         body = {"batch": {"steps": [{"stmt": {"sql": READ}}]}}
-        return int(self.post("/v3/cursor", body, **options)[2]["row"][0]["value"])
+        return int(self.fetch("/v3/cursor", body, **options)[2]["row"][0]["value"])
 
-    def rqlite(self, query: str = "", **options: Any) -> Any:
-        return self.post(f"/db/query{query}", [READ], **options)[0]["results"][0]["values"][0][
-            0
-        ]
+    def rqlite(self, query: str = "", texts: Any = (READ, READ), **options: Any) -> Any:
+        [answer] = self.fetch(f"/db/query{query}", texts, **options)
+        return answer["results"][1]["values"][0][0]
+
+    def key(self, query: str = "", **options: Any) -> Any:
+        return self.fetch(f"/kv/n{query}", None, **options)[0]
 
     def test_python_and_http(self) -> None:
         reads: list[Callable[..., Any]] = [
             *(self.pep249, partial(self.pep249, "BEGIN"), self.native, self.django),
             *(self.sqlalchemy, partial(self.sqlalchemy, "sqlite+debros")),
             self.sqlalchemy_async,
-            *(self.hrana, partial(self.hrana, "BEGIN"), self.cursor, self.rqlite),
+            *(self.hrana, partial(self.hrana, "BEGIN"), self.cursor, self.rqlite, self.key),
         ]
         never_weak = [
             partial(self.pep249, "BEGIN IMMEDIATE"),
@@ -131,6 +134,9 @@ class Levels(FolderCase):
             partial(self.pep249, "BEGIN", for_update=True),
             partial(self.django, migrates=True),
             partial(self.rqlite, "?level=linearizable"),
+            partial(self.rqlite, "?level=weak&transaction"),
+            partial(self.rqlite, "?level=none", ("BEGIN", READ, "COMMIT")),
+            partial(self.key, "?level=linearizable"),
         ]
         self.assertEqual([read() for read in reads], [7] * len(reads))
         with ThreadPoolExecutor(len(reads + never_weak)) as pool, self.without_majority():
@@ -169,7 +175,7 @@ class Levels(FolderCase):
             (self.sqlalchemy_async, sa.exc.ArgumentError),
         ):
             self.assertRaisesRegex(error, "'week'.*weak", read, read_level="week")
-        self.assertRegex(str(self.post("/v2/pipeline", {}, "week")), "week.*weak")
+        self.assertRegex(str(self.fetch("/kv/n", None, "week")), "week.*weak")
 
 
 if __name__ == "__main__":
