@@ -14,9 +14,12 @@ add_project_arguments(cc.get_supported_arguments(
 # start. Vector instructions and the C library are faster.
 add_project_arguments(cc.get_supported_arguments('-fno-plt', '-mstringop-strategy=libcall'),
   language: 'c')
-# -g1, lines only: whole debug information of the templates takes gcc half as long again.
-add_project_arguments('-fvisibility=hidden', '-Wno-missing-field-initializers',
-  get_option('debug') ? '-g1' : [], language: 'cpp')
+add_project_arguments('-fvisibility=hidden', '-Wno-missing-field-initializers', language: 'cpp')
+if get_option('debug') and get_option('optimization') == '2'
+  # Only functions and lines. With variables, gcc needs a quarter more time for C, and half
+  # more for C++. For a debugger, use -Dbuildtype=debug.
+  add_project_arguments('-g1', language: ['c', 'cpp'])
+endif
 cxx = meson.get_compiler('cpp')
 if cxx.get_id() == 'gcc' and cxx.version().version_compare('>=13')
   # It takes what a std::variant does not hold for what is read.

@@ -5,7 +5,6 @@ endif
 gateway_deps = [dependency('libmicrohttpd', version: '>=0.9.75'), dependency('gnutls', version: '>=3.6')]
 gateway_inc = include_directories('..')
 
-# Each of these groups is compiled as one file: scripts/join-sources says why.
 gateway_groups = {}
 gateway_groups += {'http': files('gateway.cpp', 'probes.cpp', 'routes.cpp', 'http/address.cpp',
   'http/browser_rules.cpp', 'http/memory.cpp', 'http/call.cpp', 'http/caller.cpp', 'http/callers.cpp',
@@ -27,9 +26,13 @@ gateway_groups += {'rqlite': files('rqlite/backup.cpp', 'rqlite/cluster.cpp', 'r
   'rqlite/request.cpp', 'rqlite/results.cpp', 'rqlite/routes.cpp', 'rqlite/statements.cpp',
   'rqlite/transfers.cpp', 'rqlite/work_folder.cpp')}
 
+# Each of these units is compiled as one file: scripts/join-sources says why.
 gateway_sources = []
-foreach group, sources : gateway_groups
-  gateway_sources += not join_cpp ? sources : custom_target(input: sources, output: group + '_joined.cpp',
+foreach unit, sources : {
+  'http': gateway_groups['http'] + gateway_groups['rest'],
+  'sql': gateway_groups['sql'] + gateway_groups['hrana'] + gateway_groups['rqlite'],
+}
+  gateway_sources += not join_cpp ? sources : custom_target(input: sources, output: unit + '_joined.cpp',
     command: [join_sources, '@OUTPUT@', '@INPUT@'])
 endforeach
 gateway_sources += configure_file(input: 'openapi.cpp.in', output: 'openapi.cpp',
