@@ -532,9 +532,8 @@ DEBROS_API int debros_dispatch(debros_node *node, size_t max);
  * without a callback; then `cb` can be NULL. */
 DEBROS_API int debros_wait(debros_node *node, debros_req *req);
 
-/* Waits like debros_wait() for a request without a callback, but at most `timeout_ms`. A
- * signal can end the wait earlier. True: the request has completed, and debros_wait()
- * gives its status. False: it goes on. */
+/* Waits like debros_wait() for a request without a callback, but at most `timeout_ms`.
+ * True: it has completed, and debros_wait() gives its status. False: it goes on. */
 DEBROS_API bool debros_wait_for(debros_node *node, debros_req *req,
                                 debros_msec timeout_ms);
 
