@@ -149,7 +149,7 @@ Step Session::begin(unsigned flags, bool is_implicit)
     step.flags = options_.only_reads ? flags_of(Begin::read_only) : flags;
     if (options_.read_level != DEBROS_LINEARIZABLE &&
         options_.read_level != DEBROS_STRONG) {
-        step.flags |= 256U /*WEAK_READS*/;
+        step.flags |= DEBROS_TX_WEAK_READS;
     }
     step.is_begin_ = true;
     return step;

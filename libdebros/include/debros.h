@@ -849,7 +849,10 @@ enum debros_tx_flag {
     /* begin, beside another flag: the calls come from another process, for example by
      * HTTP. Nothing shows that it is alive, so a pause may take at most 5 s. No write
      * passes it because of a debros_tx_scope. */
-    DEBROS_TX_REMOTE = 128
+    DEBROS_TX_REMOTE = 128,
+    /* begin, beside other flags: reads before the lease have the level DEBROS_WEAK. If
+     * it writes, they are checked as without this flag. */
+    DEBROS_TX_WEAK_READS = 256
 };
 
 /* Begins a transaction in req->ns, without a request to the cluster. *tx is set when this

@@ -13,7 +13,7 @@ static bool takes(enum dbr_request_type type, unsigned flags)
         return (flags & ~(unsigned)(DEBROS_TX_NO_INSERT_ID | DEBROS_TX_FOR_UPDATE |
                                     DEBROS_TX_DESCRIBE)) == 0;
     }
-    flags &= ~(unsigned)(DEBROS_TX_REMOTE | 256U /*WEAK_READS*/);
+    flags &= ~(unsigned)(DEBROS_TX_REMOTE | DEBROS_TX_WEAK_READS);
     return flags == 0 || flags == DEBROS_TX_READ_ONLY || flags == DEBROS_TX_DEFERRED ||
            flags == DEBROS_TX_IMMEDIATE || flags == DEBROS_TX_READ_COMMITTED;
 }

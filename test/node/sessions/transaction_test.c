@@ -369,8 +369,8 @@ static void weak_reads_of_a_deposed_leader_lead_to_no_write(void **state)
     tenant_wait(&f, 2000);
     int old = fixture_leader(&f);
     cut_off(old, true);
-    assert_int_equal(call_at(old, 1, 256U /*WEAK_READS*/, ""), 0);
-    assert_int_equal(call_at(old, 2, 256U /*WEAK_READS*/, ""), 0);
+    assert_int_equal(call_at(old, 1, DEBROS_TX_WEAK_READS, ""), 0);
+    assert_int_equal(call_at(old, 2, DEBROS_TX_WEAK_READS, ""), 0);
     assert_int_equal(call_at(old, 1, 0, count), 0);
     assert_int_not_equal(call_at(old, 2, DEBROS_TX_FOR_UPDATE, count), 0);
     assert_int_equal(fixture_status(&f, (old + 1) % 3, DBR_REQUEST_EXEC, add), 0);

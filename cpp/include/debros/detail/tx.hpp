@@ -281,7 +281,7 @@ inline Operation<Tx> Sql::begin(TxMode mode, Level read_level) const
     detail::TxInputs inputs{
         {ns_, {}, Level::linearizable}, 0, static_cast<unsigned>(mode)};
     if (read_level != Level::linearizable && read_level != Level::strong) {
-        inputs.flags |= 256U /*WEAK_READS*/;
+        inputs.flags |= DEBROS_TX_WEAK_READS;
     }
     detail::Call *made =
         new detail::TxCall(node_, detail::TxCall::begins, std::move(inputs));

@@ -138,9 +138,9 @@ void dbr_transaction_begin(struct dbr_core *core, struct dbr_operation *op, dbr_
         tx->caller = op->caller;
         tx->tag = request->scope.tag;
         tx->is_remote = (request->tx_flags & DEBROS_TX_REMOTE) != 0;
-        tx->has_weak_reads = (request->tx_flags & 256U /*WEAK_READS*/) != 0;
+        tx->has_weak_reads = (request->tx_flags & DEBROS_TX_WEAK_READS) != 0;
         tx->mode = request->tx_flags & ~(unsigned)(DEBROS_TX_NO_INSERT_ID |
-                                                   256U /*WEAK_READS*/ |
+                                                   DEBROS_TX_WEAK_READS |
                                                    DEBROS_TX_REMOTE);
         tx->ends_at = dbr_time_add(now, DBR_TX_AGE_MS);
         tx->seed = dbr_rng_u64(core->rng) | 1;
