@@ -267,7 +267,7 @@ int dbr_db_open_with(struct dbr_db **out, struct dbr_vfs *vfs, const char *path,
     db->ns = "";
     db->dates = options->dates;
     db->vfs = vfs;
-    dbr_cache_init(&db->cache, dbr_vfs_memory(vfs)->prepared,
+    dbr_cache_init(&db->cache, &dbr_vfs_memory(vfs)->prepared,
                    applier ? DBR_CACHE_WRITER : DBR_CACHE_READER);
     int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE |
                 (options->has_old_sqlite ? DBR_OPEN_OLD_SQLITE : 0) |

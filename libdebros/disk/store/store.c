@@ -118,8 +118,7 @@ static int create_parts(struct dbr_store *store, debros_detail *detail)
     struct dbr_vfs_clock clock = {.wall_ms = config->wall_ms, .data = config->clock_data};
     int err = dbr_vfs_create(&store->vfs, store->fs, &clock);
     if (err == 0 && config->neighbor != NULL) {
-        dbr_vfs_memory(store->vfs)->prepared =
-            dbr_vfs_memory(config->neighbor->vfs)->prepared;
+        dbr_vfs_share_memory(store->vfs, config->neighbor->vfs);
     }
     if (err == 0 && config->checkpoint_pages != 0) {
         dbr_wal_checkpoints_enable(store->vfs);

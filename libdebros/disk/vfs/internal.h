@@ -36,7 +36,8 @@ struct dbr_vfs {
     struct vfs_spill_sum *spills;      /* spill.c; guarded by the mutex */
     _Atomic uint64_t kept_from_writes; /* these two: dbr_spill_set_room() */
     _Atomic uint64_t small_spill;
-    struct dbr_vfs_memory memory;
+    struct dbr_vfs_memory *memory; /* `own_memory`, or that of the node's first VFS */
+    struct dbr_vfs_memory own_memory;
     struct dbr_dirty_pool dirty;
     bool has_checkpoint_thread; /* wal_checkpoint.h; set before other threads come */
     /* leftovers.c */

@@ -170,7 +170,7 @@ int dbr_vfs_create(struct dbr_vfs **out, struct dbr_fs *fs,
     }
     vfs->fs = fs;
     vfs->clock = *clock;
-    vfs->memory.prepared = &vfs->memory.own_prepared;
+    vfs->memory = &vfs->own_memory;
     vfs->applier_side = (struct vfs_side){.vfs = vfs, .applier = true};
     vfs->reader_side = (struct vfs_side){.vfs = vfs};
     (void)snprintf(vfs->applier_name, sizeof(vfs->applier_name), "debros-%p-a",
@@ -297,7 +297,12 @@ struct dbr_fs *dbr_vfs_fs(const struct dbr_vfs *vfs)
 
 struct dbr_vfs_memory *dbr_vfs_memory(struct dbr_vfs *vfs)
 {
-    return &vfs->memory;
+    return vfs->memory;
+}
+
+void dbr_vfs_share_memory(struct dbr_vfs *vfs, struct dbr_vfs *first)
+{
+    vfs->memory = first->memory;
 }
 
 int64_t *dbr_vfs_build(struct dbr_vfs *vfs)

@@ -94,11 +94,11 @@ int dbr_vfs_error(struct dbr_vfs *vfs, bool clear);
 struct dbr_vfs_memory {
     _Atomic int64_t all;
     _Atomic int64_t writes;
-    /* The pool of db/statements/cache.h: the next field of the node's first VFS. */
-    _Atomic int64_t *prepared;
-    _Atomic int64_t own_prepared;
+    _Atomic int64_t prepared; /* a pool of its own: db/statements/cache.h */
 };
 struct dbr_vfs_memory *dbr_vfs_memory(struct dbr_vfs *vfs);
+/* Before its first connection: `vfs` uses the pools of `first`, which lives longer. */
+void dbr_vfs_share_memory(struct dbr_vfs *vfs, struct dbr_vfs *first);
 
 /* Applier thread: */
 

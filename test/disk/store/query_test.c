@@ -244,7 +244,8 @@ static void replicas_share_the_pool_of_statements(void **state)
     fixture_init_default(&f);
     f.config.neighbor = first.store;
     fixture_reopen(&f);
-    _Atomic int64_t *pool = dbr_vfs_memory(first.store->vfs)->prepared;
+    _Atomic int64_t *pool = &dbr_vfs_memory(first.store->vfs)->prepared;
+    assert_ptr_equal(dbr_vfs_memory(f.store->vfs), dbr_vfs_memory(first.store->vfs));
     assert_false(quick(&f, sql));
     assert_false(quick(&f, sql));
     assert_true(atomic_load(pool) > 0);
