@@ -1,6 +1,6 @@
 """A small blocking client for dqlite's wire protocol: prepared statements and integers.
 
-It does less than a full driver, so its figures are in favour of dqlite.
+It does less than a full driver, but it is written in Python.
 """
 
 import random

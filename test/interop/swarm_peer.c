@@ -339,8 +339,14 @@ static void start_dht(struct peer *p, const struct dbr_multiaddr *addr)
 static void start(struct peer *p, bool with_dht)
 {
     static const struct dbr_loop_handler handler = {
-        on_tick,     on_accepted, on_dialed, on_dial_failed,
-        on_received, on_written,  on_closed};
+        .tick = on_tick,
+        .accepted = on_accepted,
+        .dialed = on_dialed,
+        .dial_failed = on_dial_failed,
+        .received = on_received,
+        .written = on_written,
+        .closed = on_closed,
+    };
     static const struct dbr_swarm_protocol protocols[] = {
         [OFFERED] = {"/interop/offered/1.0.0", DBR_PEER_STRANGER, 1000, 1000},
         [DHT] = {DBR_DHT_PROTOCOL, DBR_PEER_STRANGER, DBR_DHT_MESSAGE_MAX,
