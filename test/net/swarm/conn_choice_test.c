@@ -23,6 +23,34 @@ static void dial_each_other(struct pipe_world *world, uint64_t ms_between)
     pipe_run(world);
 }
 
+/* In one of the two orders, the connection that stays is the earlier one. */
+static void pushes_arrive_after_simultaneous_dials(void **state)
+{
+    (void)state;
+    for (size_t first = 1; first <= 2; first++) {
+        struct pipe_world *world = pipe_create(2);
+        struct pipe_node *a = pipe_node(world, first);
+        struct pipe_node *b = pipe_node(world, 3 - first);
+        struct dbr_peer_info info;
+        world->hold = true;
+        dbr_swarm_connect(a->swarm, &b->full_addr, 1, world->now);
+        pipe_run(world);
+        dbr_swarm_connect(b->swarm, &a->full_addr, 2, world->now);
+        pipe_run(world);
+        world->hold = false;
+        pipe_sleep(world, 3000);
+        assert_int_equal(pipe_open_links(world), 1);
+        dbr_swarm_set_agent(a->swarm, "a/2", world->now);
+        dbr_swarm_set_agent(b->swarm, "b/2", world->now);
+        pipe_sleep(world, 1500);
+        assert_true(dbr_swarm_peer_info(a->swarm, &b->id, &info));
+        assert_string_equal(info.agent, "b/2");
+        assert_true(dbr_swarm_peer_info(b->swarm, &a->id, &info));
+        assert_string_equal(info.agent, "a/2");
+        pipe_destroy(world);
+    }
+}
+
 static void of_simultaneous_dials_one_is_kept(void **state)
 {
     (void)state;
@@ -309,6 +337,7 @@ static void simultaneous_dials_end_with_one_usable_connection(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(pushes_arrive_after_simultaneous_dials),
         cmocka_unit_test(of_simultaneous_dials_one_is_kept),
         cmocka_unit_test(a_spare_connection_in_use_stays),
         cmocka_unit_test(the_spare_serves_when_the_kept_one_breaks),

@@ -80,13 +80,13 @@ static void refuse_record(struct dbr_swarm *swarm, const struct dbr_peer *peer,
 
 /* A record is accepted when its key, its peer id and the peer of the connection match,
  * and when it is not older than the stored one. Its addresses then replace the peer's
- * addresses. */
-static void check_record(struct dbr_swarm *swarm, const struct dbr_peer *peer,
+ * addresses. Returns whether it is accepted. */
+static bool check_record(struct dbr_swarm *swarm, const struct dbr_peer *peer,
                          struct dbr_identify_info *info)
 {
     struct dbr_peer_record record;
     if (info->record.len == 0) {
-        return;
+        return false;
     }
     int err = dbr_peer_record_open(&record, &info->arena, info->record);
     if (err == 0 && !dbr_peer_id_equal(&record.peer, &peer->id)) {
@@ -97,22 +97,27 @@ static void check_record(struct dbr_swarm *swarm, const struct dbr_peer *peer,
         info->record_seq = record.seq;
         info->addrs = record.addrs;
         info->n_addrs = record.n_addrs;
+        return true;
     } else {
         refuse_record(swarm, peer, info,
                       err == DEBROS_EAUTH ? "its signature or key is not valid"
                                           : debros_strerror(err));
     }
+    return false;
 }
 
 static void believe(struct dbr_swarm *swarm, struct dbr_conn *conn,
                     struct dbr_identify_exchange *exchange)
 {
     struct dbr_peer *peer = conn->peer;
-    if (conn->order < peer->info_order) {
+    /* An earlier connection can be from the peer's life before a restart. But if both
+     * have dialed, it can also be the one that stays. The record tells which it is. */
+    bool is_current =
+        check_record(swarm, peer, &exchange->info) && peer->info.record_seq != 0;
+    if (conn->order < peer->info_order && !is_current) {
         give_up(swarm, conn, exchange, "a later connection has told more");
-        return; /* the peer has restarted, and this is from its life before */
+        return;
     }
-    check_record(swarm, peer, &exchange->info);
     if (exchange != &conn->asked) {
         swarm->stats.pushes++;
         if (dbr_identify_inherit(&exchange->info, &peer->info) != 0) {
