@@ -15,18 +15,21 @@ struct fixture {
     int client; /* its node number */
 };
 
-/* Above `mesh` members not everybody is connected with everybody; 0: the default. */
-static inline void fixture_up_wide(struct fixture *f, int members, uint32_t mesh)
+static inline void fixture_up_as(struct fixture *f, struct sim_config config)
 {
-    struct sim_config config = {.seed = 42,
-                                .n_nodes = members,
-                                .mesh = mesh,
-                                .verbose = getenv("SIM_VERBOSE") != NULL};
+    config.seed = 42;
+    config.verbose = getenv("SIM_VERBOSE") != NULL;
     f->result = (struct sim_result){0};
     sim_init(&f->world, &config, &f->result);
     sim_bring_up(&f->world);
-    f->client = members;
+    f->client = config.n_nodes;
     assert_string_equal(f->result.why, "");
+}
+
+/* Above `mesh` members not everybody is connected with everybody; 0: the default. */
+static inline void fixture_up_wide(struct fixture *f, int members, uint32_t mesh)
+{
+    fixture_up_as(f, (struct sim_config){.n_nodes = members, .mesh = mesh});
 }
 
 static inline void fixture_up(struct fixture *f, int members)

@@ -47,6 +47,7 @@ static void a_follower_bounds_the_namespaces_of_its_groups(void **state)
     assert_int_equal(create_in(0, "ninth", 2), DEBROS_ENOMEM);
     assert_int_equal(create_in(0, "at_home", 0), 0);
     sim_set_for_all(&f.world, "groups", 1);
+    sim_rest(&f.world, 1000, 30000); /* a group without replicas yet would take it */
     assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_CREATE, "ninth"),
                      DEBROS_ENOMEM);
 }

@@ -49,7 +49,11 @@ static void on_event(void *data, int node, const debros_event *event)
 static int up(void **state)
 {
     (void)state;
-    fixture_up_wide(&f, MEMBERS, 2);
+    /* Joins overlap, and the youngest member gets no replica. So BARE joins later. */
+    fixture_up_as(&f, (struct sim_config){.n_nodes = MEMBERS, .n_late = 1, .mesh = 2});
+    sim_submit(&f.world, 0, SIM_OP_INVITE, 1000);
+    groups_pass(&f, 2000);
+    assert_int_equal(f.world.nodes[BARE].phase, SIM_MEMBER);
     for (int i = 0; i < MEMBERS; i++) {
         core_at(i)->bootstrap.n = 0;
         core_at(i)->discovery->limits.low_water = 1;
@@ -151,7 +155,7 @@ static void a_transaction_holds_the_lease(int node)
 {
     static debros_tx tx;
     int other = node == 3 ? 4 : 3;
-    int64_t before = shop_rows(node, DEBROS_LINEARIZABLE);
+    int64_t before = shop_rows(other, DEBROS_LINEARIZABLE); /* it dials the leader */
     tx_begin(&f, node, ++tx, DEBROS_TX_IMMEDIATE);
     assert_int_equal(tx_run(&f, node, tx, INSERT), 0);
     struct sim_op *waiting = tx_start(&f, other, 0, "DELETE FROM t");
