@@ -307,7 +307,8 @@ static void a_deadline_names_the_damage(void **state)
     damage_lasting_leader();
     struct sim_op *write = start(leader, "shop", WRITE, 300);
     struct sim_op *later = tx_start(&f, leader, 0, "UPDATE counter SET n = 1");
-    struct sim_op *remote = start(f.client, "shop", WRITE, 900);
+    /* The leader leaves a tenth of it for the way, and a packet can be late. */
+    struct sim_op *remote = start(f.client, "shop", WRITE, 2500);
     tx_fails(&f, write, DEBROS_EIO, DEBROS_REASON_DAMAGED, "shop.db");
     assert_int_equal(tx_finish(&f, later), 0);
     tx_fails(&f, remote, DEBROS_EIO, DEBROS_REASON_DAMAGED, "shop.db");
