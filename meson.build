@@ -1,5 +1,5 @@
 project('libdebros', 'c', 'cpp',
-  version: '0.9.8',
+  version: '0.9.9',
   license: 'MIT',
   meson_version: '>=1.0.0',
   default_options: ['c_std=c11', 'cpp_std=c++17', 'warning_level=2',
@@ -28,6 +28,11 @@ endif
 if get_option('b_sanitize') != 'none'
   # gcc's instrumentation makes this warning cry wolf.
   add_project_arguments(cc.get_supported_arguments('-Wno-maybe-uninitialized'), language: ['c', 'cpp'])
+endif
+os = host_machine.system()
+# Code asks for DBR_LINUX, not for __linux__. So its portable paths can be tested on Linux.
+if os == 'linux' and not get_option('portable')
+  add_project_arguments('-DDBR_LINUX', language: ['c', 'cpp'])
 endif
 if get_option('failpoints')
   add_project_arguments('-DDBR_FAILPOINTS', language: 'c')

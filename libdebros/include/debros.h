@@ -64,7 +64,9 @@
 extern "C" {
 #endif
 
-#if defined(__GNUC__)
+#if defined(_WIN32) && defined(DEBROS_BUILDING_DLL)
+#define DEBROS_API __declspec(dllexport)
+#elif defined(__GNUC__) && !defined(_WIN32)
 #define DEBROS_API __attribute__((visibility("default")))
 #else
 #define DEBROS_API
@@ -72,7 +74,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.9.8"
+#define DEBROS_VERSION "0.9.9"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);
@@ -518,7 +520,7 @@ DEBROS_API void debros_cancel(debros_node *node, debros_req *req);
 
 /* A descriptor that is readable while completed requests wait. Watch it, or read and
  * close a duplicate of it, and then call debros_dispatch(). -1 with `callback_thread` and
- * `inline_callbacks`. */
+ * `inline_callbacks`. On Windows it is a SOCKET. */
 DEBROS_API int debros_event_fd(const debros_node *node);
 
 /* Runs the callbacks of completed requests on the calling thread: at most `max`, or all
