@@ -34,6 +34,8 @@ os = host_machine.system()
 if os == 'linux' and not get_option('portable')
   add_project_arguments('-DDBR_LINUX', language: ['c', 'cpp'])
 endif
+add_project_arguments({'darwin': ['-D_DARWIN_C_SOURCE'],
+                       'windows': ['-DWIN32_LEAN_AND_MEAN', '-D_WIN32_WINNT=0x0a00']}.get(os, []), language: 'c')
 if get_option('failpoints')
   add_project_arguments('-DDBR_FAILPOINTS', language: 'c')
 endif

@@ -44,8 +44,9 @@ foreach tier, below : {
   'net': ['common'],
   'services': ['common', 'net'],
   'node': ['common', 'net', 'services'],
-  'disk': ['common', 'net', 'services'],
-  'host': ['common', 'net', 'services', 'node', 'disk'],
+  'platform': ['common'],
+  'disk': ['common', 'net', 'services', 'platform'],
+  'host': ['common', 'net', 'services', 'node', 'platform', 'disk'],
 }
   inc = include_directories('include', below, tier)
   subdir(tier)

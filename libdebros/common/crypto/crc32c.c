@@ -68,6 +68,7 @@ static uint32_t by_tables(uint32_t crc, const uint8_t *p, size_t len)
 }
 
 #if defined(__x86_64__) && defined(__GNUC__)
+#include <cpuid.h>
 #include <wmmintrin.h>
 
 /* The instruction takes three cycles, and one can start in each cycle. So three stripes
@@ -75,12 +76,32 @@ static uint32_t by_tables(uint32_t crc, const uint8_t *p, size_t len)
 #define STRIPE        1352u
 #define STRIPE_FACTOR 0x397d84a1u /* x^(8 * STRIPE - 33) modulo the polynomial */
 
-static bool has_instruction(void)
+/* zig has no __builtin_cpu_supports(), and CPUID is slow in a virtual machine. */
+static _Atomic unsigned cpu_features;
+
+static bool has_feature(unsigned bit)
 {
-    return __builtin_cpu_supports("sse4.2");
+    if (cpu_features == 0) {
+        unsigned a, b, c = 0, d;
+        (void)__get_cpuid(1, &a, &b, &c, &d);
+        cpu_features = c | 1; /* nobody asks for this bit */
+    }
+    return (cpu_features & bit) != 0;
 }
 
-__attribute__((target("sse4.2"))) static uint64_t add_word(uint64_t sum, const uint8_t *p)
+/* Since version 14, clang can switch the instruction off apart from SSE 4.2. */
+#if defined(__clang__) && __clang_major__ >= 14
+#define CRC "sse4.2,crc32"
+#else
+#define CRC "sse4.2"
+#endif
+
+static bool has_instruction(void)
+{
+    return has_feature(bit_SSE4_2);
+}
+
+__attribute__((target(CRC))) static uint64_t add_word(uint64_t sum, const uint8_t *p)
 {
     uint64_t word;
     memcpy(&word, p, sizeof(word));
@@ -88,18 +109,18 @@ __attribute__((target("sse4.2"))) static uint64_t add_word(uint64_t sum, const u
 }
 
 /* The sum after a stripe of zeroes. The two instructions multiply by the missing x^33. */
-__attribute__((target("sse4.2,pclmul"))) static uint64_t skip_stripe(uint64_t sum)
+__attribute__((target(CRC ",pclmul"))) static uint64_t skip_stripe(uint64_t sum)
 {
     __m128i product = _mm_clmulepi64_si128(_mm_cvtsi64_si128((long long)sum),
                                            _mm_cvtsi64_si128(STRIPE_FACTOR), 0);
     return __builtin_ia32_crc32di(0, (uint64_t)_mm_cvtsi128_si64(product));
 }
 
-__attribute__((target("sse4.2"))) static uint32_t
+__attribute__((target(CRC))) static uint32_t
 by_instruction(uint32_t crc, const uint8_t *p, size_t len)
 {
     uint64_t sum = crc;
-    for (; len >= 3 * STRIPE && __builtin_cpu_supports("pclmul");
+    for (; len >= 3 * STRIPE && has_feature(bit_PCLMUL);
          len -= 3 * STRIPE, p += 3 * STRIPE) {
         uint64_t second = 0;
         uint64_t third = 0;
@@ -118,27 +139,43 @@ by_instruction(uint32_t crc, const uint8_t *p, size_t len)
     }
     return (uint32_t)sum;
 }
-#elif defined(__AARCH64EL__) && defined(__linux__) && !defined(__clang__)
-/* Only for gcc: older versions of clang offer these functions to whole files only. */
-#include <arm_acle.h>
+#elif defined(__AARCH64EL__) && (defined(__linux__) || defined(__ARM_FEATURE_CRC32))
+#ifdef __linux__
 #include <sys/auxv.h>
+#endif
+
+/* Older versions of clang offer arm_acle.h to whole files only. */
+#ifdef __clang__
+#define CRC      "crc"
+#define ADD_WORD __builtin_arm_crc32cd
+#define ADD_BYTE __builtin_arm_crc32cb
+#else
+#include <arm_acle.h>
+#define CRC      "+crc"
+#define ADD_WORD __crc32cd
+#define ADD_BYTE __crc32cb
+#endif
 
 /* The instructions are optional in ARMv8.0. */
 static bool has_instruction(void)
 {
+#ifdef __ARM_FEATURE_CRC32
+    return true;
+#else
     return (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+#endif
 }
 
-__attribute__((target("+crc"))) static uint32_t
+__attribute__((target(CRC))) static uint32_t
 by_instruction(uint32_t crc, const uint8_t *p, size_t len)
 {
     for (; len >= 8; len -= 8, p += 8) {
         uint64_t word;
         memcpy(&word, p, sizeof(word));
-        crc = __crc32cd(crc, word);
+        crc = ADD_WORD(crc, word);
     }
     for (; len > 0; len--, p++) {
-        crc = __crc32cb(crc, *p);
+        crc = ADD_BYTE(crc, *p);
     }
     return crc;
 }

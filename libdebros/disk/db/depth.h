@@ -1,5 +1,5 @@
 /* SQLite recurses over statements, views, triggers and some values, and its own limits
- * miss several forms. Two rules keep it within the stack of a thread (driver/thread.h).
+ * miss several forms. Two rules keep it within the stack of a thread (os/thread.h).
  *
  * Most recursions allocate at each level. The allocator ends these when they have taken
  * DBR_DEPTH_STACK (usage.h). The rest of the stack is for walks that allocate nothing.

@@ -1,17 +1,14 @@
-/* NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-#define _GNU_SOURCE /* RUSAGE_THREAD */
 #include "db/usage.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/resource.h>
-#include <unistd.h>
 
 #include "base/detail.h"
 #include "db/db.h"
 #include "db/depth.h"
 #include "db/run.h"
+#include "os/process.h"
 #include "vfs/page.h"
 #include "vfs/old_sqlite.h"
 
@@ -310,18 +307,17 @@ static const struct dbr_meter_ops meter_ops = {may_allocate, is_too_deep, may_sp
  * as the cause of its growth if its thread has touched as many new pages. */
 static bool seems_too_large(struct dbr_usage *u)
 {
-    struct rusage thread = {0};
     int64_t memory = sqlite3_memory_used();
     if (u->has_estimate && memory - u->first_memory <= memory_limit(u)) {
         return false;
     }
-    (void)getrusage(RUSAGE_THREAD, &thread);
+    int64_t touched = dbr_process_touched_bytes();
     if (!u->has_estimate) {
         u->has_estimate = true;
         u->first_memory = memory;
-        u->first_faults = thread.ru_minflt;
+        u->first_touched = touched;
     }
-    return (thread.ru_minflt - u->first_faults) * sysconf(_SC_PAGESIZE) > memory_limit(u);
+    return touched - u->first_touched > memory_limit(u);
 }
 
 void dbr_usage_note_look(struct dbr_db *db, bool stops)

@@ -66,7 +66,7 @@ struct dbr_usage {
     uint32_t first_size; /* pages, when the file first grew; 0: it has not */
     bool has_estimate;   /* the next two are known */
     int64_t first_memory;
-    int64_t first_faults;
+    int64_t first_touched;
     /* of the statement */
     bool is_running;
     bool is_counted; /* by `meter` */

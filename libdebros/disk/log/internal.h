@@ -4,13 +4,13 @@
 #ifndef DBR_LOG_INTERNAL_H
 #define DBR_LOG_INTERNAL_H
 
-#include <pthread.h>
 #include <stdatomic.h>
 
 #include "base/arena.h"
 #include "files/path.h"
 #include "log.h"
 #include "log_runs.h"
+#include "os/mutex.h"
 #include "segment.h"
 #include "vote.h"
 
@@ -64,7 +64,7 @@ struct dbr_log {
     uint64_t segments_size;
     _Atomic uint64_t total_size; /* with the spare */
     atomic_bool is_short;        /* dbr_log_set_short() */
-    pthread_mutex_t lock;        /* of `runs` */
+    struct dbr_mutex lock;        /* of `runs` */
     struct dbr_log_runs runs;
     struct dbr_log_spare spare;
     struct dbr_log_votes votes;

@@ -222,9 +222,9 @@ static int reserve_runs(struct dbr_log *log, const struct dbr_log_op *ops, size_
     for (const struct dbr_log_op *op = ops; op != NULL; op = op->next) {
         n += op->type == DBR_LOG_APPEND ? 0 : 2;
     }
-    (void)pthread_mutex_lock(&log->lock);
+    dbr_mutex_lock(&log->lock);
     int err = dbr_log_runs_reserve(&log->runs, n);
-    (void)pthread_mutex_unlock(&log->lock);
+    dbr_mutex_unlock(&log->lock);
     return err;
 }
 
@@ -234,7 +234,7 @@ static void note_runs(struct dbr_log *log, const struct dbr_log_op *ops, uint64_
 {
     struct dbr_log_head head = log->head;
     struct dbr_log_run entry = {.segment = segment, .end = (uint32_t)offset, .n = 1};
-    (void)pthread_mutex_lock(&log->lock);
+    dbr_mutex_lock(&log->lock);
     for (const struct dbr_log_op *op = ops; op != NULL; op = op->next) {
         if (op->type != DBR_LOG_APPEND) {
             dbr_log_move_runs(log, &head, op);
@@ -248,7 +248,7 @@ static void note_runs(struct dbr_log *log, const struct dbr_log_op *ops, uint64_
         }
         dbr_log_head_apply(&head, op);
     }
-    (void)pthread_mutex_unlock(&log->lock);
+    dbr_mutex_unlock(&log->lock);
 }
 
 static void commit_batch(struct dbr_log *log, const struct target *target)

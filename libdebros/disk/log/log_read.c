@@ -10,9 +10,9 @@
 
 static bool find_run(struct dbr_log *log, struct dbr_log_run *out, uint64_t index)
 {
-    (void)pthread_mutex_lock(&log->lock);
+    dbr_mutex_lock(&log->lock);
     bool found = dbr_log_runs_find(out, &log->runs, index);
-    (void)pthread_mutex_unlock(&log->lock);
+    dbr_mutex_unlock(&log->lock);
     return found;
 }
 

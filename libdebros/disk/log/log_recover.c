@@ -451,7 +451,7 @@ int dbr_log_open(struct dbr_log **out, struct dbr_fs *fs, size_t segment_size,
                             .logger = logger,
                             .segment_size = segment_size,
                             .head = {.keep_from = 1, .next = 1},
-                            .lock = PTHREAD_MUTEX_INITIALIZER};
+                            .lock = DBR_MUTEX_INIT};
     dbr_arena_init(&log->found.changes, 0);
     int err = fs->ops->mkdir(fs, DBR_LOG_FOLDER);
     if (err == 0) {
@@ -509,7 +509,7 @@ void dbr_log_close(struct dbr_log *log)
     dbr_buf_finish(&log->batch);
     dbr_buf_finish(&log->scratch);
     dbr_log_runs_finish(&log->runs);
-    (void)pthread_mutex_destroy(&log->lock);
+    dbr_mutex_finish(&log->lock);
     dbr_free(log->segments);
     dbr_free(log->configuration);
     dbr_free(log);

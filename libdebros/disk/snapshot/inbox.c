@@ -20,12 +20,12 @@ static bool is_other(void *data, const char *name)
     const struct others *others = data;
     struct dbr_snapshot_store *store = others->store;
     bool keep = others->id != NULL && dbr_snapshot_file_is_in(name, others->id);
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     for (size_t i = 0; !keep && i < DBR_SNAPSHOT_INSTALLS_MAX; i++) {
         keep = store->installs[i].index != 0 &&
                dbr_snapshot_file_is_in(name, store->installs[i].id);
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     return !keep;
 }
 

@@ -54,7 +54,7 @@ static int check_targets(struct dbr_snapshot_store *store, const struct dbr_desc
 /* Its files are kept until they have moved. */
 static void remember(struct dbr_snapshot_store *store, uint64_t index, const uint8_t *id)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     size_t place = 0;
     for (size_t i = 0; i < DBR_SNAPSHOT_INSTALLS_MAX; i++) {
         if (store->installs[i].index < store->installs[place].index) {
@@ -63,7 +63,7 @@ static void remember(struct dbr_snapshot_store *store, uint64_t index, const uin
     }
     store->installs[place].index = index;
     memcpy(store->installs[place].id, id, DBR_SNAPSHOT_ID_SIZE);
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
 }
 
 int dbr_snapshot_install_note(struct dbr_snapshot_store *store, uint64_t index,
@@ -306,13 +306,13 @@ int dbr_snapshot_install_begin(struct dbr_snapshot_store *store, uint64_t index,
 
 void dbr_snapshot_install_end(struct dbr_snapshot_store *store, uint64_t index)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     for (size_t i = 0; i < DBR_SNAPSHOT_INSTALLS_MAX; i++) {
         if (store->installs[i].index <= index) {
             store->installs[i].index = 0;
         }
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
 }
 
 /* ---- At open --------------------------------------------------------------------------

@@ -2,10 +2,10 @@
 #ifndef DBR_SNAPSHOT_INTERNAL_H
 #define DBR_SNAPSHOT_INTERNAL_H
 
-#include <pthread.h>
 #include <stdatomic.h>
 
 #include "base/alloc.h"
+#include "os/mutex.h"
 #include "snapshot/receive_pages.h"
 #include "snapshot/snapshot_file.h"
 #include "snapshot/snapshot_store.h"
@@ -17,8 +17,8 @@
 struct dbr_snapshot_store {
     struct dbr_fs *fs;
     struct dbr_snapshot_store_config config;
-    pthread_mutex_t lock;
-    pthread_cond_t changed; /* `copying` has become false */
+    struct dbr_mutex lock;
+    struct dbr_cond changed; /* `copying` has become false */
     struct dbr_snapshot_targets targets;
     atomic_uint n_doublings; /* of what a view may save */
     atomic_bool doubts_sums; /* a receiver has found a wrong one */

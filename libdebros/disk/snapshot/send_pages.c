@@ -130,7 +130,7 @@ static int freeze(struct dbr_snapshot_store *store, struct dbr_snapshot_view *vi
 static int add_view(struct dbr_snapshot_store *store, struct dbr_snapshot_view *view)
 {
     size_t n = 0;
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     for (const struct dbr_snapshot_view *v = store->views; v != NULL; v = v->next) {
         n++;
     }
@@ -138,7 +138,7 @@ static int add_view(struct dbr_snapshot_store *store, struct dbr_snapshot_view *
         view->next = store->views;
         store->views = view;
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     return n < VIEWS_MAX ? 0 : DEBROS_EBUSY;
 }
 
@@ -167,20 +167,20 @@ bool dbr_snapshot_view_take_doubts(struct dbr_snapshot_store *store)
 
 void dbr_snapshot_view_cancel(struct dbr_snapshot_store *store)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     for (struct dbr_snapshot_view *v = store->views; v != NULL; v = v->next) {
         dbr_frozen_cancel(v->frozen);
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
 }
 
 void dbr_snapshot_view_give_room(struct dbr_snapshot_store *store)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     for (struct dbr_snapshot_view *v = store->views; v != NULL; v = v->next) {
         dbr_frozen_give_room(v->frozen);
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
 }
 
 /* ---- The bulk thread's part ---- */
@@ -366,7 +366,7 @@ static int read_chunk(struct dbr_snapshot_store *store, struct dbr_snapshot_view
 static void drop(struct dbr_snapshot_store *store, struct dbr_snapshot_view *view,
                  const struct dbr_bulk_job *job)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     struct dbr_snapshot_view **at = &store->views;
     while (*at != view) {
         at = &(*at)->next;
@@ -374,7 +374,7 @@ static void drop(struct dbr_snapshot_store *store, struct dbr_snapshot_view *vie
     *at = view->next;
     int status = dbr_frozen_status(view->frozen);
     dbr_frozen_cancel(view->frozen); /* the applier may close the databases now */
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     if (status == DEBROS_ELIMIT && atomic_load(&store->n_doublings) < DOUBLINGS_MAX) {
         atomic_fetch_add(&store->n_doublings, 1);
     }
@@ -389,12 +389,12 @@ static void drop(struct dbr_snapshot_store *store, struct dbr_snapshot_view *vie
 
 bool dbr_snapshot_view_run(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     struct dbr_snapshot_view *view = store->views;
     while (view != NULL && view->number != job->freeze) {
         view = view->next;
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     if (view == NULL) {
         return false;
     }

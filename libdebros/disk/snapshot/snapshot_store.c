@@ -13,15 +13,11 @@ int dbr_snapshot_store_create(struct dbr_snapshot_store **out, struct dbr_fs *fs
 {
     dbr_assert(config->vfs != NULL && config->n_pins != NULL);
     struct dbr_snapshot_store *store = dbr_calloc(1, sizeof(*store));
-    if (store == NULL || pthread_mutex_init(&store->lock, NULL) != 0) {
-        dbr_free(store);
+    if (store == NULL) {
         return DEBROS_ENOMEM;
     }
-    if (pthread_cond_init(&store->changed, NULL) != 0) {
-        (void)pthread_mutex_destroy(&store->lock);
-        dbr_free(store);
-        return DEBROS_ENOMEM;
-    }
+    dbr_mutex_init(&store->lock);
+    dbr_cond_init(&store->changed);
     store->fs = fs;
     store->config = *config;
     *out = store;
@@ -38,8 +34,8 @@ void dbr_snapshot_store_destroy(struct dbr_snapshot_store *store)
     dbr_snapshot_view_finish(store);
     dbr_snapshot_receive_finish(store);
     dbr_snapshot_receive_pages_finish(store);
-    (void)pthread_cond_destroy(&store->changed);
-    (void)pthread_mutex_destroy(&store->lock);
+    dbr_cond_finish(&store->changed);
+    dbr_mutex_finish(&store->lock);
     dbr_free(store->buffer);
     dbr_free(store);
 }

@@ -2,9 +2,9 @@
 #ifndef DBR_STORE_INTERNAL_H
 #define DBR_STORE_INTERNAL_H
 
-#include <pthread.h>
 #include <stdatomic.h>
 
+#include "os/mutex.h"
 #include "store/backup/backup.h"
 #include "base/hash.h"
 #include "store/read/cursor.h"
@@ -139,9 +139,9 @@ struct dbr_store {
     _Atomic uint64_t applied; /* all files hold everything up to here, committed */
     /* The applier holds it while it opens or closes databases, and repair/jobs.h while
      * it uses one. Recursive; take it before `lock`. */
-    pthread_mutex_t opening;
-    pthread_mutex_t lock;
-    pthread_cond_t changed;
+    struct dbr_mutex opening;
+    struct dbr_mutex lock;
+    struct dbr_cond changed;
     struct dbr_namespace *namespaces; /* hash; the applier alone changes it, under lock */
     struct dbr_namespace *open;       /* the same: those that are not idle */
     struct dbr_buf sorted;            /* pointers to all, by name; guarded by `opening` */

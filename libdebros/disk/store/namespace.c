@@ -116,10 +116,10 @@ static void remove_files(struct dbr_fs *fs, const char *path)
 static void close_readers(struct dbr_store *store, struct dbr_namespace *ns)
 {
     for (size_t i = 0; i < dbr_store_connections(store); i++) {
-        (void)pthread_mutex_lock(&store->lock);
+        dbr_mutex_lock(&store->lock);
         struct dbr_db *db = ns->readers[i];
         ns->readers[i] = NULL;
-        (void)pthread_mutex_unlock(&store->lock);
+        dbr_mutex_unlock(&store->lock);
         dbr_db_close(db);
     }
 }
@@ -177,9 +177,9 @@ struct dbr_namespace *dbr_namespace_add(struct dbr_store *store, const char *nam
     store->sorted.failed = false;
     if (has_checks && ns->readers != NULL &&
         dbr_buf_reserve(&store->sorted, sizeof(struct dbr_namespace *)) != NULL) {
-        (void)pthread_mutex_lock(&store->lock);
+        dbr_mutex_lock(&store->lock);
         HASH_ADD_STR(store->namespaces, name, ns);
-        (void)pthread_mutex_unlock(&store->lock);
+        dbr_mutex_unlock(&store->lock);
         if (dbr_hash_added(ns)) {
             sort_in(store, ns);
             return ns;
@@ -191,21 +191,21 @@ struct dbr_namespace *dbr_namespace_add(struct dbr_store *store, const char *nam
 
 void dbr_namespace_remove(struct dbr_store *store, struct dbr_namespace *ns)
 {
-    (void)pthread_mutex_lock(&store->opening);
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->opening);
+    dbr_mutex_lock(&store->lock);
     HASH_DEL(store->namespaces, ns);
     if (ns->is_idle) {
         dbr_idle_remove(store, ns);
     } else {
         set_idle(store, ns, true);
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     sort_out(store, ns);
     dbr_list_remove(&ns->unpublished);
     store->n_moving -= ns->last_index != 0;
     store->system = store->system == ns ? NULL : store->system;
     namespace_close(store, ns);
-    (void)pthread_mutex_unlock(&store->opening);
+    dbr_mutex_unlock(&store->opening);
 }
 
 /* Pages count for the limit of staging when they leave SQLite's cache. Without memory
@@ -313,9 +313,9 @@ static void use(struct dbr_store *store, struct dbr_namespace *ns, const struct 
 static void end_idle(struct dbr_store *store, struct dbr_namespace *ns)
 {
     dbr_idle_remove(store, ns);
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     set_idle(store, ns, false);
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
 }
 
 /* It lies on the same bad disk. */
@@ -342,7 +342,7 @@ int dbr_namespace_close_files(struct dbr_store *store, struct dbr_namespace *ns,
     if (err != 0) {
         return err;
     }
-    (void)pthread_mutex_lock(&store->opening);
+    dbr_mutex_lock(&store->opening);
     if (!ns->fault.is_closed) {
         use(store, ns, &(struct opened){.is_stand_in = true, .db = store->stand_in});
     }
@@ -352,7 +352,7 @@ int dbr_namespace_close_files(struct dbr_store *store, struct dbr_namespace *ns,
     atomic_store(&ns->is_unconfirmed, true);
     dbr_fault_confirm(ns, ns->fault.committed);
     atomic_store(&ns->checks.is_lost, false);
-    (void)pthread_mutex_unlock(&store->opening);
+    dbr_mutex_unlock(&store->opening);
     (void)dbr_vfs_error(store->vfs, true);
     dbr_checks_set_met(NULL);
     return 0;
@@ -439,9 +439,9 @@ int dbr_namespace_open_files(struct dbr_store *store, struct dbr_namespace *ns,
         ns->fault.is_due = true;
         return DEBROS_EBUSY;
     }
-    (void)pthread_mutex_lock(&store->opening);
+    dbr_mutex_lock(&store->opening);
     int err = open_files(store, ns, creates, 0, detail);
-    (void)pthread_mutex_unlock(&store->opening);
+    dbr_mutex_unlock(&store->opening);
     return err;
 }
 
@@ -455,7 +455,7 @@ static int find_or_open(struct dbr_store *store, const char *name, bool creates,
     if (*out != NULL) {
         return 0;
     }
-    (void)pthread_mutex_lock(&store->opening);
+    dbr_mutex_lock(&store->opening);
     struct dbr_namespace *ns = dbr_namespace_add(store, name);
     int err = ns != NULL ? open_files(store, ns, creates, applied, detail)
                          : dbr_detail_set(detail, DEBROS_ENOMEM,
@@ -467,7 +467,7 @@ static int find_or_open(struct dbr_store *store, const char *name, bool creates,
         ns->checks.is_trusted = ns->checks.is_trusted || store->ready;
         end_idle(store, ns);
     }
-    (void)pthread_mutex_unlock(&store->opening);
+    dbr_mutex_unlock(&store->opening);
     *out = err == 0 ? ns : NULL;
     return err;
 }
@@ -541,12 +541,12 @@ void dbr_namespaces_close(struct dbr_store *store)
 /* Those that come from now on wait for the applier's turn. */
 static bool keep_readers_out(struct dbr_store *store, struct dbr_namespace *ns)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     bool is_unread = ns->n_reading == 0;
     if (is_unread) {
         set_idle(store, ns, true);
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     if (!is_unread) {
         return false;
     }
@@ -555,16 +555,16 @@ static bool keep_readers_out(struct dbr_store *store, struct dbr_namespace *ns)
     if (dbr_vfs_is_only_connection(dbr_pages_of(ns->db)->wal.database)) {
         return true;
     }
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     set_idle(store, ns, false);
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     return false;
 }
 
 bool dbr_namespace_put_to_sleep(struct dbr_store *store, struct dbr_namespace *ns)
 {
     dbr_assert(ns->hold == NULL && ns->wal.task == NULL && !ns->begun && !ns->differs);
-    (void)pthread_mutex_lock(&store->opening);
+    dbr_mutex_lock(&store->opening);
     bool is_checked = ns->checks.is_trusted;
     bool sleeps =
         (!is_checked || !dbr_namespace_has_fault(ns)) && keep_readers_out(store, ns);
@@ -579,7 +579,7 @@ bool dbr_namespace_put_to_sleep(struct dbr_store *store, struct dbr_namespace *n
         store->n_repaired += atomic_exchange(&ns->checks.n_repaired, 0);
         dbr_idle_add(store, ns);
     }
-    (void)pthread_mutex_unlock(&store->opening);
+    dbr_mutex_unlock(&store->opening);
     return sleeps;
 }
 
@@ -676,7 +676,7 @@ int dbr_namespace_wake(struct dbr_store *store, struct dbr_namespace *ns,
     if (!ns->is_idle) {
         return 0;
     }
-    (void)pthread_mutex_lock(&store->opening);
+    dbr_mutex_lock(&store->opening);
     (void)dbr_vfs_error(store->vfs, true);
     dbr_checks_set_met(NULL);
     int err = ns->checks.is_trusted ? wake_trusted(store, ns, detail)
@@ -684,7 +684,7 @@ int dbr_namespace_wake(struct dbr_store *store, struct dbr_namespace *ns,
     if (err == 0) {
         end_idle(store, ns);
     }
-    (void)pthread_mutex_unlock(&store->opening);
+    dbr_mutex_unlock(&store->opening);
     return err;
 }
 

@@ -315,7 +315,7 @@ static void publish(struct dbr_store *store)
 {
     struct dbr_list *link = NULL;
     struct dbr_list *next = NULL;
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     DBR_LIST_FOREACH(link, next, &store->unpublished)
     {
         struct dbr_namespace *ns =
@@ -329,7 +329,7 @@ static void publish(struct dbr_store *store)
         store->n_moving += ns->last_index != 0;
     }
     atomic_store(&store->has_moving, store->n_moving > 0);
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     DBR_LIST_FOREACH(link, next, &store->unpublished)
     {
         struct dbr_namespace *ns =

@@ -13,7 +13,7 @@ static int64_t now_ms(const struct dbr_store *store)
     return c->now_ms == NULL ? 0 : c->now_ms(c->clock_data);
 }
 
-int dbr_slots_init(struct dbr_slots *slots)
+void dbr_slots_init(struct dbr_slots *slots)
 {
     static const size_t sizes[DBR_STORE_POOLS] = {[DBR_POOL_SNAPSHOTS] =
                                                       DBR_TX_SNAPSHOTS_MAX,
@@ -24,7 +24,7 @@ int dbr_slots_init(struct dbr_slots *slots)
         slots->n_left[kind] = 0;
     }
     dbr_list_init(&slots->taken);
-    return pthread_mutex_init(&slots->lock, NULL) == 0 ? 0 : DEBROS_ENOMEM;
+    dbr_mutex_init(&slots->lock);
 }
 
 void dbr_slots_finish(struct dbr_slots *slots)
@@ -32,7 +32,7 @@ void dbr_slots_finish(struct dbr_slots *slots)
     for (size_t i = 0; i < DBR_STORE_POOLS; i++) {
         dbr_pool_finish(&slots->pools[i]);
     }
-    (void)pthread_mutex_destroy(&slots->lock);
+    dbr_mutex_finish(&slots->lock);
 }
 
 /* With the lock. */
@@ -77,13 +77,13 @@ static int take(struct dbr_slots *slots, struct dbr_slot *slot, enum dbr_pool_ki
 int dbr_slot_take(struct dbr_store *store, struct dbr_slot *slot, enum dbr_pool_kind kind,
                   const struct dbr_query_job *job, debros_detail *why)
 {
-    (void)pthread_mutex_lock(&store->slots->lock);
+    dbr_mutex_lock(&store->slots->lock);
     int err = take(store->slots, slot, kind, job, why);
     if (err == 0) {
         slot->store = store;
         (void)snprintf(slot->ns, sizeof(slot->ns), "%s", job->ns);
     }
-    (void)pthread_mutex_unlock(&store->slots->lock);
+    dbr_mutex_unlock(&store->slots->lock);
     return err;
 }
 
@@ -101,9 +101,9 @@ bool dbr_slot_take_or_fail(struct dbr_store *store, struct dbr_slot *slot,
 
 void dbr_slot_give_back(struct dbr_store *store, struct dbr_slot *slot)
 {
-    (void)pthread_mutex_lock(&store->slots->lock);
+    dbr_mutex_lock(&store->slots->lock);
     release(store->slots, slot);
-    (void)pthread_mutex_unlock(&store->slots->lock);
+    dbr_mutex_unlock(&store->slots->lock);
 }
 
 bool dbr_slot_is_over(struct dbr_store *store, const struct dbr_slot *slot)
@@ -113,11 +113,11 @@ bool dbr_slot_is_over(struct dbr_store *store, const struct dbr_slot *slot)
         return false;
     }
     int64_t now = now_ms(store);
-    (void)pthread_mutex_lock(&slots->lock);
+    dbr_mutex_lock(&slots->lock);
     const struct dbr_pool *pool = &slots->pools[slot->kind];
     bool is_over = now - slot->left_ms >= (int64_t)DBR_OWNER_RETURN_MS ||
                    pool->used + slots->n_left[slot->kind] >= pool->size;
-    (void)pthread_mutex_unlock(&slots->lock);
+    dbr_mutex_unlock(&slots->lock);
     return is_over;
 }
 
@@ -128,7 +128,7 @@ static void leave_slots(struct dbr_store *store, uint64_t owner, const char *ns)
     struct dbr_list *item = NULL;
     struct dbr_list *tmp = NULL;
     int64_t now = now_ms(store);
-    (void)pthread_mutex_lock(&slots->lock);
+    dbr_mutex_lock(&slots->lock);
     DBR_LIST_FOREACH(item, tmp, &slots->taken)
     {
         struct dbr_slot *slot = DBR_LIST_ENTRY(item, struct dbr_slot, link);
@@ -140,7 +140,7 @@ static void leave_slots(struct dbr_store *store, uint64_t owner, const char *ns)
             atomic_store(&slot->is_left, true);
         }
     }
-    (void)pthread_mutex_unlock(&slots->lock);
+    dbr_mutex_unlock(&slots->lock);
 }
 
 void dbr_slots_leave(struct dbr_store *store, uint64_t owner)
@@ -156,9 +156,9 @@ void dbr_slots_leave_namespace(struct dbr_store *store, const char *ns)
 void dbr_store_view_pools(struct dbr_pool_view out[DBR_STORE_POOLS],
                           struct dbr_store *store, const struct dbr_access *access)
 {
-    (void)pthread_mutex_lock(&store->slots->lock);
+    dbr_mutex_lock(&store->slots->lock);
     for (size_t i = 0; i < DBR_STORE_POOLS; i++) {
         dbr_pool_view(&out[i], &store->slots->pools[i], access);
     }
-    (void)pthread_mutex_unlock(&store->slots->lock);
+    dbr_mutex_unlock(&store->slots->lock);
 }

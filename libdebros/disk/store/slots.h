@@ -8,10 +8,9 @@
 #ifndef DBR_STORE_SLOTS_H
 #define DBR_STORE_SLOTS_H
 
-#include <pthread.h>
-
 #include "access/pools.h"
 #include "command/job.h"
+#include "os/mutex.h"
 
 struct dbr_store;
 
@@ -28,7 +27,7 @@ struct dbr_slot {
 };
 
 struct dbr_slots {
-    pthread_mutex_t lock; /* of all fields here and in the slots; no lock follows it */
+    struct dbr_mutex lock; /* of all fields here and in the slots; no lock follows it */
     struct dbr_pool pools[DBR_STORE_POOLS];
     size_t n_left[DBR_STORE_POOLS];
     struct dbr_list taken;
@@ -37,7 +36,7 @@ struct dbr_slots {
     atomic_size_t max_open;
 };
 
-int dbr_slots_init(struct dbr_slots *slots);
+void dbr_slots_init(struct dbr_slots *slots);
 void dbr_slots_finish(struct dbr_slots *slots);
 
 /* Takes `slot` for the namespace of `job`, or gives a taken one to the owner of `job`.

@@ -1,6 +1,5 @@
 #include "store.h"
 
-#include <time.h>
 
 #include "base/check.h"
 #include "base/detail.h"
@@ -83,22 +82,15 @@ static int open_databases(struct dbr_store *store, debros_detail *detail)
     return err;
 }
 
-static bool init_lock(struct dbr_store *store)
+static void init_parts(struct dbr_store *store)
 {
-    pthread_condattr_t clock;
-    pthread_mutexattr_t kind;
-    if (pthread_mutex_init(&store->lock, NULL) != 0 ||
-        pthread_mutexattr_init(&kind) != 0) {
-        return false;
-    }
-    bool ok = pthread_condattr_init(&clock) == 0 &&
-              pthread_mutexattr_settype(&kind, PTHREAD_MUTEX_RECURSIVE) == 0 &&
-              pthread_mutex_init(&store->opening, &kind) == 0 &&
-              pthread_condattr_setclock(&clock, CLOCK_MONOTONIC) == 0 &&
-              pthread_cond_init(&store->changed, &clock) == 0;
-    (void)pthread_condattr_destroy(&clock);
-    (void)pthread_mutexattr_destroy(&kind);
-    return ok;
+    dbr_mutex_init(&store->lock);
+    dbr_mutex_init_recursive(&store->opening);
+    dbr_cond_init(&store->changed);
+    dbr_backups_init(&store->backups);
+    dbr_cursors_init(&store->cursors);
+    dbr_slots_init(&store->own_slots);
+    dbr_background_init(&store->background);
 }
 
 static struct dbr_stage *borrow_stage(void *store, const char *ns, struct dbr_stage_id id)
@@ -150,13 +142,7 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
     store->fs = config->fs;
     store->log = log;
     dbr_list_init(&store->unpublished);
-    if (!init_lock(store) || dbr_backups_init(&store->backups) != 0 ||
-        dbr_cursors_init(&store->cursors) != 0 ||
-        dbr_slots_init(&store->own_slots) != 0 ||
-        dbr_background_init(&store->background) != 0) {
-        dbr_free(store);
-        return dbr_detail_set(detail, DEBROS_ENOMEM, "store: out of memory");
-    }
+    init_parts(store);
     store->slots = config->neighbor != NULL ? config->neighbor->slots : &store->own_slots;
     store->own_slots.max_open = config->max_open;
     atomic_fetch_add(&store->slots->n_stores, 1);
@@ -214,9 +200,9 @@ void dbr_store_close(struct dbr_store *store)
     dbr_buf_finish(&store->sorted);
     dbr_staged_list_destroy(store->stages.ended);
     dbr_vfs_destroy(store->vfs);
-    (void)pthread_cond_destroy(&store->changed);
-    (void)pthread_mutex_destroy(&store->lock);
-    (void)pthread_mutex_destroy(&store->opening);
+    dbr_cond_finish(&store->changed);
+    dbr_mutex_finish(&store->lock);
+    dbr_mutex_finish(&store->opening);
     dbr_free(store);
 }
 

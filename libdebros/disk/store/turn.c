@@ -12,21 +12,21 @@ static void set_applying(struct dbr_store *store, bool is_applying)
 
 void dbr_turn_take(struct dbr_store *store)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     uint64_t ticket = store->turn.next++;
     while (store->turn.served != ticket) {
-        (void)pthread_cond_wait(&store->changed, &store->lock);
+        dbr_cond_wait(&store->changed, &store->lock);
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     set_applying(store, true);
 }
 
 bool dbr_turn_try(struct dbr_store *store)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     bool is_free = store->turn.served == store->turn.next;
     store->turn.next += is_free;
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     if (is_free) {
         set_applying(store, true);
     }
@@ -36,9 +36,9 @@ bool dbr_turn_try(struct dbr_store *store)
 void dbr_turn_end(struct dbr_store *store)
 {
     set_applying(store, false);
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     if (++store->turn.served != store->turn.next) {
-        (void)pthread_cond_broadcast(&store->changed);
+        dbr_cond_broadcast(&store->changed);
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
 }

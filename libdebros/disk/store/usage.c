@@ -19,10 +19,10 @@ void dbr_store_note_usage_of(struct dbr_store *store, struct dbr_namespace *ns)
         ns->noted.applied = ns->applied;
     }
     if (size != ns->noted.size || limit != ns->noted.limit) {
-        pthread_mutex_lock(&store->lock);
+        dbr_mutex_lock(&store->lock);
         ns->noted.size = size;
         ns->noted.limit = limit;
-        pthread_mutex_unlock(&store->lock);
+        dbr_mutex_unlock(&store->lock);
     }
 }
 
@@ -39,7 +39,7 @@ void dbr_store_note_usage(struct dbr_store *store)
 
 void dbr_store_list_usage(struct dbr_buf *out, struct dbr_store *store)
 {
-    pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
          ns = ns->hh.next) {
         if (ns->noted.size != 0) {
@@ -49,5 +49,5 @@ void dbr_store_list_usage(struct dbr_buf *out, struct dbr_store *store)
             dbr_buf_add(out, &usage, sizeof(usage));
         }
     }
-    pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
 }

@@ -30,10 +30,10 @@ int dbr_vfs_note_temporary(struct dbr_vfs *vfs, int err)
 {
     if (err == DEBROS_EIO) {
         has_bad_temporary = true;
-        (void)pthread_mutex_lock(&vfs->lock);
+        dbr_mutex_lock(&vfs->lock);
         (void)snprintf(vfs->damage, sizeof(vfs->damage),
                        "a file in " DBR_VFS_TEMPORARY "/ is damaged");
-        (void)pthread_mutex_unlock(&vfs->lock);
+        dbr_mutex_unlock(&vfs->lock);
     }
     return err;
 }
@@ -49,25 +49,25 @@ bool dbr_checks_init(struct dbr_checks *c, struct dbr_vfs *vfs, const char *data
 {
     *c = (struct dbr_checks){.vfs = vfs};
     dbr_checksums_init(&c->checksums, vfs->fs, database, &vfs->n_cached_checksums);
-    (void)pthread_mutex_init(&c->writing, NULL);
-    (void)pthread_mutex_lock(&vfs->lock);
+    dbr_mutex_init(&c->writing);
+    dbr_mutex_lock(&vfs->lock);
     HASH_ADD_STR(vfs->checks, checksums.database, c);
-    (void)pthread_mutex_unlock(&vfs->lock);
+    dbr_mutex_unlock(&vfs->lock);
     return dbr_hash_added(c);
 }
 
 void dbr_checks_finish(struct dbr_checks *c)
 {
     dbr_assert(c->node == NULL && c->parked == NULL);
-    (void)pthread_mutex_lock(&c->vfs->lock);
+    dbr_mutex_lock(&c->vfs->lock);
     if (dbr_hash_added(c)) {
         HASH_DEL(c->vfs->checks, c);
     }
-    (void)pthread_mutex_unlock(&c->vfs->lock);
+    dbr_mutex_unlock(&c->vfs->lock);
     met = met == c ? NULL : met;
     dbr_checksums_finish(&c->checksums);
     dbr_buf_finish(&c->damaged);
-    (void)pthread_mutex_destroy(&c->writing);
+    dbr_mutex_finish(&c->writing);
 }
 
 int dbr_checks_load(struct dbr_checks *c)
@@ -105,49 +105,49 @@ static uint32_t find(const struct dbr_checks *c, uint32_t page)
 /* A page that finds no room is noted by a later read. */
 void dbr_checks_note(struct dbr_checks *c, uint32_t page)
 {
-    (void)pthread_mutex_lock(&c->vfs->lock);
+    dbr_mutex_lock(&c->vfs->lock);
     if (c->n_damaged < DBR_CHECKS_DAMAGED && find(c, page) == c->n_damaged) {
         dbr_buf_add(&c->damaged, &page, sizeof(page));
         c->damaged.failed = false;
         c->n_damaged = (uint32_t)(c->damaged.len / sizeof(page));
         atomic_store(&c->vfs->has_new_damage, true);
     }
-    (void)pthread_mutex_unlock(&c->vfs->lock);
+    dbr_mutex_unlock(&c->vfs->lock);
 }
 
 void dbr_checks_forget(struct dbr_checks *c, uint32_t page)
 {
-    (void)pthread_mutex_lock(&c->vfs->lock);
+    dbr_mutex_lock(&c->vfs->lock);
     uint32_t at = find(c, page);
     if (at < c->n_damaged) {
         c->n_repaired++;
         list_of(c)[at] = list_of(c)[--c->n_damaged];
         c->damaged.len -= sizeof(page);
     }
-    (void)pthread_mutex_unlock(&c->vfs->lock);
+    dbr_mutex_unlock(&c->vfs->lock);
 }
 
 void dbr_checks_forget_all(struct dbr_checks *c)
 {
-    (void)pthread_mutex_lock(&c->vfs->lock);
+    dbr_mutex_lock(&c->vfs->lock);
     dbr_buf_finish(&c->damaged);
     c->n_damaged = 0;
-    (void)pthread_mutex_unlock(&c->vfs->lock);
+    dbr_mutex_unlock(&c->vfs->lock);
 }
 
 uint32_t dbr_checks_damaged(struct dbr_checks *c, uint32_t at)
 {
-    (void)pthread_mutex_lock(&c->vfs->lock);
+    dbr_mutex_lock(&c->vfs->lock);
     uint32_t page = at < c->n_damaged ? list_of(c)[at] : 0;
-    (void)pthread_mutex_unlock(&c->vfs->lock);
+    dbr_mutex_unlock(&c->vfs->lock);
     return page;
 }
 
 struct dbr_checks_counts dbr_checks_count(struct dbr_checks *c)
 {
-    (void)pthread_mutex_lock(&c->vfs->lock);
+    dbr_mutex_lock(&c->vfs->lock);
     struct dbr_checks_counts counts = {c->n_damaged, c->n_repaired};
-    (void)pthread_mutex_unlock(&c->vfs->lock);
+    dbr_mutex_unlock(&c->vfs->lock);
     return counts;
 }
 
@@ -156,10 +156,10 @@ void dbr_checks_lose(struct dbr_checks *c)
     met = c;
     atomic_store(&c->is_lost, true);
     atomic_store(&c->vfs->has_new_damage, true);
-    (void)pthread_mutex_lock(&c->vfs->lock);
+    dbr_mutex_lock(&c->vfs->lock);
     (void)snprintf(c->vfs->damage, sizeof(c->vfs->damage),
                    "%s or its WAL was removed or cut", c->checksums.database);
-    (void)pthread_mutex_unlock(&c->vfs->lock);
+    dbr_mutex_unlock(&c->vfs->lock);
 }
 
 bool dbr_checks_take_news(struct dbr_vfs *vfs)
@@ -176,12 +176,12 @@ static bool has_open(const struct dbr_checks *c, const char *path)
 
 void dbr_vfs_note_missing(struct dbr_vfs *vfs, const char *path)
 {
-    (void)pthread_mutex_lock(&vfs->lock);
+    dbr_mutex_lock(&vfs->lock);
     struct dbr_checks *c = vfs->checks;
     while (c != NULL && !has_open(c, path)) {
         c = c->hh.next;
     }
-    (void)pthread_mutex_unlock(&vfs->lock);
+    dbr_mutex_unlock(&vfs->lock);
     if (c != NULL) {
         dbr_checks_lose(c);
     }
@@ -195,10 +195,10 @@ int dbr_vfs_note_damage(struct vfs_node *node, uint32_t page, bool is_in_wal,
     if (node->checks != NULL && page != 0 && !atomic_load(&node->checks->is_lost)) {
         dbr_checks_note(node->checks, page);
     }
-    (void)pthread_mutex_lock(&vfs->lock);
+    dbr_mutex_lock(&vfs->lock);
     (void)snprintf(vfs->damage, sizeof(vfs->damage), "%s%s is damaged at offset %llu",
                    node->path, is_in_wal ? "-wal" : "", (unsigned long long)offset);
-    (void)pthread_mutex_unlock(&vfs->lock);
+    dbr_mutex_unlock(&vfs->lock);
     return DEBROS_EIO;
 }
 
@@ -243,9 +243,9 @@ int dbr_checks_read(struct dbr_checks *c, struct dbr_file *file, uint32_t page,
 {
     int err = read_expected(c, file, page, out);
     if (err == DEBROS_EIO) {
-        (void)pthread_mutex_lock(&c->writing);
+        dbr_mutex_lock(&c->writing);
         err = read_expected(c, file, page, out);
-        (void)pthread_mutex_unlock(&c->writing);
+        dbr_mutex_unlock(&c->writing);
     }
     return err;
 }
@@ -261,10 +261,10 @@ int dbr_vfs_read_page(struct vfs_node *node, struct dbr_file *file, uint32_t pag
 
 struct vfs_frame dbr_vfs_frame(struct vfs_node *node, uint32_t frame)
 {
-    (void)pthread_mutex_lock(&node->vfs->lock);
+    dbr_mutex_lock(&node->vfs->lock);
     struct vfs_frame known =
         frame <= node->n_frames ? node->frames[frame - 1] : (struct vfs_frame){0};
-    (void)pthread_mutex_unlock(&node->vfs->lock);
+    dbr_mutex_unlock(&node->vfs->lock);
     return known;
 }
 
@@ -308,13 +308,13 @@ int dbr_vfs_database_size(struct vfs_node *node, struct dbr_file *file, uint64_t
     if (err != 0 || c == NULL || !is_cut(c, *out)) {
         return err;
     }
-    (void)pthread_mutex_lock(&c->writing);
+    dbr_mutex_lock(&c->writing);
     err = fs->ops->size(fs, file, out);
     if (err == 0 && is_cut(c, *out)) {
         dbr_checks_lose(c);
         err = DEBROS_EIO;
     }
-    (void)pthread_mutex_unlock(&c->writing);
+    dbr_mutex_unlock(&c->writing);
     return err;
 }
 
@@ -345,17 +345,17 @@ int dbr_vfs_store_page(struct vfs_node *node, struct dbr_file *file, uint32_t pa
     if (node->checks == NULL) {
         return fs->ops->write(fs, file, data, DBR_PAGE_SIZE, offset_of(page));
     }
-    (void)pthread_mutex_lock(&node->checks->writing);
+    dbr_mutex_lock(&node->checks->writing);
     int err = write_expected(node->checks, file, page, data);
-    (void)pthread_mutex_unlock(&node->checks->writing);
+    dbr_mutex_unlock(&node->checks->writing);
     return err;
 }
 
 void dbr_vfs_forget_pages(struct vfs_node *node, uint64_t size)
 {
     if (node->checks != NULL) {
-        (void)pthread_mutex_lock(&node->checks->writing);
+        dbr_mutex_lock(&node->checks->writing);
         dbr_checksums_cut(&node->checks->checksums, (uint32_t)(size / DBR_PAGE_SIZE));
-        (void)pthread_mutex_unlock(&node->checks->writing);
+        dbr_mutex_unlock(&node->checks->writing);
     }
 }

@@ -28,7 +28,7 @@ struct dbr_checks {
     bool is_trusted;
     /* A file is missing or was cut, while it was open. All reads fail. */
     atomic_bool is_lost;
-    pthread_mutex_t writing; /* held while a page and its checksum change */
+    struct dbr_mutex writing; /* held while a page and its checksum change */
     /* Changed with the mutex of the VFS. */
     struct dbr_buf damaged; /* uint32_t each */
     _Atomic uint32_t n_damaged;

@@ -198,10 +198,10 @@ static int grow(struct dbr_checksums *c, uint32_t n_pages)
 int dbr_checksums_get(struct dbr_checksums *c, uint32_t page, uint32_t *out)
 {
     uint8_t *item = NULL;
-    (void)pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     int err = page <= c->n_pages ? find_item(c, page, &item) : 0;
     *out = item != NULL ? dbr_page_checksum_at(item) : 0;
-    (void)pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     return err;
 }
 
@@ -226,26 +226,26 @@ static int put(struct dbr_checksums *c, uint32_t page, uint32_t checksum)
 
 int dbr_checksums_set(struct dbr_checksums *c, uint32_t page, uint32_t checksum)
 {
-    (void)pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     int err = grow(c, page);
     while (err == 0 && c->n_pages < page - 1) {
         err = put(c, c->n_pages + 1, 0);
     }
     err = err == 0 ? put(c, page, checksum) : err;
-    (void)pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     return err;
 }
 
 void dbr_checksums_cut(struct dbr_checksums *c, uint32_t n_pages)
 {
-    (void)pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     c->n_pages = n_pages < c->n_pages ? n_pages : c->n_pages;
     for (uint32_t i = count_blocks(c->n_pages); i < c->n_blocks; i++) {
         c->is_changed = c->is_changed || c->blocks[i].is_in_file;
         uncache(c, &c->blocks[i]);
         c->blocks[i] = (struct dbr_checksums_block){0};
     }
-    (void)pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
 }
 
 /* Readers get the lock between two blocks. */
@@ -256,8 +256,8 @@ static int write_dirty(struct dbr_checksums *c, struct dbr_file *file)
     for (uint32_t i = 0; err == 0 && i < c->n_blocks; i++) {
         if (c->blocks[i].is_dirty) {
             err = write_block(c, file, i);
-            (void)pthread_mutex_unlock(&c->lock);
-            (void)pthread_mutex_lock(&c->lock);
+            dbr_mutex_unlock(&c->lock);
+            dbr_mutex_lock(&c->lock);
         }
     }
     uint64_t end = count_blocks(c->n_pages) * BLOCK_SIZE;
@@ -269,14 +269,14 @@ static int write_dirty(struct dbr_checksums *c, struct dbr_file *file)
 void dbr_checksums_flush(struct dbr_checksums *c)
 {
     struct dbr_file *file = NULL;
-    (void)pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     bool is_open =
         c->is_changed && c->n_pages > 1 && open_file(c, &file, DBR_FS_CREATE) == 0;
     if (is_open) {
         c->is_changed = false;
         c->is_changed = write_dirty(c, file) != 0 || c->is_changed;
     }
-    (void)pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     if (is_open) {
         (void)c->fs->ops->sync(c->fs, file);
         c->fs->ops->close(c->fs, file);
@@ -285,13 +285,13 @@ void dbr_checksums_flush(struct dbr_checksums *c)
 
 void dbr_checksums_release(struct dbr_checksums *c)
 {
-    (void)pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     for (uint32_t i = 0; i < c->n_blocks && c->n_cached > 0; i++) {
         if (!c->blocks[i].is_dirty) {
             uncache(c, &c->blocks[i]);
         }
     }
-    (void)pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
 }
 
 /* ---- Life ---- */
@@ -301,14 +301,14 @@ void dbr_checksums_init(struct dbr_checksums *c, struct dbr_fs *fs, const char *
 {
     *c = (struct dbr_checksums){.fs = fs, .n_all_cached = n_all_cached};
     dbr_path_format(c->database, "%s", database);
-    (void)pthread_mutex_init(&c->lock, NULL);
+    dbr_mutex_init(&c->lock);
 }
 
 void dbr_checksums_finish(struct dbr_checksums *c)
 {
     dbr_checksums_cut(c, 0);
     dbr_free(c->blocks);
-    (void)pthread_mutex_destroy(&c->lock);
+    dbr_mutex_finish(&c->lock);
 }
 
 int dbr_checksums_load(struct dbr_checksums *c, uint32_t n_pages)

@@ -8,11 +8,11 @@
 #ifndef DBR_VFS_CHECKSUMS_H
 #define DBR_VFS_CHECKSUMS_H
 
-#include <pthread.h>
 #include <stdatomic.h>
 
 #include "files/fs.h"
 #include "files/path.h"
+#include "os/mutex.h"
 
 #define DBR_CHECKSUMS_BLOCK  1024U /* pages */
 #define DBR_CHECKSUMS_CACHED 2048U /* blocks of all databases: 8 MiB, for 8 GiB */
@@ -25,7 +25,7 @@ struct dbr_checksums {
     char database[DBR_PATH_MAX];
     _Atomic size_t *n_all_cached;
     _Atomic uint32_t n_pages;
-    pthread_mutex_t lock;
+    struct dbr_mutex lock;
     struct dbr_checksums_block *blocks;
     uint32_t n_blocks; /* there is room for so many */
     uint32_t n_cached;

@@ -27,13 +27,13 @@ struct dbr_version *dbr_dirty_pool_take(struct dbr_dirty_pool *pool, size_t n, s
     if (atomic_load(&pool->n_used) + n > max) {
         return NULL;
     }
-    (void)pthread_mutex_lock(&pool->lock);
+    dbr_mutex_lock(&pool->lock);
     for (; got < n && pool->free != NULL; got++) {
         struct dbr_version *v = pool->free;
         pool->free = v->next;
         push(&list, v);
     }
-    (void)pthread_mutex_unlock(&pool->lock);
+    dbr_mutex_unlock(&pool->lock);
     for (; got < n; got++) {
         struct dbr_version *v = dbr_malloc(sizeof(*v) + DBR_PAGE_SIZE);
         if (v == NULL) {
@@ -54,7 +54,7 @@ struct dbr_version *dbr_dirty_pool_take(struct dbr_dirty_pool *pool, size_t n, s
 void dbr_dirty_pool_give(struct dbr_dirty_pool *pool, struct dbr_version *list)
 {
     size_t n = 0;
-    (void)pthread_mutex_lock(&pool->lock);
+    dbr_mutex_lock(&pool->lock);
     while (list != NULL) {
         struct dbr_version *v = list;
         list = v->next;
@@ -65,16 +65,16 @@ void dbr_dirty_pool_give(struct dbr_dirty_pool *pool, struct dbr_version *list)
             dbr_free(v);
         }
     }
-    (void)pthread_mutex_unlock(&pool->lock);
+    dbr_mutex_unlock(&pool->lock);
     atomic_fetch_sub(&pool->n_used, n);
 }
 
 void dbr_dirty_pool_trim(struct dbr_dirty_pool *pool)
 {
-    (void)pthread_mutex_lock(&pool->lock);
+    dbr_mutex_lock(&pool->lock);
     struct dbr_version *list = pool->free;
     pool->free = NULL;
-    (void)pthread_mutex_unlock(&pool->lock);
+    dbr_mutex_unlock(&pool->lock);
     while (list != NULL) {
         struct dbr_version *v = list;
         list = v->next;
@@ -147,7 +147,7 @@ static void prune_all(struct dbr_dirty *d)
 void dbr_dirty_init(struct dbr_dirty *d, struct dbr_dirty_pool *pool)
 {
     *d = (struct dbr_dirty){.pool = pool};
-    (void)pthread_mutex_init(&d->lock, NULL);
+    dbr_mutex_init(&d->lock);
     dbr_list_init(&d->readers);
 }
 
@@ -162,7 +162,7 @@ void dbr_dirty_finish(struct dbr_dirty *d)
     }
     dbr_dirty_pool_give(d->pool, unused);
     prune_all(d);
-    (void)pthread_mutex_destroy(&d->lock);
+    dbr_mutex_finish(&d->lock);
 }
 
 /* ---- Readers ---- */
@@ -170,13 +170,13 @@ void dbr_dirty_finish(struct dbr_dirty *d)
 void dbr_dirty_begin_read(struct dbr_dirty *d, struct dbr_dirty_reader *reader)
 {
     dbr_assert(!dbr_dirty_is_needed(reader));
-    (void)pthread_mutex_lock(&d->lock);
+    dbr_mutex_lock(&d->lock);
     reader->commit = atomic_load(&d->newest);
     reader->written = atomic_load(&d->written);
     if (dbr_dirty_is_needed(reader)) {
         dbr_list_push_back(&d->readers, &reader->link);
     }
-    (void)pthread_mutex_unlock(&d->lock);
+    dbr_mutex_unlock(&d->lock);
 }
 
 void dbr_dirty_end_read(struct dbr_dirty *d, struct dbr_dirty_reader *reader)
@@ -184,7 +184,7 @@ void dbr_dirty_end_read(struct dbr_dirty *d, struct dbr_dirty_reader *reader)
     if (!dbr_dirty_is_needed(reader)) {
         return;
     }
-    (void)pthread_mutex_lock(&d->lock);
+    dbr_mutex_lock(&d->lock);
     dbr_list_remove(&reader->link);
     reader->commit = reader->written = 0;
     if (d->has_leftovers &&
@@ -192,7 +192,7 @@ void dbr_dirty_end_read(struct dbr_dirty *d, struct dbr_dirty_reader *reader)
          reader_of(d->readers.next)->written == atomic_load(&d->written))) {
         prune_all(d);
     }
-    (void)pthread_mutex_unlock(&d->lock);
+    dbr_mutex_unlock(&d->lock);
 }
 
 static struct dbr_dirty_page *find(const struct dbr_dirty *d, uint32_t number)
@@ -206,7 +206,7 @@ bool dbr_dirty_read(struct dbr_dirty *d, const struct dbr_dirty_reader *reader,
                     uint32_t page, void *out, size_t from, size_t len, uint32_t *frame)
 {
     dbr_assert(from + len <= DBR_PAGE_SIZE);
-    (void)pthread_mutex_lock(&d->lock);
+    dbr_mutex_lock(&d->lock);
     uint64_t written = reader != NULL ? reader->written : atomic_load(&d->written);
     const struct dbr_dirty_page *found = find(d, page);
     const struct dbr_version *v = found != NULL ? found->newest : NULL;
@@ -218,7 +218,7 @@ bool dbr_dirty_read(struct dbr_dirty *d, const struct dbr_dirty_reader *reader,
     if (is_here && v->has_data) {
         memcpy(out, v->data + from, len);
     }
-    (void)pthread_mutex_unlock(&d->lock);
+    dbr_mutex_unlock(&d->lock);
     return is_here;
 }
 

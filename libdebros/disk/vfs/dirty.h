@@ -12,13 +12,13 @@
 #ifndef DBR_VFS_DIRTY_H
 #define DBR_VFS_DIRTY_H
 
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "base/list.h"
+#include "os/mutex.h"
 
 struct dbr_dirty_page;
 
@@ -36,7 +36,7 @@ struct dbr_version {
 /* The memory of the versions of all databases. It keeps free ones, because several
  * threads commit: each of them would get its own heap of this size from malloc(). */
 struct dbr_dirty_pool {
-    pthread_mutex_t lock;
+    struct dbr_mutex lock;
     struct dbr_version *free;
     _Atomic size_t n_used;
     /* The applier's. */
@@ -53,7 +53,7 @@ struct dbr_dirty_reader {
 /* Of one database. */
 struct dbr_dirty {
     struct dbr_dirty_pool *pool;
-    pthread_mutex_t lock; /* take it before that of the VFS */
+    struct dbr_mutex lock; /* take it before that of the VFS */
     /* Changed under the lock. */
     struct dbr_dirty_page *pages;
     struct dbr_list readers;  /* that need versions; the oldest first */

@@ -52,12 +52,12 @@ struct dbr_frozen {
 
 void dbr_frozen_lock(struct dbr_frozen *frozen)
 {
-    (void)pthread_mutex_lock(&frozen->vfs->frozen_lock);
+    dbr_mutex_lock(&frozen->vfs->frozen_lock);
 }
 
 void dbr_frozen_unlock(struct dbr_frozen *frozen)
 {
-    (void)pthread_mutex_unlock(&frozen->vfs->frozen_lock);
+    dbr_mutex_unlock(&frozen->vfs->frozen_lock);
 }
 
 /* ---- Places ---- */
@@ -435,7 +435,7 @@ static void save_wal(struct frozen_file *f, uint64_t from)
 void dbr_frozen_park(struct dbr_checks *checks)
 {
     struct vfs_node *node = checks->node;
-    (void)pthread_mutex_lock(&checks->vfs->frozen_lock);
+    dbr_mutex_lock(&checks->vfs->frozen_lock);
     for (struct frozen_file *f = node->frozen; f != NULL; f = f->next) {
         dbr_assert(f->n_in_wal == 0);
         f->node = NULL;
@@ -444,12 +444,12 @@ void dbr_frozen_park(struct dbr_checks *checks)
     checks->parked = node->frozen;
     node->frozen = NULL;
     protect(node);
-    (void)pthread_mutex_unlock(&checks->vfs->frozen_lock);
+    dbr_mutex_unlock(&checks->vfs->frozen_lock);
 }
 
 void dbr_frozen_unpark(struct dbr_checks *checks)
 {
-    (void)pthread_mutex_lock(&checks->vfs->frozen_lock);
+    dbr_mutex_lock(&checks->vfs->frozen_lock);
     for (struct frozen_file *f = checks->parked; f != NULL; f = f->next) {
         f->node = checks->node;
         f->parked_at = NULL;
@@ -457,7 +457,7 @@ void dbr_frozen_unpark(struct dbr_checks *checks)
     checks->node->frozen = checks->parked;
     checks->parked = NULL;
     protect(checks->node);
-    (void)pthread_mutex_unlock(&checks->vfs->frozen_lock);
+    dbr_mutex_unlock(&checks->vfs->frozen_lock);
 }
 
 /* Such pages fill the gaps of a database, until a checkpoint brings the real ones. */
@@ -518,7 +518,7 @@ int dbr_frozen_write(struct vfs_file *file, const void *data, size_t len, uint64
     if (!is_protected(file, offset)) {
         return write_bytes(file, data, len, offset);
     }
-    (void)pthread_mutex_lock(&vfs->frozen_lock);
+    dbr_mutex_lock(&vfs->frozen_lock);
     save_all(file, offset, offset + len);
     int err = write_bytes(file, data, len, offset);
     bool has_pages =
@@ -530,7 +530,7 @@ int dbr_frozen_write(struct vfs_file *file, const void *data, size_t len, uint64
         }
     }
     protect(file->node);
-    (void)pthread_mutex_unlock(&vfs->frozen_lock);
+    dbr_mutex_unlock(&vfs->frozen_lock);
     return err;
 }
 
@@ -538,10 +538,10 @@ int dbr_frozen_truncate(struct vfs_file *file, uint64_t size)
 {
     struct dbr_vfs *vfs = file->side->vfs;
     if (is_protected(file, size)) {
-        (void)pthread_mutex_lock(&vfs->frozen_lock);
+        dbr_mutex_lock(&vfs->frozen_lock);
         save_all(file, size, UINT64_MAX);
         protect(file->node);
-        (void)pthread_mutex_unlock(&vfs->frozen_lock);
+        dbr_mutex_unlock(&vfs->frozen_lock);
     }
     if (file->kind == VFS_DATABASE) {
         dbr_vfs_forget_pages(file->node, size);

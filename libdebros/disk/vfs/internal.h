@@ -5,8 +5,7 @@
 #ifndef DBR_VFS_INTERNAL_H
 #define DBR_VFS_INTERNAL_H
 
-#include <pthread.h>
-
+#include "os/mutex.h"
 #include "vfs/checks.h"
 #include "vfs/vfs_file.h"
 
@@ -17,8 +16,8 @@ struct vfs_leftover;
 struct dbr_vfs {
     struct dbr_fs *fs;
     struct dbr_vfs_clock clock;
-    pthread_mutex_t lock;
-    pthread_mutex_t frozen_lock; /* frozen.c */
+    struct dbr_mutex lock;
+    struct dbr_mutex frozen_lock; /* frozen.c */
     struct vfs_node *nodes;
     struct dbr_checks *checks;
     atomic_bool has_new_damage;

@@ -71,9 +71,9 @@ void dbr_leftovers_cut(struct vfs_file *file, uint64_t size)
 {
     struct dbr_vfs *vfs = file->side->vfs;
     struct vfs_node *node = file->node;
-    (void)pthread_mutex_lock(&vfs->lock);
+    dbr_mutex_lock(&vfs->lock);
     bool gets_no_checkpoints = node->has_old_wal;
-    (void)pthread_mutex_unlock(&vfs->lock);
+    dbr_mutex_unlock(&vfs->lock);
     if (file->kind == VFS_DATABASE) {
         dbr_vfs_forget_pages(node, size);
     }
@@ -120,13 +120,13 @@ bool dbr_leftovers_cut_pages(const struct vfs_file *database, uint64_t max_bytes
     if (!atomic_load(&node->has_dropped_pages)) {
         return false;
     }
-    (void)pthread_mutex_lock(&node->cutting);
+    dbr_mutex_lock(&node->cutting);
     if (atomic_load(&node->has_dropped_pages) &&
         cut_piece(database->side->vfs->fs, database->file,
                   atomic_load(&node->dropped_from), max_bytes)) {
         atomic_store(&node->has_dropped_pages, false);
     }
-    (void)pthread_mutex_unlock(&node->cutting);
+    dbr_mutex_unlock(&node->cutting);
     return true;
 }
 
@@ -134,18 +134,18 @@ bool dbr_leftovers_cut_pages(const struct vfs_file *database, uint64_t max_bytes
 
 static void push(struct dbr_vfs *vfs, struct vfs_leftover *item)
 {
-    (void)pthread_mutex_lock(&vfs->lock);
+    dbr_mutex_lock(&vfs->lock);
     item->next = atomic_load(&vfs->leftovers);
     atomic_store(&vfs->leftovers, item);
-    (void)pthread_mutex_unlock(&vfs->lock);
+    dbr_mutex_unlock(&vfs->lock);
 }
 
 static struct vfs_leftover *pop(struct dbr_vfs *vfs)
 {
-    (void)pthread_mutex_lock(&vfs->lock);
+    dbr_mutex_lock(&vfs->lock);
     struct vfs_leftover *item = atomic_load(&vfs->leftovers);
     atomic_store(&vfs->leftovers, item != NULL ? item->next : NULL);
-    (void)pthread_mutex_unlock(&vfs->lock);
+    dbr_mutex_unlock(&vfs->lock);
     return item;
 }
 

@@ -1,12 +1,10 @@
-/* NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-#define _GNU_SOURCE /* dladdr */
 #include "vfs/meter.h"
 
-#include <dlfcn.h>
 #include <sqlite3.h>
 #include <stdatomic.h>
 #include <stddef.h>
 
+#include "os/library.h"
 #include "vfs/old_sqlite.h"
 
 static _Thread_local struct dbr_meter *current;
@@ -113,17 +111,6 @@ static int start(void *data)
     return plain.xInit(data);
 }
 
-/* SQLite keeps calling the allocator after a dlclose() of the file that holds this code.
- * That file can also be a plugin with the static library. */
-static void stay_loaded(void)
-{
-    Dl_info info;
-    if (dladdr(&plain, &info) == 0 ||
-        dlopen(info.dli_fname, RTLD_LAZY | RTLD_NOLOAD | RTLD_NODELETE) == NULL) {
-        (void)dlerror(); /* the file is the program itself */
-    }
-}
-
 /* It does not start SQLite, so the program can still configure it. */
 __attribute__((constructor)) static void install(void)
 {
@@ -136,7 +123,9 @@ __attribute__((constructor)) static void install(void)
     counting.xFree = release;
     counting.xInit = start;
     if (sqlite3_config(SQLITE_CONFIG_MALLOC, &counting) == SQLITE_OK) {
-        stay_loaded();
+        /* SQLite keeps calling the allocator after a dlclose() of the file that holds
+         * this code. That file can also be a plugin with the static library. */
+        dbr_library_pin(&plain);
     }
 }
 

@@ -1,16 +1,14 @@
-/* NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-#define _GNU_SOURCE /* RTLD_DEFAULT */
 #define DBR_SQLITE_DEFINES_CALLS
 #include "vfs/old_sqlite.h"
 
-#include <dlfcn.h>
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdio.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "os/library.h"
+#include "os/mutex.h"
 #include "vfs/sqlite_calls.h"
 
 #define LIBRARY "libsqlite3.so.0"
@@ -36,7 +34,7 @@ static struct {
     OTHER_CALLS(FIELD)
 } old;
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct dbr_mutex lock = DBR_MUTEX_INIT;
 static atomic_bool was_tried;
 static atomic_bool is_loaded;
 static bool has_allocator;
@@ -45,9 +43,19 @@ static _Thread_local unsigned depth; /* of calls into the old library */
 
 /* ---- Loading ----------------------------------------------------------------------- */
 
+static bool refuse(void)
+{
+    (void)snprintf(
+        error, sizeof(error),
+        "this build cannot load it, so start once with one from source on Linux");
+    return false;
+}
+
+#ifdef DBR_LIBRARY_LOADS
+
 static void *find(void *library, const char *name)
 {
-    void *function = dlsym(library, name);
+    void *function = dbr_library_find(library, name);
     if (function == NULL) {
         (void)snprintf(error, sizeof(error), INSTALL "it lacks %s()", name);
     }
@@ -58,7 +66,8 @@ static void *find(void *library, const char *name)
 static bool exports_own(void *scope)
 {
     bool is_found = false;
-#define LOOK(name) is_found |= dlsym(scope, "sqlite3_" #name) == (void *)sqlite3_##name;
+#define LOOK(name)                                                                       \
+    is_found |= dbr_library_find(scope, "sqlite3_" #name) == (void *)sqlite3_##name;
 #define LOOK_ROW(kind, type, name, ...) LOOK(name)
     DBR_SQLITE_CALLS(LOOK_ROW)
     OTHER_CALLS(LOOK)
@@ -67,20 +76,25 @@ static bool exports_own(void *scope)
 
 static bool load(const sqlite3_mem_methods *allocator)
 {
+    const char *why = NULL;
+    void *program = dbr_library_program();
+    if (program == NULL) {
+        return refuse();
+    }
     /* The system's library would call those functions in the place of its own. */
-    if (exports_own(dlopen(NULL, RTLD_LAZY))) {
+    if (exports_own(program)) {
         (void)snprintf(error, sizeof(error),
                        "this program exports another one, so link it with "
                        "-Wl,--exclude-libs,libdebros.a");
         return false;
     }
     /* As the dynamic linker has chosen for the old program. */
-    void *library = RTLD_DEFAULT;
-    bool is_shared =
-        (dlsym(library, "sqlite3_libversion") != NULL && !exports_own(library)) ||
-        (library = dlopen(LIBRARY, RTLD_NOW | RTLD_NOLOAD)) != NULL;
-    if (!is_shared && (library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL)) == NULL) {
-        (void)snprintf(error, sizeof(error), INSTALL "%s", dlerror());
+    void *library = NULL;
+    bool is_shared = (dbr_library_find(library, "sqlite3_libversion") != NULL &&
+                      !exports_own(library)) ||
+                     (library = dbr_library_loaded(LIBRARY)) != NULL;
+    if (!is_shared && (library = dbr_library_load(&why, LIBRARY)) == NULL) {
+        (void)snprintf(error, sizeof(error), INSTALL "%s", why);
         return false;
     }
 #define FIND(name) old.name = (__typeof__(old.name))find(library, "sqlite3_" #name);
@@ -97,13 +111,23 @@ static bool load(const sqlite3_mem_methods *allocator)
     return true;
 }
 
+#else
+
+static bool load(const sqlite3_mem_methods *allocator)
+{
+    (void)allocator;
+    return refuse();
+}
+
+#endif
+
 bool dbr_old_sqlite_load(const sqlite3_mem_methods *allocator)
 {
     if (!IS_OWN && !was_tried) {
-        (void)pthread_mutex_lock(&lock);
+        dbr_mutex_lock(&lock);
         is_loaded = was_tried ? is_loaded : load(allocator);
         was_tried = true;
-        (void)pthread_mutex_unlock(&lock);
+        dbr_mutex_unlock(&lock);
     }
     return is_loaded;
 }
@@ -209,7 +233,7 @@ DBR_SQLITE_CALLS(DEFINE)
 static int register_copy(const char *name)
 {
     int rc = SQLITE_OK;
-    (void)pthread_mutex_lock(&lock);
+    dbr_mutex_lock(&lock);
     if (old.vfs_find(name) == NULL) {
         const sqlite3_vfs *own = sqlite3_vfs_find(name);
         sqlite3_mutex *list = sqlite3_mutex_alloc(SQLITE_MUTEX_STATIC_MAIN);
@@ -219,7 +243,7 @@ static int register_copy(const char *name)
         rc = copy != NULL ? old.vfs_register(copy, 0) : SQLITE_NOMEM;
         dbr_free(rc == SQLITE_OK ? NULL : copy);
     }
-    (void)pthread_mutex_unlock(&lock);
+    dbr_mutex_unlock(&lock);
     return rc;
 }
 

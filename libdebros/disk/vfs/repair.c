@@ -47,12 +47,12 @@ static int sync_file(struct dbr_fs *fs, const struct vfs_file *file)
     if (file->node == NULL) {
         return fs->ops->sync(fs, file->file);
     }
-    (void)pthread_mutex_lock(&file->node->checkpointing);
+    dbr_mutex_lock(&file->node->checkpointing);
     int err = fs->ops->sync(fs, file->file);
     if (err != 0) {
         atomic_store(&file->node->is_broken, true);
     }
-    (void)pthread_mutex_unlock(&file->node->checkpointing);
+    dbr_mutex_unlock(&file->node->checkpointing);
     return err;
 }
 
@@ -78,7 +78,7 @@ int dbr_page_repair_close(struct dbr_page_repair *r)
 static void release_frame(struct dbr_page_repair *r)
 {
     dbr_wal_unlock_aside(&r->wal);
-    (void)pthread_mutex_unlock(&r->checks->node->checkpointing);
+    dbr_mutex_unlock(&r->checks->node->checkpointing);
 }
 
 /* The newest frame of the page. Unless it is 0, the WAL is locked until release_frame().
@@ -90,10 +90,10 @@ static int hold_frame(struct dbr_page_repair *r, uint32_t page, uint32_t *out)
     if (node == NULL) {
         return 0;
     }
-    (void)pthread_mutex_lock(&node->checkpointing);
+    dbr_mutex_lock(&node->checkpointing);
     bool is_empty = dbr_wal_count_frames(&r->wal) == 0;
     if (is_empty || !dbr_wal_lock_aside(&r->wal)) {
-        (void)pthread_mutex_unlock(&node->checkpointing);
+        dbr_mutex_unlock(&node->checkpointing);
         return is_empty ? 0 : DEBROS_EBUSY;
     }
     *out = dbr_wal_find_frame(&r->wal, page);
@@ -110,9 +110,9 @@ uint32_t dbr_page_repair_count(struct dbr_page_repair *r)
     struct vfs_node *node = r->checks->node;
     uint32_t n_pages = 0;
     if (node != NULL) {
-        (void)pthread_mutex_lock(&node->checkpointing);
+        dbr_mutex_lock(&node->checkpointing);
         n_pages = dbr_wal_read_end(&r->wal).n_pages;
-        (void)pthread_mutex_unlock(&node->checkpointing);
+        dbr_mutex_unlock(&node->checkpointing);
     }
     return n_pages != 0 ? n_pages : r->checks->checksums.n_pages;
 }
@@ -221,11 +221,11 @@ int dbr_page_repair_write(struct dbr_page_repair *r, uint32_t page,
         }
         release_frame(r);
     }
-    (void)pthread_mutex_lock(&c->writing);
+    dbr_mutex_lock(&c->writing);
     err = err == 0 ? dbr_checksums_get(&c->checksums, page, &expected) : err;
     if (err == 0 && expected != 0 && expected == dbr_page_stored_checksum(own)) {
         err = write_at(fs_of(r), &r->database, (uint64_t)(page - 1) * DBR_PAGE_SIZE, own);
     }
-    (void)pthread_mutex_unlock(&c->writing);
+    dbr_mutex_unlock(&c->writing);
     return err;
 }

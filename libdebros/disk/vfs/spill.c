@@ -16,7 +16,7 @@ struct vfs_spill_sum {
 
 int dbr_spill_open(struct dbr_spill *spill, struct dbr_vfs *vfs, const char *path)
 {
-    (void)pthread_mutex_lock(&vfs->lock);
+    dbr_mutex_lock(&vfs->lock);
     struct vfs_spill_sum *sum = vfs->spills;
     while (sum != NULL && strcmp(sum->path, path) != 0) {
         sum = sum->next;
@@ -24,7 +24,7 @@ int dbr_spill_open(struct dbr_spill *spill, struct dbr_vfs *vfs, const char *pat
     if (sum == NULL) {
         sum = dbr_calloc(1, sizeof(*sum));
         if (sum == NULL) {
-            (void)pthread_mutex_unlock(&vfs->lock);
+            dbr_mutex_unlock(&vfs->lock);
             return DEBROS_ENOMEM;
         }
         dbr_path_format(sum->path, "%s", path);
@@ -32,7 +32,7 @@ int dbr_spill_open(struct dbr_spill *spill, struct dbr_vfs *vfs, const char *pat
         vfs->spills = sum;
     }
     sum->refs++;
-    (void)pthread_mutex_unlock(&vfs->lock);
+    dbr_mutex_unlock(&vfs->lock);
     *spill = (struct dbr_spill){.vfs = vfs, .sum = sum};
     return 0;
 }
@@ -45,7 +45,7 @@ void dbr_spill_close(struct dbr_spill *spill)
     }
     dbr_assert(spill->files == NULL);
     dbr_spill_add(spill, -spill->bytes);
-    (void)pthread_mutex_lock(&spill->vfs->lock);
+    dbr_mutex_lock(&spill->vfs->lock);
     if (--sum->refs == 0) {
         struct vfs_spill_sum **at = &spill->vfs->spills;
         while (*at != sum) {
@@ -54,7 +54,7 @@ void dbr_spill_close(struct dbr_spill *spill)
         *at = sum->next;
         dbr_free(sum);
     }
-    (void)pthread_mutex_unlock(&spill->vfs->lock);
+    dbr_mutex_unlock(&spill->vfs->lock);
     spill->sum = NULL;
 }
 

@@ -2,10 +2,10 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "os/clock.h"
 #include "vfs/internal.h"
 #include "vfs/leftovers.h"
 #include "vfs/sqlite_calls.h"
@@ -63,9 +63,7 @@ static int vfs_randomness(sqlite3_vfs *base, int size, char *out)
 static int vfs_sleep(sqlite3_vfs *base, int us)
 {
     (void)base;
-    struct timespec time = {.tv_sec = us / 1000000,
-                            .tv_nsec = (long)(us % 1000000) * 1000};
-    (void)nanosleep(&time, NULL);
+    dbr_clock_sleep_us((uint64_t)us);
     return us;
 }
 
@@ -179,12 +177,9 @@ int dbr_vfs_create(struct dbr_vfs **out, struct dbr_fs *fs,
                    (void *)vfs);
     vfs->applier = make_vfs(vfs->applier_name, &vfs->applier_side);
     vfs->reader = make_vfs(vfs->reader_name, &vfs->reader_side);
-    if (pthread_mutex_init(&vfs->lock, NULL) != 0) {
-        dbr_free(vfs);
-        return DEBROS_ENOMEM;
-    }
-    (void)pthread_mutex_init(&vfs->frozen_lock, NULL);
-    (void)pthread_mutex_init(&vfs->dirty.lock, NULL);
+    dbr_mutex_init(&vfs->lock);
+    dbr_mutex_init(&vfs->frozen_lock);
+    dbr_mutex_init(&vfs->dirty.lock);
     if (sqlite3_vfs_register(&vfs->applier, 0) != SQLITE_OK ||
         sqlite3_vfs_register(&vfs->reader, 0) != SQLITE_OK) {
         dbr_vfs_destroy(vfs);
@@ -204,10 +199,10 @@ void dbr_vfs_destroy(struct dbr_vfs *vfs)
     (void)sqlite3_vfs_unregister(&vfs->applier);
     (void)sqlite3_vfs_unregister(&vfs->overlay);
     (void)sqlite3_vfs_unregister(&vfs->reader);
-    (void)pthread_mutex_destroy(&vfs->frozen_lock);
-    (void)pthread_mutex_destroy(&vfs->lock);
+    dbr_mutex_finish(&vfs->frozen_lock);
+    dbr_mutex_finish(&vfs->lock);
     dbr_dirty_pool_trim(&vfs->dirty);
-    (void)pthread_mutex_destroy(&vfs->dirty.lock);
+    dbr_mutex_finish(&vfs->dirty.lock);
     while (vfs->n_chunks > 0) {
         dbr_free(vfs->chunks[--vfs->n_chunks]);
     }

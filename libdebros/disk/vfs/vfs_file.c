@@ -281,9 +281,9 @@ static int file_control(sqlite3_file *base, int op, void *arg)
     if (op == DBR_VFS_HAS_OLD_WAL) {
         const struct vfs_node *node = self(base)->node;
         struct dbr_vfs *vfs = self(base)->side->vfs;
-        (void)pthread_mutex_lock(&vfs->lock);
+        dbr_mutex_lock(&vfs->lock);
         bool is_old = node->has_old_wal;
-        (void)pthread_mutex_unlock(&vfs->lock);
+        dbr_mutex_unlock(&vfs->lock);
         *(bool *)arg = is_old && node->stage == NULL && !dbr_vfs_is_staged(self(base));
         return SQLITE_OK;
     }

@@ -2,11 +2,11 @@
 #ifndef DBR_VFS_VFS_FILE_H
 #define DBR_VFS_VFS_FILE_H
 
-#include <pthread.h>
 #include <sqlite3.h>
 #include <stdatomic.h>
 
 #include "files/path.h"
+#include "os/mutex.h"
 #include "vfs/dirty.h"
 #include "vfs/page.h"
 #include "vfs/spill.h"
@@ -55,7 +55,7 @@ struct vfs_node {
     _Atomic uint64_t frozen_database_end;
     _Atomic uint64_t frozen_wal_end;
     /* wal_checkpoint.h */
-    pthread_mutex_t checkpointing; /* held during a step */
+    struct dbr_mutex checkpointing; /* held during a step */
     _Atomic uint64_t n_flushed;    /* 1 + the newest durable commit; 0: no flush yet */
     atomic_bool is_broken;         /* a step has failed with EIO */
     atomic_bool is_locked_aside;   /* a step has the write lock */
@@ -65,7 +65,7 @@ struct vfs_node {
     atomic_bool has_leftovers; /* no TIDY is planned for them yet */
     atomic_bool has_dropped_pages;
     _Atomic uint64_t dropped_from; /* if so: where they begin in the database file */
-    pthread_mutex_t cutting;       /* held while they are cut */
+    struct dbr_mutex cutting;       /* held while they are cut */
     /* wal_dirty.h */
     struct dbr_dirty dirty;
     atomic_bool has_new_frames; /* see dbr_wal_catch_up() */

@@ -19,12 +19,12 @@ static struct vfs_file *self(sqlite3_file *base)
 
 static void enter(struct vfs_file *file)
 {
-    (void)pthread_mutex_lock(&file->side->vfs->lock);
+    dbr_mutex_lock(&file->side->vfs->lock);
 }
 
 static int leave(struct vfs_file *file, int rc)
 {
-    (void)pthread_mutex_unlock(&file->side->vfs->lock);
+    dbr_mutex_unlock(&file->side->vfs->lock);
     return rc;
 }
 
@@ -80,8 +80,8 @@ int dbr_vfs_node_acquire(struct vfs_file *file)
             return leave(file, SQLITE_NOMEM);
         }
         dbr_path_format(node->path, "%s", path);
-        (void)pthread_mutex_init(&node->checkpointing, NULL);
-        (void)pthread_mutex_init(&node->cutting, NULL);
+        dbr_mutex_init(&node->checkpointing);
+        dbr_mutex_init(&node->cutting);
         dbr_dirty_init(&node->dirty, &vfs->dirty);
         join_checks(vfs, node);
         node->next = vfs->nodes;
@@ -131,8 +131,8 @@ void dbr_vfs_node_release(struct vfs_file *file)
         dbr_assert(atomic_load(&node->frozen_database_end) == 0);
         free_regions(node);
         dbr_dirty_finish(&node->dirty);
-        (void)pthread_mutex_destroy(&node->checkpointing);
-        (void)pthread_mutex_destroy(&node->cutting);
+        dbr_mutex_finish(&node->checkpointing);
+        dbr_mutex_finish(&node->cutting);
         dbr_free(node->frames);
         dbr_free(node);
     }

@@ -62,8 +62,8 @@ int dbr_vfs_guard(struct dbr_fs *fs, struct dbr_file *file)
 
 const char *dbr_vfs_damage(struct dbr_vfs *vfs, char out[DBR_VFS_DAMAGE])
 {
-    (void)pthread_mutex_lock(&vfs->lock);
+    dbr_mutex_lock(&vfs->lock);
     memcpy(out, vfs->damage, DBR_VFS_DAMAGE);
-    (void)pthread_mutex_unlock(&vfs->lock);
+    dbr_mutex_unlock(&vfs->lock);
     return out;
 }

@@ -31,9 +31,9 @@ static int read_bytes(struct vfs_file *file, void *out, size_t len, uint64_t off
  * recover must reach the disk with the next sync, before a checkpoint relies on it. */
 int dbr_vfs_renew_wal(struct vfs_file *file)
 {
-    (void)pthread_mutex_lock(&file->side->vfs->lock);
+    dbr_mutex_lock(&file->side->vfs->lock);
     bool is_known = file->node->n_frames > 0; /* to this process */
-    (void)pthread_mutex_unlock(&file->side->vfs->lock);
+    dbr_mutex_unlock(&file->side->vfs->lock);
     int err = is_known ? 0 : dbr_fs_write_again(fs_of(file), file->file, 0, file->size);
     uint8_t page[DBR_PAGE_SIZE];
     for (uint64_t at = 0; err == DEBROS_EIO && at < file->size; at += sizeof(page)) {
@@ -72,12 +72,12 @@ static uint32_t page_in(const uint8_t *frame)
 
 static int remember(struct vfs_node *node, struct vfs_frame frame, size_t at)
 {
-    (void)pthread_mutex_lock(&node->vfs->lock);
+    dbr_mutex_lock(&node->vfs->lock);
     int err = grow(node, at + 1);
     if (err == 0) {
         node->frames[at] = frame;
     }
-    (void)pthread_mutex_unlock(&node->vfs->lock);
+    dbr_mutex_unlock(&node->vfs->lock);
     return err;
 }
 
@@ -111,9 +111,9 @@ int dbr_vfs_recover_frame(struct vfs_file *file, const uint8_t *frame, uint64_t 
     if (!dbr_page_ok(page, seen.page)) {
         seen.checksum = dbr_page_checksum(page, seen.page);
         bool is_old = !is_dropped(file, frame, offset);
-        (void)pthread_mutex_lock(&node->vfs->lock);
+        dbr_mutex_lock(&node->vfs->lock);
         node->has_old_wal = node->has_old_wal || is_old;
-        (void)pthread_mutex_unlock(&node->vfs->lock);
+        dbr_mutex_unlock(&node->vfs->lock);
     }
     file->read_at = offset;
     return known.page == 0                   ? remember(node, seen, at)

@@ -2,12 +2,12 @@
 
 #include <stddef.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/reader.h"
+#include "os/clock.h"
 #include "vfs/internal.h"
 #include "vfs/wal_index.h"
 
@@ -19,7 +19,7 @@
 
 #define LOCK_TRIES                                                                       \
     100000 /* readers hold the write lock while they look at a torn header */
-#define LOCK_NS 100000
+#define LOCK_US 100
 
 #define FILE_MAGIC   0x377f0682u /* + 1: sums are those of a big-endian machine */
 #define FILE_VERSION 3007000u
@@ -52,11 +52,11 @@ struct dbr_wal_end dbr_wal_read_end(struct dbr_wal *wal)
 {
     const struct vfs_node *node = wal->database->node;
     struct dbr_wal_end end = {0};
-    (void)pthread_mutex_lock(&wal->file->side->vfs->lock);
+    dbr_mutex_lock(&wal->file->side->vfs->lock);
     if (node->n_regions > 0) {
         memcpy(&end, node->regions[0], sizeof(end));
     }
-    (void)pthread_mutex_unlock(&wal->file->side->vfs->lock);
+    dbr_mutex_unlock(&wal->file->side->vfs->lock);
     return end;
 }
 
@@ -150,10 +150,10 @@ static void store_end(struct dbr_wal_end *head, struct dbr_wal_end *end)
  * memory may have changed it. */
 static void put_end(struct dbr_wal *wal, struct dbr_wal_end *head, bool is_commit)
 {
-    (void)pthread_mutex_lock(&wal->file->side->vfs->lock);
+    dbr_mutex_lock(&wal->file->side->vfs->lock);
     wal->end.n_pages = is_commit ? wal->end.n_pages : head->n_pages;
     store_end(head, &wal->end);
-    (void)pthread_mutex_unlock(&wal->file->side->vfs->lock);
+    dbr_mutex_unlock(&wal->file->side->vfs->lock);
 }
 
 void dbr_wal_show_frames(struct dbr_wal *wal)
@@ -165,10 +165,9 @@ void dbr_wal_show_frames(struct dbr_wal *wal)
  * header were torn once more, it would build the index anew from the file. */
 bool dbr_wal_show_size(struct dbr_wal *wal, uint32_t n_pages, uint32_t *n_before)
 {
-    const struct timespec pause = {.tv_nsec = LOCK_NS};
     const struct vfs_node *node = wal->database->node;
     for (int i = 0; i < LOCK_TRIES; i++) {
-        (void)pthread_mutex_lock(&wal->file->side->vfs->lock);
+        dbr_mutex_lock(&wal->file->side->vfs->lock);
         const struct vfs_file *holder = node->shm_exclusive[WRITE_LOCK];
         struct dbr_wal_end *head = node->n_regions > 0 ? node->regions[0] : NULL;
         bool is_there = head != NULL && head->is_init != 0;
@@ -179,11 +178,11 @@ bool dbr_wal_show_size(struct dbr_wal *wal, uint32_t n_pages, uint32_t *n_before
             end.n_pages = n_pages;
             store_end(head, &end);
         }
-        (void)pthread_mutex_unlock(&wal->file->side->vfs->lock);
+        dbr_mutex_unlock(&wal->file->side->vfs->lock);
         if (is_free) {
             return is_there;
         }
-        (void)nanosleep(&pause, NULL);
+        dbr_clock_sleep_us(LOCK_US);
     }
     return false;
 }
@@ -205,13 +204,12 @@ static void unlock(struct dbr_wal *wal, int slot, int count)
 /* A checkpoint holds the lock during a flush, which may take any time. */
 bool dbr_wal_lock(struct dbr_wal *wal)
 {
-    const struct timespec pause = {.tv_nsec = LOCK_NS};
     const atomic_bool *is_aside = &wal->database->node->is_locked_aside;
     for (int i = 0; i < LOCK_TRIES; i += !atomic_load(is_aside)) {
         if (lock(wal, WRITE_LOCK, 1)) {
             return true;
         }
-        (void)nanosleep(&pause, NULL);
+        dbr_clock_sleep_us(LOCK_US);
     }
     return false;
 }
@@ -321,9 +319,9 @@ static bool is_done(struct dbr_wal *wal, struct dbr_wal_end *head)
  * frames. */
 static void admit_readers(struct dbr_wal *wal, struct marks *marks)
 {
-    (void)pthread_mutex_lock(&wal->file->side->vfs->lock);
+    dbr_mutex_lock(&wal->file->side->vfs->lock);
     dbr_assert(wal->database->node->shm_exclusive[CHECKPOINT_LOCK] == NULL);
-    (void)pthread_mutex_unlock(&wal->file->side->vfs->lock);
+    dbr_mutex_unlock(&wal->file->side->vfs->lock);
     marks->backfilled = 0;
     marks->attempted = 0;
     marks->read[1] = 0;
@@ -467,10 +465,10 @@ void dbr_wal_show(struct dbr_wal *wal)
     struct dbr_dirty *dirty = &wal->database->node->dirty;
     dbr_assert(wal->is_begun && !dbr_dirty_has_pages(dirty));
     wal->database->node->has_tail = false;
-    (void)pthread_mutex_lock(&dirty->lock);
+    dbr_mutex_lock(&dirty->lock);
     put_end(wal, shown(wal), true);
     atomic_store(&dirty->newest, atomic_fetch_add(&dirty->written, 1) + 1);
-    (void)pthread_mutex_unlock(&dirty->lock);
+    dbr_mutex_unlock(&dirty->lock);
     dbr_wal_drop(wal);
 }
 
@@ -577,10 +575,10 @@ void dbr_wal_look(struct dbr_wal *wal, struct dbr_wal_state *out)
     }
     struct marks *marks = marks_of(head);
     struct dbr_dirty *dirty = &wal->database->node->dirty;
-    (void)pthread_mutex_lock(&dirty->lock);
+    dbr_mutex_lock(&dirty->lock);
     struct dbr_wal_end end = dbr_wal_read_end(wal);
     out->n_pages = dbr_dirty_has_pages(dirty) ? dirty->n_pages_written : end.n_pages;
-    (void)pthread_mutex_unlock(&dirty->lock);
+    dbr_mutex_unlock(&dirty->lock);
     uint64_t used = VFS_WAL_HEAD + (uint64_t)end.last * VFS_FRAME;
     out->last = out->safe = end.last;
     out->backfilled = marks->backfilled;
@@ -621,9 +619,9 @@ bool dbr_wal_forget(struct dbr_wal *wal)
 bool dbr_wal_is_old(struct dbr_wal *wal)
 {
     struct dbr_vfs *vfs = wal->file->side->vfs;
-    (void)pthread_mutex_lock(&vfs->lock);
+    dbr_mutex_lock(&vfs->lock);
     bool is_old = wal->file->node->has_old_wal;
-    (void)pthread_mutex_unlock(&vfs->lock);
+    dbr_mutex_unlock(&vfs->lock);
     return is_old;
 }
 

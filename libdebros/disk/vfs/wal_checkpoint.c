@@ -381,7 +381,7 @@ int dbr_wal_checkpoint_step(struct dbr_wal_checkpoint *cp, size_t n_pages)
     struct vfs_node *node = cp->node;
     struct step s = {.cp = cp, .fs = cp->vfs->fs};
     dbr_assert(!cp->is_done && n_pages > 0);
-    (void)pthread_mutex_lock(&node->checkpointing);
+    dbr_mutex_lock(&node->checkpointing);
     int err = DEBROS_EIO;
     if (!atomic_load(&node->is_broken)) {
         err = open_step(&s);
@@ -395,7 +395,7 @@ int dbr_wal_checkpoint_step(struct dbr_wal_checkpoint *cp, size_t n_pages)
         atomic_store(&node->is_broken, true);
         err = DEBROS_EIO;
     }
-    (void)pthread_mutex_unlock(&node->checkpointing);
+    dbr_mutex_unlock(&node->checkpointing);
     return err;
 }
 
@@ -457,15 +457,15 @@ int dbr_wal_list_frames(struct dbr_wal_frames *out, const struct dbr_wal *wal)
 bool dbr_wal_exclude_checkpoints(struct dbr_wal *wal)
 {
     struct vfs_node *node = wal->database->node;
-    (void)pthread_mutex_lock(&node->checkpointing);
+    dbr_mutex_lock(&node->checkpointing);
     bool is_broken = atomic_load(&node->is_broken);
     if (is_broken) {
-        (void)pthread_mutex_unlock(&node->checkpointing);
+        dbr_mutex_unlock(&node->checkpointing);
     }
     return !is_broken;
 }
 
 void dbr_wal_admit_checkpoints(struct dbr_wal *wal)
 {
-    (void)pthread_mutex_unlock(&wal->database->node->checkpointing);
+    dbr_mutex_unlock(&wal->database->node->checkpointing);
 }

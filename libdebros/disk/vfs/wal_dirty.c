@@ -58,14 +58,14 @@ bool dbr_wal_commit_dirty(struct dbr_wal *wal, struct dbr_version *list, uint32_
     for (const struct dbr_version *v = list; v != NULL; v = v->next) {
         node->n_dirtied++;
     }
-    (void)pthread_mutex_lock(&d->lock);
+    dbr_mutex_lock(&d->lock);
     bool is_done =
         dbr_dirty_prepare(d, list) && dbr_wal_show_size(wal, n_pages, &n_before);
     if (is_done) {
         d->n_pages_written = dbr_dirty_has_pages(d) ? d->n_pages_written : n_before;
         dbr_dirty_add(d, list);
     }
-    (void)pthread_mutex_unlock(&d->lock);
+    dbr_mutex_unlock(&d->lock);
     if (!is_done) {
         dbr_dirty_pool_give(d->pool, list);
     }
@@ -107,14 +107,14 @@ static int write_begun(struct dbr_wal *wal)
 {
     struct dbr_dirty *d = &node_of(wal)->dirty;
     uint32_t frame = wal->end.last + 1;
-    (void)pthread_mutex_lock(&d->lock);
+    dbr_mutex_lock(&d->lock);
     struct dbr_version *list = dbr_dirty_take(d);
     uint64_t commit = atomic_load(&d->newest);
     uint32_t n_pages = dbr_wal_read_end(wal).n_pages;
-    (void)pthread_mutex_unlock(&d->lock);
+    dbr_mutex_unlock(&d->lock);
     int err = append(wal, list, n_pages);
     DBR_FAILPOINT("db.wal_waiting.written");
-    (void)pthread_mutex_lock(&d->lock);
+    dbr_mutex_lock(&d->lock);
     if (err == 0) {
         dbr_wal_show_frames(wal);
         atomic_store(&node_of(wal)->has_new_frames, true);
@@ -123,7 +123,7 @@ static int write_begun(struct dbr_wal *wal)
     } else {
         dbr_dirty_put_back(list);
     }
-    (void)pthread_mutex_unlock(&d->lock);
+    dbr_mutex_unlock(&d->lock);
     return err;
 }
 

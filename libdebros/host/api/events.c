@@ -1,31 +1,35 @@
 /* The calls that take events from a feed, and that close it. */
-#include <errno.h>
-
 #include "base/check.h"
 #include "driver/mailbox.h"
-#include "runtime/cond.h"
+#include "os/clock.h"
+#include "os/mutex.h"
 #include "runtime/handle.h"
 
 /* False: the time is over. */
-static bool wait(struct dbr_completion *c, const struct timespec *until)
+static bool await_event(struct dbr_completion *c, uint64_t until_us)
 {
+    bool has_time = true;
     c->feeds.takers++;
-    int err = until == NULL ? pthread_cond_wait(&c->feeds.arrived, &c->lock)
-                            : pthread_cond_timedwait(&c->feeds.arrived, &c->lock, until);
+    if (until_us == UINT64_MAX) {
+        dbr_cond_wait(&c->feeds.arrived, &c->lock);
+    } else {
+        has_time = dbr_cond_wait_until(&c->feeds.arrived, &c->lock, until_us);
+    }
     c->feeds.takers--;
-    return err != ETIMEDOUT;
+    return has_time;
 }
 
 int debros_next(debros_node *node, debros_feed id, const debros_event **event,
                 int timeout_ms)
 {
     struct dbr_completion *c = dbr_handle_completion(node);
-    struct timespec until = dbr_cond_time_after(timeout_ms > 0 ? timeout_ms : 0);
+    uint64_t until_us =
+        timeout_ms > 0 ? dbr_clock_after_ms((uint32_t)timeout_ms) : UINT64_MAX;
     struct dbr_feed *feed;
     bool has_time = timeout_ms != 0;
     int err = c->feeds.in_child ? DEBROS_ESTATE : 0;
     *event = NULL;
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     dbr_assert(!has_time || !dbr_completion_is_here(c)); /* the event would never
                                                             arrive */
     while (err == 0 && *event == NULL) {
@@ -35,10 +39,10 @@ int debros_next(debros_node *node, debros_feed id, const debros_event **event,
         } else if ((*event = dbr_feed_next(&c->feeds, feed)) == NULL && !has_time) {
             err = DEBROS_ETIMEDOUT;
         } else if (*event == NULL) {
-            has_time = wait(c, timeout_ms < 0 ? NULL : &until);
+            has_time = await_event(c, until_us);
         }
     }
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     return err;
 }
 
@@ -50,7 +54,7 @@ int debros_next_ready(debros_node *node, debros_feed id, debros_ready_cb ready,
     if (c->feeds.in_child) {
         return DEBROS_ESTATE;
     }
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     struct dbr_feed *feed = dbr_handle_find_feed(node, id);
     if (feed == NULL || feed->callback != NULL) {
         err = feed == NULL ? DEBROS_ENOTFOUND : DEBROS_EINVAL;
@@ -62,14 +66,14 @@ int debros_next_ready(debros_node *node, debros_feed id, debros_ready_cb ready,
         feed->ready = ready;
         feed->ready_data = data;
     }
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     return err;
 }
 
 void debros_feed_close(debros_node *node, debros_feed id)
 {
     struct dbr_completion *c = dbr_handle_completion(node);
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     struct dbr_feed *feed = dbr_handle_find_feed(node, id);
     if (feed != NULL && !feed->has_ended && !c->feeds.in_child) {
         dbr_feed_close(&c->feeds, feed);
@@ -83,7 +87,7 @@ void debros_feed_close(debros_node *node, debros_feed id)
             dbr_completion_wake(c);
         }
     }
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
 }
 
 void debros_close(debros_node *node, debros_feed id)

@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "crypto/system.h"
-#include "driver/thread.h"
+#include "os/thread.h"
 #include "runtime/calls/open_transactions.h"
 #include "runtime/failpoints.h"
 #include "runtime/fork.h"
@@ -143,7 +143,7 @@ static void end_thread(debros_node *node)
 {
     if (node->has_thread) {
         /* A callback must not do this. */
-        dbr_assert(!pthread_equal(node->thread.id, pthread_self()));
+        dbr_assert(node->thread.id != dbr_thread_self());
         dbr_mailbox_post(node->mailbox, &node->end.link);
         dbr_thread_join(node->thread);
     }
@@ -190,13 +190,13 @@ static int undo_start(debros_node *node, debros_req *req)
     struct dbr_completion *c = &node->completion;
     dbr_auto_backup_quit(node);
     dbr_auto_backup_join(node);
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     node->state = DBR_NODE_NEW;
     req->reserved[0] = NULL;
     c->pending--;
     dbr_completion_unref(node->start_call);
     node->start_call = NULL;
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     return dbr_call_refuse(req, DEBROS_ENOMEM,
                            "the thread of the node cannot be started");
 }

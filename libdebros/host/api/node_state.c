@@ -25,7 +25,7 @@ int debros_node_check(debros_node *node, debros_detail *detail)
     if (dbr_fork_is_child(node)) {
         return dbr_detail_set(detail, DEBROS_ESTATE, "%s", DBR_FORK_REFUSAL);
     }
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     if (node->failure != 0) {
         err = dbr_detail_set(detail, node->failure, "%s", node->failure_detail.text);
         (void)dbr_detail_reason(detail, debros_detail_reason(&node->failure_detail), err);
@@ -34,7 +34,7 @@ int debros_node_check(debros_node *node, debros_detail *detail)
     } else {
         err = dbr_detail_set(detail, DEBROS_ESTATE, "the node is not running");
     }
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     return err;
 }
 
@@ -43,12 +43,12 @@ void debros_node_payer(debros_node *handle, const char *ns, char payer[64])
     debros_node *node = dbr_node_behind(handle);
     payer[0] = '\0';
     if (dbr_is_handle(handle) && !dbr_fork_is_child(node)) {
-        pthread_mutex_lock(&node->completion.lock);
+        dbr_mutex_lock(&node->completion.lock);
         (void)snprintf(payer, DBR_POOL_NAME_SIZE, "%s",
                        dbr_known_keys_payer(&node->known_keys,
                                             &dbr_handle_of(handle)->key,
                                             ns != NULL ? ns : "default"));
-        pthread_mutex_unlock(&node->completion.lock);
+        dbr_mutex_unlock(&node->completion.lock);
     }
 }
 

@@ -4,7 +4,7 @@
 
 int debros_event_fd(const debros_node *node)
 {
-    return dbr_handle_completion(node)->fds[0];
+    return dbr_handle_completion(node)->pair.reader;
 }
 
 int debros_dispatch(debros_node *node, size_t max)
@@ -28,9 +28,9 @@ static bool is_foreign(const debros_node *node, const debros_req *req)
     struct dbr_completion *c = dbr_handle_completion(node);
     bool is_other = false;
     if (dbr_is_handle(node)) {
-        pthread_mutex_lock(&c->lock);
+        dbr_mutex_lock(&c->lock);
         is_other = is_of_other_key(node, req);
-        pthread_mutex_unlock(&c->lock);
+        dbr_mutex_unlock(&c->lock);
     }
     return is_other;
 }
@@ -66,30 +66,30 @@ int debros_reason(const debros_req *req)
 void debros_sql_counters(debros_node *node, const debros_sql *req, debros_counters *out)
 {
     struct dbr_completion *c = dbr_handle_completion(node);
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     const struct dbr_call *call = dbr_completion_find(c, &req->base);
     bool has_reply =
         call != NULL &&
         (call->state == DBR_CALL_DELIVERING || call->state == DBR_CALL_DELIVERED) &&
         dbr_handle_owns(node, &call->request.as) && call->request.sql != NULL;
     *out = has_reply ? call->request.sql->counters : (debros_counters){0};
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
 }
 
 void debros_release(debros_node *node, debros_req *req)
 {
     struct dbr_completion *c = dbr_handle_completion(node);
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     if (!is_of_other_key(node, req)) {
         (void)dbr_completion_release(req);
     }
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
 }
 
 void debros_cancel(debros_node *node, debros_req *req)
 {
     struct dbr_completion *c = dbr_handle_completion(node);
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     struct dbr_call *call = req->reserved[0];
     if (call != NULL && call->state == DBR_CALL_FLYING && !call->canceling &&
         !c->feeds.in_child && !is_of_other_key(node, req)) {
@@ -97,5 +97,5 @@ void debros_cancel(debros_node *node, debros_req *req)
         call->refs++; /* for the message */
         dbr_mailbox_post(c->feeds.mailbox, &call->cancel.link);
     }
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
 }

@@ -2,13 +2,13 @@
 #ifndef DBR_DRIVER_INTERNAL_H
 #define DBR_DRIVER_INTERNAL_H
 
-#include <pthread.h>
 #include <uv.h>
 
 #include "base/list.h"
 #include "driver/busy_poll.h"
 #include "driver/loan.h"
 #include "driver/loop.h"
+#include "os/mutex.h"
 
 struct dbr_multicast;
 struct tcp_conn;
@@ -65,7 +65,7 @@ struct dbr_loop {
 struct dbr_wake {
     struct dbr_list link;
     uv_async_t async;
-    pthread_mutex_t lock;
+    struct dbr_mutex lock;
     bool open; /* `lock` */
     void (*run)(void *data);
     void *data;

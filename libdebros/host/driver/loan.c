@@ -8,7 +8,7 @@
 void dbr_loan_init(struct dbr_loan *loan)
 {
     *loan = (struct dbr_loan){.state = DBR_LOAN_KEPT, .alarm_at = DBR_TIME_NEVER};
-    pthread_mutex_init(&loan->lock, NULL);
+    dbr_mutex_init(&loan->lock);
 }
 
 void dbr_loan_finish(struct dbr_loan *loan)
@@ -17,7 +17,7 @@ void dbr_loan_finish(struct dbr_loan *loan)
     if (loan->has_parking) {
         dbr_parking_close(&loan->parking);
     }
-    pthread_mutex_destroy(&loan->lock);
+    dbr_mutex_finish(&loan->lock);
 }
 
 /* An alarm that is too early stays. It costs one needless turn, but to move it would cost
@@ -44,11 +44,11 @@ bool dbr_loan_offer(struct dbr_loan *loan, int fd, dbr_time until, dbr_time now)
     if (!loan->has_parking) {
         return false;
     }
-    pthread_mutex_lock(&loan->lock);
+    dbr_mutex_lock(&loan->lock);
     dbr_assert(loan->state == DBR_LOAN_KEPT);
     ring_by(loan, until, now);
     loan->state = DBR_LOAN_OFFERED;
-    pthread_mutex_unlock(&loan->lock);
+    dbr_mutex_unlock(&loan->lock);
     return true;
 }
 
@@ -58,7 +58,7 @@ bool dbr_loan_reclaim(struct dbr_loan *loan, bool may_sleep)
     if (event == DBR_PARKING_NOTHING) {
         return false;
     }
-    pthread_mutex_lock(&loan->lock);
+    dbr_mutex_lock(&loan->lock);
     if (event == DBR_PARKING_ALARM) {
         loan->alarm_at = DBR_TIME_NEVER; /* whoever has the loop sets the next one */
     }
@@ -66,7 +66,7 @@ bool dbr_loan_reclaim(struct dbr_loan *loan, bool may_sleep)
     if (is_back) {
         loan->state = DBR_LOAN_KEPT;
     }
-    pthread_mutex_unlock(&loan->lock);
+    dbr_mutex_unlock(&loan->lock);
     return is_back;
 }
 
@@ -81,22 +81,22 @@ bool dbr_loan_take(struct dbr_loan *loan)
     if (loan->state != DBR_LOAN_OFFERED) {
         return false;
     }
-    pthread_mutex_lock(&loan->lock);
+    dbr_mutex_lock(&loan->lock);
     bool is_taken = loan->state == DBR_LOAN_OFFERED;
     if (is_taken) {
         loan->state = DBR_LOAN_TAKEN;
         dbr_parking_watch(&loan->parking, false);
     }
-    pthread_mutex_unlock(&loan->lock);
+    dbr_mutex_unlock(&loan->lock);
     return is_taken;
 }
 
 void dbr_loan_return(struct dbr_loan *loan, dbr_time until, dbr_time now)
 {
-    pthread_mutex_lock(&loan->lock);
+    dbr_mutex_lock(&loan->lock);
     dbr_assert(loan->state == DBR_LOAN_TAKEN);
     loan->state = until <= now ? DBR_LOAN_KEPT : DBR_LOAN_OFFERED;
     dbr_parking_watch(&loan->parking, true);
     ring_by(loan, until, now);
-    pthread_mutex_unlock(&loan->lock);
+    dbr_mutex_unlock(&loan->lock);
 }

@@ -4,11 +4,11 @@
 #ifndef DBR_DRIVER_LOAN_H
 #define DBR_DRIVER_LOAN_H
 
-#include <pthread.h>
 #include <stdatomic.h>
 
 #include "base/clock.h"
-#include "driver/parking.h"
+#include "os/mutex.h"
+#include "os/parking.h"
 
 /* An offer costs a system call. So the own thread makes only so many after a borrower has
  * asked, and none in a program that never blocks. */
@@ -17,7 +17,7 @@
 enum dbr_loan_state { DBR_LOAN_KEPT, DBR_LOAN_OFFERED, DBR_LOAN_TAKEN };
 
 struct dbr_loan {
-    pthread_mutex_t lock; /* for changes of `state`, and for `alarm_at` */
+    struct dbr_mutex lock; /* for changes of `state`, and for `alarm_at` */
     _Atomic enum dbr_loan_state state;
     atomic_uint n_offers; /* that are left */
     dbr_time alarm_at;

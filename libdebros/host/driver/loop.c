@@ -1,13 +1,12 @@
 #include "driver/loop.h"
 
 #include <poll.h>
-#include <sched.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
 #include "driver/internal.h"
 #include "driver/multicast.h"
-#include "driver/thread.h"
+#include "os/thread.h"
 
 #define MAX_SLEEP_MS (60u * 60 * 1000)
 #define NS_PER_MS    1000000u
@@ -108,7 +107,7 @@ static void poll_busily(struct dbr_loop *loop, const struct dbr_busy_poll *busy,
         return;
     }
     while (now < end && !dbr_loop_has_events(loop)) {
-        (void)sched_yield();
+        dbr_thread_yield();
         now = uv_hrtime();
     }
     if (loop->is_lent && now > end) {
@@ -167,7 +166,7 @@ bool dbr_loop_borrow(struct dbr_loop *loop)
     if (borrowed != NULL || !dbr_thread_may_run_loop() || !dbr_loan_take(&loop->loan)) {
         return false;
     }
-    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &loop->cancel_state);
+    loop->cancel_state = dbr_thread_defer_cancel();
     loop->is_lent = true;
     borrowed = loop;
     return true;
@@ -190,7 +189,7 @@ void dbr_loop_give_back(struct dbr_loop *loop)
     loop->is_lent = false;
     loop->is_recalled = false;
     dbr_loan_return(&loop->loan, until, dbr_loop_now());
-    pthread_setcancelstate(state, &state);
+    dbr_thread_allow_cancel(state);
 }
 
 bool dbr_loop_tick(struct dbr_loop *loop)
@@ -239,7 +238,7 @@ static void turn_after_offer(struct dbr_loop *loop, uint64_t begin)
     bool polls = end > begin;
     while (!dbr_loan_reclaim(&loop->loan, !polls)) {
         if (polls) {
-            (void)sched_yield();
+            dbr_thread_yield();
             polls = uv_hrtime() < end && !dbr_loan_is_taken(&loop->loan);
         }
     }

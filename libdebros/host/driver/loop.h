@@ -99,7 +99,5 @@ const struct dbr_histogram *dbr_loop_lags(const struct dbr_loop *loop);
 dbr_time dbr_loop_now(void);
 uint64_t dbr_loop_now_us(void); /* the same clock, in microseconds */
 int64_t dbr_loop_wall_ms(void); /* Unix time */
-/* Unlike dbr_loop_now(), this clock also runs while the machine is suspended. */
-dbr_time dbr_loop_boot_ms(void);
 
 #endif

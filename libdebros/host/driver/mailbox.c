@@ -1,13 +1,12 @@
 #include "driver/mailbox.h"
 
-#include <pthread.h>
-
 #include "base/alloc.h"
 #include "debros.h"
 #include "driver/wake.h"
+#include "os/mutex.h"
 
 struct dbr_mailbox {
-    pthread_mutex_t lock;
+    struct dbr_mutex lock;
     struct dbr_list mail; /* protected by `lock` */
     bool is_announced;    /* the same; a post has woken the loop for `mail` */
     struct dbr_wake *wake;
@@ -58,7 +57,7 @@ int dbr_mailbox_open(struct dbr_mailbox **out, struct dbr_loop *loop,
         dbr_free(box);
         return err;
     }
-    pthread_mutex_init(&box->lock, NULL);
+    dbr_mutex_init(&box->lock);
     dbr_list_init(&box->mail);
     box->deliver = deliver;
     box->data = data;
@@ -68,11 +67,11 @@ int dbr_mailbox_open(struct dbr_mailbox **out, struct dbr_loop *loop,
 
 void dbr_mailbox_post(struct dbr_mailbox *box, struct dbr_list *mail)
 {
-    pthread_mutex_lock(&box->lock);
+    dbr_mutex_lock(&box->lock);
     bool was_announced = box->is_announced;
     box->is_announced = true;
     dbr_list_push_back(&box->mail, mail);
-    pthread_mutex_unlock(&box->lock);
+    dbr_mutex_unlock(&box->lock);
     if (!was_announced) {
         dbr_wake_send(box->wake);
     }
@@ -80,9 +79,9 @@ void dbr_mailbox_post(struct dbr_mailbox *box, struct dbr_list *mail)
 
 void dbr_mailbox_put(struct dbr_mailbox *box, struct dbr_list *mail)
 {
-    pthread_mutex_lock(&box->lock);
+    dbr_mutex_lock(&box->lock);
     dbr_list_push_back(&box->mail, mail);
-    pthread_mutex_unlock(&box->lock);
+    dbr_mutex_unlock(&box->lock);
 }
 
 void dbr_mailbox_wake(struct dbr_mailbox *box)
@@ -92,10 +91,10 @@ void dbr_mailbox_wake(struct dbr_mailbox *box)
 
 void dbr_mailbox_take(struct dbr_mailbox *box, struct dbr_list *out)
 {
-    pthread_mutex_lock(&box->lock);
+    dbr_mutex_lock(&box->lock);
     splice(out, &box->mail);
     box->is_announced = false;
-    pthread_mutex_unlock(&box->lock);
+    dbr_mutex_unlock(&box->lock);
 }
 
 void dbr_mailbox_free(struct dbr_mailbox *box)
@@ -105,6 +104,6 @@ void dbr_mailbox_free(struct dbr_mailbox *box)
     }
     dbr_assert(dbr_list_is_empty(&box->mail));
     dbr_wake_free(box->wake);
-    pthread_mutex_destroy(&box->lock);
+    dbr_mutex_finish(&box->lock);
     dbr_free(box);
 }

@@ -6,7 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "driver/conn.h"
-#include "driver/thread.h"
+#include "os/thread.h"
 
 struct name_dial {
     UT_hash_handle hh; /* of loop->names, while the owner knows it */
@@ -35,10 +35,10 @@ int dbr_name_resolve(struct dbr_loop *loop, uv_getaddrinfo_t *request, const cha
                      const char *port, const struct addrinfo *hints,
                      uv_getaddrinfo_cb resolved)
 {
-    sigset_t before;
+    struct dbr_signal_mask before;
     dbr_thread_block_signals(&before);
     int err = uv_getaddrinfo(&loop->uv, request, resolved, name, port, hints);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    dbr_thread_restore_signals(&before);
     return err;
 }
 

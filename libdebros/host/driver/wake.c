@@ -3,6 +3,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "driver/internal.h"
+#include "os/thread.h"
 
 static void on_async(uv_async_t *async)
 {
@@ -22,7 +23,7 @@ int dbr_wake_open(struct dbr_wake **out, struct dbr_loop *loop, void (*run)(void
         dbr_free(wake);
         return DEBROS_ENOMEM;
     }
-    pthread_mutex_init(&wake->lock, NULL);
+    dbr_mutex_init(&wake->lock);
     wake->async.data = wake;
     wake->run = run;
     wake->data = data;
@@ -34,23 +35,22 @@ int dbr_wake_open(struct dbr_wake **out, struct dbr_loop *loop, void (*run)(void
 
 void dbr_wake_send(struct dbr_wake *wake)
 {
-    int state;
     /* The write is a cancellation point, and a thread of the program holds locks here. */
-    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &state);
+    int state = dbr_thread_defer_cancel();
     /* The lock ensures that the handle stays open during the call. */
-    pthread_mutex_lock(&wake->lock);
+    dbr_mutex_lock(&wake->lock);
     if (wake->open) {
         uv_async_send(&wake->async);
     }
-    pthread_mutex_unlock(&wake->lock);
-    pthread_setcancelstate(state, &state);
+    dbr_mutex_unlock(&wake->lock);
+    dbr_thread_allow_cancel(state);
 }
 
 void dbr_wake_shut(struct dbr_wake *wake)
 {
-    pthread_mutex_lock(&wake->lock);
+    dbr_mutex_lock(&wake->lock);
     wake->open = false;
-    pthread_mutex_unlock(&wake->lock);
+    dbr_mutex_unlock(&wake->lock);
     dbr_list_remove(&wake->link);
     uv_close((uv_handle_t *)&wake->async, NULL);
 }
@@ -61,6 +61,6 @@ void dbr_wake_free(struct dbr_wake *wake)
         return;
     }
     dbr_assert(!wake->open);
-    pthread_mutex_destroy(&wake->lock);
+    dbr_mutex_finish(&wake->lock);
     dbr_free(wake);
 }

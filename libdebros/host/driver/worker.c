@@ -1,12 +1,12 @@
 #include "driver/worker.h"
 
-#include <time.h>
-
 #include "base/alloc.h"
 #include "base/check.h"
 #include "debros.h"
-#include "driver/thread.h"
 #include "driver/wake.h"
+#include "os/clock.h"
+#include "os/mutex.h"
+#include "os/thread.h"
 
 struct worker_thread {
     struct dbr_worker *worker;
@@ -17,8 +17,8 @@ struct worker_thread {
 struct dbr_worker {
     struct dbr_worker_config config;
     struct dbr_wake *wake;
-    pthread_mutex_t lock;
-    pthread_cond_t changed;
+    struct dbr_mutex lock;
+    struct dbr_cond changed;
     /* The following fields are protected by `lock`. */
     struct dbr_chain waiting;
     struct dbr_chain done;
@@ -35,7 +35,7 @@ struct dbr_worker {
 static bool next_batch(struct dbr_worker *worker, struct dbr_chain *batch)
 {
     while (worker->waiting.head == NULL && !worker->finishing && !worker->ending) {
-        pthread_cond_wait(&worker->changed, &worker->lock);
+        dbr_cond_wait(&worker->changed, &worker->lock);
     }
     if (worker->ending || worker->waiting.head == NULL) {
         return false;
@@ -55,23 +55,23 @@ static void *thread_main(void *data)
     struct dbr_worker *worker = self->worker;
     struct dbr_chain batch;
     dbr_chain_init(&batch, worker->config.link_offset);
-    pthread_mutex_lock(&worker->lock);
+    dbr_mutex_lock(&worker->lock);
     while (next_batch(worker, &batch)) {
         worker->n_running++;
-        pthread_mutex_unlock(&worker->lock);
+        dbr_mutex_unlock(&worker->lock);
         worker->config.run(worker->config.data, worker, self->number, batch.head);
-        pthread_mutex_lock(&worker->lock);
+        dbr_mutex_lock(&worker->lock);
         worker->n_running--;
         bool first = worker->done.head == NULL;
         dbr_chain_append(&worker->done, &batch);
         if (first) {
             /* Release the lock first, so that the woken thread can take it at once. */
-            pthread_mutex_unlock(&worker->lock);
+            dbr_mutex_unlock(&worker->lock);
             dbr_wake_send(worker->wake);
-            pthread_mutex_lock(&worker->lock);
+            dbr_mutex_lock(&worker->lock);
         }
     }
-    pthread_mutex_unlock(&worker->lock);
+    dbr_mutex_unlock(&worker->lock);
     return NULL;
 }
 
@@ -80,11 +80,11 @@ static void on_wake(void *data)
     struct dbr_worker *worker = data;
     struct dbr_chain jobs;
     dbr_chain_init(&jobs, worker->config.link_offset);
-    pthread_mutex_lock(&worker->lock);
+    dbr_mutex_lock(&worker->lock);
     if (!worker->finishing && !worker->ending) {
         dbr_chain_append(&jobs, &worker->done);
     }
-    pthread_mutex_unlock(&worker->lock);
+    dbr_mutex_unlock(&worker->lock);
     if (jobs.head != NULL) {
         worker->config.done(worker->config.data, jobs.head);
     }
@@ -126,12 +126,8 @@ int dbr_worker_create(struct dbr_worker **out, struct dbr_loop *loop,
         dbr_free(worker);
         return err;
     }
-    pthread_mutex_init(&worker->lock, NULL);
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&worker->changed, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    dbr_mutex_init(&worker->lock);
+    dbr_cond_init(&worker->changed);
     /* From here on the loop also uses the wake object. After an error the caller gets a
      * stopped worker and frees it as usual. */
     *out = worker;
@@ -154,52 +150,48 @@ void dbr_worker_add(struct dbr_worker *worker, struct dbr_chain *jobs)
          job = dbr_chain_next(jobs, job)) {
         n++;
     }
-    pthread_mutex_lock(&worker->lock);
+    dbr_mutex_lock(&worker->lock);
     dbr_chain_append(&worker->waiting, jobs);
     worker->n_waiting += n;
     size_t needed = worker->finishing ? 0 : worker->n_waiting + worker->n_running;
-    pthread_mutex_unlock(&worker->lock);
+    dbr_mutex_unlock(&worker->lock);
     (void)start_threads(worker, needed); /* without one, the job waits for a busy one */
     if (worker->config.n_threads > 1) {
-        pthread_cond_broadcast(&worker->changed);
+        dbr_cond_broadcast(&worker->changed);
     } else {
-        pthread_cond_signal(&worker->changed);
+        dbr_cond_signal(&worker->changed);
     }
 }
 
 bool dbr_worker_is_idle(struct dbr_worker *worker)
 {
-    pthread_mutex_lock(&worker->lock);
+    dbr_mutex_lock(&worker->lock);
     bool idle = worker->waiting.head == NULL && worker->n_running == 0 &&
                 worker->done.head == NULL && !worker->finishing && !worker->ending;
-    pthread_mutex_unlock(&worker->lock);
+    dbr_mutex_unlock(&worker->lock);
     return idle;
 }
 
 bool dbr_worker_pause(struct dbr_worker *worker, uint32_t ms)
 {
-    struct timespec until;
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    uint64_t ns = (uint64_t)until.tv_nsec + (uint64_t)(ms % 1000) * 1000000;
-    until.tv_sec += (time_t)(ms / 1000 + ns / 1000000000);
-    until.tv_nsec = (long)(ns % 1000000000);
-    pthread_mutex_lock(&worker->lock);
-    int err = 0;
-    while (!worker->finishing && !worker->ending && err == 0) {
-        err = pthread_cond_timedwait(&worker->changed, &worker->lock, &until);
+    uint64_t until_us = dbr_clock_after_ms(ms);
+    dbr_mutex_lock(&worker->lock);
+    bool has_time = true;
+    while (!worker->finishing && !worker->ending && has_time) {
+        has_time = dbr_cond_wait_until(&worker->changed, &worker->lock, until_us);
     }
     bool go_on = !worker->finishing && !worker->ending;
-    pthread_mutex_unlock(&worker->lock);
+    dbr_mutex_unlock(&worker->lock);
     return go_on;
 }
 
 void dbr_worker_stop(struct dbr_worker *worker, bool finish)
 {
-    pthread_mutex_lock(&worker->lock);
+    dbr_mutex_lock(&worker->lock);
     worker->finishing = true;
     worker->ending = worker->ending || !finish;
-    pthread_cond_broadcast(&worker->changed);
-    pthread_mutex_unlock(&worker->lock);
+    dbr_cond_broadcast(&worker->changed);
+    dbr_mutex_unlock(&worker->lock);
     for (size_t i = 0; i < worker->n_started; i++) {
         dbr_thread_join(worker->threads[i].thread);
     }
@@ -221,7 +213,7 @@ void dbr_worker_free(struct dbr_worker *worker)
     dbr_assert(worker->n_started == 0);
     dbr_assert(worker->done.head == NULL && worker->waiting.head == NULL);
     dbr_wake_free(worker->wake);
-    pthread_cond_destroy(&worker->changed);
-    pthread_mutex_destroy(&worker->lock);
+    dbr_cond_finish(&worker->changed);
+    dbr_mutex_finish(&worker->lock);
     dbr_free(worker);
 }

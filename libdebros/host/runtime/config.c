@@ -10,6 +10,7 @@
 #include "cluster/members/members.h"
 #include "cluster/members/http_url.h"
 #include "core/core.h"
+#include "os/process.h"
 #include "transfer/message.h"
 #include "tls/tls.h"
 
@@ -26,12 +27,10 @@ size_t dbr_config_memory(const debros_config *config)
     if (config->max_memory != 0) {
         return config->max_memory < SIZE_MAX ? (size_t)config->max_memory : SIZE_MAX;
     }
-    long pages = sysconf(_SC_PHYS_PAGES);
-    long page_size = sysconf(_SC_PAGESIZE);
-    if (pages <= 0 || page_size <= 0) {
+    size_t quarter = (size_t)(dbr_host_memory() / 4);
+    if (quarter == 0) {
         return 0;
     }
-    size_t quarter = (size_t)pages / 4 * (size_t)page_size;
     return quarter > DBR_CONFIG_MIN_MEMORY ? quarter : DBR_CONFIG_MIN_MEMORY;
 }
 
@@ -230,7 +229,7 @@ static bool name_by_host(struct dbr_config *out)
 {
     char host[HOST_NAME_SIZE] = "";
     if (out->c.node_name == NULL || out->c.node_name[0] == '\0') {
-        (void)gethostname(host, sizeof(host) - 1);
+        dbr_host_name(host, sizeof(host));
         host[DBR_MEMBER_NAME_SIZE - 1] = '\0';
         out->c.node_name = dbr_arena_strdup(&out->arena, host);
     }

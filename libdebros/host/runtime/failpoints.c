@@ -1,29 +1,25 @@
 #include "runtime/failpoints.h"
 
-#include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "base/failpoint.h"
+#include "os/clock.h"
+#include "os/mutex.h"
+#include "os/process.h"
 
 #define SPEC_MAX 1024
 
-static pthread_once_t once = PTHREAD_ONCE_INIT;
+static struct dbr_once once = DBR_ONCE_INIT;
 static char spec[SPEC_MAX]; /* ",NAME=action,..." */
 
 static void act(const char *action)
 {
     if (strncmp(action, "crash", 5) == 0) {
-        (void)kill(getpid(), SIGKILL); /* as in a power failure: nothing is cleaned up */
+        dbr_process_kill(); /* as in a power failure: nothing is cleaned up */
     } else if (strncmp(action, "sleep:", 6) == 0) {
-        unsigned long ms = strtoul(action + 6, NULL, 10);
-        struct timespec pause = {.tv_sec = (time_t)(ms / 1000),
-                                 .tv_nsec = (long)(ms % 1000) * 1000000};
-        (void)nanosleep(&pause, NULL);
+        dbr_clock_sleep_us(strtoull(action + 6, NULL, 10) * 1000);
     }
 }
 
@@ -48,5 +44,5 @@ static void read_environment(void)
 
 void dbr_failpoints_from_environment(void)
 {
-    (void)pthread_once(&once, read_environment);
+    dbr_once_run(&once, read_environment);
 }

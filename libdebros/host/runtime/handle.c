@@ -35,9 +35,9 @@ bool dbr_handle_copy_identity(struct dbr_keypair *out, const debros_node *node)
         return false;
     }
     struct dbr_completion *c = dbr_handle_completion(node);
-    pthread_mutex_lock(&c->lock); /* a node that ends wipes it */
+    dbr_mutex_lock(&c->lock); /* a node that ends wipes it */
     *out = node->identity;
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     return true;
 }
 
@@ -49,21 +49,21 @@ struct dbr_completion *dbr_handle_completion(const debros_node *node)
 struct dbr_feed *dbr_handle_create_feed(debros_node *node, const debros_pubsub *like)
 {
     struct dbr_completion *c = dbr_handle_completion(node);
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     struct dbr_feed *feed = dbr_feed_create(&c->feeds, like);
     if (feed != NULL) {
         feed->owner = dbr_handle_of(node)->key;
     }
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     return feed;
 }
 
 void dbr_handle_drop_feed(debros_node *node, debros_feed id)
 {
     struct dbr_completion *c = dbr_handle_completion(node);
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     dbr_feed_open(&c->feeds, id, false);
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
 }
 
 struct dbr_feed *dbr_handle_find_feed(const debros_node *node, debros_feed id)

@@ -8,26 +8,26 @@
 
 void dbr_gauges_init(struct dbr_gauges *gauges)
 {
-    pthread_mutex_init(&gauges->lock, NULL);
+    dbr_mutex_init(&gauges->lock);
 }
 
 void dbr_gauges_finish(struct dbr_gauges *gauges)
 {
-    pthread_mutex_destroy(&gauges->lock);
+    dbr_mutex_finish(&gauges->lock);
 }
 
 void dbr_gauges_flush_begins(struct dbr_gauges *gauges)
 {
-    pthread_mutex_lock(&gauges->lock);
+    dbr_mutex_lock(&gauges->lock);
     gauges->flush_since_us = dbr_loop_now_us();
-    pthread_mutex_unlock(&gauges->lock);
+    dbr_mutex_unlock(&gauges->lock);
 }
 
 void dbr_gauges_flush_ended(struct dbr_gauges *gauges, int status)
 {
     uint64_t now_us = dbr_loop_now_us();
     dbr_time now = dbr_loop_now();
-    pthread_mutex_lock(&gauges->lock);
+    dbr_mutex_lock(&gauges->lock);
     if (status == 0) {
         dbr_window_add(&gauges->flush, now_us - gauges->flush_since_us, now);
         dbr_histogram_add(&gauges->flushes, now_us - gauges->flush_since_us);
@@ -37,12 +37,12 @@ void dbr_gauges_flush_ended(struct dbr_gauges *gauges, int status)
         gauges->short_of = status;
     }
     gauges->flush_since_us = 0;
-    pthread_mutex_unlock(&gauges->lock);
+    dbr_mutex_unlock(&gauges->lock);
 }
 
 void dbr_gauges_applied(struct dbr_gauges *gauges, int status, const char *detail)
 {
-    pthread_mutex_lock(&gauges->lock);
+    dbr_mutex_lock(&gauges->lock);
     if (status == 0) {
         gauges->apply_since = 0;
     } else {
@@ -50,14 +50,14 @@ void dbr_gauges_applied(struct dbr_gauges *gauges, int status, const char *detai
         gauges->apply_since = since != 0 ? since : dbr_loop_now();
         dbr_detail_set(&gauges->apply_detail, status, "%s", detail);
     }
-    pthread_mutex_unlock(&gauges->lock);
+    dbr_mutex_unlock(&gauges->lock);
 }
 
 void dbr_gauges_end_waits(struct dbr_gauges *gauges)
 {
-    pthread_mutex_lock(&gauges->lock);
+    dbr_mutex_lock(&gauges->lock);
     gauges->short_since = gauges->apply_since = 0;
-    pthread_mutex_unlock(&gauges->lock);
+    dbr_mutex_unlock(&gauges->lock);
 }
 
 static uint64_t larger(uint64_t a, uint64_t b)
@@ -76,7 +76,7 @@ static void read_gauges(struct dbr_gauges *gauges, struct dbr_host *host,
                         debros_detail *apply_detail, dbr_time now)
 {
     uint64_t now_us = dbr_loop_now_us();
-    pthread_mutex_lock(&gauges->lock);
+    dbr_mutex_lock(&gauges->lock);
     uint64_t since = gauges->flush_since_us;
     host->flush_p99_us =
         larger(host->flush_p99_us, dbr_window_percentile(&gauges->flush, 99, now));
@@ -90,7 +90,7 @@ static void read_gauges(struct dbr_gauges *gauges, struct dbr_host *host,
         host->apply_waits_ms = waited(gauges->apply_since, now);
         *apply_detail = gauges->apply_detail;
     }
-    pthread_mutex_unlock(&gauges->lock);
+    dbr_mutex_unlock(&gauges->lock);
     host->apply_detail = apply_detail->text;
 }
 
@@ -111,9 +111,9 @@ void dbr_health_measure(debros_node *node)
     struct dbr_fs_space space;
     bool is_known = node->fs != NULL && node->fs->ops->space(node->fs, &space) == 0;
     host.disk_free = is_known ? space.free : UINT64_MAX;
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     host.pending = (uint32_t)node->completion.pending;
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     if (node->store != NULL) {
         dbr_store_view_pools(host.pools, node->store, dbr_core_access(node->core));
     }

@@ -2,17 +2,17 @@
 #ifndef DBR_RUNTIME_HEALTH_H
 #define DBR_RUNTIME_HEALTH_H
 
-#include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "base/stats/window.h"
 #include "command/request_stats.h"
 #include "debros.h"
+#include "os/mutex.h"
 
 /* Each replica has its own. Those of group 0 also have what concerns the node. */
 struct dbr_gauges {
-    pthread_mutex_t lock;
+    struct dbr_mutex lock;
     /* Protected by `lock`: the store's threads write these, the node thread reads
      * them. */
     struct dbr_window flush; /* microseconds */

@@ -2,23 +2,24 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "os/mutex.h"
+
 #define PIPES_MAX 16 /* a further pipe replaces the oldest one */
 
 static struct {
-    pthread_mutex_t lock; /* also keeps two threads from sharing the bytes of a pipe */
+    struct dbr_mutex lock; /* also keeps two threads from sharing the bytes of a pipe */
     struct pipe_key {
         dev_t device;
         ino_t inode;
         struct dbr_key_bytes bytes;
     } all[PIPES_MAX];
     size_t n;
-} pipes = {.lock = PTHREAD_MUTEX_INITIALIZER};
+} pipes = {.lock = DBR_MUTEX_INIT};
 
 static bool is_pipe(const struct stat *st)
 {
@@ -65,7 +66,7 @@ static bool read_all(struct dbr_key_bytes *out, int fd)
 static bool read_pipe(struct dbr_key_bytes *out, int fd, const struct stat *st)
 {
     struct pipe_key *known = NULL;
-    pthread_mutex_lock(&pipes.lock);
+    dbr_mutex_lock(&pipes.lock);
     bool is_read = read_all(out, fd);
     for (size_t i = 0; i < pipes.n && i < PIPES_MAX; i++) {
         if (pipes.all[i].device == st->st_dev && pipes.all[i].inode == st->st_ino) {
@@ -78,7 +79,7 @@ static bool read_pipe(struct dbr_key_bytes *out, int fd, const struct stat *st)
     } else if (is_read && known != NULL) {
         *out = known->bytes;
     }
-    pthread_mutex_unlock(&pipes.lock);
+    dbr_mutex_unlock(&pipes.lock);
     return is_read;
 }
 

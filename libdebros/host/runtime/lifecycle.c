@@ -32,9 +32,9 @@ static void on_cancel(debros_node *node, struct dbr_call *call)
     } else if (call == node->start_call) {
         dbr_node_end(node);
     }
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     dbr_completion_unref(call);
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
 }
 
 /* The application has closed a feed. */
@@ -46,22 +46,22 @@ static void on_close(debros_node *node, struct dbr_feed *feed)
     }
     node->completion.feeds.is_fed = true; /* its last event, for callbacks on the node
                                              thread */
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     dbr_feed_unref(feed);
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
 }
 
 /* The feed has room again, so publishers on this node may continue. */
 static void on_drained(debros_node *node, struct dbr_feed *feed)
 {
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     debros_feed id = feed->id;
     size_t events = feed->drained_events;
     size_t size = feed->drained_size;
     feed->drained_events = feed->drained_size = 0;
     feed->is_telling = false;
     dbr_feed_unref(feed);
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     if (node->core != NULL) {
         dbr_core_drained(node->core, id, events, size, dbr_loop_now());
     }
@@ -85,11 +85,11 @@ static void leave(debros_node *node)
 
 static void on_end(debros_node *node)
 {
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     if (node->state < DBR_NODE_STOPPING) {
         node->state = DBR_NODE_STOPPING;
     }
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     if (node->phase == DBR_PHASE_RUNNING || node->phase == DBR_PHASE_LEAVING) {
         dbr_core_abort(node->core, DEBROS_ECANCELED);
     }
@@ -134,7 +134,7 @@ void dbr_lifecycle_mail(void *data, struct dbr_list *mail)
 
 static void refuse_new(debros_node *node)
 {
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     node->state = DBR_NODE_STOPPING;
     if (node->end_status != DEBROS_ECANCELED) {
         node->failure = node->end_status;
@@ -144,7 +144,7 @@ static void refuse_new(debros_node *node)
                            "the node has stopped: %s", debros_strerror(node->failure));
         }
     }
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
 }
 
 static void abort_core(debros_node *node)
@@ -168,11 +168,11 @@ static void begin_close(debros_node *node)
         abort_core(node);
     }
     dbr_seals_close(node);
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     dbr_feeds_end_all(&node->completion.feeds, node->end_status,
                       node->end_detail.text[0] == '\0' ? "the node has stopped"
                                                        : node->end_detail.text);
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     dbr_multicast_close(node->loop);
     dbr_tcp_stop_listening(node->loop);
     dbr_tcp_close_all(node->loop);
@@ -189,13 +189,13 @@ static void finish(debros_node *node)
     dbr_tls_quic_destroy(node->quic);
     node->quic = NULL;
     dbr_start_close_store(node);
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     dbr_keypair_wipe(&node->identity);
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     dbr_keypair_wipe(&node->operator_key);
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     node->state = DBR_NODE_STOPPED;
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     (void)dbr_mailbox_deliver(node->mailbox);
     if (!node->config.c.client) {
         dbr_log(&node->logger, DEBROS_LOG_INFO, MODULE, "has stopped");

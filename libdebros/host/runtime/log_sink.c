@@ -15,7 +15,7 @@ struct line {
 
 void dbr_log_sink_init(struct dbr_log_sink *sink, debros_log_cb log, void *data)
 {
-    pthread_mutex_init(&sink->lock, NULL);
+    dbr_mutex_init(&sink->lock);
     sink->log = log;
     sink->data = data;
     dbr_list_init(&sink->waiting);
@@ -88,20 +88,20 @@ void dbr_log_sink_finish(struct dbr_log_sink *sink)
     if (sink->log != NULL) {
         tell(sink, DBR_TIME_NEVER);
     }
-    pthread_mutex_destroy(&sink->lock);
+    dbr_mutex_finish(&sink->lock);
 }
 
 void dbr_log_sink_write(void *data, const debros_log_record *record, const char *site)
 {
     struct dbr_log_sink *sink = data;
     dbr_time now = dbr_loop_now();
-    pthread_mutex_lock(&sink->lock);
+    dbr_mutex_lock(&sink->lock);
     bool passes = dbr_log_limit_pass(&sink->limit, record, site, now);
     tell(sink, now);
     if (passes) {
         give(sink, record);
     }
-    pthread_mutex_unlock(&sink->lock);
+    dbr_mutex_unlock(&sink->lock);
 }
 
 dbr_time dbr_log_sink_deadline(const struct dbr_log_sink *sink)
@@ -112,8 +112,8 @@ dbr_time dbr_log_sink_deadline(const struct dbr_log_sink *sink)
 void dbr_log_sink_expire(struct dbr_log_sink *sink, dbr_time now)
 {
     if (dbr_log_sink_deadline(sink) <= now) {
-        pthread_mutex_lock(&sink->lock);
+        dbr_mutex_lock(&sink->lock);
         tell(sink, now);
-        pthread_mutex_unlock(&sink->lock);
+        dbr_mutex_unlock(&sink->lock);
     }
 }

@@ -6,16 +6,16 @@
 #ifndef DBR_RUNTIME_LOG_SINK_H
 #define DBR_RUNTIME_LOG_SINK_H
 
-#include <pthread.h>
 #include <stdatomic.h>
 
 #include "base/list.h"
 #include "base/log_limit.h"
+#include "os/mutex.h"
 
 #define DBR_LOG_SINK_WAITING 4096u /* lines of one turn; more are only counted */
 
 struct dbr_log_sink {
-    pthread_mutex_t lock;
+    struct dbr_mutex lock;
     debros_log_cb log;
     void *data;
     struct dbr_log_limit limit;   /* protected by `lock` */

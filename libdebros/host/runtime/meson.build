@@ -16,7 +16,6 @@ runtime_sources = files(
   'log_sink.c',
   'metrics.c',
   'node.c',
-  'process_usage.c',
   'settings.c',
   'start.c',
   'storage.c',

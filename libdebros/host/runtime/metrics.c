@@ -2,9 +2,9 @@
 
 #include "frame/groups.h"
 #include "group/status.h"
+#include "os/process.h"
 #include "requests/metrics/metrics.h"
 #include "runtime/node.h"
-#include "runtime/process_usage.h"
 #include "store/usage.h"
 
 void dbr_host_metrics_applied(struct dbr_replica_workers *replica,
@@ -13,9 +13,9 @@ void dbr_host_metrics_applied(struct dbr_replica_workers *replica,
     struct dbr_gauges *gauges = replica->gauges;
     uint64_t now_us = dbr_loop_now_us();
     if (job->type == DBR_APPLY_ENTRIES || job->type == DBR_APPLY_EXECUTE) {
-        pthread_mutex_lock(&gauges->lock);
+        dbr_mutex_lock(&gauges->lock);
         dbr_histogram_add(&gauges->applies, now_us - begin_us);
-        pthread_mutex_unlock(&gauges->lock);
+        dbr_mutex_unlock(&gauges->lock);
     }
     if (now_us >= gauges->sizes_at_us && job->status == 0) {
         gauges->sizes_at_us = now_us + DBR_METRICS_SIZES_US;
@@ -47,10 +47,10 @@ static void drop_old_sizes(struct dbr_buf *sizes, size_t from, const debros_node
 static void read_replica(struct dbr_host_metrics *out, struct dbr_buf *sizes,
                          struct dbr_replica_workers *replica)
 {
-    pthread_mutex_lock(&replica->gauges->lock);
+    dbr_mutex_lock(&replica->gauges->lock);
     dbr_histogram_merge(&out->log_flush, &replica->gauges->flushes);
     dbr_histogram_merge(&out->apply, &replica->gauges->applies);
-    pthread_mutex_unlock(&replica->gauges->lock);
+    dbr_mutex_unlock(&replica->gauges->lock);
     if (replica->store == NULL) {
         return;
     }
@@ -62,12 +62,12 @@ static void read_replica(struct dbr_host_metrics *out, struct dbr_buf *sizes,
 
 static void read_threads(struct dbr_host_metrics *out, debros_node *node)
 {
-    pthread_mutex_lock(&node->gauges.lock);
+    dbr_mutex_lock(&node->gauges.lock);
     out->requests = node->gauges.refused;
-    pthread_mutex_unlock(&node->gauges.lock);
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_unlock(&node->gauges.lock);
+    dbr_mutex_lock(&node->completion.lock);
     out->dropped_messages = node->completion.feeds.dropped_messages;
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     out->loop_lag = *dbr_loop_lags(node->loop);
     dbr_local_reads_count(&out->requests, &node->local_reads);
 }

@@ -12,9 +12,9 @@
 void dbr_node_count_refusal(debros_node *node, const struct dbr_request *request,
                             int status)
 {
-    pthread_mutex_lock(&node->gauges.lock);
+    dbr_mutex_lock(&node->gauges.lock);
     dbr_request_stats_add(&node->gauges.refused, dbr_core_stats_kind(request), status, 0);
-    pthread_mutex_unlock(&node->gauges.lock);
+    dbr_mutex_unlock(&node->gauges.lock);
 }
 
 dbr_time dbr_node_now(debros_node *node)
@@ -92,9 +92,9 @@ bool dbr_node_tell(debros_node *node, struct dbr_event *event)
 {
     struct dbr_completion *c = &node->completion;
     debros_feed feed = event->event.feed;
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     bool goes_on = dbr_feeds_push(&c->feeds, event);
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     if (!goes_on) {
         dbr_core_close_feed(node->core, feed, dbr_loop_now());
     }
@@ -108,18 +108,18 @@ void dbr_node_renew_keys(debros_node *node)
     if (node->keys_are_old) {
         return;
     }
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     struct dbr_known_keys old = node->known_keys;
     node->known_keys = keys;
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     dbr_known_keys_finish(&old);
 }
 
 void dbr_node_renew_key(debros_node *node, const struct dbr_peer_id *peer)
 {
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     int err = dbr_known_keys_update(&node->known_keys, dbr_core_access(node->core), peer);
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     node->keys_are_old = node->keys_are_old || err != 0;
 }
 

@@ -10,7 +10,7 @@
 #include "db/build.h"
 #include "driver/loop.h"
 #include "driver/mailbox.h"
-#include "driver/thread.h"
+#include "os/thread.h"
 #include "runtime/backup/schedule.h"
 #include "runtime/cluster_file.h"
 #include "runtime/calls/completion.h"

@@ -14,6 +14,7 @@
 #include "driver/tcp.h"
 #include "driver/udp.h"
 #include "files/denied.h"
+#include "os/clock.h"
 #include "runtime/addresses.h"
 #include "runtime/datagrams.h"
 #include "runtime/folder_address.h"
@@ -309,7 +310,7 @@ static int take_trusted(struct dbr_multiaddr *out, size_t *n, struct dbr_fs *fs,
 static dbr_time lease_clock(void *data)
 {
     (void)data;
-    return dbr_loop_boot_ms();
+    return dbr_clock_boot_ms();
 }
 
 /* A member must start on a full disk too. */
@@ -509,11 +510,11 @@ static void complete(debros_node *node)
     node->phase = DBR_PHASE_RUNNING;
     dbr_last_ports_keep(node);
     atomic_store(&node->n_addr_texts, node->n_texts);
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     if (node->state == DBR_NODE_STARTING) {
         node->state = DBR_NODE_RUNNING;
     }
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     dbr_call_set_answer(node->start_call, 0, NULL);
     dbr_node_complete(node, node->start_call);
     node->start_call = NULL;

@@ -394,9 +394,9 @@ static void a_read_waits_for_no_lock(void **state)
 {
     (void)state;
     assert_false(reads_inline(READ, 0));
-    (void)pthread_mutex_lock(&f.store->cursors.lock);
+    dbr_mutex_lock(&f.store->cursors.lock);
     bool has_run = try_read(READ, 0) || try_read(NULL, 0);
-    (void)pthread_mutex_unlock(&f.store->cursors.lock);
+    dbr_mutex_unlock(&f.store->cursors.lock);
     assert_false(has_run);
 }
 

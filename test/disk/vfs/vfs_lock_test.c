@@ -17,7 +17,7 @@ struct pair {
 static void pair_open(struct pair *p)
 {
     memset(p, 0, sizeof(*p));
-    assert_int_equal(pthread_mutex_init(&p->vfs.lock, NULL), 0);
+    dbr_mutex_init(&p->vfs.lock);
     p->side.vfs = &p->vfs;
     p->a.side = &p->side;
     p->b.side = &p->side;
@@ -35,7 +35,7 @@ static void pair_close(struct pair *p)
     dbr_vfs_node_release(&p->a);
     dbr_vfs_node_release(&p->b);
     assert_null(p->vfs.nodes);
-    (void)pthread_mutex_destroy(&p->vfs.lock);
+    dbr_mutex_finish(&p->vfs.lock);
 }
 
 static void one_writer_and_many_readers(void **state)

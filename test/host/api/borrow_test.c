@@ -151,10 +151,10 @@ static void end_borrower(void)
 
 static bool is_waiting(bool *has_loop)
 {
-    pthread_mutex_lock(&client->completion.lock);
+    dbr_mutex_lock(&client->completion.lock);
     bool is_away = client->completion.n_away > 0;
     *has_loop = client->completion.borrow.is_running;
-    pthread_mutex_unlock(&client->completion.lock);
+    dbr_mutex_unlock(&client->completion.lock);
     return is_away;
 }
 

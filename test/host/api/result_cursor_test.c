@@ -90,9 +90,9 @@ static void expect_cursors(bool are_there)
     bool found = !are_there;
     for (int i = 0; i < 2000 && found != are_there; i++) {
         (void)poll(NULL, 0, 5);
-        (void)pthread_mutex_lock(&cursors->lock);
+        dbr_mutex_lock(&cursors->lock);
         found = cursors->list != NULL;
-        (void)pthread_mutex_unlock(&cursors->lock);
+        dbr_mutex_unlock(&cursors->lock);
     }
     assert_int_equal(found, are_there);
 }

@@ -8,7 +8,7 @@
 #include "bench.h"
 #include "driver/conn.h"
 #include "driver/mailbox.h"
-#include "driver/thread.h"
+#include "os/thread.h"
 
 #define CONN  2
 #define LARGE (16u << 20) /* more than the buffers of two sockets take */

@@ -4,7 +4,7 @@
 
 #include "base/alloc.h"
 #include "bench.h"
-#include "driver/thread.h"
+#include "os/thread.h"
 
 #define SENDERS 4
 #define LETTERS 2500

@@ -2,7 +2,7 @@
 lib_driver_bench = static_library('dbr_driver_bench', 'bench.c',
   dependencies: [dep_test, dep_threads])
 dep_driver_test = declare_dependency(
-  link_with: [lib_driver_bench, lib_driver, lib_files, lib_multi, lib_crypto, lib_base],
+  link_with: [lib_driver_bench, lib_driver, lib_files, lib_os, lib_multi, lib_crypto, lib_base],
   dependencies: [dep_uv, dep_crypto, dep_proto, dep_threads, dep_test])
 test_programs += {'driver_tests': {'files': ['address', 'busy_poll', 'chain', 'clock', 'conn', 'interfaces', 'listen', 'loan', 'loop',
                                              'mailbox', 'multicast', 'name', 'socket', 'source_port', 'tcp', 'thread', 'udp',

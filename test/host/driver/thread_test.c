@@ -1,10 +1,11 @@
-#include "driver/thread.h"
 
+#include <pthread.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "os/thread.h"
 #include "test.h"
 
 static void *write_to_nobody(void *data)

@@ -3,7 +3,7 @@
 #include <pthread.h>
 
 #include "bench.h"
-#include "driver/thread.h"
+#include "os/thread.h"
 
 struct alarm {
     struct dbr_wake *wake;

@@ -329,9 +329,9 @@ static void a_waiter_that_takes_the_last_call_loses_no_signal(void **state)
     (void)state;
     static debros_net first, second, third;
     char bytes[16];
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     node->completion.only_dispatch = true;
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     nothing_waits();
     first.base.data = &second.base;
     assert_int_equal(debros_status_get(node, &first, wait_for_other), 0);

@@ -9,7 +9,7 @@
 #include "test.h"
 
 static struct dbr_feeds feeds;
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct dbr_mutex lock = DBR_MUTEX_INIT;
 static char got[4096]; /* "SIZE;" of a message, "-COUNT;" of dropped ones, "#STATUS;" */
 static int ran;
 
@@ -45,11 +45,11 @@ static bool push(debros_feed feed, int count, size_t size)
 
 static void assert_told(const char *text)
 {
-    pthread_mutex_lock(&lock);
+    dbr_mutex_lock(&lock);
     while (!dbr_list_is_empty(&feeds.ready)) {
         assert_in_range(dbr_feeds_deliver(&feeds, &lock, SIZE_MAX), 0, DBR_FEED_TURN);
     }
-    pthread_mutex_unlock(&lock);
+    dbr_mutex_unlock(&lock);
     assert_string_equal(got, text);
     got[0] = '\0';
 }
@@ -146,12 +146,12 @@ static void feeds_take_turns(void **state)
         push(a, 1, 0);
     }
     push(b, 2, 0);
-    pthread_mutex_lock(&lock);
+    dbr_mutex_lock(&lock);
     assert_int_equal(dbr_feeds_deliver(&feeds, &lock, SIZE_MAX), 64);
     assert_int_equal(dbr_feeds_deliver(&feeds, &lock, SIZE_MAX), 1);
     assert_int_equal(dbr_feeds_deliver(&feeds, &lock, 10), 10);
     assert_int_equal(dbr_feeds_deliver(&feeds, &lock, SIZE_MAX), 26);
-    pthread_mutex_unlock(&lock);
+    dbr_mutex_unlock(&lock);
     assert_true(dbr_list_is_empty(&feeds.ready));
 }
 

@@ -1,5 +1,3 @@
-/* NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-#define _GNU_SOURCE /* memmem */
 #include "db/functions/substrings.h"
 
 #include <string.h>
@@ -7,10 +5,11 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "db/functions/characters.h"
+#include "os/search.h"
 #include "vfs/old_sqlite.h"
 
 #define FLAGS (SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_INNOCUOUS)
-/* memmem() takes linear time, but it first makes a table. */
+/* dbr_search() takes linear time, but it first makes a table. */
 #define SHORT_NEEDLE 16U
 
 /* True: the result is set. */
@@ -37,7 +36,7 @@ static inline size_t find(debros_bytes text, size_t at, debros_bytes needle)
     for (; text.len - at >= needle.len; at++) {
         const uint8_t *found =
             needle.len > SHORT_NEEDLE
-                ? memmem(text.data + at, text.len - at, needle.data, needle.len)
+                ? dbr_search(dbr_bytes(text.data + at, text.len - at), needle)
                 : memchr(text.data + at, needle.data[0], text.len - at - needle.len + 1);
         if (found == NULL) {
             break;

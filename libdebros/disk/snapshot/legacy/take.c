@@ -125,7 +125,7 @@ int dbr_snapshot_take_begin(struct dbr_snapshot_store *store, uint64_t number,
         dbr_assert(i == 0 || strcmp(sources[i - 1].name, sources[i].name) < 0);
         err = pin(store, take, &sources[i], detail);
     }
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     if (err == 0 && count_takes(store) >= DBR_SNAPSHOT_TAKES_MAX) {
         err = dbr_detail_set(detail, DEBROS_EBUSY, "freeze: there are too many");
     }
@@ -133,7 +133,7 @@ int dbr_snapshot_take_begin(struct dbr_snapshot_store *store, uint64_t number,
         take->next = store->takes;
         store->takes = take;
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     if (err != 0) {
         free_take(store, take);
     }
@@ -142,12 +142,12 @@ int dbr_snapshot_take_begin(struct dbr_snapshot_store *store, uint64_t number,
 
 void dbr_snapshot_take_cancel(struct dbr_snapshot_store *store)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     for (struct dbr_snapshot_take *f = store->takes; f != NULL; f = f->next) {
         f->canceled = true;
     }
     while (store->copying) {
-        (void)pthread_cond_wait(&store->changed, &store->lock);
+        dbr_cond_wait(&store->changed, &store->lock);
     }
     for (struct dbr_snapshot_take *f = store->takes; f != NULL; f = f->next) {
         dbr_copy_finish(&f->copy);
@@ -159,7 +159,7 @@ void dbr_snapshot_take_cancel(struct dbr_snapshot_store *store)
             }
         }
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
 }
 
 /* ---- The bulk thread's part: copying --------------------------------------------------
@@ -179,7 +179,7 @@ static struct dbr_snapshot_take *find_take(struct dbr_snapshot_store *store,
 static struct dbr_snapshot_take *enter(struct dbr_snapshot_store *store,
                                        struct dbr_bulk_job *job)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     struct dbr_snapshot_take *take = find_take(store, job->freeze);
     if (take == NULL || (take->canceled && take->at < take->n_files)) {
         job->status = dbr_detail_set(
@@ -189,16 +189,16 @@ static struct dbr_snapshot_take *enter(struct dbr_snapshot_store *store,
         take = NULL;
     }
     store->copying = take != NULL;
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     return take;
 }
 
 static void leave(struct dbr_snapshot_store *store)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     store->copying = false;
-    (void)pthread_cond_broadcast(&store->changed);
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_cond_broadcast(&store->changed);
+    dbr_mutex_unlock(&store->lock);
 }
 
 static int copy_failed(struct dbr_snapshot_store *store, struct dbr_snapshot_take *take,
@@ -386,13 +386,13 @@ static void take_out(struct dbr_snapshot_store *store, struct dbr_snapshot_take 
 
 void dbr_snapshot_take_drop(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     struct dbr_snapshot_take *take = find_take(store, job->freeze);
     if (take != NULL) {
         take_out(store, take);
         store->copying = true;
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     if (take != NULL) {
         remove_files(store, take);
         free_take(store, take);

@@ -41,10 +41,10 @@ struct step {
     debros_detail detail;
 };
 
-int dbr_backups_init(struct dbr_backups *backups)
+void dbr_backups_init(struct dbr_backups *backups)
 {
     backups->list = NULL;
-    return pthread_mutex_init(&backups->lock, NULL) == 0 ? 0 : DEBROS_ENOMEM;
+    dbr_mutex_init(&backups->lock);
 }
 
 /* ---- One --------------------------------------------------------------------------- */
@@ -399,7 +399,7 @@ static int write_part(struct step *s, struct dbr_backup *b)
 struct dbr_backup *dbr_backup_take_upload(struct dbr_store *store, const char *ns,
                                           int64_t id, struct dbr_upload **upload)
 {
-    (void)pthread_mutex_lock(&store->backups.lock);
+    dbr_mutex_lock(&store->backups.lock);
     struct dbr_backup **at = find_backup(store, id);
     struct dbr_backup *b = *at;
     bool is_found = b != NULL && b->upload != NULL && strcmp(b->ns, ns) == 0;
@@ -407,7 +407,7 @@ struct dbr_backup *dbr_backup_take_upload(struct dbr_store *store, const char *n
         *at = b->next;
         *upload = b->upload;
     }
-    (void)pthread_mutex_unlock(&store->backups.lock);
+    dbr_mutex_unlock(&store->backups.lock);
     return is_found ? b : NULL;
 }
 
@@ -465,10 +465,10 @@ static void expire_backups(struct dbr_store *store)
 void dbr_backup_query(struct dbr_store *store, struct dbr_query_job *job)
 {
     struct step s = {.store = store, .job = job};
-    (void)pthread_mutex_lock(&store->backups.lock);
+    dbr_mutex_lock(&store->backups.lock);
     expire_backups(store);
     int err = run_step(&s);
-    (void)pthread_mutex_unlock(&store->backups.lock);
+    dbr_mutex_unlock(&store->backups.lock);
     if (err != 0) {
         (void)dbr_sql_reply_fail(job->reply, err, "%s", s.detail.text);
         job->reply->reason = debros_detail_reason(&s.detail);
@@ -477,18 +477,18 @@ void dbr_backup_query(struct dbr_store *store, struct dbr_query_job *job)
 
 bool dbr_backups_expire(struct dbr_store *store)
 {
-    if (pthread_mutex_trylock(&store->backups.lock) != 0) {
+    if (!dbr_mutex_try_lock(&store->backups.lock)) {
         return true;
     }
     expire_backups(store);
     bool has_some = store->backups.list != NULL;
-    (void)pthread_mutex_unlock(&store->backups.lock);
+    dbr_mutex_unlock(&store->backups.lock);
     return has_some;
 }
 
 void dbr_backups_cancel(struct dbr_store *store)
 {
-    (void)pthread_mutex_lock(&store->backups.lock);
+    dbr_mutex_lock(&store->backups.lock);
     struct dbr_backup **at = &store->backups.list;
     while (*at != NULL) {
         if ((*at)->pin != NULL) {
@@ -497,7 +497,7 @@ void dbr_backups_cancel(struct dbr_store *store)
             at = &(*at)->next;
         }
     }
-    (void)pthread_mutex_unlock(&store->backups.lock);
+    dbr_mutex_unlock(&store->backups.lock);
 }
 
 void dbr_backups_finish(struct dbr_store *store)
@@ -505,5 +505,5 @@ void dbr_backups_finish(struct dbr_store *store)
     while (store->backups.list != NULL) {
         remove_at(store, &store->backups.list);
     }
-    (void)pthread_mutex_destroy(&store->backups.lock);
+    dbr_mutex_finish(&store->backups.lock);
 }

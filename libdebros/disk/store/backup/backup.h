@@ -19,10 +19,10 @@
 #ifndef DBR_STORE_BACKUP_BACKUP_H
 #define DBR_STORE_BACKUP_BACKUP_H
 
-#include <pthread.h>
 #include <stdbool.h>
 
 #include "command/job.h"
+#include "os/mutex.h"
 
 #define DBR_BACKUPS_MAX    4u         /* the size of their pool: slots.h */
 #define DBR_BACKUP_READ    (4u << 20) /* bytes of one answer */
@@ -36,11 +36,11 @@ struct dbr_store;
 struct dbr_upload;
 
 struct dbr_backups {
-    pthread_mutex_t lock; /* held while one of them is at work */
+    struct dbr_mutex lock; /* held while one of them is at work */
     struct dbr_backup *list;
 };
 
-int dbr_backups_init(struct dbr_backups *backups);
+void dbr_backups_init(struct dbr_backups *backups);
 /* All threads have left. */
 void dbr_backups_finish(struct dbr_store *store);
 

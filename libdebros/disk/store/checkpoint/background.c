@@ -41,13 +41,12 @@ static void destroy_checkpoint(struct store_checkpoint *c)
     dbr_free(c);
 }
 
-int dbr_background_init(struct dbr_background *background)
+void dbr_background_init(struct dbr_background *background)
 {
     dbr_list_init(&background->waiting);
     dbr_list_init(&background->done);
-    bool is_made = pthread_mutex_init(&background->lock, NULL) == 0 &&
-                   pthread_cond_init(&background->changed, NULL) == 0;
-    return is_made ? 0 : DEBROS_ENOMEM;
+    dbr_mutex_init(&background->lock);
+    dbr_cond_init(&background->changed);
 }
 
 void dbr_background_finish(struct dbr_store *store)
@@ -58,8 +57,8 @@ void dbr_background_finish(struct dbr_store *store)
         destroy_checkpoint(
             checkpoint_of(task_of(dbr_list_pop_front(&background->waiting))));
     }
-    (void)pthread_cond_destroy(&background->changed);
-    (void)pthread_mutex_destroy(&background->lock);
+    dbr_cond_finish(&background->changed);
+    dbr_mutex_finish(&background->lock);
 }
 
 /* ---- Steps ---- */
@@ -121,10 +120,10 @@ void dbr_store_checkpoint_step(struct dbr_store *store, struct dbr_apply_job *jo
     dbr_assert(job->type == DBR_APPLY_CHECKPOINT_STEP);
     dbr_leftovers_step(store->vfs);
     job->report.needs_step = dbr_leftovers_have_files(store->vfs);
-    (void)pthread_mutex_lock(&background->lock);
+    dbr_mutex_lock(&background->lock);
     struct dbr_background_task *task = task_of(dbr_list_pop_front(&background->waiting));
     background->running = task;
-    (void)pthread_mutex_unlock(&background->lock);
+    dbr_mutex_unlock(&background->lock);
     if (task == NULL) {
         return;
     }
@@ -141,7 +140,7 @@ void dbr_store_checkpoint_step(struct dbr_store *store, struct dbr_apply_job *jo
     } else {
         job->step.needs_plan = step_wal(store, task);
     }
-    (void)pthread_mutex_lock(&background->lock);
+    dbr_mutex_lock(&background->lock);
     if (has_ended) {
         destroy_checkpoint(checkpoint_of(task));
     } else {
@@ -151,17 +150,17 @@ void dbr_store_checkpoint_step(struct dbr_store *store, struct dbr_apply_job *jo
     background->running = NULL;
     job->report.needs_step =
         job->report.needs_step || !dbr_list_is_empty(&background->waiting);
-    (void)pthread_cond_broadcast(&background->changed);
-    (void)pthread_mutex_unlock(&background->lock);
+    dbr_cond_broadcast(&background->changed);
+    dbr_mutex_unlock(&background->lock);
 }
 
 /* ---- The applier ---- */
 
 static void add(struct dbr_background *background, struct dbr_background_task *task)
 {
-    (void)pthread_mutex_lock(&background->lock);
+    dbr_mutex_lock(&background->lock);
     dbr_list_push_back(&background->waiting, &task->link);
-    (void)pthread_mutex_unlock(&background->lock);
+    dbr_mutex_unlock(&background->lock);
     background->has_news = true;
 }
 
@@ -219,10 +218,10 @@ static int finish(struct dbr_store *store, struct dbr_background_task *task,
 struct dbr_namespace *dbr_background_take_done(struct dbr_store *store, int *status,
                                                debros_detail *detail)
 {
-    (void)pthread_mutex_lock(&store->background.lock);
+    dbr_mutex_lock(&store->background.lock);
     struct dbr_background_task *task =
         task_of(dbr_list_pop_front(&store->background.done));
-    (void)pthread_mutex_unlock(&store->background.lock);
+    dbr_mutex_unlock(&store->background.lock);
     struct dbr_namespace *ns = task == NULL ? NULL : task->ns;
     *status = task == NULL ? 0 : finish(store, task, detail);
     return ns;
@@ -230,12 +229,12 @@ struct dbr_namespace *dbr_background_take_done(struct dbr_store *store, int *sta
 
 static void take_away(struct dbr_background *background, struct dbr_background_task *task)
 {
-    (void)pthread_mutex_lock(&background->lock);
+    dbr_mutex_lock(&background->lock);
     while (background->running == task) {
-        (void)pthread_cond_wait(&background->changed, &background->lock);
+        dbr_cond_wait(&background->changed, &background->lock);
     }
     dbr_list_remove(&task->link);
-    (void)pthread_mutex_unlock(&background->lock);
+    dbr_mutex_unlock(&background->lock);
 }
 
 int dbr_background_complete(struct dbr_store *store, struct dbr_namespace *ns,
@@ -275,15 +274,15 @@ void dbr_background_forget_flushes(struct dbr_store *store, const struct vfs_nod
     struct dbr_background *background = &store->background;
     struct dbr_list *link = NULL;
     struct dbr_list *next = NULL;
-    (void)pthread_mutex_lock(&background->lock);
+    dbr_mutex_lock(&background->lock);
     while (background->running != NULL && background->running->ns == NULL) {
-        (void)pthread_cond_wait(&background->changed, &background->lock);
+        dbr_cond_wait(&background->changed, &background->lock);
     }
     DBR_LIST_FOREACH(link, next, &background->waiting)
     {
         forget_flush(task_of(link), node);
     }
-    (void)pthread_mutex_unlock(&background->lock);
+    dbr_mutex_unlock(&background->lock);
 }
 
 void dbr_background_cancel(struct dbr_store *store)
@@ -293,9 +292,9 @@ void dbr_background_cancel(struct dbr_store *store)
     struct dbr_list *next = NULL;
     debros_detail detail;
     int status = 0;
-    (void)pthread_mutex_lock(&background->lock);
+    dbr_mutex_lock(&background->lock);
     while (background->running != NULL) {
-        (void)pthread_cond_wait(&background->changed, &background->lock);
+        dbr_cond_wait(&background->changed, &background->lock);
     }
     DBR_LIST_FOREACH(link, next, &background->waiting)
     {
@@ -305,7 +304,7 @@ void dbr_background_cancel(struct dbr_store *store)
             dbr_list_push_back(&background->done, link);
         }
     }
-    (void)pthread_mutex_unlock(&background->lock);
+    dbr_mutex_unlock(&background->lock);
     while (dbr_background_take_done(store, &status, &detail) != NULL) {
     }
 }

@@ -10,10 +10,9 @@
 #ifndef DBR_STORE_CHECKPOINT_BACKGROUND_H
 #define DBR_STORE_CHECKPOINT_BACKGROUND_H
 
-#include <pthread.h>
-
 #include "base/list.h"
 #include "command/job.h"
+#include "os/mutex.h"
 #include "vfs/wal_checkpoint.h"
 
 struct dbr_namespace;
@@ -27,8 +26,8 @@ struct dbr_background_task {
 };
 
 struct dbr_background {
-    pthread_mutex_t lock;
-    pthread_cond_t changed;
+    struct dbr_mutex lock;
+    struct dbr_cond changed;
     /* Guarded by the lock. */
     struct dbr_list waiting;
     struct dbr_list done;
@@ -38,7 +37,7 @@ struct dbr_background {
     bool has_news; /* no job has told yet that there is new work */
 };
 
-int dbr_background_init(struct dbr_background *background);
+void dbr_background_init(struct dbr_background *background);
 /* All threads have left. */
 void dbr_background_finish(struct dbr_store *store);
 

@@ -32,10 +32,10 @@ static int64_t now_ms(const struct dbr_store *store)
                                         : store->config.now_ms(store->config.clock_data);
 }
 
-int dbr_cursors_init(struct dbr_cursors *cursors)
+void dbr_cursors_init(struct dbr_cursors *cursors)
 {
     cursors->list = NULL;
-    return pthread_mutex_init(&cursors->lock, NULL) == 0 ? 0 : DEBROS_ENOMEM;
+    dbr_mutex_init(&cursors->lock);
 }
 
 /* ---- One --------------------------------------------------------------------------- */
@@ -194,14 +194,14 @@ static struct dbr_cursor *create(struct dbr_store *store, const struct dbr_query
 /* There are more rows than the first part has. False: the reply says why not. */
 static bool keep(struct dbr_store *store, struct dbr_cursor *c, struct dbr_query_job *job)
 {
-    (void)pthread_mutex_lock(&store->cursors.lock);
+    dbr_mutex_lock(&store->cursors.lock);
     expire(store);
     bool has_room = dbr_slot_take_or_fail(store, &c->slot, DBR_POOL_STREAMS, job);
     if (has_room) {
         c->next = store->cursors.list;
         store->cursors.list = c;
     }
-    (void)pthread_mutex_unlock(&store->cursors.lock);
+    dbr_mutex_unlock(&store->cursors.lock);
     return has_room;
 }
 
@@ -256,9 +256,9 @@ static void next(struct dbr_store *store, struct dbr_query_job *job,
         return;
     }
     c->is_busy = true;
-    (void)pthread_mutex_unlock(&store->cursors.lock);
+    dbr_mutex_unlock(&store->cursors.lock);
     bool is_read = read_part(store, c, job, params[2].as.integer);
-    (void)pthread_mutex_lock(&store->cursors.lock);
+    dbr_mutex_lock(&store->cursors.lock);
     c->is_busy = false;
     if (!is_read || c->run.is_over || c->status == DEBROS_ECANCELED) {
         remove_at(store, find(store, c->id));
@@ -322,7 +322,7 @@ void dbr_cursor_query(struct dbr_store *store, struct dbr_query_job *job,
     }
     bool sweeps = dbr_command_is(&job->statement, DBR_CMD_ROWS_SWEEP);
     bool has_backups = sweeps && dbr_backups_expire(store);
-    (void)pthread_mutex_lock(&store->cursors.lock);
+    dbr_mutex_lock(&store->cursors.lock);
     expire(store);
     if (sweeps) {
         int64_t n = count(store) + (int64_t)dbr_tx_snapshots_expire(store);
@@ -330,7 +330,7 @@ void dbr_cursor_query(struct dbr_store *store, struct dbr_query_job *job,
     } else {
         run_step(store, job);
     }
-    (void)pthread_mutex_unlock(&store->cursors.lock);
+    dbr_mutex_unlock(&store->cursors.lock);
 }
 
 /* ---- The applier's ----------------------------------------------------------------- */
@@ -338,7 +338,7 @@ void dbr_cursor_query(struct dbr_store *store, struct dbr_query_job *job,
 void dbr_cursors_expire(struct dbr_store *store, const struct dbr_namespace *ns,
                         bool is_long)
 {
-    (void)pthread_mutex_lock(&store->cursors.lock);
+    dbr_mutex_lock(&store->cursors.lock);
     expire(store);
     /* Short transactions that overlap would never let the WAL start again. */
     if (ns->db->wal_pages / 2 >= store->config.wal_pages) {
@@ -352,18 +352,18 @@ void dbr_cursors_expire(struct dbr_store *store, const struct dbr_namespace *ns,
                 "queries of their own, or from a backup");
         }
     }
-    (void)pthread_mutex_unlock(&store->cursors.lock);
+    dbr_mutex_unlock(&store->cursors.lock);
 }
 
 void dbr_cursors_cancel(struct dbr_store *store)
 {
     dbr_assert(store->swapping);
-    (void)pthread_mutex_lock(&store->cursors.lock);
+    dbr_mutex_lock(&store->cursors.lock);
     dbr_tx_snapshots_end(store, NULL);
     for (struct dbr_cursor *c = store->cursors.list; c != NULL; c = c->next) {
         end(c, DEBROS_EBUSY, "stopped: a snapshot takes the databases' place: ask again");
     }
-    (void)pthread_mutex_unlock(&store->cursors.lock);
+    dbr_mutex_unlock(&store->cursors.lock);
 }
 
 void dbr_cursors_finish(struct dbr_store *store)
@@ -372,5 +372,5 @@ void dbr_cursors_finish(struct dbr_store *store)
     while (store->cursors.list != NULL) {
         remove_at(store, &store->cursors.list);
     }
-    (void)pthread_mutex_destroy(&store->cursors.lock);
+    dbr_mutex_finish(&store->cursors.lock);
 }

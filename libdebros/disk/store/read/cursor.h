@@ -19,10 +19,10 @@
 #ifndef DBR_STORE_READ_CURSOR_H
 #define DBR_STORE_READ_CURSOR_H
 
-#include <pthread.h>
 #include <stdbool.h>
 
 #include "command/job.h"
+#include "os/mutex.h"
 
 #define DBR_CURSORS_MAX    128u /* the size of their pool: slots.h */
 #define DBR_CURSOR_AGE_MS  600000
@@ -35,12 +35,12 @@ struct dbr_namespace;
 struct dbr_store;
 
 struct dbr_cursors {
-    pthread_mutex_t lock; /* never held while one of them is at work */
+    struct dbr_mutex lock; /* never held while one of them is at work */
     struct dbr_cursor *list;
     struct dbr_tx_snapshot *snapshots; /* tx_snapshot.h */
 };
 
-int dbr_cursors_init(struct dbr_cursors *cursors);
+void dbr_cursors_init(struct dbr_cursors *cursors);
 /* All threads have left. */
 void dbr_cursors_finish(struct dbr_store *store);
 

@@ -1,8 +1,8 @@
 #include <string.h>
-#include <time.h>
 
 #include "base/check.h"
 #include "base/detail.h"
+#include "os/clock.h"
 #include "store/internal.h"
 #include "store/read/read.h"
 #include "command/check.h"
@@ -19,9 +19,7 @@
 
 static int64_t now_ms(void)
 {
-    struct timespec now;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now); /* that of store->changed */
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return (int64_t)(dbr_clock_now_us() / 1000);
 }
 
 /* Under the lock. */
@@ -35,10 +33,9 @@ static bool must_rest(struct dbr_store *store, const struct dbr_query_job *job)
 /* Under the lock. */
 static void rest(struct dbr_store *store)
 {
-    int64_t end = store->rested_ms + REST_MS;
-    struct timespec until = {.tv_sec = end / 1000, .tv_nsec = end % 1000 * 1000000};
+    uint64_t until_us = (uint64_t)(store->rested_ms + REST_MS) * 1000;
     while (store->resting && !store->swapping) {
-        if (pthread_cond_timedwait(&store->changed, &store->lock, &until) != 0) {
+        if (!dbr_cond_wait_until(&store->changed, &store->lock, until_us)) {
             store->resting = false;
         }
     }
@@ -46,13 +43,13 @@ static void rest(struct dbr_store *store)
 
 void dbr_store_rest_queries(struct dbr_store *store, bool wanted)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     int64_t now = now_ms();
     if (!wanted) {
         store->rest_pause_ms = REST_PAUSE_MS;
         if (store->resting) {
             store->resting = false;
-            (void)pthread_cond_broadcast(&store->changed);
+            dbr_cond_broadcast(&store->changed);
         }
     } else if (store->n_reading > 0 && now >= store->rested_ms + store->rest_pause_ms) {
         int64_t pause = 2 * store->rest_pause_ms;
@@ -62,7 +59,7 @@ void dbr_store_rest_queries(struct dbr_store *store, bool wanted)
                                : pause > REST_PAUSE_MAX_MS ? REST_PAUSE_MAX_MS
                                                            : pause;
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
 }
 
 enum entry { KEPT_OUT, IS_IDLE, ENTERED };
@@ -72,12 +69,12 @@ enum entry { KEPT_OUT, IS_IDLE, ENTERED };
 static enum entry enter(struct dbr_store *store, const struct dbr_query_job *job,
                         bool wait, struct dbr_namespace **out)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     if (wait && must_rest(store, job)) {
         rest(store);
     }
     while (store->swapping && wait) {
-        (void)pthread_cond_wait(&store->changed, &store->lock);
+        dbr_cond_wait(&store->changed, &store->lock);
     }
     bool is_in = !store->swapping && (wait || !must_rest(store, job));
     struct dbr_namespace *ns = is_in ? dbr_namespace_find(store, job->ns) : NULL;
@@ -92,7 +89,7 @@ static enum entry enter(struct dbr_store *store, const struct dbr_query_job *job
         ns->n_reading++;
         dbr_idle_touch(store, ns);
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     dbr_checks_set_met(NULL);
     *out = ns;
     return entry;
@@ -120,7 +117,7 @@ static int wake_and_enter(struct dbr_store *store, const struct dbr_query_job *j
 static bool leave(struct dbr_store *store, struct dbr_query_job *job,
                   struct dbr_namespace *ns, bool is_local)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     bool is_stale = ns != NULL && (!ns->visible || (is_local && ns->last_index != 0));
     dbr_assert(store->n_reading > 0);
     store->n_reading--;
@@ -128,9 +125,9 @@ static bool leave(struct dbr_store *store, struct dbr_query_job *job,
         ns->n_reading--;
     }
     if (store->n_reading == 0) {
-        (void)pthread_cond_broadcast(&store->changed);
+        dbr_cond_broadcast(&store->changed);
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     if (is_stale) {
         dbr_sql_reply_destroy(job->reply);
         job->reply = NULL;
@@ -158,7 +155,7 @@ static bool close_oldest(struct dbr_store *store, size_t reader)
     size_t weight = 0;
     struct dbr_namespace *oldest = NULL;
     size_t n = 0;
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         const struct dbr_db *db = ns->readers[reader];
         if (db == NULL) {
@@ -175,7 +172,7 @@ static bool close_oldest(struct dbr_store *store, size_t reader)
         db = oldest->readers[reader];
         oldest->readers[reader] = NULL;
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     dbr_db_close(db);
     return n > max || weight > max_weight;
 }
@@ -419,20 +416,20 @@ void dbr_store_query_local(struct dbr_store *store, struct dbr_query_job *job,
 
 void dbr_store_stop_queries(struct dbr_store *store)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     store->swapping = true;
     atomic_store(&store->ends_queries, true); /* a report may take an hour */
     while (store->n_reading > 0) {
-        (void)pthread_cond_wait(&store->changed, &store->lock);
+        dbr_cond_wait(&store->changed, &store->lock);
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
 }
 
 void dbr_store_resume_queries(struct dbr_store *store)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     store->swapping = false;
     atomic_store(&store->ends_queries, false);
-    (void)pthread_cond_broadcast(&store->changed);
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_cond_broadcast(&store->changed);
+    dbr_mutex_unlock(&store->lock);
 }

@@ -59,12 +59,12 @@ static uint64_t floor_of(struct dbr_store *store, const char *name)
 {
     uint64_t floor = atomic_load(&store->applied);
     if (atomic_load(&store->has_moving)) {
-        (void)pthread_mutex_lock(&store->lock);
+        dbr_mutex_lock(&store->lock);
         const struct dbr_namespace *ns = dbr_namespace_find(store, name);
         if (ns != NULL && ns->last_index != 0 && ns->last_index < floor) {
             floor = ns->last_index;
         }
-        (void)pthread_mutex_unlock(&store->lock);
+        dbr_mutex_unlock(&store->lock);
     }
     return floor;
 }

@@ -71,13 +71,13 @@ void dbr_tx_snapshots_end(struct dbr_store *store, const char *ns)
 
 void dbr_tx_snapshots_close_free(struct dbr_store *store, const char *ns)
 {
-    (void)pthread_mutex_lock(&store->cursors.lock);
+    dbr_mutex_lock(&store->cursors.lock);
     for (struct dbr_tx_snapshot *s = store->cursors.snapshots; s != NULL; s = s->next) {
         s->is_ended =
             s->is_ended || (!s->is_busy && s->seed == 0 && strcmp(s->ns, ns) == 0);
     }
     (void)dbr_tx_snapshots_expire(store);
-    (void)pthread_mutex_unlock(&store->cursors.lock);
+    dbr_mutex_unlock(&store->cursors.lock);
 }
 
 /* A `seed` of 0 finds a free connection. */
@@ -259,12 +259,12 @@ static void read_step(struct dbr_store *store, struct dbr_query_job *job,
         return;
     }
     s->is_busy = true;
-    (void)pthread_mutex_unlock(&store->cursors.lock);
+    dbr_mutex_unlock(&store->cursors.lock);
     bool is_pinned = s->pin != NULL || pin(store, s, job);
     if (is_pinned) {
         run(store, s, job, step);
     }
-    (void)pthread_mutex_lock(&store->cursors.lock);
+    dbr_mutex_lock(&store->cursors.lock);
     s->is_busy = false;
     s->is_ended = s->is_ended || !is_pinned;
     s->used_ms = now_ms(store);
@@ -290,13 +290,13 @@ void dbr_tx_snapshot_query(struct dbr_store *store, struct dbr_query_job *job)
     if (!decode(&step, job)) {
         return;
     }
-    (void)pthread_mutex_lock(&store->cursors.lock);
+    dbr_mutex_lock(&store->cursors.lock);
     if (step.head.step == DBR_TX_READ) {
         read_step(store, job, &step);
     } else {
         end_step(store, job, step.head.seed);
     }
-    (void)pthread_mutex_unlock(&store->cursors.lock);
+    dbr_mutex_unlock(&store->cursors.lock);
 }
 
 /* Holds the lock throughout. False: it is for a reader. */
@@ -331,14 +331,14 @@ void dbr_tx_snapshot_query_quick(struct dbr_store *store, struct dbr_query_job *
     if (job->reply == NULL || !decode(&step, job)) {
         return;
     }
-    bool is_done = pthread_mutex_trylock(&store->cursors.lock) == 0;
+    bool is_done = dbr_mutex_try_lock(&store->cursors.lock);
     if (is_done) {
         if (step.head.step == DBR_TX_READ) {
             is_done = read_quickly(store, job, &step);
         } else {
             end_step(store, job, step.head.seed);
         }
-        (void)pthread_mutex_unlock(&store->cursors.lock);
+        dbr_mutex_unlock(&store->cursors.lock);
     }
     if (!is_done) {
         dbr_sql_reply_destroy(job->reply);
@@ -349,23 +349,23 @@ void dbr_tx_snapshot_query_quick(struct dbr_store *store, struct dbr_query_job *
 bool dbr_tx_snapshot_describe(struct dbr_store *store, struct dbr_query_job *job)
 {
     uint64_t seed = (uint64_t)job->statement.params[0].as.integer;
-    (void)pthread_mutex_lock(&store->cursors.lock);
+    dbr_mutex_lock(&store->cursors.lock);
     struct dbr_tx_snapshot *s = seed != 0 ? find(store, job, seed) : NULL;
     bool is_there = s != NULL && !s->is_busy && s->pin != NULL;
     if (is_there) {
         s->is_busy = true;
-        (void)pthread_mutex_unlock(&store->cursors.lock);
+        dbr_mutex_unlock(&store->cursors.lock);
         dbr_store_set_deadline(store, job, s->db);
         dbr_store_read(s->db, &job->statement, job->reply);
         s->db->deadline = (struct dbr_db_deadline){0};
         job->reply->index = s->index;
-        (void)pthread_mutex_lock(&store->cursors.lock);
+        dbr_mutex_lock(&store->cursors.lock);
         s->is_busy = false;
         s->used_ms = now_ms(store);
         if (s->is_ended) {
             (void)dbr_tx_snapshots_expire(store);
         }
     }
-    (void)pthread_mutex_unlock(&store->cursors.lock);
+    dbr_mutex_unlock(&store->cursors.lock);
     return is_there;
 }

@@ -22,10 +22,10 @@ void dbr_fault_begin(struct dbr_store *store, struct dbr_namespace *ns,
     if (strcmp(why, ns->fault.why) != 0) {
         dbr_log(store->config.logger, DEBROS_LOG_ERROR, "store", "%s", why);
     }
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     memcpy(ns->fault.why, why, strlen(why) + 1);
     ns->differs = true;
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     if (ns == store->system) {
         dbr_store_forget_journal(store);
     }
@@ -63,12 +63,12 @@ int dbr_fault_look(struct dbr_store *store, struct dbr_namespace *ns,
 void dbr_fault_end(struct dbr_store *store, struct dbr_namespace *ns)
 {
     dbr_assert(ns->differs && !ns->fault.is_closed);
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     ns->differs = false;
     ns->fault = (struct dbr_fault){0};
     ns->durable = 0;
     atomic_store(&ns->is_unconfirmed, false);
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     store->n_repaired++;
 }
 

@@ -368,7 +368,7 @@ int dbr_inventory_open(struct dbr_store *store, bool is_start, debros_detail *de
 {
     DBR_FAILPOINT("store.checkpoint.check");
     struct inventory inv;
-    (void)pthread_mutex_lock(&store->opening);
+    dbr_mutex_lock(&store->opening);
     int err = read_inventory(&inv, store, detail);
     if (err == 0 && is_start) {
         dbr_idle_notes_load(store);
@@ -390,7 +390,7 @@ int dbr_inventory_open(struct dbr_store *store, bool is_start, debros_detail *de
     if (err == 0 && inv.snapshot.n_files == 0) { /* else catch_up.h compares them */
         err = check_indexes(store, &inv, detail);
     }
-    (void)pthread_mutex_unlock(&store->opening);
+    dbr_mutex_unlock(&store->opening);
     finish(&inv);
     return err;
 }
@@ -399,7 +399,7 @@ int dbr_inventory_open_again(struct dbr_store *store, struct dbr_namespace *ns,
                              debros_detail *detail)
 {
     struct inventory inv;
-    (void)pthread_mutex_lock(&store->opening);
+    dbr_mutex_lock(&store->opening);
     int err = read_inventory(&inv, store, detail);
     if (err == 0 && ns->fault.is_closed) {
         dbr_background_cancel(store); /* of the stand-in too */
@@ -409,7 +409,7 @@ int dbr_inventory_open_again(struct dbr_store *store, struct dbr_namespace *ns,
         learn_from_inventory(store, &inv);
         err = examine(store, ns, detail);
     }
-    (void)pthread_mutex_unlock(&store->opening);
+    dbr_mutex_unlock(&store->opening);
     finish(&inv);
     return err;
 }

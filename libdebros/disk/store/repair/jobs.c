@@ -243,7 +243,7 @@ static int scrub(struct dbr_store *store, struct dbr_bulk_job *job)
     int err = !has_files(ns) ? 0
               : ns->is_idle  ? scrub_idle(store->fs, ns, job)
                              : scrub_pages(ns, job);
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     job->differs = ns->differs || err == DEBROS_EIO;
     if (ns->differs) {
         (void)dbr_detail_set(&job->detail, 0, "%s", ns->fault.why);
@@ -251,7 +251,7 @@ static int scrub(struct dbr_store *store, struct dbr_bulk_job *job)
         (void)dbr_detail_set(&job->detail, 0, "%s or its WAL cannot be read",
                              ns->checks.checksums.database);
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     job->done = err == DEBROS_EIO || (err == 0 && job->offset >= job->n_total);
     bool may_skip = job->done || job->differs || err != 0;
     name_of(job->next_ns, may_skip ? dbr_namespace_after(store, ns->name) : NULL);
@@ -271,9 +271,9 @@ bool dbr_repair_jobs_run(struct dbr_store *store, struct dbr_bulk_job *job)
     }
     job->n_pages = job->n_damaged = 0;
     job->detail.text[0] = '\0';
-    (void)pthread_mutex_lock(&store->opening);
+    dbr_mutex_lock(&store->opening);
     job->status = run(store, job);
-    (void)pthread_mutex_unlock(&store->opening);
+    dbr_mutex_unlock(&store->opening);
     if (job->status != 0) {
         (void)dbr_detail_set(&job->detail, job->status,
                              "%s/" DBR_DB_FOLDER

@@ -32,19 +32,19 @@ int dbr_stage_list_add(struct dbr_store *store, struct dbr_stage *stage,
     }
     item->head.staged = *staged;
     item->stage = stage;
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     struct dbr_staged_list **at = find(store, staged->ns);
     dbr_assert(*at == NULL);
     *at = &item->head;
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     return 0;
 }
 
 struct dbr_stage_item *dbr_stage_list_find(struct dbr_store *store, const char *ns)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     struct dbr_stage_item *item = item_of(*find(store, ns));
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     return item;
 }
 
@@ -82,18 +82,18 @@ struct dbr_stage_item *dbr_stage_list_close(struct dbr_store *store,
     if (dbr_stage_of(dbr_pages_of(ns->db)) == NULL) {
         return NULL;
     }
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     struct dbr_stage_item *item = item_of(*find(store, ns->name));
     if (item != NULL) {
         item->is_closed = true;
         while (item->is_borrowed) {
-            (void)pthread_cond_wait(&store->changed, &store->lock);
+            dbr_cond_wait(&store->changed, &store->lock);
         }
         const struct dbr_staged *prepared = dbr_stage_prepared(item->stage);
         item->is_prepared = prepared != NULL;
         item->head.staged = prepared != NULL ? *prepared : item->head.staged;
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     return item;
 }
 
@@ -101,9 +101,9 @@ struct dbr_stage_item *dbr_stage_list_close(struct dbr_store *store,
 static void remove_item(struct dbr_store *store, struct dbr_stage_item *item)
 {
     struct dbr_staged_list *head = &item->head;
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     *find(store, head->staged.ns) = head->next;
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     if (item->is_prepared && head->staged.id.term != 0) {
         head->next = store->stages.ended;
         store->stages.ended = head;
@@ -174,7 +174,7 @@ struct dbr_stage *dbr_stages_borrow(struct dbr_store *store, const char *ns,
                                     struct dbr_stage_id id)
 {
     struct dbr_stage *stage = NULL;
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     struct dbr_stage_item *item = item_of(*find(store, ns));
     if (item != NULL && !item->is_closed &&
         dbr_stage_id_equal(item->head.staged.id, id)) {
@@ -182,18 +182,18 @@ struct dbr_stage *dbr_stages_borrow(struct dbr_store *store, const char *ns,
         item->is_borrowed = true;
         stage = item->stage;
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     return stage;
 }
 
 void dbr_stages_give_back(struct dbr_store *store, struct dbr_stage *stage)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     struct dbr_staged_list *head = store->stages.items;
     while (item_of(head)->stage != stage || !item_of(head)->is_borrowed) {
         head = head->next;
     }
     item_of(head)->is_borrowed = false;
-    (void)pthread_cond_broadcast(&store->changed);
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_cond_broadcast(&store->changed);
+    dbr_mutex_unlock(&store->lock);
 }

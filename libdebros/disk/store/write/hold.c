@@ -57,10 +57,10 @@ void dbr_hold_lend(struct dbr_store *store, struct dbr_hold *hold)
     lender->hold = hold;
     lender->begun = lender->in_entry = false;
     lender->proposed_at = lender->image_at = 0; /* so no entry looks for its pages here */
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     hold->next = store->holds;
     store->holds = hold;
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
 }
 
 static struct dbr_hold **find(struct dbr_store *store, uint64_t lane)
@@ -74,7 +74,7 @@ static struct dbr_hold **find(struct dbr_store *store, uint64_t lane)
 
 struct dbr_hold *dbr_hold_take_back(struct dbr_store *store, uint64_t lane)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     struct dbr_hold **at = find(store, lane); /* only this thread changes the list */
     struct dbr_hold *hold = *at;
     if (hold != NULL) {
@@ -82,9 +82,9 @@ struct dbr_hold *dbr_hold_take_back(struct dbr_store *store, uint64_t lane)
         atomic_store(&hold->ends, true);
     }
     while (hold != NULL && hold->is_running) {
-        (void)pthread_cond_wait(&store->changed, &store->lock);
+        dbr_cond_wait(&store->changed, &store->lock);
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     if (hold != NULL) {
         struct dbr_namespace *lender = hold->lender;
         dbr_assert(lender->hold == hold && lender->db == NULL);
@@ -143,20 +143,20 @@ void dbr_holds_end(struct dbr_store *store)
 
 struct dbr_hold *dbr_hold_enter(struct dbr_store *store, uint64_t lane)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     struct dbr_hold *hold = *find(store, lane);
     if (hold != NULL) {
         dbr_assert(!hold->is_running);
         hold->is_running = true;
     }
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_mutex_unlock(&store->lock);
     return hold;
 }
 
 void dbr_hold_leave(struct dbr_store *store, struct dbr_hold *hold)
 {
-    (void)pthread_mutex_lock(&store->lock);
+    dbr_mutex_lock(&store->lock);
     hold->is_running = false;
-    (void)pthread_cond_broadcast(&store->changed);
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_cond_broadcast(&store->changed);
+    dbr_mutex_unlock(&store->lock);
 }

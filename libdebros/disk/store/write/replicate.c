@@ -79,9 +79,9 @@ static void hide_before_image(const struct dbr_apply *a, struct dbr_namespace *n
     if (ns->incoming.has_image && ns != system &&
         (a->job->system_changed ||
          (system->incoming.taken != 0 && !is_partial(system)))) {
-        (void)pthread_mutex_lock(&a->store->lock);
+        dbr_mutex_lock(&a->store->lock);
         ns->visible = false;
-        (void)pthread_mutex_unlock(&a->store->lock);
+        dbr_mutex_unlock(&a->store->lock);
         dbr_list_remove(&ns->unpublished);
         dbr_list_push_back(&a->store->unpublished, &ns->unpublished);
     }

@@ -12,7 +12,7 @@
 #include "base/hash.h"
 #include "cluster/listings.h"
 #include "db/backup/unfinished.h"
-#include "driver/thread.h"
+#include "os/thread.h"
 #include "runtime/node.h"
 
 #define MODULE "backup"

@@ -14,7 +14,7 @@
 #include "cluster/recovery/leap.h"
 #include "crypto/system.h"
 #include "driver/loop.h"
-#include "driver/thread.h"
+#include "os/thread.h"
 #include "runtime/cluster_file.h"
 #include "runtime/config.h"
 #include "runtime/folder_address.h"

@@ -1,10 +1,11 @@
 #include "api/restore/stack.h"
 
-#include <semaphore.h>
-
 #include "base/detail.h"
 #include "db/depth.h"
-#include "driver/thread.h"
+#include "os/mutex.h"
+#include "os/thread.h"
+
+enum turn { HELPER, CALLER };
 
 /* The two threads take turns. */
 struct dbr_restore_helper {
@@ -13,16 +14,28 @@ struct dbr_restore_helper {
     int (*step)(struct dbr_unload *from, debros_detail *detail);
     struct dbr_unload *from;
     int err;
-    sem_t callers_turn;
-    sem_t helpers_turn;
+    struct dbr_mutex lock;
+    struct dbr_cond changed;
+    enum turn turn;
     uint64_t size; /* to be reported */
     bool has_ended;
 };
 
-static void await(sem_t *turn)
+static void await(struct dbr_restore_helper *helper, enum turn turn)
 {
-    while (sem_wait(turn) != 0) { /* a signal */
+    dbr_mutex_lock(&helper->lock);
+    while (helper->turn != turn) {
+        dbr_cond_wait(&helper->changed, &helper->lock);
     }
+    dbr_mutex_unlock(&helper->lock);
+}
+
+static void pass(struct dbr_restore_helper *helper, enum turn turn)
+{
+    dbr_mutex_lock(&helper->lock);
+    helper->turn = turn;
+    dbr_cond_signal(&helper->changed);
+    dbr_mutex_unlock(&helper->lock);
 }
 
 /* While the file is checked, nothing of it is done. */
@@ -34,8 +47,8 @@ static bool may_go_on(void *talk, uint64_t size)
         return dbr_talk_report(t, 0, size) == 0;
     }
     helper->size = size;
-    (void)sem_post(&helper->callers_turn);
-    await(&helper->helpers_turn);
+    pass(helper, CALLER);
+    await(helper, HELPER);
     return !t->progress->is_stopped;
 }
 
@@ -51,7 +64,7 @@ static void *helper_main(void *data)
     struct dbr_restore_helper *helper = data;
     helper->err = dbr_depth_guard(work, helper, helper->talk->detail);
     helper->has_ended = true;
-    (void)sem_post(&helper->callers_turn);
+    pass(helper, CALLER);
     return NULL;
 }
 
@@ -59,14 +72,13 @@ static int run(struct dbr_restore_helper *helper)
 {
     const struct dbr_talk *t = helper->talk;
     struct dbr_thread thread = {0};
-    (void)sem_init(&helper->callers_turn, 0, 0);
-    (void)sem_init(&helper->helpers_turn, 0, 0);
+    dbr_mutex_init(&helper->lock);
+    dbr_cond_init(&helper->changed);
     t->progress->helper = helper;
     if (dbr_thread_start(&thread, "debros-restore", helper_main, helper) == 0) {
-        for (await(&helper->callers_turn); !helper->has_ended;
-             await(&helper->callers_turn)) {
+        for (await(helper, CALLER); !helper->has_ended; await(helper, CALLER)) {
             (void)dbr_talk_report(t, 0, helper->size);
-            (void)sem_post(&helper->helpers_turn);
+            pass(helper, HELPER);
         }
         dbr_thread_join(thread);
     } else {
@@ -74,8 +86,8 @@ static int run(struct dbr_restore_helper *helper)
                                      "the thread that reads the file cannot be started");
     }
     t->progress->helper = NULL;
-    (void)sem_destroy(&helper->callers_turn);
-    (void)sem_destroy(&helper->helpers_turn);
+    dbr_cond_finish(&helper->changed);
+    dbr_mutex_finish(&helper->lock);
     return helper->err;
 }
 

@@ -10,7 +10,8 @@
 #include "crypto/hash.h"
 #include "frame/groups.h"
 #include "group/status.h"
-#include "runtime/cond.h"
+#include "os/clock.h"
+#include "os/mutex.h"
 #include "runtime/node.h"
 
 #define LATE_INTERVALS 3
@@ -20,30 +21,30 @@
 void dbr_backup_schedule_init(struct dbr_backup_schedule *b)
 {
     *b = (struct dbr_backup_schedule){0};
-    pthread_mutex_init(&b->lock, NULL);
+    dbr_mutex_init(&b->lock);
     dbr_cond_init(&b->changed);
 }
 
 void dbr_backup_schedule_finish(struct dbr_backup_schedule *b)
 {
     dbr_free(b->plans);
-    pthread_cond_destroy(&b->changed);
-    pthread_mutex_destroy(&b->lock);
+    dbr_cond_finish(&b->changed);
+    dbr_mutex_finish(&b->lock);
 }
 
 void dbr_backup_schedule_set_quitting(struct dbr_backup_schedule *b, bool quitting)
 {
-    pthread_mutex_lock(&b->lock);
+    dbr_mutex_lock(&b->lock);
     b->quitting = quitting;
-    pthread_cond_broadcast(&b->changed);
-    pthread_mutex_unlock(&b->lock);
+    dbr_cond_broadcast(&b->changed);
+    dbr_mutex_unlock(&b->lock);
 }
 
 bool dbr_backup_schedule_is_quitting(struct dbr_backup_schedule *b)
 {
-    pthread_mutex_lock(&b->lock);
+    dbr_mutex_lock(&b->lock);
     bool quitting = b->quitting;
-    pthread_mutex_unlock(&b->lock);
+    dbr_mutex_unlock(&b->lock);
     return quitting;
 }
 
@@ -91,12 +92,12 @@ uint64_t dbr_backup_schedule_interval(debros_node *node)
 {
     struct dbr_backup_schedule *b = &node->backup_schedule;
     uint64_t ms = node->config.c.backup_interval;
-    pthread_mutex_lock(&b->lock);
+    dbr_mutex_lock(&b->lock);
     for (size_t i = 0; i < b->n_plans; i++) {
         uint64_t own = holds(b, &b->plans[i]) ? b->plans[i].interval_ms : 0;
         ms = own != 0 && (ms == 0 || own < ms) ? own : ms;
     }
-    pthread_mutex_unlock(&b->lock);
+    dbr_mutex_unlock(&b->lock);
     return ms;
 }
 
@@ -119,23 +120,23 @@ bool dbr_backup_schedule_next(struct dbr_backup_plan *plan, debros_node *node)
 {
     struct dbr_backup_schedule *b = &node->backup_schedule;
     bool is_found = false;
-    pthread_mutex_lock(&b->lock);
+    dbr_mutex_lock(&b->lock);
     for (size_t i = find_after(b, plan->ns); i < b->n_plans && !is_found; i++) {
         *plan = b->plans[i];
         is_found = adopt(plan, node);
     }
-    pthread_mutex_unlock(&b->lock);
+    dbr_mutex_unlock(&b->lock);
     return is_found;
 }
 
 bool dbr_backup_schedule_has(debros_node *node, const struct dbr_backup_plan *plan)
 {
     struct dbr_backup_schedule *b = &node->backup_schedule;
-    pthread_mutex_lock(&b->lock);
+    dbr_mutex_lock(&b->lock);
     size_t after = find_after(b, plan->ns);
     struct dbr_backup_plan found = after > 0 ? b->plans[after - 1] : *plan;
     bool has = after > 0 && adopt(&found, node) && dbr_backup_plan_is_same(&found, plan);
-    pthread_mutex_unlock(&b->lock);
+    dbr_mutex_unlock(&b->lock);
     return has;
 }
 
@@ -144,7 +145,7 @@ bool dbr_backup_schedule_find_forgotten(struct dbr_backup_plan *out, debros_node
 {
     struct dbr_backup_schedule *b = &node->backup_schedule;
     bool is_found = false;
-    pthread_mutex_lock(&b->lock);
+    dbr_mutex_lock(&b->lock);
     uint64_t of_node = b->has_groups ? node->config.c.backup_interval : 0;
     for (size_t i = 0; of_node != 0 && i < b->n_plans && !is_found; i++) {
         *out = b->plans[i];
@@ -153,7 +154,7 @@ bool dbr_backup_schedule_find_forgotten(struct dbr_backup_plan *out, debros_node
             !holds(b, out) && (dbr_backup_plan_is_ahead(out, wall_ms) ||
                                out->last_s + LATE_INTERVALS * ms / 1000 < wall_ms / 1000);
     }
-    pthread_mutex_unlock(&b->lock);
+    dbr_mutex_unlock(&b->lock);
     return is_found;
 }
 
@@ -195,17 +196,17 @@ static void take_plans(struct dbr_backup_schedule *b, const struct dbr_access *a
         qsort(plans.data, n, sizeof(*b->plans), compare_names);
     }
     uint32_t sum = sum_urgent((void *)plans.data, n, access->has_groups);
-    pthread_mutex_lock(&b->lock);
+    dbr_mutex_lock(&b->lock);
     if (sum != b->urgent_sum) {
         b->urgent_sum = sum;
         b->has_new_plans = true;
-        pthread_cond_broadcast(&b->changed);
+        dbr_cond_broadcast(&b->changed);
     }
     dbr_free(b->plans);
     b->plans = (void *)plans.data;
     b->n_plans = n;
     b->has_groups = access->has_groups;
-    pthread_mutex_unlock(&b->lock);
+    dbr_mutex_unlock(&b->lock);
 }
 
 /* False: they are the same. */
@@ -221,11 +222,11 @@ static bool take_groups(struct dbr_backup_schedule *b, const struct dbr_core *co
     if (memcmp(&held, &b->held, sizeof(held)) == 0) {
         return false;
     }
-    pthread_mutex_lock(&b->lock);
+    dbr_mutex_lock(&b->lock);
     b->held = held;
     b->has_new_plans = true;
-    pthread_cond_broadcast(&b->changed);
-    pthread_mutex_unlock(&b->lock);
+    dbr_cond_broadcast(&b->changed);
+    dbr_mutex_unlock(&b->lock);
     return true;
 }
 
@@ -233,10 +234,10 @@ static void activate(debros_node *node)
 {
     struct dbr_backup_schedule *b = &node->backup_schedule;
     if (!b->is_active && dbr_backup_schedule_interval(node) != 0) {
-        pthread_mutex_lock(&b->lock);
+        dbr_mutex_lock(&b->lock);
         b->is_active = true;
-        pthread_cond_broadcast(&b->changed);
-        pthread_mutex_unlock(&b->lock);
+        dbr_cond_broadcast(&b->changed);
+        dbr_mutex_unlock(&b->lock);
     }
 }
 
@@ -267,7 +268,7 @@ void dbr_backup_schedule_look(debros_node *node)
 void dbr_backup_schedule_measure(struct dbr_backup_schedule *b, struct dbr_host *host,
                                  debros_detail *why, dbr_time now)
 {
-    pthread_mutex_lock(&b->lock);
+    dbr_mutex_lock(&b->lock);
     dbr_time since = b->failed_since;
     *why = b->trouble.why;
     host->has_all_backups = b->trouble.state != DBR_BACKUPS_MISSING;
@@ -280,7 +281,7 @@ void dbr_backup_schedule_measure(struct dbr_backup_schedule *b, struct dbr_host 
                              b->busy_with);
     }
     host->makes_backups = b->is_active;
-    pthread_mutex_unlock(&b->lock);
+    dbr_mutex_unlock(&b->lock);
     host->backup_late_ms = since == 0 ? 0 : now > since ? now - since : 1;
     host->backup_detail = why->text;
 }
@@ -288,17 +289,17 @@ void dbr_backup_schedule_measure(struct dbr_backup_schedule *b, struct dbr_host 
 void dbr_backup_schedule_wait(struct dbr_backup_schedule *b, int ms)
 {
     dbr_assert(ms >= 0);
-    struct timespec until = dbr_cond_time_after(ms);
-    pthread_mutex_lock(&b->lock);
+    uint64_t until_us = dbr_clock_after_ms((uint32_t)ms);
+    dbr_mutex_lock(&b->lock);
     b->stall_ms = 0;
     while (!b->is_active && !b->quitting) {
-        pthread_cond_wait(&b->changed, &b->lock);
+        dbr_cond_wait(&b->changed, &b->lock);
     }
     if (ms > 0 && !b->quitting && !b->has_new_plans) {
-        (void)pthread_cond_timedwait(&b->changed, &b->lock, &until);
+        (void)dbr_cond_wait_until(&b->changed, &b->lock, until_us);
     }
     b->has_new_plans = false;
-    pthread_mutex_unlock(&b->lock);
+    dbr_mutex_unlock(&b->lock);
 }
 
 void dbr_backup_schedule_progress(debros_node *node, const char *ns)
@@ -306,22 +307,22 @@ void dbr_backup_schedule_progress(debros_node *node, const char *ns)
     struct dbr_backup_schedule *b = &node->backup_schedule;
     uint64_t ms = LATE_INTERVALS * (uint64_t)node->config.c.backup_interval;
     ms = ms == 0 || ms > DBR_BACKUP_STALL_MAX_MS ? DBR_BACKUP_STALL_MAX_MS : ms;
-    pthread_mutex_lock(&b->lock);
+    dbr_mutex_lock(&b->lock);
     b->progress_at = dbr_loop_now();
     b->stall_ms = ms > DBR_BACKUP_STALL_MIN_MS ? ms : DBR_BACKUP_STALL_MIN_MS;
     (void)snprintf(b->busy_with, sizeof(b->busy_with), "%s", ns);
-    pthread_mutex_unlock(&b->lock);
+    dbr_mutex_unlock(&b->lock);
 }
 
 void dbr_backup_schedule_report(struct dbr_backup_schedule *b,
                                 const struct dbr_backup_trouble *trouble)
 {
-    pthread_mutex_lock(&b->lock);
+    dbr_mutex_lock(&b->lock);
     if (trouble->state == DBR_BACKUPS_FINE) {
         b->failed_since = 0;
     } else if (b->failed_since == 0) {
         b->failed_since = dbr_loop_now();
     }
     b->trouble = *trouble;
-    pthread_mutex_unlock(&b->lock);
+    dbr_mutex_unlock(&b->lock);
 }

@@ -4,12 +4,12 @@
 #ifndef DBR_RUNTIME_BACKUP_SCHEDULE_H
 #define DBR_RUNTIME_BACKUP_SCHEDULE_H
 
-#include <pthread.h>
 #include <stdbool.h>
 
 #include "base/clock.h"
 #include "debros.h"
 #include "frame/replicas.h"
+#include "os/mutex.h"
 
 /* The thread hangs if one step takes three intervals, but within these bounds. */
 #define DBR_BACKUP_STALL_MIN_MS 5000u
@@ -53,8 +53,8 @@ struct dbr_backup_groups {
 struct dbr_backup_schedule {
     /* Protects all fields. Only the node thread sets `is_active` and the plans, so it
      * can read them without the lock. */
-    pthread_mutex_t lock;
-    pthread_cond_t changed;
+    struct dbr_mutex lock;
+    struct dbr_cond changed;
     bool is_active; /* the node has run with an interval */
     bool quitting;
     /* By name. If the node has no interval, only the namespaces that have one. */

@@ -69,22 +69,22 @@ static bool start_calls(struct dbr_borrow *b)
     return !dbr_mailbox_deliver(b->mailbox) || dbr_loop_tick(b->loop);
 }
 
-bool dbr_borrow_send(struct dbr_borrow *b, pthread_mutex_t *lock)
+bool dbr_borrow_send(struct dbr_borrow *b, struct dbr_mutex *lock)
 {
     if (!take(b)) {
         return false;
     }
-    pthread_mutex_unlock(lock);
+    dbr_mutex_unlock(lock);
     /* A member on the same processor has answered before the write returns. */
     if (start_calls(b) && dbr_loop_has_events(b->loop)) {
         (void)dbr_loop_turn(b->loop, &b->polls[DBR_WAIT_OTHER], 0);
     }
-    pthread_mutex_lock(lock);
+    dbr_mutex_lock(lock);
     give_back(b);
     return true;
 }
 
-bool dbr_borrow_wait(struct dbr_borrow *b, pthread_mutex_t *lock,
+bool dbr_borrow_wait(struct dbr_borrow *b, struct dbr_mutex *lock,
                      const struct dbr_call *call, dbr_time until,
                      bool (*goes_on)(const void *data), const void *data)
 {
@@ -92,13 +92,13 @@ bool dbr_borrow_wait(struct dbr_borrow *b, pthread_mutex_t *lock,
         return false;
     }
     struct dbr_busy_poll *busy = &b->polls[next_kind(b, &call->request)];
-    pthread_mutex_unlock(lock);
+    dbr_mutex_unlock(lock);
     bool may_stay = start_calls(b);
-    pthread_mutex_lock(lock);
+    dbr_mutex_lock(lock);
     while (may_stay && goes_on(data)) {
-        pthread_mutex_unlock(lock);
+        dbr_mutex_unlock(lock);
         may_stay = dbr_loop_turn(b->loop, busy, until);
-        pthread_mutex_lock(lock);
+        dbr_mutex_lock(lock);
     }
     give_back(b);
     return true;

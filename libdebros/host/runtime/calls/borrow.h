@@ -3,9 +3,8 @@
 #ifndef DBR_RUNTIME_CALLS_BORROW_H
 #define DBR_RUNTIME_CALLS_BORROW_H
 
-#include <pthread.h>
-
 #include "driver/busy_poll.h"
+#include "os/mutex.h"
 #include "runtime/calls/call.h"
 
 /* A longer wait gains nothing, so the thread gives the loop back and sleeps. */
@@ -52,10 +51,10 @@ void dbr_borrow_note_wait(struct dbr_borrow *b);
 /* Both release `lock` while they work. False: the loop was not available. */
 
 /* Starts the calls in the mailbox, and does not wait. */
-bool dbr_borrow_send(struct dbr_borrow *b, pthread_mutex_t *lock);
+bool dbr_borrow_send(struct dbr_borrow *b, struct dbr_mutex *lock);
 /* The same, but it runs the loop while goes_on(data), at most until `until`. It may end
  * earlier. `goes_on` runs with the lock. */
-bool dbr_borrow_wait(struct dbr_borrow *b, pthread_mutex_t *lock,
+bool dbr_borrow_wait(struct dbr_borrow *b, struct dbr_mutex *lock,
                      const struct dbr_call *call, dbr_time until,
                      bool (*goes_on)(const void *data), const void *data);
 

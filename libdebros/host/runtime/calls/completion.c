@@ -1,15 +1,11 @@
 #include "runtime/calls/completion.h"
 
-#include <fcntl.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
 #include "base/check.h"
 #include "driver/loop.h"
 #include "driver/mailbox.h"
-#include "driver/thread.h"
+#include "os/mutex.h"
+#include "os/thread.h"
 #include "runtime/calls/tx_scope.h"
-#include "runtime/cond.h"
 #include "runtime/fork.h"
 
 void dbr_completion_mark_inner(debros_req *req)
@@ -47,30 +43,24 @@ static void wake_conds(struct dbr_completion *c, uint32_t conds)
 {
     for (unsigned i = 0; conds != 0; i++, conds >>= 1) {
         if ((conds & 1) != 0) {
-            pthread_cond_broadcast(&c->changed[i]);
+            dbr_cond_broadcast(&c->changed[i]);
         }
     }
 }
 
-/* The caller holds the lock. True: the caller has to call send_signal(), if possible
+/* The caller holds the lock. True: the caller has to signal the pair, if possible
  * after releasing the lock. */
 static bool needs_signal(struct dbr_completion *c)
 {
-    bool is_needed = !c->signaled && c->fds[1] >= 0;
+    bool is_needed = !c->signaled && c->pair.writer >= 0;
     c->signaled = c->signaled || is_needed;
     return is_needed;
-}
-
-static void send_signal(const struct dbr_completion *c)
-{
-    char byte = 1;
-    (void)send(c->fds[1], &byte, 1, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
 static void signal_ready(struct dbr_completion *c)
 {
     if (needs_signal(c)) {
-        send_signal(c);
+        dbr_wake_pair_signal(&c->pair);
     }
 }
 
@@ -78,8 +68,7 @@ static void signal_ready(struct dbr_completion *c)
  * byte may still be on its way. */
 static void clear_signal(struct dbr_completion *c)
 {
-    char bytes[64];
-    (void)recv(c->fds[0], bytes, sizeof(bytes), MSG_DONTWAIT);
+    dbr_wake_pair_clear(&c->pair);
     c->signaled = false;
 }
 
@@ -87,8 +76,7 @@ static void clear_signal(struct dbr_completion *c)
  * the byte before. */
 static void signal_rest(struct dbr_completion *c)
 {
-    char byte;
-    if (c->signaled && recv(c->fds[0], &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 1) {
+    if (c->signaled && !dbr_wake_pair_is_signaled(&c->pair)) {
         c->signaled = false;
     }
     dbr_completion_wake(c);
@@ -166,13 +154,13 @@ static uint32_t hand_over(struct dbr_completion *c, struct dbr_call *call)
         call->state = DBR_CALL_DELIVERING;
         dbr_list_push_back(&c->delivering, &call->link);
         struct dbr_callback frame;
-        pthread_mutex_unlock(&c->lock);
+        dbr_mutex_unlock(&c->lock);
         dbr_callback_enter(&frame, &c->feeds);
         dbr_tx_scope_swap(&call->scope);
         dbr_call_run(call);
         dbr_tx_scope_swap(&call->scope);
         dbr_callback_leave(&frame);
-        pthread_mutex_lock(&c->lock);
+        dbr_mutex_lock(&c->lock);
         dbr_list_remove(&call->link);
         call->state = DBR_CALL_DELIVERED;
         call->unclaimed = call->waiters > 0; /* one of the waiting threads takes the
@@ -233,7 +221,7 @@ static size_t deliver_next(struct dbr_completion *c, size_t max)
 int dbr_completion_dispatch(struct dbr_completion *c, size_t max)
 {
     size_t n = 0;
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     while ((max == 0 || n < max) && !is_quiet(c)) {
         n += deliver_next(c, max == 0 ? SIZE_MAX : max - n);
     }
@@ -243,14 +231,14 @@ int dbr_completion_dispatch(struct dbr_completion *c, size_t max)
         /* The byte came late, or a waiter took the last call during a callback. */
         clear_signal(c);
     }
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     return (int)n;
 }
 
 bool dbr_completion_is_here(const struct dbr_completion *c)
 {
     return c->mode == DBR_CALLBACKS_INLINE && c->in_callback &&
-           pthread_equal(c->thread.id, pthread_self());
+           c->thread.id == dbr_thread_self();
 }
 
 static void deliver_here(struct dbr_completion *c)
@@ -260,7 +248,7 @@ static void deliver_here(struct dbr_completion *c)
         return;
     }
     dbr_completion_wake_waiters(c);
-    c->thread.id = pthread_self();
+    c->thread.id = dbr_thread_self();
     c->in_callback = true;
     while (!is_quiet(c)) {
         (void)deliver_next(c, SIZE_MAX);
@@ -288,7 +276,7 @@ void dbr_completion_publish(struct dbr_completion *c, struct dbr_list *list)
         return;
     }
     c->feeds.is_fed = false;
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     struct dbr_list *item;
     uint32_t conds = 0;
     while ((item = dbr_list_pop_front(list)) != NULL) {
@@ -306,8 +294,8 @@ void dbr_completion_publish(struct dbr_completion *c, struct dbr_list *list)
         deliver_here(c);
     }
     if (c->feeds.in_child) { /* a callback has called fork(), and this is the child */
-        pthread_mutex_unlock(&c->lock);
-        pthread_exit(NULL);
+        dbr_mutex_unlock(&c->lock);
+        dbr_thread_exit();
     }
     bool wake = c->waiting > 0 || c->has_thread;
     bool signal = !wake && !is_quiet(c) && needs_signal(c);
@@ -315,7 +303,7 @@ void dbr_completion_publish(struct dbr_completion *c, struct dbr_list *list)
         conds |= c->has_thread ? 1 : ALL_CONDS;
     }
     wake = wake || c->apart > 0;
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     /* Release the lock first, so that the woken thread can take it at once. */
     if (wake && c->borrow.loop != NULL && !dbr_loop_is_lent(c->borrow.loop)) {
         c->owed |= conds;
@@ -323,7 +311,7 @@ void dbr_completion_publish(struct dbr_completion *c, struct dbr_list *list)
         wake_conds(c, conds);
     }
     if (signal) {
-        send_signal(c);
+        dbr_wake_pair_signal(&c->pair);
     }
 }
 
@@ -348,54 +336,41 @@ void dbr_completion_wake(struct dbr_completion *c)
 static void *thread_main(void *data)
 {
     struct dbr_completion *c = data;
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     while (!c->quitting) {
         c->in_callback = true;
         size_t n = deliver_next(c, SIZE_MAX);
         c->in_callback = false;
         if (n == 0) {
-            pthread_cond_wait(&c->changed[0], &c->lock);
+            dbr_cond_wait(&c->changed[0], &c->lock);
         }
         c->is_blocked = false;
     }
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     return NULL;
 }
 
 /* ---- Life ------------------------------------------------------------------------- */
 
-static bool open_pair(struct dbr_completion *c)
-{
-    if (socketpair(AF_UNIX, SOCK_STREAM, 0, c->fds) != 0) {
-        c->fds[0] = c->fds[1] = -1;
-        return false;
-    }
-    for (int i = 0; i < 2; i++) {
-        fcntl(c->fds[i], F_SETFD, FD_CLOEXEC);
-        fcntl(c->fds[i], F_SETFL, O_NONBLOCK);
-    }
-    return true;
-}
-
 int dbr_completion_init(struct dbr_completion *c, enum dbr_callbacks mode)
 {
-    *c = (struct dbr_completion){.mode = mode, .fds = {-1, -1}};
+    *c = (struct dbr_completion){.mode = mode, .pair = {-1, -1}};
     dbr_list_init(&c->ready);
     dbr_list_init(&c->delivering);
     dbr_list_init(&c->kept);
     dbr_feeds_init(&c->feeds);
-    pthread_mutex_init(&c->lock, NULL);
+    dbr_mutex_init(&c->lock);
     for (unsigned i = 0; i < DBR_COMPLETION_CONDS; i++) {
         dbr_cond_init(&c->changed[i]);
     }
-    pthread_cond_init(&c->all_back, NULL);
+    dbr_cond_init(&c->all_back);
     bool done = true;
     if (mode == DBR_CALLBACKS_THREAD) {
         c->has_thread = true; /* set it before the thread checks it */
         done = dbr_thread_start(&c->thread, "debros-callback", thread_main, c) == 0;
         c->has_thread = done;
     } else if (mode == DBR_CALLBACKS_RING) {
-        done = open_pair(c);
+        done = dbr_wake_pair_open(&c->pair);
     }
     if (!done) {
         dbr_completion_finish(c);
@@ -409,11 +384,11 @@ void dbr_completion_stop(struct dbr_completion *c)
     if (!c->has_thread) {
         return;
     }
-    dbr_assert(!pthread_equal(c->thread.id, pthread_self()));
-    pthread_mutex_lock(&c->lock);
+    dbr_assert(c->thread.id != dbr_thread_self());
+    dbr_mutex_lock(&c->lock);
     c->quitting = true;
     wake_conds(c, ALL_CONDS);
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     dbr_thread_join(c->thread);
     c->has_thread = false;
 }
@@ -421,12 +396,12 @@ void dbr_completion_stop(struct dbr_completion *c)
 void dbr_completion_finish(struct dbr_completion *c)
 {
     /* Threads that still wait have their answers, but they need the lock to return. */
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     c->quitting = true;
     while (c->n_away > 0) {
-        pthread_cond_wait(&c->all_back, &c->lock);
+        dbr_cond_wait(&c->all_back, &c->lock);
     }
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     dbr_assert(dbr_list_is_empty(&c->ready) && dbr_list_is_empty(&c->delivering));
     struct dbr_list *item;
     while ((item = dbr_list_pop_front(&c->kept)) != NULL) {
@@ -434,16 +409,12 @@ void dbr_completion_finish(struct dbr_completion *c)
     }
     dbr_feeds_finish(&c->feeds);
     dbr_pool_finish(&c->shares);
-    for (int i = 0; i < 2; i++) {
-        if (c->fds[i] >= 0) {
-            close(c->fds[i]);
-        }
-    }
+    dbr_wake_pair_close(&c->pair);
     for (unsigned i = 0; i < DBR_COMPLETION_CONDS; i++) {
-        pthread_cond_destroy(&c->changed[i]);
+        dbr_cond_finish(&c->changed[i]);
     }
-    pthread_cond_destroy(&c->all_back);
-    pthread_mutex_destroy(&c->lock);
+    dbr_cond_finish(&c->all_back);
+    dbr_mutex_finish(&c->lock);
 }
 
 /* ---- Sending ---------------------------------------------------------------------- */
@@ -451,7 +422,7 @@ void dbr_completion_finish(struct dbr_completion *c)
 static void come_back(struct dbr_completion *c)
 {
     if (--c->n_away == 0 && c->quitting) {
-        pthread_cond_broadcast(&c->all_back);
+        dbr_cond_broadcast(&c->all_back);
     }
 }
 
@@ -514,13 +485,14 @@ struct waiter {
     size_t *count;    /* `waiting` or `apart` */
     bool runs_others; /* the callbacks of other calls */
     dbr_time borrows_until;
+    dbr_time sleeps_until;
 };
 
 static struct waiter begin_wait(struct dbr_completion *c, struct dbr_call *call)
 {
     bool is_apart = c->only_dispatch || is_inner(call->req);
     struct waiter w = {c, call, is_apart ? &c->apart : &c->waiting,
-                       !is_apart && c->mode == DBR_CALLBACKS_RING, 0};
+                       !is_apart && c->mode == DBR_CALLBACKS_RING, 0, 0};
     ++*w.count;
     call->waiters++;
     call->refs++;
@@ -550,7 +522,7 @@ static void end_wait(const struct waiter *w, const debros_req *req)
         }
     }
     dbr_completion_unref(call);
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
 }
 
 static void on_thread_canceled(void *data)
@@ -560,24 +532,22 @@ static void on_thread_canceled(void *data)
     end_wait(w, NULL);
 }
 
-static void sleep_once(const struct waiter *w, dbr_time until)
+static void sleep_once(void *data)
 {
-    pthread_cond_t *cond = &w->c->changed[cond_of(w->call)];
-    if (until == DBR_TIME_NEVER) {
-        pthread_cond_wait(cond, &w->c->lock);
+    const struct waiter *w = data;
+    struct dbr_cond *cond = &w->c->changed[cond_of(w->call)];
+    if (w->sleeps_until == DBR_TIME_NEVER) {
+        dbr_cond_wait(cond, &w->c->lock);
         return;
     }
-    dbr_time left = until - dbr_time_min(until, dbr_loop_now());
-    struct timespec at = dbr_cond_time_after((int)dbr_time_min(left, INT32_MAX));
-    (void)pthread_cond_timedwait(cond, &w->c->lock, &at);
+    (void)dbr_cond_wait_until(cond, &w->c->lock, w->sleeps_until * 1000);
 }
 
 static void sleep_cancelably(struct waiter *w, dbr_time until)
 {
     w->c->n_away++;
-    pthread_cleanup_push(on_thread_canceled, w);
-    sleep_once(w, until);
-    pthread_cleanup_pop(0);
+    w->sleeps_until = until;
+    dbr_thread_run_cancelably(w, sleep_once, on_thread_canceled);
     come_back(w->c);
 }
 
@@ -658,11 +628,11 @@ static bool wait_until(struct waiter *w, dbr_time until)
 bool dbr_completion_await(struct dbr_completion *c, const debros_req *req, uint32_t ms)
 {
     dbr_time until = dbr_time_add(dbr_loop_now(), ms);
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     dbr_assert(!dbr_completion_is_here(c)); /* the call would never complete */
     struct dbr_call *call = req->reserved[0];
     if (call == NULL) {
-        pthread_mutex_unlock(&c->lock);
+        dbr_mutex_unlock(&c->lock);
         return true;
     }
     struct waiter w = begin_wait(c, call);
@@ -673,12 +643,12 @@ bool dbr_completion_await(struct dbr_completion *c, const debros_req *req, uint3
 
 int dbr_completion_wait(struct dbr_completion *c, debros_req *req)
 {
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     dbr_assert(!dbr_completion_is_here(c)); /* the call would never complete */
     struct dbr_call *call = dbr_completion_find(c, req);
     if (call == NULL) {
         int status = req->reserved[2] == NULL ? DEBROS_ESTATE : dbr_call_last_status(req);
-        pthread_mutex_unlock(&c->lock);
+        dbr_mutex_unlock(&c->lock);
         return status;
     }
     struct waiter w = begin_wait(c, call);

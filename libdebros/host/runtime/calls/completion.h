@@ -4,9 +4,9 @@
 #ifndef DBR_RUNTIME_CALLS_COMPLETION_H
 #define DBR_RUNTIME_CALLS_COMPLETION_H
 
-#include <pthread.h>
-
-#include "driver/thread.h"
+#include "os/mutex.h"
+#include "os/thread.h"
+#include "os/wake_pair.h"
 #include "runtime/calls/borrow.h"
 #include "runtime/calls/call.h"
 #include "runtime/calls/feed.h"
@@ -23,10 +23,10 @@ enum dbr_callbacks {
 
 struct dbr_completion {
     enum dbr_callbacks mode;
-    pthread_mutex_t lock;
+    struct dbr_mutex lock;
     /* A thread waits on the one of its call, so that an answer wakes few others. The
      * callback thread waits on the first. */
-    pthread_cond_t changed[DBR_COMPLETION_CONDS];
+    struct dbr_cond changed[DBR_COMPLETION_CONDS];
     struct dbr_list ready;      /* completed; the oldest first */
     struct dbr_list delivering; /* calls whose callbacks are running */
     struct dbr_list kept;       /* delivered; their results are kept until they are
@@ -38,8 +38,8 @@ struct dbr_completion {
     size_t waiting;             /* threads in debros_wait() that run callbacks, */
     size_t apart;               /* and threads there that do not */
     bool only_dispatch;         /* RING: no thread in debros_wait() runs callbacks */
-    pthread_cond_t all_back;    /* `n_away` has become 0 */
-    bool signaled;              /* a byte is in the pipe to fds[0], or was read from it */
+    struct dbr_cond all_back;    /* `n_away` has become 0 */
+    bool signaled;              /* a byte is in `pair`, or was read from it */
     bool quitting;
     bool has_thread;
     bool is_blocked;  /* THREAD: the running callback has waited for a request */
@@ -48,7 +48,7 @@ struct dbr_completion {
     uint32_t owed;    /* only for the node's own thread: conditions that it will wake */
     struct dbr_borrow borrow;
     struct dbr_thread thread;
-    int fds[2]; /* RING: the application polls [0]; otherwise -1 */
+    struct dbr_wake_pair pair; /* open only for RING: the application polls it */
 };
 
 /* Errors: ENOMEM. */

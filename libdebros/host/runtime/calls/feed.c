@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/series.h"
 #include "driver/mailbox.h"
-#include "runtime/cond.h"
+#include "os/mutex.h"
 
 #define EVENTS_DEFAULT 16384u
 #define SIZE_DEFAULT   (8u << 20)
@@ -76,7 +76,7 @@ void dbr_feeds_finish(struct dbr_feeds *feeds)
     while (feeds->n_past > 0) {
         drop_past(feeds);
     }
-    pthread_cond_destroy(&feeds->arrived);
+    dbr_cond_finish(&feeds->arrived);
 }
 
 struct dbr_feed *dbr_feed_create(struct dbr_feeds *feeds, const debros_pubsub *req)
@@ -149,7 +149,7 @@ static void arrive(struct dbr_feeds *feeds, struct dbr_feed *feed)
         return;
     }
     if (feed->callback == NULL && feeds->takers > 0) {
-        pthread_cond_broadcast(&feeds->arrived);
+        dbr_cond_broadcast(&feeds->arrived);
     }
     if ((feed->callback != NULL || feed->ready != NULL) && !feed->is_busy &&
         dbr_list_is_empty(&feed->link)) {
@@ -339,23 +339,23 @@ static const debros_event *take(struct dbr_feeds *feeds, struct dbr_feed *feed)
 
 /* `ready` may free the feed. */
 static size_t say_ready(struct dbr_feeds *feeds, struct dbr_feed *feed,
-                        pthread_mutex_t *lock)
+                        struct dbr_mutex *lock)
 {
     debros_ready_cb ready = feed->ready;
     if (ready != NULL && dbr_feed_has_event(feed)) {
         feed->ready = NULL;
         void *data = feed->ready_data;
         struct dbr_callback frame;
-        pthread_mutex_unlock(lock);
+        dbr_mutex_unlock(lock);
         dbr_callback_enter(&frame, feeds);
         ready(data);
         dbr_callback_leave(&frame);
-        pthread_mutex_lock(lock);
+        dbr_mutex_lock(lock);
     }
     return 1;
 }
 
-size_t dbr_feeds_deliver(struct dbr_feeds *feeds, pthread_mutex_t *lock, size_t max)
+size_t dbr_feeds_deliver(struct dbr_feeds *feeds, struct dbr_mutex *lock, size_t max)
 {
     struct dbr_list *item = dbr_list_pop_front(&feeds->ready);
     struct dbr_feed *feed = DBR_LIST_ENTRY(item, struct dbr_feed, link);
@@ -372,11 +372,11 @@ size_t dbr_feeds_deliver(struct dbr_feeds *feeds, pthread_mutex_t *lock, size_t 
         is_over = event->type == DEBROS_EVENT_CLOSED;
         n++;
         struct dbr_callback frame;
-        pthread_mutex_unlock(lock);
+        dbr_mutex_unlock(lock);
         dbr_callback_enter(&frame, feeds);
         feed->callback(feed->data, event);
         dbr_callback_leave(&frame);
-        pthread_mutex_lock(lock);
+        dbr_mutex_lock(lock);
     }
     feed->is_busy = false;
     if (is_over) {

@@ -9,10 +9,9 @@
 #ifndef DBR_RUNTIME_CALLS_FEED_H
 #define DBR_RUNTIME_CALLS_FEED_H
 
-#include <pthread.h>
-
 #include "base/event.h"
 #include "base/hash.h"
+#include "os/mutex.h"
 #include "runtime/calls/call.h"
 
 #define DBR_FEED_TURN 64u /* events of one feed before the next feed is served */
@@ -65,7 +64,7 @@ struct dbr_feeds {
     size_t n_past;
     uint64_t last_id;
     uint64_t dropped_messages;   /* of topics, because a queue was full */
-    pthread_cond_t arrived;      /* signals debros_next() */
+    struct dbr_cond arrived;      /* signals debros_next() */
     size_t takers;               /* threads that wait there */
     bool is_fed;                 /* for the node thread: it has added an event */
     struct dbr_mailbox *mailbox; /* the node thread's mailbox */
@@ -97,7 +96,7 @@ bool dbr_feeds_push(struct dbr_feeds *feeds, struct dbr_event *event);
 void dbr_feeds_end_all(struct dbr_feeds *feeds, int status, const char *detail);
 /* Runs the callback of the first ready feed, for at most `max` events, or calls its
  * `ready`. The lock is released meanwhile. Returns the number of callbacks. */
-size_t dbr_feeds_deliver(struct dbr_feeds *feeds, pthread_mutex_t *lock, size_t max);
+size_t dbr_feeds_deliver(struct dbr_feeds *feeds, struct dbr_mutex *lock, size_t max);
 
 /* A callback that the calling thread is running. `of` identifies its node; `outer` is the
  * callback from inside which it was called. */

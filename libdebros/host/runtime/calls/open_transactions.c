@@ -43,10 +43,10 @@ bool dbr_open_transactions_add(debros_node *handle, debros_tx tx)
     added->id = tx;
     added->owner = dbr_handle_of(handle)->key;
     added->ends_at = DBR_TIME_NEVER;
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     HASH_ADD(hh, node->transactions, id, sizeof(added->id), added);
     bool is_added = dbr_hash_added(added);
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     if (!is_added) {
         dbr_free(added);
     }
@@ -57,9 +57,9 @@ void dbr_open_transactions_remove(debros_node *handle, debros_tx tx)
 {
     debros_node *node = dbr_node_behind(handle);
     if (!dbr_fork_is_child(node)) {
-        pthread_mutex_lock(&node->completion.lock);
+        dbr_mutex_lock(&node->completion.lock);
         drop(node, find(node, tx));
-        pthread_mutex_unlock(&node->completion.lock);
+        dbr_mutex_unlock(&node->completion.lock);
     }
 }
 
@@ -69,11 +69,11 @@ bool dbr_open_transactions_has(debros_node *handle, debros_tx tx)
     if (dbr_fork_is_child(node)) {
         return false;
     }
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     const struct dbr_open_transaction *found = find(node, tx);
     bool is_open = found != NULL && dbr_handle_owns(handle, &found->owner) &&
                    node->state == DBR_NODE_RUNNING && dbr_loop_now() < found->ends_at;
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
     return is_open;
 }
 
@@ -95,7 +95,7 @@ static void drop_forgotten(debros_node *node)
 
 void dbr_open_transactions_update(debros_node *node, const struct dbr_request *request)
 {
-    pthread_mutex_lock(&node->completion.lock);
+    dbr_mutex_lock(&node->completion.lock);
     struct dbr_open_transaction *tx = find(node, request->tx);
     if (tx != NULL && !dbr_peer_id_is_none(&request->as) &&
         !dbr_peer_id_equal(&request->as, &tx->owner)) {
@@ -111,7 +111,7 @@ void dbr_open_transactions_update(debros_node *node, const struct dbr_request *r
     if (request->type == DBR_REQUEST_TX_BEGIN) {
         drop_forgotten(node);
     }
-    pthread_mutex_unlock(&node->completion.lock);
+    dbr_mutex_unlock(&node->completion.lock);
 }
 
 void dbr_open_transactions_finish(debros_node *node)

@@ -73,7 +73,7 @@ static int submit(debros_node *node, const struct dbr_handle *handle,
                                  : dbr_time_add(dbr_loop_now(), timeout);
     call->request.min_index = req->min_index;
     dbr_tx_scope_submit(call, timeout);
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     bool is_free = dbr_completion_release(req);
     dbr_assert(is_free); /* the request was submitted twice */
     int err = check_state(node, call, &why);
@@ -81,7 +81,7 @@ static int submit(debros_node *node, const struct dbr_handle *handle,
         err = take_share(node, handle, call, &why);
     }
     if (err != 0) {
-        pthread_mutex_unlock(&c->lock);
+        dbr_mutex_unlock(&c->lock);
         if (err == DEBROS_EBUSY) {
             dbr_node_count_refusal(node, &call->request, err);
         }
@@ -105,7 +105,7 @@ static int submit(debros_node *node, const struct dbr_handle *handle,
          * accepted calls. */
         dbr_completion_send(c, call);
     }
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     return 0;
 }
 
@@ -132,14 +132,14 @@ bool dbr_call_answered(debros_node *node, struct dbr_call *call)
 {
     struct dbr_completion *c = &node->completion;
     const char *why;
-    pthread_mutex_lock(&c->lock);
+    dbr_mutex_lock(&c->lock);
     bool is_free = dbr_completion_release(call->req);
     dbr_assert(is_free); /* the request was submitted twice */
     bool is_taken = check_state(node, call, &why) == 0;
     if (is_taken) {
         dbr_completion_keep(c, call);
     }
-    pthread_mutex_unlock(&c->lock);
+    dbr_mutex_unlock(&c->lock);
     if (!is_taken) {
         dbr_call_destroy(call);
     }

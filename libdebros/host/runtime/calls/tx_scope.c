@@ -1,11 +1,11 @@
 #include "runtime/calls/tx_scope.h"
 
-#include <pthread.h>
-
 #include "crypto/system.h"
+#include "os/mutex.h"
+#include "os/process.h"
 
 static _Thread_local debros_tx_scope current;
-static pthread_once_t once = PTHREAD_ONCE_INIT;
+static struct dbr_once once = DBR_ONCE_INIT;
 static uint32_t first_tag; /* random, so that those of two processes differ */
 
 static void choose_tags(void)
@@ -18,13 +18,13 @@ static void choose_tags(void)
 static void init(void)
 {
     choose_tags();
-    (void)pthread_atfork(NULL, NULL, choose_tags);
+    dbr_process_on_fork(NULL, NULL, choose_tags);
 }
 
 /* Never 0. */
 static uint32_t tag_of(debros_tx tx)
 {
-    (void)pthread_once(&once, init);
+    dbr_once_run(&once, init);
     return (uint32_t)((first_tag + tx) % UINT32_MAX) + 1;
 }
 

@@ -1,20 +1,20 @@
 #include "runtime/workers/local_read.h"
 
 #include "access/partitions.h"
-#include "driver/thread.h"
+#include "os/thread.h"
 #include "runtime/node.h"
 
 void dbr_local_reads_init(struct dbr_local_reads *reads)
 {
     for (size_t i = 0; i < DBR_LOCAL_READERS; i++) {
-        (void)pthread_mutex_init(&reads->locks[i], NULL);
+        dbr_mutex_init(&reads->locks[i]);
     }
 }
 
 void dbr_local_reads_finish(struct dbr_local_reads *reads)
 {
     for (size_t i = 0; i < DBR_LOCAL_READERS; i++) {
-        (void)pthread_mutex_destroy(&reads->locks[i]);
+        dbr_mutex_finish(&reads->locks[i]);
     }
 }
 
@@ -26,8 +26,8 @@ void dbr_local_reads_open(struct dbr_local_reads *reads, uint32_t places)
     }
     atomic_store(&reads->places, places);
     for (size_t i = 0; (before & ~places) != 0 && i < DBR_LOCAL_READERS; i++) {
-        (void)pthread_mutex_lock(&reads->locks[i]);
-        (void)pthread_mutex_unlock(&reads->locks[i]);
+        dbr_mutex_lock(&reads->locks[i]);
+        dbr_mutex_unlock(&reads->locks[i]);
     }
 }
 
@@ -39,9 +39,9 @@ void dbr_local_reads_close_one(struct dbr_local_reads *reads, size_t place)
 void dbr_local_reads_count(struct dbr_request_stats *out, struct dbr_local_reads *reads)
 {
     for (size_t i = 0; i < DBR_LOCAL_READERS; i++) {
-        (void)pthread_mutex_lock(&reads->locks[i]);
+        dbr_mutex_lock(&reads->locks[i]);
         const struct dbr_histogram answered = reads->answered[i];
-        (void)pthread_mutex_unlock(&reads->locks[i]);
+        dbr_mutex_unlock(&reads->locks[i]);
         dbr_histogram_merge(&out->duration[DBR_STATS_SQL_READ], &answered);
         for (size_t k = 0; k < DBR_HISTOGRAM_BUCKETS; k++) {
             out->ended[DBR_STATS_SQL_READ][0] += answered.counts[k];
@@ -56,7 +56,7 @@ static bool read_now(debros_node *node, struct dbr_query_job *job, uint64_t min_
     struct dbr_local_reads *reads = &node->local_reads;
     uint64_t begin_us = dbr_loop_now_us();
     for (size_t i = 0; i < DBR_LOCAL_READERS; i++) {
-        if (pthread_mutex_trylock(&reads->locks[i]) != 0) {
+        if (!dbr_mutex_try_lock(&reads->locks[i])) {
             continue;
         }
         /* A store that does not have the namespace gives no reply. */
@@ -71,7 +71,7 @@ static bool read_now(debros_node *node, struct dbr_query_job *job, uint64_t min_
         if (is_good) {
             dbr_histogram_add(&reads->answered[i], dbr_loop_now_us() - begin_us);
         }
-        (void)pthread_mutex_unlock(&reads->locks[i]);
+        dbr_mutex_unlock(&reads->locks[i]);
         return is_good;
     }
     return false;

@@ -3,18 +3,18 @@
 #ifndef DBR_RUNTIME_WORKERS_LOCAL_READ_H
 #define DBR_RUNTIME_WORKERS_LOCAL_READ_H
 
-#include <pthread.h>
 #include <stdatomic.h>
 
 #include "command/request_stats.h"
 #include "debros.h"
+#include "os/mutex.h"
 
 /* The store's connections for these reads. A caller that finds all of them in use asks
  * the node thread. */
 #define DBR_LOCAL_READERS 2u
 
 struct dbr_local_reads {
-    pthread_mutex_t locks[DBR_LOCAL_READERS];
+    struct dbr_mutex locks[DBR_LOCAL_READERS];
     struct dbr_histogram answered[DBR_LOCAL_READERS]; /* each under its lock */
     /* Set by the node thread: a bit for each place (workers.h) that may be read. */
     _Atomic uint32_t places;

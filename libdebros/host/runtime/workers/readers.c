@@ -1,22 +1,20 @@
 #include "runtime/workers/readers.h"
 
-#include <time.h>
-
 #include "base/alloc.h"
 #include "driver/loop.h"
-#include "driver/thread.h"
 #include "driver/wake.h"
+#include "os/clock.h"
+#include "os/mutex.h"
+#include "os/thread.h"
 #include "sql/read/lanes.h"
 
-#define US_PER_S  1000000u
 #define US_PER_MS 1000u
-#define NS_PER_US 1000u
 
 struct reader {
     struct dbr_readers *all;
     size_t number;
     struct dbr_thread thread;
-    pthread_cond_t wake;
+    struct dbr_cond wake;
     /* Guarded by the lock. */
     bool is_busy;
     uint64_t wakes_at; /* an idle thread looks for a job then */
@@ -28,8 +26,8 @@ struct reader {
 struct dbr_readers {
     struct dbr_readers_config config;
     struct dbr_wake *wake;
-    pthread_mutex_t lock;
-    pthread_cond_t turn; /* paused reads wait for it */
+    struct dbr_mutex lock;
+    struct dbr_cond turn; /* paused reads wait for it */
     /* Guarded by the lock. */
     struct dbr_read_lanes lanes;
     struct reader readers[DBR_READERS];
@@ -41,23 +39,9 @@ struct dbr_readers {
     dbr_time large_at; /* the next large result waits until then */
 };
 
-static void init_cond(pthread_cond_t *cond)
+static void wait_for(struct dbr_readers *all, struct dbr_cond *cond, uint64_t time_us)
 {
-    pthread_condattr_t monotonic;
-    (void)pthread_condattr_init(&monotonic);
-    (void)pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    (void)pthread_cond_init(cond, &monotonic);
-    (void)pthread_condattr_destroy(&monotonic);
-}
-
-static void wait_for(struct dbr_readers *all, pthread_cond_t *cond, uint64_t time_us)
-{
-    struct timespec until;
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    uint64_t us = (uint64_t)until.tv_nsec / NS_PER_US + time_us;
-    until.tv_sec += (time_t)(us / US_PER_S);
-    until.tv_nsec = (long)(us % US_PER_S * NS_PER_US);
-    (void)pthread_cond_timedwait(cond, &all->lock, &until);
+    (void)dbr_cond_wait_until(cond, &all->lock, dbr_clock_now_us() + time_us);
 }
 
 /* ---- The threads ---- */
@@ -91,9 +75,9 @@ static void unlock(struct dbr_readers *all)
     bool tells =
         !all->is_told && (all->lanes.done.head != NULL || all->lanes.large.head != NULL);
     all->is_told = all->is_told || tells;
-    (void)pthread_mutex_unlock(&all->lock);
+    dbr_mutex_unlock(&all->lock);
     if (wakes) {
-        (void)pthread_cond_signal(&idle->wake);
+        dbr_cond_signal(&idle->wake);
     }
     if (tells) {
         dbr_wake_send(all->wake);
@@ -110,18 +94,18 @@ static bool may_go_on(void *data)
         r->has_looked = true;
         return true;
     }
-    (void)pthread_mutex_lock(&all->lock);
+    dbr_mutex_lock(&all->lock);
     enum dbr_read_verdict verdict =
         dbr_read_lanes_look(&all->lanes, r->number, dbr_loop_now_us());
-    (void)pthread_cond_broadcast(&all->turn);
+    dbr_cond_broadcast(&all->turn);
     unlock(all);
     if (verdict == DBR_READ_PAUSE) {
-        (void)pthread_mutex_lock(&all->lock);
+        dbr_mutex_lock(&all->lock);
         while ((verdict = dbr_read_lanes_look(&all->lanes, r->number,
                                               dbr_loop_now_us())) == DBR_READ_PAUSE) {
             wait_for(all, &all->turn, DBR_READ_BUDGET_US);
         }
-        (void)pthread_mutex_unlock(&all->lock);
+        dbr_mutex_unlock(&all->lock);
     }
     r->look_at = verdict == DBR_READ_GO ? dbr_loop_now_us() + DBR_READ_BUDGET_US : 0;
     return verdict == DBR_READ_GO;
@@ -137,9 +121,9 @@ static uint64_t run_job(struct reader *r, struct dbr_query_job *job, uint64_t no
     r->look_at = now + DBR_READ_BUDGET_US;
     job->lane = (struct dbr_query_lane){.may_go_on = may_go_on, .data = r};
     all->config.run(all->config.data, job, r->number);
-    (void)pthread_mutex_lock(&all->lock);
+    dbr_mutex_lock(&all->lock);
     if (all->lanes.readers[r->number].state != DBR_READER_SHORT) {
-        (void)pthread_cond_broadcast(&all->turn);
+        dbr_cond_broadcast(&all->turn);
     }
     now = dbr_loop_now_us();
     dbr_read_lanes_end(&all->lanes, r->number, now);
@@ -164,12 +148,12 @@ static void sleep_until_needed(struct reader *r, uint64_t now)
         is_first_idle(r) ? dbr_read_lanes_deadline(&all->lanes) : DBR_READ_NEVER;
     uint64_t at = r->wakes_at;
     unlock(all);
-    (void)pthread_mutex_lock(&all->lock);
+    dbr_mutex_lock(&all->lock);
     if (all->is_ending || r->wakes_at != at || at <= now) {
         return;
     }
     if (at == DBR_READ_NEVER) {
-        (void)pthread_cond_wait(&r->wake, &all->lock);
+        dbr_cond_wait(&r->wake, &all->lock);
     } else {
         wait_for(all, &r->wake, at - now);
     }
@@ -179,7 +163,7 @@ static void *reader_main(void *data)
 {
     struct reader *r = data;
     struct dbr_readers *all = r->all;
-    (void)pthread_mutex_lock(&all->lock);
+    dbr_mutex_lock(&all->lock);
     uint64_t now = dbr_loop_now_us();
     while (!all->is_ending) {
         struct dbr_query_job *job =
@@ -191,7 +175,7 @@ static void *reader_main(void *data)
             now = dbr_loop_now_us();
         }
     }
-    (void)pthread_mutex_unlock(&all->lock);
+    dbr_mutex_unlock(&all->lock);
     return NULL;
 }
 
@@ -204,7 +188,7 @@ bool dbr_readers_expire(struct dbr_readers *all)
     if (all == NULL || !all->has_large || dbr_loop_now() < all->large_at) {
         return false;
     }
-    (void)pthread_mutex_lock(&all->lock);
+    dbr_mutex_lock(&all->lock);
     struct dbr_query_job *job = dbr_read_lanes_take_large(&all->lanes);
     all->has_large = all->lanes.large.head != NULL;
     unlock(all);
@@ -222,11 +206,11 @@ dbr_time dbr_readers_deadline(const struct dbr_readers *all)
 static void on_wake(void *data)
 {
     struct dbr_readers *all = data;
-    (void)pthread_mutex_lock(&all->lock);
+    dbr_mutex_lock(&all->lock);
     struct dbr_query_job *jobs = dbr_read_lanes_take_done(&all->lanes);
     all->has_large = all->lanes.large.head != NULL;
     all->is_told = false;
-    (void)pthread_mutex_unlock(&all->lock);
+    dbr_mutex_unlock(&all->lock);
     if (jobs != NULL) {
         all->config.done(all->config.data, jobs);
     }
@@ -234,7 +218,7 @@ static void on_wake(void *data)
 
 void dbr_readers_add(struct dbr_readers *all, struct dbr_chain *jobs)
 {
-    (void)pthread_mutex_lock(&all->lock);
+    dbr_mutex_lock(&all->lock);
     uint64_t now = dbr_loop_now_us();
     while (jobs->head != NULL) {
         dbr_read_lanes_add(&all->lanes, dbr_chain_pop(jobs), now);
@@ -244,9 +228,9 @@ void dbr_readers_add(struct dbr_readers *all, struct dbr_chain *jobs)
 
 bool dbr_readers_are_idle(struct dbr_readers *all)
 {
-    (void)pthread_mutex_lock(&all->lock);
+    dbr_mutex_lock(&all->lock);
     bool is_idle = dbr_read_lanes_is_empty(&all->lanes);
-    (void)pthread_mutex_unlock(&all->lock);
+    dbr_mutex_unlock(&all->lock);
     return is_idle;
 }
 
@@ -260,18 +244,18 @@ int dbr_readers_create(struct dbr_readers **out, struct dbr_loop *loop,
     }
     all->config = *config;
     dbr_read_lanes_init(&all->lanes);
-    (void)pthread_mutex_init(&all->lock, NULL);
-    init_cond(&all->turn);
+    dbr_mutex_init(&all->lock);
+    dbr_cond_init(&all->turn);
     for (size_t i = 0; i < DBR_READERS; i++) {
         all->readers[i].all = all;
         all->readers[i].number = i;
-        init_cond(&all->readers[i].wake);
+        dbr_cond_init(&all->readers[i].wake);
     }
     int err = dbr_wake_open(&all->wake, loop, on_wake, all);
     while (err == 0 && all->n_started < DBR_READERS_AT_START) {
-        (void)pthread_mutex_lock(&all->lock);
+        dbr_mutex_lock(&all->lock);
         err = start_thread(all);
-        (void)pthread_mutex_unlock(&all->lock);
+        dbr_mutex_unlock(&all->lock);
     }
     return err;
 }
@@ -281,19 +265,19 @@ void dbr_readers_destroy(struct dbr_readers *all)
     if (all == NULL) {
         return;
     }
-    (void)pthread_mutex_lock(&all->lock);
+    dbr_mutex_lock(&all->lock);
     all->is_ending = true; /* no thread starts from now on */
-    (void)pthread_mutex_unlock(&all->lock);
+    dbr_mutex_unlock(&all->lock);
     for (size_t i = 0; i < all->n_started; i++) {
-        (void)pthread_cond_signal(&all->readers[i].wake);
+        dbr_cond_signal(&all->readers[i].wake);
         dbr_thread_join(all->readers[i].thread);
     }
     for (size_t i = 0; i < DBR_READERS; i++) {
-        (void)pthread_cond_destroy(&all->readers[i].wake);
+        dbr_cond_finish(&all->readers[i].wake);
     }
     dbr_read_lanes_finish(&all->lanes);
     dbr_wake_free(all->wake);
-    (void)pthread_cond_destroy(&all->turn);
-    (void)pthread_mutex_destroy(&all->lock);
+    dbr_cond_finish(&all->turn);
+    dbr_mutex_finish(&all->lock);
     dbr_free(all);
 }

@@ -10,23 +10,13 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/stats/histogram.h"
+#include "base/stats/process_usage.h"
 #include "command/request_stats.h"
 #include "command/usage.h"
 
 struct dbr_core;
 struct dbr_host;
 struct dbr_request;
-
-/* UINT64_MAX: the system does not tell. */
-struct dbr_process_usage {
-    uint64_t cpu_us;
-    uint64_t start_us; /* Unix time */
-    uint64_t resident_bytes;
-    uint64_t virtual_bytes;
-    uint64_t open_fds;
-    uint64_t max_fds;
-    uint64_t threads;
-};
 
 /* What only the threads of the node can count. */
 struct dbr_host_metrics {

@@ -1,7 +1,7 @@
 /* Where a thread sleeps until a descriptor is readable, or an alarm rings. Other threads
  * can change both conditions, and this does not wake it. Only Linux has it so far. */
-#ifndef DBR_DRIVER_PARKING_H
-#define DBR_DRIVER_PARKING_H
+#ifndef DBR_OS_PARKING_H
+#define DBR_OS_PARKING_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
-#include "driver/parking.h"
+#include "os/parking.h"
 
-#ifdef __linux__
+#ifdef DBR_LINUX
 
 #include <sys/epoll.h>
 #include <sys/resource.h>

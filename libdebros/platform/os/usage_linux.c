@@ -1,14 +1,16 @@
-#include "runtime/process_usage.h"
+#define _GNU_SOURCE /* RUSAGE_THREAD */
+#include "os/process.h"
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "driver/loop.h"
+#include "os/clock.h"
 
 #define US_PER_S 1000000U
 
@@ -56,7 +58,7 @@ static uint64_t unix_time_us(uint64_t ticks)
     if (per_second <= 0 || clock_gettime(CLOCK_BOOTTIME, &up) != 0) {
         return UINT64_MAX;
     }
-    int64_t boot_ms = dbr_loop_wall_ms() - (up.tv_sec * 1000) - (up.tv_nsec / 1000000);
+    int64_t boot_ms = dbr_clock_wall_ms() - (up.tv_sec * 1000) - (up.tv_nsec / 1000000);
     return ((uint64_t)boot_ms * 1000) + (ticks * US_PER_S / (uint64_t)per_second);
 }
 
@@ -79,4 +81,11 @@ void dbr_process_usage_read(struct dbr_process_usage *out)
         out->virtual_bytes = fields[STAT_VIRTUAL];
         out->resident_bytes = fields[STAT_RESIDENT] * (uint64_t)sysconf(_SC_PAGESIZE);
     }
+}
+
+int64_t dbr_process_touched_bytes(void)
+{
+    struct rusage thread = {0};
+    (void)getrusage(RUSAGE_THREAD, &thread);
+    return (int64_t)thread.ru_minflt * sysconf(_SC_PAGESIZE);
 }

@@ -1,0 +1,2 @@
+# What differs between operating systems.
+subdir('os')

@@ -1,0 +1,68 @@
+#include "os/thread.h"
+
+#include "base/detail.h"
+#include "os/internal.h"
+
+/* Callbacks of the program run on some threads, so a larger default stays. */
+int dbr_thread_start(struct dbr_thread *out, const char *name, void *(*run)(void *data),
+                     void *data)
+{
+    size_t size = dbr_thread_usual_stack();
+    return dbr_thread_start_with(out, name, run, data,
+                                 size > DBR_THREAD_STACK ? size : DBR_THREAD_STACK);
+}
+
+int dbr_thread_start_small(struct dbr_thread *out, const char *name,
+                           void *(*run)(void *data), void *data)
+{
+    return dbr_thread_start_with(out, name, run, data, DBR_THREAD_SMALL_STACK);
+}
+
+struct call {
+    int (*step)(void *data);
+    void *data;
+    int err;
+};
+
+static void *call_main(void *data)
+{
+    struct call *call = data;
+    call->err = call->step(call->data);
+    return NULL;
+}
+
+int dbr_thread_call(int (*step)(void *data), void *data, debros_detail *detail)
+{
+    struct call call = {step, data, DEBROS_ECANCELED};
+    struct dbr_thread thread;
+    if (dbr_thread_start(&thread, "debros-call", call_main, &call) != 0) {
+        return dbr_detail_set(detail, DEBROS_ENOMEM,
+                              "the thread that reads the database cannot be started");
+    }
+    dbr_thread_join(thread);
+    return call.err;
+}
+
+static bool has_stack(size_t needed)
+{
+    static _Thread_local struct {
+        bool is_known;
+        struct dbr_stack stack;
+    } own;
+    if (!own.is_known) {
+        own.stack = dbr_thread_stack();
+        own.is_known = true;
+    }
+    uintptr_t room = (uintptr_t)__builtin_frame_address(0) - own.stack.low;
+    return room >= needed && room <= own.stack.size;
+}
+
+bool dbr_thread_may_run_sql(void)
+{
+    return has_stack(DBR_THREAD_CALLER_STACK);
+}
+
+bool dbr_thread_may_run_loop(void)
+{
+    return has_stack(DBR_THREAD_LOOP_STACK);
+}
