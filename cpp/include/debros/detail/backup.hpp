@@ -4,15 +4,13 @@
 #include "error.hpp"
 #include "operation.hpp"
 #include "records.hpp"
+#include "temporary_file.hpp"
 #include "time.hpp"
 
 #include <debros.h>
 
-#include <cerrno>
 #include <chrono>
 #include <cstdint>
-#include <cstdio>
-#include <cstdlib>
 #include <functional>
 #include <string>
 
@@ -30,41 +28,6 @@ struct Backup {
 
 namespace detail
 {
-
-// The path for one file, in a new folder in TMPDIR that only this user can open. The
-// destructor removes both. <filesystem> would slow down the build of every program.
-class TemporaryFile
-{
-  public:
-    TemporaryFile()
-    {
-        const char *variable = std::getenv("TMPDIR");
-        std::string parent = variable && *variable ? variable : "/tmp";
-        folder_ = parent + "/debros-XXXXXX";
-        if (!::mkdtemp(folder_.data())) {
-            std::string why = std::generic_category().message(errno);
-            throw Error(DEBROS_EIO, "cannot create a folder in " + parent + ": " + why +
-                                        "; set TMPDIR");
-        }
-        path_ = folder_ + "/copy.db";
-    }
-    ~TemporaryFile()
-    {
-        std::remove(path_.c_str());
-        std::remove(folder_.c_str());
-    }
-    TemporaryFile(const TemporaryFile &) = delete;
-    TemporaryFile &operator=(const TemporaryFile &) = delete;
-
-    const std::string &path() const noexcept
-    {
-        return path_;
-    }
-
-  private:
-    std::string folder_;
-    std::string path_;
-};
 
 inline bool backup_progress(void *data, std::uint64_t bytes, std::uint64_t total)
 {
