@@ -29,7 +29,7 @@ foreach folder : [
   'services/pubsub', 'net/gossip', 'node/group',
   'node/frame', 'node/sessions', 'node/health', 'node/core', 'node/requests',
   'node/messaging', 'node/client', 'node/membership', 'node/discovery', 'node/directory',
-  'services/seal', 'disk/files', 'disk/log', 'disk/store', 'disk/vfs', 'disk/pages',
+  'services/seal', 'platform/os', 'disk/files', 'disk/log', 'disk/store', 'disk/vfs', 'disk/pages',
   'disk/db', 'disk/snapshot', 'disk/peer_cache', 'host/driver', 'host/api',
   'host/runtime', 'cpp', 'cli', 'sim', 'mutants', 'headers', 'tidy', 'process', 'backups',
   'gateway', 'released', 'readme', 'interop', 'fuzz', 'python', 'nodejs', 'sessions',

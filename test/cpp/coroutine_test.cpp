@@ -2,10 +2,9 @@
 #include <debros/debros.hpp>
 
 #include "cmocka.hpp"
+#include "folder.h"
 
-#include <filesystem>
 #include <future>
-#include <stdlib.h>
 
 // A coroutine that nobody waits for; it ends by itself, or with its handle.
 struct Task {
@@ -49,8 +48,9 @@ static std::unique_ptr<debros::Node> start(const char *name, bool callback_threa
 
 static int set_up(void **)
 {
-    char path[] = "/tmp/debros-cpp-XXXXXX";
-    folder = mkdtemp(path);
+    char path[256];
+    test_folder_make(path, sizeof(path));
+    folder = path;
     node = start("node", true);
     return 0;
 }
@@ -58,7 +58,7 @@ static int set_up(void **)
 static int tear_down(void **)
 {
     node.reset();
-    std::filesystem::remove_all(folder);
+    test_folder_remove(folder.c_str());
     return 0;
 }
 

@@ -2,9 +2,9 @@
 #include <debros/debros.hpp>
 
 #include <cstdlib>
-#include <filesystem>
 
 #include "cmocka.hpp"
+#include "folder.h"
 
 namespace
 {
@@ -13,25 +13,26 @@ using debros::Node;
 using debros::Rows;
 using debros::Value;
 
-std::filesystem::path folder;
+std::string folder;
 
 int set_up(void ** /*state*/)
 {
-    std::string path = std::filesystem::temp_directory_path() / "debros-cpp-XXXXXX";
-    folder = mkdtemp(path.data());
+    char path[256];
+    test_folder_make(path, sizeof(path));
+    folder = path;
     return 0;
 }
 
 int tear_down(void ** /*state*/)
 {
-    std::filesystem::remove_all(folder);
+    test_folder_remove(folder.c_str());
     return 0;
 }
 
 debros::Config new_cluster(const char *name)
 {
     debros::Config config;
-    config.data_dir = folder / name;
+    config.data_dir = folder + "/" + name;
     config.listen = {"/ip4/127.0.0.1/tcp/0"};
     debros::init(config);
     return config;
@@ -175,7 +176,7 @@ void only_a_token_of_the_own_cluster_is_ignored(void ** /*state*/)
 {
     debros::Config config = new_cluster("founder");
     Node founder = start(config);
-    config.data_dir = folder / "joiner";
+    config.data_dir = folder + "/joiner";
     config.invite = founder.invite().get();
     const std::vector<std::string> first = start(config).listen_addrs();
     assert_true(start(config).listen_addrs() == first);

@@ -8,13 +8,13 @@ foreach std : ['c++17', 'c++20']
 endforeach
 # Coroutines, and the library itself.
 test('cpp-coroutine', executable('coroutine_test', 'coroutine_test.cpp',
-    dependencies: [dep_debros_cpp, dep_cmocka, dep_threads, dep_main], override_options: unoptimized + ['cpp_std=c++20']),
+    dependencies: [dep_debros_cpp, dep_test, dep_threads, dep_main], override_options: unoptimized + ['cpp_std=c++20']),
   args: 'coroutine', suite: 'cpp', timeout: 60)
 test('cpp-tx', executable('tx_test', 'tx_test.cpp',
-    dependencies: [dep_debros_cpp, dep_cmocka, dep_threads, dep_main], override_options: unoptimized),
+    dependencies: [dep_debros_cpp, dep_test, dep_threads, dep_main], override_options: unoptimized),
   args: 'tx', suite: 'cpp', timeout: 60)
 test('cpp-embedded', executable('embedded_test', 'embedded_test.cpp',
-    dependencies: [dep_debros_cpp, dep_cmocka, dep_threads, dep_main], override_options: unoptimized),
+    dependencies: [dep_debros_cpp, dep_test, dep_threads, dep_main], override_options: unoptimized),
   args: 'embedded', suite: 'cpp', timeout: 60)
 
 # The example, run as a reader would run it.

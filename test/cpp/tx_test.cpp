@@ -2,10 +2,9 @@
 #include <debros/debros.hpp>
 
 #include <algorithm>
-#include <filesystem>
-#include <stdlib.h>
 
 #include "cmocka.hpp"
+#include "folder.h"
 
 using debros::Tx;
 using debros::TxMode;
@@ -15,8 +14,9 @@ static std::unique_ptr<debros::Node> node;
 
 static int set_up(void **)
 {
-    char path[] = "/tmp/debros-cpp-XXXXXX";
-    folder = mkdtemp(path);
+    char path[256];
+    test_folder_make(path, sizeof(path));
+    folder = path;
     debros::Config config;
     config.data_dir = folder + "/node";
     debros::init(config);
@@ -28,7 +28,7 @@ static int set_up(void **)
 static int tear_down(void **)
 {
     node.reset();
-    std::filesystem::remove_all(folder);
+    test_folder_remove(folder.c_str());
     return 0;
 }
 

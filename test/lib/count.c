@@ -1,6 +1,14 @@
 #include "count.h"
 
+#ifdef __APPLE__
+#include <malloc/malloc.h>
+#define malloc_usable_size malloc_size
+#else
 #include <malloc.h>
+#endif
+#ifdef _WIN32
+#define malloc_usable_size _msize
+#endif
 
 static size_t used;
 static size_t peak;

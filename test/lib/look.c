@@ -9,6 +9,11 @@
 #include "base/check.h"
 
 #define DATABASES_MAX 16
+#ifdef _WIN32
+#define PARENT "" /* the folder in which the test runs */
+#else
+#define PARENT "/tmp/"
+#endif
 
 /* ---- Files ----------------------------------------------------------------------- */
 
@@ -68,7 +73,7 @@ void look_open(struct look *look, struct sim_disk *disk, const char *path)
 {
     char wal[DBR_PATH_MAX];
     char text[64];
-    (void)snprintf(look->database, sizeof(look->database), "/tmp/debros-look-XXXXXX");
+    (void)snprintf(look->database, sizeof(look->database), PARENT "debros-look-XXXXXX");
     int fd = mkstemp(look->database);
     dbr_assert(fd >= 0);
     (void)close(fd);

@@ -1,7 +1,7 @@
-# dep_test: assertions and vectors. dep_fault: a heap that fails on demand.
+# dep_test: assertions, folders and vectors. dep_fault: a heap that fails on demand.
 dep_jansson = dependency('jansson')
-lib_test = static_library('dbr_test', 'test.c', 'vectors.c', include_directories: inc,
-  c_args: '-DVECTORS_DIR="' + vectors_dir + '"', dependencies: [dep_cmocka, dep_jansson])
+lib_test = static_library('dbr_test', 'folder.c', 'test.c', 'vectors.c', include_directories: inc,
+  c_args: '-DVECTORS_DIR="' + vectors_dir + '"', dependencies: [dep_cmocka, dep_jansson, dep_uv])
 dep_test = declare_dependency(link_with: lib_test,
   include_directories: [inc, include_directories('.')],
   dependencies: [dep_cmocka, dep_jansson])

@@ -2,8 +2,10 @@
 
 #include <signal.h>
 #include <stdio.h>
+#ifndef _WIN32
 #include <sys/wait.h>
 #include <unistd.h>
+#endif
 
 static int digit(char c)
 {
@@ -53,6 +55,30 @@ void test_assert_hex(const void *data, size_t len, const char *digits, const cha
     }
 }
 
+#ifdef _WIN32
+
+static jmp_buf before_abort;
+
+static void on_abort(int number)
+{
+    (void)number;
+    longjmp(before_abort, 1);
+}
+
+bool test_aborts(void (*function)(void))
+{
+    void (*handler)(int) = signal(SIGABRT, on_abort);
+    volatile bool has_aborted = true;
+    if (setjmp(before_abort) == 0) {
+        function();
+        has_aborted = false;
+    }
+    signal(SIGABRT, handler);
+    return has_aborted;
+}
+
+#else
+
 bool test_aborts(void (*function)(void))
 {
     fflush(NULL);
@@ -70,3 +96,5 @@ bool test_aborts(void (*function)(void))
     assert_int_equal(waitpid(child, &status, 0), child);
     return WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT;
 }
+
+#endif

@@ -36,7 +36,7 @@ void test_assert_hex(const void *data, size_t len, const char *digits, const cha
 /* Of anything with `data` and `len`; only for variables. */
 #define assert_bytes_hex(bytes, digits) assert_hex((bytes).data, (bytes).len, digits)
 
-/* Runs `function` in a child process. True when it aborted: a failed check. */
+/* True when `function` aborts: a failed check. It runs in a child, except on Windows. */
 bool test_aborts(void (*function)(void));
 
 #endif

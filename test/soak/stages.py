@@ -61,6 +61,7 @@ def suites() -> Iterator[Stage]:
         ("long", "long", 12, "the long forms: more rounds, bytes, rows and nodes"),
         ("future", "future", 10, "every test, with the clock two years ahead"),
         ("system-sqlite", "system-sqlite", 3, "the tests with the SQLite of the system"),
+        ("portable", "portable", 3, "the tests without the fast paths of Linux"),
         ("address", "address-all", 40, "every test, under the address sanitizer"),
         ("thread", "thread-all", 6, "the tests with threads, under the thread sanitizer"),
     ):

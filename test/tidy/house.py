@@ -13,6 +13,7 @@ TIERS = {
                  'pubsub'],
     'node': ['group', 'frame', 'sessions', 'discovery', 'membership', 'messaging', 'client',
              'directory', 'health', 'requests', 'recovery', 'core'],
+    'platform': ['os'],
     'disk': ['files', 'log', 'vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'store'],
     'host': ['tls', 'driver', 'runtime', 'api'],
 }
@@ -52,6 +53,7 @@ MAY_INCLUDE = {
     **{folder: BELOW_NODE + NODE[:NODE.index(folder)] for folder in ABOVE_GROUP},
     # Above the line: effects made real. driver/ and the rooms of the disk never include
     # each other; store/ joins the log and the databases, which do not know each other.
+    'os': ['base'],
     'files': ['base'],
     'log': ['base', 'crypto', 'files'],
     'vfs': ['base', 'crypto', 'files'],
@@ -68,6 +70,7 @@ MAY_INCLUDE = {
     'api': BELOW_NODE + NODE + ['seal', 'files', 'log', 'vfs', 'db', 'store', 'tls', 'driver',
                                 'runtime'],
 }
+MAY_INCLUDE |= {name: MAY_INCLUDE[name] + ['os'] for name in TIERS['disk'] + TIERS['host']}
 
 # (folder, header) -> why this one header may be included all the same.
 MAY_ALSO_INCLUDE = {
@@ -109,7 +112,7 @@ ABOVE_THE_LINE_ONLY = {
     'crypto/system.h': 'the system\'s random source is handed in from above',
 }
 
-ABOVE_THE_LINE = TIERS['disk'] + TIERS['host']
+ABOVE_THE_LINE = TIERS['platform'] + TIERS['disk'] + TIERS['host']
 BELOW_THE_LINE = [name for name in MAY_INCLUDE if name not in ABOVE_THE_LINE]
 
 # Folders outside of libdebros/ that are clients: the headers of ours that they may see.
@@ -133,7 +136,7 @@ CLI_FOR_GATEWAY = ['byte_text.hpp', 'encoding.hpp']
 NO_CIRCLES = [NODE, ['gossip'], ['pubsub'], ['sql'], ['staging'],
               ['base'], ['crypto'], ['multi'], ['conn'], ['transfer'], ['cluster'], ['files'],
               ['vfs'], ['pages'], ['snapshot'], ['peer_cache'], ['store'],
-              ['quic'], ['tls'],
+              ['quic'], ['tls'], ['os'],
               ['seal'], ['access'], ['command'], ['driver'], ['runtime'], ['api']]
 
 # ---- Fences: foreign headers and symbols, and where alone they may appear ------------
@@ -143,8 +146,12 @@ OWN_SQLITE_CALLS = (r'backup_\w+|config|errstr|free|libversion\w*|malloc(64)?|me
                     r'mutex_\w+|open|randomness|set_clientdata|sleep|\w+printf|str\w+|vfs_\w+')
 ON_SQLITE = ['vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'store']
 
+# Only these folders know the operating system: threads and clocks, files, sockets.
+ON_THE_SYSTEM = ['os', 'files', 'driver']
+
 HEADER_FENCES = {
-    'uv.h': ['driver'],
+    'uv.h': ON_THE_SYSTEM,
+    'jansson.h': ['runtime'],
     'sqlite3.h': ON_SQLITE + ['cli'],  # cli: files that users bring, and take away
     'pcre2.h': ['db'],
     'sodium.h': ['crypto'],
@@ -157,22 +164,22 @@ HEADER_FENCES = {
     'gnutls/abstract.h': ['tls', 'gateway'],
     'gnutls/gnutls.h': ['tls', 'gateway'],
     'gnutls/x509.h': ['tls', 'gateway'],
-    'pthread.h': ['driver', 'log', 'vfs', 'db', 'snapshot', 'store', 'runtime', 'api'],
-    'threads.h': [],  # pthread.h is the one in use
+    'pthread.h': ['os'],
+    'threads.h': [],  # os/thread.h is the one in use
     'uthash.h': ['base'],
     'protobuf-c/protobuf-c.h': ['base'],
     'yaml.h': [],  # a file is the program's business: cli/
 }
 
 SYMBOL_FENCES = {
-    r'uv_': ['driver'],
+    r'uv_': ON_THE_SYSTEM,
     r'sqlite3_': ON_SQLITE,
     r'(crypto|sodium|randombytes|EVP|OPENSSL|OSSL)_': ['crypto'],
     r'pcre2_': ['db'],
     r'raft_': ['consensus'],
     r'(gnutls|ngtcp2_crypto)_': ['tls'],
     r'ngtcp2_(?!crypto_)': ['quic', 'tls'],
-    r'(pthread|thrd|mtx|cnd)_': ['driver', 'log', 'vfs', 'db', 'snapshot', 'store', 'runtime', 'api'],
+    r'(pthread|thrd|mtx|cnd)_': ['os'],
     r'(malloc|calloc|realloc|reallocarray|free|strdup|strndup|asprintf|vasprintf)$': ['base'],
 }
 
@@ -185,12 +192,25 @@ PURE_HEADERS_ALSO = {
     ('crypto', 'openssl/crypto.h'): 'a library context of our own',
     ('crypto', 'openssl/evp.h'): 'the cipher of large messages',
     ('crypto', 'wmmintrin.h'): 'CRC-32C in an x86-64 processor',
+    ('crypto', 'cpuid.h'): 'whether an x86-64 processor has CRC-32C',
     ('crypto', 'arm_acle.h'): 'CRC-32C in an arm64 processor',
     ('crypto', 'sys/auxv.h'): 'whether an arm64 processor has CRC-32C',
     ('crypto', 'nmmintrin.h'): 'CRC-32C in the processor',
     ('crypto', 'immintrin.h'): 'CRC-32C in the processor',
     ('command', 'stdatomic.h'): 'job.h: a reader at work learns that nobody waits any more',
 }
+
+# What the other folders above the line may include: each of our systems has it.
+PORTABLE_HEADERS = PURE_HEADERS + ['ctype.h', 'errno.h', 'float.h', 'math.h', 'stdatomic.h',
+                                   'strings.h', 'time.h']
+PORTABLE_HEADERS_ALSO = {
+    ('tls', 'sys/auxv.h'): 'whether an arm64 processor has AES',
+}
+# These come with portable headers, or with os/mutex.h. They are only for ON_THE_SYSTEM.
+SYSTEM_CALLS = {r'clock_gettime|nanosleep|memmem|memrchr|sched_\w+|fopen|pthread_\w+': []}
+
+# (folder, variable) -> why a folder below the line may have it.
+VARIABLES = {('crypto', 'cpu_features'): 'it keeps the answer of CPUID, which never changes'}
 
 # What an archive below the line may leave undefined, besides the layers that it may
 # include: nothing that reads a clock, a file, a socket or a random source, no heap.
@@ -209,7 +229,7 @@ PURE_SYMBOLS_ALSO = {
     ('base', r'abort|fprintf|__fprintf_chk|stderr'): 'base/check.c, when a check fails',
     ('crypto', r'(crypto|sodium|randombytes)_\w+'): 'libsodium',
     ('crypto', r'(EVP|OPENSSL|OSSL)_\w+'): 'libcrypto',
-    ('crypto', r'__cpu_\w+|getauxval'): 'crc32c.c asks for the processor\'s instruction',
+    ('crypto', r'getauxval'): 'crc32c.c asks for the processor\'s instruction',
     ('consensus', r'raft_\w+'): 'libraft',
     ('quic', r'ngtcp2_\w+'): 'ngtcp2',
     ('multi', r'inet_(pton|ntop)'): 'text forms of IP addresses',

@@ -24,6 +24,7 @@ OLDER_FILES = "test/tidy/older_files.txt"
 DEPS = pathlib.Path(__file__).resolve().parents[2] / ".deps"
 LANGUAGES = {".c": "c", ".h": "c", ".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "sh"}
 JOINED = ("cli/", "gateway/", "cpp/include/", "bindings/")
+FOREIGN = re.compile(r"_(windows|macos)(_test)?\.")  # clang-tidy lacks their headers
 # What git ignores, what others wrote, and the copies of released versions.
 SKIPPED = re.compile(
     r"(build[^/]*|data|dist|\.(?!ci/)[^/]*|test/released/[\d.]+|(.*/)?(node_modules|corpus))/|"
@@ -124,7 +125,8 @@ def clang_tidy(root, build, files):
     passed, n_kept = True, 0
     results = build / "clang-tidy-passed"
     results.mkdir(exist_ok=True)
-    for first, *others in groups_of(files):
+    here = {path: language for path, language in files.items() if not FOREIGN.search(path)}
+    for first, *others in groups_of(here):
         options = ["--quiet", "--header-filter=" + ("|".join(map(re.escape, others)) or "^$")]
         flags = flags_of(first, files[first], commands)
         if files[first] == "c++":

@@ -227,6 +227,9 @@ def wrong_include(source, bracket, header, root):
     if folder in house.BELOW_THE_LINE and header not in house.PURE_HEADERS:
         if (folder, header) not in house.PURE_HEADERS_ALSO:
             return f'<{header}> is no header for {folder}/, which is below the line'
+    elif folder not in house.ON_THE_SYSTEM and header not in house.PORTABLE_HEADERS:
+        if (folder, header) not in house.PORTABLE_HEADERS_ALSO:
+            return f'<{header}> is a system header: call one of {house.ON_THE_SYSTEM}'
     return None
 
 
@@ -259,6 +262,8 @@ def check_calls(source):
     tables = [house.BANNED_CALLS]
     if source.folder in house.BELOW_THE_LINE:
         tables.append(house.BANNED_BELOW)
+    elif source.folder not in house.ON_THE_SYSTEM:
+        tables.append(house.SYSTEM_CALLS)
     for names, homes in [item for table in tables for item in table.items()]:
         if f'{source.folder}/{source.inner}' in homes:
             continue
@@ -432,7 +437,8 @@ def check_archive(archive, archives):
             yield message
     if folder in house.BELOW_THE_LINE:
         for name in sorted(archive.writable):
-            yield f'has the variable {name}: no globals below the line'
+            if (folder, name) not in house.VARIABLES:
+                yield f'has the variable {name}: no globals below the line'
 
 
 def wrong_symbol(folder, name, archives):

@@ -131,6 +131,19 @@ class Sources(unittest.TestCase):
             'libdebros/net/swarm/meson.build': "'transport.c'\n",
             'libdebros/net/swarm/transport.c': '#include "conn/stack.h"\n'}))
 
+    def test_three_folders_know_the_system(self):
+        for header in ['<unistd.h>', '<sys/stat.h>', '<windows.h>']:
+            for folder in ['store', 'runtime', 'api']:
+                self.check_include('is a system header', header, folder)
+            for folder in ['os', 'files', 'driver']:
+                self.allow_include(header, folder)
+        self.check_include('calls nanosleep()', '<time.h>\nint dbr_q = nanosleep(0, 0);', 'vfs')
+
+    def test_machines_cannot_use_the_platform(self):
+        for folder in house.BELOW_THE_LINE:
+            self.check_include('may not include', '"os/clock.h"', folder)
+        self.allow_include('"os/clock.h"', 'store')
+
     def test_foreign_headers_stay_in_their_folder(self):
         self.check_include('belongs to', '<uv.h>', 'api')
         self.check_include('belongs to', '<sqlite3.h>', 'sql')
@@ -138,7 +151,8 @@ class Sources(unittest.TestCase):
         self.check_include('belongs to', '<sodium.h>', 'conn')
         self.check_include('belongs to', '<raft.h>', 'sql')
         self.check_include('belongs to', '<pthread.h>', 'core')
-        self.allow_include('<pthread.h>', 'store')
+        self.check_include('belongs to', '<pthread.h>', 'driver')
+        self.allow_include('<pthread.h>', 'os')
         self.check_include('below the line', '<time.h>', 'core')
         self.check_include('below the line', '<sys/socket.h>', 'swarm')
         self.allow_include('<time.h>', 'driver')
@@ -283,6 +297,10 @@ class Archives(unittest.TestCase):
             self.check(f'uses {name}', {'swarm': f'int {name}(); int dbr_x() {{ return {name}(); }}'})
             self.check(f'uses {name}', {'base': f'int {name}(); int dbr_x() {{ return {name}(); }}'})
         self.assertEqual([], self.found({'driver': 'int time(); int dbr_x() { return time(); }'}))
+
+    def test_platform_below_the_line(self):
+        self.check('uses dbr_now of os/', {'os': 'int dbr_now() { return 1; }',
+                                           'sql': 'int dbr_now(); int dbr_x() { return dbr_now(); }'})
 
     def test_fenced_libraries(self):
         for name, home in [('uv_run', 'driver'), ('sqlite3_open', 'store'),

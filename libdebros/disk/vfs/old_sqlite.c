@@ -45,9 +45,8 @@ static _Thread_local unsigned depth; /* of calls into the old library */
 
 static bool refuse(void)
 {
-    (void)snprintf(
-        error, sizeof(error),
-        "this build cannot load it, so start once with one from source on Linux");
+    (void)snprintf(error, sizeof(error),
+                   "this build cannot load it, so use one from source on Linux");
     return false;
 }
 

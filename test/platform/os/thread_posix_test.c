@@ -57,7 +57,9 @@ static void a_callback_may_end_its_thread_with_any_value(void **state)
     struct dbr_thread thread;
     assert_int_equal(dbr_thread_start(&thread, "leaver", leave_early, (void *)1), 0);
     dbr_thread_join(thread);
+#ifdef DBR_LINUX
     assert_int_equal(msync(thread.mapping, thread.size, MS_ASYNC), -1); /* it is free */
+#endif
 }
 
 int main(void)
