@@ -9,8 +9,10 @@
 #include "load/http_job.hpp"
 #include "nearest.hpp"
 #include "output/terminal.hpp"
+#include "process/process.hpp"
 #include "process/signals.hpp"
 #include "secrets.hpp"
+#include "system.hpp"
 #include "words.hpp"
 
 #include <CLI/CLI.hpp>
@@ -20,7 +22,6 @@
 #include <iostream>
 
 #include <sqlite3.h>
-#include <sys/resource.h>
 
 namespace
 {
@@ -168,28 +169,18 @@ int run(const cli::Run &run, const std::string &name)
 
 } // namespace
 
-// Every namespace and every connection needs open files. The usual soft limit of 1,024
-// exists only for programs that use select().
-static void raise_file_limit()
-{
-    struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
-        limit.rlim_cur = limit.rlim_max;
-        (void)setrlimit(RLIMIT_NOFILE, &limit);
-    }
-}
-
 int cli::run_command_line(int argc, char **argv)
 {
     // All printed text is UTF-8; tables need the width of its characters.
-    if (!std::setlocale(LC_CTYPE, "C.UTF-8")) {
+    if (!std::setlocale(LC_CTYPE, "C.UTF-8") && !std::setlocale(LC_CTYPE, "en_US.UTF-8")) {
         std::setlocale(LC_CTYPE, "");
     }
     cli::protect_terminal();
     std::signal(SIGPIPE, SIG_IGN); // a closed stdout is reported by write()
     cli::hide_secrets_on_stderr();
     cli::exit_on_interrupt();
-    raise_file_limit();
+    cli::raise_file_limit();
+    cli::follow_parent();
     // Without statistics, SQLite takes no global mutex for each allocation.
     sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
 

@@ -8,8 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include <iconv.h>
-
 namespace cli
 {
 namespace
@@ -58,16 +56,9 @@ size_t unit_of(const std::string &encoding)
     return is_16 ? 2 : encoding.compare(0, 6, "UTF-32") == 0 ? 4 : 1;
 }
 
-iconv_t open(const std::string &encoding)
+std::unique_ptr<Converter> converter_of(const std::string &encoding)
 {
-    // iconv accepts //IGNORE after a name, and would then leave out characters.
-    bool is_name = encoding.find('/') == encoding.npos;
-    iconv_t iconv = is_name ? ::iconv_open("UTF-8", encoding.c_str()) : iconv_t(-1);
-    if (iconv == iconv_t(-1)) {
-        throw UsageError("the encoding '" + encoding +
-                         "' is unknown: `iconv --list` prints all names");
-    }
-    return iconv;
+    return encoding == "UTF-8" ? nullptr : std::make_unique<Converter>(encoding);
 }
 
 // The word that contains this byte.
@@ -86,11 +77,14 @@ std::string_view around(std::string_view text, size_t at)
 std::string readings_of(std::string_view bytes)
 {
     static const char *const pages[] = {"WINDOWS-1252", "WINDOWS-1250", "WINDOWS-1251",
-                                        "MACINTOSH",    "GB18030",      "SHIFT_JIS",
-                                        "EUC-KR",       "CP850"};
+                                        "MACINTOSH",    "GB18030",      "GBK",
+                                        "SHIFT_JIS",    "EUC-KR",       "CP850"};
     std::vector<std::string> seen;
     std::string text;
     for (const char *page : pages) {
+        if (!Converter::knows(page)) {
+            continue;
+        }
         std::string reading;
         Decoder decoder(page);
         decoder.add(bytes, reading);
@@ -107,14 +101,13 @@ std::string readings_of(std::string_view bytes)
 
 } // namespace
 
-Decoder::Decoder(std::string encoding)
-    : encoding_(upper(std::move(encoding))), iconv_(nullptr, ::iconv_close)
+Decoder::Decoder(std::string encoding) : encoding_(upper(std::move(encoding)))
 {
     if (encoding_ == "UTF8") {
         encoding_ = "UTF-8";
     }
-    if (!encoding_.empty() && encoding_ != "UTF-8") {
-        iconv_.reset(open(encoding_));
+    if (!encoding_.empty()) {
+        converter_ = converter_of(encoding_);
     }
 }
 
@@ -125,37 +118,28 @@ void Decoder::detect()
         if (raw_.compare(0, mark.bytes.size(), mark.bytes) == 0) {
             raw_.erase(0, mark.bytes.size());
             encoding_ = mark.encoding;
-            iconv_.reset(encoding_ == "UTF-8" ? nullptr : open(encoding_));
+            converter_ = converter_of(encoding_);
             return;
         }
     }
     if (encoding_.empty()) {
         encoding_ = by_first_characters(raw_);
-        iconv_.reset(encoding_ == "UTF-8" ? nullptr : open(encoding_));
+        converter_ = converter_of(encoding_);
     }
 }
 
 void Decoder::convert(std::string &out, bool is_last)
 {
-    char text[4096];
-    char *in = raw_.data();
-    size_t left = raw_.size();
+    std::string_view rest = raw_;
     for (bool goes_on = true; goes_on;) {
-        char *to = text;
-        size_t room = sizeof text;
-        // Without input, iconv writes what it has kept of the last character.
-        size_t done = ::iconv(iconv_.get(), left > 0 ? &in : nullptr, &left, &to, &room);
-        int error = done == size_t(-1) ? errno : 0;
-        out.append(text, static_cast<size_t>(to - text));
+        int error = converter_->convert(out, rest);
         if (error == EILSEQ || (error == EINVAL && is_last)) {
-            size_t skipped = std::min(left, unit_of(encoding_));
             out += no_text;
-            in += skipped;
-            left -= skipped;
+            rest.remove_prefix(std::min(rest.size(), unit_of(encoding_)));
         }
-        goes_on = error == E2BIG || error == EILSEQ || (is_last && left > 0);
+        goes_on = error == E2BIG || error == EILSEQ || (is_last && !rest.empty());
     }
-    raw_.erase(0, raw_.size() - left);
+    raw_.erase(0, raw_.size() - rest.size());
 }
 
 void Decoder::decode(std::string &out, bool is_last)
@@ -164,7 +148,7 @@ void Decoder::decode(std::string &out, bool is_last)
     if (!is_detected_) {
         detect();
     }
-    if (iconv_) {
+    if (converter_) {
         convert(out, is_last);
     } else {
         out += std::exchange(raw_, "");
@@ -214,21 +198,38 @@ std::string to_utf8(std::string_view bytes, const std::string &name,
     return text;
 }
 
+size_t read_character(char32_t &c, std::string_view text)
+{
+    static const char32_t smallest[] = {0, 0, 0x80, 0x800, 0x10000};
+    c = static_cast<unsigned char>(text[0]);
+    if (c < 0x80) {
+        return 1;
+    }
+    size_t size = c < 0xc0 ? 0 : c < 0xe0 ? 2 : c < 0xf0 ? 3 : c < 0xf8 ? 4 : 0;
+    if (size == 0 || text.size() < size) {
+        return 0;
+    }
+    c &= 0x7fU >> size;
+    for (size_t i = 1; i < size; i++) {
+        auto byte = static_cast<unsigned char>(text[i]);
+        if ((byte & 0xc0) != 0x80) {
+            return 0;
+        }
+        c = c << 6 | (byte & 0x3fU);
+    }
+    bool is_surrogate = c >= 0xd800 && c <= 0xdfff;
+    return c < smallest[size] || c > 0x10ffff || is_surrogate ? 0 : size;
+}
+
 size_t valid_utf8(std::string_view text)
 {
-    // Converts to UTF-16, which has no characters above U+10FFFF.
-    static const std::unique_ptr<void, int (*)(void *)> check(
-        ::iconv_open("UTF-16LE", "UTF-8"), ::iconv_close);
-    char units[4096];
-    auto in = const_cast<char *>(text.data());
-    size_t left = text.size();
-    size_t done = 0;
-    do {
-        char *to = units;
-        size_t room = sizeof units;
-        done = ::iconv(check.get(), &in, &left, &to, &room);
-    } while (done == size_t(-1) && errno == E2BIG);
-    return text.size() - left;
+    size_t at = 0;
+    char32_t c = 0;
+    for (size_t size = 1; size > 0 && at < text.size(); at += size) {
+        bool is_ascii = static_cast<unsigned char>(text[at]) < 0x80;
+        size = is_ascii ? 1 : read_character(c, text.substr(at));
+    }
+    return at;
 }
 
 void append_utf8(std::string &out, char32_t character)

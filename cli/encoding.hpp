@@ -1,5 +1,7 @@
 // Converts text files of other systems to UTF-8.
 #pragma once
+#include "converter.hpp"
+
 #include <memory>
 #include <string>
 #include <string_view>
@@ -28,7 +30,7 @@ class Decoder
     // Whether all further bytes stay as they are.
     bool changes_nothing() const
     {
-        return has_begun_ && !iconv_ && !has_cr_ends_;
+        return has_begun_ && !converter_ && !has_cr_ends_;
     }
 
   private:
@@ -41,7 +43,7 @@ class Decoder
     bool has_begun_ = false;
     bool has_cr_ends_ = false;
     // empty for UTF-8, which needs no conversion
-    std::unique_ptr<void, int (*)(void *)> iconv_;
+    std::unique_ptr<Converter> converter_;
     std::string raw_; // bytes that were not decoded yet
 };
 
@@ -50,6 +52,9 @@ class Decoder
 std::string to_utf8(std::string_view bytes, const std::string &name,
                     const std::string &encoding = "");
 
+// Returns the size of the first UTF-8 character of a text that is not empty; 0: it is
+// not valid.
+size_t read_character(char32_t &c, std::string_view text);
 // The number of valid UTF-8 bytes at the beginning (RFC 3629).
 size_t valid_utf8(std::string_view text);
 void append_utf8(std::string &out, char32_t character);

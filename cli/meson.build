@@ -3,24 +3,28 @@ if not with_cli
   subdir_done()
 endif
 dep_cli11 = dependency('CLI11', version: '>=2.1')
-dep_smartcols = dependency('smartcols', version: '>=2.31')
 # Files in other encodings than UTF-8: in the C library, or beside it.
-dep_iconv = dependency('iconv')
+if os == 'darwin'
+  # Each Mac has it, but a cross compiler lacks the stub of Apple's SDK.
+  dep_iconv = declare_dependency(link_args: ['-L' + meson.current_source_dir() / 'macos', '-liconv'])
+else
+  dep_iconv = dependency('iconv')
+endif
 # History and Tab in the shell; without it lines are read as they come.
 dep_edit = dependency('libedit', required: false)
 edit_args = dep_edit.found() ? ['-DHAVE_LIBEDIT'] : []
 
 dep_debros_headers = dep_debros_cpp.partial_dependency(includes: true, compile_args: true)
 dep_yaml = dependency('yaml-0.1', version: '>=0.2')
-cli_deps = [dep_cli11, dep_smartcols, dep_jansson, dep_iconv, dep_edit, dep_yaml, dep_sqlite, dep_threads,
-  dep_session, gateway_deps, declare_dependency(include_directories: gateway_inc)]
+cli_deps = [dep_cli11, dep_jansson, dep_iconv, dep_edit, dep_yaml, dep_sqlite, dep_threads,
+  dep_uv, dep_session, gateway_deps, declare_dependency(include_directories: gateway_inc)]
 
 cli_groups = {
   'parser': ['command.cpp', 'command_line.cpp', 'words.cpp'],
   'top': ['byte_text.cpp', 'completion.cpp', 'encoding.cpp', 'errors.cpp', 'files.cpp', 'folder_owner.cpp', 'lines.cpp',
     'help.cpp', 'log.cpp', 'manual.cpp', 'member_names.cpp', 'nearest.cpp',
     'options.cpp', 'params.cpp', 'schema.cpp', 'secrets.cpp',
-    'session.cpp', 'sqlite.cpp', 'stdin_lines.cpp', 'target.cpp'],
+    'session.cpp', 'sqlite.cpp', 'stdin_lines.cpp', 'target.cpp', 'converter.cpp', 'system.cpp'],
   'commands': ['commands/cmd_backup.cpp', 'commands/cmd_cluster.cpp', 'commands/cmd_completion.cpp',
     'commands/cmd_config.cpp', 'commands/cmd_dev.cpp', 'commands/cmd_dht.cpp', 'commands/cmd_health.cpp',
     'commands/cmd_doctor.cpp', 'commands/cmd_recover.cpp',
@@ -47,7 +51,8 @@ cli_groups = {
     'output/output_table.cpp', 'output/progress.cpp', 'output/terminal.cpp'],
   'process': ['process/descendants.cpp', 'process/dev_cluster.cpp', 'process/dev_http.cpp',
     'process/job_watch.cpp', 'process/last_ports.cpp', 'process/node_http.cpp',
-    'process/process.cpp', 'process/signals.cpp', 'process/supervisor.cpp'],
+    'process/process.cpp', 'process/signals.cpp', 'process/supervisor.cpp',
+    os == 'darwin' ? 'process/process_table_macos.cpp' : 'process/process_table_linux.cpp'],
   'sqltext': ['sqltext/script_file.cpp', 'sqltext/script_keeper.cpp',
     'sqltext/splitter.cpp', 'sqltext/sqlite3_script.cpp',
     'sqltext/table_rebuild.cpp'],

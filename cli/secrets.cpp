@@ -2,13 +2,13 @@
 
 #include "errors.hpp"
 #include "files.hpp"
+#include "system.hpp"
 
 #include <debros/debros.hpp>
 
 #include <cerrno>
 #include <iostream>
 
-#include <poll.h>
 #include <unistd.h>
 
 namespace cli
@@ -75,8 +75,7 @@ bool has_split_secret(const std::vector<std::string> &words)
 std::string read_secret()
 {
     std::string text;
-    pollfd input{STDIN_FILENO, POLLIN, 0};
-    while (!has_a_line(text) || ::poll(&input, 1, next_line_ms) != 0) {
+    while (!has_a_line(text) || await_stdin(next_line_ms)) {
         char part[1024];
         ssize_t got = ::read(STDIN_FILENO, part, sizeof part);
         if (got == 0) {

@@ -9,7 +9,6 @@
 #include <climits>
 #include <optional>
 
-#include <sys/epoll.h>
 #include <unistd.h>
 
 namespace gateway
@@ -44,7 +43,7 @@ std::string url_of(const Settings &settings, const std::string &host, unsigned p
 // Nobody can dial 0.0.0.0.
 std::string host_for_others(const Address &address)
 {
-    char name[HOST_NAME_MAX + 1] = "";
+    char name[_POSIX_HOST_NAME_MAX + 1] = "";
     bool has_name = address.is_any && ::gethostname(name, sizeof name - 1) == 0;
     return has_name ? name : address.host;
 }
@@ -62,6 +61,9 @@ void check(const Settings &settings)
     Address address = parse_address(settings.listen);
     if (settings.cert_file.empty() != settings.key_file.empty()) {
         throw Refusal(DEBROS_EINVAL, "TLS needs both http.cert_file and http.key_file");
+    }
+    if (!settings.cert_file.empty()) {
+        require_tls();
     }
     if (!address.is_loopback && settings.cert_file.empty() && !settings.plain) {
         throw Refusal(
@@ -145,7 +147,7 @@ void Gateway::start(debros_node *node)
     context.node = node;
     // Only now the node holds its folder, so that routes may remove old files.
     add_routes(parts_->router, context);
-    if (!context.loop.watch(debros_event_fd(node), EPOLLIN,
+    if (!context.loop.watch(debros_event_fd(node), POLLIN,
                             [node] { debros_dispatch(node, 0); })) {
         throw Refusal(DEBROS_EINVAL,
                       "the gateway needs a node without a callback thread");
@@ -159,7 +161,7 @@ void Gateway::serve(int timeout_ms, int wake_fd)
     Loop &loop = parts_->context.loop;
     Clock::time_point end = Clock::now() + std::chrono::milliseconds(timeout_ms);
     bool is_woken = false;
-    loop.watch(wake_fd, EPOLLIN, [&is_woken] { is_woken = true; });
+    loop.watch(wake_fd, POLLIN, [&is_woken] { is_woken = true; });
     for (int left = timeout_ms; parts_->server && !is_woken && left > 0;
          left = ms_until(end)) {
         try {

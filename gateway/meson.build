@@ -2,14 +2,18 @@
 if not with_cli
   subdir_done()
 endif
-gateway_deps = [dependency('libmicrohttpd', version: '>=0.9.75'), dependency('gnutls', version: '>=3.6')]
+dep_https = dependency('gnutls', version: '>=3.6', required: get_option('tls'))
+gateway_deps = [dependency('libmicrohttpd', version: '>=0.9.75')]
+if dep_https.found()
+  gateway_deps += declare_dependency(dependencies: dep_https, compile_args: '-DHAVE_TLS')
+endif
 gateway_inc = include_directories('..')
 
 gateway_groups = {}
 gateway_groups += {'http': files('gateway.cpp', 'probes.cpp', 'routes.cpp', 'http/address.cpp',
   'http/browser_rules.cpp', 'http/memory.cpp', 'http/call.cpp', 'http/caller.cpp', 'http/callers.cpp',
   'http/certificate.cpp', 'http/connection.cpp', 'http/credentials.cpp', 'http/exchange.cpp',
-  'http/context.cpp', 'http/worker.cpp', 'http/handshake.cpp',
+  'http/context.cpp', 'http/worker.cpp', 'http/handshake.cpp', 'http/poller.cpp',
   'http/forward.cpp', 'http/forward_message.cpp', 'http/forwarded.cpp', 'http/json_plain.cpp', 'http/json_repair.cpp',
   'http/json_reader.cpp', 'http/json_writer.cpp', 'http/loop.cpp', 'http/refusal.cpp', 'http/request.cpp',
   'http/request_head.cpp', 'http/router.cpp', 'http/seats.cpp', 'http/server.cpp', 'http/setting_file.cpp', 'http/target.cpp')}
@@ -42,4 +46,4 @@ install_data('openapi.json', '../conf/alerts.yaml', '../conf/grafana.json',
 
 gateway_sources += [files('console/routes.cpp'), custom_target(output: 'console_files.cpp', depfile: 'console_files.d',
   command: [find_program('console/embed.py'), '@OUTPUT@', '@DEPFILE@', meson.current_source_dir() / 'console/web',
-    '/usr/share/javascript'])]
+    get_option('console_libraries')])]

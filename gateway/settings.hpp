@@ -10,6 +10,13 @@
 namespace gateway
 {
 
+#ifdef DBR_LINUX
+constexpr unsigned most_connections = ~0U;
+#else
+// Without epoll, libmicrohttpd takes only descriptors below 1,024. The node needs some.
+constexpr unsigned most_connections = 512;
+#endif
+
 struct Settings {
     std::string listen;    // HOST:PORT; with port 0 the kernel chooses one
     std::string advertise; // the URL for others; "": that of `listen`

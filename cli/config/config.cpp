@@ -4,6 +4,7 @@
 #include "errors.hpp"
 #include "nearest.hpp"
 #include "options.hpp"
+#include "system.hpp"
 
 #include <algorithm>
 

@@ -1,5 +1,7 @@
 #include "load/csv_number.hpp"
 
+#include "system.hpp"
+
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -115,7 +117,7 @@ class Parser
                                           : std::nullopt;
         }
         double real = 0;
-        auto read = std::from_chars(plain_.data(), end, real);
+        auto read = read_number(plain_.data(), end, real);
         if (read.ec != std::errc() || (digits_ > exact_digits && !is_kept(real))) {
             return std::nullopt;
         }

@@ -11,6 +11,7 @@
 #include "process/job_watch.hpp"
 #include "process/signals.hpp"
 #include "session.hpp"
+#include "system.hpp"
 
 #include <algorithm>
 #include <cstdlib>

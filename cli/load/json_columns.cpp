@@ -4,6 +4,7 @@
 #include "encoding.hpp"
 #include "errors.hpp"
 #include "options.hpp"
+#include "system.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -100,7 +101,7 @@ std::optional<debros::Value> number_of(const std::string &text)
                                       : std::nullopt;
     }
     double real = 0;
-    read = std::from_chars(text.data(), end, real);
+    read = read_number(text.data(), end, real);
     return read.ec == std::errc() && is_exact(real, text)
                ? std::optional<debros::Value>(real)
                : std::nullopt;

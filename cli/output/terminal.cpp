@@ -1,6 +1,7 @@
 #include "output/terminal.hpp"
 
 #include "byte_text.hpp"
+#include "encoding.hpp"
 
 #include <iostream>
 
@@ -12,31 +13,6 @@ namespace
 {
 
 bool is_stdout_terminal = false;
-
-// Returns the size of the UTF-8 character at the beginning (RFC 3629); 0: there is none.
-// valid_utf8() is not for several threads, and every thread of a node writes log lines.
-size_t read_character(char32_t &c, std::string_view text)
-{
-    static const char32_t smallest[] = {0, 0, 0x80, 0x800, 0x10000};
-    c = static_cast<unsigned char>(text[0]);
-    if (c < 0x80) {
-        return 1;
-    }
-    size_t size = c < 0xc0 ? 0 : c < 0xe0 ? 2 : c < 0xf0 ? 3 : c < 0xf8 ? 4 : 0;
-    if (size == 0 || text.size() < size) {
-        return 0;
-    }
-    c &= 0x7fU >> size;
-    for (size_t i = 1; i < size; i++) {
-        auto byte = static_cast<unsigned char>(text[i]);
-        if ((byte & 0xc0) != 0x80) {
-            return 0;
-        }
-        c = c << 6 | (byte & 0x3fU);
-    }
-    bool is_surrogate = c >= 0xd800 && c <= 0xdfff;
-    return c < smallest[size] || c > 0x10ffff || is_surrogate ? 0 : size;
-}
 
 // DEL and C1; the line and paragraph separators; embeddings, overrides and isolates of
 // Unicode's bidirectional algorithm.

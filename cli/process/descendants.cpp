@@ -1,15 +1,19 @@
 #include "process/descendants.hpp"
 
+#include "errors.hpp"
+
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <csignal>
-#include <cstdlib>
-#include <filesystem>
-#include <fstream>
+#include <cstring>
 #include <set>
-#include <sstream>
 #include <thread>
 
+#include <fcntl.h>
+#ifdef DBR_LINUX
+#include <sys/prctl.h>
+#endif
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -21,48 +25,16 @@ namespace
 constexpr int kill_rounds = 500;
 constexpr std::chrono::milliseconds kill_pause{10};
 
-// Reads /proc/PID/stat: "PID (NAME) STATE PARENT GROUP SESSION ...". NAME may contain any
-// character. False: the process has ended.
-bool read_stat(const std::string &folder, ProcessInfo &out)
-{
-    std::string text;
-    std::ifstream file(folder + "/stat");
-    std::getline(file, text, '\0');
-    std::size_t begin = text.find('('), end = text.rfind(')');
-    if (begin == text.npos || end == text.npos) {
-        return false;
-    }
-    char state = 0;
-    pid_t group = 0;
-    std::istringstream rest(text.substr(end + 1));
-    rest >> state >> out.parent >> group >> out.session;
-    out.pid = static_cast<pid_t>(std::atol(text.c_str()));
-    out.name = text.substr(begin + 1, end - begin - 1);
-    return rest && state != 'Z' && state != 'X';
-}
-
-std::vector<ProcessInfo> all_processes()
-{
-    std::vector<ProcessInfo> out;
-    std::error_code error;
-    for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end;
-         at.increment(error)) {
-        ProcessInfo process;
-        std::string name = at->path().filename();
-        if (name.find_first_not_of("0123456789") == name.npos &&
-            read_stat(at->path(), process)) {
-            out.push_back(std::move(process));
-        }
-    }
-    return out;
-}
-
-} // namespace
-
-std::vector<ProcessInfo> descendants()
+// The descendants of this process, the orphans, and their descendants.
+std::vector<ProcessInfo> find_family(bool (*is_orphan)(const ProcessInfo &))
 {
     std::vector<ProcessInfo> others = all_processes(), found;
     std::set<pid_t> family = {::getpid()};
+    for (auto &process : others) {
+        if (process.pid != ::getpid() && is_orphan(process)) {
+            process.parent = ::getpid();
+        }
+    }
     for (bool has_grown = true; has_grown;) {
         auto is_stranger = [&family](const ProcessInfo &process) {
             return family.count(process.parent) == 0;
@@ -77,6 +49,76 @@ std::vector<ProcessInfo> descendants()
     }
     return found;
 }
+
+} // namespace
+
+#ifdef DBR_LINUX
+
+void adopt_orphans()
+{
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+}
+
+void note_descendants()
+{
+}
+
+std::vector<ProcessInfo> descendants()
+{
+    return find_family([](const ProcessInfo &) { return false; });
+}
+
+#else
+
+constexpr int lowest_mark_fd = 50; // scripts use the low ones
+constexpr std::chrono::milliseconds note_interval{250};
+
+static struct {
+    int fd = -1;
+    std::string pipe;
+    pid_t founder = 0; // it has the pipe too
+    std::set<std::pair<pid_t, std::uint64_t>> seen;
+    std::chrono::steady_clock::time_point seen_at;
+} kin;
+
+void adopt_orphans()
+{
+    int ends[2];
+    if (kin.fd < 0 && ::pipe(ends) == 0) {
+        kin.fd = ::fcntl(ends[0], F_DUPFD, lowest_mark_fd);
+        kin.founder = ::getpid();
+        ::close(ends[0]);
+        ::close(ends[1]);
+    }
+    if (kin.fd < 0) {
+        throw Failure(exit_failed, std::string("pipe: ") + std::strerror(errno));
+    }
+    kin.pipe = pipe_name(::getpid(), kin.fd);
+}
+
+void note_descendants()
+{
+    if (std::chrono::steady_clock::now() - kin.seen_at >= note_interval) {
+        (void)descendants();
+    }
+}
+
+std::vector<ProcessInfo> descendants()
+{
+    auto found = find_family([](const ProcessInfo &process) {
+        return kin.seen.count({process.pid, process.start}) > 0 ||
+               (process.pid != kin.founder && !kin.pipe.empty() &&
+                pipe_name(process.pid, kin.fd) == kin.pipe);
+    });
+    kin.seen.clear();
+    for (const auto &process : found) {
+        kin.seen.emplace(process.pid, process.start);
+    }
+    kin.seen_at = std::chrono::steady_clock::now();
+    return found;
+}
+
+#endif
 
 std::vector<ProcessInfo> kill_descendants()
 {
@@ -106,19 +148,6 @@ std::string describe(const std::vector<ProcessInfo> &processes)
                std::to_string(process.pid) + ")";
     }
     return out;
-}
-
-bool ignores_hangup(pid_t pid)
-{
-    const std::string label = "SigIgn:";
-    std::ifstream file("/proc/" + std::to_string(pid) + "/status");
-    for (std::string line; std::getline(file, line);) {
-        if (line.compare(0, label.size(), label) == 0) {
-            auto mask = std::strtoull(line.c_str() + label.size(), nullptr, 16);
-            return (mask >> (SIGHUP - 1) & 1) != 0;
-        }
-    }
-    return false;
 }
 
 } // namespace cli

@@ -1,23 +1,21 @@
 // Finds the processes that this process has started, and those that they have started, in
-// any session and process group. To find them after their parents have ended, a process
-// must be a subreaper: see prctl(2).
+// any session and process group.
 #pragma once
-#include <string>
-#include <vector>
-
-#include <sys/types.h>
+#include "process/process_table.hpp"
 
 namespace cli
 {
 
-struct ProcessInfo {
-    pid_t pid = 0;
-    pid_t parent = 0;
-    pid_t session = 0;
-    std::string name;
-};
+// From now on, descendants are also found after their parents have ended. A forked
+// process calls it again. Throws Failure.
+//
+// Only Linux hands such orphans over. Elsewhere they are known by a pipe that they
+// inherit, or because note_descendants() has seen them before.
+void adopt_orphans();
+// Call it several times a second.
+void note_descendants();
 
-// Returns those that run or are stopped. Empty when /proc is not readable.
+// Returns those that run or are stopped.
 std::vector<ProcessInfo> descendants();
 
 // Sends SIGKILL until none is left, for a few seconds at most. Returns those that are
@@ -26,8 +24,5 @@ std::vector<ProcessInfo> kill_descendants();
 
 // For example "sleep (4711), tar (4712)"
 std::string describe(const std::vector<ProcessInfo> &processes);
-
-// Whether the process continues after its terminal was closed, as with nohup.
-bool ignores_hangup(pid_t pid);
 
 } // namespace cli

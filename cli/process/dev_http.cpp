@@ -5,6 +5,7 @@
 #include "files.hpp"
 #include "output/output.hpp"
 #include "process/node_http.hpp"
+#include "system.hpp"
 
 #include <array>
 
@@ -81,7 +82,7 @@ int connect_to(const std::string &address)
     }
     int fd = -1;
     for (const addrinfo *at = found; at != nullptr && fd < 0; at = at->ai_next) {
-        fd = ::socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        fd = open_socket(at->ai_family, SOCK_STREAM, Blocking::yes);
         for (int option : {SO_SNDTIMEO, SO_RCVTIMEO}) {
             ::setsockopt(fd, SOL_SOCKET, option, &http_probe_timeout, sizeof(timeval));
         }

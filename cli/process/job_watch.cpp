@@ -2,6 +2,7 @@
 
 #include "gateway/rqlite/limits.hpp"
 #include "process/signals.hpp"
+#include "system.hpp"
 
 #include <chrono>
 #include <csignal>
@@ -27,19 +28,13 @@ constexpr int job_look_ms = 10;
 constexpr std::chrono::minutes undo_patience{2};
 constexpr std::uint64_t undo_time_s = 10;
 
-std::uint64_t resident_bytes()
-{
-    std::uint64_t size = 0;
-    std::uint64_t resident = 0;
-    std::ifstream("/proc/self/statm") >> size >> resident;
-    return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-}
-
 } // namespace
 
 JobWatch::JobWatch(std::uint64_t keep_free) : keep_free_(keep_free)
 {
+#ifdef DBR_LINUX
     std::ofstream("/proc/self/oom_score_adj") << 1000; // the kernel spares the node
+#endif
     note_interrupt();
     thread_ = std::thread([this] { watch(); });
 }

@@ -1,5 +1,7 @@
 #include "process/last_ports.hpp"
 
+#include "system.hpp"
+
 #include <cerrno>
 #include <sstream>
 
@@ -41,7 +43,7 @@ bool is_taken_udp_port(const ListenAddress &addr)
         ::getaddrinfo(addr.ip.c_str(), addr.port.c_str(), &hints, &found) != 0) {
         return false;
     }
-    int fd = ::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    int fd = open_socket(found->ai_family, SOCK_DGRAM, Blocking::yes);
     bool is_taken = fd >= 0 && ::bind(fd, found->ai_addr, found->ai_addrlen) != 0 &&
                     errno == EADDRINUSE;
     if (fd >= 0) {

@@ -126,7 +126,7 @@ NodeHttp::~NodeHttp()
 
 void NodeHttp::open(gateway::Settings settings)
 {
-    unsigned wanted = settings.max_connections;
+    unsigned wanted = std::min(settings.max_connections, gateway::most_connections);
     unsigned allowed = settings.max_connections = connections_that_fit(wanted);
     has_certificate_ = !settings.cert_file.empty();
     settings.log = [this](debros_log_level level, const std::string &message) {

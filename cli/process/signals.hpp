@@ -1,4 +1,4 @@
-// Signals as events: they are blocked, and read from a file descriptor.
+// Signals as events: they are read from a file descriptor.
 #pragma once
 #include <initializer_list>
 
@@ -7,7 +7,8 @@
 namespace cli
 {
 
-// Create it before the first thread, because threads inherit the mask.
+// Create it before the first thread, because threads inherit the mask. A process has
+// only one.
 class Signals
 {
   public:

@@ -3,6 +3,7 @@
 #include "errors.hpp"
 #include "process/descendants.hpp"
 #include "process/signals.hpp"
+#include "system.hpp"
 
 #include <debros/debros.hpp>
 
@@ -13,8 +14,11 @@
 #include <cstring>
 #include <iostream>
 
+#include <fcntl.h>
 #include <poll.h>
+#ifdef DBR_LINUX
 #include <sys/prctl.h>
+#endif
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -54,12 +58,12 @@ void send(int fd, const Message &message)
     }
 }
 
-// False: the other side has ended. If it has left messages unread, the first call returns
-// ECONNRESET, and the next calls return what it had sent.
+// False: the other side has ended. If it has left messages unread, one call returns
+// ECONNRESET, and the others return what it had sent.
 bool receive(int fd, Message &message)
 {
     ssize_t n = 0;
-    while ((n = ::recv(fd, &message, sizeof message, 0)) < 0 &&
+    while ((n = ::recv(fd, &message, sizeof message, MSG_WAITALL)) < 0 &&
            (errno == EINTR || errno == ECONNRESET)) {
     }
     return n == static_cast<ssize_t>(sizeof message);
@@ -82,10 +86,11 @@ class Watch
           is_nohup_(std::signal(SIGHUP, SIG_IGN) == SIG_IGN), children_({SIGCHLD})
     {
         // The supervisor must survive signals to the job, and `pkill debros`.
-        std::signal(SIGCHLD, SIG_DFL);
         ::setpgid(0, 0);
+#ifdef DBR_LINUX
         ::prctl(PR_SET_NAME, "lock-supervisor");
-        ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+#endif
+        adopt_orphans();
         for (int number : {SIGINT, SIGQUIT, SIGTERM, SIGTSTP, SIGTTOU, SIGPIPE}) {
             std::signal(number, SIG_IGN);
         }
@@ -184,7 +189,9 @@ class Watch
         sigset_t none;
         sigemptyset(&none);
         sigprocmask(SIG_SETMASK, &none, nullptr);
+#ifdef DBR_LINUX
         ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+#endif
         if (::getppid() == parent) {
             ::execvp(argv[0], argv.data());
         }
@@ -201,6 +208,7 @@ class Watch
             return true;
         }
         reap();
+        note_descendants();
         auto now = BootClock::now();
         if (now >= until_) {
             is_late_ = true;
@@ -283,12 +291,28 @@ class Watch
 
 volatile int supervisor_fd = -1;
 
+bool is_from_terminal(const siginfo_t &info)
+{
+#ifdef DBR_LINUX
+    return info.si_code == SI_KERNEL;
+#else
+    // macOS can name the terminal's program as the sender. That is in another session.
+    if ((info.si_signo != SIGINT && info.si_signo != SIGQUIT) ||
+        (info.si_pid != 0 && ::getsid(info.si_pid) == ::getsid(0))) {
+        return false;
+    }
+    int terminal = ::open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    bool is_in_front = ::tcgetpgrp(terminal) == ::getpgrp();
+    ::close(terminal);
+    return is_in_front;
+#endif
+}
+
 void pass_on(int number, siginfo_t *info, void *)
 {
     int err = errno;
-    bool is_from_terminal = info->si_code == SI_KERNEL;
     send(supervisor_fd,
-         {is_from_terminal ? What::from_terminal : What::signal, number, 0});
+         {is_from_terminal(*info) ? What::from_terminal : What::signal, number, 0});
     errno = err;
 }
 
@@ -312,13 +336,14 @@ void pass_on_signals(int fd)
 Supervisor::Supervisor(const std::vector<std::string> &command, Time ttl)
 {
     int ends[2];
-    if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
+    if (open_socket_pair(ends, Blocking::yes) != 0) {
         throw Failure(exit_failed, std::string("socketpair: ") + std::strerror(errno));
     }
-    ::prctl(PR_SET_CHILD_SUBREAPER, 1); // for the case that the supervisor is killed
+    adopt_orphans(); // for the case that the supervisor is killed
     pid_ = ::fork();
     if (pid_ == 0) {
         ::close(ends[0]);
+        std::signal(SIGCHLD, SIG_DFL);
         Watch(ends[1], command, ttl).run();
     }
     ::close(ends[1]);
@@ -350,6 +375,7 @@ void Supervisor::renew(Time left) const
 
 std::optional<Supervisor::End> Supervisor::wait(Time time) const
 {
+    note_descendants();
     pollfd end{fd_, POLLIN, 0};
     Message message{};
     if (::poll(&end, 1, static_cast<int>(time.count())) <= 0) {

@@ -3,6 +3,7 @@
 #include "errors.hpp"
 #include "files.hpp"
 #include "options.hpp"
+#include "system.hpp"
 
 #include <algorithm>
 #include <csetjmp>
@@ -15,7 +16,6 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -216,8 +216,7 @@ std::optional<std::string> LineReader::next(const std::string &prompt)
 
 bool LineReader::is_idle(int ms) const
 {
-    pollfd input{STDIN_FILENO, POLLIN, 0};
-    if (at_ < piped_.size() || ::poll(&input, 1, 0) != 0) {
+    if (at_ < piped_.size() || await_stdin(0)) {
         return false;
     }
     // Only a read shows whether the buffer of stdin, which std::cin uses, is empty too.
@@ -230,7 +229,7 @@ bool LineReader::is_idle(int ms) const
         return false;
     }
     std::clearerr(stdin);
-    return ::poll(&input, 1, ms) == 0;
+    return !await_stdin(ms);
 }
 
 } // namespace cli

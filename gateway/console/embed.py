@@ -37,7 +37,7 @@ def quoted(text: str) -> str:
 def source(files: dict[str, Path]) -> str:
     """The C++ text for files with their names below /console/."""
     symbol = "debros_console_bytes"
-    lines = [".pushsection .rodata", f".globl {symbol}", f".hidden {symbol}", f"{symbol}:"]
+    lines = [f".globl {symbol}", f"{symbol}:"]
     rows, offset = [], 0
     for name, path in sorted(files.items()):
         content = path.read_bytes()
@@ -49,7 +49,10 @@ def source(files: dict[str, Path]) -> str:
     assembly = "\n    ".join(quoted(line + "\n") for line in [*lines, ".popsection"])
     return (
         '#include "gateway/console/files.hpp"\n\n'
-        f'asm({assembly});\nextern "C" const char {symbol}[];\n\n'
+        "#ifdef __APPLE__\n"
+        f'#define BEGIN ".pushsection __TEXT,__const\\n.private_extern {symbol}\\n"\n'
+        f'#else\n#define BEGIN ".pushsection .rodata\\n.hidden {symbol}\\n"\n#endif\n'
+        f'asm(BEGIN {assembly});\nextern const char {symbol}[] asm("{symbol}");\n\n'
         f"const gateway::console::File gateway::console::files[] = {{\n{''.join(rows)}}};\n"
         f"const std::size_t gateway::console::n_files = {len(rows)};\n"
     )

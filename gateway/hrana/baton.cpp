@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include <sys/random.h>
+#include <unistd.h>
 
 namespace gateway::hrana
 {
@@ -66,7 +67,7 @@ std::optional<session::State> state_of(std::string_view baton)
 std::string random_baton(const char *member)
 {
     char bytes[20];
-    if (::getrandom(bytes, sizeof(bytes), 0) != sizeof(bytes)) {
+    if (::getentropy(bytes, sizeof(bytes)) != 0) {
         throw Refusal(DEBROS_EIO, "the system gives no random numbers");
     }
     return cli::hex({bytes, sizeof(bytes)}) + "@" + member;

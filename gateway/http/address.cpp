@@ -1,6 +1,7 @@
 #include "gateway/http/address.hpp"
 
 #include "gateway/http/refusal.hpp"
+#include "system.hpp"
 
 #include <cerrno>
 #include <charconv>
@@ -75,7 +76,7 @@ Address parse_address(const std::string &text)
 int listen_at(Address &address)
 {
     int family = address.socket.any.sa_family;
-    int fd = ::socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = cli::open_socket(family, SOCK_STREAM, cli::Blocking::no);
     int on = 1;
     socklen_t size = address.socket_size();
     if (fd < 0 || ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||

@@ -3,10 +3,27 @@
 #include "gateway/http/refusal.hpp"
 #include "gateway/http/setting_file.hpp"
 
+#include <microhttpd.h>
+
 #include <new>
 
 namespace gateway
 {
+
+void require_tls()
+{
+#ifdef HAVE_TLS
+    if (MHD_is_feature_supported(MHD_FEATURE_TLS) == MHD_YES) {
+        return;
+    }
+#endif
+    throw Refusal(DEBROS_EINVAL,
+                  "http.cert_file needs TLS, but this program is built without it: use a "
+                  "build with GnuTLS, or http.plain behind a proxy");
+}
+
+#ifdef HAVE_TLS
+
 namespace
 {
 
@@ -81,5 +98,14 @@ Certificate::Certificate(const std::string &cert_file, const std::string &key_fi
                                          cert_file + ": " + gnutls_strerror(err));
     }
 }
+
+#else
+
+Certificate::Certificate(const std::string &, const std::string &)
+{
+    require_tls();
+}
+
+#endif
 
 } // namespace gateway

@@ -1,6 +1,8 @@
 // The certificate chain of the server and its private key, for GnuTLS.
 #pragma once
+#ifdef HAVE_TLS
 #include <gnutls/abstract.h>
+#endif
 
 #include <memory>
 #include <string>
@@ -9,12 +11,16 @@
 namespace gateway
 {
 
+// Throws Refusal if the program is built without TLS.
+void require_tls();
+
 class Certificate
 {
   public:
     // Both files are PEM. Throws Refusal, also if the key is not that of the certificate.
     Certificate(const std::string &cert_file, const std::string &key_file);
 
+#ifdef HAVE_TLS
     gnutls_pcert_st *chain() const
     {
         return chain_->certificates;
@@ -41,6 +47,7 @@ class Certificate
 
     std::unique_ptr<Chain, Release> chain_;
     std::unique_ptr<std::remove_pointer_t<gnutls_privkey_t>, Release> key_;
+#endif
 };
 
 } // namespace gateway

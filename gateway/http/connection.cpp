@@ -1,15 +1,18 @@
 #include "gateway/http/connection.hpp"
 
 #include "gateway/http/limits.hpp"
+#include "system.hpp"
 
 #include <cerrno>
 
 #include <fcntl.h>
-#include <linux/tcp.h>
 #include <netinet/in.h>
-#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#ifdef DBR_LINUX
+#include <linux/tcp.h>
+#include <sys/epoll.h>
+#endif
 
 namespace gateway
 {
@@ -19,20 +22,26 @@ namespace
 // A client such as `nc` closes its half after the request, and still reads the answer.
 const int hang_up_delay_ms = 250;
 
+} // namespace
+
+#ifdef DBR_LINUX
+
 // libmicrohttpd tells nothing before a head is complete, so the kernel counts.
-std::uint64_t bytes_received(int fd)
+std::uint64_t Connection::input_so_far() const
 {
     tcp_info info{};
     socklen_t size = sizeof info;
-    ::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
+    ::getsockopt(fd_, IPPROTO_TCP, TCP_INFO, &info, &size);
     return info.tcpi_bytes_received;
 }
 
-} // namespace
-
-Connection::Connection(Loop &loop, int fd) : loop_(loop), fd_(fd), hang_up_(loop)
+// See connect(2): it resets the connection, and keeps the descriptor.
+void Connection::send_reset() const
 {
-    watch_hang_up();
+    sockaddr nobody{};
+    nobody.sa_family = AF_UNSPEC;
+    // NOLINTNEXTLINE(bugprone-unused-return-value): it is shut down in any case
+    (void)::connect(fd_, &nobody, sizeof nobody);
 }
 
 void Connection::watch_hang_up()
@@ -41,6 +50,73 @@ void Connection::watch_hang_up()
         has_hung_up_ = true;
         report_hang_up();
     });
+}
+
+void Connection::report_hang_up()
+{
+    if (has_hung_up_ && is_in_request_) {
+        hang_up_.start(hang_up_delay_ms, on_hang_up_);
+    }
+}
+
+void Connection::note_resumed()
+{
+}
+
+#else
+
+constexpr int hang_up_look_ms = 100;
+#ifdef POLLRDHUP
+constexpr short half_closed = POLLRDHUP;
+#else
+constexpr short half_closed = POLLHUP;
+#endif
+
+std::uint64_t Connection::input_so_far() const
+{
+    return n_inputs_;
+}
+
+// Only closing resets it. libmicrohttpd owns the descriptor, so that gets a dead socket.
+void Connection::send_reset() const
+{
+    int ends[2];
+    if (cli::open_socket_pair(ends, cli::Blocking::no) == 0) {
+        ::dup2(ends[0], fd_);
+        ::fcntl(fd_, F_SETFD, FD_CLOEXEC);
+        ::close(ends[0]);
+        ::close(ends[1]);
+    }
+}
+
+// poll() cannot wait for a hang-up behind unread bytes, so report_hang_up() looks for it.
+void Connection::watch_hang_up()
+{
+}
+
+void Connection::report_hang_up()
+{
+    if (has_hung_up_) {
+        hang_up_.start(hang_up_delay_ms, on_hang_up_);
+        return;
+    }
+    hang_up_.start(hang_up_look_ms, [this] {
+        pollfd own{fd_, POLLIN | half_closed, 0};
+        has_hung_up_ = ::poll(&own, 1, 0) > 0 && (own.revents & ~POLLIN) != 0;
+        report_hang_up();
+    });
+}
+
+void Connection::note_resumed()
+{
+    loop_.skip_wait();
+}
+
+#endif
+
+Connection::Connection(Loop &loop, int fd) : loop_(loop), fd_(fd), hang_up_(loop)
+{
+    watch_hang_up();
 }
 
 Connection::~Connection()
@@ -69,15 +145,8 @@ void Connection::end_request()
 {
     is_in_request_ = false;
     hang_up_.stop();
-    bytes_before_head_.reset();
+    input_before_head_.reset();
     head_began_.reset();
-}
-
-void Connection::report_hang_up()
-{
-    if (has_hung_up_ && is_in_request_) {
-        hang_up_.start(hang_up_delay_ms, on_hang_up_);
-    }
 }
 
 void Connection::check_head(Clock::time_point now)
@@ -89,9 +158,9 @@ void Connection::check_head(Clock::time_point now)
         if (now - *head_began_ >= std::chrono::milliseconds(head_timeout_ms)) {
             cut();
         }
-    } else if (!bytes_before_head_) {
-        bytes_before_head_ = bytes_received(fd_);
-    } else if (bytes_received(fd_) != *bytes_before_head_) {
+    } else if (!input_before_head_) {
+        input_before_head_ = input_so_far();
+    } else if (input_so_far() != *input_before_head_) {
         head_began_ = now;
     }
 }
@@ -99,11 +168,8 @@ void Connection::check_head(Clock::time_point now)
 void Connection::cut()
 {
     is_cut_ = true;
-    if (resets_) { // see connect(2): it resets the connection, and keeps the descriptor
-        sockaddr nobody{};
-        nobody.sa_family = AF_UNSPEC;
-        // NOLINTNEXTLINE(bugprone-unused-return-value): it is shut down in any case
-        (void)::connect(fd_, &nobody, sizeof nobody);
+    if (resets_) {
+        send_reset();
     }
     ::shutdown(fd_, SHUT_RDWR);
 }
@@ -121,7 +187,7 @@ Lingering::Lingering(Loop &loop, int fd, Task ended)
     : loop_(loop), fd_(::fcntl(fd, F_DUPFD_CLOEXEC, 0)), timeout_(loop)
 {
     ::shutdown(fd_, SHUT_WR);
-    bool is_watched = loop_.watch(fd_, EPOLLIN, [own = fd_, ended] {
+    bool is_watched = loop_.watch(fd_, POLLIN, [own = fd_, ended] {
         char bytes[64 * 1024];
         ssize_t size = ::recv(own, bytes, sizeof bytes, MSG_DONTWAIT);
         if (size == 0 || (size < 0 && errno != EAGAIN && errno != EINTR)) {

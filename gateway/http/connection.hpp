@@ -25,12 +25,18 @@ class Connection
     {
         return fd_;
     }
-    // `ready` runs once, at one of these events of epoll or after cut(). False: never.
+    // `ready` runs once, at one of these events of poll() or after cut(). False: never.
     bool await(std::uint32_t events, Task ready);
     // The head of a request has arrived. libmicrohttpd does not watch a connection whose
     // request waits: `on_hang_up` runs a moment after the client has closed it.
     void begin_request(Task on_hang_up);
     void end_request();
+    // Without epoll, nothing else tells that bytes have arrived, or wakes the loop.
+    void note_input()
+    {
+        n_inputs_++;
+    }
+    void note_resumed();
     // Call it once a second. It cuts the connection if the head of a request is too slow.
     void check_head(Clock::time_point now);
     // libmicrohttpd notices it, and closes the connection.
@@ -59,6 +65,8 @@ class Connection
     std::vector<std::shared_ptr<const Certificate>> certificates;
 
   private:
+    std::uint64_t input_so_far() const;
+    void send_reset() const;
     void watch_hang_up();
     void report_hang_up();
 
@@ -66,11 +74,12 @@ class Connection
     int fd_;
     Task on_hang_up_;
     Timer hang_up_;
+    std::uint64_t n_inputs_ = 0;
     bool is_in_request_ = false;
     bool has_hung_up_ = false;
     bool resets_ = false;
     bool is_cut_ = false;
-    std::optional<std::uint64_t> bytes_before_head_ = 0;
+    std::optional<std::uint64_t> input_before_head_ = 0;
     std::optional<Clock::time_point> head_began_;
 };
 

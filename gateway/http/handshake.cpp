@@ -2,9 +2,9 @@
 
 #include "gateway/http/limits.hpp"
 
+#ifdef HAVE_TLS
 #include <gnutls/gnutls.h>
-
-#include <sys/epoll.h>
+#endif
 
 namespace gateway
 {
@@ -18,6 +18,7 @@ Handshake::Handshake(Loop &loop, MHD_Connection *http, Connection &connection,
 
 void Handshake::suspend_unless_complete()
 {
+#ifdef HAVE_TLS
     auto *session = static_cast<gnutls_session_t>(
         MHD_get_connection_info(http_, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session);
     // GnuTLS describes a session only after its handshake.
@@ -28,12 +29,13 @@ void Handshake::suspend_unless_complete()
         return;
     }
     bool writes = gnutls_record_get_direction(session) == 1;
-    if (connection_.await(writes ? EPOLLOUT : EPOLLIN, [this] { resume(); })) {
+    if (connection_.await(writes ? POLLOUT : POLLIN, [this] { resume(); })) {
         is_suspended_ = true;
         MHD_suspend_connection(http_);
     } else {
         connection_.cut();
     }
+#endif
 }
 
 void Handshake::resume()

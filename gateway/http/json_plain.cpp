@@ -1,6 +1,7 @@
 #include "gateway/http/json_plain.hpp"
 
 #include "gateway/http/json_text.hpp"
+#include "system.hpp"
 
 #include <charconv>
 #include <memory>
@@ -172,7 +173,7 @@ class PlainJson
     {
         Number number = 0;
         auto [end, error] =
-            std::from_chars(word.data(), word.data() + word.size(), number);
+            cli::read_number(word.data(), word.data() + word.size(), number);
         return error == std::errc() && end == word.data() + word.size() ? create(number)
                                                                         : nullptr;
     }

@@ -1,36 +1,16 @@
 #include "gateway/http/loop.hpp"
 
-#include "gateway/http/refusal.hpp"
-
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <future>
-
-#include <sys/epoll.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
 namespace gateway
 {
 
 Loop::Loop()
-    : epoll_fd_(::epoll_create1(EPOLL_CLOEXEC)),
-      wake_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK))
 {
-    if (epoll_fd_ < 0 || wake_fd_ < 0 ||
-        !watch(wake_fd_, EPOLLIN, [this] { run_posted(); })) {
-        std::string cause = std::strerror(errno);
-        ::close(epoll_fd_);
-        ::close(wake_fd_);
-        throw Refusal(DEBROS_EIO, "the HTTP server gets no event loop: " + cause);
+    if (!watch(has_posted_.fd(), POLLIN, [this] { run_posted(); })) {
+        refuse_event_loop();
     }
-}
-
-Loop::~Loop()
-{
-    ::close(epoll_fd_);
-    ::close(wake_fd_);
 }
 
 void Loop::post(Task task)
@@ -38,7 +18,7 @@ void Loop::post(Task task)
     std::lock_guard<std::mutex> guard(posted_lock_);
     posted_.push_back(std::move(task));
     if (posted_.size() == 1) {
-        ::eventfd_write(wake_fd_, 1);
+        has_posted_.set();
     }
 }
 
@@ -56,9 +36,7 @@ void Loop::ask(const Task &task)
 
 bool Loop::watch(int fd, std::uint32_t events, Task ready)
 {
-    epoll_event event{events, {}};
-    event.data.fd = fd;
-    if (::epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, fd, &event) != 0) {
+    if (!poller_.add(fd, events)) {
         return false;
     }
     watched_[fd] = std::move(ready);
@@ -68,7 +46,7 @@ bool Loop::watch(int fd, std::uint32_t events, Task ready)
 void Loop::unwatch(int fd)
 {
     if (watched_.erase(fd) > 0) {
-        ::epoll_ctl(epoll_fd_, EPOLL_CTL_DEL, fd, nullptr);
+        poller_.remove(fd);
     }
 }
 
@@ -79,11 +57,8 @@ void Loop::turn(int timeout_ms)
         auto left_ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
         timeout_ms = static_cast<int>(std::clamp<std::int64_t>(left_ms, 0, timeout_ms));
     }
-    const int max_events = 64;
-    epoll_event events[max_events];
-    int count = ::epoll_wait(epoll_fd_, events, max_events, timeout_ms);
-    for (int i = 0; i < count; i++) {
-        auto found = watched_.find(events[i].data.fd);
+    for (int fd : poller_.wait(std::exchange(skips_wait_, false) ? 0 : timeout_ms)) {
+        auto found = watched_.find(fd);
         if (found != watched_.end()) {
             Task ready = found->second; // it may call unwatch()
             ready();
@@ -97,8 +72,7 @@ void Loop::run_posted()
     std::vector<Task> tasks;
     {
         std::lock_guard<std::mutex> guard(posted_lock_);
-        eventfd_t count = 0;
-        ::eventfd_read(wake_fd_, &count);
+        has_posted_.clear();
         tasks.swap(posted_);
     }
     for (Task &task : tasks) {

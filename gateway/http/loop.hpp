@@ -1,5 +1,7 @@
 // The event loop of the gateway: descriptors, timers, and work from other threads.
 #pragma once
+#include "gateway/http/poller.hpp"
+
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -20,7 +22,6 @@ class Loop
 {
   public:
     Loop(); // throws Refusal
-    ~Loop();
     Loop(const Loop &) = delete;
     Loop &operator=(const Loop &) = delete;
 
@@ -28,11 +29,16 @@ class Loop
     void post(Task task);
     // Waits until the loop has run the task, and throws what that has thrown.
     void ask(const Task &task);
-    // `events` are those of epoll. False: the kernel has refused it.
+    // `events` are those of Poller::add(). False: it is refused.
     bool watch(int fd, std::uint32_t events, Task ready);
     void unwatch(int fd);
     // Waits for at most this time, and runs all that is ready.
     void turn(int timeout_ms);
+    // The next turn does not wait.
+    void skip_wait()
+    {
+        skips_wait_ = true;
+    }
 
   private:
     friend class Timer;
@@ -42,8 +48,9 @@ class Loop
     void run_timers();
 
     std::thread::id thread_ = std::this_thread::get_id();
-    int epoll_fd_;
-    int wake_fd_;
+    Poller poller_;
+    Wakeup has_posted_;
+    bool skips_wait_ = false;
     std::unordered_map<int, Task> watched_;
     std::map<Due, Task> timers_;
     std::uint64_t n_timers_ = 0;

@@ -214,6 +214,7 @@ void Request::wake()
     is_woken_ = true;
     if (std::exchange(is_suspended_, false)) {
         MHD_resume_connection(http_);
+        connection_.note_resumed();
     }
 }
 

@@ -1,9 +1,10 @@
 #include "gateway/http/server.hpp"
 
+#include "system.hpp"
+
 #include <algorithm>
 #include <cerrno>
 
-#include <sys/epoll.h>
 #include <unistd.h>
 
 namespace gateway
@@ -14,13 +15,21 @@ namespace
 const std::size_t accepts_in_turn = 64;
 // A connection has this time to show its token, before a new one may replace it.
 const int grace_ms = 100;
+const int crowded_pause_ms = 1000;
 const std::size_t max_lingering = 64;
 // For the head of the answer, and libmicrohttpd's list of the headers.
 const std::size_t spare_bytes = 4096;
 
+#ifdef DBR_LINUX
+constexpr bool has_epoll = true;
+#else
+constexpr bool has_epoll = false;
+#endif
+
 // The callback for the certificate gets no data of ours.
 thread_local const Certificate *current_certificate = nullptr;
 
+#ifdef HAVE_TLS
 int give_certificate(gnutls_session_t, const gnutls_datum_t *, int,
                      const gnutls_pk_algorithm_t *, int, gnutls_pcert_st **chain,
                      unsigned *length, gnutls_privkey_t *key)
@@ -30,6 +39,9 @@ int give_certificate(gnutls_session_t, const gnutls_datum_t *, int,
     *key = current_certificate->key();
     return 0;
 }
+#else
+void *const give_certificate = nullptr;
+#endif
 
 } // namespace
 
@@ -42,11 +54,14 @@ Server::Server(Entrance &entrance, Address &address,
     start_daemon();
     if (daemon_ == nullptr) {
         ::close(listen_fd_);
-        throw Refusal(DEBROS_EIO, "libmicrohttpd does not start: it needs epoll, and TLS "
-                                  "for http.cert_file");
+        throw Refusal(
+            DEBROS_EIO,
+            "libmicrohttpd does not start: it needs open files, and epoll on Linux");
     }
-    int fd = MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
-    context_.loop.watch(fd, EPOLLIN, [] {});
+    if (has_epoll) {
+        int fd = MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+        context_.loop.watch(fd, POLLIN, [] {});
+    }
     check_heads();
 }
 
@@ -63,8 +78,10 @@ Server::~Server()
     }
     current_certificate = certificate_.get();
     MHD_run(daemon_);
-    context_.loop.unwatch(
-        MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd);
+    if (has_epoll) {
+        context_.loop.unwatch(
+            MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd);
+    }
     MHD_stop_daemon(daemon_);
 }
 
@@ -85,8 +102,9 @@ void Server::start_daemon()
         }
     };
     // It gets sockets from accept_clients(), which also limits their number.
-    unsigned flags = MHD_USE_EPOLL | MHD_USE_TURBO | MHD_ALLOW_SUSPEND_RESUME |
-                     MHD_USE_NO_LISTEN_SOCKET | (certificate_ ? MHD_USE_TLS : 0);
+    unsigned flags = (has_epoll ? MHD_USE_EPOLL : 0) | MHD_USE_TURBO |
+                     MHD_ALLOW_SUSPEND_RESUME | MHD_USE_NO_LISTEN_SOCKET |
+                     (certificate_ ? MHD_USE_TLS : 0);
     daemon_ = MHD_start_daemon(
         flags, 0, nullptr, nullptr, advance, nullptr,      //
         MHD_OPTION_NOTIFY_CONNECTION, on_connection, this, //
@@ -102,7 +120,7 @@ void Server::start_daemon()
 
 void Server::start_accepting()
 {
-    context_.loop.watch(listen_fd_, EPOLLIN, [this] { accept_clients(); });
+    context_.loop.watch(listen_fd_, POLLIN, [this] { accept_clients(); });
 }
 
 void Server::close_port()
@@ -136,6 +154,58 @@ void Server::replace(std::shared_ptr<const Certificate> certificate)
     certificate_ = std::move(certificate);
 }
 
+#ifdef DBR_LINUX
+
+void Server::wait_and_run(int timeout_ms)
+{
+    context_.loop.turn(timeout_ms);
+    current_certificate = certificate_.get();
+    MHD_run(daemon_);
+}
+
+#else
+
+// The loop watches the sockets of libmicrohttpd for one turn.
+void Server::wait_and_run(int timeout_ms)
+{
+    struct Sets {
+        fd_set in, out, failed;
+    } wanted{}, ready{};
+    int highest = -1;
+    MHD_get_fdset(daemon_, &wanted.in, &wanted.out, &wanted.failed, &highest);
+    auto unwatch = [&] {
+        for (int fd = 0; fd <= highest; fd++) {
+            if (FD_ISSET(fd, &wanted.in) || FD_ISSET(fd, &wanted.out)) {
+                context_.loop.unwatch(fd);
+            }
+        }
+    };
+    try {
+        for (int fd = 0; fd <= highest; fd++) {
+            if (FD_ISSET(fd, &wanted.in)) {
+                context_.loop.watch(fd, POLLIN, [&ready, fd] { FD_SET(fd, &ready.in); });
+            } else if (FD_ISSET(fd, &wanted.out)) {
+                context_.loop.watch(fd, POLLOUT,
+                                    [&ready, fd] { FD_SET(fd, &ready.out); });
+            }
+        }
+        context_.loop.turn(timeout_ms);
+    } catch (const std::exception &) {
+        unwatch();
+        throw;
+    }
+    unwatch();
+    for (Client &client : clients_) {
+        if (FD_ISSET(client.connection.fd(), &ready.in)) {
+            client.connection.note_input();
+        }
+    }
+    current_certificate = certificate_.get();
+    MHD_run_from_select(daemon_, &ready.in, &ready.out, &ready.failed);
+}
+
+#endif
+
 void Server::turn(int timeout_ms)
 {
     MHD_UNSIGNED_LONG_LONG due_ms = 0;
@@ -143,9 +213,7 @@ void Server::turn(int timeout_ms)
         timeout_ms =
             static_cast<int>(std::min<MHD_UNSIGNED_LONG_LONG>(due_ms, timeout_ms));
     }
-    context_.loop.turn(timeout_ms);
-    current_certificate = certificate_.get();
-    MHD_run(daemon_);
+    wait_and_run(timeout_ms);
     while (!shaking_hands_.empty()) {
         Client *client = shaking_hands_.extract(shaking_hands_.begin()).value();
         client->handshake->suspend_unless_complete();
@@ -169,18 +237,25 @@ void Server::accept_clients()
             return;
         }
         if (n_added >= limit && !make_room(limit)) {
-            pause_accepting();
+            pause_accepting(grace_ms / 10);
             return;
         }
         Address from;
         socklen_t size = sizeof from.socket;
-        int fd =
-            ::accept4(listen_fd_, &from.socket.any, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        int fd = cli::accept_socket(listen_fd_, &from.socket.any, &size);
         if (fd < 0) {
             if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS ||
                 errno == ENOMEM) {
-                pause_accepting();
+                pause_accepting(grace_ms / 10);
             }
+            return;
+        }
+        if (!has_epoll && fd >= FD_SETSIZE) {
+            ::close(fd);
+            context_.log(DEBROS_LOG_WARN,
+                         "a connection is closed, because the node has over 1,024 open "
+                         "files: on this system, use fewer namespaces or connections");
+            pause_accepting(crowded_pause_ms);
             return;
         }
         n_added +=
@@ -188,10 +263,10 @@ void Server::accept_clients()
     }
 }
 
-void Server::pause_accepting()
+void Server::pause_accepting(int time_ms)
 {
     context_.loop.unwatch(listen_fd_);
-    next_accept_.start(grace_ms / 10, [this] { start_accepting(); });
+    next_accept_.start(time_ms, [this] { start_accepting(); });
 }
 
 // Connections that have never shown a token cannot keep others out, not even with an
@@ -240,7 +315,7 @@ void Server::add_client(MHD_Connection *http, void **state)
     int fd = MHD_get_connection_info(http, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
     std::list<Client> added; // it goes if there is no memory for the rest
     Client &client = added.emplace_back(context_.loop, fd);
-    if (certificate_) {
+    if (certificate_ && has_epoll) {
         auto note = [this, &client] { shaking_hands_.insert(&client); };
         client.handshake =
             std::make_unique<Handshake>(context_.loop, http, client.connection, note);

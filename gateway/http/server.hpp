@@ -47,14 +47,15 @@ class Server
         void end_request();
 
         Connection connection;
-        std::unique_ptr<Handshake> handshake; // with TLS
+        std::unique_ptr<Handshake> handshake; // with TLS and epoll
         std::shared_ptr<Request> request;
         std::list<Client>::iterator place;
     };
 
     void start_daemon();
+    void wait_and_run(int timeout_ms);
     void add_client(MHD_Connection *http, void **state);
-    void pause_accepting();
+    void pause_accepting(int time_ms);
     bool make_room(std::size_t limit);
     void linger(int fd);
     void check_heads();

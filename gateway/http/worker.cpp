@@ -1,27 +1,15 @@
 #include "gateway/http/worker.hpp"
 
-#include "gateway/http/refusal.hpp"
-
 #include <algorithm>
-#include <cerrno>
 #include <csignal>
-#include <system_error>
-
-#include <sys/epoll.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
 namespace gateway
 {
 
-Worker::Worker(Loop &loop)
-    : loop_(loop), finished_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK | EFD_SEMAPHORE))
+Worker::Worker(Loop &loop) : loop_(loop)
 {
-    if (finished_fd_ < 0 ||
-        !loop_.watch(finished_fd_, EPOLLIN, [this] { finish_one(); })) {
-        std::string cause = std::generic_category().message(errno);
-        ::close(finished_fd_);
-        throw Refusal(DEBROS_EIO, "the HTTP server gets no descriptor: " + cause);
+    if (!loop_.watch(has_finished_.fd(), POLLIN, [this] { finish_one(); })) {
+        refuse_event_loop();
     }
 }
 
@@ -35,8 +23,7 @@ Worker::~Worker()
     if (thread_) {
         pthread_join(*thread_, nullptr);
     }
-    loop_.unwatch(finished_fd_);
-    ::close(finished_fd_);
+    loop_.unwatch(has_finished_.fd());
 }
 
 void Worker::start()
@@ -106,20 +93,24 @@ void Worker::serve()
         }
         guard.lock();
         finished_.splice(finished_.end(), waiting_, waiting_.begin());
-        ::eventfd_write(finished_fd_, 1);
+        if (finished_.size() == 1) {
+            has_finished_.set();
+        }
     }
 }
 
 void Worker::finish_one()
 {
     std::list<Job> one;
-    eventfd_t count = 0;
-    if (::eventfd_read(finished_fd_, &count) != 0) {
-        return;
-    }
     {
         std::lock_guard<std::mutex> guard(lock_);
+        if (finished_.empty()) {
+            return;
+        }
         one.splice(one.end(), finished_, finished_.begin());
+        if (finished_.empty()) {
+            has_finished_.clear();
+        }
     }
     n_jobs_--;
     if (const Job &job = one.front(); job.done) {

@@ -49,7 +49,7 @@ class Worker
     void finish_one();
 
     Loop &loop_;
-    int finished_fd_; // counts the finished jobs
+    Wakeup has_finished_;
     std::size_t n_jobs_ = 0;
     std::optional<pthread_t> thread_;
     std::mutex lock_; // for the members below

@@ -1,6 +1,7 @@
 #include "gateway/rqlite/job_process.hpp"
 
 #include "gateway/rqlite/job_protocol.hpp"
+#include "system.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -9,8 +10,8 @@
 #include <system_error>
 #include <utility>
 
+#include <fcntl.h>
 #include <spawn.h>
-#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -39,11 +40,17 @@ int spawn_this_program(pid_t &pid, std::vector<std::string> &args, int input)
     posix_spawnattr_init(&attributes);
     posix_spawn_file_actions_init(&actions);
     // With a group of its own, it gets no Ctrl-C: the node stops it in order.
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETPGROUP);
+    short flags = POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETPGROUP;
+#ifdef __APPLE__ // there a new socket is inheritable for a moment
+    flags |= POSIX_SPAWN_CLOEXEC_DEFAULT;
+    posix_spawn_file_actions_addinherit_np(&actions, STDOUT_FILENO);
+    posix_spawn_file_actions_addinherit_np(&actions, STDERR_FILENO);
+#endif
+    posix_spawnattr_setflags(&attributes, flags);
     posix_spawnattr_setsigmask(&attributes, &none);
     int err = posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
     if (err == 0) {
-        err = posix_spawn(&pid, "/proc/self/exe", &actions, &attributes, argv.data(),
+        err = posix_spawn(&pid, cli::program_path(), &actions, &attributes, argv.data(),
                           environ);
     }
     posix_spawn_file_actions_destroy(&actions);
@@ -107,18 +114,20 @@ JobProcess::JobProcess(Context &context, std::vector<std::string> args,
     std::string line = token + "\n";
     std::replace(line.begin(), line.end() - 1, '\n', ' '); // a token can have white space
     int pair[2] = {-1, -1};
-    int err = ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0 ? 0 : errno;
+    int err = cli::open_socket_pair(pair, cli::Blocking::yes) == 0 ? 0 : errno;
     socket_ = pair[0];
     if (err != 0) {
         throw Refusal(DEBROS_EBUSY, no_process(err));
     }
+    ::fcntl(socket_, F_SETFL, O_NONBLOCK); // send() of macOS ignores MSG_DONTWAIT
     auto spawn = [pid = pid_, args = std::move(args), input = pair[1]]() mutable {
         *pid = spawn_or_answer(args, input);
         ::close(input);
     };
     try {
-        if (::send(socket_, line.data(), line.size(), MSG_DONTWAIT) <= 0 ||
-            !context_.loop.watch(socket_, EPOLLIN, [this] { read_answer(); })) {
+        if (::send(socket_, line.data(), line.size(), 0) !=
+                static_cast<ssize_t>(line.size()) ||
+            !context_.loop.watch(socket_, POLLIN, [this] { read_answer(); })) {
             throw Refusal(DEBROS_EBUSY, no_process(ENOMEM));
         }
         context_.disk.run(std::move(spawn)); // the system reads the program's file

@@ -2,6 +2,7 @@
 
 #include "gateway/http/refusal.hpp"
 #include "session/tokens.hpp"
+#include "system.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -26,7 +27,7 @@ std::optional<double> take_duration_part(std::string_view &text)
     std::string_view unit = text.substr(0, text.find_first_of(digits));
     text.remove_prefix(unit.size());
     double value = 0;
-    auto read = std::from_chars(number.data(), number.data() + number.size(), value);
+    auto read = cli::read_number(number.data(), number.data() + number.size(), value);
     if (read.ec != std::errc() || read.ptr != number.data() + number.size()) {
         return std::nullopt;
     }

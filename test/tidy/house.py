@@ -129,7 +129,7 @@ CLI_FOLDERS = ['config', 'output', 'sqltext', 'process', 'load', 'migrations', '
                'commands']
 
 # The gateway is a part of the program. It may include only these headers of cli/.
-CLI_FOR_GATEWAY = ['byte_text.hpp', 'encoding.hpp']
+CLI_FOR_GATEWAY = ['byte_text.hpp', 'encoding.hpp', 'system.hpp']
 
 # Folders whose files call each other only downwards: a circle of them is one large file.
 # Each item is a group of folders that are looked at as one.
