@@ -46,6 +46,16 @@ endif
 
 # Who has this as a subproject (docs/use/install.md) wants the library alone.
 with_cli = get_option('cli') == 'true' or (get_option('cli') == 'auto' and not meson.is_subproject())
+# A package for Python or Node.js is of use without the program.
+if get_option('cli') == 'optional' and os != 'windows'
+  with_cli = true
+  foreach name, version : {'CLI11': '>=2.1', 'yaml-0.1': '>=0.2', 'libmicrohttpd': '>=0.9.75'}
+    if with_cli and not dependency(name, version: version, required: false, allow_fallback: true).found()
+      warning('The program debros is left out: it needs', name, version + '. ./scripts/setup build installs it.')
+      with_cli = false
+    endif
+  endforeach
+endif
 
 join_cpp = get_option('join_cpp')
 join_sources = [find_program('python3'), files('scripts/join-sources')]
