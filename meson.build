@@ -20,6 +20,11 @@ if get_option('debug') and get_option('optimization') == '2'
   # more for C++. For a debugger, use -Dbuildtype=debug.
   add_project_arguments('-g1', language: ['c', 'cpp'])
 endif
+is_gcc_o2 = cc.get_id() == 'gcc' and get_option('optimization') == '2'
+if is_gcc_o2 and host_machine.cpu_family() == 'x86_64'
+  # These processors order the instructions by themselves. The pass costs 4 % of gcc's time.
+  add_project_arguments('-fno-schedule-insns2', language: ['c', 'cpp'])
+endif
 cxx = meson.get_compiler('cpp')
 if cxx.get_id() == 'gcc' and cxx.version().version_compare('>=13')
   # It takes what a std::variant does not hold for what is read.

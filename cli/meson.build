@@ -20,11 +20,14 @@ cli_deps = [dep_cli11, dep_jansson, dep_iconv, dep_edit, dep_yaml, dep_sqlite, d
   dep_uv, dep_session, gateway_deps, declare_dependency(include_directories: gateway_inc)]
 
 cli_groups = {
-  'parser': ['command.cpp', 'command_line.cpp', 'words.cpp'],
-  'top': ['byte_text.cpp', 'completion.cpp', 'encoding.cpp', 'errors.cpp', 'files.cpp', 'folder_owner.cpp', 'lines.cpp',
-    'help.cpp', 'log.cpp', 'manual.cpp', 'member_names.cpp', 'nearest.cpp',
-    'options.cpp', 'params.cpp', 'schema.cpp', 'secrets.cpp',
-    'session.cpp', 'sqlite.cpp', 'stdin_lines.cpp', 'target.cpp', 'converter.cpp', 'system.cpp'],
+  'parser': ['command.cpp', 'command_line.cpp', 'completion.cpp', 'words.cpp'],
+  'top': ['byte_text.cpp', 'converter.cpp', 'encoding.cpp', 'files.cpp', 'lines.cpp', 'log.cpp', 'params.cpp',
+    'session.cpp', 'sqlite.cpp', 'stdin_lines.cpp', 'system.cpp'],
+  # What runs once for a command.
+  'once': ['errors.cpp', 'folder_owner.cpp', 'help.cpp', 'manual.cpp', 'member_names.cpp',
+    'nearest.cpp', 'options.cpp', 'schema.cpp', 'secrets.cpp', 'target.cpp',
+    'load/file_options.cpp', 'load/http_job.cpp', 'load/load_schema.cpp'],
+  'gateway': gateway_groups['admin'],
   'commands': ['commands/cmd_backup.cpp', 'commands/cmd_cluster.cpp', 'commands/cmd_completion.cpp',
     'commands/cmd_config.cpp', 'commands/cmd_dev.cpp', 'commands/cmd_dht.cpp', 'commands/cmd_health.cpp',
     'commands/cmd_doctor.cpp', 'commands/cmd_recover.cpp',
@@ -35,10 +38,9 @@ cli_groups = {
     'commands/cmd_roles.cpp', 'commands/cmd_schema.cpp',
     'commands/cmd_requests.cpp', 'commands/cmd_seal.cpp', 'commands/cmd_sql.cpp', 'commands/cmd_verify.cpp', 'commands/cmd_watch.cpp'],
   'load': ['load/csv_columns.cpp', 'load/csv_dialect.cpp', 'load/csv_number.cpp', 'load/csv_reader.cpp',
-    'load/dump.cpp', 'load/dumped_keys.cpp', 'load/file_options.cpp', 'load/http_job.cpp',
-    'load/json_columns.cpp',
+    'load/dump.cpp', 'load/dumped_keys.cpp', 'load/json_columns.cpp',
     'load/json_reader.cpp', 'load/kv_files.cpp', 'load/kv_lines.cpp', 'load/load.cpp', 'load/load_csv.cpp',
-    'load/load_json.cpp', 'load/load_keys.cpp', 'load/load_schema.cpp', 'load/load_script.cpp',
+    'load/load_json.cpp', 'load/load_keys.cpp', 'load/load_script.cpp',
     'load/load_source.cpp', 'load/plain_insert.cpp', 'load/real_literals.cpp', 'load/text_file.cpp'],
   'shell': ['shell/completer.cpp', 'shell/line_reader.cpp',
     'shell/run_sql.cpp', 'shell/shell.cpp', 'shell/sql_connection.cpp'],
@@ -65,7 +67,7 @@ foreach unit, groups : {
   'sqltext': ['sqltext'],
   'parser': ['parser'],
   'commands': ['commands', 'doctor'],
-  'control': ['shell', 'config', 'migrations', 'process'],
+  'control': ['shell', 'config', 'migrations', 'process', 'once', 'gateway'],
 }
   sources = []
   foreach group : groups

@@ -22,13 +22,15 @@ gateway_groups += {'sql': files('sql/errors.cpp', 'sql/foreign_keys.cpp', 'sql/s
 gateway_groups += {'hrana': files('hrana/answers.cpp', 'hrana/batch_run.cpp', 'hrana/baton.cpp',
   'hrana/condition.cpp', 'hrana/cursor.cpp', 'hrana/fields.cpp', 'hrana/pipeline.cpp',
   'hrana/plan.cpp', 'hrana/queue.cpp', 'hrana/routes.cpp', 'hrana/stored_sql.cpp', 'hrana/streams.cpp')}
-gateway_groups += {'rest': files('admin/answers.cpp', 'admin/bodies.cpp', 'admin/lists.cpp', 'admin/routes.cpp', 'http/parameters.cpp',
+gateway_groups += {'rest': files('http/parameters.cpp',
   'rest/condition.cpp', 'rest/event_stream.cpp', 'rest/event_writer.cpp', 'rest/keys.cpp', 'rest/query.cpp',
   'rest/routes.cpp', 'rest/topics.cpp', 'rest/version.cpp', 'rest/watch.cpp')}
-gateway_groups += {'rqlite': files('rqlite/backup.cpp', 'rqlite/cluster.cpp', 'rqlite/dates.cpp',
-  'rqlite/groups.cpp', 'rqlite/job_process.cpp', 'rqlite/load.cpp', 'rqlite/options.cpp', 'rqlite/report.cpp',
-  'rqlite/request.cpp', 'rqlite/results.cpp', 'rqlite/routes.cpp', 'rqlite/statements.cpp',
-  'rqlite/transfers.cpp', 'rqlite/work_folder.cpp')}
+gateway_groups += {'rqlite': files('rqlite/dates.cpp', 'rqlite/groups.cpp', 'rqlite/options.cpp', 'rqlite/report.cpp',
+  'rqlite/request.cpp', 'rqlite/results.cpp', 'rqlite/routes.cpp', 'rqlite/statements.cpp')}
+# The routes of operators. cli/ compiles them with its own rare work.
+gateway_groups += {'admin': files('admin/answers.cpp', 'admin/bodies.cpp', 'admin/lists.cpp', 'admin/routes.cpp',
+  'rqlite/backup.cpp', 'rqlite/cluster.cpp', 'rqlite/job_process.cpp', 'rqlite/load.cpp', 'rqlite/transfers.cpp',
+  'rqlite/work_folder.cpp')}
 
 # Each of these units is compiled as one file: scripts/join-sources says why.
 gateway_sources = []

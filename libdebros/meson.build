@@ -36,6 +36,10 @@ else
   error('libdebros needs the program protoc-c: ./scripts/setup build installs it')
 endif
 
+# For the folders that manage the cluster. Reads and writes spend almost no time in them, and gcc
+# needs a quarter less time with -O1.
+control_plane_args = is_gcc_o2 ? ['-O1'] : []
+
 layers = []
 # Each tier is an include directory. It sees itself and the tiers that it names here, so an
 # include that runs upwards does not compile.

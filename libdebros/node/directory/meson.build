@@ -17,5 +17,5 @@ lib_directory = static_library('dbr_directory', files(
   'tables_follower.c',
   'tables_part.c',
   'tables_source.c',
-), include_directories: inc, dependencies: [dep_proto], pic: true)
+), include_directories: inc, dependencies: [dep_proto], c_args: control_plane_args, pic: true)
 layers += lib_directory

@@ -6,5 +6,5 @@ discovery_sources = files(
   'peer_cache.c',
 )
 lib_discovery = static_library('dbr_discovery', discovery_sources, include_directories: inc,
-  dependencies: [dep_proto], pic: true)
+  dependencies: [dep_proto], c_args: control_plane_args, pic: true)
 layers += lib_discovery

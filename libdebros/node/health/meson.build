@@ -10,5 +10,5 @@ health_sources = files(
   'zone_health.c',
 )
 lib_health = static_library('dbr_health', health_sources, include_directories: inc,
-  dependencies: [dep_proto], pic: true)
+  dependencies: [dep_proto], c_args: control_plane_args, pic: true)
 layers += lib_health

@@ -17,5 +17,5 @@ membership_sources = files(
   'wall_clocks.c',
 )
 lib_membership = static_library('dbr_membership', membership_sources, include_directories: inc,
-  dependencies: [dep_proto], pic: true)
+  dependencies: [dep_proto], c_args: control_plane_args, pic: true)
 layers += lib_membership

@@ -41,5 +41,5 @@ requests_sources = files(
   'partitions/partitions.c',
 )
 lib_requests = static_library('dbr_requests', requests_sources, include_directories: inc,
-  dependencies: [dep_proto], pic: true)
+  dependencies: [dep_proto], c_args: control_plane_args, pic: true)
 layers += lib_requests

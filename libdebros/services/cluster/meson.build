@@ -46,5 +46,5 @@ cluster_sources = files(
   'recovery/report.c',
 )
 lib_cluster = static_library('dbr_cluster', cluster_sources, proto_gen.process('census.proto', 'cluster.proto'),
-  include_directories: inc, dependencies: [dep_proto], pic: true)
+  include_directories: inc, dependencies: [dep_proto], c_args: control_plane_args, pic: true)
 layers += lib_cluster
