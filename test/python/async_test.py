@@ -1,18 +1,30 @@
 """The package `debros` with asyncio."""
 import asyncio
+import ctypes
 import gc
 import logging
 import os
-import resource
 import signal
 import socket
+import sys
 import tempfile
+import threading
 import time
 import unittest
 
 import debros
 import package_test
 from package_test import setUpModule  # noqa: F401  the same node
+
+
+def peak_kib():
+    if os.name == "nt":
+        counters = (ctypes.c_size_t * 9)()  # PROCESS_MEMORY_COUNTERS
+        assert ctypes.windll.psapi.GetProcessMemoryInfo(ctypes.c_void_p(-1), counters, 72)
+        return counters[1] >> 10
+    import resource
+    peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    return peak >> 10 if sys.platform == "darwin" else peak
 
 
 class Async(unittest.IsolatedAsyncioTestCase):
@@ -77,6 +89,7 @@ class Async(unittest.IsolatedAsyncioTestCase):
                 for reply in asyncio.as_completed([db.execute("SELECT 6")]):
                     self.assertEqual(await reply, [(6,)])
 
+    @package_test.with_fork
     async def test_what_a_forked_child_closes_stays_open_for_its_parent(self):
         async with self.connect() as db, db.kv.lock("forked") as lock, db.subscribe("f") as feed:
             child = os.fork()
@@ -276,7 +289,7 @@ class Async(unittest.IsolatedAsyncioTestCase):
                 rows = await asyncio.gather(
                     *(db.execute("SELECT ?", (i,), level="none") for i in range(10_000)))
                 self.assertEqual([row[0][0] for row in rows], list(range(10_000)))
-                peaks.append(resource.getrusage(resource.RUSAGE_SELF).ru_maxrss)
+                peaks.append(peak_kib())
         self.assertLess(peaks[-1] - peaks[2], 16 << 10, peaks)  # KiB
 
     async def test_close_ends_what_is_pending(self):
@@ -311,6 +324,32 @@ class Async(unittest.IsolatedAsyncioTestCase):
         self.addCleanup(logging.disable, logging.NOTSET)
         asyncio.run(forget())
         gc.collect()
+
+
+class LoopWithoutReaders(asyncio.SelectorEventLoop):
+    """As the default loop of Windows."""
+
+    add_reader = asyncio.AbstractEventLoop.add_reader
+
+
+class WithoutReaders(unittest.TestCase):
+
+    def test_a_thread_wakes_the_loop_until_one_of_them_is_closed(self):
+        async def use():
+            before = set(threading.enumerate())
+            db = await debros.connect(package_test.folder)
+            calls = [db.fetch_value("SELECT ?", (i,), level="none") for i in range(600)]
+            self.assertEqual(await asyncio.gather(*calls), list(range(600)))
+            (watcher,) = set(threading.enumerate()) - before
+            return db, watcher
+
+        with asyncio.Runner(loop_factory=LoopWithoutReaders) as runner:
+            db, watcher = runner.run(use())
+            runner.run(db.close())
+            self.assertFalse(watcher.is_alive())
+            db, watcher = runner.run(use())
+        watcher.join(20)
+        self.assertFalse(watcher.is_alive())
 
 
 if __name__ == "__main__":

@@ -22,7 +22,7 @@ from django.db.models import F, Func, Value, functions
 from lease_test import has_lease
 
 SETTINGS, PROGRAM = re.findall(r"^```python\n(.*?)^```$",
-                               (installed.ROOT / "docs/use/django.md").read_text(), re.M | re.S)
+                               (installed.ROOT / "docs/use/django.md").read_text("utf-8"), re.M | re.S)
 exec(SETTINGS, page := {})
 settings.configure(DATABASES=page["DATABASES"], DEBUG=True,
                    INSTALLED_APPS=["django.contrib.contenttypes"])
@@ -202,6 +202,7 @@ class Backend(unittest.TestCase):
                 run_transaction(work)
                 self.assertEqual(self.stock(), 14)
 
+    @package_test.with_fork
     def test_a_child_process_opens_its_own_connection(self):
         if (child := os.fork()) == 0:
             try:

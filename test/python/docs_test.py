@@ -45,8 +45,7 @@ def main(source, _build):
         with open(os.path.join(source, page), encoding='utf-8') as file:
             snippets += re.findall(r'^```python\n(.*?)^```$', file.read(), re.M | re.S)
     assert len(snippets) > 5
-    with tempfile.TemporaryDirectory() as folder:
-        os.chdir(folder)
+    with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
         with debros.Node('data/dev/node1', create=True, listen=['/ip4/127.0.0.1/tcp/0']) as node:
             with open('data/dev/node1/peer.info', 'w', encoding='utf-8') as file:
                 file.write(node.addresses[0] + '\n')

@@ -1,6 +1,7 @@
 """Makes the package of the build folder look installed, next to the libraries of .deps/.
 
 Import it before SQLAlchemy. A program that lacks them starts again with the Python of .deps/.
+With DEBROS_INSTALLED, pip has installed the package and these libraries.
 """
 import atexit
 import os
@@ -11,8 +12,9 @@ import tomllib
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 VENV = ROOT / ".deps/check"
+IS_INSTALLED = "DEBROS_INSTALLED" in os.environ
 
-if pathlib.Path(sys.prefix).resolve() != VENV.resolve():
+if not IS_INSTALLED and pathlib.Path(sys.prefix).resolve() != VENV.resolve():
     if not (VENV / "bin/python").exists():
         sys.exit("SQLAlchemy is missing: scripts/setup test installs it")
     os.execv(VENV / "bin/python", [VENV / "bin/python", *sys.argv])
@@ -26,4 +28,5 @@ project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
 (info / "entry_points.txt").write_text("".join(
     f"[{group}]\n" + "".join(f"{name} = {target}\n" for name, target in points.items())
     for group, points in project["entry-points"].items()))
-sys.path.append(place.name)
+if not IS_INSTALLED:
+    sys.path.append(place.name)

@@ -21,6 +21,8 @@ import debros
 import debros.dbapi
 
 with_pandas = unittest.skipUnless("DEBROS_PANDAS" in os.environ, "scripts/soak runs it")
+with_fork = unittest.skipIf(os.name == "nt", "Windows has no fork()")
+with_signals = unittest.skipIf(os.name == "nt", "Windows cannot send signals")
 
 LISTEN = ["/ip4/127.0.0.1/tcp/0"]
 
@@ -32,6 +34,13 @@ def setUpModule():
     folder = os.path.join(place.name, "node")
     node = debros.Node(folder, create=True, listen=LISTEN).open()
     unittest.addModuleCleanup(node.close)
+
+
+def press_ctrl_c():
+    if os.name == "nt":  # the console also runs the handler on another thread
+        signal.raise_signal(signal.SIGINT)
+    else:
+        os.kill(os.getpid(), signal.SIGINT)
 
 
 class Blocking(unittest.TestCase):
@@ -47,6 +56,17 @@ class Blocking(unittest.TestCase):
             pathlib.Path(place, "members.info").write_text(node.addresses[0], "utf-8")
             with debros.connect(place, identity=os.path.join(folder, "operator.key")) as db:
                 self.assertEqual(db.fetch_value("SELECT 7"), 7)
+
+    def test_a_row_has_the_hash_of_its_tuple(self):
+        self.assertEqual(hash(node.fetch_one("SELECT 1, 'a'")), hash((1, "a")))
+
+    def test_a_folder_can_have_any_letters(self):
+        place = pathlib.Path(folder + " Grüße 数据")
+        with debros.Node(place, create=True, listen=LISTEN), contextlib.chdir(place.parent):
+            for name in place, place.as_posix(), place.name:
+                with debros.connect(name) as db:
+                    db.backup(place / "копия.db", replace=True)
+        self.assertIn("копия.db", os.listdir(place))
 
     def test_strict_names(self):
         wrong = 'SELECT "text"'
@@ -369,7 +389,7 @@ class Blocking(unittest.TestCase):
 
     def test_ctrl_c_ends_waiting_for_a_lock(self):
         with node.kv.lock("busy"), self.connect() as db:
-            threading.Timer(0.1, os.kill, [os.getpid(), signal.SIGINT]).start()
+            threading.Timer(0.1, press_ctrl_c).start()
             with self.assertRaises(KeyboardInterrupt):
                 db.kv.lock("busy").__enter__()
 
@@ -496,12 +516,14 @@ class Blocking(unittest.TestCase):
         with self.connect() as db, db.subscribe("silence") as silence:
             slow = ("WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n) "
                     "SELECT count(*) FROM n")
-            for wait in (lambda: db.execute(slow), lambda: next(silence)):
-                threading.Timer(0.1, os.kill, [os.getpid(), signal.SIGINT]).start()
+            for wait in (lambda: db.execute(slow), lambda: node.execute(slow),
+                         lambda: next(silence)):
+                threading.Timer(0.1, press_ctrl_c).start()
                 with self.assertRaises(KeyboardInterrupt):
                     wait()
             self.assertEqual(db.execute("SELECT 1"), [(1,)])
 
+    @with_signals
     def test_a_signal_handler_can_use_the_connection_that_waits(self):
         slow = ("WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n) "
                 "SELECT count(*) FROM n")
@@ -550,6 +572,7 @@ class Blocking(unittest.TestCase):
         self.assertEqual(list(subscription), [])
         subscription.close()
 
+    @with_fork
     def test_a_forked_child_opens_its_own(self):
         with self.connect() as db, db.subscribe("a") as subscription:
             child = os.fork()

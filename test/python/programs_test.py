@@ -81,7 +81,7 @@ class Programs(unittest.TestCase):
                     self.assertEqual(process.returncode, 0, err)
 
     def test_a_csv_file_becomes_a_table(self):
-        with tempfile.NamedTemporaryFile("w", suffix=".csv", encoding="utf-8") as file:
+        with open(package_test.folder + ".csv", "w", encoding="utf-8") as file:
             file.write("\ufeffname,\"the \"\"price\"\"\"\n")
             file.writelines(f"cup {i},{i}\n" for i in range(1234))
             file.flush()
@@ -90,6 +90,7 @@ class Programs(unittest.TestCase):
         self.assertEqual(package_test.node.execute(
             'SELECT count(*), sum("the ""price""") FROM cups'), [(1234, 1233 * 617.0)])
 
+    @package_test.with_signals
     def test_workers_share_the_work(self):
         workers = [self.start(f"{EXAMPLES}/workers.py", "work") for _ in range(2)]
         try:

@@ -41,7 +41,8 @@ class Secrets(unittest.TestCase):
         os.write(theirs, self.key.encode())
         os.close(theirs)
         code = f"\u00a0{self.code[:72]}\r\n{self.code[72:]}\n"
-        for key in self.key, f" {self.key}\r\n", self.file.read_bytes(), f"/dev/fd/{ours}":
+        pipes = [] if os.name == "nt" else [f"/dev/fd/{ours}"]  # Windows has no name for it
+        for key in self.key, f" {self.key}\r\n", self.file.read_bytes(), *pipes:
             self.assertEqual(debros.identity(key), self.peer)
             for node in self.address, code:
                 with debros.connect(node, identity=key) as db:

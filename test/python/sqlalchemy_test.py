@@ -260,6 +260,7 @@ class Lease(Bank, unittest.TestCase):
         self.assertTrue(is_conflict(caught.exception))
         self.assertFalse(is_conflict(KeyError()))
 
+    @package_test.with_fork
     def test_a_child_process_opens_its_own_connection(self):
         engine = self.create()
         engine.connect().close()
@@ -370,11 +371,11 @@ class Asyncio(Bank, unittest.IsolatedAsyncioTestCase):
 class Page(unittest.TestCase):
 
     def test_the_programs_of_the_page_run(self):
-        page = (installed.ROOT / "docs/use/sqlalchemy.md").read_text()
+        page = (installed.ROOT / "docs/use/sqlalchemy.md").read_text("utf-8")
         program = "".join(re.findall(r"^```python\n(.*?)^```$", page, re.M | re.S))
         names = {"__name__": "__main__"}
         with contextlib.redirect_stdout(io.StringIO()) as said:
-            exec(program.replace("data/dev/node1", package_test.folder), names)
+            exec(program.replace("data/dev/node1", repr(package_test.folder)[1:-1]), names)
         names["engine"].dispose()
         self.assertEqual(said.getvalue().splitlines(), re.findall(r"print.*# (.*)", program))
 

@@ -38,4 +38,5 @@ def wanted_level() -> str:
     return names[-1] if names else "error"
 
 
-os.register_at_fork(after_in_child=_writers.clear)
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_writers.clear)

@@ -11,6 +11,7 @@ from typing import Any
 from . import _native
 from ._reply import Reply
 from ._threads import start_thread
+from ._watch import watch
 
 Ask = Callable[..., bool]
 
@@ -120,8 +121,7 @@ class OnLoop(WithFutures):
     def __init__(self, settings: dict[str, Any]) -> None:
         self._loop = asyncio.get_running_loop()
         super().__init__(settings, self._reply_maker())
-        self._fd = self.event_fd()
-        self._loop.add_reader(self._fd, self.dispatch)
+        self._unwatch = watch(self._loop, self.event_fd(), self.dispatch)
 
     def _reply_maker(self) -> Callable[[], Reply[Any]]:
         loop = self._loop
@@ -135,7 +135,6 @@ class OnLoop(WithFutures):
         return make
 
     def close(self) -> None:
-        if self._fd >= 0 and not self._loop.is_closed():
-            self._loop.remove_reader(self._fd)
-        self._fd = -1
+        unwatch, self._unwatch = self._unwatch, lambda: None
+        unwatch()
         super().close()

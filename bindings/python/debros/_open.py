@@ -31,7 +31,8 @@ _open: weakref.WeakSet[_native.Connection] = weakref.WeakSet()
 
 
 atexit.register(lambda: _native.close_all(list(_open)))
-os.register_at_fork(after_in_child=_native.forked)
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_native.forked)
 
 
 def _with_blocking_calls(settings: dict[str, Any]) -> _native.Connection:

@@ -5,8 +5,11 @@
 #include "scope.hpp"
 #include "semaphore.hpp"
 
-#include <sys/syscall.h>
 #include <thread>
+#ifdef DBR_LINUX
+#include <sys/syscall.h>
+#include <unistd.h>
+#endif
 
 namespace binding
 {
@@ -15,15 +18,17 @@ namespace
 
 unsigned forks; // that this process has come from since the module was loaded
 
-// How often a thread that waits in the library looks for signals. Only the main thread
-// runs their handlers.
-constexpr std::chrono::milliseconds signal_interval{50};
+// Only the main thread runs the handlers of signals.
 constexpr std::chrono::milliseconds other_interval{1000};
 
 // The module `threading` cannot tell: with green threads it names a greenlet.
-bool is_main_thread()
+bool may_be_main_thread()
 {
+#ifdef DBR_LINUX
     return syscall(SYS_gettid) == getpid();
+#else
+    return true;
+#endif
 }
 
 // The library's own limit; 0: its default.
@@ -110,8 +115,11 @@ const std::shared_ptr<debros::Node> &Connection::node() const
     return node_;
 }
 
-py::object Connection::run_call(Call call)
+py::object Connection::run_task(std::unique_ptr<Task> task)
 {
+    Call call = [shared = std::shared_ptr<Task>(std::move(task))](Done done) {
+        return Task::start(shared, std::move(done));
+    };
     if (debros_tx_scope own = scope::current(!is_async()); own.txs[0] != 0) {
         call = [own, inner = std::move(call)](Done done) {
             scope::Applied applied(own);
@@ -164,7 +172,7 @@ std::chrono::milliseconds Connection::Wait::look_for_signals()
     if (error_) {
         return std::chrono::milliseconds{0};
     }
-    return is_main_thread() ? signal_interval : other_interval;
+    return may_be_main_thread() ? signal_interval : other_interval;
 }
 
 void Connection::Wait::end()
@@ -178,14 +186,14 @@ void Connection::Wait::end()
 py::object Connection::block(const Call &call)
 {
     struct Slot {
-        Answer answer;
+        std::shared_ptr<Task> task;
         Semaphore arrived;
     };
     wait_for_turn();
     Counted counted(n_flying_);
     auto slot = std::make_shared<Slot>(); // the answer may come when we have gone
-    auto canceler = call([slot](Answer answer) {
-        slot->answer = std::move(answer);
+    auto canceler = call([slot](std::shared_ptr<Task> task) {
+        slot->task = std::move(task);
         slot->arrived.post();
     });
     while (!slot->arrived.wait()) {
@@ -194,7 +202,7 @@ py::object Connection::block(const Call &call)
             throw py::error_already_set();
         }
     }
-    return slot->answer();
+    return slot->task->value();
 }
 
 py::object Connection::promise(Call call)
@@ -214,9 +222,9 @@ py::object Connection::promise(Call call)
 void Connection::start(PyObject *key, const Call &call)
 {
     n_flying_++;
-    auto canceler = call([this, key](const Answer &answer) {
+    auto canceler = call([this, key](const std::shared_ptr<Task> &task) {
         py::gil_scoped_acquire gil;
-        settle(key, answer);
+        settle(key, *task);
     });
     auto found = replies_.find(key); // an error at once has settled it
     if (found != replies_.end()) {
@@ -224,12 +232,12 @@ void Connection::start(PyObject *key, const Call &call)
     }
 }
 
-void Connection::settle(PyObject *key, const Answer &answer)
+void Connection::settle(PyObject *key, Task &task)
 {
     n_flying_--;
     py::object reply = take_reply(key);
     try { // also when nobody waits: what is made may have to be closed
-        set_result(reply, answer());
+        set_result(reply, task.value());
     } catch (const debros::Error &error) {
         set_error(reply, to_python(error));
     } catch (py::error_already_set &error) {

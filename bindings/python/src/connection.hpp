@@ -3,6 +3,7 @@
 #pragma once
 #include "convert.hpp"
 #include "scope.hpp"
+#include "task.hpp"
 #include "unlocked.hpp"
 
 #include <deque>
@@ -140,9 +141,7 @@ class Connection
         std::optional<Unlocked> unlocked_;
     };
 
-    // Makes the value of a call, or throws its error. Needs the interpreter's lock.
-    using Answer = std::function<py::object()>;
-    using Done = std::function<void(Answer)>;
+    using Done = Task::Done;
     using Call = std::function<debros::Canceler(Done)>;
 
     template <typename T> static py::object convert_result(debros::Result<T> &&result)
@@ -151,23 +150,18 @@ class Connection
     }
 
     template <typename T, typename Convert>
-    py::object run_by_callback(debros::Operation<T> operation, Convert convert)
+    py::object run_by_callback(debros::Operation<T> &&operation, Convert convert)
     {
-        return run_call([operation = std::move(operation), convert](Done done) mutable {
-            return std::move(operation).then(
-                [done = std::move(done), convert](debros::Result<T> result) {
-                    auto kept = std::make_shared<debros::Result<T>>(std::move(result));
-                    done([kept, convert] { return convert(std::move(*kept)); });
-                });
-        });
+        Task *task = new TaskOf<T, Convert>(std::move(operation), std::move(convert));
+        return run_task(std::unique_ptr<Task>(task));
     }
 
-    py::object run_call(Call call);
+    py::object run_task(std::unique_ptr<Task> task);
     py::object promise(Call call);
     py::object block(const Call &call);
     void wait_for_turn();
     void start(PyObject *key, const Call &call);
-    void settle(PyObject *key, const Answer &answer);
+    void settle(PyObject *key, Task &task);
     // Nothing: nobody waits for it.
     py::object take_reply(PyObject *key);
     static void set_error(py::handle future, py::handle error);

@@ -90,7 +90,11 @@ py::object own(PyObject *object)
 py::object new_tuple(py::handle type, std::size_t size)
 {
     auto *of = reinterpret_cast<PyTypeObject *>(type.ptr());
-    return own(of->tp_alloc(of, static_cast<Py_ssize_t>(size)));
+    py::object out = own(of->tp_alloc(of, static_cast<Py_ssize_t>(size)));
+#if PY_VERSION_HEX >= 0x030E0000
+    reinterpret_cast<PyTupleObject *>(out.ptr())->ob_hash = -1; // not computed yet
+#endif
+    return out;
 }
 
 // A NamedTuple of _values.py, with its fields in their order.

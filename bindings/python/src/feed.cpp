@@ -1,6 +1,7 @@
 #include "feed.hpp"
 
 #include "seal.hpp"
+#include "timed_mutex.hpp"
 #include "unlocked.hpp"
 
 namespace binding
@@ -242,7 +243,7 @@ class BlockingFeed final : public Feed
         }
         connection_->check_process();
         std::optional<debros::Event> event;
-        std::unique_lock<std::timed_mutex> one_thread(fetching_, std::defer_lock);
+        std::unique_lock<TimedMutex> one_thread(fetching_, std::defer_lock);
         {
             Unlocked unlocked;
             if (one_thread.try_lock_for(time)) {
@@ -256,7 +257,7 @@ class BlockingFeed final : public Feed
 
     std::shared_ptr<debros::Node> node_; // outlives the subscription
     debros::Subscription subscription_;
-    std::timed_mutex fetching_;
+    TimedMutex fetching_;
     std::deque<debros::Event> events_; // at most one for each thread
 };
 

@@ -3,7 +3,8 @@
 #include <pybind11/pybind11.h>
 
 #include <atomic>
-#include <unistd.h>
+#include <chrono>
+#include <thread>
 
 namespace binding
 {
@@ -30,7 +31,7 @@ class Released
         ~Trap()
         {
             while (is_set) {
-                pause();
+                std::this_thread::sleep_for(std::chrono::hours{1});
             }
         }
     };

@@ -8,7 +8,7 @@ import functools
 import re
 import sqlite3
 from collections.abc import Sequence
-from datetime import datetime
+from datetime import UTC, datetime, timedelta
 from typing import Any
 from zoneinfo import ZoneInfo
 
@@ -21,6 +21,7 @@ from .._sql import adapt
 Sql = tuple[str, Sequence[Any]]
 
 _YEAR_1900, _YEAR_2100, _STEP = -2208988800, 4102444800, 3 * 86400
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _WHOLE = "substr({0}, 1, instr({0} || '.', '.') - 1)"  # SQLite would round the fraction
 _FRACTION = "substr({0}, instr({0} || '.', '.'))"
 MICROSECONDS = f"(strftime('%s', {_WHOLE}) * 1000000 + substr({_FRACTION} || '000000', 2, 6))"
@@ -68,7 +69,8 @@ def _offset_sql(name: str) -> str:
     zone = ZoneInfo(name)
 
     def offset(at: int) -> int:
-        delta = datetime.fromtimestamp(at, zone).utcoffset()
+        # On Windows, fromtimestamp() refuses times before 1970.
+        delta = (_EPOCH + timedelta(0, at)).astimezone(zone).utcoffset()
         return int(delta.total_seconds()) if delta else 0
 
     def change(at: int) -> int:
