@@ -6,9 +6,11 @@ dep_uv = dependency('libuv', version: '>=1.40', not_found_message: missing)
 dep_sodium = dependency('libsodium', version: '>=1.0.18', not_found_message: missing)
 dep_libcrypto = dependency('libcrypto', version: '>=3.0', required: get_option('libcrypto'))
 dep_crypto = [dep_sodium, dep_libcrypto]
-dep_ngtcp2 = dependency('libngtcp2', version: '>=0.12.1', required: get_option('quic'))
-dep_gnutls = dependency('gnutls', version: '>=3.7.2', required: get_option('quic'))
-dep_ngtcp2_gnutls = dependency('libngtcp2_crypto_gnutls', required: get_option('quic'))
+quic = get_option('quic').require(os == 'linux' and not get_option('portable'),
+  error_message: 'QUIC needs the UDP sockets of Linux')
+dep_ngtcp2 = dependency('libngtcp2', version: '>=0.12.1', required: quic)
+dep_gnutls = dependency('gnutls', version: '>=3.7.2', required: quic)
+dep_ngtcp2_gnutls = dependency('libngtcp2_crypto_gnutls', required: quic)
 with_quic = dep_ngtcp2.found() and dep_gnutls.found() and dep_ngtcp2_gnutls.found()
 dep_quic = with_quic ? [dep_ngtcp2, dep_ngtcp2_gnutls, dep_gnutls] : []
 dep_proto = dependency('libprotobuf-c', version: '>=1.3', not_found_message: missing)

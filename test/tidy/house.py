@@ -188,6 +188,7 @@ PURE_HEADERS = ['inttypes.h', 'limits.h', 'stdalign.h', 'stdarg.h', 'stdbool.h',
                 'stdint.h', 'stdio.h', 'stdlib.h', 'string.h']
 PURE_HEADERS_ALSO = {
     ('multi', 'arpa/inet.h'): 'text forms of IP addresses',
+    ('multi', 'ws2tcpip.h'): 'the same on Windows',
     ('quic', 'ngtcp2/ngtcp2.h'): 'QUIC without I/O, clock or TLS',
     ('crypto', 'openssl/crypto.h'): 'a library context of our own',
     ('crypto', 'openssl/evp.h'): 'the cipher of large messages',

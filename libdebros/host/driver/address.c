@@ -1,7 +1,5 @@
 #include "driver/address.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
 #include <string.h>
 
 void dbr_address_from_endpoint(struct sockaddr_storage *out,
@@ -45,8 +43,8 @@ bool dbr_address_to_endpoint(struct dbr_endpoint *out, const struct sockaddr *ad
 const char *dbr_address_ip_text(const struct dbr_endpoint *endpoint,
                                 char out[DBR_ADDRESS_TEXT_SIZE])
 {
-    if (inet_ntop(endpoint->is_ip6 ? AF_INET6 : AF_INET, endpoint->ip, out,
-                  DBR_ADDRESS_TEXT_SIZE) == NULL) {
+    if (uv_inet_ntop(endpoint->is_ip6 ? AF_INET6 : AF_INET, endpoint->ip, out,
+                     DBR_ADDRESS_TEXT_SIZE) != 0) {
         out[0] = '\0';
     }
     return out;

@@ -3,7 +3,7 @@
 #ifndef DBR_DRIVER_ADDRESS_H
 #define DBR_DRIVER_ADDRESS_H
 
-#include <sys/socket.h>
+#include <uv.h>
 
 #include "multi/multiaddr.h"
 

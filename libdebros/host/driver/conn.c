@@ -1,9 +1,6 @@
 /* The socket of one connection: reading, writing and closing. */
 #include "driver/conn.h"
 
-#include <errno.h>
-#include <sys/socket.h>
-
 #include "base/alloc.h"
 #include "base/check.h"
 #include "driver/address.h"
@@ -319,16 +316,8 @@ static void write_slice(struct tcp_conn *conn)
 static int try_write(struct tcp_conn *conn)
 {
     uv_buf_t buf = uv_buf_init((char *)conn->pending.data, (unsigned)conn->pending.len);
-    uv_os_fd_t fd = -1;
-    if (!conn->loop->is_lent) {
-        return uv_try_write((uv_stream_t *)&conn->handle, &buf, 1);
-    }
-    (void)uv_fileno((uv_handle_t *)&conn->handle, &fd);
-    ssize_t n = send(fd, buf.base, buf.len, MSG_NOSIGNAL);
-    if (n >= 0) {
-        return (int)n;
-    }
-    return errno == EINTR || errno == ENOBUFS ? UV_EAGAIN : uv_translate_sys_error(errno);
+    return conn->loop->is_lent ? dbr_socket_try_write(&conn->handle, buf)
+                               : uv_try_write((uv_stream_t *)&conn->handle, &buf, 1);
 }
 
 static void write_rest(struct tcp_conn *conn)

@@ -1,27 +1,29 @@
 #include "driver/interfaces.h"
 
-#include <net/if.h>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
 #include <uv.h>
 
 #include "driver/address.h"
+#include "driver/socket.h"
 
 static bool take(struct dbr_interface *interface, const uv_interface_address_t *from)
 {
-    struct dbr_endpoint mask;
     *interface = (struct dbr_interface){.is_loopback = from->is_internal != 0};
     snprintf(interface->name, sizeof(interface->name), "%s", from->name);
-    interface->index = if_nametoindex(from->name);
+    interface->index = dbr_socket_interface_index(from->name);
     if (interface->index == 0 || /* it was removed meanwhile */
         !dbr_address_to_endpoint(&interface->address,
-                                 (const struct sockaddr *)&from->address) ||
-        !dbr_address_to_endpoint(&mask, (const struct sockaddr *)&from->netmask)) {
+                                 (const struct sockaddr *)&from->address)) {
         return false;
     }
     interface->address.port = 0;
-    memcpy(interface->mask, mask.ip, sizeof(interface->mask));
+    /* Not each system sets the family of a mask. */
+    if (interface->address.is_ip6) {
+        memcpy(interface->mask, &from->netmask.netmask6.sin6_addr, 16);
+    } else {
+        memcpy(interface->mask, &from->netmask.netmask4.sin_addr, 4);
+    }
     return true;
 }
 

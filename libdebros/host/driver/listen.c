@@ -28,10 +28,10 @@ int dbr_listen_explain(int err, const struct dbr_endpoint *endpoint,
     switch (err) {
     case UV_EADDRINUSE:
         return dbr_detail_set(detail, DEBROS_EBUSY,
-                              "%sport %u on %s is in use by another program (ss -l%cnp "
+                              "%sport %u on %s is in use by another program (%s "
                               "tells which): stop it, or listen on another port",
                               endpoint->is_quic ? "UDP " : "", endpoint->port, ip,
-                              endpoint->is_quic ? 'u' : 't');
+                              dbr_socket_list_command(endpoint->is_quic));
     case UV_EADDRNOTAVAIL:
         return dbr_detail_set(detail, DEBROS_EINVAL,
                               "%s is not an address of this machine", ip);

@@ -1,6 +1,8 @@
 #include "driver/loop.h"
 
+#ifdef DBR_LINUX
 #include <poll.h>
+#endif
 
 #include "base/alloc.h"
 #include "base/check.h"
@@ -92,8 +94,13 @@ static void set_timer(struct dbr_loop *loop, dbr_time now, dbr_time until)
 
 bool dbr_loop_has_events(const struct dbr_loop *loop)
 {
+#ifdef DBR_LINUX
     struct pollfd ready = {.fd = uv_backend_fd(&loop->uv), .events = POLLIN};
     return uv_backend_timeout(&loop->uv) == 0 || poll(&ready, 1, 0) != 0;
+#else
+    (void)loop;
+    return true;
+#endif
 }
 
 /* Returns when the loop has something to do, or when the window has ended. Other threads

@@ -75,7 +75,8 @@ void dbr_loop_give_back(struct dbr_loop *loop);
 bool dbr_loop_tick(struct dbr_loop *loop);
 /* The same after a wait for events. Also false if `until` has come. */
 bool dbr_loop_turn(struct dbr_loop *loop, struct dbr_busy_poll *busy, dbr_time until);
-/* Whether a turn would find something to do at once. */
+/* Whether a turn would find something to do at once. Only Linux can tell. Elsewhere it is
+ * always true, so the loop never polls. */
 bool dbr_loop_has_events(const struct dbr_loop *loop);
 /* Any thread, before work that no borrower may do. True: this thread is one. Its loan
  * ends, and the loop's own thread makes the next tick at once. */

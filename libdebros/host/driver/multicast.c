@@ -1,10 +1,7 @@
 #include "driver/multicast.h"
 
-#include <net/if.h>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
@@ -104,7 +101,10 @@ static const char *interface_text(const struct dbr_interface *interface,
 {
     char ip[DBR_ADDRESS_TEXT_SIZE];
     if (interface->address.is_ip6) {
-        snprintf(out, LINK_IP_SIZE, "::%%%s", interface->name);
+        char zone[UV_IF_NAMESIZE] = "";
+        size_t size = sizeof(zone);
+        (void)uv_if_indextoiid(interface->index, zone, &size);
+        snprintf(out, LINK_IP_SIZE, "::%%%s", zone);
     } else {
         snprintf(out, LINK_IP_SIZE, "%s", dbr_address_ip_text(&interface->address, ip));
     }
@@ -153,13 +153,7 @@ static int bind_shared(uv_udp_t *handle, bool is_ip6, uint16_t port)
     struct sockaddr_storage address;
     unsigned flags = UV_UDP_REUSEADDR | (is_ip6 ? UV_UDP_IPV6ONLY : 0);
     dbr_address_from_endpoint(&address, &any);
-#ifdef SO_REUSEPORT
-    uv_os_fd_t fd;
-    int on = 1;
-    if (uv_fileno((const uv_handle_t *)handle, &fd) == 0) {
-        (void)setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof(on));
-    }
-#endif
+    (void)dbr_socket_share_port((const uv_handle_t *)handle);
     return uv_udp_bind(handle, (const struct sockaddr *)&address, flags);
 }
 
@@ -202,8 +196,8 @@ static void warn(struct dbr_multicast *m, int err)
     m->has_warned = true;
     if (err == UV_EADDRINUSE) {
         snprintf(words, sizeof(words),
-                 "another program does not share UDP port %u (ss -ulnp tells which)",
-                 m->config.port);
+                 "another program does not share UDP port %u (%s tells which)",
+                 m->config.port, dbr_socket_list_command(true));
     } else if (err == UV_ENODEV) {
         snprintf(words, sizeof(words), "no network interface is up");
     } else {

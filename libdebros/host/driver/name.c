@@ -1,5 +1,4 @@
 /* Connects to a host name: tries the resolver's addresses one after the other. */
-#include <netdb.h>
 #include <stdio.h>
 #include <string.h>
 

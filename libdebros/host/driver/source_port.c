@@ -1,83 +1,45 @@
 #include "driver/source_port.h"
 
-#include <asm/socket.h> /* SO_REUSEPORT, which POSIX does not have */
-#include <errno.h>
-#include <netinet/in.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "driver/address.h"
 #include "driver/conn.h"
+#include "driver/socket.h"
 
-/* The descriptor and the endpoint of the first listener of this family that other
- * machines can reach. -1: there is none. */
-static int outer_listener(struct dbr_endpoint *endpoint, const struct dbr_loop *loop,
-                          bool is_ip6)
+/* The first listener of this family that other machines can reach, or NULL. */
+static const struct tcp_listener *outer_listener(const struct dbr_loop *loop, bool is_ip6)
 {
     const struct dbr_list *all = &loop->listeners;
     for (const struct dbr_list *item = all->next; item != all; item = item->next) {
         const struct tcp_listener *listener =
             DBR_LIST_ENTRY(item, struct tcp_listener, link);
-        uv_os_fd_t fd;
         if (listener->endpoint.is_ip6 == is_ip6 &&
-            !dbr_endpoint_is_loopback(&listener->endpoint) &&
-            uv_fileno((const uv_handle_t *)&listener->handle, &fd) == 0) {
-            *endpoint = listener->endpoint;
-            return fd;
+            !dbr_endpoint_is_loopback(&listener->endpoint)) {
+            return listener;
         }
     }
-    return -1;
-}
-
-static bool turn_on(int fd, int level, int option)
-{
-    int on = 1;
-    return setsockopt(fd, level, option, &on, sizeof(on)) == 0;
-}
-
-/* The kernel chooses the source address by its routes, as for any other dial. With
- * SO_REUSEADDR, the next process can listen while this socket is in TIME_WAIT. */
-static int bind_shared(int fd, const struct dbr_endpoint *listen)
-{
-    struct dbr_endpoint wildcard = {.is_ip6 = listen->is_ip6, .port = listen->port};
-    struct sockaddr_storage address;
-    socklen_t len =
-        listen->is_ip6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
-    dbr_address_from_endpoint(&address, &wildcard);
-    bool is_bound = turn_on(fd, SOL_SOCKET, SO_REUSEADDR) &&
-                    turn_on(fd, SOL_SOCKET, SO_REUSEPORT) &&
-                    (!listen->is_ip6 || turn_on(fd, IPPROTO_IPV6, IPV6_V6ONLY)) &&
-                    bind(fd, (const struct sockaddr *)&address, len) == 0;
-    return is_bound ? 0 : uv_translate_sys_error(errno);
+    return NULL;
 }
 
 int dbr_source_port_bind(struct dbr_loop *loop, uv_tcp_t *handle,
                          const struct sockaddr *remote)
 {
     struct dbr_endpoint to;
-    struct dbr_endpoint listen;
     if (!dbr_address_to_endpoint(&to, remote) || dbr_endpoint_is_loopback(&to)) {
         return UV_EADDRNOTAVAIL;
     }
     /* A listener gets SO_REUSEPORT only here, after its bind. A second node binds without
      * it, whatever its version, and so it still finds the port in use. */
-    int listener = outer_listener(&listen, loop, to.is_ip6);
-    if (listener < 0 || !turn_on(listener, SOL_SOCKET, SO_REUSEPORT)) {
+    const struct tcp_listener *listener = outer_listener(loop, to.is_ip6);
+    if (listener == NULL ||
+        dbr_socket_share_port((const uv_handle_t *)&listener->handle) != 0) {
         return UV_EADDRNOTAVAIL;
     }
-    int fd = socket(remote->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
-        return uv_translate_sys_error(errno);
-    }
-    int err = bind_shared(fd, &listen);
-    if (err == 0) {
-        err = uv_tcp_open(handle, fd);
-    }
-    if (err != 0) {
-        (void)close(fd);
-    }
-    return err;
+    /* The kernel chooses the source address by its routes, as for any other dial. */
+    struct dbr_endpoint wildcard = {.is_ip6 = to.is_ip6, .port = listener->endpoint.port};
+    struct sockaddr_storage address;
+    dbr_address_from_endpoint(&address, &wildcard);
+    return dbr_socket_bind_shared(handle, (const struct sockaddr *)&address);
 }
 
 bool dbr_source_port_is_remote(const uv_tcp_t *handle, const struct sockaddr *remote)
@@ -95,8 +57,6 @@ bool dbr_source_port_is_remote(const uv_tcp_t *handle, const struct sockaddr *re
 void dbr_source_port_give_up(const uv_tcp_t *handle)
 {
     const struct linger never = {.l_onoff = 1, .l_linger = 0};
-    uv_os_fd_t fd;
-    if (uv_fileno((const uv_handle_t *)handle, &fd) == 0) {
-        (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &never, sizeof(never));
-    }
+    (void)dbr_socket_set((const uv_handle_t *)handle, SOL_SOCKET, SO_LINGER, &never,
+                         sizeof(never));
 }

@@ -2,7 +2,6 @@
 #define _GNU_SOURCE /* recvmmsg */
 #include <errno.h>
 #include <netinet/in.h>
-#include <netinet/udp.h>
 #include <string.h>
 #include <time.h>
 
@@ -11,6 +10,10 @@
 #include "driver/address.h"
 #include "driver/conn.h"
 #include "driver/udp_socket.h"
+
+#ifndef __GLIBC__
+#pragma GCC diagnostic ignored "-Wsign-compare" /* in CMSG_NXTHDR of musl */
+#endif
 
 /* After so many calls or bytes, the owner answers, and other sockets get their turn. */
 #define TURN_CALLS  4

@@ -2,9 +2,19 @@
 #ifndef DBR_DRIVER_UDP_SOCKET_H
 #define DBR_DRIVER_UDP_SOCKET_H
 
+#include <netinet/udp.h>
+
 #include "base/hash.h"
 #include "driver/internal.h"
 #include "driver/udp.h"
+
+/* The headers of glibc 2.28 lack them. */
+#ifndef UDP_SEGMENT
+#define UDP_SEGMENT 103
+#endif
+#ifndef UDP_GRO
+#define UDP_GRO 104
+#endif
 
 struct udp_socket {
     UT_hash_handle hh; /* of loop->udp_sockets */

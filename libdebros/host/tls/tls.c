@@ -2,6 +2,8 @@
 
 #if defined(__aarch64__)
 #include <sys/auxv.h>
+#elif defined(__x86_64__)
+#include <cpuid.h>
 #endif
 
 #include "base/alloc.h"
@@ -20,7 +22,10 @@
 static bool has_aes(void)
 {
 #if defined(__x86_64__)
-    return __builtin_cpu_supports("aes");
+    unsigned features = 0;
+    unsigned unused;
+    (void)__get_cpuid(1, &unused, &unused, &features, &unused);
+    return (features & bit_AES) != 0;
 #elif defined(__aarch64__)
     return (getauxval(AT_HWCAP) & HWCAP_AES) != 0;
 #else

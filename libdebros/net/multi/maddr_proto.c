@@ -1,6 +1,10 @@
 #include "maddr_proto.h"
 
+#ifdef _WIN32
+#include <ws2tcpip.h>
+#else
 #include <arpa/inet.h>
+#endif
 #include <stdio.h>
 
 #include "base/check.h"
@@ -114,7 +118,9 @@ static int ip_parse(int family, uint8_t *out, size_t cap, const char *text, size
 {
     char ip[IP_TEXT_SIZE];
     size_t size = family == AF_INET ? 4 : 16;
-    if (copy_text(ip, sizeof(ip), text, len) < 0 || strlen(ip) != len) {
+    /* Some systems also take a zone, or brackets. */
+    if (copy_text(ip, sizeof(ip), text, len) < 0 ||
+        strspn(ip, "0123456789abcdefABCDEF.:") != len) {
         return DEBROS_EINVAL;
     }
     if (size > cap) {

@@ -6,5 +6,5 @@ multi_sources = files(
   'peer_id.c',
 )
 lib_multi = static_library('dbr_multi', multi_sources, include_directories: inc,
-  dependencies: [], pic: true)
+  dependencies: os == 'windows' ? cc.find_library('ws2_32') : [], pic: true)
 layers += lib_multi

@@ -5,8 +5,8 @@ dep_driver_test = declare_dependency(
   link_with: [lib_driver_bench, lib_driver, lib_files, lib_os, lib_multi, lib_crypto, lib_base],
   dependencies: [dep_uv, dep_crypto, dep_proto, dep_threads, dep_test])
 test_programs += {'driver_tests': {'files': ['address', 'busy_poll', 'chain', 'clock', 'conn', 'interfaces', 'listen', 'loan', 'loop',
-                                             'mailbox', 'multicast', 'name', 'socket', 'source_port', 'tcp', 'udp',
-                                             'wake', 'worker'],
+                                             'mailbox', 'multicast', 'name', 'socket', 'source_port', 'tcp',
+                                             'wake', 'worker'] + (with_quic ? ['udp'] : []),
   # resolver.c: names that the tests need, among the system's.
   'sources': files('resolver.c'),
   'dependencies': [dep_driver_test, cc.find_library('dl', required: false)],

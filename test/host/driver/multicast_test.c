@@ -197,7 +197,7 @@ static void a_port_that_is_not_shared_is_one_warning(void **state)
     assert_int_equal(n_words, 2);
     char expected[300];
     snprintf(expected, sizeof(expected),
-             "1 mDNS does not work: another program does not share UDP port %u (ss -ulnp "
+             "1 mDNS does not work: another program does not share UDP port %u (ss -lunp "
              "tells which); the node continues without it, and tries again every 0 s",
              port);
     assert_string_equal(words[0], expected);
