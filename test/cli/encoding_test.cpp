@@ -59,6 +59,12 @@ static void code_pages_have_names(void **)
 {
     decodes("Jos\xe9 \x80", "windows-1252", "José €");
     decodes("\x95\x5c", "shift_jis", "表");
+    // The same with each C library.
+    decodes("\x95,\xef\x40", "shift_jis", "\xff,\xff@");
+    decodes("a\0b\0"s, "utf-16", "ab");
+    if (cli::Converter::knows("GB18030")) {
+        decodes("\x94\x39\xfc\x36", "gb18030", "😀");
+    }
     for (const char *name : {"nonsense", "ascii//IGNORE"}) {
         try {
             cli::Decoder decoder(name);

@@ -3,6 +3,7 @@
 #include "cmocka.hpp"
 
 #include <clocale>
+#include <clocale>
 
 #include <cmath>
 #include <iterator>
@@ -79,6 +80,15 @@ static void a_table_aligns_numbers_to_the_right(void **)
     assert_string_equal(render(Format::table, empty).c_str(), "a\n\n");
     Sheet nulls{{"n"}, {Value(), Value(12345)}};
     assert_string_equal(render(Format::table, nulls).c_str(), "    n\n NULL\n12345\n");
+}
+
+static void a_table_knows_widths_and_escapes_for_a_pipe(void **)
+{
+    assert_non_null(std::setlocale(LC_CTYPE, "C.UTF-8"));
+    Sheet sheet{{"a", "b"},
+                {Value("表e\u0301"), Value("\\x\\n"), Value("\t"), Value("\u2028")}};
+    assert_string_equal(render(Format::table, sheet).c_str(),
+                        "a    b\n表e\u0301  \\x5cx\\n\n\\x09 \\xe2\\x80\\xa8\n");
 }
 
 static void a_record_stands_upright_in_a_table(void **)
@@ -239,6 +249,7 @@ int main()
         cmocka_unit_test(csv_follows_rfc_4180),
         cmocka_unit_test(safe_csv_has_no_formulas),
         cmocka_unit_test(a_table_aligns_numbers_to_the_right),
+        cmocka_unit_test(a_table_knows_widths_and_escapes_for_a_pipe),
         cmocka_unit_test(a_record_stands_upright_in_a_table),
         cmocka_unit_test(reals_read_back_as_themselves),
         cmocka_unit_test(blobs_are_hex_for_people_and_bad_text_is_repaired),

@@ -266,6 +266,9 @@ def systems() -> Iterator[Stage]:
         ("arm64", "scripts/test-arm64", "quick tests and a mixed cluster under qemu-user"),
     ):
         yield Stage(name, about, PROGRAM, [check])
+    about = "the command for a Mac: it builds, installs and tries both packages"
+    needs = [*PROGRAM, "scripts/test-install"]
+    yield Stage("install", about, needs, [], limit_per_command=True)
     for version in (12, 13):
         # After a failure the chroot stays, with its logs.
         steps = ["create", "run ./scripts/demo", "run ./scripts/test", "remove"]

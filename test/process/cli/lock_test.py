@@ -79,9 +79,11 @@ class Lock(ClusterCase):
             eventually(started, path, 3)
             holder.process.send_signal(ways[way])
         self.kv(2, "delete", "delete")
+        # Without a subreaper, an orphan is a zombie until process 1 collects it.
+        have_ended = 'for pid; do ! grep -s "^State:.[^ZX]" /proc/$pid/status || exit 9; done'
         for way, (holder, path) in holders.items():
             done = self.kv(3, "lock", way, "--wait", "30s", "--", "sh", "-c",
-                           'for pid; do ! kill -0 "$pid" || exit 9; done', "sh", *started(path, 3))
+                           have_ended, "sh", *started(path, 3))
             self.assertEqual(done.returncode, 0, (way, done.stderr))
         stopped = holders["stop"][0].process
         stopped.send_signal(signal.SIGCONT)
