@@ -34,8 +34,9 @@ void *open_iconv(std::string encoding)
 {
     std::string name = letters_and_digits(encoding);
     // iconv accepts //IGNORE after a name, and would then leave out characters. musl
-    // turns the characters of GB18030 above U+FFFF into other ones.
-    if (encoding.find('/') != std::string::npos || (is_musl && name == "GB18030")) {
+    // reads other characters for a part of GB18030 and of CP932.
+    if (encoding.find('/') != std::string::npos ||
+        (is_musl && (name == "GB18030" || name == "CP932"))) {
         return nullptr;
     }
     // For a file without a mark, each C library assumes another order of the bytes.
@@ -75,8 +76,7 @@ Converter::Converter(const std::string &encoding) : iconv_(open_iconv(encoding))
                                   : "`iconv --list` prints all names"));
     }
     std::string name = letters_and_digits(encoding);
-    checks_shift_jis_ =
-        is_musl && (name == "SHIFTJIS" || name == "SJIS" || name == "CP932");
+    checks_shift_jis_ = is_musl && (name == "SHIFTJIS" || name == "SJIS");
 }
 
 Converter::~Converter()

@@ -53,8 +53,8 @@ cli_groups = {
     'output/output_table.cpp', 'output/progress.cpp', 'output/terminal.cpp'],
   'process': ['process/descendants.cpp', 'process/dev_cluster.cpp', 'process/dev_http.cpp',
     'process/job_watch.cpp', 'process/last_ports.cpp', 'process/node_http.cpp',
-    'process/process.cpp', 'process/signals.cpp', 'process/supervisor.cpp',
-    os == 'darwin' ? 'process/process_table_macos.cpp' : 'process/process_table_linux.cpp'],
+    'process/process.cpp', 'process/signals.cpp', 'process/supervisor.cpp'] +
+    (os == 'darwin' ? [] : ['process/process_table_linux.cpp']),
   'sqltext': ['sqltext/script_file.cpp', 'sqltext/script_keeper.cpp',
     'sqltext/splitter.cpp', 'sqltext/sqlite3_script.cpp',
     'sqltext/table_rebuild.cpp'],
@@ -76,6 +76,9 @@ foreach unit, groups : {
   cli_units += {unit: not join_cpp ? sources : custom_target(input: sources, output: unit + '_joined.cpp',
     command: [join_sources, '@OUTPUT@', '@INPUT@'])}
 endforeach
+if os == 'darwin' # It is not joined: Apple's `struct session` has the name of our namespace.
+  cli_units += {'control': [cli_units['control'], 'process/process_table_macos.cpp']}
+endif
 cli_how = {'include_directories': inc, 'dependencies': [dep_debros_headers, cli_deps]}
 # What works on each byte, row or HTTP request. A program links it whole, and so first: the linker
 # keeps the first copy of a template.
