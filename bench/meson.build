@@ -1,5 +1,5 @@
 # benchmarks
-if not get_option('tests')
+if not get_option('tests') or os == 'windows'
   subdir_done() # dep_inside comes from there
 endif
 benchmark('conn', executable('conn_bench', 'conn_bench.c', dependencies: dep_inside), timeout: 120)

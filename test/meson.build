@@ -22,7 +22,7 @@ poor_env = dep_raft.type_name() == 'internal' ? {'LSAN_OPTIONS': 'suppressions='
 # flags are one program, and each file is a test of its own: <program> <name>. In
 # test/<folder>/meson.build `test_programs` says which files it has, how it is built, and how
 # its tests are run, some of them otherwise than the rest.
-foreach folder : [
+test_folders = [
   'lib', 'scripts', 'common/base', 'common/crypto', 'net/multi', 'services/access',
   'net/conn', 'net/quic', 'net/swarm', 'services/consensus', 'services/command',
   'services/sql', 'services/cluster', 'services/transfer', 'services/staging', 'net/dht',
@@ -34,6 +34,12 @@ foreach folder : [
   'host/runtime', 'cpp', 'cli', 'sim', 'mutants', 'headers', 'tidy', 'process', 'backups',
   'gateway', 'released', 'readme', 'interop', 'fuzz', 'python', 'nodejs', 'sessions',
   'languages', 'anchat']
+if os == 'windows'
+  # What touches the system. scripts/test-windows runs it.
+  test_folders = ['lib', 'net/multi', 'platform/os', 'disk/files', 'disk/log', 'disk/store', 'host/api',
+                  'cpp', 'windows']
+endif
+foreach folder : test_folders
   suite = folder.split('/')[-1]
   test_programs = {}
   subdir(folder)

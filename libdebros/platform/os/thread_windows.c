@@ -21,11 +21,18 @@ static unsigned __stdcall thread_main(void *data)
     return 0;
 }
 
+static void set_name(HANDLE thread, const char *name)
+{
+    WCHAR wide[16];
+    if (MultiByteToWideChar(CP_UTF8, 0, name, -1, wide, ARRAYSIZE(wide)) > 0) {
+        (void)SetThreadDescription(thread, wide);
+    }
+}
+
 /* libuv would commit the whole stack at once. */
 int dbr_thread_start_with(struct dbr_thread *out, const char *name,
                           void *(*run)(void *data), void *data, size_t room)
 {
-    (void)name;
     unsigned id = 0;
     struct start *start = dbr_memdup(&(struct start){run, data}, sizeof(*start));
     if (start == NULL) {
@@ -37,6 +44,7 @@ int dbr_thread_start_with(struct dbr_thread *out, const char *name,
         dbr_free(start);
         return DEBROS_ENOMEM;
     }
+    set_name((HANDLE)handle, name);
     *out = (struct dbr_thread){.id = id, .handle = (HANDLE)handle};
     return 0;
 }

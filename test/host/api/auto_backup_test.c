@@ -1,7 +1,6 @@
 /* Backups that a node makes by itself, while the application dispatches nothing. */
 #include <dirent.h>
 #include <stdio.h>
-#include <sys/stat.h>
 #include <time.h>
 
 #include "with_folder.h"
@@ -75,7 +74,7 @@ static void a_backup_spares_other_files_and_is_restored(void **state)
     assert_null(check_of(node, text).name); /* it makes none */
     assert_int_equal(harness_exec(node, "CREATE TABLE t AS SELECT 7 AS a"), 0);
     debros_node_destroy(node);
-    assert_int_equal(mkdir(harness_path(&folder, "backups"), 0700), 0);
+    harness_mkdir(&folder, "backups");
     touch("backups/default-20200101T000000Z.db");
     touch("backups/default-20210101T000000Z.db");
     touch("backups/default-20210101T000001Z.db.unfinished");
@@ -169,35 +168,15 @@ static void a_last_backup_in_the_future_is_corrected(void **state)
     debros_node_destroy(node);
 }
 
-static bool has_backup_thread(void)
-{
-    bool found = false;
-    DIR *dir = opendir("/proc/self/task");
-    assert_non_null(dir);
-    for (struct dirent *entry; !found && (entry = readdir(dir)) != NULL;) {
-        char path[2 * HARNESS_PATH];
-        char name[32] = "";
-        snprintf(path, sizeof(path), "/proc/self/task/%s/comm", entry->d_name);
-        FILE *file = fopen(path, "r");
-        if (file != NULL) {
-            found = fgets(name, sizeof(name), file) != NULL &&
-                    strcmp(name, "debros-backup\n") == 0;
-            fclose(file);
-        }
-    }
-    closedir(dir);
-    return found;
-}
-
 static void the_thread_ends_when_the_node_stops(void **state)
 {
     (void)state;
     debros_node_destroy(harness_lead(&folder));
     debros_node *node = start(0, NULL);
-    assert_true(has_backup_thread());
+    assert_true(harness_has_thread("debros-backup"));
     assert_int_equal(harness_stop(node), 0);
     time_t end = time(NULL) + DEADLINE;
-    while (has_backup_thread()) {
+    while (harness_has_thread("debros-backup")) {
         assert_true(time(NULL) < end);
         pause_a_moment();
     }

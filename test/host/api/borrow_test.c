@@ -1,8 +1,11 @@
 /* A thread that waits for a client runs its loop, and a program cannot tell. */
 #define _GNU_SOURCE /* usleep */
-#include <poll.h>
-#include <sys/wait.h>
+#include <pthread.h>
 #include <unistd.h>
+#ifndef _WIN32
+#include <signal.h>
+#include <sys/wait.h>
+#endif
 
 #include "base/check.h"
 #include "harness.h"
@@ -11,6 +14,12 @@
 
 #define PATIENCE_MS 20000
 #define N_THREADS   4
+/* Without the loan, the "borrower" only waits. All promises hold for it too. */
+#ifdef DBR_LINUX
+#define HAS_LOAN true
+#else
+#define HAS_LOAN false
+#endif
 
 #define AWAIT(condition)                                                                 \
     for (int ms = 0; !(condition); ms++) {                                               \
@@ -129,6 +138,16 @@ static pthread_t borrower;
 static debros_sql its_request;
 static int its_status;
 
+/* The default stack of musl is too small for a loan. */
+static void start_thread(pthread_t *out, void *(*run)(void *data), void *data)
+{
+    pthread_attr_t attributes;
+    assert_int_equal(pthread_attr_init(&attributes), 0);
+    assert_int_equal(pthread_attr_setstacksize(&attributes, 8u << 20), 0);
+    assert_int_equal(pthread_create(out, &attributes, run, data), 0);
+    assert_int_equal(pthread_attr_destroy(&attributes), 0);
+}
+
 static void *wait_long(void *data)
 {
     is_caller = true;
@@ -164,9 +183,9 @@ static void start_borrower(void)
         bool has_loop;
         its_request = endless;
         assert_int_equal(debros_sql_query(client, &its_request, NULL), 0);
-        assert_int_equal(pthread_create(&borrower, NULL, wait_long, NULL), 0);
+        start_thread(&borrower, wait_long, NULL);
         AWAIT(is_waiting(&has_loop));
-        if (has_loop) {
+        if (has_loop == HAS_LOAN) {
             return;
         }
         end_borrower();
@@ -183,8 +202,7 @@ static void callbacks_keep_their_threads(void **state)
         start_borrower();
         publish(node);
         if (mode == ONLY_DISPATCH) {
-            struct pollfd ready = {.fd = debros_event_fd(client), .events = POLLIN};
-            assert_int_equal(poll(&ready, 1, PATIENCE_MS), 1);
+            assert_true(harness_has_events(client, PATIENCE_MS));
             assert_int_equal(n_callbacks, 0);
             AWAIT(debros_dispatch(client, 0) >= 0 && n_callbacks == 1);
         }
@@ -198,6 +216,9 @@ static void callbacks_keep_their_threads(void **state)
 static void the_log_stays_on_threads_of_the_library(void **state)
 {
     (void)state;
+    if (!HAS_LOAN) {
+        skip();
+    }
     open_client(RING, on_line);
     AWAIT(dbr_loop_borrow(client->loop));
     int before = n_callbacks;
@@ -230,6 +251,8 @@ static void a_canceled_thread_leaves_the_client_usable(void **state)
     void *result;
 #ifdef __SANITIZE_ADDRESS__
     skip(); /* it takes the frames that a cancellation unwinds for live ones */
+#elif defined(_WIN32)
+    skip(); /* a cancellation is a signal */
 #endif
     open_client(RING, NULL);
     start_borrower();
@@ -244,14 +267,19 @@ static void a_canceled_thread_leaves_the_client_usable(void **state)
     debros_node_destroy(client);
 }
 
+#ifndef _WIN32
 static void on_signal(int number)
 {
     (void)number;
 }
+#endif
 
 static void signals_and_a_fork_disturb_no_borrower(void **state)
 {
     (void)state;
+#ifdef _WIN32
+    skip();
+#else
     int status;
     struct sigaction action = {.sa_handler = on_signal};
     assert_int_equal(sigaction(SIGUSR1, &action, NULL), 0);
@@ -271,6 +299,7 @@ static void signals_and_a_fork_disturb_no_borrower(void **state)
     assert_int_equal(status, 0);
     end_borrower();
     debros_node_destroy(client);
+#endif
 }
 
 /* ---- Nobody has it ----------------------------------------------------------------- */
@@ -432,8 +461,7 @@ static void stress(uint32_t n_threads, int rounds)
         n_published = 0;
         for (uint32_t i = 0; i < n_threads; i++) {
             seeds[i] = i + N_THREADS * mode;
-            assert_int_equal(
-                pthread_create(&threads[i], NULL, call_in_all_ways, &seeds[i]), 0);
+            start_thread(&threads[i], call_in_all_ways, &seeds[i]);
         }
         for (size_t i = 0; i < n_threads; i++) {
             assert_int_equal(pthread_join(threads[i], NULL), 0);

@@ -3,9 +3,11 @@
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
+#ifdef __linux__
 #include <sys/mount.h>
 #include <sys/statvfs.h>
 #include <sys/wait.h>
+#endif
 #include <time.h>
 #include <unistd.h>
 
@@ -257,6 +259,8 @@ static void a_failed_sync_of_a_database_ends_the_node(void **state)
 
 /* ---- A real disk that is full ---------------------------------------------------- */
 
+#ifdef __linux__
+
 #define SKIPPED 77
 
 static void ballast(bool add)
@@ -365,6 +369,16 @@ static void a_full_tmpfs_delays_and_loses_nothing(void **state)
     assert_true(WIFEXITED(status));
     assert_int_equal(WEXITSTATUS(status), 0);
 }
+
+#else
+
+static void a_full_tmpfs_delays_and_loses_nothing(void **state)
+{
+    (void)state;
+    skip(); /* it needs fork() and a mount namespace */
+}
+
+#endif
 
 int main(void)
 {

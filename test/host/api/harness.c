@@ -1,33 +1,32 @@
-#define _XOPEN_SOURCE 700 /* nftw */
 #include "harness.h"
 
-#include <ftw.h>
-#include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <unistd.h>
+#include <uv.h>
+
+#include "folder.h"
 
 #define DEADLINE_MS 30000 /* generous, so that only a failure reaches it */
 
 void harness_folder_make(struct harness_folder *folder)
 {
-    const char *tmp = getenv("TMPDIR");
-    snprintf(folder->path, sizeof(folder->path), "%s/dbr-api-XXXXXX",
-             tmp == NULL ? "/tmp" : tmp);
-    assert_non_null(mkdtemp(folder->path));
-}
-
-static int remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-    (void)st;
-    (void)type;
-    (void)ftw;
-    return remove(path);
+    test_folder_make(folder->path, sizeof(folder->path));
 }
 
 void harness_folder_remove(struct harness_folder *folder)
 {
-    nftw(folder->path, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+    test_folder_remove(folder->path);
+}
+
+void harness_mkdir(const struct harness_folder *folder, const char *name)
+{
+    uv_fs_t req;
+    assert_int_equal(uv_fs_mkdir(NULL, &req, harness_path(folder, name), 0700, NULL), 0);
+    uv_fs_req_cleanup(&req);
+}
+
+void harness_sleep_ms(unsigned ms)
+{
+    uv_sleep(ms);
 }
 
 const char *harness_path(const struct harness_folder *folder, const char *name)
@@ -145,8 +144,7 @@ debros_node *harness_lead(const struct harness_folder *folder)
 void harness_dispatch_until(debros_node *node, const int *n, int wanted)
 {
     while (*n < wanted) {
-        struct pollfd fd = {.fd = debros_event_fd(node), .events = POLLIN};
-        if (poll(&fd, 1, DEADLINE_MS) != 1) {
+        if (!harness_has_events(node, DEADLINE_MS)) {
             fail_msg("%d of %d callbacks came", *n, wanted);
         }
         assert_true(debros_dispatch(node, 0) >= 0);

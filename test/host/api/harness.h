@@ -14,6 +14,7 @@ struct harness_folder {
 
 void harness_folder_make(struct harness_folder *folder);
 void harness_folder_remove(struct harness_folder *folder);
+void harness_mkdir(const struct harness_folder *folder, const char *name);
 /* FOLDER/NAME; valid until the next call. */
 const char *harness_path(const struct harness_folder *folder, const char *name);
 
@@ -45,5 +46,12 @@ int64_t harness_count(debros_node *node, const char *sql);
 
 /* Runs callbacks until `*n` has reached `wanted`; waits on the node's file descriptor. */
 void harness_dispatch_until(debros_node *node, const int *n, int wanted);
+/* Waits until that descriptor is readable. */
+bool harness_has_events(debros_node *node, int timeout_ms);
+void harness_sleep_ms(unsigned ms);
+
+/* Of this process. -1: the system does not tell. */
+int harness_count_descriptors(void);
+bool harness_has_thread(const char *name);
 
 #endif

@@ -16,7 +16,9 @@ static void init_makes_a_cluster_once(void **state)
     for (int i = 0; i < 2; i++) {
         struct stat st;
         assert_int_equal(stat(harness_path(&folder, keys[i]), &st), 0);
+#ifndef _WIN32 /* it has ACLs */
         assert_int_equal(st.st_mode & 0777, 0600);
+#endif
         assert_int_equal(
             debros_identity_read(harness_path(&folder, keys[i]), ids[i], NULL), 0);
     }

@@ -1,5 +1,6 @@
-lib_api_harness = static_library('dbr_api_harness', 'harness.c', include_directories: inc,
-  dependencies: dep_test)
+lib_api_harness = static_library('dbr_api_harness', 'harness.c',
+  os == 'windows' ? 'harness_windows.c' : 'harness_posix.c', include_directories: inc,
+  dependencies: [dep_test, dep_uv])
 dep_api_test = declare_dependency(link_with: lib_api_harness,
   dependencies: [dep_inside, dep_test])
 # libuv closes descriptors unseen by the thread sanitizer, which then takes the next file

@@ -1,6 +1,5 @@
 /* The metrics that need threads, clocks and disks. test/node/requests/metrics_test.c has
  * those of the core. */
-#include <poll.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -35,7 +34,7 @@ static void await_range(debros_node *on, const char *series, double least, doubl
     double found = value_at(on, series);
     for (int i = 0; found < least || found > most; i++) {
         assert_true(i < ATTEMPTS);
-        (void)poll(NULL, 0, 10);
+        harness_sleep_ms(10);
         found = value_at(on, series);
     }
 }
@@ -191,6 +190,10 @@ static void a_tenant_learns_nothing_of_other_namespaces(void **state)
 static void the_process_is_this_one(void **state)
 {
     (void)state;
+#ifndef DBR_LINUX
+    assert_in_range(value("process_resident_memory_bytes"), 1 << 20, 1U << 31);
+    assert_int_equal(value("process_open_fds"), -1); /* what is unknown is left out */
+#else
     int fds[100];
     double start = value_at(node, "process_start_time_seconds");
     int64_t before = value("process_open_fds");
@@ -208,6 +211,7 @@ static void the_process_is_this_one(void **state)
     assert_in_range(value("process_threads"), 3, 200);
     assert_in_range(value("process_resident_memory_bytes"), 1 << 20,
                     value("process_virtual_memory_bytes"));
+#endif
 }
 
 static void a_call_above_max_pending_is_counted(void **state)

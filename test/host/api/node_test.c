@@ -1,6 +1,5 @@
 /* The order in which a node ends: refuse new, cancel all, drain, close handles, last
  * callback, return. One test for each. */
-#include <dirent.h>
 #include <string.h>
 
 #include "harness.h"
@@ -113,32 +112,18 @@ static void drain(void **state)
     assert_in_range(harness_count(node, "SELECT count(*) FROM t"), acknowledged, N);
 }
 
-static int count_descriptors(void)
-{
-    int n = 0;
-    DIR *dir = opendir("/proc/self/fd");
-    if (dir == NULL) {
-        return -1; /* a system that does not tell */
-    }
-    while (readdir(dir) != NULL) {
-        n++;
-    }
-    closedir(dir);
-    return n;
-}
-
 static void close_handles(void **state)
 {
     (void)state;
     destroy_node();
-    int before = count_descriptors();
+    int before = harness_count_descriptors();
     debros_config config = harness_config(&folder);
     node = harness_create(&config);
     assert_int_equal(harness_start(node), 0);
     assert_int_equal(harness_count(node, "SELECT 1"), 1);
-    assert_true(before == -1 || count_descriptors() > before);
+    assert_true(before == -1 || harness_count_descriptors() > before);
     destroy_node();
-    assert_int_equal(count_descriptors(), before);
+    assert_int_equal(harness_count_descriptors(), before);
 }
 
 static void last_callback(void **state)

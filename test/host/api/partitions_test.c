@@ -1,6 +1,8 @@
 /* The calls for keys in a namespace with partitions: a node, and a light client of it. */
 #include <stdio.h>
+#ifndef _WIN32
 #include <sys/resource.h>
+#endif
 
 #include "with_client.h"
 
@@ -151,21 +153,32 @@ static void a_partition_takes_no_sql(void **state)
     debros_release(node, &req.base);
 }
 
+/* Returns the limit before. Windows has none. */
+static uint64_t limit_files(uint64_t n)
+{
+#ifdef _WIN32
+    return n;
+#else
+    struct rlimit before;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){n, before.rlim_max}), 0);
+    return before.rlim_cur;
+#endif
+}
+
 /* A node looks at its limit when it starts, so this one gets its own. */
 static void partitions_need_no_open_file_each(void **state)
 {
     (void)state;
     struct harness_pair poor;
-    struct rlimit before;
-    assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
-    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){512, before.rlim_max}), 0);
+    uint64_t before = limit_files(512);
     harness_pair_make(&poor);
     client = poor.client;
     int many = create("many", 256);
     int few = create("few", 2);
     client = pair.client;
     harness_pair_end(&poor);
-    assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
+    (void)limit_files(before);
     assert_int_equal(many, 0);
     assert_int_equal(few, 0);
 }

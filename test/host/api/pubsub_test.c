@@ -1,7 +1,6 @@
 /* Topic messages through the public API: a node, and a light client of it. */
 #include "harness.h"
 
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -112,9 +111,8 @@ static void note_ready(void *data)
 
 static void dispatch_until(debros_node *at, const int *n, int wanted)
 {
-    struct pollfd fd = {.fd = debros_event_fd(at), .events = POLLIN};
     for (int i = 0; i < 100 && *n < wanted; i++) {
-        (void)poll(&fd, 1, 100);
+        (void)harness_has_events(at, 100);
         assert_true(debros_dispatch(at, 0) >= 0);
     }
     assert_int_equal(*n, wanted);

@@ -1,5 +1,4 @@
 /* Results of any size through the public API: at a node and at a light client. */
-#include <poll.h>
 
 #include "runtime/node.h"
 #include "harness.h"
@@ -89,7 +88,7 @@ static void expect_cursors(bool are_there)
     struct dbr_cursors *cursors = &node->store->cursors;
     bool found = !are_there;
     for (int i = 0; i < 2000 && found != are_there; i++) {
-        (void)poll(NULL, 0, 5);
+        harness_sleep_ms(5);
         dbr_mutex_lock(&cursors->lock);
         found = cursors->list != NULL;
         dbr_mutex_unlock(&cursors->lock);

@@ -1,4 +1,3 @@
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -349,7 +348,7 @@ static void a_query_that_grows_does_not_stop_the_node(void **state)
     debros_sql req = {
         .base = {.timeout = 4000, .data = &n}, .statements = &endless, .n_statements = 1};
     assert_int_equal(debros_sql_query(node, &req, on_late), 0);
-    poll(NULL, 0, 100); /* it is tried alone */
+    harness_sleep_ms(100); /* it is tried alone */
     assert_int_equal(harness_count(node, "SELECT count(*) FROM t"), 10000);
     assert_int_equal(harness_exec(node, "INSERT INTO t VALUES (0)"), 0);
     assert_int_equal(n, 0);
@@ -369,7 +368,7 @@ static void begin_endless(debros_sql reqs[READERS])
         reqs[i].base.timeout = 60000;
         assert_int_equal(debros_sql_query(node, &reqs[i], NULL), 0);
     }
-    (void)poll(NULL, 0, 50); /* they run */
+    harness_sleep_ms(50); /* they run */
 }
 
 static int64_t now_ms(void)

@@ -4,9 +4,11 @@ lib_driver_bench = static_library('dbr_driver_bench', 'bench.c',
 dep_driver_test = declare_dependency(
   link_with: [lib_driver_bench, lib_driver, lib_files, lib_os, lib_multi, lib_crypto, lib_base],
   dependencies: [dep_uv, dep_crypto, dep_proto, dep_threads, dep_test])
-test_programs += {'driver_tests': {'files': ['address', 'busy_poll', 'chain', 'clock', 'conn', 'interfaces', 'listen', 'loan', 'loop',
+driver_linux_tests = with_quic ? ['udp'] : []
+driver_linux_tests += os == 'linux' and not get_option('portable') ? ['loan'] : []
+test_programs += {'driver_tests': {'files': ['address', 'busy_poll', 'chain', 'clock', 'conn', 'interfaces', 'listen', 'loop',
                                              'mailbox', 'multicast', 'name', 'socket', 'source_port', 'tcp',
-                                             'wake', 'worker'] + (with_quic ? ['udp'] : []),
+                                             'wake', 'worker'] + driver_linux_tests,
   # resolver.c: names that the tests need, among the system's.
   'sources': files('resolver.c'),
   'dependencies': [dep_driver_test, cc.find_library('dl', required: false)],
