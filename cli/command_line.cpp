@@ -172,7 +172,8 @@ int run(const cli::Run &run, const std::string &name)
 int cli::run_command_line(int argc, char **argv)
 {
     // All printed text is UTF-8; tables need the width of its characters.
-    if (!std::setlocale(LC_CTYPE, "C.UTF-8") && !std::setlocale(LC_CTYPE, "en_US.UTF-8")) {
+    if (!std::setlocale(LC_CTYPE, "C.UTF-8") &&
+        !std::setlocale(LC_CTYPE, "en_US.UTF-8")) {
         std::setlocale(LC_CTYPE, "");
     }
     cli::protect_terminal();

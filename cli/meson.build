@@ -98,9 +98,9 @@ to_top = []
 foreach part : get_option('bindir').split('/')
   to_top += '..'
 endforeach
+own_folder = os == 'darwin' ? '@loader_path' : '$ORIGIN'
 debros = executable('debros', 'main.cpp', link_whole: cli_hot, dependencies: dep_cli,
-  install: true, install_rpath: get_option('default_library') == 'static' ? '' :
-    (os == 'darwin' ? '@loader_path' : '$ORIGIN') / '/'.join(to_top) / get_option('libdir'))
+  install: true, install_rpath: get_option('default_library') == 'static' ? '' : own_folder / '/'.join(to_top) / get_option('libdir'))
 
 # The same in one file, with the library and libraft, which Debian 12 has in its backports alone:
 # what scripts/package makes a Debian package of.
