@@ -50,7 +50,7 @@ static void open_side(struct side *side, const char *root, const char *name)
     struct dbr_store_config config;
     (void)snprintf(side->folder, sizeof(side->folder), "%s/%s", root, name);
     dbr_store_config_default(&config);
-    dbr_assert(dbr_fs_posix_create(&side->fs, side->folder, NULL) == 0);
+    dbr_assert(dbr_fs_local_create(&side->fs, side->folder, NULL) == 0);
     config.fs = side->fs;
     dbr_assert(dbr_storage_open(&side->log, &side->store, &side->peer_cache, &config,
                                 NULL) == 0);
@@ -59,7 +59,7 @@ static void open_side(struct side *side, const char *root, const char *name)
 static void close_side(struct side *side)
 {
     dbr_storage_close(&side->log, &side->store, &side->peer_cache);
-    dbr_fs_posix_destroy(side->fs);
+    dbr_fs_local_destroy(side->fs);
 }
 
 static void apply(struct dbr_store *store, uint64_t index, const char *ns,

@@ -303,7 +303,7 @@ int main(int argc, char **argv)
     (void)snprintf(folder, sizeof(folder), "%s/store-bench-XXXXXX",
                    argc > 1 ? argv[1] : ".");
     dbr_assert(mkdtemp(folder) != NULL);
-    dbr_assert(dbr_fs_posix_create(&fs, folder, NULL) == 0);
+    dbr_assert(dbr_fs_local_create(&fs, folder, NULL) == 0);
     dbr_store_config_default(&config);
     config.fs = fs;
     dbr_assert(dbr_storage_open(&log, &b.store, &peer_cache, &config, NULL) == 0);
@@ -318,7 +318,7 @@ int main(int argc, char **argv)
     bench_reads(&b);
     (void)sqlite3_close(b.sql);
     dbr_storage_close(&log, &b.store, &peer_cache);
-    dbr_fs_posix_destroy(fs);
+    dbr_fs_local_destroy(fs);
     (void)snprintf(command, sizeof(command), "rm -r '%s'", folder);
     return system(command);
 }

@@ -28,14 +28,14 @@ static struct {
     char where[256];
 } faults = {.lock = PTHREAD_MUTEX_INITIALIZER, .fail_at = UINT64_MAX};
 
-int __real_dbr_fs_posix_create(struct dbr_fs **out, const char *root,
+int __real_dbr_fs_local_create(struct dbr_fs **out, const char *root,
                                debros_detail *detail);
-void __real_dbr_fs_posix_destroy(struct dbr_fs *fs);
-int __wrap_dbr_fs_posix_create(struct dbr_fs **out, const char *root,
+void __real_dbr_fs_local_destroy(struct dbr_fs *fs);
+int __wrap_dbr_fs_local_create(struct dbr_fs **out, const char *root,
                                debros_detail *detail);
-void __wrap_dbr_fs_posix_destroy(struct dbr_fs *fs);
-int __real_dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detail);
-int __wrap_dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detail);
+void __wrap_dbr_fs_local_destroy(struct dbr_fs *fs);
+int __real_dbr_fs_local_explain(struct dbr_fs *fs, int err, debros_detail *detail);
+int __wrap_dbr_fs_local_explain(struct dbr_fs *fs, int err, debros_detail *detail);
 
 /* ---- Faults ---------------------------------------------------------------------- */
 
@@ -284,17 +284,17 @@ static const struct dbr_fs_ops ops = {
     .space = fault_space,
 };
 
-int __wrap_dbr_fs_posix_create(struct dbr_fs **out, const char *root,
+int __wrap_dbr_fs_local_create(struct dbr_fs **out, const char *root,
                                debros_detail *detail)
 {
     struct dbr_fs *inner = NULL;
-    int err = __real_dbr_fs_posix_create(&inner, root, detail);
+    int err = __real_dbr_fs_local_create(&inner, root, detail);
     if (err != 0) {
         return err;
     }
     struct fault_fs *fs = calloc(1, sizeof(*fs));
     if (fs == NULL) {
-        __real_dbr_fs_posix_destroy(inner);
+        __real_dbr_fs_local_destroy(inner);
         return DEBROS_ENOMEM;
     }
     fs->fs = (struct dbr_fs){.ops = &ops, .root = inner->root};
@@ -303,15 +303,15 @@ int __wrap_dbr_fs_posix_create(struct dbr_fs **out, const char *root,
     return 0;
 }
 
-void __wrap_dbr_fs_posix_destroy(struct dbr_fs *fs)
+void __wrap_dbr_fs_local_destroy(struct dbr_fs *fs)
 {
     if (fs != NULL) {
-        __real_dbr_fs_posix_destroy(real(fs));
+        __real_dbr_fs_local_destroy(real(fs));
         free(fs);
     }
 }
 
-int __wrap_dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detail)
+int __wrap_dbr_fs_local_explain(struct dbr_fs *fs, int err, debros_detail *detail)
 {
-    return __real_dbr_fs_posix_explain(real(fs), err, detail);
+    return __real_dbr_fs_local_explain(real(fs), err, detail);
 }

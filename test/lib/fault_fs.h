@@ -1,4 +1,4 @@
-/* A node's real files with faults: wraps dbr_fs_posix_create() and _destroy() at link
+/* A node's real files with faults: wraps dbr_fs_local_create() and _destroy() at link
  * time (see test/host/api/meson.build). One set of faults for the process. */
 #ifndef DBR_TEST_FAULT_FS_H
 #define DBR_TEST_FAULT_FS_H

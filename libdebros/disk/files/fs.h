@@ -1,4 +1,4 @@
-/* A table of file operations: fs_posix.c implements it in the product, a simulated disk
+/* A table of file operations: the local disk implements it in the product, a fake one
  * in tests. Paths are relative to the data folder, with '/'. Unless a comment says
  * otherwise, a function returns 0 or one of DEBROS_EIO, DEBROS_ENOSPC, DEBROS_ENOTFOUND,
  * DEBROS_EEXISTS, DEBROS_ENOMEM, DEBROS_EBUSY, DEBROS_ELIMIT (too many open files). Every
@@ -76,15 +76,15 @@ struct dbr_fs {
     const char *root; /* used in messages */
 };
 
-/* The real file system with the folder `root`, which is created with mode 0700. */
-int dbr_fs_posix_create(struct dbr_fs **out, const char *root, debros_detail *detail);
-void dbr_fs_posix_destroy(struct dbr_fs *fs);
+/* The real file system with the folder `root`, which is created for this user. */
+int dbr_fs_local_create(struct dbr_fs **out, const char *root, debros_detail *detail);
+void dbr_fs_local_destroy(struct dbr_fs *fs);
 /* Returns `err`. For an EIO whose first cause was a refused file it returns EACCES, and
  * the detail names the file and its owner. Call it once for each error, before other
  * threads use the fs. */
-int dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detail);
+int dbr_fs_local_explain(struct dbr_fs *fs, int err, debros_detail *detail);
 /* The limit of this process for open files. */
-size_t dbr_fs_posix_max_files(void);
+size_t dbr_fs_local_max_files(void);
 
 /* ops->read(), and once more after EIO, because many errors of a disk pass. */
 int64_t dbr_fs_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t len,

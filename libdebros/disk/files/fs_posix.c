@@ -1,9 +1,7 @@
-#define _GNU_SOURCE /* renameat2 */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -12,19 +10,17 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "base/detail.h"
+#include "calls_posix.h"
 #include "clofork.h"
-#include "denied.h"
 #include "fs.h"
+#include "local.h"
 #include "lock.h"
 #include "path.h"
 
 struct posix_fs {
-    struct dbr_fs fs;
+    struct dbr_local_fs local;
     int root_fd;
     int lock_fd; /* -1: not locked */
-    atomic_flag is_denied;
-    debros_detail denied; /* the first file that the system refused; "": none */
 };
 
 struct dbr_file {
@@ -35,55 +31,6 @@ struct dbr_file {
 static struct posix_fs *self(struct dbr_fs *fs)
 {
     return (struct posix_fs *)fs;
-}
-
-static int from_errno(int number)
-{
-    switch (number) {
-    case ENOSPC:
-    case EDQUOT:
-        return DEBROS_ENOSPC;
-    case ENOENT:
-    case ENOTDIR:
-        return DEBROS_ENOTFOUND;
-    case EEXIST:
-        return DEBROS_EEXISTS;
-    case ENOMEM:
-        return DEBROS_ENOMEM;
-    case EMFILE:
-    case ENFILE:
-        return DEBROS_ELIMIT;
-    default:
-        return DEBROS_EIO;
-    }
-}
-
-static bool is_refusal(int number)
-{
-    return number == EACCES || number == EPERM;
-}
-
-/* Callers see only the error code. The file name is stored for dbr_fs_posix_explain(). */
-static int path_error(struct dbr_fs *fs, const char *path, int number)
-{
-    char full[PATH_MAX];
-    if (is_refusal(number) && !atomic_flag_test_and_set(&self(fs)->is_denied)) {
-        (void)snprintf(full, sizeof(full), "%s/%s", fs->root, path);
-        (void)dbr_denied(full, &self(fs)->denied);
-    }
-    return from_errno(number);
-}
-
-int dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detail)
-{
-    debros_detail *denied = &self(fs)->denied;
-    if (err != DEBROS_EIO || denied->text[0] == '\0') {
-        return err;
-    }
-    err = dbr_detail_set(detail, DEBROS_EACCES, "%s", denied->text);
-    denied->text[0] = '\0';
-    atomic_flag_clear(&self(fs)->is_denied);
-    return err;
 }
 
 static int posix_open(struct dbr_fs *fs, struct dbr_file **out, const char *path,
@@ -99,7 +46,7 @@ static int posix_open(struct dbr_fs *fs, struct dbr_file **out, const char *path
     }
     file->fd = openat(self(fs)->root_fd, path, mode | O_CLOEXEC, 0600);
     if (file->fd < 0) {
-        int err = path_error(fs, path, errno);
+        int err = dbr_local_path_error(fs, path, errno);
         dbr_free(file);
         return err;
     }
@@ -131,7 +78,7 @@ static int64_t posix_read(struct dbr_fs *fs, struct dbr_file *file, void *out, s
             continue;
         }
         if (got < 0) {
-            return from_errno(errno);
+            return dbr_local_error(errno);
         }
         if (got == 0) {
             break;
@@ -150,7 +97,7 @@ static int posix_write(struct dbr_fs *fs, struct dbr_file *file, const void *dat
         ssize_t put = pwrite(file->fd, (const uint8_t *)data + done, len - done,
                              (off_t)(offset + done));
         if (put < 0 && errno != EINTR) {
-            return from_errno(errno);
+            return dbr_local_error(errno);
         }
         done += put > 0 ? (size_t)put : 0;
     }
@@ -160,13 +107,13 @@ static int posix_write(struct dbr_fs *fs, struct dbr_file *file, const void *dat
 static int posix_sync(struct dbr_fs *fs, struct dbr_file *file)
 {
     (void)fs;
-    return fdatasync(file->fd) == 0 ? 0 : from_errno(errno);
+    return dbr_local_error(dbr_posix_sync_data(file->fd));
 }
 
 static int posix_truncate(struct dbr_fs *fs, struct dbr_file *file, uint64_t size)
 {
     (void)fs;
-    return ftruncate(file->fd, (off_t)size) == 0 ? 0 : from_errno(errno);
+    return ftruncate(file->fd, (off_t)size) == 0 ? 0 : dbr_local_error(errno);
 }
 
 static int posix_size(struct dbr_fs *fs, struct dbr_file *file, uint64_t *out)
@@ -174,7 +121,7 @@ static int posix_size(struct dbr_fs *fs, struct dbr_file *file, uint64_t *out)
     (void)fs;
     struct stat st;
     if (fstat(file->fd, &st) != 0) {
-        return from_errno(errno);
+        return dbr_local_error(errno);
     }
     *out = (uint64_t)st.st_size;
     return 0;
@@ -182,56 +129,33 @@ static int posix_size(struct dbr_fs *fs, struct dbr_file *file, uint64_t *out)
 
 static int posix_remove(struct dbr_fs *fs, const char *path)
 {
-    return unlinkat(self(fs)->root_fd, path, 0) == 0 ? 0 : path_error(fs, path, errno);
+    struct stat st;
+    int root = self(fs)->root_fd;
+    int number = unlinkat(root, path, 0) == 0 ? 0 : errno;
+    if (number == EPERM && fstatat(root, path, &st, 0) == 0 && S_ISDIR(st.st_mode)) {
+        number = EISDIR; /* macOS: no right is missing */
+    }
+    return dbr_local_path_error(fs, path, number);
 }
 
 static int posix_rename(struct dbr_fs *fs, const char *from, const char *to)
 {
     int root = self(fs)->root_fd;
-    return renameat(root, from, root, to) == 0 ? 0 : path_error(fs, from, errno);
+    int number = renameat(root, from, root, to) == 0 ? 0 : errno;
+    return dbr_local_path_error(fs, from, number);
 }
 
 static int posix_rename_new(struct dbr_fs *fs, const char *from, const char *to)
 {
-    int root = self(fs)->root_fd;
-    if (renameat2(root, from, root, to, RENAME_NOREPLACE) == 0) {
-        return 0;
-    }
-    if (errno != EINVAL && errno != ENOSYS) {
-        return path_error(fs, from, errno);
-    }
-    /* For file systems that cannot do both in one step, such as NFS. */
-    return fs->ops->exists(fs, to) ? DEBROS_EEXISTS : posix_rename(fs, from, to);
-}
-
-/* Makes the name of a new folder durable. A parent that cannot be opened is not an error,
- * because most parents are old and already durable. */
-static int sync_parent(int dir_fd, const char *path)
-{
-    char parent[PATH_MAX];
-    size_t len = strlen(path);
-    while (len > 0 && path[len - 1] == '/') {
-        len--; /* behind the name */
-    }
-    while (len > 0 && path[len - 1] != '/') {
-        len--; /* the name */
-    }
-    (void)snprintf(parent, sizeof(parent), "%.*s", len > 0 ? (int)len : 1,
-                   len > 0 ? path : ".");
-    int fd = openat(dir_fd, parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) {
-        return 0;
-    }
-    int number = fsync(fd) == 0 || errno == EINVAL ? 0 : errno;
-    (void)close(fd);
-    return number;
+    int number = dbr_posix_rename_new(self(fs)->root_fd, from, to);
+    return dbr_local_path_error(fs, from, number);
 }
 
 /* Creates one folder; it may exist already. Returns 0 or errno. */
 static int make_folder(int dir_fd, const char *path)
 {
     if (mkdirat(dir_fd, path, 0700) == 0) {
-        return sync_parent(dir_fd, path);
+        return dbr_posix_sync_parent(dir_fd, path);
     }
     return errno == EEXIST ? 0 : errno;
 }
@@ -260,13 +184,14 @@ static int make_folders(int dir_fd, const char *path)
 static int posix_mkdir(struct dbr_fs *fs, const char *path)
 {
     int number = make_folders(self(fs)->root_fd, path);
-    return number == 0 ? 0 : path_error(fs, path, number);
+    return number == 0 ? 0 : dbr_local_path_error(fs, path, number);
 }
 
 static int posix_remove_dir(struct dbr_fs *fs, const char *path)
 {
     int root = self(fs)->root_fd;
-    return unlinkat(root, path, AT_REMOVEDIR) == 0 ? 0 : path_error(fs, path, errno);
+    int number = unlinkat(root, path, AT_REMOVEDIR) == 0 ? 0 : errno;
+    return dbr_local_path_error(fs, path, number);
 }
 
 static int open_folder(struct dbr_fs *fs, const char *path)
@@ -278,9 +203,9 @@ static int posix_sync_dir(struct dbr_fs *fs, const char *path)
 {
     int fd = open_folder(fs, path);
     if (fd < 0) {
-        return path_error(fs, path, errno);
+        return dbr_local_path_error(fs, path, errno);
     }
-    int err = fsync(fd) == 0 ? 0 : from_errno(errno);
+    int err = dbr_local_error(dbr_posix_sync(fd));
     (void)close(fd);
     return err;
 }
@@ -306,7 +231,7 @@ static int posix_list(struct dbr_fs *fs, const char *path,
     int fd = open_folder(fs, path);
     DIR *dir = fd < 0 ? NULL : fdopendir(fd);
     if (dir == NULL) {
-        int err = path_error(fs, path, errno);
+        int err = dbr_local_path_error(fs, path, errno);
         if (fd >= 0) {
             (void)close(fd);
         }
@@ -317,7 +242,7 @@ static int posix_list(struct dbr_fs *fs, const char *path,
         errno = 0;
         const struct dirent *item = readdir(dir);
         if (item == NULL) {
-            err = errno == 0 ? 0 : from_errno(errno);
+            err = errno == 0 ? 0 : dbr_local_error(errno);
             break;
         }
         if (strcmp(item->d_name, ".") != 0 && strcmp(item->d_name, "..") != 0) {
@@ -333,12 +258,12 @@ static int posix_lock(struct dbr_fs *fs)
     int flags = O_RDWR | O_CREAT | O_CLOEXEC;
     int fd = openat(self(fs)->root_fd, DBR_FS_LOCK_FILE, flags, 0600);
     if (fd < 0) {
-        return path_error(fs, DBR_FS_LOCK_FILE, errno);
+        return dbr_local_path_error(fs, DBR_FS_LOCK_FILE, errno);
     }
     int number = dbr_lock_folder(fd);
     if (number != 0) {
         (void)close(fd);
-        return number == EWOULDBLOCK ? DEBROS_EBUSY : from_errno(number);
+        return number == EWOULDBLOCK ? DEBROS_EBUSY : dbr_local_error(number);
     }
     dbr_clofork_set(fd);
     self(fs)->lock_fd = fd;
@@ -357,7 +282,7 @@ static int posix_space(struct dbr_fs *fs, struct dbr_fs_space *out)
 {
     struct statvfs st;
     if (fstatvfs(self(fs)->root_fd, &st) != 0) {
-        return from_errno(errno);
+        return dbr_local_error(errno);
     }
     *out = (struct dbr_fs_space){.free = (uint64_t)st.f_bavail * st.f_frsize,
                                  .total = (uint64_t)st.f_blocks * st.f_frsize};
@@ -386,21 +311,16 @@ static const struct dbr_fs_ops posix_ops = {
     .space = posix_space,
 };
 
-int dbr_fs_posix_create(struct dbr_fs **out, const char *root, debros_detail *detail)
+int dbr_fs_local_create(struct dbr_fs **out, const char *root, debros_detail *detail)
 {
     int number = root[0] == '\0' ? ENOENT : make_folders(AT_FDCWD, root);
     if (number == 0) {
-        number = sync_parent(AT_FDCWD, root); /* another process may have just created
-                                                 it */
+        /* Another process may have just created it. */
+        number = dbr_posix_sync_parent(AT_FDCWD, root);
     }
     int fd = number == 0 ? open(root, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     if (fd < 0) {
-        number = number == 0 ? errno : number;
-        if (is_refusal(number)) {
-            return dbr_denied(root, detail);
-        }
-        return dbr_detail_set(detail, from_errno(number), "data folder '%s': %s", root,
-                              strerror(number));
+        return dbr_local_root_error(root, number == 0 ? errno : number, detail);
     }
     struct posix_fs *fs = dbr_calloc(1, sizeof(*fs));
     char *copy = dbr_strdup(root);
@@ -408,19 +328,16 @@ int dbr_fs_posix_create(struct dbr_fs **out, const char *root, debros_detail *de
         dbr_free(fs);
         dbr_free(copy);
         (void)close(fd);
-        return dbr_detail_set(detail, DEBROS_ENOMEM, "data folder '%s': out of memory",
-                              root);
+        return dbr_local_root_error(root, ENOMEM, detail);
     }
-    *fs = (struct posix_fs){.fs = {.ops = &posix_ops, .root = copy},
-                            .root_fd = fd,
-                            .lock_fd = -1,
-                            .is_denied = ATOMIC_FLAG_INIT};
+    *fs = (struct posix_fs){
+        .local.fs = {.ops = &posix_ops, .root = copy}, .root_fd = fd, .lock_fd = -1};
     dbr_clofork_set(fd);
-    *out = &fs->fs;
+    *out = &fs->local.fs;
     return 0;
 }
 
-void dbr_fs_posix_destroy(struct dbr_fs *fs)
+void dbr_fs_local_destroy(struct dbr_fs *fs)
 {
     if (fs == NULL) {
         return;
@@ -437,7 +354,7 @@ void dbr_fs_posix_destroy(struct dbr_fs *fs)
     dbr_free(self(fs));
 }
 
-size_t dbr_fs_posix_max_files(void)
+size_t dbr_fs_local_max_files(void)
 {
     struct rlimit limit;
     bool has_limit = getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < INT_MAX;

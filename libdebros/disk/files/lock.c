@@ -8,10 +8,12 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-/* The bytes that SQLite locks, beginning with PENDING_BYTE ("File Locking And
- * Concurrency"). */
-#define SQLITE_LOCKS      0x40000000
-#define SQLITE_LOCKS_SIZE 512
+#include "local.h"
+
+#if defined(__APPLE__) && !defined(F_OFD_SETLK) /* older SDKs hide them */
+#define F_OFD_SETLK 90
+#define F_OFD_GETLK 92
+#endif
 
 static void write_pid(int fd)
 {
@@ -37,7 +39,7 @@ void dbr_unlock_folder(int fd)
     (void)flock(fd, LOCK_UN);
 }
 
-/* The kernel may shorten the name of the process. */
+/* The kernel may shorten the name of the process. Without /proc it is not known. */
 static void describe_holder(char out[DBR_FS_HOLDER], long pid)
 {
     char path[64];
@@ -61,8 +63,8 @@ static struct flock sqlite_locks(short type)
 {
     return (struct flock){.l_type = type,
                           .l_whence = SEEK_SET,
-                          .l_start = SQLITE_LOCKS,
-                          .l_len = SQLITE_LOCKS_SIZE};
+                          .l_start = DBR_SQLITE_LOCKS,
+                          .l_len = DBR_SQLITE_LOCKS_SIZE};
 }
 
 bool dbr_lock_database(int fd, char holder[DBR_FS_HOLDER])

@@ -113,7 +113,7 @@ static int init_folder(struct dbr_config *config, bool leaps, debros_detail *det
     struct dbr_log *log = NULL;
     struct dbr_store *store = NULL;
     struct dbr_peer_cache_db peer_cache = {0};
-    int err = dbr_fs_posix_create(&fs, config->c.data_dir, detail);
+    int err = dbr_fs_local_create(&fs, config->c.data_dir, detail);
     if (err != 0) {
         return err;
     }
@@ -134,9 +134,9 @@ static int init_folder(struct dbr_config *config, bool leaps, debros_detail *det
     if (err == 0) {
         err = make_cluster(fs, log, store, config, leaps, detail);
     }
-    err = dbr_fs_posix_explain(fs, err, detail);
+    err = dbr_fs_local_explain(fs, err, detail);
     dbr_storage_close(&log, &store, &peer_cache);
-    dbr_fs_posix_destroy(fs);
+    dbr_fs_local_destroy(fs);
     return err;
 }
 

@@ -3,12 +3,12 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "crypto/system.h"
+#include "files/user_file.h"
 #include "os/thread.h"
 #include "runtime/calls/open_transactions.h"
 #include "runtime/failpoints.h"
 #include "runtime/fork.h"
 #include "runtime/identity.h"
-#include "runtime/key_source.h"
 #include "runtime/lifecycle.h"
 #include "runtime/node.h"
 #include "runtime/start.h"
@@ -32,7 +32,7 @@ static void look_at_identity(debros_node *node)
 {
     struct dbr_keypair keypair;
     const char *path = node->config.identity_path;
-    node->has_key_file = path != NULL && !dbr_key_source_is_pipe(path);
+    node->has_key_file = path != NULL && !dbr_user_file_is_pipe(path);
     if (path == NULL) {
         dbr_keypair_generate(&node->identity, &node->rng);
         dbr_start_publish_peer_id(node, &node->identity);

@@ -2,14 +2,13 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/detail.h"
 #include "cluster/invite.h"
 #include "cluster/members/members.h"
 #include "cluster/members/http_url.h"
 #include "core/core.h"
+#include "files/user_file.h"
 #include "os/process.h"
 #include "transfer/message.h"
 #include "tls/tls.h"
@@ -157,12 +156,6 @@ static int parse_listen(struct dbr_config *out, debros_detail *detail)
                                 "listen address '%s': " DBR_NO_QUIC, out->c.listen[0]);
 }
 
-static bool is_folder(const char *text)
-{
-    struct stat status;
-    return stat(text, &status) == 0 && S_ISDIR(status.st_mode);
-}
-
 static int parse_bootstrap(struct dbr_config *out, debros_detail *detail)
 {
     for (size_t i = 0; i < out->c.n_bootstrap; i++) {
@@ -173,7 +166,7 @@ static int parse_bootstrap(struct dbr_config *out, debros_detail *detail)
         if (dbr_multiaddr_parse_given(&out->bootstrap[i], text, &why) != 0 ||
             !dbr_multiaddr_peer(&out->bootstrap[i], &peer) ||
             !dbr_multiaddr_is_dialable(&out->bootstrap[i])) {
-            out->is_folder[i] = out->c.client && is_folder(text);
+            out->is_folder[i] = out->c.client && dbr_user_file_is_folder(text);
             if (out->is_folder[i]) {
                 continue;
             }
@@ -239,11 +232,8 @@ static bool name_by_host(struct dbr_config *out)
 /* NULL: it is not known. */
 static const char *absolute(struct dbr_arena *arena, const char *path)
 {
-    char here[4096];
-    if (path[0] == '/') {
-        return path;
-    }
-    return getcwd(here, sizeof(here)) != NULL ? dbr_config_path(arena, here, path) : NULL;
+    char full[DBR_USER_PATH_MAX];
+    return dbr_user_file_absolute(full, path) == 0 ? dbr_arena_strdup(arena, full) : NULL;
 }
 
 static bool copy_all(struct dbr_config *out)

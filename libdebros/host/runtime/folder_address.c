@@ -1,13 +1,12 @@
 #include "runtime/folder_address.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
+
+#include "files/user_file.h"
 
 #define TEMPORARY DBR_FOLDER_MEMBERS_FILE ".tmp"
 #define FILE_MAX  (DBR_FOLDER_MAX_ADDRS * DBR_MULTIADDR_TEXT_SIZE)
-#define PATH_SIZE 4096
 
 void dbr_folder_address_encode(struct dbr_buf *out, const struct dbr_members *members,
                                const struct dbr_peer_id *self)
@@ -86,18 +85,18 @@ int dbr_folder_address_write(struct dbr_fs *fs, debros_bytes text)
 size_t dbr_folder_address_read(struct dbr_multiaddr *out, size_t max, const char *folder,
                                const char *name)
 {
-    char path[PATH_SIZE];
+    char path[DBR_USER_PATH_MAX];
     struct dbr_buf text = {0};
     (void)snprintf(path, sizeof(path), "%s/%s", folder, name);
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0) {
+    struct dbr_user_file file;
+    if (dbr_user_file_open(&file, path, false) != 0) {
         return 0;
     }
+    size_t len = 0;
     uint8_t *place = dbr_buf_reserve(&text, FILE_MAX);
-    ssize_t len = place == NULL ? -1 : read(fd, place, FILE_MAX);
-    (void)close(fd);
-    size_t n =
-        len < 0 ? 0 : dbr_folder_address_decode(out, max, dbr_bytes(place, (size_t)len));
+    bool is_read = place != NULL && dbr_user_file_read(place, &len, FILE_MAX, &file) == 0;
+    dbr_user_file_close(&file);
+    size_t n = is_read ? dbr_folder_address_decode(out, max, dbr_bytes(place, len)) : 0;
     dbr_buf_finish(&text);
     return n;
 }

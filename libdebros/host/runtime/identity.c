@@ -1,31 +1,28 @@
 #include "runtime/identity.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/detail.h"
 #include "base/secret/secret.h"
 #include "crypto/hash.h"
 #include "files/denied.h"
+#include "files/local.h"
+#include "files/user_file.h"
 #include "multi/multibase.h"
 #include "multi/peer_id.h"
 #include "runtime/key_source.h"
 
-static int fail(debros_detail *detail, const char *what, const char *path)
+static int fail(debros_detail *detail, const char *what, const char *path, int number)
 {
-    if (errno == EACCES || errno == EPERM) {
+    if (number == EACCES || number == EPERM) {
         return dbr_denied(path, detail);
     }
-    int err = errno == ENOENT || errno == ENOTDIR  ? DEBROS_ENOTFOUND
-              : errno == ENOSPC || errno == EDQUOT ? DEBROS_ENOSPC
-              : errno == EEXIST                    ? DEBROS_EEXISTS
-                                                   : DEBROS_EIO;
+    int err = dbr_local_error(number);
+    err = err == DEBROS_ELIMIT || err == DEBROS_ENOMEM ? DEBROS_EIO : err;
     return dbr_detail_set(detail, err, "cannot %s key file '%s': %s", what, path,
-                          strerror(errno));
+                          strerror(number));
 }
 
 int dbr_identity_parse(struct dbr_keypair *out, const char *text)
@@ -72,7 +69,7 @@ static int load_file(struct dbr_keypair *out, const char *path, debros_detail *d
     if (!dbr_key_source_read(&bytes, path)) {
         return dbr_secret_is_name(path) && errno != EACCES
                    ? refuse_secret(path, detail)
-                   : fail(detail, errno == EISDIR ? "read" : "open", path);
+                   : fail(detail, errno == EISDIR ? "read" : "open", path, errno);
     }
     bool is_empty = bytes.len == 0;
     bool is_key = dbr_private_key_decode(out, dbr_bytes(bytes.data, bytes.len)) == 0 ||
@@ -81,7 +78,7 @@ static int load_file(struct dbr_keypair *out, const char *path, debros_detail *d
     if (is_key) {
         return 0;
     }
-    if (dbr_key_source_is_pipe(path)) {
+    if (dbr_user_file_is_pipe(path)) {
         return dbr_detail_set(detail, DEBROS_EINVAL,
                               "'%s' %s: send a key file through it, or the text from "
                               "`debros identity export FILE`",
@@ -101,41 +98,10 @@ int dbr_identity_load(struct dbr_keypair *out, const char *path, debros_detail *
     return dbr_identity_parse(out, path) == 0 ? 0 : refuse_secret(path, detail);
 }
 
-static bool write_all(int fd, const uint8_t *data, size_t len)
-{
-    while (len > 0) {
-        ssize_t n = write(fd, data, len);
-        if (n < 0 && errno != EINTR) {
-            return false;
-        }
-        if (n > 0) {
-            data += n;
-            len -= (size_t)n;
-        }
-    }
-    return fsync(fd) == 0;
-}
-
-static void sync_folder_of(const char *path)
-{
-    char folder[PATH_MAX];
-    const char *slash = strrchr(path, '/');
-    if (slash == NULL) {
-        snprintf(folder, sizeof(folder), ".");
-    } else {
-        snprintf(folder, sizeof(folder), "%.*s", (int)(slash - path + 1), path);
-    }
-    int fd = open(folder, O_RDONLY | O_CLOEXEC);
-    if (fd >= 0) {
-        fsync(fd);
-        close(fd);
-    }
-}
-
 int dbr_identity_save(const struct dbr_keypair *keypair, const char *path,
                       debros_detail *detail)
 {
-    char temporary[PATH_MAX];
+    char temporary[DBR_USER_PATH_MAX];
     if (dbr_secret_is_name(path) || debros_secret_kind(path) == DEBROS_SECRET_KEY) {
         return dbr_detail_set(detail, DEBROS_EINVAL,
                               "the name of the new key file is a secret: choose a name "
@@ -147,23 +113,11 @@ int dbr_identity_save(const struct dbr_keypair *keypair, const char *path,
                               "the path of a key file is too long");
     }
     uint8_t message[DBR_PRIVATE_KEY_MESSAGE_SIZE];
-    unlink(temporary); /* left by an interrupted attempt */
-    int fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return fail(detail, "create", path);
-    }
     dbr_private_key_encode(message, keypair);
-    bool written = write_all(fd, message, sizeof(message));
+    int number =
+        dbr_user_file_create(path, temporary, dbr_bytes(message, sizeof(message)));
     dbr_wipe(message, sizeof(message));
-    int err = written ? 0 : fail(detail, "write", path);
-    close(fd);
-    /* Unlike rename(), link() never replaces an existing file. */
-    if (err == 0 && link(temporary, path) != 0) {
-        err = fail(detail, "create", path);
-    }
-    unlink(temporary);
-    sync_folder_of(path);
-    return err;
+    return number == 0 ? 0 : fail(detail, "create", path, number);
 }
 
 int dbr_identity_load_or_create(struct dbr_keypair *out, const char *path,

@@ -11,9 +11,6 @@ struct dbr_key_bytes {
     char data[DBR_KEY_SOURCE_MAX + 1]; /* with a NUL */
 };
 
-/* Whether the path names something that gives its bytes only once. */
-bool dbr_key_source_is_pipe(const char *path);
-
 /* A pipe that this process has emptied gives the same bytes again, so that all
  * connections of a program can name it. Returns false and sets errno if it fails. */
 bool dbr_key_source_read(struct dbr_key_bytes *out, const char *path);

@@ -2,12 +2,11 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
+#include "files/user_file.h"
 #include "runtime/folder_address.h"
 #include "runtime/node.h"
 
-#define PATH_SIZE  4096
 #define START_FILE "start.info"
 
 /* For a wildcard, the file has the addresses that the machine had then. */
@@ -55,12 +54,12 @@ uint16_t dbr_last_ports_find(const debros_node *node, const struct dbr_endpoint 
 /* Clients of other users read it, if the folder lets them. */
 static bool write_public(struct dbr_fs *fs, debros_bytes lines)
 {
-    char path[PATH_SIZE];
+    char path[DBR_USER_PATH_MAX];
     if (dbr_fs_write_file(fs, DBR_FOLDER_OWN_FILE, lines) != 0) {
         return false;
     }
     (void)snprintf(path, sizeof(path), "%s/" DBR_FOLDER_OWN_FILE, fs->root);
-    (void)chmod(path, 0644);
+    dbr_user_file_publish(path);
     return true;
 }
 

@@ -266,7 +266,7 @@ static void look_around(debros_node *node, dbr_time now)
         return;
     }
     node->look_at = dbr_time_add(now, LOOK_MS);
-    dbr_store_set_max_open(node->store, dbr_store_max_open(dbr_fs_posix_max_files()));
+    dbr_store_set_max_open(node->store, dbr_store_max_open(dbr_fs_local_max_files()));
     dbr_host_replicas_look(node);
     dbr_backup_schedule_look(node);
 }

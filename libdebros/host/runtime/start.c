@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/detail.h"
 #include "base/failpoint.h"
@@ -14,6 +13,7 @@
 #include "driver/tcp.h"
 #include "driver/udp.h"
 #include "files/denied.h"
+#include "files/user_file.h"
 #include "os/clock.h"
 #include "runtime/addresses.h"
 #include "runtime/datagrams.h"
@@ -56,11 +56,11 @@ static bool is_of_own_cluster(const char *token, const char *folder)
     struct dbr_fs *fs = NULL;
     debros_detail unused;
     bool is_own = dbr_invite_decode(&invite, token, &unused) == 0 &&
-                  dbr_fs_posix_create(&fs, folder, &unused) == 0 &&
+                  dbr_fs_local_create(&fs, folder, &unused) == 0 &&
                   dbr_cluster_file_read(&file, fs, &unused) == 0 &&
                   memcmp(invite.cluster_id, file.cluster_id, DBR_CLUSTER_ID_SIZE) == 0;
     dbr_wipe(invite.seed, sizeof(invite.seed));
-    dbr_fs_posix_destroy(fs);
+    dbr_fs_local_destroy(fs);
     return is_own;
 }
 
@@ -70,8 +70,9 @@ static int check_folder(debros_node *node, debros_detail *detail)
     debros_config *c = &node->config.c;
     char path[PATH_SIZE];
     (void)snprintf(path, sizeof(path), "%s/%s", c->data_dir, DBR_CLUSTER_FILE);
-    bool is_member = access(path, F_OK) == 0;
-    if (!is_member && errno == EACCES) {
+    int number = dbr_user_file_find(path);
+    bool is_member = number == 0;
+    if (number == EACCES) {
         return dbr_denied(path, detail);
     }
     if (!is_member && c->invite == NULL) {
@@ -84,7 +85,7 @@ static int check_folder(debros_node *node, debros_detail *detail)
         c->invite = NULL; /* a used token stays in the settings of a program */
     }
     (void)snprintf(path, sizeof(path), "%s/%s", c->data_dir, DBR_GROUPS_FOLDER);
-    if (is_member && c->invite != NULL && access(path, F_OK) == 0) {
+    if (is_member && c->invite != NULL && dbr_user_file_find(path) == 0) {
         return dbr_detail_set(
             detail, DEBROS_EEXISTS,
             "%s already belongs to a cluster, and has replicas of its groups: do not "
@@ -117,7 +118,7 @@ static int64_t store_now_ms(void *data)
 static int open_store(debros_node *node, debros_detail *detail)
 {
     DBR_FAILPOINT("api.start.open_store");
-    int err = dbr_fs_posix_create(&node->fs, node->config.c.data_dir, detail);
+    int err = dbr_fs_local_create(&node->fs, node->config.c.data_dir, detail);
     if (err != 0) {
         return err;
     }
@@ -129,7 +130,7 @@ static int open_store(debros_node *node, debros_detail *detail)
     config.dirty_pages = DBR_STORE_DIRTY_PAGES;
     config.loads_old_sqlite = true;
     config.n_local = DBR_LOCAL_READERS;
-    config.max_open = dbr_store_max_open(dbr_fs_posix_max_files());
+    config.max_open = dbr_store_max_open(dbr_fs_local_max_files());
     config.wall_ms = store_wall_ms;
     config.now_ms = config.budget_ms = store_now_ms;
     config.max_database_size = node->config.c.max_database_size;
@@ -141,11 +142,11 @@ static int open_store(debros_node *node, debros_detail *detail)
     config.log_bytes = dbr_disk_log_bytes(&config, node->config.c.max_retained_log);
     err = dbr_storage_open(&node->log, &node->store, &node->peer_cache, &config, detail);
     if (err != 0) {
-        return dbr_fs_posix_explain(node->fs, err, detail);
+        return dbr_fs_local_explain(node->fs, err, detail);
     }
     dbr_store_note_usage(node->store);
     debros_detail why; /* for a file that the node does not need */
-    if (dbr_fs_posix_explain(node->fs, DEBROS_EIO, &why) == DEBROS_EACCES) {
+    if (dbr_fs_local_explain(node->fs, DEBROS_EIO, &why) == DEBROS_EACCES) {
         dbr_log(&node->logger, DEBROS_LOG_WARN, MODULE, "%s", why.text);
     }
     return 0;
@@ -443,7 +444,7 @@ static int open_client(debros_node *node, debros_detail *detail)
     struct dbr_multiaddr bootstrap[2 * DBR_CONFIG_MAX_BOOTSTRAP + DBR_FOLDER_MAX_ADDRS];
     int err = 0;
     if (node->config.c.data_dir != NULL) {
-        err = dbr_fs_posix_create(&node->fs, node->config.c.data_dir, detail);
+        err = dbr_fs_local_create(&node->fs, node->config.c.data_dir, detail);
     }
     if (err == 0) {
         err = load_identity(node, true, detail);
@@ -488,7 +489,7 @@ int dbr_start_open(debros_node *node, debros_detail *detail)
         err = dbr_rejoin_check(node->fs, dbr_log_state(node->log), c->invite, detail);
     } else if (err == 0) {
         err = dbr_cluster_file_read(&node->cluster, node->fs, detail);
-        err = dbr_fs_posix_explain(node->fs, err, detail);
+        err = dbr_fs_local_explain(node->fs, err, detail);
         err = err != 0 ? err : dbr_log_leap_check(node->fs, detail);
     }
     if (err == 0) {
@@ -596,6 +597,6 @@ void dbr_start_close_store(debros_node *node)
     dbr_local_reads_open(&node->local_reads, 0);
     dbr_host_replicas_close(node); /* first: they use the pools of group 0 */
     dbr_storage_close(&node->log, &node->store, &node->peer_cache);
-    dbr_fs_posix_destroy(node->fs);
+    dbr_fs_local_destroy(node->fs);
     node->fs = NULL;
 }

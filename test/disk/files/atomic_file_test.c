@@ -15,14 +15,14 @@ static int setup(void **state)
 {
     (void)state;
     (void)snprintf(root, sizeof(root), "/tmp/debros-atomic-XXXXXX");
-    return mkdtemp(root) == NULL || dbr_fs_posix_create(&fs, root, NULL) != 0;
+    return mkdtemp(root) == NULL || dbr_fs_local_create(&fs, root, NULL) != 0;
 }
 
 static int teardown(void **state)
 {
     (void)state;
     char command[128];
-    dbr_fs_posix_destroy(fs);
+    dbr_fs_local_destroy(fs);
     (void)snprintf(command, sizeof(command), "rm -r %s", root);
     return system(command);
 }

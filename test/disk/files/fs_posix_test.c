@@ -43,7 +43,7 @@ static void a_file_does_what_it_says(void **state)
     char text[16] = "";
     char path[128];
     (void)snprintf(path, sizeof(path), "%s/a/b", root);
-    assert_int_equal(dbr_fs_posix_create(&fs, path, NULL), 0);
+    assert_int_equal(dbr_fs_local_create(&fs, path, NULL), 0);
     assert_string_equal(fs->root, path);
     struct stat st;
     assert_int_equal(stat(path, &st), 0);
@@ -79,7 +79,7 @@ static void a_file_does_what_it_says(void **state)
     assert_int_equal(fs->ops->open(fs, &file, "d/z", DBR_FS_READONLY), 0);
     assert_int_equal(fs->ops->write(fs, file, "x", 1, 0), DEBROS_EIO);
     fs->ops->close(fs, file);
-    dbr_fs_posix_destroy(fs);
+    dbr_fs_local_destroy(fs);
 }
 
 static void one_lock_for_each_folder(void **state)
@@ -87,8 +87,8 @@ static void one_lock_for_each_folder(void **state)
     (void)state;
     struct dbr_fs *first = NULL;
     struct dbr_fs *second = NULL;
-    assert_int_equal(dbr_fs_posix_create(&first, root, NULL), 0);
-    assert_int_equal(dbr_fs_posix_create(&second, root, NULL), 0);
+    assert_int_equal(dbr_fs_local_create(&first, root, NULL), 0);
+    assert_int_equal(dbr_fs_local_create(&second, root, NULL), 0);
     assert_int_equal(first->ops->lock(first), 0);
     assert_int_equal(second->ops->lock(second), DEBROS_EBUSY);
     struct dbr_buf owner = {0};
@@ -101,10 +101,10 @@ static void one_lock_for_each_folder(void **state)
     struct dbr_fs_space space;
     assert_int_equal(first->ops->space(first, &space), 0);
     assert_true(space.free > 0 && space.free <= space.total);
-    dbr_fs_posix_destroy(first);
+    dbr_fs_local_destroy(first);
     assert_int_equal(second->ops->lock(second), 0);
-    dbr_fs_posix_destroy(second);
-    dbr_fs_posix_destroy(NULL);
+    dbr_fs_local_destroy(second);
+    dbr_fs_local_destroy(NULL);
 }
 
 /* Reads as SQLite does: with a lock of its process. */
@@ -140,7 +140,7 @@ static void who_has_a_database_open_is_named(void **state)
     char expected[DBR_FS_HOLDER];
     char path[128];
     (void)snprintf(path, sizeof(path), "%s/x.db", root);
-    assert_int_equal(dbr_fs_posix_create(&fs, root, NULL), 0);
+    assert_int_equal(dbr_fs_local_create(&fs, root, NULL), 0);
     assert_int_equal(fs->ops->open(fs, &file, "x.db", DBR_FS_CREATE), 0);
     pid_t pid = start_reader(path);
     assert_int_equal(fs->ops->hold(fs, file, holder), DEBROS_EBUSY);
@@ -158,7 +158,7 @@ static void who_has_a_database_open_is_named(void **state)
     assert_int_equal(fcntl(fd, F_SETLK, &lock), -1);
     (void)close(fd);
     fs->ops->close(fs, file);
-    dbr_fs_posix_destroy(fs);
+    dbr_fs_local_destroy(fs);
 }
 
 static void a_folder_that_cannot_be_is_named(void **state)
@@ -166,9 +166,9 @@ static void a_folder_that_cannot_be_is_named(void **state)
     (void)state;
     struct dbr_fs *fs = NULL;
     debros_detail detail = {{0}};
-    assert_int_not_equal(dbr_fs_posix_create(&fs, "/dev/null/x", &detail), 0);
+    assert_int_not_equal(dbr_fs_local_create(&fs, "/dev/null/x", &detail), 0);
     assert_string_equal(detail.text, "data folder '/dev/null/x': Not a directory");
-    assert_int_not_equal(dbr_fs_posix_create(&fs, "", &detail), 0);
+    assert_int_not_equal(dbr_fs_local_create(&fs, "", &detail), 0);
 }
 
 static void a_store_lives_on_it(void **state)
@@ -182,13 +182,13 @@ static void a_store_lives_on_it(void **state)
     struct dbr_log_op op = {.type = DBR_LOG_TERM, .value = 3};
     dbr_store_config_default(&config);
     for (int i = 0; i < 2; i++) {
-        assert_int_equal(dbr_fs_posix_create(&fs, root, NULL), 0);
+        assert_int_equal(dbr_fs_local_create(&fs, root, NULL), 0);
         config.fs = fs;
         assert_int_equal(dbr_storage_open(&log, &store, &peer_cache, &config, NULL), 0);
         assert_int_equal(dbr_log_state(log)->term, i * 3);
         assert_int_equal(dbr_store_write_log(store, &op, NULL), 0);
         dbr_storage_close(&log, &store, &peer_cache);
-        dbr_fs_posix_destroy(fs);
+        dbr_fs_local_destroy(fs);
     }
 }
 
@@ -197,17 +197,17 @@ static void files_are_counted_against_the_limit(void **state)
     struct dbr_fs *fs = NULL;
     struct rlimit before;
     (void)state;
-    assert_int_equal(dbr_fs_posix_create(&fs, root, NULL), 0);
+    assert_int_equal(dbr_fs_local_create(&fs, root, NULL), 0);
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
     struct rlimit low = {.rlim_cur = 64, .rlim_max = before.rlim_max};
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &low), 0);
-    assert_int_equal(dbr_fs_posix_max_files(), 64);
+    assert_int_equal(dbr_fs_local_max_files(), 64);
     low.rlim_cur = 3; /* all are in use */
     struct dbr_file *file = NULL;
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &low), 0);
     assert_int_equal(fs->ops->open(fs, &file, "x", DBR_FS_CREATE), DEBROS_ELIMIT);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
-    dbr_fs_posix_destroy(fs);
+    dbr_fs_local_destroy(fs);
 }
 
 int main(void)

@@ -13,7 +13,7 @@ static debros_detail why;
 static int open_place(void **state)
 {
     assert_int_equal(set_up(state), 0);
-    assert_int_equal(dbr_fs_posix_create(&place.fs, harness_path(&folder, "safe"), &why),
+    assert_int_equal(dbr_fs_local_create(&place.fs, harness_path(&folder, "safe"), &why),
                      0);
     place.data_dir = place.fs;
     return 0;
@@ -22,7 +22,7 @@ static int open_place(void **state)
 static int close_place(void **state)
 {
     dbr_retention_finish(&record);
-    dbr_fs_posix_destroy(place.fs);
+    dbr_fs_local_destroy(place.fs);
     return tear_down(state);
 }
 

@@ -14,8 +14,8 @@ test_programs += {'api_tests': {
             'result_cursor', 'seal', 'sql', 'sql_route', 'tx', 'watch'],
   'dependencies': dep_api_test, 'run': api_tests_run}}
 # A disk and a memory that fail, under whole nodes.
-api_fault_args = ['-Wl,--wrap=dbr_fs_posix_create', '-Wl,--wrap=dbr_fs_posix_destroy',
-                  '-Wl,--wrap=dbr_fs_posix_explain']
+api_fault_args = ['-Wl,--wrap=dbr_fs_local_create', '-Wl,--wrap=dbr_fs_local_destroy',
+                  '-Wl,--wrap=dbr_fs_local_explain']
 test_programs += {'api_disk_tests': {'files': ['disk'], 'sources': files('../../lib/fault_fs.c'),
   'dependencies': dep_api_test,
   'link_args': api_fault_args, 'run': api_tests_run + {'suite': ['api', 'large'], 'timeout': 300}}}

@@ -12,13 +12,13 @@ static int set_up(void **state)
 {
     (void)state;
     harness_folder_make(&folder);
-    return dbr_fs_posix_create(&fs, folder.path, NULL);
+    return dbr_fs_local_create(&fs, folder.path, NULL);
 }
 
 static int tear_down(void **state)
 {
     (void)state;
-    dbr_fs_posix_destroy(fs);
+    dbr_fs_local_destroy(fs);
     harness_folder_remove(&folder);
     return 0;
 }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "api/harness.h"
+#include "files/user_file.h"
 
 static void assert_read_twice(const int ends[2], const char *text)
 {
@@ -12,7 +13,7 @@ static void assert_read_twice(const int ends[2], const char *text)
     snprintf(path, sizeof(path), "/dev/fd/%d", ends[0]);
     assert_int_equal(write(ends[1], text, strlen(text)), strlen(text));
     close(ends[1]);
-    assert_true(dbr_key_source_is_pipe(path));
+    assert_true(dbr_user_file_is_pipe(path));
     for (int i = 0; i < 2; i++) {
         struct dbr_key_bytes bytes;
         assert_true(dbr_key_source_read(&bytes, path));

@@ -5,8 +5,7 @@
 #include "base/alloc.h"
 #include "base/detail.h"
 #include "db/backup/pages.h"
-
-#define NO_LOCKS "unix-none" /* the caller has locked the files */
+#include "files/user_file.h"
 
 static const char begin[] =
     "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; BEGIN;"
@@ -73,7 +72,10 @@ int dbr_backup_keys_open(struct dbr_backup_keys **out, const char *path,
         return dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory");
     }
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE;
-    int rc = sqlite3_open_v2(path, &keys->sql, flags, NO_LOCKS);
+    char room[DBR_USER_PATH_MAX];
+    /* The caller has locked the files, and syncs them. */
+    int rc = sqlite3_open_v2(dbr_user_file_for_sqlite(room, path), &keys->sql, flags,
+                             DBR_USER_FILE_VFS_NO_LOCKS);
     rc = rc == SQLITE_OK ? sqlite3_exec(keys->sql, begin, NULL, NULL, NULL) : rc;
     int err = outcome(keys, rc, detail);
     if (err != 0) {
@@ -88,7 +90,9 @@ int dbr_backup_keys_add(struct dbr_backup_keys *keys, const char *path,
 {
     bool has_table = false; /* the first write makes it */
     long long n = 0;
-    int rc = run_once(keys, sqlite3_mprintf("ATTACH %Q AS part", path));
+    char room[DBR_USER_PATH_MAX];
+    const char *name = dbr_user_file_for_sqlite(room, path);
+    int rc = run_once(keys, sqlite3_mprintf("ATTACH %Q AS part", name));
     if (rc == SQLITE_OK) {
         rc = ask(keys, &has_table,
                  "SELECT count(*) FROM part.sqlite_schema WHERE name = '_debros_kv'");

@@ -7,6 +7,7 @@
 #include "db/depth.h"
 #include "db/functions/supplied.h"
 #include "db/reindex/search_drift.h"
+#include "files/user_file.h"
 
 #define BUSY_MS 10000  /* for a program that writes the file */
 #define STEPS   100000 /* of SQLite, between two calls of may_go_on() */
@@ -84,7 +85,9 @@ int dbr_source_open(struct dbr_source *source, struct dbr_backup_pages *pages,
 {
     struct dbr_backup_pages unused;
     int flags = SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE;
-    int rc = sqlite3_open_v2(source->path, &source->sql, flags, NULL);
+    char room[DBR_USER_PATH_MAX];
+    int rc = sqlite3_open_v2(dbr_user_file_for_sqlite(room, source->path), &source->sql,
+                             flags, DBR_USER_FILE_VFS);
     rc = rc == SQLITE_OK ? dbr_supplied_add(source->sql) : rc;
     if (rc == SQLITE_OK) {
         (void)sqlite3_busy_timeout(source->sql, BUSY_MS);

@@ -3,6 +3,7 @@
 #include <sqlite3.h>
 
 #include "base/detail.h"
+#include "files/user_file.h"
 
 /* Whether the one number of `query` is not 0. */
 static int ask(bool *out, sqlite3 *sql, const char *query)
@@ -21,7 +22,9 @@ int dbr_unfinished_check(bool *is_unfinished, bool *is_empty, const char *path,
     sqlite3 *sql = NULL;
     bool has_data = false;
     int flags = SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE;
-    int rc = sqlite3_open_v2(path, &sql, flags, "unix-none");
+    char room[DBR_USER_PATH_MAX];
+    int rc = sqlite3_open_v2(dbr_user_file_for_sqlite(room, path), &sql, flags,
+                             DBR_USER_FILE_VFS_NO_LOCKS);
     if (rc == SQLITE_OK) { /* it then accepts a schema that it does not understand */
         rc = sqlite3_db_config(sql, SQLITE_DBCONFIG_WRITABLE_SCHEMA, 1, NULL);
     }

@@ -252,7 +252,7 @@ static int file_failed(const struct dbr_atomic_file *file, int err, debros_detai
 {
     (void)dbr_detail_set(why, err, "%s/%s: %s", file->fs->root, file->name,
                          debros_strerror(err));
-    return dbr_fs_posix_explain(file->fs, err, why);
+    return dbr_fs_local_explain(file->fs, err, why);
 }
 
 struct copy {
@@ -272,9 +272,7 @@ static int make_copy(struct copy *out, struct round *r, uint64_t wall_ms,
     if (err != 0) {
         return file_failed(&out->file, err, why);
     }
-    /* SQLite must not take it for a URI. */
-    int len = snprintf(path, sizeof(path), "%s%s/%s", root[0] == '/' ? "" : "./", root,
-                       out->file.temporary);
+    int len = dbr_path_join(path, sizeof(path), root, out->file.temporary);
     if (len < 0 || (size_t)len >= sizeof(path) - DBR_ATOMIC_FILE_ROOM) {
         return dbr_detail_set(why, DEBROS_EINVAL,
                               "backup_dir has %zu bytes: choose a shorter one",
@@ -551,8 +549,8 @@ static dbr_time make_round(struct keeper *k)
     struct dbr_backup_plan plan = {.ns = ""};
     debros_detail why = {.text = ""};
     dbr_backup_schedule_progress(k->node, "all namespaces");
-    if (dbr_fs_posix_create(&r.folder.fs, c->backup_dir, &why) != 0 ||
-        dbr_fs_posix_create(&r.folder.data_dir, c->data_dir, &why) != 0) {
+    if (dbr_fs_local_create(&r.folder.fs, c->backup_dir, &why) != 0 ||
+        dbr_fs_local_create(&r.folder.data_dir, c->data_dir, &why) != 0) {
         fail(&r, "all namespaces", why.text);
     } else {
         if (k->clean_at <= dbr_loop_now()) {
@@ -566,8 +564,8 @@ static dbr_time make_round(struct keeper *k)
         release_wards(k);
         look_for_forgotten(k, &r);
     }
-    dbr_fs_posix_destroy(r.folder.fs);
-    dbr_fs_posix_destroy(r.folder.data_dir);
+    dbr_fs_local_destroy(r.folder.fs);
+    dbr_fs_local_destroy(r.folder.data_dir);
     report_all(&r);
     k->state = r.trouble.state;
     /* Many namespaces with a long interval share their rounds. */

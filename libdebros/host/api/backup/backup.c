@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "access/partitions.h"
 #include "api/backup/backup.h"
@@ -16,6 +15,7 @@
 #include "files/atomic_file.h"
 #include "files/fs.h"
 #include "files/path.h"
+#include "files/user_file.h"
 #include "os/thread.h"
 #include "runtime/handle.h"
 #include "db/backup/file.h"
@@ -30,7 +30,7 @@ static int file_failed(const struct dbr_talk *t, const struct dbr_atomic_file *t
 {
     dbr_detail_set(t->detail, err, "%s%s %s", t->backup->path,
                    err == DEBROS_EEXISTS ? "" : ":", debros_strerror(err));
-    return dbr_fs_posix_explain(to->fs, err, t->detail);
+    return dbr_fs_local_explain(to->fs, err, t->detail);
 }
 
 /* Opens the folder of the path; the file name in it is returned. */
@@ -38,8 +38,7 @@ static int open_folder(const struct dbr_talk *t, struct dbr_fs **fs, const char 
 {
     char folder[DBR_PATH_MAX];
     const char *path = t->backup->path;
-    const char *slash = strrchr(path, '/');
-    *name = slash == NULL ? path : slash + 1;
+    *name = dbr_path_name(path);
     if (*name[0] == '\0' || strlen(path) >= DBR_PATH_MAX - DBR_ATOMIC_FILE_ROOM) {
         return dbr_detail_set(t->detail, DEBROS_EINVAL,
                               "\"%.200s\" is not the name of a file", path);
@@ -50,11 +49,11 @@ static int open_folder(const struct dbr_talk *t, struct dbr_fs **fs, const char 
                               "shop.db");
     }
     dbr_path_parent(folder, path);
-    if (access(folder, F_OK) != 0) { /* otherwise opening would create it */
+    if (dbr_user_file_find(folder) != 0) { /* otherwise opening would create it */
         return dbr_detail_set(t->detail, DEBROS_ENOTFOUND, "the folder %s does not exist",
                               folder);
     }
-    return dbr_fs_posix_create(fs, folder, t->detail);
+    return dbr_fs_local_create(fs, folder, t->detail);
 }
 
 static int open_target(const struct dbr_talk *t, struct dbr_atomic_file *to)
@@ -177,9 +176,7 @@ static int download(const struct dbr_talk *t, struct dbr_atomic_file *to, bool s
 
 static const char *path_of(char out[2 * DBR_PATH_MAX], const struct dbr_atomic_file *file)
 {
-    /* SQLite must not take it for a URI. */
-    (void)snprintf(out, 2 * DBR_PATH_MAX, "%s%s/%s", file->fs->root[0] == '/' ? "" : "./",
-                   file->fs->root, file->temporary);
+    (void)dbr_path_join(out, 2 * DBR_PATH_MAX, file->fs->root, file->temporary);
     return out;
 }
 
@@ -247,7 +244,9 @@ static int download_with_partitions(const struct dbr_talk *t, struct dbr_atomic_
     }
     err = err == 0 ? dbr_thread_call(open_keys, &m, t->detail) : err;
     err = err == 0 ? add_partitions(t, &m) : err;
-    dbr_atomic_file_abort(&m.part);
+    if (err == 0) { /* else SQLite may have it open, and Windows would not remove it */
+        dbr_atomic_file_abort(&m.part);
+    }
     err = err == 0 ? dbr_thread_call(end_keys, &m, t->detail) : err;
     if (err == 0) {
         err = to->fs->ops->sync(to->fs, to->file);
@@ -257,6 +256,7 @@ static int download_with_partitions(const struct dbr_talk *t, struct dbr_atomic_
     if (dbr_thread_call(close_keys, m.keys, NULL) != 0) {
         dbr_backup_keys_close(m.keys);
     }
+    dbr_atomic_file_abort(&m.part);
     return err;
 }
 
@@ -310,6 +310,6 @@ int debros_backup_make(debros_node *node, debros_backup *backup, debros_detail *
         err = err == 0 ? 0 : file_failed(&t, &to, err);
     }
     dbr_atomic_file_abort(&to);
-    dbr_fs_posix_destroy(to.fs);
+    dbr_fs_local_destroy(to.fs);
     return err;
 }

@@ -1,31 +1,43 @@
 #include "api/backup/folder.h"
 
-#include <fnmatch.h>
+#include <string.h>
 #include <time.h>
 
 #include "base/detail.h"
 #include "base/reader.h"
 #include "crypto/hash.h"
 
-#define TWO        "[0-9][0-9]"
-#define ANY_BACKUP "?*-" TWO TWO TWO TWO "T" TWO TWO TWO "Z.db"
+#define ENDING     "-00000000T000000Z.db"  /* 0 stands for a digit */
 #define LAST_S     UINT64_C(253402300799)  /* of the year 9999 */
 #define NAME_TRIES DBR_RETENTION_FILES_MAX /* the clock may go back before all files */
 #define END_BYTES  4096U
 
 void dbr_backup_folder_name(char out[DBR_PATH_MAX], const char *ns, uint64_t unix_s)
 {
-    char text[32];
+    char text[32] = "99991231T235959Z";
     struct tm utc;
     time_t seconds = (time_t)(unix_s < LAST_S ? unix_s : LAST_S);
-    (void)strftime(text, sizeof(text), "%Y%m%dT%H%M%SZ", gmtime_r(&seconds, &utc));
+    if (gmtime_r(&seconds, &utc) != NULL) { /* Windows knows no year after 3001 */
+        (void)strftime(text, sizeof(text), "%Y%m%dT%H%M%SZ", &utc);
+    }
     dbr_path_format(out, "%s-%s.db", ns, text);
+}
+
+static bool is_backup(const char *name)
+{
+    size_t len = strlen(name);
+    bool fits = len > strlen(ENDING);
+    for (size_t i = 0; fits && ENDING[i] != '\0'; i++) {
+        char c = name[len - strlen(ENDING) + i];
+        fits = ENDING[i] == '0' ? c >= '0' && c <= '9' : c == ENDING[i];
+    }
+    return fits;
 }
 
 static void clean(void *fs, const char *name)
 {
     char whole[DBR_PATH_MAX];
-    if (dbr_atomic_file_name_of(whole, name) && fnmatch(ANY_BACKUP, whole, 0) == 0) {
+    if (dbr_atomic_file_name_of(whole, name) && is_backup(whole)) {
         dbr_atomic_file_clean(fs, name);
     }
 }

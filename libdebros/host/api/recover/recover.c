@@ -258,7 +258,7 @@ static int recover_with_keys(struct dbr_fs *fs, const struct dbr_config *config,
         .node_key = identity.public_key, .rng = &rng, .wall_ms = dbr_loop_wall_ms()};
     dbr_rng_system(&rng);
     dbr_store_config_default(&c.store);
-    c.store.max_open = dbr_store_max_open(dbr_fs_posix_max_files());
+    c.store.max_open = dbr_store_max_open(dbr_fs_local_max_files());
     c.store.fs = fs;
     c.store.loads_old_sqlite = true;
     c.guard = dbr_recover_guard;
@@ -294,13 +294,13 @@ static int work_on_folder(const debros_config *from, debros_recovery *recovery,
     }
     err = config.c.client
               ? dbr_detail_set(detail, DEBROS_EINVAL, "a client has no databases")
-              : dbr_fs_posix_create(&fs, config.c.data_dir, detail);
+              : dbr_fs_local_create(&fs, config.c.data_dir, detail);
     if (err == 0) {
         err = recovery != NULL ? recover_with_keys(fs, &config, recovery, detail)
                                : dbr_rejoin_prepare(fs, config.c.invite, detail);
-        err = dbr_fs_posix_explain(fs, err, detail);
+        err = dbr_fs_local_explain(fs, err, detail);
     }
-    dbr_fs_posix_destroy(fs);
+    dbr_fs_local_destroy(fs);
     dbr_config_finish(&config);
     return err;
 }

@@ -1,0 +1,71 @@
+#include "files/local.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/detail.h"
+#include "files/denied.h"
+#include "files/path.h"
+
+int dbr_local_error(int number)
+{
+    switch (number) {
+    case 0:
+        return 0;
+    case ENOSPC:
+#ifdef EDQUOT
+    case EDQUOT:
+#endif
+        return DEBROS_ENOSPC;
+    case ENOENT:
+    case ENOTDIR:
+        return DEBROS_ENOTFOUND;
+    case EEXIST:
+        return DEBROS_EEXISTS;
+    case ENOMEM:
+        return DEBROS_ENOMEM;
+    case EMFILE:
+    case ENFILE:
+        return DEBROS_ELIMIT;
+    default:
+        return DEBROS_EIO;
+    }
+}
+
+static bool is_refusal(int number)
+{
+    return number == EACCES || number == EPERM;
+}
+
+int dbr_local_path_error(struct dbr_fs *fs, const char *path, int number)
+{
+    struct dbr_local_fs *local = (struct dbr_local_fs *)fs;
+    char full[DBR_USER_PATH_MAX];
+    if (is_refusal(number) && !atomic_exchange(&local->is_denied, true)) {
+        (void)snprintf(full, sizeof(full), "%s/%s", fs->root, path);
+        (void)dbr_denied(full, &local->denied);
+    }
+    return dbr_local_error(number);
+}
+
+int dbr_local_root_error(const char *root, int number, debros_detail *detail)
+{
+    if (is_refusal(number)) {
+        return dbr_denied(root, detail);
+    }
+    return dbr_detail_set(detail, dbr_local_error(number), "data folder '%s': %s", root,
+                          number == ENOMEM ? "out of memory" : strerror(number));
+}
+
+int dbr_fs_local_explain(struct dbr_fs *fs, int err, debros_detail *detail)
+{
+    struct dbr_local_fs *local = (struct dbr_local_fs *)fs;
+    if (err != DEBROS_EIO || local->denied.text[0] == '\0') {
+        return err;
+    }
+    err = dbr_detail_set(detail, DEBROS_EACCES, "%s", local->denied.text);
+    local->denied.text[0] = '\0';
+    atomic_store(&local->is_denied, false);
+    return err;
+}
