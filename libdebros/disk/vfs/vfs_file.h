@@ -56,16 +56,16 @@ struct vfs_node {
     _Atomic uint64_t frozen_wal_end;
     /* wal_checkpoint.h */
     struct dbr_mutex checkpointing; /* held during a step */
-    _Atomic uint64_t n_flushed;    /* 1 + the newest durable commit; 0: no flush yet */
-    atomic_bool is_broken;         /* a step has failed with EIO */
-    atomic_bool is_locked_aside;   /* a step has the write lock */
-    _Atomic uint64_t n_tails;      /* tail.h: each one ends earlier checkpoints */
-    atomic_bool had_no_tail;       /* the database file was as long as its page 1 says */
+    _Atomic uint64_t n_flushed;     /* 1 + the newest durable commit; 0: no flush yet */
+    atomic_bool is_broken;          /* a step has failed with EIO */
+    atomic_bool is_locked_aside;    /* a step has the write lock */
+    _Atomic uint64_t n_tails;       /* tail.h: each one ends earlier checkpoints */
+    atomic_bool had_no_tail;        /* the database file was as long as its page 1 says */
     /* leftovers.h */
     atomic_bool has_leftovers; /* no TIDY is planned for them yet */
     atomic_bool has_dropped_pages;
     _Atomic uint64_t dropped_from; /* if so: where they begin in the database file */
-    struct dbr_mutex cutting;       /* held while they are cut */
+    struct dbr_mutex cutting;      /* held while they are cut */
     /* wal_dirty.h */
     struct dbr_dirty dirty;
     atomic_bool has_new_frames; /* see dbr_wal_catch_up() */
