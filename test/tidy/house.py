@@ -205,6 +205,7 @@ PURE_HEADERS_ALSO = {
 PORTABLE_HEADERS = PURE_HEADERS + ['ctype.h', 'errno.h', 'float.h', 'math.h', 'stdatomic.h',
                                    'strings.h', 'time.h']
 PORTABLE_HEADERS_ALSO = {
+    ('tls', 'cpuid.h'): 'whether an x86-64 processor has AES',
     ('tls', 'sys/auxv.h'): 'whether an arm64 processor has AES',
 }
 # These come with portable headers, or with os/mutex.h. They are only for ON_THE_SYSTEM.
