@@ -47,7 +47,7 @@ static int take(struct dbr_fs *fs, struct dbr_file **out, const char *path,
     int err = DEBROS_EBUSY;
     for (size_t i = 0; i < TRIES && err == DEBROS_EBUSY; i++) {
         struct dbr_file *file = NULL;
-        err = fs->ops->open(fs, &file, path, flags);
+        err = fs->ops->open(fs, &file, path, flags | DBR_FS_FOR_SQLITE);
         if (err != 0) {
             return err;
         }

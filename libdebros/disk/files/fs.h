@@ -21,7 +21,8 @@ struct dbr_file; /* each implementation defines it */
 enum dbr_fs_flags {
     DBR_FS_CREATE = 1,
     DBR_FS_EXCLUSIVE = 2, /* with CREATE: EEXISTS when the file exists */
-    DBR_FS_READONLY = 4
+    DBR_FS_READONLY = 4,
+    DBR_FS_FOR_SQLITE = 8 /* SQLite's own VFS must reach all bytes, also after hold() */
 };
 
 #define DBR_FS_HOLDER 64 /* bytes of a text like "process 4711 (sqlite3)" */

@@ -4,14 +4,15 @@
 #include <wchar.h>
 
 #include "base/alloc.h"
+#include "base/bytes.h"
 #include "files/calls_windows.h"
 #include "files/local.h"
 #include "files/path_windows.h"
 
 #define STEP_MAX    (16U << 20) /* bytes in one call of the system */
 #define HANDLES_MAX (1U << 24)  /* of a process */
-/* Locks of Windows also stop reads and writes. So ours lies behind all data. */
-#define OWN_LOCK (UINT64_C(1) << 62)
+/* A lock also stops the reads and writes of other handles. This place has no data. */
+#define FAR_LOCK (UINT64_C(1) << 62)
 
 struct windows_fs {
     struct dbr_local_fs local;
@@ -21,6 +22,7 @@ struct windows_fs {
 
 struct dbr_file {
     HANDLE handle;
+    uint64_t lock_at;
     bool is_readonly;
     bool is_held;
 };
@@ -67,16 +69,28 @@ static void unlock_range(struct dbr_file *file, uint64_t offset)
     (void)UnlockFileEx(file->handle, 0, DBR_SQLITE_LOCKS_SIZE, 0, &at);
 }
 
-/* The exclusive lock proves that no SQLite uses the file. The shared one keeps SQLite
- * out, and still lets every program copy these bytes. */
-static int lock_out_sqlite(struct dbr_file *file)
+/* The part of a read or write that another handle has locked. It belongs to a database,
+ * and SQLite never uses these bytes. So they are zero, and copies can leave them out. */
+struct gap {
+    size_t from;
+    size_t to;
+};
+
+static struct gap find_gap(struct dbr_file *file, size_t len, uint64_t offset)
 {
-    int err = lock_range(file, DBR_SQLITE_LOCKS, LOCKFILE_EXCLUSIVE_LOCK);
-    if (err != 0) {
-        return err;
+    const uint64_t end = DBR_SQLITE_LOCKS + DBR_SQLITE_LOCKS_SIZE;
+    struct gap gap = {len, len};
+    if (file->is_held || offset >= end || offset + len <= DBR_SQLITE_LOCKS) {
+        return gap;
     }
-    unlock_range(file, DBR_SQLITE_LOCKS);
-    return lock_range(file, DBR_SQLITE_LOCKS, 0);
+    int err = lock_range(file, DBR_SQLITE_LOCKS, 0);
+    if (err == 0) {
+        unlock_range(file, DBR_SQLITE_LOCKS);
+    } else if (err == DEBROS_EBUSY) {
+        gap.from = offset < DBR_SQLITE_LOCKS ? (size_t)(DBR_SQLITE_LOCKS - offset) : 0;
+        gap.to = offset + len > end ? (size_t)(end - offset) : len;
+    }
+    return gap;
 }
 
 static int windows_hold(struct dbr_fs *fs, struct dbr_file *file,
@@ -86,12 +100,8 @@ static int windows_hold(struct dbr_fs *fs, struct dbr_file *file,
     if (file->is_held) {
         return 0;
     }
-    int err = lock_range(file, OWN_LOCK, LOCKFILE_EXCLUSIVE_LOCK);
-    err = err != 0 ? err : lock_out_sqlite(file);
-    if (err != 0) {
-        unlock_range(file, OWN_LOCK);
-        (void)snprintf(holder, DBR_FS_HOLDER, "another program");
-    }
+    int err = lock_range(file, file->lock_at, LOCKFILE_EXCLUSIVE_LOCK);
+    (void)snprintf(holder, DBR_FS_HOLDER, "another program");
     file->is_held = err == 0;
     return err;
 }
@@ -106,6 +116,7 @@ static int windows_open(struct dbr_fs *fs, struct dbr_file **out, const char *pa
     if (file == NULL) {
         return DEBROS_ENOMEM;
     }
+    file->lock_at = (flags & DBR_FS_FOR_SQLITE) != 0 ? FAR_LOCK : DBR_SQLITE_LOCKS;
     file->is_readonly = (flags & DBR_FS_READONLY) != 0;
     DWORD access = GENERIC_READ | (file->is_readonly ? 0 : GENERIC_WRITE);
     DWORD how = (flags & DBR_FS_CREATE) == 0      ? OPEN_EXISTING
@@ -125,21 +136,18 @@ static void windows_close(struct dbr_fs *fs, struct dbr_file *file)
 {
     (void)fs;
     if (file->is_held) { /* the system may take its time to do this */
-        unlock_range(file, DBR_SQLITE_LOCKS);
-        unlock_range(file, OWN_LOCK);
+        unlock_range(file, file->lock_at);
     }
     (void)CloseHandle(file->handle);
     dbr_free(file);
 }
 
-static int64_t windows_read(struct dbr_fs *fs, struct dbr_file *file, void *out,
-                            size_t len, uint64_t offset)
+static int64_t read_all(struct dbr_file *file, char *out, size_t len, uint64_t offset)
 {
-    (void)fs;
     size_t done = 0;
     for (DWORD got = 1; got > 0 && done < len; done += got) {
         OVERLAPPED at = position(offset + done);
-        if (!ReadFile(file->handle, (char *)out + done, step_of(len - done), &got, &at)) {
+        if (!ReadFile(file->handle, out + done, step_of(len - done), &got, &at)) {
             return GetLastError() == ERROR_HANDLE_EOF ? (int64_t)done : outcome(FALSE);
         }
     }
@@ -156,44 +164,6 @@ static int write_all(struct dbr_file *file, const char *data, size_t len, uint64
             outcome(WriteFile(file->handle, data + done, step_of(len - done), &put, &at));
         err = err == 0 && put == 0 ? DEBROS_EIO : err;
     }
-    return err;
-}
-
-/* Nobody can write the bytes of lock_out_sqlite(). A database never changes them, so a
- * write leaves them out if they stay the same. */
-static int windows_write(struct dbr_fs *fs, struct dbr_file *file, const void *data,
-                         size_t len, uint64_t offset)
-{
-    char old[DBR_SQLITE_LOCKS_SIZE];
-    const char *bytes = data;
-    const uint64_t end = DBR_SQLITE_LOCKS + DBR_SQLITE_LOCKS_SIZE;
-    if (offset >= end || offset + len <= DBR_SQLITE_LOCKS) {
-        return write_all(file, bytes, len, offset);
-    }
-    size_t from = offset < DBR_SQLITE_LOCKS ? (size_t)(DBR_SQLITE_LOCKS - offset) : 0;
-    size_t to = offset + len > end ? (size_t)(end - offset) : len;
-    size_t n = to - from;
-    int err = write_all(file, bytes, from, offset);
-    err = err != 0 ? err : write_all(file, bytes + to, len - to, offset + to);
-    if (err != 0 || (windows_read(fs, file, old, n, offset + from) == (int64_t)n &&
-                     memcmp(old, bytes + from, n) == 0)) {
-        return err;
-    }
-    return write_all(file, bytes + from, n, offset + from);
-}
-
-static int windows_sync(struct dbr_fs *fs, struct dbr_file *file)
-{
-    (void)fs;
-    if (!file->is_readonly) {
-        return outcome(FlushFileBuffers(file->handle));
-    }
-    HANDLE writer = ReOpenFile(file->handle, GENERIC_WRITE, DBR_WINDOWS_SHARE, 0);
-    if (writer == INVALID_HANDLE_VALUE) {
-        return outcome(FALSE);
-    }
-    int err = outcome(FlushFileBuffers(writer));
-    (void)CloseHandle(writer);
     return err;
 }
 
@@ -214,6 +184,60 @@ static int windows_size(struct dbr_fs *fs, struct dbr_file *file, uint64_t *out)
     }
     *out = (uint64_t)size.QuadPart;
     return 0;
+}
+
+static int64_t windows_read(struct dbr_fs *fs, struct dbr_file *file, void *out,
+                            size_t len, uint64_t offset)
+{
+    char *bytes = out;
+    struct gap gap = find_gap(file, len, offset);
+    int64_t got = read_all(file, bytes, gap.from, offset);
+    if (gap.from == len || got < (int64_t)gap.from) {
+        return got;
+    }
+    uint64_t size = 0;
+    int err = windows_size(fs, file, &size);
+    if (err != 0 || size <= offset) {
+        return err;
+    }
+    memset(bytes + gap.from, 0, gap.to - gap.from);
+    if (size <= offset + gap.to) {
+        return (int64_t)(size - offset);
+    }
+    got = read_all(file, bytes + gap.to, len - gap.to, offset + gap.to);
+    return got < 0 ? got : (int64_t)gap.to + got;
+}
+
+static int windows_write(struct dbr_fs *fs, struct dbr_file *file, const void *data,
+                         size_t len, uint64_t offset)
+{
+    const char *bytes = data;
+    struct gap gap = find_gap(file, len, offset);
+    if (gap.from == len) {
+        return write_all(file, bytes, len, offset);
+    }
+    uint64_t size = 0;
+    bool is_zero = dbr_bytes_is_zero(dbr_bytes(bytes + gap.from, gap.to - gap.from));
+    int err = is_zero ? write_all(file, bytes, gap.from, offset) : DEBROS_EIO;
+    err = err != 0 ? err : write_all(file, bytes + gap.to, len - gap.to, offset + gap.to);
+    err = err != 0 ? err : windows_size(fs, file, &size);
+    return err == 0 && size < offset + len ? windows_truncate(fs, file, offset + len)
+                                           : err;
+}
+
+static int windows_sync(struct dbr_fs *fs, struct dbr_file *file)
+{
+    (void)fs;
+    if (!file->is_readonly) {
+        return outcome(FlushFileBuffers(file->handle));
+    }
+    HANDLE writer = ReOpenFile(file->handle, GENERIC_WRITE, DBR_WINDOWS_SHARE, 0);
+    if (writer == INVALID_HANDLE_VALUE) {
+        return outcome(FALSE);
+    }
+    int err = outcome(FlushFileBuffers(writer));
+    (void)CloseHandle(writer);
+    return err;
 }
 
 /* ReFS needs the long form, and FAT has only the short one. */

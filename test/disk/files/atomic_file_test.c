@@ -1,30 +1,29 @@
-#include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+#ifndef _WIN32
 #include <sys/wait.h>
 #include <unistd.h>
+#endif
 
 #include "files/atomic_file.h"
+#include "lib/folder.h"
 #include "lib/test.h"
 
-static char root[64];
+static char root[256];
 static struct dbr_fs *fs;
 
 static int setup(void **state)
 {
     (void)state;
-    (void)snprintf(root, sizeof(root), "/tmp/debros-atomic-XXXXXX");
-    return mkdtemp(root) == NULL || dbr_fs_local_create(&fs, root, NULL) != 0;
+    test_folder_make(root, sizeof(root));
+    return dbr_fs_local_create(&fs, root, NULL) != 0;
 }
 
 static int teardown(void **state)
 {
     (void)state;
-    char command[128];
     dbr_fs_local_destroy(fs);
-    (void)snprintf(command, sizeof(command), "rm -r %s", root);
-    return system(command);
+    test_folder_remove(root);
+    return 0;
 }
 
 static void write_text(struct dbr_atomic_file *file, const char *text)
@@ -96,6 +95,16 @@ static void a_name_that_came_meanwhile_stays(void **state)
 /* Opens some files of the name, writes, and is killed. */
 static void crash(unsigned writers)
 {
+#ifdef _WIN32 /* without fork(): the end of a process closes its files */
+    struct dbr_atomic_file all[DBR_ATOMIC_FILE_WRITERS];
+    for (unsigned i = 0; i < writers; i++) {
+        assert_int_equal(dbr_atomic_file_open(&all[i], fs, "copy.db"), 0);
+        write_text(&all[i], "crashed");
+    }
+    for (unsigned i = 0; i < writers; i++) {
+        fs->ops->close(fs, all[i].file);
+    }
+#else
     pid_t child = fork();
     if (child == 0) {
         struct dbr_atomic_file file;
@@ -110,6 +119,7 @@ static void crash(unsigned writers)
     int status = 1;
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
+#endif
 }
 
 static void what_a_crash_leaves_is_taken_over(void **state)
