@@ -18,6 +18,7 @@ static void pair_open(struct pair *p)
 {
     memset(p, 0, sizeof(*p));
     dbr_mutex_init(&p->vfs.lock);
+    dbr_mutex_init(&p->vfs.dirty.lock);
     p->side.vfs = &p->vfs;
     p->a.side = &p->side;
     p->b.side = &p->side;
@@ -36,6 +37,7 @@ static void pair_close(struct pair *p)
     dbr_vfs_node_release(&p->b);
     assert_null(p->vfs.nodes);
     dbr_mutex_finish(&p->vfs.lock);
+    dbr_mutex_finish(&p->vfs.dirty.lock);
 }
 
 static void one_writer_and_many_readers(void **state)
