@@ -16,6 +16,13 @@ dep_quic = with_quic ? [dep_ngtcp2, dep_ngtcp2_gnutls, dep_gnutls] : []
 dep_proto = dependency('libprotobuf-c', version: '>=1.3', not_found_message: missing)
 dep_jansson = dependency('jansson', not_found_message: missing)
 dep_pcre2 = dependency('libpcre2-8', version: '>=10.32', not_found_message: missing)
+if 'uthash' in get_option('force_fallback_for') or not cc.has_header('uthash.h')
+  add_project_dependencies(dependency('uthash', not_found_message: missing), language: ['c', 'cpp'])
+endif
+# Our own headers include these, so any file may need them.
+foreach dep : [dep_proto, dep_uv]
+  add_project_dependencies(dep.partial_dependency(compile_args: true, includes: true), language: ['c', 'cpp'])
+endforeach
 dep_math = cc.find_library('m', required: false)
 dep_threads = dependency('threads')
 subdir('sqlite')

@@ -11,7 +11,11 @@ foreach name : ['byte', 'client', 'configuration', 'convert', 'election', 'entry
                 'replication', 'restore', 'snapshot', 'state', 'timeout', 'tracing', 'trail']
   sources += 'src' / name + '.c'
 endforeach
+args = ['-D_GNU_SOURCE', '-D_DARWIN_C_SOURCE', '-DV0_ENABLED', '-DRAFT_API=']
+if host_machine.system() == 'windows'
+  args += ['-include', meson.current_source_dir() / 'missing.h']
+endif
 inc = include_directories('include')
-lib = static_library('raft', sources, include_directories: inc, c_args: ['-D_GNU_SOURCE', '-DV0_ENABLED'],
+lib = static_library('raft', sources, include_directories: inc, c_args: args,
   pic: true, gnu_symbol_visibility: 'hidden', override_options: 'c_std=c11')
 dep_raft = declare_dependency(link_with: lib, include_directories: inc)
