@@ -66,11 +66,26 @@ foreach tier, below : {
 endforeach
 # From here on `inc` has all tiers: that of the last one.
 
+# The library exports only the functions of debros.h.
+if os == 'windows'
+  exports = {'name_prefix': get_option('default_library') == 'static' ? 'lib' : '',
+    'vs_module_defs': configure_file(input: ['exports.sed', 'include/debros.h'], output: 'debros.def',
+      command: ['sed', '-n', '-f', '@INPUT@'], capture: true)}
+elif os != 'darwin'
+  exports = {'link_args': '-Wl,--version-script=' + meson.current_source_dir() / 'libdebros.syms',
+    'link_depends': 'libdebros.syms'}
+elif cc.get_linker_id() == 'ld.zigcc' # It has no export lists: all other symbols are hidden.
+  exports = {'link_args': ['-Wl,-install_name,@rpath/libdebros.0.dylib', '-Wl,-headerpad_max_install_names']}
+else
+  exports = {'link_args': '-Wl,-exported_symbol,_debros_*'}
+endif
+if os != 'windows'
+  exports += {'version': meson.project_version()}
+endif
 libdebros = library('debros', link_whole: layers, include_directories: inc,
   dependencies: [dep_uv, dep_crypto, dep_sqlite_static, dep_pcre2, dep_math, dep_proto, dep_raft, dep_jansson,
                  dep_threads],
-  link_args: '-Wl,--version-script=' + meson.current_source_dir() / 'libdebros.syms',
-  link_depends: 'libdebros.syms', version: meson.project_version(), install: true)
+  kwargs: exports, install: true)
 dep_debros = declare_dependency(link_with: libdebros, include_directories: include_directories('include'))
 install_headers('include/debros.h')
 # Who links the shared library needs none of the packages that it was built with.

@@ -35,10 +35,17 @@ sqlite_args = []
 foreach arg : get_option('c_args')
   sqlite_args += arg.startswith('-g') or arg.contains('sanitize') ? [] : arg
 endforeach
-sqlite_args += ['-O2', '-w', '-fPIC', '-fno-plt', '-fno-semantic-interposition', '-fno-strict-aliasing',
-  '-DHAVE_FDATASYNC', '-DHAVE_GMTIME_R', '-DHAVE_ISNAN', '-DHAVE_LOCALTIME_R', '-DHAVE_STDINT_H', '-DHAVE_USLEEP',
-  # With statistics, SQLite takes a global mutex for each allocation.
-  '-DSQLITE_DEFAULT_MEMSTATUS=0']
+sqlite_args += '-O' + meson.get_external_property('sqlite_optimization', '2') # scripts/cross --quick
+sqlite_args += ['-w', '-fPIC', '-fno-plt', '-fno-semantic-interposition', '-fno-strict-aliasing']
+sqlite_posix = ['-DHAVE_GMTIME_R', '-DHAVE_ISNAN', '-DHAVE_LOCALTIME_R', '-DHAVE_STDINT_H', '-DHAVE_USLEEP']
+sqlite_args += {
+  'windows': ['-DHAVE_ISNAN', '-DHAVE_STDINT_H'],
+  # The same locks and the same malloc() as on Linux.
+  'darwin': [sqlite_posix, '-DSQLITE_ENABLE_LOCKING_STYLE=0', '-DSQLITE_WITHOUT_ZONEMALLOC',
+             meson.is_cross_build() ? '-fvisibility=hidden' : []],
+}.get(os, ['-DHAVE_FDATASYNC', sqlite_posix])
+# With statistics, SQLite takes a global mutex for each allocation.
+sqlite_args += '-DSQLITE_DEFAULT_MEMSTATUS=0'
 # The SQL of Debian's builds: the members of a cluster must accept the same statements.
 foreach name : ['ALLOW_ROWID_IN_VIEW', 'ENABLE_COLUMN_METADATA', 'ENABLE_DBSTAT_VTAB', 'ENABLE_FTS3_PARENTHESIS',
                 'ENABLE_FTS4', 'ENABLE_FTS5', 'ENABLE_MATH_FUNCTIONS', 'ENABLE_RTREE', 'ENABLE_STMTVTAB',
@@ -61,5 +68,5 @@ dep_sqlite_static = declare_dependency(dependencies: sqlite_needs,
 dep_sqlite_shared = declare_dependency(dependencies: dep_sqlite,
   link_with: shared_library('dbr_sqlite_shared', sqlite_object, dependencies: sqlite_needs, link_language: 'c',
     # A sanitizer's free() has no version, and --wrap of a test would then take that call too.
-    link_args: '-fno-sanitize=all', build_by_default: false))
+    link_args: get_option('b_sanitize') == 'none' ? [] : '-fno-sanitize=all', build_by_default: false))
 summary('SQLite', import('fs').read(sqlite_source / 'version').strip() + ', private', section: 'Build')

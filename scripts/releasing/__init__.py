@@ -1,0 +1,1 @@
+"""The parts of scripts/release and scripts/cross. See docs/internals/release.md."""
