@@ -226,10 +226,16 @@ bool dbr_secret_is_in(const char *text)
     return find(&end, text) != NULL || dbr_secret_has_token(text);
 }
 
+#ifdef _WIN32
+#define PATH_MARKS "/.\\"
+#else
+#define PATH_MARKS "/."
+#endif
+
 bool dbr_secret_is_name(const char *name)
 {
     const char *end;
-    bool is_one_word = strpbrk(name, "/.") == NULL;
+    bool is_one_word = strpbrk(name, PATH_MARKS) == NULL;
     return strncmp(name, DBR_KEY_FILE_START, strlen(DBR_KEY_FILE_START)) == 0 ||
            (is_one_word && strlen(name) >= SECRET_NAME_MIN && find(&end, name) != NULL) ||
            (is_one_word && strlen(name) >= DBR_HTTP_TOKEN_CHARS && is_http_token(name));
