@@ -55,7 +55,7 @@ static int posix_open(struct dbr_fs *fs, struct dbr_file **out, const char *path
     return 0;
 }
 
-static void posix_close(struct dbr_fs *fs, struct dbr_file *file)
+static void posix_close_file(struct dbr_fs *fs, struct dbr_file *file)
 {
     (void)fs;
     if (file->is_held) {
@@ -291,7 +291,7 @@ static int posix_space(struct dbr_fs *fs, struct dbr_fs_space *out)
 
 static const struct dbr_fs_ops posix_ops = {
     .open = posix_open,
-    .close = posix_close,
+    .close = posix_close_file,
     .read = posix_read,
     .write = posix_write,
     .sync = posix_sync,
