@@ -35,5 +35,5 @@ lib_api = static_library('dbr_api', files(
   'restore/pages.c',
   'restore/restore.c',
   'restore/stack.c',
-), include_directories: inc, dependencies: [dep_proto, dep_threads], pic: true)
+), include_directories: inc, dependencies: [dep_proto, dep_sqlite, dep_threads], pic: true)
 layers += lib_api
