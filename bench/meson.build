@@ -1,4 +1,7 @@
 # benchmarks
+# Linked like cli/debros-whole, for compare-static.
+executable('client_bench_whole', 'client_bench.c', include_directories: inc, link_with: layers,
+  dependencies: [dep_malloc, dep_sqlite_static, dep_threads], link_language: 'cpp', build_by_default: false)
 if not get_option('tests') or os == 'windows'
   subdir_done() # dep_inside comes from there
 endif

@@ -103,10 +103,10 @@ debros = executable('debros', 'main.cpp', link_whole: cli_hot, dependencies: dep
   install: true, install_rpath: get_option('default_library') == 'static' ? '' : own_folder / '/'.join(to_top) / get_option('libdir'))
 
 # The same in one file, with the library and libraft, which Debian 12 has in its backports alone:
-# what scripts/package makes a Debian package of.
+# the program of the Debian package and of scripts/release.
 debros_whole = executable('debros-whole', objects: debros.extract_all_objects(recursive: false),
   link_whole: cli_hot, link_with: [cli_cold] + layers, build_by_default: false,
-  dependencies: [cli_deps, dep_sqlite_static, dep_uv, dep_crypto, dep_proto, dependency('raft', static: true)])
+  dependencies: [dep_malloc, cli_deps, dep_sqlite_static, dep_uv, dep_crypto, dep_proto, dependency('raft', static: true)])
 
 # Tab in a shell, and the man page: the program itself knows them.
 completions = []

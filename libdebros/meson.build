@@ -23,6 +23,7 @@ endif
 foreach dep : [dep_proto, dep_uv]
   add_project_dependencies(dep.partial_dependency(compile_args: true, includes: true), language: ['c', 'cpp'])
 endforeach
+dep_malloc = dependency('mimalloc', required: get_option('mimalloc')) # only for programs
 dep_math = cc.find_library('m', required: false)
 dep_threads = dependency('threads')
 subdir('sqlite')

@@ -6,7 +6,8 @@ import shutil
 from collections.abc import Sequence
 from pathlib import Path
 
-from .project import ROOT, ZIG, has_text, run
+from . import static_libraries
+from .project import JOBS, ROOT, ZIG, has_text, run
 from .targets import Target
 
 MESON = ROOT / ".deps/zig/bin/meson"
@@ -28,6 +29,9 @@ def runs_here(target: Target) -> bool:
 
 def cross_file(target: Target, folder: Path, quick: bool) -> str:
     wrapper = emulator(target) if quick else []
+    packages = folder / "prefix/lib/pkgconfig"  # nothing of this machine
+    if target.is_musl and not quick:
+        packages = static_libraries.build(target)
     return f"""[binaries]
 c = {compiler(target)}
 cpp = {compiler(target, "c++")}
@@ -39,7 +43,7 @@ pkg-config = 'pkg-config'
 
 [properties]
 needs_exe_wrapper = {str(not runs_here(target)).lower()}
-pkg_config_libdir = '{folder}/prefix/lib/pkgconfig'
+pkg_config_libdir = '{packages}'
 sqlite_optimization = '{0 if quick else 2}'
 
 [host_machine]
@@ -51,7 +55,9 @@ endian = 'little'
 
 
 def options_of(target: Target, quick: bool) -> list[str]:
+    static = ["-Dtls=enabled", "-Dquic=enabled", "-Dmimalloc=enabled"]
     return [
+        *(static if target.is_musl and not quick else []),
         "--wrap-mode=nodownload",
         f"-Doptimization={0 if quick else 2}",
         "-Ddebug=false",
@@ -83,4 +89,4 @@ def configure(target: Target, quick: bool = False, options: Sequence[str] = ()) 
 
 
 def ninja(folder: Path, *names: str) -> None:
-    run("ninja", "-C", folder, "--quiet", f"-j{len(os.sched_getaffinity(0))}", *names)
+    run("ninja", "-C", folder, "--quiet", f"-j{JOBS}", *names)
