@@ -51,10 +51,42 @@ endif
 
 # Who has this as a subproject (docs/use/install.md) wants the library alone.
 with_cli = get_option('cli') == 'true' or (get_option('cli') == 'auto' and not meson.is_subproject())
+try_cli = get_option('cli') == 'optional' and os != 'windows'
+
+# Another libraft has other faults than those that consensus/ repairs, and another memory.
+versions = {'libuv': '>=1.40', 'libsodium': '>=1.0.18', 'libprotobuf-c': '>=1.3', 'libpcre2-8': '>=10.32',
+            'raft': ['>=0.22.1', '<0.23'], 'CLI11': '>=2.1', 'yaml-0.1': '>=0.2', 'libmicrohttpd': '>=0.9.75'}
+library_wraps = {'libuv': 'libuv', 'libsodium': 'libsodium', 'libprotobuf-c': 'protobuf-c', 'libpcre2-8': 'pcre2',
+                 'raft': 'raft', 'jansson': 'jansson'} + (get_option('tests') ? {'cmocka': 'cmocka'} : {})
+cli_wraps = with_cli or try_cli ? {'CLI11': 'cli11', 'yaml-0.1': 'libyaml', 'libmicrohttpd': 'libmicrohttpd'} : {}
+forced = get_option('force_fallback_for')
+has_uthash = 'uthash' not in forced and cc.has_header('uthash.h')
+# Meson would download from the URL of a wrap. On Debian, sources come by apt.
+if get_option('wrap_mode') == 'default' and not meson.is_subproject()
+  foreach part, wraps : {'library': library_wraps, 'cli': cli_wraps}
+    lacking = part == 'library' and not has_uthash ? ['uthash'] : []
+    foreach name, wrap : wraps
+      if (name in forced or wrap in forced or
+          not dependency(name, version: versions.get(name, []), required: false, allow_fallback: false).found())
+        lacking += wrap
+      endif
+    endforeach
+    if lacking.length() > 0
+      got = run_command(find_program('scripts/wrap-source'), '--unless-unpacked', lacking, check: false)
+      if got.returncode() != 0 and part == 'cli' and try_cli
+        warning('The program debros is left out:\n' + got.stderr())
+        try_cli = false
+      elif got.returncode() != 0
+        error('libdebros needs its C libraries: ./scripts/setup build installs them.\n' + got.stderr())
+      endif
+    endif
+  endforeach
+endif
 # A package for Python or Node.js is of use without the program.
-if get_option('cli') == 'optional' and os != 'windows'
+if try_cli
   with_cli = true
-  foreach name, version : {'CLI11': '>=2.1', 'yaml-0.1': '>=0.2', 'libmicrohttpd': '>=0.9.75'}
+  foreach name, wrap : cli_wraps
+    version = versions[name]
     if with_cli and not dependency(name, version: version, required: false, allow_fallback: true).found()
       warning('The program debros is left out: it needs', name, version + '. ./scripts/setup build installs it.')
       with_cli = false
@@ -79,5 +111,19 @@ subdir('bench')       # meson test --benchmark
 # What a user runs, without the tests: ninja product.
 alias_target('product', with_cli ? [libdebros, debros] : [libdebros])
 
+left_out = []
+if quic.auto() and not with_quic
+  left_out += 'QUIC (ngtcp2, GnuTLS)'
+endif
+if with_cli
+  left_out += get_option('tls').auto() and not dep_https.found() ? 'HTTPS (GnuTLS)' : []
+  left_out += dep_edit.found() ? [] : 'line editing (libedit)'
+  foreach folder, part : {'codemirror': 'SQL colours (CodeMirror)', 'chart.js': 'charts (Chart.js)'}
+    left_out += import('fs').is_dir(get_option('console_libraries') / folder) ? [] : 'the console\'s ' + part
+  endforeach
+endif
+if left_out.length() > 0 # scripts/build shows this line
+  message('left out, because the system lacks their libraries:', ', '.join(left_out))
+endif
 summary({'sanitizers': get_option('b_sanitize'), 'fuzzers': get_option('fuzz'),
          'program': with_cli}, section: 'Build')

@@ -2,7 +2,7 @@
 if not with_cli
   subdir_done()
 endif
-dep_cli11 = dependency('CLI11', version: '>=2.1')
+dep_cli11 = dependency('CLI11', version: versions['CLI11'])
 # Files in other encodings than UTF-8: in the C library, or beside it.
 if os == 'darwin'
   # Each Mac has it, but a cross compiler lacks the stub of Apple's SDK.
@@ -15,7 +15,7 @@ dep_edit = dependency('libedit', required: false)
 edit_args = dep_edit.found() ? ['-DHAVE_LIBEDIT'] : []
 
 dep_debros_headers = dep_debros_cpp.partial_dependency(includes: true, compile_args: true)
-dep_yaml = dependency('yaml-0.1', version: '>=0.2')
+dep_yaml = dependency('yaml-0.1', version: versions['yaml-0.1'])
 cli_deps = [dep_cli11, dep_jansson, dep_iconv, dep_edit, dep_yaml, dep_sqlite, dep_threads,
   dep_uv, dep_session, gateway_deps, declare_dependency(include_directories: gateway_inc)]
 

@@ -3,7 +3,7 @@ if not with_cli
   subdir_done()
 endif
 dep_https = dependency('gnutls', version: '>=3.6', required: get_option('tls'))
-gateway_deps = [dependency('libmicrohttpd', version: '>=0.9.75')]
+gateway_deps = [dependency('libmicrohttpd', version: versions['libmicrohttpd'])]
 if dep_https.found()
   gateway_deps += declare_dependency(dependencies: dep_https, compile_args: '-DHAVE_TLS')
 endif

@@ -2,8 +2,8 @@
 # If a library is missing or too old, Meson builds it from its wrap in subprojects/.
 # pip shows this message, too.
 missing = 'libdebros needs its C libraries: ./scripts/setup build installs them'
-dep_uv = dependency('libuv', version: '>=1.40', not_found_message: missing)
-dep_sodium = dependency('libsodium', version: '>=1.0.18', not_found_message: missing)
+dep_uv = dependency('libuv', version: versions['libuv'], not_found_message: missing)
+dep_sodium = dependency('libsodium', version: versions['libsodium'], not_found_message: missing)
 dep_libcrypto = dependency('libcrypto', version: '>=3.0', required: get_option('libcrypto'))
 dep_crypto = [dep_sodium, dep_libcrypto]
 quic = get_option('quic').require(os == 'linux' and not get_option('portable'),
@@ -13,10 +13,10 @@ dep_gnutls = dependency('gnutls', version: '>=3.7.2', required: quic)
 dep_ngtcp2_gnutls = dependency('libngtcp2_crypto_gnutls', required: quic)
 with_quic = dep_ngtcp2.found() and dep_gnutls.found() and dep_ngtcp2_gnutls.found()
 dep_quic = with_quic ? [dep_ngtcp2, dep_ngtcp2_gnutls, dep_gnutls] : []
-dep_proto = dependency('libprotobuf-c', version: '>=1.3', not_found_message: missing)
+dep_proto = dependency('libprotobuf-c', version: versions['libprotobuf-c'], not_found_message: missing)
 dep_jansson = dependency('jansson', not_found_message: missing)
-dep_pcre2 = dependency('libpcre2-8', version: '>=10.32', not_found_message: missing)
-if 'uthash' in get_option('force_fallback_for') or not cc.has_header('uthash.h')
+dep_pcre2 = dependency('libpcre2-8', version: versions['libpcre2-8'], not_found_message: missing)
+if not has_uthash
   add_project_dependencies(dependency('uthash', not_found_message: missing), language: ['c', 'cpp'])
 endif
 # Our own headers include these, so any file may need them.
@@ -27,24 +27,12 @@ dep_malloc = dependency('mimalloc', required: get_option('mimalloc')) # only for
 dep_math = cc.find_library('m', required: false)
 dep_threads = dependency('threads')
 subdir('sqlite')
-# Another libraft has other faults than those that consensus/ repairs, and another memory.
-dep_raft = dependency('raft', version: ['>=0.22.1', '<0.23'],
+dep_raft = dependency('raft', version: versions['raft'],
   not_found_message: 'libdebros needs libraft 0.22.1 (libraft-dev of Debian 13, or of bookworm-backports: scripts/setup installs it)')
 
-protoc_c = find_program('protoc-c', required: false)
-proto_output = ['@BASENAME@.pb-c.h', '@BASENAME@.pb-c.c']
-# Only an archive of `meson dist` has this folder.
-proto_generated = meson.project_source_root() / 'generated'
-if protoc_c.found()
-  proto_gen = generator(protoc_c, output: proto_output,
-    arguments: ['--c_out=@BUILD_DIR@', '--proto_path=@CURRENT_SOURCE_DIR@', '@INPUT@'])
-  meson.add_dist_script(find_program('../scripts/dist-protobuf'), protoc_c.full_path())
-elif import('fs').is_dir(proto_generated)
-  proto_gen = generator(find_program('cp'), output: proto_output,
-    arguments: [proto_generated / proto_output[0], proto_generated / proto_output[1], '@BUILD_DIR@'])
-else
-  error('libdebros needs the program protoc-c: ./scripts/setup build installs it')
-endif
+proto_gen = generator(find_program('protoc-c', '../scripts/proto_to_c.py'),
+  output: ['@BASENAME@.pb-c.h', '@BASENAME@.pb-c.c'],
+  arguments: ['--c_out=@BUILD_DIR@', '--proto_path=@CURRENT_SOURCE_DIR@', '@INPUT@'])
 
 # For the folders that manage the cluster. Reads and writes spend almost no time in them, and gcc
 # needs a quarter less time with -O1.

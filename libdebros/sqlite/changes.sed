@@ -1,5 +1,6 @@
 # Our changes of sqlite3.c. Most keep databases of SQLite 3.40 usable. test/disk/db/build_test.c and
 # test/disk/db/reindex_test.c fail if a new version needs one that no longer fits.
+# All three scripts use only the sed of POSIX: that of macOS silently finds nothing with GNU's patterns.
 
 # A REAL that becomes a text has 15 digits. Full-text indexes, keys and the statements of old logs
 # hold such texts. SQLITE_DBCONFIG_FP_DIGITS would damage indexes: it does not reach the copy of a
@@ -11,12 +12,18 @@
 
 # Triggers on shadow tables, as sqlite-utils makes them. In defensive mode, SQLite could neither
 # read nor restore a schema that has one. The shadow tables stay read-only.
-/cannot create triggers on virtual tables/,+4s/sqlite3ReadOnlyShadowTables(db)/0/
+/cannot create triggers on virtual tables/,/^}/s/sqlite3ReadOnlyShadowTables(db)/0/
 
 # With contentless_unindexed, DROP TABLE leaves the table _content and its rows. Defensive mode
 # then refuses to drop that, and so the index cannot be created again. RENAME forgets it too.
-/^static int sqlite3Fts5\(DropAll\|StorageRename\)(.*{/,/^}/s/pConfig->eContent==FTS5_CONTENT_NORMAL/(& || pConfig->eContent==FTS5_CONTENT_UNINDEXED)/
+/^static int sqlite3Fts5DropAll(.*{/,/^}/s/pConfig->eContent==FTS5_CONTENT_NORMAL/(& || pConfig->eContent==FTS5_CONTENT_UNINDEXED)/
+/^static int sqlite3Fts5StorageRename(.*{/,/^}/s/pConfig->eContent==FTS5_CONTENT_NORMAL/(& || pConfig->eContent==FTS5_CONTENT_UNINDEXED)/
 
 # With detail=none and secure-delete, a row that is replaced makes FTS5 forget the later rows of the
 # transaction that have the same word.
-/^static void fts5FlushOneHash(.*{/,/^}/{/^ *iOff++;$/{N;s/\n *nDoclist = 0;//;}}
+/^static void fts5FlushOneHash(.*{/,/^}/{
+/^ *iOff++;$/{
+N
+s/\n *nDoclist = 0;//
+}
+}

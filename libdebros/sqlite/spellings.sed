@@ -23,7 +23,11 @@ if( dbrIsLongReal(apVal[i]) ) dbrTellSpellings(p->db);
 /const char \*z = /i\
 if( dbrIsLongReal(sqlite3_column_value(pStmt, iCol+1)) ) dbrTellSpellings(p->db);
 }
-/^static int sqlite3Fts5Storage\(IndexInsert($\|Rebuild(.*{\)/,/^}/{
+/^static int sqlite3Fts5StorageIndexInsert($/,/^}/{
+/pText = (const char\*)sqlite3_value_text(pVal);/i\
+if( dbrHasSpellings(pConfig, pVal) ) dbrTellSpellings(pConfig->db);
+}
+/^static int sqlite3Fts5StorageRebuild(.*{/,/^}/{
 /pText = (const char\*)sqlite3_value_text(pVal);/i\
 if( dbrHasSpellings(pConfig, pVal) ) dbrTellSpellings(pConfig->db);
 }

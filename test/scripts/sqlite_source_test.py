@@ -1,4 +1,4 @@
-"""scripts/sqlite-source takes no source without its checksum or Debian's signature."""
+"""sqlite-source and wrap-source take no source without its checksum or Debian's signature."""
 
 import pathlib
 import re
@@ -7,14 +7,14 @@ import unittest
 from project import ROOT, ProjectCase
 
 SCRIPT = "scripts/sqlite-source"
-(VERSION,) = re.findall(r"^version=(.*)", (ROOT / SCRIPT).read_text(), re.M)
+(VERSION,) = re.findall(r'^VERSION = "(.*)"', (ROOT / SCRIPT).read_text(), re.M)
 SYSTEM = pathlib.Path("/etc/os-release").read_text()
 
 
 class Source(ProjectCase):
     def setUp(self) -> None:
         super().setUp()
-        self.copy(SCRIPT)
+        self.copy(SCRIPT, "scripts/wrap-source", "scripts/source_archives.py")
 
     def test_a_newer_source_stays_and_an_older_one_is_not_used(self) -> None:
         for version, code in (VERSION, 0), ("3.100.0", 0), ("3.9.0", 1):
@@ -37,6 +37,19 @@ class Source(ProjectCase):
         self.env["APT_CONFIG"] = str(self.root / "apt.conf")
         self.assertIn("is not signed", self.call(SCRIPT, code=1))
         self.assertFalse((self.root / ".deps/sqlite").exists())
+        self.copy("subprojects/uthash.wrap")
+        self.write("subprojects/packagecache/uthash_2.3.0.orig.tar.gz", "something else")
+        said = self.call("scripts/wrap-source", code=1)
+        self.assertRegex(
+            said, "(?s)does not have the SHA-256.*is not signed.*cannot get uthash"
+        )
+
+    def test_an_unpacked_wrap_gets_our_new_files(self) -> None:
+        self.copy("subprojects/uthash.wrap")
+        self.write("subprojects/packagefiles/uthash/meson.build", "new")
+        self.write("subprojects/uthash-2.3.0/meson.build", "old")
+        self.assertEqual(self.call("scripts/wrap-source", "--unless-unpacked"), "")
+        self.assertEqual(self.call("cat", "subprojects/uthash-2.3.0/meson.build"), "new")
 
 
 if __name__ == "__main__":

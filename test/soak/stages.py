@@ -275,6 +275,8 @@ def systems() -> Iterator[Stage]:
         needs = ["scripts/setup chroot", *(f"test/soak/debian {version} {x}" for x in steps)]
         about = "the demo, then the tests, in a fresh chroot; 25 minutes for each"
         yield Stage(f"debian-{version}", about, needs, [], limit_per_command=True)
+    about = "the demo in a chroot with only compilers and Python, without root"
+    yield Stage("from-source", about, ["scripts/setup chroot"], ["test/soak/from-source"])
 
 
 def manual() -> Iterator[Stage]:

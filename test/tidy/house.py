@@ -264,7 +264,7 @@ MAX_COLUMNS = 90
 MAX_FUNCTION_LINES = 60
 
 # Sources that no machine of ours wrote by hand, or that are data.
-NOT_OURS = ['subprojects/', 'generated/', 'test/vectors/', 'test/interop/node_modules/']
+NOT_OURS = ['subprojects/', 'test/vectors/', 'test/interop/node_modules/']
 
 # Only command/feature_gates.[ch] may name a certain level, compare one, or spell a version.
 LEVEL = r'(\w*feature_level(\.used|\(\w*\))?|dbr_agent_level\(\w*\)|DBR_(FEATURE|LEVEL)_\w+)'
