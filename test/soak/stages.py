@@ -279,6 +279,16 @@ def systems() -> Iterator[Stage]:
     yield Stage("from-source", about, ["scripts/setup chroot"], ["test/soak/from-source"])
 
 
+def windows() -> Iterator[Stage]:
+    needs = ["scripts/setup build wine"]
+    for name, names, about in (
+        ("disk", "files log store", "files, log and store of the Windows build, in wine"),
+        ("api", "os multi api cpp examples", "its calls in C and C++"),
+        ("cluster", "cluster", "a Windows member leads Linux members, and is killed"),
+    ):
+        yield Stage(f"wine-{name}", about, needs, [f"scripts/test-windows {names}"])
+
+
 def manual() -> Iterator[Stage]:
     """The first commands of the pages that install or compile. A chroot gets the packages."""
     chroot = "test/soak/debian 12"
@@ -310,6 +320,7 @@ def plan(seeds: int = 100000, seconds: int = 60, garbage: int = 7200) -> list[St
         comparisons(),
         *released(),
         *systems(),
+        *windows(),
         *manual(),
         *histories(seeds),
         *topics(seeds),

@@ -216,17 +216,16 @@ static void callbacks_keep_their_threads(void **state)
 static void the_log_stays_on_threads_of_the_library(void **state)
 {
     (void)state;
-    if (!HAS_LOAN) {
-        skip();
-    }
     open_client(RING, on_line);
-    AWAIT(dbr_loop_borrow(client->loop));
+    AWAIT(dbr_loop_borrow(client->loop) == HAS_LOAN);
     int before = n_callbacks;
-    for (unsigned i = 0; i < 2 * DBR_LOG_SINK_WAITING; i++) {
-        dbr_log(&client->logger, DEBROS_LOG_DEBUG, "test", "line %u", i);
+    if (HAS_LOAN) {
+        for (unsigned i = 0; i < 2 * DBR_LOG_SINK_WAITING; i++) {
+            dbr_log(&client->logger, DEBROS_LOG_DEBUG, "test", "line %u", i);
+        }
+        dbr_loop_give_back(client->loop);
+        AWAIT(n_callbacks > before + (int)DBR_LOG_SINK_WAITING);
     }
-    dbr_loop_give_back(client->loop);
-    AWAIT(n_callbacks > before + (int)DBR_LOG_SINK_WAITING);
     start_borrower();
     assert_int_equal(n_on_callers, 0);
     end_borrower();

@@ -48,35 +48,36 @@ static void end(bool commits)
     tx = 0;
 }
 
-static void print_columns(FILE *out, const debros_result *result)
+#define TEXT_SIZE 512
+#define APPEND(text, ...)                                                                \
+    (void)snprintf((text) + strlen(text), TEXT_SIZE - strlen(text), __VA_ARGS__)
+
+static void print_columns(char *text, const debros_result *result)
 {
     for (size_t i = 0; i < result->n_columns; i++) {
-        (void)fprintf(out, "%s:%s ", result->columns[i], result->types[i]);
+        APPEND(text, "%s:%s ", result->columns[i], result->types[i]);
     }
 }
 
 /* `wanted` has the columns, the parameters, and r or w, with e for EXPLAIN. */
 static void check(const char *sql, const char *wanted)
 {
-    char text[512] = "";
+    char text[TEXT_SIZE] = "";
     debros_sql req = {.statements = &(debros_statement){sql}, .n_statements = 1};
     if (call(&req, true) != 0) {
         fail_msg("%s: %s", sql, req.base.detail);
     }
     assert_int_equal(req.n_results, 3);
-    FILE *out = fmemopen(text, sizeof(text), "w");
-    print_columns(out, req.results);
-    (void)fputs("| ", out);
+    print_columns(text, req.results);
+    APPEND(text, "| ");
     for (size_t i = 0; i < req.results[1].n_rows; i++) {
         const debros_value *name = &req.results[1].cells[i];
         bool has_name = name->type == DEBROS_TEXT;
-        (void)fprintf(out, "%.*s ", has_name ? (int)name->as.bytes.len : 1,
-                      has_name ? (const char *)name->as.bytes.data : "-");
+        APPEND(text, "%.*s ", has_name ? (int)name->as.bytes.len : 1,
+               has_name ? (const char *)name->as.bytes.data : "-");
     }
     const debros_value *kind = req.results[2].cells;
-    (void)fprintf(out, "| %s%s", kind[0].as.integer ? "r" : "w",
-                  kind[1].as.integer ? "e" : "");
-    (void)fclose(out);
+    APPEND(text, "| %s%s", kind[0].as.integer ? "r" : "w", kind[1].as.integer ? "e" : "");
     debros_release(client, &req.base);
     if (strcmp(text, wanted) != 0) {
         fail_msg("%s: %s", sql, text);
@@ -85,15 +86,13 @@ static void check(const char *sql, const char *wanted)
 
 static void check_as_run(const char *sql)
 {
-    char texts[2][512] = {"", ""};
+    char texts[2][TEXT_SIZE] = {"", ""};
     for (int i = 0; i < 2; i++) {
         debros_sql req = {.statements = &(debros_statement){sql}, .n_statements = 1};
         if (call(&req, i == 0) != 0) {
             fail_msg("%s: %s", sql, req.base.detail);
         }
-        FILE *out = fmemopen(texts[i], sizeof(texts[i]), "w");
-        print_columns(out, req.results);
-        (void)fclose(out);
+        print_columns(texts[i], req.results);
         debros_release(client, &req.base);
     }
     assert_string_equal(texts[0], texts[1]);

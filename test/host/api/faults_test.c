@@ -60,25 +60,11 @@ static void *heap_realloc(void *data, void *ptr, size_t size)
     return fails(RAFT_MEMORY) ? NULL : realloc(ptr, size);
 }
 
-static void *heap_aligned_alloc(void *data, size_t alignment, size_t size)
-{
-    (void)data;
-    return fails(RAFT_MEMORY) ? NULL : aligned_alloc(alignment, size);
-}
-
-static void heap_aligned_free(void *data, size_t alignment, void *ptr)
-{
-    (void)data;
-    (void)alignment;
-    free(ptr);
-}
-
+/* Only the I/O of libraft, which we do not use, asks for aligned memory. */
 static struct raft_heap heap = {.malloc = heap_malloc,
                                 .free = heap_free,
                                 .calloc = heap_calloc,
-                                .realloc = heap_realloc,
-                                .aligned_alloc = heap_aligned_alloc,
-                                .aligned_free = heap_aligned_free};
+                                .realloc = heap_realloc};
 
 /* ---- The script ------------------------------------------------------------------ */
 

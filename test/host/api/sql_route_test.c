@@ -20,8 +20,8 @@ static const char *const reads[] = {
 
 static const char *const writes[] = {
     "; /* SELECT */ insert into t VALUES (1) RETURNING n",
-    "WITH RECURSIVE a(n) AS (SELECT (1)), b AS (SELECT '(') INSERT INTO t SELECT n FROM "
-    "a",
+    ("WITH RECURSIVE a(n) AS (SELECT (1)), b AS (SELECT '(') INSERT INTO t SELECT n "
+     "FROM a"),
     "REPLACE INTO t VALUES (2)",
     "UPDATE t SET n = 3",
     "DELETE FROM t",
