@@ -368,10 +368,12 @@ static char *subfolder_of(const struct sim_disk *disk, const struct name *name,
     if (slash == NULL) {
         return NULL;
     }
-    char *whole = strndup(name->path, (size_t)(slash - name->path));
+    char *whole = strdup(name->path);
+    whole[slash - name->path] = '\0';
     bool is_first = !has_below(disk->names, name, whole);
+    char *last = is_first ? strdup(whole + (rest - name->path)) : NULL;
     free(whole);
-    return is_first ? strndup(rest, (size_t)(slash - rest)) : NULL;
+    return last;
 }
 
 /* ---- Faults ---------------------------------------------------------------------- */

@@ -1,6 +1,8 @@
 /* Checkpoints beside the applier: background.h, wal_plan.h and vfs/wal_checkpoint.h. */
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "leading.h"
 #include "store/internal.h"

@@ -1,6 +1,7 @@
 /* Many namespaces in a store that may have few of them open. */
 #include "store/idle/idle.h"
 
+#include <pthread.h>
 #include <stdio.h>
 
 #include "staging.h"

@@ -1,6 +1,8 @@
 /* Dirty pages: write_back.h and vfs/dirty.h. */
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "base/rng.h"
 #include "leading.h"
