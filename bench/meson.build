@@ -57,9 +57,9 @@ benchmark('topics', executable('topics_bench', 'topics_bench.c', dependencies: d
   c_args: '-D_DEFAULT_SOURCE'), timeout: 120)
 benchmark('start', executable('start_bench', 'start_bench.c', dependencies: dep_inside),
   args: [libdebros] + (with_cli ? [debros] : []), timeout: 120)
-if with_cli
+if with_cli and dep_https.found()
   benchmark('http', executable('http_bench', 'http_bench.c', c_args: '-D_DEFAULT_SOURCE',
-    dependencies: [dep_inside, dependency('gnutls')]), args: debros, timeout: 600)
+    dependencies: [dep_inside, dep_https]), args: debros, timeout: 600)
 endif
 benchmark('dht', executable('dht_bench', 'dht_bench.c', '../test/net/dht/world.c', '../test/net/dht/world_liars.c',
   '../test/lib/timeline.c',  dependencies: dep_inside), timeout: 300)
