@@ -3,7 +3,8 @@
 set -eu
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
-out=$("$1" "$dir/node")
+out=$(${MESON_EXE_WRAPPER:-} "$1" "$dir/node")
+out=$(printf %s "$out" | tr -d '\r')
 expected='1 hello
 2 world
 2 rows'

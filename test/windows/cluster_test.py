@@ -6,7 +6,6 @@ scripts/test-windows runs it. DEBROS_MEMBER names member.exe.
 
 import os
 import pathlib
-import shutil
 
 from harness import Process, run
 from nodes import Nodes, NodesCase, eventually, main
@@ -22,8 +21,6 @@ class MixedNodes(Nodes):
         if n != WINDOWS:
             super().launch(n, *more)
             return
-        os.makedirs(self.dir(n), exist_ok=True)
-        shutil.copy(f"{self.dir(1)}/operator.key", self.dir(n))
         folder = "Z:" + self.dir(n).replace("/", "\\")
         invite = more[1:]
         program = os.environ["DEBROS_MEMBER"]
