@@ -5,11 +5,16 @@ committed, and runs a node with each. That builds the library twice: scripts/soa
     try_git.py
 """
 import os
+import pathlib
 import subprocess
+import sys
 import tempfile
 import venv
 
 ROOT = os.path.realpath(os.path.join(os.path.dirname(__file__), '../..'))
+sys.path.append(f'{ROOT}/test/python')
+from first_query import first_query  # noqa: E402
+
 URL = f'git+file://{ROOT}'
 IN_PYTHON = '''
 import debros
@@ -39,6 +44,7 @@ def main():
         python = f'{folder}/v/bin/python'
         run(python, '-m', 'pip', 'install', '--quiet', URL, folder=folder)
         assert run(python, '-c', IN_PYTHON, folder=folder) == 'it works'
+        first_query(pathlib.Path(folder, 'v'))
 
         with open(f'{folder}/package.json', 'w', encoding='utf-8') as file:
             file.write('{"type": "module"}')

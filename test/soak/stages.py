@@ -255,12 +255,22 @@ def extremes() -> list[Stage]:
     return family("extremes", "the longest and deepest input of all SQL", PROGRAM, parts)
 
 
+def wheels() -> Iterator[Stage]:
+    for name, target, setup, about in (
+        ("wheel-musl", "linux-x64-musl", "zig", "the loader of musl takes the wheels"),
+        ("wheel", "linux-x64-glibc", "zig", "each Python installs its wheel, and tests it"),
+        ("wheel-arm64", "linux-arm64-glibc", "arm64", "the wheels run a node under qemu-user"),
+        ("wheel-wine", "win32-x64", "wine", "the wheels for Windows pass their tests in wine"),
+    ):
+        needs = [f"scripts/setup {setup}", f"scripts/release {target} wheel"]
+        checks = [f"test/python/try_wheel.py {target}"]
+        yield Stage(name, about, needs, checks, limit_per_command=True)
+
+
 def systems() -> Iterator[Stage]:
-    wheel = "scripts/package wheel && /usr/bin/python3 test/python/try_wheel.py"
     for name, check, about in (
         ("subproject", "test/readme/try_subproject.py", "the library as a subproject of Meson"),
         ("from-git", "test/readme/try_git.py", "pip and npm build from the repository"),
-        ("wheel", wheel, "the wheel of the Python package"),
         ("coverage", "scripts/coverage", "the tests in C run enough lines of each file"),
         ("docs", "scripts/docs", "the manual builds as a site"),
         ("arm64", "scripts/test-arm64", "quick tests and a mixed cluster under qemu-user"),
@@ -321,6 +331,7 @@ def plan(seeds: int = 100000, seconds: int = 60, garbage: int = 7200) -> list[St
         *released(),
         *systems(),
         *windows(),
+        *wheels(),
         *manual(),
         *histories(seeds),
         *topics(seeds),

@@ -34,7 +34,7 @@ def main() -> NoReturn:
     for ignored_by_python in signal.SIGPIPE, signal.SIGXFSZ:
         signal.signal(ignored_by_python, signal.SIG_DFL)
     try:
-        os.execv(program, [program.resolve(), *sys.argv[1:]])
+        os.execv(program, [str(program.resolve()), *sys.argv[1:]])
     except OSError as error:
         sys.exit(f"debros: cannot run {program}: {error.strerror}. Install the package again.")
 
