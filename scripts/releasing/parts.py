@@ -41,6 +41,6 @@ class Parts:
         targets = json.loads((self.folder / "meson-info/intro-targets.json").read_text())
         addon = next(x for x in targets if x["filename"][0].endswith("/debros.node"))
         link = next(x["parameters"] for x in addon["target_sources"] if "linker" in x)
-        files = [x for x in link if x.endswith(".a") and not x.startswith("bindings/")]
+        files = [x for x in link if x.endswith(".a") and not x.startswith(("bindings/", "-"))]
         cross.ninja(self.folder, *files)
         return [str(self.folder / x) for x in files] + [x for x in link if x.startswith("-l")]
