@@ -45,6 +45,18 @@ namespace
     _exit(exit_failed);
 }
 
+// npx starts the program by a shell, and passes SIGTERM only to that shell.
+bool is_child_of_npx()
+{
+    const char *event = std::getenv("npm_lifecycle_event");
+    const char *script = std::getenv("npm_lifecycle_script");
+    if (event == nullptr || script == nullptr || std::strcmp(event, "npx") != 0) {
+        return false;
+    }
+    std::string name = script;
+    return name == "debros" || name == "'debros'" || name == "\"debros\"";
+}
+
 } // namespace
 
 pid_t spawn_self(const std::vector<std::string> &args, const std::string &log)
@@ -83,12 +95,20 @@ pid_t spawn_self(const std::vector<std::string> &args, const std::string &log)
 
 void follow_parent()
 {
-#ifndef DBR_LINUX
+    bool is_of_npx = is_child_of_npx();
+    if (is_of_npx) {
+        ::unsetenv("npm_lifecycle_script"); // descendants have other parents
+    }
+#ifdef DBR_LINUX
+    if (is_of_npx) {
+        prctl(PR_SET_PDEATHSIG, SIGTERM);
+    }
+#else
     const char *number = std::getenv(parent_variable);
-    if (number == nullptr) {
+    if (number == nullptr && !is_of_npx) {
         return;
     }
-    pid_t parent = std::atoi(number);
+    pid_t parent = number != nullptr ? std::atoi(number) : ::getppid();
     ::unsetenv(parent_variable);
     sigset_t all, before;
     sigfillset(&all);

@@ -11,7 +11,8 @@ namespace cli
 // Starts this program with `args` (without its name). stdout and stderr are appended to
 // `log`. The child ends when this process ends. Throws Failure.
 pid_t spawn_self(const std::vector<std::string> &args, const std::string &log);
-// Call it at the start of the program: it is the part of such a child.
+// Call it at the start of the program: it is the part of such a child. A program that
+// npx has started ends with its parent too.
 void follow_parent();
 
 // How a process has ended: "exited with 5" or "was killed by signal 9 (Killed)".

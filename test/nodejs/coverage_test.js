@@ -32,6 +32,7 @@ test('what npm finds by a URL is the same package', () => {
   const inner = require('../../bindings/node/package.json');
   const outer = require('../../package.json');
   assert.equal(outer.version, inner.version);
+  assert.equal(outer.bin.debros, `bindings/node/${inner.bin.debros}`);
   assert.deepEqual(outer.engines, inner.engines);
   assert.deepEqual(outer.peerDependencies, inner.peerDependencies);
   assert.deepEqual(outer.peerDependenciesMeta, inner.peerDependenciesMeta);

@@ -18,8 +18,8 @@ before(async () => {
   folder = fs.mkdtempSync(path.join(nodes.top, 'project-'));
   fs.mkdirSync(path.join(folder, 'data'));
   fs.mkdirSync(path.join(folder, 'node_modules'));
-  fs.symlinkSync(nodes.top, path.join(folder, 'data', 'dev'));
-  fs.symlinkSync(path.join(root, 'bindings', 'node'), path.join(folder, 'node_modules', 'debros'));
+  nodes.showAt(path.join(folder, 'data', 'dev'));
+  pages.linkPackages(path.join(root, 'bindings/node'), path.join(folder, 'node_modules/debros'));
 });
 
 after(() => nodes.stop());
@@ -49,7 +49,7 @@ test('docs/use/node.md', () => {
 
 for (const [page, tool] of [['drizzle', 'drizzle-orm'], ['kysely', 'kysely'], ['knex', 'knex']]) {
   test(`docs/use/${page}.md`, () => {
-    fs.symlinkSync(path.join(root, 'bindings/node/node_modules', tool),
+    pages.linkPackages(path.join(root, 'bindings/node/node_modules', tool),
       path.join(folder, 'node_modules', tool));
     const text = fs.readFileSync(path.join(root, 'docs', 'use', `${page}.md`), 'utf8');
     assert.match(run(/^```js\n(.*?)^```$/ms.exec(text)[1]), /^\[ \{ name: '\w+', count: 2 \} \]/);
@@ -64,12 +64,15 @@ test('the knexfile of docs/use/knex.md', () => {
   fs.mkdirSync(path.join(folder, 'migrations'));
   fs.writeFileSync(path.join(folder, 'migrations', '1.js'),
     'exports.up = exports.down = (db) => db.raw("CREATE TABLE migrated(a)");');
-  const done = spawnSync(process.execPath, ['node_modules/knex/bin/cli.js', 'migrate:latest'],
+  const knex = path.dirname(require.resolve('knex', { paths: [folder] }));
+  const done = spawnSync(process.execPath, [path.join(knex, 'bin/cli.js'), 'migrate:latest'],
     { cwd: folder, encoding: 'utf8', timeout: 120000 });
   assert.match(done.stdout, /1 migrations/, done.stderr);
 });
 
-test('examples/node/table.js', async () => {
+const skip = process.platform === 'win32' && 'it needs signals';
+
+test('examples/node/table.js', { skip }, async () => {
   const example = path.join(root, 'examples', 'node', 'table.js');
   const program = path.join(folder, 'table.js');
   fs.copyFileSync(example, program);

@@ -12,7 +12,7 @@ const { Worker } = require('node:worker_threads');
 const debros = require('../../bindings/node');
 
 const PACKAGE = JSON.stringify(require.resolve('../../bindings/node'));
-const top = fs.mkdtempSync(path.join(os.tmpdir(), 'debros-node-'));
+const top = fs.mkdtempSync(path.join(os.tmpdir(), 'debros nöde-'));
 const first = path.join(top, 'first');
 const listen = ['/ip4/127.0.0.1/tcp/0'];
 
@@ -62,6 +62,16 @@ test('a worker thread may be ended while its node writes and tells its log', asy
     await setTimeout(30 * i);
     await worker.terminate();
   }
+});
+
+test('workers may load the package one after the other, without the main thread', () => {
+  const text = `require(${PACKAGE}).startNode(${JSON.stringify(first)})
+    .then((node) => node.unref().queryValue('SELECT 1')).then(console.log);`;
+  const program = `const start = () => new worker_threads.Worker(process.argv[1], { eval: true });
+    start().on('exit', start);`;
+  const done = spawnSync(process.execPath, ['-e', program, text],
+    { encoding: 'utf8', timeout: 60000 });
+  assert.deepEqual([done.status, done.stdout], [0, '1\n1\n'], done.stderr);
 });
 
 test('a node keeps the process, until it is closed or told not to', () => {

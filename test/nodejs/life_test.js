@@ -70,14 +70,17 @@ test('a process may exit in the middle', () => {
 
 test('a client that nobody can reach is closed, unless somebody waits for it', () => {
   assert.equal(run(`
-    const threads = () => require('node:fs').readdirSync('/proc/self/task').length;
+    const watcher = await connect(node);
+    const count = async () => (process.platform === 'linux'
+      ? require('node:fs').readdirSync('/proc/self/task').length
+      : Number(/^debros_connections (.*)/m.exec((await watcher.metrics()).text)[1]));
     const { kv } = await connect(node);
     const news = connect(node).then((db) => db.subscribe('news'));
     const message = await news.then((subscription) => [subscription.next()]);
-    const before = threads();
+    const before = await count();
     for (let i = 0; i < 3; i++) await connect(node).then((db) => db.query('SELECT 1'));
-    console.log(threads() > before);
-    while (threads() > before) await new Promise((resolve) => setTimeout(resolve, 10, gc()));
+    console.log(await count() > before);
+    while (await count() > before) await new Promise((resolve) => setTimeout(resolve, 10, gc()));
     await kv.put('kept', '');
     await (await connect(node)).publish('news', 'hello');
     console.log(String((await message[0]).value.payload));`, '--expose-gc'), 'true\nhello\n');

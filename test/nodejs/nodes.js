@@ -1,6 +1,8 @@
 'use strict';
-// Real nodes for tests: the program, in a folder that goes with them.
+// Real nodes for tests: the program, in a folder that goes with them. Windows has no program, so
+// there a node runs in this process.
 
+const assert = require('node:assert/strict');
 const { execFileSync, spawn } = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
@@ -34,6 +36,11 @@ class Nodes {
     throw new Error('debros dev has ended');
   }
 
+  /** Clients find the nodes in the folder `top` too. */
+  showAt(top) {
+    fs.symlinkSync(this.top, top);
+  }
+
   kill(folder) {
     process.kill(Number(fs.readFileSync(path.join(folder, 'node.pid'), 'utf8')), 'SIGKILL');
   }
@@ -46,4 +53,34 @@ class Nodes {
   }
 }
 
-module.exports = { Nodes };
+class EmbeddedNodes extends Nodes {
+  static async start(count = 1, { forRestore = false } = {}) {
+    assert.equal(count, 1);
+    const { init, startNode } = require('../../bindings/node');
+    const nodes = new EmbeddedNodes(count);
+    const [folder] = nodes.folders;
+    if (forRestore) { // only the program can make such a folder
+      fs.cpSync(process.env.DEBROS_FOR_RESTORE, folder, { recursive: true });
+    } else {
+      await init(folder);
+    }
+    nodes.node = await startNode(folder,
+      { listen: ['/ip4/127.0.0.1/tcp/0'], mdns: false, nodeName: 'node1' });
+    await nodes.node.query('SELECT 1');
+    return nodes;
+  }
+
+  /** A client needs only these files. */
+  showAt(top) {
+    for (const name of ['node1/peer.info', 'node1/operator.key']) {
+      fs.cpSync(path.join(this.top, name), path.join(top, name));
+    }
+  }
+
+  async stop() {
+    await this.node.close();
+    fs.rmSync(this.top, { recursive: true, maxRetries: 3 });
+  }
+}
+
+module.exports = { Nodes: process.platform === 'win32' ? EmbeddedNodes : Nodes };

@@ -143,8 +143,8 @@ test('docs/use/prisma.md', async (t) => {
   for (const name of ['data', 'generated', 'node_modules']) {
     fs.mkdirSync(path.join(project, name), { recursive: true });
   }
-  fs.symlinkSync(nodes.top, path.join(project, 'data/dev'));
-  fs.symlinkSync(path.join(__dirname, '../../bindings/node'), `${project}/node_modules/debros`);
+  nodes.showAt(path.join(project, 'data/dev'));
+  pages.linkPackages(path.join(__dirname, '../../bindings/node'), `${project}/node_modules/debros`);
   fs.writeFileSync(path.join(project, 'generated/index.js'),
     `const { PrismaClient } = require('../../generated'); exports.PrismaClient = ${PatientClient}`);
   const program = /^```js\n(.*?)^```$/ms.exec(page)[1];

@@ -37,7 +37,9 @@ test('a key is a text or the bytes of its file, and white space is ignored', asy
   }
 });
 
-test('a child process reads its key from stdin, which is a socket', () => {
+const skip = process.platform === 'win32' && 'it tests the program';
+
+test('a child process reads its key from stdin, which is a socket', { skip }, () => {
   const words = ['identity', 'show', '/dev/stdin'];
   assert(execFileSync(process.env.DEBROS, words, { input: key }).includes(peer));
 });

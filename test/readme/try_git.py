@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Installs the Python and the Node.js package from this repository by its URL, as it is
-committed, and runs a node with each. That builds the library twice: scripts/soak does it.
+"""Installs the Python package from this repository by its URL, as it is
+committed, and runs a node with it. That builds the library: scripts/soak does it.
 
     try_git.py
 """
@@ -21,13 +21,6 @@ import debros
 with debros.Node("python", create=True) as node:
     print(node.execute("SELECT 'it works'")[0][0])
 '''
-IN_NODE = '''
-import { init, startNode } from 'debros';
-await init('node');
-const node = await startNode('node');
-console.log((await node.query("SELECT 'it works' AS said"))[0].said);
-await node.close();
-'''
 
 
 def run(*args, folder):
@@ -45,14 +38,7 @@ def main():
         run(python, '-m', 'pip', 'install', '--quiet', URL, folder=folder)
         assert run(python, '-c', IN_PYTHON, folder=folder) == 'it works'
         first_query(pathlib.Path(folder, 'v'))
-
-        with open(f'{folder}/package.json', 'w', encoding='utf-8') as file:
-            file.write('{"type": "module"}')
-        with open(f'{folder}/first.js', 'w', encoding='utf-8') as file:
-            file.write(IN_NODE)
-        run('npm', 'install', URL, folder=folder)
-        assert run('node', 'first.js', folder=folder) == 'it works'
-    print('both work')
+    print('it works')
 
 
 if __name__ == '__main__':

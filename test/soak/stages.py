@@ -255,6 +255,24 @@ def extremes() -> list[Stage]:
     return family("extremes", "the longest and deepest input of all SQL", PROGRAM, parts)
 
 
+def npm_packages() -> Iterator[Stage]:
+    version = "$(.deps/bin/node -p 'require(\"./package.json\").version')"
+    install = "test/nodejs/run --test-reporter=spec test/nodejs/package_test.js"
+    for name, target, setup, about in (
+        ("npm", "linux-x64-glibc", "zig", "the npm archive works without a compiler"),
+        ("npm-musl", "linux-x64-musl", "other-nodes", "its tests in a Node.js with musl"),
+        ("npm-arm64", "linux-arm64-glibc", "other-nodes", "its tests under qemu-user"),
+        ("npm-wine", "win32-x64", "wine", "its tests in a Node.js for Windows, in wine"),
+    ):
+        archive = f"dist/debros-{version}-{target}.tgz"
+        needs = [*PROGRAM, f"scripts/setup {setup}", f"scripts/release {target} npm"]
+        checks = [f"DEBROS_PACKAGE={archive} {install}"] if name == "npm" else []
+        checks.append(f"test/nodejs/try-archive {archive}")
+        yield Stage(name, about, needs, checks, limit_per_command=True)
+    check = f'DEBROS_PACKAGE="git+file://$PWD" {install}'
+    yield Stage("npm-git", "npm builds from the repository", ["scripts/setup node"], [check])
+
+
 def wheels() -> Iterator[Stage]:
     for name, target, setup, about in (
         ("wheel-musl", "linux-x64-musl", "zig", "the loader of musl takes the wheels"),
@@ -270,7 +288,7 @@ def wheels() -> Iterator[Stage]:
 def systems() -> Iterator[Stage]:
     for name, check, about in (
         ("subproject", "test/readme/try_subproject.py", "the library as a subproject of Meson"),
-        ("from-git", "test/readme/try_git.py", "pip and npm build from the repository"),
+        ("from-git", "test/readme/try_git.py", "pip builds from the repository"),
         ("coverage", "scripts/coverage", "the tests in C run enough lines of each file"),
         ("docs", "scripts/docs", "the manual builds as a site"),
         ("arm64", "scripts/test-arm64", "quick tests and a mixed cluster under qemu-user"),
@@ -332,6 +350,7 @@ def plan(seeds: int = 100000, seconds: int = 60, garbage: int = 7200) -> list[St
         *systems(),
         *windows(),
         *wheels(),
+        *npm_packages(),
         *manual(),
         *histories(seeds),
         *topics(seeds),

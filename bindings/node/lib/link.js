@@ -1,13 +1,13 @@
 'use strict';
-// Converts the requests of one connection to promises. The library makes a socket readable
-// when there are answers and events. Node.js polls it only while somebody waits for them.
+// Converts the requests of one connection to promises. It keeps the process alive only while
+// somebody waits for an answer or an event.
 
-const net = require('node:net');
 const { offAbort, onAbort } = require('./abort');
 const { isArrayBuffer, isDate } = require('node:util').types;
 const native = require('./native');
 const { classes, makeError, fromNative } = require('./errors');
 const { NO_SCOPE, scopeAnswered, scopeOf } = require('./scope');
+const { makeWaker } = require('./waker');
 
 const CLOSED = 0; // debros_event_type: the last event of a subscription
 const AT_ONCE = 1024; // answers and events in one turn of the loop
@@ -33,10 +33,10 @@ function copyOf(value) {
 }
 
 // A client that the program cannot reach any more is closed: a hot reload leaves one behind each
-// time. So its socket refers to it weakly, and it is in this set while answers or events can come.
+// time. So its waker refers to it weakly, and it is in this set while answers or events can come.
 const inUse = new Set();
-const forgotten = new FinalizationRegistry(({ socket, connection }) => {
-  socket.destroy();
+const forgotten = new FinalizationRegistry(({ waker, connection }) => {
+  waker.destroy();
   connection.destroy();
   native.countMemory(-WEIGHT);
 });
@@ -44,7 +44,7 @@ const forgotten = new FinalizationRegistry(({ socket, connection }) => {
 class Link {
   #isClient;
   #native;
-  #socket;
+  #waker;
   #waiting = []; // by the number of the request
   #underWay = 0;
   #mostUnderWay; // half of the library's limit, because others need requests too
@@ -64,17 +64,14 @@ class Link {
     this.#mostWithFirst = Math.ceil((config.maxPending || MAX_PENDING) * 3 / 4);
     try {
       this.#native = new native.Connection(config);
+      this.#waker = makeWaker(this.#native, Link.#drainer(new WeakRef(this)));
     } catch (error) {
+      this.#native?.destroy();
       throw fromNative(error);
     }
-    this.#socket = new net.Socket({
-      fd: this.#native.eventFd(),
-      writable: false,
-      onread: { buffer: Buffer.alloc(16), callback: Link.#drainer(new WeakRef(this)) },
-    });
-    this.#socket.unref();
+    this.#waker.unref();
     this.#isClient = config.client;
-    forgotten.register(this, { socket: this.#socket, connection: this.#native }, this);
+    forgotten.register(this, { waker: this.#waker, connection: this.#native }, this);
     native.countMemory(WEIGHT);
   }
 
@@ -87,7 +84,7 @@ class Link {
 
   #noteUse() {
     const isUsed = !this.#isClient || this.#holds > 0 || this.#subscriptions.size > 0;
-    inUse[isUsed && !this.#socket.destroyed ? 'add' : 'delete'](this);
+    inUse[isUsed && !this.#waker.destroyed ? 'add' : 'delete'](this);
   }
 
   /** Creates a link after its node or client has started. */
@@ -306,14 +303,14 @@ class Link {
   /** Keeps the process alive, like a timer, until release() was called as often. */
   hold() {
     if (this.#holds++ === 0) {
-      this.#socket.ref();
+      this.#waker.ref();
       this.#noteUse();
     }
   }
 
   release() {
     if (--this.#holds === 0) {
-      this.#socket.unref();
+      this.#waker.unref();
       this.#noteUse();
     }
   }
@@ -352,7 +349,7 @@ class Link {
     if (forgotten.unregister(this)) {
       native.countMemory(-WEIGHT);
     }
-    this.#socket.destroy();
+    this.#waker.destroy();
     this.#noteUse();
     this.#tell(this.#native.destroy());
   }

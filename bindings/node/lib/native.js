@@ -4,18 +4,17 @@
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
+const manifest = require('../package.json');
+const { archiveFor, systemOf, thisSystem } = require('./system');
 
-// Next.js and @vercel/nft copy what such an expression names. It must name the whole folder,
-// because the C libraries are beside debros.node.
+// Next.js and @vercel/nft copy what such an expression names.
 const FOLDER = path.join(__dirname, '..', 'native', `${process.platform}-${process.arch}`);
 
 const LIBC = 'libc.so.6';
 
 const howToBuild = (file) => `debros has no compiled part for this machine: there is no ${file}.
-In a checkout of libdebros on Debian, this brings the C libraries and builds it:
-
-    ./scripts/setup node
-    npm run build --prefix bindings/node
+Install ${archiveFor(thisSystem())}. Or install from a checkout or a git URL, and
+let npm run the package's scripts: --ignore-scripts leaves it without its compiled part.
 
 A bundler cannot take it in: leave the package out of the bundle, as --external:debros does.
 For Next.js, add this to next.config.js:
@@ -37,20 +36,30 @@ function find() {
   return path.join(FOLDER, names.find((name) => name.endsWith('.node')) ?? 'debros.node');
 }
 
+const notFound = (message) => Object.assign(new Error(message), { code: 'MODULE_NOT_FOUND' });
+
 function load() {
+  // npm checks this too, but people copy node_modules into containers.
+  const [madeFor, system] = [systemOf(manifest), thisSystem()];
+  if (madeFor && madeFor !== system) {
+    throw notFound(`this package of debros is for ${madeFor}, but this Node.js is for ${system}: `
+      + `install ${archiveFor(system)}`);
+  }
   // Tests use the file of their own build.
   const file = process.env.DEBROS_NATIVE || find();
   if (!fs.existsSync(file)) {
-    const error = new Error(howToBuild(file));
-    error.code = 'MODULE_NOT_FOUND';
-    throw error;
+    throw notFound(howToBuild(file));
   }
-  // Node.js contains another libuv, and Deno and Bun have functions with its names. With DEEPBIND
-  // the library uses the one that it was built with. Only the first dlopen() of a file decides.
-  const { RTLD_NOW, RTLD_DEEPBIND = 0 } = os.constants.dlopen;
   const module = { exports: {} };
-  preload(file, RTLD_NOW | RTLD_DEEPBIND);
-  process.dlopen(module, file, RTLD_NOW | RTLD_DEEPBIND);
+  if (system.endsWith('-glibc')) {
+    // A build from source can use the system's libuv and SQLite. Node.js, Deno and Bun have
+    // functions with the same names, which DEEPBIND hides. Only the first dlopen() decides.
+    const { RTLD_NOW, RTLD_DEEPBIND } = os.constants.dlopen;
+    preload(file, RTLD_NOW | RTLD_DEEPBIND);
+    process.dlopen(module, file, RTLD_NOW | RTLD_DEEPBIND);
+  } else {
+    process.dlopen(module, path.toNamespacedPath(file));
+  }
   return module.exports;
 }
 

@@ -41,6 +41,10 @@ class AnyThread
     {
         function_.Unref(env_);
     }
+    void ref()
+    {
+        function_.Ref(env_);
+    }
     void call(Call call)
     {
         auto waiting = std::make_unique<Call>(std::move(call));

@@ -11,13 +11,18 @@
 #include <optional>
 #include <string>
 #include <type_traits>
-#include <unistd.h>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "apart.hpp"
 #include "to_js.hpp"
+
+#ifdef _WIN32
+#include "waker_windows.hpp"
+#else
+#include <fcntl.h>
+#endif
 
 namespace debros_js
 {
@@ -81,17 +86,31 @@ class Connection
     }
     ~Connection()
     {
-        end_apart();
+        end_threads();
     }
     Connection(const Connection &) = delete;
     Connection &operator=(const Connection &) = delete;
 
+#ifdef _WIN32
+    // `wake` is called when drain() would return something.
+    void wake_by(Napi::Function wake)
+    {
+        waker_.emplace(node().event_fd(), wake);
+    }
+    void keep_process(bool is_kept)
+    {
+        if (waker_) {
+            waker_->keep_process(is_kept);
+        }
+    }
+#else
     // A duplicate that is readable when drain() would return something. The caller closes
     // it.
     int event_fd()
     {
-        return dup(node().event_fd());
+        return fcntl(node().event_fd(), F_DUPFD_CLOEXEC, 0);
     }
+#endif
 
     // Returns at most `max` answers and events, as an array of triples. For an answer:
     // the number of the request, its status, and the result or [detail, statement]. For
@@ -114,7 +133,7 @@ class Connection
     // answer.
     Napi::Value destroy(napi_env env)
     {
-        end_apart();
+        end_threads();
         return listen(env, [this] { node_.reset(); });
     }
 
@@ -761,9 +780,12 @@ class Connection
         };
         return apart_.begin(told, std::move(work));
     }
-    // Blocking calls use the node, so they must end first.
-    void end_apart()
+    // Other threads use the node, so they must end first.
+    void end_threads()
     {
+#ifdef _WIN32
+        waker_.reset();
+#endif
         locks_.release_all();
         if (node_ && !apart_.is_empty()) {
             node_->stop().then([](const debros::Result<debros::Done> &) {});
@@ -867,6 +889,9 @@ class Connection
         std::uint32_t subscription;
     };
 
+#ifdef _WIN32
+    std::optional<Waker> waker_;
+#endif
     Locks locks_;
     Apart apart_;
     std::unordered_map<std::uint64_t, Awaited> awaited_; // by feed

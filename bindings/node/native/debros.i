@@ -8,6 +8,16 @@
 #include "from_js.hpp"
 #include "log.hpp"
 #include "sql_session.hpp"
+
+extern "C" {
+#include "os/library.h"
+}
+%}
+
+/* Node.js unloads an addon at the end of the worker thread that has loaded it. libuv and
+ * SQLite keep threads, hooks and memory for the whole process. */
+%init %{
+dbr_library_pin(&swig_module);
 %}
 
 %include <stdint.i>

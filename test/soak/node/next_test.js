@@ -74,7 +74,7 @@ for (const bundler of ['--turbopack', '--webpack']) {
     const [server] = fs.globSync(['server.js', 'app-*/server.js'], { cwd: moved });
     await withServer([server], { ...options, cwd: moved }, async (get) => {
       const { files } = await get(0);
-      assert(files.find((name) => name.includes('libjansson')).startsWith(moved), files.join());
+      assert(files.find((name) => name.endsWith('debros.node')).startsWith(moved), files.join());
       assert(!files.some((name) => name.startsWith(project)), files.join());
     });
   });
