@@ -79,8 +79,8 @@ def install_on_linux(wheel: Path, home: Path) -> Command:
 def install_in_wine(wheel: Path, home: Path) -> Command:
     wine, scripts = ROOT / "scripts/wine", Path("venv/Scripts").absolute()
     os.environ["WINEPATH"] = f"Z:{home};Z:{home}/Library/bin"
-    run(wine, home / "python.exe", "-m", "venv", "--without-pip", "venv")
-    python: Command = [wine, scripts / "python.exe"]
+    run("cp", "-r", home, "venv")  # the module venv needs CopyFile2(), which wine 8 lacks
+    python: Command = [wine, scripts.parent / "python.exe"]
     (pip,) = home.glob("Lib/ensurepip/_bundled/pip-*.whl")
     run(*python, f"Z:{pip}/pip", "--isolated", "install", "--no-index", f"Z:{wheel}")
     for command in [wine, scripts / "debros.exe"], [*python, "-m", "debros"]:
@@ -105,7 +105,7 @@ def load_with_musl(wheel: Path) -> None:
 
 
 def run_tests(python: Command, platform: Platform, version: str, names: list[str]) -> bool:
-    (packages,) = Path("venv").glob("[Ll]ib/**/site-packages")
+    packages = "venv/Lib/site-packages"
     libraries = ["alembic", "django", "gevent", "tzdata"]
     pip = [*python, "-m", "pip", "install"]
     if platform.system == "windows":  # wine gets no network

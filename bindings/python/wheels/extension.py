@@ -33,8 +33,10 @@ def compile_for(platform: Platform, python: str, quick: bool) -> Path:
     sources = sorted(SOURCES.glob("*.cpp"))
     subprocess.run([ROOT / "scripts/join-sources", joined, *sources], check=True)
     flags = ["-std=c++17", "-O0" if quick else "-O2", "-DNDEBUG", "-fvisibility=hidden"]
-    linux = ["-DDBR_LINUX", "-fno-plt"]
-    flags += {"windows": ["-DMS_WIN64="], "macos": []}.get(platform.system, linux)
+    flags += {
+        "windows": ["-DPYBIND11_EXPORT_EXCEPTION=", "-DMS_WIN64="],
+        "macos": ["-DPYBIND11_EXPORT_EXCEPTION="],
+    }.get(platform.system, ["-DDBR_LINUX", "-fno-plt"])
     flags += ["-Icpp", "-Icpp/include", "-Ilibdebros/include", "-MD", "-MF", f"{out}.d"]
     for folder in pybind11.get_include(), headers(platform.conda, python, work):
         flags += ["-isystem", str(folder)]
