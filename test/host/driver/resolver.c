@@ -11,6 +11,17 @@
 
 #define EXPORTED __attribute__((visibility("default")))
 
+/* A static program has no dlsym(). There the linker redirects the calls of libuv. */
+#ifdef RESOLVER_WRAPS
+__typeof__(getaddrinfo) __real_getaddrinfo, __wrap_getaddrinfo;
+__typeof__(freeaddrinfo) __real_freeaddrinfo, __wrap_freeaddrinfo;
+#define getaddrinfo  __wrap_getaddrinfo
+#define freeaddrinfo __wrap_freeaddrinfo
+#define REAL(name)   ((void *)__real_##name)
+#else
+#define REAL(name) dlsym(RTLD_NEXT, #name)
+#endif
+
 struct entry {
     struct addrinfo info;
     struct sockaddr_in address;
@@ -42,7 +53,7 @@ EXPORTED int getaddrinfo(const char *node, const char *service,
                          const struct addrinfo *hints, struct addrinfo **out)
 {
     int (*real)(const char *, const char *, const struct addrinfo *, struct addrinfo **);
-    *(void **)&real = dlsym(RTLD_NEXT, "getaddrinfo");
+    *(void **)&real = REAL(getaddrinfo);
     return strcmp(node, "two.test") == 0 ? two(service, out)
                                          : real(node, service, hints, out);
 }
@@ -50,7 +61,7 @@ EXPORTED int getaddrinfo(const char *node, const char *service,
 EXPORTED void freeaddrinfo(struct addrinfo *info)
 {
     void (*real)(struct addrinfo *);
-    *(void **)&real = dlsym(RTLD_NEXT, "freeaddrinfo");
+    *(void **)&real = REAL(freeaddrinfo);
     if (info != NULL && info->ai_flags == RESOLVER_OURS) {
         free(info); /* it is the first member of its entry */
     } else if (info != NULL) {
