@@ -51,8 +51,7 @@ def native(parts: Parts) -> None:
         files |= {place: parts.folder / "libdebros" / name for place, name in library.items()}
         files |= below(ROOT / "cpp/include", "include")
         files["include/debros.h"] = ROOT / "libdebros/include/debros.h"
-    kind = target.name.removesuffix("-musl").removesuffix("-glibc")
-    pack(kind, files, as_zip=target.system == "windows")
+    pack(target.machine, files, as_zip=target.system == "windows")
 
 
 def sources() -> None:

@@ -14,6 +14,11 @@ class Target:
         return self.triple.split("-")[0]
 
     @property
+    def machine(self) -> str:
+        """The name without the C library."""
+        return "-".join(self.name.split("-")[:2])
+
+    @property
     def is_musl(self) -> bool:
         return self.triple.endswith("-musl")
 

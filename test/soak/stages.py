@@ -317,6 +317,19 @@ def windows() -> Iterator[Stage]:
         yield Stage(f"wine-{name}", about, needs, [f"scripts/test-windows {names}"])
 
 
+def artefacts() -> Iterator[Stage]:
+    targets = [f"linux-{cpu}-{libc}" for cpu in ("x64", "arm64") for libc in ("musl", "glibc")]
+    for target in [*targets, "win32-x64", "darwin-arm64"]:
+        needs = ["scripts/setup artefacts" + (" wine" if target == "win32-x64" else "")]
+        needs += [f"scripts/release {target} {kind}" for kind in ("archive", "wheel", "npm")]
+        checks = [f"test/artefacts/check.py {target}"]
+        about = "the files of a release: licences, imports, exports, and a run if possible"
+        yield Stage(f"release-{target}", about, needs, checks, limit_per_command=True)
+    about = "the processor time of the static build"
+    yield Stage("static-speed", about, PROGRAM, ["bench/compare-static"], True)
+    yield Stage("musl", "the tests in C with musl", [], ["scripts/test-musl"])
+
+
 def manual() -> Iterator[Stage]:
     """The first commands of the pages that install or compile. A chroot gets the packages."""
     chroot = "test/soak/debian 12"
@@ -351,6 +364,9 @@ def plan(seeds: int = 100000, seconds: int = 60, garbage: int = 7200) -> list[St
         *windows(),
         *wheels(),
         *npm_packages(),
+
+
+        *artefacts(),
         *manual(),
         *histories(seeds),
         *topics(seeds),
