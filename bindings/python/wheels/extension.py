@@ -77,7 +77,7 @@ def check_symbols(platform: Platform, extension: Path) -> None:
         exported, unbound = {entry.name for entry in binary.get_export().entries}, set()
     elif platform.system == "macos":
         # zig has no export lists there. But macOS binds each name to its own library.
-        allowed = re.compile(r"_debros_|__mh_|___dso_handle")
+        allowed = re.compile(r"_debros_|__mh_|___dso_handle|__Z(nw|na|dl|da)")  # new, delete
         exported = {x.name[1:] for x in binary.exported_symbols if not allowed.match(x.name)}
         flat_lookup = -2
         unbound = {x.symbol.name for x in binary.bindings if x.library_ordinal == flat_lookup}
