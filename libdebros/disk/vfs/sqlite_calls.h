@@ -119,6 +119,9 @@
 
 #ifdef DBR_SQLITE_DEFINES_CALLS
 #define DBR_SQLITE_NAME(name) __typeof__(sqlite3_##name) dbr_sqlite3_##name;
+#elif defined(__APPLE__) /* its symbols begin with an underscore */
+#define DBR_SQLITE_NAME(name)                                                            \
+    __typeof__(sqlite3_##name) sqlite3_##name __asm__("_dbr_sqlite3_" #name);
 #else
 #define DBR_SQLITE_NAME(name)                                                            \
     __typeof__(sqlite3_##name) sqlite3_##name __asm__("dbr_sqlite3_" #name);
