@@ -16,7 +16,9 @@ VERSION: str = re.findall(r"\bversion: '(.*?)'", (ROOT / "meson.build").read_tex
 def run(*command: str | Path, cwd: Path = ROOT, quiet: bool = False) -> str:
     """Ends the script if the command fails. With `quiet`, it returns the output."""
     pipe = subprocess.PIPE if quiet else None
-    done = subprocess.run(command, cwd=cwd, stdout=pipe, stderr=pipe, errors="replace")
+    done = subprocess.run(
+        command, cwd=cwd, stdout=pipe, stderr=pipe, errors="replace", check=False
+    )
     if done.returncode != 0:
         said = (done.stdout + done.stderr).splitlines()[-30:] if quiet else []
         line = shlex.join(map(str, command))

@@ -364,8 +364,6 @@ def plan(seeds: int = 100000, seconds: int = 60, garbage: int = 7200) -> list[St
         *windows(),
         *wheels(),
         *npm_packages(),
-
-
         *artefacts(),
         *manual(),
         *histories(seeds),
