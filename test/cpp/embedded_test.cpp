@@ -6,6 +6,8 @@
 #include "cmocka.hpp"
 #include "folder.h"
 
+#include <sys/stat.h>
+
 namespace
 {
 
@@ -184,6 +186,21 @@ void only_a_token_of_the_own_cluster_is_ignored(void ** /*state*/)
     assert_int_equal(Node(config).start().wait().error().err(), DEBROS_EEXISTS);
 }
 
+void a_temporary_file_takes_a_backup_and_goes(void ** /*state*/)
+{
+    Node node = start(new_cluster("temporary"));
+    node.sql().exec("CREATE TABLE t(a)").get();
+    struct stat info{};
+    std::string path;
+    {
+        debros::detail::TemporaryFile file;
+        path = file.path();
+        node.backup(debros::Backup{path});
+        assert_int_equal(stat(path.c_str(), &info), 0);
+    }
+    assert_int_equal(stat(path.substr(0, path.rfind('/')).c_str(), &info), -1);
+}
+
 } // namespace
 
 int main()
@@ -197,6 +214,7 @@ int main()
         cmocka_unit_test(an_inline_callback_cannot_wait),
         cmocka_unit_test(port_0_is_the_last_port_if_that_is_free),
         cmocka_unit_test(only_a_token_of_the_own_cluster_is_ignored),
+        cmocka_unit_test(a_temporary_file_takes_a_backup_and_goes),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -84,8 +84,8 @@ static void tell(const struct dbr_core *core, enum dbr_reach reach)
     static const char *const texts[] = {
         [DBR_REACH_DIRECT] = "this member needs no relay any more",
         [DBR_REACH_PARTLY] = "this member reaches some members only through a relay",
-        [DBR_REACH_HIDDEN] = "this member needs a relay, and no member dials it: others "
-                             "are preferred as voters"};
+        [DBR_REACH_HIDDEN] = ("this member needs a relay, and no member dials it: "
+                              "others are preferred as voters")};
     dbr_log(core->config.logger, DEBROS_LOG_INFO, "cluster", "%s", texts[reach]);
 }
 

@@ -82,8 +82,9 @@ static void threads_begin_once_and_take_turns(void **state)
                          0);
     }
     dbr_mutex_lock(&lock);
-    for (int n = 0; n_done < 4; n++) {
-        assert_true(dbr_cond_wait_until(&changed, &lock, UINT64_MAX) && n < 20);
+    int n_waits = 0;
+    while (n_done < 4) {
+        assert_true(dbr_cond_wait_until(&changed, &lock, UINT64_MAX) && n_waits++ < 20);
     }
     dbr_mutex_unlock(&lock);
     for (int i = 0; i < 4; i++) {
