@@ -33,6 +33,8 @@ def compile_for(platform: Platform, python: str, quick: bool) -> Path:
     sources = sorted(SOURCES.glob("*.cpp"))
     subprocess.run([ROOT / "scripts/join-sources", joined, *sources], check=True)
     flags = ["-std=c++17", "-O0" if quick else "-O2", "-DNDEBUG", "-fvisibility=hidden"]
+    # A wheel has its own C++ runtime, so it must share nothing with other users of pybind11.
+    flags.append('-DPYBIND11_COMPILER_TYPE="_debros"')
     flags += {
         "windows": ["-DPYBIND11_EXPORT_EXCEPTION=", "-DMS_WIN64="],
         "macos": ["-DPYBIND11_EXPORT_EXCEPTION="],
