@@ -3,6 +3,7 @@
 
 #include "consensus/read_lease.h"
 #include "driver/loop.h"
+#include "os/clock.h"
 #include "test.h"
 
 static dbr_time removed_at;
@@ -16,7 +17,7 @@ static bool exists(struct dbr_fs *fs, const char *path)
 static int remove_file(struct dbr_fs *fs, const char *path)
 {
     assert_true(exists(fs, path));
-    removed_at = dbr_loop_boot_ms();
+    removed_at = dbr_clock_boot_ms();
     return 0;
 }
 
@@ -24,7 +25,7 @@ static void the_mark_stays_until_the_promises_have_ended(void **state)
 {
     (void)state;
     static const struct dbr_fs_ops ops = {.exists = exists, .remove = remove_file};
-    dbr_time began_at = dbr_loop_boot_ms();
+    dbr_time began_at = dbr_clock_boot_ms();
     dbr_lease_mark_outlast(&(struct dbr_fs){.ops = &ops});
     assert_true(removed_at >= began_at + DBR_READ_LEASE_MAX_MS);
 }
