@@ -28,6 +28,8 @@ namespace cli
 
 constexpr size_t line_max = 16 << 20; // more than a transaction may have
 
+#ifdef HAVE_LIBEDIT
+
 static std::string history_file()
 {
     std::string state = environment("XDG_STATE_HOME");
@@ -39,8 +41,6 @@ static std::string history_file()
     std::filesystem::create_directories(state + "/debros", error);
     return state.empty() || error ? "" : state + "/debros/sql_history";
 }
-
-#ifdef HAVE_LIBEDIT
 
 // libedit supports only one such function in a program.
 static LineReader::Complete complete_word;
