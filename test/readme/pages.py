@@ -91,7 +91,7 @@ def for_the_soak(page: str) -> list[str]:
 def confirm(test: str, ran: list[str]) -> None:
     """`ran` has the commands and programs that the file `test` has run with success."""
     lines = "\n".join(["", *ran, ""])
-    for page in FOLLOWED[str(pathlib.Path(test).resolve().relative_to(ROOT))]:
+    for page in FOLLOWED[pathlib.Path(test).resolve().relative_to(ROOT).as_posix()]:
         for command in first_commands(page):
             has_run = INSTALLS.match(command) or f"\n{command}\n" in lines
             assert has_run, f"{page}: {test} has not run this as it is printed:\n{command}"
