@@ -59,6 +59,9 @@ def run(*command: str | Path) -> str:
 
 def audit(wheel: Path, platform: Platform) -> None:
     said = " ".join(run(TOOLS / "auditwheel", "show", wheel).split())
+    if platform.system == "musl":  # auditwheel knows only Alpine's name of the C library
+        assert re.search(r'required by the wheel: { "libc.so": \S+ }', said), said
+        return
     found = re.search(r'following platform tag: "m\w+linux_(\d+)_(\d+)_', said)
     ours = [int(number) for number in platform.tag.split("_")[1:3]]
     assert found and [int(found[1]), int(found[2])] <= ours, said
