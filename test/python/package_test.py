@@ -9,7 +9,9 @@ import enum
 import os
 import pathlib
 import pickle
+import re
 import signal
+import socket
 import sqlite3
 import tempfile
 import threading
@@ -141,7 +143,7 @@ class Blocking(unittest.TestCase):
         refused = (
             (array.array("d", [1]), "tobytes"), (memoryview(array.array("i", [1])), "tobytes"),
             (datetime.timedelta(1), "total_seconds"), (enum.Enum("N", "one").one, "its value"),
-            (pathlib.Path("a"), r"PosixPath.*str\(\)"), ([1], "list.*json"), (1j, "complex"))
+            (pathlib.Path("a"), r"Path.*str\(\)"), ([1], "list.*json"), (1j, "complex"))
         with self.connect() as db:
             for value, expected in stored:
                 self.assertEqual(db.fetch_value("SELECT ?", (value,)), expected)
@@ -231,7 +233,7 @@ class Blocking(unittest.TestCase):
         with node.subscribe("node") as subscription:
             node.publish("node", "x")
             self.assertEqual(next(subscription).author, node.peer_id)
-        with self.assertRaisesRegex(debros.BusyError, folder):
+        with self.assertRaisesRegex(debros.BusyError, re.escape(folder)):
             debros.Node(folder, create=True).open()
 
     def test_the_library_logs_where_python_does(self):
@@ -499,7 +501,7 @@ class Blocking(unittest.TestCase):
             self.assertEqual([(len(m), m.http_url, m.rtt) for m in db.members()], [(6, "", 0.0)])
             self.assertEqual([(m.route, m.needs_relay) for m in db.members()], [("", False)])
             self.assertEqual([(m.name, m.zone) for m in db.members()],
-                             [(os.uname().nodename[:63], "")])
+                             [(socket.gethostname()[:63], "")])
             self.assertEqual({(len(p), p.route) for p in db.peers() if p.connected}, {(12, "tcp")})
             self.assertIn("quorum", [c.name for c in db.health().checks])
             self.assertIn(db.peer_id, [peer.id for peer in db.peers()])

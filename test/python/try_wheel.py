@@ -83,6 +83,7 @@ def install_in_wine(wheel: Path, home: Path) -> Command:
     wine, scripts = ROOT / "scripts/wine", Path("venv/Scripts").absolute()
     os.environ["WINEPATH"] = f"Z:{home};Z:{home}/Library/bin"
     run("cp", "-r", home, "venv")  # the module venv needs CopyFile2(), which wine 8 lacks
+    Path("venv/DLLs/_wmi.pyd").unlink(missing_ok=True)  # optional, and it ends wine 8
     python: Command = [wine, scripts.parent / "python.exe"]
     (pip,) = home.glob("Lib/ensurepip/_bundled/pip-*.whl")
     run(*python, f"Z:{pip}/pip", "--isolated", "install", "--no-index", f"Z:{wheel}")
