@@ -6,6 +6,7 @@ dep_cli11 = dependency('CLI11', version: versions['CLI11'])
 # Files in other encodings than UTF-8: in the C library, or beside it.
 if os == 'darwin'
   # Each Mac has it, but a cross compiler lacks the stub of Apple's SDK.
+  # Only the programs name it: zig would repeat it for each archive, which dyld can refuse.
   dep_iconv = declare_dependency(link_args: ['-L' + meson.current_source_dir() / 'macos', '-liconv'])
 else
   dep_iconv = dependency('iconv')
@@ -16,7 +17,7 @@ edit_args = dep_edit.found() ? ['-DHAVE_LIBEDIT'] : []
 
 dep_debros_headers = dep_debros_cpp.partial_dependency(includes: true, compile_args: true)
 dep_yaml = dependency('yaml-0.1', version: versions['yaml-0.1'])
-cli_deps = [dep_cli11, dep_jansson, dep_iconv, dep_edit, dep_yaml, dep_sqlite, dep_threads,
+cli_deps = [dep_cli11, dep_jansson, dep_edit, dep_yaml, dep_sqlite, dep_threads,
   dep_uv, dep_session, gateway_deps, declare_dependency(include_directories: gateway_inc)]
 
 cli_groups = {
@@ -91,7 +92,7 @@ cli_cold = static_library('dbr_cli_cold', cli_units['commands'], cli_units['pars
 cli_parts = [cli_hot, cli_cold]
 # With the SQL functions of a node, for the files that users bring, and the key of an HTTP token.
 dep_cli = declare_dependency(link_with: [cli_parts, lib_db, lib_vfs, lib_files, lib_os, lib_command, lib_access, lib_multi, lib_crypto, lib_base],
-  dependencies: [dep_debros_cpp, cli_deps, dep_sqlite_static],
+  dependencies: [dep_debros_cpp, cli_deps, dep_iconv, dep_sqlite_static],
   include_directories: '.')
 # The library is found from where the program is installed, wherever that is.
 to_top = []
@@ -106,7 +107,7 @@ debros = executable('debros', 'main.cpp', link_whole: cli_hot, dependencies: dep
 # the program of the Debian package and of scripts/release.
 debros_whole = executable('debros-whole', objects: debros.extract_all_objects(recursive: false),
   link_whole: cli_hot, link_with: [cli_cold] + layers, build_by_default: false,
-  dependencies: [dep_malloc, cli_deps, dep_sqlite_static, dep_uv, dep_crypto, dep_proto, dependency('raft', static: true)])
+  dependencies: [dep_malloc, cli_deps, dep_iconv, dep_sqlite_static, dep_uv, dep_crypto, dep_proto, dependency('raft', static: true)])
 
 # Tab in a shell, and the man page: the program itself knows them.
 completions = []
