@@ -90,10 +90,11 @@ LIBRARIES = [
         {"libedit": "-ledit -ltinfo"},
     ),
     # With musl's malloc(), a read takes twice the time. As C++, its `new` can throw.
+    # Without __USE_ISOC11, it leaves aligned_alloc() to musl, and its free() then crashes.
     Library(
         "mimalloc",
         """$CXX -O2 -DNDEBUG -DMI_MALLOC_OVERRIDE -fno-builtin-malloc -ftls-model=initial-exec \
-            -Wno-date-time -Iinclude -x c++ -c src/static.c -o static.o
+            -D__USE_ISOC11 -Wno-date-time -Iinclude -x c++ -c src/static.c -o static.o
         $AR rcs $prefix/lib/libmimalloc.a static.o""",
         {"mimalloc": "-lmimalloc -pie"},
     ),
