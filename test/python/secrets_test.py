@@ -79,7 +79,7 @@ class Secrets(unittest.TestCase):
                     self.fail("no error")
 
     def test_the_bytes_of_a_key_file_in_a_variable_are_refused(self):
-        raw = os.fsdecode(b"\x08\x01\x12\x40" + b"\xf3k" * 32)
+        raw = (b"\x08\x01\x12\x40" + b"\xf3k" * 32).decode(errors="surrogateescape")
         for node in self.address, self.code:
             with self.assertRaisesRegex(debros.InvalidError, "identity export"):
                 debros.connect(node, identity=raw).open()
