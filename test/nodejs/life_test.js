@@ -43,7 +43,7 @@ test('it finds another member while the node of the folder is down', async () =>
 
 /** A program with `connect`, that ends by itself. */
 function run(program, ...flags) {
-  const text = `const { connect } = require(${PACKAGE}); const node = process.argv[1];
+  const text = `const { connect, newIdentity } = require(${PACKAGE}); const node = process.argv[1];
     (async () => { ${program} })();`;
   const done = spawnSync(process.execPath, [...flags, '-e', text, nodes.folders[0]],
     { encoding: 'utf8', timeout: 120000 });
@@ -78,8 +78,13 @@ test('a client that nobody can reach is closed, unless somebody waits for it', (
     const news = connect(node).then((db) => db.subscribe('news'));
     const message = await news.then((subscription) => [subscription.next()]);
     const before = await count();
-    for (let i = 0; i < 3; i++) await connect(node).then((db) => db.query('SELECT 1'));
+    const clients = await Promise.all([1, 2, 3].map(async (i) => {
+      const identity = node + '-client' + i; // the metric counts keys
+      await watcher.grant('default', 'reader', await newIdentity(identity));
+      return connect(node, { identity }).then((db) => db.query('SELECT 1').then(() => db));
+    }));
     console.log(await count() > before);
+    clients.length = 0;
     while (await count() > before) await new Promise((resolve) => setTimeout(resolve, 10, gc()));
     await kv.put('kept', '');
     await (await connect(node)).publish('news', 'hello');
