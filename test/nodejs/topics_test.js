@@ -93,6 +93,13 @@ test('a subscription ends with its signal', async () => {
   assert.equal((await quiet.next()).done, true);
 });
 
+test('no answer is lost when this thread and that of the client wake at once', async () => {
+  for (let i = 0; i < 200; i++) {
+    (await db.subscribe('short')).close();
+    await assert.rejects(db.subscribe('a..b'), debros.InvalidError);
+  }
+});
+
 test('wrong subscriptions are refused', async () => {
   await assert.rejects(db.subscribe('a..b'), debros.InvalidError);
   await assert.rejects(db.subscribe('a', { overflow: 'all' }), /'oldest', 'newest' or 'close'/);

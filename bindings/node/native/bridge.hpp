@@ -119,6 +119,9 @@ class Connection
     Napi::Value drain(std::uint32_t max, napi_env env)
     {
         debros::Node &from = node();
+#ifdef _WIN32
+        waker_->rearm();
+#endif
         return listen(env, [&from, max] { from.dispatch(max); });
     }
 

@@ -43,16 +43,19 @@ class Waker
     {
         is_kept ? wake_.ref() : wake_.unref();
     }
+    // After this, the next byte wakes again.
+    void rearm()
+    {
+        WSANETWORKEVENTS events;
+        (void)WSAEnumNetworkEvents(socket_, nullptr, &events);
+        std::array<char, 16> bytes;
+        (void)recv(socket_, bytes.data(), bytes.size(), 0);
+    }
 
   private:
     static void CALLBACK on_readable(void *data, BOOLEAN /*has_timed_out*/)
     {
         auto *self = static_cast<Waker *>(data);
-        // After these two calls, the next byte sets the event again.
-        WSANETWORKEVENTS events;
-        (void)WSAEnumNetworkEvents(self->socket_, nullptr, &events);
-        std::array<char, 16> bytes;
-        (void)recv(self->socket_, bytes.data(), bytes.size(), 0);
         // If a call waits already, it stands for this one too.
         self->wake_.call([](Napi::Env, const Napi::Function &wake) { wake.Call({}); });
     }

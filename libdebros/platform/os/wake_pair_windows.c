@@ -38,8 +38,12 @@ void dbr_wake_pair_close(struct dbr_wake_pair *pair)
 
 void dbr_wake_pair_signal(const struct dbr_wake_pair *pair)
 {
+    /* wine refuses a send() while that of another thread has not returned. */
+    static SRWLOCK lock = SRWLOCK_INIT;
     char byte = 1;
+    AcquireSRWLockExclusive(&lock);
     (void)send((SOCKET)pair->writer, &byte, 1, 0);
+    ReleaseSRWLockExclusive(&lock);
 }
 
 bool dbr_wake_pair_is_signaled(const struct dbr_wake_pair *pair)
