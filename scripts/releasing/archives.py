@@ -9,7 +9,7 @@ from . import cross, wraps
 from .parts import Parts
 from .project import DIST, ROOT, VERSION, run
 
-# The places in the archive, and the names in the build.
+# The places in the archive, and the names in the build. Building the first makes both.
 LIBRARIES = {
     "windows": {"bin/debros.dll": "debros.dll", "lib/debros.lib": "debros.dll.a"},
     "darwin": {f"lib/libdebros{x}.dylib": f"libdebros{x}.dylib" for x in [".0", ""]},
@@ -46,8 +46,7 @@ def native(parts: Parts) -> None:
     if parts.program:
         files["bin/debros"] = parts.program
     if library := LIBRARIES.get(target.system):
-        names = [x for x in library.values() if not x.endswith(".a")]
-        cross.ninja(parts.folder, *(f"libdebros/{name}" for name in names))
+        cross.ninja(parts.folder, f"libdebros/{next(iter(library.values()))}")
         files |= {place: parts.folder / "libdebros" / name for place, name in library.items()}
         files |= below(ROOT / "cpp/include", "include")
         files["include/debros.h"] = ROOT / "libdebros/include/debros.h"
