@@ -64,9 +64,7 @@
 extern "C" {
 #endif
 
-#if defined(_WIN32) && defined(DEBROS_BUILDING_DLL)
-#define DEBROS_API __declspec(dllexport)
-#elif defined(__GNUC__) && !defined(_WIN32)
+#if defined(__GNUC__) && !defined(_WIN32)
 #define DEBROS_API __attribute__((visibility("default")))
 #else
 #define DEBROS_API
