@@ -86,8 +86,9 @@ cli_how = {'include_directories': inc, 'dependencies': [dep_debros_headers, cli_
 cli_hot = static_library('dbr_cli', cli_units['top'], cli_units['load'], cli_units['sqltext'], gateway_sources,
   cpp_args: edit_args, kwargs: cli_how)
 # The rest mostly waits for a node. With -Og, the compiler needs half of the time.
+# The build ends with these units, so the shortest is the last.
 cold_args = get_option('optimization') == '2' ? cxx.get_supported_arguments('-Og', '-Wno-maybe-uninitialized') : []
-cli_cold = static_library('dbr_cli_cold', cli_units['commands'], cli_units['parser'], cli_units['control'],
+cli_cold = static_library('dbr_cli_cold', cli_units['commands'], cli_units['control'], cli_units['parser'],
   cpp_args: edit_args + cold_args, kwargs: cli_how)
 cli_parts = [cli_hot, cli_cold]
 # With the SQL functions of a node, for the files that users bring, and the key of an HTTP token.
