@@ -18,7 +18,8 @@ constexpr unsigned member_count = 3;
 debros::Node start_member(const std::filesystem::path &folder, debros::Node *first)
 {
     debros::Config config;
-    config.data_dir = folder.string();
+    const auto path = folder.u8string(); // on Windows, string() is not UTF-8
+    config.data_dir.assign(path.begin(), path.end());
     config.listen = {"/ip4/127.0.0.1/tcp/0"}; // later starts take the same port again
     if (!std::filesystem::exists(folder / "cluster.json")) {
         if (first == nullptr) {

@@ -4,7 +4,7 @@ set -eu
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 for expected in '2 visits' '4 visits'; do
-    out=$(${MESON_EXE_WRAPPER:-} "$1" "$dir/data")
+    out=$(${MESON_EXE_WRAPPER:-} "$1" "$dir/données")
     out=$(printf %s "$out" | tr -d '\r')
     if [ "$out" != "$expected" ]; then
         printf 'cluster printed "%s", and not "%s"\n' "$out" "$expected" >&2
