@@ -84,6 +84,13 @@ class Artefacts:
                 names = binaries.open_imports(file, TARGET.system) - known
                 self.assertEqual([x for x in names if not OF_THE_HOST.match(x)], [], file)
 
+        @unittest.skipUnless(TARGET.system == "linux", "these are properties of ELF")
+        def test_it_is_hardened(self) -> None:
+            for file in self.binaries:
+                headers = output("llvm-readelf", "--segments", "--dynamic", file)
+                for pattern in "type is DYN", "GNU_RELRO", "BIND_NOW", "GNU_STACK.* RW ":
+                    self.assertRegex(headers, pattern, file)
+
         def test_a_library_exports_only_its_interface(self) -> None:
             # zig has no export lists for macOS, so some names of C++ and of the linker remain.
             allowed = self.entry + ("|_" if TARGET.system == "darwin" else "")
@@ -96,6 +103,12 @@ class Artefacts:
 class Archive(Artefacts.Case):
     pattern = f"{TARGET.machine}.{'zip' if TARGET.system == 'windows' else 'tar.gz'}"
     entry = "debros_"
+
+    def test_the_compiler_protects_the_stack(self) -> None:
+        source = self.work / "array.c"
+        source.write_text("void use(int *); void f(void) { int a[2]; use(a); }")
+        output(*compiler(TARGET), "-O2", "-c", source, "-o", self.work / "array.o")
+        self.assertIn("__stack_chk_fail", output("llvm-nm", self.work / "array.o"))
 
     @unittest.skipIf(TARGET.system == "linux", "it has no library")
     def test_programs_link_with_the_library(self) -> None:
@@ -114,7 +127,6 @@ class Archive(Artefacts.Case):
     def test_the_program_is_static_and_runs_a_node(self) -> None:
         (program,) = self.binaries
         self.assertEqual(binaries.libraries(program), [])
-        self.assertRegex(output("llvm-readelf", "-h", program), r"Type: +DYN", "it has no ASLR")
         verbose = ["sh", "-c", 'MIMALLOC_VERBOSE=1 "$@" --version 2>&1', "sh"]
         self.assertIn("mimalloc: ", output(*verbose, *QEMU, program))
         start = self.work / "debros"
