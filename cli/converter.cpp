@@ -5,6 +5,7 @@
 #include <cctype>
 #include <cerrno>
 #include <cstdint>
+#include <utility>
 
 #include <iconv.h>
 
@@ -47,21 +48,48 @@ void *open_iconv(std::string encoding)
     return reinterpret_cast<std::intptr_t>(opened) == -1 ? nullptr : opened;
 }
 
-// The place of the first pair that is outside of JIS X 0208. musl would read another
-// character there.
-std::size_t find_wrong_shift_jis(std::string_view bytes)
+int convert_part(iconv_t state, std::string &out, std::string_view &bytes)
 {
-    for (std::size_t at = 0; at + 1 < bytes.size(); at++) {
-        auto first = static_cast<unsigned char>(bytes[at]);
-        auto second = static_cast<unsigned char>(bytes[at + 1]);
-        if (first >= 0x80 && (first < 0xa1 || first > 0xdf)) {
-            if (first > 0xea || second < 0x40 || second > 0xfc) {
-                return at;
-            }
-            at++;
+    char text[converted_part_bytes];
+    char *to = text;
+    std::size_t room = sizeof text;
+    auto *in = const_cast<char *>(bytes.data());
+    std::size_t left = bytes.size();
+    std::size_t done = ::iconv(state, left > 0 ? &in : nullptr, &left, &to, &room);
+    int error = done == SIZE_MAX ? errno : 0;
+    out.append(text, static_cast<std::size_t>(to - text));
+    bytes.remove_prefix(bytes.size() - left);
+    return error;
+}
+
+// musl would read some character for a pair that is outside of JIS X 0208.
+bool is_wrong_shift_jis(std::string_view pair)
+{
+    auto second = static_cast<unsigned char>(pair[1]);
+    return static_cast<unsigned char>(pair[0]) > 0xea || second < 0x40 || second > 0xfc;
+}
+
+// Converts one character at a time, to correct musl.
+int convert_jis(iconv_t state, bool is_shift_jis, std::string &out,
+                std::string_view &bytes)
+{
+    for (std::size_t size = 1; size <= bytes.size(); size++) {
+        std::string_view one = bytes.substr(0, size);
+        bool is_wrong = is_shift_jis && size == 2 && is_wrong_shift_jis(one);
+        int error = is_wrong ? EILSEQ : convert_part(state, out, one);
+        if (error == EINVAL) {
+            continue;
         }
+        if (error != 0) {
+            return error;
+        }
+        // The wide backslash must not begin an escape of JSON.
+        if (size == 2 && out.back() == '\\') {
+            out.replace(out.size() - 1, 1, "\uff3c");
+        }
+        bytes.remove_prefix(std::exchange(size, 0));
     }
-    return std::string_view::npos;
+    return bytes.empty() ? 0 : EINVAL;
 }
 
 } // namespace
@@ -76,7 +104,8 @@ Converter::Converter(const std::string &encoding) : iconv_(open_iconv(encoding))
                                   : "`iconv --list` prints all names"));
     }
     std::string name = letters_and_digits(encoding);
-    checks_shift_jis_ = is_musl && (name == "SHIFTJIS" || name == "SJIS");
+    is_shift_jis_ = name == "SHIFTJIS" || name == "SJIS";
+    is_jis_ = is_shift_jis_ || name == "EUCJP" || name == "ISO2022JP";
 }
 
 Converter::~Converter()
@@ -92,20 +121,9 @@ bool Converter::knows(const std::string &encoding)
 
 int Converter::convert(std::string &out, std::string_view &bytes)
 {
-    char text[converted_part_bytes];
-    char *to = text;
-    std::size_t room = sizeof text;
-    std::size_t wrong = checks_shift_jis_
-                            ? find_wrong_shift_jis(bytes.substr(0, room + 1))
-                            : std::string_view::npos;
-    auto *in = const_cast<char *>(bytes.data());
-    std::size_t left = bytes.substr(0, wrong).size();
-    std::size_t done = ::iconv(static_cast<iconv_t>(iconv_), left > 0 ? &in : nullptr,
-                               &left, &to, &room);
-    int error = done == SIZE_MAX ? errno : 0;
-    out.append(text, static_cast<std::size_t>(to - text));
-    bytes.remove_prefix(static_cast<std::size_t>(in - bytes.data()));
-    return error == 0 && !bytes.empty() ? EILSEQ : error;
+    auto *state = static_cast<iconv_t>(iconv_);
+    return is_musl && is_jis_ ? convert_jis(state, is_shift_jis_, out, bytes)
+                              : convert_part(state, out, bytes);
 }
 
 } // namespace cli

@@ -23,7 +23,8 @@ class Converter
 
   private:
     void *iconv_;
-    bool checks_shift_jis_ = false;
+    bool is_jis_ = false;
+    bool is_shift_jis_ = false;
 };
 
 } // namespace cli

@@ -61,6 +61,9 @@ static void code_pages_have_names(void **)
     decodes("\x95\x5c", "shift_jis", "表");
     // The same with each C library.
     decodes("\x95,\xef\x40", "shift_jis", "\xff,\xff@");
+    decodes("\x81\x5fn\x81", "shift_jis", "＼n\xff");
+    decodes("\xa1\xc0n\\", "euc-jp", "＼n\\");
+    decodes("\\\x1b$B!@\x1b(Bn", "iso-2022-jp", "\\＼n");
     decodes("a\0b\0"s, "utf-16", "ab");
     if (cli::Converter::knows("GB18030")) {
         decodes("\x94\x39\xfc\x36", "gb18030", "😀");

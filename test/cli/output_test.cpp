@@ -3,7 +3,6 @@
 #include "cmocka.hpp"
 
 #include <clocale>
-#include <clocale>
 
 #include <cmath>
 #include <iterator>

@@ -145,10 +145,10 @@ class Installed(unittest.TestCase):
     def test_files_and_tables_have_any_characters(self) -> None:
         self.dev()
         file, here = self.folder / "t.csv", f"--node={self.node}"
-        file.write_text("name,n\n表,1.5\n", "shift_jis")
+        file.write_text("name,n\n表\uff3c,1.5\n", "shift_jis")
         run(PROGRAM, "load", here, "--encoding=shift_jis", file)
         table = run(PROGRAM, "query", here, "-o", "table", "SELECT name, n FROM t")
-        self.assertEqual(table, "name   n\n表   1.5\n")
+        self.assertEqual(table, "name   n\n表\uff3c 1.5\n")
         run(PROGRAM, "backup", here, self.folder / "copy.db")
         self.assertIn("表".encode(), (self.folder / "copy.db").read_bytes())
 
