@@ -59,7 +59,7 @@ void Connection::report_hang_up()
     }
 }
 
-void Connection::note_resumed()
+void Connection::ask_for_turn()
 {
 }
 
@@ -107,7 +107,7 @@ void Connection::report_hang_up()
     });
 }
 
-void Connection::note_resumed()
+void Connection::ask_for_turn()
 {
     loop_.skip_wait();
 }
@@ -121,6 +121,7 @@ Connection::Connection(Loop &loop, int fd) : loop_(loop), fd_(fd), hang_up_(loop
 
 Connection::~Connection()
 {
+    ask_for_turn();
     loop_.unwatch(fd_);
 }
 

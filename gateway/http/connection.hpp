@@ -31,12 +31,14 @@ class Connection
     // request waits: `on_hang_up` runs a moment after the client has closed it.
     void begin_request(Task on_hang_up);
     void end_request();
-    // Without epoll, nothing else tells that bytes have arrived, or wakes the loop.
+    // Without epoll, nothing else tells that bytes have arrived.
     void note_input()
     {
         n_inputs_++;
     }
-    void note_resumed();
+    // Call it when the connection is resumed, suspended or closed. Without epoll,
+    // libmicrohttpd 1.0.1 skips all connections behind one that leaves its list.
+    void ask_for_turn();
     // Call it once a second. It cuts the connection if the head of a request is too slow.
     void check_head(Clock::time_point now);
     // libmicrohttpd notices it, and closes the connection.

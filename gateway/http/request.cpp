@@ -206,6 +206,7 @@ void Request::suspend()
 {
     if (!std::exchange(is_suspended_, true)) {
         MHD_suspend_connection(http_);
+        connection_.ask_for_turn();
     }
 }
 
@@ -214,7 +215,7 @@ void Request::wake()
     is_woken_ = true;
     if (std::exchange(is_suspended_, false)) {
         MHD_resume_connection(http_);
-        connection_.note_resumed();
+        connection_.ask_for_turn();
     }
 }
 
