@@ -50,6 +50,21 @@ def has_hash(file: Path, sha256: str) -> bool:
     return True
 
 
+def version_of(archive: Path) -> str:
+    return archive.name.partition("_")[2].partition(".orig")[0]
+
+
+def newer_folder(filename: str) -> Path:
+    return CACHE / f"{filename}.newer"
+
+
+def cached(filename: str, sha256: str) -> Path | None:
+    """The archive of a wrap, or the newer one that apt has brought in its place."""
+    if has_hash(CACHE / filename, sha256):
+        return CACHE / filename
+    return max(newer_folder(filename).glob("*.orig.tar.*"), default=None)
+
+
 @contextlib.contextmanager
 def work_folder() -> Iterator[Path]:
     with tempfile.TemporaryDirectory() as name:

@@ -3,6 +3,8 @@
 import configparser
 from pathlib import Path
 
+import source_archives
+
 from .project import ROOT, run
 
 FOLDER = ROOT / "subprojects"
@@ -22,4 +24,5 @@ def read(name: str) -> configparser.SectionProxy:
 def archives(*wanted: str) -> list[Path]:
     """Gets and checks them."""
     run("scripts/wrap-source", *wanted)
-    return [FOLDER / "packagecache" / read(name)["source_filename"] for name in wanted]
+    pins = [(wrap["source_filename"], wrap["source_hash"]) for wrap in map(read, wanted)]
+    return [file for pin in pins if (file := source_archives.cached(*pin))]

@@ -31,7 +31,8 @@ class Source(ProjectCase):
     def test_a_mirror_without_a_signature_is_refused(self) -> None:
         (release,) = re.findall(r"^VERSION_CODENAME=(.*)", SYSTEM, re.M)
         self.root.chmod(0o755)
-        self.write("mirror/dists/forky/Release", "Codename: forky\n")
+        for name in "trixie", "forky":
+            self.write(f"mirror/dists/{name}/Release", f"Codename: {name}\n")
         self.write("etc/sources.list", f"deb file:{self.root}/mirror {release} main\n")
         self.write("apt.conf", f'Dir::Etc "{self.root}/etc"; Dir::Cache "{self.root}";\n')
         self.env["APT_CONFIG"] = str(self.root / "apt.conf")
@@ -43,6 +44,26 @@ class Source(ProjectCase):
         self.assertRegex(
             said, "(?s)does not have the SHA-256.*is not signed.*cannot get uthash"
         )
+
+    @unittest.skipUnless("ID=debian" in SYSTEM.split(), "only Debian uses apt for it")
+    def test_a_wrap_follows_its_release_only_to_a_newer_version(self) -> None:
+        """A test cannot sign as Debian, so a script stands for apt."""
+        self.env["PATH"] = f"{self.root}/bin:{self.env['PATH']}"
+        self.write("x-new/x.c", "theirs ")
+        self.write("subprojects/packagefiles/x/meson.build", "ours")
+        wrap = "[wrap-file]\ndirectory = x-1.9\npatch_directory = x\nsource_hash = 0\n"
+        wrap += "source_filename = x_1.9.orig.tar.gz\ndebian_release = "
+        cases = ("1.8", "forky", 1), ("1.9", "forky", 1), ("1.10", "", 1), ("1.10", "forky", 0)
+        for version, release, code in cases:
+            name = f"x_{version}.orig.tar.gz"
+            pack = f"tar -czf {name} -C {self.root} x-new && touch {name}.asc"
+            self.write("bin/apt-get", f"#!/bin/sh\necho mirror\n{pack}")
+            self.write("subprojects/x.wrap", wrap + release)
+            said = self.call("scripts/wrap-source", code=code)
+            self.assertEqual("moved on" in said, code == 0)
+        files = "subprojects/x-1.9/x.c", "subprojects/x-1.9/meson.build"
+        self.assertEqual(self.call("cat", *files), "theirs ours")
+        self.assertEqual(self.call("scripts/wrap-source"), "")
 
     def test_an_unpacked_wrap_gets_our_new_files(self) -> None:
         self.copy("subprojects/uthash.wrap")

@@ -5,7 +5,7 @@ os = host_machine.system()
 assert(os in ['linux', 'darwin', 'windows'], 'this wrap is not for @0@: install libsodium'.format(os))
 subdir('sodium')
 
-# The hash of the wrap fixes this list. A file for another processor compiles to nothing.
+# A file for another processor compiles to nothing.
 sources = run_command('sh', '-c', 'cd "$0" && find src/libsodium -name "*.c" | LC_ALL=C sort',
   meson.current_source_dir(), check: true).stdout().split()
 
