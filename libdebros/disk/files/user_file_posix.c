@@ -60,6 +60,10 @@ int dbr_user_file_open(struct dbr_user_file *out, const char *path, bool waits)
         (void)close(fd);
         return number;
     }
+    if (S_ISREG(st.st_mode)) {
+        /* A duplicate stands behind the last read. On macOS each /dev/fd/N is one. */
+        (void)lseek(fd, 0, SEEK_SET);
+    }
     *out = (struct dbr_user_file){fd, is_pipe(&st), (uint64_t)st.st_dev, st.st_ino};
     return 0;
 }

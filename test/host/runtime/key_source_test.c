@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "api/harness.h"
@@ -34,6 +35,32 @@ static void each_pipe_gives_its_own_bytes_again(void **state)
     assert_read_twice(ends, "socket");
 }
 
+/* As after `sudo -u`: the process has the file open, but may not open it again. */
+static void an_inherited_file_is_read_from_its_start(void **state)
+{
+    (void)state;
+    const uid_t self = geteuid();
+    const uid_t nobody = 65534;
+    struct dbr_key_bytes bytes[2];
+    char path[32];
+    FILE *file = tmpfile();
+    assert_non_null(file);
+    snprintf(path, sizeof(path), "/dev/fd/%d", fileno(file));
+    assert_int_equal(pwrite(fileno(file), "key", 3, 0), 3);
+    assert_int_equal(fchmod(fileno(file), 0), 0);
+    if (self == 0 && seteuid(nobody) != 0) {
+        (void)fclose(file);
+        skip(); /* a user namespace that has only root */
+    }
+    bool is_read =
+        dbr_key_source_read(&bytes[0], path) && dbr_key_source_read(&bytes[1], path);
+    assert_int_equal(seteuid(self), 0);
+    assert_int_equal(fclose(file), 0);
+    assert_true(is_read);
+    assert_string_equal(bytes[0].data, "key");
+    assert_string_equal(bytes[1].data, "key");
+}
+
 static void an_endless_source_ends(void **state)
 {
     (void)state;
@@ -47,6 +74,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_pipe_gives_its_own_bytes_again),
+        cmocka_unit_test(an_inherited_file_is_read_from_its_start),
         cmocka_unit_test(an_endless_source_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
