@@ -10,8 +10,9 @@ import pathlib
 import sys
 
 TESTS = pathlib.Path(__file__).resolve().parents[1] / "test"
-# lib/ has no tests. Those of readme/ and runtime/ belong to other suites.
-NO_SUITES = {"lib", "readme", "runtime"}
+# lib/ has no tests. Those of readme/ and runtime/ belong to other suites, and those of
+# windows/ to another build.
+NO_SUITES = {"lib", "readme", "runtime", "windows"}
 # The suite `sessions` is that of node/sessions/.
 SUITE_OF = {TESTS / "nodejs": "node", TESTS / "sessions": "oracle"}
 
