@@ -8,7 +8,6 @@
 #include <filesystem>
 #include <fstream>
 #include <iostream>
-#include <sstream>
 
 #include <fcntl.h>
 #include <pwd.h>
@@ -63,6 +62,11 @@ std::ifstream open_file(const std::string &path)
     return in;
 }
 
+[[noreturn]] void throw_read_error(const std::string &name)
+{
+    throw_errno("cannot read", name, errno == EINTR ? exit_interrupted : exit_failed);
+}
+
 } // namespace
 
 void throw_errno(const std::string &what, const std::string &path, int code)
@@ -109,22 +113,42 @@ void make_directory(const std::string &path)
     }
 }
 
+std::string read_bytes(std::istream &in, const std::string &name, size_t max)
+{
+    std::string bytes(max, '\0');
+    errno = 0; // libc++ gives no other sign for a file
+    in.read(bytes.data(), static_cast<std::streamsize>(max));
+    bool has_error =
+        &in == &std::cin ? std::ferror(stdin) != 0 : errno != 0 && errno != ENOTTY;
+    if (!in && has_error) {
+        throw_read_error(name);
+    }
+    bytes.resize(static_cast<size_t>(in.gcount()));
+    return bytes;
+}
+
+int read_stdin_byte()
+{
+    int c = std::getc(stdin);
+    if (c == EOF && std::ferror(stdin)) {
+        throw_read_error("stdin");
+    }
+    return c;
+}
+
 std::string read_line(const std::string &path)
 {
-    std::string line;
-    if (exists(path)) {
-        std::ifstream in = open_file(path);
-        std::getline(in, line);
-    }
-    return line;
+    std::string text = exists(path) ? read_all(path) : "";
+    return text.substr(0, text.find('\n'));
 }
 
 std::string read_all(const std::string &path)
 {
-    std::ostringstream text;
-    std::ifstream in = open_file(path);
-    text << in.rdbuf();
-    return text.str();
+    std::string text;
+    for (std::ifstream in = open_file(path); in;) {
+        text += read_bytes(in, path, BUFSIZ);
+    }
+    return text;
 }
 
 static std::string read_stdin(size_t max)
@@ -156,12 +180,11 @@ std::string read_operand(const std::string &operand, size_t max, const char *rul
 std::optional<std::string> read_stdin_line(size_t max)
 {
     std::string line;
-    auto *in = std::cin.rdbuf();
-    int c = in->sbumpc();
+    int c = read_stdin_byte();
     if (c == EOF) {
         return std::nullopt;
     }
-    for (; c != EOF && c != '\n'; c = in->sbumpc()) {
+    for (; c != EOF && c != '\n'; c = read_stdin_byte()) {
         line += static_cast<char>(c);
         if (line.size() > max) {
             throw Failure(exit_limit, "a line of stdin has more than " +
@@ -177,10 +200,7 @@ std::string read_some(const std::string &path, size_t max)
         return read_stdin(max);
     }
     std::ifstream in = open_file(path);
-    std::string text(max, '\0');
-    in.read(text.data(), static_cast<std::streamsize>(max));
-    text.resize(static_cast<size_t>(in.gcount()));
-    return text;
+    return read_bytes(in, path, max);
 }
 
 void write_file(const std::string &path, const std::string &text, mode_t mode)

@@ -2,6 +2,7 @@
 #pragma once
 #include "errors.hpp"
 
+#include <iosfwd>
 #include <optional>
 #include <string>
 
@@ -21,6 +22,10 @@ void make_directory(const std::string &path); // creates parents too; throws Fai
 // owner of the file. Refused access and a full disk have exit codes of their own.
 [[noreturn]] void throw_errno(const std::string &what, const std::string &path,
                               int code = exit_failed);
+
+// A stream takes a failed read for its end. These two throw Failure instead.
+std::string read_bytes(std::istream &in, const std::string &name, size_t max);
+int read_stdin_byte(); // or EOF
 
 // The text without the newline at the end; "" when there is no such file.
 std::string read_line(const std::string &path);

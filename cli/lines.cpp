@@ -1,6 +1,6 @@
 #include "lines.hpp"
 
-#include "errors.hpp"
+#include "files.hpp"
 
 namespace cli
 {
@@ -20,9 +20,8 @@ bool Lines::read_more()
     if (!in_) {
         return false;
     }
-    std::string piece(chunk, '\0');
-    in_.read(piece.data(), static_cast<std::streamsize>(chunk));
-    piece.resize(static_cast<std::size_t>(in_.gcount()));
+    std::string piece =
+        read_bytes(in_, "the input after line " + std::to_string(number_), chunk);
     bytes_read_ += piece.size();
     text_.erase(0, at_);
     at_ = 0;

@@ -168,7 +168,7 @@ void LineReader::remember(const std::string &)
 static std::string read_to_line_end(size_t max)
 {
     std::string bytes;
-    for (int c = 0; c != '\n' && bytes.size() < max && (c = std::getc(stdin)) != EOF;) {
+    for (int c = 0; c != '\n' && bytes.size() < max && (c = read_stdin_byte()) != EOF;) {
         bytes += static_cast<char>(c);
     }
     return bytes;

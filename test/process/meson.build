@@ -39,7 +39,7 @@ foreach path : [
   'cli/completion', 'cli/config', 'cli/deadline', 'cli/dev', 'cli/errors', 'cli/folder', 'cli/help',
   'cli/kv', 'cli/local_node', 'cli/lock', 'cli/names', 'cli/output', 'cli/pubsub',
   'cli/service', 'cli/shell_tx', 'cli/sql', 'cli/terminal', 'cli/times',
-  'data/backup', 'data/drop', 'data/dump', 'data/encodings', 'data/idle', 'data/large',
+  'data/backup', 'data/drop', 'data/dump', 'data/encodings', 'data/idle', 'data/large', 'data/read_errors',
   'data/load', 'data/load_json', 'data/migrate', 'data/restore', 'data/retention',
   'data/sqlite3',
   'access/admin_keys', 'access/revoke', 'access/roles', 'access/row_rules', 'access/seal',
