@@ -49,6 +49,7 @@ template <typename T, typename Convert> class TaskOf final : public Task
     }
     py::object value() override
     {
+        // NOLINTNEXTLINE(bugprone-unchecked-optional-access): value() checks it
         return convert_(std::move(result_.value()));
     }
 
