@@ -3,6 +3,7 @@
 #include "config/config_args.hpp"
 #include "errors.hpp"
 #include "files.hpp"
+#include "shell_word.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -165,7 +166,7 @@ bool is_multiaddr(const std::string &text)
 
 std::string start_hint(const std::string &dir)
 {
-    return "is it running? debros node --data-dir " + dir;
+    return "is it running? debros node --data-dir " + shell_word(dir);
 }
 
 Target resolve_target(const Options &options)

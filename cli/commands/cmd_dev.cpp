@@ -6,6 +6,7 @@
 #include "files.hpp"
 #include "output/output.hpp"
 #include "process/dev_cluster.hpp"
+#include "shell_word.hpp"
 
 #include <iostream>
 #include <memory>
@@ -40,7 +41,7 @@ int run_dev(const DevArgs &args)
         throw;
     }
     std::cout << cluster.http_lines() << "ready: " << cluster.size()
-              << " nodes answer; try: debros query --node " << cluster.dir(0)
+              << " nodes answer; try: debros query --node " << shell_word(cluster.dir(0))
               << " 'SELECT 1'" << std::endl;
     cluster.watch();
     cluster.stop();

@@ -4,6 +4,7 @@
 #include "files.hpp"
 #include "process/node_http.hpp"
 #include "process/process.hpp"
+#include "shell_word.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -393,8 +394,9 @@ bool DevCluster::reap(bool starting)
         }
         std::cerr << "debros: dev: " << text
                   << "; the other nodes continue. Its log: " << member.dir
-                  << "/node.log; start it again: debros node --data-dir " << member.dir
-                  << http_.restart_args(member.url) << std::endl;
+                  << "/node.log; start it again: debros node --data-dir "
+                  << shell_word(member.dir) << http_.restart_args(member.url)
+                  << std::endl;
     }
     return any;
 }

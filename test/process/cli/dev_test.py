@@ -57,8 +57,9 @@ class Dev(FolderCase):
             self.assertEqual(cluster.cell(n, "SELECT 1"), 1)
 
     def test_one_node_is_a_cluster(self):
-        cluster = self.cluster("one", nodes=1)
+        cluster = self.cluster("one node", nodes=1)
         self.assertEqual(cluster.status(1)["role"], "leader")
+        self.assertIn(f"--node '{cluster.dir(1)}' ", "".join(cluster.dev.stdout))
 
     def test_a_dead_node_is_told_and_the_others_go_on(self):
         cluster = self.cluster("dead")
