@@ -12,11 +12,12 @@ sources = run_command('sh', '-c', 'cd "$0" && find src/libsodium -name "*.c" | L
 args = ['-D_GNU_SOURCE', '-DCONFIGURED=1', '-DSODIUM_STATIC',
         '-DNATIVE_@0@_ENDIAN'.format(host_machine.endian().to_upper()), '-fno-strict-aliasing', '-fno-strict-overflow']
 have = ['ATOMIC_OPS', 'C11_MEMORY_FENCES', 'C_VARARRAYS', 'GCC_MEMORY_FENCES', 'INLINE_ASM', 'RAISE', 'SYS_PARAM_H']
+args += '-DTLS=_Thread_local'
 if os != 'windows'
   have += ['ALLOCA_H', 'GETENTROPY', 'GETPID', 'MADVISE', 'MLOCK', 'MMAP', 'MPROTECT', 'NANOSLEEP', 'POSIX_MEMALIGN',
            'PTHREAD', 'SYSCONF', 'SYS_MMAN_H', 'SYS_RANDOM_H', 'WEAK_SYMBOLS']
   have += os == 'linux' ? ['EXPLICIT_BZERO', 'GETAUXVAL', 'GETRANDOM', 'SYS_AUXV_H'] : ['MEMSET_S']
-  args += ['-DTLS=_Thread_local', '-fstack-protector',
+  args += ['-fstack-protector',
            '-DASM_HIDE_SYMBOL=' + (os == 'linux' ? '.hidden' : '.private_extern')]
 endif
 if host_machine.cpu_family() in ['x86_64', 'aarch64', 'ppc64', 'riscv64'] and host_machine.endian() == 'little'
