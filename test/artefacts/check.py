@@ -92,8 +92,9 @@ class Artefacts:
                     self.assertRegex(headers, pattern, file)
 
         def test_a_library_exports_only_its_interface(self) -> None:
-            # zig has no export lists for macOS, so some names of C++ and of the linker remain.
-            allowed = self.entry + ("|_" if TARGET.system == "darwin" else "")
+            # zig has no export lists for macOS, so public names of C, C++ and the linker
+            # remain. They cannot mix: macOS binds each name to one file.
+            allowed = self.entry + ("|_|debros_" if TARGET.system == "darwin" else "")
             for file in (x for x in self.binaries if x.name != "debros"):
                 names = binaries.exports(file, TARGET.system)
                 self.assertTrue(any(re.match(self.entry, x) for x in names), file)
@@ -133,9 +134,10 @@ class Archive(Artefacts.Case):
         start.write_text(f'#!/bin/sh\nexec {" ".join(QEMU)} "{program}" "$@"\n')
         start.chmod(0o755)
         python = ["env", f"DEBROS={start}", "PYTHONPATH=process/harness", "DEBROS_BRIEF=1"]
-        tests = ["gateway/server_test.py -k test_tls", "process/data/encodings_test.py"]
+        tests = ["gateway/server_test.py -k test_tls"]
         if not QEMU:  # it lacks options of UDP, and the program cannot start itself
             tests += ["process/network/quic_test.py", "process/cli/terminal_test.py"]
+            tests += ["process/data/encodings_test.py"]
         for test in tests:
             with self.subTest(test):
                 output(*python, sys.executable, *test.split(), cwd=ROOT / "test")

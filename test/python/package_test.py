@@ -38,6 +38,10 @@ def setUpModule():
     unittest.addModuleCleanup(node.close)
 
 
+# A job in the background of a shell ignores the signal, and so would its children.
+signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
 def press_ctrl_c():
     if os.name == "nt":  # the console also runs the handler on another thread
         signal.raise_signal(signal.SIGINT)

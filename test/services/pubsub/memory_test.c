@@ -1,6 +1,8 @@
 /* Messages that pass through a node leave no memory behind. */
-#include <malloc.h>
 #include <stdlib.h>
+#ifdef __GLIBC__
+#include <malloc.h>
+#endif
 
 #include "mesh.h"
 
@@ -16,6 +18,16 @@ static void count(void *data, int node, const debros_event *event)
     (void)data;
     (void)node;
     n_heard += event->type == DEBROS_EVENT_MESSAGE;
+}
+
+static size_t allocated(void)
+{
+#ifdef __GLIBC__
+    return mallinfo2().uordblks;
+#else
+    skip(); /* other C libraries do not count */
+    return 0;
+#endif
 }
 
 static int scale(void)
@@ -54,11 +66,11 @@ static void memory_is_flat(void **state)
     assert_int_equal(mesh_subscribe(&mesh, 1, 1, ">"), 0);
     send(10000);
     cycle(1000);
-    size_t before = mallinfo2().uordblks;
+    size_t before = allocated();
     send(MESSAGES * scale());
-    assert_true(mallinfo2().uordblks <= before + SLACK);
+    assert_true(allocated() <= before + SLACK);
     cycle(CYCLES * scale());
-    assert_true(mallinfo2().uordblks <= before + SLACK);
+    assert_true(allocated() <= before + SLACK);
     assert_int_equal(n_heard, 10000 + MESSAGES * scale());
     mesh_down(&mesh);
 }
