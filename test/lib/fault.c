@@ -4,6 +4,8 @@
 
 static size_t n_left = SIZE_MAX;
 static bool has_failed;
+/* In a static program, calloc() and realloc() of musl call our malloc(). */
+static _Thread_local bool is_counted;
 
 void *__real_malloc(size_t size);
 void *__real_calloc(size_t count, size_t size);
@@ -36,15 +38,21 @@ static bool fails(void)
 
 void *__wrap_malloc(size_t size)
 {
-    return fails() ? NULL : __real_malloc(size);
+    return !is_counted && fails() ? NULL : __real_malloc(size);
 }
 
 void *__wrap_calloc(size_t count, size_t size)
 {
-    return fails() ? NULL : __real_calloc(count, size);
+    is_counted = true;
+    void *block = fails() ? NULL : __real_calloc(count, size);
+    is_counted = false;
+    return block;
 }
 
 void *__wrap_realloc(void *ptr, size_t size)
 {
-    return fails() ? NULL : __real_realloc(ptr, size);
+    is_counted = true;
+    void *block = fails() ? NULL : __real_realloc(ptr, size);
+    is_counted = false;
+    return block;
 }
