@@ -55,10 +55,12 @@ try_cli = get_option('cli') == 'optional' and os != 'windows'
 
 # Another libraft has other faults than those that consensus/ repairs, and another memory.
 versions = {'libuv': '>=1.40', 'libsodium': '>=1.0.18', 'libprotobuf-c': '>=1.3', 'libpcre2-8': '>=10.32',
-            'raft': ['>=0.22.1', '<0.23'], 'CLI11': '>=2.1', 'yaml-0.1': '>=0.2', 'libmicrohttpd': '>=0.9.75'}
+            'raft': ['>=0.22.1', '<0.23'], 'CLI11': '>=2.1', 'yaml-0.1': '>=0.2', 'libmicrohttpd': '>=0.9.75',
+            'libzstd': '>=1.4'}
 library_wraps = {'libuv': 'libuv', 'libsodium': 'libsodium', 'libprotobuf-c': 'protobuf-c', 'libpcre2-8': 'pcre2',
                  'raft': 'raft', 'jansson': 'jansson'} + (get_option('tests') ? {'cmocka': 'cmocka'} : {})
-cli_wraps = with_cli or try_cli ? {'CLI11': 'cli11', 'yaml-0.1': 'libyaml', 'libmicrohttpd': 'libmicrohttpd'} : {}
+cli_wraps = with_cli or try_cli ? {'CLI11': 'cli11', 'yaml-0.1': 'libyaml', 'libmicrohttpd': 'libmicrohttpd',
+                                   'libzstd': 'zstd'} : {}
 forced = get_option('force_fallback_for')
 has_uthash = 'uthash' not in forced and cc.has_header('uthash.h')
 # Meson would download from the URL of a wrap. On Debian, sources come by apt.
@@ -117,6 +119,7 @@ if quic.auto() and not with_quic
 endif
 if with_cli
   left_out += get_option('tls').auto() and not dep_https.found() ? 'HTTPS (GnuTLS)' : []
+  left_out += get_option('s3').auto() and not with_s3 ? 'S3 (libcurl, expat)' : []
   left_out += dep_edit.found() ? [] : 'line editing (libedit)'
   foreach folder, part : {'codemirror': 'SQL colours (CodeMirror)', 'chart.js': 'charts (Chart.js)'}
     left_out += import('fs').is_dir(get_option('console_libraries') / folder) ? [] : 'the console\'s ' + part

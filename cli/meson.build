@@ -17,7 +17,20 @@ edit_args = dep_edit.found() ? ['-DHAVE_LIBEDIT'] : []
 
 dep_debros_headers = dep_debros_cpp.partial_dependency(includes: true, compile_args: true)
 dep_yaml = dependency('yaml-0.1', version: versions['yaml-0.1'])
-cli_deps = [dep_cli11, dep_jansson, dep_edit, dep_yaml, dep_sqlite, dep_threads,
+dep_zstd = dependency('libzstd', version: versions['libzstd'])
+dep_curl = dependency('libcurl', version: '>=7.88', required: get_option('s3'))
+dep_expat = dependency('expat', required: get_option('s3'))
+with_s3 = dep_curl.found() and dep_expat.found()
+s3_deps = []
+s3_args = []
+if with_s3 and get_option('link_curl')
+  s3_deps = [dep_expat, dep_curl]
+  s3_args = ['-DHAVE_S3', '-DLINK_CURL']
+elif with_s3
+  s3_deps = [dep_expat, dep_curl.partial_dependency(compile_args: true), dependency('dl')]
+  s3_args = ['-DHAVE_S3']
+endif
+cli_deps = [dep_cli11, dep_jansson, dep_edit, dep_yaml, dep_zstd, s3_deps, dep_sqlite, dep_threads,
   dep_uv, dep_session, gateway_deps, declare_dependency(include_directories: gateway_inc)]
 
 cli_groups = {
@@ -28,6 +41,10 @@ cli_groups = {
   'once': ['errors.cpp', 'folder_owner.cpp', 'help.cpp', 'manual.cpp', 'member_names.cpp',
     'nearest.cpp', 'options.cpp', 'schema.cpp', 'secrets.cpp', 'target.cpp',
     'load/file_options.cpp', 'load/http_job.cpp', 'load/load_schema.cpp'],
+  'bucket': ['archive/bucket.cpp', 'archive/folder_bucket.cpp', 'archive/s3_location.cpp'] + (not with_s3 ? [] :
+    ['archive/curl_library.cpp', 'archive/s3_answer.cpp', 'archive/s3_bucket.cpp', 'archive/s3_connection.cpp']),
+  'archive': [
+  ],
   'gateway': gateway_groups['admin'],
   'commands': ['commands/cmd_backup.cpp', 'commands/cmd_cluster.cpp', 'commands/cmd_completion.cpp',
     'commands/cmd_config.cpp', 'commands/cmd_dev.cpp', 'commands/cmd_dht.cpp', 'commands/cmd_health.cpp',
@@ -65,6 +82,7 @@ cli_units = {}
 foreach unit, groups : {
   'top': ['top', 'output'],
   'load': ['load'],
+  'archive': ['bucket', 'archive'],
   'sqltext': ['sqltext'],
   'parser': ['parser'],
   'commands': ['commands', 'doctor'],
@@ -83,8 +101,8 @@ endif
 cli_how = {'include_directories': inc, 'dependencies': [dep_debros_headers, cli_deps]}
 # What works on each byte, row or HTTP request. A program links it whole, and so first: the linker
 # keeps the first copy of a template.
-cli_hot = static_library('dbr_cli', cli_units['top'], cli_units['load'], cli_units['sqltext'], gateway_sources,
-  cpp_args: edit_args, kwargs: cli_how)
+cli_hot = static_library('dbr_cli', cli_units['top'], cli_units['load'], cli_units['sqltext'], cli_units['archive'],
+  gateway_sources, cpp_args: edit_args + s3_args, kwargs: cli_how)
 # The rest mostly waits for a node. With -Og, the compiler needs half of the time.
 # The build ends with these units, so the shortest is the last.
 cold_args = get_option('optimization') == '2' ? cxx.get_supported_arguments('-Og', '-Wno-maybe-uninitialized') : []

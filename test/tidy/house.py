@@ -118,7 +118,8 @@ BELOW_THE_LINE = [name for name in MAY_INCLUDE if name not in ABOVE_THE_LINE]
 # Folders outside of libdebros/ that are clients: the headers of ours that they may see.
 CLIENTS = {
     'cpp': r'debros\.h|debros/.*\.hpp',
-    'cli': r'debros/debros\.hpp|db/(functions/supplied|backup/source(_schema)?)\.h|access/token_key\.h',  # each says why
+    'cli': r'debros/debros\.hpp|db/(functions/supplied|backup/source(_schema)?)\.h|access/token_key\.h|'  # each says why
+           r'crypto/digest\.h|files/calls_posix\.h',
     'gateway': r'debros\.h',  # it writes answers straight from the library's results
     'examples': r'debros\.h|debros/debros\.hpp',
     'bindings': r'debros/debros\.hpp',
@@ -126,7 +127,7 @@ CLIENTS = {
 
 # The folders of cli/, from the bottom: each includes only those before it.
 CLI_FOLDERS = ['config', 'output', 'sqltext', 'process', 'load', 'migrations', 'shell', 'doctor',
-               'commands']
+               'archive', 'commands']
 
 # The gateway is a part of the program. It may include only these headers of cli/.
 CLI_FOR_GATEWAY = ['byte_text.hpp', 'encoding.hpp', 'system.hpp']

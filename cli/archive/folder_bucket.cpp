@@ -1,0 +1,262 @@
+#include "archive/folder_bucket.hpp"
+
+#include "files.hpp"
+
+extern "C" {
+#include "files/calls_posix.h" // it knows how each system makes a file durable
+}
+
+#include <atomic>
+#include <cerrno>
+#include <cstdio>
+#include <ctime>
+#include <mutex>
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace cli::archive
+{
+namespace folder_bucket
+{
+
+constexpr const char *draft_prefix = ".draft-";
+constexpr std::time_t draft_life_s = 3600;
+constexpr int max_depth = 8; // links can form a circle
+constexpr int max_draft_names = 1000;
+constexpr int max_renames = 4;
+
+struct OpenFile {
+    int fd = -1;
+
+    OpenFile() = default;
+    OpenFile(const OpenFile &) = delete;
+    OpenFile &operator=(const OpenFile &) = delete;
+    ~OpenFile()
+    {
+        if (fd >= 0) {
+            ::close(fd);
+        }
+    }
+};
+
+struct CloseFolder {
+    void operator()(DIR *folder) const
+    {
+        ::closedir(folder);
+    }
+};
+
+using Visit = std::function<void(const std::string &name, const struct stat &st)>;
+
+// `path` ends with '/'. What another process removes meanwhile is left out.
+static void visit_folder(const std::string &path, const Visit &visit)
+{
+    std::unique_ptr<DIR, CloseFolder> folder(::opendir(path.c_str()));
+    while (folder) {
+        errno = 0;
+        const dirent *entry = ::readdir(folder.get());
+        if (!entry) {
+            break;
+        }
+        struct stat st = {};
+        if (::fstatat(::dirfd(folder.get()), entry->d_name, &st, 0) == 0) {
+            visit(entry->d_name, st);
+        } else if (errno != ENOENT) {
+            throw_errno("cannot find", path + entry->d_name);
+        }
+    }
+    if (errno != 0 && errno != ENOENT) {
+        throw_errno("cannot list", path);
+    }
+}
+
+static void sync_name(const std::string &path)
+{
+    if ((errno = dbr_posix_sync_parent(AT_FDCWD, path.c_str())) != 0) {
+        throw_errno("cannot flush the folder of", path);
+    }
+}
+
+static void make_parents(const std::string &path)
+{
+    for (size_t end = 0; (end = path.find('/', end + 1)) != std::string::npos;) {
+        std::string parent = path.substr(0, end);
+        if (::access(parent.c_str(), F_OK) == 0) {
+            continue;
+        }
+        // ENOENT: another process has removed the empty one above. The caller notices.
+        if (::mkdir(parent.c_str(), 0777) != 0 && errno != EEXIST && errno != ENOENT) {
+            throw_errno("cannot create the folder", parent);
+        }
+        sync_name(parent);
+    }
+}
+
+static void write_durably(int fd, std::string_view bytes, const std::string &path)
+{
+    while (!bytes.empty()) {
+        ssize_t n = ::write(fd, bytes.data(), bytes.size());
+        if (n < 0 && errno != EINTR) {
+            throw_errno("cannot write", path);
+        }
+        bytes.remove_prefix(n > 0 ? static_cast<size_t>(n) : 0);
+    }
+    if ((errno = dbr_posix_sync(fd)) != 0) {
+        throw_errno("cannot flush", path);
+    }
+}
+
+class Folder final : public Bucket
+{
+  public:
+    explicit Folder(const std::string &path)
+        : root_(path.back() == '/' ? path : path + '/')
+    {
+    }
+
+    void put(const std::string &name, std::string_view bytes) override
+    {
+        prepare_root();
+        OpenFile file;
+        std::string draft = create_draft(file);
+        try {
+            write_durably(file.fd, bytes, root_ + name);
+            publish(draft, root_ + name);
+        } catch (...) {
+            ::unlink(draft.c_str());
+            throw;
+        }
+        sync_name(root_ + name);
+    }
+
+    std::optional<std::string> get(const std::string &name) override
+    {
+        std::string path = root_ + name;
+        OpenFile file;
+        file.fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+        if (file.fd < 0 && errno == ENOENT) {
+            return std::nullopt;
+        }
+        struct stat st = {};
+        if (file.fd < 0 || ::fstat(file.fd, &st) != 0) {
+            throw_errno("cannot read", path);
+        }
+        if (!S_ISREG(st.st_mode)) {
+            return std::nullopt;
+        }
+        if (static_cast<std::uint64_t>(st.st_size) > max_object_bytes) {
+            throw Failure(exit_limit, path + " is larger than any object of an archive");
+        }
+        std::string bytes(static_cast<size_t>(st.st_size), '\0');
+        for (size_t done = 0; done < bytes.size();) {
+            ssize_t n = ::read(file.fd, &bytes[done], bytes.size() - done);
+            if (n > 0) {
+                done += static_cast<size_t>(n);
+            } else if (n == 0) {
+                bytes.resize(done);
+            } else if (errno != EINTR) {
+                throw_errno("cannot read", path);
+            }
+        }
+        return bytes;
+    }
+
+    void remove(const std::string &name) override
+    {
+        std::string path = root_ + name;
+        if (::unlink(path.c_str()) != 0 && errno != ENOENT) {
+            throw_errno("cannot remove", path);
+        }
+        std::lock_guard<std::mutex> lock(folders_);
+        do {
+            path.erase(path.rfind('/'));
+        } while (path.size() > root_.size() && ::rmdir(path.c_str()) == 0);
+    }
+
+    void list(const std::string &prefix, const Found &found) override
+    {
+        list_below(prefix, 0, found);
+    }
+
+  private:
+    void list_below(const std::string &prefix, int depth, const Found &found)
+    {
+        if (depth > max_depth) {
+            throw Failure(exit_failed, root_ + prefix +
+                                           " is too deep for an archive: give a folder "
+                                           "that has nothing else");
+        }
+        visit_folder(root_ + prefix, [&](const std::string &name, const struct stat &st) {
+            if (name[0] == '.' || name == "lost+found") {
+                return;
+            }
+            if (S_ISDIR(st.st_mode)) {
+                list_below(prefix + name + '/', depth + 1, found);
+            } else if (S_ISREG(st.st_mode)) {
+                found(prefix + name, static_cast<std::uint64_t>(st.st_size));
+            }
+        });
+    }
+
+    // Also removes the drafts of killed writers. If one is alive, its put() fails.
+    void prepare_root()
+    {
+        std::lock_guard<std::mutex> lock(folders_);
+        make_parents(root_);
+        std::time_t now = std::time(nullptr);
+        if (now - swept_at_ < draft_life_s) {
+            return;
+        }
+        swept_at_ = now;
+        visit_folder(root_, [&](const std::string &name, const struct stat &st) {
+            if (name.rfind(draft_prefix, 0) == 0 && st.st_mtime < now - draft_life_s) {
+                ::unlink((root_ + name).c_str());
+            }
+        });
+    }
+
+    // mkstemp() would ignore the umask.
+    std::string create_draft(OpenFile &file)
+    {
+        std::string stem = root_ + draft_prefix + std::to_string(std::time(nullptr)) +
+                           '-' + std::to_string(::getpid()) + '-';
+        for (int i = 1;; i++) {
+            std::string path = stem + std::to_string(n_drafts_++);
+            file.fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+            if (file.fd >= 0) {
+                return path;
+            }
+            if (errno != EEXIST || i == max_draft_names) {
+                throw_errno("cannot write into", root_);
+            }
+        }
+    }
+
+    void publish(const std::string &draft, const std::string &path)
+    {
+        std::lock_guard<std::mutex> lock(folders_);
+        for (int i = 1; ::rename(draft.c_str(), path.c_str()) != 0; i++) {
+            if (errno != ENOENT || i == max_renames) {
+                throw_errno("cannot write", path);
+            }
+            make_parents(path);
+        }
+    }
+
+    const std::string root_; // ends with '/'
+    std::mutex folders_;     // no thread uses a folder before it is durable
+    std::time_t swept_at_ = 0;
+    std::atomic<std::uint64_t> n_drafts_{0};
+};
+
+} // namespace folder_bucket
+
+std::unique_ptr<Bucket> open_folder_bucket(const std::string &path)
+{
+    return std::make_unique<folder_bucket::Folder>(path);
+}
+
+} // namespace cli::archive
