@@ -92,8 +92,8 @@ cli_cold = static_library('dbr_cli_cold', cli_units['commands'], cli_units['cont
   cpp_args: edit_args + cold_args, kwargs: cli_how)
 cli_parts = [cli_hot, cli_cold]
 # With the SQL functions of a node, for the files that users bring, and the key of an HTTP token.
-dep_cli = declare_dependency(link_with: [cli_parts, lib_db, lib_vfs, lib_files, lib_os, lib_command, lib_access, lib_multi, lib_crypto, lib_base],
-  dependencies: [dep_debros_cpp, cli_deps, dep_iconv, dep_sqlite_static],
+dep_cli = declare_dependency(link_with: [cli_parts, lib_db, lib_pages, lib_vfs, lib_files, lib_os, lib_command, lib_access, lib_multi, lib_crypto, lib_base],
+  dependencies: [dep_debros_cpp, cli_deps, dep_iconv, dep_sqlite_static, dep_proto],
   include_directories: '.')
 # The library is found from where the program is installed, wherever that is.
 to_top = []

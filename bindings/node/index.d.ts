@@ -771,6 +771,9 @@ export interface NamespaceInfo {
   dropped: Date | null;
   /** Only an admin sees the grants of other keys. */
   grants: Grant[];
+  /** Of the name '*': the archive has all writes before this time. null: there is no
+   * archive. */
+  archivedUntil?: Date | null;
 }
 
 /** The result of a backup or a restore. */

@@ -280,6 +280,7 @@ void put_fields(JsonWriter &json, const debros_ns_info &r)
     put(json.key("partition_groups"), r.partition_groups, r.n_partitions);
     put(json.key("auto_groups"), r.auto_groups);
     put(json.key("leader_zone"), r.leader_zone);
+    put(json.key("archived_until"), r.archived_until);
 }
 
 void put_fields(JsonWriter &json, const debros_topic &r)

@@ -940,6 +940,26 @@ DEBROS_API int debros_backup_make(debros_node *node, debros_backup *backup,
 DEBROS_API int debros_backup_restore(debros_node *node, debros_backup *backup,
                                      debros_detail *detail);
 
+typedef struct debros_archive debros_archive;
+typedef void (*debros_archive_cb)(debros_archive *req, int status);
+
+struct debros_archive {
+    debros_req base;
+    debros_bytes request;
+    /* out */
+    debros_bytes answer;
+    uint64_t reserved[4];
+};
+
+/* Fetches log entries or pages from the leader of a Raft group. This is the call of
+ * `debros archive run`; an application does not need it. "The archive" in
+ * docs/internals/protocols.md describes the bytes. It needs an admin of "*". Errors:
+ * EINVAL; EACCES; ENOTFOUND the database or its frozen view is gone; ESTATE with
+ * DEBROS_REASON_OLD_VERSION while a member runs a version before 0.10; those of a
+ * query. */
+DEBROS_API int debros_archive_fetch(debros_node *node, debros_archive *req,
+                                    debros_archive_cb cb);
+
 /* ---- Cluster ---------------------------------------------------------------- */
 
 enum debros_role {
@@ -1125,6 +1145,7 @@ DEBROS_API int debros_status_get(debros_node *node, debros_net *req, debros_net_
  *   repairs         only after a repair: pages and databases repaired since the start
  *   backup          with `backup_interval`: ms since a backup has failed, until one
  *                   succeeds
+ *   archive         only with an archive: ms since the time up to which it is complete
  *   sqlite          members that do not report their SQLite version; degraded if the
  *                   versions or the mathematical functions differ
  *   bootstrap       only with bootstrap peers in a closed network: bootstrap peers that
@@ -1266,6 +1287,7 @@ typedef struct debros_ns_info {
     bool auto_groups;                 /* show of "*", group_list: the setting "groups" */
     bool rqlite_no_foreign_keys;      /* show: the setting with this name */
     const char *leader_zone;          /* show of "*": that setting, or "" */
+    int64_t archived_until; /* show of "*": the archive has all before this Unix time */
 } debros_ns_info;
 
 typedef struct debros_ns debros_ns;
@@ -1280,7 +1302,8 @@ struct debros_ns {
     const char *setting; /* set: "backup" (ms), "read_only" (1), "rqlite_no_foreign_keys"
                             (1), the name of a debros_ns_limit, or that name and
                             ".ceiling". For "*" also "groups" (1: auto),
-                            "replace_after" (ms) and "leader_zone" (in `text`) */
+                            "replace_after" (ms), "leader_zone" (in `text`), and an
+                            archiver's "archived_until" and "archive_interval" (ms) */
     uint64_t value;      /* set; 0 removes the setting */
     uint32_t uses;       /* code: how many keys can use it; 0: one */
     uint32_t ttl_s;      /* grant_for, token; code: 0: 7 days; at most 365 days */

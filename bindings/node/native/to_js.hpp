@@ -708,6 +708,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::NamespaceInfo &r)
     object("limits", r.limits);
     object("dropped", date_or_null(env, r.dropped));
     object("grants", r.grants);
+    object("archivedUntil", date_or_null(env, r.archived_until));
     return object;
 }
 

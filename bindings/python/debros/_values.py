@@ -654,6 +654,9 @@ class NamespaceInfo(_NamespaceInfo):
     """On rqlite's routes, foreign keys are off by default, as in rqlite."""
     leader_zone: str = ""
     """The setting of the name "*". Empty: none."""
+    archived_until: float = 0.0
+    """Of the name "*": the archive has all writes before this time. 0: there is no
+    archive."""
 
 
 class _Backup(NamedTuple):

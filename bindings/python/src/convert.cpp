@@ -743,6 +743,7 @@ py::object to_python(const debros::NamespaceInfo &r)
     py::setattr(out, "auto_groups", item(r.auto_groups));
     py::setattr(out, "rqlite_no_foreign_keys", item(r.rqlite_no_foreign_keys));
     py::setattr(out, "leader_zone", item(r.leader_zone));
+    py::setattr(out, "archived_until", item(r.archived_until));
     return out;
 }
 

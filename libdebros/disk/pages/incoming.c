@@ -8,7 +8,7 @@
 #include "base/failpoint.h"
 #include "base/reader.h"
 #include "command/types.h"
-#include "pages/page_delta.h"
+#include "pages/page_decoder.h"
 #include "pages/page_set.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
@@ -17,7 +17,6 @@
 #include "pages/value_places.h"
 #include "vfs/vfs_file.h"
 
-#define OLD_PAGES      (DBR_PAGE_NEAR + 1)
 #define SCHEMA_VERSION 40 /* in page 1: be32 */
 
 struct dbr_incoming {
@@ -31,8 +30,7 @@ struct dbr_incoming {
     bool is_partial;
     bool is_image;
     uint32_t n_before;
-    uint8_t old[OLD_PAGES][DBR_PAGE_SIZE]; /* the last pages, as they were before it */
-    size_t n_old;
+    struct dbr_page_decoder decoder;
 };
 
 static struct vfs_node *node_of(const struct dbr_pages *pages)
@@ -51,40 +49,30 @@ static int read_old(struct dbr_pages *pages, struct dbr_incoming *in, uint32_t n
                         : dbr_page_set_read(&in->pages, page, out, 0, DBR_PAGE_SIZE);
 }
 
-static struct dbr_page_near near_pages(const struct dbr_incoming *in)
-{
-    struct dbr_page_near near = {.n = in->n_old < DBR_PAGE_NEAR ? in->n_old
-                                                                : DBR_PAGE_NEAR};
-    for (size_t i = 0; i < near.n; i++) {
-        near.pages[i] = in->old[(in->n_old - 1 - i) % OLD_PAGES];
-    }
-    return near;
-}
-
-static int take_page(struct dbr_pages *pages, struct dbr_incoming *in, uint32_t number,
-                     bool is_whole, uint32_t checksum, debros_bytes change)
+static int take_page(struct dbr_pages *pages, struct dbr_incoming *in,
+                     const struct dbr_page_change *change)
 {
     uint8_t next[DBR_PAGE_SIZE] = {0};
-    uint8_t *old = in->old[in->n_old % OLD_PAGES];
-    struct dbr_page_near near = near_pages(in);
+    uint8_t *old = dbr_page_decoder_old(&in->decoder);
+    uint32_t number = change->number;
     bool was_there = !in->is_image && number <= in->n_before;
-    if (!was_there && (!is_whole || dbr_page_set_find(&in->pages, number) != NULL)) {
+    if (!was_there &&
+        (!change->is_whole || dbr_page_set_find(&in->pages, number) != NULL)) {
         return SQLITE_MISMATCH; /* a change of nothing, or the page comes twice */
     }
     int rc = was_there ? read_old(pages, in, number, old) : SQLITE_OK;
     if (rc != SQLITE_OK) {
         return rc;
     }
-    if (dbr_page_delta_decode(next, is_whole ? NULL : old, &near, change) != 0 ||
-        dbr_page_checksum(next, number) != checksum) {
+    if (!dbr_page_decoder_build(next, &in->decoder, change)) {
         return SQLITE_MISMATCH;
     }
     rc = dbr_page_set_write(&in->pages, number, next);
     if (rc == SQLITE_OK) {
         in->sum -=
             was_there ? dbr_page_sum_of(number, dbr_page_checksum(old, number)) : 0;
-        in->sum += dbr_page_sum_of(number, checksum);
-        in->n_old += !is_whole;
+        in->sum += dbr_page_sum_of(number, change->checksum);
+        dbr_page_decoder_advance(&in->decoder, change);
     }
     return rc;
 }
@@ -97,15 +85,10 @@ static int take_changes(struct dbr_pages *pages, struct dbr_incoming *in,
     dbr_reader_init(&r, part->changes);
     (void)dbr_reader_bytes(&r, in->taken);
     while (rc == SQLITE_OK && dbr_reader_left(&r) > 0) {
-        uint64_t head = dbr_reader_uvarint(&r);
-        uint32_t checksum = dbr_reader_le32(&r);
-        uint64_t len = dbr_reader_uvarint(&r);
-        debros_bytes change = dbr_reader_bytes(&r, len);
-        uint64_t number = head >> 1;
-        rc = r.bad || number == 0 || number > part->n_pages
-                 ? SQLITE_MISMATCH
-                 : take_page(pages, in, (uint32_t)number, (head & 1) != 0, checksum,
-                             change);
+        struct dbr_page_change change;
+        rc = dbr_page_change_read(&change, &r, part->n_pages)
+                 ? take_page(pages, in, &change)
+                 : SQLITE_MISMATCH;
         in->taken = rc == SQLITE_OK ? part->changes.len - dbr_reader_left(&r) : in->taken;
     }
     return rc;
@@ -240,7 +223,8 @@ int dbr_incoming_add(struct dbr_pages *pages, uint64_t index,
              : part->is_first                 ? begin(pages, in, part)
                                               : SQLITE_OK;
         in->entry = rc == SQLITE_OK ? index : in->entry;
-        in->n_old = in->taken = 0;
+        in->taken = 0;
+        dbr_page_decoder_begin(&in->decoder);
     }
     if (rc == SQLITE_OK) {
         rc = take_changes(pages, in, part);

@@ -1,4 +1,5 @@
 lib_api = static_library('dbr_api', files(
+  'archive.c',
   'cluster.c',
   'config.c',
   'dht.c',

@@ -32,6 +32,7 @@ const struct dbr_command dbr_commands[DBR_COMMANDS] = {
     [DBR_CMD_RAW] = {"@raw ", DBR_FOR_ADMIN, .in_write = true, .params = {SQL, ANY}},
     [DBR_CMD_RESTORE] = {"@restore", DBR_FOR_ADMIN, .in_write = true, .params = {NUMBER}},
     [DBR_CMD_DESCRIBE] = {"@describe", READ, .params = {NUMBER, SQL}},
+    [DBR_CMD_ARCHIVE] = {"@archive", DBR_FOR_ADMIN, .in_query = true, .params = {BYTES}},
 
     [DBR_CMD_ROWS_BEGIN] = {"@rows.begin", READ, .params = {NUMBER, SQL, ANY}},
     [DBR_CMD_ROWS_NEXT] = {"@rows.next", READ, .params = {NUMBER, NUMBER, NUMBER}},

@@ -31,6 +31,7 @@ enum dbr_command_type {
     DBR_CMD_RAW,      /* an INSERT of a restore into the tables of a search index */
     DBR_CMD_RESTORE,  /* an upload becomes the pages of the database */
     DBR_CMD_DESCRIBE, /* description.h */
+    DBR_CMD_ARCHIVE,  /* archive.h */
     /* A result in parts: store/read/cursor.h. */
     DBR_CMD_ROWS_BEGIN,
     DBR_CMD_ROWS_NEXT,

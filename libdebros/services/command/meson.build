@@ -1,4 +1,5 @@
 lib_command = static_library('dbr_command', files(
+  'archive.c',
   'change.c',
   'check.c',
   'codec.c',

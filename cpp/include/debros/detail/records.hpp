@@ -407,6 +407,9 @@ struct NamespaceInfo {
     bool rqlite_no_foreign_keys{};
     // The setting of the name "*". Empty: none.
     std::string leader_zone{};
+    // Of the name "*": the archive has all writes before this time. 0: there is no
+    // archive.
+    UnixTime archived_until{};
 };
 
 // The result of a backup or a restore.
@@ -907,6 +910,7 @@ inline NamespaceInfo from_c(const debros_ns_info &r)
         r.auto_groups,
         r.rqlite_no_foreign_keys,
         text(r.leader_zone),
+        from_unix_seconds(r.archived_until),
     };
 }
 

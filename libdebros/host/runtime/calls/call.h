@@ -28,6 +28,7 @@ enum dbr_call_kind {
     DBR_CALL_REQUESTS,
     DBR_CALL_VERIFY,
     DBR_CALL_RPC,
+    DBR_CALL_ARCHIVE,
     DBR_CALL_START,
     DBR_CALL_STOP
 };
@@ -76,6 +77,7 @@ struct dbr_call {
         debros_requests_cb requests;
         debros_verify_cb verify;
         debros_rpc_cb rpc;
+        debros_archive_cb archive;
         debros_sealed_cb sealed;
     } callback;
     struct dbr_sealed_call *sealed; /* NULL: the call has no seal */

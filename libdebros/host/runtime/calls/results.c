@@ -10,6 +10,19 @@
 #include "runtime/calls/request_info.h"
 #include "runtime/seal/call.h"
 
+static int take_archive_answer(struct dbr_request *request, const char **detail)
+{
+    const struct dbr_sql_reply *reply = request->sql;
+    const debros_result *result = reply->n_results == 1 ? reply->results : NULL;
+    if (result == NULL || result->n_rows != 1 || result->n_columns != 1 ||
+        result->cells->type != DEBROS_BLOB) {
+        *detail = "the answer for the archiver is malformed";
+        return DEBROS_EPROTO;
+    }
+    request->envelope = result->cells->as.bytes;
+    return 0;
+}
+
 void dbr_call_set_answer(struct dbr_call *call, int status, const char *detail)
 {
     dbr_assert(!call->with_core);
@@ -22,6 +35,9 @@ void dbr_call_set_answer(struct dbr_call *call, int status, const char *detail)
     }
     if (status == 0 && call->kind == DBR_CALL_REQUESTS) {
         status = dbr_request_info_make(call);
+    }
+    if (status == 0 && call->kind == DBR_CALL_ARCHIVE) {
+        status = take_archive_answer(&call->request, &detail);
     }
     call->status = status;
     call->request.reason = status != 0 ? call->request.reason : 0;
@@ -154,6 +170,8 @@ void dbr_call_show(struct dbr_call *call)
         out->id = (debros_rpc_id){{call->request.index, call->request.number}};
         out->received = call->request.envelope;
         out->caller = call->request.text;
+    } else if (call->kind == DBR_CALL_ARCHIVE) {
+        ((debros_archive *)call->req)->answer = call->request.envelope;
     } else if (call->kind == DBR_CALL_WATCH) {
         ((debros_watch *)call->req)->feed = call->status == 0 ? call->request.feed : 0;
     } else if (call->kind == DBR_CALL_STREAM) {
@@ -209,6 +227,9 @@ void dbr_call_run(struct dbr_call *call)
         break;
     case DBR_CALL_RPC:
         call->callback.rpc((debros_rpc *)call->req, call->status);
+        break;
+    case DBR_CALL_ARCHIVE:
+        call->callback.archive((debros_archive *)call->req, call->status);
         break;
     case DBR_CALL_START:
     case DBR_CALL_STOP:
