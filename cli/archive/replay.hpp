@@ -1,0 +1,54 @@
+// Builds databases from page sets and entries. Each step must give the sum that the
+// leader had, so the result is a committed state, page for page.
+//
+//     Timeline timeline(store);
+//     History history = list_history(store.bucket(), "shop");
+//     Reached reached = replay(timeline, timeline.plan(history, at), "shop.db");
+#pragma once
+#include "archive/spans.hpp"
+
+namespace cli::archive
+{
+
+struct Reached {
+    uint32_t group = 0;
+    uint64_t index = 0;    // of the last change, or of the set
+    int64_t time_ms = 0;   // The database had this state at this time.
+    uint64_t sum = 0;      // of its pages
+    uint64_t clock_ms = 0; // by which keys expire; 0: no entry has told it
+};
+
+struct Pace {
+    size_t n_threads = 16; // GETs in flight; 0: the caller's thread makes them
+    // Gets the step, and how far it is. It may throw.
+    std::function<void(const std::string &what, uint64_t done, uint64_t total)> tell =
+        [](const std::string &, uint64_t, uint64_t) {};
+};
+
+struct Rebuild {
+    Plan plan;
+    std::string path; // It is replaced by the pages, as a member has them.
+    Reached reached{};
+    std::optional<BrokenRoute> error{};
+};
+
+// Reads the log once for all. Each one keeps up to two files open. Errors of the bucket
+// and of the disk are thrown.
+void replay_all(Timeline &timeline, std::vector<Rebuild> &rebuilds, const Pace &pace);
+// It also throws BrokenRoute.
+Reached replay(Timeline &timeline, const Plan &plan, const std::string &path,
+               const Pace &pace = {});
+
+// Says how many go into one replay_all(), for the room on the disk and for open files.
+class Batch
+{
+  public:
+    // False: the batch is full. The first one always fits.
+    bool add(const Plan &plan);
+
+  private:
+    size_t n_ = 0;
+    uint64_t bytes_ = 0;
+};
+
+} // namespace cli::archive

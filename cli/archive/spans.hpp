@@ -1,0 +1,132 @@
+// Which moments an archive offers, and the way to each. It reads the listings and a few
+// log objects. replay.hpp proves that the way is right.
+#pragma once
+#include "archive/catalog.hpp"
+#include "archive/moment.hpp"
+#include "archive/store.hpp"
+
+#include <set>
+
+namespace cli::archive
+{
+
+constexpr const char *system_namespace = "_system";
+
+// Both ends belong to it.
+struct Span {
+    int64_t from_ms = 0;
+    int64_t until_ms = 0;
+};
+using Spans = std::vector<Span>; // rising, and apart
+
+Spans common_spans(const Spans &a, const Spans &b);
+
+// The changes of one group with a number from `first` on, and below `stop`.
+struct Leg {
+    uint32_t group = 0;
+    uint64_t first = 0;
+    uint64_t stop = max_index;
+    int64_t until_ms = 0;
+    bool is_marked = false; // A mark tells `stop` and `until_ms`.
+};
+
+// A page set, and the entries that follow it without a gap.
+struct Route {
+    enum Ending { open, gap, left };
+
+    SetName set;
+    std::vector<Set> chain; // from its base on; empty: a set is missing
+    std::vector<Leg> legs;  // one more for each move
+    Ending ending = open;   // `open` reaches the end of the archive
+    int64_t until_ms = 0;
+    std::string missing; // the first object that the listing lacks,
+    int64_t good_ms = 0; // and the last moment before it
+};
+
+struct Plan {
+    Route route;
+    Moment at; // empty: the end of the route
+};
+
+// A restore needs an object that is missing or damaged.
+class BrokenRoute : public Failure
+{
+  public:
+    BrokenRoute(const BadObject &cause, const std::string &ns, Moment last_good);
+
+    std::string name;
+    bool is_missing;
+    Moment good;
+};
+
+// The archive as it was when this was made. It is for one thread.
+class Timeline
+{
+  public:
+    explicit Timeline(const Store &store);
+
+    const Store &store() const
+    {
+        return store_;
+    }
+    const Logs &logs() const
+    {
+        return logs_;
+    }
+    int64_t horizon_ms() const
+    {
+        return horizon_ms_;
+    }
+    // All that the cluster had at the end, with partitions.
+    std::set<std::string> namespaces() const;
+    bool has_namespace(const std::string &ns) const;
+    // All groups have their log up to this time. 0: one has none.
+    int64_t logged_until() const;
+    // What is wrong with the logs, as far as this class has looked.
+    const std::vector<BadObject> &faults() const
+    {
+        return faults_;
+    }
+
+    std::vector<Route> routes(const History &history); // by group, then index
+    Spans spans(const History &history);
+    // Objects that the listing lacks, although a moment after the horizon needs them.
+    std::set<std::string> missing(const History &history);
+    // Throws BrokenRoute, or Failure with exit_not_found.
+    Plan plan(const History &history, Moment at);
+
+    // These two keep their last results.
+    std::shared_ptr<const std::vector<LogName>> objects(const LogRun &run);
+    std::optional<Row> row(const LogName &object, const std::string &ns);
+
+  private:
+    void read_heads();
+    void find_holes();
+    bool is_gone(uint32_t group) const;
+    void pass_holes(Route &route, Leg &leg);
+    const Mark *add_leg(Route &route, const History &history, Leg leg);
+    std::string missing_newest_set(const History &history) const;
+    Plan plan_newest(const History &history);
+
+    const Store &store_;
+    Logs logs_;
+    int64_t horizon_ms_ = 0;
+    std::set<uint32_t> groups_{0};
+    std::map<uint32_t, Table> heads_;
+    std::vector<BadObject> faults_;
+    std::map<std::string, std::shared_ptr<const std::vector<LogName>>> listed_;
+    std::map<std::string, Table> tables_;
+    size_t n_rows_ = 0; // of tables_
+};
+
+// The first index that can have a change, from `first` on and up to the object of `row`.
+// max_index: there is none.
+uint64_t first_change(const Row &row, uint64_t first);
+
+// For objects that are lost, so that only the beginning of their name is known.
+std::string log_pattern(uint32_t group, uint64_t first);
+std::string set_pattern(const std::string &ns, uint32_t group, uint64_t index);
+// The object that the set with this index lacks, or a set before it. "": none.
+std::string missing_of_set(const History &history, uint32_t group, uint64_t index);
+
+} // namespace cli::archive
