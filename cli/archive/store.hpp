@@ -39,6 +39,11 @@ class Store
     {
         return cluster_id_;
     }
+    // The archive opens without its header too. open_for() writes it again.
+    const std::optional<BadObject> &bad_header() const
+    {
+        return bad_header_;
+    }
 
     // These throw BadObject.
     std::string read(const std::string &name) const;
@@ -53,11 +58,12 @@ class Store
     size_t write(const std::string &name, std::string_view plain) const;
 
   private:
-    Store(Bucket &bucket, const Key &key, std::string cluster_id);
+    Store(Bucket &bucket, const Key &key);
 
     Bucket *bucket_;
     Key key_;
     std::string cluster_id_;
+    std::optional<BadObject> bad_header_;
 };
 
 } // namespace cli::archive
