@@ -5,24 +5,12 @@
 //         archiver.done(std::move(job), now);
 //     }
 #pragma once
+#include "archive/settings.hpp"
 #include "archive/source.hpp"
 #include "archive/store.hpp"
 
 namespace cli::archive
 {
-
-struct Settings {
-    int64_t every_ms = 5000;
-    int64_t keep_ms = 7 * day_ms;
-    bool once = false;
-    uint32_t writer = 0; // random
-
-    // Tests make these smaller.
-    int64_t grace_ms = day_ms;   // from the last offer of a moment to its deletion
-    int64_t survey_ms = hour_ms; // between two listings
-    int64_t set_ms = day_ms;     // from a change to the set that has it
-    uint64_t least_dirty_bytes = uint64_t{16} << 20; // Fewer entries outgrow no database.
-};
 
 struct Now {
     int64_t steady_ms = 0;
@@ -50,6 +38,7 @@ class Archiver
         std::function<void(Source &, const Store &)> work_;
         std::function<void(const Failure *)> then_;
         std::optional<Failure> error_;
+bool is_fatal_ = false;
     };
 
     explicit Archiver(const Settings &settings);

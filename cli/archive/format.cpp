@@ -2,10 +2,9 @@
 
 #include <algorithm>
 
-// The archive has the pages of a node, with their checksums and sums.
+#include "pages/replay.h" // The archive has the pages of a node, with their checksums.
 extern "C" {
 #include "base/reader.h"
-#include "pages/page_sum.h"
 }
 
 namespace cli::archive
@@ -13,7 +12,7 @@ namespace cli::archive
 namespace
 {
 
-static_assert(page_bytes == DBR_PAGE_SIZE);
+static_assert(page_bytes == DBR_REPLAY_PAGE);
 constexpr size_t max_log_groups = 65536;
 constexpr size_t max_log_entries = size_t{1} << 20;
 
@@ -115,17 +114,18 @@ uint64_t sum_of(const std::vector<uint32_t> &checksums)
     uint64_t sum = 0;
     uint32_t number = 0;
     for (uint32_t checksum : checksums) {
-        sum += dbr_page_sum_of(++number, checksum);
+        sum += dbr_replay_sum_of(++number, checksum);
     }
     return sum;
 }
 
 std::optional<uint32_t> checksum_of(const uint8_t *page, uint32_t number)
 {
-    if (!dbr_page_ok(page, number)) {
+    uint32_t checksum = 0;
+if (!dbr_replay_checksum(&checksum, number, page)) {
         return std::nullopt;
     }
-    return dbr_page_stored_checksum(page);
+    return checksum;
 }
 
 std::string encode_log(const Log &log)

@@ -50,7 +50,7 @@ struct Mark {
         // Replay from a set below `index` stops before the change `index`. The state that
         // it has then lasted until `time_ms`.
         gap,
-        // The same, because the namespace has moved or is erased.
+        // The same, because the namespace has moved, or is dropped or erased.
         left,
         // Before `index` of this group, it had `state`. If a `left` of a lower group has
         // the same, that state lasted, and replay goes on at `index`.

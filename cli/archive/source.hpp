@@ -1,9 +1,17 @@
 // What the archiver asks of a cluster. The program has a client behind it.
 #pragma once
 #include "archive/format.hpp"
+#include "errors.hpp"
 
 namespace cli::archive
 {
+
+// An error that ends the archiver.
+class Fatal : public Failure
+{
+  public:
+    using Failure::Failure;
+};
 
 // Each call waits for its answer, and throws Failure. exit_conflict means that another
 // archiver is at work. Several threads call at once.
@@ -32,10 +40,12 @@ class Source
 
     virtual ~Source() = default;
 
+    // These two are at least as new as the last log() of group 0.
     virtual std::vector<uint32_t> groups() = 0;
     // Of all groups, with partitions and dropped ones.
     virtual std::vector<std::string> namespaces() = 0;
-    // The bucket has the entries up to `after`, so the members may forget them.
+    // The bucket has the entries up to `after`, so the members may forget them. With
+    // from_now they forget none.
     virtual Round log(uint32_t group, uint64_t after) = 0;
     // The pages that have changed after the index `since`; with 0, all.
     virtual View begin(uint32_t group, const std::string &ns, uint64_t since) = 0;

@@ -1,0 +1,555 @@
+#include "archive/archiver.hpp"
+
+#include "archive/follower.hpp"
+#include "archive/retention.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <list>
+#include <utility>
+
+namespace cli::archive
+{
+namespace
+{
+
+// With a note, and a survey or retention, these are max_jobs.
+constexpr size_t max_rounds_at_once = 4;
+constexpr size_t max_sets_at_once = 2;
+constexpr size_t max_failing_rounds = 2; // Groups without a leader leave room for others.
+constexpr int max_errors_of_once = 5;
+constexpr size_t max_notices = 1000;
+constexpr int64_t retry_pause_ms = 1000;
+constexpr int64_t retry_part_ms = 5000;
+constexpr int64_t repeat_warning_ms = 60000;
+constexpr int64_t least_note_ms = 2000; // A note has whole seconds.
+constexpr int64_t never_ms = INT64_MAX;
+
+// Work of which one job at a time is out.
+struct Duty {
+    bool is_out = false;
+    int64_t due_ms = 0;
+    int n_errors = 0; // in a row
+    int64_t warned_ms = 0;
+};
+
+struct GroupWork : Duty {
+    std::shared_ptr<Follower> follower;
+    Follower::News news;
+    std::deque<WantedSet> wanted;
+    std::map<std::string, Duty> failed; // sets
+    bool is_live = false;
+    uint64_t stored = 0;
+    uint64_t surveyed = 0; // `stored` when the last survey began
+    int64_t until_ms = 0;
+    int64_t goal_ms = never_ms; // with `once`: the time of its first round
+};
+
+struct SetWork : Duty {
+    uint32_t group = 0;
+    std::string ns;
+    bool is_urgent = false;
+    std::shared_ptr<SetWriter> writer;
+};
+
+} // namespace
+
+void Archiver::Job::run(Source &source, const Store &store)
+{
+    try {
+        work_(source, store);
+    } catch (const Fatal &fatal) {
+        error_ = fatal;
+        is_fatal_ = true;
+    } catch (const Failure &failure) {
+        error_ = failure;
+    } catch (const std::exception &error) {
+        error_.emplace(exit_failed, error.what());
+        is_fatal_ = true;
+    }
+}
+
+class Archiver::Machine
+{
+  public:
+    explicit Machine(const Settings &settings) : settings_(settings)
+    {
+    }
+
+    std::unique_ptr<Job> poll()
+    {
+        deadline_ms = never_ms;
+        if (phase_ == yielding && n_out_ == 0) {
+            groups_.clear();
+            sets_.clear();
+            phase_ = waiting;
+        }
+        // It stays the owner during a long first listing.
+        if ((phase_ == waiting || phase_ == listing) && is_due(claim_)) {
+            return claim();
+        }
+        if ((phase_ == listing || phase_ == working) && !retention_.is_out && is_due(survey_)) {
+            return survey();
+        }
+        if (phase_ != working) {
+            return nullptr;
+        }
+        if (auto job = next_round()) {
+            return job;
+        }
+        if (auto job = next_set_step()) {
+            return job;
+        }
+        if (!settings_.once && until() != 0 && is_due(note_)) {
+            return note();
+        }
+        bool may_retain = settings_.once ? has_all() : leader_ms_ != 0;
+        return may_retain && !survey_.is_out && is_due(retention_) ? retention() : nullptr;
+    }
+
+    int64_t until() const
+    {
+        int64_t until_ms = never_ms;
+        for (const auto &[id, group] : groups_) {
+            until_ms = group.is_live ? std::min(until_ms, group.until_ms) : until_ms;
+        }
+        return until_ms == never_ms ? 0 : until_ms;
+    }
+
+    bool is_finished() const
+    {
+        return n_out_ == 0 && retention_.due_ms == never_ms && has_all();
+    }
+
+    Now now;
+    int64_t deadline_ms = 0;
+    std::vector<Notice> notices;
+
+  private:
+    // The archiver that has group 0 does all the work.
+    enum Phase { waiting, listing, working, yielding };
+    using Work = std::function<void(Source &, const Store &)>;
+    using Then = std::function<void(const Failure *)>;
+
+    bool is_due(const Duty &duty)
+    {
+        if (!duty.is_out) {
+            deadline_ms = std::min(deadline_ms, duty.due_ms);
+        }
+        return !duty.is_out && duty.due_ms <= now.steady_ms;
+    }
+
+    std::unique_ptr<Job> hand_out(Duty &duty, Work work, Then then)
+    {
+        duty.is_out = true;
+        n_out_++;
+        auto job = std::make_unique<Job>();
+        job->work_ = std::move(work);
+        job->then_ = [this, &duty, then = std::move(then)](const Failure *error) {
+            duty.is_out = false;
+            n_out_--;
+            if (phase_ != yielding) {
+                then(error);
+            }
+        };
+        return job;
+    }
+
+    void tell(bool is_warning, std::string text)
+    {
+        if (notices.size() < max_notices) {
+            notices.push_back({is_warning, std::move(text)});
+        }
+    }
+
+    void tell_warnings(std::vector<std::string> &warnings)
+    {
+        for (std::string &text : std::exchange(warnings, {})) {
+            tell(true, std::move(text));
+        }
+    }
+
+    // After an error, the duty is soon due again.
+    bool has_worked(Duty &duty, const std::string &what, const Failure *error)
+    {
+        if (error == nullptr) {
+            if (std::exchange(duty.n_errors, 0) > 0) {
+                tell(false, what + " works again");
+            }
+            return true;
+        }
+        if (++duty.n_errors >= max_errors_of_once && settings_.once) {
+            throw Failure(error->code(), what + ": " + error->what());
+        }
+        if (duty.n_errors == 1 || now.steady_ms - duty.warned_ms >= repeat_warning_ms) {
+            duty.warned_ms = now.steady_ms;
+            tell(true, what + " has failed, and is tried again: " + error->what());
+        }
+        duty.due_ms = now.steady_ms + std::min(settings_.every_ms, retry_pause_ms * duty.n_errors);
+        return false;
+    }
+
+    // What it knows of the bucket gets old while the other one works.
+    bool must_yield(const Failure *error)
+    {
+        if (error == nullptr || error->code() != exit_conflict) {
+            return false;
+        }
+        if (settings_.once) {
+            throw Failure(exit_unavailable, "another archiver is at work: stop it, or wait "
+                                            "for it with `debros archive status --until`");
+        }
+        if (!std::exchange(is_second_, true)) {
+            tell(false, "another archiver is at work; this one takes over when it ends");
+        }
+        phase_ = yielding;
+        leader_ms_ = 0;
+        claim_.due_ms = now.steady_ms + settings_.every_ms;
+        return true;
+    }
+
+    std::unique_ptr<Job> claim()
+    {
+        claim_.due_ms = now.steady_ms + settings_.every_ms;
+        auto work = [](Source &source, const Store &) { source.log(0, Source::from_now); };
+        return hand_out(claim_, work, [this](const Failure *error) {
+            if (!must_yield(error) && has_worked(claim_, "asking the leader", error) &&
+                phase_ == waiting) {
+                phase_ = listing;
+                survey_.due_ms = note_.due_ms = 0;
+                if (std::exchange(is_second_, false)) {
+                    tell(false, "this archiver takes over");
+                }
+            }
+        });
+    }
+
+    GroupWork &group_work(uint32_t id)
+    {
+        GroupWork &group = groups_[id];
+        if (!group.follower) {
+            // A new archive needs no old entries, but the target of a move does.
+            group.follower = std::make_shared<Follower>(
+                id, settings_, is_new_ ? Source::from_now : Source::from_oldest);
+        }
+        return group;
+    }
+
+    std::unique_ptr<Job> survey()
+    {
+        n_surveys_++;
+        for (auto &[id, group] : groups_) {
+            group.surveyed = group.stored;
+        }
+        auto found = std::make_shared<Survey>();
+        auto work = [found](Source &, const Store &store) {
+            Store::open_for(store.bucket(), store.key(), store.cluster_id());
+            *found = take_survey(store.bucket());
+        };
+        return hand_out(survey_, work, [this, found](const Failure *error) {
+            if (error != nullptr && error->code() == exit_conflict) {
+                throw Failure(*error);
+            }
+            if (has_worked(survey_, "listing the bucket", error)) {
+                take_listing(*found);
+            }
+        });
+    }
+
+    void take_listing(Survey &found)
+    {
+        survey_.due_ms = now.steady_ms + settings_.survey_ms;
+        if (phase_ == listing) {
+            phase_ = working;
+            is_new_ = found.empty();
+            group_work(0).is_live = true;
+            for (const auto &[id, listed] : found) {
+                group_work(id);
+            }
+        }
+        for (auto &[id, group] : groups_) {
+            GroupSurvey &listed = found[id];
+            listed.number = n_surveys_;
+            if ((listed.newest ? listed.newest->last : 0) < group.surveyed) {
+                listed.missing = group.surveyed;
+            }
+            group.news.survey = std::move(listed);
+        }
+    }
+
+    bool has_reached_goal(const GroupWork &group) const
+    {
+        return settings_.once && group.is_live && group.until_ms >= group.goal_ms;
+    }
+
+    bool has_all() const
+    {
+        return sets_.empty() && std::all_of(groups_.begin(), groups_.end(), [this](const auto &item) {
+                   const GroupWork &group = item.second;
+                   return has_reached_goal(group) && group.wanted.empty() &&
+                          group.news.sets.empty() && !group.is_out && group.n_errors == 0;
+               });
+    }
+
+    std::unique_ptr<Job> next_round()
+    {
+        size_t n_rounds = 0;
+        size_t n_failing = 0;
+        for (const auto &[id, group] : groups_) {
+            n_rounds += group.is_out;
+            n_failing += group.is_out && group.n_errors > 0;
+        }
+        auto next = groups_.end();
+        for (auto at = groups_.begin(); at != groups_.end(); ++at) {
+            const GroupWork &group = at->second;
+            bool has_room = n_rounds < max_rounds_at_once &&
+                            (group.n_errors == 0 || n_failing < max_failing_rounds);
+            bool is_known = at->first == 0 || leader_ms_ != 0; // to be live, or not
+            bool is_done = has_reached_goal(group) && group.news.sets.empty() && group.n_errors == 0;
+            if (has_room && is_known && !is_done && is_due(group) &&
+                (next == groups_.end() || group.due_ms < next->second.due_ms)) {
+                next = at;
+            }
+        }
+        if (next == groups_.end()) {
+            return nullptr;
+        }
+        auto &[id, group] = *next;
+        group.follower->take(std::exchange(group.news, {}));
+        group.due_ms = now.steady_ms + settings_.every_ms;
+        return group.is_live ? round(id, group) : close(id, group);
+    }
+
+    std::unique_ptr<Job> round(uint32_t id, GroupWork &group)
+    {
+        std::set<std::string> resting;
+        for (auto at = group.failed.begin(); at != group.failed.end();) {
+            if (at->second.due_ms > now.steady_ms) {
+                resting.insert(at->first);
+            }
+            bool is_over = at->second.due_ms + day_ms < now.steady_ms;
+            at = is_over ? group.failed.erase(at) : std::next(at);
+        }
+        auto outcome = std::make_shared<Follower::Outcome>();
+        auto work = [outcome, resting, follower = group.follower,
+                     unix_ms = now.unix_ms](Source &source, const Store &store) {
+            *outcome = follower->round(source, store, unix_ms, resting);
+        };
+        return hand_out(group, work, [this, id, &group, outcome](const Failure *error) {
+            tell_warnings(group.follower->warnings);
+            if ((id != 0 || !must_yield(error)) &&
+                has_worked(group, "archiving the log of group " + std::to_string(id), error)) {
+                take_outcome(id, group, *outcome);
+            }
+        });
+    }
+
+    void take_outcome(uint32_t id, GroupWork &group, Follower::Outcome &outcome)
+    {
+        if (!has_reached_goal(group)) {
+            group.wanted.clear();
+            for (WantedSet &wanted : outcome.wanted) {
+                auto is_same = [&](const SetWork &set) { return set.group == id && set.ns == wanted.ns; };
+                if (group.news.sets.count(wanted.ns) == 0 &&
+                    std::none_of(sets_.begin(), sets_.end(), is_same)) {
+                    group.wanted.push_back(std::move(wanted));
+                }
+            }
+        }
+        group.stored = outcome.stored;
+        group.goal_ms = std::min(group.goal_ms, outcome.time_ms);
+        group.until_ms = std::min(std::max(group.until_ms, outcome.until_ms), outcome.time_ms);
+        if (!outcome.is_at_head) {
+            group.due_ms = now.steady_ms;
+        }
+        if (id == 0) {
+            leader_ms_ = outcome.time_ms;
+            for (auto &[other, work] : groups_) {
+                work.is_live = other == 0;
+            }
+            for (uint32_t other : outcome.groups) {
+                group_work(other).is_live = true;
+            }
+            is_new_ = false;
+        }
+    }
+
+    std::unique_ptr<Job> close(uint32_t id, GroupWork &group)
+    {
+        group.wanted.clear();
+        auto work = [follower = group.follower](Source &source, const Store &store) {
+            follower->close(source, store);
+        };
+        return hand_out(group, work, [this, id, &group](const Failure *error) {
+            tell_warnings(group.follower->warnings);
+            if (has_worked(group, "ending the log of group " + std::to_string(id), error) &&
+                !group.is_live) {
+                groups_.erase(id);
+            }
+        });
+    }
+
+    // Groups take turns. One place stays free for sets that end a gap.
+    void begin_set()
+    {
+        for (bool is_urgent : {true, false}) {
+            auto at = groups_.upper_bound(last_set_group_);
+            for (size_t n = groups_.size(); n > 0; n--, ++at) {
+                at = at == groups_.end() ? groups_.begin() : at;
+                auto &wanted = at->second.wanted;
+                bool has_room = sets_.size() < max_sets_at_once &&
+                                (is_urgent || sets_.empty() || sets_.front().is_urgent);
+                if (has_room && !wanted.empty() && wanted.front().is_urgent == is_urgent) {
+                    last_set_group_ = at->first;
+                    sets_.push_back({{}, at->first, wanted.front().ns, is_urgent,
+                         std::make_shared<SetWriter>(at->first, wanted.front(), settings_.writer)});
+                    wanted.pop_front();
+                    return;
+                }
+            }
+        }
+    }
+
+    std::unique_ptr<Job> next_set_step()
+    {
+        begin_set();
+        auto set = std::find_if(sets_.begin(), sets_.end(),
+                                [this](const SetWork &work) { return is_due(work); });
+        if (set == sets_.end()) {
+            return nullptr;
+        }
+        auto work = [writer = set->writer](Source &source, const Store &store) {
+            writer->step(source, store);
+        };
+        return hand_out(*set, work, [this, set](const Failure *error) {
+            tell_warnings(set->writer->warnings);
+            if (set->writer->result() || set->writer->has_given_up()) {
+                SetWork ended = std::move(*set);
+                sets_.erase(set);
+                end_set(ended, error);
+            } else if (error != nullptr) {
+                set->due_ms = now.steady_ms + std::min(settings_.every_ms, retry_part_ms);
+            }
+        });
+    }
+
+    void end_set(const SetWork &set, const Failure *error)
+    {
+        auto at = groups_.find(set.group);
+        if (at == groups_.end()) {
+            return;
+        }
+        GroupWork &group = at->second;
+        Duty &duty = group.failed[set.ns];
+        has_worked(duty, "archiving the pages of " + set.ns, error);
+        const auto &tip = set.writer->result();
+        if (!tip) {
+            // Each try can leave parts in the bucket.
+            int64_t pause_ms = (duty.due_ms - now.steady_ms) << std::min(duty.n_errors - 1, 9);
+            duty.due_ms = settings_.once ? 0 : now.steady_ms + std::min(pause_ms, hour_ms);
+            return;
+        }
+        group.failed.erase(set.ns);
+        (group.news.sets[set.ns] = *tip).surveys = n_surveys_;
+        if (group.wanted.empty()) { // The next log object makes the set count.
+            group.due_ms = std::min(group.due_ms, now.steady_ms);
+        }
+    }
+
+    std::unique_ptr<Job> note()
+    {
+        int64_t interval_ms = std::max(idle_rounds * settings_.every_ms, least_note_ms);
+        note_.due_ms = now.steady_ms + interval_ms;
+        auto work = [interval_ms, until_ms = until()](Source &source, const Store &) {
+            source.note(until_ms, interval_ms);
+        };
+        return hand_out(note_, work, [this](const Failure *error) {
+            has_worked(note_, "setting archived_until", error);
+        });
+    }
+
+    std::unique_ptr<Job> retention()
+    {
+        auto out = std::make_shared<Retained>();
+        auto work = [out, settings = settings_, time_ms = std::min(leader_ms_, now.unix_ms)](
+                        Source &source, const Store &store) {
+            retain(*out, store, settings, {time_ms, source.groups(), source.namespaces()});
+        };
+        return hand_out(retention_, work, [this, out](const Failure *error) {
+            retention_.due_ms = settings_.once ? never_ms : now.steady_ms + retention_step_ms(settings_);
+            tell_warnings(out->warnings);
+            if (error != nullptr) {
+                tell(true, std::string("old objects stay: ") + error->what());
+            }
+            if (out->n_deleted > 0) {
+                tell(false, "old objects deleted: " + std::to_string(out->n_deleted));
+            }
+            for (auto &[id, names] : out->damaged) {
+                if (auto at = groups_.find(id); at != groups_.end()) {
+                    at->second.news.damaged.merge(names);
+                    at->second.until_ms = settings_.once ? 0 : at->second.until_ms;
+                }
+            }
+        });
+    }
+
+    Settings settings_;
+    Phase phase_ = waiting;
+    bool is_second_ = false;
+    bool is_new_ = false;
+    size_t n_out_ = 0;
+    uint64_t n_surveys_ = 0;
+    int64_t leader_ms_ = 0; // of the last round of group 0
+    Duty claim_;
+    Duty survey_;
+    Duty note_;
+    Duty retention_;
+    std::map<uint32_t, GroupWork> groups_;
+    std::list<SetWork> sets_;
+    uint32_t last_set_group_ = 0;
+};
+
+Archiver::Archiver(const Settings &settings) : machine_(std::make_unique<Machine>(settings))
+{
+}
+
+Archiver::~Archiver() = default;
+
+std::unique_ptr<Archiver::Job> Archiver::poll(Now now)
+{
+    machine_->now = now;
+    return machine_->poll();
+}
+
+void Archiver::done(std::unique_ptr<Job> job, Now now)
+{
+    const std::optional<Failure> &error = job->error_;
+    if (error && job->is_fatal_) {
+        throw Failure(*error);
+    }
+    machine_->now = now;
+    machine_->deadline_ms = now.steady_ms;
+    job->then_(error ? &*error : nullptr);
+}
+
+int64_t Archiver::deadline() const
+{
+    return machine_->deadline_ms;
+}
+
+std::vector<Notice> Archiver::take_notices()
+{
+    return std::exchange(machine_->notices, {});
+}
+
+int64_t Archiver::archived_until() const
+{
+    return machine_->until();
+}
+
+bool Archiver::is_finished() const
+{
+    return machine_->is_finished();
+}
+
+} // namespace cli::archive

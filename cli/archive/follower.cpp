@@ -1,0 +1,246 @@
+#include "archive/follower.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace cli::archive
+{
+
+constexpr size_t small_table_rows = 32; // Each log object has all of them.
+constexpr size_t max_wanted_sets = 2048; // of one round
+constexpr uint32_t max_chain_sets = 1000;
+
+Follower::Follower(uint32_t group, const Settings &settings, uint64_t start)
+    : group_(group), settings_(settings), start_(start)
+{
+}
+
+void Follower::take(News news)
+{
+    for (auto &[ns, tip] : news.sets) {
+        if (tip.name.since == 0) {
+            damaged_.erase(ns);
+        }
+        tracker_.tips[ns] = std::move(tip);
+        tracker_.has_news = true;
+    }
+    damaged_.merge(news.damaged);
+    if (news.survey) {
+        take_listing(std::move(*news.survey));
+    }
+}
+
+void Follower::take_listing(GroupSurvey survey)
+{
+    for (const auto &[ns, tip] : tracker_.tips) {
+        auto listed = survey.tips.find(ns);
+        if (tip.surveys >= survey.number) {
+            survey.tips[ns] = tip; // The listing may be older.
+        } else if (listed == survey.tips.end() || listed->second.name.index < tip.name.index) {
+            warnings.push_back("the bucket lacks an object that " + tip.name.folder() +
+                               " needs, so " + ns + " gets a new base");
+        }
+    }
+    tracker_.tips = std::move(survey.tips);
+    if (survey.missing > missing_) {
+        warnings.push_back("the bucket lacks objects of " + log_folder(group_) +
+                           ", up to entry " + std::to_string(survey.missing) +
+                           ": run `debros archive verify`");
+        missing_ = survey.missing;
+    }
+    oldest_ = survey.oldest;
+    if (!newest_) {
+        newest_ = survey.newest;
+    }
+    table_.reset(); // It may be lost too.
+}
+
+void Follower::load(const Store &store)
+{
+    tracker_.rows.clear();
+    tracker_.marks.clear();
+    tracker_.head_ms = 0;
+    table_.reset();
+    quiet_rounds_ = 0;
+    try {
+        if (newest_) {
+            Log log = store.read_table(*newest_);
+            tracker_.rows = std::move(log.rows);
+            tracker_.head_ms = log.head_ms;
+        }
+    } catch (const BadObject &bad) {
+        warnings.push_back(bad.what() + std::string(", so its namespaces get new page sets"));
+    }
+}
+
+// An archiver can end between a set and the log object with its sum.
+void Follower::load_sums(const Store &store)
+{
+    for (const auto &[ns, row] : tracker_.rows) {
+        auto at = row.has_sum ? tracker_.tips.end() : tracker_.tips.find(ns);
+        if (at == tracker_.tips.end() || at->second.sum || at->second.name.index < row.from) {
+            continue;
+        }
+        try {
+            at->second.sum = store.read_end(at->second.name, at->second.n_parts).sum;
+        } catch (const BadObject &bad) {
+            warnings.push_back(bad.what() + (", so " + ns) + " gets a new base");
+            tracker_.tips.erase(at);
+        }
+    }
+}
+
+Source::Round Follower::fetch(Source &source) const
+{
+    Source::Round round = source.log(group_, newest_ ? newest_->last : start_);
+    uint64_t stored = newest_ ? newest_->last : 0;
+    if (round.first <= stored || round.last + 1 < round.first || round.last >= max_index) {
+        throw Failure(exit_failed, "the archive has entry " + std::to_string(stored) +
+                                       ", but the leader's log ends at " + std::to_string(round.last) +
+                                       ": if the cluster runs on old folders, take a new URL");
+    }
+    round.time_ms = std::clamp<int64_t>(round.time_ms, 1, max_time_ms);
+    return round;
+}
+
+Follower::Outcome Follower::round(Source &source, const Store &store, int64_t unix_ms,
+                                  const std::set<std::string> &resting)
+{
+    Source::Round round = fetch(source);
+    Log log;
+    log.groups = source.groups();
+    if (!std::exchange(is_loaded_, false)) {
+        load(store);
+    }
+    load_sums(store);
+    bool is_empty = tracker_.rows.empty();
+    LogName before = newest_.value_or(LogName{group_, round.first, round.first - 1});
+    if (round.first > before.last + 1) {
+        LogName skip{group_, before.last + 1, round.first - 1, before.time_ms, settings_.writer, true};
+        store.write(skip.text(), encode_log({}));
+        tracker_.skip_to(skip.last);
+        warnings.push_back("group " + std::to_string(group_) + " has not kept the entries " +
+                           std::to_string(skip.first) + " to " + std::to_string(skip.last) +
+                           ", so their moments are lost: raise max_retained_log");
+    }
+    LogName name{group_, round.first, round.last, 0, settings_.writer};
+    name.time_ms = tracker_.take(round, is_empty && group_ != 0 && start_ != Source::from_now);
+    Outcome outcome{round.is_at_head, round.time_ms, name.time_ms, round.last, log.groups};
+    bool has_news = tracker_.has_news || round.last > before.last ||
+                    (group_ == 0 && log.groups != groups_);
+    if (has_news || settings_.once || quiet_rounds_-- <= 0) {
+        if (name.text() == before.text()) {
+            name.time_ms++; // No object is replaced.
+        }
+        log.horizon_ms = std::max<int64_t>(std::min(round.time_ms, unix_ms) - settings_.keep_ms, 0);
+        log.entries = std::move(round.entries);
+        write_marks(store);
+        write_log(store, name, std::move(log));
+        // One more object soon tells that the last change has stayed the last.
+        quiet_rounds_ = has_news ? 0 : idle_rounds - 1;
+    }
+    is_loaded_ = true;
+    add_wanted(outcome, resting);
+    return outcome;
+}
+
+void Follower::close(const Store &store)
+{
+    if (newest_) {
+        LogName last = *newest_;
+        is_loaded_ = false;
+        load(store);
+        tracker_.end_all(last.last + 1, last.time_ms);
+        write_marks(store);
+    }
+}
+
+void Follower::write_marks(const Store &store)
+{
+    for (Mark mark : tracker_.marks) {
+        mark.group = group_;
+        mark.state = mark.state != 0 ? store.key().state_of(mark.state) : 0;
+        store.write(mark.text(), "");
+    }
+    tracker_.marks.clear();
+}
+
+// All rows are written again when their changes have cost as much.
+void Follower::write_log(const Store &store, const LogName &name, Log log)
+{
+    Table &rows = tracker_.rows;
+    table_cost_ += tracker_.changed.size() + 1;
+    bool has_all = !table_ || tracker_.has_removed || rows.size() <= small_table_rows ||
+                   table_cost_ >= rows.size();
+    if (has_all) {
+        log.rows.swap(rows);
+    } else {
+        log.table_of = table_;
+        for (const std::string &ns : tracker_.changed) {
+            log.rows[ns] = rows.at(ns);
+        }
+    }
+    log.head_ms = tracker_.head_ms;
+    std::string plain = encode_log(log);
+    log.entries.clear();
+    store.write(name.text(), plain);
+    if (has_all) {
+        log.rows.swap(rows);
+        table_ = name;
+        table_cost_ = 0;
+        tracker_.changed.clear();
+    }
+    tracker_.has_news = tracker_.has_removed = false;
+    groups_ = log.groups;
+    newest_ = name;
+}
+
+std::optional<WantedSet> Follower::wanted_set(const std::string &ns, const Row &row,
+                                              int64_t now_ms) const
+{
+    auto at = tracker_.tips.find(ns);
+    if (at == tracker_.tips.end()) {
+        return WantedSet{ns, std::nullopt, true};
+    }
+    const Tip &tip = at->second;
+    uint64_t index = tip.name.index;
+    bool is_dirty = index == row.set && row.dirty != 0;
+    bool lacks_entries = index < missing_ || (is_dirty && row.dirty < oldest_ && index >= row.from);
+    if (index < row.set || lacks_entries || damaged_.count(ns) != 0) {
+        return WantedSet{ns, std::nullopt, true};
+    }
+    // A time in the future must not put off the next set.
+    bool is_old = std::abs(now_ms - tip.base_ms) > settings_.keep_ms;
+    uint64_t size = std::max(uint64_t{row.n_pages} * page_bytes, settings_.least_dirty_bytes);
+    bool is_due = is_dirty && (std::abs(now_ms - row.dirty_ms) >= settings_.set_ms ||
+                               row.dirty_bytes > size);
+    bool has_gap = index < row.from;
+    if (!has_gap && !is_due && !(is_old && (is_dirty || tip.n_sets > 1))) {
+        return std::nullopt;
+    }
+    bool is_base = is_old || tip.later_bytes > tip.base_bytes || tip.n_sets >= max_chain_sets;
+    return WantedSet{ns, is_base ? std::nullopt : std::optional(tip), has_gap};
+}
+
+void Follower::add_wanted(Outcome &outcome, const std::set<std::string> &resting) const
+{
+    std::vector<WantedSet> later;
+    for (const auto &[ns, row] : tracker_.rows) {
+        auto wanted = row.until_ms == 0 ? wanted_set(ns, row, outcome.time_ms) : std::nullopt;
+        if (!wanted) {
+            continue;
+        }
+        if (wanted->is_urgent) {
+            auto tip = tracker_.tips.find(ns);
+            int64_t good_ms = tip != tracker_.tips.end() ? tip->second.name.time_ms : row.dirty_ms;
+            outcome.until_ms = std::min(outcome.until_ms, good_ms);
+        }
+        auto &list = wanted->is_urgent ? outcome.wanted : later;
+        if (list.size() < max_wanted_sets && resting.count(ns) == 0) {
+            list.push_back(std::move(*wanted));
+        }
+    }
+    outcome.wanted.insert(outcome.wanted.end(), later.begin(), later.end());
+}
+
+} // namespace cli::archive

@@ -1,0 +1,65 @@
+// Copies the log of one group to the bucket, in rounds, and says which page sets are due.
+#pragma once
+#include "archive/set_writer.hpp"
+#include "archive/settings.hpp"
+#include "archive/tracker.hpp"
+
+namespace cli::archive
+{
+
+class Follower
+{
+  public:
+    // What other jobs have found since the last round.
+    struct News {
+        std::optional<GroupSurvey> survey;
+        Tips sets;
+        std::set<std::string> damaged; // Their newest chain cannot be read.
+    };
+    struct Outcome {
+        bool is_at_head = false;
+        int64_t time_ms = 0;  // the leader's
+        int64_t until_ms = 0; // All its namespaces are stored up to this time.
+        uint64_t stored = 0;
+        std::vector<uint32_t> groups;
+        std::vector<WantedSet> wanted; // the urgent ones first
+    };
+
+    // `start` is for a group without a log in the bucket: from_oldest or from_now.
+    Follower(uint32_t group, const Settings &settings, uint64_t start);
+
+    void take(News news);
+    // After an error it goes on from what the bucket has. `resting` get no set now.
+    Outcome round(Source &source, const Store &store, int64_t unix_ms,
+                  const std::set<std::string> &resting);
+    // The cluster has this group no more.
+    void close(const Store &store);
+
+    std::vector<std::string> warnings;
+
+  private:
+    void take_listing(GroupSurvey survey);
+    void load(const Store &store);
+    void load_sums(const Store &store);
+    Source::Round fetch(Source &source) const;
+    void write_marks(const Store &store);
+    void write_log(const Store &store, const LogName &name, Log log);
+    std::optional<WantedSet> wanted_set(const std::string &ns, const Row &row, int64_t now_ms) const;
+    void add_wanted(Outcome &outcome, const std::set<std::string> &resting) const;
+
+    uint32_t group_;
+    Settings settings_;
+    uint64_t start_;
+    Tracker tracker_;
+    bool is_loaded_ = false; // The rows are those after `newest_`.
+    std::optional<LogName> newest_;
+    std::optional<LogName> table_; // the last object with all rows
+    size_t table_cost_ = 0;        // rows and objects since then
+    std::vector<uint32_t> groups_;
+    int64_t quiet_rounds_ = 0; // so many more may pass without an object
+    uint64_t oldest_ = 0;
+    uint64_t missing_ = 0;
+    std::set<std::string> damaged_;
+};
+
+} // namespace cli::archive

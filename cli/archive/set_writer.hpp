@@ -1,0 +1,56 @@
+// Copies one page set from the cluster to the bucket, a part in each step.
+#pragma once
+#include "archive/source.hpp"
+#include "archive/store.hpp"
+#include "archive/survey.hpp"
+
+namespace cli::archive
+{
+
+struct WantedSet {
+    std::string ns;
+    std::optional<Tip> after; // empty: a base
+    bool is_urgent = false;   // Until it is stored, new moments cannot be restored.
+};
+
+class SetWriter
+{
+  public:
+    SetWriter(uint32_t group, WantedSet wanted, uint32_t writer);
+
+    // After an error, the next step tries the same again, unless it has given up.
+    void step(Source &source, const Store &store);
+
+    const SetName &name() const
+    {
+        return name_;
+    }
+    const std::optional<Tip> &result() const
+    {
+        return result_;
+    }
+    bool has_given_up() const;
+
+    std::vector<std::string> warnings;
+
+  private:
+    void begin(Source &source, const Store &store);
+    void copy_part(Source &source, const Store &store);
+    void finish(const Store &store);
+    void close_view(Source &source);
+
+    SetName name_;
+    std::optional<Tip> after_;
+    Source::View view_;
+bool has_view_ = false;
+    End end_;
+    std::string unsent_; // the next part
+    bool has_all_ = false;
+    uint64_t n_read_ = 0;
+    uint32_t last_page_ = 0;
+    uint64_t bytes_ = 0;
+    int n_errors_ = 0; // in a row
+    std::optional<Tip> result_;
+};
+
+} // namespace cli::archive

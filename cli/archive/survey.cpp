@@ -1,0 +1,55 @@
+#include "archive/survey.hpp"
+
+namespace cli::archive
+{
+namespace
+{
+
+void find_tips(Survey &survey, const History &history)
+{
+    std::map<uint32_t, uint64_t> left_at;
+    for (const Mark &mark : history.marks) {
+        if (mark.kind == Mark::left) {
+            left_at[mark.group] = mark.index;
+        }
+    }
+    for (auto set = history.sets.rbegin(); set != history.sets.rend(); ++set) {
+        Tips &tips = survey[set->name.group].tips;
+        if (tips.count(history.ns) == 0 && set->name.index >= left_at[set->name.group]) {
+            for (const Set *link : history.chain(*set)) {
+                tips[history.ns].add(link->name, link->n_parts, link->bytes);
+            }
+        }
+    }
+}
+
+} // namespace
+
+void Tip::add(const SetName &set, uint32_t parts, uint64_t bytes)
+{
+    if (set.since == 0) {
+        *this = {};
+        base_ms = set.time_ms;
+    }
+    (set.since == 0 ? base_bytes : later_bytes) += bytes;
+    name = set;
+    n_parts = parts;
+    n_sets++;
+}
+
+Survey take_survey(Bucket &bucket)
+{
+    Survey survey;
+    for (const auto &[id, log] : list_logs(bucket)) {
+        GroupSurvey &group = survey[id];
+        group.newest = log.newest();
+        group.oldest = log.oldest().first;
+        for (const Hole &hole : log.holes) {
+            group.missing = hole.is_missing ? hole.last : group.missing;
+        }
+    }
+    list_histories(bucket, [&](const History &history) { find_tips(survey, history); });
+    return survey;
+}
+
+} // namespace cli::archive

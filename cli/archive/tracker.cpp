@@ -1,0 +1,230 @@
+#include "archive/tracker.hpp"
+
+#include "pages/replay.h" // It reads entries as a follower does.
+
+#include <algorithm>
+
+namespace cli::archive
+{
+
+int64_t Tracker::take(const Source::Round &round, bool is_new_group)
+{
+    round_ms_ = round.time_ms;
+    head_ms = std::min(head_ms, round_ms_);
+    entry_ms_ = std::min(entry_ms_, round_ms_);
+    take_list(round, is_new_group);
+    for (const Entry &entry : round.entries) {
+        take_entry(entry);
+    }
+    for (auto at = rows.begin(); at != rows.end();) {
+        settle(at->first, at->second, round.last);
+        if (round.is_at_head && at->second.until_ms != 0) {
+            leave(at->first, at->second, round.last + 1);
+            at = rows.erase(at);
+        } else {
+            ++at;
+        }
+    }
+    if (round.is_at_head) {
+        head_ms = round_ms_;
+    }
+    return std::max(head_ms, entry_ms_);
+}
+
+void Tracker::skip_to(uint64_t last)
+{
+    for (auto &[ns, row] : rows) {
+        row.from = last;
+        row.dirty = row.dirty != 0 ? row.dirty : row.set + 1;
+        row.has_sum = false;
+        row.sum = row.changed = row.partial = 0;
+        touch(ns);
+    }
+}
+
+void Tracker::end_all(uint64_t index, int64_t time_ms)
+{
+    head_ms = time_ms;
+    for (const auto &[ns, row] : rows) {
+        leave(ns, row, index);
+    }
+    rows.clear();
+}
+
+void Tracker::touch(const std::string &ns)
+{
+    changed.insert(ns);
+    has_news = true;
+}
+
+// Nobody tells when a namespace has left. Another group may have changed it since its last
+// change here, or since the last round that has listed it.
+int64_t Tracker::sure_until(const Row &row) const
+{
+    return std::max({row.changed_ms, head_ms, int64_t{1}});
+}
+
+Row Tracker::new_row(uint64_t from) const
+{
+    Row row;
+    row.from = from;
+    row.dirty_ms = head_ms;
+    return row;
+}
+
+void Tracker::take_list(const Source::Round &round, bool may_have_moved)
+{
+    std::vector<std::string_view> listed(round.namespaces.begin(), round.namespaces.end());
+    std::sort(listed.begin(), listed.end());
+    for (auto &[ns, row] : rows) {
+        bool is_listed = std::binary_search(listed.begin(), listed.end(), ns);
+        if (is_listed != (row.until_ms == 0)) {
+            row.until_ms = is_listed ? 0 : sure_until(row);
+            touch(ns);
+        }
+    }
+    Row row = new_row(round.first - 1);
+    row.has_moved = may_have_moved;
+    for (const std::string &ns : round.namespaces) {
+        if (rows.try_emplace(ns, row).second) {
+            touch(ns);
+        }
+    }
+    // A set can end after its namespace has left. And a damaged table loses its rows.
+    for (auto at = tips.begin(); at != tips.end();) {
+        const SetName &set = at->second.name;
+        if (rows.count(at->first) == 0) {
+            marks.push_back({set.ns, 0, std::max(round.first, set.index + 1), set.time_ms, 0, Mark::left});
+            has_news = true;
+            at = tips.erase(at);
+        } else {
+            ++at;
+        }
+    }
+}
+
+void Tracker::take_entry(const Entry &entry)
+{
+    auto take = [](void *self, const dbr_replay_part *part) -> int {
+        try {
+            static_cast<Tracker *>(self)->take_part(*part);
+            return 0;
+        } catch (const std::bad_alloc &) {
+            return DEBROS_ENOMEM;
+        }
+    };
+    debros_bytes bytes{reinterpret_cast<const uint8_t *>(entry.bytes.data()), entry.bytes.size()};
+    int err = dbr_replay_read(entry.index, bytes, this, take);
+    if (err == DEBROS_ESTATE) {
+        throw Fatal(exit_failed, "a newer version has written entry " +
+                                     std::to_string(entry.index) + ": update this program");
+    }
+    if (err != 0) {
+        throw Failure(exit_failed, "cannot read entry " + std::to_string(entry.index) + ": " +
+                                       debros_strerror(err));
+    }
+}
+
+void Tracker::take_part(const dbr_replay_part &part)
+{
+    entry_ms_ = std::clamp<int64_t>(part.time_ms, 1, round_ms_);
+    auto at = rows.find(part.ns);
+    if (at == rows.end()) {
+        return;
+    }
+    auto &[ns, row] = *at;
+    touch(ns);
+    if (part.is_first) {
+        settle(ns, row, part.number - 1);
+        uint64_t before = part.is_image ? part.sum_replaced : part.sum_before;
+        if (part.is_image && before == 0 && !part.is_gap) { // It erases the database.
+            leave(ns, row, part.number);
+            if (row.until_ms != 0) {
+                rows.erase(at);
+            } else {
+                row = new_row(part.number);
+            }
+            return;
+        }
+        if (!row.has_sum && !part.is_gap) {
+            learn_sum(ns, row, before, entry_ms_);
+        }
+        bool follows = !part.is_gap && (part.is_image || before == row.sum);
+        row.partial = follows ? part.number : 0;
+    }
+    row.dirty_bytes += part.changes.len;
+    if (part.is_last) {
+        finish_change(ns, row, part);
+    }
+}
+
+void Tracker::finish_change(const std::string &ns, Row &row, const dbr_replay_part &part)
+{
+    if (row.partial != part.number || part.is_gap) {
+        marks.push_back({ns, 0, part.number, entry_ms_ - 1, 0, Mark::gap});
+        row.from = std::max(row.from, part.number);
+        row.has_moved = false;
+    }
+    row.partial = 0;
+    row.changed = part.number;
+    row.changed_ms = entry_ms_;
+    row.sum = part.sum_after;
+    row.has_sum = part.sum_after != 0;
+    row.n_pages = part.n_pages;
+    if (row.until_ms != 0) {
+        row.until_ms = sure_until(row);
+    }
+    if (row.dirty == 0 && part.number > row.set) {
+        row.dirty = part.number;
+        row.dirty_ms = row.set != 0 ? entry_ms_ : row.dirty_ms;
+    }
+}
+
+// Sets are made beside the rounds. One counts when the log has reached it.
+void Tracker::settle(const std::string &ns, Row &row, uint64_t position)
+{
+    auto at = tips.find(ns);
+    if (at == tips.end() || at->second.name.index > position) {
+        return;
+    }
+    const Tip &tip = at->second;
+    uint64_t index = tip.name.index;
+    bool is_current = index >= row.from && index >= row.changed;
+    if (index > row.set) {
+        row.set = index;
+        row.dirty = is_current ? 0 : index + 1;
+        row.dirty_ms = is_current ? 0 : tip.name.time_ms;
+        row.dirty_bytes = 0;
+        touch(ns);
+    }
+    if (is_current && tip.sum && (!row.has_sum || row.sum != *tip.sum)) {
+        if (row.has_sum) { // Before its first write, each replica has other bytes.
+            marks.push_back({ns, 0, index, tip.name.time_ms - 1, 0, Mark::gap});
+            row.from = index;
+        }
+        learn_sum(ns, row, *tip.sum, tip.name.time_ms);
+        touch(ns);
+    }
+}
+
+void Tracker::learn_sum(const std::string &ns, Row &row, uint64_t sum, int64_t time_ms)
+{
+    if (row.has_moved) {
+        marks.push_back({ns, 0, row.from + 1, time_ms, sum, Mark::came});
+    }
+    row.has_moved = false;
+    row.has_sum = true;
+    row.sum = sum;
+}
+
+void Tracker::leave(const std::string &ns, const Row &row, uint64_t index)
+{
+    int64_t time_ms = row.until_ms != 0 ? row.until_ms : sure_until(row);
+    marks.push_back({ns, 0, index, time_ms, row.sum, Mark::left});
+    if (auto at = tips.find(ns); at != tips.end() && at->second.name.index < index) {
+        tips.erase(at);
+    }
+    has_removed = has_news = true;
+}
+
+} // namespace cli::archive
