@@ -18,6 +18,7 @@ constexpr size_t max_rounds_at_once = 4;
 constexpr size_t max_sets_at_once = 2;
 constexpr size_t max_failing_rounds = 2; // Groups without a leader leave room for others.
 constexpr int max_errors_of_once = 5;
+constexpr int max_errors_of_drain = 3; // Then a group without namespaces counts as gone.
 constexpr size_t max_notices = 1000;
 constexpr int64_t retry_pause_ms = 1000;
 constexpr int64_t retry_part_ms = 5000;
@@ -38,7 +39,8 @@ struct GroupWork : Duty {
     Follower::News news;
     std::deque<WantedSet> wanted;
     std::map<std::string, Duty> failed; // sets
-    bool is_live = false;
+    bool is_live = false;               // Group 0 names it as the home of a namespace.
+    bool is_drained = false;            // All its namespaces have their mark `left`.
     uint64_t stored = 0;
     uint64_t surveyed = 0; // `stored` when the last survey began
     int64_t until_ms = 0;
@@ -88,7 +90,8 @@ class Archiver::Machine
         if ((phase_ == waiting || phase_ == listing) && is_due(claim_)) {
             return claim();
         }
-        if ((phase_ == listing || phase_ == working) && !retention_.is_out && is_due(survey_)) {
+        if ((phase_ == listing || phase_ == working) && !retention_.is_out &&
+            is_due(survey_)) {
             return survey();
         }
         if (phase_ != working) {
@@ -104,7 +107,8 @@ class Archiver::Machine
             return note();
         }
         bool may_retain = settings_.once ? has_all() : leader_ms_ != 0;
-        return may_retain && !survey_.is_out && is_due(retention_) ? retention() : nullptr;
+        return may_retain && !survey_.is_out && is_due(retention_) ? retention()
+                                                                   : nullptr;
     }
 
     int64_t until() const
@@ -185,7 +189,8 @@ class Archiver::Machine
             duty.warned_ms = now.steady_ms;
             tell(true, what + " has failed, and is tried again: " + error->what());
         }
-        duty.due_ms = now.steady_ms + std::min(settings_.every_ms, retry_pause_ms * duty.n_errors);
+        duty.due_ms =
+            now.steady_ms + std::min(settings_.every_ms, retry_pause_ms * duty.n_errors);
         return false;
     }
 
@@ -196,8 +201,9 @@ class Archiver::Machine
             return false;
         }
         if (settings_.once) {
-            throw Failure(exit_unavailable, "another archiver is at work: stop it, or wait "
-                                            "for it with `debros archive status --until`");
+            throw Failure(exit_unavailable,
+                          "another archiver is at work: stop it, or wait "
+                          "for it with `debros archive status --until`");
         }
         if (!std::exchange(is_second_, true)) {
             tell(false, "another archiver is at work; this one takes over when it ends");
@@ -211,7 +217,9 @@ class Archiver::Machine
     std::unique_ptr<Job> claim()
     {
         claim_.due_ms = now.steady_ms + settings_.every_ms;
-        auto work = [](Source &source, const Store &) { source.log(0, Source::from_now); };
+        auto work = [](Source &source, const Store &) {
+            source.log(0, Source::from_now);
+        };
         return hand_out(claim_, work, [this](const Failure *error) {
             if (!must_yield(error) && has_worked(claim_, "asking the leader", error) &&
                 phase_ == waiting) {
@@ -264,13 +272,19 @@ class Archiver::Machine
             is_new_ = found.empty();
             group_work(0).is_live = true;
             for (const auto &[id, listed] : found) {
-                group_work(id);
+                group_work(id).is_drained = listed.tips.empty();
             }
+        }
+        for (auto at = groups_.begin(); at != groups_.end();) {
+            bool is_over =
+                is_done(at->second) && !at->second.is_live && found.count(at->first) == 0;
+            at = is_over ? groups_.erase(at) : std::next(at);
         }
         for (auto &[id, group] : groups_) {
             GroupSurvey &listed = found[id];
             listed.number = n_surveys_;
-            if ((listed.newest ? listed.newest->last : 0) < group.surveyed) {
+            if (group.is_live &&
+                (listed.newest ? listed.newest->last : 0) < group.surveyed) {
                 listed.missing = group.surveyed;
             }
             group.news.survey = std::move(listed);
@@ -282,12 +296,18 @@ class Archiver::Machine
         return settings_.once && group.is_live && group.until_ms >= group.goal_ms;
     }
 
+    // It needs no more rounds.
+    bool is_done(const GroupWork &group) const
+    {
+        return (group.is_live ? has_reached_goal(group) : group.is_drained) &&
+               group.news.sets.empty() && !group.is_out && group.n_errors == 0;
+    }
+
     bool has_all() const
     {
-        return sets_.empty() && std::all_of(groups_.begin(), groups_.end(), [this](const auto &item) {
-                   const GroupWork &group = item.second;
-                   return has_reached_goal(group) && group.wanted.empty() &&
-                          group.news.sets.empty() && !group.is_out && group.n_errors == 0;
+        return sets_.empty() &&
+               std::all_of(groups_.begin(), groups_.end(), [this](const auto &item) {
+                   return is_done(item.second) && item.second.wanted.empty();
                });
     }
 
@@ -305,8 +325,7 @@ class Archiver::Machine
             bool has_room = n_rounds < max_rounds_at_once &&
                             (group.n_errors == 0 || n_failing < max_failing_rounds);
             bool is_known = at->first == 0 || leader_ms_ != 0; // to be live, or not
-            bool is_done = has_reached_goal(group) && group.news.sets.empty() && group.n_errors == 0;
-            if (has_room && is_known && !is_done && is_due(group) &&
+            if (has_room && is_known && !is_done(group) && is_due(group) &&
                 (next == groups_.end() || group.due_ms < next->second.due_ms)) {
                 next = at;
             }
@@ -317,7 +336,8 @@ class Archiver::Machine
         auto &[id, group] = *next;
         group.follower->take(std::exchange(group.news, {}));
         group.due_ms = now.steady_ms + settings_.every_ms;
-        return group.is_live ? round(id, group) : close(id, group);
+        bool is_gone = !group.is_live && group.n_errors >= max_errors_of_drain;
+        return is_gone ? close(id, group) : round(id, group);
     }
 
     std::unique_ptr<Job> round(uint32_t id, GroupWork &group)
@@ -338,7 +358,8 @@ class Archiver::Machine
         return hand_out(group, work, [this, id, &group, outcome](const Failure *error) {
             tell_warnings(group.follower->warnings);
             if ((id != 0 || !must_yield(error)) &&
-                has_worked(group, "archiving the log of group " + std::to_string(id), error)) {
+                has_worked(group, "archiving the log of group " + std::to_string(id),
+                           error)) {
                 take_outcome(id, group, *outcome);
             }
         });
@@ -349,7 +370,9 @@ class Archiver::Machine
         if (!has_reached_goal(group)) {
             group.wanted.clear();
             for (WantedSet &wanted : outcome.wanted) {
-                auto is_same = [&](const SetWork &set) { return set.group == id && set.ns == wanted.ns; };
+                auto is_same = [&](const SetWork &set) {
+                    return set.group == id && set.ns == wanted.ns;
+                };
                 if (group.news.sets.count(wanted.ns) == 0 &&
                     std::none_of(sets_.begin(), sets_.end(), is_same)) {
                     group.wanted.push_back(std::move(wanted));
@@ -357,8 +380,10 @@ class Archiver::Machine
             }
         }
         group.stored = outcome.stored;
+        group.is_drained = outcome.is_empty;
         group.goal_ms = std::min(group.goal_ms, outcome.time_ms);
-        group.until_ms = std::min(std::max(group.until_ms, outcome.until_ms), outcome.time_ms);
+        group.until_ms =
+            std::min(std::max(group.until_ms, outcome.until_ms), outcome.time_ms);
         if (!outcome.is_at_head) {
             group.due_ms = now.steady_ms;
         }
@@ -377,15 +402,14 @@ class Archiver::Machine
     std::unique_ptr<Job> close(uint32_t id, GroupWork &group)
     {
         group.wanted.clear();
-        auto work = [follower = group.follower](Source &source, const Store &store) {
-            follower->close(source, store);
+        auto work = [follower = group.follower](Source &, const Store &store) {
+            follower->close(store);
         };
         return hand_out(group, work, [this, id, &group](const Failure *error) {
             tell_warnings(group.follower->warnings);
-            if (has_worked(group, "ending the log of group " + std::to_string(id), error) &&
-                !group.is_live) {
-                groups_.erase(id);
-            }
+            group.n_errors = error != nullptr ? group.n_errors : 0;
+            group.is_drained =
+                has_worked(group, "ending the log of group " + std::to_string(id), error);
         });
     }
 
@@ -399,10 +423,15 @@ class Archiver::Machine
                 auto &wanted = at->second.wanted;
                 bool has_room = sets_.size() < max_sets_at_once &&
                                 (is_urgent || sets_.empty() || sets_.front().is_urgent);
-                if (has_room && !wanted.empty() && wanted.front().is_urgent == is_urgent) {
+                if (has_room && !wanted.empty() &&
+                    wanted.front().is_urgent == is_urgent) {
                     last_set_group_ = at->first;
-                    sets_.push_back({{}, at->first, wanted.front().ns, is_urgent,
-                         std::make_shared<SetWriter>(at->first, wanted.front(), settings_.writer)});
+                    sets_.push_back({{},
+                                     at->first,
+                                     wanted.front().ns,
+                                     is_urgent,
+                                     std::make_shared<SetWriter>(
+                                         at->first, wanted.front(), settings_.writer)});
                     wanted.pop_front();
                     return;
                 }
@@ -445,8 +474,10 @@ class Archiver::Machine
         const auto &tip = set.writer->result();
         if (!tip) {
             // Each try can leave parts in the bucket.
-            int64_t pause_ms = (duty.due_ms - now.steady_ms) << std::min(duty.n_errors - 1, 9);
-            duty.due_ms = settings_.once ? 0 : now.steady_ms + std::min(pause_ms, hour_ms);
+            int64_t pause_ms = (duty.due_ms - now.steady_ms)
+                               << std::min(duty.n_errors - 1, 9);
+            duty.due_ms =
+                settings_.once ? 0 : now.steady_ms + std::min(pause_ms, hour_ms);
             return;
         }
         group.failed.erase(set.ns);
@@ -471,12 +502,15 @@ class Archiver::Machine
     std::unique_ptr<Job> retention()
     {
         auto out = std::make_shared<Retained>();
-        auto work = [out, settings = settings_, time_ms = std::min(leader_ms_, now.unix_ms)](
-                        Source &source, const Store &store) {
-            retain(*out, store, settings, {time_ms, source.groups(), source.namespaces()});
+        auto work = [out, settings = settings_,
+                     time_ms = std::min(leader_ms_, now.unix_ms)](Source &source,
+                                                                  const Store &store) {
+            retain(*out, store, settings,
+                   {time_ms, source.groups(), source.namespaces()});
         };
         return hand_out(retention_, work, [this, out](const Failure *error) {
-            retention_.due_ms = settings_.once ? never_ms : now.steady_ms + retention_step_ms(settings_);
+            retention_.due_ms =
+                settings_.once ? never_ms : now.steady_ms + retention_step_ms(settings_);
             tell_warnings(out->warnings);
             if (error != nullptr) {
                 tell(true, std::string("old objects stay: ") + error->what());
@@ -509,7 +543,8 @@ class Archiver::Machine
     uint32_t last_set_group_ = 0;
 };
 
-Archiver::Archiver(const Settings &settings) : machine_(std::make_unique<Machine>(settings))
+Archiver::Archiver(const Settings &settings)
+    : machine_(std::make_unique<Machine>(settings))
 {
 }
 

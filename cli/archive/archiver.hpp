@@ -38,7 +38,7 @@ class Archiver
         std::function<void(Source &, const Store &)> work_;
         std::function<void(const Failure *)> then_;
         std::optional<Failure> error_;
-bool is_fatal_ = false;
+        bool is_fatal_ = false;
     };
 
     explicit Archiver(const Settings &settings);

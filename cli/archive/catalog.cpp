@@ -38,7 +38,8 @@ void add_to_log(GroupLog &log, const LogName &name, uint64_t size, uint64_t expl
 // The parts come in their order, and then `end`.
 void add_to_history(History &history, const SetObject &object, uint64_t size)
 {
-    if (history.sets.empty() || history.sets.back().name.folder() != object.set.folder()) {
+    if (history.sets.empty() ||
+        history.sets.back().name.folder() != object.set.folder()) {
         history.sets.push_back({object.set});
     }
     Set &set = history.sets.back();

@@ -6,7 +6,7 @@
 namespace cli::archive
 {
 
-constexpr size_t small_table_rows = 32; // Each log object has all of them.
+constexpr size_t small_table_rows = 32;  // Each log object has all of them.
 constexpr size_t max_wanted_sets = 2048; // of one round
 constexpr uint32_t max_chain_sets = 1000;
 
@@ -36,7 +36,8 @@ void Follower::take_listing(GroupSurvey survey)
         auto listed = survey.tips.find(ns);
         if (tip.surveys >= survey.number) {
             survey.tips[ns] = tip; // The listing may be older.
-        } else if (listed == survey.tips.end() || listed->second.name.index < tip.name.index) {
+        } else if (listed == survey.tips.end() ||
+                   listed->second.name.index < tip.name.index) {
             warnings.push_back("the bucket lacks an object that " + tip.name.folder() +
                                " needs, so " + ns + " gets a new base");
         }
@@ -69,7 +70,8 @@ void Follower::load(const Store &store)
             tracker_.head_ms = log.head_ms;
         }
     } catch (const BadObject &bad) {
-        warnings.push_back(bad.what() + std::string(", so its namespaces get new page sets"));
+        warnings.push_back(bad.what() +
+                           std::string(", so its namespaces get new page sets"));
     }
 }
 
@@ -78,7 +80,8 @@ void Follower::load_sums(const Store &store)
 {
     for (const auto &[ns, row] : tracker_.rows) {
         auto at = row.has_sum ? tracker_.tips.end() : tracker_.tips.find(ns);
-        if (at == tracker_.tips.end() || at->second.sum || at->second.name.index < row.from) {
+        if (at == tracker_.tips.end() || at->second.sum ||
+            at->second.name.index < row.from) {
             continue;
         }
         try {
@@ -94,10 +97,12 @@ Source::Round Follower::fetch(Source &source) const
 {
     Source::Round round = source.log(group_, newest_ ? newest_->last : start_);
     uint64_t stored = newest_ ? newest_->last : 0;
-    if (round.first <= stored || round.last + 1 < round.first || round.last >= max_index) {
-        throw Failure(exit_failed, "the archive has entry " + std::to_string(stored) +
-                                       ", but the leader's log ends at " + std::to_string(round.last) +
-                                       ": if the cluster runs on old folders, take a new URL");
+    if (round.first <= stored || round.last + 1 < round.first ||
+        round.last >= max_index) {
+        throw Failure(exit_failed,
+                      "the archive has entry " + std::to_string(stored) +
+                          ", but the leader's log ends at " + std::to_string(round.last) +
+                          ": if the cluster runs on old folders, take a new URL");
     }
     round.time_ms = std::clamp<int64_t>(round.time_ms, 1, max_time_ms);
     return round;
@@ -116,23 +121,28 @@ Follower::Outcome Follower::round(Source &source, const Store &store, int64_t un
     bool is_empty = tracker_.rows.empty();
     LogName before = newest_.value_or(LogName{group_, round.first, round.first - 1});
     if (round.first > before.last + 1) {
-        LogName skip{group_, before.last + 1, round.first - 1, before.time_ms, settings_.writer, true};
+        LogName skip{group_,         before.last + 1,  round.first - 1,
+                     before.time_ms, settings_.writer, true};
         store.write(skip.text(), encode_log({}));
         tracker_.skip_to(skip.last);
-        warnings.push_back("group " + std::to_string(group_) + " has not kept the entries " +
-                           std::to_string(skip.first) + " to " + std::to_string(skip.last) +
+        warnings.push_back("group " + std::to_string(group_) +
+                           " has not kept the entries " + std::to_string(skip.first) +
+                           " to " + std::to_string(skip.last) +
                            ", so their moments are lost: raise max_retained_log");
     }
     LogName name{group_, round.first, round.last, 0, settings_.writer};
-    name.time_ms = tracker_.take(round, is_empty && group_ != 0 && start_ != Source::from_now);
-    Outcome outcome{round.is_at_head, round.time_ms, name.time_ms, round.last, log.groups};
+    name.time_ms =
+        tracker_.take(round, is_empty && group_ != 0 && start_ != Source::from_now);
+    Outcome outcome{round.is_at_head, round.time_ms,         name.time_ms,
+                    round.last,       tracker_.rows.empty(), log.groups};
     bool has_news = tracker_.has_news || round.last > before.last ||
                     (group_ == 0 && log.groups != groups_);
     if (has_news || settings_.once || quiet_rounds_-- <= 0) {
         if (name.text() == before.text()) {
             name.time_ms++; // No object is replaced.
         }
-        log.horizon_ms = std::max<int64_t>(std::min(round.time_ms, unix_ms) - settings_.keep_ms, 0);
+        log.horizon_ms =
+            std::max<int64_t>(std::min(round.time_ms, unix_ms) - settings_.keep_ms, 0);
         log.entries = std::move(round.entries);
         write_marks(store);
         write_log(store, name, std::move(log));
@@ -205,20 +215,23 @@ std::optional<WantedSet> Follower::wanted_set(const std::string &ns, const Row &
     const Tip &tip = at->second;
     uint64_t index = tip.name.index;
     bool is_dirty = index == row.set && row.dirty != 0;
-    bool lacks_entries = index < missing_ || (is_dirty && row.dirty < oldest_ && index >= row.from);
+    bool lacks_entries =
+        index < missing_ || (is_dirty && row.dirty < oldest_ && index >= row.from);
     if (index < row.set || lacks_entries || damaged_.count(ns) != 0) {
         return WantedSet{ns, std::nullopt, true};
     }
     // A time in the future must not put off the next set.
     bool is_old = std::abs(now_ms - tip.base_ms) > settings_.keep_ms;
-    uint64_t size = std::max(uint64_t{row.n_pages} * page_bytes, settings_.least_dirty_bytes);
+    uint64_t size =
+        std::max(uint64_t{row.n_pages} * page_bytes, settings_.least_dirty_bytes);
     bool is_due = is_dirty && (std::abs(now_ms - row.dirty_ms) >= settings_.set_ms ||
                                row.dirty_bytes > size);
     bool has_gap = index < row.from;
     if (!has_gap && !is_due && !(is_old && (is_dirty || tip.n_sets > 1))) {
         return std::nullopt;
     }
-    bool is_base = is_old || tip.later_bytes > tip.base_bytes || tip.n_sets >= max_chain_sets;
+    bool is_base =
+        is_old || tip.later_bytes > tip.base_bytes || tip.n_sets >= max_chain_sets;
     return WantedSet{ns, is_base ? std::nullopt : std::optional(tip), has_gap};
 }
 
@@ -226,13 +239,15 @@ void Follower::add_wanted(Outcome &outcome, const std::set<std::string> &resting
 {
     std::vector<WantedSet> later;
     for (const auto &[ns, row] : tracker_.rows) {
-        auto wanted = row.until_ms == 0 ? wanted_set(ns, row, outcome.time_ms) : std::nullopt;
+        auto wanted =
+            row.until_ms == 0 ? wanted_set(ns, row, outcome.time_ms) : std::nullopt;
         if (!wanted) {
             continue;
         }
         if (wanted->is_urgent) {
             auto tip = tracker_.tips.find(ns);
-            int64_t good_ms = tip != tracker_.tips.end() ? tip->second.name.time_ms : row.dirty_ms;
+            int64_t good_ms =
+                tip != tracker_.tips.end() ? tip->second.name.time_ms : row.dirty_ms;
             outcome.until_ms = std::min(outcome.until_ms, good_ms);
         }
         auto &list = wanted->is_urgent ? outcome.wanted : later;

@@ -21,6 +21,7 @@ class Follower
         int64_t time_ms = 0;  // the leader's
         int64_t until_ms = 0; // All its namespaces are stored up to this time.
         uint64_t stored = 0;
+        bool is_empty = false; // It has no namespaces.
         std::vector<uint32_t> groups;
         std::vector<WantedSet> wanted; // the urgent ones first
     };
@@ -32,7 +33,7 @@ class Follower
     // After an error it goes on from what the bucket has. `resting` get no set now.
     Outcome round(Source &source, const Store &store, int64_t unix_ms,
                   const std::set<std::string> &resting);
-    // The cluster has this group no more.
+    // The group is gone, with the end of its log.
     void close(const Store &store);
 
     std::vector<std::string> warnings;
@@ -44,7 +45,8 @@ class Follower
     Source::Round fetch(Source &source) const;
     void write_marks(const Store &store);
     void write_log(const Store &store, const LogName &name, Log log);
-    std::optional<WantedSet> wanted_set(const std::string &ns, const Row &row, int64_t now_ms) const;
+    std::optional<WantedSet> wanted_set(const std::string &ns, const Row &row,
+                                        int64_t now_ms) const;
     void add_wanted(Outcome &outcome, const std::set<std::string> &resting) const;
 
     uint32_t group_;

@@ -80,8 +80,8 @@ struct FieldReader : dbr_reader {
 void put_row(std::string &out, const Row &row)
 {
     put_varint(out, (row.has_sum ? 1 : 0) | (row.has_moved ? 2 : 0));
-    for (uint64_t value : {row.sum, row.from, row.changed, row.set, row.dirty, row.partial,
-                           row.dirty_bytes, uint64_t{row.n_pages}}) {
+    for (uint64_t value : {row.sum, row.from, row.changed, row.set, row.dirty,
+                           row.partial, row.dirty_bytes, uint64_t{row.n_pages}}) {
         put_varint(out, value);
     }
     for (int64_t time_ms : {row.changed_ms, row.until_ms, row.dirty_ms}) {
@@ -96,7 +96,8 @@ Row take_row(FieldReader &in)
     row.has_sum = (flags & 1) != 0;
     row.has_moved = (flags & 2) != 0;
     row.sum = in.number();
-    for (uint64_t *index : {&row.from, &row.changed, &row.set, &row.dirty, &row.partial}) {
+    for (uint64_t *index :
+         {&row.from, &row.changed, &row.set, &row.dirty, &row.partial}) {
         *index = in.number(max_index);
     }
     row.dirty_bytes = in.number();
@@ -122,7 +123,7 @@ uint64_t sum_of(const std::vector<uint32_t> &checksums)
 std::optional<uint32_t> checksum_of(const uint8_t *page, uint32_t number)
 {
     uint32_t checksum = 0;
-if (!dbr_replay_checksum(&checksum, number, page)) {
+    if (!dbr_replay_checksum(&checksum, number, page)) {
         return std::nullopt;
     }
     return checksum;
@@ -229,8 +230,8 @@ std::string encode_checksums(const End &end, size_t piece)
 bool decode_checksums(End &out, std::string_view plain)
 {
     FieldReader in(plain);
-    in.need(plain.size() ==
-            4 * std::min<size_t>(out.n_pages - out.checksums.size(), max_object_checksums));
+    in.need(plain.size() == 4 * std::min<size_t>(out.n_pages - out.checksums.size(),
+                                                 max_object_checksums));
     while (in.left() > 0) {
         out.checksums.push_back(dbr_reader_le32(&in));
     }

@@ -49,7 +49,7 @@ struct Log {
     // the newest object of group 0 counts.
     int64_t horizon_ms = 0;
     int64_t head_ms = 0;          // of the last round that has reached the end of the log
-    std::vector<uint32_t> groups; // all that the cluster has
+    std::vector<uint32_t> groups; // all that have namespaces
     // If set, `rows` has only what differs from the rows of that object: see
     // Store::read_table().
     std::optional<LogName> table_of;

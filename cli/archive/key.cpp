@@ -95,8 +95,8 @@ std::string Key::seal(std::string_view place, std::string_view plain) const
     uint8_t *body = nonce + DBR_BOX_NONCE_SIZE;
     size_t size = ZSTD_compress(body, room, plain.data(), plain.size(), zstd_level);
     if (ZSTD_isError(size) != 0) {
-        throw Failure(exit_failed,
-                      std::string("cannot compress an object: ") + ZSTD_getErrorName(size));
+        throw Failure(exit_failed, std::string("cannot compress an object: ") +
+                                       ZSTD_getErrorName(size));
     }
     dbr_rng rng{};
     dbr_rng_system(&rng);

@@ -109,7 +109,8 @@ std::string LogName::text() const
 std::string SetName::folder() const
 {
     return "pages/" + ns + "/" + fixed_hex(group, small_digits) + "-" +
-           name_fields(index, since, time_ms) + "-" + fixed_hex(writer, small_digits) + "/";
+           name_fields(index, since, time_ms) + "-" + fixed_hex(writer, small_digits) +
+           "/";
 }
 
 std::string SetName::part(uint32_t number) const
@@ -132,7 +133,7 @@ std::optional<LogName> parse_log_name(std::string_view name)
 {
     NameReader in(name);
     LogName log{in.small("log/"), in.index("/"), in.index("-"),
-                in.time("-"), in.small("-"), in.skip(".skip")};
+                in.time("-"),     in.small("-"), in.skip(".skip")};
     if (!in.is_done() || log.first == 0 || log.first > log.last + 1) {
         return std::nullopt;
     }
@@ -144,7 +145,7 @@ std::optional<SetObject> parse_set_object(std::string_view name)
     NameReader in(name);
     SetObject object;
     object.set = {in.ns("pages/"), in.small("/"), in.index("-"),
-                  in.index("-"), in.time("-"), in.small("-")};
+                  in.index("-"),   in.time("-"),  in.small("-")};
     object.is_end = in.skip("/end");
     object.number = in.small(object.is_end ? "-" : "/");
     if (!in.is_done() || object.set.since >= object.set.index) {

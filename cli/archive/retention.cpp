@@ -42,7 +42,9 @@ struct Lineage {
     // The oldest set that stays for sure.
     const Set *copy() const
     {
-        return row != nullptr && anchor != nullptr ? anchor : newest != anchor ? newest : nullptr;
+        return row != nullptr && anchor != nullptr ? anchor
+               : newest != anchor                  ? newest
+                                                   : nullptr;
     }
 };
 using Lineages = std::map<uint32_t, Lineage>;
@@ -61,7 +63,8 @@ void read_chain(const Store &store, const std::vector<const Set *> &chain)
                 throw BadObject(set->name.part(number), false);
             }
             for (size_t i = 0; i < part.numbers.size(); i++) {
-                checksums[part.numbers[i] - 1] = checksum_of(part.page(i), part.numbers[i]).value_or(0);
+                checksums[part.numbers[i] - 1] =
+                    checksum_of(part.page(i), part.numbers[i]).value_or(0);
             }
         }
         if (sum_of(checksums) != end.sum) {
@@ -98,7 +101,9 @@ class Retention
     void warn(const BadObject &bad)
     {
         if (out_.warnings.size() < max_retention_warnings) {
-            out_.warnings.push_back(bad.what() + std::string(", so older objects stay: run `debros archive verify`"));
+            out_.warnings.push_back(
+                bad.what() +
+                std::string(", so older objects stay: run `debros archive verify`"));
         }
     }
 
@@ -183,7 +188,8 @@ class Retention
     bool is_old(const SetName &set, const Edge *edge) const
     {
         return edge != nullptr && set.index <= edge->last &&
-               (set.time_ms <= cut_ms_ || (is_future(set.time_ms) && set.index < edge->last));
+               (set.time_ms <= cut_ms_ ||
+                (is_future(set.time_ms) && set.index < edge->last));
     }
 
     Lineage &lineage_of(Lineages &all, uint32_t group, const std::string &ns)
@@ -247,7 +253,8 @@ class Retention
     bool has_successor(const History &history, const Lineages &all)
     {
         for (const auto &[group, lineage] : all) {
-            if (lineage.has_come && (lineage.anchor == nullptr || lineage.row == nullptr)) {
+            if (lineage.has_come &&
+                (lineage.anchor == nullptr || lineage.row == nullptr)) {
                 return false; // Its first moments there begin with a set of the old group.
             }
         }
@@ -275,7 +282,8 @@ class Retention
                              (name.index == lineage.floor && name.since != 0);
             bool is_given_up = !set->has_end && lineage.newest != nullptr &&
                                name.index <= lineage.newest->name.index;
-            if (name.group == group && is_old(name, lineage.edge) && (is_before || is_given_up)) {
+            if (name.group == group && is_old(name, lineage.edge) &&
+                (is_before || is_given_up)) {
                 found.push_back(&*set);
             }
         }
@@ -334,7 +342,8 @@ class Retention
             if (lineage.edge == nullptr) {
                 continue;
             }
-            if (!may_trim(history, all, lineage, !sets.empty() || (keeps_source && lineage.has_ended()))) {
+            if (!may_trim(history, all, lineage,
+                          !sets.empty() || (keeps_source && lineage.has_ended()))) {
                 keeps_source = true;
                 lineage.edge->keep(first_index(history, group));
                 continue;
@@ -396,9 +405,10 @@ class Retention
         if (!edge.object) {
             return;
         }
-        auto first = edge.is_gone && edge.keep_from == max_index
-                         ? LogName{group, max_index, max_index}
-                         : first_to_keep(*edge.object, edge.keep_from);
+        // A group without namespaces can get one at any time, and then new objects.
+        bool takes_all = edge.is_gone && edge.keep_from == max_index;
+        auto first =
+            takes_all ? edge.object : first_to_keep(*edge.object, edge.keep_from);
         if (!first) {
             return;
         }
@@ -410,7 +420,7 @@ class Retention
                 return true;
             }
             // An object of a second writer can reach into what stays.
-            bool goes = text < stop && name->last < first_kept;
+            bool goes = takes_all ? text <= stop : text < stop && name->last < first_kept;
             if (goes) {
                 remove(text);
             }
@@ -435,7 +445,8 @@ int64_t retention_step_ms(const Settings &settings)
     return std::max<int64_t>(settings.grace_ms / 4, 1);
 }
 
-void retain(Retained &out, const Store &store, const Settings &settings, ClusterNow cluster)
+void retain(Retained &out, const Store &store, const Settings &settings,
+            ClusterNow cluster)
 {
     Retention(out, store, std::move(cluster)).run(settings);
 }

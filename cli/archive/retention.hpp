@@ -26,6 +26,7 @@ struct Retained {
 };
 
 // Throws the errors of the bucket. It can stop anywhere, and run beside other archivers.
-void retain(Retained &out, const Store &store, const Settings &settings, ClusterNow cluster);
+void retain(Retained &out, const Store &store, const Settings &settings,
+            ClusterNow cluster);
 
 } // namespace cli::archive

@@ -54,7 +54,8 @@ void SetWriter::begin(Source &source, const Store &store)
     view_ = source.begin(name_.group, name_.ns, name_.since);
     has_view_ = true;
     if (view_.index <= name_.since) {
-        throw Failure(exit_failed, "the leader is at entry " + std::to_string(view_.index) +
+        throw Failure(exit_failed, "the leader is at entry " +
+                                       std::to_string(view_.index) +
                                        ", which is not after the last page set");
     }
     name_.index = view_.index;
@@ -81,7 +82,8 @@ void SetWriter::copy_part(Source &source, const Store &store)
             auto checksum = checksum_of(part.page(i), number);
             if (!checksum || number <= last_page_ || number > end_.n_pages) {
                 throw Failure(exit_failed, "the leader has sent a wrong page " +
-                                               std::to_string(number) + ": run `debros cluster verify`");
+                                               std::to_string(number) +
+                                               ": run `debros cluster verify`");
             }
             end_.checksums[number - 1] = *checksum;
             last_page_ = number;

@@ -42,7 +42,7 @@ class SetWriter
     SetName name_;
     std::optional<Tip> after_;
     Source::View view_;
-bool has_view_ = false;
+    bool has_view_ = false;
     End end_;
     std::string unsent_; // the next part
     bool has_all_ = false;

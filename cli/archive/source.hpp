@@ -36,6 +36,7 @@ class Source
         int64_t time_ms = 0;
         uint64_t sum = 0;
         uint32_t n_pages = 0;
+        uint64_t count = 0; // of the pages to read
     };
 
     virtual ~Source() = default;

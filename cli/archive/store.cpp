@@ -15,12 +15,14 @@ constexpr std::string_view header_start = "debros archive 1\ncluster ";
 
 std::string with_check(const std::string &lines)
 {
-    return lines + "check " + std::to_string(dbr_crc32c(0, lines.data(), lines.size())) + "\n";
+    return lines + "check " + std::to_string(dbr_crc32c(0, lines.data(), lines.size())) +
+           "\n";
 }
 
 std::string header_text(const std::string &cluster_id, const Key &key)
 {
-    return with_check(std::string(header_start) + cluster_id + "\nkey " + key.id() + "\n");
+    return with_check(std::string(header_start) + cluster_id + "\nkey " + key.id() +
+                      "\n");
 }
 
 Failure other_key()
@@ -91,7 +93,8 @@ std::string cluster_of_objects(Bucket &bucket, const Key &key)
 } // namespace
 
 BadObject::BadObject(const std::string &object, bool missing)
-    : Failure(exit_failed, "the object " + object + (missing ? " is missing" : " is damaged")),
+    : Failure(exit_failed,
+              "the object " + object + (missing ? " is missing" : " is damaged")),
       name(object), is_missing(missing)
 {
 }
@@ -127,8 +130,9 @@ Store Store::open_for(Bucket &bucket, const Key &key, const std::string &cluster
     }
     Store store(bucket, key);
     if (!store.cluster_id_.empty() && store.cluster_id_ != cluster_id) {
-        throw Failure(exit_conflict, "the archive is of the cluster " + store.cluster_id_ +
-                                         ", but this one is " + cluster_id + ": take a new URL");
+        throw Failure(exit_conflict, "the archive is of the cluster " +
+                                         store.cluster_id_ + ", but this one is " +
+                                         cluster_id + ": take a new URL");
     }
     if (store.bad_header_) {
         bucket.put(header_name, header_text(cluster_id, key));
@@ -203,7 +207,8 @@ size_t Store::write(const std::string &name, std::string_view plain) const
 {
     if (plain.size() > max_plain_bytes) {
         throw Failure(exit_limit, "the object " + name + " would have " +
-                                      std::to_string(plain.size()) + " bytes, which is too much");
+                                      std::to_string(plain.size()) +
+                                      " bytes, which is too much");
     }
     std::string object = key_.seal(cluster_id_ + name, plain) + cluster_id_;
     bucket_->put(name, object);

@@ -14,7 +14,7 @@ struct Tip {
     uint64_t base_bytes = 0;
     uint64_t later_bytes = 0;
     std::optional<uint64_t> sum; // A listing does not tell it.
-    uint64_t surveys = 0; // that had begun when this archiver stored it
+    uint64_t surveys = 0;        // that had begun when this archiver stored it
 
     void add(const SetName &set, uint32_t parts, uint64_t bytes);
 };

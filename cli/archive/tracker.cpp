@@ -74,7 +74,8 @@ Row Tracker::new_row(uint64_t from) const
 
 void Tracker::take_list(const Source::Round &round, bool may_have_moved)
 {
-    std::vector<std::string_view> listed(round.namespaces.begin(), round.namespaces.end());
+    std::vector<std::string_view> listed(round.namespaces.begin(),
+                                         round.namespaces.end());
     std::sort(listed.begin(), listed.end());
     for (auto &[ns, row] : rows) {
         bool is_listed = std::binary_search(listed.begin(), listed.end(), ns);
@@ -94,7 +95,8 @@ void Tracker::take_list(const Source::Round &round, bool may_have_moved)
     for (auto at = tips.begin(); at != tips.end();) {
         const SetName &set = at->second.name;
         if (rows.count(at->first) == 0) {
-            marks.push_back({set.ns, 0, std::max(round.first, set.index + 1), set.time_ms, 0, Mark::left});
+            marks.push_back({set.ns, 0, std::max(round.first, set.index + 1), set.time_ms,
+                             0, Mark::left});
             has_news = true;
             at = tips.erase(at);
         } else {
@@ -113,15 +115,17 @@ void Tracker::take_entry(const Entry &entry)
             return DEBROS_ENOMEM;
         }
     };
-    debros_bytes bytes{reinterpret_cast<const uint8_t *>(entry.bytes.data()), entry.bytes.size()};
+    debros_bytes bytes{reinterpret_cast<const uint8_t *>(entry.bytes.data()),
+                       entry.bytes.size()};
     int err = dbr_replay_read(entry.index, bytes, this, take);
     if (err == DEBROS_ESTATE) {
         throw Fatal(exit_failed, "a newer version has written entry " +
-                                     std::to_string(entry.index) + ": update this program");
+                                     std::to_string(entry.index) +
+                                     ": update this program");
     }
     if (err != 0) {
-        throw Failure(exit_failed, "cannot read entry " + std::to_string(entry.index) + ": " +
-                                       debros_strerror(err));
+        throw Failure(exit_failed, "cannot read entry " + std::to_string(entry.index) +
+                                       ": " + debros_strerror(err));
     }
 }
 

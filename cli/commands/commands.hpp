@@ -31,6 +31,10 @@ namespace cmd_metrics { void add_commands(Command app); }    // metrics
 namespace cmd_net { void add_commands(Command app); }        // status, peers, ...
 namespace cmd_dht { void add_commands(Command app); }        // dht ..., disconnect
 namespace cmd_pubsub { void add_commands(Command app); }     // pubsub publish, ...
+namespace cmd_archive
+{
+void add_commands(Command app);
+} // namespace cmd_archive
 namespace cmd_move
 {
 void add_commands(Command ns);
