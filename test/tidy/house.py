@@ -127,7 +127,7 @@ CLIENTS = {
 
 # The folders of cli/, from the bottom: each includes only those before it.
 CLI_FOLDERS = ['config', 'output', 'sqltext', 'process', 'load', 'migrations', 'shell', 'doctor',
-               'commands']
+               'archive', 'commands']
 
 # The gateway is a part of the program. It may include only these headers of cli/.
 CLI_FOR_GATEWAY = ['byte_text.hpp', 'encoding.hpp', 'system.hpp']
