@@ -253,7 +253,7 @@ Unit unit_of(const std::string &key)
         {"max_codes", Unit::number},     {"max_connections", Unit::number},
         {"max_grants", Unit::number},    {"groups", Unit::automatic},
         {"replace_after", Unit::time},   {"rqlite_no_foreign_keys", Unit::truth},
-        {"max_pause", Unit::time}};
+        {"max_pause", Unit::time},       {"archived_until", Unit::number}};
     bool is_of_limit = is_ceiling(key) && key.rfind("max_", 0) == 0;
     auto found = units.find(is_of_limit ? key.substr(0, key.find('.')) : key);
     return found != units.end() ? found->second : Unit::none;

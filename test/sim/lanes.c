@@ -172,7 +172,7 @@ void sim_apply_done(struct sim_world *w, int i)
     }
     if (dbr_is_exhaustion(job->status) && job->type != DBR_APPLY_FREEZE &&
         job->type != DBR_APPLY_EXPORT && job->type != DBR_APPLY_EXECUTE &&
-        job->type != DBR_APPLY_STAGE) {
+        job->type != DBR_APPLY_STAGE && job->type != DBR_APPLY_ARCHIVE) {
         job->status = 0;
         sim_seen(w, SIM_SEEN_ENOSPC_APPLY);
         push_job(w, i, SIM_APPLY, NULL, 500);

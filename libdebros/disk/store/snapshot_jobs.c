@@ -6,10 +6,12 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/detail.h"
+#include "command/archive.h"
 #include "db/run.h"
 #include "pages/examine.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
+#include "pages/proposals.h"
 #include "snapshot/install.h"
 #include "snapshot/send_pages.h"
 #include "snapshot/legacy/take.h"
@@ -198,6 +200,20 @@ static bool holds_all_of_system(const struct dbr_store *store)
            atomic_load(&store->applied) >= store->system->applied;
 }
 
+static int describe_sound(struct dbr_snapshot_source *out, struct dbr_namespace *ns,
+                          debros_detail *detail)
+{
+    int rc = ns->differs ? SQLITE_CORRUPT : describe(out, ns);
+    if (rc == SQLITE_OK && (ns->is_idle || !dbr_wal_is_old(out->wal))) {
+        return 0;
+    }
+    return dbr_detail_set(detail, DEBROS_EIO, "the namespace %s cannot be copied: %s",
+                          ns->name,
+                          rc == SQLITE_OK ? "its files have an old format"
+                          : ns->differs   ? "it differs from the leader's"
+                                          : sqlite3_errstr(rc));
+}
+
 static int list_exports(struct dbr_store *store, struct dbr_apply_job *job,
                         struct dbr_snapshot_source *list, size_t *count)
 {
@@ -214,13 +230,9 @@ static int list_exports(struct dbr_store *store, struct dbr_apply_job *job,
             !holds_all_of_system(store)) {
             return dbr_detail_set(&job->detail, DEBROS_EAGAIN, "the replica is behind");
         }
-        int rc = ns->differs ? SQLITE_CORRUPT : describe(&list[*count], ns);
-        if (rc != SQLITE_OK || (!ns->is_idle && dbr_wal_is_old(list[*count].wal))) {
-            return dbr_detail_set(&job->detail, DEBROS_EIO,
-                                  "the namespace %s cannot be copied: %s", ns->name,
-                                  rc == SQLITE_OK ? "its files have an old format"
-                                  : ns->differs   ? "it differs from the leader's"
-                                                  : sqlite3_errstr(rc));
+        int err = describe_sound(&list[*count], ns, &job->detail);
+        if (err != 0) {
+            return err;
         }
         job->export.bytes += (uint64_t)list[(*count)++].n_pages * DBR_PAGE_SIZE;
         if (job->export.freeze == 0 && ns->moving != 0) {
@@ -252,6 +264,63 @@ void dbr_snapshot_job_export(struct dbr_store *store, struct dbr_apply_job *job)
                                               count, &job->detail);
     }
     dbr_free(sources);
+}
+
+static int list_for_archive(struct dbr_store *store, struct dbr_buf *out)
+{
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+        struct dbr_archive_database item = {.index = ns->applied};
+        if (!dbr_namespace_exists(store, ns)) {
+            continue;
+        }
+        memcpy(item.name, ns->name, sizeof(item.name));
+        if (ns->differs) {
+            item.index = atomic_load(&store->applied);
+        } else if (ns->hold != NULL) {
+            item.sum = ns->hold->has_sum ? ns->hold->sum : 0;
+        } else if (!dbr_namespace_sum(ns, &item.sum)) {
+            item.sum = 0;
+        }
+        dbr_archive_add_database(out, &item);
+    }
+    return out->failed ? DEBROS_ENOMEM : 0;
+}
+
+static int freeze_for_archive(struct dbr_store *store, struct dbr_apply_job *job)
+{
+    struct dbr_namespace *ns = dbr_namespace_find(store, job->archive.ns);
+    struct dbr_snapshot_source source;
+    uint64_t applied = atomic_load(&store->applied);
+    if (ns == NULL || !dbr_namespace_exists(store, ns)) {
+        return dbr_detail_set(&job->detail, DEBROS_ENOTFOUND, DBR_ARCHIVE_NOT_HERE,
+                              job->archive.ns);
+    }
+    int err =
+        ns->applied > applied ? DEBROS_EAGAIN : describe_sound(&source, ns, &job->detail);
+    if (err == 0 && !ns->is_idle) {
+        err = ns->hold != NULL ? write_dirty(store, &job->detail)
+                               : dbr_write_back_one(store, ns, &job->detail);
+    }
+    return err != 0 ? err
+                    : dbr_snapshot_view_begin(store->snapshots, job->archive.freeze,
+                                              applied, &source, 1, &job->detail);
+}
+
+void dbr_snapshot_job_archive(struct dbr_store *store, struct dbr_apply_job *job)
+{
+    const struct dbr_namespace *system = store->system;
+    (void)dbr_vfs_error(store->vfs, true);
+    if (system->differs || system->applied > atomic_load(&store->applied)) {
+        job->status = DEBROS_EAGAIN;
+    } else if (job->archive.freeze != 0) {
+        job->status = freeze_for_archive(store, job);
+    } else if (system->applied > job->archive.listed) {
+        /* The registry of a leader also shows a drop that is not committed. */
+        int err = dbr_proposals_exist(dbr_pages_of(system->db)) ? DEBROS_EAGAIN
+                  : store->registry_stale ? dbr_namespaces_reload(store, &job->detail)
+                                          : 0;
+        job->status = err != 0 ? err : list_for_archive(store, &job->archive.databases);
+    }
 }
 
 /* After an error the same job comes again, and goes on where this one stopped. */

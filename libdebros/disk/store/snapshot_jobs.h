@@ -11,6 +11,8 @@ struct dbr_store;
 void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job);
 /* DBR_APPLY_RESTORE: the databases get the state of the received snapshot. */
 void dbr_snapshot_job_install(struct dbr_store *store, struct dbr_apply_job *job);
+/* DBR_APPLY_ARCHIVE. EAGAIN as below; ENOTFOUND: there is no such namespace. */
+void dbr_snapshot_job_archive(struct dbr_store *store, struct dbr_apply_job *job);
 /* DBR_APPLY_EXPORT. EAGAIN: the databases are not ready for it. */
 void dbr_snapshot_job_export(struct dbr_store *store, struct dbr_apply_job *job);
 

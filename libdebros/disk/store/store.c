@@ -385,6 +385,9 @@ static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
     case DBR_APPLY_FREEZE:
         dbr_snapshot_job_take(store, job);
         break;
+    case DBR_APPLY_ARCHIVE:
+        dbr_snapshot_job_archive(store, job);
+        break;
     case DBR_APPLY_EXPORT:
         dbr_snapshot_job_export(store, job);
         break;

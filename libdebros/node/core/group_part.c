@@ -108,6 +108,7 @@ static struct dbr_group_config config_of(struct dbr_core *core)
                                      .wall_ms = &core->wall_ms,
                                      .now_us = &core->now_us,
                                      .access = core->access,
+                                     .cluster_access = core->access,
                                      .logger = core->config.logger,
                                      .sql_limits.no_leader_ms = core->config.no_leader_ms,
                                      .sql_limits.slow_ms = core->config.slow_ms,

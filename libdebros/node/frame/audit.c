@@ -86,6 +86,9 @@ static bool tell_namespace(char line[LINE_SIZE], const struct dbr_operation *op)
     if (r->type == DBR_REQUEST_NS_SET) {
         (void)snprintf(line, LINE_SIZE, "set %s=%" PRIu64 " in '%s'", r->subject,
                        r->number, r->target);
+        if (strcmp(r->subject, "archived_until") == 0) {
+            return r->number == 0; /* an archiver sets it every few minutes */
+        }
         return op->caller.kind != DBR_CALLER_MEMBER ||
                strcmp(r->subject, "last_backup") != 0;
     }

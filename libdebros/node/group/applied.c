@@ -5,6 +5,7 @@
 
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
+#include "group/archive/archive.h"
 #include "group/internal.h"
 #include "group/versions/sqlite_builds.h"
 
@@ -55,6 +56,7 @@ static bool may_fail(const struct dbr_apply_job *job)
     switch (job->type) {
     case DBR_APPLY_FREEZE:
     case DBR_APPLY_EXPORT:
+    case DBR_APPLY_ARCHIVE:
         return true;
     case DBR_APPLY_CHECKPOINT:
     case DBR_APPLY_CHECKPOINT_STEP:
@@ -130,7 +132,7 @@ static void tell_operator(const struct dbr_group *group, const struct dbr_apply_
     bool waits = job->status == DEBROS_EAGAIN || dbr_apply_job_met_damage(job) ||
                  (job->status == DEBROS_EBUSY &&
                   (job->report.is_partial || job->report.differs[0] != '\0'));
-    if (job->status != 0 && !waits) {
+    if (job->status != 0 && !waits && job->type != DBR_APPLY_ARCHIVE) {
         dbr_log(group->config.logger, DEBROS_LOG_WARN, "core", "%s", job->detail.text);
     }
     if (job->status == 0 && job->type == DBR_APPLY_RESTORE) {
@@ -165,6 +167,8 @@ void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
         dbr_transfer_frozen(group->transfer, job->snapshot.freeze, job->status, now);
     } else if (job->type == DBR_APPLY_EXPORT) {
         dbr_export_frozen(group, job);
+    } else if (job->type == DBR_APPLY_ARCHIVE) {
+        dbr_archive_applied(group, job, now);
     } else if (job->type == DBR_APPLY_PREPARE) {
         if (job->prepare.descriptor.len > 0) {
             dbr_transfer_prepared(group->transfer, job->status, &job->detail, now);

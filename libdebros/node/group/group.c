@@ -6,6 +6,7 @@
 #include "base/failpoint.h"
 #include "cluster/server_id.h"
 #include "group/applied.h"
+#include "group/archive/archive.h"
 #include "group/internal.h"
 #include "group/quorum.h"
 #include "group/raft_part.h"
@@ -31,6 +32,7 @@ static int start_replica(struct dbr_group *group, const struct dbr_group_replica
     int err = dbr_raft_part_create(group, replica, now);
     if (err == 0) {
         group->config.commons->n_replicas++;
+        dbr_archive_tell_log(group, now);
         err = dbr_staging_part_create(group, replica, now);
     }
     if (err == 0) {
@@ -96,6 +98,7 @@ void dbr_group_destroy(struct dbr_group *group)
     dbr_streams_finish(group);
     dbr_transfer_destroy(group->transfer);
     dbr_sql_destroy(group->sql);
+    dbr_archive_destroy(group);
     dbr_staging_destroy(group->staging);
     dbr_raft_links_finish(group);
     dbr_applier_finish(group);
@@ -325,7 +328,9 @@ void dbr_group_log_read_done(struct dbr_group *group, struct dbr_log_read *read,
                              dbr_time now)
 {
     job_is_back(group, read->group);
-    dbr_consensus_log_read(group->consensus, read, now);
+    if (!dbr_archive_log_read(group, read, now)) {
+        dbr_consensus_log_read(group->consensus, read, now);
+    }
     dbr_log_read_finish(read);
     dbr_free(read);
 }
@@ -362,7 +367,7 @@ void dbr_group_bulk_done(struct dbr_group *group, struct dbr_bulk_job *job, dbr_
         dbr_scrub_job_done(group, job, now);
     } else if (dbr_export_owns(job)) {
         dbr_export_bulk_done(group, job);
-    } else {
+    } else if (!dbr_archive_bulk_done(group, job, now)) {
         dbr_transfer_job_done(group->transfer, job, now);
     }
 }
@@ -390,6 +395,10 @@ static bool step(struct dbr_group *group, struct dbr_group_event *event, dbr_tim
     }
     if (group->consensus == NULL || group->has_ended) {
         return false;
+    }
+    if (group->stage == DBR_STAGE_TRANSFER && group->archive != NULL &&
+        dbr_archive_step(group, event, now)) {
+        return true;
     }
     if (group->stage == DBR_STAGE_STAGING) {
         return dbr_staging_part_step(group, event, now);
@@ -432,6 +441,7 @@ dbr_time dbr_group_deadline(const struct dbr_group *group)
     at = dbr_time_min(at, dbr_transfer_deadline(group->transfer));
     at = dbr_time_min(at, dbr_staging_deadline(group->staging));
     at = dbr_time_min(at, dbr_scrub_deadline(group));
+    at = dbr_time_min(at, dbr_archive_deadline(group));
     at = dbr_time_min(at, dbr_voters_deadline(group));
     at = dbr_time_min(at, dbr_applier_deadline(group));
     at = dbr_time_min(at, dbr_disk_part_deadline(group));
@@ -447,6 +457,7 @@ void dbr_group_expire(struct dbr_group *group, dbr_time now)
         return;
     }
     if (dbr_consensus_deadline(group->consensus) <= now) {
+        dbr_archive_tell_log(group, now);
         dbr_raft_links_tick(group, now);
         dbr_consensus_expire(group->consensus, now);
     }

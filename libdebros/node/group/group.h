@@ -32,6 +32,7 @@ struct dbr_group_commons {
     uint64_t owed;                    /* the sum of their dbr_disk.owed */
     uint32_t n_unreadable;            /* those with a schema that SQLite cannot read */
     uint32_t n_senders;               /* of snapshots: they share the rate */
+    dbr_time archive_read_at;         /* that rate allows its next pages then */
     /* The node sets these, and wakes the groups if `is_removed` changes. */
     bool is_removed; /* from the cluster: only a replica that leads still serves */
     /* The highest feature levels in a cluster with groups: see feature_level.c. */
@@ -61,6 +62,7 @@ struct dbr_group_config {
     const int64_t *wall_ms; /* Unix time, which the node keeps current */
     const uint64_t *now_us; /* see dbr_time_us() */
     const struct dbr_access *access;
+    const struct dbr_access *cluster_access; /* that of group 0 */
     const struct dbr_logger *logger; /* may be NULL */
     struct dbr_sql_limits sql_limits;
     uint32_t election_ms;

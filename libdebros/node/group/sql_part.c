@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "group/archive/archive.h"
 #include "group/internal.h"
 #include "group/quorum.h"
 #include "group/status.h"
@@ -168,7 +169,9 @@ bool dbr_sql_part_step(struct dbr_group *group, struct dbr_group_event *out, dbr
     switch (event->type) {
     case DBR_SQL_QUERY:
         event->job->group = group->config.id;
-        *out = (struct dbr_group_event){.type = DBR_GROUP_QUERY, .job = event->job};
+        if (!dbr_archive_take_query(group, event->job, now)) {
+            *out = (struct dbr_group_event){.type = DBR_GROUP_QUERY, .job = event->job};
+        }
         break;
     case DBR_SQL_EXECUTE:
         dbr_applier_submit(group, event->execute);

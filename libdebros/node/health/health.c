@@ -7,6 +7,7 @@
 #include "frame/frame.h"
 #include "frame/groups.h"
 #include "frame/request.h"
+#include "health/archive_health.h"
 #include "health/checks.h"
 #include "health/clock_health.h"
 #include "health/host_health.h"
@@ -148,6 +149,7 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     dbr_health_check_followers(&v);
     check_pools(&v);
     dbr_health_check_backup(&v);
+    dbr_health_check_archive(&v);
     dbr_health_check_bootstrap(&v);
     dbr_health_check_replica(&v);
     check_other_replicas(&v);

@@ -1,4 +1,5 @@
 health_sources = files(
+  'archive_health.c',
   'checks.c',
   'clock_health.c',
   'health.c',

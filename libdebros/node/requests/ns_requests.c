@@ -27,6 +27,7 @@
 #define CODE_TTL_MAX_S  31536000u
 #define CODE_USES_MAX   (DBR_GRANTS_MAX / 2)
 #define GRANT_TTL_MAX_S 3155760000u
+#define ARCHIVE_MAX     (UINT64_C(1) << 48) /* of a note: health multiplies it */
 #define ROWS_MAX        (DBR_CLUSTER_MAX_MESSAGE - 1024) /* bytes of a list */
 
 /* Those that are no limits (access/limits.h). */
@@ -323,6 +324,21 @@ void dbr_ns_request_show(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     }
 }
 
+static void set_for_all(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    const struct dbr_request *r = op->request;
+    struct dbr_commands commands;
+    bool is_time = strcmp(r->subject, "archived_until") == 0;
+    if (!is_time && strcmp(r->subject, "archive_interval") != 0) {
+        dbr_placement_request_set(core, op, now);
+    } else if (is_in_range(core, op, 1, ARCHIVE_MAX,
+                           is_time ? "a Unix time" : "a shorter time", now)) {
+        dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
+        dbr_tenancy_note_archive(&commands, r->subject, r->number);
+        (void)dbr_operation_propose(core, op, &commands, now);
+    }
+}
+
 void dbr_ns_request_set(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     const struct dbr_request *r = op->request;
@@ -331,7 +347,7 @@ void dbr_ns_request_set(struct dbr_core *core, struct dbr_operation *op, dbr_tim
     bool is_ceiling = false;
     enum dbr_limit limit = dbr_limit_find(&is_ceiling, dbr_bytes_str(r->subject));
     if (is_all(op)) {
-        dbr_placement_request_set(core, op, now);
+        set_for_all(core, op, now);
         return;
     }
     if (!has_name(core, op, now) || !has_setting(core, op, limit, now)) {

@@ -14,6 +14,7 @@
 #include "requests/system_requests.h"
 #include "sessions/result_cursor.h"
 #include "sessions/watch.h"
+#include "sql/route/archiver.h"
 #include "sql/router.h"
 
 /* Sends it by op->partitions. */
@@ -66,9 +67,38 @@ static void send(struct dbr_core *core, struct dbr_operation *op,
     }
 }
 
+static bool is_of_archiver(const struct dbr_request *request)
+{
+    return request->type == DBR_REQUEST_QUERY &&
+           dbr_command_is(request->statements, DBR_CMD_ARCHIVE);
+}
+
+static void send_of_archiver(struct dbr_core *core, struct dbr_operation *op,
+                             dbr_time now)
+{
+    struct dbr_request *request = op->request;
+    struct dbr_sql_read read = {.caller = op->caller, .statement = *request->statements};
+    debros_detail why;
+    int err = dbr_archiver_admit(&read, core->router, &op->caller, &why);
+    if (err != 0) {
+        request->reason = debros_detail_reason(&why);
+        dbr_operation_done(core, op, err, why.text, now);
+        return;
+    }
+    op->state = DBR_OPERATION_IN_SQL;
+    err = dbr_router_query(core->router, op->token, &read, true, request->deadline, now);
+    if (err != 0) {
+        dbr_operation_done(core, op, err, DBR_OPERATION_TOO_MANY, now);
+    }
+}
+
 void dbr_sql_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     struct dbr_request *request = op->request;
+    if (is_of_archiver(request)) {
+        send_of_archiver(core, op, now);
+        return;
+    }
     if (!dbr_partitions_allow_name(request)) {
         debros_detail detail;
         dbr_detail_set(&detail, DEBROS_EINVAL,
@@ -115,6 +145,8 @@ static void end(struct dbr_core *core, struct dbr_operation *op,
     } else if (request->type == DBR_REQUEST_EXEC || request->type == DBR_REQUEST_QUERY) {
         if (request->describes) {
             dbr_description_check(reply);
+        } else if (is_of_archiver(request)) {
+            dbr_archiver_explain(reply);
         }
         request->sql = reply;
         dbr_operation_sql_done(core, op, now);

@@ -221,6 +221,10 @@ static void add_mark(struct dbr_access *access, debros_bytes key, uint64_t value
         access->has_groups = true;
     } else if (is_text(key, "copied")) {
         access->copied = value;
+    } else if (is_text(key, "archived_until")) {
+        access->archived_until = value;
+    } else if (is_text(key, "archive_interval")) {
+        access->archive_interval = value;
     } else if (is_text(key, "rules")) {
         access->feature_level = (uint32_t)value;
     } else if (is_text(key, "open")) {

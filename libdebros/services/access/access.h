@@ -7,6 +7,7 @@
  *   ns:NAMESPACE:SETTING  a number; see struct dbr_access_namespace
  *   at:NAMESPACE          its group, if that is not 0; see cluster/directory.h
  *   groups, copied, open, clock, rules, gone:*   see struct dbr_access
+ *   archived_until, archive_interval             the same
  *
  * A grant that expires has the Unix time after each role: "reader@1790000000". A member
  * of version 0.7 would not end it, and so it must not know this role. Queries return it
@@ -53,7 +54,8 @@ enum dbr_access_row {
     "SELECT 3, substr(key, 4), value FROM cluster WHERE key GLOB 'ns:*' UNION ALL "      \
     "SELECT 5, substr(key, 4), value FROM cluster WHERE key GLOB 'at:*' UNION ALL "      \
     "SELECT 6, key, value FROM cluster "                                                 \
-    "WHERE key IN ('groups', 'copied', 'open', 'clock', 'rules') UNION ALL "             \
+    "WHERE key IN ('groups', 'copied', 'open', 'clock', 'rules', 'archived_until', "     \
+    "'archive_interval') UNION ALL "                                                     \
     "SELECT 6, key, value FROM cluster WHERE key GLOB 'gone:*' UNION ALL "               \
     "SELECT 4, name, created FROM namespaces"
 
@@ -115,6 +117,8 @@ struct dbr_access {
     bool is_open;          /* another group: as its copy says */
     uint64_t clock_ms;     /* the target of a move: its clock begins here */
     uint64_t copied;       /* another group: the change of group 0 that it has copied */
+    uint64_t archived_until;   /* group 0: Unix time; 0: there is no archive */
+    uint64_t archive_interval; /* ms between two such notes of the archiver */
     uint32_t feature_level;
     uint32_t n_listed; /* namespaces, for DBR_NAMESPACES_MAX */
     size_t n_bytes;    /* of its rows, as a result counts them */

@@ -3,6 +3,7 @@
 #include "access/access.h"
 #include "base/check.h"
 #include "cluster/internal.h"
+#include "command/archive.h"
 #include "command/types.h"
 
 /* clang-format off */
@@ -363,6 +364,19 @@ void dbr_tenancy_set(struct dbr_commands *c, const char *ns, const char *setting
                          "REPLACE INTO cluster VALUES(" KEY_ANY_SETTING("?1", "?2")
                          ", ?3)",
                          params, 3);
+    }
+}
+
+void dbr_tenancy_note_archive(struct dbr_commands *c, const char *setting, uint64_t value)
+{
+    static const struct dbr_refusal too_old = {DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
+                                               DBR_ARCHIVE_TOO_OLD};
+    debros_value params[] = {dbr_sql_text(setting), dbr_sql_integer(value)};
+    if (value == 0) {
+        dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = ?1", params, 1);
+    } else {
+        need_level(c, DBR_LEVEL_FOR_ARCHIVE, &too_old);
+        dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES(?1, ?2)", params, 2);
     }
 }
 

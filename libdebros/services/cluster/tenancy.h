@@ -41,6 +41,9 @@ void dbr_tenancy_need_limit(struct dbr_commands *c, const char *ns, const char *
 /* A value of 0 removes the setting. */
 void dbr_tenancy_set(struct dbr_commands *c, const char *ns, const char *setting,
                      uint64_t value);
+/* "archived_until" or "archive_interval". No other group copies them. */
+void dbr_tenancy_note_archive(struct dbr_commands *c, const char *setting,
+                              uint64_t value);
 void dbr_tenancy_drop(struct dbr_commands *c, const char *ns);
 void dbr_tenancy_undrop(struct dbr_commands *c, const char *ns);
 /* Drops `ns` for ever, with its roles, codes and settings. The name stays taken until its

@@ -25,6 +25,9 @@ extern "C" {
 #define DBR_ARCHIVE_HOLD_MS     3600000U   /* the longest `hold_ms` */
 #define DBR_ARCHIVE_NOW         UINT64_MAX /* as `after` and `stored`: `applied` */
 
+#define DBR_ARCHIVE_TOO_OLD "the archive needs libdebros 0.10 on all members: update them"
+#define DBR_ARCHIVE_NOT_HERE "this group does not serve the namespace '%s'"
+
 struct dbr_buf;
 
 enum dbr_archive_step {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "debros.h"
 
 #define PROGRAM    "debros/"
 #define NUMBER_MAX 10000
@@ -16,6 +17,7 @@ static const uint64_t first_version_of[] = {
     [DBR_FEATURE_CLOCK] = VERSION(0, 3, 0),     [DBR_FEATURE_SCRIPTS] = VERSION(0, 4, 0),
     [DBR_FEATURE_PAGES] = VERSION(0, 6, 0),     [DBR_FEATURE_ROLES] = VERSION(0, 7, 0),
     [DBR_FEATURE_GRANT_TTL] = VERSION(0, 8, 0), [DBR_FEATURE_STAGED] = VERSION(0, 9, 0),
+    [DBR_FEATURE_ARCHIVE] = VERSION(0, 10, 0),
 };
 _Static_assert(DBR_COUNT(first_version_of) == DBR_FEATURE_KNOWN + 1,
                "a version for each level");
@@ -47,6 +49,9 @@ uint32_t dbr_agent_level(const char *agent)
 {
     uint64_t version = version_of(agent);
     uint32_t level = DBR_FEATURE_KNOWN;
+    if (version == version_of(PROGRAM DEBROS_VERSION)) {
+        return level; /* also before the release that brings it */
+    }
     while (level > DBR_FEATURE_FIRST && version < first_version_of[level]) {
         level--;
     }

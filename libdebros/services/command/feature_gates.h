@@ -20,10 +20,11 @@ enum dbr_sql_feature_level {
     DBR_FEATURE_GRANT_TTL, /* 0.8: every replica ends the grants that expire */
     DBR_FEATURE_STAGED,    /* 0.9: large changes and snapshots are staged */
     DBR_FEATURE_GROUPS = DBR_FEATURE_STAGED, /* 0.9: several raft groups */
-    DBR_FEATURE_KNOWN = DBR_FEATURE_STAGED   /* the newest of this program */
+    DBR_FEATURE_ARCHIVE,                     /* 0.10: each leader serves an archiver */
+    DBR_FEATURE_KNOWN = DBR_FEATURE_ARCHIVE  /* the newest of this program */
 };
 /* The libdebros that knows DBR_FEATURE_KNOWN. */
-#define DBR_FEATURE_VERSION "0.9"
+#define DBR_FEATURE_VERSION "0.10"
 
 /* A transaction of _system requires these in SQL. */
 #define DBR_LEVEL_FOR_ROLES     DBR_FEATURE_ROLES
@@ -31,6 +32,7 @@ enum dbr_sql_feature_level {
 #define DBR_LEVEL_FOR_LIMITS    DBR_FEATURE_GRANT_TTL
 #define DBR_LEVEL_FOR_GROUPS    DBR_FEATURE_GROUPS
 #define DBR_LEVEL_FOR_UPLOADS   DBR_FEATURE_STAGED
+#define DBR_LEVEL_FOR_ARCHIVE   DBR_FEATURE_ARCHIVE
 
 /* A cluster stays here while its disks have no room for the update to pages. */
 #define DBR_LEVEL_BEFORE_PAGES DBR_FEATURE_SCRIPTS
@@ -163,6 +165,12 @@ static inline bool dbr_level_has_value_places(uint32_t level)
 static inline bool dbr_level_has_replaced_sum(uint32_t level)
 {
     return level >= DBR_FEATURE_STAGED;
+}
+
+/* Each possible leader keeps the log for an archiver, and answers it. */
+static inline bool dbr_level_has_archive(uint32_t level)
+{
+    return level >= DBR_FEATURE_ARCHIVE;
 }
 
 /* ---- What the program of a peer does ---- */

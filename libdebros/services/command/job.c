@@ -100,6 +100,8 @@ void dbr_apply_job_destroy(struct dbr_apply_job *job)
     } else if (job->type == DBR_APPLY_EXPORT) {
         dbr_buf_finish(&job->export.names);
         dbr_buf_finish(&job->export.checkpoint);
+    } else if (job->type == DBR_APPLY_ARCHIVE) {
+        dbr_buf_finish(&job->archive.databases);
     }
     dbr_apply_job_clear(job);
     dbr_staged_list_destroy(job->report.ended_stages);

@@ -102,6 +102,7 @@ enum dbr_apply_job_type {
     DBR_APPLY_RESTORE, /* a received snapshot takes the databases' place */
     DBR_APPLY_FREEZE,  /* keep the present state of all databases readable */
     DBR_APPLY_EXPORT,  /* the same for namespaces that move: store/snapshot_jobs.h */
+    DBR_APPLY_ARCHIVE, /* the same for one of them, or a list of all */
     /* Databases that differ try to go on, after their pages were repaired: damage.h. */
     DBR_APPLY_RESUME,
     DBR_APPLY_SHRINK, /* cut files that are too long */
@@ -173,6 +174,13 @@ struct dbr_job_export {
     uint64_t gap_from, gap_to; /* the indexes that the log has skipped */
 };
 
+struct dbr_job_archive {
+    uint64_t freeze; /* as above, for `ns`; 0: the job only lists */
+    char ns[DBR_SQL_MAX_NAME + 1];
+    uint64_t listed;
+    struct dbr_buf databases; /* out, if _system has changed after `listed`: archive.h */
+};
+
 struct dbr_job_upkeep {
     uint64_t turn;            /* MEASURE: picks among databases that differ */
     bool needs_shrink;        /* out of MEASURE and SHRINK */
@@ -193,6 +201,7 @@ struct dbr_apply_job {
         struct dbr_job_prepare prepare;       /* PREPARE */
         struct dbr_job_snapshot snapshot;     /* FREEZE, RESTORE */
         struct dbr_job_export export;         /* EXPORT */
+        struct dbr_job_archive archive;       /* ARCHIVE */
         struct dbr_job_upkeep upkeep;         /* MEASURE, RESUME, SHRINK */
     };
     /* out */

@@ -151,6 +151,21 @@ void dbr_consensus_applied(struct dbr_consensus *c, size_t n_entries, size_t byt
 /* The own disk has been measured. */
 void dbr_consensus_set_room(struct dbr_consensus *c, const struct dbr_disk_room *room,
                             const struct dbr_retention_limits *limits);
+/* Whether a leader keeps the log for an archive. */
+void dbr_consensus_set_archive(struct dbr_consensus *c, bool has_archive);
+/* There is one, and it needs the entries behind `index`. */
+void dbr_consensus_archived(struct dbr_consensus *c, uint64_t index, dbr_time now);
+
+struct dbr_log_span {
+    uint64_t first;
+    uint64_t first_cached;
+    uint64_t commit;
+};
+
+struct dbr_log_span dbr_consensus_log_span(const struct dbr_consensus *c);
+/* From `first_cached` on; NULL behind the log. It is valid until the next input. */
+const struct dbr_log_entry *dbr_consensus_entry(const struct dbr_consensus *c,
+                                                uint64_t index);
 /* A write needs the room of the log that is kept for others. False: there is none. */
 bool dbr_consensus_release_log(struct dbr_consensus *c);
 /* The answer to CHECKPOINT: the databases are durable up to `index`, which may be less or

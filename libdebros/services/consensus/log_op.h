@@ -66,6 +66,7 @@ struct dbr_log_range {
     size_t max_bytes; /* the entry that reaches this sum is the last one */
     uint64_t server;  /* that needs them; 0: this one, to apply them */
     uint64_t term;    /* in which they were asked for */
+    bool is_for_archive; /* consensus has not asked for them */
 };
 
 /* The job that reads them. It does not wait for the queue of operations. */

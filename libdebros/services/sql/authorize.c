@@ -7,6 +7,7 @@
 #include "command/bound_key.h"
 #include "sql/internal.h"
 #include "sql/partition_check.h"
+#include "sql/route/archiver.h"
 #include "sql/route/deaths.h"
 #include "sql/route/moving.h"
 #include "sql/route/reroute.h"
@@ -60,6 +61,9 @@ static int check(const struct dbr_access *access, struct dbr_pending *p,
 {
     const struct dbr_sql_transaction *t = &p->transaction;
     debros_bytes name = dbr_bytes_str(t->ns);
+    if (p->is_query && dbr_command_is(t->statements, DBR_CMD_ARCHIVE)) {
+        return dbr_archiver_check(access, &t->caller, why);
+    }
     if (p->is_query) {
         return dbr_access_check(access, &t->caller, DBR_RIGHT_READ, name, "a read", why);
     }

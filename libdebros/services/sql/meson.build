@@ -32,6 +32,7 @@ sql_sources = files(
   'read/lanes.c',
   'read/reads.c',
   'read/watch.c',
+  'route/archiver.c',
   'route/deaths.c',
   'route/direct.c',
   'route/forward.c',

@@ -71,7 +71,8 @@ static void add(struct dbr_sql *sql, uint64_t conn)
 void dbr_owners_note(struct dbr_sql *sql, struct dbr_pending *p,
                      const struct dbr_sql_frame *frame)
 {
-    if (!p->is_query || pool_of(p->transaction.statements) == DBR_POOLS) {
+    if (!p->is_query || (pool_of(p->transaction.statements) == DBR_POOLS &&
+                         !dbr_command_is(p->transaction.statements, DBR_CMD_ARCHIVE))) {
         return;
     }
     if (!p->origin.is_client && frame->hops > 1) {
@@ -92,8 +93,8 @@ void dbr_owners_prepare(const struct dbr_sql *sql, const struct dbr_pending *p,
                         struct dbr_query_job *job)
 {
     enum dbr_pool_kind kind = pool_of(&job->statement);
+    job->owner = p->account.owner;
     if (kind != DBR_POOLS) {
-        job->owner = p->account.owner;
         job->slot_limit =
             dbr_pool_limit(kind, sql->config.access, dbr_bytes_str(job->ns));
     }

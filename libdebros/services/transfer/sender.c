@@ -244,6 +244,11 @@ static struct dbr_outgoing *outgoing(struct dbr_transfer *t, uint64_t stream)
     return NULL;
 }
 
+uint64_t dbr_transfer_rate(const struct dbr_transfer *t)
+{
+    return t->config.limits.rate;
+}
+
 /* It counts among the senders while fetches wait. */
 static void share_rate(struct dbr_transfer *t)
 {

@@ -69,6 +69,8 @@ void dbr_transfer_ask(struct dbr_transfer *t, uint64_t index, dbr_time now);
 /* The applier's answer to FREEZE: the databases are frozen, or `status` says why not. */
 void dbr_transfer_frozen(struct dbr_transfer *t, uint64_t freeze, int status,
                          dbr_time now);
+/* Bytes in a second, for all senders of the node. */
+uint64_t dbr_transfer_rate(const struct dbr_transfer *t);
 /* The disk is full: entries that are committed need the room of the copies. */
 void dbr_transfer_drop_copies(struct dbr_transfer *t);
 

@@ -46,6 +46,7 @@ static int set_up(void **state)
                                             .rng = core->rng,
                                             .wall_ms = &core->wall_ms,
                                             .access = core->access,
+                                            .cluster_access = core->access,
                                             .election_ms = 1000};
     dbr_consensus_config_default(&replica.consensus);
     dbr_transfer_limits_default(&replica.transfer.limits);

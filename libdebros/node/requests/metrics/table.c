@@ -375,6 +375,8 @@ static const struct row rows[] = {
      .help = "The size at which a namespace is full, if it has a limit."},
     {GAUGE("debros_backup_timestamp_seconds"), .write = backup_times,
      .help = "Unix time of the last automatic backup of a namespace, by any member."},
+    {GAUGE("debros_archived_until_timestamp_seconds"), .at = AT(archived_until),
+     .help = "Unix time before which the archive has all writes, if there is one."},
     {GAUGE("debros_wal_size_bytes"), .at = AT(wal_size), .needs_all = true,
      .help = "Size of the WAL files of all databases."},
     {GAUGE("debros_disk_free_bytes"), .at = AT(disk_free),

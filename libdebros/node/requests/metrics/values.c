@@ -75,6 +75,8 @@ void dbr_metrics_values_collect(struct dbr_metrics_values *out,
                                 const struct dbr_caller *caller, dbr_time now)
 {
     const struct dbr_pubsub *pubsub = core->pubsub->machine;
+    uint64_t archived_until = core->access->archived_until;
+    out->archived_until = archived_until != 0 ? archived_until : UINT64_MAX;
     out->core = core;
     out->disk_free = host->disk_free;
     if (host->metrics != NULL) {

@@ -79,11 +79,57 @@ static void age_commit_records(struct dbr_consensus *c)
     }
 }
 
+void dbr_consensus_set_archive(struct dbr_consensus *c, bool has_archive)
+{
+    c->retention.has_archive = has_archive;
+    c->retention.archive_term = has_archive ? c->retention.archive_term : 0;
+}
+
+void dbr_consensus_archived(struct dbr_consensus *c, uint64_t index, dbr_time now)
+{
+    struct dbr_retention *r = &c->retention;
+    uint64_t first = dbr_consensus_log_span(c).first;
+    r->has_archive = true;
+    r->archive_term = c->view.term;
+    r->archive = (struct dbr_retention_need){.index = index > first ? index : first,
+                                             .heard_at = now};
+}
+
+struct dbr_log_span dbr_consensus_log_span(const struct dbr_consensus *c)
+{
+    uint64_t first = dbr_consensus_first_index(c);
+    uint64_t lost_below = c->retention.lost_below;
+    return (struct dbr_log_span){.first = first > lost_below ? first : lost_below,
+                                 .first_cached = dbr_entries_first_cached(&c->entries),
+                                 .commit = c->view.commit};
+}
+
+const struct dbr_log_entry *dbr_consensus_entry(const struct dbr_consensus *c,
+                                                uint64_t index)
+{
+    return dbr_entries_at(&c->entries, index);
+}
+
+/* 0: none. */
+static uint64_t need_of_archive(struct dbr_consensus *c)
+{
+    struct dbr_retention *r = &c->retention;
+    if (!r->has_archive) {
+        return 0;
+    }
+    if (r->archive_term != c->view.term) {
+        r->archive_term = c->view.term;
+        r->archive = dbr_retention_first_need(c);
+    }
+    bool is_heard = c->now < r->archive.heard_at + DBR_RETENTION_SILENCE_MS;
+    return is_heard && may_keep(c, r->archive.index, false) ? r->archive.index : 0;
+}
+
 /* 0: the log can serve nobody. */
 static uint64_t lowest_need(struct dbr_consensus *c)
 {
     const struct dbr_configuration *members = dbr_history_newest(&c->members);
-    uint64_t lowest = 0;
+    uint64_t lowest = need_of_archive(c);
     for (size_t i = 0; i < members->n; i++) {
         const struct dbr_follower *f = dbr_follower_of(c, members->servers[i].id);
         if (f == NULL || members->servers[i].role == DBR_SERVER_SPARE ||

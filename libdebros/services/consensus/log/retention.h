@@ -9,7 +9,10 @@
  *
  * Nor is it kept for a server that has missed a commit record (stop.h): it needs a
  * snapshot in any case. But one that is fetching an older snapshot must be able to finish
- * it. */
+ * it.
+ *
+ * An archive counts as one more server. A commit record does not end its need: it costs
+ * only one database a copy. */
 #ifndef DBR_CONSENSUS_LOG_RETENTION_H
 #define DBR_CONSENSUS_LOG_RETENTION_H
 
@@ -39,6 +42,9 @@ struct dbr_retention {
     struct dbr_retention_limits limits;
     uint64_t keep_from;  /* as the leader says; 0: nobody needs old entries */
     uint64_t lost_below; /* old entries below it go in any case */
+    bool has_archive;
+    uint64_t archive_term; /* in which this leader has set `archive` */
+    struct dbr_retention_need archive;
     /* Indexes of applied commit records. */
     uint64_t newest_commit_record;
     uint64_t next_commit_record; /* at `next_commit_record_at` it becomes */

@@ -301,6 +301,9 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
  * the databases can know before the table that a namespace has moved. */
 static bool is_hasty(const struct dbr_sql *sql, const struct dbr_query_job *job)
 {
+    if (job->reply != NULL && job->reply->status == DEBROS_EAGAIN) {
+        return dbr_command_is(&job->statement, DBR_CMD_ARCHIVE);
+    }
     if (job->reply == NULL || job->reply->reason != DEBROS_REASON_NO_SUCH_NAMESPACE) {
         return false;
     }

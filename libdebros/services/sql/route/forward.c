@@ -8,6 +8,7 @@
 #include "command/reason.h"
 #include "sql/activity/stats.h"
 #include "sql/internal.h"
+#include "sql/route/archiver.h"
 #include "sql/route/deaths.h"
 #include "sql/route/long_texts.h"
 #include "sql/route/near.h"
@@ -260,6 +261,12 @@ static bool answer_again(struct dbr_sql *sql, uint64_t stream,
     return reply != NULL;
 }
 
+static bool is_of_archiver(const struct dbr_sql_frame *frame)
+{
+    return frame->kind == DBR_SQL_FRAME_QUERY &&
+           dbr_command_is(&frame->query.statement, DBR_CMD_ARCHIVE);
+}
+
 /* True: only a member may ask for it, and `why` says so. */
 static bool is_for_members(const struct dbr_sql_frame *frame, debros_detail *why)
 {
@@ -268,7 +275,7 @@ static bool is_for_members(const struct dbr_sql_frame *frame, debros_detail *why
     const struct dbr_command *command =
         is_query ? dbr_command_of_members(&frame->query.statement, 1)
                  : dbr_command_of_members(t->statements, t->n_statements);
-    if ((is_query ? frame->query.ns : t->ns)[0] == '_') {
+    if ((is_query ? frame->query.ns : t->ns)[0] == '_' && !is_of_archiver(frame)) {
         dbr_detail_set(why, DEBROS_EACCES, "this namespace is the cluster's own");
         return true;
     }
@@ -337,13 +344,36 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     (void)dbr_sql_take_share(sql, p, now);
 }
 
+/* False: it has got its answer. */
+static bool admit_archiver(struct dbr_router *router, uint64_t stream,
+                           const struct dbr_caller *from, struct dbr_sql_frame *frame,
+                           dbr_time now)
+{
+    struct dbr_sql *sql = dbr_siblings_first(router);
+    debros_detail why;
+    int err = dbr_archiver_admit(&frame->query, router, from, &why);
+    if (err != 0) {
+        const struct dbr_sql_reply reply = {
+            .status = err, .reason = debros_detail_reason(&why), .detail = why.text};
+        dbr_sql_stats_refused(sql, from, frame, err);
+        dbr_request_log_refusal(sql, from, "a request", frame->query.ns, why.text, now);
+        dbr_sql_answer(sql, stream, frame->id, &reply, now);
+    }
+    return err == 0;
+}
+
 static void route_request(struct dbr_router *router, uint64_t stream,
                           const struct dbr_caller *from, struct dbr_sql_frame *frame,
                           dbr_time now)
 {
     bool is_query = frame->kind == DBR_SQL_FRAME_QUERY;
     uint32_t group = is_query ? frame->query.group : frame->transaction.group;
-    if (from->kind != DBR_CALLER_MEMBER) {
+    if (is_of_archiver(frame)) {
+        if (!admit_archiver(router, stream, from, frame, now)) {
+            return;
+        }
+        group = frame->query.group;
+    } else if (from->kind != DBR_CALLER_MEMBER) {
         frame->query.min_copied = group = 0;
     }
     struct dbr_sql *sql = dbr_siblings_choose(
@@ -583,7 +613,7 @@ static struct dbr_sql *owner_of(struct dbr_router *router, uint64_t stream)
 
 static bool reads_system(const struct dbr_sql_frame *frame)
 {
-    return frame->kind == DBR_SQL_FRAME_QUERY &&
+    return frame->kind == DBR_SQL_FRAME_QUERY && !is_of_archiver(frame) &&
            strcmp(frame->query.ns, DBR_SQL_SYSTEM_NAMESPACE) == 0;
 }
 

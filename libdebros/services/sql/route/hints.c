@@ -76,8 +76,9 @@ void dbr_route_hints_add(const struct dbr_sql *sql, const struct dbr_pending *p,
     struct dbr_consensus_status status = {0};
     uint32_t group = sql->config.group;
     bool is_asked = p->route.epoch != 0;
-    /* If a peer has answered, it has seen the route epoch. */
-    if (is_asked ? reply->by.len > 0 : !p->origin.is_client || group == 0) {
+    /* If a peer has answered, it has seen the route epoch. Each group has a _system. */
+    if (is_asked ? reply->by.len > 0
+                 : !p->origin.is_client || group == 0 || p->internal) {
         return;
     }
     if (is_asked && group != 0 && sql->config.consensus != NULL) {
