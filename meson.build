@@ -119,7 +119,7 @@ if quic.auto() and not with_quic
 endif
 if with_cli
   left_out += get_option('tls').auto() and not dep_https.found() ? 'HTTPS (GnuTLS)' : []
-  left_out += get_option('s3').auto() and not with_s3 ? 'S3 (libcurl, expat)' : []
+  left_out += get_option('s3').auto() and not with_s3 ? 'S3 (libcurl, pugixml)' : []
   left_out += dep_edit.found() ? [] : 'line editing (libedit)'
   foreach folder, part : {'codemirror': 'SQL colours (CodeMirror)', 'chart.js': 'charts (Chart.js)'}
     left_out += import('fs').is_dir(get_option('console_libraries') / folder) ? [] : 'the console\'s ' + part

@@ -19,15 +19,15 @@ dep_debros_headers = dep_debros_cpp.partial_dependency(includes: true, compile_a
 dep_yaml = dependency('yaml-0.1', version: versions['yaml-0.1'])
 dep_zstd = dependency('libzstd', version: versions['libzstd'])
 dep_curl = dependency('libcurl', version: '>=7.88', required: get_option('s3'))
-dep_expat = dependency('expat', required: get_option('s3'))
-with_s3 = dep_curl.found() and dep_expat.found()
+dep_pugixml = dependency('pugixml', required: get_option('s3'))
+with_s3 = dep_curl.found() and dep_pugixml.found()
 s3_deps = []
 s3_args = []
 if with_s3 and get_option('link_curl')
-  s3_deps = [dep_expat, dep_curl]
+  s3_deps = [dep_pugixml, dep_curl]
   s3_args = ['-DHAVE_S3', '-DLINK_CURL']
 elif with_s3
-  s3_deps = [dep_expat, dep_curl.partial_dependency(compile_args: true), dependency('dl')]
+  s3_deps = [dep_pugixml, dep_curl.partial_dependency(compile_args: true), dependency('dl')]
   s3_args = ['-DHAVE_S3']
 endif
 cli_deps = [dep_cli11, dep_jansson, dep_edit, dep_yaml, dep_zstd, s3_deps, dep_sqlite, dep_threads,

@@ -16,7 +16,7 @@ std::unique_ptr<Bucket> open_bucket(const std::string &url)
         return s3::open(s3::locate(url, std::getenv));
 #else
         throw UsageError("this program lacks S3, because it was built without libcurl "
-                         "and expat: use a folder, or a released program for Linux");
+                         "and pugixml: use a folder, or a released program for Linux");
 #endif
     }
     // A mistyped URL must not become a folder on this machine.

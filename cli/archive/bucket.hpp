@@ -22,7 +22,7 @@ constexpr size_t max_object_bytes = size_t{16} << 20;
 class Bucket
 {
   public:
-    using Found = std::function<void(const std::string &name, std::uint64_t size)>;
+    using Found = std::function<bool(const std::string &name, std::uint64_t size)>;
 
     virtual ~Bucket() = default;
 
@@ -33,9 +33,11 @@ class Bucket
     virtual std::optional<std::string> get(const std::string &name) = 0;
     // A missing object is no error.
     virtual void remove(const std::string &name) = 0;
-    // Reports all objects below `prefix`, with their whole names, in any order. `prefix`
-    // is "" or ends with '/'.
-    virtual void list(const std::string &prefix, const Found &found) = 0;
+    // Reports the objects below `prefix` that follow `start_after`, until `found` returns
+    // false. `prefix` is "" or ends with '/'. Names are whole, and in the order of their
+    // bytes; but some servers put the folder "a/" before "a-b/". `found` may call all.
+    virtual void list(const std::string &prefix, const std::string &start_after,
+                      const Found &found) = 0;
     // From now on, calls that wait for the network end with exit_interrupted.
     virtual void cancel()
     {

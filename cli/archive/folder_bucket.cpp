@@ -11,6 +11,7 @@ extern "C" {
 #include <cstdio>
 #include <ctime>
 #include <mutex>
+#include <set>
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -26,6 +27,7 @@ constexpr const char *draft_prefix = ".draft-";
 constexpr std::time_t draft_life_s = 3600;
 constexpr int max_depth = 8; // links can form a circle
 constexpr int max_draft_names = 1000;
+constexpr size_t max_batch_names = 65536;
 constexpr int max_renames = 4;
 
 struct OpenFile {
@@ -49,11 +51,20 @@ struct CloseFolder {
     }
 };
 
-using Visit = std::function<void(const std::string &name, const struct stat &st)>;
-
-// `path` ends with '/'. What another process removes meanwhile is left out.
-static void visit_folder(const std::string &path, const Visit &visit)
+// All is 0 if another process has removed the file.
+static struct stat status_of(const std::string &path)
 {
+    struct stat st = {};
+    if (::stat(path.c_str(), &st) != 0 && errno != ENOENT) {
+        throw_errno("cannot find", path);
+    }
+    return st;
+}
+
+// The first names behind `after`. Those of folders end with '/', as `path` does.
+static std::set<std::string> read_batch(const std::string &path, const std::string &after)
+{
+    std::set<std::string> names;
     std::unique_ptr<DIR, CloseFolder> folder(::opendir(path.c_str()));
     while (folder) {
         errno = 0;
@@ -61,16 +72,21 @@ static void visit_folder(const std::string &path, const Visit &visit)
         if (!entry) {
             break;
         }
-        struct stat st = {};
-        if (::fstatat(::dirfd(folder.get()), entry->d_name, &st, 0) == 0) {
-            visit(entry->d_name, st);
-        } else if (errno != ENOENT) {
-            throw_errno("cannot find", path + entry->d_name);
+        std::string name = entry->d_name;
+        if (entry->d_type != DT_REG && S_ISDIR(status_of(path + name).st_mode)) {
+            name += '/';
+        }
+        if (name > after) {
+            names.insert(std::move(name));
+        }
+        if (names.size() > max_batch_names) {
+            names.erase(std::prev(names.end()));
         }
     }
     if (errno != 0 && errno != ENOENT) {
         throw_errno("cannot list", path);
     }
+    return names;
 }
 
 static void sync_name(const std::string &path)
@@ -176,29 +192,50 @@ class Folder final : public Bucket
         } while (path.size() > root_.size() && ::rmdir(path.c_str()) == 0);
     }
 
-    void list(const std::string &prefix, const Found &found) override
+    void list(const std::string &prefix, const std::string &start_after,
+              const Found &found) override
     {
-        list_below(prefix, 0, found);
+        list_below(prefix, start_after, 0, found);
     }
 
   private:
-    void list_below(const std::string &prefix, int depth, const Found &found)
+    // False: `found` wants no more.
+    bool list_below(const std::string &prefix, const std::string &start_after, int depth,
+                    const Found &found)
     {
         if (depth > max_depth) {
             throw Failure(exit_failed, root_ + prefix +
                                            " is too deep for an archive: give a folder "
                                            "that has nothing else");
         }
-        visit_folder(root_ + prefix, [&](const std::string &name, const struct stat &st) {
-            if (name[0] == '.' || name == "lost+found") {
-                return;
+        auto report = [&](const std::string &name) {
+            if (name.back() == '/') {
+                return list_below(name, start_after, depth + 1, found);
             }
-            if (S_ISDIR(st.st_mode)) {
-                list_below(prefix + name + '/', depth + 1, found);
-            } else if (S_ISREG(st.st_mode)) {
-                found(prefix + name, static_cast<std::uint64_t>(st.st_size));
+            if (name <= start_after) {
+                return true;
             }
-        });
+            struct stat st = status_of(root_ + name);
+            return !S_ISREG(st.st_mode) ||
+                   found(name, static_cast<std::uint64_t>(st.st_size));
+        };
+        std::string after;
+        if (start_after.rfind(prefix, 0) == 0) {
+            after = start_after.substr(prefix.size());
+            after = after.substr(0, after.find('/'));
+        }
+        for (;;) {
+            std::set<std::string> names = read_batch(root_ + prefix, after);
+            for (const std::string &name : names) {
+                if (name[0] != '.' && name != "lost+found/" && !report(prefix + name)) {
+                    return false;
+                }
+            }
+            if (names.size() < max_batch_names) {
+                return true;
+            }
+            after = *names.rbegin();
+        }
     }
 
     // Also removes the drafts of killed writers. If one is alive, its put() fails.
@@ -211,11 +248,12 @@ class Folder final : public Bucket
             return;
         }
         swept_at_ = now;
-        visit_folder(root_, [&](const std::string &name, const struct stat &st) {
-            if (name.rfind(draft_prefix, 0) == 0 && st.st_mtime < now - draft_life_s) {
+        for (const std::string &name : read_batch(root_, draft_prefix)) {
+            if (name.rfind(draft_prefix, 0) == 0 &&
+                status_of(root_ + name).st_mtime < now - draft_life_s) {
                 ::unlink((root_ + name).c_str());
             }
-        });
+        }
     }
 
     // mkstemp() would ignore the umask.

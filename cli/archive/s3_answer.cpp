@@ -4,135 +4,47 @@
 
 #include <algorithm>
 #include <charconv>
-#include <exception>
-#include <memory>
 
-#include <expat.h>
+#include <pugixml.hpp>
 
 namespace cli::archive::s3
 {
 
-constexpr size_t max_xml_path = 256;
+constexpr std::ptrdiff_t max_xml_items = 500'000; // bounds the memory of the tree
 constexpr size_t max_shown = 200;
 
-// Reports each element at its end, with a path such as "/Error/Code".
-class XmlReader
+// Returns the root, or an empty node. pugixml expands no entities of the document.
+static pugi::xml_node parse_xml(pugi::xml_document &document, std::string_view xml)
 {
-  public:
-    using Element = std::function<void(const std::string &path, const std::string &text)>;
-
-    // False: the text is not well-formed, is too deep, or could define entities.
-    static bool read(std::string_view xml, const Element &element)
-    {
-        XmlReader reader(element);
-        XML_Status status =
-            XML_Parse(reader.parser_.get(), xml.data(), static_cast<int>(xml.size()), 1);
-        if (reader.error_) {
-            std::rethrow_exception(reader.error_);
-        }
-        return status == XML_STATUS_OK;
-    }
-
-  private:
-    explicit XmlReader(const Element &element)
-        : element_(element), parser_(XML_ParserCreate(nullptr), XML_ParserFree)
-    {
-        if (!parser_) {
-            throw std::bad_alloc();
-        }
-        XML_SetUserData(parser_.get(), this);
-        XML_SetElementHandler(parser_.get(), on_start, on_end);
-        XML_SetCharacterDataHandler(parser_.get(), on_text);
-        XML_SetStartDoctypeDeclHandler(parser_.get(), on_doctype);
-    }
-
-    // No exception may pass through expat. It can call once more after a stop.
-    template <typename Step> static void guarded(void *data, Step step)
-    {
-        auto &self = *static_cast<XmlReader *>(data);
-        try {
-            if (self.is_stopped_ || step(self)) {
-                return;
-            }
-        } catch (...) {
-            self.error_ = std::current_exception();
-        }
-        self.is_stopped_ = true;
-        XML_StopParser(self.parser_.get(), XML_FALSE);
-    }
-
-    static void on_start(void *data, const char *name, const char **)
-    {
-        guarded(data, [&](XmlReader &self) {
-            self.text_.clear();
-            return self.path_.append("/").append(name).size() <= max_xml_path;
-        });
-    }
-
-    static void on_end(void *data, const char *)
-    {
-        guarded(data, [](XmlReader &self) {
-            self.element_(self.path_, self.text_);
-            self.path_.erase(self.path_.rfind('/'));
-            self.text_.clear();
-            return true;
-        });
-    }
-
-    static void on_text(void *data, const char *text, int size)
-    {
-        guarded(data, [&](XmlReader &self) {
-            self.text_.append(text, static_cast<size_t>(size));
-            return true;
-        });
-    }
-
-    static void on_doctype(void *data, const char *, const char *, const char *, int)
-    {
-        guarded(data, [](XmlReader &) { return false; });
-    }
-
-    const Element &element_;
-    std::unique_ptr<XML_ParserStruct, void (*)(XML_Parser)> parser_;
-    std::string path_;
-    std::string text_;
-    std::exception_ptr error_;
-    bool is_stopped_ = false;
-};
+    auto is_item = [](char c) { return c == '<' || c == '='; };
+    bool is_whole =
+        std::count_if(xml.begin(), xml.end(), is_item) <= max_xml_items &&
+        document.load_buffer(xml.data(), xml.size(),
+                             pugi::parse_default | pugi::parse_ws_pcdata_single,
+                             pugi::encoding_utf8);
+    return is_whole ? document.document_element() : pugi::xml_node();
+}
 
 std::optional<ListPage> parse_list(std::string_view xml)
 {
+    pugi::xml_document document;
+    pugi::xml_node root = parse_xml(document, xml);
     ListPage page;
-    ListedObject object;
-    std::string truncated;
-    bool has_size = false;
-    bool is_whole = true;
-    auto take = [&](const std::string &path, const std::string &text) {
-        if (path == "/ListBucketResult/Contents/Key") {
-            object.key = text;
-        } else if (path == "/ListBucketResult/Contents/Size") {
-            const char *end = text.data() + text.size();
-            auto read = std::from_chars(text.data(), end, object.size);
-            has_size = read.ec == std::errc() && read.ptr == end;
-        } else if (path == "/ListBucketResult/Contents") {
-            is_whole = is_whole && has_size && !object.key.empty();
-            if (is_whole) {
-                page.objects.push_back(std::move(object));
-            }
-            object = {};
-            has_size = false;
-        } else if (path == "/ListBucketResult/IsTruncated") {
-            truncated = text;
-        } else if (path == "/ListBucketResult/NextContinuationToken") {
-            page.next_token = text;
+    for (pugi::xml_node item : root.children("Contents")) {
+        ListedObject object{item.child_value("Key")};
+        std::string size = item.child_value("Size");
+        auto read = std::from_chars(size.data(), size.data() + size.size(), object.size);
+        if (object.key.empty() || read.ec != std::errc() || *read.ptr != '\0') {
+            return std::nullopt;
         }
-    };
-    if (!XmlReader::read(xml, take) || !is_whole) {
-        return std::nullopt;
+        page.objects.push_back(std::move(object));
     }
-    if (truncated == "false") {
-        page.next_token.clear();
-    } else if (truncated != "true" || page.next_token.empty()) {
+    std::string_view truncated = root.child_value("IsTruncated");
+    if (truncated == "true") {
+        page.next_token = root.child_value("NextContinuationToken");
+    }
+    if (std::string_view(root.name()) != "ListBucketResult" ||
+        (truncated != "false" && page.next_token.empty())) {
         return std::nullopt;
     }
     return page;
@@ -205,20 +117,12 @@ static std::pair<int, std::string> advise(const Answer &answer, const std::strin
 
 Refusal explain(const Answer &answer, const Location &at)
 {
-    std::string code;
-    std::string message;
-    std::string region = printable(answer.region);
-    XmlReader::read(answer.body, [&](const std::string &path, const std::string &text) {
-        // The name of the root differs among servers.
-        std::string field = path.substr(path.find('/', 1) + 1);
-        if (field == "Code") {
-            code = printable(text);
-        } else if (field == "Message") {
-            message = printable(text);
-        } else if (field == "Region") {
-            region = printable(text);
-        }
-    });
+    pugi::xml_document document;
+    pugi::xml_node root = parse_xml(document, answer.body);
+    std::string code = printable(root.child_value("Code"));
+    std::string message = printable(root.child_value("Message"));
+    std::string region =
+        printable(answer.region.empty() ? root.child_value("Region") : answer.region);
     auto [exit, advice] = advise(answer, code, region, at);
     return {code, exit,
             at.server + " answers " + std::to_string(answer.status) +

@@ -3,6 +3,7 @@
 #include "archive/s3_connection.hpp"
 #include "errors.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
@@ -15,6 +16,17 @@ constexpr int max_attempts = 6;
 constexpr std::chrono::microseconds first_pause{100'000};
 constexpr std::chrono::seconds max_retry_time{45};
 constexpr size_t max_list_pages = 100'000;
+
+// By bytes, or folder by folder as SeaweedFS does.
+static bool is_in_order(std::string first, std::string second)
+{
+    if (first < second) {
+        return true;
+    }
+    std::replace(first.begin(), first.end(), '/', '\0');
+    std::replace(second.begin(), second.end(), '/', '\0');
+    return first < second;
+}
 
 class Client final : public Bucket
 {
@@ -41,28 +53,37 @@ class Client final : public Bucket
         call("remove", name, {"DELETE", at_.object_url(name), {}});
     }
 
-    void list(const std::string &prefix, const Found &found) override
+    void list(const std::string &prefix, const std::string &start_after,
+              const Found &found) override
     {
         const std::string start = at_.prefix + prefix;
         std::set<size_t> seen; // hashes of the tokens
+        std::string last = at_.prefix + start_after;
         std::string token;
         while (seen.size() < max_list_pages &&
                seen.insert(std::hash<std::string>()(token)).second) {
             auto page =
-                parse_list(call("list", prefix, {"GET", at_.list_url(prefix, token), {}})
+                parse_list(call("list", prefix,
+                                {"GET", at_.list_url(prefix, start_after, token), {}})
                                .value_or(""));
             if (!page) {
                 fail(exit_failed, "list", prefix,
                      at_.server + " answers with no list of S3: check AWS_ENDPOINT_URL");
             }
             for (const auto &[key, size] : page->objects) {
-                if (key.rfind(start, 0) != 0) {
+                // Some tools store folders as objects.
+                if (key.back() == '/' || key == last) {
+                    continue;
+                }
+                if (key.rfind(start, 0) != 0 || !is_in_order(last, key)) {
                     fail(exit_failed, "list", prefix,
-                         at_.server + " lists names outside of the prefix");
+                         at_.server + " does not list these names in order: use another "
+                                      "kind of bucket");
                 }
-                if (key.back() != '/') { // some tools store folders as objects
-                    found(key.substr(at_.prefix.size()), size);
+                if (!found(key.substr(at_.prefix.size()), size)) {
+                    return;
                 }
+                last = key;
             }
             if ((token = page->next_token).empty()) {
                 return;
