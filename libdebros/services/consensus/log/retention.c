@@ -158,9 +158,13 @@ uint64_t dbr_retention_keep_from(struct dbr_consensus *c)
     if (c->old.n == 0) {
         return keep;
     }
-    if (r->keep_from != 0 && r->keep_from < keep &&
-        (dbr_consensus_leads(c) || may_keep(c, r->keep_from, false))) {
-        keep = r->keep_from;
+    /* A server that has begun with a snapshot lacks the oldest entries. The archive can
+     * use the rest: the target of a move has no change before them. */
+    uint64_t first = dbr_consensus_log_span(c).first;
+    uint64_t from = r->has_archive && r->keep_from < first ? first : r->keep_from;
+    if (r->keep_from != 0 && from < keep &&
+        (dbr_consensus_leads(c) || may_keep(c, from, false))) {
+        keep = from;
     }
     uint64_t step = dbr_old_entries_behind(&c->old, (uint64_t)DBR_RETENTION_STEP *
                                                         c->config.snapshot_bytes);
