@@ -1,0 +1,269 @@
+// A bucket in memory and a model of a cluster, so that months of an archive take a second.
+#pragma once
+#include "archive/archiver.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <set>
+
+extern "C" {
+#include "vfs/page.h"
+}
+
+namespace archive_model
+{
+using namespace cli::archive;
+
+struct MemoryBucket : Bucket {
+    std::map<std::string, std::string> objects;
+    std::function<bool()> fails = [] { return false; };
+    bool refuses_delete = false;
+    size_t n_puts = 0;
+
+    void may_fail() const
+    {
+        if (fails()) {
+            throw cli::Failure(cli::exit_unavailable, "the bucket is down");
+        }
+    }
+    void put(const std::string &name, std::string_view bytes) override
+    {
+        may_fail();
+        objects[name] = bytes;
+        n_puts++;
+        may_fail(); // The answer is lost.
+    }
+    std::optional<std::string> get(const std::string &name) override
+    {
+        may_fail();
+        auto at = objects.find(name);
+        return at == objects.end() ? std::nullopt : std::optional(at->second);
+    }
+    void remove(const std::string &name) override
+    {
+        if (refuses_delete) {
+            throw cli::Failure(cli::exit_refused, "no DELETE");
+        }
+        may_fail();
+        objects.erase(name);
+    }
+    void list(const std::string &prefix, const std::string &after, const Found &found) override
+    {
+        std::string name = std::max(prefix, after);
+        for (auto at = objects.upper_bound(name); at != objects.end(); at = objects.upper_bound(name)) {
+            name = at->first;
+            if (name.rfind(prefix, 0) != 0 || !found(name, at->second.size())) {
+                return;
+            }
+        }
+    }
+    std::vector<std::string> names(const std::string &prefix)
+    {
+        std::vector<std::string> all;
+        list(prefix, "", [&](const std::string &name, uint64_t) {
+            all.push_back(name);
+            return true;
+        });
+        return all;
+    }
+};
+
+inline std::string varint(uint64_t n)
+{
+    return n < 128 ? std::string(1, char(n)) : char(n | 128) + varint(n >> 7);
+}
+
+inline std::string field(uint64_t tag, uint64_t n)
+{
+    return varint(tag << 3) + varint(n);
+}
+
+inline std::string field(uint64_t tag, const std::string &bytes)
+{
+    return varint(tag << 3 | 2) + varint(bytes.size()) + bytes;
+}
+
+inline std::string fixed(uint64_t tag, uint64_t n)
+{
+    return varint(tag << 3 | 1) + std::string(reinterpret_cast<char *>(&n), 8);
+}
+
+inline std::string page_with(uint32_t number, uint64_t value)
+{
+    std::string page(page_bytes, '\0');
+    std::memcpy(page.data(), &value, 8);
+    dbr_page_seal(reinterpret_cast<uint8_t *>(page.data()), number);
+    return page;
+}
+
+struct Cluster : Source {
+    enum How { plain, staged, in_two_entries, abandoned };
+    static constexpr uint32_t n_pages = 3;
+    struct Database {
+        uint32_t group = 0;
+        std::vector<std::string> pages = std::vector<std::string>(n_pages);
+        std::vector<uint32_t> checksums = std::vector<uint32_t>(n_pages);
+        std::vector<uint64_t> changed = std::vector<uint64_t>(n_pages);
+    };
+    struct Group {
+        uint64_t first = 2;
+        uint64_t last = 1;
+        std::map<uint64_t, std::string> entries;
+    };
+
+    int64_t now_ms = 20000 * day_ms;
+    int64_t skew_ms = 0; // of the leaders
+    std::map<uint32_t, Group> logs{{0, {}}};
+    std::map<std::string, Database> databases;
+    std::map<std::string, std::map<int64_t, uint64_t>> sums; // from this time on; 0: erased
+    std::map<uint64_t, Part> views;
+    uint64_t counter = 0;
+    bool is_taken = false;
+    bool forgets_pages = false;
+    size_t n_views = 0;
+    int64_t noted_ms = 0;
+
+    void fill(Database &db, uint32_t i, uint64_t index)
+    {
+        db.pages[i] = page_with(i + 1, ++counter);
+        std::memcpy(&db.checksums[i], &db.pages[i][page_bytes - 8], 4);
+        db.changed[i] = index;
+    }
+    void append(uint32_t id, const std::string &ns, const std::string &pages)
+    {
+        Group &group = logs[id];
+        group.entries[++group.last] = field(1, now_ms + skew_ms) + field(4, 7) +
+                                      field(6, field(1, ns) + field(4, n_pages) + pages);
+    }
+    void create(const std::string &ns, uint32_t group = 0)
+    {
+        Database &db = databases[ns] = {group};
+        for (uint32_t i = 0; i < n_pages; i++) {
+            fill(db, i, ++logs[group].last);
+        }
+        sums[ns][++now_ms] = sum_of(db.checksums);
+    }
+    void write(const std::string &ns, How how = plain)
+    {
+        Database db = databases.at(ns);
+        uint64_t number = logs[db.group].last + 1;
+        uint32_t i = counter % n_pages;
+        std::string first = field(3, number) + fixed(5, sum_of(db.checksums));
+        fill(db, i, number);
+        first += field(7, varint(2 * i + 3) + db.pages[i].substr(page_bytes - 8, 4) + varint(9) +
+                              varint(8 << 2 | 1) + db.pages[i].substr(0, 8));
+        std::string last = field(3, number) + fixed(6, sum_of(db.checksums));
+        now_ms++;
+        if (how == plain || how == staged) {
+            append(db.group, ns, field(2, 3) + first + last + (how == staged ? field(12, 1) + field(13, 1) : ""));
+        } else {
+            append(db.group, ns, field(2, 1) + first);
+            if (how == abandoned) {
+                return;
+            }
+            append(db.group, ns, field(2, 2) + last);
+        }
+        sums[ns][now_ms] = sum_of(db.checksums);
+        databases[ns] = db;
+    }
+    void erase_file(const std::string &ns)
+    {
+        uint32_t id = databases.at(ns).group;
+        now_ms++;
+        append(id, ns, field(2, 3) + field(3, logs[id].last + 1) + fixed(6, 1) + field(11, 1));
+    }
+    void erase(const std::string &ns)
+    {
+        erase_file(ns);
+        databases.erase(ns);
+        sums[ns][now_ms] = 0;
+    }
+    void move(const std::string &ns)
+    {
+        uint32_t target = logs.rbegin()->first + 1;
+        uint64_t index = logs[databases.at(ns).group].last;
+        logs[target] = {index + 1, index + 1, {}};
+        erase_file(ns);
+        databases.at(ns).group = target;
+    }
+    void lose_log(uint32_t id)
+    {
+        logs[id].first = logs[id].last + 1;
+    }
+    uint64_t sum_at(const std::string &ns, int64_t ms) const
+    {
+        auto at = sums.at(ns).upper_bound(ms);
+        return at == sums.at(ns).begin() ? 0 : std::prev(at)->second;
+    }
+
+    std::vector<uint32_t> groups() override
+    {
+        std::set<uint32_t> homes{0};
+        for (const auto &[ns, db] : databases) {
+            homes.insert(db.group);
+        }
+        return {homes.begin(), homes.end()};
+    }
+    std::vector<std::string> namespaces() override
+    {
+        std::vector<std::string> names;
+        for (const auto &[ns, db] : databases) {
+            names.push_back(ns);
+        }
+        return names;
+    }
+    Round log(uint32_t id, uint64_t after) override
+    {
+        if (is_taken || logs.count(id) == 0) {
+            throw cli::Failure(is_taken ? cli::exit_conflict : cli::exit_unavailable, "no");
+        }
+        const Group &group = logs[id];
+        Round round{std::max(std::min(after, group.last) + 1, group.first)};
+        round.last = std::min(group.last, round.first + 6);
+        round.is_at_head = round.last == group.last;
+        round.time_ms = ++now_ms + skew_ms;
+        for (auto at = group.entries.lower_bound(round.first);
+             at != group.entries.end() && at->first <= round.last; ++at) {
+            round.entries.push_back({at->first, at->second});
+        }
+        for (const auto &[ns, db] : databases) {
+            if (db.group == id) {
+                round.namespaces.push_back(ns);
+            }
+        }
+        return round;
+    }
+    View begin(uint32_t id, const std::string &ns, uint64_t since) override
+    {
+        if (databases.count(ns) == 0 || databases[ns].group != id) {
+            throw cli::Failure(cli::exit_not_found, "no such database");
+        }
+        const Database &db = databases[ns];
+        Part &part = views[++n_views];
+        for (uint32_t i = 0; i < n_pages; i++) {
+            if (since == 0 || (db.changed[i] > since && !forgets_pages)) {
+                part.numbers.push_back(i + 1);
+                part.pages += db.pages[i];
+            }
+        }
+        return {id, n_views, logs[id].last, ++now_ms + skew_ms, sum_of(db.checksums), n_pages};
+    }
+    Part read(const View &view, uint64_t n_read) override
+    {
+        const Part &all = views.at(view.id);
+        if (n_read == all.numbers.size()) {
+            return {};
+        }
+        return {{all.numbers[n_read]}, all.pages.substr(n_read * page_bytes, page_bytes)};
+    }
+    void end(const View &view) override
+    {
+        views.erase(view.id);
+    }
+    void note(int64_t until_ms, int64_t) override
+    {
+        noted_ms = until_ms;
+    }
+};
+
+} // namespace archive_model

@@ -1,0 +1,496 @@
+// The archiver and retention over weeks. The judge is a restore, beside the model's sums.
+// ARCHIVER_SEEDS=1000 tries more histories.
+#include "archive/replay.hpp"
+#include "archive_model.hpp"
+
+#include <cstdio>
+#include <cstdlib>
+#include <unistd.h>
+
+#include "cmocka.hpp"
+
+using namespace archive_model;
+
+struct World {
+    Cluster cluster;
+    MemoryBucket bucket;
+    Store store = Store::open_for(bucket, Key("key"), std::string(32, 'c'));
+    Settings settings{hour_ms, 2 * day_ms};
+    std::unique_ptr<Archiver> archiver;
+    std::string said;
+    int64_t skew_ms = 0; // of the archiver
+    std::string file = "/tmp/debros-archiver-XXXXXX";
+
+    World()
+    {
+        close(mkstemp(file.data()));
+        settings.survey_ms = 6 * hour_ms;
+        cluster.create("_system");
+        cluster.create("shop");
+        restart();
+    }
+    ~World()
+    {
+        unlink(file.c_str());
+    }
+    void restart()
+    {
+        settings.writer++;
+        archiver = std::make_unique<Archiver>(settings);
+    }
+    Now now() const
+    {
+        return {cluster.now_ms, cluster.now_ms + skew_ms};
+    }
+    // Each hour has a write of _system, as the notes are, and one of `busy`.
+    void pass(int hours, const char *busy = nullptr)
+    {
+        for (int i = 0; i < hours; i++) {
+            cluster.write("_system");
+            if (busy != nullptr) {
+                cluster.write(busy);
+            }
+            cluster.now_ms += hour_ms;
+            work();
+        }
+    }
+    void work()
+    {
+        for (int n = 0; auto job = archiver->poll(now()); n++) {
+            assert_true(n < 100000);
+            job->run(cluster, store);
+            archiver->done(std::move(job), now());
+        }
+        for (const Notice &notice : archiver->take_notices()) {
+            said += notice.text + "\n";
+        }
+    }
+    bool has_said(const char *text) const
+    {
+        return said.find(text) != std::string::npos;
+    }
+    Spans spans(const std::string &ns)
+    {
+        return Timeline(store).spans(list_history(bucket, ns));
+    }
+    void check_moment(Timeline &timeline, const History &history, int64_t ms)
+    {
+        uint64_t sum = replay(timeline, timeline.plan(history, ms), file, Pace{0}).sum;
+        // An object can end within a millisecond.
+        if (sum != cluster.sum_at(history.ns, ms) && sum != cluster.sum_at(history.ns, ms - 1)) {
+            throw std::runtime_error("a wrong state of " + history.ns + " at " + std::to_string(ms));
+        }
+    }
+    void check_now(const std::string &ns)
+    {
+        Timeline timeline(store);
+        check_moment(timeline, list_history(bucket, ns), archiver->archived_until());
+        assert_true(cluster.now_ms - archiver->archived_until() < 2 * hour_ms);
+    }
+    void check_offers()
+    {
+        Timeline timeline(store);
+        assert_true(timeline.faults().empty());
+        list_histories(bucket, [&](const History &history) {
+            for (const std::string &name : timeline.missing(history)) {
+                throw std::runtime_error("it misses " + name);
+            }
+            for (auto [from, until] : timeline.spans(history)) {
+                for (int64_t ms : {from, (from + until) / 2, until}) {
+                    check_moment(timeline, history, ms);
+                }
+            }
+        });
+    }
+    std::vector<SetName> bases(const std::string &ns)
+    {
+        std::vector<SetName> found;
+        for (const Set &set : list_history(bucket, ns).sets) {
+            if (set.name.since == 0) {
+                found.push_back(set.name);
+            }
+        }
+        return found;
+    }
+};
+
+static int code_of(const std::function<void()> &call)
+{
+    try {
+        call();
+    } catch (const cli::Failure &failure) {
+        return failure.code();
+    }
+    return 0;
+}
+
+static void an_archive_has_one_key_and_cluster_also_without_its_header(void **)
+{
+    World w;
+    w.pass(1);
+    const std::string id = w.store.cluster_id();
+    const std::string header = w.bucket.objects[header_name];
+    for (int damage = 0; damage < 3; damage++) {
+        w.bucket.objects[header_name][30] ^= static_cast<char>(damage);
+        if (damage == 2) {
+            w.bucket.remove(header_name);
+        }
+        assert_int_equal(code_of([&] { Store::open_for(w.bucket, Key("other"), id); }), 6);
+        assert_int_equal(code_of([&] { Store::open_for(w.bucket, Key("key"), std::string(32, 'd')); }), 6);
+        Store store = Store::open(w.bucket, Key("key"));
+        assert_true(store.cluster_id() == id && store.bad_header().has_value() == (damage > 0));
+        w.pass(7);
+        assert_true(w.bucket.objects[header_name] == header);
+    }
+}
+
+static void an_object_opens_only_whole_and_under_its_name(void **)
+{
+    World w;
+    w.store.write("a", "text");
+    const std::string good = w.bucket.objects["b"] = w.bucket.objects["a"];
+    assert_true(w.store.read("a") == "text");
+    assert_int_equal(code_of([&] { w.store.read("b"); }), 1);
+    for (size_t i = 0; i < good.size(); i++) {
+        (w.bucket.objects["a"] = good)[i] ^= 1;
+        assert_int_equal(code_of([&] { w.store.read("a"); }), 1);
+        w.bucket.objects["a"].resize(i);
+        assert_int_equal(code_of([&] { w.store.read("a"); }), 1);
+    }
+}
+
+static void the_checksums_of_a_large_database_take_several_objects(void **)
+{
+    World w;
+    End end{max_object_checksums + 5};
+    end.checksums.assign(end.n_pages, 7);
+    end.sum = sum_of(end.checksums);
+    SetName set{"shop", 0, 9, 5};
+    w.store.write(set.end(1), encode_end(end));
+    w.store.write(set.part(0), encode_checksums(end, 1));
+    assert_true(w.store.read_end(set, 1).checksums == end.checksums);
+}
+
+static void the_catalog_tells_a_skip_from_a_loss(void **)
+{
+    MemoryBucket bucket;
+    for (uint64_t i = 1; i <= 2500; i++) {
+        bucket.put(LogName{3, 10 * i, 10 * i + 9, 1, 1, i == 2200}.text(), "");
+        bucket.put(LogName{3, 10 * i + 1, 10 * i + 2, 1, 2}.text() + (i < 2000 ? "" : "~"), "");
+    }
+    bucket.remove(LogName{3, 23000, 23009, 1, 1}.text());
+    GroupLog log = list_logs(bucket).at(3);
+    assert_int_equal(log.holes.size(), 2);
+    assert_true(log.holes[0].first == 22000 && !log.holes[0].is_missing);
+    assert_true(log.holes[1].last == 23009 && log.holes[1].is_missing);
+    assert_int_equal(log.runs.size(), 7);
+    for (const LogRun &run : log.runs) {
+        assert_int_equal(list_run(bucket, run).size(), run.n_objects);
+    }
+}
+
+static void a_restart_and_a_second_archiver_cost_no_set(void **)
+{
+    World w;
+    w.pass(2, "shop");
+    w.restart();
+    w.pass(2, "shop");
+    w.cluster.is_taken = true;
+    size_t n_puts = w.bucket.n_puts;
+    w.pass(3, "shop");
+    assert_true(w.has_said("another archiver") && w.bucket.n_puts == n_puts);
+    w.cluster.is_taken = false;
+    w.pass(2, "shop");
+    assert_int_equal(w.cluster.n_views, 2);
+    assert_int_equal(w.spans("shop").size(), 1);
+    assert_true(w.cluster.noted_ms > w.cluster.now_ms - 2 * hour_ms);
+    w.check_now("shop");
+}
+
+static void idle_namespaces_cost_nothing_and_hold_no_log(void **)
+{
+    World w;
+    for (int i = 0; i < 50; i++) {
+        w.cluster.create("idle~" + std::to_string(i));
+    }
+    w.pass(1);
+    size_t n_puts = w.bucket.n_puts;
+    for (int i = 0; i < 2 * idle_rounds; i++) {
+        w.cluster.now_ms += hour_ms;
+        w.work();
+    }
+    assert_int_equal(w.bucket.n_puts - n_puts, 2);
+    w.pass(6 * 24, "shop");
+    assert_int_equal(list_history(w.bucket, "idle~7").sets.size(), 1);
+    assert_true(list_logs(w.bucket)[0].oldest().time_ms > w.cluster.now_ms - 5 * day_ms);
+    w.restart();
+    w.pass(1, "idle~7");
+    w.check_now("idle~7");
+    w.check_now("idle~8");
+}
+
+static void a_move_is_no_gap_and_its_source_goes_later(void **)
+{
+    World w;
+    for (int i = 0; i < 3; i++) {
+        w.pass(2, "shop");
+        w.cluster.write("shop");
+        w.cluster.move("shop");
+        w.restart();
+        w.pass(1, i == 0 ? nullptr : "shop");
+    }
+    assert_int_equal(w.spans("shop").size(), 1);
+    w.check_offers();
+    w.pass(4 * 24, "shop");
+    assert_int_equal(w.bases("shop").front().group, 3);
+    assert_int_equal(list_logs(w.bucket).size(), 2);
+}
+
+static void an_heir_takes_the_place_of_a_lost_group(void **)
+{
+    World w;
+    w.cluster.move("shop");
+    w.pass(2, "shop");
+    w.cluster.write("shop");
+    w.cluster.move("shop");
+    w.cluster.logs.erase(1);
+    w.pass(6, "shop");
+    assert_int_equal(w.spans("shop").size(), 2);
+    w.check_offers();
+    w.check_now("shop");
+}
+
+static void a_set_with_a_wrong_sum_becomes_a_base(void **)
+{
+    World w;
+    w.pass(1);
+    w.cluster.forgets_pages = true;
+    w.cluster.write("shop", Cluster::staged);
+    w.pass(1);
+    assert_int_equal(w.bases("shop").size(), 2);
+    w.check_now("shop");
+}
+
+static void each_lost_object_is_made_up_for(void **)
+{
+    for (size_t i = 0, n = 1; i < n; i++) {
+        World w;
+        w.pass(2, "shop");
+        w.cluster.write("shop", Cluster::staged);
+        w.pass(3, "shop");
+        n = w.bucket.objects.size();
+        w.bucket.remove(w.bucket.names("").at(i));
+        w.pass(4, "shop");
+        w.check_now("shop");
+        w.check_now("_system");
+    }
+}
+
+static void retention_keeps_the_time_and_a_day_more(void **)
+{
+    World w;
+    w.cluster.create("erased");
+    w.pass(2, "erased");
+    w.cluster.erase("erased");
+    for (int day = 0; day < 12; day++) {
+        Timeline before(w.store);
+        History history = list_history(w.bucket, "shop");
+        Spans spans = before.spans(history);
+        assert_int_equal(spans.size(), 1);
+        assert_true(day < 3 || day > 8 || spans[0].from_ms <= w.cluster.now_ms - 2 * day_ms);
+        if (day == 8) {
+            w.settings.keep_ms = 5 * hour_ms;
+            w.restart();
+        }
+        w.pass(23, "shop");
+        w.check_moment(before, history, spans[0].from_ms); // a restore that has begun
+        assert_true(w.bucket.objects.size() < 200);
+    }
+    assert_true(w.bucket.names("pages/erased/").empty());
+}
+
+static void retention_needs_a_good_copy(void **)
+{
+    for (bool moves : {false, true}) {
+        World w;
+        w.pass(2, "shop");
+        if (moves) {
+            w.cluster.move("shop");
+        }
+        w.pass(moves ? 1 : 50, "shop");
+        auto bases = w.bases("shop");
+        assert_int_equal(bases.size(), 2);
+        w.bucket.objects.at(bases[1].part(1))[30] ^= 1;
+        w.pass(moves ? 6 * 24 : 4 * 24);
+        assert_true(w.has_said((bases[1].part(1) + " is damaged").c_str()));
+        assert_true(w.bucket.get(bases[0].part(1)).has_value());
+        w.pass(7 * 24);
+        assert_int_equal(w.bases("shop").size(), 1);
+        w.check_offers();
+    }
+}
+
+static void wrong_clocks_and_a_refused_delete_take_nothing(void **)
+{
+    for (int fault = 0; fault < 5; fault++) {
+        World w;
+        w.pass(60, "shop");
+        std::string first = w.bases("shop").at(0).part(0);
+        w.skew_ms = fault == 0 || fault == 2 ? 400 * day_ms : 0;
+        w.cluster.skew_ms = fault == 1 || fault == 2 ? 400 * day_ms : fault == 3 ? -400 * day_ms : 0;
+        w.bucket.refuses_delete = fault == 4;
+        w.pass(fault == 4 ? 80 : 12, "shop");
+        w.skew_ms = w.cluster.skew_ms = 0;
+        w.pass(7, "shop");
+        assert_true(w.bucket.get(first).has_value());
+        assert_true(w.has_said("no DELETE") == (fault == 4));
+        w.bucket.refuses_delete = false;
+        w.pass(4 * 24, "shop");
+        assert_false(w.bucket.get(first).has_value());
+        w.check_now("shop");
+    }
+}
+
+static void once_ends_with_all_or_with_an_error(void **)
+{
+    World w;
+    w.settings.once = true;
+    for (int i = 0; i < 3; i++) {
+        w.restart();
+        w.cluster.write("shop", Cluster::staged);
+        w.cluster.move("shop");
+        w.work();
+        assert_true(w.archiver->is_finished());
+        w.check_offers();
+    }
+    assert_int_equal(w.bases("shop").size(), 3);
+    w.restart();
+    w.bucket.fails = [] { return true; };
+    assert_int_equal(code_of([&] { w.pass(9); }), cli::exit_unavailable);
+}
+
+// Two archivers that both believe they are alone. Their jobs run and end in any order.
+struct Storm : World {
+    struct Writer {
+        std::unique_ptr<Archiver> archiver;
+        std::vector<std::pair<std::unique_ptr<Archiver::Job>, bool>> jobs;
+    };
+    Writer writers[2];
+    uint64_t state = 0;
+
+    uint32_t below(size_t n)
+    {
+        state = state * 6364136223846793005U + 1442695040888963407U;
+        return (state >> 33) % n;
+    }
+    void change()
+    {
+        std::string ns = below(2) == 0 ? "shop" : below(8) == 0 ? "rare" : "kv~01";
+        uint32_t what = below(50);
+        if (cluster.databases.count(ns) == 0) {
+            cluster.create(ns, below(cluster.logs.size()));
+        } else if (what == 0) {
+            cluster.erase(ns);
+        } else if (what == 1) {
+            cluster.move(ns);
+        } else if (what == 2) {
+            cluster.lose_log(cluster.databases[ns].group);
+        } else {
+            cluster.write(ns, what < 15 ? Cluster::How(what % 4) : Cluster::plain);
+        }
+    }
+    void step(Writer &writer)
+    {
+        if (!writer.archiver || below(400) == 0) {
+            restart();
+            writer = {std::move(archiver), {}};
+        }
+        while (auto job = writer.archiver->poll(now())) {
+            writer.jobs.emplace_back(std::move(job), false);
+        }
+        if (writer.jobs.empty()) {
+            return;
+        }
+        auto at = writer.jobs.begin() + below(writer.jobs.size());
+        if (at->second) {
+            writer.archiver->done(std::move(at->first), now());
+            writer.jobs.erase(at);
+        } else {
+            at->first->run(cluster, store);
+            at->second = true;
+        }
+    }
+    void run(uint64_t seed)
+    {
+        state = seed;
+        std::map<std::string, Spans> offered;
+        for (int day = 0; day < 9; day++) {
+            bucket.fails = [this] { return below(150) == 0; };
+            for (int i = 0; i < 720; i++) {
+                cluster.now_ms += day_ms / 720;
+                step(writers[below(1 + seed % 2)]);
+                if (below(12) == 0) {
+                    change();
+                    cluster.write("_system");
+                }
+            }
+            bucket.fails = [] { return false; };
+            check_offers();
+            // What was offered stays so, until it passes the horizon.
+            Timeline timeline(store);
+            for (const auto &[ns, sums] : cluster.sums) {
+                History history = list_history(bucket, ns);
+                for (Span span : offered[ns]) {
+                    int64_t ms = std::max(span.from_ms, timeline.horizon_ms());
+                    if (ms <= span.until_ms) {
+                        check_moment(timeline, history, ms);
+                    }
+                }
+                offered[ns] = timeline.spans(history);
+            }
+        }
+        restart();
+        pass(1);
+        for (const std::string &ns : cluster.namespaces()) {
+            check_now(ns);
+        }
+    }
+};
+
+static void each_offered_moment_is_right_in_a_storm(void **)
+{
+    const char *more = std::getenv("ARCHIVER_SEEDS");
+    uint64_t n_seeds = more != nullptr ? std::strtoull(more, nullptr, 10) : 2;
+    int n_failed = 0;
+    for (uint64_t seed = 0; seed < n_seeds; seed++) {
+        try {
+            Storm().run(seed);
+        } catch (const std::runtime_error &error) {
+            std::fprintf(stderr, "seed %d: %s\n", int(seed), error.what());
+            n_failed++;
+        }
+    }
+    assert_int_equal(n_failed, 0);
+}
+
+int main()
+{
+    const CMUnitTest tests[] = {
+cmocka_unit_test(an_archive_has_one_key_and_cluster_also_without_its_header),
+cmocka_unit_test(an_object_opens_only_whole_and_under_its_name),
+cmocka_unit_test(the_checksums_of_a_large_database_take_several_objects),
+cmocka_unit_test(the_catalog_tells_a_skip_from_a_loss),
+cmocka_unit_test(a_restart_and_a_second_archiver_cost_no_set),
+cmocka_unit_test(idle_namespaces_cost_nothing_and_hold_no_log),
+cmocka_unit_test(a_move_is_no_gap_and_its_source_goes_later),
+cmocka_unit_test(an_heir_takes_the_place_of_a_lost_group),
+cmocka_unit_test(a_set_with_a_wrong_sum_becomes_a_base),
+cmocka_unit_test(each_lost_object_is_made_up_for),
+cmocka_unit_test(retention_keeps_the_time_and_a_day_more),
+cmocka_unit_test(retention_needs_a_good_copy),
+cmocka_unit_test(wrong_clocks_and_a_refused_delete_take_nothing),
+cmocka_unit_test(once_ends_with_all_or_with_an_error),
+cmocka_unit_test(each_offered_moment_is_right_in_a_storm),
+};
+return cmocka_run_group_tests(tests, nullptr, nullptr);
+}
