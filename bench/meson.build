@@ -78,5 +78,7 @@ if is_variable('python_package')
 endif
 if with_cli
   benchmark('balancer', python, args: [files('balancer_bench.py'), debros], timeout: 120)
+  benchmark('archive', python, args: [files('archive_bench.py'), debros], timeout: 1800,
+    env: ['PYTHONDONTWRITEBYTECODE=1'])
   benchmark('move', python, args: [files('move_bench.py'), debros], timeout: 600)
 endif

@@ -24,7 +24,7 @@ const Heading headings[] = {
     {"debros", "Run nodes", "dev init node invite join config"},
     {"debros", "SQL", "query sql tx schema migrate"},
     {"debros", "Keys and messages", "kv pubsub"},
-    {"debros", "Files and backups", "load dump backup restore"},
+    {"debros", "Files and backups", "load dump backup restore archive"},
     {"debros", "Access", "ns identity seal"},
     {"debros", "Operate a cluster", "status health metrics requests cluster group"},
     {"debros", "Network", "peers connect disconnect ping identify dht"},

@@ -44,11 +44,14 @@ cli_groups = {
   'bucket': ['archive/bucket.cpp', 'archive/folder_bucket.cpp', 'archive/s3_location.cpp'] + (not with_s3 ? [] :
     ['archive/curl_library.cpp', 'archive/s3_answer.cpp', 'archive/s3_bucket.cpp', 'archive/s3_connection.cpp']),
   'archive': [
+    'archive/catalog.cpp', 'archive/format.cpp', 'archive/key.cpp', 'archive/names.cpp', 'archive/store.cpp',
+    'archive/archiver.cpp', 'archive/client_source.cpp', 'archive/follower.cpp', 'archive/job_threads.cpp',
+    'archive/retention.cpp', 'archive/set_writer.cpp', 'archive/survey.cpp', 'archive/tracker.cpp',
   ],
   'gateway': gateway_groups['admin'],
   'commands': ['commands/cmd_backup.cpp', 'commands/cmd_cluster.cpp', 'commands/cmd_completion.cpp',
     'commands/cmd_config.cpp', 'commands/cmd_dev.cpp', 'commands/cmd_dht.cpp', 'commands/cmd_health.cpp',
-    'commands/cmd_doctor.cpp', 'commands/cmd_recover.cpp',
+    'commands/cmd_doctor.cpp', 'commands/cmd_recover.cpp', 'commands/cmd_archive.cpp',
     'commands/cmd_identity.cpp', 'commands/cmd_kv.cpp', 'commands/cmd_load.cpp', 'commands/cmd_lock.cpp',
     'commands/cmd_group.cpp', 'commands/cmd_members.cpp', 'commands/cmd_metrics.cpp',
     'commands/cmd_migrate.cpp', 'commands/cmd_move.cpp', 'commands/cmd_net.cpp', 'commands/cmd_node.cpp',

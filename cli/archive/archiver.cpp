@@ -26,6 +26,8 @@ constexpr int64_t repeat_warning_ms = 60000;
 constexpr int64_t least_note_ms = 2000; // A note has whole seconds.
 constexpr int64_t never_ms = INT64_MAX;
 
+} // namespace
+
 // Work of which one job at a time is out.
 struct Duty {
     bool is_out = false;
@@ -53,8 +55,6 @@ struct SetWork : Duty {
     bool is_urgent = false;
     std::shared_ptr<SetWriter> writer;
 };
-
-} // namespace
 
 void Archiver::Job::run(Source &source, const Store &store)
 {

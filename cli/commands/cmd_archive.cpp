@@ -10,6 +10,10 @@
 #include <algorithm>
 #include <atomic>
 
+#ifdef __GLIBC__
+#include <malloc.h>
+#endif
+
 extern "C" {
 #include "crypto/system.h" // for the id of the writer
 }
@@ -65,7 +69,7 @@ class Calls
     void set(const std::string &setting, uint64_t value)
     {
         debros_ns req{};
-        req.name = "*";
+        req.ns = "*";
         req.setting = setting.c_str();
         req.value = value;
         wait(req.base, debros_ns_set(node_, &req, nullptr));
@@ -141,6 +145,9 @@ int run(const Args &args)
     dbr_rng_system(&rng);
     dbr_rng_fill(&rng, &settings.writer, sizeof(settings.writer));
 
+#ifdef __GLIBC__
+    ::mallopt(M_ARENA_MAX, 1); // Otherwise each thread would keep its large buffers.
+#endif
     Signals signals({SIGINT, SIGTERM});
     Session session(args);
     Calls calls(session.node().handle());

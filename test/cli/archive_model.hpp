@@ -47,10 +47,12 @@ struct MemoryBucket : Bucket {
         may_fail();
         objects.erase(name);
     }
-    void list(const std::string &prefix, const std::string &after, const Found &found) override
+    void list(const std::string &prefix, const std::string &after,
+              const Found &found) override
     {
         std::string name = std::max(prefix, after);
-        for (auto at = objects.upper_bound(name); at != objects.end(); at = objects.upper_bound(name)) {
+        for (auto at = objects.upper_bound(name); at != objects.end();
+             at = objects.upper_bound(name)) {
             name = at->first;
             if (name.rfind(prefix, 0) != 0 || !found(name, at->second.size())) {
                 return;
@@ -115,7 +117,8 @@ struct Cluster : Source {
     int64_t skew_ms = 0; // of the leaders
     std::map<uint32_t, Group> logs{{0, {}}};
     std::map<std::string, Database> databases;
-    std::map<std::string, std::map<int64_t, uint64_t>> sums; // from this time on; 0: erased
+    std::map<std::string, std::map<int64_t, uint64_t>>
+        sums; // from this time on; 0: erased
     std::map<uint64_t, Part> views;
     uint64_t counter = 0;
     bool is_taken = false;
@@ -150,12 +153,14 @@ struct Cluster : Source {
         uint32_t i = counter % n_pages;
         std::string first = field(3, number) + fixed(5, sum_of(db.checksums));
         fill(db, i, number);
-        first += field(7, varint(2 * i + 3) + db.pages[i].substr(page_bytes - 8, 4) + varint(9) +
-                              varint(8 << 2 | 1) + db.pages[i].substr(0, 8));
+        first += field(7, varint(2 * i + 3) + db.pages[i].substr(page_bytes - 8, 4) +
+                              varint(9) + varint(8 << 2 | 1) + db.pages[i].substr(0, 8));
         std::string last = field(3, number) + fixed(6, sum_of(db.checksums));
         now_ms++;
         if (how == plain || how == staged) {
-            append(db.group, ns, field(2, 3) + first + last + (how == staged ? field(12, 1) + field(13, 1) : ""));
+            append(db.group, ns,
+                   field(2, 3) + first + last +
+                       (how == staged ? field(12, 1) + field(13, 1) : ""));
         } else {
             append(db.group, ns, field(2, 1) + first);
             if (how == abandoned) {
@@ -170,7 +175,8 @@ struct Cluster : Source {
     {
         uint32_t id = databases.at(ns).group;
         now_ms++;
-        append(id, ns, field(2, 3) + field(3, logs[id].last + 1) + fixed(6, 1) + field(11, 1));
+        append(id, ns,
+               field(2, 3) + field(3, logs[id].last + 1) + fixed(6, 1) + field(11, 1));
     }
     void erase(const std::string &ns)
     {
@@ -215,7 +221,8 @@ struct Cluster : Source {
     Round log(uint32_t id, uint64_t after) override
     {
         if (is_taken || logs.count(id) == 0) {
-            throw cli::Failure(is_taken ? cli::exit_conflict : cli::exit_unavailable, "no");
+            throw cli::Failure(is_taken ? cli::exit_conflict : cli::exit_unavailable,
+                               "no");
         }
         const Group &group = logs[id];
         Round round{std::max(std::min(after, group.last) + 1, group.first)};
@@ -246,7 +253,8 @@ struct Cluster : Source {
                 part.pages += db.pages[i];
             }
         }
-        return {id, n_views, logs[id].last, ++now_ms + skew_ms, sum_of(db.checksums), n_pages};
+        return {id,     n_views, logs[id].last, ++now_ms + skew_ms, sum_of(db.checksums),
+                n_pages};
     }
     Part read(const View &view, uint64_t n_read) override
     {

@@ -77,8 +77,10 @@ struct World {
     {
         uint64_t sum = replay(timeline, timeline.plan(history, ms), file, Pace{0}).sum;
         // An object can end within a millisecond.
-        if (sum != cluster.sum_at(history.ns, ms) && sum != cluster.sum_at(history.ns, ms - 1)) {
-            throw std::runtime_error("a wrong state of " + history.ns + " at " + std::to_string(ms));
+        if (sum != cluster.sum_at(history.ns, ms) &&
+            sum != cluster.sum_at(history.ns, ms - 1)) {
+            throw std::runtime_error("a wrong state of " + history.ns + " at " +
+                                     std::to_string(ms));
         }
     }
     void check_now(const std::string &ns)
@@ -135,10 +137,14 @@ static void an_archive_has_one_key_and_cluster_also_without_its_header(void **)
         if (damage == 2) {
             w.bucket.remove(header_name);
         }
-        assert_int_equal(code_of([&] { Store::open_for(w.bucket, Key("other"), id); }), 6);
-        assert_int_equal(code_of([&] { Store::open_for(w.bucket, Key("key"), std::string(32, 'd')); }), 6);
+        assert_int_equal(code_of([&] { Store::open_for(w.bucket, Key("other"), id); }),
+                         6);
+        assert_int_equal(
+            code_of([&] { Store::open_for(w.bucket, Key("key"), std::string(32, 'd')); }),
+            6);
         Store store = Store::open(w.bucket, Key("key"));
-        assert_true(store.cluster_id() == id && store.bad_header().has_value() == (damage > 0));
+        assert_true(store.cluster_id() == id &&
+                    store.bad_header().has_value() == (damage > 0));
         w.pass(7);
         assert_true(w.bucket.objects[header_name] == header);
     }
@@ -176,7 +182,8 @@ static void the_catalog_tells_a_skip_from_a_loss(void **)
     MemoryBucket bucket;
     for (uint64_t i = 1; i <= 2500; i++) {
         bucket.put(LogName{3, 10 * i, 10 * i + 9, 1, 1, i == 2200}.text(), "");
-        bucket.put(LogName{3, 10 * i + 1, 10 * i + 2, 1, 2}.text() + (i < 2000 ? "" : "~"), "");
+        bucket.put(
+            LogName{3, 10 * i + 1, 10 * i + 2, 1, 2}.text() + (i < 2000 ? "" : "~"), "");
     }
     bucket.remove(LogName{3, 23000, 23009, 1, 1}.text());
     GroupLog log = list_logs(bucket).at(3);
@@ -297,7 +304,8 @@ static void retention_keeps_the_time_and_a_day_more(void **)
         History history = list_history(w.bucket, "shop");
         Spans spans = before.spans(history);
         assert_int_equal(spans.size(), 1);
-        assert_true(day < 3 || day > 8 || spans[0].from_ms <= w.cluster.now_ms - 2 * day_ms);
+        assert_true(day < 3 || day > 8 ||
+                    spans[0].from_ms <= w.cluster.now_ms - 2 * day_ms);
         if (day == 8) {
             w.settings.keep_ms = 5 * hour_ms;
             w.restart();
@@ -337,7 +345,9 @@ static void wrong_clocks_and_a_refused_delete_take_nothing(void **)
         w.pass(60, "shop");
         std::string first = w.bases("shop").at(0).part(0);
         w.skew_ms = fault == 0 || fault == 2 ? 400 * day_ms : 0;
-        w.cluster.skew_ms = fault == 1 || fault == 2 ? 400 * day_ms : fault == 3 ? -400 * day_ms : 0;
+        w.cluster.skew_ms = fault == 1 || fault == 2 ? 400 * day_ms
+                            : fault == 3             ? -400 * day_ms
+                                                     : 0;
         w.bucket.refuses_delete = fault == 4;
         w.pass(fault == 4 ? 80 : 12, "shop");
         w.skew_ms = w.cluster.skew_ms = 0;
@@ -476,21 +486,21 @@ static void each_offered_moment_is_right_in_a_storm(void **)
 int main()
 {
     const CMUnitTest tests[] = {
-cmocka_unit_test(an_archive_has_one_key_and_cluster_also_without_its_header),
-cmocka_unit_test(an_object_opens_only_whole_and_under_its_name),
-cmocka_unit_test(the_checksums_of_a_large_database_take_several_objects),
-cmocka_unit_test(the_catalog_tells_a_skip_from_a_loss),
-cmocka_unit_test(a_restart_and_a_second_archiver_cost_no_set),
-cmocka_unit_test(idle_namespaces_cost_nothing_and_hold_no_log),
-cmocka_unit_test(a_move_is_no_gap_and_its_source_goes_later),
-cmocka_unit_test(an_heir_takes_the_place_of_a_lost_group),
-cmocka_unit_test(a_set_with_a_wrong_sum_becomes_a_base),
-cmocka_unit_test(each_lost_object_is_made_up_for),
-cmocka_unit_test(retention_keeps_the_time_and_a_day_more),
-cmocka_unit_test(retention_needs_a_good_copy),
-cmocka_unit_test(wrong_clocks_and_a_refused_delete_take_nothing),
-cmocka_unit_test(once_ends_with_all_or_with_an_error),
-cmocka_unit_test(each_offered_moment_is_right_in_a_storm),
-};
-return cmocka_run_group_tests(tests, nullptr, nullptr);
+        cmocka_unit_test(an_archive_has_one_key_and_cluster_also_without_its_header),
+        cmocka_unit_test(an_object_opens_only_whole_and_under_its_name),
+        cmocka_unit_test(the_checksums_of_a_large_database_take_several_objects),
+        cmocka_unit_test(the_catalog_tells_a_skip_from_a_loss),
+        cmocka_unit_test(a_restart_and_a_second_archiver_cost_no_set),
+        cmocka_unit_test(idle_namespaces_cost_nothing_and_hold_no_log),
+        cmocka_unit_test(a_move_is_no_gap_and_its_source_goes_later),
+        cmocka_unit_test(an_heir_takes_the_place_of_a_lost_group),
+        cmocka_unit_test(a_set_with_a_wrong_sum_becomes_a_base),
+        cmocka_unit_test(each_lost_object_is_made_up_for),
+        cmocka_unit_test(retention_keeps_the_time_and_a_day_more),
+        cmocka_unit_test(retention_needs_a_good_copy),
+        cmocka_unit_test(wrong_clocks_and_a_refused_delete_take_nothing),
+        cmocka_unit_test(once_ends_with_all_or_with_an_error),
+        cmocka_unit_test(each_offered_moment_is_right_in_a_storm),
+    };
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

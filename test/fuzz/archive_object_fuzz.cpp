@@ -25,7 +25,8 @@ static void check_name(const std::string &text)
     }
     if (auto object = parse_set_object(text)) {
         const SetName &set = object->set;
-        require((object->is_end ? set.end(object->number) : set.part(object->number)) == text);
+        require((object->is_end ? set.end(object->number) : set.part(object->number)) ==
+                text);
     }
 }
 
@@ -37,11 +38,13 @@ static void check_log(const std::string &plain)
     if (!decode_log(log, name, plain)) {
         return;
     }
-    require(decode_log(again, name, encode_log(log)) && encode_log(again) == encode_log(log));
+    require(decode_log(again, name, encode_log(log)) &&
+            encode_log(again) == encode_log(log));
     Tracker tracker;
     tracker.rows = log.rows;
     try {
-        int64_t time_ms = tracker.take({name.first, name.last, false, name.time_ms, log.entries, {"shop"}}, true);
+        int64_t time_ms = tracker.take(
+            {name.first, name.last, false, name.time_ms, log.entries, {"shop"}}, true);
         require(time_ms <= name.time_ms);
     } catch (const cli::Failure &) {
         return;

@@ -105,7 +105,7 @@ endforeach
 if with_cli
   config_parts = {'link_with': cli_parts, 'include_directories': '../../cli',
     'dependencies': [dep_inside, dep_debros_headers, cli_deps]}
-  cli_targets = ['config', 'csv', 'hrana', 'http', 'json', 'kv_lines', 'migration', 'rest', 'rqlite', 'script',
+  cli_targets = ['archive_object', 'config', 'csv', 'hrana', 'http', 'json', 'kv_lines', 'migration', 'rest', 'rqlite', 'script',
     'session_sql']
   cli_fuzz_sources = []
   foreach name : cli_targets
