@@ -174,8 +174,9 @@ class Transfer
             throw Failure(exit_interrupted, "interrupted");
         case CURLE_PEER_FAILED_VERIFICATION:
         case CURLE_SSL_CACERT_BADFILE:
-            throw Failure(exit_refused, text + ": set AWS_CA_BUNDLE to the file of the "
-                                               "authority that signed its certificate");
+            throw Failure(exit_refused,
+                          text + ": check the name of the server and the clock, or set "
+                                 "AWS_CA_BUNDLE to the certificate of its authority");
         case CURLE_URL_MALFORMAT:
         case CURLE_UNSUPPORTED_PROTOCOL:
             throw Failure(exit_usage, text + ": check AWS_ENDPOINT_URL");

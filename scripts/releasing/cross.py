@@ -56,6 +56,7 @@ endian = 'little'
 
 def options_of(target: Target, quick: bool) -> list[str]:
     static = ["-Dtls=enabled", "-Dquic=enabled", "-Dmimalloc=enabled"]
+    static += ["-Ds3=enabled", "-Dlink_curl=true"]
     return [
         *(static if target.is_musl and not quick else []),
         "--wrap-mode=nodownload",

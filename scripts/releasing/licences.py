@@ -19,8 +19,14 @@ LIBRARY = {
     "raft": "LGPL-3.0-only WITH LGPL-3.0-linking-exception",
     "uthash": "BSD-1-Clause",
 }
-PROGRAM = {"cli11": "BSD-3-Clause", "libmicrohttpd": "LGPL-2.1-or-later", "libyaml": "MIT"}
+PROGRAM = {
+    "cli11": "BSD-3-Clause",
+    "libmicrohttpd": "LGPL-2.1-or-later",
+    "libyaml": "MIT",
+    "zstd": "BSD-3-Clause",
+}
 STATIC = {
+    "static/curl": "curl AND ISC",
     "static/gmp": "LGPL-3.0-or-later",
     "static/gnutls": "LGPL-2.1-or-later AND LGPL-3.0-or-later AND BSD-3-Clause",
     "static/libedit": "BSD-3-Clause",
@@ -28,6 +34,7 @@ STATIC = {
     "static/ncurses": "X11",
     "static/nettle": "LGPL-3.0-or-later",
     "static/ngtcp2": "MIT",
+    "static/pugixml": "MIT",
 }
 assert set(STATIC) == set(static_libraries.WRAPS)
 # Below the folder of zig.

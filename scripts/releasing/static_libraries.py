@@ -47,7 +47,7 @@ LIBRARIES = [
         make install-static install-headers""",
         {"nettle": "-lnettle", "hogweed": "-lhogweed -lnettle -lgmp"},
     ),
-    # The program is only a server, or knows the key of its peer. So it needs no trust store.
+    # Only S3 needs a trust store, and cli/archive/curl_library.cpp finds that of the system.
     Library(
         "gnutls",
         """configure --with-included-{libtasn1,unistring} --with-default-trust-store-file=no \
@@ -97,6 +97,26 @@ LIBRARIES = [
             -D__USE_ISOC11 -Wno-date-time -Iinclude -x c++ -c src/static.c -o static.o
         $AR rcs $prefix/lib/libmimalloc.a static.o""",
         {"mimalloc": "-lmimalloc -pie"},
+    ),
+    Library(
+        "pugixml",
+        """$CXX $CFLAGS -DPUGIXML_NO_XPATH -c src/pugixml.cpp -o pugixml.o
+        $AR rcs $prefix/lib/libpugixml.a pugixml.o
+        cp src/*.hpp $prefix/include""",
+        {"pugixml": "-lpugixml"},
+    ),
+    # Only HTTP/1.1, TLS and the signatures of S3.
+    Library(
+        "curl",
+        """configure --with-gnutls --enable-unity --without-ca-{bundle,path} \
+            --without-{zlib,brotli,zstd,libpsl,libgsasl,libidn2,nghttp2,ngtcp2} \
+            --disable-{ftp,file,ipfs,ldap,rtsp,dict,telnet,tftp,pop3,imap,smb,smtp,gopher} \
+            --disable-{mqtt,websockets,cookies,doh,mime,form-api,netrc,alt-svc,hsts,ntlm} \
+            --disable-{digest,kerberos,negotiate}-auth --disable-{unix-sockets,docs} \
+            ac_cv_func_memset_explicit=no  # GnuTLS has one, but no header
+        make -C lib install
+        make -C include install""",
+        {"libcurl": "-lcurl -lgnutls -lhogweed -lnettle -lgmp"},
     ),
 ]
 WRAPS = [f"static/{library.name}" for library in LIBRARIES]
