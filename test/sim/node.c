@@ -9,7 +9,8 @@
 
 int64_t sim_wall(const struct sim_world *w, int i)
 {
-    return SIM_WALL_MS + (int64_t)w->now + w->nodes[i].clock_ms;
+    int64_t wrong_ms = w->config.has_true_clocks ? 0 : w->nodes[i].clock_ms;
+    return SIM_WALL_MS + (int64_t)w->now + wrong_ms;
 }
 
 void sim_restart_in(struct sim_world *w, int i, dbr_time delay)

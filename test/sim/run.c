@@ -169,10 +169,11 @@ static void set_up_tables(struct sim_world *w)
 }
 
 /* Node 0, alone, goes back to the rules of 0.4, as the members say that they are. */
-static void begin_old(struct sim_world *w)
+static void begin_old(struct sim_world *w, uint32_t level)
 {
-    static const debros_statement statement = {
-        .sql = "UPDATE cluster SET value = 3 WHERE key = 'rules'"};
+    const debros_value param = dbr_sql_integer(level);
+    const debros_statement statement = {
+        "UPDATE cluster SET value = ? WHERE key = 'rules'", &param, 1};
     sim_step_until(w, w->now + 2000);
     struct dbr_core *core = w->nodes[0].core;
     struct dbr_operation *op =
@@ -182,8 +183,8 @@ static void begin_old(struct sim_world *w)
                      &statement, 1, NULL, DBR_SQL_OF_NODE, w->now + 5000, w->now);
     sim_drain(w, 0);
     sim_step_until(w, w->now + 500);
-    if (err != 0 || core->group->feature_level.used != DBR_FEATURE_SCRIPTS) {
-        sim_fail(w, "the cluster does not begin as one of 0.4");
+    if (err != 0 || core->group->feature_level.used != level) {
+        sim_fail(w, "the cluster does not begin as an old one");
     }
 }
 
@@ -192,12 +193,13 @@ void sim_bring_up(struct sim_world *w)
 {
     int n = w->config.n_nodes - w->config.n_late;
     struct sim_node *client = &w->nodes[w->n_nodes - 1];
-    for (int i = 0; w->config.is_old && i < w->n_nodes - 1; i++) {
-        w->nodes[i].agent = "debros/0.4.0";
+    const char *agent = w->config.is_old ? "debros/0.4.0" : w->config.agent;
+    for (int i = 0; agent != NULL && i < w->n_nodes - 1; i++) {
+        w->nodes[i].agent = agent;
     }
     sim_start_node(w, 0);
-    if (w->config.is_old) {
-        begin_old(w);
+    if (agent != NULL) {
+        begin_old(w, dbr_agent_level(agent));
     }
     do {
         sim_step_until(w, w->now + 200);

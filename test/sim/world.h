@@ -98,8 +98,10 @@ struct sim_config {
     uint64_t disk_size;         /* of each member; 0: any */
     uint32_t stage_pages;       /* a larger change is staged; 0: default */
     uint32_t scrub_ms;          /* for one pass over all pages; 0: none */
+    const char *agent;          /* of an older program, which begins the cluster */
     struct sim_line line;
     bool read_lease;            /* with clocks that drift */
+    bool has_true_clocks;       /* no fault changes a wall clock */
     bool quic;                  /* all addresses are those of QUIC */
     bool mdns;                  /* nodes ask the local network, which a test has to be */
     bool poor;                  /* now and then a node finds no memory */

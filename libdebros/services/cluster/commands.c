@@ -117,7 +117,7 @@ void dbr_commands_recover(struct dbr_commands *c, const uint8_t cluster_id[16],
     dbr_commands_add(c, NULL, "DELETE FROM invites", NULL, 0);
     dbr_revocation_tables(c);
     dbr_commands_add(c, NULL, "DELETE FROM codes", NULL, 0); /* of the old id */
-    dbr_commands_feature_level(c, DBR_FEATURE_KNOWN);
+    dbr_commands_feature_level(c, DBR_LEVEL_FOR_GROUPS); /* the leader raises it */
     add_peer(c, add_member, node);
 }
 

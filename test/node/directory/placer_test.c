@@ -149,7 +149,7 @@ static void a_silent_member_is_replaced_and_deletes_its_folder_later(void **stat
 }
 
 #define OLD     "debros/0.9.1 sqlite/3.40.1 math/0"
-#define UPDATED "debros/" DEBROS_VERSION " sqlite/3.53.4 math/0"
+#define UPDATED "debros/0.9.6 sqlite/3.53.4 math/0"
 
 static void restart_as(int node, const char *agent)
 {
@@ -162,7 +162,10 @@ static void restart_as(int node, const char *agent)
 /* Only the last member is old, and it has no replica of "shop". */
 static void update_all_but(int last, const char *agent)
 {
-    assert_int_equal(shop_up_with(last + 1) || shop_exec(0, INSERT), 0);
+    fixture_up_as(&f, (struct sim_config){.n_nodes = last + 1, .agent = UPDATED});
+    groups_pass(&f, 2000);
+    assert_int_equal(create_in(f.client, "shop", DEBROS_NEW_GROUP), 0);
+    assert_int_equal(shop_exec(0, "CREATE TABLE t(id)") || shop_exec(0, INSERT), 0);
     for (int i = 0; i <= last; i++) {
         restart_as(i, i < last ? UPDATED : agent);
     }
@@ -243,14 +246,19 @@ static void an_old_member_does_not_replace_a_lost_one(void **state)
 static void an_old_member_gets_no_files_late_in_a_move(void **state)
 {
     (void)state;
-    int holders[4];
     update_all_but(3, UPDATED);
     struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_NS_MOVE, "");
     op->request.subject = "shop";
     (void)begin(op, 100000);
-    for (int ms = 0; sim_holders(holders, &f.world, 2) < 3; ms++) {
+    for (int ms = 0; groups_at(&f, 3, 2) == NULL; ms++) {
         assert_true(ms < 5000);
         groups_pass(&f, 1);
+    }
+    /* The founder must not judge it by the connection of its last life. */
+    for (struct sim_link *link = f.world.links; link != NULL; link = link->next) {
+        if (link->node[0] == 3 || link->node[1] == 3) {
+            sim_cut(&f.world, link);
+        }
     }
     restart_as(3, OLD);
     for (int s = 0; !op->done; s++) {
@@ -267,7 +275,7 @@ static void an_old_member_gets_no_files_late_in_a_move(void **state)
 static void an_old_member_gets_a_replica_of_a_new_group(void **state)
 {
     (void)state;
-    fixture_up(&f, 3);
+    fixture_up_as(&f, (struct sim_config){.n_nodes = 3, .agent = UPDATED});
     for (int i = 0; i < 3; i++) {
         restart_as(i, i < 2 ? UPDATED : OLD);
     }

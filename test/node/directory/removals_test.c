@@ -307,7 +307,7 @@ static void a_name_is_shared_until_the_removed_member_has_left(void **state)
 static void a_removal_needs_room_for_all_replicas(void **state)
 {
     (void)state;
-    fixture_up(&f, 4);
+    fixture_up_as(&f, (struct sim_config){.n_nodes = 4, .agent = "debros/0.9.6"});
     for (char name[] = "a"; name[0] <= 'a' + DBR_ASSIGNMENTS_MAX; name[0]++) {
         assert_int_equal(create_in(0, name, DEBROS_NEW_GROUP), 0);
     }

@@ -143,10 +143,8 @@ static void an_old_member_gets_no_new_replica(void **state)
 {
     (void)state;
     struct dbr_consensus_status status;
-    fixture_up(&f, 4);
-    for (int i = 0; i < 3; i++) {
-        restart_as(i, NEWER);
-    }
+    fixture_up_as(&f, (struct sim_config){.n_nodes = 4, .agent = NEWER});
+    sim_step_until(&f.world, f.world.now + 3000);
     sim_crash_node(&f.world, 3, false);
     const struct dbr_group *group = f.world.nodes[0].core->group;
     sim_step_until(&f.world, f.world.now + group->config.replace_ms + 5000);
