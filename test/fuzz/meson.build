@@ -5,6 +5,7 @@
 fuzz_targets = [
   'access',
   'activity',
+  'archiver_message',
   'backup_trailer',
   'base58',
   'group_report',

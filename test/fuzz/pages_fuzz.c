@@ -12,6 +12,7 @@
 #include "pages/page_set.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
+#include "pages/replay.h"
 #include "fuzz.h"
 #include "command/change.h"
 #include "command/codec.h"
@@ -171,6 +172,41 @@ static void fill_values(debros_bytes keys)
     dbr_changes_cut(&changes, NULL);
 }
 
+static int read_page(void *copy, uint32_t number, uint8_t *page)
+{
+    memcpy(page, ((struct copy *)copy)->pages[number], DBR_PAGE_SIZE);
+    dbr_page_seal(page, number);
+    return 0;
+}
+
+static int write_page(void *copy, uint32_t number, const uint8_t *page)
+{
+    memcpy(((struct copy *)copy)->pages[number], page, DBR_PAGE_SIZE);
+    return 0;
+}
+
+static int replay_part(void *replay, const struct dbr_replay_part *part)
+{
+    return part->n_pages <= MAX_PAGES ? dbr_replay_apply(replay, part) : DEBROS_ELIMIT;
+}
+
+/* The archive must take a whole change that the replica takes. */
+static void replay_too(struct dbr_sql_pages part, bool is_right)
+{
+    static struct copy copy;
+    struct dbr_buf entry = {0};
+    struct dbr_replay replay = {first.n_pages, sum_up(&first), 0,
+                                &copy,         read_page,      write_page};
+    copy = first;
+    part.number = 1;
+    dbr_sql_entry_head(&entry, DBR_FEATURE_KNOWN, 1, 0);
+    dbr_sql_entry_add_pages(&entry, &part);
+    int err = dbr_replay_read(1, dbr_bytes(entry.data, entry.len), &replay, replay_part);
+    copy.n_pages = replay.n_pages;
+    dbr_assert(!is_right || (err == 0 && sum_up(&copy) == part.sum_after));
+    dbr_buf_finish(&entry);
+}
+
 /* Each part stands for an entry of its own, as store/write/replicate.c takes them. `copy`
  * is NULL for parts as they are. */
 static void take(const struct dbr_sql_entry *entry, struct copy *copy)
@@ -187,6 +223,9 @@ static void take(const struct dbr_sql_entry *entry, struct copy *copy)
         }
         rc = dbr_incoming_add(pages, i + 1, &part);
         dbr_assert(rc == SQLITE_OK || rc == SQLITE_MISMATCH);
+        if (i == 0 && copy != NULL) {
+            replay_too(part, rc == SQLITE_OK && part.is_last);
+        }
         if (rc == SQLITE_OK && part.is_last) {
             fill_values(part.keys);
         }

@@ -20,6 +20,7 @@ const LACKS = {
   debros_sql_message: 'an error has the number of its statement',
   debros_node_as: 'a matter for the HTTP gateway',
   debros_node_payer: 'a matter for the HTTP gateway',
+  debros_archive_fetch: 'a matter for `debros archive run`',
   debros_rpc_call: 'a matter for the HTTP gateway',
   debros_rpc_accept: 'a matter for the HTTP gateway',
   debros_rpc_reply: 'a matter for the HTTP gateway',

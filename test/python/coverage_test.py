@@ -91,6 +91,7 @@ WITHOUT = {
     'tx_is_open': 'a call of a transaction that has failed raises an Error',
     'node_as': 'a matter for the HTTP gateway', 'node_payer': 'the same',
     'rpc_call': 'the same', 'rpc_accept': 'the same', 'rpc_reply': 'the same',
+    'archive_fetch': 'a matter for `debros archive run`',
     'sql_exec_now': 'calls block', 'sql_query_now': 'calls block',
 }
 

@@ -158,6 +158,9 @@ static void an_unknown_key_gets_nothing_about_the_cluster(void **state)
     REFUSE_ALL(debros_verify, {0}, debros_cluster_verify);
     REFUSE_ALL(debros_rpc, {.member = peer}, debros_rpc_call, debros_rpc_accept,
                debros_rpc_reply);
+    const uint8_t log_request[89] = {[0] = 1, [16] = 1};
+    const debros_archive archive = {.request = {log_request, sizeof(log_request)}};
+    REFUSE_ALL(debros_archive, archive, debros_archive_fetch);
     REFUSE_ALL(debros_metrics, {0}, debros_metrics_get);
     REFUSE_ALL(debros_cluster, {.target = peer}, debros_cluster_members,
                debros_cluster_remove, debros_cluster_force_remove,

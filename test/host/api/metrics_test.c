@@ -157,6 +157,10 @@ static void sizes_follow_the_data(void **state)
     await_range(client, limit, 1 << 20, 1 << 20);
     set("default", "last_backup", 1234);
     assert_int_equal(value("debros_backup_timestamp_seconds{namespace='default'}"), 1234);
+    assert_int_equal(value("debros_archived_until_timestamp_seconds"), -1);
+    set("*", "archived_until", 1234);
+    assert_int_equal(value("debros_archived_until_timestamp_seconds"), 1234);
+    set("*", "archived_until", 0);
     assert_true(value("debros_disk_free_bytes") > 0);
 }
 

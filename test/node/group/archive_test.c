@@ -35,9 +35,9 @@ static int ask_at(int node, struct dbr_archive_request request)
     asked->statements[0] =
         (debros_statement){DBR_COMMAND(DBR_CMD_ARCHIVE), asked->params, 1};
     int status = sim_test_run(&f.world, asked, 20000);
-    assert_true(status != 0 ||
-                dbr_archive_answer_decode(&answer,
-                                          asked->request.sql->results->cells->as.bytes));
+    assert_true(
+        status != 0 ||
+        dbr_archive_answer_decode(&answer, asked->request.sql->results->cells->as.bytes));
     return status;
 }
 
@@ -256,7 +256,7 @@ static void a_second_archiver_waits_for_the_end_of_the_first(void **state)
     assert_false(answer.is_taken);
 }
 
-static void it_needs_an_admin_of_all_and_new_members(void **state)
+static void it_needs_an_admin_of_all(void **state)
 {
     (void)state;
     tenant_become(&f, "shop", "admin");
@@ -267,11 +267,36 @@ static void it_needs_an_admin_of_all_and_new_members(void **state)
     assert_int_equal(tenant_grant(&f, 0, "*", "admin"), 0);
     tenant_wait(&f, 500);
     MUST(DBR_ARCHIVE_LOG);
-    struct dbr_core *leader = f.world.nodes[sim_group_leader(&f.world, 0)].core;
-    dbr_feature_level_set(leader->group, DBR_FEATURE_STAGED);
-    leader->group->feature_level.is_raising = true;
+}
+
+static void update(int node)
+{
+    sim_crash_node(&f.world, node, false);
+    f.world.nodes[node].agent = NULL;
+    sim_start_node(&f.world, node);
+    tenant_wait(&f, 4000);
+}
+
+static void it_waits_for_the_last_old_member(void **state)
+{
+    debros_bytes entry;
+    uint64_t index = 0;
+    struct dbr_sql_entry first;
+    (void)state;
+    fixture_down(&f);
+    fixture_up_as(&f, (struct sim_config){.n_nodes = 2, .agent = "debros/0.9.8"});
+    update(0);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_CREATE, "shop"), 0);
+    move_shop();
     assert_int_equal(ASK(DBR_ARCHIVE_LOG), DEBROS_ESTATE);
     assert_int_equal(asked->request.reason, DEBROS_REASON_OLD_VERSION);
+    update(1);
+    MUST(DBR_ARCHIVE_LOG);
+    /* The old member had to apply the founder's first entry. */
+    assert_true(dbr_archive_next_entry(&index, &entry, &answer.entries));
+    assert_int_equal(dbr_sql_entry_decode(&first, &asked->request.arena, entry), 0);
+    assert_int_equal(first.n_transactions, 1);
+    assert_int_equal(first.feature_level, DBR_FEATURE_STAGED);
 }
 
 /* -1: there is no such check. */
@@ -312,7 +337,8 @@ int main(void)
         CASE(changed_pages_close_the_gap_of_a_staged_change),
         CASE(views_are_few_and_end),
         CASE(a_second_archiver_waits_for_the_end_of_the_first),
-        CASE(it_needs_an_admin_of_all_and_new_members),
+        CASE(it_needs_an_admin_of_all),
+        CASE(it_waits_for_the_last_old_member),
         CASE(health_misses_three_notes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -129,7 +129,13 @@ static int admit(struct dbr_group *group, struct dbr_archive_call *call,
         return dbr_detail_set(why, DEBROS_EINVAL, "the request is not for group %" PRIu32,
                               group->config.id);
     }
-    if (!dbr_level_has_archive(group->feature_level.used)) {
+    /* A new group has the level of the cluster only after all its replicas have run. */
+    const struct dbr_access *cluster = group->config.cluster_access;
+    if (!dbr_level_has_archive(group->feature_level.used) &&
+        !dbr_level_has_archive(cluster->feature_level)) {
+        if (!cluster->is_current) {
+            return DEBROS_EAGAIN;
+        }
         (void)dbr_detail_set(why, DEBROS_ESTATE, DBR_ARCHIVE_TOO_OLD);
         return dbr_detail_reason(why, DEBROS_REASON_OLD_VERSION, DEBROS_ESTATE);
     }
