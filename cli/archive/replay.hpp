@@ -30,25 +30,16 @@ struct Rebuild {
     std::string path; // It is replaced by the pages, as a member has them.
     Reached reached{};
     std::optional<BrokenRoute> error{};
+
+    const Reached &result() const; // It throws the error.
 };
 
-// Reads the log once for all. Each one keeps up to two files open. Errors of the bucket
-// and of the disk are thrown.
-void replay_all(Timeline &timeline, std::vector<Rebuild> &rebuilds, const Pace &pace);
+// Builds them in batches, each of which reads the log once. `use` gets them in their
+// order, and should remove the file. Errors of the bucket and of the disk are thrown.
+void replay_all(Timeline &timeline, std::vector<Rebuild> rebuilds, const Pace &pace,
+                const std::function<void(const Rebuild &)> &use);
 // It also throws BrokenRoute.
 Reached replay(Timeline &timeline, const Plan &plan, const std::string &path,
                const Pace &pace = {});
-
-// Says how many go into one replay_all(), for the room on the disk and for open files.
-class Batch
-{
-  public:
-    // False: the batch is full. The first one always fits.
-    bool add(const Plan &plan);
-
-  private:
-    size_t n_ = 0;
-    uint64_t bytes_ = 0;
-};
 
 } // namespace cli::archive

@@ -35,7 +35,6 @@ struct Route {
     enum Ending { open, gap, left };
 
     SetName set;
-    std::vector<Set> chain; // from its base on; empty: a set is missing
     std::vector<Leg> legs;  // one more for each move
     Ending ending = open;   // `open` reaches the end of the archive
     int64_t until_ms = 0;
@@ -45,8 +44,11 @@ struct Route {
 
 struct Plan {
     Route route;
+    std::vector<Set> chain; // from its base on; empty: a set is missing
     Moment at; // empty: the end of the route
 };
+
+Plan plan_of(const History &history, const Route &route, Moment at);
 
 // A restore needs an object that is missing or damaged.
 class BrokenRoute : public Failure
@@ -94,6 +96,7 @@ class Timeline
     std::set<std::string> missing(const History &history);
     // Throws BrokenRoute, or Failure with exit_not_found.
     Plan plan(const History &history, Moment at);
+    Moment last_moment_before(const std::string &ns, int64_t ms);
 
     // These two keep their last results.
     std::shared_ptr<const std::vector<LogName>> objects(const LogRun &run);
@@ -102,11 +105,13 @@ class Timeline
   private:
     void read_heads();
     void find_holes();
+    int64_t time_of_end(uint32_t group) const;
     bool is_gone(uint32_t group) const;
     void pass_holes(Route &route, Leg &leg);
     const Mark *add_leg(Route &route, const History &history, Leg leg);
     std::string missing_newest_set(const History &history) const;
     Plan plan_newest(const History &history);
+    [[noreturn]] void refuse(const History &history, Moment at);
 
     const Store &store_;
     Logs logs_;
@@ -118,6 +123,11 @@ class Timeline
     std::map<std::string, Table> tables_;
     size_t n_rows_ = 0; // of tables_
 };
+
+// Those of a namespace, with all that its restore needs. `of_databases` has the spans of
+// each history.
+Spans spans_with_partitions(const Timeline &timeline, const std::string &ns,
+                            const std::map<std::string, Spans> &of_databases);
 
 // The first index that can have a change, from `first` on and up to the object of `row`.
 // max_index: there is none.

@@ -27,6 +27,7 @@ lib_db = static_library('dbr_db', files(
   'backup/copy.c',
   'backup/file.c',
   'backup/keys.c',
+  'backup/label.c',
   'backup/origin.c',
   'backup/pages.c',
   'backup/restore.c',

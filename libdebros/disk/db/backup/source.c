@@ -150,12 +150,12 @@ static bool is_drift(sqlite3 *sql, const char *finding)
     return is_found;
 }
 
-int dbr_source_check(struct dbr_source *source, debros_detail *detail)
+static int run_check(struct dbr_source *source, const char *pragma, debros_detail *detail)
 {
     sqlite3_stmt *stmt = NULL;
     int err = 0;
     sqlite3_progress_handler(source->sql, STEPS, must_stop, source);
-    int rc = sqlite3_prepare_v2(source->sql, "PRAGMA main.quick_check", -1, &stmt, NULL);
+    int rc = sqlite3_prepare_v2(source->sql, pragma, -1, &stmt, NULL);
     rc = rc == SQLITE_OK ? sqlite3_step(stmt) : rc;
     while (err == 0 && rc == SQLITE_ROW) {
         const char *finding = (const char *)sqlite3_column_text(stmt, 0);
@@ -169,6 +169,16 @@ int dbr_source_check(struct dbr_source *source, debros_detail *detail)
     (void)sqlite3_finalize(stmt);
     sqlite3_progress_handler(source->sql, 0, NULL, NULL);
     return err != 0 || rc == SQLITE_DONE ? err : dbr_source_error(source, rc, detail);
+}
+
+int dbr_source_check(struct dbr_source *source, debros_detail *detail)
+{
+    return run_check(source, "PRAGMA main.quick_check", detail);
+}
+
+int dbr_source_check_fully(struct dbr_source *source, debros_detail *detail)
+{
+    return run_check(source, "PRAGMA main.integrity_check", detail);
 }
 
 int dbr_source_renew_checksums(sqlite3 *sql)

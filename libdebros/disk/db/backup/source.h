@@ -31,6 +31,8 @@ int dbr_source_open(struct dbr_source *source, struct dbr_backup_pages *pages,
                     debros_detail *detail);
 /* Lets SQLite check the structure of all tables and indexes. EINVAL: it is damaged. */
 int dbr_source_check(struct dbr_source *source, debros_detail *detail);
+/* The same, and it compares each index with its table. */
+int dbr_source_check_fully(struct dbr_source *source, debros_detail *detail);
 /* The error for SQLite's code `rc`, with the message of the connection. */
 int dbr_source_error(const struct dbr_source *source, int rc, debros_detail *detail);
 

@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "access/partitions.h"
 #include "base/alloc.h"
 #include "base/detail.h"
 #include "db/backup/pages.h"
 #include "db/backup/copy.h"
+#include "db/backup/label.h"
 #include "db/dedup/dedup.h"
 #include "db/run.h"
 #include "multi/base58.h"
@@ -209,26 +209,9 @@ static int begin_backup(struct step *s, bool is_upload)
 
 /* ---- Copy -------------------------------------------------------------------------- */
 
-/* The file has the clock of its last write with a time to live. For one partition of
- * many, that can be long ago. */
-static int set_clock(sqlite3 *to, uint64_t clock_ms)
-{
-    char text[80];
-    int rc = sqlite3_table_column_metadata(to, "main", "_debros_kv_clock", NULL, NULL,
-                                           NULL, NULL, NULL, NULL);
-    if (rc != SQLITE_OK) {
-        return rc == SQLITE_ERROR ? SQLITE_OK : rc; /* it has never had a key */
-    }
-    (void)snprintf(text, sizeof(text),
-                   "UPDATE _debros_kv_clock SET ms = max(ms, %" PRIu64 ")", clock_ms);
-    return sqlite3_exec(to, text, NULL, NULL, NULL);
-}
-
-/* The copy says what it is, and forgets what only a replica needs. It becomes a file that
- * needs no second one beside it. */
+/* The copy becomes a file that needs no second one beside it. */
 static int label(const struct step *s, const struct dbr_backup *b, const char *path)
 {
-    char text[512];
     char cluster[2 * 16 + 1] = "";
     const struct dbr_store_config *config = &s->store->config;
     int64_t wall = config->wall_ms == NULL ? 0 : config->wall_ms(config->clock_data);
@@ -236,22 +219,14 @@ static int label(const struct step *s, const struct dbr_backup *b, const char *p
     if (config->cluster_id != NULL) {
         dbr_hex_encode(cluster, dbr_bytes(config->cluster_id, sizeof(cluster) / 2));
     }
-    (void)snprintf(text, sizeof(text),
-                   "BEGIN; DROP TABLE IF EXISTS _debros_requests;"
-                   "DROP TABLE IF EXISTS _debros_answers;"
-                   "DROP TABLE IF EXISTS _debros_meta;"
-                   "CREATE TABLE _debros_backup(namespace TEXT, log_index INTEGER, "
-                   "time_ms INTEGER, cluster_id TEXT, raft_group INTEGER);"
-                   "INSERT INTO _debros_backup VALUES('%s', %" PRIu64 ", %" PRId64
-                   ", '%s', %" PRIu32 "); COMMIT",
-                   b->ns, b->index, wall, cluster, config->group);
+    const struct dbr_backup_label what = {.ns = b->ns,
+                                          .cluster_id = cluster,
+                                          .group = config->group,
+                                          .index = b->index,
+                                          .time_ms = wall,
+                                          .clock_ms = b->clock_ms};
     int rc = dbr_copy_open_file(&to, s->store->vfs, path);
-    if (rc == SQLITE_OK) {
-        rc = sqlite3_exec(to, text, NULL, NULL, NULL);
-    }
-    if (rc == SQLITE_OK && strchr(b->ns, DBR_PARTITION_MARK) != NULL) {
-        rc = set_clock(to, b->clock_ms);
-    }
+    rc = rc == SQLITE_OK ? dbr_backup_label_write(to, &what) : rc;
     int closed = sqlite3_close(to);
     return rc == SQLITE_OK ? closed : rc;
 }

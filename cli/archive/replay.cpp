@@ -1,0 +1,434 @@
+#include "archive/replay.hpp"
+
+#include "archive/fetch.hpp"
+#include "archive/image.hpp"
+
+#include <algorithm>
+#include <list>
+
+namespace cli::archive
+{
+namespace
+{
+
+constexpr size_t max_batch_files = 100;
+constexpr uint64_t max_batch_parts = 256; // 1 GiB; a larger database goes alone
+
+// One database on its way.
+class Walk
+{
+  public:
+    Walk(Timeline &timeline, Rebuild &rebuild)
+        : timeline_(timeline), rebuild_(rebuild), route_(rebuild.plan.route),
+          image_(rebuild.path)
+    {
+    }
+    const std::string &ns() const
+    {
+        return route_.set.ns;
+    }
+
+    void load_sets(const Pace &pace);
+    // False: it needs no entry of this group.
+    bool enter(uint32_t group);
+    bool needs(uint64_t first, uint64_t last) const
+    {
+        return is_walking() && first <= last && last >= next_ && first <= last_;
+    }
+    bool is_walking() const
+    {
+        return !rebuild_.error && next_ <= last_;
+    }
+    void begin_object(const LogName &object);
+    void take(const LogName &object, uint64_t index, const dbr_replay_part &part);
+    void end_object(const LogName &object);
+    void leave();
+    void fail(const BadObject &bad, uint64_t index);
+    void finish()
+    {
+        image_.finish();
+        rebuild_.reached.sum = image_.sum();
+    }
+
+  private:
+    void fail_at(const BadObject &bad, int64_t time_ms);
+    LogName last_object();
+    void consult(const LogName &object);
+
+    Timeline &timeline_;
+    Rebuild &rebuild_;
+    const Route &route_;
+    Image image_;
+    Leg leg_;
+    Moment at_; // if it is within this leg
+    bool has_arrived_ = false;
+    uint64_t next_ = 1; // the entries that it still needs
+    uint64_t last_ = 0;
+    std::optional<Row> goal_; // It knows the last change up to `last_`.
+};
+
+void Walk::fail_at(const BadObject &bad, int64_t time_ms)
+{
+    time_ms = std::min(time_ms, rebuild_.plan.at.value_or(max_time_ms));
+    rebuild_.error.emplace(bad, ns(), timeline_.last_moment_before(ns(), time_ms));
+}
+
+// The log cannot be read from the entry `index` on.
+void Walk::fail(const BadObject &bad, uint64_t index)
+{
+    const std::vector<LogRun> &runs = timeline_.logs().at(leg_.group).runs;
+    auto is_before = [&](const LogName &name) {
+        return name.last < index && name.text() < bad.name;
+    };
+    auto run = std::find_if(runs.rbegin(), runs.rend(),
+                            [&](const LogRun &r) { return is_before(r.front); });
+    int64_t good_ms = route_.set.time_ms;
+    if (run != runs.rend()) {
+        auto names = timeline_.objects(*run);
+        for (const LogName &name : *names) {
+            good_ms = is_before(name) ? std::max(good_ms, name.time_ms) : good_ms;
+        }
+    }
+    fail_at(bad, good_ms + 1);
+}
+
+void Walk::load_sets(const Pace &pace)
+{
+    const Store &store = timeline_.store();
+    const Plan &plan = rebuild_.plan;
+    uint64_t total = 0;
+    uint64_t done = 0;
+    for (const Set &set : plan.chain) {
+        total += set.n_parts;
+    }
+    SetCheck check;
+    for (const Set &set : plan.chain) {
+        try {
+            End end = store.read_end(set.name, set.n_parts);
+            check.begin(end);
+            fetch_in_order(end.n_page_parts, pace.n_threads, [&](size_t i) -> TakeFetched {
+                auto number = static_cast<uint32_t>(i);
+                return [&, number, part = store.read_part(set.name, number)] {
+                    if (!check.add(part)) {
+                        throw BadObject(set.name.part(number), false);
+                    }
+                    image_.add(part);
+                    pace.tell("reading the pages of " + ns(), ++done, total);
+                    return true;
+                };
+            });
+            if (!check.has_reached(end)) {
+                throw BadObject(set.name.end(set.n_parts), false);
+            }
+            image_.end_set(end);
+        } catch (const BadObject &bad) {
+            return fail_at(bad, set.name.time_ms);
+        }
+    }
+    rebuild_.reached = {route_.set.group, route_.set.index,
+                        plan.at.value_or(route_.until_ms)};
+    has_arrived_ = plan.at == route_.set.time_ms;
+}
+
+// The first one that is complete up to the moment.
+LogName Walk::last_object()
+{
+    const GroupLog &log = timeline_.logs().at(leg_.group);
+    auto is_enough = [&](uint64_t last, int64_t time_ms) {
+        return last + 1 >= leg_.stop || (at_ && time_ms >= *at_ && last + 1 >= leg_.first);
+    };
+    for (const LogRun &run : log.runs) {
+        if (is_enough(run.back.last, run.max_ms)) {
+            auto names = timeline_.objects(run);
+            for (const LogName &name : *names) {
+                if (is_enough(name.last, name.time_ms)) {
+                    return name;
+                }
+            }
+        }
+    }
+    return log.newest();
+}
+
+// Its table spares the entries without a change. It also shows whether the group still
+// had the namespace, which the entries do not.
+void Walk::consult(const LogName &object)
+{
+    std::optional<Row> row = timeline_.row(object, ns());
+    bool is_served =
+        row && (row->until_ms == 0 || at_.value_or(leg_.until_ms) <= row->until_ms);
+    if (!is_served && !leg_.is_marked && object.last >= leg_.first) {
+        throw BadObject("pages/" + ns() + "/*.left", true);
+    }
+    if (row && row->from < leg_.first) {
+        next_ = first_change(*row, leg_.first);
+        goal_ = row;
+    }
+}
+
+bool Walk::enter(uint32_t group)
+{
+    auto leg = std::find_if(route_.legs.begin(), route_.legs.end(),
+                            [&](const Leg &l) { return l.group == group; });
+    if (rebuild_.error || has_arrived_ || leg == route_.legs.end()) {
+        return false;
+    }
+    const Moment &at = rebuild_.plan.at;
+    leg_ = *leg;
+    has_arrived_ = at && *at <= leg_.until_ms;
+    at_ = has_arrived_ ? at : std::nullopt;
+    goal_.reset();
+    LogName object = last_object();
+    next_ = leg_.first;
+    last_ = std::min(object.last, leg_.stop - 1);
+    try {
+        if (next_ <= last_) {
+            consult(object);
+        }
+    } catch (const BadObject &bad) {
+        auto name = parse_log_name(bad.name);
+        fail(bad, name ? name->first : leg_.first);
+    }
+    return is_walking();
+}
+
+void Walk::begin_object(const LogName &object)
+{
+    if (is_walking() && object.first > next_) {
+        leave();
+    }
+}
+
+void Walk::take(const LogName &object, uint64_t index, const dbr_replay_part &part)
+{
+    if (!needs(index, index) || part.number < leg_.first) {
+        return;
+    }
+    if (at_ && object.time_ms >= *at_ && part.time_ms > *at_) {
+        last_ = 0;
+        return;
+    }
+    switch (image_.take(part)) {
+    case Image::waiting:
+        return;
+    case Image::gap:
+        return fail_at({set_pattern(ns(), leg_.group, part.number), true},
+                       std::min(part.time_ms, object.time_ms));
+    case Image::wrong:
+        return fail({object.text(), false}, index);
+    case Image::applied:
+        rebuild_.reached.group = leg_.group;
+        rebuild_.reached.index = part.number;
+        rebuild_.reached.clock_ms = std::max(rebuild_.reached.clock_ms, part.clock_ms);
+        if (goal_ && goal_->changed == part.number) {
+            last_ = 0;
+        }
+    }
+}
+
+void Walk::end_object(const LogName &object)
+{
+    next_ = std::max(next_, object.last + 1);
+}
+
+void Walk::leave()
+{
+    if (is_walking()) {
+        fail({log_pattern(leg_.group, next_), true}, next_);
+    }
+}
+
+// Leads some walks through the log of one group.
+class LogPass
+{
+  public:
+    LogPass(Timeline &timeline, const Pace &pace) : timeline_(timeline), pace_(pace)
+    {
+    }
+    void add(Walk &walk)
+    {
+        walks_.emplace(walk.ns(), &walk);
+    }
+    void run(const GroupLog &log);
+
+  private:
+    bool needs(uint64_t first, uint64_t last) const
+    {
+        return std::any_of(walks_.begin(), walks_.end(), [&](const auto &walk) {
+            return walk.second->needs(first, last);
+        });
+    }
+    void read_run(const LogRun &run);
+    void take(const LogName &object, const Log &log, const BadObject *bad);
+    void take_entry(const LogName &object, const Entry &entry);
+    void fail(const BadObject &bad, uint64_t first, uint64_t last);
+
+    Timeline &timeline_;
+    const Pace &pace_;
+    std::multimap<std::string_view, Walk *> walks_;
+    uint64_t n_done_ = 0; // objects
+    uint64_t n_objects_ = 0;
+};
+
+void LogPass::fail(const BadObject &bad, uint64_t first, uint64_t last)
+{
+    for (auto &[ns, walk] : walks_) {
+        if (walk->needs(first, last)) {
+            walk->fail(bad, first);
+        }
+    }
+}
+
+void LogPass::take_entry(const LogName &object, const Entry &entry)
+{
+    std::exception_ptr error;
+    auto share = [&](const dbr_replay_part &part) -> int {
+        try {
+            for (auto [at, end] = walks_.equal_range(part.ns); at != end; ++at) {
+                at->second->take(object, entry.index, part);
+            }
+            return 0;
+        } catch (...) {
+            error = std::current_exception();
+            return DEBROS_ECANCELED;
+        }
+    };
+    debros_bytes bytes{reinterpret_cast<const uint8_t *>(entry.bytes.data()),
+                       entry.bytes.size()};
+    int err = dbr_replay_read(entry.index, bytes, &share,
+                              [](void *data, const dbr_replay_part *part) {
+                                  return (*static_cast<decltype(share) *>(data))(*part);
+                              });
+    if (error) {
+        std::rethrow_exception(error);
+    }
+    if (err == DEBROS_EPROTO) {
+        fail({object.text(), false}, entry.index, entry.index);
+    } else if (err != 0) {
+        throw Failure(exit_failed, "the object " + object.text() +
+                                       (err == DEBROS_ESTATE
+                                            ? " is of a newer version: update this program"
+                                            : " needs more memory"));
+    }
+}
+
+void LogPass::take(const LogName &object, const Log &log, const BadObject *bad)
+{
+    for (auto &[ns, walk] : walks_) {
+        walk->begin_object(object);
+    }
+    if (bad != nullptr) {
+        fail(*bad, object.first, object.last);
+    }
+    for (const Entry &entry : log.entries) {
+        if (needs(entry.index, entry.index)) {
+            take_entry(object, entry);
+        }
+    }
+    for (auto &[ns, walk] : walks_) {
+        walk->end_object(object);
+    }
+    pace_.tell("replaying the log", ++n_done_, n_objects_);
+}
+
+void LogPass::read_run(const LogRun &run)
+{
+    auto all = timeline_.objects(run);
+    std::vector<LogName> names;
+    for (const LogName &name : *all) {
+        if (needs(name.first, name.last) && (names.empty() || name.last > names.back().last)) {
+            names.push_back(name);
+        }
+    }
+    n_objects_ = n_objects_ + names.size() - run.n_objects;
+    fetch_in_order(names.size(), pace_.n_threads, [&](size_t i) -> TakeFetched {
+        Log log;
+        std::optional<BadObject> bad;
+        try {
+            log.entries = timeline_.store().read_log(names[i]).entries;
+        } catch (const BadObject &error) {
+            bad = error;
+        }
+        return [&, i, bad, log = std::move(log)] {
+            take(names[i], log, bad ? &*bad : nullptr);
+            return needs(names[i].last + 1, run.back.last);
+        };
+    });
+}
+
+void LogPass::run(const GroupLog &log)
+{
+    for (const LogRun &run : log.runs) {
+        n_objects_ += needs(run.front.first, run.back.last) ? run.n_objects : 0;
+    }
+    for (const LogRun &run : log.runs) {
+        if (needs(run.front.first, run.back.last)) {
+            read_run(run);
+        }
+    }
+    for (auto &[ns, walk] : walks_) {
+        walk->leave();
+    }
+}
+
+void replay_batch(Timeline &timeline, std::vector<Rebuild> &rebuilds, const Pace &pace)
+{
+    std::list<Walk> walks;
+    for (Rebuild &rebuild : rebuilds) {
+        walks.emplace_back(timeline, rebuild).load_sets(pace);
+    }
+    for (const auto &[group, log] : timeline.logs()) { // A move goes to a higher one.
+        LogPass pass(timeline, pace);
+        for (Walk &walk : walks) {
+            if (walk.enter(group)) {
+                pass.add(walk);
+            }
+        }
+        pass.run(log);
+    }
+    for (Walk &walk : walks) {
+        walk.finish();
+    }
+}
+
+} // namespace
+
+void replay_all(Timeline &timeline, std::vector<Rebuild> rebuilds, const Pace &pace,
+                const std::function<void(const Rebuild &)> &use)
+{
+    for (auto next = rebuilds.begin(); next != rebuilds.end();) {
+        std::vector<Rebuild> batch;
+        uint64_t n_parts = 0;
+        for (; next != rebuilds.end() && batch.size() < max_batch_files; ++next) {
+            for (const Set &set : next->plan.chain) {
+                n_parts += set.n_parts;
+            }
+            if (!batch.empty() && n_parts > max_batch_parts) {
+                break;
+            }
+            batch.push_back(std::move(*next));
+        }
+        replay_batch(timeline, batch, pace);
+        for (const Rebuild &rebuild : batch) {
+            use(rebuild);
+        }
+    }
+}
+
+Reached replay(Timeline &timeline, const Plan &plan, const std::string &path,
+               const Pace &pace)
+{
+    std::vector<Rebuild> one{{plan, path}};
+    replay_batch(timeline, one, pace);
+    return one.front().result();
+}
+
+const Reached &Rebuild::result() const
+{
+    if (error) {
+        throw BrokenRoute(*error);
+    }
+    return reached;
+}
+
+} // namespace cli::archive

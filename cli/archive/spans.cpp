@@ -1,0 +1,527 @@
+#include "archive/spans.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace cli::archive
+{
+namespace
+{
+
+constexpr size_t max_cached_runs = 64;
+constexpr size_t max_cached_rows = 4 * max_table_rows;
+
+Spans joined_spans(Spans all)
+{
+    std::sort(all.begin(), all.end(),
+              [](const Span &a, const Span &b) { return a.from_ms < b.from_ms; });
+    Spans joined;
+    for (const Span &span : all) {
+        if (span.from_ms > span.until_ms) {
+            continue;
+        }
+        if (joined.empty() || span.from_ms > joined.back().until_ms + 1) {
+            joined.push_back(span);
+        }
+        joined.back().until_ms = std::max(joined.back().until_ms, span.until_ms);
+    }
+    return joined;
+}
+
+int64_t good_until(const Route &route)
+{
+    return route.missing.empty() ? route.until_ms
+                                 : std::min(route.until_ms, route.good_ms);
+}
+
+void note_missing(Route &route, const std::string &name, int64_t good_ms)
+{
+    if (route.missing.empty()) {
+        route.missing = name;
+        route.good_ms = good_ms;
+    }
+}
+
+Moment last_before(const Spans &spans, int64_t ms)
+{
+    Moment last;
+    for (const Span &span : spans) {
+        last = span.from_ms < ms ? std::min(span.until_ms, ms - 1) : last;
+    }
+    return last;
+}
+
+const Mark *first_barrier(const History &history, const Leg &leg)
+{
+    for (const Mark &mark : history.marks) {
+        if (mark.kind != Mark::came && mark.group == leg.group &&
+            mark.index >= leg.first) {
+            return &mark;
+        }
+    }
+    return nullptr;
+}
+
+const Mark *arrival_of(const History &history, const Mark &left)
+{
+    for (const Mark &mark : history.marks) {
+        if (mark.kind == Mark::came && mark.group > left.group && left.state != 0 &&
+            mark.state == left.state) {
+            return &mark;
+        }
+    }
+    return nullptr;
+}
+
+// The name up to the end of its `n`th field behind `folder_size`, and a star.
+std::string pattern_of(const std::string &name, size_t folder_size, int n)
+{
+    size_t end = folder_size;
+    for (int i = 0; i < n; i++) {
+        end = name.find('-', end) + 1;
+    }
+    return name.substr(0, end) + "*";
+}
+
+} // namespace
+
+// ---- Without the bucket --------------------------------------------------------------
+
+Spans common_spans(const Spans &a, const Spans &b)
+{
+    Spans common;
+    for (size_t i = 0, k = 0; i < a.size() && k < b.size();) {
+        common.push_back({std::max(a[i].from_ms, b[k].from_ms),
+                          std::min(a[i].until_ms, b[k].until_ms)});
+        (a[i].until_ms < b[k].until_ms ? i : k)++;
+    }
+    return joined_spans(common);
+}
+
+Spans spans_with_partitions(const Timeline &timeline, const std::string &ns,
+                            const std::map<std::string, Spans> &of_databases)
+{
+    Spans spans = of_databases.at(ns);
+    auto end = of_databases.lower_bound(ns + "~:");
+    for (auto at = of_databases.lower_bound(ns + "~"); at != end; ++at) {
+        Spans part = common_spans(at->second, of_databases.at(system_namespace));
+        if (!timeline.has_namespace(at->first) && timeline.has_namespace(ns)) {
+            // It was of an earlier namespace with this name.
+            int64_t erased = at->second.empty() ? 0 : at->second.back().until_ms;
+            for (const Span &later : of_databases.at(ns)) {
+                if (later.from_ms > erased) {
+                    part.push_back(later);
+                }
+            }
+        }
+        spans = common_spans(spans, part);
+    }
+    return spans;
+}
+
+uint64_t first_change(const Row &row, uint64_t first)
+{
+    if (row.from >= first) {
+        return first; // The row knows nothing of the time before its gap.
+    }
+    if (row.changed < first) {
+        return row.partial >= first ? row.partial : max_index;
+    }
+    return row.set != 0 && row.set < first ? std::max(first, row.dirty) : first;
+}
+
+std::string log_pattern(uint32_t group, uint64_t first)
+{
+    return pattern_of(LogName{group, first}.text(), log_folder(group).size(), 1);
+}
+
+std::string set_pattern(const std::string &ns, uint32_t group, uint64_t index)
+{
+    std::string folder = SetName{ns, group, index}.folder();
+    return pattern_of(folder, folder.rfind('/', folder.size() - 2), 2);
+}
+
+std::string missing_of_set(const History &history, uint32_t group, uint64_t index)
+{
+    while (index != 0) {
+        const Set *best = nullptr;
+        for (const Set &set : history.sets) {
+            if (set.name.group != group || set.name.index != index) {
+                continue;
+            }
+            if (!history.chain(set).empty()) {
+                return "";
+            }
+            best = best == nullptr || set.has_end ? &set : best;
+        }
+        if (best == nullptr) {
+            return set_pattern(history.ns, group, index);
+        }
+        if (!best->has_end) {
+            return best->name.folder() + "end-*";
+        }
+        if (best->missing_part) {
+            return best->name.part(*best->missing_part);
+        }
+        index = best->name.since;
+    }
+    return "";
+}
+
+BrokenRoute::BrokenRoute(const BadObject &cause, const std::string &ns, Moment last_good)
+    : Failure(exit_failed,
+              cause.what() + (", and " + ns) + " needs it: " +
+                  (last_good ? "the last good moment before it is --at " +
+                                   moment_text(*last_good)
+                             : "get it from a copy of the archive")),
+      name(cause.name), is_missing(cause.is_missing), good(last_good)
+{
+}
+
+// ---- The logs ------------------------------------------------------------------------
+
+Timeline::Timeline(const Store &store) : store_(store), logs_(list_logs(store.bucket()))
+{
+    read_heads();
+    find_holes();
+}
+
+// Earlier moments do not need these objects, so a bad one is only noted.
+void Timeline::read_heads()
+{
+    for (const auto &[group, log] : logs_) {
+        for (const LogName &name : {log.newest(), log.runs.back().front}) {
+            try {
+                Log head = store_.read_table(name);
+                heads_[group] = std::move(head.rows);
+                if (group == 0) {
+                    horizon_ms_ = head.horizon_ms;
+                    groups_.insert(head.groups.begin(), head.groups.end());
+                }
+                break;
+            } catch (const BadObject &bad) {
+                faults_.push_back(bad);
+            }
+        }
+    }
+}
+
+void Timeline::find_holes()
+{
+    for (const auto &[group, log] : logs_) {
+        auto after = log.runs.begin();
+        for (const Hole &hole : log.holes) {
+            while (after->front.first <= hole.last) {
+                ++after;
+            }
+            if (hole.is_missing && after->front.time_ms > horizon_ms_) {
+                faults_.emplace_back(log_pattern(group, hole.first), true);
+            }
+        }
+    }
+}
+
+// Numbers rise, so a higher one than group 0 has named is new.
+bool Timeline::is_gone(uint32_t group) const
+{
+    return groups_.count(group) == 0 && group < *groups_.rbegin();
+}
+
+int64_t Timeline::time_of_end(uint32_t group) const
+{
+    auto log = logs_.find(group);
+    return log == logs_.end() ? 0 : log->second.newest().time_ms;
+}
+
+int64_t Timeline::logged_until() const
+{
+    int64_t until = max_time_ms;
+    for (uint32_t group : groups_) {
+        until = std::min(until, time_of_end(group));
+    }
+    return until;
+}
+
+std::set<std::string> Timeline::namespaces() const
+{
+    std::set<std::string> names{system_namespace};
+    for (const auto &[group, rows] : heads_) {
+        for (const auto &[ns, row] : rows) {
+            if (!is_gone(group)) {
+                names.insert(ns);
+            }
+        }
+    }
+    return names;
+}
+
+bool Timeline::has_namespace(const std::string &ns) const
+{
+    return std::any_of(heads_.begin(), heads_.end(), [&](const auto &head) {
+        return !is_gone(head.first) && head.second.count(ns) != 0;
+    });
+}
+
+std::shared_ptr<const std::vector<LogName>> Timeline::objects(const LogRun &run)
+{
+    std::string key = run.front.text();
+    if (listed_.count(key) == 0) {
+        if (listed_.size() >= max_cached_runs) {
+            listed_.clear();
+        }
+        auto names = list_run(store_.bucket(), run);
+        listed_[key] = std::make_shared<std::vector<LogName>>(std::move(names));
+    }
+    return listed_[key];
+}
+
+std::optional<Row> Timeline::row(const LogName &object, const std::string &ns)
+{
+    auto table = tables_.find(object.text());
+    if (table == tables_.end()) {
+        if (n_rows_ > max_cached_rows) {
+            tables_.clear();
+            n_rows_ = 0;
+        }
+        table = tables_.emplace(object.text(), store_.read_table(object).rows).first;
+        n_rows_ += table->second.size() + 1;
+    }
+    auto found = table->second.find(ns);
+    return found == table->second.end() ? std::nullopt : std::optional(found->second);
+}
+
+// ---- Routes --------------------------------------------------------------------------
+
+// Retention deletes the log behind the set of an idle namespace. The object after a hole
+// tells whether it had a change there.
+void Timeline::pass_holes(Route &route, Leg &leg)
+{
+    const GroupLog &log = logs_.at(leg.group);
+    std::vector<Hole> holes{{0, log.oldest().first - 1, route.until_ms, true}};
+    holes.insert(holes.end(), log.holes.begin(), log.holes.end());
+    auto after = log.runs.begin();
+    for (const Hole &hole : holes) {
+        if (hole.last < leg.first || std::max(hole.first, leg.first) >= leg.stop) {
+            continue;
+        }
+        while (after->front.first <= hole.last) {
+            ++after;
+        }
+        std::optional<Row> next;
+        try {
+            next = row(after->front, route.set.ns);
+        } catch (const BadObject &) {
+            next.reset(); // so the hole counts
+        }
+        if (next && first_change(*next, leg.first) > hole.last) {
+            leg.first = hole.last + 1;
+        } else if (hole.is_missing) {
+            note_missing(route, log_pattern(leg.group, std::max(hole.first, leg.first)),
+                         std::max(hole.time_ms, route.until_ms));
+        } else {
+            leg = {leg.group, leg.first, hole.first, hole.time_ms, false};
+            route.ending = Route::gap;
+            return;
+        }
+    }
+}
+
+// Returns the mark with which the route goes on in another group.
+const Mark *Timeline::add_leg(Route &route, const History &history, Leg leg)
+{
+    route.ending = is_gone(leg.group) ? Route::left : Route::open;
+    if (logs_.count(leg.group) == 0) {
+        note_missing(route, log_folder(leg.group) + "*", route.until_ms);
+        return nullptr;
+    }
+    const LogName &newest = logs_.at(leg.group).newest();
+    const Mark *mark = first_barrier(history, leg);
+    leg.until_ms = newest.time_ms;
+    if (mark != nullptr && mark->index <= newest.last + 1) {
+        leg = {leg.group, leg.first, mark->index, mark->time_ms, true};
+        route.ending = mark->kind == Mark::left ? Route::left : Route::gap;
+    } else {
+        const Table &rows = heads_[leg.group];
+        auto own = rows.find(history.ns);
+        if (own != rows.end() && own->second.until_ms != 0) {
+            leg.until_ms = own->second.until_ms;
+            route.ending = Route::left;
+        }
+    }
+    pass_holes(route, leg);
+    route.until_ms = std::max(route.until_ms, leg.until_ms);
+    route.legs.push_back(leg);
+    bool has_left = mark != nullptr && leg.is_marked && mark->kind == Mark::left;
+    return has_left ? arrival_of(history, *mark) : nullptr;
+}
+
+std::vector<Route> Timeline::routes(const History &history)
+{
+    std::vector<Route> all;
+    for (const Set &set : history.sets) {
+        if (!set.has_end) {
+            continue;
+        }
+        Route route;
+        route.set = set.name;
+        route.until_ms = set.name.time_ms;
+        if (history.chain(set).empty()) {
+            note_missing(route, missing_of_set(history, set.name.group, set.name.index),
+                         set.name.time_ms - 1);
+            if (route.missing.empty()) {
+                continue; // Another writer has stored it too.
+            }
+        }
+        const Mark *came = add_leg(route, history, {set.name.group, set.name.index + 1});
+        while (came != nullptr && logs_.count(came->group) != 0) {
+            came = add_leg(route, history, {came->group, came->index});
+        }
+        all.push_back(std::move(route));
+    }
+    return all;
+}
+
+Spans Timeline::spans(const History &history)
+{
+    Spans all;
+    for (const Route &route : routes(history)) {
+        all.push_back({std::max(route.set.time_ms, horizon_ms_), good_until(route)});
+    }
+    return joined_spans(std::move(all));
+}
+
+std::string Timeline::missing_newest_set(const History &history) const
+{
+    std::string name;
+    for (const auto &[group, rows] : heads_) {
+        auto own = rows.find(history.ns);
+        if (name.empty() && own != rows.end() && !is_gone(group)) {
+            name = missing_of_set(history, group, own->second.set);
+        }
+    }
+    return name;
+}
+
+std::set<std::string> Timeline::missing(const History &history)
+{
+    std::set<std::string> names{missing_newest_set(history)};
+    std::vector<Route> all = routes(history);
+    for (size_t i = 0; i < all.size(); i++) {
+        bool is_replaced = i + 1 < all.size() && all[i + 1].set.time_ms <= horizon_ms_;
+        if (!is_replaced && all[i].until_ms >= horizon_ms_) {
+            names.insert(all[i].missing);
+        }
+    }
+    names.erase("");
+    return names;
+}
+
+// ---- Plans ---------------------------------------------------------------------------
+
+Plan plan_of(const History &history, const Route &route, Moment at)
+{
+    Plan plan{route, {}, at};
+    std::string folder = route.set.folder();
+    for (const Set &set : history.sets) {
+        if (set.name.index == route.set.index && set.name.folder() == folder) {
+            for (const Set *link : history.chain(set)) {
+                plan.chain.push_back(*link);
+            }
+        }
+    }
+    return plan;
+}
+
+void Timeline::refuse(const History &history, Moment at)
+{
+    Spans offered = spans(history);
+    if (offered.empty() || !at) {
+        throw Failure(exit_not_found, "the archive has no state of the namespace " +
+                                          history.ns +
+                                          ": `debros archive status` lists what it has");
+    }
+    std::string nearest;
+    if (Moment before = last_before(offered, *at)) {
+        nearest = moment_text(*before);
+    }
+    auto after = std::find_if(offered.begin(), offered.end(),
+                              [&](const Span &span) { return span.from_ms > *at; });
+    if (after != offered.end()) {
+        nearest += (nearest.empty() ? "" : " or ") + moment_text(after->from_ms);
+    }
+    throw Failure(exit_not_found, "the archive has no state of " + history.ns + " at " +
+                                      moment_text(*at) + ": use the nearest moment, " +
+                                      nearest);
+}
+
+// Within a group, indexes tell what is newer. Only between groups it needs the clocks.
+Plan Timeline::plan_newest(const History &history)
+{
+    std::vector<Route> all = routes(history);
+    std::map<uint32_t, const Route *> by_group;
+    for (const Route &route : all) {
+        const Route *&last =
+            by_group[route.legs.empty() ? route.set.group : route.legs.back().group];
+        bool has_other_way =
+            last != nullptr && last->ending == Route::open && last->missing.empty();
+        last = has_other_way && !route.missing.empty() ? last : &route;
+    }
+    auto rank = [](const Route *r) {
+        return std::pair(r->ending != Route::left, r->until_ms);
+    };
+    const Route *best = nullptr;
+    for (const auto &[group, route] : by_group) {
+        best = best == nullptr || rank(route) >= rank(best) ? route : best;
+    }
+    Plan plan = best != nullptr ? plan_of(history, *best, {}) : Plan{};
+    std::string lost;
+    if (plan.chain.empty() || plan.route.legs.empty()) {
+        lost = plan.route.missing;
+    }
+    if (lost.empty() && (best == nullptr || best->ending != Route::open)) {
+        lost = missing_newest_set(history);
+    }
+    if (!lost.empty()) {
+        throw BrokenRoute({lost, true}, history.ns,
+                          last_before(spans(history), max_time_ms));
+    }
+    if (best == nullptr || best->until_ms < horizon_ms_) {
+        refuse(history, {});
+    }
+    return plan;
+}
+
+Plan Timeline::plan(const History &history, Moment at)
+{
+    if (!at) {
+        return plan_newest(history);
+    }
+    std::vector<Route> all = routes(history);
+    const Route *best = nullptr;
+    for (const Route &route : all) {
+        bool has_it = *at >= std::max(route.set.time_ms, horizon_ms_) && *at <= route.until_ms;
+        if (has_it && (best == nullptr || *at <= good_until(route) || *at > good_until(*best))) {
+            best = &route;
+        }
+    }
+    Plan plan = best != nullptr ? plan_of(history, *best, at) : Plan{};
+    if (!plan.chain.empty()) {
+        return plan; // Replay finds out whether it needs a log object that is missing.
+    }
+    Spans offered = spans(history);
+    std::string lost = plan.route.missing;
+    if (best == nullptr && (offered.empty() || *at > offered.back().until_ms)) {
+        lost = missing_newest_set(history);
+    }
+    if (!lost.empty()) {
+        throw BrokenRoute({lost, true}, history.ns, last_before(offered, *at));
+    }
+    refuse(history, at);
+}
+
+Moment Timeline::last_moment_before(const std::string &ns, int64_t ms)
+{
+    return last_before(spans(list_history(store_.bucket(), ns)), ms);
+}
+
+} // namespace cli::archive
