@@ -36,7 +36,8 @@ class WorkFile
 class SetCheck
 {
   public:
-    void begin(const End &end);
+    explicit SetCheck(End before = {}) : checksums_(std::move(before.checksums)) {}
+ void begin(const End &end);
     bool add(const Part &part);          // false: a page is behind the end
     bool has_reached(const End &end) const; // whether all pages are those of `end`
 

@@ -82,7 +82,7 @@ void Walk::fail(const BadObject &bad, uint64_t index)
     };
     auto run = std::find_if(runs.rbegin(), runs.rend(),
                             [&](const LogRun &r) { return is_before(r.front); });
-    int64_t good_ms = route_.set.time_ms;
+    int64_t good_ms = route_.set.time_ms - 1;
     if (run != runs.rend()) {
         auto names = timeline_.objects(*run);
         for (const LogName &name : *names) {
@@ -127,7 +127,6 @@ void Walk::load_sets(const Pace &pace)
     }
     rebuild_.reached = {route_.set.group, route_.set.index,
                         plan.at.value_or(route_.until_ms)};
-    has_arrived_ = plan.at == route_.set.time_ms;
 }
 
 // The first one that is complete up to the moment.

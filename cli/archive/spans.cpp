@@ -297,7 +297,7 @@ std::optional<Row> Timeline::row(const LogName &object, const std::string &ns)
 void Timeline::pass_holes(Route &route, Leg &leg)
 {
     const GroupLog &log = logs_.at(leg.group);
-    std::vector<Hole> holes{{0, log.oldest().first - 1, route.until_ms, true}};
+    std::vector<Hole> holes{{0, log.oldest().first - 1, 0, true}};
     holes.insert(holes.end(), log.holes.begin(), log.holes.end());
     auto after = log.runs.begin();
     for (const Hole &hole : holes) {
@@ -317,7 +317,7 @@ void Timeline::pass_holes(Route &route, Leg &leg)
             leg.first = hole.last + 1;
         } else if (hole.is_missing) {
             note_missing(route, log_pattern(leg.group, std::max(hole.first, leg.first)),
-                         std::max(hole.time_ms, route.until_ms));
+                         std::max(hole.time_ms, route.until_ms - 1));
         } else {
             leg = {leg.group, leg.first, hole.first, hole.time_ms, false};
             route.ending = Route::gap;
@@ -381,6 +381,13 @@ std::vector<Route> Timeline::routes(const History &history)
     return all;
 }
 
+bool Timeline::is_needed(const std::vector<Route> &routes, size_t i) const
+{
+    bool is_replaced = i + 1 < routes.size() && routes[i + 1].set.time_ms <= horizon_ms_ &&
+        routes[i + 1].until_ms >= routes[i].until_ms;
+    return !is_replaced && routes[i].until_ms >= horizon_ms_;
+}
+
 Spans Timeline::spans(const History &history)
 {
     Spans all;
@@ -407,8 +414,7 @@ std::set<std::string> Timeline::missing(const History &history)
     std::set<std::string> names{missing_newest_set(history)};
     std::vector<Route> all = routes(history);
     for (size_t i = 0; i < all.size(); i++) {
-        bool is_replaced = i + 1 < all.size() && all[i + 1].set.time_ms <= horizon_ms_;
-        if (!is_replaced && all[i].until_ms >= horizon_ms_) {
+        if (is_needed(all, i)) {
             names.insert(all[i].missing);
         }
     }

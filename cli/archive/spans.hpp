@@ -91,7 +91,9 @@ class Timeline
     }
 
     std::vector<Route> routes(const History &history); // by group, then index
-    Spans spans(const History &history);
+    // Whether a moment after the horizon takes routes[i].
+ bool is_needed(const std::vector<Route> &routes, size_t i) const;
+ Spans spans(const History &history);
     // Objects that the listing lacks, although a moment after the horizon needs them.
     std::set<std::string> missing(const History &history);
     // Throws BrokenRoute, or Failure with exit_not_found.

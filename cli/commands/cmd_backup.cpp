@@ -1,4 +1,5 @@
 // backup, restore: writes a namespace to a SQLite file, and restores it.
+#include "commands/cmd_archive_read.hpp"
 #include "commands/commands.hpp"
 #include "errors.hpp"
 #include "files.hpp"
@@ -18,11 +19,7 @@ namespace cli::cmd_backup
 namespace
 {
 
-struct Args : Options {
-    std::string file;
-    std::string partitions;
-    bool replace = false;
-};
+using cmd_archive_read::Args;
 
 std::string megabytes(std::uint64_t bytes)
 {
@@ -81,8 +78,11 @@ class Progress
     std::chrono::steady_clock::time_point told_ = began_;
 };
 
-void create_namespace(debros::Node &node, const Args &args)
+void create_namespace(debros::Node &node, const Args &args, const std::string &file)
 {
+    if (args.partitions.empty()) {
+        return;
+    }
     std::uint64_t wanted = parse_partitions(args.partitions);
     std::uint64_t found = 0;
     try {
@@ -91,7 +91,7 @@ void create_namespace(debros::Node &node, const Args &args)
         if (error.err() != DEBROS_ENOTFOUND) {
             throw;
         }
-        (void)read_some(args.file, 0); // a wrong name must leave no namespace
+        (void)read_some(file, 0); // a wrong name must leave no namespace
         if (wanted == 0) {
             node.create_namespace(args.ns).get();
         } else {
@@ -110,9 +110,7 @@ int run_backup(const Args &args, const Direction &direction)
 {
     Format format = parse_format(args.format);
     Session session(args);
-    if (!args.partitions.empty()) {
-        create_namespace(session.node(), args);
-    }
+    create_namespace(session.node(), args, args.file);
     debros::BackupResult done;
     {
         Progress progress(direction);
@@ -143,6 +141,20 @@ int run_backup(const Args &args, const Direction &direction)
     return exit_done;
 }
 
+int run_restore(const Args &args)
+{
+    if (cmd_archive_read::restores_from_archive(args)) {
+        return cmd_archive_read::restore(
+            args, [&](debros::Node &node, const std::string &file) {
+                create_namespace(node, args, file);
+            });
+    }
+    if (args.file.empty()) {
+        throw UsageError("FILE is missing: give a backup, or an archive with --from");
+    }
+    return run_backup(args, from_file);
+}
+
 } // namespace
 
 void add_commands(Command app)
@@ -157,8 +169,9 @@ void add_commands(Command app)
     command.run([args] { return run_backup(*args, to_file); });
 
     command = app.command("restore",
-                          "write the content of an SQLite file to an empty namespace");
-    command.option("FILE", args->file, "a backup, or any other SQLite file").required();
+                          "fill an empty namespace from an SQLite file or an archive");
+    command.option("FILE", args->file, "a backup, or any other SQLite file");
+    cmd_archive_read::add_restore_options(command, *args);
     command
         .option("--partitions", args->partitions,
                 "of a new namespace; 0: none (default: those of the backup)")
@@ -166,7 +179,7 @@ void add_commands(Command app)
     add_namespace_option(command, *args);
     add_client_options(command, *args);
     command.footer("If the namespace does not exist, it is created.");
-    command.run([args] { return run_backup(*args, from_file); });
+    command.run(run_restore, args);
 }
 
 } // namespace cli::cmd_backup

@@ -66,6 +66,9 @@
 #define IS_SETTING_IN_PARTITION(ns)  IS_PARTITION_OF("key", "'ns:' || " ns)
 #define SETTINGS(word, value) \
     SCHEMA_ROWS("ns:*:" word, SCHEMA_HEAD(SCHEMA_REST("ns:")) " AS name, value AS " value)
+#define ALL_SETTINGS \
+    SCHEMA_ROWS("ns:*", NS_IN("key") " AS ns, " SCHEMA_TAIL(SCHEMA_REST("ns:")) \
+                        " AS setting, value")
 #define DROPPED_NAMESPACES SETTINGS("dropped", "time")
 /* Its name stays taken. */
 #define IS_DROPPED(ns) \

@@ -1,0 +1,291 @@
+#include "archive/extract.hpp"
+
+#include "archive/image.hpp"
+#include "db/backup/source.h"
+#include "db/functions/supplied.h"
+#include "files.hpp"
+#include "options.hpp"
+
+#include <cerrno>
+#include <cstdio>
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+extern "C" {
+#include "db/backup/keys.h"
+#include "db/backup/label.h"
+#include "vfs/page.h"
+}
+
+namespace cli::archive
+{
+namespace
+{
+
+std::string temporary_prefix()
+{
+    std::string parent = environment("TMPDIR");
+    return (parent.empty() ? "/tmp" : parent) + "/debros-";
+}
+
+std::string partition_name(const std::string &ns, uint32_t number)
+{
+    return ns + (number < 10 ? "~0" : "~") + std::to_string(number);
+}
+
+// A backup has no WAL: sqlite.org/fileformat2.html, section 1.3.3.
+void end_wal_mode(const std::string &path)
+{
+    const uint8_t versions[] = {1, 1};
+    WorkFile file(path, false);
+    file.require(file.try_write(versions, sizeof versions, DBR_PAGE_WRITER));
+}
+
+// Adds the keys of partitions to the backup of their namespace.
+class KeyMerge
+{
+  public:
+    explicit KeyMerge(const std::string &path)
+    {
+        require(dbr_backup_keys_open(&keys_, path.c_str(), &detail_));
+    }
+    ~KeyMerge()
+    {
+        dbr_backup_keys_close(keys_);
+    }
+    KeyMerge(const KeyMerge &) = delete;
+    KeyMerge &operator=(const KeyMerge &) = delete;
+
+    void add(const std::string &path, bool is_last)
+    {
+        require(dbr_backup_keys_add(keys_, path.c_str(), &detail_));
+        require(is_last ? dbr_backup_keys_end(keys_, &detail_) : 0);
+    }
+
+  private:
+    void require(int err) const
+    {
+        if (err != 0) {
+            throw Failure(exit_code(err), detail_.text);
+        }
+    }
+
+    dbr_backup_keys *keys_ = nullptr;
+    debros_detail detail_{};
+};
+
+} // namespace
+
+// ---- Files ---------------------------------------------------------------------------
+
+WorkFolder::WorkFolder() : WorkFolder(temporary_prefix())
+{
+}
+
+// With "./", SQLite cannot take a path for a URI.
+WorkFolder::WorkFolder(const std::string &prefix)
+    : path_((prefix[0] == '/' ? "" : "./") + prefix + "XXXXXX")
+{
+    if (::mkdtemp(path_.data()) == nullptr) {
+        throw_errno("cannot create a folder in", path_.substr(0, path_.rfind('/') + 1));
+    }
+}
+
+WorkFolder::~WorkFolder()
+{
+    if (DIR *folder = ::opendir(path_.c_str())) {
+        while (const dirent *entry = ::readdir(folder)) {
+            ::unlinkat(::dirfd(folder), entry->d_name, 0);
+        }
+        ::closedir(folder);
+    }
+    ::rmdir(path_.c_str());
+}
+
+std::string WorkFolder::new_path()
+{
+    return path_ + "/" + std::to_string(++n_files_) + ".db";
+}
+
+void publish_file(const std::string &from, const std::string &to, bool replace)
+{
+    WorkFile(from, false).sync();
+    // Some file systems have no links.
+    if (replace || ::link(from.c_str(), to.c_str()) != 0) {
+        if (!replace && (errno == EEXIST || exists(to))) {
+            throw Failure(exit_conflict, to + " exists: use another name, or --replace");
+        }
+        if (std::rename(from.c_str(), to.c_str()) != 0) {
+            throw_errno("cannot write", to);
+        }
+    }
+    std::string parent = to.substr(0, to.rfind('/') + 1) + ".";
+    int folder = ::open(parent.c_str(), O_RDONLY | O_CLOEXEC);
+    if (folder >= 0) {
+        bool is_durable = ::fsync(folder) == 0 || errno == EINVAL;
+        ::close(folder);
+        if (!is_durable) {
+            throw_errno("cannot write", to);
+        }
+    }
+}
+
+// ---- Backups -------------------------------------------------------------------------
+
+std::vector<std::string> databases_of(const std::string &ns, uint32_t partitions)
+{
+std::vector<std::string> names{ns};
+for (uint32_t i = 0; i < partitions; i++) {
+names.push_back(partition_name(ns, i));
+}
+return names;
+}
+
+std::string warning_of(const Extracted &extracted)
+{
+    return extracted.is_before_gap
+               ? extracted.ns + " has changed after " + moment_text(extracted.time_ms) +
+                     ", but the archiver has not stored these pages"
+               : "";
+}
+
+Extractor::Extractor(Timeline &timeline, WorkFolder &folder, Pace pace)
+    : timeline_(timeline), folder_(folder), pace_(std::move(pace))
+{
+}
+
+void Extractor::make_backup(const Rebuild &rebuild, bool is_final) const
+{
+    const std::string &ns = rebuild.plan.route.set.ns;
+    const Reached &reached = rebuild.result();
+    const dbr_backup_label label{ns.c_str(),      timeline_.store().cluster_id().c_str(),
+                                 reached.group,   reached.index,
+                                 reached.time_ms, reached.clock_ms};
+    pace_.tell("making a backup of " + ns, 0, 1);
+    end_wal_mode(rebuild.path);
+    sqlite3 *sql = nullptr;
+    int rc = sqlite3_open_v2(rebuild.path.c_str(), &sql, SQLITE_OPEN_READWRITE, nullptr);
+    rc = rc == SQLITE_OK ? dbr_supplied_add(sql) : rc;
+    if (rc == SQLITE_OK) {
+        rc = sqlite3_exec(sql, "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF",
+                          nullptr, nullptr, nullptr);
+    }
+    rc = rc == SQLITE_OK ? dbr_backup_label_write(sql, &label) : rc;
+    rc = rc == SQLITE_OK && is_final ? dbr_source_renew_checksums(sql) : rc;
+    std::string why = rc == sqlite3_errcode(sql) ? sqlite3_errmsg(sql) : sqlite3_errstr(rc);
+    sqlite3_close(sql);
+    if (rc != SQLITE_OK) {
+        throw Failure(rc == SQLITE_FULL ? exit_unavailable : exit_failed,
+                      "cannot make a backup of " + ns + " in " + rebuild.path + ": " + why);
+    }
+}
+
+SystemTables Extractor::system_tables(Moment at)
+{
+    Rebuild system{plan(system_namespace, 0, at).front(), folder_.new_path()};
+    system.reached = replay(timeline_, system.plan, system.path, pace_);
+    make_backup(system, true);
+    return read_system_tables(system.path);
+}
+
+Plans Extractor::plan(const std::string &ns, uint32_t partitions, Moment at)
+{
+    Bucket &bucket = timeline_.store().bucket();
+    Plans plans;
+for (const std::string &name : databases_of(ns, partitions)) {
+plans.push_back(timeline_.plan(list_history(bucket, name), at));
+    }
+    return plans;
+}
+
+// Only _system knows the count. Without it, a namespace still comes back if the archive
+// has no trace of a partition.
+uint32_t Extractor::count_partitions(const Plan &parent)
+{
+    const std::string &ns = parent.route.set.ns;
+    auto has_partition = [&](uint32_t number) {
+        std::string name = partition_name(ns, number);
+        return timeline_.has_namespace(name) ||
+               !list_history(timeline_.store().bucket(), name).sets.empty();
+    };
+    bool has_trace = has_partition(0) || has_partition(1);
+    if (!has_trace && timeline_.logged_until() > parent.chain.front().name.time_ms &&
+        timeline_.faults().empty() && parent.route.ending == Route::open) {
+        return 0; // Each group has told its namespaces since.
+    }
+    try {
+        bool has_ended = !parent.at && parent.route.ending == Route::left;
+        Scope scope = system_tables(has_ended ? parent.route.until_ms : parent.at).scopes[ns];
+        if (!scope.has_data && scope.partitions == 0) {
+            throw Failure(exit_not_found, "the archived _system does not list " + ns +
+                                              " at this moment: use another one");
+        }
+        return scope.partitions;
+    } catch (const Failure &failure) {
+        bool is_lacking = failure.code() == exit_not_found ||
+                          dynamic_cast<const BrokenRoute *>(&failure) != nullptr;
+        if (has_trace || !is_lacking) {
+            throw;
+        }
+        return 0;
+    }
+}
+
+void Extractor::extract_all(const std::vector<Plans> &all,
+                            const std::function<void(const Extracted &)> &use)
+{
+    std::vector<Rebuild> rebuilds;
+    for (const Plans &plans : all) {
+        for (const Plan &one : plans) {
+            rebuilds.push_back({one, folder_.new_path()});
+        }
+    }
+    auto next = all.begin();
+    size_t n_left = 0; // databases of this namespace
+    Extracted made;
+    std::unique_ptr<KeyMerge> keys;
+    replay_all(timeline_, std::move(rebuilds), pace_, [&](const Rebuild &one) {
+        bool is_parent = n_left == 0;
+        if (is_parent) {
+            n_left = next++->size();
+            made = {one.plan.route.set.ns, one.path, one.reached.index, max_time_ms, false, {}};
+        }
+        bool is_last = --n_left == 0;
+        made.time_ms = std::min(made.time_ms, one.reached.time_ms);
+        made.is_before_gap |= !one.plan.at && one.plan.route.ending == Route::gap;
+        made.error = made.error ? made.error : one.error;
+        if (!made.error) {
+            make_backup(one, is_parent && is_last);
+            if (!is_parent) {
+                keys->add(one.path, is_last);
+            } else if (!is_last) {
+                keys = std::make_unique<KeyMerge>(one.path);
+            }
+        }
+        if (!is_parent) {
+            std::remove(one.path.c_str());
+        }
+        if (is_last) {
+            keys.reset();
+            use(made);
+        }
+    });
+}
+
+Extracted Extractor::extract(const std::string &ns, Moment at)
+{
+    Plans plans = plan(ns, 0, at);
+    if (uint32_t partitions = count_partitions(plans.front())) {
+        plans = plan(ns, partitions, at);
+    }
+    Extracted made;
+    extract_all({plans}, [&](const Extracted &one) { made = one; });
+    if (made.error) {
+        throw BrokenRoute(*made.error);
+    }
+    return made;
+}
+
+} // namespace cli::archive

@@ -1,0 +1,69 @@
+// Makes ordinary backups of the namespaces in an archive.
+#pragma once
+#include "archive/replay.hpp"
+#include "archive/system_tables.hpp"
+
+namespace cli::archive
+{
+
+// A new folder that only this user can open. It goes with all its files.
+class WorkFolder
+{
+  public:
+    WorkFolder();                                   // in TMPDIR
+    explicit WorkFolder(const std::string &prefix); // of its path
+    ~WorkFolder();
+    WorkFolder(const WorkFolder &) = delete;
+    WorkFolder &operator=(const WorkFolder &) = delete;
+
+    std::string new_path();
+
+  private:
+    std::string path_;
+    uint64_t n_files_ = 0;
+};
+
+// The namespace, and then its partitions.
+std::vector<std::string> databases_of(const std::string &ns, uint32_t partitions);
+// One for each of these.
+using Plans = std::vector<Plan>;
+
+struct Extracted {
+    std::string ns;
+    std::string path;
+    uint64_t index = 0;
+    int64_t time_ms = 0;              // with partitions, the earliest
+    bool is_before_gap = false;       // The newest changes are not in the archive.
+    std::optional<BrokenRoute> error; // Then there is no file.
+};
+
+class Extractor
+{
+  public:
+    Extractor(Timeline &timeline, WorkFolder &folder, Pace pace);
+
+    // These throw as Timeline::plan() does.
+    SystemTables system_tables(Moment at);
+    Plans plan(const std::string &ns, uint32_t partitions, Moment at);
+    Extracted extract(const std::string &ns, Moment at);
+
+    // `use` should remove the file.
+    void extract_all(const std::vector<Plans> &all,
+                     const std::function<void(const Extracted &)> &use);
+    // For one database. Without `is_final`, the file has no checksums.
+    void make_backup(const Rebuild &rebuild, bool is_final) const;
+
+  private:
+    uint32_t count_partitions(const Plan &parent);
+
+    Timeline &timeline_;
+    WorkFolder &folder_;
+    Pace pace_;
+};
+
+// For people; "" unless `is_before_gap`.
+std::string warning_of(const Extracted &extracted);
+// Makes the file durable under the name `to`, in the same file system.
+void publish_file(const std::string &from, const std::string &to, bool replace);
+
+} // namespace cli::archive

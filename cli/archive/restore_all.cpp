@@ -1,0 +1,336 @@
+#include "archive/restore_all.hpp"
+
+#include "output/output.hpp"
+
+#include <algorithm>
+#include <cstdio>
+#include <ctime>
+#include <deque>
+
+namespace cli::archive
+{
+namespace
+{
+
+constexpr uint64_t largest_max_size = uint64_t{16} << 40;
+constexpr size_t max_grants_in_flight = 16;
+
+// The keys are `source`, `moment`, `group/NUMBER` with the new number, and `ns/NAME` with
+// "begun", "filled" or "done".
+class RestoreJournal
+{
+  public:
+    explicit RestoreJournal(debros::Node &node) : kv_(node.ns(journal_namespace).kv())
+    {
+    }
+    void load()
+    {
+        for (bool has_more = true; has_more;) {
+            debros::Pairs page = kv_.list("", all_.empty() ? "" : all_.rbegin()->first).get();
+            for (const debros::Pair &pair : page.pairs) {
+                all_[pair.key] = pair.value;
+            }
+            has_more = page.more;
+        }
+    }
+    const std::string &get(const std::string &key)
+    {
+        return all_[key];
+    }
+    void put(const std::string &key, const std::string &value)
+    {
+        kv_.put(key, value).get();
+        all_[key] = value;
+    }
+
+  private:
+    debros::Kv kv_;
+    std::map<std::string, std::string> all_;
+};
+
+class ClusterRestore
+{
+  public:
+    ClusterRestore(debros::Node &node, Timeline &timeline, const Pace &pace,
+                   const RestoreAll &how)
+        : node_(node), timeline_(timeline), pace_(pace), how_(how), at_(how.at),
+          extractor_(timeline, folder_, pace), journal_(node)
+    {
+    }
+    void run();
+
+  private:
+    enum Content { nothing, half, something };
+
+    Content content_of(const std::string &ns);
+    void refuse_content();
+    void begin();
+    void attempt(const std::string &ns, const std::function<void()> &step);
+    Plans plan(const std::string &ns, const Scope &scope);
+    void create(const std::string &ns, const Scope &scope);
+    void fill(const Extracted &file);
+    void grant(const std::string &ns, const Scope &scope);
+    void settle(const std::string &ns, const Scope &scope);
+
+    debros::Node &node_;
+    Timeline &timeline_;
+    const Pace &pace_;
+    const RestoreAll &how_;
+    Moment at_;
+    WorkFolder folder_;
+    Extractor extractor_;
+    RestoreJournal journal_;
+    SystemTables tables_;
+    std::set<std::string> present_; // in the new cluster, at the start
+    uint64_t n_failed_ = 0;
+    int exit_ = exit_failed;
+};
+
+ClusterRestore::Content ClusterRestore::content_of(const std::string &ns)
+{
+    if (present_.count(ns) == 0) {
+        return nothing;
+    }
+    debros::Rows rows =
+        node_.ns(ns)
+            .sql()
+            .query("SELECT count(*), ifnull(sum(name = 'restore_is_not_finished'), 0) FROM "
+                   "sqlite_schema WHERE name NOT GLOB '_debros_*' AND name NOT GLOB 'sqlite_*'")
+            .get();
+    if (rows.cells.at(1).as<int64_t>() != 0) {
+        return half;
+    }
+    bool is_empty = rows.cells.at(0).as<int64_t>() == 0 &&
+                    node_.ns(ns).kv().list("", "", 1).get().pairs.empty();
+    return is_empty ? nothing : something;
+}
+
+void ClusterRestore::refuse_content()
+{
+    for (const auto &[ns, scope] : tables_.scopes) {
+        const std::string &state = journal_.get("ns/" + ns);
+        if (!scope.has_data || state == "filled" || state == "done") {
+            continue;
+        }
+        Content content = content_of(ns);
+        if (content == something || (content == half && state != "begun")) {
+            throw Failure(exit_conflict,
+                          "the namespace " + ns +
+                              " is not empty: erase it, or use a new cluster from `debros "
+                              "init --for-restore`");
+        }
+    }
+}
+
+// It changes nothing unless all namespaces are free.
+void ClusterRestore::begin()
+{
+    std::vector<std::string> names = node_.namespaces().get();
+    present_.insert(names.begin(), names.end());
+    if (present_.count(journal_namespace) != 0) {
+        journal_.load();
+    }
+    std::string source = "the cluster " + timeline_.store().cluster_id() +
+                         (at_ ? " with --at " + how_.at_text : " without --at");
+    std::string earlier = journal_.get("source");
+    if (!earlier.empty() && earlier != source) {
+        throw Failure(exit_conflict, "a restore of " + earlier +
+                                         " is not finished: run that again, or use a new cluster");
+    }
+    if (!earlier.empty() && at_) {
+        at_ = std::stoll(journal_.get("moment")); // An age would mean a later one now.
+    }
+    tables_ = extractor_.system_tables(at_);
+    tables_.scopes.erase(journal_namespace);
+    refuse_content();
+    if (present_.count(journal_namespace) == 0) {
+        node_.create_namespace(journal_namespace, 0).get();
+    }
+    if (earlier.empty()) {
+        for (const auto &[setting, value] : tables_.scopes["*"].settings) {
+            node_.set_namespace("*", setting, value).get();
+        }
+        if (!tables_.leader_zone.empty()) {
+            node_.set_leader_zone(tables_.leader_zone).get();
+        }
+        journal_.put("moment", std::to_string(at_.value_or(0)));
+        journal_.put("source", source);
+    }
+}
+
+// Only an error that would meet the other namespaces too ends the run.
+void ClusterRestore::attempt(const std::string &ns, const std::function<void()> &step)
+{
+    try {
+        try {
+            step();
+        } catch (const debros::Error &error) {
+            throw Failure(exit_code(error.err()), describe(error));
+        }
+    } catch (const Failure &failure) {
+        exit_ = failure.code() == exit_usage ? exit_failed : failure.code();
+        std::string text = ns + " is not restored: " + failure.what();
+        if (exit_ == exit_unavailable || exit_ == exit_refused || exit_ == exit_interrupted) {
+            throw Failure(exit_, text + ". Run the same command again to go on");
+        }
+        how_.warn(text);
+        n_failed_++;
+    }
+}
+
+// A dropped namespace does not change, so its last state before the moment counts.
+Plans ClusterRestore::plan(const std::string &ns, const Scope &scope)
+{
+    Plans plans;
+    for (const std::string &name : databases_of(ns, scope.partitions)) {
+        Moment at = at_;
+        if (scope.is_dropped) {
+            at = timeline_.last_moment_before(name, at_.value_or(max_time_ms) + 1);
+            if (!at) {
+                how_.warn(ns + " was dropped, and the archive has no state of it");
+                return {};
+            }
+        }
+        plans.push_back(extractor_.plan(name, 0, at_ ? at : at_).front());
+    }
+    return plans;
+}
+
+// Namespaces that shared a group do so again, unless the cluster places them itself.
+void ClusterRestore::create(const std::string &ns, const Scope &scope)
+{
+    bool is_automatic = tables_.scopes["*"].settings.count("groups") != 0;
+    if (is_automatic || scope.partitions != 0 || scope.group == 0) {
+        node_.create_namespace(ns, debros::any_group, scope.partitions).get();
+        return;
+    }
+    std::string key = "group/" + std::to_string(scope.group);
+    std::string known = journal_.get(key);
+    auto made = node_.create_namespace(ns, known.empty() ? debros::new_group : std::stoull(known)).wait();
+    // The members have no room for one more group, or an earlier run has tied the name.
+    if (!made && (made.error().err() == DEBROS_ELIMIT || made.error().err() == DEBROS_ESTATE)) {
+        node_.create_namespace(ns).get();
+    } else if (std::string group = std::to_string(made.value()); known.empty()) {
+        journal_.put(key, group);
+    }
+}
+
+void ClusterRestore::fill(const Extracted &file)
+{
+    const std::string &ns = file.ns;
+    const Scope &scope = tables_.scopes.at(ns);
+    if (file.error) {
+        throw BrokenRoute(*file.error);
+    }
+    bool is_there = present_.count(ns) != 0;
+    if (journal_.get("ns/" + ns) == "begun" && content_of(ns) == half) {
+        node_.drop_namespace(ns, true).get();
+        is_there = false;
+    }
+    journal_.put("ns/" + ns, "begun");
+    if (!is_there) {
+        create(ns, scope);
+    }
+    if (scope.settings.count("max_size") != 0) { // It can be above the members' limit.
+        node_.set_namespace(ns, "max_size", largest_max_size).get();
+    }
+    how_.restore(file);
+    journal_.put("ns/" + ns, "filled");
+}
+
+void ClusterRestore::grant(const std::string &ns, const Scope &scope)
+{
+    std::deque<debros::Operation<debros::Done>> calls;
+    for (const ArchivedGrant &one : scope.grants) {
+        std::chrono::seconds left(one.expires_s - std::time(nullptr));
+        if (ns == "*" && one.peer == node_.peer_id()) {
+            continue; // It would replace the rights with which this runs.
+        }
+        if (one.expires_s == 0) {
+            calls.push_back(node_.grant(ns, one.roles, one.peer, one.note));
+        } else if (left.count() > 0) {
+            calls.push_back(node_.grant_for(ns, one.roles, one.peer, left, one.note));
+        }
+        if (calls.size() >= max_grants_in_flight) {
+            calls.front().get();
+            calls.pop_front();
+        }
+    }
+    for (auto &call : calls) {
+        call.get();
+    }
+}
+
+// After the data: applications see no half of it, and no limit refuses it.
+void ClusterRestore::settle(const std::string &ns, const Scope &scope)
+{
+    auto set = [&](const std::string &setting, uint64_t value) {
+        auto ceiling = scope.settings.find(setting + ".ceiling");
+        value = ceiling == scope.settings.end() ? value : std::min(value, ceiling->second);
+        node_.set_namespace(ns, setting, value).get();
+    };
+    // A key must not write before `read_only`, but `max_grants` can be below their count.
+    for (bool is_after_grants : {false, true}) {
+        if (is_after_grants) {
+            grant(ns, scope);
+        }
+        for (const auto &[setting, value] : scope.settings) {
+            if (ns != "*" && (setting.rfind("max_grants", 0) == 0) == is_after_grants) {
+                set(setting, value);
+            }
+        }
+    }
+    if (scope.is_dropped) {
+        node_.drop_namespace(ns).get();
+    }
+    journal_.put("ns/" + ns, "done");
+}
+
+void ClusterRestore::run()
+{
+    begin();
+    std::vector<Plans> all;
+    uint64_t n_seen = 0;
+    for (const auto &item : tables_.scopes) {
+        const std::string &ns = item.first;
+        const std::string &state = journal_.get("ns/" + ns);
+        pace_.tell("listing the namespaces", ++n_seen, tables_.scopes.size());
+        attempt(ns, [&] {
+            if (state == "filled" && present_.count(ns) != 0) {
+                settle(ns, item.second);
+            } else if (item.second.has_data && (state.empty() || state == "begun")) {
+                if (Plans plans = plan(ns, item.second); !plans.empty()) {
+                    all.push_back(std::move(plans));
+                }
+            }
+        });
+    }
+    extractor_.extract_all(all, [&](const Extracted &file) {
+        attempt(file.ns, [&] {
+            fill(file);
+            settle(file.ns, tables_.scopes.at(file.ns));
+        });
+        std::remove(file.path.c_str());
+    });
+    for (std::string name : {DEBROS_RAW_TOPICS, "*"}) {
+        if (journal_.get("ns/" + name) != "done") {
+            settle(name, tables_.scopes[name]);
+        }
+    }
+    if (n_failed_ != 0) {
+        throw Failure(exit_, "all is restored except " + plural(n_failed_, "namespace") +
+                                 ": run the same command again, or give up with `debros "
+                                 "ns drop " + journal_namespace + " --now`");
+    }
+    node_.drop_namespace(journal_namespace, true).get();
+}
+
+} // namespace
+
+void restore_all(debros::Node &node, Timeline &timeline, const Pace &pace,
+                 const RestoreAll &how)
+{
+    ClusterRestore(node, timeline, pace, how).run();
+}
+
+} // namespace cli::archive

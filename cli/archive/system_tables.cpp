@@ -1,0 +1,90 @@
+#include "archive/system_tables.hpp"
+
+#include "cluster/schema.h"
+#include "sqlite.hpp"
+
+#include <sstream>
+
+namespace cli::archive
+{
+namespace
+{
+
+// The other rows are states of the lost cluster, such as a move or its last backup.
+bool is_set_by_users(const std::string &setting)
+{
+    return setting.rfind("max_", 0) == 0 || setting == "backup" ||
+           setting == "read_only" || setting == "rqlite_no_foreign_keys";
+}
+
+// The value is "ROLES SINCE BY NOTE". Each role can end with "@TIME".
+ArchivedGrant grant_of_row(const std::string &peer, const std::string &value)
+{
+    ArchivedGrant grant;
+    std::istringstream fields(value);
+    std::string word;
+    std::getline(fields, word, ' ');
+    std::istringstream roles(word);
+    while (std::getline(roles, word, ',')) {
+        grant.roles += (grant.roles.empty() ? "" : ",") + word.substr(0, word.find('@'));
+    }
+    std::getline(fields, word, ' ');
+    std::getline(fields, word, ' ');
+    std::getline(fields, grant.note, '\0');
+    grant.peer = peer;
+    return grant;
+}
+
+void read_archived_settings(SystemTables &out, Database &db)
+{
+    for (Cursor row = db.query("SELECT ns, setting, value FROM " ALL_SETTINGS
+                               " WHERE NOT instr(ns, '~')");
+         row.next();) {
+        Scope &scope = out.scopes[row.text(0)];
+        std::string setting = row.text(1);
+        if (setting == "dropped") {
+            scope.has_data = scope.is_dropped = true;
+        } else if (setting == "partitions") {
+            scope.partitions = static_cast<uint32_t>(row.integer(2));
+        } else if (is_set_by_users(setting)) {
+            scope.settings[setting] = static_cast<uint64_t>(row.integer(2));
+        }
+    }
+    for (Cursor row = db.query("SELECT what, value FROM " PLACEMENT); row.next();) {
+        std::string what = row.text(0);
+        if (what == "leader_zone") {
+            out.leader_zone = row.text(1);
+        } else if (what == "groups" || what == "replace_after") {
+            out.scopes["*"].settings[what] = static_cast<uint64_t>(row.integer(1));
+        }
+    }
+}
+
+} // namespace
+
+SystemTables read_system_tables(const std::string &path)
+{
+    SystemTables tables;
+    Database db = Database::open(path);
+    for (const std::string &name :
+         db.texts("SELECT name FROM namespaces WHERE NOT instr(name, '~')")) {
+        tables.scopes[name].has_data = true;
+    }
+    read_archived_settings(tables, db);
+    for (Cursor row = db.query("SELECT name, place FROM " PLACES); row.next();) {
+        auto scope = tables.scopes.find(row.text(0));
+        if (scope != tables.scopes.end()) {
+            scope->second.group = static_cast<uint64_t>(row.integer(1));
+        }
+    }
+    for (Cursor row = db.query("SELECT ns, peer, value, iif(" EXPIRES ", " GRANT_END
+                               ", 0) FROM " GRANTS);
+         row.next();) {
+        ArchivedGrant grant = grant_of_row(row.text(1), row.text(2));
+        grant.expires_s = row.integer(3);
+        tables.scopes[row.text(0)].grants.push_back(std::move(grant));
+    }
+    return tables;
+}
+
+} // namespace cli::archive

@@ -1,0 +1,36 @@
+// What an archived _system says about namespaces, roles and settings.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace cli::archive
+{
+
+struct ArchivedGrant {
+    std::string peer;
+    std::string roles;
+    std::string note;
+    int64_t expires_s = 0; // Unix time; 0: never
+};
+
+// A namespace, or a name such as "*" that has only grants and settings.
+struct Scope {
+    bool has_data = false;
+    bool is_dropped = false;
+    uint64_t group = 0;
+    uint32_t partitions = 0;
+    std::map<std::string, uint64_t> settings; // those that a user sets
+    std::vector<ArchivedGrant> grants;
+};
+
+struct SystemTables {
+    std::map<std::string, Scope> scopes;
+    std::string leader_zone;
+};
+
+// `path` has the pages of _system.
+SystemTables read_system_tables(const std::string &path);
+
+} // namespace cli::archive

@@ -1,0 +1,349 @@
+// archive status, verify, extract, and restore --from: the commands that read an archive.
+#include "commands/cmd_archive_read.hpp"
+
+#include "archive/restore_all.hpp"
+#include "archive/verify.hpp"
+#include "commands/commands.hpp"
+#include "files.hpp"
+#include "output/output.hpp"
+#include "output/progress.hpp"
+#include "process/signals.hpp"
+#include "restore_warning.hpp"
+#include "session.hpp"
+
+#include <iostream>
+
+namespace cli::cmd_archive_read
+{
+namespace
+{
+
+using archive::moment_text;
+using debros::Value;
+
+// An open archive, and the progress of the work on it.
+class Reader
+{
+  public:
+    explicit Reader(const Args &args)
+        : bucket(archive::open_bucket(args.url)),
+          store(archive::Store::open(*bucket, archive::Key::load(args.key))), timeline(store)
+    {
+        pace.tell = [this](const std::string &what, uint64_t done, uint64_t total) {
+            show(what, done, total);
+            end_if_interrupted();
+        };
+        note_interrupt(); // The temporary files have to be removed.
+    }
+    void show(const std::string &what, uint64_t done, uint64_t total)
+    {
+        if (!bar_ || what != what_ || total != total_) {
+            bar_.emplace(what_ = what, total_ = total);
+        }
+        bar_->reach(done);
+    }
+    void hide()
+    {
+        bar_.reset();
+    }
+    void warn(const std::string &text)
+    {
+        hide();
+        if (!text.empty()) {
+            std::cerr << "debros: warning: " << text << "\n";
+        }
+    }
+    void end_if_interrupted() const
+    {
+        if (interrupted()) {
+            bucket->cancel();
+            throw Failure(exit_interrupted, "interrupted");
+        }
+    }
+
+    std::unique_ptr<archive::Bucket> bucket;
+    archive::Store store;
+    archive::Timeline timeline;
+    archive::Pace pace;
+
+  private:
+    std::optional<Progress> bar_;
+    std::string what_;
+    uint64_t total_ = 0;
+};
+
+archive::Moment moment_of(const Args &args, const char *option = "--at")
+{
+    return args.has_at ? archive::Moment(archive::parse_moment(args.at, option))
+                       : std::nullopt;
+}
+
+void check_name(const std::string &of)
+{
+    if (!archive::is_namespace(of) || of.find('~') != std::string::npos) {
+        throw UsageError("--of cannot be '" + of + "': use a name from `debros archive status`");
+    }
+}
+
+std::string state_text(const archive::Extracted &file)
+{
+    return file.ns + " as of " + moment_text(file.time_ms) + ", log index " +
+           std::to_string(file.index);
+}
+
+// ---- status --------------------------------------------------------------------------
+
+void require_complete(const archive::Timeline &timeline,
+                      const std::map<std::string, archive::Spans> &all, int64_t until_ms)
+{
+    auto require = [&](const std::string &what, int64_t reached_ms) {
+        if (reached_ms == 0 || reached_ms < until_ms) {
+            throw Failure(exit_unavailable,
+                          "the archive has " + what +
+                              (reached_ms == 0 ? " not yet" : " only until " + moment_text(reached_ms)) +
+                              ": wait, or check `debros archive run`");
+        }
+    };
+    require("the logs of all groups", timeline.logged_until());
+    for (const std::string &ns : timeline.namespaces()) {
+        const archive::Spans &spans = all.at(ns);
+        require("the namespace " + ns, spans.empty() ? 0 : spans.back().until_ms);
+    }
+}
+
+int status(const Args &args)
+{
+    Format format = parse_format(args.format);
+    archive::Moment until = moment_of(args, "--until");
+    Reader reader(args);
+    archive::Timeline &timeline = reader.timeline;
+    std::map<std::string, archive::Spans> all;
+    std::set<std::string> faults;
+    auto add = [&](const archive::History &history) {
+        all[history.ns] = timeline.spans(history);
+        for (const std::string &name : timeline.missing(history)) {
+            faults.insert(archive::BadObject(name, true).what());
+        }
+        reader.pace.tell("listing databases:", all.size(), 0);
+    };
+    archive::list_histories(*reader.bucket, add);
+    for (const std::string &ns : timeline.namespaces()) {
+        if (all.count(ns) == 0) {
+            add({ns, {}, {}});
+        }
+    }
+    for (const archive::BadObject &bad : timeline.faults()) {
+        faults.insert(bad.what());
+    }
+    Sheet sheet{{"namespace", "from", "until"}, {}};
+    for (const auto &[ns, own] : all) {
+        if (ns.find('~') != std::string::npos) {
+            continue;
+        }
+        archive::Spans spans = archive::spans_with_partitions(timeline, ns, all);
+        for (const archive::Span &span : spans) {
+            sheet.cells.insert(sheet.cells.end(), {Value(ns), Value(moment_text(span.from_ms)),
+                                                   Value(moment_text(span.until_ms))});
+        }
+        if (spans.empty() && timeline.has_namespace(ns)) {
+            faults.insert("the archive has no state of the namespace " + ns);
+        }
+    }
+    reader.hide();
+    write_stdout(render(format, sheet));
+    for (const std::string &fault : faults) {
+        reader.warn(fault);
+    }
+    if (until) {
+        require_complete(timeline, all, *until);
+    }
+    return exit_done;
+}
+
+// ---- verify, extract -----------------------------------------------------------------
+
+int verify(const Args &args)
+{
+    Format format = parse_format(args.format);
+    Reader reader(args);
+    archive::Verdict verdict = archive::verify(reader.timeline, reader.pace);
+    reader.hide();
+    Sheet sheet{{"name", "fault"}, {}};
+    for (const auto &[name, fault] : verdict.faults) {
+        sheet.cells.insert(sheet.cells.end(), {Value(name), Value(fault)});
+    }
+    if (format != Format::table || !verdict.faults.empty()) {
+        write_stdout(render(format, sheet));
+    }
+    if (!verdict.faults.empty()) {
+        throw Failure(exit_failed, "the archive has " + plural(verdict.faults.size(), "fault") +
+                                       ": get these objects from a copy, or begin a new archive");
+    }
+    if (verdict.n_databases == 0) {
+        throw Failure(exit_not_found, "the archive has no database: check `debros archive run`");
+    }
+    if (format == Format::table) {
+        std::cerr << "verified " << plural(verdict.n_objects, "object") << " and "
+                  << plural(verdict.n_databases, "database") << "\n";
+    }
+    return exit_done;
+}
+
+int extract(const Args &args)
+{
+    Format format = parse_format(args.format);
+    archive::Moment at = moment_of(args);
+    check_name(args.of);
+    if (args.file.empty() || is_directory(args.file) ||
+        debros_secret_kind(args.file.c_str()) != DEBROS_NO_SECRET) {
+        throw UsageError("FILE cannot be '" + args.file + "': use a name such as shop.db");
+    }
+    if (!args.replace && exists(args.file)) {
+        throw Failure(exit_conflict, args.file + " exists: use another name, or --replace");
+    }
+    Reader reader(args);
+    archive::WorkFolder folder(args.file + ".unfinished-");
+    archive::Extracted file =
+        archive::Extractor(reader.timeline, folder, reader.pace).extract(args.of, at);
+    reader.end_if_interrupted();
+    archive::publish_file(file.path, args.file, args.replace);
+    reader.warn(archive::warning_of(file));
+    report_done(format, "wrote " + args.file + ": " + state_text(file),
+                {{"file", "namespace", "time", "log_index"},
+                 {Value(args.file), Value(file.ns), Value(moment_text(file.time_ms)),
+                  integer(file.index)}});
+    return exit_done;
+}
+
+// ---- restore -------------------------------------------------------------------------
+
+void check_restore(const Args &args)
+{
+    if (args.url.empty() || args.key.empty() || !args.file.empty()) {
+        throw UsageError("give either FILE, or an archive with --from and --key");
+    }
+    if (args.all == !args.of.empty()) {
+        throw UsageError("give either --of with a namespace of the archive, or --all");
+    }
+    if (args.all && (args.ns != "default" || !args.partitions.empty())) {
+        throw UsageError("--all keeps the names and partitions: leave out -n and --partitions");
+    }
+    if (!args.all) {
+        check_name(args.of);
+    }
+}
+
+debros::BackupResult send_file(debros::Node &node, Reader &reader, const Args &args,
+                               debros::Backup backup)
+{
+    if (!args.timeout.empty()) {
+        backup.timeout = parse_duration(args.timeout, "--timeout");
+    }
+    backup.progress = [&](uint64_t bytes, uint64_t total) {
+        reader.show("restoring " + backup.ns, bytes, total);
+        return !interrupted();
+    };
+    try {
+        return node.restore(backup);
+    } catch (const debros::Error &) {
+        reader.end_if_interrupted();
+        throw;
+    }
+}
+
+Command add_reader(Command parent, const char *name, const char *about, Args &args)
+{
+    Command command = parent.command(name, about);
+    command.option("URL", args.url, "a folder, or s3://BUCKET/PREFIX").required();
+    command.option("--key", args.key, "the key of the archive").type("FILE").required();
+    add_format_option(command, args);
+    return command;
+}
+
+void add_moment_option(Command command, Args &args)
+{
+    command.option("--at", args.at, "such as 2026-11-28T19:32:00Z, or an age such as 10m (default: the newest)")
+        .type("TIME")
+        .given(args.has_at);
+}
+
+} // namespace
+
+bool restores_from_archive(const Args &args)
+{
+    return args.all || args.has_at || !(args.url + args.key + args.of).empty();
+}
+
+int restore(const Args &args,
+            const std::function<void(debros::Node &, const std::string &)> &prepare)
+{
+    Format format = parse_format(args.format);
+    check_restore(args);
+    archive::Moment at = moment_of(args);
+    Session session(args);
+    Reader reader(args);
+    Sheet sheet{{"namespace", "of", "time", "archived_index", "log_index", "bytes"}, {}};
+    bool has_warned = false;
+    auto send = [&](const archive::Extracted &file) {
+        const std::string &ns = args.all ? file.ns : args.ns;
+        debros::BackupResult done = send_file(session.node(), reader, args, {file.path, ns});
+        reader.warn(archive::warning_of(file));
+        if (format == Format::table) {
+            std::cerr << "restored " << state_text(file)
+                      << (ns == file.ns ? "" : ", into the namespace " + ns) << "\n";
+        }
+        sheet.cells.insert(sheet.cells.end(),
+                           {Value(ns), Value(file.ns), Value(moment_text(file.time_ms)),
+                            integer(file.index), integer(done.index), integer(done.bytes)});
+        if (!has_warned) {
+            warn_if_numbers_may_fall(done);
+            has_warned = done.numbers_may_fall;
+        }
+    };
+    if (args.all) {
+        auto warn = [&](const std::string &text) { reader.warn(text); };
+        archive::restore_all(session.node(), reader.timeline, reader.pace, {args.at, at, send, warn});
+    } else {
+        archive::WorkFolder folder;
+        archive::Extracted file =
+            archive::Extractor(reader.timeline, folder, reader.pace).extract(args.of, at);
+        prepare(session.node(), file.path);
+        send(file);
+    }
+    reader.hide();
+    if (format != Format::table) {
+        write_stdout(args.all ? render(format, sheet) : render_record(format, sheet));
+    }
+    return exit_done;
+}
+
+void add_restore_options(Command command, Args &args)
+{
+    command.option("--from", args.url, "an archive instead of FILE: a folder, or s3://BUCKET/PREFIX").type("URL");
+    command.option("--key", args.key, "the key of the archive").type("FILE");
+    command.option("--of", args.of, "the namespace in the archive").type("NAME");
+    command.flag("--all", args.all, "all namespaces, roles and settings, into a new cluster");
+    add_moment_option(command, args);
+}
+
+void add_commands(Command parent)
+{
+    auto args = std::make_shared<Args>();
+
+    Command command = add_reader(parent, "status", "list the times that can be restored", *args);
+    command.option("--until", args->at, "exit with 5 unless all is archived up to this time or age")
+        .type("TIME")
+        .given(args->has_at);
+    command.run(status, args);
+
+    add_reader(parent, "verify", "read all objects, and check the databases", *args).run(verify, args);
+
+    command = add_reader(parent, "extract", "write a namespace to an SQLite file", *args);
+    command.option("FILE", args->file, "the file, on this machine").required();
+    command.option("--of", args->of, "the namespace in the archive").type("NAME").required();
+    add_moment_option(command, *args);
+    command.flag("--replace", args->replace, "replace an existing file");
+    command.run(extract, args);
+}
+
+} // namespace cli::cmd_archive_read
