@@ -58,6 +58,9 @@ cli_groups = {
     'commands/cmd_ns.cpp', 'commands/cmd_pubsub.cpp', 'commands/cmd_removal.cpp',
     'commands/cmd_roles.cpp', 'commands/cmd_schema.cpp',
     'commands/cmd_requests.cpp', 'commands/cmd_seal.cpp', 'commands/cmd_sql.cpp', 'commands/cmd_verify.cpp', 'commands/cmd_watch.cpp'],
+  'restore': ['archive/extract.cpp', 'archive/fetch.cpp', 'archive/image.cpp', 'archive/moment.cpp', 'archive/replay.cpp',
+    'archive/restore_all.cpp', 'archive/spans.cpp', 'archive/system_tables.cpp', 'archive/verify.cpp',
+    'commands/cmd_archive_read.cpp'],
   'load': ['load/csv_columns.cpp', 'load/csv_dialect.cpp', 'load/csv_number.cpp', 'load/csv_reader.cpp',
     'load/dump.cpp', 'load/dumped_keys.cpp', 'load/json_columns.cpp',
     'load/json_reader.cpp', 'load/kv_files.cpp', 'load/kv_lines.cpp', 'load/load.cpp', 'load/load_csv.cpp',
@@ -88,6 +91,7 @@ foreach unit, groups : {
   'archive': ['bucket', 'archive'],
   'sqltext': ['sqltext'],
   'parser': ['parser'],
+  'restore': ['restore'],
   'commands': ['commands', 'doctor'],
   'control': ['shell', 'config', 'migrations', 'process', 'once', 'gateway'],
 }
@@ -109,7 +113,7 @@ cli_hot = static_library('dbr_cli', cli_units['top'], cli_units['load'], cli_uni
 # The rest mostly waits for a node. With -Og, the compiler needs half of the time.
 # The build ends with these units, so the shortest is the last.
 cold_args = get_option('optimization') == '2' ? cxx.get_supported_arguments('-Og', '-Wno-maybe-uninitialized') : []
-cli_cold = static_library('dbr_cli_cold', cli_units['commands'], cli_units['control'], cli_units['parser'],
+cli_cold = static_library('dbr_cli_cold', cli_units['commands'], cli_units['control'], cli_units['restore'], cli_units['parser'],
   cpp_args: edit_args + cold_args, kwargs: cli_how)
 cli_parts = [cli_hot, cli_cold]
 # With the SQL functions of a node, for the files that users bring, and the key of an HTTP token.

@@ -16,6 +16,7 @@
 extern "C" {
 #include "db/backup/keys.h"
 #include "db/backup/label.h"
+#include "files/calls_posix.h"
 #include "vfs/page.h"
 }
 
@@ -112,23 +113,15 @@ std::string WorkFolder::new_path()
 void publish_file(const std::string &from, const std::string &to, bool replace)
 {
     WorkFile(from, false).sync();
-    // Some file systems have no links.
-    if (replace || ::link(from.c_str(), to.c_str()) != 0) {
-        if (!replace && (errno == EEXIST || exists(to))) {
-            throw Failure(exit_conflict, to + " exists: use another name, or --replace");
-        }
-        if (std::rename(from.c_str(), to.c_str()) != 0) {
-            throw_errno("cannot write", to);
-        }
+    int error = 0;
+    if (!replace) {
+        error = dbr_posix_rename_new(AT_FDCWD, from.c_str(), to.c_str());
+    } else if (std::rename(from.c_str(), to.c_str()) != 0) {
+        error = errno;
     }
-    std::string parent = to.substr(0, to.rfind('/') + 1) + ".";
-    int folder = ::open(parent.c_str(), O_RDONLY | O_CLOEXEC);
-    if (folder >= 0) {
-        bool is_durable = ::fsync(folder) == 0 || errno == EINVAL;
-        ::close(folder);
-        if (!is_durable) {
-            throw_errno("cannot write", to);
-        }
+    errno = error != 0 ? error : dbr_posix_sync_parent(AT_FDCWD, to.c_str());
+    if (errno != 0) {
+        throw_errno("cannot write", to, errno == EEXIST ? exit_conflict : exit_failed);
     }
 }
 
@@ -136,11 +129,11 @@ void publish_file(const std::string &from, const std::string &to, bool replace)
 
 std::vector<std::string> databases_of(const std::string &ns, uint32_t partitions)
 {
-std::vector<std::string> names{ns};
-for (uint32_t i = 0; i < partitions; i++) {
-names.push_back(partition_name(ns, i));
-}
-return names;
+    std::vector<std::string> names{ns};
+    for (uint32_t i = 0; i < partitions; i++) {
+        names.push_back(partition_name(ns, i));
+    }
+    return names;
 }
 
 std::string warning_of(const Extracted &extracted)
@@ -174,11 +167,13 @@ void Extractor::make_backup(const Rebuild &rebuild, bool is_final) const
     }
     rc = rc == SQLITE_OK ? dbr_backup_label_write(sql, &label) : rc;
     rc = rc == SQLITE_OK && is_final ? dbr_source_renew_checksums(sql) : rc;
-    std::string why = rc == sqlite3_errcode(sql) ? sqlite3_errmsg(sql) : sqlite3_errstr(rc);
+    std::string why =
+        rc == sqlite3_errcode(sql) ? sqlite3_errmsg(sql) : sqlite3_errstr(rc);
     sqlite3_close(sql);
     if (rc != SQLITE_OK) {
         throw Failure(rc == SQLITE_FULL ? exit_unavailable : exit_failed,
-                      "cannot make a backup of " + ns + " in " + rebuild.path + ": " + why);
+                      "cannot make a backup of " + ns + " in " + rebuild.path + ": " +
+                          why);
     }
 }
 
@@ -194,8 +189,8 @@ Plans Extractor::plan(const std::string &ns, uint32_t partitions, Moment at)
 {
     Bucket &bucket = timeline_.store().bucket();
     Plans plans;
-for (const std::string &name : databases_of(ns, partitions)) {
-plans.push_back(timeline_.plan(list_history(bucket, name), at));
+    for (const std::string &name : databases_of(ns, partitions)) {
+        plans.push_back(timeline_.plan(list_history(bucket, name), at));
     }
     return plans;
 }
@@ -217,7 +212,8 @@ uint32_t Extractor::count_partitions(const Plan &parent)
     }
     try {
         bool has_ended = !parent.at && parent.route.ending == Route::left;
-        Scope scope = system_tables(has_ended ? parent.route.until_ms : parent.at).scopes[ns];
+        Scope scope =
+            system_tables(has_ended ? parent.route.until_ms : parent.at).scopes[ns];
         if (!scope.has_data && scope.partitions == 0) {
             throw Failure(exit_not_found, "the archived _system does not list " + ns +
                                               " at this moment: use another one");
@@ -250,11 +246,16 @@ void Extractor::extract_all(const std::vector<Plans> &all,
         bool is_parent = n_left == 0;
         if (is_parent) {
             n_left = next++->size();
-            made = {one.plan.route.set.ns, one.path, one.reached.index, max_time_ms, false, {}};
+            made = {one.plan.route.set.ns, one.path, one.reached.index,
+                    max_time_ms,           false,    {}};
         }
         bool is_last = --n_left == 0;
         made.time_ms = std::min(made.time_ms, one.reached.time_ms);
-        made.is_before_gap |= !one.plan.at && one.plan.route.ending == Route::gap;
+        const Route &route = one.plan.route;
+        made.is_before_gap |=
+            !one.plan.at &&
+            (route.ending == Route::gap ||
+             (route.ending == Route::left && timeline_.has_namespace(route.set.ns)));
         made.error = made.error ? made.error : one.error;
         if (!made.error) {
             make_backup(one, is_parent && is_last);

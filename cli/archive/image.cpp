@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 extern "C" {
+#include "files/calls_posix.h"
 #include "vfs/page.h"
 }
 
@@ -43,7 +44,8 @@ uint64_t place_of_page(uint32_t number)
 
 WorkFile::WorkFile(std::string path, bool is_new)
     : path_(std::move(path)),
-      fd_(::open(path_.c_str(), O_RDWR | O_CLOEXEC | (is_new ? O_CREAT | O_TRUNC : 0), 0600))
+      fd_(::open(path_.c_str(), O_RDWR | O_CLOEXEC | (is_new ? O_CREAT | O_TRUNC : 0),
+                 0600))
 {
     require(fd_ >= 0);
 }
@@ -77,7 +79,8 @@ void WorkFile::resize(uint64_t size) const
 
 void WorkFile::sync() const
 {
-    require(::fsync(fd_) == 0);
+    errno = dbr_posix_sync(fd_);
+    require(errno == 0);
 }
 
 // ---- SetCheck ------------------------------------------------------------------------

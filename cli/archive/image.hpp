@@ -36,9 +36,11 @@ class WorkFile
 class SetCheck
 {
   public:
-    explicit SetCheck(End before = {}) : checksums_(std::move(before.checksums)) {}
- void begin(const End &end);
-    bool add(const Part &part);          // false: a page is behind the end
+    explicit SetCheck(End before = {}) : checksums_(std::move(before.checksums))
+    {
+    }
+    void begin(const End &end);
+    bool add(const Part &part);             // false: a page is behind the end
     bool has_reached(const End &end) const; // whether all pages are those of `end`
 
   private:

@@ -106,17 +106,18 @@ void Walk::load_sets(const Pace &pace)
         try {
             End end = store.read_end(set.name, set.n_parts);
             check.begin(end);
-            fetch_in_order(end.n_page_parts, pace.n_threads, [&](size_t i) -> TakeFetched {
-                auto number = static_cast<uint32_t>(i);
-                return [&, number, part = store.read_part(set.name, number)] {
-                    if (!check.add(part)) {
-                        throw BadObject(set.name.part(number), false);
-                    }
-                    image_.add(part);
-                    pace.tell("reading the pages of " + ns(), ++done, total);
-                    return true;
-                };
-            });
+            fetch_in_order(
+                end.n_page_parts, pace.n_threads, [&](size_t i) -> TakeFetched {
+                    auto number = static_cast<uint32_t>(i);
+                    return [&, number, part = store.read_part(set.name, number)] {
+                        if (!check.add(part)) {
+                            throw BadObject(set.name.part(number), false);
+                        }
+                        image_.add(part);
+                        pace.tell("reading the pages of " + ns(), ++done, total);
+                        return true;
+                    };
+                });
             if (!check.has_reached(end)) {
                 throw BadObject(set.name.end(set.n_parts), false);
             }
@@ -134,7 +135,8 @@ LogName Walk::last_object()
 {
     const GroupLog &log = timeline_.logs().at(leg_.group);
     auto is_enough = [&](uint64_t last, int64_t time_ms) {
-        return last + 1 >= leg_.stop || (at_ && time_ms >= *at_ && last + 1 >= leg_.first);
+        return last + 1 >= leg_.stop ||
+               (at_ && time_ms >= *at_ && last + 1 >= leg_.first);
     };
     for (const LogRun &run : log.runs) {
         if (is_enough(run.back.last, run.max_ms)) {
@@ -304,10 +306,11 @@ void LogPass::take_entry(const LogName &object, const Entry &entry)
     if (err == DEBROS_EPROTO) {
         fail({object.text(), false}, entry.index, entry.index);
     } else if (err != 0) {
-        throw Failure(exit_failed, "the object " + object.text() +
-                                       (err == DEBROS_ESTATE
-                                            ? " is of a newer version: update this program"
-                                            : " needs more memory"));
+        throw Failure(exit_failed,
+                      "the object " + object.text() +
+                          (err == DEBROS_ESTATE
+                               ? " is of a newer version: update this program"
+                               : " needs more memory"));
     }
 }
 
@@ -335,7 +338,8 @@ void LogPass::read_run(const LogRun &run)
     auto all = timeline_.objects(run);
     std::vector<LogName> names;
     for (const LogName &name : *all) {
-        if (needs(name.first, name.last) && (names.empty() || name.last > names.back().last)) {
+        if (needs(name.first, name.last) &&
+            (names.empty() || name.last > names.back().last)) {
             names.push_back(name);
         }
     }

@@ -26,7 +26,8 @@ class RestoreJournal
     void load()
     {
         for (bool has_more = true; has_more;) {
-            debros::Pairs page = kv_.list("", all_.empty() ? "" : all_.rbegin()->first).get();
+            debros::Pairs page =
+                kv_.list("", all_.empty() ? "" : all_.rbegin()->first).get();
             for (const debros::Pair &pair : page.pairs) {
                 all_[pair.key] = pair.value;
             }
@@ -94,8 +95,10 @@ ClusterRestore::Content ClusterRestore::content_of(const std::string &ns)
     debros::Rows rows =
         node_.ns(ns)
             .sql()
-            .query("SELECT count(*), ifnull(sum(name = 'restore_is_not_finished'), 0) FROM "
-                   "sqlite_schema WHERE name NOT GLOB '_debros_*' AND name NOT GLOB 'sqlite_*'")
+            .query(
+                "SELECT count(*), ifnull(sum(name = 'restore_is_not_finished'), 0) FROM "
+                "sqlite_schema WHERE name NOT GLOB '_debros_*' AND name NOT GLOB "
+                "'sqlite_*'")
             .get();
     if (rows.cells.at(1).as<int64_t>() != 0) {
         return half;
@@ -114,10 +117,11 @@ void ClusterRestore::refuse_content()
         }
         Content content = content_of(ns);
         if (content == something || (content == half && state != "begun")) {
-            throw Failure(exit_conflict,
-                          "the namespace " + ns +
-                              " is not empty: erase it, or use a new cluster from `debros "
-                              "init --for-restore`");
+            throw Failure(
+                exit_conflict,
+                "the namespace " + ns +
+                    " is not empty: erase it, or use a new cluster from `debros "
+                    "init --for-restore`");
         }
     }
 }
@@ -134,8 +138,9 @@ void ClusterRestore::begin()
                          (at_ ? " with --at " + how_.at_text : " without --at");
     std::string earlier = journal_.get("source");
     if (!earlier.empty() && earlier != source) {
-        throw Failure(exit_conflict, "a restore of " + earlier +
-                                         " is not finished: run that again, or use a new cluster");
+        throw Failure(exit_conflict,
+                      "a restore of " + earlier +
+                          " is not finished: run that again, or use a new cluster");
     }
     if (!earlier.empty() && at_) {
         at_ = std::stoll(journal_.get("moment")); // An age would mean a later one now.
@@ -170,7 +175,8 @@ void ClusterRestore::attempt(const std::string &ns, const std::function<void()> 
     } catch (const Failure &failure) {
         exit_ = failure.code() == exit_usage ? exit_failed : failure.code();
         std::string text = ns + " is not restored: " + failure.what();
-        if (exit_ == exit_unavailable || exit_ == exit_refused || exit_ == exit_interrupted) {
+        if (exit_ == exit_unavailable || exit_ == exit_refused ||
+            exit_ == exit_interrupted) {
             throw Failure(exit_, text + ". Run the same command again to go on");
         }
         how_.warn(text);
@@ -206,9 +212,12 @@ void ClusterRestore::create(const std::string &ns, const Scope &scope)
     }
     std::string key = "group/" + std::to_string(scope.group);
     std::string known = journal_.get(key);
-    auto made = node_.create_namespace(ns, known.empty() ? debros::new_group : std::stoull(known)).wait();
+    auto made =
+        node_.create_namespace(ns, known.empty() ? debros::new_group : std::stoull(known))
+            .wait();
     // The members have no room for one more group, or an earlier run has tied the name.
-    if (!made && (made.error().err() == DEBROS_ELIMIT || made.error().err() == DEBROS_ESTATE)) {
+    if (!made &&
+        (made.error().err() == DEBROS_ELIMIT || made.error().err() == DEBROS_ESTATE)) {
         node_.create_namespace(ns).get();
     } else if (std::string group = std::to_string(made.value()); known.empty()) {
         journal_.put(key, group);
@@ -252,12 +261,12 @@ void ClusterRestore::grant(const std::string &ns, const Scope &scope)
             calls.push_back(node_.grant_for(ns, one.roles, one.peer, left, one.note));
         }
         if (calls.size() >= max_grants_in_flight) {
-            calls.front().get();
+            std::move(calls.front()).get();
             calls.pop_front();
         }
     }
     for (auto &call : calls) {
-        call.get();
+        std::move(call).get();
     }
 }
 
@@ -266,7 +275,8 @@ void ClusterRestore::settle(const std::string &ns, const Scope &scope)
 {
     auto set = [&](const std::string &setting, uint64_t value) {
         auto ceiling = scope.settings.find(setting + ".ceiling");
-        value = ceiling == scope.settings.end() ? value : std::min(value, ceiling->second);
+        value =
+            ceiling == scope.settings.end() ? value : std::min(value, ceiling->second);
         node_.set_namespace(ns, setting, value).get();
     };
     // A key must not write before `read_only`, but `max_grants` can be below their count.
@@ -320,7 +330,8 @@ void ClusterRestore::run()
     if (n_failed_ != 0) {
         throw Failure(exit_, "all is restored except " + plural(n_failed_, "namespace") +
                                  ": run the same command again, or give up with `debros "
-                                 "ns drop " + journal_namespace + " --now`");
+                                 "ns drop " +
+                                 journal_namespace + " --now`");
     }
     node_.drop_namespace(journal_namespace, true).get();
 }

@@ -169,11 +169,10 @@ std::string missing_of_set(const History &history, uint32_t group, uint64_t inde
 }
 
 BrokenRoute::BrokenRoute(const BadObject &cause, const std::string &ns, Moment last_good)
-    : Failure(exit_failed,
-              cause.what() + (", and " + ns) + " needs it: " +
-                  (last_good ? "the last good moment before it is --at " +
-                                   moment_text(*last_good)
-                             : "get it from a copy of the archive")),
+    : Failure(exit_failed, cause.what() + (", and " + ns) + " needs it: " +
+                               (last_good ? "the last good moment before it is --at " +
+                                                moment_text(*last_good)
+                                          : "get it from a copy of the archive")),
       name(cause.name), is_missing(cause.is_missing), good(last_good)
 {
 }
@@ -221,10 +220,10 @@ void Timeline::find_holes()
     }
 }
 
-// Numbers rise, so a higher one than group 0 has named is new.
+// Group 0 may not have told of a new group yet.
 bool Timeline::is_gone(uint32_t group) const
 {
-    return groups_.count(group) == 0 && group < *groups_.rbegin();
+    return groups_.count(group) == 0 && time_of_end(group) <= time_of_end(0);
 }
 
 int64_t Timeline::time_of_end(uint32_t group) const
@@ -383,8 +382,9 @@ std::vector<Route> Timeline::routes(const History &history)
 
 bool Timeline::is_needed(const std::vector<Route> &routes, size_t i) const
 {
-    bool is_replaced = i + 1 < routes.size() && routes[i + 1].set.time_ms <= horizon_ms_ &&
-        routes[i + 1].until_ms >= routes[i].until_ms;
+    bool is_replaced = i + 1 < routes.size() &&
+                       routes[i + 1].set.time_ms <= horizon_ms_ &&
+                       routes[i + 1].until_ms >= routes[i].until_ms;
     return !is_replaced && routes[i].until_ms >= horizon_ms_;
 }
 
@@ -505,8 +505,10 @@ Plan Timeline::plan(const History &history, Moment at)
     std::vector<Route> all = routes(history);
     const Route *best = nullptr;
     for (const Route &route : all) {
-        bool has_it = *at >= std::max(route.set.time_ms, horizon_ms_) && *at <= route.until_ms;
-        if (has_it && (best == nullptr || *at <= good_until(route) || *at > good_until(*best))) {
+        bool has_it =
+            *at >= std::max(route.set.time_ms, horizon_ms_) && *at <= route.until_ms;
+        if (has_it &&
+            (best == nullptr || *at <= good_until(route) || *at > good_until(*best))) {
             best = &route;
         }
     }

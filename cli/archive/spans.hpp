@@ -35,8 +35,8 @@ struct Route {
     enum Ending { open, gap, left };
 
     SetName set;
-    std::vector<Leg> legs;  // one more for each move
-    Ending ending = open;   // `open` reaches the end of the archive
+    std::vector<Leg> legs; // one more for each move
+    Ending ending = open;  // `open` reaches the end of the archive
     int64_t until_ms = 0;
     std::string missing; // the first object that the listing lacks,
     int64_t good_ms = 0; // and the last moment before it
@@ -45,7 +45,7 @@ struct Route {
 struct Plan {
     Route route;
     std::vector<Set> chain; // from its base on; empty: a set is missing
-    Moment at; // empty: the end of the route
+    Moment at;              // empty: the end of the route
 };
 
 Plan plan_of(const History &history, const Route &route, Moment at);
@@ -92,8 +92,8 @@ class Timeline
 
     std::vector<Route> routes(const History &history); // by group, then index
     // Whether a moment after the horizon takes routes[i].
- bool is_needed(const std::vector<Route> &routes, size_t i) const;
- Spans spans(const History &history);
+    bool is_needed(const std::vector<Route> &routes, size_t i) const;
+    Spans spans(const History &history);
     // Objects that the listing lacks, although a moment after the horizon needs them.
     std::set<std::string> missing(const History &history);
     // Throws BrokenRoute, or Failure with exit_not_found.

@@ -28,7 +28,8 @@ class Verifier
     {
         verdict_.faults[name] = is_missing ? "missing" : "damaged";
     }
-    void read_each(size_t count, bool may_go, const std::function<TakeFetched(size_t)> &read);
+    void read_each(size_t count, bool may_go,
+                   const std::function<TakeFetched(size_t)> &read);
     void take_log(const LogName &name, const Log &log);
     void read_logs();
     void read_set(const History &history, const Set &set);
@@ -219,7 +220,8 @@ Verdict Verifier::run()
         note(bad.name, bad.is_missing);
     }
     read_logs();
-    list_histories(store_.bucket(), [&](const History &history) { take_history(history); });
+    list_histories(store_.bucket(),
+                   [&](const History &history) { take_history(history); });
     while (!named_sets_.empty()) {
         take_history({named_sets_.begin()->first, {}, {}});
     }

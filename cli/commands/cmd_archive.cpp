@@ -1,6 +1,7 @@
 // archive run: copies each commit of the cluster to a folder or to S3.
 #include "archive/client_source.hpp"
 #include "archive/job_threads.hpp"
+#include "commands/cmd_archive_read.hpp"
 #include "commands/commands.hpp"
 #include "log.hpp"
 #include "output/output.hpp"
@@ -192,6 +193,7 @@ void add_commands(Command app)
     add_client_options(command, *args);
     command.footer("It needs an admin of '*'. A second archiver waits, and takes over.");
     command.run(run, args);
+    cmd_archive_read::add_commands(group);
 }
 
 } // namespace cli::cmd_archive

@@ -3,7 +3,6 @@
 
 #include "archive/restore_all.hpp"
 #include "archive/verify.hpp"
-#include "commands/commands.hpp"
 #include "files.hpp"
 #include "output/output.hpp"
 #include "output/progress.hpp"
@@ -27,7 +26,8 @@ class Reader
   public:
     explicit Reader(const Args &args)
         : bucket(archive::open_bucket(args.url)),
-          store(archive::Store::open(*bucket, archive::Key::load(args.key))), timeline(store)
+          store(archive::Store::open(*bucket, archive::Key::load(args.key))),
+          timeline(store)
     {
         pace.tell = [this](const std::string &what, uint64_t done, uint64_t total) {
             show(what, done, total);
@@ -81,7 +81,8 @@ archive::Moment moment_of(const Args &args, const char *option = "--at")
 void check_name(const std::string &of)
 {
     if (!archive::is_namespace(of) || of.find('~') != std::string::npos) {
-        throw UsageError("--of cannot be '" + of + "': use a name from `debros archive status`");
+        throw UsageError("--of cannot be '" + of +
+                         "': use a name from `debros archive status`");
     }
 }
 
@@ -100,7 +101,9 @@ void require_complete(const archive::Timeline &timeline,
         if (reached_ms == 0 || reached_ms < until_ms) {
             throw Failure(exit_unavailable,
                           "the archive has " + what +
-                              (reached_ms == 0 ? " not yet" : " only until " + moment_text(reached_ms)) +
+                              (reached_ms == 0
+                                   ? " not yet"
+                                   : " only until " + moment_text(reached_ms)) +
                               ": wait, or check `debros archive run`");
         }
     };
@@ -142,8 +145,9 @@ int status(const Args &args)
         }
         archive::Spans spans = archive::spans_with_partitions(timeline, ns, all);
         for (const archive::Span &span : spans) {
-            sheet.cells.insert(sheet.cells.end(), {Value(ns), Value(moment_text(span.from_ms)),
-                                                   Value(moment_text(span.until_ms))});
+            sheet.cells.insert(sheet.cells.end(),
+                               {Value(ns), Value(moment_text(span.from_ms)),
+                                Value(moment_text(span.until_ms))});
         }
         if (spans.empty() && timeline.has_namespace(ns)) {
             faults.insert("the archive has no state of the namespace " + ns);
@@ -176,11 +180,13 @@ int verify(const Args &args)
         write_stdout(render(format, sheet));
     }
     if (!verdict.faults.empty()) {
-        throw Failure(exit_failed, "the archive has " + plural(verdict.faults.size(), "fault") +
-                                       ": get these objects from a copy, or begin a new archive");
+        throw Failure(exit_failed,
+                      "the archive has " + plural(verdict.faults.size(), "fault") +
+                          ": get these objects from a copy, or begin a new archive");
     }
     if (verdict.n_databases == 0) {
-        throw Failure(exit_not_found, "the archive has no database: check `debros archive run`");
+        throw Failure(exit_not_found,
+                      "the archive has no database: check `debros archive run`");
     }
     if (format == Format::table) {
         std::cerr << "verified " << plural(verdict.n_objects, "object") << " and "
@@ -195,11 +201,13 @@ int extract(const Args &args)
     archive::Moment at = moment_of(args);
     check_name(args.of);
     if (args.file.empty() || is_directory(args.file) ||
-        debros_secret_kind(args.file.c_str()) != DEBROS_NO_SECRET) {
-        throw UsageError("FILE cannot be '" + args.file + "': use a name such as shop.db");
+        debros_secret_kind(args.file.c_str()) != DEBROS_SECRET_NONE) {
+        throw UsageError("FILE cannot be '" + args.file +
+                         "': use a name such as shop.db");
     }
     if (!args.replace && exists(args.file)) {
-        throw Failure(exit_conflict, args.file + " exists: use another name, or --replace");
+        throw Failure(exit_conflict,
+                      args.file + " exists: use another name, or --replace");
     }
     Reader reader(args);
     archive::WorkFolder folder(args.file + ".unfinished-");
@@ -226,7 +234,8 @@ void check_restore(const Args &args)
         throw UsageError("give either --of with a namespace of the archive, or --all");
     }
     if (args.all && (args.ns != "default" || !args.partitions.empty())) {
-        throw UsageError("--all keeps the names and partitions: leave out -n and --partitions");
+        throw UsageError(
+            "--all keeps the names and partitions: leave out -n and --partitions");
     }
     if (!args.all) {
         check_name(args.of);
@@ -262,7 +271,10 @@ Command add_reader(Command parent, const char *name, const char *about, Args &ar
 
 void add_moment_option(Command command, Args &args)
 {
-    command.option("--at", args.at, "such as 2026-11-28T19:32:00Z, or an age such as 10m (default: the newest)")
+    command
+        .option(
+            "--at", args.at,
+            "such as 2026-11-28T19:32:00Z, or an age such as 10m (default: the newest)")
         .type("TIME")
         .given(args.has_at);
 }
@@ -286,7 +298,8 @@ int restore(const Args &args,
     bool has_warned = false;
     auto send = [&](const archive::Extracted &file) {
         const std::string &ns = args.all ? file.ns : args.ns;
-        debros::BackupResult done = send_file(session.node(), reader, args, {file.path, ns});
+        debros::BackupResult done =
+            send_file(session.node(), reader, args, {file.path, ns});
         reader.warn(archive::warning_of(file));
         if (format == Format::table) {
             std::cerr << "restored " << state_text(file)
@@ -294,7 +307,8 @@ int restore(const Args &args,
         }
         sheet.cells.insert(sheet.cells.end(),
                            {Value(ns), Value(file.ns), Value(moment_text(file.time_ms)),
-                            integer(file.index), integer(done.index), integer(done.bytes)});
+                            integer(file.index), integer(done.index),
+                            integer(done.bytes)});
         if (!has_warned) {
             warn_if_numbers_may_fall(done);
             has_warned = done.numbers_may_fall;
@@ -302,7 +316,8 @@ int restore(const Args &args,
     };
     if (args.all) {
         auto warn = [&](const std::string &text) { reader.warn(text); };
-        archive::restore_all(session.node(), reader.timeline, reader.pace, {args.at, at, send, warn});
+        archive::restore_all(session.node(), reader.timeline, reader.pace,
+                             {args.at, at, send, warn});
     } else {
         archive::WorkFolder folder;
         archive::Extracted file =
@@ -319,10 +334,14 @@ int restore(const Args &args,
 
 void add_restore_options(Command command, Args &args)
 {
-    command.option("--from", args.url, "an archive instead of FILE: a folder, or s3://BUCKET/PREFIX").type("URL");
+    command
+        .option("--from", args.url,
+                "an archive instead of FILE: a folder, or s3://BUCKET/PREFIX")
+        .type("URL");
     command.option("--key", args.key, "the key of the archive").type("FILE");
     command.option("--of", args.of, "the namespace in the archive").type("NAME");
-    command.flag("--all", args.all, "all namespaces, roles and settings, into a new cluster");
+    command.flag("--all", args.all,
+                 "all namespaces, roles and settings, into a new cluster");
     add_moment_option(command, args);
 }
 
@@ -330,17 +349,23 @@ void add_commands(Command parent)
 {
     auto args = std::make_shared<Args>();
 
-    Command command = add_reader(parent, "status", "list the times that can be restored", *args);
-    command.option("--until", args->at, "exit with 5 unless all is archived up to this time or age")
+    Command command =
+        add_reader(parent, "status", "list the times that can be restored", *args);
+    command
+        .option("--until", args->at,
+                "exit with 5 unless all is archived up to this time or age")
         .type("TIME")
         .given(args->has_at);
     command.run(status, args);
 
-    add_reader(parent, "verify", "read all objects, and check the databases", *args).run(verify, args);
+    add_reader(parent, "verify", "read all objects, and check the databases", *args)
+        .run(verify, args);
 
     command = add_reader(parent, "extract", "write a namespace to an SQLite file", *args);
     command.option("FILE", args->file, "the file, on this machine").required();
-    command.option("--of", args->of, "the namespace in the archive").type("NAME").required();
+    command.option("--of", args->of, "the namespace in the archive")
+        .type("NAME")
+        .required();
     add_moment_option(command, *args);
     command.flag("--replace", args->replace, "replace an existing file");
     command.run(extract, args);

@@ -1,4 +1,4 @@
-// What `debros restore` needs to read an archive.
+// What `debros archive` and `debros restore` need to read an archive.
 #pragma once
 #include "options.hpp"
 
@@ -17,6 +17,7 @@ struct Args : Options {
     bool replace = false;
 };
 
+void add_commands(Command parent);
 void add_restore_options(Command restore, Args &args);
 // Whether any of these options is there.
 bool restores_from_archive(const Args &args);
