@@ -119,6 +119,7 @@ BELOW_THE_LINE = [name for name in MAY_INCLUDE if name not in ABOVE_THE_LINE]
 CLIENTS = {
     'cpp': r'debros\.h|debros/.*\.hpp',
     'cli': r'debros/debros\.hpp|db/(functions/supplied|backup/source(_schema)?)\.h|access/token_key\.h|'
+           r'db/backup/(keys|label)\.h|cluster/schema\.h|vfs/page\.h|'
            r'base/reader\.h|crypto/(box|hash|system)\.h|'
            r'crypto/digest\.h|files/calls_posix\.h|command/archive\.h|pages/replay\.h',  # each says why
     'gateway': r'debros\.h',  # it writes answers straight from the library's results
