@@ -1,0 +1,101 @@
+"""`debros archive run` with a real node: two archivers, the life of a namespace, refusals."""
+
+import contextlib
+import sqlite3
+import time
+import unittest
+from datetime import datetime, timezone
+from pathlib import Path
+from subprocess import CompletedProcess
+
+from harness import FolderCase, Process, run
+from nodes import eventually
+
+
+def now() -> str:
+    moment = datetime.now(timezone.utc).isoformat(timespec="milliseconds")
+    time.sleep(0.003)
+    return moment
+
+
+class Run(FolderCase):
+    data: str
+    key: str
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.data, cls.key = f"{cls.folder}/node", f"{cls.folder}/archive.key"
+        run("init", "--data-dir", cls.data)
+        run("identity", "new", cls.key)
+        node = Process("node", "--data-dir", cls.data, "--listen", "/ip4/127.0.0.1/tcp/0")
+        cls.addClassCleanup(node.kill)
+        node.wait_ready()
+
+    def setUp(self) -> None:
+        self.bucket = Path(self.folder, self.id())
+        self.archive = (str(self.bucket), "--key", self.key)
+
+    def must(self, *words: str) -> None:
+        done = run(*words, DEBROS_NODE=self.data)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def once(self, *words: str) -> CompletedProcess[str]:
+        return run("archive", "run", "--once", "--node", self.data, *words)
+
+    def start(self, text: str = "archived up to") -> Process:
+        process = Process("archive", "run", *self.archive, "--every=20ms", "--node", self.data)
+        self.addCleanup(process.kill)
+        eventually(lambda: text in "".join(process.stderr))
+        return process
+
+    def value(self, ns: str, moment: str) -> object:
+        file = Path(self.folder, "copy.db")
+        file.unlink(missing_ok=True)
+        self.must("archive", "extract", *self.archive, str(file), "--of", ns, "--at", moment)
+        with contextlib.closing(sqlite3.connect(file)) as db:
+            return db.execute("SELECT x FROM t").fetchone()[0]
+
+    def test_the_second_archiver_takes_over_without_a_page_set(self) -> None:
+        first = self.start()
+        second = self.start("another archiver")
+        self.fails(self.once(*self.archive), 5, "another archiver")
+        sets = set(self.bucket.glob("pages/*/*"))
+        first.kill()
+        self.must("query", "CREATE TABLE t AS SELECT 7 AS x")
+        moment = now()
+        eventually(lambda: self.value("default", moment) == 7)
+        self.assertEqual(set(self.bucket.glob("pages/*/*")), sets)
+        self.assertEqual(second.stop(), 0)
+
+    def test_a_name_moves_is_erased_and_comes_again_between_two_runs(self) -> None:
+        moments = []
+        for life in range(2):
+            self.must("ns", "create", "shop")
+            self.must("query", "-n", "shop", f"CREATE TABLE t AS SELECT {2 * life} AS x")
+            self.must("archive", "run", "--once", *self.archive)
+            self.must("ns", "move", "shop")
+            moments.append(now())
+            self.must("query", "-n", "shop", "UPDATE t SET x = x + 1")
+            moments.append(now())
+            self.must("archive", "run", "--once", *self.archive)
+            self.must("ns", "drop", "shop", "--now", "--yes")
+        self.must("archive", "run", "--once", *self.archive)
+        self.assertEqual([self.value("shop", moment) for moment in moments], [0, 1, 2, 3])
+        self.must("archive", "verify", *self.archive)
+
+    def test_refusals_leave_the_bucket_as_it_is(self) -> None:
+        self.must("archive", "run", "--once", *self.archive)
+        before = set(self.bucket.rglob("*"))
+        other = f"{self.folder}/other.key"
+        self.fails(self.once(str(self.bucket), "--key", other), 4, "--key")
+        self.must("identity", "new", other)
+        self.fails(self.once(str(self.bucket), "--key", other), 6, "another key")
+        self.fails(self.once(*self.archive, "--identity", other), 3, "admin")
+        self.fails(self.once(*self.archive, "--every", "0s"), 2, "--every")
+        self.fails(self.once(*self.archive, "--keep", "7"), 2, "--keep")
+        self.assertEqual(set(self.bucket.rglob("*")), before)
+
+
+if __name__ == "__main__":
+    unittest.main()
