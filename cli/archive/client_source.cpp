@@ -185,7 +185,8 @@ Part ClientSource::read(const View &view, uint64_t n_read)
             part.numbers.push_back(number);
             part.pages += viewed({page, page_bytes});
         }
-        if (number == 0 || part.numbers.size() > count) {
+        if (n_read + part.numbers.size() == request.offset ||
+            part.numbers.size() > count) {
             throw bad_answer();
         }
     }
