@@ -332,14 +332,19 @@ int dbr_store_write_log(struct dbr_store *store, struct dbr_log_op *ops,
     return err;
 }
 
-static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
+static bool waits_for_snapshot(struct dbr_store *store, struct dbr_apply_job *job)
 {
     if (job->type == DBR_APPLY_ENTRIES || job->type == DBR_APPLY_EXECUTE ||
         job->type == DBR_APPLY_HOLD) {
         dbr_catch_up_cancel(store);
     }
     /* The log may have the INSTALL already, so the snapshot must keep its pages. */
-    if (job->type == DBR_APPLY_STAGE && store->expects_snapshot) {
+    return job->type == DBR_APPLY_STAGE && store->expects_snapshot;
+}
+
+static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
+{
+    if (waits_for_snapshot(store, job)) {
         job->status = dbr_detail_set(&job->detail, DEBROS_EAGAIN,
                                      "stage: a snapshot is being received");
         return;

@@ -63,7 +63,7 @@ struct dbr_group_config {
     const uint64_t *now_us; /* see dbr_time_us() */
     const struct dbr_access *access;
     const struct dbr_access *cluster_access; /* that of group 0 */
-    const struct dbr_logger *logger; /* may be NULL */
+    const struct dbr_logger *logger;         /* may be NULL */
     struct dbr_sql_limits sql_limits;
     uint32_t election_ms;
     uint32_t replace_ms;       /* a voter that is silent so long is replaced */

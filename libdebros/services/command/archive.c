@@ -102,7 +102,7 @@ size_t dbr_archive_request_encode(uint8_t out[DBR_ARCHIVE_REQUEST_MAX],
                                 q->after, q->stored, q->listed,   q->since,
                                 q->view,  q->offset, q->count};
     size_t len = strnlen(q->ns, DBR_SQL_MAX_NAME);
-    for (size_t i = 0; i < sizeof(numbers); i++) {
+    for (size_t i = 0; i < 8 * DBR_COUNT(numbers); i++) {
         out[i] = (uint8_t)(numbers[i / 8] >> (i % 8 * 8));
     }
     out[sizeof(numbers)] = (uint8_t)len;

@@ -254,11 +254,10 @@ static void an_old_member_gets_no_files_late_in_a_move(void **state)
         assert_true(ms < 5000);
         groups_pass(&f, 1);
     }
-    /* The founder must not judge it by the connection of its last life. */
-    for (struct sim_link *link = f.world.links; link != NULL; link = link->next) {
-        if (link->node[0] == 3 || link->node[1] == 3) {
-            sim_cut(&f.world, link);
-        }
+    /* Until identify, the founder would judge it by the version of its last life. */
+    for (int i = 0; i < 3; i++) {
+        f.world.nodes[i].hanging_group = 2;
+        f.world.nodes[i].group_hangs_until = f.world.now + 500;
     }
     restart_as(3, OLD);
     for (int s = 0; !op->done; s++) {

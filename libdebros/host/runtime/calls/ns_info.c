@@ -78,10 +78,14 @@ static void read_number(debros_ns_info *info, debros_bytes name, int64_t value)
     const struct {
         const char *name;
         void *field;
-    } numbers[] = {{"size", &info->size},        {"tables", &info->tables},
-                   {"keys", &info->keys},        {"group", &info->group},
-                   {"backup", &info->backup_ms}, {"last_backup", &info->last_backup},
-                   {"dropped", &info->dropped},  {"moves_to", &info->moves_to},
+    } numbers[] = {{"size", &info->size},
+                   {"tables", &info->tables},
+                   {"keys", &info->keys},
+                   {"group", &info->group},
+                   {"backup", &info->backup_ms},
+                   {"last_backup", &info->last_backup},
+                   {"dropped", &info->dropped},
+                   {"moves_to", &info->moves_to},
                    {"archived_until", &info->archived_until}};
     for (size_t i = 0; i < DBR_COUNT(numbers); i++) {
         if (dbr_bytes_equal(name, dbr_bytes_str(numbers[i].name))) {

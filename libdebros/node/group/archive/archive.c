@@ -124,6 +124,12 @@ static int admit(struct dbr_group *group, struct dbr_archive_call *call,
                  debros_detail *why)
 {
     debros_bytes bytes = call->job->statement.params->as.bytes;
+    if (group->archive == NULL) {
+        group->archive = dbr_calloc(1, sizeof(*group->archive));
+    }
+    if (group->archive == NULL) {
+        return DEBROS_ENOMEM;
+    }
     if (!dbr_archive_request_decode(&call->request, bytes) ||
         call->request.group != group->config.id) {
         return dbr_detail_set(why, DEBROS_EINVAL, "the request is not for group %" PRIu32,
@@ -138,12 +144,6 @@ static int admit(struct dbr_group *group, struct dbr_archive_call *call,
         }
         (void)dbr_detail_set(why, DEBROS_ESTATE, DBR_ARCHIVE_TOO_OLD);
         return dbr_detail_reason(why, DEBROS_REASON_OLD_VERSION, DEBROS_ESTATE);
-    }
-    if (group->archive == NULL) {
-        group->archive = dbr_calloc(1, sizeof(*group->archive));
-    }
-    if (group->archive == NULL) {
-        return DEBROS_ENOMEM;
     }
     return group->archive->n_waiting < DBR_ARCHIVE_WAITING ? 0 : DEBROS_EAGAIN;
 }
