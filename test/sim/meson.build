@@ -66,6 +66,17 @@ foreach nodes : ['3', '6', '12']
   test('sim-ns-move-' + nodes, ns_move_sim, suite: ['sim', 'soak'], timeout: 1800,
     args: ['--nodes', nodes, '--count', '50'])
 endforeach
+# The archiver and the replay of the program. It takes the same arguments.
+if with_cli
+  archive_sim = executable('archive_sim', 'archive/cluster.c', 'archive/judge.cpp', link_with: cli_parts,
+    cpp_args: '-O0',
+    dependencies: [dep_sim, cli_deps, dep_iconv, dep_cli.partial_dependency(includes: true, compile_args: true)])
+  test('sim-archive', archive_sim, suite: 'sim', timeout: 300, args: ['--ms', '6000', '--lean', '1'])
+  foreach nodes : ['1', '3', '5']
+    test('sim-archive-' + nodes, archive_sim, suite: ['sim', 'soak'], timeout: 1800,
+      args: ['--nodes', nodes, '--count', '60', '--ms', '30000'])
+  endforeach
+endif
 # The same with groups=auto, a short replace_after, and moves.
 placement_sim = executable('placement_sim', 'placement_sim.c', dependencies: dep_sim)
 foreach nodes : ['4', '7']

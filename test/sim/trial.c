@@ -178,6 +178,9 @@ static bool run_seed(const struct sim_scenario *scenario, const struct sim_confi
         torment(t);
         finish(t);
     }
+    if (scenario->end != NULL) {
+        scenario->end(t);
+    }
     report(t);
     sim_finish(&t->w);
     for (size_t i = 0; i < SIM_TRIAL_CALLS; i++) {

@@ -46,6 +46,8 @@ struct sim_scenario {
     bool (*is_done)(struct sim_trial *t);
     /* All is at rest, and the rows were right. */
     void (*check)(struct sim_trial *t);
+    /* Before the world ends, also after a failure. */
+    void (*end)(struct sim_trial *t);
 };
 
 struct sim_trial_space {

@@ -107,6 +107,10 @@ def whole_nodes(seeds: int) -> Iterator[Stage]:
     for nodes in (1, 3, 5):
         runs += seed_runs(f"room_sim --nodes {nodes}", seeds // 1000 + 5, 120)
     yield from simulated("room", "large writes on small simulated disks", runs, 6)
+    runs = []
+    for how in ("--nodes 1", "--nodes 3", "--nodes 5", "--nodes 3 --poor 1"):
+        runs += seed_runs(f"archive_sim {how} --ms 30000", seeds // 1000 + 4, 120)
+    yield from simulated("archive-seeds", "archivers and restores under faults", runs, 4)
 
 
 def topics(seeds: int) -> Iterator[Stage]:
