@@ -304,11 +304,12 @@ void ClusterRestore::run()
     for (const auto &item : tables_.scopes) {
         const std::string &ns = item.first;
         const std::string &state = journal_.get("ns/" + ns);
+        bool is_done = state == "done" || (state == "filled" && item.second.is_dropped);
         pace_.tell("listing the namespaces", ++n_seen, tables_.scopes.size());
         attempt(ns, [&] {
             if (state == "filled" && present_.count(ns) != 0) {
                 settle(ns, item.second);
-            } else if (item.second.has_data && (state.empty() || state == "begun")) {
+            } else if (item.second.has_data && !is_done) {
                 if (Plans plans = plan(ns, item.second); !plans.empty()) {
                     all.push_back(std::move(plans));
                 }

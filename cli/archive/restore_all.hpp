@@ -1,8 +1,8 @@
 // Brings all namespaces of an archive into a new cluster, with their roles and settings.
 // It makes only ordinary calls.
 //
-// Until all is done, the cluster has a journal: the keys of one more namespace. So a later
-// run goes on with the same moment, and erases only what an earlier one has half filled.
+// Until all is done, the cluster has a journal: the keys of one more namespace. So the
+// next run takes the same moment, and erases only what an earlier one has half filled.
 #pragma once
 #include "archive/extract.hpp"
 

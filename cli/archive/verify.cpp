@@ -48,7 +48,7 @@ class Verifier
     std::set<std::string> newest_; // their paths
 };
 
-// It goes on after a bad object. `may_go`: retention can have taken them since the listing.
+// It goes on after a bad object. `may_go`: retention can have taken them by now.
 void Verifier::read_each(size_t count, bool may_go,
                          const std::function<TakeFetched(size_t)> &read)
 {

@@ -49,6 +49,11 @@ class Cluster:
         self.token = self.run("ns", "token", "*", "admin").decode().strip()
         made = debros("identity", "new", self.folder / "tenant.key", "-ojson")
         self.tenant = json.loads(made)["peer_id"]
+        debros("identity", "new", self.folder / "archive.key")
+        self.archive = (f"{self.folder}-archive", "--key", self.folder / "archive.key")
+
+    def update_archive(self) -> None:
+        self.run("archive", "run", *self.archive, "--once")
 
     def close(self) -> None:
         self.node.kill()

@@ -12,15 +12,17 @@ import random
 import sqlite3
 import sys
 import tempfile
+import time
 from collections.abc import Callable
 from contextlib import ExitStack, closing
+from datetime import UTC, datetime
 from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[1] / "process/harness"))
 
 import judge  # noqa: E402
-from cluster import Cluster, Namespace, RefusalError  # noqa: E402
+from cluster import Cluster, Namespace, RefusalError, debros  # noqa: E402
 from generator import Generator  # noqa: E402
 
 SEEDS_OF_A_CLUSTER = 4
@@ -39,6 +41,7 @@ class Trial:
         self.folder, self.old, self.new = folder, old, new
         self.random = random.Random(f"ways {seed}")
         self.made = Generator(seed).run()
+        self.n_in_base = random.Random(f"base {seed}").randrange(len(self.made.statements))
         self.faults: list[str] = []
         self.plain = folder / "plain.db"
         with closing(judge.connect(self.plain)) as db:
@@ -92,6 +95,22 @@ class Trial:
         copy = Namespace(self.new, self.new.new_name())
         self.new.run("ns", "copy", restored.name, copy.name)
         self.note("ns copy", self.fault_of(copy))
+
+    def try_archive(self, source: Namespace) -> None:
+        """The base has the first statements, and entries have the others."""
+        time.sleep(0.002)
+        what = ["--of", source.name, "--at", datetime.now(UTC).isoformat()]
+        time.sleep(0.002)
+        source.run("kv", "put", "too late", "")
+        self.old.update_archive()
+        source.run("kv", "delete", "too late")
+        file = self.folder / "extracted.db"
+        debros("archive", "extract", *self.old.archive, file, *what)
+        self.note("archive extract", self.fault_of_file(file))
+        ns = self.new.create(is_tenant=self.n_in_base % 2 == 1)
+        ns.run("restore", "--from", *self.old.archive, *what)
+        self.note("restore --from", self.fault_of(ns))
+        debros("archive", "verify", *self.old.archive)
 
     def try_download(self, source: Namespace) -> None:
         """It comes last, because VACUUM may give other rowids to a table without a key."""
@@ -152,11 +171,14 @@ class Trial:
 
     def run(self) -> list[str]:
         source = self.old.create(self.toss(), self.random.choice([0, 0, 0, 2]))
-        for sql in self.made.statements:  # each in its own transaction, as in SQLite
-            source.sql("/db/execute", [sql])
+        for at, sql in enumerate(self.made.statements):
+            if at == self.n_in_base:
+                self.old.update_archive()
+            source.sql("/db/execute", [sql])  # each in its own transaction, as in SQLite
         source.put(self.made.keys)
         for step in (
             self.try_backups,
+            self.try_archive,
             self.try_dumps,
             self.try_foreign_file,
             self.try_download,

@@ -1,6 +1,7 @@
 // Names and objects of an archive: what is understood is the same when it is written and
 // read again. The archiver also follows the entries of a log object.
 #include "archive/key.hpp"
+#include "archive/moment.hpp"
 #include "archive/tracker.hpp"
 #include "target.h"
 
@@ -57,6 +58,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     std::string bytes(reinterpret_cast<const char *>(data), size);
     check_name(bytes);
     check_log(bytes);
+    if (auto ms = read_moment(bytes, 0)) { // A zone can lead out of the years 0 to 9999.
+        require(read_moment(moment_text(*ms), 0).value_or(*ms) == *ms);
+    }
     if (Part part; decode_part(part, bytes)) {
         require(encode_part(part) == bytes);
     }

@@ -41,7 +41,7 @@ foreach path : [
   'cli/service', 'cli/shell_tx', 'cli/sql', 'cli/terminal', 'cli/times',
   'data/backup', 'data/drop', 'data/dump', 'data/encodings', 'data/idle', 'data/large', 'data/read_errors',
   'data/load', 'data/load_json', 'data/migrate', 'data/restore', 'data/retention',
-  'data/sqlite3',
+  'data/sqlite3', 'data/archive_restore',
   'access/admin_keys', 'access/revoke', 'access/roles', 'access/row_rules', 'access/seal',
   'access/secrets',
   'network/addresses', 'network/advertise', 'network/dht', 'network/homes',

@@ -12,6 +12,8 @@ test('released', python, args: files('released_test.py'),
         'CLIENT_0_4': client_0_4.full_path(), 'CLIENT_0_7': client_0_7.full_path(),
         'CLIENT_0_9_1': client_0_9_1.full_path(), 'PRIVATE_SQLITE': has_private_sqlite.to_string(),
         'PYTHONDONTWRITEBYTECODE': '1'}, suite: 'released', timeout: 120)
+test('released-archive', python, args: files('archive_test.py'), depends: debros,
+  env: {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'}, suite: 'released', timeout: 120)
 if is_variable('python_package') and get_option('b_sanitize') == 'none'
   test('released-programs', python_module, args: files('programs_test.py'),
     depends: [debros, python_package, node_addon],

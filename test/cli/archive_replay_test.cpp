@@ -1,0 +1,197 @@
+// Archives with one page, in states that a real cluster seldom gives.
+#include "archive/extract.hpp"
+#include "archive/fetch.hpp"
+#include "files.hpp"
+
+#include "cmocka.hpp"
+
+extern "C" {
+#include "vfs/page.h"
+}
+
+using namespace cli::archive;
+
+// The state of the database is the first byte of its page.
+static std::string page_with(char state)
+{
+    std::string page(page_bytes, '\0');
+    page[0] = state;
+    dbr_page_seal(reinterpret_cast<uint8_t *>(page.data()), 1);
+    return page;
+}
+
+static uint32_t checksum_with(char state)
+{
+    return dbr_page_stored_checksum(reinterpret_cast<uint8_t *>(page_with(state).data()));
+}
+
+static std::string sum_field(char tag, char state)
+{
+    std::string field{tag};
+    for (int shift = 0; shift < 64; shift += 8) {
+        field += static_cast<char>(sum_of({checksum_with(state)}) >> shift);
+    }
+    return field;
+}
+
+enum Piece : char { first_piece = 1, last_piece = 2, only_piece = 3 };
+
+// The message `Entry` of sql.proto. All numbers are below 128.
+static Entry change(char index, char ms, const char *states, Piece piece = only_piece)
+{
+    char number = static_cast<char>(piece == last_piece ? index - 1 : index);
+    std::string pages{0x0a, 1, 'n', 0x10, piece, 0x18, number, 0x20, 1};
+    pages += sum_field(0x29, states[0]) + sum_field(0x31, states[1]);
+    if (piece != last_piece) {
+        pages += std::string{0x3a, 8, 2} +
+                 page_with(states[1]).substr(page_bytes - 8, 4) +
+                 std::string{2, 5, states[1]};
+    }
+    return {static_cast<uint64_t>(index),
+            std::string{0x08, ms, 0x20, 7, 0x32, static_cast<char>(pages.size())} +
+                pages};
+}
+
+// It begins with the state 'a', at index 10 and time 10.
+struct Made {
+    Made()
+    {
+        SetName set{"n", 0, 10, 0, 10, 1};
+        store.write(set.part(0), encode_part({{1}, page_with('a')}));
+        store.write(
+            set.end(1),
+            encode_end({1, sum_of({checksum_with('a')}), 1, {checksum_with('a')}}));
+        row.set = 10;
+    }
+    ~Made()
+    {
+        bucket->list("", "", [this](const std::string &name, uint64_t) {
+            bucket->remove(name);
+            return true;
+        });
+        std::remove(path.c_str());
+    }
+    std::string round(uint64_t first, uint64_t last, int64_t ms, uint64_t changed,
+                      std::vector<Entry> entries = {})
+    {
+        row.changed = changed;
+        row.dirty = row.dirty != 0 ? row.dirty : changed;
+        std::string name = LogName{0, first, last, ms, 1}.text();
+        store.write(
+            name,
+            encode_log({horizon_ms, ms, {0}, {}, {{"n", row}}, std::move(entries)}));
+        return name;
+    }
+    // For each moment its state; '-': it is not offered; '!': an object is named.
+    std::string states(std::initializer_list<Moment> moments)
+    {
+        std::string all;
+        Timeline timeline(store);
+        for (Moment at : moments) {
+            try {
+                std::string file = folder.new_path();
+                replay(timeline, timeline.plan(list_history(*bucket, "n"), at), file);
+                all += cli::read_some(file, 1);
+            } catch (const BrokenRoute &broken) {
+                all += '!';
+                good_ms = broken.good.value_or(0);
+            } catch (const cli::Failure &failure) {
+                all += failure.code() == cli::exit_not_found ? "-" : failure.what();
+            }
+        }
+        return all;
+    }
+
+    WorkFolder folder;
+    std::string path = folder.new_path();
+    std::unique_ptr<Bucket> bucket = open_bucket(path);
+    Store store =
+        Store::open_for(*bucket, Key(std::string(32, 'k')), std::string(32, '0'));
+    Row row;
+    int64_t horizon_ms = 0;
+    int64_t good_ms = 0;
+};
+
+static void a_change_counts_with_its_last_part(void **)
+{
+    Made m;
+    m.round(11, 11, 20, 0, {change(11, 15, "ab", first_piece)});
+    m.round(12, 13, 30, 11,
+            {change(12, 15, "ab", last_piece), change(13, 25, "bx", first_piece)});
+    m.round(14, 15, 40, 14,
+            {change(14, 35, "bc", first_piece), change(15, 35, "bc", last_piece)});
+    assert_string_equal(m.states({9, 10, 20, 21, 34, 35, 40, 41, {}}).c_str(),
+                        "-aabbcc-c");
+}
+
+static void two_writers_can_overlap(void **)
+{
+    Made m;
+    m.round(11, 11, 16, 11, {change(11, 15, "ab")});
+    m.round(11, 12, 26, 12, {change(11, 15, "ab"), change(12, 25, "bc")});
+    m.round(12, 13, 36, 13, {change(12, 25, "bc"), change(13, 35, "cd")});
+    assert_string_equal(m.states({14, 15, 25, 34, 35, {}}).c_str(), "abccdd");
+}
+
+static void no_entry_is_later_than_its_round(void **)
+{
+    Made m;
+    m.round(11, 12, 20, 12, {change(11, 120, "ab"), change(12, 12, "bc")});
+    m.round(13, 12, 30, 12);
+    m.round(13, 13, 25, 13, {change(13, 24, "cd")});
+    assert_string_equal(m.states({15, 21, {}}).c_str(), "acd");
+}
+
+static void a_hole_is_no_end(void **)
+{
+    Made m;
+    m.round(11, 11, 20, 11, {change(11, 15, "ab")});
+    m.round(13, 13, 40, 12);
+    assert_string_equal(m.states({20, 21, 40, {}}).c_str(), "b!!!");
+    assert_int_equal(m.good_ms, 20);
+    m.store.write(LogName{0, 12, 12, 20, 1, true}.text(), encode_log({}));
+    assert_string_equal(m.states({20, 21, {}}).c_str(), "b-b");
+}
+
+static void an_idle_namespace_needs_no_old_log(void **)
+{
+    Made m;
+    m.horizon_ms = 55;
+    m.round(50, 50, 50, 0);
+    std::string name = m.round(51, 51, 60, 51, {change(51, 58, "ab")});
+    m.round(52, 52, 70, 51);
+    assert_string_equal(m.states({54, 55, 58, {}}).c_str(), "-abb");
+    assert_true(Timeline(m.store).missing(list_history(*m.bucket, "n")).empty());
+    m.bucket->remove(name);
+    assert_string_equal(m.states({58, {}}).c_str(), "!!");
+}
+
+static void objects_and_errors_keep_their_order(void **)
+{
+    size_t n_taken = 0;
+    try {
+        fetch_in_order(1000, 16, [&](size_t i) -> TakeFetched {
+            if (i >= 500) {
+                throw BadObject(std::to_string(i), true);
+            }
+            return [&, i] { return i == n_taken++; };
+        });
+        fail();
+    } catch (const BadObject &bad) {
+        assert_string_equal(bad.name.c_str(), "500");
+    }
+    assert_int_equal(n_taken, 500);
+}
+
+int main()
+{
+    const CMUnitTest tests[] = {
+        cmocka_unit_test(a_change_counts_with_its_last_part),
+        cmocka_unit_test(two_writers_can_overlap),
+        cmocka_unit_test(no_entry_is_later_than_its_round),
+        cmocka_unit_test(a_hole_is_no_end),
+        cmocka_unit_test(an_idle_namespace_needs_no_old_log),
+        cmocka_unit_test(objects_and_errors_keep_their_order),
+    };
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
+}

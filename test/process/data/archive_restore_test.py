@@ -1,0 +1,293 @@
+"""Each moment that an archive offers comes back exactly, or the error names an object."""
+
+import json
+import os
+import re
+import shutil
+import sqlite3
+import time
+import unittest
+from contextlib import closing
+from datetime import UTC, datetime
+from pathlib import Path
+from subprocess import CompletedProcess
+from typing import Any
+
+from harness import FolderCase, Process, run
+
+STATE = "SELECT count(*) || '/' || total(length(item)) AS state FROM orders"
+SESSIONS = {f"users/{i}": f"name {i}" for i in range(8)}
+
+
+def must(*args: object, stdin: str | None = None) -> Any:
+    done = run(*args, "-o", "json", stdin=stdin)
+    assert done.returncode == 0, (args, done.stderr)
+    return json.loads(done.stdout or "null")
+
+
+def now() -> str:
+    time.sleep(0.003)
+    text = datetime.now(UTC).isoformat(timespec="milliseconds")
+    time.sleep(0.003)
+    return text.replace("+00:00", "Z")
+
+
+class Restore(FolderCase):
+    moments: dict[str, str]  # the state of `shop` at each one
+    root: Path
+    old: tuple[object, ...]
+    key: tuple[object, ...]
+    in_gap: str
+    with_sessions: str
+
+    @classmethod
+    def start(cls, name: str, *flags: str) -> tuple[object, ...]:
+        folder = cls.root / name
+        must("init", "--data-dir", folder, *flags)
+        node = Process("node", "--data-dir", folder, "--listen", "/ip4/127.0.0.1/tcp/0")
+        cls.addClassCleanup(node.kill)
+        node.wait_ready()
+        return ("--node", folder)
+
+    @classmethod
+    def archive(cls) -> None:
+        must("archive", "run", cls.root / "bucket", *cls.key, *cls.old, "--once")
+
+    @classmethod
+    def write(cls, sql: str) -> None:
+        must("query", *cls.old, "-n", "shop", sql)
+        cls.moments[now()] = must("query", *cls.old, "-n", "shop", STATE)[0]["state"]
+
+    @classmethod
+    def fill(cls) -> None:
+        old = cls.old
+        for name in ("shop", "erased", "dropped"):
+            must("ns", "create", *old, name)
+            must("query", *old, "-n", name, f"CREATE TABLE orders AS SELECT '{name}' AS item")
+        must("ns", "create", *old, "sessions", "--partitions", 2, "--group", 0)
+        app = must("identity", "new", cls.root / "app.key")["peer_id"]
+        must("ns", "grant", *old, "shop", "reader,publisher", app, "--note", "web  shop")
+        must("ns", "token", *old, "*", "reader", "--ttl", "1h")
+        must(
+            "ns", "set", *old, "shop", "max_size=1GiB", "max_size.ceiling=2GiB", "max_grants=1"
+        )
+        must("ns", "set", *old, "*", "replace_after=2h", "leader_zone=north")
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.root, cls.moments = Path(cls.folder), {}
+        cls.old, cls.key = cls.start("old"), ("--key", cls.root / "archive.key")
+        must("identity", "new", cls.key[1])
+        cls.fill()
+        cls.archive()
+        cls.write("INSERT INTO orders VALUES ('teapot')")
+        lines = [
+            json.dumps({"key": k, "value": v, "ttl_ms": 10**7}) for k, v in SESSIONS.items()
+        ]
+        must("kv", "import", *cls.old, "-n", "sessions", "-", stdin="\n".join(lines))
+        cls.with_sessions = now()
+        must("kv", "put", *cls.old, "-n", "sessions", "later", "yes")
+        cls.archive()
+        cls.write("INSERT INTO orders VALUES ('cup')")
+        must("ns", "drop", *cls.old, "erased", "--now", "--yes")
+        must("ns", "drop", *cls.old, "dropped", "--yes")
+        must("ns", "move", *cls.old, "shop")
+        cls.write("INSERT INTO orders VALUES ('after a move')")
+        cls.archive()
+        cls.write("INSERT INTO orders VALUES ('before a staged change')")
+        must("query", *cls.old, "-n", "shop", "INSERT INTO orders VALUES (zeroblob(24000000))")
+        cls.in_gap = now()
+        for sql in ("DELETE FROM orders WHERE length(item) > 99", "VACUUM"):
+            must("query", *cls.old, "-n", "shop", sql)
+        cls.archive()
+        for item in ("saucer", "spoon"):
+            cls.write(f"INSERT INTO orders VALUES ('{item}')")
+            cls.archive()
+        must("ns", "set", *cls.old, "shop", "read_only=true")
+        cls.archive()
+
+    def setUp(self) -> None:
+        """Each test has a copy of the bucket, with other file times."""
+        self.bucket, self.file = self.root / "copy", self.root / "out.db"
+        shutil.copytree(self.root / "bucket", self.bucket, copy_function=shutil.copy)
+        self.addCleanup(shutil.rmtree, self.bucket)
+        self.source = ("--from", self.bucket, *self.key)
+        self.newest = [*self.moments.values()][-1]
+
+    def read(self, command: str, *args: object) -> CompletedProcess[str]:
+        done: CompletedProcess[str] = run("archive", command, self.bucket, *self.key, *args)
+        return done
+
+    def extract(self, *args: object, of: str = "shop") -> CompletedProcess[str]:
+        self.file.unlink(missing_ok=True)
+        done = self.read("extract", self.file, "--of", of, *args)
+        self.assertEqual([*self.root.glob("out.db*")], [self.file] * (done.returncode == 0))
+        return done
+
+    def state(self, done: CompletedProcess[str]) -> str:
+        self.assertEqual(done.returncode, 0, done.stderr)
+        with closing(sqlite3.connect(self.file)) as db:
+            return str(db.execute(STATE).fetchone()[0])
+
+    def keys(self, node: tuple[object, ...], ns: str) -> dict[str, str]:
+        lines = run("kv", "export", *node, "-n", ns).stdout.splitlines()
+        return {row["key"]: row["value"] for row in map(json.loads, lines)}
+
+    def test_each_moment_comes_back(self) -> None:
+        for moment, state in self.moments.items():
+            self.assertEqual(self.state(self.extract("--at", moment)), state, moment)
+        self.assertEqual(self.state(self.extract()), self.newest)
+        self.assertEqual(self.state(self.extract(of="erased")), "1/6.0")
+        self.assertEqual(must("archive", "verify", self.bucket, *self.key), [])
+
+    def test_the_ends_of_all_spans_come_back(self) -> None:
+        spans = must("archive", "status", self.bucket, *self.key)
+        self.assertEqual(
+            [span["namespace"] for span in spans],
+            ["_system", "default", "dropped", "erased", "sessions", "shop", "shop"],
+        )
+        for span in spans:
+            for end in ("from", "until"):
+                done = self.extract("--at", span[end], of=span["namespace"])
+                self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_another_time_gets_the_nearest_ones(self) -> None:
+        before, after = must("archive", "status", self.bucket, *self.key)[-2:]
+        self.fails(self.extract("--at", self.in_gap), 4, before["until"], after["from"])
+        self.fails(self.extract("--at", "1d"), 4, before["from"])
+        self.fails(self.extract("--at", now()), 4, after["until"])
+        self.fails(self.extract(of="unknown"), 4, "unknown")
+        self.assertEqual(self.read("status", "--until", max(self.moments)).returncode, 0)
+        self.assertEqual(self.read("status", "--until", now()).returncode, 5)
+
+    def check_without(self, path: Path, moment: str | None) -> bool:
+        """Whether the restore has needed the object."""
+        done = self.extract(*(["--at", moment] if moment else []))
+        if done.returncode == 0:
+            self.assertEqual(self.state(done), self.moments[moment] if moment else self.newest)
+            return False
+        self.fails(done, 1)
+        (name,) = re.findall(r"the object (\S+)", done.stderr)
+        self.assertTrue(path.match(name), done.stderr)
+        for good in re.findall(r"--at (\S+)", done.stderr):
+            self.state(self.extract("--at", good))
+        return True
+
+    def test_a_bad_object_is_named(self) -> None:
+        logs = [
+            p
+            for p in sorted(self.bucket.glob("log/00000001/*"))
+            if p.name[:16] <= p.name[17:33]
+        ]
+        pages = sorted(max(self.bucket.glob("pages/shop/*/end-*")).parent.iterdir())
+        n_needed = 0
+        for path in logs[-3:-1] + pages:
+            whole = path.read_bytes()
+            for fault in ("damaged", "missing"):
+                with self.subTest(path=path, fault=fault):
+                    path.write_bytes(whole[:30] + bytes([whole[30] ^ 1]) + whole[31:])
+                    if fault == "missing":
+                        path.unlink()
+                    n_needed += self.check_without(path, None)
+                    done = self.read("verify", "-o", "json")
+                    (found,) = json.loads(done.stdout)
+                    self.assertEqual((done.returncode, found["fault"]), (1, fault))
+                    self.assertTrue(path.match(found["name"]), found)
+            path.write_bytes(whole)
+        self.assertGreaterEqual(n_needed, 6)
+
+    def test_a_lost_mark_gives_no_old_state(self) -> None:
+        for path in [
+            *self.bucket.glob("pages/shop/*.left"),
+            *self.bucket.glob("pages/shop/*.gap"),
+        ]:
+            path.unlink()
+        self.fails(self.extract("--at", self.in_gap), 1, "pages/shop/", "missing")
+        self.fails(self.extract("--at", [*self.moments][2]), 1, "pages/shop/", "missing")
+        self.assertEqual(self.state(self.extract()), self.newest)
+        self.assertEqual(self.read("verify").returncode, 1)
+
+    def test_a_lost_folder_gives_no_old_state(self) -> None:
+        shutil.rmtree(self.bucket / "log/00000001")
+        self.fails(self.extract(), 1, "log/00000001/")
+        for folder in self.bucket.glob("pages/sessions~*"):
+            shutil.rmtree(folder)
+        self.fails(self.extract(of="sessions"), 1, "pages/sessions~00/")
+
+    def test_a_restore_needs_nothing_before_its_base(self) -> None:
+        for folder in ("log/00000000", "pages/_system"):
+            shutil.rmtree(self.bucket / folder)
+        self.assertEqual(self.state(self.extract()), self.newest)
+
+    def test_a_restore_overwrites_nothing(self) -> None:
+        words = ("restore", *self.old, *self.source, "-n", "past")
+        done = must(*words, "--of", "sessions", "--at", self.with_sessions)
+        self.assertEqual(done["time"], self.with_sessions)
+        self.assertEqual(self.keys(self.old, "past"), SESSIONS)
+        self.assertEqual(must("ns", "show", *self.old, "past")["partitions"], 2)
+        self.fails(run(*words, "--of", "sessions"), 6, "not empty")
+        self.fails(run("restore", *self.old, *self.source, "--all"), 6, "not empty")
+        self.file.write_text("mine")
+        self.fails(self.read("extract", self.file, "--of", "shop"), 6, "--replace")
+        done = self.read("extract", self.file, "--of", "shop", "--replace")
+        self.assertEqual(
+            (self.state(done), os.stat(self.file).st_mode & 0o77), (self.newest, 0)
+        )
+
+    def test_wrong_words_are_refused(self) -> None:
+        for words in (
+            [],
+            ["--all", "--of", "shop"],
+            ["--all", "-n", "x"],
+            ["--of", "../x"],
+            ["--of", "shop", "--at", ""],
+            ["--of", "shop", "file.db"],
+        ):
+            self.fails(run("restore", *self.old, *self.source, *words), 2)
+        self.fails(run("restore", *self.old, "file.db", "--at", "1m"), 2, "--from")
+
+    def compare_clusters(self, new: tuple[object, ...]) -> None:
+        def rights(node: tuple[object, ...]) -> object:
+            return sorted(
+                (g["namespace"], g["peer"], g["roles"], g["note"], bool(g["expires"]))
+                for g in must("ns", "grants", *node)
+                if g["roles"] != "admin"
+            )
+
+        self.assertEqual(rights(new), rights(self.old))
+        limits = ("ns", "show", "shop", "--limits")
+        self.assertEqual(must(*limits, *new), must(*limits, *self.old))
+        shop = must("ns", "show", *new, "shop")
+        self.assertEqual((shop["read_only"], "group" in shop), (True, True))
+        self.assertIn("leader_zone=north", run("ns", "show", *new, "*").stderr)
+        app = ("--identity", self.root / "app.key")
+        self.assertEqual(
+            must("query", *new, *app, "-n", "shop", STATE), [{"state": self.newest}]
+        )
+        self.assertEqual(self.keys(new, "sessions"), SESSIONS | {"later": "yes"})
+        self.assertEqual(
+            [row["name"] for row in must("ns", "list", *new)], ["default", "sessions", "shop"]
+        )
+        must("ns", "undrop", *new, "dropped")
+        self.assertEqual(must("query", *new, "-n", "dropped", STATE), [{"state": "1/7.0"}])
+
+    def test_all_goes_on_after_a_failure(self) -> None:
+        new = self.start("new", "--for-restore")
+        words = ("restore", *new, *self.source, "--all")
+        part = max(self.bucket.glob("pages/shop/*/00000000"))
+        part.rename(self.root / "part")
+        self.fails(run(*words), 1, str(part.relative_to(self.bucket)), "except 1 namespace")
+        (self.root / "part").rename(part)
+        self.fails(run(*words, "--at", self.with_sessions), 6, "not finished")
+        # What a killed run leaves. Without the note, it is the work of somebody else.
+        must("ns", "create", *new, "shop", "--group", "new")
+        must("query", *new, "-n", "shop", "CREATE TABLE restore_is_not_finished(since)")
+        self.fails(run(*words), 6, "shop is not empty")
+        must("kv", "put", *new, "-n", "restore_is_not_finished", "ns/shop", "begun")
+        self.assertEqual([row["namespace"] for row in must(*words)], ["shop"])
+        self.compare_clusters(new)
+
+
+if __name__ == "__main__":
+    unittest.main()
