@@ -26,8 +26,8 @@ class RestoreJournal
     void load()
     {
         for (bool has_more = true; has_more;) {
-            debros::Pairs page =
-                kv_.list("", all_.empty() ? "" : all_.rbegin()->first).get();
+            std::string after = all_.empty() ? "" : all_.rbegin()->first;
+            debros::Pairs page = kv_.list("", after, 0, true).get();
             for (const debros::Pair &pair : page.pairs) {
                 all_[pair.key] = pair.value;
             }

@@ -250,7 +250,7 @@ class Restore(FolderCase):
     def compare_clusters(self, new: tuple[object, ...]) -> None:
         def rights(node: tuple[object, ...]) -> object:
             return sorted(
-                (g["namespace"], g["peer"], g["roles"], g["note"], bool(g["expires"]))
+                (g["namespace"], g["peer_id"], g["roles"], g["note"], bool(g["expires"]))
                 for g in must("ns", "grants", *node)
                 if g["roles"] != "admin"
             )
