@@ -136,6 +136,7 @@ static void two_writers_can_overlap(void **)
 static void no_entry_is_later_than_its_round(void **)
 {
     Made m;
+    m.row.dirty = 11;
     m.round(11, 12, 20, 12, {change(11, 120, "ab"), change(12, 12, "bc")});
     m.round(13, 12, 30, 12);
     m.round(13, 13, 25, 13, {change(13, 24, "cd")});
