@@ -36,6 +36,7 @@ class Bucket
     // Reports the objects below `prefix` that follow `start_after`, until `found` returns
     // false. `prefix` is "" or ends with '/'. Names are whole, and in the order of their
     // bytes; but some servers put the folder "a/" before "a-b/". `found` may call all.
+    // `start_after` is "", or a name from an earlier list.
     virtual void list(const std::string &prefix, const std::string &start_after,
                       const Found &found) = 0;
     // From now on, calls that wait for the network end with exit_interrupted.

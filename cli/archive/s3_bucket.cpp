@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <map>
 #include <mutex>
 #include <set>
+#include <utility>
 
 namespace cli::archive::s3
 {
@@ -16,6 +18,9 @@ constexpr int max_attempts = 6;
 constexpr std::chrono::microseconds first_pause{100'000};
 constexpr std::chrono::seconds max_retry_time{45};
 constexpr size_t max_list_pages = 100'000;
+constexpr size_t proof_of_order_bytes = size_t{8} << 20;
+constexpr size_t max_sorted_bytes = size_t{64} << 20;
+constexpr size_t held_name_overhead_bytes = 96;
 
 // By bytes, or folder by folder as SeaweedFS does.
 static bool is_in_order(std::string first, std::string second)
@@ -53,43 +58,48 @@ class Client final : public Bucket
         call("remove", name, {"DELETE", at_.object_url(name), {}});
     }
 
+    // Some servers list in another order, such as rclone 1.73 by time. So names are held
+    // back and sorted, unless many have come in order: in this list, or in the one that
+    // `start_after` is from.
     void list(const std::string &prefix, const std::string &start_after,
               const Found &found) override
     {
-        const std::string start = at_.prefix + prefix;
-        std::set<size_t> seen; // hashes of the tokens
-        std::string last = at_.prefix + start_after;
-        std::string token;
-        while (seen.size() < max_list_pages &&
-               seen.insert(std::hash<std::string>()(token)).second) {
-            auto page =
-                parse_list(call("list", prefix,
-                                {"GET", at_.list_url(prefix, start_after, token), {}})
-                               .value_or(""));
-            if (!page) {
+        bool streams = !start_after.empty() && !lacks_order_;
+        std::map<std::string, std::uint64_t> held;
+        size_t held_bytes = 0;
+        std::string last;
+        auto release = [&] {
+            auto all = std::exchange(held, {});
+            return std::all_of(all.begin(), all.end(), [&](const auto &one) {
+                return found(one.first, one.second);
+            });
+        };
+        auto take = [&](const std::string &name, std::uint64_t size) {
+            if (name <= start_after) {
+                return true;
+            }
+            bool is_next = is_in_order(std::exchange(last, name), name);
+            if (!is_next) {
+                lacks_order_ = true;
+            }
+            if (streams ? !is_next : held_bytes > max_sorted_bytes) {
                 fail(exit_failed, "list", prefix,
-                     at_.server + " answers with no list of S3: check AWS_ENDPOINT_URL");
+                     at_.server +
+                         " does not sort long lists by name: update that server, "
+                         "or copy the objects to a folder");
             }
-            for (const auto &[key, size] : page->objects) {
-                // Some tools store folders as objects.
-                if (key.back() == '/' || key == last) {
-                    continue;
-                }
-                if (key.rfind(start, 0) != 0 || !is_in_order(last, key)) {
-                    fail(exit_failed, "list", prefix,
-                         at_.server + " does not list these names in order: use another "
-                                      "kind of bucket");
-                }
-                if (!found(key.substr(at_.prefix.size()), size)) {
-                    return;
-                }
-                last = key;
+            if (streams) {
+                return found(name, size);
             }
-            if ((token = page->next_token).empty()) {
-                return;
-            }
-        }
-        fail(exit_failed, "list", prefix, "the list of " + at_.server + " does not end");
+            held[name] = size;
+            held_bytes += name.size() + held_name_overhead_bytes;
+            // No later name may belong between those that are released.
+            streams = held_bytes > proof_of_order_bytes && !lacks_order_ &&
+                      name == held.rbegin()->first;
+            return !streams || release();
+        };
+        read_pages(prefix, streams ? start_after : "", take);
+        release();
     }
 
     void cancel() override
@@ -107,6 +117,38 @@ class Client final : public Bucket
     {
         throw Failure(code, "cannot " + verb + " s3://" + at_.bucket + '/' + at_.prefix +
                                 name + ": " + reason);
+    }
+
+    void read_pages(const std::string &prefix, const std::string &start_after,
+                    const Found &found)
+    {
+        const std::string start = at_.prefix + prefix;
+        std::set<size_t> seen; // hashes of the tokens
+        std::string token;
+        while (seen.size() < max_list_pages &&
+               seen.insert(std::hash<std::string>()(token)).second) {
+            Request request{"GET", at_.list_url(prefix, start_after, token), {}};
+            auto page = parse_list(call("list", prefix, request).value_or(""));
+            if (!page) {
+                fail(exit_failed, "list", prefix,
+                     at_.server + " answers with no list of S3: check AWS_ENDPOINT_URL");
+            }
+            for (const auto &[key, size] : page->objects) {
+                if (key.rfind(start, 0) != 0) {
+                    fail(exit_failed, "list", prefix,
+                         at_.server +
+                             " lists other names: use a prefix of plain letters");
+                }
+                // Some tools store folders as objects.
+                if (key.back() != '/' && !found(key.substr(at_.prefix.size()), size)) {
+                    return;
+                }
+            }
+            if ((token = page->next_token).empty()) {
+                return;
+            }
+        }
+        fail(exit_failed, "list", prefix, "the list of " + at_.server + " does not end");
     }
 
     // Returns the body. Empty: there is no such object.
@@ -167,6 +209,7 @@ class Client final : public Bucket
 
     const Location at_;
     std::atomic<bool> is_cancelled_{false};
+    std::atomic<bool> lacks_order_{false};
     std::mutex mutex_;
     std::condition_variable cancelled_;
     std::vector<std::unique_ptr<Connection>> idle_; // at most one for each caller
