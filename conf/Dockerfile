@@ -9,7 +9,7 @@ FROM debian:${DEBIAN}-slim
 
 COPY debros_*.deb /tmp/packages/
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends \
+    && apt-get install -y --no-install-recommends libcurl3-gnutls ca-certificates \
         "$(ls -v /tmp/packages/debros_*_"$(dpkg --print-architecture)".deb | tail -n 1)" \
     && rm -rf /tmp/packages /var/lib/apt/lists/* \
     && useradd --uid 10001 --user-group --home-dir /var/lib/debros --shell /usr/sbin/nologin debros \

@@ -28,7 +28,7 @@ SHOWN_OF_A_TOKEN = 56
 
 # These change nothing. A reader repeats them until the cluster has settled, and so do we.
 ONLY_LOOKS = re.compile(
-    r"(debros (health|status|metrics|peers|cluster (members|doctor)|ns show"
+    r"(debros (health|status|metrics|peers|cluster (members|doctor)|ns show|archive status"
     r"|query .*SELECT)|ls)\b"
 )
 

@@ -31,6 +31,8 @@ def main(source, program):
             assert os.path.exists(root + path), f'{path} is not in the package'
         for name in ('alerts.yaml', 'grafana.json', 'openapi.json'):
             assert os.path.exists(f'{root}/usr/share/debros/{name}'), f'{name} is not in the package'
+        assert os.path.exists(f'{root}/lib/systemd/system/debros-archive.service')
+        assert os.stat(f'{root}/etc/debros/archive.env').st_mode & 0o077 == 0, 'it gets secrets'
         needs = run('dpkg-deb', '-f', package, 'Depends')
         assert 'libjansson4' in needs, needs
         assert 'libraft' not in needs, f'Debian 12 has none that is new enough: {needs}'

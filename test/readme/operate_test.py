@@ -13,7 +13,7 @@ A test cannot run apt and systemd, so these commands have stand-ins, which refus
   tests updates from real older versions, and deb_test.py the content of the package.
 - `systemctl` runs the ExecStart of conf/debros.service, and waits until the node is ready.
   It moves the folder to /var/lib/private, as DynamicUser= does. The user and the sandbox of
-  the service are not tested.
+  the service are not tested. It runs conf/debros-archive.service likewise.
 """
 
 import json
@@ -34,13 +34,14 @@ SOURCE = pathlib.Path(sys.argv[1])
 MACHINES = ["db1", "db2", "db3", "db4", "app"]  # the first one has the address 10.77.0.1
 OWN_PATHS = re.compile(r"/var/lib/|/etc/debros")
 UNIT = (SOURCE / "conf/debros.service").read_text(encoding="utf-8")
+ARCHIVE_UNIT = (SOURCE / "conf/debros-archive.service").read_text(encoding="utf-8")
 
 
 class Machine:
     def __init__(self, root, inside):
         self.root, self.inside = root, inside
         self.config = root / "etc/debros/node.yaml"
-        self.node = None
+        self.node = self.archiver = None
         for folder in ("home", "var/lib/private", "etc/debros"):
             (root / folder).mkdir(parents=True)
         path = f"{os.path.dirname(os.path.abspath(DEBROS))}:{os.environ['PATH']}"
@@ -53,6 +54,7 @@ class Machine:
             "systemctl start debros": self.start,
             "systemctl restart debros": self.restart,
             "systemctl stop debros": self.stop,
+            "systemctl enable --now debros-archive": self.start_archiver,
         }
 
     def with_own_paths(self, text):
@@ -70,6 +72,7 @@ class Machine:
     def install(self):
         if not self.config.exists():
             shutil.copy(SOURCE / "conf/node.yaml", self.config)
+            shutil.copy(SOURCE / "conf/archive.env", self.config.parent)
         elif self.node:
             self.restart()
 
@@ -89,6 +92,20 @@ class Machine:
         )
         self.node.wait_ready()
 
+    def start_archiver(self) -> None:
+        setting = re.compile(r"^(\w+)=(.*)", re.M)
+        unit = dict(setting.findall(self.with_own_paths(ARCHIVE_UNIT)))
+        (self.root / "var/lib" / unit["StateDirectory"]).mkdir()
+        credentials = self.root / "credentials"
+        credentials.mkdir()
+        name, file = unit["LoadCredential"].split(":")
+        shutil.copy(file, credentials / name)
+        text = pathlib.Path(unit["EnvironmentFile"]).read_text(encoding="utf-8")
+        env = dict(setting.findall(f"{unit['Environment']}\n{text}"))
+        env["CREDENTIALS_DIRECTORY"] = str(credentials)
+        line = re.sub(r"\$\{?(\w+)\}?", lambda found: env.get(found[1], ""), unit["ExecStart"])
+        self.archiver = Process(*line.split()[1:], inside=self.inside, **env)
+
     def stop(self):
         assert self.node, "the service does not run"
         assert self.node.stop(timeout=120) == 0, "".join(self.node.stderr)
@@ -104,6 +121,8 @@ class Machine:
         return json.loads(text)
 
     def lose(self):
+        if self.archiver:
+            self.archiver.kill()
         if self.node:
             self.node.kill()
             self.node = None

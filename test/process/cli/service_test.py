@@ -11,8 +11,8 @@ ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
 UNIT = os.path.join(ROOT, "conf", "debros.service")
 
 
-def read_unit():
-    with open(UNIT, encoding="utf-8") as file:
+def read_unit(path=UNIT):
+    with open(path, encoding="utf-8") as file:
         return file.read()
 
 
@@ -67,12 +67,16 @@ class Service(FolderCase):
             self.assertIn(str(done.returncode), codes.split(), done.stderr)
 
     def test_systemd_verifies_it(self):
-        unit = os.path.join(self.folder, "debros.service")
+        self.verify("debros.service")
+        self.verify("debros-archive.service")
+
+    def verify(self, name):
+        unit, text = os.path.join(self.folder, name), read_unit(os.path.join(ROOT, "conf", name))
         with open(unit, "w", encoding="utf-8") as file:
-            file.write(read_unit().replace("/usr/bin/debros", os.path.abspath(DEBROS)))
+            file.write(text.replace("/usr/bin/debros", os.path.abspath(DEBROS)))
         done = subprocess.run(["systemd-analyze", "verify", unit], capture_output=True,
                               text=True, timeout=60, check=False)
-        ours = [line for line in done.stderr.splitlines() if "debros.service" in line]
+        ours = [line for line in done.stderr.splitlines() if name in line]
         self.assertEqual((done.returncode, ours), (0, []), done.stderr)
 
     def test_each_setting_stands_once(self):
