@@ -134,6 +134,7 @@ class Archive(Artefacts.Case):
         start.chmod(0o755)
         python = ["env", f"DEBROS={start}", "PYTHONPATH=process/harness", "DEBROS_BRIEF=1"]
         tests = ["gateway/server_test.py -k test_tls", "process/data/encodings_test.py"]
+        tests.append("process/data/s3_test.py")
         if not QEMU:  # it lacks options of UDP, and the program cannot start itself
             tests += ["process/network/quic_test.py", "process/cli/terminal_test.py"]
         for test in tests:

@@ -108,6 +108,7 @@ if with_cli
     'dependencies': [dep_inside, dep_debros_headers, cli_deps]}
   cli_targets = ['archive_object', 'config', 'csv', 'hrana', 'http', 'json', 'kv_lines', 'migration', 'rest', 'rqlite', 'script',
     'session_sql']
+  cli_targets += with_s3 ? ['s3_answer'] : []
   cli_fuzz_sources = []
   foreach name : cli_targets
     cli_fuzz_sources += name + '_fuzz.cpp'

@@ -49,8 +49,8 @@ foreach path : [
   'groups/group_backup', 'groups/group_members', 'groups/groups', 'groups/move',
   'groups/partition_tools', 'groups/partitions', 'groups/placement', 'groups/recovery',
   'groups/shrink', 'groups/six', 'groups/zones',
-  'harness/history',
-] + (with_quic ? ['network/quic'] : [])
+  'harness/history', 'data/archive_format',
+] + (with_quic ? ['network/quic'] : []) + (with_s3 ? ['data/s3'] : [])
   name = path.split('/')[1]
   how = {'depends': process_depends, 'suite': 'process', 'timeout': 600}
   test('process_' + name, python, args: files(path + '_test.py'), env: process_env,

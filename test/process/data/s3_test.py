@@ -1,0 +1,141 @@
+"""An archive in S3, over TLS: what is tried again, and what each refusal tells the user."""
+
+import contextlib
+import socket
+import sqlite3
+import threading
+import unittest
+from subprocess import CompletedProcess
+from unittest import mock
+
+from faulty_s3 import REGION, SECRET, Fault, FaultyS3, Request
+from harness import FolderCase, Process, run, soak
+
+PREFIX = "a b+&ü~"
+URL = f"s3://bucket/{PREFIX}"
+
+
+def refusal(status: int, code: str) -> Fault:
+    return lambda request: request.refuse(status, code)
+
+
+def answer(status: int, body: bytes = b"", lost: int = 0, **headers: str) -> Fault:
+    return lambda request: request.answer(status, body, lost, **headers)
+
+
+class S3(FolderCase):
+    server: FaultyS3
+    data: str
+    key: str
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.server = FaultyS3(cls.folder)
+        cls.addClassCleanup(cls.server.close)
+        cls.data, cls.key = f"{cls.folder}/node", f"{cls.folder}/archive.key"
+        run("init", "--data-dir", cls.data)
+        run("identity", "new", cls.key)
+        node = Process("node", "--data-dir", cls.data, "--listen", "/ip4/127.0.0.1/tcp/0")
+        cls.addClassCleanup(node.kill)
+        node.wait_ready()
+        run("query", "--node", cls.data, "CREATE TABLE t AS SELECT randomblob(1500000) AS x")
+        cls.server.faults = {"PUT": [refusal(503, "SlowDown"), refusal(400, "RequestTimeout")]}
+        for n in range(3):
+            run("query", "--node", cls.data, "INSERT INTO t VALUES (?)", n)
+            done = cls.archive("run", URL, "--once", "--node", cls.data)
+            assert done.returncode == 0, done.stderr
+
+    @classmethod
+    def archive(cls, *words: str, **more: str) -> CompletedProcess[str]:
+        return run("archive", *words, "--key", cls.key, **cls.server.variables | more)
+
+    def setUp(self) -> None:
+        self.server.faults = {}
+
+    def check_the_data(self) -> None:
+        file = f"{self.folder}/copy.db"
+        done = self.archive("extract", URL, file, "--of", "default", "--replace")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        with contextlib.closing(sqlite3.connect(file)) as db:
+            self.assertEqual(db.execute("SELECT sum(length(x)) FROM t").fetchone(), (1500003,))
+
+    def test_the_data_comes_back_through_errors_that_pass(self) -> None:
+        self.server.objects[f"{PREFIX}/log/"] = b""
+        self.server.faults = {
+            "GET": [answer(200, b"cut", lost=9), refusal(500, "InternalError")],
+            "LIST": [answer(502, b"<html>"), answer(429)],
+        }
+        self.check_the_data()
+        self.assertFalse(any(self.server.faults.values()))
+
+    def test_a_server_may_list_in_any_order(self) -> None:
+        with mock.patch.object(self.server, "reverses", True):
+            self.check_the_data()
+
+    @soak
+    def test_a_list_that_is_too_long_to_hold(self) -> None:
+        names = [f"{PREFIX}/log/0-{n:0900}" for n in range(10000)]
+        self.enterContext(mock.patch.dict(self.server.objects, dict.fromkeys(names, b"")))
+        self.enterContext(mock.patch.object(self.server, "page_size", 1000))
+        self.check_the_data()
+
+    def test_a_wrong_setting_is_named(self) -> None:
+        for name in self.server.variables:
+            done = self.archive("status", URL, **{name: "wrong"})
+            self.fails(done, 2 if name == "AWS_ENDPOINT_URL" else 3, name)
+            self.assertNotIn(SECRET, done.stderr)
+        self.fails(self.archive("status", URL, AWS_REGION=""), 3, f"AWS_REGION={REGION}")
+        self.fails(self.archive("status", URL, AWS_CA_BUNDLE=""), 3, "certificate")
+        self.fails(self.archive("status", "s3://other"), 4, "create the bucket other")
+
+    def test_a_refusal_is_not_tried_again(self) -> None:
+        for fault, code, words in (
+            (refusal(403, "RequestTimeTooSkewed"), 3, "set the clock"),
+            (refusal(403, "AccessDenied"), 3, "rights"),
+            (answer(301, x_amz_bucket_region="far-1"), 3, "AWS_REGION=far-1"),
+            (answer(404, b"<html>"), 1, "AWS_ENDPOINT_URL"),
+            (answer(200, bytes(17 << 20)), 7, "larger than any object"),
+        ):
+            self.server.faults = {"LIST": [fault]}
+            self.fails(self.archive("status", URL), code, words, URL)
+
+    def test_a_wrong_list_is_no_short_list(self) -> None:
+        start, end = (
+            b"<ListBucketResult><IsTruncated>true</IsTruncated>",
+            b"</ListBucketResult>",
+        )
+        endless = start + b"<NextContinuationToken>t</NextContinuationToken>" + end
+        for body in b"<html/>", start.replace(b"true", b"false"), start + end, endless:
+            self.server.faults = {"LIST": [answer(200, body)] * 2}
+            self.fails(self.archive("status", URL), 1, "cannot list")
+
+    def test_no_other_server_gets_a_request(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as other:
+            url = f"http://127.0.0.1:{other.getsockname()[1]}"
+            self.server.faults = {"GET": [answer(302, Location=url)]}
+            done = self.archive("status", URL, https_proxy=url, no_proxy="", NO_PROXY="")
+            self.fails(done, 1, "302")
+            other.setblocking(False)
+            self.assertRaises(BlockingIOError, other.accept)
+
+    @soak
+    def test_the_attempts_end(self) -> None:
+        self.server.faults = {"GET": [refusal(503, "SlowDown")] * 100}
+        self.fails(self.archive("status", URL), 5, "SlowDown")
+
+    @soak
+    def test_a_silent_server_is_left(self) -> None:
+        ended = threading.Event()
+        self.addCleanup(ended.set)
+
+        def silence(_: Request) -> None:
+            ended.wait()
+
+        self.server.faults = {"GET": [silence]}
+        done = self.archive("status", URL)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
