@@ -160,6 +160,14 @@ groups:
           summary: "The last backup of {{ $labels.namespace }} is more than 26 hours old."
           action: Run `debros health` on the members that make backups.
 
+      - alert: DebrosOldArchive
+        expr: min by (job) (debros_health_state{check="archive"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.job }} is behind."
+          action: Read the log of `debros archive run`.
+
       - alert: DebrosLostMessages
         expr: increase(debros_pubsub_lost_total[10m]) > 0
         labels: {severity: warning}

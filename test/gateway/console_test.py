@@ -122,6 +122,7 @@ class Console(GatewayCase):
         cluster = {
             "url": self.url(1),
             "token": self.debros(*shlex.split(command)),
+            "folder": self.cluster.dir(1),
             "otherPort": self.other_port,
             "otherNodes": [self.cluster.pid(n) for n in (2, 3)],
         }

@@ -298,6 +298,21 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'debros_health_state{job="bad", instance="a", check="archive"}', values: '1x10'}
+      - {series: 'debros_health_state{job="good", instance="a", check="archive"}', values: '1x10'}
+      - {series: 'debros_health_state{job="good", instance="b", check="archive"}', values: '0x10'}
+    alert_rule_test:
+      - {alertname: DebrosOldArchive, eval_time: 4m, exp_alerts: []}
+      - alertname: DebrosOldArchive
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bad}
+            exp_annotations:
+              summary: "The archive of bad is behind."
+              action: Read the log of `debros archive run`.
+
+  - interval: 1m
+    input_series:
       - {series: 'debros_pubsub_lost_total{job="debros", instance="bad", reason="gap"}', values: '0x10 3x20'}
       - {series: 'debros_pubsub_lost_total{job="debros", instance="good", reason="gap"}', values: '7x30'}
     alert_rule_test:

@@ -1,12 +1,13 @@
 // The pages of the console in Chromium. console_test.py starts the nodes.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import http from 'node:http';
 import { after, afterEach, test } from 'node:test';
 import { OTHER_NAME, client, launch } from './browser.mjs';
 
-const { url, token, otherPort, otherNodes } = JSON.parse(process.env.DEBROS_CLUSTER);
+const { url, token, folder, otherPort, otherNodes } = JSON.parse(process.env.DEBROS_CLUSTER);
 const MARKUP = '<img/src=x/onerror=alert(1)><b>é&amp;';
 const ENDLESS = 'WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c)';
 
@@ -101,6 +102,15 @@ test('the link of debros dev opens the cluster page', async () => {
   await see('[aria-label=Members] tr:nth-child(3)');
   await see('[aria-label=Members] tr', 'Leader');
   await see('canvas[width]');
+});
+
+test('a cluster with an archive shows its age', async () => {
+  const note = (time) => execFileSync(process.env.DEBROS,
+    ['ns', 'set', '*', `archived_until=${time}`, '--node', folder], { stdio: 'pipe' });
+  await gone('.figure', 'archive');
+  note(Math.floor(Date.now() / 1000) - 7200);
+  await see('.figure', /Age of the archive2 h \d minThe archiver is late/);
+  note('');
 });
 
 test('the keyboard opens each page, a namespace and the theme', async () => {

@@ -28,7 +28,8 @@ const offline = (error, last) => banner({
 });
 
 /** @param {Reading} reading */
-function figures({ status, metrics }) {
+function figures({ status, health, metrics }) {
+  const archive = health.checks.find((check) => check.name === 'archive');
   const free = metrics.get('debros_disk_free_bytes')?.[0];
   const reached = metrics.get('debros_voters_reachable')?.[0];
   const well = metrics.get('debros_groups')?.find((sample) => sample.labels.state === 'healthy');
@@ -42,6 +43,8 @@ function figures({ status, metrics }) {
       free && `${size(free.value)} free on the disk`),
     figure('This member', capital(status.role), `Up for ${duration(status.uptime_ms)} · ` +
       `${size(sum(metrics, 'process_resident_memory_bytes'))} of memory`),
+    archive && figure('Age of the archive', duration(archive.value),
+      archive.state === 'healthy' ? 'At most, by its last report' : 'The archiver is late'),
   ];
 }
 
