@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 
 namespace cli::archive
 {
@@ -54,6 +55,17 @@ void add_to_history(History &history, const SetObject &object, uint64_t size)
     set.n_parts = object.number + (object.is_end ? 0 : 1);
 }
 
+// In an idle group, a new base has the index of the set that it replaces. And of two
+// writers, one can know more about a mark.
+void put_in_order(History &history)
+{
+std::stable_sort(history.sets.begin(), history.sets.end(), [](const Set &a, const Set &b) {
+return std::tie(a.name.group, a.name.index, a.name.time_ms) < std::tie(b.name.group, b.name.index, b.name.time_ms);
+});
+auto rank = [](const Mark &m) { return std::tuple(m.group, m.index, m.state == 0, -m.time_ms); };
+std::stable_sort(history.marks.begin(), history.marks.end(), [&](const Mark &a, const Mark &b) { return rank(a) < rank(b); });
+}
+
 void list_pages(Bucket &bucket, const std::string &folder,
                 const std::function<void(const History &)> &found)
 {
@@ -61,7 +73,8 @@ void list_pages(Bucket &bucket, const std::string &folder,
     auto turn_to = [&](const std::string &ns) {
         if (ns != history.ns) {
             if (!history.ns.empty()) {
-                found(history);
+                put_in_order(history);
+found(history);
             }
             history = {ns};
         }
@@ -122,7 +135,7 @@ std::vector<LogName> list_run(Bucket &bucket, const LogRun &run)
     return names;
 }
 
-// Two writers can store sets of one index, so it may have to try several ways.
+// Of several sets with one index, it tries the newest first.
 std::vector<const Set *> History::chain(const Set &set) const
 {
     auto place = [](const Set &s) { return std::pair(s.name.group, s.name.index); };
@@ -133,10 +146,9 @@ std::vector<const Set *> History::chain(const Set &set) const
     }
     while (!way.empty() && way.back()->name.since != 0) {
         std::pair wanted(set.name.group, way.back()->name.since);
-        auto at = std::partition_point(sets.begin(), sets.end(),
-                                       [&](const Set &s) { return place(s) < wanted; });
+        auto at = std::partition_point(sets.rbegin(), sets.rend(), [&](const Set &s) { return place(s) > wanted; });
         const Set *before = nullptr;
-        for (; before == nullptr && at != sets.end() && place(*at) == wanted; ++at) {
+        for (; before == nullptr && at != sets.rend() && place(*at) == wanted; ++at) {
             before = at->is_whole() && tried.insert(&*at).second ? &*at : nullptr;
         }
         if (before != nullptr) {

@@ -67,8 +67,8 @@ struct Set {
 // back in any group.
 struct History {
     std::string ns;
-    std::vector<Set> sets;   // by group, then index
-    std::vector<Mark> marks; // the same
+    std::vector<Set> sets;   // by group, index and time
+    std::vector<Mark> marks; // by group and index; then the one that says most
 
     // The whole sets from a base up to `set`. Empty: one of them is not there.
     std::vector<const Set *> chain(const Set &set) const;

@@ -33,7 +33,8 @@ struct Lineage {
     const Set *anchor = nullptr; // the newest good set before the cut
     const Set *newest = nullptr; // good set
     uint64_t floor = max_index;  // the index of the oldest base that stays
-    bool has_come = false;
+    std::set<const Set *> bases; // that stay
+bool has_come = false;
 
     bool has_ended() const
     {
@@ -220,6 +221,7 @@ class Retention
                 lineage.anchor = old ? &*set : lineage.anchor;
                 if (!old || !lineage.has_ended()) {
                     lineage.floor = std::min(lineage.floor, chain.front()->name.index);
+lineage.bases.insert(chain.front());
                 }
             }
         }
@@ -278,8 +280,7 @@ class Retention
         std::vector<const Set *> found;
         for (auto set = history.sets.rbegin(); set != history.sets.rend(); ++set) {
             const SetName &name = set->name;
-            bool is_before = name.index < lineage.floor ||
-                             (name.index == lineage.floor && name.since != 0);
+            bool is_before = name.index <= lineage.floor && lineage.bases.count(&*set) == 0;
             bool is_given_up = !set->has_end && lineage.newest != nullptr &&
                                name.index <= lineage.newest->name.index;
             if (name.group == group && is_old(name, lineage.edge) &&

@@ -473,11 +473,14 @@ static void each_offered_moment_is_right_in_a_storm(void **)
     uint64_t n_seeds = more != nullptr ? std::strtoull(more, nullptr, 10) : 2;
     int n_failed = 0;
     for (uint64_t seed = 0; seed < n_seeds; seed++) {
-        try {
-            Storm().run(seed);
+        Storm storm;
+try { storm.run(seed);
         } catch (const std::runtime_error &error) {
             std::fprintf(stderr, "seed %d: %s\n", int(seed), error.what());
-            n_failed++;
+            for (const std::string &name : storm.bucket.names("")) {
+std::printf("seed %d: %s\n", int(seed), name.c_str());
+}
+n_failed++;
         }
     }
     assert_int_equal(n_failed, 0);
