@@ -59,11 +59,16 @@ void add_to_history(History &history, const SetObject &object, uint64_t size)
 // writers, one can know more about a mark.
 void put_in_order(History &history)
 {
-std::stable_sort(history.sets.begin(), history.sets.end(), [](const Set &a, const Set &b) {
-return std::tie(a.name.group, a.name.index, a.name.time_ms) < std::tie(b.name.group, b.name.index, b.name.time_ms);
-});
-auto rank = [](const Mark &m) { return std::tuple(m.group, m.index, m.state == 0, -m.time_ms); };
-std::stable_sort(history.marks.begin(), history.marks.end(), [&](const Mark &a, const Mark &b) { return rank(a) < rank(b); });
+    std::stable_sort(history.sets.begin(), history.sets.end(),
+                     [](const Set &a, const Set &b) {
+                         return std::tie(a.name.group, a.name.index, a.name.time_ms) <
+                                std::tie(b.name.group, b.name.index, b.name.time_ms);
+                     });
+    auto rank = [](const Mark &m) {
+        return std::tuple(m.group, m.index, m.state == 0, -m.time_ms);
+    };
+    std::stable_sort(history.marks.begin(), history.marks.end(),
+                     [&](const Mark &a, const Mark &b) { return rank(a) < rank(b); });
 }
 
 void list_pages(Bucket &bucket, const std::string &folder,
@@ -74,7 +79,7 @@ void list_pages(Bucket &bucket, const std::string &folder,
         if (ns != history.ns) {
             if (!history.ns.empty()) {
                 put_in_order(history);
-found(history);
+                found(history);
             }
             history = {ns};
         }
@@ -146,7 +151,8 @@ std::vector<const Set *> History::chain(const Set &set) const
     }
     while (!way.empty() && way.back()->name.since != 0) {
         std::pair wanted(set.name.group, way.back()->name.since);
-        auto at = std::partition_point(sets.rbegin(), sets.rend(), [&](const Set &s) { return place(s) > wanted; });
+        auto at = std::partition_point(sets.rbegin(), sets.rend(),
+                                       [&](const Set &s) { return place(s) > wanted; });
         const Set *before = nullptr;
         for (; before == nullptr && at != sets.rend() && place(*at) == wanted; ++at) {
             before = at->is_whole() && tried.insert(&*at).second ? &*at : nullptr;

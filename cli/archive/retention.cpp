@@ -34,7 +34,7 @@ struct Lineage {
     const Set *newest = nullptr; // good set
     uint64_t floor = max_index;  // the index of the oldest base that stays
     std::set<const Set *> bases; // that stay
-bool has_come = false;
+    bool has_come = false;
 
     bool has_ended() const
     {
@@ -50,11 +50,17 @@ bool has_come = false;
 };
 using Lineages = std::map<uint32_t, Lineage>;
 
-// Reads all pages as a restore would. Throws BadObject.
-void read_chain(const Store &store, const std::vector<const Set *> &chain)
+// Reads the pages of the sets from the index `from` on, as a restore would.
+void read_chain(const Store &store, const std::vector<const Set *> &chain, uint64_t from)
 {
     std::vector<uint32_t> checksums;
-    for (const Set *set : chain) {
+    auto at = std::find_if(chain.begin(), chain.end(),
+                           [&](const Set *set) { return set->name.index >= from; });
+    if (at != chain.begin()) {
+        checksums = store.read_end(at[-1]->name, at[-1]->n_parts).checksums;
+    }
+    for (; at != chain.end(); ++at) {
+        const Set *set = *at;
         End end = store.read_end(set->name, set->n_parts);
         end.checksums = std::vector<uint32_t>();
         checksums.resize(end.n_pages);
@@ -221,7 +227,7 @@ class Retention
                 lineage.anchor = old ? &*set : lineage.anchor;
                 if (!old || !lineage.has_ended()) {
                     lineage.floor = std::min(lineage.floor, chain.front()->name.index);
-lineage.bases.insert(chain.front());
+                    lineage.bases.insert(chain.front());
                 }
             }
         }
@@ -233,13 +239,14 @@ lineage.bases.insert(chain.front());
         return all;
     }
 
-    bool prove(const History &history, const Lineage &lineage, const Set &set)
+    bool prove(const History &history, const Lineage &lineage, const Set &set,
+               uint64_t from = 0)
     {
-        auto [proof, is_new] = proofs_.try_emplace(&set, true);
+        auto [proof, is_new] = proofs_.try_emplace({&set, from}, true);
         if (is_new) {
             auto chain = history.chain(set);
             try {
-                read_chain(store_, chain);
+                read_chain(store_, chain, from);
             } catch (const BadObject &bad) {
                 warn(bad);
                 proof->second = false;
@@ -280,7 +287,8 @@ lineage.bases.insert(chain.front());
         std::vector<const Set *> found;
         for (auto set = history.sets.rbegin(); set != history.sets.rend(); ++set) {
             const SetName &name = set->name;
-            bool is_before = name.index <= lineage.floor && lineage.bases.count(&*set) == 0;
+            bool is_before =
+                name.index <= lineage.floor && lineage.bases.count(&*set) == 0;
             bool is_given_up = !set->has_end && lineage.newest != nullptr &&
                                name.index <= lineage.newest->name.index;
             if (name.group == group && is_old(name, lineage.edge) &&
@@ -300,10 +308,14 @@ lineage.bases.insert(chain.front());
         if (lineage.anchor == nullptr) {
             return false;
         }
+        if (takes_sets) {
+            return prove(history, lineage, *lineage.anchor);
+        }
         // The log before a set is a second way to its state, if there is an earlier set.
         bool takes_log = lineage.edge->oldest <= lineage.anchor->name.index &&
                          lineage.anchor != &history.sets.front();
-        return !(takes_sets || takes_log) || prove(history, lineage, *lineage.anchor);
+        return !takes_log ||
+               prove(history, lineage, *lineage.anchor, lineage.edge->oldest);
     }
 
     void remove_set(const Set &set)
@@ -436,7 +448,7 @@ lineage.bases.insert(chain.front());
     Logs logs_;
     int64_t cut_ms_ = 0;
     std::map<uint32_t, Edge> edges_;
-    std::map<const Set *, bool> proofs_; // of one namespace
+    std::map<std::pair<const Set *, uint64_t>, bool> proofs_; // of one namespace
 };
 
 } // namespace

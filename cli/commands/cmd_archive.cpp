@@ -26,7 +26,8 @@ namespace
 
 using std::chrono::milliseconds;
 
-constexpr int64_t stop_check_ms = 200;
+constexpr int stop_check_ms = 100;
+constexpr milliseconds stop_patience{2000};
 constexpr std::chrono::minutes longest_round{15};
 
 struct Args : Options {
@@ -101,9 +102,48 @@ class Calls
     std::atomic<bool> stops_{false};
 };
 
+// Takes SIGINT and SIGTERM. The archive is valid at each moment, so it ends the program if
+// a long step, such as a listing, does not end soon.
+class SignalWatch
+{
+  public:
+    explicit SignalWatch(int code) : thread_([this, code] { watch(code); })
+    {
+    }
+    ~SignalWatch()
+    {
+        is_over_ = true;
+        thread_.join();
+    }
+    bool has_signal() const
+    {
+        return has_signal_;
+    }
+
+  private:
+    void watch(int code)
+    {
+        while (!is_over_ && !has_signal_) {
+            has_signal_ = signals_.next(stop_check_ms) != 0;
+        }
+        auto end = std::chrono::steady_clock::now() + stop_patience;
+        while (!is_over_) {
+            if (signals_.next(stop_check_ms) != 0 ||
+                std::chrono::steady_clock::now() > end) {
+                std::_Exit(code);
+            }
+        }
+    }
+
+    Signals signals_{SIGINT, SIGTERM};
+    std::atomic<bool> has_signal_{false};
+    std::atomic<bool> is_over_{false};
+    std::thread thread_;
+};
+
 // False: a signal has ended it.
-bool drive(archive::Archiver &archiver, archive::JobThreads &threads, Signals &signals,
-           bool once)
+bool drive(archive::Archiver &archiver, archive::JobThreads &threads,
+           const SignalWatch &watch, bool once)
 {
     LogWriter log("", false);
     auto say = [&](bool is_warning, const std::string &text) {
@@ -111,7 +151,7 @@ bool drive(archive::Archiver &archiver, archive::JobThreads &threads, Signals &s
                    is_warning ? DEBROS_LOG_WARN : DEBROS_LOG_INFO, "archive", "", text});
     };
     bool was_complete = false;
-    while (!archiver.is_finished() && signals.next(0) == 0) {
+    while (!archiver.is_finished() && !watch.has_signal()) {
         archive::Now now = read_clocks();
         while (auto job = archiver.poll(now)) {
             threads.start(std::move(job));
@@ -149,7 +189,8 @@ int run(const Args &args)
 #ifdef __GLIBC__
     ::mallopt(M_ARENA_MAX, 1); // Otherwise each thread would keep its large buffers.
 #endif
-    Signals signals({SIGINT, SIGTERM});
+    int code_of_signal = args.once ? exit_interrupted : exit_done;
+    SignalWatch watch(code_of_signal);
     Session session(args);
     Calls calls(session.node().handle());
     archive::ClientSource source(
@@ -163,8 +204,8 @@ int run(const Args &args)
         calls.stop();
         bucket->cancel();
     });
-    if (!drive(archiver, threads, signals, args.once)) {
-        return args.once ? exit_interrupted : exit_done;
+    if (!drive(archiver, threads, watch, args.once)) {
+        return code_of_signal;
     }
     write_stdout(
         render_record(format, {{"archived_until"},

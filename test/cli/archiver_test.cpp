@@ -338,6 +338,19 @@ static void retention_needs_a_good_copy(void **)
     }
 }
 
+static void the_log_stays_that_leads_past_a_damaged_set(void **)
+{
+    World w;
+    w.settings.keep_ms = 3 * day_ms;
+    w.restart();
+    w.pass(30, "shop");
+    SetName set = list_history(w.bucket, "shop").sets.at(1).name;
+    w.bucket.objects.at(set.part(0))[30] ^= 1;
+    w.pass(5 * 24);
+    assert_true(w.has_said((set.part(0) + " is damaged").c_str()));
+    assert_true(list_logs(w.bucket)[0].oldest().first < set.index);
+}
+
 static void wrong_clocks_and_a_refused_delete_take_nothing(void **)
 {
     for (int fault = 0; fault < 5; fault++) {
@@ -460,7 +473,7 @@ struct Storm : World {
             }
         }
         restart();
-        pass(1);
+        pass(2);
         for (const std::string &ns : cluster.namespaces()) {
             check_now(ns);
         }
@@ -474,13 +487,14 @@ static void each_offered_moment_is_right_in_a_storm(void **)
     int n_failed = 0;
     for (uint64_t seed = 0; seed < n_seeds; seed++) {
         Storm storm;
-try { storm.run(seed);
+        try {
+            storm.run(seed);
         } catch (const std::runtime_error &error) {
             std::fprintf(stderr, "seed %d: %s\n", int(seed), error.what());
             for (const std::string &name : storm.bucket.names("")) {
-std::printf("seed %d: %s\n", int(seed), name.c_str());
-}
-n_failed++;
+                std::printf("seed %d: %s\n", int(seed), name.c_str());
+            }
+            n_failed++;
         }
     }
     assert_int_equal(n_failed, 0);
@@ -501,6 +515,7 @@ int main()
         cmocka_unit_test(each_lost_object_is_made_up_for),
         cmocka_unit_test(retention_keeps_the_time_and_a_day_more),
         cmocka_unit_test(retention_needs_a_good_copy),
+        cmocka_unit_test(the_log_stays_that_leads_past_a_damaged_set),
         cmocka_unit_test(wrong_clocks_and_a_refused_delete_take_nothing),
         cmocka_unit_test(once_ends_with_all_or_with_an_error),
         cmocka_unit_test(each_offered_moment_is_right_in_a_storm),

@@ -4,7 +4,7 @@ if not with_cli
 endif
 test_programs += {'cli_tests': {
   'files': ['byte_text', 'completion', 'config', 'config_bad', 'csv_columns', 'csv_dialect', 'csv_reader', 'diagnosis', 'encoding', 'errors', 'kv_lines', 'lines', 'log', 'manual', 'migration', 'nearest', 'options', 'output', 'params', 'plain_insert', 'script_keeper',
-            'settings', 'splitter', 'sqlite3_script', 'terminal'],
+            'archiver', 'settings', 'splitter', 'sqlite3_script', 'terminal'],
   'ending': '.cpp', 'include_directories': ['cli', 'cpp'],
   'cpp_args': ['-DORIGINAL="' + meson.current_source_dir() / 'original' + '"',
                '-DCONF="' + meson.project_source_root() / 'conf' + '"',
