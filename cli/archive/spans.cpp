@@ -73,6 +73,28 @@ const Mark *arrival_of(const History &history, const Mark &left)
     return nullptr;
 }
 
+// Whether it has no change from `first` on, and before the run. Of objects that overlap,
+// only one may know the set by which retention has decided.
+bool is_idle_before(Timeline &timeline, const LogRun &run, const std::string &ns,
+                    uint64_t first)
+{
+    auto proves = [&](const LogName &name) {
+        try {
+            auto row = timeline.row(name, ns);
+            return row && first_change(*row, first) >= run.front.first;
+        } catch (const BadObject &) {
+            return false;
+        }
+    };
+    if (proves(run.front)) {
+        return true;
+    }
+    auto names = timeline.objects(run);
+    return std::any_of(names->begin(), names->end(), [&](const LogName &name) {
+        return name.first <= run.front.last && proves(name);
+    });
+}
+
 // The name up to the end of its `n`th field behind `folder_size`, and a star.
 std::string pattern_of(const std::string &name, size_t folder_size, int n)
 {
@@ -306,13 +328,7 @@ void Timeline::pass_holes(Route &route, Leg &leg)
         while (after->front.first <= hole.last) {
             ++after;
         }
-        std::optional<Row> next;
-        try {
-            next = row(after->front, route.set.ns);
-        } catch (const BadObject &) {
-            next.reset(); // so the hole counts
-        }
-        if (next && first_change(*next, leg.first) > hole.last) {
+        if (is_idle_before(*this, *after, route.set.ns, leg.first)) {
             leg.first = hole.last + 1;
         } else if (hole.is_missing) {
             note_missing(route, log_pattern(leg.group, std::max(hole.first, leg.first)),

@@ -169,7 +169,9 @@ class Judge
             text += " " + to_string(span.from_ms) + "-" + to_string(span.until_ms);
         }
         trace(text);
-        require(kind_ != SIM_ARCHIVE_KILLS || ns == "z" || spans.size() <= 1,
+        // A new set can be ahead of the log.
+        bool has_gap = spans.size() > 1 && spans.back().from_ms < spans.back().until_ms;
+        require(kind_ != SIM_ARCHIVE_KILLS || ns == "z" || !has_gap,
                 "a kill has left a gap: " + text);
         bool must_stay = bucket_.harmed.empty() && kind_ != SIM_ARCHIVE_CLOCKS;
         for (const Span &old : std::exchange(offered_[ns], spans)) {

@@ -135,6 +135,9 @@ static int admit(struct dbr_group *group, struct dbr_archive_call *call,
         return dbr_detail_set(why, DEBROS_EINVAL, "the request is not for group %" PRIu32,
                               group->config.id);
     }
+    if (group->config.id != 0 && !group->config.access->is_open) {
+        return DEBROS_EAGAIN; /* another founder can still begin its log again */
+    }
     /* A new group has the level of the cluster only after all its replicas have run. */
     const struct dbr_access *cluster = group->config.cluster_access;
     if (!dbr_level_has_archive(group->feature_level.used) &&
