@@ -3,9 +3,8 @@ if not with_cli
   subdir_done()
 endif
 test_programs += {'cli_tests': {
-  'files': ['archive_replay', 'moment',
-            'byte_text', 'completion', 'config', 'config_bad', 'csv_columns', 'csv_dialect', 'csv_reader', 'diagnosis', 'encoding', 'errors', 'kv_lines', 'lines', 'log', 'manual', 'migration', 'nearest', 'options', 'output', 'params', 'plain_insert', 'script_keeper',
-            'settings', 'splitter', 'sqlite3_script', 'terminal'],
+  'files': ['bucket', 'byte_text', 'completion', 'config', 'config_bad', 'csv_columns', 'csv_dialect', 'csv_reader', 'diagnosis', 'encoding', 'errors', 'kv_lines', 'lines', 'log', 'manual', 'migration', 'nearest', 'options', 'output', 'params', 'plain_insert', 'script_keeper',
+            'archive_replay', 'archiver', 'moment', 'settings', 'splitter', 'sqlite3_script', 'terminal'],
   'ending': '.cpp', 'include_directories': ['cli', 'cpp'],
   'cpp_args': ['-DORIGINAL="' + meson.current_source_dir() / 'original' + '"',
                '-DCONF="' + meson.project_source_root() / 'conf' + '"',

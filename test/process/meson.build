@@ -40,7 +40,7 @@ foreach path : [
   'cli/kv', 'cli/local_node', 'cli/lock', 'cli/names', 'cli/output', 'cli/pubsub',
   'cli/service', 'cli/shell_tx', 'cli/sql', 'cli/terminal', 'cli/times',
   'data/backup', 'data/drop', 'data/dump', 'data/encodings', 'data/idle', 'data/large', 'data/read_errors',
-  'data/load', 'data/load_json', 'data/migrate', 'data/restore', 'data/retention',
+  'data/load', 'data/load_json', 'data/migrate', 'data/restore', 'data/retention', 'data/archive_run',
   'data/sqlite3', 'data/archive_restore',
   'access/admin_keys', 'access/revoke', 'access/roles', 'access/row_rules', 'access/seal',
   'access/secrets',
@@ -49,8 +49,8 @@ foreach path : [
   'groups/group_backup', 'groups/group_members', 'groups/groups', 'groups/move',
   'groups/partition_tools', 'groups/partitions', 'groups/placement', 'groups/recovery',
   'groups/shrink', 'groups/six', 'groups/zones',
-  'harness/history',
-] + (with_quic ? ['network/quic'] : [])
+  'harness/history', 'data/archive_format',
+] + (with_quic ? ['network/quic'] : []) + (with_s3 ? ['data/s3'] : [])
   name = path.split('/')[1]
   how = {'depends': process_depends, 'suite': 'process', 'timeout': 600}
   test('process_' + name, python, args: files(path + '_test.py'), env: process_env,
