@@ -101,7 +101,7 @@ class Bench:
         script = "".join(
             f"UPDATE t SET n = n + 1 WHERE rowid = {i * 7919 % rows + 1};\n" for i in range(count)
         )
-        words = (self.program, "shell")
+        words = (self.program, "sql")
         subprocess.run(words, input=script, text=True, capture_output=True, check=True)
 
     def members_cpu_s(self) -> float:
@@ -116,10 +116,11 @@ class Bench:
         return took
 
     def count(self, pattern: str) -> int:
-        return sum(1 for _ in self.bucket.glob(pattern))
+        return sum(path.is_file() for path in self.bucket.glob(pattern))
 
     def idle_puts(self, what: str) -> int:
         with self.archiver(what, "50ms"):
+            self.catch_up()
             time.sleep(1)
             before = self.count("**/*")
             time.sleep(6)
