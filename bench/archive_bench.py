@@ -99,7 +99,8 @@ class Bench:
     def write(self, count: int, rows: int) -> None:
         """One at a time, so that each write is an entry."""
         script = "".join(
-            f"UPDATE t SET n = n + 1 WHERE rowid = {i * 7919 % rows + 1};\n" for i in range(count)
+            f"UPDATE t SET n = n + 1 WHERE rowid = {i * 7919 % rows + 1};\n"
+            for i in range(count)
         )
         words = (self.program, "sql")
         subprocess.run(words, input=script, text=True, capture_output=True, check=True)

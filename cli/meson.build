@@ -45,6 +45,8 @@ cli_groups = {
     ['archive/curl_library.cpp', 'archive/s3_answer.cpp', 'archive/s3_bucket.cpp', 'archive/s3_connection.cpp']),
   'archive': [
     'archive/catalog.cpp', 'archive/format.cpp', 'archive/key.cpp', 'archive/names.cpp', 'archive/store.cpp',
+  ],
+  'archiver': [
     'archive/archiver.cpp', 'archive/client_source.cpp', 'archive/follower.cpp', 'archive/job_threads.cpp',
     'archive/retention.cpp', 'archive/set_writer.cpp', 'archive/survey.cpp', 'archive/tracker.cpp',
   ],
@@ -91,7 +93,7 @@ foreach unit, groups : {
   'archive': ['bucket', 'archive'],
   'sqltext': ['sqltext'],
   'parser': ['parser'],
-  'restore': ['restore'],
+  'restore': ['restore', 'archiver'],
   'commands': ['commands', 'doctor'],
   'control': ['shell', 'config', 'migrations', 'process', 'once', 'gateway'],
 }

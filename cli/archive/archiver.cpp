@@ -313,10 +313,10 @@ class Archiver::Machine
 
     std::unique_ptr<Job> next_round()
     {
-        size_t n_rounds = 0;
+        size_t n_rounds = 1; // Group 0 always has room: its silence would end the claim.
         size_t n_failing = 0;
         for (const auto &[id, group] : groups_) {
-            n_rounds += group.is_out;
+            n_rounds += group.is_out && id != 0;
             n_failing += group.is_out && group.n_errors > 0;
         }
         auto next = groups_.end();
@@ -324,8 +324,9 @@ class Archiver::Machine
             const GroupWork &group = at->second;
             bool has_room = n_rounds < max_rounds_at_once &&
                             (group.n_errors == 0 || n_failing < max_failing_rounds);
-            bool is_known = at->first == 0 || leader_ms_ != 0; // to be live, or not
-            if (has_room && is_known && !is_done(group) && is_due(group) &&
+            // Group 0 tells which others are live.
+            bool may_run = at->first == 0 || (has_room && leader_ms_ != 0);
+            if (may_run && !is_done(group) && is_due(group) &&
                 (next == groups_.end() || group.due_ms < next->second.due_ms)) {
                 next = at;
             }

@@ -1,4 +1,4 @@
-// What the objects hold, before compression and encryption: docs/internals/disk-format.md.
+// What objects hold, before compression and encryption: docs/internals/disk-format.md.
 #pragma once
 #include "archive/names.hpp"
 

@@ -161,7 +161,7 @@ class Retention
         return found;
     }
 
-    // The horizon that readers have known for the whole grace. So neither a shorter --keep
+    // The horizon that readers have known for all the grace. So neither a shorter --keep
     // nor a jump of the clocks takes anything at once.
     bool find_cut(const Settings &settings)
     {
@@ -264,7 +264,7 @@ class Retention
         for (const auto &[group, lineage] : all) {
             if (lineage.has_come &&
                 (lineage.anchor == nullptr || lineage.row == nullptr)) {
-                return false; // Its first moments there begin with a set of the old group.
+                return false; // Its first moments there need a set of the old group.
             }
         }
         bool has_copy = false;
@@ -311,7 +311,7 @@ class Retention
         if (takes_sets) {
             return prove(history, lineage, *lineage.anchor);
         }
-        // The log before a set is a second way to its state, if there is an earlier set.
+        // The log before a set is another way to its state, if there is an earlier set.
         bool takes_log = lineage.edge->oldest <= lineage.anchor->name.index &&
                          lineage.anchor != &history.sets.front();
         return !takes_log ||

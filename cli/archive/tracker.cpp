@@ -57,7 +57,7 @@ void Tracker::touch(const std::string &ns)
     has_news = true;
 }
 
-// Nobody tells when a namespace has left. Another group may have changed it since its last
+// Nobody says when a namespace has left. Another group may have changed it since its last
 // change here, or since the last round that has listed it.
 int64_t Tracker::sure_until(const Row &row) const
 {

@@ -1,4 +1,4 @@
-// Follows the sums of a group's namespaces through its entries, without their pages. So it
+// Follows the sums of a group's namespaces through its entries, without pages. So it
 // finds the gaps, and where a namespace leaves or comes.
 #pragma once
 #include "archive/source.hpp"

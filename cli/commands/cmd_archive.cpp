@@ -102,7 +102,7 @@ class Calls
     std::atomic<bool> stops_{false};
 };
 
-// Takes SIGINT and SIGTERM. The archive is valid at each moment, so it ends the program if
+// Takes SIGINT and SIGTERM. The archive is always valid, so it ends the program if
 // a long step, such as a listing, does not end soon.
 class SignalWatch
 {

@@ -1,4 +1,4 @@
-// A bucket in memory and a model of a cluster, so that months of an archive take a second.
+// A bucket in memory and a model of a cluster: weeks of an archive take a second.
 #pragma once
 #include "archive/archiver.hpp"
 
