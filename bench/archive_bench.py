@@ -16,7 +16,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 from move_bench import PAGES_IN_MIB, run
@@ -87,7 +87,7 @@ class Bench:
                 process.kill()
 
     def catch_up(self) -> None:
-        now = datetime.now(timezone.utc).isoformat(timespec="milliseconds")
+        now = datetime.now(UTC).isoformat(timespec="milliseconds")
         words = (self.program, "archive", "status", *self.archive, "--until", now)
         self.sql("UPDATE t SET n = n + 1 WHERE rowid = 1")
         for _ in range(PATIENCE_S):

@@ -4,7 +4,7 @@ import contextlib
 import sqlite3
 import time
 import unittest
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 from subprocess import CompletedProcess
 
@@ -13,7 +13,7 @@ from nodes import eventually
 
 
 def now() -> str:
-    moment = datetime.now(timezone.utc).isoformat(timespec="milliseconds")
+    moment = datetime.now(UTC).isoformat(timespec="milliseconds")
     time.sleep(0.003)
     return moment
 
