@@ -17,7 +17,20 @@ edit_args = dep_edit.found() ? ['-DHAVE_LIBEDIT'] : []
 
 dep_debros_headers = dep_debros_cpp.partial_dependency(includes: true, compile_args: true)
 dep_yaml = dependency('yaml-0.1', version: versions['yaml-0.1'])
-cli_deps = [dep_cli11, dep_jansson, dep_edit, dep_yaml, dep_sqlite, dep_threads,
+dep_zstd = dependency('libzstd', version: versions['libzstd'])
+dep_curl = dependency('libcurl', version: '>=7.88', required: get_option('s3'))
+dep_pugixml = dependency('pugixml', required: get_option('s3'))
+with_s3 = dep_curl.found() and dep_pugixml.found()
+s3_deps = []
+s3_args = []
+if with_s3 and get_option('link_curl')
+  s3_deps = [dep_pugixml, dep_curl]
+  s3_args = ['-DHAVE_S3', '-DLINK_CURL']
+elif with_s3
+  s3_deps = [dep_pugixml, dep_curl.partial_dependency(compile_args: true), dependency('dl')]
+  s3_args = ['-DHAVE_S3']
+endif
+cli_deps = [dep_cli11, dep_jansson, dep_edit, dep_yaml, dep_zstd, s3_deps, dep_sqlite, dep_threads,
   dep_uv, dep_session, gateway_deps, declare_dependency(include_directories: gateway_inc)]
 
 cli_groups = {
@@ -28,16 +41,28 @@ cli_groups = {
   'once': ['errors.cpp', 'folder_owner.cpp', 'help.cpp', 'manual.cpp', 'member_names.cpp',
     'nearest.cpp', 'options.cpp', 'schema.cpp', 'secrets.cpp', 'target.cpp',
     'load/file_options.cpp', 'load/http_job.cpp', 'load/load_schema.cpp'],
+  'bucket': ['archive/bucket.cpp', 'archive/folder_bucket.cpp', 'archive/s3_location.cpp'] + (not with_s3 ? [] :
+    ['archive/curl_library.cpp', 'archive/s3_answer.cpp', 'archive/s3_bucket.cpp', 'archive/s3_connection.cpp']),
+  'archive': [
+    'archive/catalog.cpp', 'archive/format.cpp', 'archive/key.cpp', 'archive/names.cpp', 'archive/store.cpp',
+  ],
+  'archiver': [
+    'archive/archiver.cpp', 'archive/client_source.cpp', 'archive/follower.cpp', 'archive/job_threads.cpp',
+    'archive/retention.cpp', 'archive/set_writer.cpp', 'archive/survey.cpp', 'archive/tracker.cpp',
+  ],
   'gateway': gateway_groups['admin'],
   'commands': ['commands/cmd_backup.cpp', 'commands/cmd_cluster.cpp', 'commands/cmd_completion.cpp',
     'commands/cmd_config.cpp', 'commands/cmd_dev.cpp', 'commands/cmd_dht.cpp', 'commands/cmd_health.cpp',
-    'commands/cmd_doctor.cpp', 'commands/cmd_recover.cpp',
+    'commands/cmd_doctor.cpp', 'commands/cmd_recover.cpp', 'commands/cmd_archive.cpp',
     'commands/cmd_identity.cpp', 'commands/cmd_kv.cpp', 'commands/cmd_load.cpp', 'commands/cmd_lock.cpp',
     'commands/cmd_group.cpp', 'commands/cmd_members.cpp', 'commands/cmd_metrics.cpp',
     'commands/cmd_migrate.cpp', 'commands/cmd_move.cpp', 'commands/cmd_net.cpp', 'commands/cmd_node.cpp',
     'commands/cmd_ns.cpp', 'commands/cmd_pubsub.cpp', 'commands/cmd_removal.cpp',
     'commands/cmd_roles.cpp', 'commands/cmd_schema.cpp',
     'commands/cmd_requests.cpp', 'commands/cmd_seal.cpp', 'commands/cmd_sql.cpp', 'commands/cmd_verify.cpp', 'commands/cmd_watch.cpp'],
+  'restore': ['archive/extract.cpp', 'archive/fetch.cpp', 'archive/image.cpp', 'archive/moment.cpp', 'archive/replay.cpp',
+    'archive/restore_all.cpp', 'archive/spans.cpp', 'archive/system_tables.cpp', 'archive/verify.cpp',
+    'commands/cmd_archive_read.cpp'],
   'load': ['load/csv_columns.cpp', 'load/csv_dialect.cpp', 'load/csv_number.cpp', 'load/csv_reader.cpp',
     'load/dump.cpp', 'load/dumped_keys.cpp', 'load/json_columns.cpp',
     'load/json_reader.cpp', 'load/kv_files.cpp', 'load/kv_lines.cpp', 'load/load.cpp', 'load/load_csv.cpp',
@@ -65,8 +90,10 @@ cli_units = {}
 foreach unit, groups : {
   'top': ['top', 'output'],
   'load': ['load'],
+  'archive': ['bucket', 'archive'],
   'sqltext': ['sqltext'],
   'parser': ['parser'],
+  'restore': ['restore', 'archiver'],
   'commands': ['commands', 'doctor'],
   'control': ['shell', 'config', 'migrations', 'process', 'once', 'gateway'],
 }
@@ -83,17 +110,17 @@ endif
 cli_how = {'include_directories': inc, 'dependencies': [dep_debros_headers, cli_deps]}
 # What works on each byte, row or HTTP request. A program links it whole, and so first: the linker
 # keeps the first copy of a template.
-cli_hot = static_library('dbr_cli', cli_units['top'], cli_units['load'], cli_units['sqltext'], gateway_sources,
-  cpp_args: edit_args, kwargs: cli_how)
+cli_hot = static_library('dbr_cli', cli_units['top'], cli_units['load'], cli_units['sqltext'], cli_units['archive'],
+  gateway_sources, cpp_args: edit_args + s3_args, kwargs: cli_how)
 # The rest mostly waits for a node. With -Og, the compiler needs half of the time.
 # The build ends with these units, so the shortest is the last.
 cold_args = get_option('optimization') == '2' ? cxx.get_supported_arguments('-Og', '-Wno-maybe-uninitialized') : []
-cli_cold = static_library('dbr_cli_cold', cli_units['commands'], cli_units['control'], cli_units['parser'],
+cli_cold = static_library('dbr_cli_cold', cli_units['commands'], cli_units['control'], cli_units['restore'], cli_units['parser'],
   cpp_args: edit_args + cold_args, kwargs: cli_how)
 cli_parts = [cli_hot, cli_cold]
 # With the SQL functions of a node, for the files that users bring, and the key of an HTTP token.
-dep_cli = declare_dependency(link_with: [cli_parts, lib_db, lib_vfs, lib_files, lib_os, lib_command, lib_access, lib_multi, lib_crypto, lib_base],
-  dependencies: [dep_debros_cpp, cli_deps, dep_iconv, dep_sqlite_static],
+dep_cli = declare_dependency(link_with: [cli_parts, lib_db, lib_pages, lib_vfs, lib_files, lib_os, lib_command, lib_access, lib_multi, lib_crypto, lib_base],
+  dependencies: [dep_debros_cpp, cli_deps, dep_iconv, dep_sqlite_static, dep_proto],
   include_directories: '.')
 # The library is found from where the program is installed, wherever that is.
 to_top = []

@@ -137,7 +137,7 @@ class Archive(Artefacts.Case):
         tests = ["gateway/server_test.py -k test_tls"]
         if not QEMU:  # it lacks options of UDP, and the program cannot start itself
             tests += ["process/network/quic_test.py", "process/cli/terminal_test.py"]
-            tests += ["process/data/encodings_test.py"]
+            tests += ["process/data/encodings_test.py", "process/data/s3_test.py"]
         for test in tests:
             with self.subTest(test):
                 output(*python, sys.executable, *test.split(), cwd=ROOT / "test")

@@ -5,6 +5,7 @@
 fuzz_targets = [
   'access',
   'activity',
+  'archiver_message',
   'backup_trailer',
   'base58',
   'group_report',
@@ -105,8 +106,9 @@ endforeach
 if with_cli
   config_parts = {'link_with': cli_parts, 'include_directories': '../../cli',
     'dependencies': [dep_inside, dep_debros_headers, cli_deps]}
-  cli_targets = ['config', 'csv', 'hrana', 'http', 'json', 'kv_lines', 'migration', 'rest', 'rqlite', 'script',
+  cli_targets = ['archive_object', 'config', 'csv', 'hrana', 'http', 'json', 'kv_lines', 'migration', 'rest', 'rqlite', 'script',
     'session_sql']
+  cli_targets += with_s3 ? ['s3_answer'] : []
   cli_fuzz_sources = []
   foreach name : cli_targets
     cli_fuzz_sources += name + '_fuzz.cpp'
