@@ -50,7 +50,7 @@ sqlite_args += '-DSQLITE_DEFAULT_MEMSTATUS=0'
 foreach name : ['ALLOW_ROWID_IN_VIEW', 'ENABLE_COLUMN_METADATA', 'ENABLE_DBSTAT_VTAB', 'ENABLE_FTS3_PARENTHESIS',
                 'ENABLE_FTS4', 'ENABLE_FTS5', 'ENABLE_MATH_FUNCTIONS', 'ENABLE_RTREE', 'ENABLE_STMTVTAB',
                 'ENABLE_UPDATE_DELETE_LIMIT', 'LIKE_DOESNT_MATCH_BLOBS', 'MAX_VARIABLE_NUMBER=250000',
-                'SECURE_DELETE', 'SOUNDEX', 'THREADSAFE=1', 'USE_URI']
+                'ENABLE_PREUPDATE_HOOK', 'SECURE_DELETE', 'SOUNDEX', 'THREADSAFE=1', 'USE_URI']
   sqlite_args += '-DSQLITE_' + name
 endforeach
 sqlite_changed = custom_target(input: sqlite_source / 'sqlite3.c', output: 'sqlite3.c', capture: true,
