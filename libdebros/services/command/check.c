@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "command/description.h"
+#include "command/streams.h"
 #include "command/tx.h"
 
 #define WRONG_TYPE  "a parameter has the wrong type"
@@ -66,6 +67,9 @@ static const char *check_limit(enum dbr_param param, const debros_value *value)
 
 static const char *check_param(enum dbr_param param, const debros_value *value, int *err)
 {
+    if (param >= DBR_PARAM_STREAM) {
+        return dbr_stream_check(param, value, err);
+    }
     const char *wrong = check_form(param, value);
     *err = wrong != NULL ? DEBROS_EINVAL : DEBROS_ELIMIT;
     return wrong != NULL ? wrong : check_limit(param, value);
@@ -155,7 +159,7 @@ bool dbr_sql_may_be_long(const struct dbr_sql_transaction *transaction)
     for (size_t i = 0; i < transaction->n_statements; i++) {
         enum dbr_command_type type = dbr_command_type(transaction->statements[i].sql);
         if (type != DBR_CMD_SQL && type != DBR_CMD_TX && type != DBR_CMD_RAW &&
-            type != DBR_CMD_DESCRIBE) {
+            type != DBR_CMD_DESCRIBE && !dbr_command_is_stream(type)) {
             return transaction->n_statements == 1 &&
                    (type == DBR_CMD_KV_CLEAR || type == DBR_CMD_KV_EXPIRE ||
                     type == DBR_CMD_RESTORE);
@@ -222,5 +226,6 @@ bool dbr_command_has_keys(enum dbr_command_type type)
 bool dbr_command_has_sql(enum dbr_command_type type)
 {
     return type == DBR_CMD_SQL || type == DBR_CMD_UNKNOWN ||
+           dbr_command_is_stream(type) ||
            dbr_command_place(&dbr_commands[type], DBR_PARAM_SQL) != SIZE_MAX;
 }

@@ -16,6 +16,15 @@
 #define KEYS    DBR_PARAM_KEYS
 #define ANY     DBR_PARAM_ANY
 
+#define STREAM   DBR_PARAM_STREAM
+#define CONSUMER DBR_PARAM_CONSUMER
+#define RECEIPT  DBR_PARAM_RECEIPT
+#define LABEL    DBR_PARAM_LABEL
+#define UNSIGNED DBR_PARAM_UNSIGNED
+#define TIME     DBR_PARAM_TIME
+#define BATCH    DBR_PARAM_BATCH
+
+#define ADMIN   .right = DBR_FOR_ADMIN, .in_write = true
 #define READ    .right = DBR_FOR_READER, .in_query = true
 #define WRITE   .right = DBR_FOR_WRITER, .in_write = true
 #define STORE   WRITE, .stores = true
@@ -49,6 +58,34 @@ const struct dbr_command dbr_commands[DBR_COMMANDS] = {
     [DBR_CMD_UPLOAD_WRITE] = {"@upload.write", DBR_FOR_ADMIN, .in_query = true,
                               .params = {NUMBER, NUMBER, BYTES}},
     [DBR_CMD_BACKUP_END] = {"@backup.end", READ, .params = {NUMBER}},
+
+    [DBR_CMD_STREAM_APPEND] = {"@stream.append", DBR_FOR_PUBLISHER, .in_write = true,
+                               .params = {STREAM, LABEL, LABEL, DBR_PARAM_PAYLOAD},
+                               .may_be_null = 1u << 2},
+    [DBR_CMD_STREAM_TAKE] = {"@stream.take", WRITE,
+                             .params = {STREAM, CONSUMER, UNSIGNED, BATCH}},
+    [DBR_CMD_STREAM_ACK] = {"@stream.ack", WRITE, .params = {RECEIPT}},
+    [DBR_CMD_STREAM_RETRY] = {"@stream.retry", WRITE, .params = {RECEIPT, TIME}},
+    [DBR_CMD_STREAM_CREATE] = {"@stream.create", ADMIN,
+                               .params = {STREAM, TIME, UNSIGNED},
+                               .may_be_null = ~0u << 1},
+    [DBR_CMD_STREAM_CONSUMER] = {"@consumer", ADMIN,
+                                 .params = {STREAM, CONSUMER, UNSIGNED,
+                                            DBR_PARAM_ACK_WAIT, UNSIGNED,
+                                            DBR_PARAM_PENDING},
+                                 .may_be_null = ~0u << 2},
+    [DBR_CMD_STREAM_CAPTURE] = {"@stream.capture", ADMIN,
+                                .params = {STREAM, LABEL, UNSIGNED}},
+    [DBR_CMD_STREAM_TRIM] = {"@stream.trim", ADMIN, .params = {STREAM, TIME},
+                             .may_be_null = 1u << 1},
+    [DBR_CMD_STREAM_DROP] = {"@stream.drop", ADMIN, .params = {STREAM, CONSUMER},
+                             .may_be_null = 1u << 1},
+    [DBR_CMD_STREAM_READ] = {"@stream.read", READ,
+                             .params = {STREAM, UNSIGNED, BATCH, UNSIGNED}},
+    [DBR_CMD_STREAM_TAKEN] = {"@stream.taken", READ,
+                              .params = {STREAM, CONSUMER, UNSIGNED, BATCH, UNSIGNED}},
+    [DBR_CMD_STREAM_LOOK] = {"@stream.look", READ, .params = {STREAM, CONSUMER}},
+    [DBR_CMD_STREAM_LIST] = {"@stream.list", READ, .params = {STREAM}, .may_be_null = 1u},
 
     [DBR_CMD_KV_PUT] = {"@kv.put", STORE, .params = {KEY, VALUE}},
     [DBR_CMD_KV_CREATE] = {"@kv.create", STORE, .params = {KEY, VALUE}},

@@ -45,6 +45,20 @@ enum dbr_command_type {
     DBR_CMD_UPLOAD_BEGIN,
     DBR_CMD_UPLOAD_WRITE,
     DBR_CMD_BACKUP_END,
+    /* streams.h */
+    DBR_CMD_STREAM_APPEND,
+    DBR_CMD_STREAM_TAKE,
+    DBR_CMD_STREAM_ACK,
+    DBR_CMD_STREAM_RETRY,
+    DBR_CMD_STREAM_CREATE,
+    DBR_CMD_STREAM_CONSUMER,
+    DBR_CMD_STREAM_CAPTURE,
+    DBR_CMD_STREAM_TRIM,
+    DBR_CMD_STREAM_DROP,
+    DBR_CMD_STREAM_READ,
+    DBR_CMD_STREAM_TAKEN,
+    DBR_CMD_STREAM_LOOK,
+    DBR_CMD_STREAM_LIST,
     /* All from here on are key-value operations: db/kv.c. */
     DBR_CMD_KV_PUT,
     DBR_CMD_KV_CREATE,
@@ -85,13 +99,30 @@ enum dbr_param {
     DBR_PARAM_NUMBER,
     DBR_PARAM_BYTES,
     DBR_PARAM_SQL,
+    /* streams.c: texts, the payload, and numbers. */
+    DBR_PARAM_STREAM,
+    DBR_PARAM_CONSUMER,
+    DBR_PARAM_RECEIPT,
+    DBR_PARAM_LABEL,
+    DBR_PARAM_PAYLOAD,
+    DBR_PARAM_UNSIGNED,
+    DBR_PARAM_TIME,
+    DBR_PARAM_ACK_WAIT,
+    DBR_PARAM_BATCH,
+    DBR_PARAM_PENDING,
     /* These stand for all parameters from their place on. */
     DBR_PARAM_KEYS, /* DBR_KV_MANY of them; those that are not needed are NULL */
     DBR_PARAM_ANY   /* of the SQL that comes before them */
 };
 
 /* The least that a caller must be. */
-enum dbr_command_right { DBR_FOR_READER, DBR_FOR_WRITER, DBR_FOR_ADMIN, DBR_FOR_MEMBER };
+enum dbr_command_right {
+    DBR_FOR_READER,
+    DBR_FOR_PUBLISHER,
+    DBR_FOR_WRITER,
+    DBR_FOR_ADMIN,
+    DBR_FOR_MEMBER
+};
 
 #define DBR_COMMAND_PARAMS 6u
 
@@ -139,6 +170,11 @@ static inline bool dbr_command_is_rows(enum dbr_command_type type)
 static inline bool dbr_command_is_backup(enum dbr_command_type type)
 {
     return type >= DBR_CMD_BACKUP_BEGIN && type <= DBR_CMD_BACKUP_END;
+}
+
+static inline bool dbr_command_is_stream(enum dbr_command_type type)
+{
+    return type >= DBR_CMD_STREAM_APPEND && type <= DBR_CMD_STREAM_LIST;
 }
 
 /* The place of the first parameter of this kind; SIZE_MAX: the command has none. */

@@ -16,6 +16,7 @@ static const uint64_t first_version_of[] = {
     [DBR_FEATURE_CLOCK] = VERSION(0, 3, 0),     [DBR_FEATURE_SCRIPTS] = VERSION(0, 4, 0),
     [DBR_FEATURE_PAGES] = VERSION(0, 6, 0),     [DBR_FEATURE_ROLES] = VERSION(0, 7, 0),
     [DBR_FEATURE_GRANT_TTL] = VERSION(0, 8, 0), [DBR_FEATURE_STAGED] = VERSION(0, 9, 0),
+    [DBR_FEATURE_STREAMS] = VERSION(0, 9, 9),
 };
 _Static_assert(DBR_COUNT(first_version_of) == DBR_FEATURE_KNOWN + 1,
                "a version for each level");

@@ -19,11 +19,12 @@ enum dbr_sql_feature_level {
     DBR_FEATURE_ROLES,     /* 0.7: every leader checks roles, and knows the caller */
     DBR_FEATURE_GRANT_TTL, /* 0.8: every replica ends the grants that expire */
     DBR_FEATURE_STAGED,    /* 0.9: large changes and snapshots are staged */
+    DBR_FEATURE_STREAMS,   /* 0.11: every leader keeps the rules of streams */
     DBR_FEATURE_GROUPS = DBR_FEATURE_STAGED, /* 0.9: several raft groups */
-    DBR_FEATURE_KNOWN = DBR_FEATURE_STAGED   /* the newest of this program */
+    DBR_FEATURE_KNOWN = DBR_FEATURE_STREAMS  /* the newest of this program */
 };
 /* The libdebros that knows DBR_FEATURE_KNOWN. */
-#define DBR_FEATURE_VERSION "0.9"
+#define DBR_FEATURE_VERSION "0.9.9"
 
 /* A transaction of _system requires these in SQL. */
 #define DBR_LEVEL_FOR_ROLES     DBR_FEATURE_ROLES
@@ -131,6 +132,12 @@ static inline bool dbr_level_has_transactions(uint32_t level)
 static inline bool dbr_level_allows_extras_in_schema(uint32_t level)
 {
     return level >= DBR_FEATURE_GRANT_TTL;
+}
+
+/* Each possible leader guards their tables, wakes their readers and captures rows. */
+static inline bool dbr_level_has_streams(uint32_t level)
+{
+    return level >= DBR_FEATURE_STREAMS;
 }
 
 /* ---- How changes travel ---- */

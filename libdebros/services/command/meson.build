@@ -12,6 +12,7 @@ lib_command = static_library('dbr_command', files(
   'redact.c',
   'request_stats.c',
   'statement_limits.c',
+  'streams.c',
   'token.c',
   'tx.c',
   'types.c',

@@ -1,0 +1,58 @@
+/* The tables of streams. They are ordinary tables, so an admin's statements can make them
+ * again from a backup. A table is ours if it has one of these names, and the mark in its
+ * CREATE. The first stream brings the common tables, and the last one takes them away.
+ *
+ * A stream is live when its trigger and the common tables exist. A restore makes triggers
+ * last, so no rule of streams applies to its rows. */
+#ifndef DBR_DB_STREAMS_TABLES_H
+#define DBR_DB_STREAMS_TABLES_H
+
+#define DBR_STREAMS_MARK "/*debros:stream*/"
+
+/* The name of the stream follows. */
+#define DBR_STREAM_TABLE   "debros_stream_"
+#define DBR_STREAM_INDEX   "debros_ids_"
+#define DBR_STREAM_TRIGGER "debros_append_"
+
+/* For a row of sqlite_schema: it is one of our tables or triggers. */
+#define DBR_STREAMS_IS_MARKED                                                            \
+    "(name GLOB 'debros_*' AND instr(sql, '" DBR_STREAMS_MARK "'))"
+
+/* `last` is the newest message that a consumer has got, and `pending` counts its rows of
+ * debros_pending. None of them is due before `due_ms`. `gap` counts lost messages, until
+ * the next message that is taken tells of them. debros_ack is empty between
+ * statements. */
+#define DBR_STREAMS_SCHEMA                                                               \
+    "CREATE TABLE main.debros_streams(" DBR_STREAMS_MARK "name TEXT PRIMARY KEY, "       \
+    "keep_ms INTEGER NOT NULL, max_messages INTEGER NOT NULL) WITHOUT ROWID;"            \
+    "CREATE TABLE main.debros_consumers(" DBR_STREAMS_MARK "id INTEGER PRIMARY KEY, "    \
+    "stream TEXT NOT NULL, name TEXT NOT NULL, ack_wait_ms INTEGER NOT NULL, "           \
+    "attempts INTEGER NOT NULL, max_pending INTEGER NOT NULL, last INTEGER NOT NULL, "   \
+    "pending INTEGER NOT NULL, due_ms INTEGER NOT NULL, gap INTEGER NOT NULL, "          \
+    "UNIQUE(stream, name));"                                                             \
+    "CREATE TABLE main.debros_pending(" DBR_STREAMS_MARK "consumer INTEGER, "            \
+    "seq INTEGER, take INTEGER NOT NULL, attempt INTEGER NOT NULL, "                     \
+    "due_ms INTEGER NOT NULL, gap INTEGER NOT NULL, PRIMARY KEY(consumer, seq)) "        \
+    "WITHOUT ROWID;"                                                                     \
+    "CREATE TABLE main.debros_captures(" DBR_STREAMS_MARK "stream TEXT, "                \
+    "name TEXT COLLATE NOCASE, PRIMARY KEY(stream, name)) WITHOUT ROWID;"                \
+    "CREATE TABLE main.debros_ack(" DBR_STREAMS_MARK "receipt)"
+
+/* Each $ stands for the name of the stream. In a BEFORE trigger, a rowid that SQLite has
+ * yet to choose is -1. The trigger also keeps OR REPLACE from deleting a message. */
+#define DBR_STREAM_SCHEMA                                                                \
+    "CREATE TABLE main.debros_stream_$(" DBR_STREAMS_MARK                                \
+    "seq INTEGER PRIMARY KEY CHECK(seq > 0), time_ms INTEGER NOT NULL DEFAULT "          \
+    "(CAST((julianday('now') - 2440587.5) * 86400000 + 0.5 AS INTEGER)) "                \
+    "CHECK(typeof(time_ms) = 'integer' AND time_ms >= 0), "                              \
+    "topic TEXT NOT NULL DEFAULT '' CHECK(length(CAST(topic AS BLOB)) <= 1024), "        \
+    "id TEXT CHECK(length(CAST(id AS BLOB)) <= 1024), "                                  \
+    "payload TEXT NOT NULL CHECK(length(CAST(payload AS BLOB)) <= 1048576));"            \
+    "CREATE UNIQUE INDEX main.debros_ids_$ ON debros_stream_$(id) WHERE id IS NOT NULL;" \
+    "CREATE TRIGGER main.debros_append_$ BEFORE INSERT ON debros_stream_$ "              \
+    "WHEN NEW.seq <> -1 OR NEW.id IS NOT NULL BEGIN " DBR_STREAMS_MARK                   \
+    "SELECT RAISE(ABORT, 'a message gets the next number: leave out seq') "              \
+    "WHERE NEW.seq NOT IN (-1, (SELECT ifnull(max(seq), 0) + 1 FROM debros_stream_$)); " \
+    "SELECT RAISE(IGNORE) FROM debros_stream_$ WHERE id = NEW.id; END"
+
+#endif
