@@ -51,6 +51,24 @@ void dbr_changes_note(struct dbr_db *db, const debros_value *key,
     }
 }
 
+void dbr_changes_wake(struct dbr_db *db, const char *stream, enum dbr_wake_kind kind)
+{
+    char text[DBR_WAKE_KEY_SIZE];
+    debros_bytes key = dbr_wake_key(text, stream, kind);
+    for (const struct dbr_change *c = db->wakes.first; c != NULL; c = c->next) {
+        if (dbr_bytes_equal(c->key, key)) {
+            return;
+        }
+    }
+    struct dbr_moment at = {.deletion = DBR_WAKE_DELETION};
+    struct dbr_change *wake = dbr_change_create(at, db->ns, key, NULL);
+    if (wake != NULL) {
+        dbr_changes_add(&db->wakes, wake);
+    } else {
+        db->lost_changes = true;
+    }
+}
+
 static debros_bytes blob(sqlite3_value *value)
 {
     const void *data = sqlite3_value_blob(value);
@@ -86,12 +104,18 @@ int dbr_changes_begin(struct dbr_db *db)
 
 void dbr_changes_take(struct dbr_db *db, struct dbr_changes *out)
 {
+    struct dbr_moment entry = {.index = db->index};
+    for (struct dbr_change *c = db->wakes.first; c != NULL; c = c->next) {
+        c->at = dbr_moment_deletion(entry, DBR_WAKE_DELETION);
+    }
+    dbr_changes_join(out, &db->wakes);
     dbr_changes_join(out, &db->changes);
     db->lost_changes = false;
 }
 
 void dbr_changes_drop(struct dbr_db *db)
 {
+    dbr_changes_cut(&db->wakes, NULL);
     dbr_changes_cut(&db->changes, NULL);
     db->lost_changes = false;
 }

@@ -12,6 +12,9 @@ struct dbr_moment dbr_changes_version(const struct dbr_db *db);
 /* The statement has written the key, with that version. */
 void dbr_changes_note(struct dbr_db *db, const debros_value *key,
                       const debros_value *value);
+/* Those who wait for the stream look again after the commit. It is cheap to repeat. The
+ * rollback of a statement leaves it, because a false wake costs only a read. */
+void dbr_changes_wake(struct dbr_db *db, const char *stream, enum dbr_wake_kind kind);
 /* The table of keys is there: its deletions are noted from now on. SQLite's code. */
 int dbr_changes_begin(struct dbr_db *db);
 /* SQL functions for that. SQLite's code. */

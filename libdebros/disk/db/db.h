@@ -108,6 +108,7 @@ struct dbr_db {
     const char *ns;             /* whose file it is; "": nobody's */
     struct dbr_changes changes; /* of keys, since the last commit */
     uint32_t deletions;         /* of keys, in the transaction */
+    struct dbr_changes wakes;   /* of streams, each once */
     bool lost_changes;          /* memory was short for one */
     /* counters.c */
     struct dbr_counters counters;

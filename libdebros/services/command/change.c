@@ -69,10 +69,23 @@ bool dbr_moment_read(struct dbr_moment *out, debros_bytes version)
     return true;
 }
 
+debros_bytes dbr_wake_key(char out[DBR_WAKE_KEY_SIZE], const char *stream,
+                          enum dbr_wake_kind kind)
+{
+    size_t len = 0;
+    for (; stream[len] != '\0' && len < DBR_WAKE_KEY_SIZE - 2; len++) {
+        out[len] = stream[len];
+    }
+    out[len] = '/';
+    out[len + 1] = 'c';
+    return dbr_bytes(out, len + (kind == DBR_WAKE_TAKERS ? 2 : 1));
+}
+
 struct dbr_change *dbr_change_create(struct dbr_moment at, const char *ns,
                                      debros_bytes key, const debros_bytes *value)
 {
-    size_t name = strlen(ns) + 1;
+    size_t mark = at.deletion == DBR_WAKE_DELETION; /* no key has the path of a wake */
+    size_t name = mark + strlen(ns) + 1;
     size_t len = value != NULL ? value->len : 0;
     size_t size = sizeof(struct dbr_change) + name + key.len + len;
     struct dbr_change *change = dbr_malloc(size);
@@ -82,13 +95,14 @@ struct dbr_change *dbr_change_create(struct dbr_moment at, const char *ns,
     uint8_t *data = change->data;
     *change = (struct dbr_change){.at = at,
                                   .is_deletion = value == NULL,
-                                  .ns = (const char *)data,
+                                  .ns = (const char *)data + mark,
                                   .path = dbr_bytes(data, name + key.len),
                                   .key = dbr_bytes(data + name, key.len),
                                   .value = dbr_bytes(data + name + key.len, len),
                                   .size = size};
     dbr_list_init(&change->link);
-    memcpy(data, ns, name);
+    data[0] = '\0';
+    memcpy(data + mark, ns, name - mark);
     if (key.len > 0) {
         memcpy(data + name, key.data, key.len);
     }

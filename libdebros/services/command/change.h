@@ -34,6 +34,20 @@ debros_bytes dbr_moment_write(struct dbr_moment moment, uint8_t out[DBR_MOMENT_S
 /* False: it is no version. */
 bool dbr_moment_read(struct dbr_moment *out, debros_bytes version);
 
+/* A *wake* says that a stream may have changed. It travels as the deletion of a hidden
+ * key, with this number as `deletion`. Watches of keys never see it. */
+#define DBR_WAKE_DELETION UINT32_MAX
+#define DBR_WAKE_KEY_SIZE 96u
+
+enum dbr_wake_kind {
+    DBR_WAKE_READERS, /* and takers: there are new messages, or the stream is gone */
+    DBR_WAKE_TAKERS   /* a consumer has changed */
+};
+
+/* The key for readers is a prefix of that for takers. */
+debros_bytes dbr_wake_key(char out[DBR_WAKE_KEY_SIZE], const char *stream,
+                          enum dbr_wake_kind kind);
+
 /* Where a value is in the pages of its database, after the entry that has written it. If
  * the value is longer than `len`, it goes on in SQLite's overflow pages. The number of
  * the first one stands behind these bytes. */
@@ -53,12 +67,17 @@ struct dbr_change {
     struct dbr_value_place place;
     bool is_deletion;
     const char *ns;
-    debros_bytes path; /* the namespace's name, a NUL, the key */
+    debros_bytes path; /* the namespace's name, a NUL, the key; a wake has a NUL first */
     debros_bytes key;
     debros_bytes value;
     size_t size;
     uint8_t data[];
 };
+
+static inline bool dbr_change_is_wake(const struct dbr_change *change)
+{
+    return change->at.deletion == DBR_WAKE_DELETION;
+}
 
 /* Copies all. `value` NULL: a deletion. NULL: out of memory. */
 struct dbr_change *dbr_change_create(struct dbr_moment at, const char *ns,

@@ -133,6 +133,7 @@ struct wish {
     const char *ns;
     debros_bytes key;
     bool is_exact;
+    bool wants_wakes;
     struct dbr_moment after;
     uint64_t created; /* the log index of the namespace; 0: it does not exist here */
     uint64_t last;    /* it moves, and later indexes are not its own; or 0 */
@@ -159,7 +160,8 @@ static bool read_wish(struct wish *out, const struct dbr_sql *sql,
     out->last = dbr_moving_since(sql, p->transaction.ns);
     out->ns = p->transaction.ns;
     out->key = params[0].as.bytes;
-    out->is_exact = params[1].as.integer != 0;
+    out->is_exact = ((uint64_t)params[1].as.integer & DBR_WATCH_EXACT) != 0;
+    out->wants_wakes = ((uint64_t)params[1].as.integer & DBR_WATCH_WAKES) != 0;
     out->max = params[3].as.integer < DBR_WATCH_ANSWER_MAX
                    ? (size_t)params[3].as.integer
                    : DBR_WATCH_ANSWER_MAX;
@@ -215,7 +217,8 @@ static bool find_served(uint8_t out[DBR_PARTITION_SET_SIZE], const struct dbr_sq
 static bool fits(const struct wish *wish, const struct dbr_change *change)
 {
     debros_bytes key = change->key;
-    if (key.len < wish->key.len || (wish->is_exact && key.len > wish->key.len)) {
+    if (key.len < wish->key.len || (wish->is_exact && key.len > wish->key.len) ||
+        dbr_change_is_wake(change) != wish->wants_wakes) {
         return false;
     }
     return (wish->key.len == 0 || memcmp(key.data, wish->key.data, wish->key.len) == 0) &&

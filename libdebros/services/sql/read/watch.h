@@ -5,7 +5,7 @@
  * there is something; so any replica can go on where another has ended, and who is slow
  * costs nothing.
  *
- * Parameters: what the keys begin with (BLOB); whether that is the key itself (INTEGER);
+ * Parameters: what the keys begin with (BLOB); the flags below (INTEGER);
  * the moment, as a version (BLOB); how many changes at most, and how many ms to wait for
  * the first (INTEGER).
  * Answer: rows of key, value (NULL: deleted) and version. The last one has no key, but
@@ -24,6 +24,9 @@
 #include "access/pools.h"
 #include "command/change.h"
 #include "command/types.h"
+
+#define DBR_WATCH_EXACT 1u /* only the key itself */
+#define DBR_WATCH_WAKES 2u /* the wakes of streams, and no keys: command/change.h */
 
 #define DBR_WATCH_PARAMS    5u
 #define DBR_WATCH_COLUMNS   3u
