@@ -869,6 +869,71 @@ export interface Topic {
   /** A queue group. Empty: none. */
   group: string;
 }
+
+/** A message of a stream. */
+export interface StreamMessage {
+  /** Its number in the stream, from 1. */
+  seq: number;
+  /** A read can go on after it, at any node. */
+  position: string;
+  /** Of the append, by the clock of the leader. */
+  time: Date;
+  topic: string;
+  /** Empty: none. */
+  id: string;
+  payload: Buffer;
+  /** It acknowledges the message. Empty: the message was read, and not taken. */
+  receipt: string;
+  /** The consumer has got the message so many times. */
+  attempt: number;
+}
+
+/** The result of an append to a stream. */
+export interface Appended {
+  /** Of the last new message. 0: all were duplicates. */
+  seq: number;
+  /** Messages that were left out because of their id. */
+  duplicates: number;
+  /** The log entry of the write. */
+  index: number;
+}
+
+/** What a worker has taken from a stream. */
+export interface Taken {
+  messages: StreamMessage[];
+  /** Messages that `maxMessages` has deleted before their acknowledgement. */
+  gap: number;
+}
+
+/** A consumer of a stream. */
+export interface ConsumerInfo {
+  name: string;
+  /** Messages of the stream that it has not taken yet. */
+  lag: number;
+  /** Messages that are taken, and not acknowledged. */
+  pending: number;
+  /** After this time a taken message is due again. In milliseconds. */
+  ackWait: number;
+  /** After so many, a message goes to the stream of dead messages. */
+  attempts: number;
+  maxPending: number;
+}
+
+/** A stream, with its settings and consumers. */
+export interface StreamInfo {
+  name: string;
+  messages: number;
+  /** 0: nothing was appended yet. */
+  firstSeq: number;
+  lastSeq: number;
+  /** For how long it keeps a message. In milliseconds. null: for ever. */
+  keep: number | null;
+  /** 0: no limit. */
+  maxMessages: number;
+  /** It gets their row changes. */
+  tables: string[];
+  consumers: ConsumerInfo[];
+}
 // END records
 
 /** The DHT (distributed hash table). Its results can be out of date. See docs/use/network.md. */
@@ -1139,6 +1204,11 @@ export const Reason: {
   readonly MOVING: 1000029;
   /** A file of the namespace is damaged, and no replica has repaired it. */
   readonly DAMAGED: 1000030;
+  readonly NO_SUCH_STREAM: 1000031;
+  readonly NO_SUCH_CONSUMER: 1000032;
+  readonly STALE_RECEIPT: 1000033;
+  readonly CANNOT_CAPTURE: 1000034;
+  readonly NAME_IN_USE: 1000035;
 };
 
 /** `code` is the name of the error in debros.h, such as 'ENOTFOUND'. */

@@ -182,7 +182,18 @@ enum debros_reason_code {
     /* EBUSY: the time ran out while the namespace moved to another group. */
     DEBROS_REASON_MOVING = 1000029,
     /* EIO: a file of the namespace is damaged, and no replica could repair it. */
-    DEBROS_REASON_DAMAGED = 1000030
+    DEBROS_REASON_DAMAGED = 1000030,
+    /* ENOTFOUND: the stream does not exist. */
+    DEBROS_REASON_NO_SUCH_STREAM = 1000031,
+    /* ENOTFOUND: the stream has no such consumer. */
+    DEBROS_REASON_NO_SUCH_CONSUMER = 1000032,
+    /* ECONFLICT: the receipt was used, or its message was taken again. The transaction
+     * has ended, and another attempt would fail too. */
+    DEBROS_REASON_STALE_RECEIPT = 1000033,
+    /* The row changes of such a table cannot be captured. */
+    DEBROS_REASON_CANNOT_CAPTURE = 1000034,
+    /* EEXISTS: a table of the application has a name that streams need. */
+    DEBROS_REASON_NAME_IN_USE = 1000035
 };
 
 /* Explains to people why a synchronous call failed: what failed, with which value, and
@@ -1917,7 +1928,7 @@ DEBROS_API int debros_dht_table(debros_node *node, debros_dht *req, debros_dht_c
 
 /* ---- Feeds: event queues ---------------------------------------------------------- */
 
-/* A feed is a queue of events: of a subscription, of a watch, or of a large result. It
+/* A feed is a queue of events: of a subscription, watch, stream or large result. It
  * exists until you or the node close it. Its last event is CLOSED, which comes exactly
  * once. A feed has no timeout, and does not count in max_pending. The queue has a limited
  * size. There are two ways to get events:
@@ -1951,7 +1962,13 @@ enum debros_event_type {
     DEBROS_EVENT_ROWS, /* debros_sql_stream(): `rows` has the next rows */
     /* Only with a seal: a value cannot be opened. `message` or `pair` is there without
      * the value; `status` (usually EAUTH) and `detail` say why. The feed continues. */
-    DEBROS_EVENT_REFUSED
+    DEBROS_EVENT_REFUSED,
+    DEBROS_EVENT_STREAM_MESSAGE, /* debros_stream_read(): `stream_message` */
+    /* debros_stream_read(): `count` messages were deleted before you have read them. */
+    DEBROS_EVENT_STREAM_GAP,
+    /* debros_stream_read(): the position is of another history, as after a restore. Build
+     * your state again. The feed goes on after the newest message. */
+    DEBROS_EVENT_STREAM_RESYNC
 };
 
 /* This struct never gets more members, because programs use arrays of it. New data for
@@ -1985,12 +2002,26 @@ typedef struct debros_presence {
     const char *peer; /* id of the node or client */
 } debros_presence;
 
+/* A message of a stream. No text in it is NULL. Positions and receipts are opaque words
+ * that need no quotes in a shell or a URL. */
+typedef struct debros_stream_message {
+    uint64_t seq;         /* its number in the stream, from 1 */
+    const char *position; /* debros_stream_read() can go on after it, at any node */
+    int64_t time_ms;      /* Unix time of the append, by the clock of the leader */
+    const char *topic;
+    const char *id;
+    debros_bytes payload;
+    const char *receipt; /* only from debros_stream_take(), */
+    uint32_t attempt;    /* which has given it to this consumer so many times */
+    uint64_t reserved[4];
+} debros_stream_message;
+
 /* Only the library creates it: later versions can add members at the end. */
 typedef struct debros_event {
     enum debros_event_type type;
     debros_feed feed;
     const debros_message *message; /* MESSAGE, GAP; else NULL */
-    uint64_t count;                /* GAP, DROPPED */
+    uint64_t count;                /* GAP, DROPPED, STREAM_GAP */
     int status;                    /* CLOSED: 0 you have closed the feed, or the result
                                       has no more rows; ECANCELED the node stopped; EBUSY
                                       the queue was full (see DEBROS_CLOSE_WHEN_FULL);
@@ -2001,6 +2032,9 @@ typedef struct debros_event {
     const debros_result *rows;       /* ROWS; else NULL */
     int reason;                      /* CLOSED: the reason of `status`: see
                                         debros_reason() */
+    /* STREAM_MESSAGE. STREAM_GAP and STREAM_RESYNC have only the `seq` and `position`
+     * after which the feed goes on. Else NULL. */
+    const debros_stream_message *stream_message;
 } debros_event;
 
 /* `event` is valid until the callback returns. */
@@ -2210,6 +2244,195 @@ DEBROS_API int debros_topics(debros_node *node, debros_pubsub *req, debros_pubsu
 /* The programs that use gossipsub with this node (a client: with its member). */
 DEBROS_API int debros_gossip_peers(debros_node *node, debros_pubsub *req,
                                    debros_pubsub_cb cb);
+
+/* ---- Streams: messages that last -------------------------------------------------- */
+
+/* A stream is a table of its namespace. Its messages are as durable as rows, and in the
+ * order of their commits. A consumer gives each of them to one of its workers at a time,
+ * until it is acknowledged. See docs/use/streams.md. The struct debros_stream is
+ * something else: a large result in parts.
+ *
+ * Errors of all these calls: EINVAL, ELIMIT with detail; ENOTFOUND with
+ * DEBROS_REASON_NO_SUCH_STREAM or DEBROS_REASON_NO_SUCH_CONSUMER; ESTATE with
+ * DEBROS_REASON_OLD_VERSION; those of debros_sql_exec() and debros_sql_query(). */
+
+#define DEBROS_STREAM_PAYLOAD_MAX 1048576u /* bytes */
+#define DEBROS_STREAM_BATCH_MAX   1000u    /* messages or receipts of one call */
+#define DEBROS_STREAM_NOW         "now"    /* as `after`: the newest message */
+#define DEBROS_STREAM_FOREVER     UINT64_MAX /* as `keep_ms` */
+
+/* A message to append. */
+typedef struct debros_stream_post {
+    debros_bytes payload; /* SQL sees a TEXT if it is UTF-8 without a NUL, else a BLOB */
+    const char *topic;    /* NULL: "" */
+    const char *id;       /* it is not appended while the stream has a message with this
+                             id; NULL or "": none */
+    uint64_t reserved[4];
+} debros_stream_post;
+
+/* Only the library creates it: later versions can add members at the end. */
+typedef struct debros_stream_appended {
+    uint64_t seq;        /* of the last new message; 0: all were duplicates */
+    uint32_t duplicates; /* messages that were left out because of their id */
+    uint64_t index;      /* as in debros_sql */
+} debros_stream_appended;
+
+/* Only the library creates it: later versions can add members at the end. */
+typedef struct debros_stream_taken {
+    const debros_stream_message *messages;
+    size_t n_messages;
+    uint64_t gap; /* messages that `max_messages` has deleted before their ack */
+} debros_stream_taken;
+
+typedef struct debros_streams debros_streams;
+typedef void (*debros_streams_cb)(debros_streams *req, int status);
+
+struct debros_streams {
+    debros_req base;
+    const char *ns;     /* namespace; NULL: "default" */
+    const char *stream; /* in: append, read, take */
+    /* in: append */
+    const debros_stream_post *posts;
+    size_t n_posts; /* with less than 16 MiB in total */
+    /* in: read */
+    const char *after;     /* a position, a `seq` in digits, or DEBROS_STREAM_NOW; NULL or
+                              "": begin with the oldest message */
+    bool follow;           /* wait for new messages at the end */
+    debros_event_cb event; /* NULL: you call debros_next() */
+    void *event_data;
+    /* in: take */
+    const char *consumer;
+    uint32_t count;      /* at most so many messages, and 8 MiB; 0: one */
+    debros_msec wait_ms; /* for the first message, on top of the timeout; 0: no wait */
+    /* in: ack, retry */
+    const char *const *receipts;
+    size_t n_receipts;
+    uint64_t delay_ms; /* retry */
+    /* out */
+    const debros_stream_appended *appended;
+    const debros_stream_taken *taken;
+    debros_feed feed;     /* read */
+    const char *position; /* read: the feed begins after it */
+    size_t failed;        /* the post or receipt that has failed, from 1; or 0 */
+    uint64_t reserved[8];
+};
+
+/* Appends all `posts` in order, or none. */
+DEBROS_API int debros_stream_append(debros_node *node, debros_streams *req,
+                                    debros_streams_cb cb);
+/* Status 0: `feed` gets the messages behind `after`, in order and each once, as fast as
+ * you process them. Without `follow`, it closes with status 0 after the message that is
+ * the newest one now. If its member fails, another one continues. */
+DEBROS_API int debros_stream_read(debros_node *node, debros_streams *req,
+                                  debros_streams_cb cb);
+/* Takes messages for a worker of `consumer`: first those that are due again, then new
+ * ones. Status 0 without a message: none has come within `wait_ms`, or there is only a
+ * gap. While it waits, it writes nothing. If it fails or is canceled after it has taken
+ * messages, they return after `ack_wait_ms`. */
+DEBROS_API int debros_stream_take(debros_node *node, debros_streams *req,
+                                  debros_streams_cb cb);
+/* Acknowledges all `receipts`, or none. A receipt counts until it is used, or its message
+ * is taken again. After that: ECONFLICT with DEBROS_REASON_STALE_RECEIPT. */
+DEBROS_API int debros_stream_ack(debros_node *node, debros_streams *req,
+                                 debros_streams_cb cb);
+/* Makes the messages of `receipts` due in `delay_ms`. The receipts still count, so this
+ * also gives a worker more time. Errors: those of ack. */
+DEBROS_API int debros_stream_retry(debros_node *node, debros_streams *req,
+                                   debros_streams_cb cb);
+
+/* Acknowledges inside a transaction. Its parameter is the receipt, as a TEXT. What
+ * commits together with it happens once. */
+#define DEBROS_STREAM_ACK_SQL "INSERT INTO debros_ack VALUES (?)"
+
+/* `statement` points into the other members, so do not copy the struct. */
+typedef struct debros_stream_insert {
+    debros_statement statement;
+    debros_value params[8];
+    char sql[512];
+} debros_stream_insert;
+
+/* Makes the statement that appends inside a transaction. It borrows the texts and the
+ * payload of `post`. Give it to debros_sql_exec(), or to debros_tx_run() with
+ * DEBROS_TX_NO_INSERT_ID. Errors: EINVAL, ELIMIT. */
+DEBROS_API int debros_stream_statement(debros_stream_insert *out, const char *stream,
+                                       const debros_stream_post *post,
+                                       debros_detail *detail);
+
+typedef struct debros_consumer_info {
+    const char *name;
+    uint64_t lag;     /* messages of the stream that it has not taken yet */
+    uint64_t pending; /* taken, and not acknowledged */
+    uint64_t ack_wait_ms;
+    uint32_t attempts;
+    uint32_t max_pending;
+    uint64_t reserved[4];
+} debros_consumer_info;
+
+typedef struct debros_stream_info {
+    const char *name;
+    uint64_t messages;
+    uint64_t first_seq; /* both are 0 before the first append */
+    uint64_t last_seq;
+    uint64_t keep_ms;
+    uint64_t max_messages;
+    const char *const *tables; /* whose row changes it gets */
+    size_t n_tables;
+    const debros_consumer_info *consumers;
+    size_t n_consumers;
+    uint64_t reserved[4];
+} debros_stream_info;
+
+enum debros_stream_action {
+    DEBROS_STREAM_LIST,            /* fills `streams`, sorted by name */
+    DEBROS_STREAM_SHOW,            /* the same with only `stream` */
+    DEBROS_STREAM_CREATE,          /* or changes the settings */
+    DEBROS_STREAM_DROP,            /* with its messages and consumers */
+    DEBROS_STREAM_CREATE_CONSUMER, /* or changes its settings */
+    DEBROS_STREAM_DROP_CONSUMER,
+    DEBROS_STREAM_CAPTURE, /* the stream gets the row changes of `tables` */
+    DEBROS_STREAM_DROP_CAPTURE,
+    DEBROS_STREAM_TRIM /* deletes old messages now; `keep_ms` counts only this time */
+};
+
+/* The bits of `given`. */
+enum debros_stream_setting {
+    DEBROS_STREAM_KEEP = 1,
+    DEBROS_STREAM_MAX_MESSAGES = 2,
+    DEBROS_STREAM_ACK_WAIT = 4,
+    DEBROS_STREAM_ATTEMPTS = 8,
+    DEBROS_STREAM_MAX_PENDING = 16
+};
+
+typedef struct debros_stream_setup debros_stream_setup;
+typedef void (*debros_stream_setup_cb)(debros_stream_setup *req, int status);
+
+struct debros_stream_setup {
+    debros_req base;
+    const char *ns; /* namespace; NULL: "default" */
+    enum debros_stream_action action;
+    const char *stream;
+    const char *consumer;
+    const char *const *tables;
+    size_t n_tables;
+    /* A setting that is 0 stays as it is, or has its default, unless its bit is here. */
+    unsigned given;
+    uint64_t keep_ms;      /* older messages go when all consumers have acknowledged them;
+                              default 7 days */
+    uint64_t max_messages; /* more are deleted in any case; default 0: no limit */
+    uint64_t ack_wait_ms;  /* then a taken message is due again; default 30 s */
+    uint32_t attempts;     /* then a message goes to the stream NAME_dead; default 5 */
+    uint32_t max_pending;  /* taken, and not acknowledged; default 1,000 */
+    bool only_new;         /* a new consumer skips the messages that exist */
+    /* out */
+    const debros_stream_info *streams;
+    size_t n_streams;
+    uint64_t trimmed; /* messages that TRIM has deleted */
+    uint64_t reserved[8];
+};
+
+/* Runs `action`. A reader can list and show; the others need an admin. */
+DEBROS_API int debros_stream_admin(debros_node *node, debros_stream_setup *req,
+                                   debros_stream_setup_cb cb);
 
 /* ---- Seals: end-to-end encryption ------------------------------------------------- */
 

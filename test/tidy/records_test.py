@@ -16,7 +16,7 @@ TABLE = (ROOT / PATH).read_text("utf-8")
 # Besides the requests: inputs, and what each language gives its own shape.
 NO_RECORDS = re.compile(
     "debros_(bytes|config|counters|detail|event|header|kv_op|log_record|message|pair|post"
-    "|presence|recovery|req|result|rpc_id|statement|tx_scope|value)"
+    "|presence|recovery|req|result|rpc_id|statement|stream_insert|stream_post|tx_scope|value)"
 )
 
 

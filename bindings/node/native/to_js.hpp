@@ -138,6 +138,11 @@ inline Napi::Value to_js(Napi::Env env, const debros::TablePeer &r);
 inline Napi::Value to_js(Napi::Env env, const debros::Bucket &r);
 inline Napi::Value to_js(Napi::Env env, const debros::Table &r);
 inline Napi::Value to_js(Napi::Env env, const debros::Topic &r);
+inline Napi::Value to_js(Napi::Env env, const debros::StreamMessage &r);
+inline Napi::Value to_js(Napi::Env env, const debros::Appended &r);
+inline Napi::Value to_js(Napi::Env env, const debros::Taken &r);
+inline Napi::Value to_js(Napi::Env env, const debros::ConsumerInfo &r);
+inline Napi::Value to_js(Napi::Env env, const debros::StreamInfo &r);
 // END declarations
 
 template <typename T> Napi::Value to_js(Napi::Env env, const std::vector<T> &items)
@@ -795,6 +800,63 @@ inline Napi::Value to_js(Napi::Env env, const debros::Topic &r)
     object("pattern", r.pattern);
     object("peers", r.peers);
     object("group", r.group);
+    return object;
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::StreamMessage &r)
+{
+    Object object(env);
+    object("seq", r.seq);
+    object("position", r.position);
+    object("time", r.time);
+    object("topic", r.topic);
+    object("id", r.id);
+    object("payload", buffer(env, r.payload));
+    object("receipt", r.receipt);
+    object("attempt", r.attempt);
+    return object;
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::Appended &r)
+{
+    Object object(env);
+    object("seq", r.seq);
+    object("duplicates", r.duplicates);
+    object("index", r.index);
+    return object;
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::Taken &r)
+{
+    Object object(env);
+    object("messages", r.messages);
+    object("gap", r.gap);
+    return object;
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::ConsumerInfo &r)
+{
+    Object object(env);
+    object("name", r.name);
+    object("lag", r.lag);
+    object("pending", r.pending);
+    object("ackWait", r.ack_wait);
+    object("attempts", r.attempts);
+    object("maxPending", r.max_pending);
+    return object;
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::StreamInfo &r)
+{
+    Object object(env);
+    object("name", r.name);
+    object("messages", r.messages);
+    object("firstSeq", r.first_seq);
+    object("lastSeq", r.last_seq);
+    object("keep", r.keep);
+    object("maxMessages", r.max_messages);
+    object("tables", r.tables);
+    object("consumers", r.consumers);
     return object;
 }
 // END records

@@ -68,6 +68,11 @@ class Reason(enum.IntEnum):
     MOVING = 1000029
     """The time ran out while the namespace moved to another group."""
     DAMAGED = 1000030
+    NO_SUCH_STREAM = 1000031
+    NO_SUCH_CONSUMER = 1000032
+    STALE_RECEIPT = 1000033
+    CANNOT_CAPTURE = 1000034
+    NAME_IN_USE = 1000035
     """A file of the namespace is damaged, and no replica has repaired it."""
 
 

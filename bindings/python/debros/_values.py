@@ -768,6 +768,76 @@ class Topic(NamedTuple):
     """A queue group. Empty: none."""
 
 
+class StreamMessage(NamedTuple):
+    """A message of a stream."""
+
+    seq: int
+    """Its number in the stream, from 1."""
+    position: str
+    """A read can go on after it, at any node."""
+    time: float
+    """Of the append, by the clock of the leader."""
+    topic: str
+    id: str
+    """Empty: none."""
+    payload: bytes
+    receipt: str
+    """It acknowledges the message. Empty: the message was read, and not taken."""
+    attempt: int
+    """The consumer has got the message so many times."""
+
+
+class Appended(NamedTuple):
+    """The result of an append to a stream."""
+
+    seq: int
+    """Of the last new message. 0: all were duplicates."""
+    duplicates: int
+    """Messages that were left out because of their id."""
+    index: int
+    """The log entry of the write."""
+
+
+class Taken(NamedTuple):
+    """What a worker has taken from a stream."""
+
+    messages: list[StreamMessage]
+    gap: int
+    """Messages that `max_messages` has deleted before their acknowledgement."""
+
+
+class ConsumerInfo(NamedTuple):
+    """A consumer of a stream."""
+
+    name: str
+    lag: int
+    """Messages of the stream that it has not taken yet."""
+    pending: int
+    """Messages that are taken, and not acknowledged."""
+    ack_wait: float
+    """After this time a taken message is due again."""
+    attempts: int
+    """After so many, a message goes to the stream of dead messages."""
+    max_pending: int
+
+
+class StreamInfo(NamedTuple):
+    """A stream, with its settings and consumers."""
+
+    name: str
+    messages: int
+    first_seq: int
+    """0: nothing was appended yet."""
+    last_seq: int
+    keep: float | None
+    """For how long it keeps a message. None: for ever."""
+    max_messages: int
+    """0: no limit."""
+    tables: list[str]
+    """It gets their row changes."""
+    consumers: list[ConsumerInfo]
+
+
 # END records
 
 

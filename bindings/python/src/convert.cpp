@@ -805,6 +805,44 @@ py::object to_python(const debros::Topic &r)
     py::object out = record(type, r.pattern, r.peers, r.group);
     return out;
 }
+
+py::object to_python(const debros::StreamMessage &r)
+{
+    static const py::handle type = type_named("StreamMessage");
+    py::object out = record(type, r.seq, r.position, r.time, r.topic, r.id,
+        to_bytes(r.payload), r.receipt, r.attempt);
+    return out;
+}
+
+py::object to_python(const debros::Appended &r)
+{
+    static const py::handle type = type_named("Appended");
+    py::object out = record(type, r.seq, r.duplicates, r.index);
+    return out;
+}
+
+py::object to_python(const debros::Taken &r)
+{
+    static const py::handle type = type_named("Taken");
+    py::object out = record(type, r.messages, r.gap);
+    return out;
+}
+
+py::object to_python(const debros::ConsumerInfo &r)
+{
+    static const py::handle type = type_named("ConsumerInfo");
+    py::object out = record(type, r.name, r.lag, r.pending, r.ack_wait, r.attempts,
+        r.max_pending);
+    return out;
+}
+
+py::object to_python(const debros::StreamInfo &r)
+{
+    static const py::handle type = type_named("StreamInfo");
+    py::object out = record(type, r.name, r.messages, r.first_seq, r.last_seq, r.keep,
+        r.max_messages, r.tables, r.consumers);
+    return out;
+}
 // END records
 
 } // namespace binding

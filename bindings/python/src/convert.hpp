@@ -93,6 +93,11 @@ py::object to_python(const debros::TablePeer &r);
 py::object to_python(const debros::Bucket &r);
 py::object to_python(const debros::Table &r);
 py::object to_python(const debros::Topic &r);
+py::object to_python(const debros::StreamMessage &r);
+py::object to_python(const debros::Appended &r);
+py::object to_python(const debros::Taken &r);
+py::object to_python(const debros::ConsumerInfo &r);
+py::object to_python(const debros::StreamInfo &r);
 // END records
 
 template <typename T, typename F> py::list list_of(const std::vector<T> &items, F &&make)

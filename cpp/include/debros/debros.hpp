@@ -29,6 +29,7 @@
 #include "detail/secret.hpp"
 #include "detail/sql.hpp"
 #include "detail/stream.hpp"
+#include "detail/streams.hpp"
 #include "detail/tx.hpp"
 #include "detail/value.hpp"
 
@@ -53,6 +54,10 @@ class Namespace
     Pubsub pubsub() const
     {
         return Pubsub(node_, name_);
+    }
+    Streams streams() const
+    {
+        return Streams(node_, name_);
     }
     // The same namespace with end-to-end encryption. `seal` is NAME or CREATOR/NAME.
     Sealed sealed(std::string seal) const
@@ -113,6 +118,11 @@ class Node
     Pubsub pubsub() const
     {
         return ns("default").pubsub();
+    }
+
+    Streams streams() const
+    {
+        return ns("default").streams();
     }
 
     Dht dht() const

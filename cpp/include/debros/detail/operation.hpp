@@ -65,6 +65,10 @@ inline std::size_t failed_of(const debros_kv &req)
 {
     return static_cast<std::size_t>(req.number);
 }
+inline std::size_t failed_of(const debros_streams &req)
+{
+    return req.failed;
+}
 template <typename Req> std::size_t failed_of(const Req &)
 {
     return 0;

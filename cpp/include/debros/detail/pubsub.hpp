@@ -64,6 +64,7 @@ struct Event {
     Presence presence{}; // for DEBROS_EVENT_JOIN and DEBROS_EVENT_LEAVE
     Pair pair{}; // for a watched key
     int reason = 0; // for the end: see Error::reason()
+    std::optional<StreamMessage> stream_message{}; // for DEBROS_EVENT_STREAM_*
 };
 
 // How many received the published messages; the numbers of all messages are added.
@@ -128,6 +129,10 @@ inline Event from_c(const debros_event &event)
     }
     if (const debros_pair *p = event.pair) {
         out.pair = {to_string(p->key), to_string(p->value), to_string(p->version)};
+    }
+    // The events of an older library end before this member.
+    if (event.type >= DEBROS_EVENT_STREAM_MESSAGE && event.stream_message) {
+        out.stream_message = from_c(*event.stream_message);
     }
     out.reason = event.reason;
     return out;

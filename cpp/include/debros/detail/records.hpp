@@ -512,6 +512,71 @@ struct GossipPeer {
     std::uint64_t refused{};
     std::uint64_t dropped{};
 };
+
+// A message of a stream.
+struct StreamMessage {
+    // Its number in the stream, from 1.
+    std::uint64_t seq{};
+    // A read can go on after it, at any node.
+    std::string position{};
+    // Of the append, by the clock of the leader.
+    UnixTime time{};
+    std::string topic{};
+    // Empty: none.
+    std::string id{};
+    std::string payload{};
+    // It acknowledges the message. Empty: the message was read, and not taken.
+    std::string receipt{};
+    // The consumer has got the message so many times.
+    std::uint32_t attempt{};
+};
+
+// The result of an append to a stream.
+struct Appended {
+    // Of the last new message. 0: all were duplicates.
+    std::uint64_t seq{};
+    // Messages that were left out because of their id.
+    std::uint32_t duplicates{};
+    // The log entry of the write.
+    std::uint64_t index{};
+};
+
+// What a worker has taken from a stream.
+struct Taken {
+    std::vector<StreamMessage> messages{};
+    // Messages that `max_messages` has deleted before their acknowledgement.
+    std::uint64_t gap{};
+};
+
+// A consumer of a stream.
+struct ConsumerInfo {
+    std::string name{};
+    // Messages of the stream that it has not taken yet.
+    std::uint64_t lag{};
+    // Messages that are taken, and not acknowledged.
+    std::uint64_t pending{};
+    // After this time a taken message is due again.
+    std::chrono::milliseconds ack_wait{};
+    // After so many, a message goes to the stream of dead messages.
+    std::uint32_t attempts{};
+    std::uint32_t max_pending{};
+};
+
+// A stream, with its settings and consumers.
+struct StreamInfo {
+    std::string name{};
+    std::uint64_t messages{};
+    // 0: nothing was appended yet.
+    std::uint64_t first_seq{};
+    std::uint64_t last_seq{};
+    // For how long it keeps a message. None: for ever.
+    std::optional<std::chrono::milliseconds> keep{};
+    // 0: no limit.
+    std::uint64_t max_messages{};
+    // It gets their row changes.
+    std::vector<std::string> tables{};
+    std::vector<ConsumerInfo> consumers{};
+};
 // END structs
 
 namespace detail
@@ -1006,6 +1071,63 @@ inline GossipPeer from_c(const debros_gossip_peer &r)
         r.accepted,
         r.refused,
         r.dropped,
+    };
+}
+
+inline StreamMessage from_c(const debros_stream_message &r)
+{
+    return {
+        r.seq,
+        text(r.position),
+        UnixTime(std::chrono::milliseconds(r.time_ms)),
+        text(r.topic),
+        text(r.id),
+        to_string(r.payload),
+        text(r.receipt),
+        r.attempt,
+    };
+}
+
+inline Appended from_c(const debros_stream_appended &r)
+{
+    return {
+        r.seq,
+        r.duplicates,
+        r.index,
+    };
+}
+
+inline Taken from_c(const debros_stream_taken &r)
+{
+    return {
+        list<StreamMessage>(r.messages, r.n_messages, from_c),
+        r.gap,
+    };
+}
+
+inline ConsumerInfo from_c(const debros_consumer_info &r)
+{
+    return {
+        text(r.name),
+        r.lag,
+        r.pending,
+        std::chrono::milliseconds(r.ack_wait_ms),
+        r.attempts,
+        r.max_pending,
+    };
+}
+
+inline StreamInfo from_c(const debros_stream_info &r)
+{
+    return {
+        text(r.name),
+        r.messages,
+        r.first_seq,
+        r.last_seq,
+        from_silence(r.keep_ms),
+        r.max_messages,
+        strings(r.tables, r.n_tables),
+        list<ConsumerInfo>(r.consumers, r.n_consumers, from_c),
     };
 }
 // END conversions

@@ -1,6 +1,7 @@
 // Interactive transactions: read, decide, write, commit. See docs/use/transactions.md.
 #pragma once
 #include "sql.hpp"
+#include "stream_post.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -150,6 +151,19 @@ class TxRef
         return {call(detail::TxCall::runs, std::move(statements), flags),
                 detail::answer<std::vector<Rows>, debros_sql, detail::read_results>};
     }
+    // Appends a message to a stream, if the transaction commits. Throws Error for a wrong
+    // argument.
+    Operation<Done> append(const std::string &stream, std::string payload,
+                           std::string topic = "", std::string id = "") const
+    {
+        StreamPost post{std::move(payload), std::move(topic), std::move(id)};
+        return write(append_statement(stream, post));
+    }
+    // Acknowledges a message, if the transaction commits. A stale receipt ends it.
+    Operation<Done> ack(std::string receipt) const
+    {
+        return write(ack_statement(std::move(receipt)));
+    }
     // Like Sql::describe(), with the schema that the transaction sees.
     Operation<Description> describe(std::string sql) const
     {
@@ -181,6 +195,12 @@ class TxRef
     }
 
   private:
+    Operation<Done> write(Statement statement) const
+    {
+        return {
+            call(detail::TxCall::runs, {std::move(statement)}, DEBROS_TX_NO_INSERT_ID),
+            [](const detail::Call &) { return Done{}; }};
+    }
     std::shared_ptr<detail::Call> call(detail::TxCall::Step step,
                                        std::vector<Statement> statements = {},
                                        unsigned flags = 0) const
@@ -222,6 +242,8 @@ class Tx : private TxRef
         }
     }
 
+    using TxRef::ack;
+    using TxRef::append;
     using TxRef::describe;
     using TxRef::id;
     using TxRef::run;
@@ -312,7 +334,8 @@ std::invoke_result_t<F &, Tx &> Sql::transaction(F work, TxMode mode,
                 return result;
             }
         } catch (const Error &error) {
-            if (error.err() != DEBROS_ECONFLICT || attempt >= attempts) {
+            if (error.err() != DEBROS_ECONFLICT || attempt >= attempts ||
+                error.reason() == DEBROS_REASON_STALE_RECEIPT) {
                 throw;
             }
         }
