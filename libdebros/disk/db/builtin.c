@@ -29,6 +29,8 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
         " ORDER BY id",
     [DBR_BUILTIN_PAGED_CLEAR] = "DELETE FROM _debros_meta WHERE id BETWEEN 2 AND 3",
     [DBR_BUILTIN_KEYS_OFF] = "SELECT format, applied FROM _debros_meta WHERE id = ?1",
+    [DBR_BUILTIN_SINK] =
+        "INSERT OR IGNORE INTO _debros_sink SELECT 1 FROM _debros_source",
     [DBR_BUILTIN_REQUEST_LAST] = "SELECT seq + count - 1 FROM _debros_requests WHERE "
                                  "client = ?1 ORDER BY seq DESC LIMIT 1",
     [DBR_BUILTIN_REQUEST_NEXT_CLIENT] =

@@ -14,6 +14,7 @@
 #include "builtin.h"
 #include "kv.h"
 #include "multi/peer_id.h"
+#include "quiet.h"
 #include "rows.h"
 #include "script.h"
 #include "command/job.h"
@@ -62,6 +63,7 @@ struct dbr_db_budget {
     atomic_bool *is_running; /* tells the node thread of it; may be NULL */
 };
 
+struct dbr_capture;
 struct dbr_dedup;
 struct dbr_pages;
 
@@ -114,6 +116,10 @@ struct dbr_db {
     struct dbr_counters counters;
     bool schema_reads_changes; /* a trigger or view with changes() was compiled */
     bool trigger_inserts;      /* the same with an INSERT, whose defaults may call it */
+    struct dbr_quiet_sink sink;
+    /* capture/capture.c */
+    struct dbr_capture *capture; /* NULL: no stream captures a table */
+    bool knows_captures;         /* that is as the database has it */
     /* functions.c */
     bool has_supplied; /* the functions of supplied.h, extra.h and like.h */
     bool has_new_wildcards; /* the planner does not know them yet */

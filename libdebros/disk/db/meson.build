@@ -15,6 +15,7 @@ lib_db = static_library('dbr_db', files(
   'namespace_file.c',
   'orphans.c',
   'pragma.c',
+  'quiet.c',
   'rows.c',
   'run.c',
   'script.c',
