@@ -314,5 +314,9 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
     if (db->trusted || db->kv.is_named) {
         return SQLITE_OK;
     }
+    if (db->streams.exist && db->proposes != 0 &&
+        dbr_streams_authorize(db, action, a, b, schema, inner) != SQLITE_OK) {
+        return SQLITE_DENY;
+    }
     return check_action(db, action, a, b, schema, inner);
 }

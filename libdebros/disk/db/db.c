@@ -101,8 +101,9 @@ static void row_was_written(void *data, int action, const char *schema, const ch
                             sqlite3_int64 rowid)
 {
     struct dbr_db *db = data;
-    (void)schema;
-    (void)table;
+    if (db->streams.exist && action == SQLITE_INSERT && strcmp(schema, "main") == 0) {
+        dbr_streams_see_insert(db, table);
+    }
     if (action == SQLITE_INSERT && rowid > UINT32_MAX) {
         db->has_large_rowid = true;
     }
@@ -323,6 +324,7 @@ void dbr_db_close(struct dbr_db *db)
     dbr_db_clear_cache(db);
     dbr_changes_drop(db);
     dbr_stale_finish(&db->stale);
+    dbr_streams_finish(&db->streams);
     dbr_dedup_destroy(db->dedup);
     for (size_t i = 0; i < DBR_COUNT(db->internal); i++) {
         (void)sqlite3_finalize(db->internal[i]);
@@ -344,6 +346,7 @@ void dbr_db_clear_cache(struct dbr_db *db)
     db->kv.table = DBR_KV_UNKNOWN;
     db->dates_known = false; /* whoever calls this has changed the schema, or undone it */
     db->stale.is_known = false;
+    dbr_streams_forget(&db->streams);
     dbr_cache_clear(&db->cache);
 }
 
@@ -420,6 +423,7 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
     int rc = dbr_usage_allows_text(db, sql) ? dbr_dates_read_text(db, sql)
                                             : SQLITE_INTERRUPT;
     rc = rc == SQLITE_OK ? dbr_db_tell_planner(db) : rc;
+    rc = rc == SQLITE_OK && db->proposes != 0 ? dbr_streams_load(db) : rc;
     rc = rc == SQLITE_OK ? rewrite_like(db, &like, &sql) : rc;
     if (rc == SQLITE_OK && dbr_db_runs_alone(db) && !db->kv.is_named) {
         rc = dbr_catalog_rewrite(&catalog, &sql, db->sql, &db->has_catalog);
@@ -537,6 +541,14 @@ int dbr_db_size(struct dbr_db *db, uint64_t *out)
     return rc;
 }
 
+int dbr_db_time(sqlite3_int64 *out_ms, const struct dbr_db *db)
+{
+    sqlite3_vfs *vfs = NULL;
+    int rc =
+        sqlite3_file_control(db->sql, "main", SQLITE_FCNTL_VFS_POINTER, (void *)&vfs);
+    return rc == SQLITE_OK ? vfs->xCurrentTimeInt64(vfs, out_ms) : rc;
+}
+
 void dbr_db_begin_transaction(struct dbr_db *db, uint64_t seed, uint64_t index)
 {
     dbr_rng_seed(&db->rng, seed);
@@ -551,4 +563,5 @@ void dbr_db_begin_transaction(struct dbr_db *db, uint64_t seed, uint64_t index)
     db->schema_changed = false;
     dbr_usage_reset(db);
     dbr_counters_begin_transaction(db);
+    dbr_streams_begin_transaction(&db->streams);
 }

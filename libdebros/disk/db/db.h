@@ -21,6 +21,7 @@
 #include "db/reindex/stale.h"
 #include "db/statements/cache.h"
 #include "db/statements/quick.h"
+#include "db/streams/streams.h"
 #include "unreadable.h"
 #include "usage.h"
 #include "vfs/vfs.h"
@@ -103,6 +104,7 @@ struct dbr_db {
     unsigned subsec_forms;            /* a reader: those that are ours */
     char dates_fault[120]; /* "index NAME", which is on the current time; or "" */
     struct dbr_kv kv;
+    struct dbr_streams streams;
     /* cached_settings.c */
     bool may_set_search; /* FTS5 may have a statement that stores a setting */
     bool is_outdated;    /* the next batch needs a new connection */
@@ -237,6 +239,8 @@ void dbr_db_clear_cache(struct dbr_db *db);
 int dbr_db_size(struct dbr_db *db, uint64_t *out);
 /* The same with the free pages, which a copy has too. */
 int dbr_db_full_size(struct dbr_db *db, uint64_t *out);
+/* The time that SQL sees, in ms of Julian days. A replay has the same. SQLite's code. */
+int dbr_db_time(sqlite3_int64 *out_ms, const struct dbr_db *db);
 /* Puts seed, index and change counters to where a transaction begins. */
 void dbr_db_begin_transaction(struct dbr_db *db, uint64_t seed, uint64_t index);
 

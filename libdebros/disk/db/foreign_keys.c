@@ -32,20 +32,11 @@ static sqlite3_int64 id_of(const struct dbr_peer_id *caller)
     return -1 - (sqlite3_int64)(dbr_reader_le64(&reader) >> 1);
 }
 
-/* The time that SQL sees, so a replay has the same one. */
-static int read_time(sqlite3_int64 *out_ms, const struct dbr_db *db)
-{
-    sqlite3_vfs *vfs = NULL;
-    int rc =
-        sqlite3_file_control(db->sql, "main", SQLITE_FCNTL_VFS_POINTER, (void *)&vfs);
-    return rc == SQLITE_OK ? vfs->xCurrentTimeInt64(vfs, out_ms) : rc;
-}
-
 static int read_record(struct record *out, struct dbr_db *db)
 {
     sqlite3_stmt *stmt = NULL;
     *out = (struct record){.id = id_of(&db->caller)};
-    int rc = read_time(&out->now_ms, db);
+    int rc = dbr_db_time(&out->now_ms, db);
     rc = rc == SQLITE_OK ? dbr_builtin_get(db, DBR_BUILTIN_KEYS_OFF, &stmt) : rc;
     rc = rc == SQLITE_OK ? sqlite3_bind_int64(stmt, 1, out->id) : rc;
     rc = rc == SQLITE_OK ? dbr_builtin_step(db, stmt) : rc;

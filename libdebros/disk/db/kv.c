@@ -7,6 +7,7 @@
 #include "db.h"
 #include "command/command.h"
 #include "command/types.h"
+#include "db/streams/tables.h"
 
 #define WRITE                                                                            \
     "INSERT INTO _debros_kv(key, value, version) VALUES(?1, ?2, debros_version()) "
@@ -28,7 +29,7 @@
 #define USAGE                                                                            \
     "SELECT (page_count - freelist_count) * page_size, (SELECT count(*) FROM "           \
     "sqlite_schema WHERE type = 'table' AND name NOT GLOB '_debros_*' AND name NOT "     \
-    "GLOB 'sqlite_*'), "
+    "GLOB 'sqlite_*' AND NOT " DBR_STREAMS_IS_MARKED "), "
 #define PAGES   " FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
 #define KEYS_8  "?, ?, ?, ?, ?, ?, ?, ?"
 #define KEYS_32 KEYS_8 ", " KEYS_8 ", " KEYS_8 ", " KEYS_8

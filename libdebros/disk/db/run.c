@@ -117,7 +117,7 @@ static int explain(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs, 
     }
 }
 
-static int bind(sqlite3_stmt *stmt, const debros_statement *statement)
+int dbr_run_bind(sqlite3_stmt *stmt, const debros_statement *statement)
 {
     int rc = SQLITE_OK;
     for (size_t i = 0; rc == SQLITE_OK && i < statement->n_params; i++) {
@@ -211,7 +211,7 @@ static int check_indexes(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
                          const debros_statement *statement, sqlite3_stmt *stmt)
 {
     const struct dbr_stale_index *index = NULL;
-    int rc = dbr_stale_find(&index, db, stmt, statement, bind);
+    int rc = dbr_stale_find(&index, db, stmt, statement, dbr_run_bind);
     if (rc != SQLITE_OK || index == NULL) {
         return rc != SQLITE_OK ? explain(out, db, vfs, rc) : 0;
     }
@@ -289,7 +289,7 @@ static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     if (*stmt != NULL && check_indexes(out, db, vfs, statement, *stmt) != 0) {
         return out->err;
     }
-    rc = dbr_usage_allows_values(db, statement) ? bind(*stmt, statement)
+    rc = dbr_usage_allows_values(db, statement) ? dbr_run_bind(*stmt, statement)
                                                 : SQLITE_INTERRUPT;
     if (rc != SQLITE_OK) {
         explain(out, db, vfs, rc);
@@ -512,6 +512,22 @@ static int describe(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                : refuse_count(out, description.n_statements > 1);
 }
 
+/* Takes the code of a function of db/streams/streams.h. */
+static int explain_streams(struct dbr_run *out, struct dbr_db *db, int rc)
+{
+    if (rc != SQLITE_OK) {
+        explain(out, db, db->vfs, rc);
+        out->undone = db->kind == DBR_DB_APPLIER && sqlite3_get_autocommit(db->sql) != 0;
+    }
+    return out->err;
+}
+
+int dbr_run_end_transaction(struct dbr_run *out, struct dbr_db *db)
+{
+    memset(out, 0, sizeof(*out));
+    return explain_streams(out, db, dbr_streams_end_transaction(out, db));
+}
+
 static int run_any(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                    const debros_statement *statement, struct dbr_rows *rows)
 {
@@ -523,6 +539,9 @@ static int run_any(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     if (db->kind == DBR_DB_APPLIER && dbr_db_is_unreadable(db) &&
         !dbr_command_is_kv(dbr_command_type(statement->sql))) {
         return run_unreadable(out, db, vfs, statement->sql, rows);
+    }
+    if (dbr_command_is_stream(dbr_command_type(asked.sql)) && dbr_db_runs_alone(db)) {
+        return explain_streams(out, db, dbr_streams_run(out, db, statement, rows));
     }
     dbr_kv_begin(db, asked.sql);
     if (may_run_raw(db, statement)) {
@@ -538,6 +557,9 @@ static int run_any(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     dbr_vfs_hold_reader_time(false);
     db->kv.is_named = false;
     dbr_script_note(db, asked.sql);
+    if (err == 0 && db->streams.has_receipts) {
+        err = explain_streams(out, db, dbr_streams_use_receipts(out, db));
+    }
     return err;
 }
 

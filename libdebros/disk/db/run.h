@@ -19,6 +19,12 @@ struct dbr_run {
 int dbr_run(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
             const debros_statement *statement, struct dbr_rows *rows);
 
+/* After the last statement of a transaction that is to commit, if it has touched streams.
+ * Returns out->err. */
+int dbr_run_end_transaction(struct dbr_run *out, struct dbr_db *db);
+/* It borrows the parameters. SQLite's code. */
+int dbr_run_bind(sqlite3_stmt *stmt, const debros_statement *statement);
+
 /* A reader's statement whose rows are taken in parts. */
 struct dbr_run_cursor {
     struct dbr_db *db;

@@ -63,13 +63,22 @@ static bool notes_migration(const char *at)
     return strncmp(at, begin, sizeof(begin) - 1) == 0;
 }
 
+/* Else a full namespace could never be drained. The reserve bounds what a user's table of
+ * this name gets. */
+static bool acknowledges(struct dbr_sql_token insert)
+{
+    struct dbr_sql_token name = dbr_sql_token_after(dbr_sql_token_after(insert));
+    return dbr_sql_token_names(name, "DEBROS_ACK");
+}
+
 static bool grows(const char *sql)
 {
     struct dbr_sql_token verb = dbr_sql_verb(sql);
     if (dbr_sql_token_is(verb, "CREATE")) {
         return creates(verb);
     }
-    return (dbr_sql_token_is(verb, "INSERT") && !notes_migration(verb.at)) ||
+    return (dbr_sql_token_is(verb, "INSERT") && !notes_migration(verb.at) &&
+            !acknowledges(verb)) ||
            dbr_sql_token_is(verb, "REPLACE") || dbr_sql_token_is(verb, "UPDATE");
 }
 
@@ -77,7 +86,8 @@ bool dbr_full_grows(const struct dbr_sql_transaction *transaction)
 {
     for (size_t i = 0; i < transaction->n_statements; i++) {
         const debros_statement *statement = &transaction->statements[i];
-        if (grows(statement->sql) || dbr_tx_commits_open_trial(statement)) {
+        if (grows(statement->sql) || dbr_tx_commits_open_trial(statement) ||
+            dbr_command_is(statement, DBR_CMD_STREAM_APPEND)) {
             return true;
         }
     }

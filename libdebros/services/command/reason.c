@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "command/streams.h"
 #include "debros.h"
 
 #define SQLITE_CONSTRAINT 19 /* sqlite3.h is for the databases alone */
@@ -20,6 +21,11 @@ static const struct {
     {DEBROS_ENOSPC, DEBROS_REASON_DISK_FULL, "the disk of the member "},
     {DEBROS_ENOSPC, DEBROS_REASON_DATABASE_FULL, "the database of the namespace "},
     {DEBROS_ELIMIT, DEBROS_REASON_TRANSACTION_TOO_LARGE, "the transaction is larger"},
+    {DEBROS_ECONFLICT, DEBROS_REASON_STALE_RECEIPT, DBR_STREAM_STALE},
+    {DEBROS_ECONFLICT, DEBROS_REASON_STALE_RECEIPT, DBR_RECEIPT_MALFORMED},
+    {DEBROS_ENOTFOUND, DEBROS_REASON_NO_SUCH_STREAM, DBR_STREAM_NO_STREAM},
+    {DEBROS_ENOTFOUND, DEBROS_REASON_NO_SUCH_CONSUMER, DBR_STREAM_NO_CONSUMER},
+    {DEBROS_EEXISTS, DEBROS_REASON_NAME_IN_USE, DBR_STREAM_NAME_IN_USE},
 };
 
 int dbr_sql_reason_of_text(int status, const char *detail)

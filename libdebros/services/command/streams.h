@@ -49,9 +49,12 @@
 #define DBR_STREAM_CAPTURES_MAX  4096U /* of a namespace */
 #define DBR_STREAM_TIME_MAX      DBR_KV_TTL_MAX
 
-#define DBR_STREAM_ACK_WAIT_MS 30000 /* the defaults of a consumer */
+#define DBR_STREAM_KEEP_MS     604800000 /* the default of a stream: seven days */
+#define DBR_STREAM_ACK_WAIT_MS 30000     /* the defaults of a consumer */
 #define DBR_STREAM_ATTEMPTS    5
 #define DBR_STREAM_PENDING     1000
+
+#define DBR_STREAM_TOO_EARLY "streams need libdebros 0.11 on all members with a replica"
 
 /* A repeated answer gets its reason by these words: reason.h. */
 #define DBR_STREAM_STALE       "the receipt is stale"

@@ -54,6 +54,16 @@ void dbr_sql_doubt_refusal(struct dbr_sql_reply *reply)
     }
 }
 
+static uint32_t right_to_write(const struct dbr_sql_transaction *t)
+{
+    size_t n = 0;
+    while (n < t->n_statements &&
+           dbr_command_of(&t->statements[n])->right == DBR_FOR_PUBLISHER) {
+        n++;
+    }
+    return n > 0 && n == t->n_statements ? DBR_RIGHT_PUBLISH : DBR_RIGHT_WRITE;
+}
+
 /* A write also gets its limits here: to find a namespace costs a hundredth of it. */
 static int check(const struct dbr_access *access, struct dbr_pending *p,
                  debros_detail *why)
@@ -63,7 +73,9 @@ static int check(const struct dbr_access *access, struct dbr_pending *p,
     if (p->is_query) {
         return dbr_access_check(access, &t->caller, DBR_RIGHT_READ, name, "a read", why);
     }
-    int err = dbr_access_check(access, &t->caller, DBR_RIGHT_WRITE, name, "a write", why);
+    uint32_t needs = right_to_write(t);
+    int err = dbr_access_check(access, &t->caller, needs, name,
+                               needs == DBR_RIGHT_WRITE ? "a write" : "an append", why);
     const struct dbr_access_namespace *ns = dbr_access_namespace(access, name);
     p->write.limits = dbr_statement_limits_of(ns, t, false);
     if (err != 0 || ns == NULL || ns->read_only == 0 || ns->created == 0) {
@@ -84,8 +96,9 @@ bool dbr_sql_may_write(const struct dbr_sql *sql, const struct dbr_pending *p)
     const struct dbr_access *access = sql->config.access;
     const struct dbr_access_namespace *ns = dbr_access_namespace(access, name);
     return ns != NULL && ns->created != 0 && ns->read_only == 0 &&
-           dbr_access_check(access, &p->transaction.caller, DBR_RIGHT_WRITE, name,
-                            "a write", &unused) == 0;
+           dbr_access_check(access, &p->transaction.caller,
+                            right_to_write(&p->transaction), name, "a write",
+                            &unused) == 0;
 }
 
 bool dbr_sql_refuse_caller(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)

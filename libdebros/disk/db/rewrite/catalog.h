@@ -1,5 +1,5 @@
-/* The lists of a database's objects, without the tables _debros_*. Tools take each table
- * that they find for one of the application, and nobody may use ours.
+/* The lists of a database's objects, without the tables _debros_* and those of streams.
+ * Tools take each table that they find for one of the application.
  *
  * The file stays as it is, because earlier versions work with the same pages. SQLite has
  * no hook that hides a row of sqlite_schema. So a statement that reads such a list gets a

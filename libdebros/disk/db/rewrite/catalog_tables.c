@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "db/db.h"
+#include "db/streams/tables.h"
 #include "vfs/old_sqlite.h"
 
 #define SCHEMA_COLUMNS                                                                   \
@@ -17,15 +18,19 @@ static const struct list {
     int n_columns;
     int table; /* the column with the name of the table; also the value of `arg` */
 } lists[] = {
-    {DBR_CATALOG_SCHEMA, SCHEMA_COLUMNS, "SELECT *, rowid FROM main.sqlite_schema", 5, 2},
+    {DBR_CATALOG_SCHEMA, SCHEMA_COLUMNS,
+     "SELECT *, rowid FROM main.sqlite_schema WHERE NOT " DBR_STREAMS_HAVE("tbl_name"),
+     5, 2},
     {DBR_CATALOG_TEMP_SCHEMA, SCHEMA_COLUMNS, "SELECT *, rowid FROM temp.sqlite_schema",
      5, 2},
     {DBR_CATALOG_STAT1, "CREATE TABLE x(tbl, idx, stat)",
-     "SELECT tbl, idx, stat, rowid FROM sqlite_stat1", 3, 0},
+     "SELECT tbl, idx, stat, rowid FROM sqlite_stat1 WHERE NOT " DBR_STREAMS_HAVE("tbl"),
+     3, 0},
     {DBR_CATALOG_TABLE_LIST,
      "CREATE TABLE x(schema, name, type, ncol, wr, strict, arg HIDDEN)",
-     "SELECT schema, name, type, ncol, wr, strict, rowid FROM pragma_table_list(?1)", 6,
-     1},
+     "SELECT schema, name, type, ncol, wr, strict, rowid FROM pragma_table_list(?1) "
+     "WHERE schema <> 'main' OR NOT " DBR_STREAMS_HAVE("name"),
+     6, 1},
 };
 
 struct table {

@@ -11,6 +11,10 @@ static const struct dbr_cached *find(const struct dbr_db *db, const char *text)
 
 uint32_t dbr_quick_steps(struct dbr_db *db, const char *text, bool is_trial)
 {
+    enum dbr_command_type type = dbr_command_type(text);
+    if (dbr_command_is_stream(type)) {
+        return db->streams.quick_steps[type - DBR_CMD_STREAM_APPEND];
+    }
     const struct dbr_cached *cached = find(db, text);
     if (cached == NULL || cached->changes_schema || cached->was_long ||
         (is_trial && (cached->has_slow_call || cached->pause > 0))) {
@@ -59,19 +63,24 @@ struct dbr_quick_start dbr_quick_before_run(const struct dbr_db *db)
         .pages_written = db->pages != NULL ? dbr_leader_file_written(db->pages) : 0};
 }
 
+bool dbr_quick_was_long(const struct dbr_db *db, uint32_t steps,
+                        struct dbr_quick_start start)
+{
+    struct dbr_quick_start end = dbr_quick_before_run(db);
+    int64_t max_bytes = db->has_slow_call ? DBR_QUICK_SLOW_CALL_BYTES : DBR_QUICK_BYTES;
+    return steps >= DBR_DB_STEP_UNIT || end.allocated - start.allocated > max_bytes ||
+           end.pages_read - start.pages_read >= DBR_DB_PAGE_UNIT ||
+           end.pages_written != start.pages_written;
+}
+
 void dbr_quick_after_run(struct dbr_db *db, sqlite3_stmt *stmt,
                          struct dbr_quick_start start)
 {
     struct dbr_cached *cached = db->cache.current;
-    struct dbr_quick_start end = dbr_quick_before_run(db);
     uint32_t steps = (uint32_t)sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_VM_STEP, 0);
-    int64_t max_bytes = db->has_slow_call ? DBR_QUICK_SLOW_CALL_BYTES : DBR_QUICK_BYTES;
     dbr_assert(cached != NULL && cached->stmt == stmt);
     cached->steps = steps > 0 ? steps : 1;
-    cached->was_long = steps >= DBR_DB_STEP_UNIT ||
-                       end.allocated - start.allocated > max_bytes ||
-                       end.pages_read - start.pages_read >= DBR_DB_PAGE_UNIT ||
-                       end.pages_written != start.pages_written;
+    cached->was_long = dbr_quick_was_long(db, steps, start);
     cached->pause -= cached->pause > 0;
     db->quick_steps += db->quick && db->kind == DBR_DB_APPLIER ? steps : 0;
     db->trial_steps += steps;

@@ -44,6 +44,9 @@ void dbr_quick_begin(struct dbr_db *db, struct dbr_quick_deadline deadline);
 void dbr_quick_end(struct dbr_db *db);
 bool dbr_quick_is_late(const struct dbr_db *db);
 
+/* Whether a run of so many steps has taken too much for the node thread. */
+bool dbr_quick_was_long(const struct dbr_db *db, uint32_t steps,
+                        struct dbr_quick_start start);
 /* Around each run of the current statement, on any thread. */
 struct dbr_quick_start dbr_quick_before_run(const struct dbr_db *db);
 void dbr_quick_after_run(struct dbr_db *db, sqlite3_stmt *stmt,

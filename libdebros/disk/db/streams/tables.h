@@ -18,6 +18,11 @@
 #define DBR_STREAMS_IS_MARKED                                                            \
     "(name GLOB 'debros_*' AND instr(sql, '" DBR_STREAMS_MARK "'))"
 
+/* Whether `column` has the name of one of these. Other names need no look at the schema. */
+#define DBR_STREAMS_HAVE(column)                                                         \
+    "(substr(" column ", 1, 7) IS 'debros_' AND " column " IN (SELECT name FROM "        \
+    "main.sqlite_schema WHERE " DBR_STREAMS_IS_MARKED "))"
+
 /* `last` is the newest message that a consumer has got, and `pending` counts its rows of
  * debros_pending. None of them is due before `due_ms`. `gap` counts lost messages, until
  * the next message that is taken tells of them. debros_ack is empty between
@@ -35,8 +40,9 @@
     "due_ms INTEGER NOT NULL, gap INTEGER NOT NULL, PRIMARY KEY(consumer, seq)) "        \
     "WITHOUT ROWID;"                                                                     \
     "CREATE TABLE main.debros_captures(" DBR_STREAMS_MARK "stream TEXT, "                \
-    "name TEXT COLLATE NOCASE, PRIMARY KEY(stream, name)) WITHOUT ROWID;"                \
-    "CREATE TABLE main.debros_ack(" DBR_STREAMS_MARK "receipt)"
+    "name TEXT COLLATE NOCASE, PRIMARY KEY(stream, name)) WITHOUT "                      \
+    "ROWID;" DBR_STREAMS_ACK_SCHEMA
+#define DBR_STREAMS_ACK_SCHEMA "CREATE TABLE main.debros_ack(" DBR_STREAMS_MARK "receipt)"
 
 /* Each $ stands for the name of the stream. In a BEFORE trigger, a rowid that SQLite has
  * yet to choose is -1. The trigger also keeps OR REPLACE from deleting a message. */

@@ -73,6 +73,12 @@ static bool may_have_left_rows(const struct attempt *t, const struct dbr_run *ru
            db->counters.own.total_changes > 0;
 }
 
+static int tell_trouble(struct attempt *t, const struct dbr_run *run)
+{
+    return dbr_detail_set(&t->a->job->detail, run->err, "%s/db/%s.db: %s",
+                          t->a->store->fs->root, t->ns->name, run->detail);
+}
+
 /* 0, also when the statement failed: see t->err; or a storage error. */
 static int run_one(struct attempt *t, size_t i)
 {
@@ -85,8 +91,7 @@ static int run_one(struct attempt *t, size_t i)
                 t->reply == NULL ? NULL : &t->rows);
     }
     if (run.trouble) {
-        return dbr_detail_set(&t->a->job->detail, run.err, "%s/db/%s.db: %s",
-                              t->a->store->fs->root, t->ns->name, run.detail);
+        return tell_trouble(t, &run);
     }
     if (run.err != 0) {
         t->undone = run.undone;
@@ -127,6 +132,15 @@ static int run_all(struct attempt *t)
             i > 0 && dbr_db_is_over_budget(t->ns->db) ? DBR_APPLY_LATER : run_one(t, i);
         if (err != 0) {
             return err;
+        }
+    }
+    if (t->err == 0 && dbr_streams_are_touched(&t->ns->db->streams)) {
+        struct dbr_run run;
+        t->ns->db->index = t->item->index; /* an open trial has an earlier one */
+        if (dbr_run_end_transaction(&run, t->ns->db) != 0) {
+            t->undone = run.undone;
+            return run.trouble ? tell_trouble(t, &run)
+                               : attempt_fail(t, run.err, run.reason, count, run.detail);
         }
     }
     /* Deferred foreign keys would stop the commit of the whole batch. */
@@ -337,7 +351,9 @@ static bool needs_savepoint(const struct dbr_apply *a,
         transaction->expect != NULL) {
         return true;
     }
-    if (dbr_command_is_kv(dbr_command_type(transaction->statements->sql))) {
+    enum dbr_command_type type = dbr_command_type(transaction->statements->sql);
+    if (dbr_command_is_kv(type) ||
+        (dbr_command_is_stream(type) && dbr_commands[type].right != DBR_FOR_ADMIN)) {
         return false;
     }
     const char *word = dbr_sql_skip_blanks(transaction->statements[0].sql);

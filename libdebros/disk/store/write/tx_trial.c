@@ -99,7 +99,8 @@ static int run_statement(struct trial *t, size_t i, struct dbr_rows *rows,
         bool is_replayed = !t->describes || i < t->n_known;
         bool ends = t->run.trouble || (t->run.err == DEBROS_ELIMIT && is_replayed) ||
                     t->run.err == DEBROS_ENOSPC || t->db->stopped ||
-                    t->run.reason == DEBROS_REASON_LOCKED;
+                    t->run.reason == DEBROS_REASON_LOCKED ||
+                    t->run.reason == DEBROS_REASON_STALE_RECEIPT;
         return ends ? t->run.err : 0;
     }
     if (rows->too_large) {

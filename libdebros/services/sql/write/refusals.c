@@ -1,5 +1,6 @@
 /* Writes that the leader refuses before they run. */
 #include "base/exhaustion.h"
+#include "command/streams.h"
 #include "sql/internal.h"
 #include "sql/replica.h"
 #include "sql/write/abandon.h"
@@ -123,6 +124,13 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
         dbr_sql_tx_step(p) != DBR_TX_NONE) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
                          DBR_TX_TOO_EARLY);
+        return true;
+    }
+    if (!dbr_level_has_streams(sql->replica->feature_level) &&
+        p->transaction.n_statements > 0 &&
+        dbr_command_is_stream(dbr_command_type(p->transaction.statements->sql))) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
+                         DBR_STREAM_TOO_EARLY);
         return true;
     }
     if (refuse_exhausted(sql, p, now)) {
