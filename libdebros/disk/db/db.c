@@ -324,7 +324,7 @@ void dbr_db_close(struct dbr_db *db)
     dbr_db_clear_cache(db);
     dbr_changes_drop(db);
     dbr_stale_finish(&db->stale);
-    dbr_streams_finish(&db->streams);
+    dbr_streams_close(&db->streams);
     dbr_dedup_destroy(db->dedup);
     for (size_t i = 0; i < DBR_COUNT(db->internal); i++) {
         (void)sqlite3_finalize(db->internal[i]);

@@ -24,7 +24,7 @@
  * A setting that is NULL stays as it is, or gets its default. These are queries:
  *
  *   READ     stream, after_seq, count, max_bytes
- *            a row of dbr_stream_head, and then rows of dbr_stream_column up to PAYLOAD.
+ *            a row of dbr_head_column, and then rows of dbr_stream_column up to PAYLOAD.
  *            The first message comes whatever its size, unless `count` is 0
  *   TAKEN    stream, consumer, take, count, first_seq: as in TAKE and its answer
  *            rows of dbr_stream_column, without those that were taken again or trimmed
@@ -32,7 +32,7 @@
  *            one cell: a TAKE finds nothing for so many ms, by the clock of this member.
  *            NULL: until the next wake-up
  *   LIST     [stream]
- *            rows of dbr_stream_list; no columns if the namespace has no streams */
+ *            rows of dbr_listed_column; no columns if the namespace has no streams */
 #ifndef DBR_COMMAND_STREAMS_H
 #define DBR_COMMAND_STREAMS_H
 
@@ -76,7 +76,7 @@ enum dbr_stream_column {
 };
 
 /* The first three are 0 until the first message. */
-enum dbr_stream_head {
+enum dbr_head_column {
     DBR_HEAD_FIRST_SEQ,
     DBR_HEAD_LAST_SEQ,
     DBR_HEAD_LAST_TIME,
@@ -84,9 +84,9 @@ enum dbr_stream_head {
 };
 
 /* Streams come by name, each with its consumers and captured tables behind it. */
-enum dbr_stream_kind { DBR_LISTED_STREAM, DBR_LISTED_CONSUMER, DBR_LISTED_TABLE };
+enum dbr_listed_kind { DBR_LISTED_STREAM, DBR_LISTED_CONSUMER, DBR_LISTED_TABLE };
 
-enum dbr_stream_list {
+enum dbr_listed_column {
     DBR_LISTED_KIND,
     DBR_LISTED_STREAM_NAME,
     DBR_LISTED_NAME,     /* of the stream, the consumer or the table */

@@ -94,7 +94,7 @@ void dbr_streams_forget(struct dbr_streams *streams)
     }
 }
 
-void dbr_streams_finish(struct dbr_streams *streams)
+void dbr_streams_close(struct dbr_streams *streams)
 {
     dbr_streams_forget(streams);
     dbr_free(streams->cache);

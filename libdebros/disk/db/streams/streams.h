@@ -34,7 +34,7 @@ bool dbr_streams_own(const struct dbr_db *db, const char *table);
 bool dbr_stream_is_live(const struct dbr_db *db, const char *stream);
 /* The schema has changed. */
 void dbr_streams_forget(struct dbr_streams *streams);
-void dbr_streams_finish(struct dbr_streams *streams);
+void dbr_streams_close(struct dbr_streams *streams);
 
 /* For the authorizer. SQLITE_OK, or SQLITE_DENY with a refusal. */
 int dbr_streams_authorize(struct dbr_db *db, int action, const char *a, const char *b,
