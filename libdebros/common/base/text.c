@@ -95,3 +95,18 @@ void dbr_text_clean(char *text)
         c += size;
     }
 }
+
+bool dbr_text_is_plain(const void *data, size_t len)
+{
+    const uint8_t *c = data;
+    for (size_t at = 0; at < len;) {
+        if (c[at] != 0 && c[at] < 0x80) {
+            at++;
+        } else if (c[at] != 0 && char_size(c[at]) <= len - at && character(&c[at]) > 0) {
+            at += char_size(c[at]);
+        } else {
+            return false;
+        }
+    }
+    return true;
+}

@@ -3,6 +3,7 @@
 #define DBR_BASE_TEXT_H
 
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 /* vsnprintf that always ends the text with a NUL. If the text is too long, it is cut
@@ -12,6 +13,9 @@ __attribute__((format(printf, 3, 0)))
 #endif
 size_t
 dbr_text_format(char *out, size_t cap, const char *format, va_list args);
+
+/* Whether the bytes are UTF-8 without a NUL. */
+bool dbr_text_is_plain(const void *data, size_t len);
 
 /* Makes `text` one line of valid UTF-8 that cannot control a terminal: control characters
  * (C0, DEL, C1) become spaces, and invalid bytes become '?'. */

@@ -18,6 +18,7 @@ lib_api = static_library('dbr_api', files(
   'seal.c',
   'seal_attach.c',
   'sql.c',
+  'streams.c',
   'talk.c',
   'tx.c',
   'wait.c',

@@ -6,6 +6,7 @@
 
 #include "access/partitions.h"
 #include "base/check.h"
+#include "command/reason.h"
 #include "command/codec.h"
 #include "command/writes.h"
 #include "runtime/handle.h"
@@ -306,15 +307,8 @@ int debros_sql_schema(debros_node *node, debros_sql *req, debros_sql_cb cb)
 
 const char *debros_sql_message(const debros_req *req)
 {
-    static const char start[] = "statement ";
     dbr_assert(req != NULL);
-    const char *text = req->detail != NULL ? req->detail : "";
-    if (strncmp(text, start, sizeof(start) - 1) != 0) {
-        return text;
-    }
-    const char *number = text + sizeof(start) - 1;
-    const char *end = number + strspn(number, "0123456789");
-    return end != number && end[0] == ':' && end[1] == ' ' ? end + 2 : text;
+    return dbr_sql_detail_message(req->detail != NULL ? req->detail : "");
 }
 
 /* ---- For threads that have nothing else to do -------------------------------------- */

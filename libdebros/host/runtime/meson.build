@@ -32,6 +32,7 @@ runtime_sources = files(
   'calls/open_transactions.c',
   'calls/request_info.c',
   'calls/results.c',
+  'calls/stream_answer.c',
   'calls/submit.c',
   'calls/tx_scope.c',
   'replicas/folders.c',

@@ -16,6 +16,7 @@
 #include "messaging/pubsub_link.h"
 #include "pubsub/pubsub.h"
 #include "sessions/result_cursor.h"
+#include "sessions/streams/reader.h"
 #include "sessions/watch.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
@@ -61,6 +62,7 @@ static void end_all(struct dbr_core *core, dbr_time now)
     dbr_log(core->config.logger, DEBROS_LOG_ERROR, "core", "%s", dbr_client_refusal);
     dbr_pubsub_give_up(core->pubsub->machine, DEBROS_EACCES, dbr_client_refusal, now);
     dbr_watches_end(core, DEBROS_EACCES, dbr_client_refusal);
+    dbr_stream_readers_refuse(core, dbr_client_refusal);
     dbr_result_cursors_end(core, NULL, DEBROS_EACCES, dbr_client_refusal);
     dbr_sql_refuse(dbr_group_sql(core->group), DEBROS_EACCES, dbr_client_refusal, now);
     dbr_client_requests_refuse(core, DEBROS_EACCES, dbr_client_refusal, now);

@@ -27,6 +27,7 @@
 #include "pubsub/pubsub.h"
 #include "requests/status.h"
 #include "sessions/result_cursor.h"
+#include "sessions/streams/reader.h"
 #include "sessions/watch.h"
 #include "sql/router.h"
 #include "sql/sql.h"
@@ -297,6 +298,7 @@ void dbr_core_measured(struct dbr_core *core, const struct dbr_host *host, dbr_t
 void dbr_core_close_feed(struct dbr_core *core, debros_feed feed, dbr_time now)
 {
     dbr_watch_close(core, feed, now);
+    dbr_stream_reader_close(core, feed);
     dbr_result_cursor_close(core, feed, now);
     if (core->pubsub->machine != NULL) {
         dbr_wake(core, DBR_PART_PUBSUB);
@@ -308,6 +310,7 @@ void dbr_core_drained(struct dbr_core *core, debros_feed feed, size_t events, si
                       dbr_time now)
 {
     dbr_watch_drained(core, feed, events, size, now);
+    dbr_stream_reader_drained(core, feed, events, size);
     dbr_result_cursor_drained(core, feed, events, size, now);
     if (core->pubsub->machine != NULL) {
         dbr_wake(core, DBR_PART_PUBSUB);

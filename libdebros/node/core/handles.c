@@ -43,6 +43,8 @@ static enum rule rule_of(enum dbr_request_type type)
     case DBR_REQUEST_QUERY:
     case DBR_REQUEST_WATCH:
     case DBR_REQUEST_STREAM:
+    case DBR_REQUEST_STREAM_READ:
+    case DBR_REQUEST_STREAM_TAKE:
     case DBR_REQUEST_TX_BEGIN:
     case DBR_REQUEST_TX_RUN:
     case DBR_REQUEST_TX_COMMIT:

@@ -40,6 +40,7 @@
 #include "requests/rpc.h"
 #include "requests/rpc_frame.h"
 #include "sessions/result_cursor.h"
+#include "sessions/streams/reader.h"
 #include "sessions/tx/transaction.h"
 #include "sessions/watch.h"
 #include "staging/message.h"
@@ -199,6 +200,12 @@ static const struct dbr_part parts[DBR_PARTS] = {
                           .deadline = dbr_watches_deadline,
                           .pump = dbr_watches_pump,
                           .wakes_exactly = true},
+    [DBR_PART_STREAM_READERS] = {.name = "stream readers",
+                                 .nodes = MEMBERS | CLIENTS,
+                                 .destroy = dbr_stream_readers_finish,
+                                 .deadline = dbr_stream_readers_deadline,
+                                 .pump = dbr_stream_readers_pump,
+                                 .wakes_exactly = true},
     [DBR_PART_CURSORS] = {.name = "cursors",
                           .nodes = MEMBERS | CLIENTS,
                           .destroy = dbr_result_cursors_finish,

@@ -27,6 +27,7 @@
 #include "requests/status.h"
 #include "requests/system_requests.h"
 #include "requests/verify.h"
+#include "sessions/streams/take.h"
 #include "sessions/tx/transaction.h"
 
 #define DHT_CALL                                                                         \
@@ -140,6 +141,8 @@ static const struct dbr_request_kind kinds[] = {
                                    .read_result = dbr_gossip_peers_decode},
     [DBR_REQUEST_WATCH]         = {.run = dbr_sql_request_run, FREQUENT, .reads = true},
     [DBR_REQUEST_STREAM]        = {.run = dbr_sql_request_run, FREQUENT, .reads = true},
+    [DBR_REQUEST_STREAM_READ]   = {.run = dbr_sql_request_run, FREQUENT, .reads = true},
+    [DBR_REQUEST_STREAM_TAKE]   = {.run = dbr_stream_take_run, FREQUENT, .writes = true},
 
     [DBR_REQUEST_NS_GRANT]      = {.run = dbr_ns_request_grant, NS_CHANGE, COPIED},
     [DBR_REQUEST_NS_GRANT_FOR]  = {.run = dbr_ns_request_grant, NS_CHANGE, COPIED},

@@ -20,7 +20,8 @@ static bool wakes_exactly(const struct dbr_operation *op)
     return op->row != NULL
                ? op->row->wakes_exactly
                : op->kind == DBR_OPERATION_WATCH || op->kind == DBR_OPERATION_STREAM ||
-                     op->kind == DBR_OPERATION_PARTITION;
+                     op->kind == DBR_OPERATION_PARTITION ||
+                     op->kind == DBR_OPERATION_STREAM_STEP;
 }
 
 static void deliver(struct dbr_core *core, struct dbr_operation *op,
@@ -40,6 +41,7 @@ static void deliver(struct dbr_core *core, struct dbr_operation *op,
         return;
     case DBR_OPERATION_DIRECTORY:
     case DBR_OPERATION_PARTITION:
+    case DBR_OPERATION_STREAM_STEP:
         op->answered(core, op, reply, now);
         reply = NULL;
         break;

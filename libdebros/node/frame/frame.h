@@ -86,6 +86,9 @@ struct dbr_core {
     dbr_time heartbeat_at;                /* of those with a lease; 0: none has one */
     struct dbr_watch *watches;            /* by feed */
     struct dbr_pool watch_bytes;          /* in their queues */
+    struct dbr_stream_reader *stream_readers; /* by feed; they use that pool too */
+    struct dbr_pool stream_reads;             /* that run for handles */
+    debros_feed next_stream_reader;           /* it gets the next slot there */
     struct dbr_partition_count *partition_counts; /* by name */
     size_t n_fanned_out;                          /* see fan_out.h */
     struct dbr_result_cursor *cursors; /* by feed */

@@ -41,6 +41,7 @@ enum dbr_operation_kind {
     DBR_OPERATION_SURVEY,     /* a question of requests/survey.h to one member */
     DBR_OPERATION_DIRECTORY,  /* see directory/questions.h */
     DBR_OPERATION_PARTITION,  /* one of the requests of requests/partitions/fan_out.h */
+    DBR_OPERATION_STREAM_STEP, /* see sessions/streams/steps.h */
     DBR_OPERATION_WATCH,      /* checks whether a key has changed */
     DBR_OPERATION_STREAM      /* reads or closes a part of a result */
 };

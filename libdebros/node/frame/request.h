@@ -83,6 +83,8 @@ enum dbr_request_type {
     DBR_REQUEST_CHECK_REMOVAL,
     DBR_REQUEST_CAN_STOP,
     DBR_REQUEST_GROUP_END, /* with `want`, it forgets names */
+    DBR_REQUEST_STREAM_READ,
+    DBR_REQUEST_STREAM_TAKE,
     DBR_REQUEST_KINDS      /* number of kinds */
 };
 
@@ -132,6 +134,7 @@ struct dbr_request {
     debros_feed feed;    /* SUBSCRIBE; its pattern is `target` */
     struct dbr_pubsub_wish wish; /* SUBSCRIBE */
     const debros_watch *watch;   /* WATCH; its `statements` read the current state */
+    const debros_streams *streams; /* STREAM_READ, STREAM_TAKE */
     uint32_t timeout_ms;         /* STREAM: of each part */
     const debros_post *posts;    /* PUBLISH */
     size_t n_posts;

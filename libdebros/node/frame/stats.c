@@ -13,7 +13,12 @@ enum dbr_stats_kind dbr_core_stats_kind(const struct dbr_request *request)
                    ? DBR_STATS_SQL_WRITE
                    : dbr_stats_kind_of(request->statements,
                                        request->type == DBR_REQUEST_QUERY);
+    case DBR_REQUEST_STREAM_TAKE: /* a wait is no latency */
+        return request->streams != NULL && request->streams->wait_ms != 0
+                   ? DBR_STATS_NONE
+                   : DBR_STATS_SQL_WRITE;
     case DBR_REQUEST_STREAM:
+    case DBR_REQUEST_STREAM_READ:
         return DBR_STATS_SQL_READ;
     case DBR_REQUEST_WATCH:
         return DBR_STATS_KV_READ;

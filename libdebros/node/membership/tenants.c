@@ -14,6 +14,7 @@
 #include "membership/wall_clocks.h"
 #include "pubsub/pubsub.h"
 #include "sessions/result_cursor.h"
+#include "sessions/streams/reader.h"
 #include "sessions/tx/transaction.h"
 #include "sessions/watch.h"
 #include "sql/sql.h"
@@ -133,6 +134,7 @@ static void act_on_losses(struct dbr_core *core, struct dbr_access old, dbr_time
     }
     dbr_transactions_access_changed(core, &old);
     dbr_watches_access_changed(core, &old, now);
+    dbr_stream_readers_access_changed(core, &old);
     dbr_result_cursors_access_changed(core, &old, now);
     core->membership->listener->rights_changed(core, &old, now);
     classify_all(core, &old, now);

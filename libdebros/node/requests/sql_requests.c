@@ -13,6 +13,7 @@
 #include "requests/partitions/partitions.h"
 #include "requests/system_requests.h"
 #include "sessions/result_cursor.h"
+#include "sessions/streams/reader.h"
 #include "sessions/watch.h"
 #include "sql/router.h"
 
@@ -120,6 +121,8 @@ static void end(struct dbr_core *core, struct dbr_operation *op,
         dbr_operation_sql_done(core, op, now);
     } else if (request->type == DBR_REQUEST_STREAM) {
         dbr_result_cursor_begin(core, op, reply, now);
+    } else if (request->type == DBR_REQUEST_STREAM_READ) {
+        dbr_stream_reader_begin(core, op, reply, now);
     } else if (request->type == DBR_REQUEST_WATCH) {
         char name[DBR_PARTITION_NAME_SIZE];
         const char *ns = dbr_partitions_choose(name, op->request, op->partitions);

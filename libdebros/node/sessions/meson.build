@@ -1,6 +1,10 @@
 sessions_sources = files(
   'result_cursor.c',
   'watch.c',
+  'streams/message.c',
+  'streams/reader.c',
+  'streams/steps.c',
+  'streams/take.c',
   'tx/history.c',
   'tx/steps.c',
   'tx/transaction.c',

@@ -78,8 +78,7 @@ struct dbr_watch {
     size_t size;
     bool has_waited; /* a member has answered it, so it has had a slot */
     size_t reserved; /* by all legs */
-    size_t pooled;   /* what it holds of core->watch_bytes */
-    struct dbr_pool_holder *holder;
+    struct dbr_watch_share share;
     struct leg legs; /* the others are on the heap */
     size_t n_legs;
 };
@@ -89,30 +88,34 @@ static bool is_pooled(const struct dbr_watch *watch)
     return watch->caller.kind != DBR_CALLER_MEMBER;
 }
 
-/* A feed may not report that a small rest is taken, so that does not count. Without
- * memory, the bytes are counted the next time. */
-static void count_bytes(struct dbr_core *core, struct dbr_watch *watch)
+void dbr_watch_share_set(struct dbr_core *core, struct dbr_watch_share *share,
+                         const char *ns, size_t bytes)
 {
-    size_t queued = watch->size < DBR_WATCH_SMALL_SIZE ? 0 : watch->size;
-    size_t n = is_pooled(watch) ? queued + watch->reserved : 0;
-    if (n < watch->pooled) {
-        dbr_pool_remove(&core->watch_bytes, watch->holder, watch->pooled - n);
-        watch->pooled = n;
-    } else if (n > watch->pooled) {
+    if (bytes < share->bytes) {
+        dbr_pool_remove(&core->watch_bytes, share->holder, share->bytes - bytes);
+        share->bytes = bytes;
+    } else if (bytes > share->bytes) {
         struct dbr_pool_holder *holder =
-            dbr_pool_add(&core->watch_bytes, dbr_bytes_str(watch->ns), n - watch->pooled);
+            dbr_pool_add(&core->watch_bytes, dbr_bytes_str(ns), bytes - share->bytes);
         if (holder != NULL) {
-            watch->holder = holder;
-            watch->pooled = n;
+            *share = (struct dbr_watch_share){bytes, holder};
         }
     }
 }
 
-static bool pool_has_room(const struct dbr_core *core, const struct dbr_watch *watch)
+bool dbr_watch_share_has_room(const struct dbr_core *core, const char *ns)
 {
     const struct dbr_pool *pool = &core->watch_bytes;
-    return dbr_pool_allows(dbr_pool_held(pool, dbr_bytes_str(watch->ns)), pool->used,
+    return dbr_pool_allows(dbr_pool_held(pool, dbr_bytes_str(ns)), pool->used,
                            DBR_WATCH_POOL_SIZE);
+}
+
+/* A feed may not report that a small rest is taken, so that does not count. */
+static void count_bytes(struct dbr_core *core, struct dbr_watch *watch)
+{
+    size_t queued = watch->size < DBR_WATCH_SMALL_SIZE ? 0 : watch->size;
+    dbr_watch_share_set(core, &watch->share, watch->ns,
+                        is_pooled(watch) ? queued + watch->reserved : 0);
 }
 
 static void destroy(struct dbr_core *core, struct dbr_watch *watch)
@@ -151,6 +154,15 @@ void dbr_watches_finish(struct dbr_core *core)
 /* ---- Questions ------------------------------------------------------------------- */
 
 /* The wait must be shorter than the time after which a client leaves a silent member. */
+uint32_t dbr_watch_wait_ms(const struct dbr_core *core, const char *ns)
+{
+    const struct dbr_group *group =
+        dbr_groups_find(core, dbr_access_group(core->access, dbr_bytes_str(ns)));
+    return group != NULL && dbr_sql_has_replica(dbr_group_sql_view(group))
+               ? WAIT_MS
+               : core->config.retry_delay_ms / 2 + 1;
+}
+
 static uint32_t wait_ms(const struct dbr_core *core, const struct dbr_watch *watch,
                         const struct leg *leg)
 {
@@ -158,11 +170,7 @@ static uint32_t wait_ms(const struct dbr_core *core, const struct dbr_watch *wat
     const char *ns = watch->starts != NULL
                          ? dbr_partition_name(name, dbr_bytes_str(watch->ns), leg->asked)
                          : watch->ns;
-    const struct dbr_group *group =
-        dbr_groups_find(core, dbr_access_group(core->access, dbr_bytes_str(ns)));
-    return group != NULL && dbr_sql_has_replica(dbr_group_sql_view(group))
-               ? WAIT_MS
-               : core->config.retry_delay_ms / 2 + 1;
+    return dbr_watch_wait_ms(core, ns);
 }
 
 static void plan_ask(struct dbr_core *core, struct leg *leg, dbr_time at)
@@ -239,7 +247,7 @@ static void ask(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg,
         return;
     }
     if ((leg->must_list && !tell_to_list(core, watch, leg)) ||
-        (leg->is_behind && !pool_has_room(core, watch))) {
+        (leg->is_behind && !dbr_watch_share_has_room(core, watch->ns))) {
         plan_ask(core, leg, dbr_time_add(now, ROOM_MS));
         return;
     }
@@ -450,7 +458,7 @@ static void take(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg
         bool is_large = size_of(rows) > DBR_WATCH_SMALL_SIZE;
         bool is_put_off = !had_room && rows->n_rows == 1 && now < leg->waits_until;
         leg->is_behind = is_large || is_put_off;
-        if (is_large && !had_room && !pool_has_room(core, watch)) {
+        if (is_large && !had_room && !dbr_watch_share_has_room(core, watch->ns)) {
             return;
         }
     }

@@ -13,6 +13,19 @@ struct dbr_core;
 struct dbr_sql_reply;
 struct dbr_operation;
 
+/* What a feed holds of core->watch_bytes. */
+struct dbr_watch_share {
+    size_t bytes;
+    struct dbr_pool_holder *holder;
+};
+
+/* Without memory, the bytes are counted the next time. */
+void dbr_watch_share_set(struct dbr_core *core, struct dbr_watch_share *share,
+                         const char *ns, size_t bytes);
+bool dbr_watch_share_has_room(const struct dbr_core *core, const char *ns);
+/* For how long a query may wait for a change in `ns`. */
+uint32_t dbr_watch_wait_ms(const struct dbr_core *core, const char *ns);
+
 /* The answer of the databases to the request for a watch. `ns` is its namespace or
  * partition; NULL: all partitions. */
 void dbr_watch_begin(struct dbr_core *core, struct dbr_operation *op, const char *ns,

@@ -37,3 +37,14 @@ int dbr_sql_reason_of_text(int status, const char *detail)
     }
     return 0;
 }
+
+const char *dbr_sql_detail_message(const char *text)
+{
+    static const char start[] = "statement ";
+    if (strncmp(text, start, sizeof(start) - 1) != 0) {
+        return text;
+    }
+    const char *number = text + sizeof(start) - 1;
+    const char *end = number + strspn(number, "0123456789");
+    return end != number && end[0] == ':' && end[1] == ' ' ? end + 2 : text;
+}

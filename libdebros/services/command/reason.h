@@ -6,5 +6,7 @@
 
 /* DEBROS_REASON_*, a code of SQLite, or 0. */
 int dbr_sql_reason_of_text(int status, const char *detail);
+/* The detail of a reply without the number of its statement. */
+const char *dbr_sql_detail_message(const char *text);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/detail.h"
 #include "command/check.h"
 #include "sql/internal.h"
+#include "sql/read/watch.h"
 
 static bool has(const struct dbr_sql_transaction *t, bool (*is)(enum dbr_command_type))
 {
@@ -37,6 +38,14 @@ static bool fills(const struct dbr_sql_transaction *t, uint32_t count)
 static bool begins_backup(enum dbr_command_type type)
 {
     return type == DBR_CMD_BACKUP_BEGIN;
+}
+
+/* Streams are tables of the parent. */
+static bool waits_for_stream(const struct dbr_pending *p)
+{
+    const debros_statement *s = p->transaction.statements;
+    return p->is_query && dbr_command_is(s, DBR_CMD_KV_WATCH) &&
+           ((uint64_t)s->params[1].as.integer & DBR_WATCH_WAKES) != 0;
 }
 
 static int check_prefix(debros_detail *why, const struct dbr_sql_transaction *t,
@@ -82,7 +91,7 @@ static int check(debros_detail *why, const struct dbr_access_namespace *ns,
     }
     /* A backup by a program that does not know the count would lack keys. */
     bool is_backup = has(t, begins_backup);
-    if (!is_backup && !has(t, dbr_command_has_keys)) {
+    if (!is_backup && (!has(t, dbr_command_has_keys) || waits_for_stream(p))) {
         return 0;
     }
     if ((!ns->is_partition && !is_backup) || t->partitions != ns->partitions) {

@@ -28,6 +28,8 @@ enum dbr_call_kind {
     DBR_CALL_REQUESTS,
     DBR_CALL_VERIFY,
     DBR_CALL_RPC,
+    DBR_CALL_STREAMS,
+    DBR_CALL_STREAM_SETUP,
     DBR_CALL_START,
     DBR_CALL_STOP
 };
@@ -76,6 +78,8 @@ struct dbr_call {
         debros_requests_cb requests;
         debros_verify_cb verify;
         debros_rpc_cb rpc;
+        debros_streams_cb streams;
+        debros_stream_setup_cb stream_setup;
         debros_sealed_cb sealed;
     } callback;
     struct dbr_sealed_call *sealed; /* NULL: the call has no seal */
@@ -84,6 +88,7 @@ struct dbr_call {
     const debros_ns_info *info; /* NS: in the arena of the request */
     const char *http_token;     /* NS: the same; the token that this call makes */
     const debros_request_info *request_infos; /* REQUESTS: the same */
+    const struct dbr_stream_answer *stream_answer; /* STREAMS, STREAM_SETUP: the same */
     const struct dbr_kv_kind *kv;
     debros_pair *pairs; /* KV: in the arena of the request */
     size_t n_pairs;

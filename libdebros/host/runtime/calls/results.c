@@ -8,6 +8,7 @@
 #include "runtime/calls/kv_answer.h"
 #include "runtime/calls/ns_info.h"
 #include "runtime/calls/request_info.h"
+#include "runtime/calls/stream_answer.h"
 #include "runtime/seal/call.h"
 
 void dbr_call_set_answer(struct dbr_call *call, int status, const char *detail)
@@ -16,6 +17,9 @@ void dbr_call_set_answer(struct dbr_call *call, int status, const char *detail)
     if (call->kind == DBR_CALL_KV) {
         status = status == 0 ? dbr_kv_answer(call, &detail)
                              : dbr_kv_failed(call, status, &detail);
+    }
+    if (call->kind == DBR_CALL_STREAMS || call->kind == DBR_CALL_STREAM_SETUP) {
+        status = dbr_stream_answer(call, status, &detail);
     }
     if (status == 0 && call->kind == DBR_CALL_NS && dbr_ns_has_info(call->request.type)) {
         status = dbr_ns_info_decode(&call->info, &call->request.arena, call->request.sql);
@@ -160,6 +164,8 @@ void dbr_call_show(struct dbr_call *call)
         debros_stream *out = (debros_stream *)call->req;
         out->feed = call->status == 0 ? call->request.feed : 0;
         out->index = call->request.index;
+    } else if (call->kind == DBR_CALL_STREAMS || call->kind == DBR_CALL_STREAM_SETUP) {
+        dbr_stream_answer_show(call);
     } else if (call->kind == DBR_CALL_CLUSTER) {
         show_cluster((debros_cluster *)call->req, &call->request);
     }
@@ -209,6 +215,12 @@ void dbr_call_run(struct dbr_call *call)
         break;
     case DBR_CALL_RPC:
         call->callback.rpc((debros_rpc *)call->req, call->status);
+        break;
+    case DBR_CALL_STREAMS:
+        call->callback.streams((debros_streams *)call->req, call->status);
+        break;
+    case DBR_CALL_STREAM_SETUP:
+        call->callback.stream_setup((debros_stream_setup *)call->req, call->status);
         break;
     case DBR_CALL_START:
     case DBR_CALL_STOP:

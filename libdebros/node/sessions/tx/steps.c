@@ -467,7 +467,8 @@ static void take_error(struct dbr_transaction *tx, struct dbr_sql_reply *reply)
     bool ends = reply->status == DEBROS_ECONFLICT || is_canceled ||
                 has_lost_role(tx, reply) || is_too_old(reply);
     tx->status = ends ? reply->status : 0;
-    tx->reason = tx->status == DEBROS_EACCES ? reply->reason : 0;
+    bool is_stale = reply->reason == DEBROS_REASON_STALE_RECEIPT;
+    tx->reason = tx->status == DEBROS_EACCES || is_stale ? reply->reason : 0;
     if (tx->step == DBR_TX_TRY) {
         reply->failed = 0; /* it would count the history too */
     }

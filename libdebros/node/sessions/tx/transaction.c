@@ -181,6 +181,12 @@ static bool may_go_on(struct dbr_core *core, const struct dbr_transaction *tx,
         dbr_operation_done(
             core, op, DEBROS_ESTATE,
             "another call of this transaction is running: wait for its result", now);
+    } else if (tx->reason == DEBROS_REASON_STALE_RECEIPT) {
+        op->request->reason = tx->reason;
+        dbr_operation_done(core, op, tx->status,
+                           "the transaction was rolled back after a stale receipt: go on "
+                           "with the next message",
+                           now);
     } else if (tx->status != 0) {
         op->request->reason = tx->reason;
         dbr_operation_done(
