@@ -17,6 +17,9 @@ if want_sqlite.allowed()
 endif
 if not has_private_sqlite
   dep_sqlite = dependency('sqlite3', version: '>=3.37', not_found_message: missing)
+  if not cc.has_function('sqlite3_preupdate_hook', dependencies: dep_sqlite)
+    error('The SQLite of the system lacks SQLITE_ENABLE_PREUPDATE_HOOK: use -Dprivate_sqlite=enabled')
+  endif
   dep_sqlite_static = dep_sqlite
   dep_sqlite_shared = dep_sqlite
   warning('With the system\'s SQLite, max_time stops neither json_patch(), a full-text search nor the planner.' +

@@ -143,7 +143,8 @@ NO_CIRCLES = [NODE, ['gossip'], ['pubsub'], ['sql'], ['staging'],
 
 # They take no handle, or never one of the old SQLite (vfs/old_sqlite.h).
 OWN_SQLITE_CALLS = (r'backup_\w+|config|errstr|free|libversion\w*|malloc(64)?|memory_used|'
-                    r'mutex_\w+|open|randomness|set_clientdata|sleep|\w+printf|str\w+|vfs_\w+')
+                    r'mutex_\w+|open|preupdate_\w+|randomness|'
+                    r'set_clientdata|sleep|\w+printf|str\w+|vfs_\w+')
 ON_SQLITE = ['vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'store']
 
 # Only these folders know the operating system: threads and clocks, files, sockets.

@@ -73,6 +73,15 @@ static size_t character(const uint8_t *c)
     return size;
 }
 
+bool dbr_text_is_utf8(const char *text, size_t len)
+{
+    size_t size = 1;
+    for (size_t at = 0; size > 0 && at < len; at += size) {
+        size = character((const uint8_t *)text + at);
+    }
+    return size > 0;
+}
+
 static bool is_control(const uint8_t *c)
 {
     return c[0] < 0x20 || c[0] == 0x7f || (c[0] == 0xc2 && c[1] < 0xa0);

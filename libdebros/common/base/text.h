@@ -20,5 +20,7 @@ bool dbr_text_is_plain(const void *data, size_t len);
 /* Makes `text` one line of valid UTF-8 that cannot control a terminal: control characters
  * (C0, DEL, C1) become spaces, and invalid bytes become '?'. */
 void dbr_text_clean(char *text);
+/* A NUL must follow the `len` bytes. */
+bool dbr_text_is_utf8(const char *text, size_t len);
 
 #endif

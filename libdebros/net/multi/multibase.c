@@ -86,6 +86,14 @@ int dbr_base64url_decode(uint8_t *out, size_t cap, const char *text, size_t len)
 #define HEX32   DIGITS "abcdefghijklmnopqrstuv"
 #define HEX32_U DIGITS "ABCDEFGHIJKLMNOPQRSTUV"
 
+void dbr_base64_encode(char *out, debros_bytes data)
+{
+    size_t size = DBR_BASE64_SIZE(data.len);
+    size_t len = (size_t)encode(out, size + 1, data, UPPER LOWER DIGITS "+/", 6);
+    memset(out + len, '=', size - len);
+    out[size] = '\0';
+}
+
 struct base {
     char letter;
     uint8_t bits;  /* in one digit; 0: the text is one large number */

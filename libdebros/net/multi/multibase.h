@@ -16,6 +16,10 @@ int dbr_base32_decode(uint8_t *out, size_t cap, const char *text, size_t len);
 int dbr_base64url_encode(char *out, size_t cap, debros_bytes data);
 int dbr_base64url_decode(uint8_t *out, size_t cap, const char *text, size_t len);
 
+/* The ordinary base64, with padding. `out` has room for this size and a NUL. */
+#define DBR_BASE64_SIZE(len) (((len) + 2) / 3 * 4)
+void dbr_base64_encode(char *out, debros_bytes data);
+
 /* Decodes a text with the prefix of its base: base 2, 8, 10, 16, 32, 36, 58 and 64 in all
  * variants, each with its own case. Not the words and emojis of the table.
  *
