@@ -4,6 +4,7 @@
 #include "errors.hpp"
 #include "load/load_keys.hpp"
 #include "load/load_schema.hpp"
+#include "load/load_streams.hpp"
 #include "output/output.hpp"
 #include "output/progress.hpp"
 #include "process/signals.hpp"
@@ -72,6 +73,10 @@ class Loader
     // Checks whether the tables exist already, and whether rows can be added to them.
     void check_names()
     {
+        if (has_streams(source_) && has_streams(target_)) {
+            throw Failure(exit_conflict, "a stream already exists: drop all streams, or "
+                                         "load into another namespace with -n");
+        }
         auto there =
             target_.query("SELECT name FROM sqlite_schema WHERE type <> 'trigger'").get();
         for (const auto &row : there) {
@@ -279,6 +284,9 @@ class Loader
     {
         std::vector<debros::Statement> last;
         last.emplace_back("PRAGMA foreign_keys = OFF");
+        if (options_.replace && has_streams(source_) && has_streams(target_)) {
+            drop_streams(last, target_);
+        }
         if (options_.replace) {
             drop_old(last);
         }

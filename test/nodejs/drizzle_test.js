@@ -84,6 +84,22 @@ test('two rebuilds in one migration keep child rows', async (t) => {
   assert.deepEqual(await db.$client.query('SELECT * FROM card'), [{ owner: 1 }]);
 });
 
+test('a stream goes on capturing a table that a migration rebuilds', async (t) => {
+  const db = await open();
+  await db.$client.streams.create('changes');
+  await db.$client.streams.capture('changes', ['account']);
+  await migrate(db, { migrationsFolder: folderWith(t, ['PRAGMA foreign_keys=OFF;',
+    'CREATE TABLE `__new_account` (`id` integer PRIMARY KEY, `money` integer, `n` DEFAULT 7);',
+    'INSERT INTO `__new_account`("id", "money") SELECT "id", "money" FROM `account`;',
+    'DROP TABLE `account`;', 'ALTER TABLE `__new_account` RENAME TO `account`;',
+    'PRAGMA foreign_keys=ON;']) });
+  await db.delete(account).where(eq(account.id, 1));
+  const rows = await db.$client.query('SELECT payload FROM debros_stream_changes');
+  const schema = { op: 'schema', table: 'account' };
+  assert.deepEqual(rows.map((row) => JSON.parse(row.payload)),
+    [schema, schema, { op: 'delete', table: 'account', before: { id: 1, money: 100, n: 7 } }]);
+});
+
 test('an unknown column is an error', async () => {
   const db = await open();
   const unknown = sql`${sql.identifier('mony')} != 0`;

@@ -26,7 +26,7 @@ process_otherwise = {
   'network': {'depends': [debros, dht]},
   'hundred': process_soak + {'is_parallel': false, 'priority': -1},
   'homes': process_soak, 'shrink': process_soak, 'six': process_soak,
-  'stuck': process_soak, 'zones': process_soak,
+  'capture_memory': process_soak, 'stuck': process_soak, 'zones': process_soak,
 }
 # Those that need network or mount namespaces say what is missing and are skipped where
 # these are not allowed.
@@ -41,7 +41,7 @@ foreach path : [
   'cli/service', 'cli/shell_tx', 'cli/sql', 'cli/terminal', 'cli/times',
   'data/backup', 'data/drop', 'data/dump', 'data/encodings', 'data/idle', 'data/large', 'data/read_errors',
   'data/load', 'data/load_json', 'data/migrate', 'data/restore', 'data/retention',
-  'data/sqlite3',
+  'data/sqlite3', 'data/capture_memory',
   'access/admin_keys', 'access/revoke', 'access/roles', 'access/row_rules', 'access/seal',
   'access/secrets',
   'network/addresses', 'network/advertise', 'network/dht', 'network/homes',

@@ -16,3 +16,4 @@ foreach name : ['coverage', 'docs', 'types']
 endforeach
 test('python_moves', python_module, args: files('moves_test.py'), depends: python_package,
   env: python_env, suite: ['python', 'soak'], timeout: 1800)
+test('python_capture', python_module, args: files('capture_test.py'), kwargs: python_run)

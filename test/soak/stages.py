@@ -186,6 +186,12 @@ def applications() -> Iterator[Stage]:
     checks = in_parallel([f"{start} {run}" for run in runs])
     about = "generated scripts through each driver, compared with SQLite"
     yield Stage("sessions", about, [*ALL, f"{BUILD} {addon}"], checks)
+    runs = seed_runs("test/sessions/capture.py", 2000, 1000, first=1)
+    checks = in_parallel([f"{start} {run}" for run in runs])
+    about = "the same on captured tables, compared with a copy from their stream"
+    yield Stage("capture", about, [*ALL, f"{BUILD} {addon}"], checks)
+    about = "workers and readers of streams, through kills, pauses and moves"
+    yield Stage("stream-faults", about, ALL, [f"{start} test/soak/stream_faults.py"])
     python = f"{PACKAGE} DEBROS_PANDAS=1 .deps/check/bin/python test/python"
     programs = ["try_dialect_suite", "try_tools", "dbapi_test", "package_test"]
     checks = [f"{python}/{name}.py" for name in programs]

@@ -3,7 +3,7 @@ test_programs += {'db_tests': {
   'files': ['authorizer', 'build', 'cached_settings', 'catalog', 'catalog_tables', 'changes', 'checkpointer', 'copy',
             'date_call', 'dates', 'dates_needed', 'db', 'dedup', 'dedup_row', 'extra', 'fork', 'functions', 'builtin', 'kv', 'like',
             'pragma', 'regexp', 'reindex', 'rewrite', 'rows', 'run', 'saved_answers', 'schema_dates', 'script',
-            'column_names', 'counters', 'foreign_keys', 'operands', 'orphans',
+            'capture', 'column_names', 'counters', 'foreign_keys', 'operands', 'orphans',
             'strict_names', 'string_agg', 'supplied', 'tokenizers', 'unload', 'unreadable',
             'usage', 'variance', 'depth', 'search_drift', 'stale', 'wildcards'],
   'dependencies': dep_store_fixture}}

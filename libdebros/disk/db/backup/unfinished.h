@@ -16,6 +16,10 @@
     "SELECT count(*) FROM sqlite_schema WHERE tbl_name NOT GLOB '_debros_*' AND "        \
     "tbl_name NOT GLOB 'sqlite_*'"
 
+/* A node hides the tables of streams from sqlite_schema, but not from this query. */
+#define DBR_UNFINISHED_STREAMS_QUERY                                                     \
+    "SELECT count(*) FROM temp.pragma_table_info('debros_streams')"
+
 /* The caller has locked the file. EIO: SQLite cannot read it. */
 int dbr_unfinished_check(bool *is_unfinished, bool *is_empty, const char *path,
                          debros_detail *detail);

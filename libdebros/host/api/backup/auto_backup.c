@@ -200,7 +200,8 @@ static bool has_data(struct round *r)
     debros_release(r->node, &list.base);
     r->n_silent += err == DEBROS_ETIMEDOUT;
     return has_keys ||
-           (err == 0 && ask_count(r, DBR_UNFINISHED_TABLES_QUERY, DEBROS_NONE) > 0);
+           (err == 0 && (ask_count(r, DBR_UNFINISHED_TABLES_QUERY, DEBROS_NONE) > 0 ||
+                         ask_count(r, DBR_UNFINISHED_STREAMS_QUERY, DEBROS_NONE) > 0));
 }
 
 /* The last copy is empty or of an unfinished restore, and a new one would be better. */

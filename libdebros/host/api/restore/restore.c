@@ -14,6 +14,7 @@
 #include "base/detail.h"
 #include "command/command.h"
 #include "command/types.h"
+#include "db/backup/unfinished.h"
 #include "db/backup/file.h"
 #include "db/backup/unload.h"
 #include "db/script.h"
@@ -245,7 +246,8 @@ static int prepare(const struct dbr_talk *t, struct target *target,
     }
     err = dbr_talk_ask_two(
         t,
-        "SELECT count(*), ifnull(sum(name = '" UNFINISHED "'), 0) FROM "
+        "SELECT iif(count(*) > 0, 1, (" DBR_UNFINISHED_STREAMS_QUERY ")), "
+        "ifnull(sum(name = '" UNFINISHED "'), 0) FROM "
         "sqlite_schema WHERE name NOT LIKE '!_debros!_%' ESCAPE '!' AND name "
         "NOT LIKE 'sqlite!_%' ESCAPE '!'",
         NULL, 0, n);

@@ -1,0 +1,33 @@
+#include "load/load_streams.hpp"
+
+#include "db/streams/tables.h"
+
+namespace cli
+{
+
+bool has_streams(Database &source)
+{
+    const char *sql = "SELECT name FROM sqlite_schema WHERE " DBR_STREAMS_IS_MARKED;
+    return !source.texts(sql).empty();
+}
+
+// A node lists a user's table of this name, and hides its own.
+bool has_streams(const debros::Sql &target)
+{
+    const char *sql = "SELECT 1 FROM pragma_table_info('debros_streams') WHERE NOT EXISTS"
+                      "(SELECT 1 FROM sqlite_schema WHERE lower(name) = 'debros_streams')";
+    return !target.query(sql).get().empty();
+}
+
+void drop_streams(std::vector<debros::Statement> &out, const debros::Sql &target)
+{
+    for (const auto &row : target.query("SELECT name FROM debros_streams").get()) {
+        out.emplace_back("DROP TABLE IF EXISTS " +
+                         quoted_name(DBR_STREAM_TABLE + row[0].as<std::string>()));
+    }
+    for (const char *name : {"captures", "ack", "pending", "consumers", "streams"}) {
+        out.emplace_back(std::string("DROP TABLE IF EXISTS debros_") + name);
+    }
+}
+
+} // namespace cli
