@@ -14,8 +14,9 @@ bool has_streams(Database &source)
 // A node lists a user's table of this name, and hides its own.
 bool has_streams(const debros::Sql &target)
 {
-    const char *sql = "SELECT 1 FROM pragma_table_info('debros_streams') WHERE NOT EXISTS"
-                      "(SELECT 1 FROM sqlite_schema WHERE lower(name) = 'debros_streams')";
+    const char *sql =
+        "SELECT 1 FROM pragma_table_info('debros_streams') WHERE NOT EXISTS"
+        "(SELECT 1 FROM sqlite_schema WHERE lower(name) = 'debros_streams')";
     return !target.query(sql).get().empty();
 }
 

@@ -10,6 +10,7 @@
 #include "base/exhaustion.h"
 #include "build.h"
 #include "db/rewrite/catalog.h"
+#include "db/capture/capture.h"
 #include "changes.h"
 #include "checkpointer.h"
 #include "db/functions/dates.h"
@@ -323,6 +324,7 @@ void dbr_db_close(struct dbr_db *db)
     dbr_usage_reset(db);
     dbr_db_clear_cache(db);
     dbr_changes_drop(db);
+    dbr_capture_close(db);
     dbr_stale_finish(&db->stale);
     dbr_streams_close(&db->streams);
     dbr_dedup_destroy(db->dedup);
@@ -345,7 +347,7 @@ void dbr_db_clear_cache(struct dbr_db *db)
 {
     db->kv.table = DBR_KV_UNKNOWN;
     db->dates_known = false; /* whoever calls this has changed the schema, or undone it */
-    db->stale.is_known = false;
+    db->stale.is_known = db->knows_captures = false;
     dbr_streams_forget(&db->streams);
     dbr_cache_clear(&db->cache);
 }

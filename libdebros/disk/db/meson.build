@@ -41,6 +41,10 @@ lib_db = static_library('dbr_db', files(
   'backup/source_schema.c',
   'backup/unfinished.c',
   'backup/unload.c',
+  'capture/capture.c',
+  'capture/event.c',
+  'capture/list.c',
+  'capture/table.c',
   'dedup/dedup.c',
   'dedup/row.c',
   'dedup/saved_answers.c',
@@ -73,6 +77,7 @@ lib_db = static_library('dbr_db', files(
   'rewrite/operands.c',
   'rewrite/rewrite.c',
   'rewrite/strict_names.c',
-), include_directories: inc, c_args: has_private_sqlite ? [] : '-DDBR_SYSTEM_SQLITE',
+), include_directories: inc,
+  c_args: ['-DSQLITE_ENABLE_PREUPDATE_HOOK', has_private_sqlite ? [] : '-DDBR_SYSTEM_SQLITE'],
   dependencies: [dep_sqlite_calls, dep_pcre2, dep_math, dep_proto, dep_threads], pic: true)
 layers += lib_db

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "cached_settings.h"
 #include "command/token.h"
+#include "db/capture/capture.h"
 #include "description.h"
 #include "db/functions/extra.h"
 #include "pragma.h"
@@ -253,6 +254,7 @@ static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
              : db->kind == DBR_DB_APPLIER ? dbr_kv_make(db)
                                           : SQLITE_OK;
     rc = rc == SQLITE_OK ? dbr_dates_read_params(db, statement) : rc;
+    rc = rc == SQLITE_OK && !db->kv.is_named ? dbr_capture_load(db) : rc;
     if (rc == SQLITE_OK) {
         rc = dbr_db_prepare(db, sql, stmt, &more);
     }
@@ -354,6 +356,25 @@ static int review_indexes(struct dbr_run *out, struct dbr_db *db)
     return rc;
 }
 
+/* A row must not stay without its message, and SQLite cannot undo the statement now. */
+static void end_capture(struct dbr_run *out, struct dbr_db *db, int result)
+{
+    char why[sizeof(out->detail)] = "";
+    int rc = dbr_capture_end(db, result, why, sizeof(why));
+    if (rc == SQLITE_OK) {
+        return;
+    }
+    if (why[0] != '\0') {
+        fail(out, DEBROS_EINVAL, DEBROS_REASON_CANNOT_CAPTURE, "%s", why);
+    } else if (rc != result) {
+        explain(out, db, db->vfs, rc);
+    }
+    (void)dbr_builtin_run(db, DBR_BUILTIN_ROLLBACK);
+    dbr_db_clear_cache(db);
+    out->undone = sqlite3_get_autocommit(db->sql) != 0;
+    out->trouble = out->trouble || (!out->undone && !db->stopped);
+}
+
 static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                          const debros_statement *statement, struct dbr_rows *rows)
 {
@@ -369,6 +390,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
         return db->kv.is_named ? 0 : run_word(out, db, vfs);
     }
     int rc = dbr_old_replicas_before(db, statement->sql);
+    rc = rc == SQLITE_OK ? dbr_capture_begin(db, stmt) : rc;
     rc = rc == SQLITE_OK ? dbr_counters_before(db, statement->sql) : rc;
     int64_t before = sqlite3_total_changes64(db->sql);
     /* The limit in steps begins anew with each run of a kept statement. */
@@ -391,6 +413,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     out->last_insert_id = gives_version ? db->kv.given : dbr_counters_last_id(db);
     (void)sqlite3_reset(stmt);
     (void)sqlite3_clear_bindings(stmt);
+    int result = rc;
     rc = dbr_cached_settings_publish(db, statement->sql);
     rc = rc == SQLITE_OK && !out->trouble ? review_indexes(out, db) : rc;
     if (rc != SQLITE_OK) {
@@ -401,6 +424,9 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
         /* Kept statements would prepare anew in their middle. */
         db->schema_changed = true;
         dbr_db_clear_cache(db);
+    }
+    if (db->capture != NULL) {
+        end_capture(out, db, result);
     }
     return out->err;
 }

@@ -60,6 +60,7 @@
 #define DBR_STREAM_STALE       "the receipt is stale"
 #define DBR_STREAM_NO_STREAM   "there is no stream "
 #define DBR_STREAM_NO_CONSUMER " has no consumer "
+#define DBR_STREAM_NO_CAPTURE  "a stream cannot capture the table "
 #define DBR_STREAM_NAME_IN_USE "streams need the name "
 
 enum dbr_stream_column {

@@ -6,7 +6,9 @@
 
 #include "store/leading.h"
 
-#define ROWS "format('%s>%s', json_extract(payload, '$.before'), json_extract(payload, '$.after'))"
+#define ROWS                                                                             \
+    "format('%s>%s', json_extract(payload, '$.before'), json_extract(payload, "          \
+    "'$.after'))"
 #define KEEPS "/*counters 0 0 0 1*/" /* a session in autocommit mode */
 
 static struct fixture f;
@@ -63,8 +65,9 @@ static void each_value_keeps_its_type(void **state)
 {
     (void)state;
     begin_with("CREATE TABLE t(i, r REAL, e, s, b, bad, rowid, v AS (1))");
-    leading_rows(&f, "INSERT INTO t VALUES (9007199254740993, 2, -1e999, char(0, 10, 233), "
-                     "x'fbff', CAST(x'ff' AS TEXT), 0.1 + 0.2)");
+    leading_rows(&f,
+                 "INSERT INTO t VALUES (9007199254740993, 2, -1e999, char(0, 10, 233), "
+                 "x'fbff', CAST(x'ff' AS TEXT), 0.1 + 0.2)");
     expect("topic || payload",
            "t{'op':'insert','table':'t','after':{'i':9007199254740993,'r':2.0,'e':-9e999,"
            "'s':'\\u0000\\n\xc3\xa9','b_base64':'+/8=','bad_base64':'/w==',"
@@ -84,7 +87,8 @@ static void an_old_row_has_the_default_of_a_new_column(void **state)
         expect("NULL", "");
         leading_rows(&f, "UPDATE t SET w = NULL WHERE k = 1");
         leading_rows(&f, "DELETE FROM t");
-        expect(ROWS, "{'k':1,'w':7.0}>{'k':1,'w':null} {'k':1,'w':null}> {'k':2,'w':7.0}>");
+        expect(ROWS,
+               "{'k':1,'w':7.0}>{'k':1,'w':null} {'k':1,'w':null}> {'k':2,'w':7.0}>");
         leading_rows(&f, "DROP TABLE t");
         expect("payload", "{'op':'schema','table':'t'}");
     }
@@ -98,8 +102,10 @@ static void the_largest_values_are_omitted(void **state)
     begin_with("CREATE TABLE t(k PRIMARY KEY, a, b)");
     leading_write(&f, NULL, "INSERT INTO t VALUES (1, zeroblob(780000), 1)");
     leading_write(&f, NULL, "UPDATE t SET a = zeroblob(300000), b = zeroblob(1100000)");
-    leading_write(&f, NULL, "INSERT INTO t VALUES (2, CAST(zeroblob(180000) AS TEXT), 1)");
-    leading_write(&f, NULL, "INSERT INTO t VALUES (zeroblob(600000), zeroblob(300000), 1)");
+    leading_write(&f, NULL,
+                  "INSERT INTO t VALUES (2, CAST(zeroblob(180000) AS TEXT), 1)");
+    leading_write(&f, NULL,
+                  "INSERT INTO t VALUES (zeroblob(600000), zeroblob(300000), 1)");
     expect(sizes, "10 ['a','b']4 ['a']0 ['a']8");
 }
 
@@ -125,9 +131,9 @@ static void a_failed_statement_tells_what_stays(void **state)
 static void the_counters_do_not_show_the_messages(void **state)
 {
     (void)state;
-    const debros_statement both[] = {
-        {.sql = "INSERT INTO t VALUES (7), (8), (9)"},
-        {.sql = "SELECT format('%d %d %d', changes(), total_changes(), last_insert_rowid())"}};
+    const debros_statement both[] = {{.sql = "INSERT INTO t VALUES (7), (8), (9)"},
+                                     {.sql = "SELECT format('%d %d %d', changes(), "
+                                             "total_changes(), last_insert_rowid())"}};
     begin_with("CREATE TABLE t(k INTEGER PRIMARY KEY)");
     const struct dbr_sql_reply *reply = leading_exec_list(&f, both, 2);
     assert_string_equal(fixture_result_text(&f, &reply->results[1]), "3 3 9");
@@ -144,7 +150,8 @@ static void each_stream_has_its_own_switch(void **state)
     assert_int_equal(capture("s", "t", false)->status, 0);
     leading_rows(&f, "INSERT INTO t VALUES (2)");
     expect(ROWS, "{'k':1}>");
-    assert_string_equal(leading_rows(&f, "SELECT count(*) FROM debros_stream_other"), "2");
+    assert_string_equal(leading_rows(&f, "SELECT count(*) FROM debros_stream_other"),
+                        "2");
 }
 
 static void vacuum_can_change_rowids(void **state)
@@ -191,7 +198,8 @@ static void some_tables_are_refused(void **state)
     leading_rows(&f, "INSERT INTO t VALUES (5)");
     leading_rows(&f, "DROP TABLE t");
     for (size_t i = 0; i < DBR_COUNT(tables); i++) {
-        assert_int_equal(leading_exec(&f, tables[i])->reason, DEBROS_REASON_CANNOT_CAPTURE);
+        assert_int_equal(leading_exec(&f, tables[i])->reason,
+                         DEBROS_REASON_CANNOT_CAPTURE);
     }
     expect(ROWS, ">{'a':5,'rowid':1} >");
 }

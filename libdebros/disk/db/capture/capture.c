@@ -5,14 +5,14 @@
 
 #include "base/alloc.h"
 #include "base/text.h"
+#include "command/streams.h"
 #include "db/capture/list.h"
 #include "db/db.h"
 #include "db/streams/streams.h"
 #include "pages/pages.h"
 #include "vfs/scratch.h"
 
-#define KEPT_BYTES          (16u << 10) /* of the buffer, between statements */
-#define BYTES_BETWEEN_LOOKS (32u << 10) /* whether the request must stop */
+#define KEPT_BYTES (16u << 10) /* of the buffer, between statements */
 
 /* It stands before each event in the scratch. */
 struct head {
@@ -28,7 +28,6 @@ struct dbr_capture {
     bool is_running;
     int rc;                             /* of the hook, which cannot report it */
     const struct dbr_captured *refused; /* with SQLITE_MISMATCH */
-    uint64_t unlooked;                  /* bytes that were appended */
     struct {
         struct dbr_captured *table;
         struct dbr_captured_change change;
@@ -38,7 +37,7 @@ struct dbr_capture {
 
 static void explain(char *why, size_t size, const struct dbr_captured *table)
 {
-    (void)snprintf(why, size, "a stream cannot capture the table %.80s: %s", table->name,
+    (void)snprintf(why, size, DBR_STREAM_NO_CAPTURE "%.80s: %s", table->name,
                    table->refusal);
     dbr_text_clean(why);
 }
@@ -144,13 +143,12 @@ int dbr_capture_load(struct dbr_db *db)
 
 int dbr_capture_begin(struct dbr_db *db, sqlite3_stmt *stmt)
 {
-    if (db->capture == NULL || sqlite3_stmt_readonly(stmt)) {
+    if (db->capture == NULL || db->kv.is_named || sqlite3_stmt_readonly(stmt)) {
         return SQLITE_OK;
     }
     int rc = dbr_quiet_watch(db);
     db->capture->is_running = rc == SQLITE_OK;
     db->capture->rc = SQLITE_OK;
-    db->capture->unlooked = 0;
     return rc;
 }
 
@@ -165,7 +163,6 @@ static int publish(struct dbr_db *db, const struct dbr_capture_entry *entry)
         const char *stream = (const char *)entry->streams.data + at;
         rc = dbr_stream_append(db, stream, entry->table->name,
                                dbr_bytes(c->event.data, c->event.len));
-        c->unlooked += c->event.len;
         at += strlen(stream) + 1;
     }
     return rc;
@@ -191,10 +188,6 @@ static int publish_rows(struct dbr_db *db)
         uint8_t *data = rc == SQLITE_OK ? dbr_buf_extend(&c->event, head.len) : NULL;
         rc = data != NULL ? dbr_scratch_read(&c->events, data, head.len, at) : rc;
         rc = rc == SQLITE_OK ? publish(db, &c->list.entries[head.entry]) : rc;
-        if (rc == SQLITE_OK && c->unlooked >= BYTES_BETWEEN_LOOKS) {
-            c->unlooked = 0;
-            rc = dbr_db_progress(db) != 0 ? SQLITE_INTERRUPT : SQLITE_OK;
-        }
     }
     return rc;
 }
@@ -235,7 +228,8 @@ static int publish_all(struct dbr_db *db, int result, bool is_ddl)
 {
     struct dbr_capture *c = db->capture;
     struct dbr_quiet quiet = dbr_quiet_begin(db);
-    int rc = c->rc == SQLITE_OK && result != SQLITE_DONE ? review_last(db, result) : c->rc;
+    int rc =
+        c->rc == SQLITE_OK && result != SQLITE_DONE ? review_last(db, result) : c->rc;
     if (rc == SQLITE_OK && c->list.has_late_triggers) {
         rc = dbr_builtin_exec(db, "SAVEPOINT debros_words; RELEASE debros_words");
         rc = rc == SQLITE_OK ? c->rc : rc;
@@ -247,14 +241,14 @@ static int publish_all(struct dbr_db *db, int result, bool is_ddl)
     return rc == SQLITE_OK ? dbr_quiet_end(db, &quiet) : rc;
 }
 
-int dbr_capture_end(struct dbr_db *db, int result, char *why,
-                    size_t size)
+int dbr_capture_end(struct dbr_db *db, int result, char *why, size_t size)
 {
     struct dbr_capture *c = db->capture;
     if (c == NULL || !c->is_running) {
         return SQLITE_OK;
     }
-    bool stays = result == SQLITE_DONE || !dbr_quiet_was_undone(db);
+    bool stays = result == SQLITE_DONE ? sqlite3_get_autocommit(db->sql) == 0
+                                       : !dbr_quiet_was_undone(db);
     bool is_ddl = result == SQLITE_DONE && db->changes_schema;
     int rc = stays ? publish_all(db, result, is_ddl) : SQLITE_OK;
     if (rc == SQLITE_MISMATCH && c->refused != NULL) {

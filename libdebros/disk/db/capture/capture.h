@@ -22,8 +22,7 @@ int dbr_capture_begin(struct dbr_db *db, struct sqlite3_stmt *stmt);
 /* It has ended with `result`, and was reset. If it has changed the schema,
  * dbr_db_clear_cache() comes first. After an error, rows lack their events: the caller
  * rolls the transaction back. SQLITE_MISMATCH: `why` says which table is refused. */
-int dbr_capture_end(struct dbr_db *db, int result, char *why,
-                    size_t size);
+int dbr_capture_end(struct dbr_db *db, int result, char *why, size_t size);
 /* VACUUM can give other rowids to a table without a key. Its readers get `schema`. */
 int dbr_capture_after_vacuum(struct dbr_db *db);
 void dbr_capture_close(struct dbr_db *db);

@@ -3,10 +3,10 @@
 #define DBR_DB_CAPTURE_EVENT_H
 
 #include "base/buf.h"
-#include "debros.h"
+#include "command/streams.h"
 
-#define DBR_ROW_EVENT_MAX    (1u << 20) /* bytes, as of any payload */
-#define DBR_ROW_EVENT_BASE64 "_base64"  /* behind the name of a blob */
+#define DBR_ROW_EVENT_MAX    DBR_STREAM_PAYLOAD_MAX
+#define DBR_ROW_EVENT_BASE64 "_base64" /* behind the name of a blob */
 /* Bytes of the names of all columns. Then an event fits, whatever its values are. */
 #define DBR_ROW_EVENT_NAMES (40u << 10)
 

@@ -10,8 +10,14 @@
 /* Before this SQLite, the hook gives NULL for a column that is newer than the row. */
 #define KNOWS_DEFAULTS 3047000
 
-enum { LIST_TYPE = 2, LIST_COLUMNS, LIST_WITHOUT_ROWID };                 /* table_list */
-enum { INFO_NAME = 1, INFO_TYPE, INFO_DEFAULT = 4, INFO_KEY, INFO_KIND }; /* table_xinfo */
+enum { LIST_TYPE = 2, LIST_COLUMNS, LIST_WITHOUT_ROWID }; /* table_list */
+enum {
+    INFO_NAME = 1,
+    INFO_TYPE,
+    INFO_DEFAULT = 4,
+    INFO_KEY,
+    INFO_KIND
+}; /* table_xinfo */
 #define KIND_VIRTUAL 2
 
 /* ---- Its shape --------------------------------------------------------------------- */
@@ -29,7 +35,8 @@ struct shape {
 int dbr_captured_prepare(sqlite3_stmt **out, struct dbr_db *db, char *text)
 {
     db->trusted = true;
-    int rc = text == NULL ? SQLITE_NOMEM : sqlite3_prepare_v2(db->sql, text, -1, out, NULL);
+    int rc =
+        text == NULL ? SQLITE_NOMEM : sqlite3_prepare_v2(db->sql, text, -1, out, NULL);
     db->trusted = false;
     sqlite3_free(text);
     return rc;
@@ -166,7 +173,7 @@ static const char *check_columns(const struct dbr_captured *t, const struct shap
 
 static const char *check_name(struct dbr_db *db, const char *name)
 {
-    if (strlen(name) > DBR_CAPTURE_NAME_MAX || !dbr_text_is_utf8(name, strlen(name))) {
+    if (strlen(name) > DBR_STREAM_LABEL_MAX || !dbr_text_is_utf8(name, strlen(name))) {
         return "its name has more than 1024 bytes, or is not UTF-8: rename it";
     }
     return is_like(name, "sqlite!_%") || is_like(name, "!_debros!_%") ||
@@ -229,7 +236,8 @@ static char *select_text(const struct dbr_captured *t)
 {
     sqlite3_str *text = sqlite3_str_new(NULL);
     for (size_t i = 0; i < t->n_columns; i++) {
-        sqlite3_str_appendf(text, "%s \"%w\"", i == 0 ? "SELECT" : ",", t->fields[i].name);
+        sqlite3_str_appendf(text, "%s \"%w\"", i == 0 ? "SELECT" : ",",
+                            t->fields[i].name);
     }
     sqlite3_str_appendf(text, " FROM main.\"%w\" NOT INDEXED WHERE 1", t->name);
     if (t->rowid != NULL) {
@@ -255,7 +263,8 @@ static int select_row(struct dbr_captured *t, struct dbr_db *db, sqlite3_int64 r
     for (int i = 0; rc == SQLITE_OK && t->rowid == NULL && i < (int)t->n_columns; i++) {
         sqlite3_value *key = NULL;
         rc = t->fields[i].is_key ? sqlite3_preupdate_old(db->sql, i, &key) : SQLITE_OK;
-        rc = rc == SQLITE_OK && key != NULL ? sqlite3_bind_value(t->select, i + 1, key) : rc;
+        rc = rc == SQLITE_OK && key != NULL ? sqlite3_bind_value(t->select, i + 1, key)
+                                            : rc;
     }
     return rc == SQLITE_OK ? dbr_builtin_step(db, t->select) : rc;
 }
@@ -322,7 +331,8 @@ static int read_side(struct dbr_captured *t, struct dbr_db *db, int side,
         rc = side == DBR_ROW_BEFORE ? read_old(&value, t, db, i, rowid)
                                     : sqlite3_preupdate_new(db->sql, i, &value);
         if (rc == SQLITE_OK) {
-            rc = read_value(&t->fields[i].cells[side].value, value, t->columns[i].is_real);
+            rc =
+                read_value(&t->fields[i].cells[side].value, value, t->columns[i].is_real);
         }
     }
     t->fields[t->n_columns].cells[side].value =

@@ -9,8 +9,6 @@
 #include "base/arena.h"
 #include "db/capture/event.h"
 
-#define DBR_CAPTURE_NAME_MAX 1024u /* bytes: it is the topic */
-
 struct dbr_db;
 
 struct dbr_captured_column {

@@ -1,4 +1,5 @@
 /* Creates, changes, lists and drops streams, consumers and captures. */
+#include "db/capture/capture.h"
 #include "db/streams/work.h"
 
 static size_t count_streams(const struct dbr_db *db)
@@ -166,6 +167,7 @@ static void check_capture(struct dbr_stream_work *w)
     if (name.len > 0) {
         memcpy(table, name.data, name.len);
     }
+    w->rc = dbr_capture_check(w->db, table, why, sizeof(why));
     if (why[0] != '\0') {
         dbr_stream_fail(w, DEBROS_EINVAL, DEBROS_REASON_CANNOT_CAPTURE, "%s", why);
     }

@@ -116,6 +116,7 @@ static int run_new(struct dbr_apply *a, const struct dbr_apply_item *item,
         int err = dbr_budget_applies(a, item, ns) ? DBR_APPLY_LATER
                                                   : dbr_vacuum_run(a, item, ns);
         err = err != 0 ? err : dbr_apply_begin(a, ns);
+        err = err != 0 ? err : dbr_vacuum_tell_streams(a, item, ns);
         return err != 0 ? err : dbr_attempt_run(a, item, ns, DBR_ATTEMPT_DONE);
     }
     if (dbr_store_restore_is(item) && dbr_budget_applies(a, item, ns)) {

@@ -304,6 +304,9 @@ int dbr_long_write_add_commit_record(struct dbr_apply *a,
         record.results = dbr_bytes(result->pairs.data, result->pairs.len);
     }
     int err = dbr_apply_begin(a, ns);
+    if (err == 0 && dbr_vacuum_is(item, ns)) {
+        err = dbr_vacuum_tell_streams(a, item, ns);
+    }
     err = err == 0 ? dbr_attempt_remember(a, item, ns, &record) : err;
     return err == 0 ? answer(a, item, ns) : err;
 }

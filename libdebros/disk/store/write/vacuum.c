@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "command/token.h"
+#include "db/capture/capture.h"
 
 bool dbr_vacuum_is(const struct dbr_apply_item *item, const struct dbr_namespace *ns)
 {
@@ -56,5 +57,18 @@ int dbr_vacuum_rewrite(struct dbr_apply *a, const struct dbr_apply_item *item,
         ns->is_stale = true; /* SQLite may have stopped in the middle of its copy */
         return dbr_apply_abandon(a, ns);
     }
+    return rc == SQLITE_OK ? 0 : dbr_apply_storage_error(a, ns, rc);
+}
+
+int dbr_vacuum_tell_streams(struct dbr_apply *a, const struct dbr_apply_item *item,
+                            struct dbr_namespace *ns)
+{
+    struct dbr_db *db = ns->db;
+    struct dbr_run unused = {0};
+    db->deadline = (struct dbr_db_deadline){0}; /* it is too late to stop */
+    db->number = item->number;
+    dbr_db_begin_transaction(db, item->seed, item->index);
+    int rc = dbr_capture_after_vacuum(db);
+    rc = rc == SQLITE_OK ? dbr_streams_end_transaction(&unused, db) : rc;
     return rc == SQLITE_OK ? 0 : dbr_apply_storage_error(a, ns, rc);
 }

@@ -13,5 +13,8 @@ int dbr_vacuum_run(struct dbr_apply *a, const struct dbr_apply_item *item,
 /* The same, where no transaction is open. */
 int dbr_vacuum_rewrite(struct dbr_apply *a, const struct dbr_apply_item *item,
                        struct dbr_namespace *ns);
+/* In the transaction that follows it: see dbr_capture_after_vacuum(). */
+int dbr_vacuum_tell_streams(struct dbr_apply *a, const struct dbr_apply_item *item,
+                            struct dbr_namespace *ns);
 
 #endif
