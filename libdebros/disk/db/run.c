@@ -356,6 +356,15 @@ static int review_indexes(struct dbr_run *out, struct dbr_db *db)
     return rc;
 }
 
+/* SQLite keeps a journal for a statement only if it expects an error, as of a constraint.
+ * It does not expect a wrong type, a large row, or the error of a table function. */
+static bool may_be_torn(const struct dbr_db *db, int rc)
+{
+    return db->proposes != 0 && !db->kv.is_named &&
+           (rc == SQLITE_CONSTRAINT_DATATYPE || rc == SQLITE_MISMATCH ||
+            rc == SQLITE_TOOBIG || rc == SQLITE_ERROR || rc == SQLITE_CORRUPT_VTAB);
+}
+
 /* A row must not stay without its message, and SQLite cannot undo the statement now. */
 static void end_capture(struct dbr_run *out, struct dbr_db *db, int result)
 {
@@ -402,6 +411,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     if (rc != SQLITE_DONE) {
         explain(out, db, vfs, rc);
         out->undone = db->kind == DBR_DB_APPLIER && sqlite3_get_autocommit(db->sql) != 0;
+        out->is_torn = may_be_torn(db, rc);
     } else if (sqlite3_total_changes64(db->sql) != before) {
         out->rows_affected = sqlite3_changes64(db->sql);
     }

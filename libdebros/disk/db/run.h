@@ -9,6 +9,7 @@ struct dbr_run {
     int reason;       /* SQLite's extended code, or DEBROS_REASON_* */
     bool trouble;     /* not the statement's fault: memory, disk, a damaged file */
     bool undone;      /* SQLite has rolled back everything, also what came before */
+    bool is_torn;     /* it may have left rows that SQLite has not counted */
     char detail[400]; /* for people, without the statement's number */
     int64_t rows_affected;
     int64_t last_insert_id;

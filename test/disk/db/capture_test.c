@@ -33,6 +33,20 @@ static void begin_with(const char *create)
     assert_int_equal(capture("s", "T", true)->status, 0);
 }
 
+static void write_large(const char *sql)
+{
+    const debros_statement statement = {.sql = sql};
+    struct dbr_sql_transaction t = fixture_transaction(&f, "default", &statement, 1);
+    struct dbr_apply_entry *entry = fixture_entry_by(f.feature_level, f.index + 1, &t, 1);
+    for (bool has_more = true; has_more; entry = NULL) {
+        struct dbr_apply_job *job = leading_run_entry(&f, entry);
+        has_more = job->write.has_more;
+        assert_int_equal(leading_commit(&f, job), 0);
+        dbr_apply_job_destroy(job);
+    }
+    assert_string_equal(f.job->outcomes->reply->detail, "");
+}
+
 /* `what` of each message since the last call, with ' for ". */
 static void expect(const char *what, const char *expected)
 {
@@ -100,12 +114,10 @@ static void the_largest_values_are_omitted(void **state)
     static const char sizes[] =
         "format('%s%d', json_extract(payload, '$.omitted'), length(payload) / 100000)";
     begin_with("CREATE TABLE t(k PRIMARY KEY, a, b)");
-    leading_write(&f, NULL, "INSERT INTO t VALUES (1, zeroblob(780000), 1)");
-    leading_write(&f, NULL, "UPDATE t SET a = zeroblob(300000), b = zeroblob(1100000)");
-    leading_write(&f, NULL,
-                  "INSERT INTO t VALUES (2, CAST(zeroblob(180000) AS TEXT), 1)");
-    leading_write(&f, NULL,
-                  "INSERT INTO t VALUES (zeroblob(600000), zeroblob(300000), 1)");
+    write_large("INSERT INTO t VALUES (1, zeroblob(780000), 1)");
+    write_large("UPDATE t SET a = zeroblob(300000), b = zeroblob(1100000)");
+    write_large("INSERT INTO t VALUES (2, CAST(zeroblob(180000) AS TEXT), 1)");
+    write_large("INSERT INTO t VALUES (zeroblob(600000), zeroblob(300000), 1)");
     expect(sizes, "10 ['a','b']4 ['a']0 ['a']8");
 }
 
@@ -160,7 +172,7 @@ static void vacuum_can_change_rowids(void **state)
     begin_with("CREATE TABLE t(a)");
     leading_rows(&f, "CREATE INDEX by_a ON t(a)");
     expect("payload", "");
-    leading_write(&f, NULL, "VACUUM");
+    write_large("VACUUM");
     expect("payload", "{'op':'schema','table':'t'}");
 }
 
@@ -169,10 +181,11 @@ static void a_trigger_of_a_search_index_counts(void **state)
     (void)state;
     begin_with("CREATE TABLE t(k INTEGER PRIMARY KEY)");
     leading_rows(&f, "CREATE VIRTUAL TABLE words USING fts5(a)");
-    leading_rows(&f, "CREATE TRIGGER g AFTER INSERT ON words_idx BEGIN INSERT INTO t "
-                     "VALUES (NULL); END");
+    leading_rows(&f, "CREATE TRIGGER g AFTER INSERT ON words_data BEGIN "
+                     "INSERT INTO t VALUES (NULL); END");
     leading_rows(&f, "INSERT INTO words VALUES ('one')");
-    expect(ROWS, ">{'k':1}");
+    expect(ROWS, ">{'k':1} >{'k':2} >{'k':3}");
+    assert_string_equal(leading_rows(&f, "SELECT count(*) FROM t"), "3");
 }
 
 static void some_tables_are_refused(void **state)

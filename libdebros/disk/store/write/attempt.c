@@ -36,6 +36,7 @@ struct attempt {
     bool is_done;    /* DBR_ATTEMPT_DONE */
     bool saved;      /* inside a savepoint of its own */
     bool undone;     /* SQLite has rolled back the whole batch */
+    bool is_torn;    /* see struct dbr_run */
     bool is_partial; /* its last statement has failed, but what SQLite has left stays */
     debros_counters counters;
     char detail[DBR_HOLD_DETAIL];
@@ -95,6 +96,7 @@ static int run_one(struct attempt *t, size_t i)
     }
     if (run.err != 0) {
         t->undone = run.undone;
+        t->is_torn = run.is_torn;
         /* Such a transaction passes the checks of a commit before it gets its error. */
         t->is_partial = may_have_left_rows(t, &run, i);
         return attempt_fail(t, t->is_partial ? 0 : run.err, run.reason, i + 1,
@@ -300,7 +302,7 @@ static int undo(struct attempt *t)
     }
     if (!t->saved) {
         bool changed = sqlite3_total_changes64(ns->db->sql) != ns->db->changes_base;
-        return changed ? DBR_APPLY_WITH_SAVEPOINTS : 0;
+        return changed || t->is_torn ? DBR_APPLY_WITH_SAVEPOINTS : 0;
     }
     int rc = dbr_builtin_run(ns->db, DBR_BUILTIN_ROLLBACK_TO);
     return rc == SQLITE_OK ? 0 : dbr_apply_storage_error(t->a, ns, rc);

@@ -66,6 +66,7 @@ int dbr_vacuum_tell_streams(struct dbr_apply *a, const struct dbr_apply_item *it
     struct dbr_db *db = ns->db;
     struct dbr_run unused = {0};
     db->deadline = (struct dbr_db_deadline){0}; /* it is too late to stop */
+    db->feature_level = item->feature_level;
     db->number = item->number;
     dbr_db_begin_transaction(db, item->seed, item->index);
     int rc = dbr_capture_after_vacuum(db);
