@@ -285,6 +285,9 @@ static int check_action(struct dbr_db *db, int action, const char *a, const char
         dbr_stale_see_table(&db->stale, a);
         return check_names(db, a, NULL);
     case SQLITE_ANALYZE:
+        db->changes_schema = true;
+        /* With the statistics of an idle stream, SQLite would scan a busy one. */
+        return dbr_streams_own(db, a) ? SQLITE_IGNORE : SQLITE_OK;
     case SQLITE_REINDEX:
         db->changes_schema = true;
         return SQLITE_OK;
