@@ -44,6 +44,7 @@ fuzz_targets = [
   'raft_step',
   'ranges',
   'reader',
+  'receipt',
   'record',
   'regexp',
   'wildcards',

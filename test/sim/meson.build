@@ -66,6 +66,9 @@ foreach nodes : ['3', '6', '12']
   test('sim-ns-move-' + nodes, ns_move_sim, suite: ['sim', 'soak'], timeout: 1800,
     args: ['--nodes', nodes, '--count', '50'])
 endforeach
+# A stream with a consumer. It takes the same arguments.
+streams_sim = executable('streams_sim', 'streams_sim.c', dependencies: dep_sim)
+test('sim-streams', streams_sim, suite: 'sim', timeout: 120, args: ['--ms', '6000'])
 # The same with groups=auto, a short replace_after, and moves.
 placement_sim = executable('placement_sim', 'placement_sim.c', dependencies: dep_sim)
 foreach nodes : ['4', '7']

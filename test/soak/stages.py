@@ -114,6 +114,10 @@ def topics(seeds: int) -> Iterator[Stage]:
     for nodes in (3, 5, 12):
         runs += seed_runs(f"topics_sim --nodes {nodes}", seeds // 500 + 1, 210)
     yield from simulated("topics", "messages under faults", runs, 4)
+    runs = []
+    for nodes in (3, 5):
+        runs += seed_runs(f"streams_sim --nodes {nodes}", seeds // 200 + 1, 200)
+    yield from simulated("consumers", "a stream under faults and moves", runs, 4)
     runs = ["churn_sim --count 2", "churn_sim --replaced 0 --seconds 5"]
     runs += seed_runs("churn_sim --seconds 120", seeds // 4000 + 5, 3)
     runs += seed_runs("churn_sim --hubs 8 --seconds 120", seeds // 4000 + 1, 3)
@@ -132,6 +136,7 @@ def histories(seeds: int) -> Iterator[Stage]:
         ("keys", "KV", seeds // 20, 2500, "sql_tests kv_history"),
         ("transactions", "TX", seeds // 100 + 3, 1500, "sessions_tests transaction"),
         ("overlaps", "TX", seeds // 200 + 3, 600, "sessions_tests overlap"),
+        ("streams-model", "STREAM", seeds // 20, 2500, "db_tests streams_model"),
         ("consensus", "SIM", seeds // 5, 10000, "services/consensus/consensus_sim_test"),
     ):
         needs = ["scripts/setup build", f"{BUILD} test/{command.split()[0]}"]

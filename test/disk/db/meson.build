@@ -5,5 +5,5 @@ test_programs += {'db_tests': {
             'pragma', 'regexp', 'reindex', 'rewrite', 'rows', 'run', 'saved_answers', 'schema_dates', 'script',
             'capture', 'column_names', 'counters', 'foreign_keys', 'operands', 'orphans',
             'strict_names', 'string_agg', 'supplied', 'tokenizers', 'unload', 'unreadable',
-            'usage', 'variance', 'depth', 'search_drift', 'stale', 'wildcards'],
+            'usage', 'variance', 'depth', 'search_drift', 'stale', 'streams', 'streams_model', 'wildcards'],
   'dependencies': dep_store_fixture}}

@@ -5,6 +5,6 @@ test_programs += {'sql_tests': {
             'deadlines', 'delays', 'direct', 'execute', 'expiry', 'forward', 'kv_history', 'lane', 'lane_stage', 'leader',
             'lease', 'lease_notices', 'lease_times', 'moving', 'owners',
             'near', 'outcomes', 'pending', 'pins', 'read_lanes', 'refusals', 'room', 'sql', 'unequal',
-            'refill', 'slow', 'trials', 'upstream', 'watch'],
+            'refill', 'slow', 'stream_writes', 'trials', 'upstream', 'watch'],
   'dependencies': dep_sim,
   'run': {'timeout': 120}}}

@@ -1,0 +1,274 @@
+#include "db/db.h"
+#include "store/internal.h"
+#include "streams_fixture.h"
+
+#define SETUP                                                                            \
+    "@stream.create s - -\n@consumer s c - - - -\n@stream.append s t a one\n"            \
+    "@stream.append s t - two\nCREATE TABLE invoice(n NOT NULL)"
+#define MESSAGES "SELECT seq, payload FROM debros_stream_s"
+#define INSERT   "INSERT INTO debros_stream_s"
+#define MANY(n, payload)                                                                 \
+    INSERT "(payload) WITH r(i) AS (SELECT 1 UNION ALL SELECT 1 FROM r LIMIT " n         \
+           ") SELECT " payload " FROM r"
+
+/* Returns the reason. */
+static int fails(const char *script, int status)
+{
+    const struct dbr_sql_reply *reply = run(script);
+    if (reply->status != status) {
+        fail_msg("%s: %d instead of %d: %s", script, reply->status, status,
+                 reply->detail);
+    }
+    return reply->reason;
+}
+
+static void tools_see_no_table_of_streams(void **state)
+{
+    (void)state;
+    must(SETUP "\nANALYZE");
+    assert_rows("SELECT name FROM sqlite_master WHERE name NOT LIKE 'sqlite_stat%'",
+                "invoice");
+    assert_rows("SELECT name FROM pragma_table_list WHERE name NOT LIKE 'sqlite%'",
+                "invoice");
+    assert_rows("SELECT count(*) FROM sqlite_stat1", "0");
+    assert_int_equal(ask("@kv.usage")->cells[1].as.integer, 1);
+    must("@stream.drop s -");
+    assert_int_equal(ask("@stream.list -")->n_columns, 0);
+    must("CREATE TABLE debros_ack(a)\nCREATE TABLE debros_stream_s(a)");
+}
+
+static void a_table_of_a_user_keeps_its_name(void **state)
+{
+    (void)state;
+    static const char *const names[] = {
+        "debros_streams", "debros_consumers", "DEBROS_PENDING", "debros_captures",
+        "debros_ack",     "debros_stream_s",  "debros_ids_s"};
+    for (size_t i = 0; i < DBR_COUNT(names); i++) {
+        const char *name = names[i];
+        if (strcmp(name, "debros_stream_s") == 0) {
+            must("@stream.create other - -");
+        }
+        must(TEXT("CREATE TABLE %s(a)", name));
+        assert_int_equal(fails("@stream.create s - -", DEBROS_EEXISTS),
+                         DEBROS_REASON_NAME_IN_USE);
+        fails("@stream.drop s -", DEBROS_ENOTFOUND);
+        fails("@stream.ack 1-1-1", DEBROS_ECONFLICT);
+        is_writer = true;
+        must(TEXT("INSERT INTO %s VALUES (1), (2)\nUPDATE %s SET a = a + 1\n"
+                  "DELETE FROM %s WHERE a = 2",
+                  name, name, name));
+        is_writer = false;
+        assert_rows(TEXT("SELECT a FROM %s", name), "3");
+        assert_rows("SELECT name FROM sqlite_schema", name);
+        must(TEXT("DROP TABLE %s", name));
+    }
+}
+
+static void sql_only_appends_with_the_next_number(void **state)
+{
+    (void)state;
+    static const char *const for_admins[] = {
+        "UPDATE debros_stream_s SET payload = payload",
+        INSERT "(id, payload) VALUES ('a', 1) ON CONFLICT DO UPDATE SET payload = 1",
+        "UPDATE debros_consumers SET last = 0",
+        "DELETE FROM debros_pending",
+        "REPLACE INTO debros_streams VALUES ('s', 0, 0)",
+        "DELETE FROM debros_captures"};
+    static const char *const for_nobody[] = {
+        "DELETE FROM debros_stream_s", "UPDATE debros_stream_s SET rowid = rowid + 5",
+        "ALTER TABLE debros_stream_s RENAME TO x", "ALTER TABLE debros_pending ADD x",
+        "CREATE TRIGGER x AFTER INSERT ON debros_stream_s BEGIN SELECT 1; END"};
+    must(SETUP);
+    for (size_t i = 0; i < DBR_COUNT(for_nobody); i++) {
+        fails(for_nobody[i], DEBROS_EACCES);
+    }
+    for (size_t i = 0; i < DBR_COUNT(for_admins); i++) {
+        is_writer = false;
+        must(for_admins[i]);
+        is_writer = true;
+        assert_int_equal(fails(for_admins[i], DEBROS_EACCES), DEBROS_REASON_MISSING_ROLE);
+    }
+    for (int seq = -1; seq <= 4; seq += seq == 2 ? 2 : 1) {
+        fails(TEXT("REPLACE INTO debros_stream_s(seq, payload) VALUES (%d, 0)", seq),
+              DEBROS_ESQL);
+    }
+    fails(INSERT "(payload) VALUES (zeroblob(1048577))", DEBROS_ESQL);
+    fails(INSERT "(time_ms, payload) VALUES ('soon', 0)", DEBROS_ESQL);
+    must("REPLACE INTO debros_stream_s(id, payload) VALUES ('a', 'again')");
+    must(INSERT "(seq, payload) VALUES (3, 33)");
+    assert_rows(MESSAGES, "1|one;2|two;3|33");
+}
+
+static void retention_writes_to_no_table_of_a_user(void **state)
+{
+    (void)state;
+    must(SETUP "\nCREATE TABLE child(seq REFERENCES debros_stream_s ON DELETE CASCADE)\n"
+               "INSERT INTO child VALUES (1)\n@stream.create s - 2");
+    fails("@stream.append s t - three", DEBROS_EACCES);
+    assert_rows(MESSAGES, "1|one;2|two");
+    must("DROP TABLE child\n@stream.append s t - three");
+    assert_rows(MESSAGES, "2|two;3|three");
+}
+
+static void a_trigger_appends_and_acknowledges(void **state)
+{
+    (void)state;
+    must(SETUP "\n@stream.take s c 7 2\nCREATE TRIGGER x AFTER INSERT ON invoice WHEN "
+               "NEW.n <> 0 BEGIN INSERT INTO debros_ack VALUES (NEW.n); " INSERT
+               "(payload) VALUES ('billed'); END");
+    is_writer = true;
+    const debros_result *counters =
+        must("INSERT INTO invoice VALUES (0), (0), ('1-1-7')\n"
+             "SELECT changes(), total_changes(), last_insert_rowid()");
+    assert_string_equal(fixture_result_text(&f, counters), "3|5|3");
+    fails("INSERT OR IGNORE INTO invoice VALUES ('1-2-7'), ('1-1-7')", DEBROS_ECONFLICT);
+    fails("INSERT INTO debros_ack VALUES (NULL)", DEBROS_ECONFLICT);
+    must("SAVEPOINT a\nINSERT INTO invoice VALUES ('1-2-7')\nROLLBACK TO a\nRELEASE a");
+    assert_rows("SELECT seq FROM debros_pending", "2");
+    assert_rows(MESSAGES, "1|one;2|two;3|billed");
+}
+
+static void a_new_leader_repeats_each_answer(void **state)
+{
+    (void)state;
+    static const char *const scripts[] = {"@stream.take s c 7 1000", "@stream.ack 1-1-8",
+                                          "@stream.take s d 7 1", "@stream.trim x -",
+                                          "@stream.append s t - last"};
+    must(SETUP "\n" MANY("1100", "1"));
+    for (size_t i = 0; i < DBR_COUNT(scripts); i++) {
+        struct dbr_sql_reply first = *run(scripts[i]);
+        debros_result result = first.status == 0 ? *first.results : (debros_result){0};
+        fixture_reopen(&f);
+        f.seq--;
+        const struct dbr_sql_reply *again = run(scripts[i]);
+        assert_true(again->is_recalled);
+        assert_int_equal(again->status, first.status);
+        assert_int_equal(again->reason, first.reason);
+        if (first.status == 0) {
+            assert_int_equal(again->results->rows_affected, result.rows_affected);
+            assert_int_equal(again->results->last_insert_id, result.last_insert_id);
+        }
+    }
+    assert_int_equal(ask("@stream.taken s c 7 1000 1")->n_rows, 1000);
+}
+
+static void a_call_has_at_most_8_mib(void **state)
+{
+    (void)state;
+    must("@stream.create s - -\n@consumer s c - - - -\n" MANY("9", "zeroblob(1048576)"));
+    assert_int_equal(ask("@stream.read s 0 100 1")->n_rows, 1 + 1);
+    assert_int_equal(ask("@stream.read s 0 100 99999999")->n_rows, 1 + 8);
+    assert_int_equal(must("@stream.take s c 1 100")->rows_affected, 8);
+    assert_int_equal(must("@stream.take s c 2 100")->rows_affected, 1);
+    clock_ms += DBR_STREAM_ACK_WAIT_MS;
+    must("@stream.append s t - small");
+    assert_int_equal(must("@stream.take s c 3 100")->rows_affected, 8);
+}
+
+static void the_limits_hold_but_stall_no_consumer(void **state)
+{
+    (void)state;
+    must(SETUP "\n@consumer s c - 1 1 -\n@stream.take s c 7 1");
+    fails("@stream.create S - -", DEBROS_EINVAL);
+    fails("@stream.take s c 7 1001", DEBROS_ELIMIT);
+    fails("@consumer s c - - - 10001", DEBROS_ELIMIT);
+    fails("@consumer s c - - - 0", DEBROS_EINVAL);
+    fails("@stream.retry 1-1-7 18446744073709551615", DEBROS_ELIMIT);
+    for (unsigned i = 1; i < DBR_STREAM_CONSUMERS_MAX; i++) {
+        must(TEXT("@consumer s c%u - - - -", i));
+    }
+    fails("@consumer s more - - - -", DEBROS_ELIMIT);
+    for (unsigned i = 1; i < DBR_STREAMS_MAX; i++) {
+        must(TEXT("@stream.create s%062u - -", i));
+    }
+    fails("@stream.create more - -", DEBROS_ELIMIT);
+    fails(TEXT("@consumer s%062u c - - - -", 1), DEBROS_ELIMIT);
+    clock_ms++;
+    is_writer = true;
+    assert_int_equal(must("@stream.take s c 8 1")->last_insert_id, 2);
+    assert_rows("SELECT topic, id, payload FROM debros_stream_s_dead", "t|c:1-1-7|one");
+    assert_int_equal(ask("@stream.list -")->n_rows,
+                     DBR_STREAMS_MAX + 1 + DBR_STREAM_CONSUMERS_MAX);
+}
+
+/* Steps of SQLite for the way of one message. */
+static uint64_t count_steps(void)
+{
+    must("@stream.create s 1 1000000");
+    const struct dbr_namespace *ns = dbr_namespace_find(f.store, "default");
+    uint64_t before = ns->db->trial_steps;
+    clock_ms += 10;
+    long long seq = must(TEXT("@stream.append s t i%lld x\n@stream.take s c 5 1",
+                              (long long)clock_ms))
+                        ->last_insert_id;
+    must(TEXT("@stream.ack 1-%lld-5", seq));
+    ask(TEXT("@stream.taken s c 5 1 %lld", seq - 1));
+    before += ns->readers[0]->trial_steps;
+    ask("@stream.read s 1 1 100");
+    ask("@stream.look s c");
+    ask("@stream.list s");
+    return ns->db->trial_steps + ns->readers[0]->trial_steps - before;
+}
+
+static void the_work_does_not_grow_with_the_stream(void **state)
+{
+    (void)state;
+    must(SETUP "\n@stream.take s c 7 1\nANALYZE");
+    uint64_t few = count_steps();
+    must(INSERT "(id, payload) WITH r(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM r "
+                "LIMIT 3000) SELECT i, 1 FROM r\n@stream.take s c 8 900");
+    assert_in_range(count_steps(), 1, few + few / 4);
+}
+
+static void an_earlier_level_has_no_streams(void **state)
+{
+    (void)state;
+    must(SETUP);
+    fixture_reopen(&f);
+    f.feature_level =
+        DBR_FEATURE_STREAMS - 1; /* as after a restore into such a cluster */
+    assert_int_equal(fails("@stream.append s t - x", DEBROS_ESTATE),
+                     DEBROS_REASON_OLD_VERSION);
+    fails(INSERT "(payload) VALUES (1)", DEBROS_EACCES);
+    must("INSERT INTO invoice VALUES (1)");
+}
+
+static void wrong_rows_of_an_admin_stop_no_node(void **state)
+{
+    (void)state;
+    static const char *const values[] = {"-9223372036854775808", "9223372036854775807",
+                                         "'x'", "0.5"};
+    for (size_t i = 0; i < DBR_COUNT(values); i++) {
+        const char *v = values[i];
+        must(SETUP "\n@stream.take s c 7 1");
+        must(
+            TEXT("UPDATE debros_consumers SET (ack_wait_ms, attempts, max_pending, last, "
+                 "gap, due_ms) = (SELECT v, v, v, v, v, 0 FROM (SELECT %s AS v))\n"
+                 "UPDATE debros_pending SET seq = %s, gap = %s, due_ms = 0\n"
+                 "UPDATE debros_streams SET keep_ms = %s, max_messages = %s",
+                 v, v, v, v, v));
+        run("@stream.take s c 8 10\n@stream.append s t - x\n@stream.trim s 0");
+        ask("@stream.look s c");
+        ask("@stream.list -");
+        must("DROP TABLE debros_stream_s\nDROP TABLE invoice");
+    }
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
+    const struct CMUnitTest tests[] = {
+        TEST(tools_see_no_table_of_streams),
+        TEST(a_table_of_a_user_keeps_its_name),
+        TEST(sql_only_appends_with_the_next_number),
+        TEST(retention_writes_to_no_table_of_a_user),
+        TEST(a_trigger_appends_and_acknowledges),
+        TEST(a_new_leader_repeats_each_answer),
+        TEST(a_call_has_at_most_8_mib),
+        TEST(the_limits_hold_but_stall_no_consumer),
+        TEST(the_work_does_not_grow_with_the_stream),
+        TEST(an_earlier_level_has_no_streams),
+        TEST(wrong_rows_of_an_admin_stop_no_node),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
