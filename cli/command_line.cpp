@@ -38,7 +38,7 @@ const AddCommands commands[] = {
     cli::cmd_pubsub::add_commands,     cli::cmd_seal::add_commands,
     cli::cmd_identity::add_commands,   cli::cmd_backup::add_commands,
     cli::cmd_schema::add_commands,     cli::cmd_migrate::add_commands,
-    cli::cmd_completion::add_commands,
+    cli::cmd_completion::add_commands, cli::cmd_stream::add_commands,
 };
 
 const char *const environment_help =

@@ -23,7 +23,7 @@ struct Heading {
 const Heading headings[] = {
     {"debros", "Run nodes", "dev init node invite join config"},
     {"debros", "SQL", "query sql tx schema migrate"},
-    {"debros", "Keys and messages", "kv pubsub"},
+    {"debros", "Keys and messages", "kv pubsub stream"},
     {"debros", "Files and backups", "load dump backup restore"},
     {"debros", "Access", "ns identity seal"},
     {"debros", "Operate a cluster", "status health metrics requests cluster group"},
@@ -35,6 +35,9 @@ const Heading headings[] = {
     {"kv", "Write", "put create cas add touch delete take clear"},
     {"kv", "Locks and transactions", "lock commit"},
     {"kv", "Files", "import export"},
+    {"stream", "Streams", "create list show capture trim drop"},
+    {"stream", "Messages", "append read"},
+    {"stream", "Consumers", "consumer take ack retry"},
     {"cluster", "Members", "members can-stop transfer remove"},
     {"cluster", "Check and repair", "doctor verify recover add-admin"},
     {"", "Network",

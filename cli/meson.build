@@ -36,7 +36,7 @@ cli_groups = {
     'commands/cmd_group.cpp', 'commands/cmd_members.cpp', 'commands/cmd_metrics.cpp',
     'commands/cmd_migrate.cpp', 'commands/cmd_move.cpp', 'commands/cmd_net.cpp', 'commands/cmd_node.cpp',
     'commands/cmd_ns.cpp', 'commands/cmd_pubsub.cpp', 'commands/cmd_removal.cpp',
-    'commands/cmd_roles.cpp', 'commands/cmd_schema.cpp',
+    'commands/cmd_roles.cpp', 'commands/cmd_schema.cpp', 'commands/cmd_stream.cpp',
     'commands/cmd_requests.cpp', 'commands/cmd_seal.cpp', 'commands/cmd_sql.cpp', 'commands/cmd_verify.cpp', 'commands/cmd_watch.cpp'],
   'load': ['load/csv_columns.cpp', 'load/csv_dialect.cpp', 'load/csv_number.cpp', 'load/csv_reader.cpp',
     'load/dump.cpp', 'load/dumped_keys.cpp', 'load/json_columns.cpp',
