@@ -167,6 +167,16 @@ groups:
           summary: "Messages have not reached a subscriber at {{ $labels.instance }}: {{ $labels.reason }}."
           action: Look for a slow subscriber, or for a member that was cut off.
 
+      - alert: DebrosConsumerBehind
+        expr: >-
+          max by (job, namespace, stream, consumer)
+          (debros_consumer_lag_messages >= debros_consumer_lag_messages offset 10m) > 1000
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The consumer {{ $labels.consumer }} of {{ $labels.stream }} does not catch up."
+          action: Start more workers, or drop the consumer. Until then, its stream grows.
+
       - alert: DebrosHttpErrors
         expr: >-
           sum by (job, instance) (rate(debros_http_requests_total{code=~"5.."}[5m]))

@@ -35,9 +35,11 @@ class MonitoredCase(GatewayCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        """Starts the cluster, with a second group."""
+        """Starts the cluster, with a second group and a consumer."""
         super().setUpClass()
         cls.debros("ns", "create", "own", "--group", "new")
+        cls.debros("stream", "create", "orders")
+        cls.debros("stream", "consumer", "orders", "billing")
 
     def metrics(self) -> str:
         """Those of the leader, when they are complete."""
@@ -46,7 +48,11 @@ class MonitoredCase(GatewayCase):
 
         def complete() -> str:
             text = self.request("GET", "/metrics", token=self.admin_token, node=leader).text
-            late = ("debros_backup_timestamp_seconds{", "debros_member_lag_entries{")
+            late = (
+                "debros_backup_timestamp_seconds{",
+                "debros_member_lag_entries{",
+                "debros_consumer_lag_messages{",
+            )
             return text if all(name in text for name in late) else ""
 
         return str(until(complete, "a backup"))

@@ -325,3 +325,17 @@ tests:
             exp_annotations:
               summary: "More than 1 % of the HTTP requests get a status of 5xx at bad."
               action: Look at the labels `route` and `code` of debros_http_requests_total.
+
+  - interval: 1m
+    input_series:
+      - {series: 'debros_consumer_lag_messages{job="debros", namespace="shop", stream="s", consumer="bad"}', values: '2000x60'}
+      - {series: 'debros_consumer_lag_messages{job="debros", namespace="shop", stream="s", consumer="good"}', values: '9000-10x60'}
+    alert_rule_test:
+      - {alertname: DebrosConsumerBehind, eval_time: 35m, exp_alerts: []}
+      - alertname: DebrosConsumerBehind
+        eval_time: 45m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: debros, namespace: shop, stream: s, consumer: bad}
+            exp_annotations:
+              summary: "The consumer bad of s does not catch up."
+              action: Start more workers, or drop the consumer. Until then, its stream grows.

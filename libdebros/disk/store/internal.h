@@ -96,6 +96,7 @@ struct dbr_namespace {
         uint64_t applied; /* `applied` when `size` was read */
         uint64_t size;    /* written under the store's lock; 0: not known yet */
         uint64_t limit;   /* the same */
+        uint64_t schema;  /* the same, as is `applied`: see struct dbr_ns_usage */
         uint64_t wal;     /* bytes of its file */
     } noted;              /* for the metrics; see usage.h */
     struct dbr_namespace_incoming {

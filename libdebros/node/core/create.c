@@ -40,6 +40,7 @@
 #include "messaging/pubsub_link.h"
 #include "swarm/identify/identify.h"
 #include "swarm/ping.h"
+#include "requests/metrics/lags.h"
 #include "requests/partitions/counts.h"
 #include "swarm/swarm.h"
 
@@ -334,6 +335,7 @@ void dbr_core_destroy(struct dbr_core *core)
     }
     dbr_parts_destroy(core);
     dbr_partition_counts_finish(core);
+    dbr_lags_finish(core);
     dbr_swarm_destroy(core->swarm);
     dbr_members_finish(&core->membership->members);
     struct dbr_effect effect;

@@ -20,7 +20,7 @@ struct dbr_operation *dbr_question_ask(struct dbr_core *core, struct dbr_sql_rea
                                        dbr_operation_cb answered, dbr_time now)
 {
     struct dbr_operation *op = create(core, id, answered);
-    read.ns = DBR_SQL_SYSTEM_NAMESPACE;
+    read.ns = read.ns != NULL ? read.ns : DBR_SQL_SYSTEM_NAMESPACE;
     if (op == NULL ||
         dbr_router_query(core->router, op->token, &read, true, deadline, now) != 0) {
         dbr_operation_destroy(core, op);

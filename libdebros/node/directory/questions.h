@@ -7,8 +7,8 @@
 
 struct dbr_sql;
 
-/* Sends a query for the _system of `read.group`. The callback gets `id` in its operation.
- * NULL: it could not be sent. */
+/* Sends a query for `read.ns`, or else for the _system of `read.group`. The callback gets
+ * `id` in its operation. NULL: it could not be sent. */
 struct dbr_operation *dbr_question_ask(struct dbr_core *core, struct dbr_sql_read read,
                                        uint64_t id, dbr_time deadline,
                                        dbr_operation_cb answered, dbr_time now);

@@ -92,6 +92,7 @@ struct dbr_core {
     struct dbr_partition_count *partition_counts; /* by name */
     size_t n_fanned_out;                          /* see fan_out.h */
     struct dbr_result_cursor *cursors; /* by feed */
+    struct dbr_lags *lags;             /* NULL until the first request for metrics */
     struct dbr_rpc *rpc;               /* MEMBER */
 
     /* CLIENT, JOINER */

@@ -171,3 +171,12 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     request->health = health;
     return health->node_id == NULL ? DEBROS_ENOMEM : 0;
 }
+
+void dbr_health_ask_host(struct dbr_core *core)
+{
+    struct dbr_effect effect = {.type = DBR_CORE_MEASURE};
+    if (!core->health->is_measuring) {
+        core->health->is_measuring = true;
+        dbr_core_effect(core, &effect);
+    }
+}

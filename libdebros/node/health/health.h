@@ -42,5 +42,7 @@ struct dbr_core;
 int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
                     const struct dbr_caller *caller, const struct dbr_host *host,
                     dbr_time now);
+/* Causes the effect MEASURE, unless it is on its way. */
+void dbr_health_ask_host(struct dbr_core *core);
 
 #endif

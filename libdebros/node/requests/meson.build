@@ -28,6 +28,7 @@ requests_sources = files(
   'members/removal_requests.c',
   'members/roster.c',
   'metrics/codec.c',
+  'metrics/lags.c',
   'metrics/metrics.c',
   'metrics/namespaces.c',
   'metrics/table.c',

@@ -170,13 +170,9 @@ static int view(const struct dbr_core *core, struct dbr_operation *op, dbr_time 
  * measurement answers all requests that wait. */
 void dbr_status_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
-    struct dbr_effect effect = {.type = DBR_CORE_MEASURE};
     (void)now;
     op->state = DBR_OPERATION_MEASURING;
-    if (!core->health->is_measuring) {
-        core->health->is_measuring = true;
-        dbr_core_effect(core, &effect);
-    }
+    dbr_health_ask_host(core);
 }
 
 void dbr_status_measured(struct dbr_core *core, const struct dbr_host *host, dbr_time now)
@@ -187,7 +183,8 @@ void dbr_status_measured(struct dbr_core *core, const struct dbr_host *host, dbr
     dbr_metrics_measured(core, host, now);
     HASH_ITER(hh, core->operations->table, op, tmp)
     {
-        if (op->state != DBR_OPERATION_MEASURING) {
+        if (op->state != DBR_OPERATION_MEASURING ||
+            op->request->type == DBR_REQUEST_METRICS) {
             continue;
         }
         struct dbr_request *request = op->request;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/exhaustion.h"
+#include "db/streams/streams.h"
 #include "pages/examine.h"
 #include "pages/incoming.h"
 #include "pages/page_sum.h"
@@ -89,6 +90,8 @@ static bool note_state(struct dbr_store *store, struct dbr_namespace *ns)
     state->due_ms = ns->db->kv.due_ms;
     state->newest_ms = ns->db->kv.newest_ms;
     memcpy(state->unreadable, ns->db->unreadable.why, sizeof(state->unreadable));
+    state->has_streams =
+        dbr_streams_load(ns->db) == SQLITE_OK && dbr_streams_exist(ns->db);
     state->has_sum =
         dbr_page_sum_get(pages, &state->sum) || dbr_examine_sum(pages, &state->sum) == 0;
     return state->has_sum &&

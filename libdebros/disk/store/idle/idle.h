@@ -46,6 +46,7 @@ struct dbr_idle_state {
     uint64_t due_ms; /* these two as in struct dbr_kv */
     uint64_t newest_ms;
     bool is_blank;                       /* as a new or erased database */
+    bool has_streams;                    /* else the metrics do not open it */
     char unreadable[DBR_UNREADABLE_WHY]; /* db/unreadable.h */
     uint32_t place;                      /* of its note (idle/notes.h), from 1; 0: none */
     struct dbr_namespace *next_full;

@@ -15,7 +15,7 @@
 #define BODY_SIZE (DBR_IDLE_NOTE_SIZE - 4)
 #define FILE_MAX  (1U << 30)
 
-enum { IS_PAGED = 1, IS_BLANK = 2 };
+enum { IS_PAGED = 1, IS_BLANK = 2, HAS_STREAMS = 4 };
 
 void dbr_idle_note_encode(struct dbr_buf *out, const struct dbr_idle_note *note)
 {
@@ -29,8 +29,9 @@ void dbr_idle_note_encode(struct dbr_buf *out, const struct dbr_idle_note *note)
     dbr_buf_le64(out, state->due_ms);
     dbr_buf_le64(out, state->newest_ms);
     dbr_buf_le32(out, state->n_pages);
-    dbr_buf_le32(out,
-                 (note->is_paged ? IS_PAGED : 0U) | (state->is_blank ? IS_BLANK : 0U));
+    dbr_buf_le32(out, (note->is_paged ? IS_PAGED : 0U) |
+                          (state->is_blank ? IS_BLANK : 0U) |
+                          (state->has_streams ? HAS_STREAMS : 0U));
     dbr_buf_str(out, MAGIC);
     dbr_buf_le32(out, out->failed ? 0 : dbr_crc32c(0, out->data + from, BODY_SIZE));
 }
@@ -54,6 +55,7 @@ bool dbr_idle_note_decode(struct dbr_idle_note *out, debros_bytes bytes)
     uint32_t flags = dbr_reader_le32(&r);
     out->is_paged = (flags & IS_PAGED) != 0;
     out->state.is_blank = (flags & IS_BLANK) != 0;
+    out->state.has_streams = (flags & HAS_STREAMS) != 0;
     return dbr_bytes_equal(dbr_reader_bytes(&r, strlen(MAGIC)), dbr_bytes_str(MAGIC)) &&
            dbr_reader_le32(&r) == dbr_crc32c(0, bytes.data, BODY_SIZE) &&
            dbr_namespace_name_ok(out->name) && out->state.n_pages > 0;

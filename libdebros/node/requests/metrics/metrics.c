@@ -7,6 +7,7 @@
 #include "health/health.h"
 #include "requests/metrics/codec.h"
 #include "requests/metrics/table.h"
+#include "requests/metrics/values.h"
 
 static struct dbr_operation *next_waiting(struct dbr_operation *op)
 {
@@ -54,6 +55,11 @@ void dbr_metrics_measured(struct dbr_core *core, const struct dbr_host *host,
                           dbr_time now)
 {
     struct dbr_operation *op;
+    if (host->metrics != NULL &&
+        dbr_lags_refresh(core, host->metrics->namespaces,
+                         dbr_metrics_count_usage(core, host->metrics), now)) {
+        return;
+    }
     while ((op = next_waiting(core->operations->table)) != NULL) {
         const struct dbr_caller caller = op->caller;
         struct dbr_buf encoded = {0};
@@ -71,6 +77,7 @@ void dbr_metrics_measured(struct dbr_core *core, const struct dbr_host *host,
         }
         dbr_buf_finish(&encoded);
     }
+    dbr_lags_answered(core);
 }
 
 void dbr_metrics_write_result(struct dbr_buf *out, const struct dbr_request *request)

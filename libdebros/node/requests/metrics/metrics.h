@@ -32,7 +32,7 @@ struct dbr_host_metrics {
 
 /* Whether the answer to the effect MEASURE needs dbr_host.metrics. */
 bool dbr_metrics_are_wanted(const struct dbr_core *core);
-/* Answers all requests for metrics that wait. */
+/* Answers all requests for metrics that wait, unless lags.h has to read first. */
 void dbr_metrics_measured(struct dbr_core *core, const struct dbr_host *host,
                           dbr_time now);
 

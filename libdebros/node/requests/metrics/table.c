@@ -154,6 +154,29 @@ static void backup_times(struct dbr_buf *out, const struct dbr_metrics_values *v
     write_values(out, &v->namespaces.backups);
 }
 
+static void write_consumer(struct dbr_buf *out, const struct dbr_lag *of, uint64_t number)
+{
+    const debros_label labels[] = {{"namespace", of->ns},
+                                   {"stream", (const char *)of->stream.data},
+                                   {"consumer", (const char *)of->consumer.data}};
+    dbr_metrics_write_sample(
+        out, &(struct dbr_sample){.labels = labels, .n_labels = 3, .number = number});
+}
+
+static void consumer_lags(struct dbr_buf *out, const struct dbr_metrics_values *v)
+{
+    for (size_t i = 0; i < v->consumers.n; i++) {
+        write_consumer(out, &v->consumers.items[i], v->consumers.items[i].lag);
+    }
+}
+
+static void consumer_pending(struct dbr_buf *out, const struct dbr_metrics_values *v)
+{
+    for (size_t i = 0; i < v->consumers.n; i++) {
+        write_consumer(out, &v->consumers.items[i], v->consumers.items[i].pending);
+    }
+}
+
 /* An error has a sample when it has happened. */
 static void request_counts(struct dbr_buf *out, const struct dbr_metrics_values *v)
 {
@@ -390,6 +413,11 @@ static const struct row rows[] = {
      .help = "Messages of topics."},
     {COUNTER("debros_pubsub_lost_total"), BY("reason", losses),
      .help = "Messages that have not reached a subscriber."},
+
+    {GAUGE("debros_consumer_lag_messages"), .write = consumer_lags,
+     .help = "Messages of a stream that a consumer has not taken yet."},
+    {GAUGE("debros_consumer_pending_messages"), .write = consumer_pending,
+     .help = "Messages that a consumer has taken, and not acknowledged."},
 
     {GAUGE("debros_connections"), .at = AT(connections),
      .help = "Connected members, clients and other peers."},

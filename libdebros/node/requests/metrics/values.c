@@ -89,10 +89,16 @@ void dbr_metrics_values_collect(struct dbr_metrics_values *out,
         out->pubsub = *dbr_pubsub_stats(pubsub);
         out->subscriptions = dbr_pubsub_count_subscriptions(pubsub);
     }
-    /* The files of a former replica are old. With groups, the host leaves them out. */
-    size_t n_sizes = dbr_group_has_replica(core->group) || core->access->has_groups
-                         ? out->host.n_namespaces
-                         : 0;
     dbr_metrics_namespaces_choose(&out->namespaces, core->access, caller,
-                                  out->host.namespaces, n_sizes);
+                                  out->host.namespaces,
+                                  dbr_metrics_count_usage(core, &out->host));
+    dbr_lags_choose(&out->consumers, core, caller);
+}
+
+/* The files of a former replica are old. With groups, the host leaves them out. */
+size_t dbr_metrics_count_usage(const struct dbr_core *core,
+                               const struct dbr_host_metrics *host)
+{
+    bool is_current = dbr_group_has_replica(core->group) || core->access->has_groups;
+    return is_current ? host->n_namespaces : 0;
 }

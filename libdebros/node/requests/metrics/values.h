@@ -10,6 +10,7 @@
 #include "frame/stats.h"
 #include "group/status.h"
 #include "pubsub/stats.h"
+#include "requests/metrics/lags.h"
 #include "requests/metrics/metrics.h"
 #include "requests/metrics/namespaces.h"
 #include "sql/activity/stats.h"
@@ -56,11 +57,15 @@ struct dbr_metrics_values {
     struct dbr_swarm_stats swarm;
     struct dbr_host_metrics host;
     struct dbr_metrics_namespaces namespaces;
+    struct dbr_lag_ranking consumers;
 };
 
 /* `out` is zeroed. It is valid until the next input of the core. */
 void dbr_metrics_values_collect(struct dbr_metrics_values *out,
                                 const struct dbr_core *core, const struct dbr_host *host,
                                 const struct dbr_caller *caller, dbr_time now);
+/* How many of host->namespaces count. */
+size_t dbr_metrics_count_usage(const struct dbr_core *core,
+                               const struct dbr_host_metrics *host);
 
 #endif
