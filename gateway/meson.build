@@ -24,7 +24,7 @@ gateway_groups += {'hrana': files('hrana/answers.cpp', 'hrana/batch_run.cpp', 'h
   'hrana/plan.cpp', 'hrana/queue.cpp', 'hrana/routes.cpp', 'hrana/stored_sql.cpp', 'hrana/streams.cpp')}
 gateway_groups += {'rest': files('http/parameters.cpp',
   'rest/condition.cpp', 'rest/event_stream.cpp', 'rest/event_writer.cpp', 'rest/keys.cpp', 'rest/query.cpp',
-  'rest/routes.cpp', 'rest/topics.cpp', 'rest/version.cpp', 'rest/watch.cpp')}
+  'rest/routes.cpp', 'rest/streams.cpp', 'rest/topics.cpp', 'rest/version.cpp', 'rest/watch.cpp')}
 gateway_groups += {'rqlite': files('rqlite/dates.cpp', 'rqlite/groups.cpp', 'rqlite/options.cpp', 'rqlite/report.cpp',
   'rqlite/request.cpp', 'rqlite/results.cpp', 'rqlite/routes.cpp', 'rqlite/statements.cpp')}
 # The routes of operators. cli/ compiles them with its own rare work.

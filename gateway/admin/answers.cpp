@@ -28,6 +28,8 @@ void put_fields(JsonWriter &json, const debros_grant &r);
 void put_fields(JsonWriter &json, const debros_ns_limit &r);
 void put_fields(JsonWriter &json, const debros_ns_info &r);
 void put_fields(JsonWriter &json, const debros_topic &r);
+void put_fields(JsonWriter &json, const debros_consumer_info &r);
+void put_fields(JsonWriter &json, const debros_stream_info &r);
 // END declarations
 
 // A member of an earlier version leaves newer texts NULL.
@@ -288,6 +290,28 @@ void put_fields(JsonWriter &json, const debros_topic &r)
     put(json.key("peers"), r.peers);
     put(json.key("group"), r.group);
 }
+
+void put_fields(JsonWriter &json, const debros_consumer_info &r)
+{
+    put(json.key("name"), r.name);
+    put(json.key("lag"), r.lag);
+    put(json.key("pending"), r.pending);
+    put(json.key("ack_wait_ms"), r.ack_wait_ms);
+    put(json.key("attempts"), r.attempts);
+    put(json.key("max_pending"), r.max_pending);
+}
+
+void put_fields(JsonWriter &json, const debros_stream_info &r)
+{
+    put(json.key("name"), r.name);
+    put(json.key("messages"), r.messages);
+    put(json.key("first_seq"), r.first_seq);
+    put(json.key("last_seq"), r.last_seq);
+    put(json.key("keep_ms"), Silence{r.keep_ms});
+    put(json.key("max_messages"), r.max_messages);
+    put(json.key("tables"), r.tables, r.n_tables);
+    put(json.key("consumers"), r.consumers, r.n_consumers);
+}
 // END records
 // clang-format on
 
@@ -361,6 +385,16 @@ void write_schema(JsonWriter &json, const debros_sql &req)
 void write_topics(JsonWriter &json, const debros_pubsub &req)
 {
     put(json.key("topics"), req.topics, req.n_topics);
+}
+
+void write_streams(JsonWriter &json, const debros_stream_setup &req)
+{
+    put(json.key("streams"), req.streams, req.n_streams);
+}
+
+void write_stream(JsonWriter &json, const debros_stream_setup &req)
+{
+    put_fields(json, *req.streams);
 }
 
 void write_grants(JsonWriter &json, const debros_ns &req)

@@ -17,6 +17,8 @@ void write_namespaces(JsonWriter &json, const debros_net &req);
 void write_namespace(JsonWriter &json, const debros_ns &req);
 void write_schema(JsonWriter &json, const debros_sql &req);
 void write_topics(JsonWriter &json, const debros_pubsub &req);
+void write_streams(JsonWriter &json, const debros_stream_setup &req);
+void write_stream(JsonWriter &json, const debros_stream_setup &req);
 void write_grants(JsonWriter &json, const debros_ns &req);
 void write_token(JsonWriter &json, const debros_ns &req);
 void write_requests(JsonWriter &json, const debros_requests &req);

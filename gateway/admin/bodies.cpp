@@ -4,8 +4,6 @@
 #include "gateway/http/parameters.hpp"
 #include "gateway/http/refusal.hpp"
 
-#include <algorithm>
-
 namespace gateway::admin
 {
 namespace
@@ -17,23 +15,7 @@ constexpr json_int_t max_ttl_s = 36525LL * 24 * 3600;
 // A misspelled "ttl_s" must not make a token that never expires.
 Json parse_object(std::string_view body, Names known)
 {
-    if (body.size() > max_admin_body_bytes) {
-        throw Refusal(DEBROS_ELIMIT, "the body of this route has at most 16 KiB");
-    }
-    Json json = parse_json(body);
-    if (!json_is_object(json.get())) {
-        throw Refusal(DEBROS_EINVAL,
-                      "the body must be a JSON object, with the fields " + listed(known));
-    }
-    for (void *at = json_object_iter(json.get()); at != nullptr;
-         at = json_object_iter_next(json.get(), at)) {
-        std::string_view name = json_object_iter_key(at);
-        if (std::find(known.begin(), known.end(), name) == known.end()) {
-            throw Refusal(DEBROS_EINVAL, "unknown field " + in_quotes(name) +
-                                             ": the body has " + listed(known));
-        }
-    }
-    return json;
+    return parse_fields(body, max_admin_body_bytes, known);
 }
 
 // NULL if it is missing or null.

@@ -40,17 +40,11 @@ void ask(Exchange &exchange, int (*submit)(debros_node *, Req *, void (*)(Req *,
 // It points into the exchange. NULL if the query does not have it.
 const char *text_parameter(const Exchange &exchange, std::string_view name)
 {
-    for (const auto &[key, value] : exchange.target().query) {
-        if (key == name) {
-            refuse_nul(value, "the parameter " + in_quotes(name));
-            if (value.empty()) {
-                throw Refusal(DEBROS_EINVAL,
-                              "the parameter " + in_quotes(name) + " is empty");
-            }
-            return value.c_str();
-        }
+    const char *text = parameter_text(exchange.target(), name);
+    if (text != nullptr && *text == '\0') {
+        throw Refusal(DEBROS_EINVAL, "the parameter " + in_quotes(name) + " is empty");
     }
-    return nullptr;
+    return text;
 }
 
 // The library also takes tokens and access codes, but a secret must not be in a URL.
@@ -132,6 +126,18 @@ void get_topics(Exchange &exchange)
     debros_pubsub req{};
     req.ns = exchange.ns().c_str();
     ask(exchange, debros_topics, req, {200, write_topics});
+}
+
+void get_streams(Exchange &exchange)
+{
+    refuse_nul(exchange.rest(), "the name of a stream");
+    bool is_list = exchange.rest().empty();
+    debros_stream_setup req{};
+    req.ns = exchange.ns().c_str();
+    req.action = is_list ? DEBROS_STREAM_LIST : DEBROS_STREAM_SHOW;
+    req.stream = exchange.rest().c_str();
+    ask(exchange, debros_stream_admin, req,
+        {200, is_list ? write_streams : write_stream});
 }
 
 void get_grants(Exchange &exchange)
@@ -235,6 +241,8 @@ void add_routes(Router &router, Context & /*context*/)
     add("GET", "/admin/namespace", without_query(get_namespace));
     add("GET", "/admin/schema", without_query(get_schema));
     add("GET", "/admin/topics", without_query(get_topics));
+    add("GET", "/admin/streams", without_query(get_streams));
+    add("GET", "/admin/streams/{stream}", without_query(get_streams));
     add("GET", "/admin/grants", get_grants);
     add("POST", "/admin/grants", without_query(post_grant));
     add("DELETE", "/admin/grants", delete_grant);

@@ -93,7 +93,7 @@ class Exchange : public std::enable_shared_from_this<Exchange>
     {
         return target_;
     }
-    // What the {NAME} at the end of the route stands for, decoded. It can contain a NUL.
+    // What the {NAME} of the route stands for, decoded. It can contain a NUL.
     const std::string &rest() const
     {
         return rest_;
@@ -126,6 +126,15 @@ class Exchange : public std::enable_shared_from_this<Exchange>
     bool is_gone() const
     {
         return is_gone_;
+    }
+    // For a request that can wait long: a node that stops refuses it at once.
+    void set_long_poll()
+    {
+        is_long_poll_ = true;
+    }
+    bool is_long_poll() const
+    {
+        return is_long_poll_;
     }
     // Only the first answer counts.
     virtual void reply(Answer answer) = 0;
@@ -214,6 +223,7 @@ class Exchange : public std::enable_shared_from_this<Exchange>
     std::vector<Call *> calls_;     // those that run; NULL in a free slot
     mutable SharedAccount account_; // from its first use on
     std::atomic<bool> is_gone_ = false;
+    bool is_long_poll_ = false;
 };
 
 } // namespace gateway

@@ -7,18 +7,21 @@ namespace gateway
 namespace
 {
 
-// The rest of the path, if it matches.
+// What {NAME} stands for, if the path matches.
 std::optional<std::string_view> match_path(std::string_view pattern,
                                            std::string_view path)
 {
-    bool has_rest = pattern.back() == '}';
-    std::string_view fixed = has_rest ? pattern.substr(0, pattern.rfind('{')) : pattern;
+    std::string_view fixed = pattern.substr(0, pattern.find('{'));
     if (path.substr(0, fixed.size()) != fixed) {
         return std::nullopt;
     }
     std::string_view rest = path.substr(fixed.size());
-    if (has_rest) {
-        return rest;
+    if (fixed.size() < pattern.size()) {
+        std::string_view end = pattern.substr(pattern.find('}') + 1);
+        if (rest.size() < end.size() || rest.substr(rest.size() - end.size()) != end) {
+            return std::nullopt;
+        }
+        return rest.substr(0, rest.size() - end.size());
     }
     return rest.empty() || rest == "/" ? std::optional(std::string_view()) : std::nullopt;
 }

@@ -13,7 +13,7 @@ namespace gateway
 
 struct Route {
     std::string_view method;
-    // {NAME} at the end stands for the rest of the path, which can be empty. A path
+    // One {NAME} stands for any part of the path, which can be empty. A path
     // without it also matches with one more '/'. The first route that matches is used.
     std::string_view path;
     // It runs when the body has arrived. It replies, at once or later, or throws Refusal.

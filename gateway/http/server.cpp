@@ -137,6 +137,9 @@ void Server::stop_accepting()
     close_port();
     context_.is_stopping = true;
     for (Client &client : clients_) {
+        if (client.request && client.request->is_long_poll()) {
+            client.request->refuse({DEBROS_ECANCELED, "the node stops: ask another one"});
+        }
         if (client.request) {
             client.request->wake();
         }

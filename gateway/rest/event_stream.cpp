@@ -91,7 +91,9 @@ EventStream::~EventStream()
 void EventStream::start(std::string_view id)
 {
     next_ = "retry: 1000\n";
-    announce("ready", id);
+    if (!id.empty()) {
+        announce("ready", id);
+    }
     is_opening_ = true;
     open(*exchange_.lock());
 }
@@ -114,7 +116,14 @@ void EventStream::opened(debros_feed feed, const Error &error)
     if (error) {
         throw Refusal(error);
     }
-    has_replied_ = true;
+    begin_answer();
+}
+
+void EventStream::begin_answer()
+{
+    if (std::exchange(has_replied_, true)) {
+        return;
+    }
     plan_comment();
     Answer answer;
     answer.type = "text/event-stream";

@@ -18,6 +18,9 @@ constexpr std::uint64_t max_listed_keys = 10000;
 constexpr std::uint64_t max_replayed_messages = 16384;
 constexpr std::size_t max_key_bytes = 1024;
 
+constexpr std::uint64_t max_take_wait_ms = 60000;
+constexpr std::size_t max_receipts_bytes = 128U << 10U;
+
 [[noreturn]] void refuse_value(std::string_view name, std::string_view value,
                                const std::string &wanted)
 {
@@ -125,6 +128,62 @@ TopicQuery decode_subscribe(const Target &target)
     refuse_nul(group.value_or(""), "the parameter 'group'");
     std::uint64_t last = target.number("last", max_replayed_messages).value_or(0);
     return {static_cast<std::uint32_t>(last), std::string(group.value_or(""))};
+}
+
+debros_stream_post decode_append(const Target &target)
+{
+    allow_parameters(target, {"topic", "id"});
+    return {{}, parameter_text(target, "topic"), parameter_text(target, "id"), {}};
+}
+
+TakeQuery decode_take(const Target &target)
+{
+    allow_parameters(target, {"consumer", "count", "wait_ms"});
+    const char *consumer = parameter_text(target, "consumer");
+    if (consumer == nullptr) {
+        throw Refusal(DEBROS_EINVAL, "the parameter 'consumer' is missing");
+    }
+    std::uint64_t count = target.number("count", DEBROS_STREAM_BATCH_MAX).value_or(1);
+    if (count == 0) {
+        refuse_value("count", "0", "at least 1");
+    }
+    std::uint64_t wait_ms = target.number("wait_ms", max_take_wait_ms).value_or(0);
+    return {consumer, static_cast<std::uint32_t>(count),
+            static_cast<debros_msec>(wait_ms)};
+}
+
+std::string decode_follow(const Target &target, std::string_view last_event_id)
+{
+    allow_parameters(target, {"after"});
+    std::string_view after = last_event_id.empty()
+                                 ? target.parameter("after").value_or(DEBROS_STREAM_NOW)
+                                 : last_event_id;
+    refuse_nul(after, "a position");
+    return std::string(after);
+}
+
+Receipts decode_receipts(std::string_view body, bool is_retry)
+{
+    Receipts out;
+    out.body = is_retry ? parse_fields(body, max_receipts_bytes, {"receipts", "in_ms"})
+                        : parse_fields(body, max_receipts_bytes, {"receipts"});
+    const json_t *list = json_object_get(out.body.get(), "receipts");
+    for (std::size_t i = 0; json_is_string(json_array_get(list, i)); i++) {
+        refuse_nul(text_of(json_array_get(list, i)), "a receipt");
+        out.receipts.push_back(json_string_value(json_array_get(list, i)));
+    }
+    if (out.receipts.empty() || out.receipts.size() != json_array_size(list)) {
+        throw Refusal(DEBROS_EINVAL,
+                      "the field 'receipts' must be a list of one or more strings");
+    }
+    const json_t *delay = json_object_get(out.body.get(), "in_ms");
+    out.in_ms = static_cast<std::uint64_t>(json_integer_value(delay));
+    if (delay != nullptr && (!json_is_integer(delay) || out.in_ms > max_ttl_ms)) {
+        throw Refusal(DEBROS_EINVAL,
+                      "the field 'in_ms' must be a whole number from 0 to " +
+                          std::to_string(max_ttl_ms));
+    }
+    return out;
 }
 
 } // namespace gateway::rest

@@ -1,6 +1,7 @@
 #include "gateway/rest/routes.hpp"
 
 #include "gateway/rest/keys.hpp"
+#include "gateway/rest/streams.hpp"
 #include "gateway/rest/topics.hpp"
 #include "gateway/rest/watch.hpp"
 
@@ -23,6 +24,12 @@ void add_routes(Router &router, Context &context)
     add("POST", "/topics/{topic}", publish);
     add("GET", "/topics/{topic}",
         [readers](Exchange &exchange) { subscribe(exchange, readers); });
+    add("POST", "/streams/{stream}/take", take_messages);
+    add("POST", "/streams/{stream}/ack", ack_messages);
+    add("POST", "/streams/{stream}/retry", retry_messages);
+    add("POST", "/streams/{stream}", append_message);
+    add("GET", "/streams/{stream}",
+        [readers](Exchange &exchange) { follow_stream(exchange, readers); });
 }
 
 } // namespace gateway::rest

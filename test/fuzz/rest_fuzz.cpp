@@ -77,6 +77,11 @@ static void check(std::string_view text)
     decode_or_refuse([&] { rest::decode_list(parse_target(text)); });
     decode_or_refuse([&] { rest::decode_watch(parse_target(text), ""); });
     decode_or_refuse([&] { rest::decode_subscribe(parse_target(text)); });
+    decode_or_refuse([&] { rest::decode_append(parse_target(text)); });
+    decode_or_refuse([&] { require(rest::decode_take(parse_target(text)).count > 0); });
+    decode_or_refuse([&] { rest::decode_follow(parse_target(text), ""); });
+    decode_or_refuse(
+        [&] { require(!rest::decode_receipts(text, true).receipts.empty()); });
     decode_or_refuse([&] { require(!admin::decode_namespace(text).name.empty()); });
     decode_or_refuse([&] { check_grant(admin::decode_grant(text)); });
     decode_or_refuse([&] { check_grant(admin::decode_token(text)); });

@@ -119,6 +119,8 @@ class Console(GatewayCase):
         """At its end, it kills two nodes. The other tests need no leader."""
         manual = (ROOT / "docs/operate/console.md").read_text("utf-8")
         (command,) = re.findall(r"^debros (ns token .*)", manual, re.MULTILINE)
+        self.debros("stream", "create", "orders")
+        self.debros("stream", "consumer", "orders", "billing")
         cluster = {
             "url": self.url(1),
             "token": self.debros(*shlex.split(command)),

@@ -21,6 +21,7 @@ foreach name : [
   'rqlite',
   'server',
   'streamed',
+  'streams',
 ]
   test('gateway_' + name, python, args: files(name + '_test.py'), depends: debros,
     env: gateway_env, suite: 'gateway', timeout: 600)

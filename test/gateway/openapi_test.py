@@ -5,6 +5,7 @@ openapi_routes_test.cpp compares its routes with those of the router.
 """
 
 import json
+import re
 import unittest
 from typing import Any
 
@@ -60,7 +61,7 @@ class OpenApi(GatewayCase):
         path, _, query = target.partition("?")
         if path not in SPEC["paths"]:
             (path,) = [
-                p for p in SPEC["paths"] if "{" in p and path.startswith(p.split("{")[0])
+                p for p in SPEC["paths"] if re.fullmatch(re.sub("{.*}", "[^/]*", p), path)
             ]
         self.unseen.discard(f"{method} {path}")
         operation = SPEC["paths"][path][method.lower()]
@@ -100,12 +101,26 @@ class OpenApi(GatewayCase):
         self.ask("GET /kv?limit=0", 400)
         self.ask("DELETE /kv/a", 204)
         self.ask("GET /kv/a", 404)
-        for target in ("/watch?prefix_base64=YQ", "/topics/a?last=1"):
+        for target in ("/watch?prefix_base64=YQ", "/topics/a?last=1", "/streams/s?after=0"):
             events = Events(self.url(), target, {})
             self.addCleanup(events.close)
             content = self.operation("GET", target)["responses"]["200"]["content"]
             self.assertIn(events.answer.headers["Content-Type"], content)
         self.ask("POST /topics/a", 200, "m")
+
+    def streams(self) -> None:
+        self.debros("stream", "create", "s", "--keep", "forever")
+        self.debros("stream", "consumer", "s", "c")
+        self.ask("POST /streams/s?topic=t&id=1", 200, "m")
+        self.ask("POST /streams/s", 200, b"\xff")
+        taken = self.ask("POST /streams/s/take?consumer=c&count=2&wait_ms=1")["messages"]
+        body = {"receipts": [message["receipt"] for message in taken]}
+        self.ask("POST /streams/s/retry", 204, {**body, "in_ms": 5})
+        self.ask("POST /streams/s/ack", 204, body)
+        self.ask("POST /streams/s/ack", 409, body)
+        self.assertIn(
+            self.ask("GET /admin/streams/s"), self.ask("GET /admin/streams")["streams"]
+        )
 
     def administration(self) -> None:
         self.ask("POST /admin/namespaces", 201, {"name": "shop"})
@@ -168,6 +183,7 @@ class OpenApi(GatewayCase):
 
     def test_each_operation(self) -> None:
         self.debros("query", "CREATE TABLE t(id INTEGER PRIMARY KEY, v DEFAULT 1)")
+        self.streams()
         self.keys_and_topics()
         self.administration()
         self.hrana()

@@ -104,7 +104,8 @@ test('the link of debros dev opens the cluster page', async () => {
 });
 
 test('the keyboard opens each page, a namespace and the theme', async () => {
-  for (const [i, title] of ['Cluster', 'SQL', 'Keys and topics', 'Activity', 'Access'].entries()) {
+  const titles = ['Cluster', 'SQL', 'Keys and topics', 'Streams', 'Activity', 'Access'];
+  for (const [i, title] of titles.entries()) {
     await press(`${i + 1}`);
     await see('h1', title);
   }
@@ -267,6 +268,22 @@ test('changes and messages come live, and only the newest stay', async () => {
   assert.equal(await page.locator('.event').count(), 200);
 });
 
+test('streams: the list, the lag, and the newest messages', async () => {
+  for (let i = 1; i <= 22; i++) await node.call('POST', '/streams/orders', `cup ${i}`);
+  await node.call('POST', '/streams/orders/take?consumer=billing&count=3');
+  await go('/streams?ns=default');
+  await see('[aria-label=Streams] td:last-child', /^19$/);
+  await page.click('table[aria-label=Streams] a');
+  await see('[aria-label=Consumers] td', /^3 of 1,000$/);
+  await see('.event:last-child', 'cup 3#3');
+  await node.call('POST', `/streams/orders?topic=${encodeURIComponent(MARKUP)}`, MARKUP);
+  await seeAsText('.event:first-child .name');
+  await seeAsText('.event:first-child .text');
+  await see('[aria-label=Consumers] td', /^20$/);
+  await go('/streams/missing?ns=default');
+  await see('.state.unhealthy', 'no stream');
+});
+
 test('activity: a request is shown and canceled', async () => {
   const failed = assert.rejects(node.sql('shop', `${ENDLESS} SELECT max(n) AS [${MARKUP}] FROM c`));
   await go('/activity?ns=shop');
@@ -304,7 +321,7 @@ test('a token with one role gets no refusal, and a narrow window no wider page',
   for (const role of ['reader', 'publisher']) {
     await go(`token=${await node.token('shop', role)}`);
     await see('.switcher', 'shop');
-    for (const place of ['cluster', 'sql', 'keys', 'keys/topics', 'activity', 'access']) {
+    for (const place of 'cluster sql keys keys/topics streams activity access'.split(' ')) {
       await go(`/${place}`);
       await gone('.loading');
       assert.equal(await page.locator('.state.unhealthy, [role=alert]').count(), 0, place);

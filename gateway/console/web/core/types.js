@@ -26,6 +26,10 @@
  *   partition_groups: number[]}} Namespace
  * @typedef {{id: string, member: string, caller: string, ns: string, kind: string, state: string,
  *   sql: string, age_ms: number, rows: number, ended_ms: number, status: string}} RequestInfo
+ * @typedef {{name: string, lag: number, pending: number, ack_wait_ms: number, attempts: number,
+ *   max_pending: number}} Consumer
+ * @typedef {{name: string, messages: number, first_seq: number, last_seq: number,
+ *   keep_ms: number | null, max_messages: number, tables: string[], consumers: Consumer[]}} Stream
  *
  * @typedef {object} Visit One visit of a page.
  * @property {string} ns The chosen namespace.

@@ -3,7 +3,7 @@
 /** @import { Visit } from '../core/types.js' */
 /** @import { Child } from '../ui/dom.js' */
 import { bytesOf, readable, toHexLines, toText } from '../core/bytes.js';
-import { clock, compact, count, messageOf, oneLine, plural, sentence, shortId, size }
+import { clock, compact, count, date, messageOf, oneLine, plural, sentence, shortId, size }
   from '../core/format.js';
 import { poll } from '../core/poll.js';
 import { badge, button, light, searchBox } from '../ui/controls.js';
@@ -22,17 +22,17 @@ const DRAW_EVERY_MS = 250;
 /** @param {Arrival} event */
 function row({ type, data, time }) {
   const body = JSON.parse(data);
-  const when = h('time', {}, clock(time));
+  const when = h('time', { title: date(body.time_ms ?? time) }, clock(body.time_ms ?? time));
   if (type === 'gap' || type === 'resync') {
     return h('div', 'event lost', when, h('span', {}, type === 'resync' ? 'Changes are missing.'
       : body.count ? `Lost: ${plural(body.count, 'message')}.` : 'Messages may be missing.'));
   }
   const name = oneLine(body.topic ?? readable(bytesOf(body, 'key')));
   const bytes = bytesOf(body, type === 'message' ? 'payload' : 'value');
-  const onclick = () => inspect(name, toText(bytes) ?? toHexLines(bytes));
+  const onclick = () => inspect(name || 'Message', toText(bytes) ?? toHexLines(bytes));
   return h('button', { type: 'button', class: 'event', onclick }, when, h('span', 'name', name),
     h('span', 'text', type === 'delete' ? badge('Deleted', 'unhealthy') : oneLine(readable(bytes))),
-    h('small', {}, body.author && `${shortId(body.author)} · `,
+    h('small', {}, body.author && `${shortId(body.author)} · `, body.seq && `#${body.seq} · `,
       type !== 'delete' && size(bytes.length)));
 }
 
@@ -55,10 +55,10 @@ class Recent {
 
 /**
  * @param {Visit} visit
- * @param {{label: string, first: string, noun: string, hint: string, tools?: Child[],
- *   path: (filter: string, isFirst: boolean) => string}} options
+ * @param {{label?: string, first?: string, noun: string, hint: string, tools?: Child[],
+ *   path: (filter: string, isFirst: boolean) => string}} options Without a label, it has no filter.
  */
-export function tail({ ns, signal }, { label, first, noun, hint, tools = [], path }) {
+export function tail({ ns, signal }, { label = '', first = '', noun, hint, tools = [], path }) {
   let subscription = new AbortController();
   let [waiting, shown] = [new Recent(), new Recent()];
   let [total, isPaused, state] = [0, false, 'Connecting'];
@@ -131,8 +131,8 @@ export function tail({ ns, signal }, { label, first, noun, hint, tools = [], pat
   subscribe(first);
   poll({ ms: DRAW_EVERY_MS, signal, load: async () => {}, show: draw, fail: reportError });
   return h('section', { class: 'tail', 'aria-label': `Live ${noun}s` },
-    h('form', { class: 'toolbar', onsubmit }, search,
-      h('button', { class: 'button' }, 'Follow'), status,
+    h('form', { class: 'toolbar', onsubmit }, label && search,
+      label && h('button', { class: 'button' }, 'Follow'), status,
       h('div', 'actions', pause, button('Clear', clear, { kind: 'quiet' }), tools)),
     trouble, quiet, list);
 }

@@ -8,12 +8,14 @@ import { namespaceOfPath } from '../core/api.js';
 import { rolesIn, session } from '../core/session.js';
 import { keysPage } from '../keys/page.js';
 import { sqlPage } from '../sql/page.js';
+import { streamsPage } from '../streams/page.js';
 
 /** @type {{id: string, title: string, icon: IconName, make: (visit: Visit) => Node}[]} */
 export const PAGES = [
   { id: 'cluster', title: 'Cluster', icon: 'cluster', make: clusterPage },
   { id: 'sql', title: 'SQL', icon: 'sql', make: sqlPage },
   { id: 'keys', title: 'Keys and topics', icon: 'key', make: keysPage },
+  { id: 'streams', title: 'Streams', icon: 'stream', make: streamsPage },
   { id: 'activity', title: 'Activity', icon: 'activity', make: activityPage },
   { id: 'access', title: 'Access', icon: 'access', make: accessPage },
 ];

@@ -5,7 +5,7 @@ import { h } from '../ui/dom.js';
 
 const LIST = [
   ['Go to a page or a namespace', `${MOD} K`],
-  ['Open a page', '1 2 3 4 5'],
+  ['Open a page', '1 2 3 4 5 6'],
   ['Choose the namespace', 'N'],
   ['Go to the filter of the page', '/'],
   ['Switch the theme', 'T'],
