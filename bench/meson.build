@@ -55,6 +55,7 @@ test('linear', linear_bench, suite: ['sim', 'soak'], timeout: 1800)
 benchmark('pubsub', executable('pubsub_bench', 'pubsub_bench.c', dependencies: dep_inside), timeout: 120)
 benchmark('topics', executable('topics_bench', 'topics_bench.c', dependencies: dep_inside,
   c_args: '-D_DEFAULT_SOURCE'), timeout: 120)
+executable('streams_bench', 'streams_bench.c', dependencies: dep_inside, c_args: '-D_DEFAULT_SOURCE')
 benchmark('start', executable('start_bench', 'start_bench.c', dependencies: dep_inside),
   args: [libdebros] + (with_cli ? [debros] : []), timeout: 120)
 if with_cli and dep_https.found()
