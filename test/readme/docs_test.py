@@ -9,12 +9,13 @@ import os
 import re
 import subprocess
 import sys
+import textwrap
 import unittest
 
 from harness import ClusterCase
 
 SOURCE = sys.argv[1]
-GOES_ON = re.compile(r'debros (pubsub subscribe|kv watch) ')
+GOES_ON = re.compile(r'debros (pubsub subscribe|kv watch|stream read .*--follow) ')
 FILES = {'backup.sh': '#!/bin/sh\n', 'picture.png': 'not really'}
 
 
@@ -94,6 +95,13 @@ class Docs(ClusterCase):
 
     def test_pubsub(self):
         self.run_page('use/pubsub.md')
+
+    def test_streams(self):
+        self.run_page('use/streams.md')
+        with open(f'{SOURCE}/docs/use/streams.md', encoding='utf-8') as file:
+            [loop] = re.findall(r'^```python\n(.*?)^```$', file.read(), re.M | re.S)
+        with open(f'{SOURCE}/examples/streams/worker.py', encoding='utf-8') as file:
+            self.assertIn(textwrap.indent(loop, ' ' * 8), file.read())
 
     def test_seals(self):
         self.run_page('use/seals.md')

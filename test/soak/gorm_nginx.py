@@ -3,15 +3,12 @@
 
     gorm_nginx.py BUILD_ROOT [TEST]...
 
-nginx gets the file of docs/operate/http.md, with other addresses and another certificate.
 It needs `go` and `nginx` (scripts/setup soak).
 """
 
 import importlib
 import os
-import re
 import signal
-import socket
 import ssl
 import subprocess
 import sys
@@ -25,32 +22,11 @@ BUILD = Path(sys.argv.pop(1)).resolve()
 SHOP = BUILD / "soak/gorm-shop"
 
 os.environ["DEBROS"] = str(BUILD / "cli/debros")
-os.environ["PATH"] = f"{ROOT}/.deps/go/bin:{os.environ['PATH']}:/usr/sbin"
-os.environ["PATH"] += f":{ROOT}/.deps/nginx/usr/sbin"
+os.environ["PATH"] = f"{ROOT}/.deps/go/bin:{os.environ['PATH']}"
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(ROOT / "test/gateway"))
 harness = importlib.import_module("harness")
-
-MAIN_FILE = """
-daemon off; master_process off; pid nginx.pid;
-events {}
-http {
-    log_format members '$upstream_addr $uri';
-    access_log access.log members;
-    client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp;
-    uwsgi_temp_path tmp; scgi_temp_path tmp;
-    include debros.conf;
-}
-"""
-CERTIFICATE = (
-    "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test "
-    "-addext subjectAltName=IP:127.0.0.1 -keyout privkey.pem -out fullchain.pem"
-)
-
-
-def listens(port: int) -> bool:
-    with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
+nginx = importlib.import_module("nginx")
 
 
 class Shop(harness.GatewayCase):
@@ -70,21 +46,8 @@ class Shop(harness.GatewayCase):
 
     @classmethod
     def start_nginx(cls) -> None:
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            port = free.getsockname()[1]
-        page = (ROOT / "docs/operate/http.md").read_text("utf-8")
-        [text] = re.findall(r"^```nginx\n(.*?)^```$", page, re.M | re.S)
-        text = re.sub(r"10\.0\.0\.(\d):5001", lambda found: cls.address(int(found[1])), text)
-        text = text.replace("listen 443", f"listen 127.0.0.1:{port}")
-        hosts = re.findall(r"^ *(?:server|listen) ([^{:\s]+)", text, re.M)
-        assert set(hosts) == {"127.0.0.1"}, hosts
-        Path(cls.folder, "debros.conf").write_text(text.replace("/etc/nginx/", ""), "utf-8")
-        Path(cls.folder, "nginx.conf").write_text(MAIN_FILE, "utf-8")
-        subprocess.run(CERTIFICATE.split(), cwd=cls.folder, check=True, capture_output=True)
-        words = ["nginx", "-p", cls.folder, "-c", "nginx.conf", "-e", "stderr"]
-        cls.addClassCleanup(cls.enterClassContext(subprocess.Popen(words)).kill)
-        harness.until(lambda: listens(port), "nginx")
-        cls.front = f"https://127.0.0.1:{port}"
+        members = [cls.address(n) for n in cls.cluster.numbers()]
+        cls.front = cls.enterClassContext(nginx.running(cls.folder, members))
         cls.certificate = f"{cls.folder}/fullchain.pem"
         cls.tls = ssl.create_default_context(cafile=cls.certificate)
 

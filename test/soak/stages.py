@@ -217,6 +217,7 @@ def applications() -> Iterator[Stage]:
     for name, program, about in (
         ("libsql", "libsql_clients", "libSQL's clients, drizzle-kit and Prisma"),
         ("gorm", "gorm_nginx", "GORM behind nginx with round robin"),
+        ("live-rows", "streams_browser", "a browser follows a stream while its nodes die"),
         ("rqlite", "rqlite_clients", "gorqlite"),
         ("migrations", "migration_tools", "Payload and golang-migrate"),
         ("mastra", "mastra_storage", "Mastra's storage for libSQL"),
