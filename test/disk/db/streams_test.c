@@ -69,7 +69,7 @@ static void sql_only_appends_with_the_next_number(void **state)
     (void)state;
     static const char *const for_admins[] = {
         "UPDATE debros_stream_s SET payload = payload",
-        INSERT "(id, payload) VALUES ('a', 1) ON CONFLICT DO UPDATE SET payload = 1",
+        (INSERT "(id, payload) VALUES ('a', 1) ON CONFLICT DO UPDATE SET payload = 1"),
         "UPDATE debros_consumers SET last = 0",
         "DELETE FROM debros_pending",
         "REPLACE INTO debros_streams VALUES ('s', 0, 0)",

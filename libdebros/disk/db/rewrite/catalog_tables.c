@@ -19,8 +19,8 @@ static const struct list {
     int table; /* the column with the name of the table; also the value of `arg` */
 } lists[] = {
     {DBR_CATALOG_SCHEMA, SCHEMA_COLUMNS,
-     "SELECT *, rowid FROM main.sqlite_schema WHERE NOT " DBR_STREAMS_HAVE("tbl_name"),
-     5, 2},
+     "SELECT *, rowid FROM main.sqlite_schema WHERE NOT " DBR_STREAMS_HAVE("tbl_name"), 5,
+     2},
     {DBR_CATALOG_TEMP_SCHEMA, SCHEMA_COLUMNS, "SELECT *, rowid FROM temp.sqlite_schema",
      5, 2},
     {DBR_CATALOG_STAT1, "CREATE TABLE x(tbl, idx, stat)",

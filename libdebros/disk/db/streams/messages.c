@@ -123,16 +123,16 @@ static int64_t trim(struct dbr_stream_work *w, struct retention retention, int64
         return 0;
     }
     struct dbr_stream_range range = dbr_stream_range(w);
-    int64_t last = range.first - 1; /* that is deleted */
-    int64_t bound = least(range.last - 1, last + max);
-    if (retention.max_messages > 0 && range.last - retention.max_messages > last) {
-        last = least(range.last - retention.max_messages, bound);
-        lose_pending(w, last);
+    int64_t cut = range.first - 1; /* the last message that goes */
+    int64_t bound = least(range.last - 1, cut + max);
+    if (retention.max_messages > 0 && range.last - retention.max_messages > cut) {
+        cut = least(range.last - retention.max_messages, bound);
+        lose_pending(w, cut);
     }
-    if (retention.keep_ms != FOR_EVER && last < bound) {
-        last = find_expired(w, retention.keep_ms, last, bound);
+    if (retention.keep_ms != FOR_EVER && cut < bound) {
+        cut = find_expired(w, retention.keep_ms, cut, bound);
     }
-    return last < range.first ? 0 : dbr_stream_write(w, sql, DBR_ARGS(DBR_INT(last)));
+    return cut < range.first ? 0 : dbr_stream_write(w, sql, DBR_ARGS(DBR_INT(cut)));
 }
 
 void dbr_stream_retain(struct dbr_stream_work *w, int64_t max)

@@ -18,7 +18,7 @@
 #define DBR_STREAMS_IS_MARKED                                                            \
     "(name GLOB 'debros_*' AND instr(sql, '" DBR_STREAMS_MARK "'))"
 
-/* Whether `column` has the name of one of these. Other names need no look at the schema. */
+/* Whether `column` names one of these. Other names need no look at the schema. */
 #define DBR_STREAMS_HAVE(column)                                                         \
     "(substr(" column ", 1, 7) IS 'debros_' AND " column " IN (SELECT name FROM "        \
     "main.sqlite_schema WHERE " DBR_STREAMS_IS_MARKED "))"
