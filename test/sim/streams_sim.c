@@ -58,6 +58,7 @@ static const debros_result *result_of(struct sim_trial *t, const struct sim_call
     const struct dbr_sql_reply *reply = call->op->done ? call->op->request.sql : NULL;
     if (reply != NULL &&
         (status == DEBROS_ESQL || status == DEBROS_EINVAL ||
+         reply->reason == DEBROS_REASON_OLD_VERSION ||
          reply->reason == DEBROS_REASON_NO_SUCH_STREAM ||
          (status == DEBROS_EIO && reply->reason == DEBROS_REASON_RESULT_LOST))) {
         sim_fail(&t->w, "%s: %s", call->op->request.statements->sql, reply->detail);

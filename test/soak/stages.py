@@ -116,7 +116,7 @@ def topics(seeds: int) -> Iterator[Stage]:
     yield from simulated("topics", "messages under faults", runs, 4)
     runs = []
     for nodes in (3, 5):
-        runs += seed_runs(f"streams_sim --nodes {nodes}", seeds // 200 + 1, 200)
+        runs += seed_runs(f"streams_sim --nodes {nodes}", seeds // 200 + 1, 100)
     yield from simulated("consumers", "a stream under faults and moves", runs, 4)
     runs = ["churn_sim --count 2", "churn_sim --replaced 0 --seconds 5"]
     runs += seed_runs("churn_sim --seconds 120", seeds // 4000 + 5, 3)

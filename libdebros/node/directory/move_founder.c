@@ -337,7 +337,7 @@ static bool create(const struct founding *f, const struct dbr_group *source,
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&first, &arena);
     dbr_assert(f->assignment->phase == DBR_FOUNDER_COPIES && export->status == 0);
-    dbr_copy_found(&first);
+    dbr_copy_found(&first, f->core->access->feature_level);
     /* A new leader of the source can have set its clock back since the measurement. */
     uint64_t clock_ms = f->assignment->clock_ms;
     dbr_ns_move_found(&first, seed.names,

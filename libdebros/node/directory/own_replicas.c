@@ -68,7 +68,7 @@ static int found(struct dbr_core *core, const struct dbr_assignment *assignment,
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&first, &arena);
-    dbr_copy_found(&first);
+    dbr_copy_found(&first, core->access->feature_level);
     int err = first.failed
                   ? DEBROS_ENOMEM
                   : dbr_replicas_seed(core, assignment->group, assignment->number, &first,

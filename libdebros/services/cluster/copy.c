@@ -91,7 +91,7 @@ static const struct {
                      "DELETE FROM replicas WHERE number = ?1"}};
 /* clang-format on */
 
-void dbr_copy_found(struct dbr_commands *c)
+void dbr_copy_found(struct dbr_commands *c, uint32_t feature_level)
 {
     static const char *const statements[] = {CREATE_CLUSTER, CREATE_CLIENTS,
                                              CREATE_NAMESPACES};
@@ -100,7 +100,9 @@ void dbr_copy_found(struct dbr_commands *c)
     }
     dbr_commands_add(c, NULL, CREATE_REPLICAS, NULL, 0);
     dbr_commands_add(c, NULL, "INSERT INTO cluster VALUES('copied', 0)", NULL, 0);
-    dbr_commands_feature_level(c, DBR_LEVEL_FOR_GROUPS);
+    uint32_t level = dbr_level_common(feature_level, DBR_FEATURE_KNOWN);
+    bool has_groups = dbr_level_includes(level, DBR_LEVEL_FOR_GROUPS);
+    dbr_commands_feature_level(c, has_groups ? level : DBR_LEVEL_FOR_GROUPS);
 }
 
 /* ---- Reading ----------------------------------------------------------------------- */

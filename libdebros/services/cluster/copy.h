@@ -51,7 +51,8 @@ bool dbr_copy_lacks_only(const struct dbr_copy *own, const struct dbr_copy *news
 /* The transaction for that case. It does not read the rows of `own`. */
 bool dbr_copy_additions(struct dbr_sql_transaction *out, struct dbr_arena *arena,
                         const struct dbr_copy *own, const struct dbr_copy *news);
-/* The first transaction of a group: its tables, with the empty copy 0. */
-void dbr_copy_found(struct dbr_commands *c);
+/* The first transaction of a group: its tables, with the empty copy 0. It begins at the
+ * `feature_level` of group 0, so a namespace that moves there can do all that it did. */
+void dbr_copy_found(struct dbr_commands *c, uint32_t feature_level);
 
 #endif

@@ -1,4 +1,6 @@
 /* Streams on their way through a cluster: roles, transactions, and a full namespace. */
+#include "frame/groups.h"
+#include "group/internal.h"
 #include "lib/stream_script.h"
 #include "sim/transactions.h"
 
@@ -135,6 +137,49 @@ static void a_full_namespace_can_be_drained(void **state)
     assert_int_equal(run(0, "@stream.append s t - x"), 0);
 }
 
+/* The leader of a group raises its level only while it reaches all replicas. */
+static void a_new_group_has_streams_from_its_start(void **state)
+{
+    (void)state;
+    struct sim_op *move = tenant_op(&f, 0, DBR_REQUEST_NS_MOVE, "shop");
+    move->request.subject = "shop";
+    (void)tx_submit(&f, move, TX_TIMEOUT_MS);
+    uint32_t level = 0;
+    for (dbr_time end = f.world.now + TX_TIMEOUT_MS;
+         level == 0 && sim_step(&f.world, end);) {
+        for (int i = 0; i < f.client && level == 0; i++) {
+            const struct dbr_group *group = dbr_groups_find(f.world.nodes[i].core, 1);
+            level = group != NULL ? group->feature_level.used : 0;
+        }
+    }
+    assert_true(dbr_level_has_streams(level));
+    (void)tx_await(&f, move);
+    assert_int_equal(move->request.status, 0);
+    sim_op_free(move);
+    assert_int_equal(run(f.client, APPEND "\n" ACK), 0);
+}
+
+static void streams_wait_for_the_last_update(void **state)
+{
+    (void)state;
+    const struct sim_config config = {.seed = 1, .n_nodes = 3, .is_old = true};
+    f.result = (struct sim_result){0};
+    sim_init(&f.world, &config, &f.result);
+    f.world.nodes[0].agent = "debros/0.9.8";
+    sim_bring_up(&f.world);
+    tenant_wait(&f, 3000);
+    assert_int_equal(fixture_status(&f, 1, DBR_REQUEST_NS_CREATE, "shop"), 0);
+    tx_fails(&f, start(1, "@stream.create s - -"), DEBROS_ESTATE,
+             DEBROS_REASON_OLD_VERSION, "on all members");
+    for (int i = 0; i < config.n_nodes; i++) {
+        sim_crash_node(&f.world, i, false);
+        f.world.nodes[i].agent = NULL;
+        sim_start_node(&f.world, i);
+        tenant_wait(&f, 3000);
+    }
+    assert_int_equal(run(1, "@stream.create s - -"), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
@@ -144,6 +189,8 @@ int main(void)
         TEST(a_receipt_can_become_stale_before_the_commit),
         TEST(retention_comes_with_the_commit),
         TEST(a_full_namespace_can_be_drained),
+        cmocka_unit_test_teardown(streams_wait_for_the_last_update, down),
+        TEST(a_new_group_has_streams_from_its_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
