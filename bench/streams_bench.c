@@ -235,5 +235,5 @@ int main(int argc, char **argv)
     }
     debros_node_destroy(client);
     stop_nodes();
-    return 0;
+    return remove_folder(folder);
 }
