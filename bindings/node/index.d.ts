@@ -1,8 +1,10 @@
 /** A replicated SQL database, a key-value store and pub/sub: see docs/use/node.md. */
 
 import type { ClientSettings, NodeSettings } from './lib/settings.js';
+import type { Streams } from './lib/streams-types.js';
 import type { RetryOptions, Transaction, TransactionOptions } from './lib/transaction-types.js';
 
+export * from './lib/streams-types.js';
 export * from './lib/transaction-types.js';
 
 /** A value of an SQL column. Integers above 2^53 are BigInts. */
@@ -321,6 +323,8 @@ export class Namespace {
   protected constructor();
   readonly name: string;
   readonly kv: Kv;
+  /** Messages that last, and row changes. For a large result, see stream(). */
+  readonly streams: Streams;
   /** Returns this namespace with end-to-end encryption. `seal` is NAME or CREATOR/NAME. */
   sealed(seal: string): Sealed;
   /** Lists the seals. One whose keys no owner has signed has the epoch 0. */
@@ -1255,3 +1259,9 @@ export class ExistsError extends DebrosError {}
 export class InternalError extends DebrosError {}
 /** A lock was lost while it was held: others may have taken it. */
 export class LockLostError extends DebrosError {}
+/** Messages of a stream were deleted unread. The next loop over the reader continues. */
+export class GapError extends DebrosError {
+  readonly count: number;
+}
+/** A position is of another history, as after a restore. The next loop gets new messages. */
+export class ResyncError extends DebrosError {}

@@ -6,5 +6,6 @@ export const {
   DebrosError, OutOfMemoryError, InvalidError, StateError, CanceledError, TimedOutError,
   NotFoundError, LimitError, UnreachableError, ProtocolError, AuthenticationError,
   NotLeaderError, QuorumError, SqlError, ConflictError, StorageError, AccessError, BusyError,
-  NoSpaceError, ExistsError, InternalError, LockLostError,
+  NoSpaceError, ExistsError, InternalError, LockLostError, GapError, ResyncError, StreamReader,
+  Streams,
 } = debros;

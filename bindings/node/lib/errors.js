@@ -98,6 +98,18 @@ class LockLostError extends DebrosError {}
 LockLostError.prototype.name = 'LockLostError';
 classes.LockLostError = LockLostError;
 
+/** `count` messages of a stream were deleted unread. */
+classes.GapError = class GapError extends DebrosError {};
+classes.GapError.prototype.name = 'GapError';
+
+/** The position in a stream is of another history, as after a restore. */
+classes.ResyncError = class ResyncError extends DebrosError {};
+classes.ResyncError.prototype.name = 'ResyncError';
+
+/** Whether the transaction can succeed if it runs again. */
+const mayRunAgain = (error) =>
+  error?.code === 'ECONFLICT' && error.reason !== Reason.STALE_RECEIPT;
+
 const MAX_STATUSES = 64;
 const STATUSES =
   new Map(Array.from({ length: MAX_STATUSES }, (_, i) => [native.errorName(-i), -i]));
@@ -123,4 +135,4 @@ function fromNative(thrown) {
     : thrown;
 }
 
-module.exports = { classes, Reason, makeError, fromNative, statusOf };
+module.exports = { mayRunAgain, classes, Reason, makeError, fromNative, statusOf };

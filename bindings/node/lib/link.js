@@ -101,7 +101,7 @@ class Link {
 
   /**
    * Calls a method of the compiled part. `read` converts the answer to the result. options.signal
-   * cancels the request; a write may still be applied.
+   * cancels the request; a write may still be applied. With options.isWait, close() cancels it.
    */
   async request(method, args, options, read, queue = this.#queue) {
     try {
@@ -123,13 +123,13 @@ class Link {
     return this.#underWay < (queue === this.#queue ? this.#mostUnderWay : this.#mostWithFirst);
   }
 
-  #send(method, args, { signal, timeout = 0, txEntry, onCounters } = {}, read, queue) {
+  #send(method, args, { signal, timeout = 0, txEntry, onCounters, isWait } = {}, read, queue) {
     signal?.throwIfAborted();
     return new Promise((resolve, reject) => {
       const scope = scopeOf(txEntry ?? args[0]);
       const request = {
         method, args, timeout, scope, read, queue, signal, onCounters, resolve, reject,
-        abort: undefined,
+        isWait, abort: undefined,
       };
       // After stop the library refuses requests.
       if ((queue.size === 0 && this.#hasRoom(queue)) || this.#isStopping) {
@@ -215,6 +215,7 @@ class Link {
 
   /** Waits a limited time for the requests. Those that have not begun by then are canceled. */
   async #finishRequests(timeout) {
+    this.#waiting.forEach((request, number) => request?.isWait && this.#native.cancel(number));
     if (!this.#isIdle) {
       await new Promise((resolve) => {
         const timer = setTimeout(resolve, Math.min(timeout, MAX_TIMER_MS));
@@ -313,6 +314,10 @@ class Link {
       this.#waker.unref();
       this.#noteUse();
     }
+  }
+
+  get isClosing() {
+    return this.#closing !== null;
   }
 
   /** close() does not wait any more. */

@@ -1,11 +1,12 @@
 'use strict';
-// A namespace: a database, a key-value store and pub/sub.
+// A namespace: a database, a key-value store, pub/sub and streams.
 
 const { Kv } = require('./kv');
 const { levelOf } = require('./levels');
 const { byPosition, flatten } = require('./params');
 const { resultReader, toObjects, toResult, toTable } = require('./rows');
 const { stream } = require('./stream');
+const { Streams } = require('./streams');
 const { Subscription } = require('./subscription');
 const { Transaction } = require('./transaction');
 
@@ -19,6 +20,7 @@ class Namespace {
     this.#name = name;
     this.#scope = scope;
     this.kv = new Kv(link, scope);
+    this.streams = new Streams(link, scope);
   }
 
   /** Returns this namespace with end-to-end encryption. `seal` is NAME or CREATOR/NAME. */

@@ -3,6 +3,7 @@
 
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { setTimeout: sleep } = require('node:timers/promises');
+const { mayRunAgain } = require('./errors');
 
 const ATTEMPTS = 50;
 const MAX_PAUSE_MS = 256;
@@ -15,7 +16,7 @@ const running = new AsyncLocalStorage();
 function isConflict(error) {
   for (let depth = 0; error && depth < MAX_CAUSES; depth++) {
     if (error.code === 'ECONFLICT') {
-      return true;
+      return mayRunAgain(error);
     }
     error = error.cause ?? error.meta?.driverAdapterError; // the second is Prisma's
   }

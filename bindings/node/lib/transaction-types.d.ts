@@ -1,4 +1,5 @@
-import type { ArrayResult, CallOptions, Description, Level, Params, Result, Row, Statement, Table, Value } from '../index.js';
+import type { ArrayResult, Bytes, CallOptions, Description, Level, Params, Result, Row, Statement, Table, Value } from '../index.js';
+import type { PostOptions, Receipt } from './streams-types.js';
 
 export interface StatementOptions extends CallOptions {
   /** false: lastInsertId is 0. Then it is no conflict if another INSERT takes that id. */
@@ -52,6 +53,10 @@ export class Transaction {
   queryOne<T = Row>(sql: string, params?: Params, options?: ReadOptions): Promise<T | undefined>;
   queryValue<T = Value>(sql: string, params?: Params, options?: ReadOptions): Promise<T | undefined>;
   table(sql: string, params?: Params, options?: ReadOptions): Promise<Table>;
+  /** Appends a message to a stream, if the transaction commits. */
+  append(stream: string, payload: Bytes, options?: PostOptions & CallOptions): Promise<void>;
+  /** Acknowledges a message, if the transaction commits. A stale receipt ends it, and it is not repeated. */
+  ack(message: Receipt, options?: CallOptions): Promise<void>;
   /** Describes a statement with the schema that the transaction sees. */
   describe(sql: string, options?: CallOptions): Promise<Description>;
   /** Returns the log index. The transaction also ends after an error. */

@@ -1,7 +1,7 @@
 'use strict';
 // An interactive transaction: see docs/use/transactions.md.
 
-const { classes } = require('./errors');
+const { classes, mayRunAgain } = require('./errors');
 const { flagOfReadLevel } = require('./levels');
 const { copyOf } = require('./link');
 const { checkMode, flagOf, modeOfAttempt } = require('./modes');
@@ -9,6 +9,7 @@ const { flatten } = require('./params');
 const { currentAttempt, retry } = require('./retry');
 const { resultReader, toObjects, toResult, toTable } = require('./rows');
 const scope = require('./scope');
+const { ackStatement, appendStatement } = require('./streams');
 
 const ignore = () => {};
 
@@ -111,6 +112,14 @@ class Transaction {
     return toTable((await this.#run([[sql, params]], { ...options, insertId: false }))[0]);
   }
 
+  async append(stream, payload, options) {
+    await this.#run([appendStatement(stream, payload, options)], { ...options, insertId: false });
+  }
+
+  async ack(message, options) {
+    await this.#run([ackStatement(message)], { ...options, insertId: false });
+  }
+
   async describe(sql, options) {
     this.#checkOpen();
     return this.#call('txDescribe', [[sql, []]], options);
@@ -189,7 +198,7 @@ class Transaction {
       return await this.#request(method, kept,
         { signal, timeout, txEntry: this.#entry, onCounters: options?.onCounters });
     } catch (error) {
-      this.#hasConflict ||= error?.code === 'ECONFLICT';
+      this.#hasConflict ||= mayRunAgain(error);
       throw error;
     } finally {
       this.#mayHoldLease ||= takesLease;

@@ -73,6 +73,25 @@ inline std::string hide_secrets(const std::string &message)
     return debros::hide_secrets(message);
 }
 
+inline std::string ack_sql()
+{
+    return DEBROS_STREAM_ACK_SQL;
+}
+// Returns [sql, params].
+inline Napi::Value append_statement(const std::string &stream, debros::StreamPost post,
+                                    napi_env env)
+{
+    debros::Statement made = debros::append_statement(stream, post);
+    Napi::Array params = Napi::Array::New(env);
+    for (const debros::Value &value : made.params) {
+        params.Set(params.Length(), js::to_js(env, value));
+    }
+    Napi::Array pair = Napi::Array::New(env, 2);
+    pair.Set(0u, js::to_js(env, made.sql));
+    pair.Set(1u, params);
+    return pair;
+}
+
 // A node or a client, for one JavaScript thread. Each call returns the number of a
 // request, or throws debros::Error when it is refused at once. After drain() has returned
 // the answer, the number may be used again. `ms` is the time limit of the request; 0: the
@@ -205,8 +224,8 @@ class Connection
                                                 std::chrono::milliseconds(freshness_ms)),
                      ms);
     }
-    // Returns some rows; null: none have arrived yet; undefined: there are no more.
-    // Throws an error when the remaining rows cannot be read.
+    // Returns some rows, or an event of stream_read(); null: none have arrived yet;
+    // undefined: there are no more. Throws an error when the rest cannot be read.
     Napi::Value take_rows(std::uint64_t feed, napi_env env)
     {
         const debros_event *event = nullptr;
@@ -216,6 +235,11 @@ class Connection
         }
         if (err == 0 && event->type == DEBROS_EVENT_ROWS) {
             return js::to_js(env, debros::detail::from_c(*event->rows, 0));
+        }
+        if (err == 0 && event->stream_message) {
+            auto message = js::to_js(env, debros::detail::from_c(*event->stream_message));
+            return js::Object(env)("type", std::uint32_t(event->type))(
+                "count", event->count)("message", message);
         }
         if (err == 0 && event->status != 0) {
             throw debros::Error(*event);
@@ -408,6 +432,84 @@ class Connection
         if (node_) {
             debros_feed_close(node_->handle(), feed);
         }
+    }
+
+    // ---- Streams ----------------------------------------------------------------
+    std::uint32_t stream_append(std::uint32_t ms, js::Scope ns, const std::string &stream,
+                                std::vector<debros::StreamPost> posts)
+    {
+        return begin(streams(ns).append_many(stream, std::move(posts)), ms);
+    }
+    // The answer has the feed for take_rows().
+    std::uint32_t stream_read(std::uint32_t ms, js::Scope ns, const std::string &stream,
+                              const std::string &after, bool follow)
+    {
+        return begin(streams(ns).read(stream, {after, follow}), ms);
+    }
+    std::uint32_t stream_take(std::uint32_t ms, js::Scope ns, const std::string &stream,
+                              const std::string &consumer, std::uint32_t count,
+                              std::optional<std::chrono::milliseconds> wait)
+    {
+        return begin(streams(ns).take(stream, consumer, count,
+                                      wait.value_or(debros::Streams::Time{0})),
+                     ms);
+    }
+    std::uint32_t stream_ack(std::uint32_t ms, js::Scope ns,
+                             std::vector<std::string> receipts)
+    {
+        return begin(streams(ns).ack_many(std::move(receipts)), ms);
+    }
+    std::uint32_t stream_retry(std::uint32_t ms, js::Scope ns,
+                               std::vector<std::string> receipts,
+                               std::chrono::milliseconds delay)
+    {
+        return begin(streams(ns).retry_many(std::move(receipts), delay), ms);
+    }
+    std::uint32_t stream_create(std::uint32_t ms, js::Scope ns, const std::string &stream,
+                                std::optional<std::chrono::milliseconds> keep,
+                                std::optional<std::uint64_t> max_messages)
+    {
+        return begin(streams(ns).create(stream, {keep, max_messages}), ms);
+    }
+    std::uint32_t stream_drop(std::uint32_t ms, js::Scope ns, const std::string &stream)
+    {
+        return begin(streams(ns).drop(stream), ms);
+    }
+    std::uint32_t consumer_create(std::uint32_t ms, js::Scope ns,
+                                  const std::string &stream, const std::string &consumer,
+                                  bool only_new,
+                                  std::optional<std::chrono::milliseconds> ack_wait,
+                                  std::optional<std::uint32_t> attempts,
+                                  std::optional<std::uint32_t> max_pending)
+    {
+        debros::ConsumerSettings settings{only_new, ack_wait, attempts, max_pending};
+        return begin(streams(ns).create_consumer(stream, consumer, settings), ms);
+    }
+    std::uint32_t consumer_drop(std::uint32_t ms, js::Scope ns, const std::string &stream,
+                                const std::string &consumer)
+    {
+        return begin(streams(ns).drop_consumer(stream, consumer), ms);
+    }
+    std::uint32_t stream_capture(std::uint32_t ms, js::Scope ns,
+                                 const std::string &stream,
+                                 std::vector<std::string> names, bool is_on)
+    {
+        return begin(is_on ? streams(ns).capture(stream, std::move(names))
+                           : streams(ns).drop_capture(stream, std::move(names)),
+                     ms);
+    }
+    std::uint32_t stream_trim(std::uint32_t ms, js::Scope ns, const std::string &stream,
+                              std::optional<std::chrono::milliseconds> keep)
+    {
+        return begin(streams(ns).trim(stream, keep), ms);
+    }
+    std::uint32_t stream_list(std::uint32_t ms, js::Scope ns)
+    {
+        return begin(streams(ns).list(), ms);
+    }
+    std::uint32_t stream_show(std::uint32_t ms, js::Scope ns, const std::string &stream)
+    {
+        return begin(streams(ns).show(stream), ms);
     }
 
     // ---- Seals ------------------------------------------------------------------
@@ -763,6 +865,15 @@ class Connection
     debros::Pubsub pubsub(const js::Scope &scope)
     {
         return {node().handle(), scope.ns, scope.seal};
+    }
+    debros::Streams streams(const js::Scope &scope)
+    {
+        if (scope.seal) {
+            throw debros::Error(
+                DEBROS_EINVAL,
+                "streams have no seal: use the plain namespace, and seal()");
+        }
+        return {node().handle(), scope.ns};
     }
     debros::Sealed sealed(const js::Scope &scope)
     {

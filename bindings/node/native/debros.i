@@ -57,6 +57,12 @@ dbr_library_pin(&swig_module);
 %typemap(in) std::vector<debros::KvOp> { $1 = js::to_kv_ops($input); }
 %typemap(in) std::vector<debros::Statement> { $1 = js::to_statements($input); }
 %typemap(in) std::vector<debros::Post> { $1 = js::to_posts($input); }
+%typemap(in) std::vector<std::string> receipts { $1 = js::to_texts($input); }
+%typemap(in) debros::StreamPost { $1 = js::to_stream_post($input); }
+%typemap(in) std::vector<debros::StreamPost> { $1 = js::to_stream_posts($input); }
+%typemap(in) std::optional<std::uint32_t> { $1 = js::to_setting<std::uint32_t>($input); }
+%typemap(in) std::optional<std::uint64_t> { $1 = js::to_setting<std::uint64_t>($input); }
+%typemap(in) std::optional<std::chrono::milliseconds> { $1 = js::to_time_setting($input); }
 %typemap(out) std::vector<std::string> {
     $result = js::to_js(env, static_cast<const std::vector<std::string> &>($1));
 }

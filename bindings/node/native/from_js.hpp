@@ -283,6 +283,41 @@ inline std::vector<debros::Post> to_posts(const Napi::Value &value)
     return posts;
 }
 
+// [payload, topic, id]
+inline debros::StreamPost to_stream_post(const Napi::Value &value)
+{
+    auto given = value.As<Napi::Array>();
+    return {to_bytes(given[0u]), to_text(given[1u]), to_text(given[2u])};
+}
+
+inline std::vector<debros::StreamPost> to_stream_posts(const Napi::Value &value)
+{
+    std::vector<debros::StreamPost> posts;
+    auto array = value.As<Napi::Array>();
+    for (std::uint32_t i = 0; i < array.Length(); i++) {
+        posts.push_back(to_stream_post(array[i]));
+    }
+    return posts;
+}
+
+template <typename N> std::optional<N> to_setting(const Napi::Value &value)
+{
+    if (value.IsUndefined()) {
+        return std::nullopt;
+    }
+    return static_cast<N>(to_uint64(value, static_cast<N>(-1)));
+}
+
+inline std::optional<std::chrono::milliseconds> to_time_setting(const Napi::Value &value)
+{
+    if (value.IsUndefined()) {
+        return std::nullopt;
+    }
+    bool is_endless =
+        value.IsNumber() && value.As<Napi::Number>().DoubleValue() == HUGE_VAL;
+    return is_endless ? debros::StreamSettings::forever : to_ms(value);
+}
+
 inline std::vector<Bytes> to_many_bytes(const Napi::Value &value)
 {
     std::vector<Bytes> all;

@@ -332,6 +332,12 @@ inline Napi::Value to_js(Napi::Env env, const debros::Event &event)
     }
 }
 
+// The receiver has to end the feed.
+inline Napi::Value to_js(Napi::Env env, debros::StreamReader &&reader)
+{
+    return Object(env)("start", reader.start())("feed", std::uint64_t{reader.release()});
+}
+
 inline Napi::Value to_js(Napi::Env env, const debros::Reached &reached)
 {
     return Object(env)("subscribers", reached.subscribers)("peers", reached.peers);

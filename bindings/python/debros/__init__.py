@@ -10,10 +10,12 @@ With `with` instead of `async with`, the same calls block.
 from ._async import AsyncConnection, AsyncDht, AsyncNamespace, AsyncSealed, AsyncTransaction
 from ._async_feeds import AsyncStream, AsyncSubscription, AsyncWatch
 from ._async_kv import AsyncKv, AsyncKvTransaction, AsyncLock
+from ._async_streams import AsyncConsumer, AsyncStreamReader, AsyncStreams
 from ._async_tx import AsyncTx
 from ._blocking import Connection, Dht, Namespace, Sealed, Transaction
 from ._blocking_feeds import Stream, Subscription, Watch
 from ._blocking_kv import Kv, KvTransaction, Lock
+from ._blocking_streams import Consumer, StreamReader, Streams
 from ._blocking_tx import Tx
 from ._errors import (
     AccessError,
@@ -23,6 +25,7 @@ from ._errors import (
     ConflictError,
     Error,
     ExistsError,
+    GapError,
     InternalError,
     InvalidError,
     LimitError,
@@ -35,6 +38,7 @@ from ._errors import (
     ProtocolError,
     QuorumError,
     Reason,
+    ResyncError,
     SqlError,
     StateError,
     StorageError,
@@ -56,10 +60,12 @@ from ._open import (
 from ._reply import Reply
 from ._secret import hide_secrets, http_token_peer
 from ._values import (
+    Appended,
     Backup,
     Bucket,
     Change,
     Check,
+    ConsumerInfo,
     Description,
     DroppedNamespace,
     Entry,
@@ -90,12 +96,16 @@ from ._values import (
     SealInfo,
     Status,
     Stored,
+    StreamInfo,
+    StreamMessage,
+    StreamPost,
     Survey,
     SurveyGroup,
     SurveyMember,
     SurveyReplica,
     Table,
     TablePeer,
+    Taken,
     Token,
     Topic,
     VerifiedReplica,
@@ -105,7 +115,9 @@ __version__ = version()
 
 __all__ = [
     "AccessError",
+    "Appended",
     "AsyncConnection",
+    "AsyncConsumer",
     "AsyncDht",
     "AsyncKv",
     "AsyncKvTransaction",
@@ -113,6 +125,8 @@ __all__ = [
     "AsyncNamespace",
     "AsyncSealed",
     "AsyncStream",
+    "AsyncStreamReader",
+    "AsyncStreams",
     "AsyncSubscription",
     "AsyncTransaction",
     "AsyncTx",
@@ -126,12 +140,15 @@ __all__ = [
     "Check",
     "ConflictError",
     "Connection",
+    "Consumer",
+    "ConsumerInfo",
     "Description",
     "Dht",
     "DroppedNamespace",
     "Entry",
     "Error",
     "ExistsError",
+    "GapError",
     "Grant",
     "Group",
     "Health",
@@ -172,6 +189,7 @@ __all__ = [
     "Reply",
     "RequestInfo",
     "RequestList",
+    "ResyncError",
     "Row",
     "Rows",
     "Sample",
@@ -183,6 +201,11 @@ __all__ = [
     "StorageError",
     "Stored",
     "Stream",
+    "StreamInfo",
+    "StreamMessage",
+    "StreamPost",
+    "StreamReader",
+    "Streams",
     "Subscription",
     "Survey",
     "SurveyGroup",
@@ -190,6 +213,7 @@ __all__ = [
     "SurveyReplica",
     "Table",
     "TablePeer",
+    "Taken",
     "TimedOutError",
     "Token",
     "Topic",

@@ -14,6 +14,7 @@ from ._async_kv import AsyncKv, Data, Level, Scope
 from ._async_requests import AsyncRequests
 from ._async_roles import ANY_GROUP, AsyncRoles
 from ._async_seal import AsyncSeal
+from ._async_streams import AsyncStreams, Receipt, receipt_of
 from ._async_tx import AsyncTx, repeat
 from ._async_verify import AsyncVerify
 from ._errors import CanceledError, StateError
@@ -48,13 +49,18 @@ Progress = Callable[[int, int], object]
 
 
 class AsyncNamespace:
-    """A namespace: its SQL database, its keys and its topics."""
+    """A namespace: its SQL database, its keys, its topics and its streams."""
 
     def __init__(self, native: _native.Connection, name: str) -> None:
         self._native = native
         self.name = name
         self._scope: Scope = name
         self.kv = AsyncKv(native, name)
+
+    @property
+    def streams(self) -> AsyncStreams:
+        """Messages that last, and row changes. For a large result, see stream()."""
+        return AsyncStreams(self._native, self._scope)
 
     def sealed(self, seal: str) -> AsyncSealed:
         """Returns this namespace with end-to-end encryption. `seal` is NAME or CREATOR/NAME."""
@@ -302,6 +308,14 @@ class AsyncTransaction:
     def executemany(self, sql: str, rows: Iterable[Params]) -> None:
         """Adds a statement for each of `rows`."""
         self._statements += [(sql, values) for values in rows_in_order(sql, rows)]
+
+    def append(self, stream: str, payload: Data, *, topic: str = "", id: str = "") -> None:
+        """Adds a message for a stream."""
+        self.execute(*_native.stream_statement(stream, (payload, topic, id)))
+
+    def ack(self, message: Receipt) -> None:
+        """Adds an acknowledgement. With a stale receipt, the block ends in a ConflictError."""
+        self.execute(_native.ACK_SQL, (receipt_of(message),))
 
     async def __aenter__(self) -> Self:
         return self

@@ -10,9 +10,11 @@ from types import TracebackType
 from typing import Any, Self, TypeVar
 
 from . import _native
+from ._async_kv import Data
+from ._async_streams import Receipt, receipt_of
 from ._errors import ConflictError, Error, StateError
 from ._reply import Reply
-from ._retry import AsyncRetry, Mode, finished, mode_of_attempt
+from ._retry import AsyncRetry, Mode, finished, is_repeatable, mode_of_attempt
 from ._sql import Params, in_order, may_insert, rows_in_order
 from ._values import Description, Row, Rows
 
@@ -94,6 +96,20 @@ class AsyncTx:
         values = rows_in_order(sql, rows)
         return self._start(self._native.tx_execute_many, sql, values, timeout)
 
+    def append(
+        self, stream: str, payload: Data, *, topic: str = "", id: str = ""
+    ) -> Reply[Rows]:
+        """Appends a message to a stream, if the transaction commits."""
+        sql, params = _native.stream_statement(stream, (payload, topic, id))
+        return self.execute(sql, params, lastrowid=False)
+
+    def ack(self, message: Receipt) -> Reply[Rows]:
+        """Acknowledges a message, if the transaction commits.
+
+        ConflictError with Reason.STALE_RECEIPT: the transaction has ended, and is not repeated.
+        """
+        return self.execute(_native.ACK_SQL, (receipt_of(message),), lastrowid=False)
+
     def describe(self, sql: str) -> Reply[Description]:
         """Describes a statement with the schema that the transaction sees."""
         return self._start(self._native.tx_describe, sql)
@@ -157,4 +173,7 @@ async def repeat(
         async with begin(mode_of_attempt(attempt, mode)) as tx:
             return finished(await work(tx))
 
-    return await AsyncRetry.run(once, lambda error: isinstance(error, ConflictError), attempts)
+    def is_conflict(error: Exception) -> bool:
+        return isinstance(error, ConflictError) and is_repeatable(error, ConflictError)
+
+    return await AsyncRetry.run(once, is_conflict, attempts)

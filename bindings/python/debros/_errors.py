@@ -68,12 +68,17 @@ class Reason(enum.IntEnum):
     MOVING = 1000029
     """The time ran out while the namespace moved to another group."""
     DAMAGED = 1000030
-    NO_SUCH_STREAM = 1000031
-    NO_SUCH_CONSUMER = 1000032
-    STALE_RECEIPT = 1000033
-    CANNOT_CAPTURE = 1000034
-    NAME_IN_USE = 1000035
     """A file of the namespace is damaged, and no replica has repaired it."""
+    NO_SUCH_STREAM = 1000031
+    """The stream does not exist."""
+    NO_SUCH_CONSUMER = 1000032
+    """The stream has no such consumer."""
+    STALE_RECEIPT = 1000033
+    """The receipt was used, or its message was taken again. Go on with the next message."""
+    CANNOT_CAPTURE = 1000034
+    """The row changes of such a table cannot be captured."""
+    NAME_IN_USE = 1000035
+    """A table of the application has a name that streams need."""
 
 
 class Error(Exception):
@@ -220,3 +225,14 @@ class LockLostError(Error):
 
 class ListAgainError(Error):
     """A watch misses changes: list the keys again. The next loop over it continues."""
+
+
+class GapError(Error):
+    """Messages of a stream were deleted unread. The next loop over the reader continues."""
+
+    count: int = 0
+    """How many."""
+
+
+class ResyncError(Error):
+    """A position is of another history, as after a restore. The next loop gets new messages."""

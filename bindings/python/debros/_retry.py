@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Literal, TypeVar
 
-from ._errors import InvalidError
+from ._errors import Error, InvalidError, Reason
 
 T = TypeVar("T")
 
@@ -39,16 +39,18 @@ def mode_of_attempt(attempt: int, mode: Mode = "optimistic") -> Mode:
     return "immediate" if checks_reads and attempt >= _FIRST_WITH_LEASE else mode
 
 
-def is_caused_by(error: BaseException, kind: type[BaseException]) -> bool:
-    """Whether an error or one of its causes has the class `kind`."""
+def is_repeatable(error: BaseException, kind: type[BaseException]) -> bool:
+    """Whether an error or one of its causes has the class `kind`, and no receipt is stale."""
+    is_found = False
     seen: set[int] = set()  # causes can form a circle
     cause: BaseException | None = error
     while cause is not None and id(cause) not in seen:
-        if isinstance(cause, kind):
-            return True
+        if isinstance(cause, Error) and cause.reason == Reason.STALE_RECEIPT:
+            return False
+        is_found = is_found or isinstance(cause, kind)
         seen.add(id(cause))
         cause = cause.__cause__
-    return False
+    return is_found
 
 
 def _repetitions(attempts: int) -> range:

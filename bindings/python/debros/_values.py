@@ -131,6 +131,15 @@ class Message(NamedTuple):
     namespace: str
 
 
+class StreamPost(NamedTuple):
+    """A message to append to a stream."""
+
+    payload: str | bytes | bytearray | memoryview
+    topic: str = ""
+    id: str = ""
+    """It is not appended while the stream has a message with this id."""
+
+
 class Lost(NamedTuple):
     """Messages were lost at this place."""
 

@@ -29,7 +29,7 @@ from ._retry import (
     Attempt,
     Retry,
     finished,
-    is_caused_by,
+    is_repeatable,
     mode_of_attempt,
 )
 from ._secret import Secret, hide_secrets, is_key
@@ -395,8 +395,8 @@ class _AsyncBegins(Protocol[Scope_co]):
 def is_conflict(error: BaseException) -> bool:
     """Whether an error of SQLAlchemy means: nothing is written, run the transaction again."""
     if isinstance(error, exc.DBAPIError) and isinstance(error.orig, _dbapi.ConflictError):
-        return True
-    return is_caused_by(error, _dbapi.ConflictError)
+        error = error.orig
+    return is_repeatable(error, _dbapi.ConflictError)
 
 
 def _joins(session: orm.Session) -> bool:

@@ -416,6 +416,11 @@ py::object to_python(const debros::Message &m)
                   m.session, m.number, m.time, m.reply_to, m.ns);
 }
 
+py::object to_python(const debros::Value &value)
+{
+    return cell_to_python(value);
+}
+
 py::object to_python(const debros::Event &event)
 {
     static const py::handle lost = type_named("Lost");

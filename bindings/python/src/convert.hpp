@@ -40,6 +40,7 @@ py::object to_python(const debros::Error &error);
 
 py::object to_python(const debros::Done &);
 py::object to_python(const std::string &text);
+py::object to_python(const debros::Value &value);
 py::object to_python(const debros::Rows &rows);
 py::object to_python(const debros::Description &description);
 py::object to_python(const debros::Message &message);

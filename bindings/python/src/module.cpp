@@ -8,6 +8,7 @@
 #include "seal.hpp"
 #include "sql_session.hpp"
 #include "stream.hpp"
+#include "streams.hpp"
 #include "tx.hpp"
 
 #include <cmath>
@@ -547,6 +548,7 @@ PYBIND11_MODULE(_native, m)
     bind_kv(connection);
     bind_kv_reads(connection);
     bind_pubsub(connection);
+    bind_streams(m, connection);
     bind_roles(connection);
     bind_requests(connection);
     bind_seals(connection);

@@ -7,14 +7,24 @@ namespace binding
 namespace
 {
 
-class RowsFeed final : public Feed
+// Rows, or (message, gap, is_resync).
+py::object part_of(const debros_event &event)
+{
+    if (event.type == DEBROS_EVENT_ROWS) {
+        return to_python(debros::detail::from_c(*event.rows, 0));
+    }
+    return py::make_tuple(to_python(debros::detail::from_c(*event.stream_message)),
+                          event.count, event.type == DEBROS_EVENT_STREAM_RESYNC);
+}
+
+class PulledFeed final : public Feed
 {
   public:
-    RowsFeed(std::shared_ptr<Connection> connection, debros_feed id)
-        : Feed(std::move(connection)), id_(id)
+    PulledFeed(std::shared_ptr<Connection> connection, debros_feed id, bool is_endless)
+        : Feed(std::move(connection)), id_(id), is_endless_(is_endless)
     {
     }
-    ~RowsFeed() override
+    ~PulledFeed() override
     {
         if (connection_->is_open()) {
             debros_node *node = connection_->node()->handle();
@@ -53,20 +63,31 @@ class RowsFeed final : public Feed
     // Whether some have come, or the end.
     bool fetch(int timeout_ms)
     {
+        if (is_endless_ && !connection_->is_open() && !connection_->is_forked()) {
+            has_ended_ = true;
+            return true;
+        }
+        if (is_fetching_) {
+            throw debros::Error(DEBROS_ESTATE, "another thread reads this stream: give "
+                                               "each thread its own");
+        }
         std::shared_ptr<debros::Node> node = connection_->node();
         const debros_event *event = nullptr;
         int err = 0;
+        is_fetching_ = true;
         {
             Unlocked unlocked;
             err = debros_next(node->handle(), id_, &event, timeout_ms);
         }
+        is_fetching_ = false;
         if (err == DEBROS_ETIMEDOUT) {
             return false;
         }
         has_ended_ = err != 0 || event->type == DEBROS_EVENT_CLOSED;
         if (!has_ended_) {
-            part_ = to_python(debros::detail::from_c(*event->rows, 0));
-        } else if (err == 0 && event->status != 0) { // rows are missing
+            part_ = part_of(*event);
+        } else if (err == 0 && event->status != 0 &&
+                   !(is_endless_ && event->status == DEBROS_ECANCELED)) {
             error_.emplace(*event);
         }
         return true;
@@ -93,7 +114,7 @@ class RowsFeed final : public Feed
     static void arrived(void *feed)
     {
         py::gil_scoped_acquire gil;
-        static_cast<RowsFeed *>(feed)->wake();
+        static_cast<PulledFeed *>(feed)->wake();
     }
     void wake()
     {
@@ -103,6 +124,8 @@ class RowsFeed final : public Feed
     }
 
     debros_feed id_;
+    bool is_endless_;
+    bool is_fetching_ = false;
     py::object part_{};
     std::optional<debros::Error> error_;
     py::object waiter_{};
@@ -110,14 +133,19 @@ class RowsFeed final : public Feed
 
 } // namespace
 
+py::object pulled_feed(const std::shared_ptr<Connection> &connection, debros_feed id,
+                       bool is_endless)
+{
+    std::shared_ptr<Feed> made = std::make_shared<PulledFeed>(connection, id, is_endless);
+    return py::cast(made);
+}
+
 py::object stream(const std::shared_ptr<Connection> &connection, const std::string &ns,
                   debros::Statement statement, debros::Level level,
                   std::chrono::milliseconds freshness)
 {
     auto make = [connection](debros::Result<debros::Stream> &&stream) {
-        debros_feed id = std::move(stream).value().release();
-        std::shared_ptr<Feed> made = std::make_shared<RowsFeed>(connection, id);
-        return py::cast(made);
+        return pulled_feed(connection, std::move(stream).value().release(), false);
     };
     return connection->run(
         connection->node()->ns(ns).sql().stream(std::move(statement), level, freshness),

@@ -67,7 +67,7 @@ function kindOf({ code, message, reason, sqliteCode }) {
   if (reason === Reason.LOCKED) {
     return { kind: 'SocketTimeout' }; // P1008, as for SQLITE_BUSY
   }
-  if (code === 'ECONFLICT') {
+  if (code === 'ECONFLICT' && reason !== Reason.STALE_RECEIPT) {
     return { kind: 'TransactionWriteConflict' };
   }
   const [pattern, describe] = KINDS.find(([one]) => one.test(message)) ?? [];

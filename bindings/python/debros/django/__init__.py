@@ -8,7 +8,7 @@ from typing import TypeVar
 from django.db import transaction
 
 from .. import dbapi
-from .._retry import ATTEMPTS, Retry, finished, is_caused_by, mode_of_attempt
+from .._retry import ATTEMPTS, Retry, finished, is_repeatable, mode_of_attempt
 
 __all__ = ["is_conflict", "run_transaction"]
 
@@ -17,7 +17,7 @@ T = TypeVar("T")
 
 def is_conflict(error: BaseException) -> bool:
     """Whether an error of Django means: nothing is written, run the transaction again."""
-    return is_caused_by(error, dbapi.ConflictError)
+    return is_repeatable(error, dbapi.ConflictError)
 
 
 def run_transaction(

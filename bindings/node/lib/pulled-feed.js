@@ -1,0 +1,75 @@
+'use strict';
+// A feed whose events wait in the library until they are read, so that none is dropped.
+
+const { offAbort, onAbort } = require('./abort');
+
+class PulledFeed {
+  #link;
+  #feed;
+  #signal;
+  #isEndless; // then the end of the connection is no error
+  #number; // undefined: it is closed
+  #arrival; // a promise, while somebody waits
+  #wake = () => {};
+  #abort = () => this.close();
+
+  constructor(link, feed, signal, isEndless = false) {
+    this.#link = link;
+    this.#feed = feed;
+    this.#signal = signal;
+    this.#isEndless = isEndless;
+    this.#number = link.listen(() => this.#wake());
+    onAbort(signal, this.#abort);
+  }
+
+  /** The next event; undefined after the last one. The end, and each error, close the feed. */
+  async next() {
+    try {
+      let event;
+      while ((event = this.#take()) === null) {
+        await (this.#arrival ??= this.#wait());
+      }
+      if (event !== undefined) {
+        return event;
+      }
+    } catch (error) {
+      if (!(this.#isEndless && this.#link.isStopping)) {
+        this.close();
+        throw error;
+      }
+    }
+    return this.close();
+  }
+
+  #take() {
+    this.#signal?.throwIfAborted();
+    return this.#number === undefined ? undefined : this.#link.ask('takeRows', this.#feed);
+  }
+
+  async #wait() {
+    this.#link.hold();
+    try {
+      await new Promise((resolve) => {
+        this.#wake = resolve;
+        if (!this.#link.ask('awaitRows', this.#feed, this.#number)) {
+          resolve();
+        }
+      });
+    } finally {
+      this.#arrival = undefined;
+      this.#link.release();
+    }
+  }
+
+  close() {
+    if (this.#number !== undefined) {
+      offAbort(this.#signal, this.#abort);
+      this.#link.unlisten(this.#number);
+      this.#number = undefined;
+      this.#link.ask('endRows', this.#feed);
+      this.#wake();
+    }
+  }
+}
+
+module.exports = { PulledFeed };

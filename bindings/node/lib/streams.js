@@ -1,0 +1,181 @@
+'use strict';
+// Streams: messages that last. See docs/use/streams.md.
+
+const native = require('./native');
+const { classes, fromNative } = require('./errors');
+const { PulledFeed } = require('./pulled-feed');
+
+const GAP = 12, RESYNC = 13; // debros_event_type
+const ACK_SQL = native.ackSql();
+
+const listOf = (items) => (Array.isArray(items) ? items : [items]);
+const flatPost = ({ payload, topic = '', id = '' }) => [payload, topic, id];
+
+function receiptOf(message) {
+  const receipt = message?.receipt ?? message;
+  if (typeof receipt !== 'string' || receipt === '') {
+    throw new TypeError('the message has no receipt: get it from take() or consume()');
+  }
+  return receipt;
+}
+
+function appendStatement(stream, payload, { topic, id } = {}) {
+  try {
+    return native.appendStatement(stream, flatPost({ payload, topic, id }));
+  } catch (error) {
+    throw fromNative(error);
+  }
+}
+
+const ackStatement = (message) => [ACK_SQL, [receiptOf(message)]];
+
+/** After a GapError or a ResyncError, the next loop over it continues. */
+class StreamReader {
+  #feed;
+
+  constructor(feed, position) {
+    this.#feed = feed;
+    this.position = position;
+  }
+
+  async next() {
+    const event = await this.#feed.next();
+    if (event === undefined) {
+      return { value: undefined, done: true };
+    }
+    const { type, count, message } = event;
+    this.position = message.position;
+    if (type === GAP) {
+      const text = `${count} messages were deleted unread: keep them for longer`;
+      throw Object.assign(new classes.GapError(text, ''), { count });
+    }
+    if (type === RESYNC) {
+      throw new classes.ResyncError(
+        'the position is of another history: build your state again', '');
+    }
+    return { value: message, done: false };
+  }
+
+  async return(value) {
+    this.close();
+    return { value, done: true };
+  }
+
+  close() {
+    this.#feed.close();
+  }
+
+  [Symbol.asyncIterator]() {
+    return this;
+  }
+
+  async [Symbol.asyncDispose]() {
+    this.close();
+  }
+}
+
+class Streams {
+  #link;
+  #ns;
+
+  constructor(link, ns) {
+    this.#link = link;
+    this.#ns = ns;
+  }
+
+  #request(method, args, options) {
+    return this.#link.request(method, [this.#ns, ...args], options);
+  }
+
+  append(stream, payload, { topic, id, ...options } = {}) {
+    return this.appendMany(stream, [{ payload, topic, id }], options);
+  }
+
+  async appendMany(stream, posts, options) {
+    return this.#request('streamAppend', [stream, posts.map(flatPost)], options);
+  }
+
+  appendStatement(stream, payload, options) {
+    return appendStatement(stream, payload, options);
+  }
+
+  async read(stream, { after, follow, ...options } = {}) {
+    const { feed, start } =
+      await this.#request('streamRead', [stream, String(after ?? ''), Boolean(follow)], options);
+    return new StreamReader(new PulledFeed(this.#link, feed, options.signal, follow), start);
+  }
+
+  take(stream, consumer, { count = 1, wait = 0, ...options } = {}) {
+    return this.#request('streamTake', [stream, consumer, count, wait],
+      { ...options, isWait: wait > 0 });
+  }
+
+  async* consume(stream, consumer, options) {
+    while (!this.#link.isClosing) {
+      let taken;
+      try {
+        taken = await this.take(stream, consumer, { ...options, wait: Infinity });
+      } catch (error) {
+        if (this.#link.isClosing) {
+          return;
+        }
+        throw error;
+      }
+      for (const [i, message] of taken.messages.entries()) {
+        options?.signal?.throwIfAborted();
+        yield Object.assign(message, { missed: i === 0 ? taken.gap : 0 });
+      }
+    }
+  }
+
+  async ack(messages, options) {
+    return this.#request('streamAck', [listOf(messages).map(receiptOf)], options);
+  }
+
+  ackStatement(message) {
+    return ackStatement(message);
+  }
+
+  async retry(messages, { delay = 0, ...options } = {}) {
+    return this.#request('streamRetry', [listOf(messages).map(receiptOf), delay], options);
+  }
+
+  create(stream, { keep, maxMessages, ...options } = {}) {
+    return this.#request('streamCreate', [stream, keep, maxMessages], options);
+  }
+
+  drop(stream, options) {
+    return this.#request('streamDrop', [stream], options);
+  }
+
+  createConsumer(stream, consumer, { onlyNew, ackWait, attempts, maxPending, ...options } = {}) {
+    return this.#request('consumerCreate',
+      [stream, consumer, Boolean(onlyNew), ackWait, attempts, maxPending], options);
+  }
+
+  dropConsumer(stream, consumer, options) {
+    return this.#request('consumerDrop', [stream, consumer], options);
+  }
+
+  capture(stream, tables, options) {
+    return this.#request('streamCapture', [stream, listOf(tables), true], options);
+  }
+
+  dropCapture(stream, tables, options) {
+    return this.#request('streamCapture', [stream, listOf(tables), false], options);
+  }
+
+  trim(stream, { keep, ...options } = {}) {
+    return this.#request('streamTrim', [stream, keep], options);
+  }
+
+  list(options) {
+    return this.#request('streamList', [], options);
+  }
+
+  show(stream, options) {
+    return this.#request('streamShow', [stream], options);
+  }
+}
+
+module.exports = { StreamReader, Streams, ackStatement, appendStatement };

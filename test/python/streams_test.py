@@ -1,0 +1,161 @@
+"""Streams: blocking, and with asyncio."""
+
+import asyncio
+import contextlib
+import itertools
+import json
+import math
+import unittest
+from collections.abc import Iterable
+
+import package_test
+from package_test import setUpModule  # noqa: F401  the same node
+
+import debros
+from debros import Reason, StreamPost
+
+
+def payloads(messages: Iterable[debros.StreamMessage]) -> list[bytes]:
+    return [message.payload for message in messages]
+
+
+def reset() -> None:
+    node = package_test.node
+    for stream in node.streams.list():
+        node.streams.drop(stream.name)
+    node.execute("DROP TABLE IF EXISTS invoice")
+    node.execute("CREATE TABLE invoice(n INTEGER PRIMARY KEY)")
+    node.streams.create("orders")
+    node.streams.create_consumer("orders", "billing", ack_wait=600)
+
+
+class Blocking(unittest.TestCase):
+    def setUp(self) -> None:
+        reset()
+        self.db = self.enterContext(debros.connect(package_test.folder))
+        self.streams = self.db.streams
+
+    def test_messages_return_as_they_were_appended(self) -> None:
+        self.assertEqual(self.streams.append("orders", "ä", topic="t", id="a")[:2], (1, 0))
+        posts = [StreamPost("again", id="a"), b"\xff\0", ""]
+        self.assertEqual(self.streams.append_many("orders", posts)[:2], (3, 1))
+        first, *others = self.streams.read("orders")
+        self.assertEqual((first.seq, first.topic, first.id), (1, "t", "a"))
+        self.assertEqual(payloads([first, *others]), ["ä".encode(), b"\xff\0", b""])
+        for after in (first.position, 1):
+            self.assertEqual([*self.streams.read("orders", after=after)], others)
+
+    def test_a_reader_goes_on_after_a_gap_and_a_resync(self) -> None:
+        self.streams.append_many("orders", ["a", "b", "c"])
+        self.streams.drop_consumer("orders", "billing")
+        self.assertEqual(self.streams.trim("orders", keep=0), 2)
+        reader = self.streams.read("orders", after=0)
+        with self.assertRaises(debros.GapError) as caught:
+            next(reader)
+        self.assertEqual((caught.exception.count, payloads(reader)), (2, [b"c"]))
+        with self.streams.read("orders", after=9, follow=True) as reader:
+            self.assertRaises(debros.ResyncError, reader.receive)
+            self.assertRaises(debros.TimedOutError, reader.receive, 0)
+            self.streams.append("orders", "d")
+            message = next(reader)
+            self.assertEqual((message.payload, message.position), (b"d", reader.position))
+
+    def test_settings_stay_unless_they_are_given(self) -> None:
+        self.streams.create("orders", keep=math.inf)
+        self.streams.create("orders", max_messages=2)
+        self.streams.create_consumer("orders", "billing", attempts=0)
+        self.streams.append_many("orders", ["a", "b", "c"])
+        self.streams.create_consumer("orders", "late", only_new=True, max_pending=3)
+        consumers = [("billing", 2, 0, 600, 0, 1000), ("late", 0, 0, 30, 5, 3)]
+        self.assertEqual(self.streams.list(), [("orders", 2, 2, 3, None, 2, [], consumers)])
+        worker = self.streams.consume("orders", "billing", count=5)
+        with self.assertLogs("debros", "WARNING"):
+            self.assertEqual(payloads(itertools.islice(worker, 2)), [b"b", b"c"])
+        self.assertEqual(worker.lost, 1)
+
+    def test_a_stale_receipt_ends_the_transaction_and_is_not_repeated(self) -> None:
+        self.streams.append("orders", "a")
+        [stale] = self.streams.take("orders", "billing").messages
+        self.streams.retry(stale)
+        [fresh] = self.streams.take("orders", "billing", wait=30).messages
+        calls = []
+
+        def bill(tx: debros.Tx, message: debros.StreamMessage) -> None:
+            calls.append(message.attempt)
+            tx.execute("INSERT INTO invoice VALUES (NULL)")
+            tx.append("orders", b"\xff")
+            with contextlib.suppress(debros.ConflictError):
+                tx.ack(message)
+
+        with self.assertRaises(debros.ConflictError) as caught:
+            self.db.transaction(lambda tx: bill(tx, stale))
+        self.assertEqual(caught.exception.reason, Reason.STALE_RECEIPT)
+        self.db.transaction(lambda tx: bill(tx, fresh))
+        self.assertEqual(calls, [1, 2])
+        self.assertEqual(self.db.fetch_value("SELECT count(*) FROM invoice"), 1)
+        self.assertEqual(payloads(self.streams.read("orders")), [b"a", b"\xff"])
+        self.assertRaises(debros.ConflictError, self.streams.ack, fresh.receipt)
+
+    def test_row_changes(self) -> None:
+        self.streams.capture("orders", "invoice")
+        self.assertEqual(self.streams.show("orders").tables, ["invoice"])
+        self.db.execute("INSERT INTO invoice VALUES (7)")
+        self.streams.drop_capture("orders", "invoice")
+        self.db.execute("INSERT INTO invoice VALUES (8)")
+        [change] = self.streams.read("orders")
+        self.assertEqual(json.loads(change.payload)["after"], {"n": 7})
+
+    def test_wrong_arguments(self) -> None:
+        for call in (
+            lambda: self.streams.append("orders", "x", id="a\0b"),
+            lambda: self.streams.create("orders", keep=math.nan),
+            lambda: self.streams.take("orders", "billing", count=-1),
+            lambda: self.streams.ack(""),
+            lambda: self.db.transaction().append("a; b", "x"),
+            lambda: self.db.sealed("s").streams.append("orders", "secret"),
+        ):
+            self.assertRaises(debros.InvalidError, call)
+        self.assertRaises(TypeError, self.streams.append_many, "orders", "abc")
+        self.assertEqual(self.streams.show("orders").messages, 0)
+
+
+class Asyncio(unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self) -> None:
+        reset()
+        self.db = await self.enterAsyncContext(debros.connect(package_test.folder))
+
+    async def test_workers_bill_each_order_once(self) -> None:
+        async def work() -> None:
+            async for message in self.db.streams.consume("orders", "billing"):
+                async with self.db.transaction() as tx:
+                    tx.execute("INSERT INTO invoice VALUES (?)", (int(message.payload),))
+                    tx.append("mails", message.payload)
+                    tx.ack(message)
+
+        await self.db.streams.create("mails")
+        async with (
+            asyncio.TaskGroup() as group,
+            self.db.streams.read("mails", after="now", follow=True) as mails,
+        ):
+            workers = [group.create_task(work()) for _ in range(3)]
+            for n in range(10):
+                await self.db.streams.append("orders", str(n))
+            got = [int((await anext(mails)).payload) for _ in range(10)]
+            for worker in workers:
+                worker.cancel()
+        self.assertCountEqual(got, range(10))
+        self.assertEqual((await self.db.streams.show("orders")).consumers[0][1:3], (0, 0))
+
+    async def test_close_ends_those_who_wait(self) -> None:
+        async with self.db.streams.read("orders", follow=True) as reader:
+            reading = asyncio.create_task(reader.receive())
+            taking = self.db.streams.take("orders", "billing", wait=math.inf)
+            await self.db.streams.list()
+            await self.db.close()
+            self.assertIsNone(await reading)
+        with self.assertRaises(debros.CanceledError):
+            await taking
+
+
+if __name__ == "__main__":
+    unittest.main()
