@@ -23,7 +23,9 @@ constexpr const char *setting_names[] = {"foreign_keys", "defer_foreign_keys",
 
 Error aborted(Error cause)
 {
-    cause.message = "the transaction was rolled back, run it again: " + cause.message;
+    std::string advice =
+        cause.reason == DEBROS_REASON_STALE_RECEIPT ? "" : ", run it again";
+    cause.message = "the transaction was rolled back" + advice + ": " + cause.message;
     return cause;
 }
 

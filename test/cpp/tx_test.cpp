@@ -201,6 +201,38 @@ static void only_modes_that_check_reads_change_with_the_attempt(void **)
     }
 }
 
+static void a_stale_receipt_is_not_repeated(void **)
+{
+    debros::Sql sql = counter("streams");
+    debros::Streams streams = node->ns("streams").streams();
+    streams.create("s").get();
+    streams.create_consumer("s", "c").get();
+    streams.append("s", "order").get();
+    std::string receipt = streams.take("s", "c").get().messages.at(0).receipt;
+    int calls = 0;
+    auto bill = [&](Tx &tx) {
+        calls++;
+        tx.append("s", "+mail").get();
+        tx.ack(receipt).get();
+    };
+    sql.transaction(bill);
+    assert_int_equal(error_of([&] { sql.transaction(bill); }), DEBROS_ECONFLICT);
+    assert_int_equal(calls, 2);
+    std::string all;
+    auto closed = std::make_shared<std::promise<void>>();
+    std::future<void> end = closed->get_future();
+    auto collect = [&all, closed](const debros::Event &event) {
+        if (event.stream_message) {
+            all += event.stream_message->payload;
+        } else {
+            closed->set_value();
+        }
+    };
+    streams.read("s", collect, {}).get();
+    end.get();
+    assert_string_equal(all.c_str(), "order+mail");
+}
+
 int main()
 {
     const CMUnitTest tests[] = {
@@ -208,6 +240,7 @@ int main()
         cmocka_unit_test(the_last_owner_rolls_back),
         cmocka_unit_test(a_read_only_transaction_sees_one_state),
         cmocka_unit_test(a_function_runs_again_after_a_conflict),
+        cmocka_unit_test(a_stale_receipt_is_not_repeated),
         cmocka_unit_test(a_hidden_insert_id_does_not_conflict),
         cmocka_unit_test(the_mode_says_when_it_takes_the_lease),
         cmocka_unit_test(read_committed_sees_new_rows_until_for_update),

@@ -37,6 +37,7 @@ fuzz_targets = [
   'pages',
   'peer_id',
   'peer_record',
+  'position',
   'private_key',
   'public_key',
   'pubsub',

@@ -95,6 +95,17 @@ class Blocking(Bank, unittest.TestCase):
         run_transaction(sessions, work)
         self.assert_stored([12])
 
+    def test_a_stale_receipt_does_not_run_the_function_again(self):
+        def work(connection):
+            calls.append(connection.execute(sa.update(Account).values(money=1)))
+            connection.exec_driver_sql("INSERT INTO debros_ack VALUES ('1-1-1')")
+        calls = []
+        self.other.streams.create("orders")
+        with self.assertRaises(sa.exc.OperationalError) as caught:
+            run_transaction(self.engine, work)
+        self.assertEqual((len(calls), is_conflict(caught.exception)), (1, False))
+        self.assert_stored([0])
+
     def test_inserts_with_their_own_keys_do_not_conflict(self):
         with orm.sessionmaker(self.engine).begin() as session:
             session.add(Card(name="b"))

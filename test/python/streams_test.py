@@ -8,11 +8,10 @@ import math
 import unittest
 from collections.abc import Iterable
 
-import package_test
-from package_test import setUpModule  # noqa: F401  the same node
-
 import debros
-from debros import Reason, StreamPost
+import package_test
+from debros import Reason, StreamPost, dbapi
+from package_test import setUpModule  # noqa: F401  the same node
 
 
 def payloads(messages: Iterable[debros.StreamMessage]) -> list[bytes]:
@@ -95,6 +94,16 @@ class Blocking(unittest.TestCase):
         self.assertEqual(self.db.fetch_value("SELECT count(*) FROM invoice"), 1)
         self.assertEqual(payloads(self.streams.read("orders")), [b"a", b"\xff"])
         self.assertRaises(debros.ConflictError, self.streams.ack, fresh.receipt)
+
+    def test_a_driver_commits_nothing_after_a_stale_receipt(self) -> None:
+        with contextlib.closing(dbapi.connect(package_test.folder)) as driver:
+            driver.execute("BEGIN")
+            driver.execute("INSERT INTO invoice VALUES (1)")
+            with self.assertRaises(dbapi.ConflictError):
+                driver.execute("INSERT INTO debros_ack VALUES ('1-1-1')")
+            self.assertRaises(dbapi.Error, driver.execute, "INSERT INTO invoice VALUES (2)")
+            self.assertRaises(dbapi.ConflictError, driver.commit)
+        self.assertEqual(self.db.fetch_value("SELECT count(*) FROM invoice"), 0)
 
     def test_row_changes(self) -> None:
         self.streams.capture("orders", "invoice")

@@ -803,7 +803,7 @@ class Appended(NamedTuple):
     """Of the last new message. 0: all were duplicates."""
     duplicates: int
     """Messages that were left out because of their id."""
-    index: int
+    log_index: int
     """The log entry of the write."""
 
 

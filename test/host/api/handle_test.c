@@ -129,6 +129,17 @@ static void an_unknown_key_gets_no_data(void **state)
                debros_kv_list, debros_kv_touch, debros_kv_add, debros_kv_clear,
                debros_kv_get_many, debros_kv_commit);
     REFUSE_ALL(debros_watch, {.key = key}, debros_kv_watch);
+    const debros_stream_post message = {.payload = key};
+    const char *receipt = "1-1-1";
+    const debros_streams streams = {.stream = "s",
+                                    .consumer = "c",
+                                    .posts = &message,
+                                    .n_posts = 1,
+                                    .receipts = &receipt,
+                                    .n_receipts = 1};
+    REFUSE_ALL(debros_streams, streams, debros_stream_append, debros_stream_read,
+               debros_stream_take, debros_stream_ack, debros_stream_retry);
+    REFUSE_ALL(debros_stream_setup, {.action = DEBROS_STREAM_LIST}, debros_stream_admin);
     REFUSE_ALL(debros_pubsub, pubsub, debros_subscribe, debros_publish, debros_ask,
                debros_topics, debros_gossip_peers);
     debros_sql now = sql;

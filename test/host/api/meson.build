@@ -11,7 +11,7 @@ api_tests_run = {'timeout': 180, 'env': api_test_env}
 test_programs += {'api_tests': {
   'files': ['auto_backup', 'backup', 'backup_folder', 'borrow', 'cluster', 'describe', 'dht', 'init', 'kv', 'lanes', 'metrics', 'net',
             'handle', 'node', 'ns', 'partitions', 'pubsub', 'recover',
-            'result_cursor', 'seal', 'sql', 'sql_route', 'tx', 'watch'],
+            'result_cursor', 'seal', 'sql', 'sql_route', 'streams', 'tx', 'watch'],
   'dependencies': dep_api_test, 'run': api_tests_run}}
 # A disk and a memory that fail, under whole nodes.
 api_fault_args = ['-Wl,--wrap=dbr_fs_local_create', '-Wl,--wrap=dbr_fs_local_destroy',

@@ -115,6 +115,8 @@ static struct sim_op *make(int node, enum dbr_request_type type, const char *ns,
 {
     static const debros_watch all = {0};
     static debros_post post;
+    static const debros_streams streams = {.stream = "s", .consumer = "c"};
+    static debros_value head[4];
     struct sim_op *op = tenant_op(&f, node, type, ns);
     struct dbr_request *r = &op->request;
     bool continues = type == DBR_REQUEST_TX_RUN || type == DBR_REQUEST_TX_COMMIT ||
@@ -125,6 +127,7 @@ static struct sim_op *make(int node, enum dbr_request_type type, const char *ns,
     r->key = "k";
     r->number = DBR_DROP_ERASE_IF_DUE;
     r->watch = &all;
+    r->streams = &streams;
     post.topic = text;
     r->posts = &post;
     r->n_posts = 1;
@@ -134,6 +137,11 @@ static struct sim_op *make(int node, enum dbr_request_type type, const char *ns,
         r->target = dbr_peer_id_text(&f.world.nodes[at[FOLLOWER]].id, id);
     }
     op->statements[0].sql = text;
+    if (type == DBR_REQUEST_STREAM_READ) {
+        head[0] = dbr_sql_text("s");
+        head[1] = head[2] = head[3] = dbr_sql_integer(0);
+        op->statements[0] = (debros_statement){DBR_COMMAND(DBR_CMD_STREAM_READ), head, 4};
+    }
     if (type == DBR_REQUEST_WATCH) {
         op->params[0] = dbr_sql_blob("a", 1);
         op->statements[0] =
@@ -191,6 +199,8 @@ static const char *const texts[DBR_REQUEST_KINDS][3] = {
     [DBR_REQUEST_QUERY] = {READ},
     [DBR_REQUEST_WATCH] = {""},
     [DBR_REQUEST_STREAM] = {READ},
+    [DBR_REQUEST_STREAM_READ] = {""},
+    [DBR_REQUEST_STREAM_TAKE] = {""},
     [DBR_REQUEST_TX_BEGIN] = {""},
     [DBR_REQUEST_TX_RUN] = {READ, WRITE, "CREATE TABLE u(id)"},
     [DBR_REQUEST_TX_COMMIT] = {WRITE},

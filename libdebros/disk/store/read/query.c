@@ -214,7 +214,11 @@ static void run_query(struct dbr_store *store, const struct dbr_query_job *job,
     uint64_t index = 0;
     sqlite3_stmt *meta = NULL;
     if (dbr_store_begin_read(store, job, db, &meta, &index)) {
+        /* Due times are of the node's clock, as in a write. */
+        bool looks = dbr_command_is(&job->statement, DBR_CMD_STREAM_LOOK);
+        dbr_vfs_set_reader_time(looks ? job->wall_ms : 0);
         dbr_store_read(db, &job->statement, reply);
+        dbr_vfs_set_reader_time(0);
         reply->index = index;
     }
     (void)sqlite3_reset(meta);

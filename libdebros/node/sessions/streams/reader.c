@@ -120,7 +120,9 @@ static int send_read(struct dbr_core *core, struct dbr_stream_reader *reader,
         dbr_sql_text(reader->steps.stream), dbr_sql_integer(reader->at.seq),
         dbr_sql_integer(READ_EVENTS), dbr_sql_integer(READ_SIZE)};
     debros_statement read = {DBR_COMMAND(DBR_CMD_STREAM_READ), params, DBR_COUNT(params)};
-    return dbr_stream_steps_read(core, &reader->steps, read, now);
+    enum debros_level level =
+        reader->steps.index != 0 ? DEBROS_NONE : DEBROS_LINEARIZABLE;
+    return dbr_stream_steps_read(core, &reader->steps, read, level, now);
 }
 
 /* True: a step has begun. */

@@ -49,9 +49,9 @@ static int begin(struct dbr_core *core, struct dbr_stream_steps *steps,
 }
 
 int dbr_stream_steps_read(struct dbr_core *core, struct dbr_stream_steps *steps,
-                          debros_statement statement, dbr_time now)
+                          debros_statement statement, enum debros_level level,
+                          dbr_time now)
 {
-    enum debros_level level = steps->index != 0 ? DEBROS_NONE : DEBROS_LINEARIZABLE;
     const struct dbr_sql_read read = {.ns = steps->ns,
                                       .caller = steps->caller,
                                       .statement = statement,

@@ -1,9 +1,8 @@
 /* What a reader and a take share: they send one request at a time, and wait for a wake
  * (command/change.h) when they have found nothing.
  *
- * A read goes to any replica that has `index`. The first one is linearizable, and so is
- * each one after an error or after a wait without a wake. So neither a lost wake nor a
- * replica that is cut off can hold them for ever. */
+ * After a wait without a wake, or after an error, they ask the leader. So neither a lost
+ * wake nor a replica that is cut off can hold them for ever. */
 #ifndef DBR_SESSIONS_STREAMS_STEPS_H
 #define DBR_SESSIONS_STREAMS_STEPS_H
 
@@ -22,7 +21,7 @@ struct dbr_stream_steps {
     uint64_t timeout_ms; /* of a step, without its wait */
     uint64_t token;      /* of the step that runs; 0: none */
     bool is_waiting;     /* that step is a wait */
-    uint64_t index;      /* 0: the next read is linearizable */
+    uint64_t index;      /* the next read must see it; 0: the leader must tell */
     uint32_t pauses;     /* since the last progress */
 };
 
@@ -32,7 +31,8 @@ void dbr_stream_steps_init(struct dbr_stream_steps *steps, const struct dbr_oper
 
 /* Each begins a step. 0: `answered` follows; EBUSY, ENOMEM. */
 int dbr_stream_steps_read(struct dbr_core *core, struct dbr_stream_steps *steps,
-                          debros_statement statement, dbr_time now);
+                          debros_statement statement, enum debros_level level,
+                          dbr_time now);
 int dbr_stream_steps_write(struct dbr_core *core, struct dbr_stream_steps *steps,
                            debros_statement statement, struct dbr_lease_scope scope,
                            dbr_time now);

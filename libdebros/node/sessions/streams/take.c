@@ -14,10 +14,20 @@ struct take {
     dbr_time until;  /* the end of the whole wait */
     dbr_time due_at; /* the end of the next STEP_WAIT */
     bool was_empty;  /* the last write has found nothing, and no wait has followed */
+    bool is_doubted; /* a look has not found the consumer, maybe at a deposed leader */
     uint64_t number; /* random; its receipts have it */
     uint64_t count;
     uint64_t first_seq;
 };
+
+/* The leader looks, because its clock says what is due. */
+static enum debros_level level_of(const struct take *take)
+{
+    if (take->step == STEP_FETCH) {
+        return DEBROS_NONE;
+    }
+    return take->is_doubted ? DEBROS_LINEARIZABLE : DEBROS_WEAK;
+}
 
 static int send_step(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
@@ -43,7 +53,8 @@ static int send_step(struct dbr_core *core, struct dbr_operation *op, dbr_time n
         return dbr_stream_steps_write(core, &take->steps, statements[STEP_TAKE],
                                       op->request->scope, now);
     }
-    return dbr_stream_steps_read(core, &take->steps, statements[take->step], now);
+    return dbr_stream_steps_read(core, &take->steps, statements[take->step],
+                                 level_of(take), now);
 }
 
 static void begin(struct dbr_core *core, struct dbr_operation *op, enum step step,
@@ -79,7 +90,7 @@ static void end_pause(struct dbr_core *core, struct dbr_operation *op, dbr_time 
     begin(core, op, STEP_LOOK, now);
 }
 
-/* If a look sees work again that the leader has not found, their clocks may differ. */
+/* If a look sees work again that a write has not found, the next write comes later. */
 static void looked(struct dbr_core *core, struct dbr_operation *op,
                    const debros_value *due_in, dbr_time now)
 {
@@ -111,6 +122,12 @@ static bool advance(struct dbr_core *core, struct dbr_operation *op,
     if (take->step == STEP_WAIT && err != 0) {
         dbr_time at = dbr_stream_steps_pause(&take->steps, now);
         dbr_operation_set_deadline(core, op, dbr_time_min(at, take->until));
+        return true;
+    }
+    take->is_doubted =
+        take->step == STEP_LOOK && err == DEBROS_ENOTFOUND && !take->is_doubted;
+    if (take->is_doubted) {
+        begin(core, op, STEP_LOOK, now);
         return true;
     }
     if (err != 0) {
