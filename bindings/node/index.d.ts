@@ -894,7 +894,7 @@ export interface StreamMessage {
 
 /** The result of an append to a stream. */
 export interface Appended {
-  /** Of the last new message. 0: all were duplicates. */
+  /** Of the last message, or of the earlier one that has its id. */
   seq: number;
   /** Messages that were left out because of their id. */
   duplicates: number;
@@ -918,7 +918,7 @@ export interface ConsumerInfo {
   pending: number;
   /** After this time a taken message is due again. In milliseconds. */
   ackWait: number;
-  /** After so many, a message goes to the stream of dead messages. */
+  /** After so many, a message goes to the stream of dead messages. 0: never. */
   attempts: number;
   maxPending: number;
 }

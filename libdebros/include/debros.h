@@ -2272,7 +2272,7 @@ typedef struct debros_stream_post {
 
 /* Only the library creates it: later versions can add members at the end. */
 typedef struct debros_stream_appended {
-    uint64_t seq;        /* of the last new message; 0: all were duplicates */
+    uint64_t seq;        /* of the last post, or of the message that has its id */
     uint32_t duplicates; /* messages that were left out because of their id */
     uint64_t index;      /* as in debros_sql */
 } debros_stream_appended;
@@ -2326,9 +2326,9 @@ DEBROS_API int debros_stream_append(debros_node *node, debros_streams *req,
 DEBROS_API int debros_stream_read(debros_node *node, debros_streams *req,
                                   debros_streams_cb cb);
 /* Takes messages for a worker of `consumer`: first those that are due again, then new
- * ones. Status 0 without a message: none has come within `wait_ms`, or there is only a
- * gap. While it waits, it writes nothing. If it fails or is canceled after it has taken
- * messages, they return after `ack_wait_ms`. */
+ * ones. Status 0 without a message: none has come within `wait_ms`. While it waits, it
+ * writes nothing. If it fails or is canceled after it has taken messages, they return
+ * after `ack_wait_ms`. */
 DEBROS_API int debros_stream_take(debros_node *node, debros_streams *req,
                                   debros_streams_cb cb);
 /* Acknowledges all `receipts`, or none. A receipt counts until it is used, or its message
@@ -2417,10 +2417,11 @@ struct debros_stream_setup {
     /* A setting that is 0 stays as it is, or has its default, unless its bit is here. */
     unsigned given;
     uint64_t keep_ms;      /* older messages go when all consumers have acknowledged them;
-                              default 7 days */
+                              default 7 days; a stream has at least 1 */
     uint64_t max_messages; /* more are deleted in any case; default 0: no limit */
     uint64_t ack_wait_ms;  /* then a taken message is due again; default 30 s */
-    uint32_t attempts;     /* then a message goes to the stream NAME_dead; default 5 */
+    uint32_t attempts;     /* then a message goes to the stream NAME_dead; default 5;
+                              0: never */
     uint32_t max_pending;  /* taken, and not acknowledged; default 1,000 */
     bool only_new;         /* a new consumer skips the messages that exist */
     /* out */

@@ -800,7 +800,7 @@ class Appended(NamedTuple):
     """The result of an append to a stream."""
 
     seq: int
-    """Of the last new message. 0: all were duplicates."""
+    """Of the last message, or of the earlier one that has its id."""
     duplicates: int
     """Messages that were left out because of their id."""
     log_index: int
@@ -826,7 +826,7 @@ class ConsumerInfo(NamedTuple):
     ack_wait: float
     """After this time a taken message is due again."""
     attempts: int
-    """After so many, a message goes to the stream of dead messages."""
+    """After so many, a message goes to the stream of dead messages. 0: never."""
     max_pending: int
 
 

@@ -533,7 +533,7 @@ struct StreamMessage {
 
 // The result of an append to a stream.
 struct Appended {
-    // Of the last new message. 0: all were duplicates.
+    // Of the last message, or of the earlier one that has its id.
     std::uint64_t seq{};
     // Messages that were left out because of their id.
     std::uint32_t duplicates{};
@@ -557,7 +557,7 @@ struct ConsumerInfo {
     std::uint64_t pending{};
     // After this time a taken message is due again.
     std::chrono::milliseconds ack_wait{};
-    // After so many, a message goes to the stream of dead messages.
+    // After so many, a message goes to the stream of dead messages. 0: never.
     std::uint32_t attempts{};
     std::uint32_t max_pending{};
 };

@@ -231,7 +231,7 @@ class Streams
     {
         return settle(debros_stream_ack, std::move(receipts), Time{0});
     }
-    // The message can be taken again after `delay`. Until it is, the receipt still counts.
+    // The message can be taken again after `delay`. Until it is, the receipt counts.
     Operation<Done> retry(std::string receipt, Time delay = Time{0}) const
     {
         return retry_many({std::move(receipt)}, delay);
