@@ -60,7 +60,7 @@ class Streams(unittest.TestCase):
         cls.receipt = fill(cls.source)
         cls.source.run("backup", cls.folder / "backup.db")
         (cls.folder / "dump.sql").write_bytes(cls.source.run("dump"))
-        (cls.folder / "download.db").write_bytes(cls.source.http("/db/backup?vacuum"))
+        (cls.folder / "download.db").write_bytes(cls.source.http("/db/backup"))
 
     def check(self, ns: Namespace) -> None:
         self.assertEqual(state_of(ns), state_of(self.source))
@@ -110,7 +110,7 @@ class Streams(unittest.TestCase):
         ns = self.new.create(is_tenant=False)
         ns.http("/db/load", (self.folder / "backup.db").read_bytes())
         ns.http("/db/load?replace", b"CREATE TABLE item(n); INSERT INTO item VALUES (5);")
-        ns.run("load", "-", "--table", "item", "--append", stdin=b"n\n6\n")
+        ns.run("load", "-", "--table", "item", stdin=b"n\n6\n")
         changes = [json.loads(x["payload"]) for x in stream(ns, "read", "changes", "--after", 3)]
         self.assertEqual([x["op"] for x in changes], ["schema", "schema", "insert"])
 

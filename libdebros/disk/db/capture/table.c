@@ -7,8 +7,8 @@
 #include "db/db.h"
 #include "db/streams/streams.h"
 
-/* Before this SQLite, the hook gives NULL for a column that is newer than the row. */
-#define KNOWS_DEFAULTS 3047000
+/* Before this SQLite, the hook may give NULL for a column that is newer than the row. */
+#define KNOWS_DEFAULTS 3053000
 
 enum { LIST_TYPE = 2, LIST_COLUMNS, LIST_WITHOUT_ROWID }; /* table_list */
 enum {
