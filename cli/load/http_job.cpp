@@ -8,6 +8,7 @@
 #include "load/dump.hpp"
 #include "load/load.hpp"
 #include "load/load_source.hpp"
+#include "load/load_streams.hpp"
 #include "process/job_watch.hpp"
 #include "process/signals.hpp"
 #include "session.hpp"
@@ -127,8 +128,10 @@ class HttpJob
             std::filesystem::remove(backup.path);
         } else if (has(job::vacuum)) {
             Database file = Database::open_to_write(job::file);
-            file.run("VACUUM");
-            file.renew_checksums();
+            if (!captures_rowids(file)) { // VACUUM would change them
+                file.run("VACUUM");
+                file.renew_checksums();
+            }
         }
         if (has(job::compress)) {
             compress_file();

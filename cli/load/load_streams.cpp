@@ -1,6 +1,6 @@
 #include "load/load_streams.hpp"
 
-#include "db/streams/tables.h"
+#include "db/streams/tables.h" // only names: it finds streams in a file
 
 namespace cli
 {
@@ -18,6 +18,13 @@ bool has_streams(const debros::Sql &target)
         "SELECT 1 FROM pragma_table_info('debros_streams') WHERE NOT EXISTS"
         "(SELECT 1 FROM sqlite_schema WHERE lower(name) = 'debros_streams')";
     return !target.query(sql).get().empty();
+}
+
+bool captures_rowids(Database &source)
+{
+    const char *sql = "SELECT name FROM debros_captures c WHERE "
+                      "(SELECT max(pk) FROM temp.pragma_table_info(c.name)) = 0";
+    return has_streams(source) && !source.texts(sql).empty();
 }
 
 void drop_streams(std::vector<debros::Statement> &out, const debros::Sql &target)

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 from cluster import Cluster, Namespace, RefusalError
+from harness import soak
 
 TABLES = ("streams", "consumers", "pending", "captures", "stream_orders", "stream_changes")
 LISTED = "SELECT name FROM sqlite_schema ORDER BY 1"
@@ -24,7 +25,9 @@ def state_of(ns: Namespace) -> list[Any]:
 
 def fill(ns: Namespace) -> str:
     """Message 1 is trimmed, 2 is pending, and 3 is new. Returns the receipt of 2."""
-    ns.sql("/db/execute", ["CREATE TABLE item(n)", "CREATE TABLE debros_stream_own AS SELECT 1"])
+    ns.sql(
+        "/db/execute", ["CREATE TABLE item(n)", "CREATE TABLE debros_stream_own AS SELECT 1"]
+    )
     for name in ("orders", "changes"):
         ns.run("stream", "create", name)
     ns.run("stream", "capture", "changes", "item")
@@ -50,7 +53,9 @@ class Streams(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory("", "debros-test-")))
+        cls.folder = Path(
+            cls.enterClassContext(tempfile.TemporaryDirectory("", "debros-test-"))
+        )
         cls.old, cls.new = (
             cls.enterClassContext(closing(Cluster(cls.folder / n))) for n in ("old", "new")
         )
@@ -60,7 +65,7 @@ class Streams(unittest.TestCase):
         cls.receipt = fill(cls.source)
         cls.source.run("backup", cls.folder / "backup.db")
         (cls.folder / "dump.sql").write_bytes(cls.source.run("dump"))
-        (cls.folder / "download.db").write_bytes(cls.source.http("/db/backup"))
+        (cls.folder / "download.db").write_bytes(cls.source.http("/db/backup?vacuum"))
 
     def check(self, ns: Namespace) -> None:
         self.assertEqual(state_of(ns), state_of(self.source))
@@ -90,6 +95,7 @@ class Streams(unittest.TestCase):
                 ns.run(command, self.folder / file)
                 self.check(ns)
 
+    @soak
     def test_copy(self) -> None:
         self.old.run("ns", "copy", self.source.name, "copy")
         self.check(Namespace(self.old, "copy"))
@@ -106,14 +112,18 @@ class Streams(unittest.TestCase):
             self.check(ns)
         self.assertRaises(RefusalError, ns.run, "query", "SELECT * FROM debros_stream_mine")
 
+    @soak
     def test_a_file_without_streams_is_a_change_like_others(self) -> None:
         ns = self.new.create(is_tenant=False)
         ns.http("/db/load", (self.folder / "backup.db").read_bytes())
         ns.http("/db/load?replace", b"CREATE TABLE item(n); INSERT INTO item VALUES (5);")
         ns.run("load", "-", "--table", "item", stdin=b"n\n6\n")
-        changes = [json.loads(x["payload"]) for x in stream(ns, "read", "changes", "--after", 3)]
+        changes = [
+            json.loads(x["payload"]) for x in stream(ns, "read", "changes", "--after", 3)
+        ]
         self.assertEqual([x["op"] for x in changes], ["schema", "schema", "insert"])
 
+    @soak
     def test_users_tables_with_our_names(self) -> None:
         ns = self.new.create(is_tenant=False)
         script = "".join(f"CREATE TABLE debros_{name} AS SELECT 7;" for name in TABLES)

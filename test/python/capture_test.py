@@ -73,7 +73,9 @@ class Capture(unittest.TestCase):
     def test_alembic(self) -> None:
         engine = sa.create_engine(f"debros:///{package_test.folder}")
         self.addCleanup(engine.dispose)
-        package_test.node.execute("CREATE TABLE book(id INTEGER PRIMARY KEY, name TEXT, old INT)")
+        package_test.node.execute(
+            "CREATE TABLE book(id INTEGER PRIMARY KEY, name TEXT, old INT)"
+        )
         self.capture("book")
         with engine.begin() as link:
             op = Operations(MigrationContext.configure(link))

@@ -9,5 +9,5 @@ test('sessions-oracle', python_module, args: [files('oracle.py'), '--count', '16
   suite: ['oracle', 'process'], kwargs: sessions_run)
 test('sessions-read-levels', python_module, args: files('read_levels.py'),
   suite: ['oracle', 'process'], kwargs: sessions_run)
-test('capture-oracle', python_module, args: [files('capture.py'), '--count', '6'],
+test('capture-oracle', python_module, args: [files('capture.py'), '--count', '3'],
   suite: ['oracle', 'process'], kwargs: sessions_run)

@@ -106,9 +106,11 @@ class Shop:
         self.wait(lambda: len(self.billed) >= goal)
 
     def leader(self) -> int | None:
-        group = self.db.namespace_info("default").group
+        group = self.db.show_namespace("default").group
         peer = next((x.leader for x in self.db.groups() if x.id == group), None)
-        return next((n for n in NODES if peer and peer in self.nodes.read(n, "peer.info")), None)
+        return next(
+            (n for n in NODES if peer and peer in self.nodes.read(n, "peer.info")), None
+        )
 
     def kill_leader(self) -> None:
         n = eventually(self.leader)

@@ -118,7 +118,8 @@ BELOW_THE_LINE = [name for name in MAY_INCLUDE if name not in ABOVE_THE_LINE]
 # Folders outside of libdebros/ that are clients: the headers of ours that they may see.
 CLIENTS = {
     'cpp': r'debros\.h|debros/.*\.hpp',
-    'cli': r'debros/debros\.hpp|db/(functions/supplied|backup/source(_schema)?)\.h|access/token_key\.h',  # each says why
+    'cli': r'debros/debros\.hpp|access/token_key\.h|'  # each says why
+           r'db/(functions/supplied|backup/source(_schema)?|streams/tables)\.h',
     'gateway': r'debros\.h',  # it writes answers straight from the library's results
     'examples': r'debros\.h|debros/debros\.hpp',
     'bindings': r'debros/debros\.hpp',

@@ -252,7 +252,7 @@ static char *select_text(const struct dbr_captured *t)
     return sqlite3_str_finish(text);
 }
 
-/* The row with this rowid, or else the old row of the hook. The caller resets `select`. */
+/* The row with this rowid, or the old row of the hook. The caller resets `select`. */
 static int select_row(struct dbr_captured *t, struct dbr_db *db, sqlite3_int64 rowid)
 {
     int rc = t->select == NULL ? dbr_captured_prepare(&t->select, db, select_text(t))
