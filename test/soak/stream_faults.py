@@ -22,7 +22,6 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "process/harness"))
 
-# ruff: noqa: E402
 import debros
 from nodes import PATIENCE, Nodes, eventually
 

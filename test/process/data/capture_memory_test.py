@@ -36,8 +36,9 @@ class CaptureMemory(FolderCase):
         nodes.query(1, "UPDATE t SET v = upper(v)", *PATIENT, timeout=1200)
         status = Path(f"/proc/{nodes.processes[1].process.pid}/status").read_text("utf-8")
         right = (
-            "SELECT count(*) AS n FROM t JOIN debros_stream_changes ON seq = t.id WHERE payload "
-            "= json_object('op', 'update', 'table', 't', 'before', json_object('id', t.id, "
+            "SELECT count(*) AS n FROM t JOIN debros_stream_changes ON seq = t.id "
+            "WHERE payload = json_object('op', 'update', 'table', 't', "
+            "'before', json_object('id', t.id, "
             "'v', lower(v)), 'after', json_object('id', t.id, 'v', v))"
         )
         self.assertEqual(nodes.query(1, right, *PATIENT, timeout=1200), [{"n": n_rows}])
