@@ -63,6 +63,7 @@ static int open_file(struct dbr_scratch *scratch)
         dbr_free(file);
         return rc;
     }
+    file->is_metered = scratch->is_metered;
     scratch->file = file;
     return SQLITE_OK;
 }

@@ -4,6 +4,7 @@
 #ifndef DBR_VFS_SCRATCH_H
 #define DBR_VFS_SCRATCH_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -23,6 +24,7 @@ struct dbr_scratch {
     size_t n_waiting;
     uint64_t waiting_at;
     uint64_t size;
+    bool is_metered; /* its file counts for the running statement: meter.h */
 };
 
 void dbr_scratch_init(struct dbr_scratch *scratch, struct vfs_side *side);

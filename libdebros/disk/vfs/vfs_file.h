@@ -131,7 +131,7 @@ struct vfs_file {
     uint64_t dirty_from; /* where; UINT64_MAX: nowhere */
     uint64_t dirty_to;
     bool fresh;      /* its folder's entry may not be durable */
-    bool is_metered; /* a temporary file of SQLite, and not of scratch.h: see meter.h */
+    bool is_metered; /* a temporary file that counts for a statement: see meter.h */
     struct dbr_temp_sums sums; /* a temporary one's */
     /* a metered one's */
     bool is_subjournal;      /* SQLite's journal of savepoints */

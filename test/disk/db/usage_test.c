@@ -369,6 +369,23 @@ static void each_kind_of_temporary_file_ends_at_max_temp(void **state)
     assert_int_equal(dbr_vfs_temporary_size(f.store->vfs), 0);
 }
 
+/* They grow although the database does not. */
+static void the_row_changes_of_a_statement_end_at_max_temp(void **state)
+{
+    const debros_value create[3] = {dbr_sql_text("s")};
+    const debros_value table[] = {create[0], dbr_sql_text("t"), dbr_sql_integer(1)};
+    const debros_statement both[] = {{DBR_COMMAND(DBR_CMD_STREAM_CREATE), create, 3},
+                                     {DBR_COMMAND(DBR_CMD_STREAM_CAPTURE), table, 3}};
+    (void)state;
+    assert_reply(exec_list(both, 2), 0, "");
+    limits.temp = MIB;
+    assert_stopped(
+        exec(ENDLESS "REPLACE INTO t(a, b) SELECT -1, zeroblob(90000) FROM n LIMIT 80"),
+        DEBROS_REASON_MAX_TEMP, "max_temp");
+    assert_string_equal(leading_rows(&f, "SELECT count(*) FROM t WHERE a = -1"), "0");
+    assert_int_equal(dbr_vfs_temporary_size(f.store->vfs), 0);
+}
+
 static void a_large_database_may_sort_and_be_copied_by_default(void **state)
 {
     static const char sort[] =
@@ -544,6 +561,7 @@ int main(void)
         TEST(a_read_never_pauses_with_the_lock_of_the_allocator),
         TEST(a_large_value_leaves_the_node_thread),
         TEST(each_kind_of_temporary_file_ends_at_max_temp),
+        TEST(the_row_changes_of_a_statement_end_at_max_temp),
         TEST(a_large_database_may_sort_and_be_copied_by_default),
         TEST(the_temporary_files_of_a_namespace_count_together),
         TEST(copies_count_until_their_end_and_journals_until_the_commit),

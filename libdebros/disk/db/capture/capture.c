@@ -135,6 +135,7 @@ int dbr_capture_load(struct dbr_db *db)
         }
         db->capture->list = first;
         dbr_scratch_init(&db->capture->events, dbr_pages_of(db)->side);
+        db->capture->events.is_metered = true;
         (void)sqlite3_preupdate_hook(db->sql, row_will_change, db);
     }
     db->knows_captures = rc == SQLITE_OK;
