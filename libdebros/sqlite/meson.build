@@ -17,6 +17,9 @@ if want_sqlite.allowed()
 endif
 if not has_private_sqlite
   dep_sqlite = dependency('sqlite3', version: '>=3.37', not_found_message: missing)
+  if not cc.has_function('sqlite3_preupdate_hook', dependencies: dep_sqlite)
+    error('The SQLite of the system lacks SQLITE_ENABLE_PREUPDATE_HOOK: use -Dprivate_sqlite=enabled')
+  endif
   dep_sqlite_static = dep_sqlite
   dep_sqlite_shared = dep_sqlite
   warning('With the system\'s SQLite, max_time stops neither json_patch(), a full-text search nor the planner.' +
@@ -50,7 +53,7 @@ sqlite_args += '-DSQLITE_DEFAULT_MEMSTATUS=0'
 foreach name : ['ALLOW_ROWID_IN_VIEW', 'ENABLE_COLUMN_METADATA', 'ENABLE_DBSTAT_VTAB', 'ENABLE_FTS3_PARENTHESIS',
                 'ENABLE_FTS4', 'ENABLE_FTS5', 'ENABLE_MATH_FUNCTIONS', 'ENABLE_RTREE', 'ENABLE_STMTVTAB',
                 'ENABLE_UPDATE_DELETE_LIMIT', 'LIKE_DOESNT_MATCH_BLOBS', 'MAX_VARIABLE_NUMBER=250000',
-                'SECURE_DELETE', 'SOUNDEX', 'THREADSAFE=1', 'USE_URI']
+                'ENABLE_PREUPDATE_HOOK', 'SECURE_DELETE', 'SOUNDEX', 'THREADSAFE=1', 'USE_URI']
   sqlite_args += '-DSQLITE_' + name
 endforeach
 sqlite_changed = custom_target(input: sqlite_source / 'sqlite3.c', output: 'sqlite3.c', capture: true,

@@ -77,6 +77,9 @@ if with_cli
       args: ['--nodes', nodes, '--count', '60', '--ms', '30000'])
   endforeach
 endif
+# A stream with a consumer. It takes the same arguments.
+streams_sim = executable('streams_sim', 'streams_sim.c', dependencies: dep_sim)
+test('sim-streams', streams_sim, suite: 'sim', timeout: 120, args: ['--ms', '6000'])
 # The same with groups=auto, a short replace_after, and moves.
 placement_sim = executable('placement_sim', 'placement_sim.c', dependencies: dep_sim)
 foreach nodes : ['4', '7']

@@ -118,6 +118,10 @@ def topics(seeds: int) -> Iterator[Stage]:
     for nodes in (3, 5, 12):
         runs += seed_runs(f"topics_sim --nodes {nodes}", seeds // 500 + 1, 210)
     yield from simulated("topics", "messages under faults", runs, 4)
+    runs = []
+    for nodes in (3, 5):
+        runs += seed_runs(f"streams_sim --nodes {nodes}", seeds // 200 + 1, 100)
+    yield from simulated("consumers", "a stream under faults and moves", runs, 4)
     runs = ["churn_sim --count 2", "churn_sim --replaced 0 --seconds 5"]
     runs += seed_runs("churn_sim --seconds 120", seeds // 4000 + 5, 3)
     runs += seed_runs("churn_sim --hubs 8 --seconds 120", seeds // 4000 + 1, 3)
@@ -136,6 +140,7 @@ def histories(seeds: int) -> Iterator[Stage]:
         ("keys", "KV", seeds // 20, 2500, "sql_tests kv_history"),
         ("transactions", "TX", seeds // 100 + 3, 1500, "sessions_tests transaction"),
         ("overlaps", "TX", seeds // 200 + 3, 600, "sessions_tests overlap"),
+        ("streams-model", "STREAM", seeds // 20, 2500, "db_tests streams_model"),
         ("consensus", "SIM", seeds // 5, 10000, "services/consensus/consensus_sim_test"),
     ):
         needs = ["scripts/setup build", f"{BUILD} test/{command.split()[0]}"]
@@ -190,6 +195,12 @@ def applications() -> Iterator[Stage]:
     checks = in_parallel([f"{start} {run}" for run in runs])
     about = "generated scripts through each driver, compared with SQLite"
     yield Stage("sessions", about, [*ALL, f"{BUILD} {addon}"], checks)
+    runs = seed_runs("test/sessions/capture.py", 2000, 1000, first=1)
+    checks = in_parallel([f"{start} {run}" for run in runs])
+    about = "the same on captured tables, compared with a copy from their stream"
+    yield Stage("capture", about, [*ALL, f"{BUILD} {addon}"], checks)
+    about = "workers and readers of streams, through kills, pauses and moves"
+    yield Stage("stream-faults", about, ALL, [f"{start} test/soak/stream_faults.py"])
     python = f"{PACKAGE} DEBROS_PANDAS=1 .deps/check/bin/python test/python"
     programs = ["try_dialect_suite", "try_tools", "dbapi_test", "package_test"]
     checks = [f"{python}/{name}.py" for name in programs]
@@ -210,6 +221,7 @@ def applications() -> Iterator[Stage]:
     for name, program, about in (
         ("libsql", "libsql_clients", "libSQL's clients, drizzle-kit and Prisma"),
         ("gorm", "gorm_nginx", "GORM behind nginx with round robin"),
+        ("live-rows", "streams_browser", "a browser follows a stream while its nodes die"),
         ("rqlite", "rqlite_clients", "gorqlite"),
         ("migrations", "migration_tools", "Payload and golang-migrate"),
         ("mastra", "mastra_storage", "Mastra's storage for libSQL"),

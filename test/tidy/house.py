@@ -119,7 +119,7 @@ BELOW_THE_LINE = [name for name in MAY_INCLUDE if name not in ABOVE_THE_LINE]
 CLIENTS = {
     'cpp': r'debros\.h|debros/.*\.hpp',
     'cli': r'debros/debros\.hpp|db/(functions/supplied|backup/source(_schema)?)\.h|access/token_key\.h|'
-           r'db/backup/(keys|label)\.h|cluster/schema\.h|vfs/page\.h|'
+           r'db/backup/(keys|label)\.h|cluster/schema\.h|vfs/page\.h|db/streams/tables\.h|'
            r'base/reader\.h|crypto/(box|hash|system)\.h|'
            r'crypto/digest\.h|files/calls_posix\.h|command/archive\.h|pages/replay\.h',  # each says why
     'gateway': r'debros\.h',  # it writes answers straight from the library's results
@@ -146,7 +146,8 @@ NO_CIRCLES = [NODE, ['gossip'], ['pubsub'], ['sql'], ['staging'],
 
 # They take no handle, or never one of the old SQLite (vfs/old_sqlite.h).
 OWN_SQLITE_CALLS = (r'backup_\w+|config|errstr|free|libversion\w*|malloc(64)?|memory_used|'
-                    r'mutex_\w+|open|randomness|set_clientdata|sleep|\w+printf|str\w+|vfs_\w+')
+                    r'mutex_\w+|open|preupdate_\w+|randomness|'
+                    r'set_clientdata|sleep|\w+printf|str\w+|vfs_\w+')
 ON_SQLITE = ['vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'store']
 
 # Only these folders know the operating system: threads and clocks, files, sockets.

@@ -416,6 +416,11 @@ py::object to_python(const debros::Message &m)
                   m.session, m.number, m.time, m.reply_to, m.ns);
 }
 
+py::object to_python(const debros::Value &value)
+{
+    return cell_to_python(value);
+}
+
 py::object to_python(const debros::Event &event)
 {
     static const py::handle lost = type_named("Lost");
@@ -804,6 +809,44 @@ py::object to_python(const debros::Topic &r)
 {
     static const py::handle type = type_named("Topic");
     py::object out = record(type, r.pattern, r.peers, r.group);
+    return out;
+}
+
+py::object to_python(const debros::StreamMessage &r)
+{
+    static const py::handle type = type_named("StreamMessage");
+    py::object out = record(type, r.seq, r.position, r.time, r.topic, r.id,
+        to_bytes(r.payload), r.receipt, r.attempt);
+    return out;
+}
+
+py::object to_python(const debros::Appended &r)
+{
+    static const py::handle type = type_named("Appended");
+    py::object out = record(type, r.seq, r.duplicates, r.index);
+    return out;
+}
+
+py::object to_python(const debros::Taken &r)
+{
+    static const py::handle type = type_named("Taken");
+    py::object out = record(type, r.messages, r.gap);
+    return out;
+}
+
+py::object to_python(const debros::ConsumerInfo &r)
+{
+    static const py::handle type = type_named("ConsumerInfo");
+    py::object out = record(type, r.name, r.lag, r.pending, r.ack_wait, r.attempts,
+        r.max_pending);
+    return out;
+}
+
+py::object to_python(const debros::StreamInfo &r)
+{
+    static const py::handle type = type_named("StreamInfo");
+    py::object out = record(type, r.name, r.messages, r.first_seq, r.last_seq, r.keep,
+        r.max_messages, r.tables, r.consumers);
     return out;
 }
 // END records

@@ -73,6 +73,15 @@ static size_t character(const uint8_t *c)
     return size;
 }
 
+bool dbr_text_is_utf8(const char *text, size_t len)
+{
+    size_t size = 1;
+    for (size_t at = 0; size > 0 && at < len; at += size) {
+        size = character((const uint8_t *)text + at);
+    }
+    return size > 0;
+}
+
 static bool is_control(const uint8_t *c)
 {
     return c[0] < 0x20 || c[0] == 0x7f || (c[0] == 0xc2 && c[1] < 0xa0);
@@ -94,4 +103,19 @@ void dbr_text_clean(char *text)
         }
         c += size;
     }
+}
+
+bool dbr_text_is_plain(const void *data, size_t len)
+{
+    const uint8_t *c = data;
+    for (size_t at = 0; at < len;) {
+        if (c[at] != 0 && c[at] < 0x80) {
+            at++;
+        } else if (c[at] != 0 && char_size(c[at]) <= len - at && character(&c[at]) > 0) {
+            at += char_size(c[at]);
+        } else {
+            return false;
+        }
+    }
+    return true;
 }

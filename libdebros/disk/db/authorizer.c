@@ -285,6 +285,9 @@ static int check_action(struct dbr_db *db, int action, const char *a, const char
         dbr_stale_see_table(&db->stale, a);
         return check_names(db, a, NULL);
     case SQLITE_ANALYZE:
+        db->changes_schema = true;
+        /* With the statistics of an idle stream, SQLite would scan a busy one. */
+        return dbr_streams_own(db, a) ? SQLITE_IGNORE : SQLITE_OK;
     case SQLITE_REINDEX:
         db->changes_schema = true;
         return SQLITE_OK;
@@ -313,6 +316,10 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
     }
     if (db->trusted || db->kv.is_named) {
         return SQLITE_OK;
+    }
+    if (db->streams.exist && db->proposes != 0 &&
+        dbr_streams_authorize(db, action, a, b, schema, inner) != SQLITE_OK) {
+        return SQLITE_DENY;
     }
     return check_action(db, action, a, b, schema, inner);
 }

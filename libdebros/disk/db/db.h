@@ -14,12 +14,14 @@
 #include "builtin.h"
 #include "kv.h"
 #include "multi/peer_id.h"
+#include "quiet.h"
 #include "rows.h"
 #include "script.h"
 #include "command/job.h"
 #include "db/reindex/stale.h"
 #include "db/statements/cache.h"
 #include "db/statements/quick.h"
+#include "db/streams/streams.h"
 #include "unreadable.h"
 #include "usage.h"
 #include "vfs/vfs.h"
@@ -62,6 +64,7 @@ struct dbr_db_budget {
     atomic_bool *is_running; /* tells the node thread of it; may be NULL */
 };
 
+struct dbr_capture;
 struct dbr_dedup;
 struct dbr_pages;
 
@@ -101,6 +104,7 @@ struct dbr_db {
     unsigned subsec_forms;            /* a reader: those that are ours */
     char dates_fault[120]; /* "index NAME", which is on the current time; or "" */
     struct dbr_kv kv;
+    struct dbr_streams streams;
     /* cached_settings.c */
     bool may_set_search; /* FTS5 may have a statement that stores a setting */
     bool is_outdated;    /* the next batch needs a new connection */
@@ -108,11 +112,16 @@ struct dbr_db {
     const char *ns;             /* whose file it is; "": nobody's */
     struct dbr_changes changes; /* of keys, since the last commit */
     uint32_t deletions;         /* of keys, in the transaction */
+    struct dbr_changes wakes;   /* of streams, each once */
     bool lost_changes;          /* memory was short for one */
     /* counters.c */
     struct dbr_counters counters;
     bool schema_reads_changes; /* a trigger or view with changes() was compiled */
     bool trigger_inserts;      /* the same with an INSERT, whose defaults may call it */
+    struct dbr_quiet_sink sink;
+    /* capture/capture.c */
+    struct dbr_capture *capture; /* NULL: no stream captures a table */
+    bool knows_captures;         /* that is as the database has it */
     /* functions.c */
     bool has_supplied; /* the functions of supplied.h, extra.h and like.h */
     bool has_new_wildcards; /* the planner does not know them yet */
@@ -230,6 +239,8 @@ void dbr_db_clear_cache(struct dbr_db *db);
 int dbr_db_size(struct dbr_db *db, uint64_t *out);
 /* The same with the free pages, which a copy has too. */
 int dbr_db_full_size(struct dbr_db *db, uint64_t *out);
+/* The time that SQL sees, in ms of Julian days. A replay has the same. SQLite's code. */
+int dbr_db_time(sqlite3_int64 *out_ms, const struct dbr_db *db);
 /* Puts seed, index and change counters to where a transaction begins. */
 void dbr_db_begin_transaction(struct dbr_db *db, uint64_t seed, uint64_t index);
 

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "cached_settings.h"
 #include "command/token.h"
+#include "db/capture/capture.h"
 #include "description.h"
 #include "db/functions/extra.h"
 #include "pragma.h"
@@ -117,7 +118,7 @@ static int explain(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs, 
     }
 }
 
-static int bind(sqlite3_stmt *stmt, const debros_statement *statement)
+int dbr_run_bind(sqlite3_stmt *stmt, const debros_statement *statement)
 {
     int rc = SQLITE_OK;
     for (size_t i = 0; rc == SQLITE_OK && i < statement->n_params; i++) {
@@ -211,7 +212,7 @@ static int check_indexes(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
                          const debros_statement *statement, sqlite3_stmt *stmt)
 {
     const struct dbr_stale_index *index = NULL;
-    int rc = dbr_stale_find(&index, db, stmt, statement, bind);
+    int rc = dbr_stale_find(&index, db, stmt, statement, dbr_run_bind);
     if (rc != SQLITE_OK || index == NULL) {
         return rc != SQLITE_OK ? explain(out, db, vfs, rc) : 0;
     }
@@ -253,6 +254,7 @@ static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
              : db->kind == DBR_DB_APPLIER ? dbr_kv_make(db)
                                           : SQLITE_OK;
     rc = rc == SQLITE_OK ? dbr_dates_read_params(db, statement) : rc;
+    rc = rc == SQLITE_OK && !db->kv.is_named ? dbr_capture_load(db) : rc;
     if (rc == SQLITE_OK) {
         rc = dbr_db_prepare(db, sql, stmt, &more);
     }
@@ -289,7 +291,7 @@ static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     if (*stmt != NULL && check_indexes(out, db, vfs, statement, *stmt) != 0) {
         return out->err;
     }
-    rc = dbr_usage_allows_values(db, statement) ? bind(*stmt, statement)
+    rc = dbr_usage_allows_values(db, statement) ? dbr_run_bind(*stmt, statement)
                                                 : SQLITE_INTERRUPT;
     if (rc != SQLITE_OK) {
         explain(out, db, vfs, rc);
@@ -354,6 +356,34 @@ static int review_indexes(struct dbr_run *out, struct dbr_db *db)
     return rc;
 }
 
+/* SQLite keeps a journal for a statement only if it expects an error, as of a constraint.
+ * It does not expect a wrong type, a large row, or the error of a table function. */
+static bool may_be_torn(const struct dbr_db *db, int rc)
+{
+    return db->proposes != 0 && !db->kv.is_named &&
+           (rc == SQLITE_CONSTRAINT_DATATYPE || rc == SQLITE_MISMATCH ||
+            rc == SQLITE_TOOBIG || rc == SQLITE_ERROR || rc == SQLITE_CORRUPT_VTAB);
+}
+
+/* A row must not stay without its message, and SQLite cannot undo the statement now. */
+static void end_capture(struct dbr_run *out, struct dbr_db *db, int result)
+{
+    char why[sizeof(out->detail)] = "";
+    int rc = dbr_capture_end(db, result, why, sizeof(why));
+    if (rc == SQLITE_OK) {
+        return;
+    }
+    if (why[0] != '\0') {
+        fail(out, DEBROS_EINVAL, DEBROS_REASON_CANNOT_CAPTURE, "%s", why);
+    } else if (rc != result) {
+        explain(out, db, db->vfs, rc);
+    }
+    (void)dbr_builtin_run(db, DBR_BUILTIN_ROLLBACK);
+    dbr_db_clear_cache(db);
+    out->undone = sqlite3_get_autocommit(db->sql) != 0;
+    out->trouble = out->trouble || (!out->undone && !db->stopped);
+}
+
 static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                          const debros_statement *statement, struct dbr_rows *rows)
 {
@@ -369,6 +399,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
         return db->kv.is_named ? 0 : run_word(out, db, vfs);
     }
     int rc = dbr_old_replicas_before(db, statement->sql);
+    rc = rc == SQLITE_OK ? dbr_capture_begin(db, stmt) : rc;
     rc = rc == SQLITE_OK ? dbr_counters_before(db, statement->sql) : rc;
     int64_t before = sqlite3_total_changes64(db->sql);
     /* The limit in steps begins anew with each run of a kept statement. */
@@ -380,6 +411,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     if (rc != SQLITE_DONE) {
         explain(out, db, vfs, rc);
         out->undone = db->kind == DBR_DB_APPLIER && sqlite3_get_autocommit(db->sql) != 0;
+        out->is_torn = may_be_torn(db, rc);
     } else if (sqlite3_total_changes64(db->sql) != before) {
         out->rows_affected = sqlite3_changes64(db->sql);
     }
@@ -391,6 +423,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     out->last_insert_id = gives_version ? db->kv.given : dbr_counters_last_id(db);
     (void)sqlite3_reset(stmt);
     (void)sqlite3_clear_bindings(stmt);
+    int result = rc;
     rc = dbr_cached_settings_publish(db, statement->sql);
     rc = rc == SQLITE_OK && !out->trouble ? review_indexes(out, db) : rc;
     if (rc != SQLITE_OK) {
@@ -401,6 +434,9 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
         /* Kept statements would prepare anew in their middle. */
         db->schema_changed = true;
         dbr_db_clear_cache(db);
+    }
+    if (db->capture != NULL) {
+        end_capture(out, db, result);
     }
     return out->err;
 }
@@ -512,6 +548,22 @@ static int describe(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                : refuse_count(out, description.n_statements > 1);
 }
 
+/* Takes the code of a function of db/streams/streams.h. */
+static int explain_streams(struct dbr_run *out, struct dbr_db *db, int rc)
+{
+    if (rc != SQLITE_OK) {
+        explain(out, db, db->vfs, rc);
+        out->undone = db->kind == DBR_DB_APPLIER && sqlite3_get_autocommit(db->sql) != 0;
+    }
+    return out->err;
+}
+
+int dbr_run_end_transaction(struct dbr_run *out, struct dbr_db *db)
+{
+    memset(out, 0, sizeof(*out));
+    return explain_streams(out, db, dbr_streams_end_transaction(out, db));
+}
+
 static int run_any(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                    const debros_statement *statement, struct dbr_rows *rows)
 {
@@ -523,6 +575,9 @@ static int run_any(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     if (db->kind == DBR_DB_APPLIER && dbr_db_is_unreadable(db) &&
         !dbr_command_is_kv(dbr_command_type(statement->sql))) {
         return run_unreadable(out, db, vfs, statement->sql, rows);
+    }
+    if (dbr_command_is_stream(dbr_command_type(asked.sql)) && dbr_db_runs_alone(db)) {
+        return explain_streams(out, db, dbr_streams_run(out, db, statement, rows));
     }
     dbr_kv_begin(db, asked.sql);
     if (may_run_raw(db, statement)) {
@@ -538,6 +593,9 @@ static int run_any(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     dbr_vfs_hold_reader_time(false);
     db->kv.is_named = false;
     dbr_script_note(db, asked.sql);
+    if (err == 0 && db->streams.has_receipts) {
+        err = explain_streams(out, db, dbr_streams_use_receipts(out, db));
+    }
     return err;
 }
 

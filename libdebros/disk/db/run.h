@@ -9,6 +9,7 @@ struct dbr_run {
     int reason;       /* SQLite's extended code, or DEBROS_REASON_* */
     bool trouble;     /* not the statement's fault: memory, disk, a damaged file */
     bool undone;      /* SQLite has rolled back everything, also what came before */
+    bool is_torn;     /* it may have left rows that SQLite has not counted */
     char detail[400]; /* for people, without the statement's number */
     int64_t rows_affected;
     int64_t last_insert_id;
@@ -18,6 +19,12 @@ struct dbr_run {
 /* Runs to the end. `rows` may be NULL: rows are not wanted. Returns out->err. */
 int dbr_run(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
             const debros_statement *statement, struct dbr_rows *rows);
+
+/* After the last statement of a transaction that is to commit, if it has touched streams.
+ * Returns out->err. */
+int dbr_run_end_transaction(struct dbr_run *out, struct dbr_db *db);
+/* It borrows the parameters. SQLite's code. */
+int dbr_run_bind(sqlite3_stmt *stmt, const debros_statement *statement);
 
 /* A reader's statement whose rows are taken in parts. */
 struct dbr_run_cursor {

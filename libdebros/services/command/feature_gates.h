@@ -21,7 +21,8 @@ enum dbr_sql_feature_level {
     DBR_FEATURE_STAGED,    /* 0.9: large changes and snapshots are staged */
     DBR_FEATURE_GROUPS = DBR_FEATURE_STAGED, /* 0.9: several raft groups */
     DBR_FEATURE_ARCHIVE,                     /* 0.10: each leader serves an archiver */
-    DBR_FEATURE_KNOWN = DBR_FEATURE_ARCHIVE  /* the newest of this program */
+    DBR_FEATURE_STREAMS = DBR_FEATURE_ARCHIVE, /* 0.10: and keeps the rules of streams */
+    DBR_FEATURE_KNOWN = DBR_FEATURE_ARCHIVE    /* the newest of this program */
 };
 /* The libdebros that knows DBR_FEATURE_KNOWN. */
 #define DBR_FEATURE_VERSION "0.10"
@@ -133,6 +134,12 @@ static inline bool dbr_level_has_transactions(uint32_t level)
 static inline bool dbr_level_allows_extras_in_schema(uint32_t level)
 {
     return level >= DBR_FEATURE_GRANT_TTL;
+}
+
+/* Each possible leader guards their tables, wakes their readers and captures rows. */
+static inline bool dbr_level_has_streams(uint32_t level)
+{
+    return level >= DBR_FEATURE_STREAMS;
 }
 
 /* ---- How changes travel ---- */
