@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "debros.h"
 
 #define PROGRAM    "debros/"
 #define NUMBER_MAX 10000
@@ -49,9 +48,6 @@ uint32_t dbr_agent_level(const char *agent)
 {
     uint64_t version = version_of(agent);
     uint32_t level = DBR_FEATURE_KNOWN;
-    if (version == version_of(PROGRAM DEBROS_VERSION)) {
-        return level; /* also before the release that brings it */
-    }
     while (level > DBR_FEATURE_FIRST && version < first_version_of[level]) {
         level--;
     }
