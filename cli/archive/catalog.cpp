@@ -131,7 +131,9 @@ std::vector<LogName> list_run(Bucket &bucket, const LogRun &run)
         if (text > back && name->last >= run.back.last) {
             return false;
         }
-        names.push_back(*name);
+        if (name->last <= run.back.last) { // Else it is newer than the run.
+            names.push_back(*name);
+        }
         return true;
     };
     if (run.n_objects > 1) {

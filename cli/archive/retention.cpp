@@ -335,7 +335,7 @@ class Retention
     {
         const Row &row = *lineage.row;
         uint64_t index = lineage.anchor->name.index;
-        if (index < row.from || index < row.set) {
+        if (index < row.from || index != row.set) {
             lineage.edge->keep(index + 1);
         } else if (row.changed > index) {
             lineage.edge->keep(std::max(row.dirty, index + 1));

@@ -331,7 +331,8 @@ void Timeline::pass_holes(Route &route, Leg &leg)
         if (is_idle_before(*this, *after, route.set.ns, leg.first)) {
             leg.first = hole.last + 1;
         } else if (hole.is_missing) {
-            note_missing(route, log_pattern(leg.group, std::max(hole.first, leg.first)),
+            note_missing(route,
+                         log_pattern(leg.group, hole.first != 0 ? hole.first : leg.first),
                          std::max(hole.time_ms, route.until_ms - 1));
         } else {
             leg = {leg.group, leg.first, hole.first, hole.time_ms, false};

@@ -29,6 +29,9 @@ void sim_op_begin(struct sim_world *w, struct sim_op *op, uint32_t timeout_ms)
     op->request.deadline = w->now + timeout_ms;
     dbr_list_push_back(&w->nodes[op->node].ops, &op->link);
     sim_act(w, op->node);
+    if (w->config.has_true_clocks) { /* else the node has the time of its last event */
+        dbr_core_wall(w->nodes[op->node].core, sim_wall(w, op->node));
+    }
     dbr_core_request(w->nodes[op->node].core, &op->request, w->now);
     sim_drain(w, op->node);
 }

@@ -2,6 +2,7 @@
 // its answers at once.
 #pragma once
 #include "archive/bucket.hpp"
+#include "archive/names.hpp"
 #include "errors.hpp"
 #include "fiber.hpp"
 #include "seam.h"
@@ -75,12 +76,22 @@ class SimBucket : public cli::archive::Bucket
         }
     }
 
-    // The name of a lost object can end with '*'.
+    // The name of a lost object can end with '*'. If the objects before it are gone too,
+    // it has the first entry that the restore needs.
     bool has_harmed(const std::string &name) const
     {
         std::string begin = name.substr(0, name.find('*'));
-        auto at = harmed.lower_bound(begin);
-        return !begin.empty() && at != harmed.end() && at->rfind(begin, 0) == 0;
+        auto fits = [&](const std::string &text) { return text.rfind(begin, 0) == 0; };
+        for (const std::string &text : harmed) {
+            auto log = cli::archive::parse_log_name(text);
+            while (log && log->first < log->last && !fits(log->text())) {
+                log->first++;
+            }
+            if (!begin.empty() && fits(log ? log->text() : text)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     std::set<std::string> harmed;
