@@ -133,7 +133,7 @@ static void an_archive_has_one_key_and_cluster_also_without_its_header(void **)
     const std::string id = w.store.cluster_id();
     const std::string header = w.bucket.objects[header_name];
     for (int damage = 0; damage < 3; damage++) {
-        w.bucket.objects[header_name][30] ^= static_cast<char>(damage);
+        w.bucket.objects[header_name][30] = damage == 0 ? 'c' : 'd';
         if (damage == 2) {
             w.bucket.remove(header_name);
         }
@@ -472,8 +472,10 @@ struct Storm : World {
                 offered[ns] = timeline.spans(history);
             }
         }
-        restart();
-        pass(2);
+        for (int i = 0; i < 2; i++) { // After a start, idle groups get an object too.
+            restart();
+            pass(1);
+        }
         for (const std::string &ns : cluster.namespaces()) {
             check_now(ns);
         }

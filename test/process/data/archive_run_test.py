@@ -19,6 +19,7 @@ def now() -> str:
 
 
 class Run(FolderCase):
+    folder: str
     data: str
     key: str
 
