@@ -25,6 +25,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(sys.argv[1]).resolve()
 ROUNDS = int(sys.argv[2]) if sys.argv[2:] else 12
+PYTHON = ROOT / ".deps/check/bin/python"  # the package is built for it
 EXAMPLE = ROOT / "examples/streams"
 
 os.environ["DEBROS"] = str(BUILD / "cli/debros")
@@ -56,7 +57,7 @@ class LiveRows(harness.GatewayCase):
         self.debros("stream", "consumer", "orders", "billing", "--ack-wait", "3s")
         for n in (1, 2):
             env = {"PYTHONPATH": f"{BUILD}/bindings/python", "DEBROS_NODE": self.cluster.dir(n)}
-            worker = subprocess.Popen([sys.executable, EXAMPLE / "worker.py"], env=env)
+            worker = subprocess.Popen([PYTHON, EXAMPLE / "worker.py"], env=env)
             self.addCleanup(self.enterContext(worker).kill)
         self.serve_page(self.enterContext(nginx.running(self.folder, self.members)))
         script = ROOT / "test/gateway/console/live_rows.mjs"

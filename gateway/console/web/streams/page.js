@@ -14,7 +14,7 @@ const REFRESH_MS = 2000;
 const NEWEST_MESSAGES = 20;
 
 /** @param {Stream} stream */
-const keeps = ({ keep_ms: ms }) => (ms === null ? 'Forever' : duration(ms));
+const keeps = ({ keep_ms: ms }) => (ms === null ? 'Forever' : duration(ms).replace(/ 0 \w+$/, ''));
 
 /** @param {Stream} stream */
 const largestLag = ({ consumers }) =>
