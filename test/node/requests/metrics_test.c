@@ -1,6 +1,8 @@
 /* Each counter of the core moves with its event, at the right member. */
 #include "frame/frame.h"
+#include "frame/operations.h"
 #include "requests/metrics/codec.h"
+#include "requests/metrics/lags.h"
 #include "samples.h"
 #include "sim/transactions.h"
 
@@ -203,6 +205,27 @@ static void a_tenant_sees_no_members_and_no_other_namespace(void **state)
     assert_int_equal(total("debros_requests_total{kind='sql_write',status='EACCES'}"), 1);
 }
 
+static void the_lag_costs_a_bounded_wait_and_no_read_without_streams(void **state)
+{
+    (void)state;
+    struct dbr_core *core = f.world.nodes[leader].core;
+    struct dbr_ns_usage usage = {.ns = "shop", .applied = 1};
+    assert_false(dbr_lags_refresh(core, &usage, 1, f.world.now));
+    usage.may_have_streams = true;
+    assert_true(dbr_lags_refresh(core, &usage, 1, f.world.now));
+    assert_true(dbr_lags_refresh(core, &usage, 1, f.world.now));
+    /* The reader has not run yet. */
+    dbr_operations_expire(core, f.world.now + DBR_METRICS_LAG_WAIT_MS);
+    assert_false(dbr_lags_refresh(core, &usage, 1, f.world.now));
+    for (int i = 0; i < 10; i++) {
+        assert_true(tx_run(&f, f.client, 0, "UPDATE counter SET n = n + 1") >= 0);
+    }
+    usage.applied++;
+    assert_false(dbr_lags_refresh(core, &usage, 1, f.world.now));
+    usage.schema++;
+    assert_true(dbr_lags_refresh(core, &usage, 1, f.world.now));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
@@ -213,6 +236,7 @@ int main(void)
         TEST(an_absent_member_lags_and_gets_a_snapshot),
         TEST(the_network_is_counted),
         TEST(a_tenant_sees_no_members_and_no_other_namespace),
+        TEST(the_lag_costs_a_bounded_wait_and_no_read_without_streams),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
