@@ -2,6 +2,7 @@
 """Runs unchanged applications from PyPI at three nodes, or with --groups at five.
 
     python_apps.py BUILD_ROOT [--groups] [NAME]...   NAME is a file NAME_app.py in python_apps/
+    RCLONE=PROGRAM python_apps.py BUILD_ROOT lost_site.py
 
 The first run installs them into BUILD_ROOT/soak/python-apps. python_apps/users.py and
 clusters.py say what happens to each one.
@@ -51,7 +52,7 @@ def passes(name: str, build: Path, venv: Path, flags: list[str]) -> bool:
             "timeout",
             str(SECONDS),
             venv / "bin/python",
-            APPS / f"{name}_app.py",
+            APPS / (name if name.endswith(".py") else f"{name}_app.py"),
             *flags,
         ]
         done = subprocess.run(program, cwd=folder, env=os.environ | variables, check=False)

@@ -218,6 +218,14 @@ def applications() -> Iterator[Stage]:
         yield Stage(name, about, CLIENTS, [f"test/soak/{program}.py build"])
 
 
+def lost_site() -> Stage:
+    get = ".deps/wheel/bin/python test/soak/conda-program 'rclone >=1.73' build/soak/rclone"
+    server = 'RCLONE="$PWD/build/soak/rclone/bin/rclone"'
+    check = f"{server} test/soak/python_apps.py build lost_site.py"
+    about = "Wagtail loses all members, and returns from an archive in S3"
+    return Stage("lost-site", about, [*ALL, "scripts/setup wheel", get], [check])
+
+
 def released() -> Iterator[Stage]:
     update = "test/released/update.py build"
     parts = [[f"{update} -k From{name}Leader"] for name in ("04", "07", "08", "09", "091")]
@@ -362,6 +370,7 @@ def plan(seeds: int = 100000, seconds: int = 60, garbage: int = 7200) -> list[St
         *fuzzers(seconds),
         *extremes(),
         *applications(),
+        lost_site(),
         comparisons(),
         *released(),
         *systems(),

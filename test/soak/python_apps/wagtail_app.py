@@ -57,4 +57,5 @@ class Wagtail(users.App):
         assert not any(apps.get_model("wagtailcore.Page").find_problems())
 
 
-users.run(Wagtail)
+if __name__ == "__main__":
+    users.run(Wagtail)
