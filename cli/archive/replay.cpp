@@ -54,6 +54,7 @@ class Walk
     void fail_at(const BadObject &bad, int64_t time_ms);
     LogName last_object();
     void consult(const LogName &object);
+    void skip_to_horizon();
 
     Timeline &timeline_;
     Rebuild &rebuild_;
@@ -167,6 +168,36 @@ void Walk::consult(const LogName &object)
     }
 }
 
+// After a later gap or set, that table does not know the first change. But retention can
+// delete the entries before it at any time.
+void Walk::skip_to_horizon()
+{
+    auto is_offered = [&](int64_t time_ms) { return time_ms >= timeline_.horizon_ms(); };
+    std::optional<LogName> before;
+    for (const LogRun &run : timeline_.logs().at(leg_.group).runs) {
+        if (!is_offered(run.max_ms)) {
+            before = run.back;
+            continue;
+        }
+        auto names = timeline_.objects(run);
+        for (auto at = names->begin(); at != names->end() && !is_offered(at->time_ms);
+             ++at) {
+            before = *at;
+        }
+        break;
+    }
+    if (!before || before->last < next_) {
+        return;
+    }
+    try {
+        if (std::optional<Row> row = timeline_.row(*before, ns())) {
+            next_ = std::clamp(first_change(*row, leg_.first), next_, before->last + 1);
+        }
+    } catch (const BadObject &) {
+        return; // The entries themselves may be there.
+    }
+}
+
 bool Walk::enter(uint32_t group)
 {
     auto leg = std::find_if(route_.legs.begin(), route_.legs.end(),
@@ -189,6 +220,9 @@ bool Walk::enter(uint32_t group)
     } catch (const BadObject &bad) {
         auto name = parse_log_name(bad.name);
         fail(bad, name ? name->first : leg_.first);
+    }
+    if (is_walking() && route_.set.time_ms < timeline_.horizon_ms()) {
+        skip_to_horizon();
     }
     return is_walking();
 }

@@ -167,6 +167,21 @@ static void an_idle_namespace_needs_no_old_log(void **)
     assert_string_equal(m.states({58, {}}).c_str(), "!!");
 }
 
+static void retention_breaks_no_running_restore(void **)
+{
+    Made m;
+    m.horizon_ms = 55;
+    std::string oldest = m.round(11, 40, 40, 0);
+    m.round(41, 50, 50, 0);
+    m.row.from = 52;
+    m.store.write(Mark{"n", 0, 52, 58}.text(), "");
+    m.round(51, 52, 60, 52, {change(51, 57, "ab"), change(52, 59, "xy")});
+    Timeline timeline(m.store);
+    Plan plan = timeline.plan(list_history(*m.bucket, "n"), 58);
+    m.bucket->remove(oldest);
+    assert_int_equal(replay(timeline, plan, m.folder.new_path()).index, 51);
+}
+
 static void objects_and_errors_keep_their_order(void **)
 {
     size_t n_taken = 0;
@@ -192,6 +207,7 @@ int main()
         cmocka_unit_test(no_entry_is_later_than_its_round),
         cmocka_unit_test(a_hole_is_no_end),
         cmocka_unit_test(an_idle_namespace_needs_no_old_log),
+        cmocka_unit_test(retention_breaks_no_running_restore),
         cmocka_unit_test(objects_and_errors_keep_their_order),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);

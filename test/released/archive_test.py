@@ -22,7 +22,7 @@ import make  # noqa: E402
 from make import must  # noqa: E402
 
 # Each one comes before a noted moment: an entry, a change in parts, a move, and a gap.
-STEPS = [
+STEPS: list[list[tuple[object, ...]]] = [
     [],
     [("query", "-n", "bank", "INSERT INTO note(body) VALUES (printf('%.*c', 5000000, 'x'))")],
     [("ns", "move", "bank")],
@@ -69,6 +69,7 @@ def make_archive(out: str) -> None:
 
 
 class Archive010(harness.FolderCase):
+    folder: str
     version = "0.10"
 
     def setUp(self) -> None:
@@ -80,7 +81,8 @@ class Archive010(harness.FolderCase):
 
     def test_it_has_each_moment(self) -> None:
         must("archive", "verify", *self.archive)
-        file, states = self.data / "bank.db", []
+        file = self.data / "bank.db"
+        states: list[object] = []
         for moment in json.loads((self.data / "moments.json").read_text()):
             must(
                 "archive",

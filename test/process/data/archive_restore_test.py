@@ -34,6 +34,7 @@ def now() -> str:
 
 class Restore(FolderCase):
     moments: dict[str, str]  # the state of `shop` at each one
+    folder: str
     root: Path
     old: tuple[object, ...]
     key: tuple[object, ...]
