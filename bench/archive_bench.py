@@ -16,7 +16,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 from move_bench import PAGES_IN_MIB, run
@@ -87,7 +87,7 @@ class Bench:
                 process.kill()
 
     def catch_up(self) -> None:
-        now = datetime.now(timezone.utc).isoformat(timespec="milliseconds")
+        now = datetime.now(UTC).isoformat(timespec="milliseconds")
         words = (self.program, "archive", "status", *self.archive, "--until", now)
         self.sql("UPDATE t SET n = n + 1 WHERE rowid = 1")
         for _ in range(PATIENCE_S):
@@ -99,9 +99,10 @@ class Bench:
     def write(self, count: int, rows: int) -> None:
         """One at a time, so that each write is an entry."""
         script = "".join(
-            f"UPDATE t SET n = n + 1 WHERE rowid = {i * 7919 % rows + 1};\n" for i in range(count)
+            f"UPDATE t SET n = n + 1 WHERE rowid = {i * 7919 % rows + 1};\n"
+            for i in range(count)
         )
-        words = (self.program, "shell")
+        words = (self.program, "sql")
         subprocess.run(words, input=script, text=True, capture_output=True, check=True)
 
     def members_cpu_s(self) -> float:
@@ -116,10 +117,11 @@ class Bench:
         return took
 
     def count(self, pattern: str) -> int:
-        return sum(1 for _ in self.bucket.glob(pattern))
+        return sum(path.is_file() for path in self.bucket.glob(pattern))
 
     def idle_puts(self, what: str) -> int:
         with self.archiver(what, "50ms"):
+            self.catch_up()
             time.sleep(1)
             before = self.count("**/*")
             time.sleep(6)

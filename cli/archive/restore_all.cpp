@@ -26,8 +26,8 @@ class RestoreJournal
     void load()
     {
         for (bool has_more = true; has_more;) {
-            debros::Pairs page =
-                kv_.list("", all_.empty() ? "" : all_.rbegin()->first).get();
+            std::string after = all_.empty() ? "" : all_.rbegin()->first;
+            debros::Pairs page = kv_.list("", after, 0, true).get();
             for (const debros::Pair &pair : page.pairs) {
                 all_[pair.key] = pair.value;
             }
@@ -304,11 +304,12 @@ void ClusterRestore::run()
     for (const auto &item : tables_.scopes) {
         const std::string &ns = item.first;
         const std::string &state = journal_.get("ns/" + ns);
+        bool is_done = state == "done" || (state == "filled" && item.second.is_dropped);
         pace_.tell("listing the namespaces", ++n_seen, tables_.scopes.size());
         attempt(ns, [&] {
             if (state == "filled" && present_.count(ns) != 0) {
                 settle(ns, item.second);
-            } else if (item.second.has_data && (state.empty() || state == "begun")) {
+            } else if (item.second.has_data && !is_done) {
                 if (Plans plans = plan(ns, item.second); !plans.empty()) {
                     all.push_back(std::move(plans));
                 }
