@@ -2,6 +2,7 @@
 
 import json
 import re
+import time
 from typing import ClassVar
 
 from harness import ROOT, GatewayCase, until
@@ -38,6 +39,7 @@ class MonitoredCase(GatewayCase):
         """Starts the cluster, with a second group."""
         super().setUpClass()
         cls.debros("ns", "create", "own", "--group", "new")
+        cls.debros("ns", "set", "*", f"archived_until={int(time.time())}")
 
     def metrics(self) -> str:
         """Those of the leader, when they are complete."""

@@ -22,9 +22,10 @@ class Monitoring(MonitoredCase):
                 used = re.findall(r"\b(up\b|debros_\w+|process_\w+)(?:\{(.*?)\})?", plain)
                 self.assertTrue(used)
                 groups = ",".join(re.findall(r"by \((.*?)\)", plain))
+                in_legend = ",".join(re.findall(r"{{(.*?)}}", legend))
                 for name, matchers in used:
                     self.assertIn(name, labels.keys())
-                    wanted = set(re.findall(r"\w+", f"{matchers},{groups},{legend}"))
+                    wanted = set(re.findall(r"\w+", f"{matchers},{groups},{in_legend}"))
                     self.assertLessEqual(wanted, labels[name])
                 for pair in re.findall(r'\b(?:check|status)!?=("\w+")', query):
                     self.assertIn(pair, text)

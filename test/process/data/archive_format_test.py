@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 from archive_reader import Archive
-from harness import ClusterCase, run
+from harness import Cluster, ClusterCase, run
 
 STATE = "SELECT count(*) || ' ' || total(length(x)) || max(hex(substr(x, -9))) AS s FROM t"
 ROWS = "WITH c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c LIMIT 300) SELECT n, {} FROM c"
@@ -15,6 +15,8 @@ ROWS = "WITH c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c LIMIT 300) SELECT n
 
 class Format(ClusterCase):
     nodes = 1
+    folder: str
+    cluster: Cluster
 
     def test_another_reader_gets_each_state(self) -> None:
         folder, key, copy = (Path(self.folder, name) for name in ("archive", "key", "copy.db"))

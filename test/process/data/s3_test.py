@@ -25,6 +25,7 @@ def answer(status: int, body: bytes = b"", lost: int = 0, **headers: str) -> Fau
 
 class S3(FolderCase):
     server: FaultyS3
+    folder: str
     data: str
     key: str
 
@@ -48,7 +49,9 @@ class S3(FolderCase):
 
     @classmethod
     def archive(cls, *words: str, **more: str) -> CompletedProcess[str]:
-        return run("archive", *words, "--key", cls.key, **cls.server.variables | more)
+        variables = cls.server.variables | more
+        done: CompletedProcess[str] = run("archive", *words, "--key", cls.key, **variables)
+        return done
 
     def setUp(self) -> None:
         self.server.faults = {}
