@@ -2,6 +2,7 @@
 
 import json
 import re
+import time
 from typing import ClassVar
 
 from harness import ROOT, GatewayCase, until
@@ -40,6 +41,7 @@ class MonitoredCase(GatewayCase):
         cls.debros("ns", "create", "own", "--group", "new")
         cls.debros("stream", "create", "orders")
         cls.debros("stream", "consumer", "orders", "billing")
+        cls.debros("ns", "set", "*", f"archived_until={int(time.time())}")
 
     def metrics(self) -> str:
         """Those of the leader, when they are complete."""
