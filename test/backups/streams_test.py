@@ -62,6 +62,7 @@ class Streams(unittest.TestCase):
         cls.old.prepare()
         cls.new.prepare()
         cls.source = cls.old.create(is_tenant=False)
+        cls.old.update_archive()  # so the streams are in entries, and not in a base
         cls.receipt = fill(cls.source)
         cls.source.run("backup", cls.folder / "backup.db")
         (cls.folder / "dump.sql").write_bytes(cls.source.run("dump"))
@@ -99,6 +100,13 @@ class Streams(unittest.TestCase):
     def test_copy(self) -> None:
         self.old.run("ns", "copy", self.source.name, "copy")
         self.check(Namespace(self.old, "copy"))
+
+    def test_archive(self) -> None:
+        self.old.update_archive()
+        for is_tenant in (False, True):
+            ns = self.new.create(is_tenant)
+            ns.run("restore", "--from", *self.old.archive, "--of", self.source.name)
+            self.check(ns)
 
     def test_other_streams_stay_unless_they_are_replaced(self) -> None:
         ns, file = self.new.create(is_tenant=False), self.folder / "backup.db"
