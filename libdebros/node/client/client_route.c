@@ -17,6 +17,7 @@
 #include "pubsub/pubsub.h"
 #include "sessions/result_cursor.h"
 #include "sessions/streams/reader.h"
+#include "sessions/streams/take.h"
 #include "sessions/watch.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
@@ -63,6 +64,7 @@ static void end_all(struct dbr_core *core, dbr_time now)
     dbr_pubsub_give_up(core->pubsub->machine, DEBROS_EACCES, dbr_client_refusal, now);
     dbr_watches_end(core, DEBROS_EACCES, dbr_client_refusal);
     dbr_stream_readers_refuse(core, dbr_client_refusal);
+    dbr_stream_takes_refuse(core, dbr_client_refusal, now);
     dbr_result_cursors_end(core, NULL, DEBROS_EACCES, dbr_client_refusal);
     dbr_sql_refuse(dbr_group_sql(core->group), DEBROS_EACCES, dbr_client_refusal, now);
     dbr_client_requests_refuse(core, DEBROS_EACCES, dbr_client_refusal, now);

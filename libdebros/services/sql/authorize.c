@@ -70,6 +70,9 @@ static int check(const struct dbr_access *access, struct dbr_pending *p,
 {
     const struct dbr_sql_transaction *t = &p->transaction;
     debros_bytes name = dbr_bytes_str(t->ns);
+    if (p->is_query && dbr_command_is(t->statements, DBR_CMD_STREAM_LOOK)) {
+        return dbr_access_check(access, &t->caller, DBR_RIGHT_WRITE, name, "a take", why);
+    }
     if (p->is_query) {
         return dbr_access_check(access, &t->caller, DBR_RIGHT_READ, name, "a read", why);
     }

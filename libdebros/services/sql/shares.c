@@ -50,7 +50,14 @@ static bool take_bytes(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes 
     return err == 0;
 }
 
-/* A watch waits even in a sound group, and does not count in max_pending. */
+/* Feeds do not count in max_pending. The call that begins a reader asks for no bytes. */
+static bool is_of_feed(const debros_statement *query)
+{
+    return dbr_command_is(query, DBR_CMD_KV_WATCH) ||
+           (dbr_command_is(query, DBR_CMD_STREAM_READ) && query->n_params == 4 &&
+            query->params[3].as.integer != 0);
+}
+
 static bool take_load(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes ns,
                       dbr_time now)
 {
@@ -60,8 +67,7 @@ static bool take_load(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes n
     uint32_t max_calls = router->config.calls;
     debros_detail why;
     p->account.is_call =
-        p->origin.is_local &&
-        !(p->is_query && dbr_command_is(p->transaction.statements, DBR_CMD_KV_WATCH));
+        p->origin.is_local && !(p->is_query && is_of_feed(p->transaction.statements));
     /* It has its slot in the pool already. */
     if (!dbr_pool_allows(load->n_all, router->requests.used - 1, router->requests.size) ||
         (p->account.is_call && max_calls != 0 &&

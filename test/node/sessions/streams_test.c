@@ -4,7 +4,11 @@
 #include <stdio.h>
 
 #include "command/streams.h"
+#include "frame/frame.h"
 #include "frame/request.h"
+#include "sessions/watch.h"
+#include "sql/read/watch.h"
+#include "sql/route/state.h"
 #include "tenant.h"
 
 #define MEMBERS 3
@@ -14,10 +18,16 @@
 static struct fixture f;
 static const char *ns;
 static uint64_t last_seq[MEMBERS + 1]; /* that the reader of each node has got */
+static int closed[MEMBERS + 1];        /* its status */
+static struct dbr_peer_id handle;      /* members read for this key, if there is one */
 
 static void on_event(void *data, int node, const debros_event *event)
 {
     (void)data;
+    if (event->type == DEBROS_EVENT_CLOSED) {
+        closed[node] = event->status;
+        return;
+    }
     assert_int_equal(event->type, DEBROS_EVENT_STREAM_MESSAGE);
     assert_int_equal(event->stream_message->seq, ++last_seq[node]);
 }
@@ -68,6 +78,8 @@ static void up(uint64_t seed, uint32_t partitions)
     f.client = MEMBERS;
     f.world.event = on_event;
     memset(last_seq, 0, sizeof(last_seq));
+    memset(closed, 0, sizeof(closed));
+    handle.len = 0;
     ns = partitions != 0 ? "shop" : "default";
     pass(3000);
     if (partitions != 0) {
@@ -87,6 +99,7 @@ static void follow(int node)
     struct sim_op *op = make(node, DBR_REQUEST_STREAM_READ);
     op->statements[0] = (debros_statement){DBR_COMMAND(DBR_CMD_STREAM_READ), params, 4};
     op->request.feed = FEED;
+    op->request.as = node != f.client ? handle : (struct dbr_peer_id){0};
     assert_int_equal(sim_test_run(&f.world, op, 10000), 0);
     sim_op_free(op);
 }
@@ -221,6 +234,98 @@ static void a_reader_misses_nothing_while_members_fail(void **state)
     }
 }
 
+static void become(const char *roles)
+{
+    tenant_become(&f, ns, roles);
+    handle = f.world.nodes[f.client].id;
+}
+
+static void a_waiting_take_needs_the_role_writer(void **state)
+{
+    (void)state;
+    up(4, 0);
+    become("reader");
+    assert_int_equal(tenant_run(&f, make(f.client, DBR_REQUEST_STREAM_TAKE)),
+                     DEBROS_EACCES);
+    fixture_down(&f);
+}
+
+static void a_waiting_take_ends_with_the_last_role(void **state)
+{
+    (void)state;
+    up(5, 0);
+    become("writer");
+    struct sim_op *op = begin_take(f.client);
+    f.world.group[f.client] = 1; /* it gets no answer, and is refused when it returns */
+    assert_int_equal(tenant_grant(&f, 0, ns, ""), 0);
+    pass(SOON_MS);
+    f.world.group[f.client] = 0;
+    pass(15000);
+    assert_true(op->done);
+    assert_int_equal(op->request.status, DEBROS_EACCES);
+    sim_op_free(op);
+    fixture_down(&f);
+}
+
+static void a_reader_ends_with_its_role(void **state)
+{
+    (void)state;
+    up(6, 0);
+    become("reader");
+    follow(1);
+    follow(f.client);
+    assert_int_equal(tenant_grant(&f, 0, ns, "publisher"), 0);
+    assert_int_equal(append(10000), 0);
+    pass(SOON_MS);
+    assert_true(closed[1] == DEBROS_EACCES && closed[f.client] == DEBROS_EACCES);
+    assert_int_equal(last_seq[1] + last_seq[f.client], 0);
+    fixture_down(&f);
+}
+
+static void only_large_messages_wait_for_a_full_pool(void **state)
+{
+    (void)state;
+    struct dbr_watch_share others = {0};
+    up(7, 0);
+    become("writer");
+    follow(1);
+    dbr_watch_share_set(f.world.nodes[1].core, &others, ns, DBR_WATCH_POOL_SIZE / 2);
+    assert_int_equal(tenant_sql(&f, 0, DBR_REQUEST_EXEC, ns,
+                                "INSERT INTO debros_stream_s(payload) "
+                                "VALUES ('a'), (zeroblob(70000)), ('b')"),
+                     0);
+    pass(3000);
+    assert_int_equal(last_seq[1], 1);
+    dbr_watch_share_set(f.world.nodes[1].core, &others, ns, 0);
+    pass(SOON_MS);
+    assert_int_equal(last_seq[1], 3);
+    fixture_down(&f);
+}
+
+static void readers_without_a_leader_leave_room_for_others(void **state)
+{
+    (void)state;
+    up(8, 0);
+    struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_NS_CREATE_IN, "other");
+    op->request.number = DEBROS_NEW_GROUP;
+    assert_int_equal(tenant_run(&f, op), 0);
+    become("writer");
+    int node = (fixture_leader(&f) + 1) % MEMBERS;
+    const struct dbr_core *core = f.world.nodes[node].core;
+    follow(node);
+    f.world.group[node] = 1;
+    assert_int_equal(append(10000), 0);
+    for (int i = 0; i < 45; i++) {
+        pass(1000);
+        assert_int_equal(core->stream_reads.used, 0);
+        assert_int_equal(core->router->n_calls, 0);
+    }
+    f.world.group[node] = 0;
+    pass(30000);
+    assert_int_equal(last_seq[node], 1);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -228,6 +333,11 @@ int main(void)
         cmocka_unit_test(a_take_waits_without_a_write_until_there_is_work),
         cmocka_unit_test(a_waiting_take_survives_the_leader),
         cmocka_unit_test(a_reader_misses_nothing_while_members_fail),
+        cmocka_unit_test(a_waiting_take_needs_the_role_writer),
+        cmocka_unit_test(a_waiting_take_ends_with_the_last_role),
+        cmocka_unit_test(a_reader_ends_with_its_role),
+        cmocka_unit_test(only_large_messages_wait_for_a_full_pool),
+        cmocka_unit_test(readers_without_a_leader_leave_room_for_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,9 @@
 /* Each reader has its own copy of a message. So those of handles (debros_node_as) share
  * the pool of bytes with the watches, and only some of them read at a time. Without room
- * in that pool, one with a short queue still gets small messages. */
+ * in that pool, one with a short queue still gets small messages.
+ *
+ * After a wait without a wake, or an error, a reader *probes*: it reads only the head.
+ * That needs no slot, so a group without a leader keeps none from the other groups. */
 #include "sessions/streams/reader.h"
 
 #include "access/losses.h"
@@ -30,6 +33,7 @@ struct dbr_stream_reader {
     struct dbr_position at;
     uint64_t last_seq; /* it ends there; UINT64_MAX: it follows */
     bool has_all;      /* the next step is a wait */
+    bool probes;       /* with its next read */
     bool lacks_room;   /* in the pools: it tries at each turn */
     bool meets_large;  /* the next message needs room in the pool of bytes */
     dbr_time ask_at;
@@ -118,7 +122,7 @@ static int send_read(struct dbr_core *core, struct dbr_stream_reader *reader,
 {
     const debros_value params[] = {
         dbr_sql_text(reader->steps.stream), dbr_sql_integer(reader->at.seq),
-        dbr_sql_integer(READ_EVENTS), dbr_sql_integer(READ_SIZE)};
+        dbr_sql_integer(reader->probes ? 0 : READ_EVENTS), dbr_sql_integer(READ_SIZE)};
     debros_statement read = {DBR_COMMAND(DBR_CMD_STREAM_READ), params, DBR_COUNT(params)};
     enum debros_level level =
         reader->steps.index != 0 ? DEBROS_NONE : DEBROS_LINEARIZABLE;
@@ -128,8 +132,8 @@ static int send_read(struct dbr_core *core, struct dbr_stream_reader *reader,
 /* True: a step has begun. */
 static bool ask(struct dbr_core *core, struct dbr_stream_reader *reader, dbr_time now)
 {
-    reader->lacks_room =
-        !reader->has_all && !(pool_has_room(core, reader) && take_slot(core, reader));
+    reader->lacks_room = !reader->has_all && !reader->probes &&
+                         !(pool_has_room(core, reader) && take_slot(core, reader));
     if (reader->lacks_room) {
         reader->ask_at = dbr_time_add(now, ROOM_MS);
         return false;
@@ -327,9 +331,13 @@ static void advance(struct dbr_core *core, struct dbr_stream_reader *reader,
         take_rows(core, reader, rows);
     }
     bool has_moved = reader->events != events || (err == 0 && steps->is_waiting);
+    bool has_found = rows != NULL && reader->probes && !reader->has_all;
+    reader->probes = steps->index == 0 && !(is_read && is_final(reply));
+    steps->index = has_found ? 0 : steps->index; /* the read goes the way of the probe */
     steps->pauses = has_moved ? 0 : steps->pauses;
-    reader->ask_at =
-        has_moved || reader->has_all ? now : dbr_stream_steps_pause(steps, now);
+    reader->ask_at = has_moved || has_found || reader->has_all
+                         ? now
+                         : dbr_stream_steps_pause(steps, now);
     dbr_wake(core, DBR_PART_STREAM_READERS);
     if (is_certain && is_final(reply)) {
         end(core, reader, err, reply->reason, dbr_sql_detail_message(reply->detail));

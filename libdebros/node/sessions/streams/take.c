@@ -192,3 +192,18 @@ void dbr_stream_take_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     op->state = DBR_OPERATION_RUNNING;
     begin(core, op, wait_ms != 0 ? STEP_LOOK : STEP_TAKE, now);
 }
+
+/* Each other step ends the take with its own error. */
+void dbr_stream_takes_refuse(struct dbr_core *core, const char *detail, dbr_time now)
+{
+    struct dbr_operation *op = NULL;
+    struct dbr_operation *next = NULL;
+    HASH_ITER(hh, core->operations->table, op, next)
+    {
+        const struct take *take = op->finish == finish ? op->work : NULL;
+        if (take != NULL && take->step == STEP_WAIT) {
+            op->request->reason = DEBROS_REASON_UNKNOWN_KEY;
+            dbr_operation_done(core, op, DEBROS_EACCES, detail, now);
+        }
+    }
+}
