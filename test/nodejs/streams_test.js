@@ -122,6 +122,18 @@ test('a signal and close() end those who wait', async () => {
   assert.deepEqual(await Promise.all(closed), [[], []]);
 });
 
+test('takes that wait hold up neither other requests nor close()', async () => {
+  const small = await debros.connect(nodes.folders[0], { maxPending: 8 });
+  const take = (wait) => small.streams.take('orders', 'billing', { wait });
+  const takes = [take(30000), take(30000)];
+  await assert.rejects(take(1), debros.BusyError);
+  await small.streams.appendMany('orders', [{ payload: 'a' }, { payload: 'b' }]);
+  assert.deepEqual((await Promise.all(takes)).map(({ messages }) => messages.length), [1, 1]);
+  const lists = Array.from({ length: 4 }, () => small.streams.list());
+  const queued = assert.rejects(take(30000), debros.CanceledError);
+  await Promise.all([...lists, queued, small.close({ timeout: Infinity })]);
+});
+
 test('wrong arguments', async () => {
   await assert.rejects(streams.append('orders', 7), TypeError);
   await assert.rejects(streams.ack({}), TypeError);

@@ -202,6 +202,21 @@ class Backend(unittest.TestCase):
                 run_transaction(work)
                 self.assertEqual(self.stock(), 14)
 
+    def test_a_stale_receipt_writes_nothing_and_does_not_run_again(self):
+        self.other.streams.create("orders")
+        self.addCleanup(self.other.streams.drop, "orders")
+        for inner in (contextlib.nullcontext, transaction.atomic):
+            for caught in ((), OperationalError):
+                calls = []
+                def work(inner=inner, caught=caught, calls=calls):
+                    calls.append(Product.objects.update(stock=0))
+                    with contextlib.suppress(caught), inner():
+                        connection.cursor().execute("INSERT INTO debros_ack VALUES ('1-1-1')")
+                with self.assertRaises(django.db.Error) as failed:
+                    run_transaction(work)
+                self.assertFalse(is_conflict(failed.exception))
+                self.assertEqual((calls, self.stock()), ([1], 3))
+
     @package_test.with_fork
     def test_a_child_process_opens_its_own_connection(self):
         if (child := os.fork()) == 0:

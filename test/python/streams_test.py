@@ -59,6 +59,11 @@ class Blocking(unittest.TestCase):
             message = next(reader)
             self.assertEqual((message.payload, message.position), (b"d", reader.position))
 
+    def test_a_reader_that_cannot_begin_keeps_its_position(self) -> None:
+        reader = self.streams.read("absent", after="7-1")
+        self.assertRaises(debros.NotFoundError, next, reader)
+        self.assertEqual(reader.position, "7-1")
+
     def test_settings_stay_unless_they_are_given(self) -> None:
         self.streams.create("orders", keep=math.inf)
         self.streams.create("orders", max_messages=2)
@@ -154,6 +159,15 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
                 worker.cancel()
         self.assertCountEqual(got, range(10))
         self.assertEqual((await self.db.streams.show("orders")).consumers[0][1:3], (0, 0))
+
+    async def test_takes_that_wait_leave_room_for_other_calls(self) -> None:
+        async with debros.connect(package_test.folder, max_pending=8) as db:
+            for _ in range(2):
+                takes = [db.streams.take("orders", "billing", wait=30) for _ in range(2)]
+                with self.assertRaises(debros.BusyError):
+                    await db.streams.take("orders", "billing", wait=1)
+                await db.streams.append_many("orders", ["a", "b"])
+                self.assertEqual([len((await take).messages) for take in takes], [1, 1])
 
     async def test_close_ends_those_who_wait(self) -> None:
         async with self.db.streams.read("orders", follow=True) as reader:

@@ -47,6 +47,7 @@ class Link {
   #waker;
   #waiting = []; // by the number of the request
   #underWay = 0;
+  #waits = 0; // see wait()
   #mostUnderWay; // half of the library's limit, because others need requests too
   #mostWithFirst; // the same with those that go first: three quarters
   #queue = new Set(); // requests that were not submitted yet
@@ -101,7 +102,7 @@ class Link {
 
   /**
    * Calls a method of the compiled part. `read` converts the answer to the result. options.signal
-   * cancels the request; a write may still be applied. With options.isWait, close() cancels it.
+   * cancels the request; a write may still be applied.
    */
   async request(method, args, options, read, queue = this.#queue) {
     try {
@@ -111,6 +112,20 @@ class Link {
         Error.captureStackTrace(error, this.request); // the caller's stack, not that of drain()
       }
       throw error;
+    }
+  }
+
+  /** A request that may wait for ever. Those leave room for the others; close() cancels them. */
+  async wait(method, args, options) {
+    if (this.#waits >= Math.floor(this.#mostUnderWay / 2)) {
+      throw new classes.BusyError(`${this.#waits} takes wait already: raise maxPending of the `
+        + 'connection, or open another one', 'EBUSY');
+    }
+    this.#waits++;
+    try {
+      return await this.request(method, args, { ...options, isWait: true });
+    } finally {
+      this.#waits--;
     }
   }
 
@@ -169,6 +184,9 @@ class Link {
     this.#waiting[number] = request;
     this.#underWay++;
     this.hold();
+    if (request.isWait && this.isClosing) {
+      this.#native.cancel(number);
+    }
   }
 
   /** The request begins when others have their answers. */

@@ -106,8 +106,8 @@ class Streams {
   }
 
   take(stream, consumer, { count = 1, wait = 0, ...options } = {}) {
-    return this.#request('streamTake', [stream, consumer, count, wait],
-      { ...options, isWait: wait > 0 });
+    const args = [this.#ns, stream, consumer, count, wait];
+    return this.#link[wait > 0 ? 'wait' : 'request']('streamTake', args, options);
   }
 
   async* consume(stream, consumer, options) {

@@ -64,7 +64,7 @@ class AsyncStreams:
         """
         start = "" if after is None else str(after)
         return AsyncStreamReader(
-            lambda: self._native.stream_read(self._ns, stream, start, follow)
+            lambda: self._native.stream_read(self._ns, stream, start, follow), start
         )
 
     def take(
@@ -152,8 +152,10 @@ class AsyncStreams:
 class AsyncStreamReader(AsyncFeed):
     """The messages of a stream. After a GapError or ResyncError, the next loop continues."""
 
-    def __init__(self, begin: Callable[[], Awaitable[tuple[_native.Feed, str]]]) -> None:
-        position = self._position = [""]
+    def __init__(
+        self, begin: Callable[[], Awaitable[tuple[_native.Feed, str]]], after: str
+    ) -> None:
+        position = self._position = [after]
 
         # It must not refer to `self`: a circle would keep the feed after the loop.
         async def open_feed() -> _native.Feed:
@@ -164,7 +166,7 @@ class AsyncStreamReader(AsyncFeed):
 
     @property
     def position(self) -> str:
-        """Where it is, from the start of its block or loop on. read() can go on `after` it."""
+        """Where it is. read() can go on `after` it, also after an error."""
         return self._position[0]
 
     async def __anext__(self) -> StreamMessage:

@@ -245,6 +245,17 @@ void Connection::settle(PyObject *key, Task &task)
     }
 }
 
+std::shared_ptr<void> Connection::count_wait() const
+{
+    std::size_t most = max_flying_ / 2;
+    if (static_cast<std::size_t>(waits_.use_count()) > most) {
+        throw debros::Error(DEBROS_EBUSY, std::to_string(most) +
+                                              " takes wait already: raise max_pending of "
+                                              "the connection, or open another one");
+    }
+    return waits_;
+}
+
 void Connection::dispatch()
 {
     if (is_open()) {

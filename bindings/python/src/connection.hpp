@@ -75,6 +75,10 @@ class Connection
         goes_first_ = is_first;
     }
 
+    // A take that may wait keeps the result until it ends. Throws BusyError if such takes
+    // would leave no turn for other calls.
+    std::shared_ptr<void> count_wait() const;
+
     // Async: completes futures for what has arrived.
     void dispatch();
     // Async: nobody waits for this future any more.
@@ -176,6 +180,7 @@ class Connection
     // way than half of its own limit: it refuses what comes beyond that.
     std::size_t n_flying_ = 0;
     std::size_t max_flying_;
+    std::shared_ptr<void> waits_ = std::make_shared<char>(); // each has a copy
     bool is_blocking_client_ = false;
     bool goes_first_ = false;
     std::set<Lock *> locks_;

@@ -94,9 +94,13 @@ py::object stream_read(const std::shared_ptr<Connection> &self, const std::strin
 py::object stream_take(Connection &self, const std::string &ns, const std::string &stream,
                        const std::string &consumer, py::handle count, py::handle wait)
 {
-    return self.run(streams_in(self, ns).take(
-        stream, consumer, stream_number<std::uint32_t>("count", count).value_or(1),
-        stream_time("wait", wait).value_or(debros::StreamSettings::forever)));
+    std::uint32_t most = stream_number<std::uint32_t>("count", count).value_or(1);
+    auto time = stream_time("wait", wait).value_or(debros::StreamSettings::forever);
+    std::shared_ptr<void> counted = time.count() > 0 ? self.count_wait() : nullptr;
+    return self.run(streams_in(self, ns).take(stream, consumer, most, time),
+                    [counted](debros::Result<debros::Taken> &&taken) -> py::object {
+                        return to_python(std::move(taken).value());
+                    });
 }
 
 py::object stream_ack(Connection &self, const std::string &ns, const py::list &receipts)
