@@ -60,7 +60,8 @@ static int build_command(struct dbr_buf *out, const struct dbr_beginning *b)
 {
     struct dbr_sql_transaction transaction = {.ns = DBR_SQL_SYSTEM_NAMESPACE};
     dbr_rng_fill(b->rng, transaction.key.client, sizeof(transaction.key.client));
-    dbr_sql_entry_head(out, DBR_FEATURE_KNOWN, b->wall_ms, dbr_rng_u64(b->rng));
+    /* A new group can have members that are older than its founder. */
+    dbr_sql_entry_head(out, DBR_LEVEL_FOR_GROUPS, b->wall_ms, dbr_rng_u64(b->rng));
     return add_transaction(out, &transaction, b->commands) &&
                    (b->more == NULL || add_transaction(out, &transaction, b->more))
                ? 0
