@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "access/access.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "frame/bootstrap.h"
@@ -128,6 +129,7 @@ int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
                                             .number = number,
                                             .from_group =
                                                 old != NULL ? old->info.group : 0,
+                                            .level = core->access->feature_level,
                                             .from_number = from,
                                             .peer = core->self};
     int err = dbr_replicas_create(core, group, number, NULL, now);

@@ -4,6 +4,7 @@
 
 #include "shop.h"
 
+#include "group/internal.h"
 #include "runtime/replicas/folders.h"
 #include "sample.h"
 #include "sim/disaster.h"
@@ -95,6 +96,18 @@ static void a_group_that_returns_while_the_member_is_cut_off_stays(void **state)
     groups_pass(&f, 700);
     turn_on(FIRST, BARE);
     the_group_has_stayed();
+}
+
+/* Its namespaces must not wait for streams until it reaches all its new replicas. */
+static void an_empty_successor_begins_at_the_level_of_group_0(void **state)
+{
+    (void)state;
+    give_up_the_group();
+    dbr_time end = w->now + 30000;
+    while (groups_at(&f, BARE, 2) == NULL) {
+        assert_true(sim_step(w, end));
+    }
+    assert_int_equal(groups_at(&f, BARE, 2)->feature_level.used, DBR_FEATURE_KNOWN);
 }
 
 /* The group has a majority only while group 0 has none. */
@@ -362,6 +375,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         NINE_TEST(a_group_that_returns_while_group_0_is_down_stays),
+        NINE_TEST(an_empty_successor_begins_at_the_level_of_group_0),
         TEST_SOAK(NINE_TEST(a_group_that_returns_while_the_member_is_cut_off_stays)),
         TEST_SOAK(NINE_TEST(a_request_ends_also_without_group_0)),
         TEST_SOAK(NINE_TEST(a_replica_that_opens_slowly_is_awaited)),

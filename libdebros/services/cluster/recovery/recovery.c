@@ -263,7 +263,7 @@ void dbr_recovery_inherit(struct dbr_commands *c, const struct dbr_successor *su
         dbr_sql_text(dbr_peer_id_text(&successor->peer, id)),
         dbr_sql_integer(successor->from_group), dbr_sql_integer(index)};
     if (successor->from_group == 0) {
-        dbr_copy_found(c, DBR_LEVEL_FOR_GROUPS);
+        dbr_copy_found(c, successor->level);
     }
     for (size_t i = 0; i < sizeof(inherit) / sizeof(*inherit); i++) {
         dbr_commands_add(c, NULL, inherit[i].sql, params, inherit[i].n_params);

@@ -57,6 +57,7 @@ struct dbr_successor {
     uint32_t group;
     uint64_t number;     /* of its founder */
     uint32_t from_group; /* 0: it begins empty */
+    uint32_t level;      /* the feature level of group 0, for an empty one */
     uint64_t from_number;
     struct dbr_peer_id peer;
 };
