@@ -94,6 +94,7 @@ static void sql_only_appends_with_the_next_number(void **state)
     }
     fails(INSERT "(payload) VALUES (zeroblob(1048577))", DEBROS_ESQL);
     fails(INSERT "(time_ms, payload) VALUES ('soon', 0)", DEBROS_ESQL);
+    fails(INSERT "(time_ms, payload) VALUES (1000000000, 0)", DEBROS_ESQL);
     must("REPLACE INTO debros_stream_s(id, payload) VALUES ('a', 'again')");
     must(INSERT "(seq, payload) VALUES (3, 33)");
     assert_rows(MESSAGES, "1|one;2|two;3|33");

@@ -44,19 +44,26 @@
     "ROWID;" DBR_STREAMS_ACK_SCHEMA
 #define DBR_STREAMS_ACK_SCHEMA "CREATE TABLE main.debros_ack(" DBR_STREAMS_MARK "receipt)"
 
+/* With some indexes, db/functions/dates.c would refuse the argument 'now'. */
+#define DBR_STREAM_NOW "CAST((julianday() - 2440587.5) * 86400000 + 0.5 AS INTEGER)"
+
 /* Each $ stands for the name of the stream. In a BEFORE trigger, a rowid that SQLite has
- * yet to choose is -1. The trigger also keeps OR REPLACE from deleting a message. */
+ * yet to choose is -1. The trigger also keeps OR REPLACE from deleting a message. A
+ * time in the future would stop the retention of all later messages. */
 #define DBR_STREAM_SCHEMA                                                                \
     "CREATE TABLE main.debros_stream_$(" DBR_STREAMS_MARK                                \
     "seq INTEGER PRIMARY KEY CHECK(seq > 0), time_ms INTEGER NOT NULL DEFAULT "          \
-    "(CAST((julianday('now') - 2440587.5) * 86400000 + 0.5 AS INTEGER)) "                \
+    "(" DBR_STREAM_NOW ") "                                                              \
     "CHECK(typeof(time_ms) = 'integer' AND time_ms >= 0), "                              \
     "topic TEXT NOT NULL DEFAULT '' CHECK(length(CAST(topic AS BLOB)) <= 1024), "        \
     "id TEXT CHECK(length(CAST(id AS BLOB)) <= 1024), "                                  \
     "payload TEXT NOT NULL CHECK(length(CAST(payload AS BLOB)) <= 1048576));"            \
     "CREATE UNIQUE INDEX main.debros_ids_$ ON debros_stream_$(id) WHERE id IS NOT NULL;" \
     "CREATE TRIGGER main.debros_append_$ BEFORE INSERT ON debros_stream_$ "              \
-    "WHEN NEW.seq <> -1 OR NEW.id IS NOT NULL BEGIN " DBR_STREAMS_MARK                   \
+    "WHEN NEW.seq <> -1 OR NEW.id IS NOT NULL OR NEW.time_ms <> " DBR_STREAM_NOW         \
+    " BEGIN " DBR_STREAMS_MARK                                                           \
+    "SELECT RAISE(ABORT, 'a message gets the time of the leader: leave out time_ms') "   \
+    "WHERE NEW.time_ms <> " DBR_STREAM_NOW "; "                                          \
     "SELECT RAISE(ABORT, 'a message gets the next number: leave out seq') "              \
     "WHERE NEW.seq NOT IN (-1, (SELECT ifnull(max(seq), 0) + 1 FROM debros_stream_$)); " \
     "SELECT RAISE(IGNORE) FROM debros_stream_$ WHERE id = NEW.id; END"
