@@ -1,4 +1,6 @@
 /* Streams on their way through a cluster: roles, transactions, and a full namespace. */
+#include <stdio.h>
+
 #include "frame/groups.h"
 #include "group/internal.h"
 #include "lib/stream_script.h"
@@ -113,17 +115,22 @@ static void retention_comes_with_the_commit(void **state)
     assert_int_equal(tx_query(&f, 0, "SELECT min(seq) FROM debros_stream_s"), 3);
 }
 
+static void limit_to_1_mib(void)
+{
+    struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_NS_SET, "shop");
+    op->request.subject = "max_size";
+    op->request.number = 1U << 20U;
+    assert_int_equal(tenant_run(&f, op), 0);
+    tenant_wait(&f, 1000);
+}
+
 static void a_full_namespace_can_be_drained(void **state)
 {
     (void)state;
     assert_int_equal(run(0, "INSERT INTO debros_stream_s(payload) VALUES "
                             "(zeroblob(600000)), (zeroblob(600000)), (1)"),
                      0);
-    struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_NS_SET, "shop");
-    op->request.subject = "max_size";
-    op->request.number = 1U << 20U;
-    assert_int_equal(tenant_run(&f, op), 0);
-    tenant_wait(&f, 1000);
+    limit_to_1_mib();
     assert_int_equal(run(0, "@stream.append s t - x"), DEBROS_ENOSPC);
     assert_int_equal(run(0, APPEND), DEBROS_ENOSPC);
     tx_begin(&f, f.client, 1, 0);
@@ -135,6 +142,35 @@ static void a_full_namespace_can_be_drained(void **state)
     assert_int_equal(run(0, "@stream.trim s 0"), 0);
     tenant_wait(&f, 1000);
     assert_int_equal(run(0, "@stream.append s t - x"), 0);
+}
+
+/* Each of ten consumers would copy the message, and the reserve has 8 MiB. */
+static void a_dead_message_without_room_is_taken_again(void **state)
+{
+    (void)state;
+    char script[100];
+    assert_int_equal(run(0, "@stream.create b - -\nINSERT INTO debros_stream_b(payload) "
+                            "VALUES (zeroblob(1048576)), (1)"),
+                     0);
+    for (int i = 0; i < 10; i++) {
+        (void)snprintf(script, sizeof(script),
+                       "@consumer b c%d - 1 1 -\n@stream.take b c%d 8 1", i, i);
+        assert_int_equal(run(0, script), 0);
+    }
+    limit_to_1_mib();
+    for (int i = 0; i < 10; i++) {
+        (void)snprintf(script, sizeof(script), "@stream.take b c%d 9 2", i);
+        assert_int_equal(run(0, script), 0);
+    }
+    static const char dead[] = "SELECT count(*) FROM debros_stream_b_dead";
+    static const char again[] = "SELECT count(*) FROM debros_pending WHERE attempt = 2";
+    assert_int_equal(tx_query(&f, 0, dead), 3);
+    assert_int_equal(tx_query(&f, 0, again), 7);
+    assert_int_equal(run(0, "@stream.ack 11-1-9\n@stream.drop b_dead -"), 0);
+    tenant_wait(&f, 10);
+    assert_int_equal(run(0, "@stream.take b c8 10 1"), 0);
+    assert_int_equal(tx_query(&f, 0, dead), 2);
+    assert_int_equal(tx_query(&f, 0, again), 5);
 }
 
 /* The leader of a group raises its level only while it reaches all replicas. */
@@ -189,6 +225,7 @@ int main(void)
         TEST(a_receipt_can_become_stale_before_the_commit),
         TEST(retention_comes_with_the_commit),
         TEST(a_full_namespace_can_be_drained),
+        TEST(a_dead_message_without_room_is_taken_again),
         cmocka_unit_test_teardown(streams_wait_for_the_last_update, down),
         TEST(a_new_group_has_streams_from_its_start),
     };

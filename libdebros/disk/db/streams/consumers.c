@@ -6,6 +6,9 @@
 #define SIZE    "length(CAST(payload AS BLOB))"
 #define RECEIPT "consumer || '-' || seq || '-' || take"
 
+/* Of the reserve of a namespace: dead messages leave half of it, or at most this. */
+#define SPARED_BYTES (4U << 20U)
+
 /* Its row: see tables.h. */
 struct consumer {
     debros_value id;
@@ -61,6 +64,7 @@ struct take {
     int64_t due_ms;
     struct batch taken;
     struct batch dead;
+    bool lacks_room; /* for a dead message */
 };
 
 /* False: the batch is full. */
@@ -83,6 +87,21 @@ static void make_dead_stream(struct dbr_stream_work *w)
         dbr_stream_make(w, 0, DBR_STREAMS_WITH_DEAD_MAX);
         (void)dbr_stream_use(w, w->params[0].as.bytes);
     }
+}
+
+/* A copy beyond the ceiling would fail each take, so nobody could drain the namespace.
+ * No later message passes one without room, because a trim frees only the oldest. */
+static bool has_room(struct dbr_stream_work *w, struct take *t, int64_t bytes)
+{
+    const struct dbr_size_limit *size = &w->db->usage.size;
+    if (size->ceiling != 0 && !t->lacks_room && dbr_stream_end(w) == SQLITE_OK) {
+        uint64_t half = (size->ceiling - size->limit) / 2;
+        uint64_t spared = half < SPARED_BYTES ? half : SPARED_BYTES;
+        uint64_t used = 0;
+        w->rc = dbr_db_size(w->db, &used);
+        t->lacks_room = used + (uint64_t)bytes + spared > size->ceiling;
+    }
+    return !t->lacks_room;
 }
 
 /* Its id tells where it comes from. */
@@ -112,13 +131,16 @@ static bool take_due(struct dbr_stream_work *w, struct take *t)
     struct consumer *c = &t->consumer;
     int64_t seq = 0;
     while (dbr_stream_query(w, next, DBR_ARGS(c->id, DBR_INT(seq), DBR_INT(t->now_ms)))) {
-        bool is_dead = c->attempts > 0 && dbr_stream_number(w, 2) >= c->attempts;
         seq = dbr_stream_number(w, 0);
-        if (!add(is_dead ? &t->dead : &t->taken, seq, dbr_stream_number(w, 1))) {
+        int64_t bytes = dbr_stream_number(w, 1);
+        int64_t gap = dbr_stream_number(w, 3);
+        bool is_dead = c->attempts > 0 && dbr_stream_number(w, 2) >= c->attempts &&
+                       has_room(w, t, bytes);
+        if (!add(is_dead ? &t->dead : &t->taken, seq, bytes)) {
             return false;
         }
         if (is_dead) {
-            c->gap += dbr_stream_number(w, 3);
+            c->gap += gap;
             move_to_dead(w, t, seq);
         } else {
             (void)dbr_stream_write(
