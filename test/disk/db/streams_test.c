@@ -100,6 +100,16 @@ static void sql_only_appends_with_the_next_number(void **state)
     assert_rows(MESSAGES, "1|one;2|two;3|33");
 }
 
+static void sql_has_the_topics_and_ids_of_the_calls(void **state)
+{
+    (void)state;
+    must(SETUP);
+    fails(INSERT "(topic, payload) VALUES ('a' || char(0) || 'b', 0)", DEBROS_ESQL);
+    fails(INSERT "(id, payload) VALUES (x'6100', 0)", DEBROS_ESQL);
+    must(INSERT "(id, payload) VALUES ('', 3), ('', 4)");
+    assert_rows(MESSAGES, "1|one;2|two;3|3;4|4");
+}
+
 static void retention_writes_to_no_table_of_a_user(void **state)
 {
     (void)state;
@@ -262,6 +272,7 @@ int main(void)
         TEST(tools_see_no_table_of_streams),
         TEST(a_table_of_a_user_keeps_its_name),
         TEST(sql_only_appends_with_the_next_number),
+        TEST(sql_has_the_topics_and_ids_of_the_calls),
         TEST(retention_writes_to_no_table_of_a_user),
         TEST(a_trigger_appends_and_acknowledges),
         TEST(a_new_leader_repeats_each_answer),

@@ -5,7 +5,8 @@
 
 void dbr_stream_run_append(struct dbr_stream_work *w)
 {
-    static const char find[] = "SELECT seq FROM main.debros_stream_$ WHERE id = ?1";
+    static const char find[] =
+        "SELECT seq FROM main.debros_stream_$ WHERE id = ?1 AND id <> ''";
     static const char add[] =
         "INSERT INTO main.debros_stream_$(time_ms, topic, id, payload) "
         "VALUES(?1, ?2, ?3, ?4)";

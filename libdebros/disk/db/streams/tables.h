@@ -49,16 +49,19 @@
 
 /* Each $ stands for the name of the stream. In a BEFORE trigger, a rowid that SQLite has
  * yet to choose is -1. The trigger also keeps OR REPLACE from deleting a message. A
- * time in the future would stop the retention of all later messages. */
+ * time in the future would stop the retention of all later messages. An empty id is
+ * none, as readers get it. */
 #define DBR_STREAM_SCHEMA                                                                \
     "CREATE TABLE main.debros_stream_$(" DBR_STREAMS_MARK                                \
     "seq INTEGER PRIMARY KEY CHECK(seq > 0), time_ms INTEGER NOT NULL DEFAULT "          \
     "(" DBR_STREAM_NOW ") "                                                              \
     "CHECK(typeof(time_ms) = 'integer' AND time_ms >= 0), "                              \
-    "topic TEXT NOT NULL DEFAULT '' CHECK(length(CAST(topic AS BLOB)) <= 1024), "        \
-    "id TEXT CHECK(length(CAST(id AS BLOB)) <= 1024), "                                  \
+    "topic TEXT NOT NULL DEFAULT '' CHECK(length(CAST(topic AS BLOB)) <= 1024) "         \
+    "CHECK(NOT instr(CAST(topic AS BLOB), x'00')), "                                     \
+    "id TEXT CHECK(length(CAST(id AS BLOB)) <= 1024) "                                   \
+    "CHECK(NOT instr(CAST(id AS BLOB), x'00')), "                                        \
     "payload TEXT NOT NULL CHECK(length(CAST(payload AS BLOB)) <= 1048576));"            \
-    "CREATE UNIQUE INDEX main.debros_ids_$ ON debros_stream_$(id) WHERE id IS NOT NULL;" \
+    "CREATE UNIQUE INDEX main.debros_ids_$ ON debros_stream_$(id) WHERE id <> '';"       \
     "CREATE TRIGGER main.debros_append_$ BEFORE INSERT ON debros_stream_$ "              \
     "WHEN NEW.seq <> -1 OR NEW.id IS NOT NULL OR NEW.time_ms <> " DBR_STREAM_NOW         \
     " BEGIN " DBR_STREAMS_MARK                                                           \
@@ -66,6 +69,6 @@
     "WHERE NEW.time_ms <> " DBR_STREAM_NOW "; "                                          \
     "SELECT RAISE(ABORT, 'a message gets the next number: leave out seq') "              \
     "WHERE NEW.seq NOT IN (-1, (SELECT ifnull(max(seq), 0) + 1 FROM debros_stream_$)); " \
-    "SELECT RAISE(IGNORE) FROM debros_stream_$ WHERE id = NEW.id; END"
+    "SELECT RAISE(IGNORE) FROM debros_stream_$ WHERE id = NEW.id AND id <> ''; END"
 
 #endif
