@@ -49,7 +49,7 @@ static void each_call_needs_its_role(void **state)
         const char *roles; /* their first letters */
     } calls[] = {{"@stream.read s 0 1 1", "rwa"},
                  {"@stream.list -", "rwa"},
-                 {"@stream.look s c", "rwa"},
+                 {"@stream.look s c", "wa"},
                  {"@stream.taken s c 7 1 1", "rwa"},
                  {"@stream.append s t - x\n@stream.append s t - y", "pwa"},
                  {"@stream.append s t - x\nSELECT 1", "wa"},
