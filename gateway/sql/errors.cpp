@@ -36,6 +36,8 @@ int sqlite_code(const Error &error)
         return sqlite_range;
     case DEBROS_REASON_TRANSACTION_TOO_LARGE:
         return sqlite_toobig;
+    case DEBROS_REASON_STALE_RECEIPT: // clients run a transaction again after SQLITE_BUSY
+        return sqlite_constraint;
     default:
         break;
     }

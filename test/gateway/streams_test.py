@@ -59,6 +59,13 @@ class Streams(GatewayCase):
         printed = [{"event": "message", **event.data} for event in (first, second)]
         self.assertEqual(self.stream("read"), printed)
 
+    def test_a_stale_receipt_is_no_lock(self) -> None:
+        ack = "INSERT INTO debros_ack VALUES ('1-1-1')"
+        requests = [{"type": "execute", "stmt": {"sql": ack}}, {"type": "close"}]
+        answer = self.request("POST", "/v2/pipeline", {"requests": requests})
+        self.assertEqual(answer.json["results"][0]["error"]["code"], "SQLITE_CONSTRAINT")
+        self.assertNotIn("locked", answer.text)
+
     def test_gap_resync_and_closed(self) -> None:
         for payload in "abcd":
             self.post("", payload)
