@@ -74,6 +74,9 @@ static int check(const struct dbr_access *access, struct dbr_pending *p,
     if (p->is_query && dbr_command_is(t->statements, DBR_CMD_ARCHIVE)) {
         return dbr_archiver_check(access, &t->caller, why);
     }
+    if (p->is_query && dbr_command_is(t->statements, DBR_CMD_STREAM_LOOK)) {
+        return dbr_access_check(access, &t->caller, DBR_RIGHT_WRITE, name, "a take", why);
+    }
     if (p->is_query) {
         return dbr_access_check(access, &t->caller, DBR_RIGHT_READ, name, "a read", why);
     }
