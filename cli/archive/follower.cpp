@@ -95,7 +95,8 @@ void Follower::load_sums(const Store &store)
 
 Source::Round Follower::fetch(Source &source) const
 {
-    Source::Round round = source.log(group_, newest_ ? newest_->last : start_);
+    Source::Round round =
+        source.log(group_, newest_ ? newest_->last : began_after_.value_or(start_));
     uint64_t stored = newest_ ? newest_->last : 0;
     if (round.first <= stored || round.last + 1 < round.first ||
         round.last >= max_index) {
@@ -119,7 +120,9 @@ Follower::Outcome Follower::round(Source &source, const Store &store, int64_t un
     }
     load_sums(store);
     bool is_empty = tracker_.rows.empty();
-    LogName before = newest_.value_or(LogName{group_, round.first, round.first - 1});
+    uint64_t after = began_after_.value_or(round.first - 1);
+    began_after_ = after;
+    LogName before = newest_.value_or(LogName{group_, after + 1, after});
     if (round.first > before.last + 1) {
         LogName skip{group_,         before.last + 1,  round.first - 1,
                      before.time_ms, settings_.writer, true};

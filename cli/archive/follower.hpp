@@ -52,6 +52,8 @@ class Follower
     uint32_t group_;
     Settings settings_;
     uint64_t start_;
+    // Where its first round has begun. That object can be stored despite an error.
+    std::optional<uint64_t> began_after_;
     Tracker tracker_;
     bool is_loaded_ = false; // The rows are those after `newest_`.
     std::optional<LogName> newest_;

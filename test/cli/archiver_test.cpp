@@ -92,7 +92,9 @@ struct World {
     void check_offers()
     {
         Timeline timeline(store);
-        assert_true(timeline.faults().empty());
+        for (const BadObject &fault : timeline.faults()) {
+            throw std::runtime_error(fault.what());
+        }
         list_histories(bucket, [&](const History &history) {
             for (const std::string &name : timeline.missing(history)) {
                 throw std::runtime_error("it misses " + name);
@@ -265,6 +267,16 @@ static void an_heir_takes_the_place_of_a_lost_group(void **)
     assert_int_equal(w.spans("shop").size(), 2);
     w.check_offers();
     w.check_now("shop");
+}
+
+static void a_lost_answer_to_the_first_put_leaves_no_hole(void **)
+{
+    World w;
+    w.bucket.fails = [&] { return !w.bucket.names("log/").empty(); };
+    w.pass(1);
+    w.bucket.fails = [] { return false; };
+    w.pass(2, "shop");
+    assert_true(list_logs(w.bucket)[0].holes.empty());
 }
 
 static void a_set_with_a_wrong_sum_becomes_a_base(void **)
@@ -513,6 +525,7 @@ int main()
         cmocka_unit_test(idle_namespaces_cost_nothing_and_hold_no_log),
         cmocka_unit_test(a_move_is_no_gap_and_its_source_goes_later),
         cmocka_unit_test(an_heir_takes_the_place_of_a_lost_group),
+        cmocka_unit_test(a_lost_answer_to_the_first_put_leaves_no_hole),
         cmocka_unit_test(a_set_with_a_wrong_sum_becomes_a_base),
         cmocka_unit_test(each_lost_object_is_made_up_for),
         cmocka_unit_test(retention_keeps_the_time_and_a_day_more),
