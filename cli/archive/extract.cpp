@@ -4,14 +4,11 @@
 #include "db/backup/source.h"
 #include "db/functions/supplied.h"
 #include "files.hpp"
-#include "options.hpp"
 
 #include <cerrno>
 #include <cstdio>
 
-#include <dirent.h>
 #include <fcntl.h>
-#include <unistd.h>
 
 extern "C" {
 #include "db/backup/keys.h"
@@ -24,12 +21,6 @@ namespace cli::archive
 {
 namespace
 {
-
-std::string temporary_prefix()
-{
-    std::string parent = environment("TMPDIR");
-    return (parent.empty() ? "/tmp" : parent) + "/debros-";
-}
 
 std::string partition_name(const std::string &ns, uint32_t number)
 {
@@ -80,35 +71,6 @@ class KeyMerge
 } // namespace
 
 // ---- Files ---------------------------------------------------------------------------
-
-WorkFolder::WorkFolder() : WorkFolder(temporary_prefix())
-{
-}
-
-// With "./", SQLite cannot take a path for a URI.
-WorkFolder::WorkFolder(const std::string &prefix)
-    : path_((prefix[0] == '/' ? "" : "./") + prefix + "XXXXXX")
-{
-    if (::mkdtemp(path_.data()) == nullptr) {
-        throw_errno("cannot create a folder in", path_.substr(0, path_.rfind('/') + 1));
-    }
-}
-
-WorkFolder::~WorkFolder()
-{
-    if (DIR *folder = ::opendir(path_.c_str())) {
-        while (const dirent *entry = ::readdir(folder)) {
-            ::unlinkat(::dirfd(folder), entry->d_name, 0);
-        }
-        ::closedir(folder);
-    }
-    ::rmdir(path_.c_str());
-}
-
-std::string WorkFolder::new_path()
-{
-    return path_ + "/" + std::to_string(++n_files_) + ".db";
-}
 
 void publish_file(const std::string &from, const std::string &to, bool replace)
 {

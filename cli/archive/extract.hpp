@@ -2,26 +2,10 @@
 #pragma once
 #include "archive/replay.hpp"
 #include "archive/system_tables.hpp"
+#include "archive/work_folder.hpp"
 
 namespace cli::archive
 {
-
-// A new folder that only this user can open. It goes with all its files.
-class WorkFolder
-{
-  public:
-    WorkFolder();                                   // in TMPDIR
-    explicit WorkFolder(const std::string &prefix); // of its path
-    ~WorkFolder();
-    WorkFolder(const WorkFolder &) = delete;
-    WorkFolder &operator=(const WorkFolder &) = delete;
-
-    std::string new_path();
-
-  private:
-    std::string path_;
-    uint64_t n_files_ = 0;
-};
 
 // The namespace, and then its partitions.
 std::vector<std::string> databases_of(const std::string &ns, uint32_t partitions);

@@ -6,7 +6,6 @@
 #include "files.hpp"
 #include "output/output.hpp"
 #include "output/progress.hpp"
-#include "process/signals.hpp"
 #include "restore_warning.hpp"
 #include "session.hpp"
 
@@ -31,9 +30,7 @@ class Reader
     {
         pace.tell = [this](const std::string &what, uint64_t done, uint64_t total) {
             show(what, done, total);
-            end_if_interrupted();
         };
-        note_interrupt(); // The temporary files have to be removed.
     }
     void show(const std::string &what, uint64_t done, uint64_t total)
     {
@@ -51,13 +48,6 @@ class Reader
         hide();
         if (!text.empty()) {
             std::cerr << "debros: warning: " << text << "\n";
-        }
-    }
-    void end_if_interrupted() const
-    {
-        if (interrupted()) {
-            bucket->cancel();
-            throw Failure(exit_interrupted, "interrupted");
         }
     }
 
@@ -118,6 +108,7 @@ int status(const Args &args)
 {
     Format format = parse_format(args.format);
     archive::Moment until = moment_of(args, "--until");
+    archive::remove_work_folders_on_signal();
     Reader reader(args);
     archive::Timeline &timeline = reader.timeline;
     std::map<std::string, archive::Spans> all;
@@ -169,6 +160,7 @@ int status(const Args &args)
 int verify(const Args &args)
 {
     Format format = parse_format(args.format);
+    archive::remove_work_folders_on_signal();
     Reader reader(args);
     archive::Verdict verdict = archive::verify(reader.timeline, reader.pace);
     reader.hide();
@@ -209,11 +201,11 @@ int extract(const Args &args)
         throw Failure(exit_conflict,
                       args.file + " exists: use another name, or --replace");
     }
+    archive::remove_work_folders_on_signal();
     Reader reader(args);
     archive::WorkFolder folder(args.file + ".unfinished-");
     archive::Extracted file =
         archive::Extractor(reader.timeline, folder, reader.pace).extract(args.of, at);
-    reader.end_if_interrupted();
     archive::publish_file(file.path, args.file, args.replace);
     reader.warn(archive::warning_of(file));
     report_done(format, "wrote " + args.file + ": " + state_text(file),
@@ -250,14 +242,9 @@ debros::BackupResult send_file(debros::Node &node, Reader &reader, const Args &a
     }
     backup.progress = [&](uint64_t bytes, uint64_t total) {
         reader.show("restoring " + backup.ns, bytes, total);
-        return !interrupted();
+        return true;
     };
-    try {
-        return node.restore(backup);
-    } catch (const debros::Error &) {
-        reader.end_if_interrupted();
-        throw;
-    }
+    return node.restore(backup);
 }
 
 Command add_reader(Command parent, const char *name, const char *about, Args &args)
@@ -292,6 +279,7 @@ int restore(const Args &args,
     Format format = parse_format(args.format);
     check_restore(args);
     archive::Moment at = moment_of(args);
+    archive::remove_work_folders_on_signal();
     Session session(args);
     Reader reader(args);
     Sheet sheet{{"namespace", "of", "time", "archived_index", "log_index", "bytes"}, {}};

@@ -2,18 +2,21 @@
 
 import json
 import os
+import pty
 import re
 import shutil
+import signal
 import sqlite3
+import termios
 import time
 import unittest
 from contextlib import closing
 from datetime import UTC, datetime
 from pathlib import Path
-from subprocess import CompletedProcess
+from subprocess import CompletedProcess, Popen
 from typing import Any
 
-from harness import FolderCase, Process, run
+from harness import DEBROS, FolderCase, Process, environment, run
 
 STATE = "SELECT count(*) || '/' || total(length(item)) AS state FROM orders"
 SESSIONS = {f"users/{i}": f"name {i}" for i in range(8)}
@@ -235,6 +238,42 @@ class Restore(FolderCase):
         self.assertEqual(
             (self.state(done), os.stat(self.file).st_mode & 0o77), (self.newest, 0)
         )
+
+    def held_extract(self, *before: str) -> tuple[Popen[bytes], int, int]:
+        """It has decrypted pages, and waits to show its progress on a stopped terminal."""
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        self.addCleanup(os.close, theirs)
+        termios.tcflow(theirs, termios.TCOOFF)
+        self.file.unlink(missing_ok=True)
+        words = ("archive", "extract", self.bucket, self.file, *self.key, "--of", "shop")
+        child = Popen([*before, DEBROS, *map(str, words)], stderr=theirs, env=environment())
+        self.addCleanup(child.kill)
+        end = time.monotonic() + 60
+        while not any(p.stat().st_size for p in self.root.glob("out.db.*/*")):
+            self.assertLess(time.monotonic(), end)
+            time.sleep(0.01)
+        return child, ours, theirs
+
+    def test_a_signal_leaves_no_decrypted_file(self) -> None:
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            self.addCleanup(signal.signal, number, signal.signal(number, signal.SIG_DFL))
+            child, _, theirs = self.held_extract()
+            child.send_signal(number)
+            end = time.monotonic() + 20
+            while any(self.root.glob("out.db*")):
+                self.assertLess(time.monotonic(), end, number)
+                time.sleep(0.01)
+            termios.tcflow(theirs, termios.TCOON)
+            self.assertEqual(child.wait(60), 130 if number == signal.SIGINT else -number)
+
+    def test_progress_goes_on_after_an_ignored_hangup(self) -> None:
+        child, ours, theirs = self.held_extract("sh", "-c", 'trap "" HUP; exec "$@"', "sh")
+        child.send_signal(signal.SIGHUP)
+        termios.tcflow(theirs, termios.TCOON)
+        self.assertEqual(child.wait(60), 0)
+        with open(ours, "rb", closefd=False) as screen:
+            self.assertRegex(screen.readline(), rb"pages of shop \[.*%.*\r\x1b\[Kwrote ")
 
     def test_wrong_words_are_refused(self) -> None:
         for words in (
