@@ -237,14 +237,17 @@ void Extractor::extract_all(const std::vector<Plans> &all,
     });
 }
 
-Extracted Extractor::extract(const std::string &ns, Moment at)
+Plans Extractor::plan(const std::string &ns, Moment at)
 {
     Plans plans = plan(ns, 0, at);
-    if (uint32_t partitions = count_partitions(plans.front())) {
-        plans = plan(ns, partitions, at);
-    }
+    uint32_t partitions = count_partitions(plans.front());
+    return partitions != 0 ? plan(ns, partitions, at) : plans;
+}
+
+Extracted Extractor::extract(const std::string &ns, Moment at)
+{
     Extracted made;
-    extract_all({plans}, [&](const Extracted &one) { made = one; });
+    extract_all({plan(ns, at)}, [&](const Extracted &one) { made = one; });
     if (made.error) {
         throw BrokenRoute(*made.error);
     }

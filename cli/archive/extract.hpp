@@ -29,6 +29,7 @@ class Extractor
     // These throw as Timeline::plan() does.
     SystemTables system_tables(Moment at);
     Plans plan(const std::string &ns, uint32_t partitions, Moment at);
+    Plans plan(const std::string &ns, Moment at); // It counts the partitions.
     Extracted extract(const std::string &ns, Moment at);
 
     // `use` should remove the file.

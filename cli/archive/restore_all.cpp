@@ -15,8 +15,8 @@ namespace
 constexpr uint64_t largest_max_size = uint64_t{16} << 40;
 constexpr size_t max_grants_in_flight = 16;
 
-// The keys are `source`, `moment`, `group/NUMBER` with the new number, and `ns/NAME` with
-// "begun", "filled" or "done".
+// The keys are `cluster`, `option` and `moment` of the first run; `has_tried_all`;
+// `group/NUMBER` with the new number; and `ns/NAME` with "begun", "filled" or "done".
 class RestoreJournal
 {
   public:
@@ -65,7 +65,9 @@ class ClusterRestore
 
     Content content_of(const std::string &ns);
     void refuse_content();
+    void resume(const std::string &option);
     void begin();
+    void set(const std::string &ns, const std::string &setting, uint64_t value);
     void attempt(const std::string &ns, const std::function<void()> &step);
     Plans plan(const std::string &ns, const Scope &scope);
     void create(const std::string &ns, const Scope &scope);
@@ -77,7 +79,8 @@ class ClusterRestore
     Timeline &timeline_;
     const Pace &pace_;
     const RestoreAll &how_;
-    Moment at_;
+    Moment at_; // of the first run
+    bool has_other_moment_ = false;
     WorkFolder folder_;
     Extractor extractor_;
     RestoreJournal journal_;
@@ -126,6 +129,34 @@ void ClusterRestore::refuse_content()
     }
 }
 
+void ClusterRestore::resume(const std::string &option)
+{
+    has_other_moment_ = journal_.get("option") != option;
+    if (journal_.get("cluster") != timeline_.store().cluster_id() ||
+        (has_other_moment_ && journal_.get("has_tried_all").empty())) {
+        throw Failure(exit_conflict,
+                      "a restore of the cluster " + journal_.get("cluster") + " " +
+                          journal_.get("option") +
+                          " is not finished: run that again, or use a new cluster");
+    }
+    at_ = read_moment(journal_.get("moment"), 0); // An age would mean a later one now.
+}
+
+// A cluster of another version may not know it.
+void ClusterRestore::set(const std::string &ns, const std::string &setting,
+                         uint64_t value)
+{
+    try {
+        node_.set_namespace(ns, setting, value).get();
+    } catch (const debros::Error &error) {
+        if (error.err() != DEBROS_EINVAL) {
+            throw;
+        }
+        how_.warn(setting + "=" + std::to_string(value) + " of " + ns +
+                  " is not restored: " + describe(error));
+    }
+}
+
 // It changes nothing unless all namespaces are free.
 void ClusterRestore::begin()
 {
@@ -134,16 +165,10 @@ void ClusterRestore::begin()
     if (present_.count(journal_namespace) != 0) {
         journal_.load();
     }
-    std::string source = "the cluster " + timeline_.store().cluster_id() +
-                         (at_ ? " with --at " + how_.at_text : " without --at");
-    std::string earlier = journal_.get("source");
-    if (!earlier.empty() && earlier != source) {
-        throw Failure(exit_conflict,
-                      "a restore of " + earlier +
-                          " is not finished: run that again, or use a new cluster");
-    }
-    if (!earlier.empty() && at_) {
-        at_ = std::stoll(journal_.get("moment")); // An age would mean a later one now.
+    std::string option = at_ ? "with --at " + how_.at_text : "without --at";
+    bool is_first_run = journal_.get("cluster").empty();
+    if (!is_first_run) {
+        resume(option);
     }
     tables_ = extractor_.system_tables(at_);
     tables_.scopes.erase(journal_namespace);
@@ -151,15 +176,16 @@ void ClusterRestore::begin()
     if (present_.count(journal_namespace) == 0) {
         node_.create_namespace(journal_namespace, 0).get();
     }
-    if (earlier.empty()) {
+    if (is_first_run) {
         for (const auto &[setting, value] : tables_.scopes["*"].settings) {
-            node_.set_namespace("*", setting, value).get();
+            set("*", setting, value);
         }
         if (!tables_.leader_zone.empty()) {
             node_.set_leader_zone(tables_.leader_zone).get();
         }
-        journal_.put("moment", std::to_string(at_.value_or(0)));
-        journal_.put("source", source);
+        journal_.put("moment", at_ ? moment_text(*at_) : "newest");
+        journal_.put("option", option);
+        journal_.put("cluster", timeline_.store().cluster_id());
     }
 }
 
@@ -184,14 +210,30 @@ void ClusterRestore::attempt(const std::string &ns, const std::function<void()> 
     }
 }
 
+// Also a moment whose objects are missing, so that its restore names them.
+Moment last_moment_of(Timeline &timeline, const std::string &ns, int64_t until_ms)
+{
+    Moment last;
+    for (const Route &route :
+         timeline.routes(list_history(timeline.store().bucket(), ns))) {
+        if (route.set.time_ms <= until_ms && route.until_ms >= timeline.horizon_ms()) {
+            last = std::max(last.value_or(0), std::min(route.until_ms, until_ms));
+        }
+    }
+    return last;
+}
+
 // A dropped namespace does not change, so its last state before the moment counts.
 Plans ClusterRestore::plan(const std::string &ns, const Scope &scope)
 {
+    if (has_other_moment_) {
+        return extractor_.plan(ns, how_.at);
+    }
     Plans plans;
     for (const std::string &name : databases_of(ns, scope.partitions)) {
         Moment at = at_;
         if (scope.is_dropped) {
-            at = timeline_.last_moment_before(name, at_.value_or(max_time_ms) + 1);
+            at = last_moment_of(timeline_, name, at_.value_or(max_time_ms));
             if (!at) {
                 how_.warn(ns + " was dropped, and the archive has no state of it");
                 return {};
@@ -273,11 +315,9 @@ void ClusterRestore::grant(const std::string &ns, const Scope &scope)
 // After the data: applications see no half of it, and no limit refuses it.
 void ClusterRestore::settle(const std::string &ns, const Scope &scope)
 {
-    auto set = [&](const std::string &setting, uint64_t value) {
+    auto capped = [&](const std::string &setting, uint64_t value) {
         auto ceiling = scope.settings.find(setting + ".ceiling");
-        value =
-            ceiling == scope.settings.end() ? value : std::min(value, ceiling->second);
-        node_.set_namespace(ns, setting, value).get();
+        return ceiling == scope.settings.end() ? value : std::min(value, ceiling->second);
     };
     // A key must not write before `read_only`, but `max_grants` can be below their count.
     for (bool is_after_grants : {false, true}) {
@@ -286,7 +326,7 @@ void ClusterRestore::settle(const std::string &ns, const Scope &scope)
         }
         for (const auto &[setting, value] : scope.settings) {
             if (ns != "*" && (setting.rfind("max_grants", 0) == 0) == is_after_grants) {
-                set(setting, value);
+                set(ns, setting, capped(setting, value));
             }
         }
     }
@@ -329,9 +369,10 @@ void ClusterRestore::run()
         }
     }
     if (n_failed_ != 0) {
+        journal_.put("has_tried_all", "yes");
         throw Failure(exit_, "all is restored except " + plural(n_failed_, "namespace") +
-                                 ": run the same command again, or give up with `debros "
-                                 "ns drop " +
+                                 ": run the command again for the rest, if necessary "
+                                 "with another --at, or give up with `debros ns drop " +
                                  journal_namespace + " --now`");
     }
     node_.drop_namespace(journal_namespace, true).get();

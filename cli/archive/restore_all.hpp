@@ -3,6 +3,7 @@
 //
 // Until all is done, the cluster has a journal: the keys of one more namespace. So the
 // next run takes the same moment, and erases only what an earlier one has half filled.
+// After a run has tried all namespaces, those that have failed can take another moment.
 #pragma once
 #include "archive/extract.hpp"
 

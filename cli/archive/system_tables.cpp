@@ -10,11 +10,11 @@ namespace cli::archive
 namespace
 {
 
-// The other rows are states of the lost cluster, such as a move or its last backup.
-bool is_set_by_users(const std::string &setting)
+// States of the lost cluster. Each other row is a setting, also one of a later version.
+bool is_state(const std::string &setting)
 {
-    return setting.rfind("max_", 0) == 0 || setting == "backup" ||
-           setting == "read_only" || setting == "rqlite_no_foreign_keys";
+    return setting == "erasing" || setting == "last_backup" || setting == "moves_to" ||
+           setting == "moving" || setting == "moved";
 }
 
 // The value is "ROLES SINCE BY NOTE". Each role can end with "@TIME".
@@ -46,7 +46,7 @@ void read_archived_settings(SystemTables &out, Database &db)
             scope.has_data = scope.is_dropped = true;
         } else if (setting == "partitions") {
             scope.partitions = static_cast<uint32_t>(row.integer(2));
-        } else if (is_set_by_users(setting)) {
+        } else if (!is_state(setting)) {
             scope.settings[setting] = static_cast<uint64_t>(row.integer(2));
         }
     }
@@ -54,7 +54,7 @@ void read_archived_settings(SystemTables &out, Database &db)
         std::string what = row.text(0);
         if (what == "leader_zone") {
             out.leader_zone = row.text(1);
-        } else if (what == "groups" || what == "replace_after") {
+        } else if (what.find(':') == std::string::npos) { // of no group or replica
             out.scopes["*"].settings[what] = static_cast<uint64_t>(row.integer(1));
         }
     }

@@ -1,7 +1,9 @@
 // Archives with one page, in states that a real cluster seldom gives.
 #include "archive/extract.hpp"
 #include "archive/fetch.hpp"
+#include "cluster/schema.h"
 #include "files.hpp"
+#include "sqlite.hpp"
 
 #include "cmocka.hpp"
 
@@ -182,6 +184,23 @@ static void retention_breaks_no_running_restore(void **)
     assert_int_equal(replay(timeline, plan, m.folder.new_path()).index, 51);
 }
 
+static void an_unknown_setting_is_kept(void **)
+{
+    WorkFolder folder;
+    std::string path = folder.new_path();
+    auto db = cli::Database::temporary();
+    db.run("CREATE TABLE namespaces(name); CREATE TABLE cluster(key, value)");
+    for (std::string key :
+         {KEY_SETTING("'n'", "novel"), KEY_SETTING("'n'", "moving"), KEY_PINNED("1")}) {
+        db.run("INSERT INTO cluster VALUES(" + key + ", 7)");
+    }
+    db.run("VACUUM INTO '" + path + "'");
+    SystemTables tables = read_system_tables(path);
+    assert_int_equal(tables.scopes["n"].settings.size(), 1);
+    assert_int_equal(tables.scopes["n"].settings["novel"], 7);
+    assert_true(tables.scopes["*"].settings.empty());
+}
+
 static void objects_and_errors_keep_their_order(void **)
 {
     size_t n_taken = 0;
@@ -208,6 +227,7 @@ int main()
         cmocka_unit_test(a_hole_is_no_end),
         cmocka_unit_test(an_idle_namespace_needs_no_old_log),
         cmocka_unit_test(retention_breaks_no_running_restore),
+        cmocka_unit_test(an_unknown_setting_is_kept),
         cmocka_unit_test(objects_and_errors_keep_their_order),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);

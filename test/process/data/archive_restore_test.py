@@ -319,14 +319,30 @@ class Restore(FolderCase):
         part.rename(self.root / "part")
         self.fails(run(*words), 1, str(part.relative_to(self.bucket)), "except 1 namespace")
         (self.root / "part").rename(part)
-        self.fails(run(*words, "--at", self.with_sessions), 6, "not finished")
         # What a killed run leaves. Without the note, it is the work of somebody else.
+        must("kv", "delete", *new, "-n", "restore_is_not_finished", "has_tried_all")
+        self.fails(run(*words, "--at", self.with_sessions), 6, "not finished")
         must("ns", "create", *new, "shop", "--group", "new")
         must("query", *new, "-n", "shop", "CREATE TABLE restore_is_not_finished(since)")
         self.fails(run(*words), 6, "shop is not empty")
         must("kv", "put", *new, "-n", "restore_is_not_finished", "ns/shop", "begun")
         self.assertEqual([row["namespace"] for row in must(*words)], ["shop"])
         self.compare_clusters(new)
+
+    def test_all_at_a_moment_that_one_namespace_lacks(self) -> None:
+        new = self.start("earlier", "--for-restore")
+        words = ("restore", *new, *self.source, "--all", "--at")
+        part = max(self.bucket.glob("pages/dropped/*/00000000"))
+        part.rename(self.root / "part")
+        self.fails(run(*words, self.in_gap), 4, "pages/dropped/", "except 2 namespaces")
+        (self.root / "part").rename(part)
+        done = run(*words, self.in_gap)
+        self.fails(done, 4, "except 1 namespace")
+        (nearest,) = re.findall(r"nearest moment, (\S+)", done.stderr)
+        self.assertEqual([row["namespace"] for row in must(*words, nearest)], ["shop"])
+        (row,) = must("query", *new, "--identity", self.root / "app.key", "-n", "shop", STATE)
+        self.assertEqual(row["state"], [*self.moments.values()][3])
+        self.assertFalse(must("ns", "show", *new, "shop")["read_only"])
 
 
 if __name__ == "__main__":
