@@ -10,6 +10,7 @@ namespace
 
 constexpr size_t max_cached_runs = 64;
 constexpr size_t max_cached_rows = 4 * max_table_rows;
+constexpr int64_t least_early_ms = hour_ms / 4; // Clocks differ, and rounds can be slow.
 
 Spans joined_spans(Spans all)
 {
@@ -263,6 +264,39 @@ int64_t Timeline::logged_until() const
     return until;
 }
 
+std::vector<EarlyEnd> Timeline::early_ends(int64_t time_ms, int64_t interval_ms) const
+{
+    std::vector<EarlyEnd> ends;
+    for (uint32_t group : groups_) {
+        auto log = logs_.find(group);
+        if (time_ms - time_of_end(group) > std::max(3 * interval_ms, least_early_ms)) {
+            ends.push_back({log == logs_.end()
+                                ? log_folder(group) + "*"
+                                : log_pattern(group, log->second.newest().last + 1),
+                            time_of_end(group)});
+        }
+    }
+    return ends;
+}
+
+int64_t Timeline::latest_ms() const
+{
+    int64_t latest = ahead_ms_;
+    for (const auto &[group, log] : logs_) {
+        latest = std::max(latest, log.newest().time_ms);
+    }
+    return latest;
+}
+
+// An older object tells nothing, because the clock may have fallen since.
+void Timeline::note_object(uint32_t group, uint64_t index, int64_t time_ms)
+{
+    auto log = logs_.find(group);
+    if (log == logs_.end() || index > log->second.newest().last) {
+        ahead_ms_ = std::max(ahead_ms_, time_ms);
+    }
+}
+
 std::set<std::string> Timeline::namespaces() const
 {
     std::set<std::string> names{system_namespace};
@@ -373,8 +407,12 @@ const Mark *Timeline::add_leg(Route &route, const History &history, Leg leg)
 
 std::vector<Route> Timeline::routes(const History &history)
 {
+    for (const Mark &mark : history.marks) {
+        note_object(mark.group, mark.index, mark.time_ms);
+    }
     std::vector<Route> all;
     for (const Set &set : history.sets) {
+        note_object(set.name.group, set.name.index, set.name.time_ms);
         if (!set.has_end) {
             continue;
         }

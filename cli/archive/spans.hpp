@@ -61,6 +61,11 @@ class BrokenRoute : public Failure
     Moment good;
 };
 
+struct EarlyEnd {
+    std::string name;
+    int64_t time_ms = 0; // of the last object; 0: there is none
+};
+
 // The archive as it was when this was made. It is for one thread.
 class Timeline
 {
@@ -84,6 +89,11 @@ class Timeline
     bool has_namespace(const std::string &ns) const;
     // All groups have their log up to this time. 0: one has none.
     int64_t logged_until() const;
+    // The missing next object of each log that ends long before `time_ms`. An idle group
+    // gets one every `interval_ms`.
+    std::vector<EarlyEnd> early_ends(int64_t time_ms, int64_t interval_ms) const;
+    // The archiver has worked until then, by the logs and by what routes() has seen.
+    int64_t latest_ms() const;
     // What is wrong with the logs, as far as this class has looked.
     const std::vector<BadObject> &faults() const
     {
@@ -107,6 +117,7 @@ class Timeline
   private:
     void read_heads();
     void find_holes();
+    void note_object(uint32_t group, uint64_t index, int64_t time_ms);
     int64_t time_of_end(uint32_t group) const;
     bool is_gone(uint32_t group) const;
     void pass_holes(Route &route, Leg &leg);
@@ -118,6 +129,7 @@ class Timeline
     const Store &store_;
     Logs logs_;
     int64_t horizon_ms_ = 0;
+    int64_t ahead_ms_ = 0; // of sets and marks that their log has not reached
     std::set<uint32_t> groups_{0};
     std::map<uint32_t, Table> heads_;
     std::vector<BadObject> faults_;

@@ -71,6 +71,10 @@ SystemTables read_system_tables(const std::string &path)
         tables.scopes[name].has_data = true;
     }
     read_archived_settings(tables, db);
+    Cursor note = db.query("SELECT 1000 * " VALUE_OF("'archived_until'"));
+    tables.archived_until_ms = note.next() ? note.integer(0) : 0;
+    note = db.query("SELECT " VALUE_OF("'archive_interval'"));
+    tables.archive_interval_ms = note.next() ? note.integer(0) : 0;
     for (Cursor row = db.query("SELECT name, place FROM " PLACES); row.next();) {
         auto scope = tables.scopes.find(row.text(0));
         if (scope != tables.scopes.end()) {

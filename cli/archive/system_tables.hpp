@@ -28,6 +28,8 @@ struct Scope {
 struct SystemTables {
     std::map<std::string, Scope> scopes;
     std::string leader_zone;
+    int64_t archived_until_ms = 0; // the last note of the archiver; 0: none
+    int64_t archive_interval_ms = 0;
 };
 
 // `path` has the pages of _system.

@@ -208,6 +208,14 @@ void Verifier::check_database(const Rebuild &rebuild)
     sqlite3_close(source.sql);
     if (err != 0) {
         verdict_.faults[ns] = detail.text;
+    } else if (ns == system_namespace) {
+        SystemTables tables = read_system_tables(rebuild.path);
+        for (const EarlyEnd &end :
+             timeline_.early_ends(tables.archived_until_ms, tables.archive_interval_ms)) {
+            if (end.time_ms != 0) { // Else the group can be newer than the note.
+                note(end.name, true);
+            }
+        }
     }
 }
 

@@ -50,6 +50,22 @@ class Reader
             std::cerr << "debros: warning: " << text << "\n";
         }
     }
+    // Nothing names the newest objects of a log. Only later work of the archiver shows
+    // that there should be more. `noted_ms` is what the cluster knows of that.
+    void warn_of_early_ends(int64_t noted_ms = 0)
+    {
+        int64_t latest_ms = std::max(timeline.latest_ms(), noted_ms);
+        if (timeline.early_ends(latest_ms, 0).empty()) {
+            return;
+        }
+        for (const auto &end : timeline.early_ends(latest_ms, idle_interval_ms())) {
+            warn("the archive lacks " + end.name +
+                 (end.time_ms != 0 ? ", so this log ends at " + moment_text(end.time_ms)
+                                   : "") +
+                 ", although the archiver has worked until " + moment_text(latest_ms) +
+                 ": get the newer objects from a copy, or check `debros archive run`");
+        }
+    }
 
     std::unique_ptr<archive::Bucket> bucket;
     archive::Store store;
@@ -57,6 +73,18 @@ class Reader
     archive::Pace pace;
 
   private:
+    int64_t idle_interval_ms()
+    {
+        try {
+            archive::WorkFolder folder;
+            return archive::Extractor(timeline, folder, pace)
+                .system_tables({})
+                .archive_interval_ms;
+        } catch (const Failure &) {
+            return 0; // The command itself may not need _system.
+        }
+    }
+
     std::optional<Progress> bar_;
     std::string what_;
     uint64_t total_ = 0;
@@ -149,6 +177,8 @@ int status(const Args &args)
     for (const std::string &fault : faults) {
         reader.warn(fault);
     }
+    reader.warn_of_early_ends();
+    reader.hide();
     if (until) {
         require_complete(timeline, all, *until);
     }
@@ -163,6 +193,7 @@ int verify(const Args &args)
     archive::remove_work_folders_on_signal();
     Reader reader(args);
     archive::Verdict verdict = archive::verify(reader.timeline, reader.pace);
+    reader.warn_of_early_ends();
     reader.hide();
     Sheet sheet{{"name", "fault"}, {}};
     for (const auto &[name, fault] : verdict.faults) {
@@ -207,6 +238,9 @@ int extract(const Args &args)
     archive::Extracted file =
         archive::Extractor(reader.timeline, folder, reader.pace).extract(args.of, at);
     archive::publish_file(file.path, args.file, args.replace);
+    if (!at) {
+        reader.warn_of_early_ends();
+    }
     reader.warn(archive::warning_of(file));
     report_done(format, "wrote " + args.file + ": " + state_text(file),
                 {{"file", "namespace", "time", "log_index"},
@@ -232,6 +266,18 @@ void check_restore(const Args &args)
     if (!args.all) {
         check_name(args.of);
     }
+}
+
+// 0: the archive is of another cluster, or this key may not ask.
+int64_t archived_until_ms(debros::Node &node, const std::string &cluster_id)
+{
+    auto status = node.status().wait();
+    if (!status || status.value().cluster_id != cluster_id) {
+        return 0;
+    }
+    auto all = node.show_namespace("*").wait();
+    debros::UnixTime until = all ? all.value().archived_until : debros::UnixTime{};
+    return until.time_since_epoch() / std::chrono::milliseconds(1);
 }
 
 debros::BackupResult send_file(debros::Node &node, Reader &reader, const Args &args,
@@ -282,6 +328,8 @@ int restore(const Args &args,
     archive::remove_work_folders_on_signal();
     Session session(args);
     Reader reader(args);
+    int64_t noted_ms =
+        at ? 0 : archived_until_ms(session.node(), reader.store.cluster_id());
     Sheet sheet{{"namespace", "of", "time", "archived_index", "log_index", "bytes"}, {}};
     bool has_warned = false;
     auto send = [&](const archive::Extracted &file) {
@@ -312,6 +360,9 @@ int restore(const Args &args,
             archive::Extractor(reader.timeline, folder, reader.pace).extract(args.of, at);
         prepare(session.node(), file.path);
         send(file);
+    }
+    if (!at) {
+        reader.warn_of_early_ends(noted_ms);
     }
     reader.hide();
     if (format != Format::table) {

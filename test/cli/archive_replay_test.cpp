@@ -184,6 +184,28 @@ static void retention_breaks_no_running_restore(void **)
     assert_int_equal(replay(timeline, plan, m.folder.new_path()).index, 51);
 }
 
+static void later_objects_show_a_lost_end(void **)
+{
+    Made m;
+    auto lost = [&](int64_t interval_ms) {
+        Timeline timeline(m.store);
+        timeline.spans(list_history(*m.bucket, "n"));
+        auto ends = timeline.early_ends(timeline.latest_ms(), interval_ms);
+        return ends.empty() ? "" : ends.front().name;
+    };
+    m.round(11, 11, 20, 11, {change(11, 15, "ab")});
+    m.store.write(Mark{"n", 0, 9, hour_ms}.text(), ""); // The clock has fallen.
+    assert_true(lost(0).empty());
+    for (const std::string &name :
+         {Mark{"n", 0, 40, hour_ms}.text(), SetName{"n", 0, 40, 0, hour_ms, 1}.part(0),
+          LogName{1, 1, 1, hour_ms, 1}.text()}) {
+        m.store.write(name, encode_log({}));
+        assert_true(lost(0) == log_pattern(0, 12));
+        assert_true(lost(hour_ms).empty());
+        m.bucket->remove(name);
+    }
+}
+
 static void an_unknown_setting_is_kept(void **)
 {
     WorkFolder folder;
@@ -227,6 +249,7 @@ int main()
         cmocka_unit_test(a_hole_is_no_end),
         cmocka_unit_test(an_idle_namespace_needs_no_old_log),
         cmocka_unit_test(retention_breaks_no_running_restore),
+        cmocka_unit_test(later_objects_show_a_lost_end),
         cmocka_unit_test(an_unknown_setting_is_kept),
         cmocka_unit_test(objects_and_errors_keep_their_order),
     };

@@ -219,6 +219,21 @@ class Restore(FolderCase):
             shutil.rmtree(folder)
         self.fails(self.extract(of="sessions"), 1, "pages/sessions~00/")
 
+    def test_a_later_report_shows_a_lost_end(self) -> None:
+        def warns(ns: str) -> bool:
+            done = run("restore", *self.old, *self.source, "--of", "shop", "-n", ns)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return "lacks log/00000001/" in done.stderr
+
+        self.assertFalse(warns("whole"))
+        self.addCleanup(must, "ns", "set", *self.old, "*", "archived_until=")
+        must("ns", "set", *self.old, "*", f"archived_until={int(time.time()) + 3600}")
+        self.assertTrue(warns("short"))
+        must("archive", "run", self.bucket, *self.key, *self.old, "--once")
+        done = self.read("verify")
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stdout, r"log/00000001/\S+ +missing")
+
     def test_a_restore_needs_nothing_before_its_base(self) -> None:
         for folder in ("log/00000000", "pages/_system"):
             shutil.rmtree(self.bucket / folder)
