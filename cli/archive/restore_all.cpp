@@ -240,6 +240,13 @@ Plans ClusterRestore::plan(const std::string &ns, const Scope &scope)
             }
         }
         plans.push_back(extractor_.plan(name, 0, at_ ? at : at_).front());
+        // The roles of a new owner must not open the erased data of the one before.
+        if (const Route &route = plans.back().route; !at && route.ending == Route::left) {
+            throw Failure(exit_not_found,
+                          "it has moved or was created again, and the archive has only "
+                          "the state before that, --at " +
+                              moment_text(route.until_ms));
+        }
     }
     return plans;
 }

@@ -344,6 +344,20 @@ class Restore(FolderCase):
         self.assertEqual([row["namespace"] for row in must(*words)], ["shop"])
         self.compare_clusters(new)
 
+    def test_all_gives_no_erased_data_to_a_new_owner(self) -> None:
+        must("ns", "create", *self.old, "erased")
+        self.addCleanup(must, "ns", "drop", *self.old, "erased", "--now", "--yes")
+        sets = {*self.bucket.glob("pages/erased/*")}
+        must("archive", "run", self.bucket, *self.key, *self.old, "--once")
+        # The machines are lost before its first set is stored.
+        (first,) = {*self.bucket.glob("pages/erased/*")} - sets
+        shutil.rmtree(first)
+        for path in self.bucket.glob("log/00000000/*"):
+            if path.name.split("-")[2] >= first.name.split("-")[3] and path.name[:16] > path.name[17:33]:
+                path.unlink()
+        done = run("restore", *self.start("third", "--for-restore"), *self.source, "--all")
+        self.assertIn("erased is not restored", done.stderr)
+
     def test_all_at_a_moment_that_one_namespace_lacks(self) -> None:
         new = self.start("earlier", "--for-restore")
         words = ("restore", *new, *self.source, "--all", "--at")
