@@ -3,7 +3,8 @@
 #include "archive/fetch.hpp"
 #include "cluster/schema.h"
 #include "files.hpp"
-#include "sqlite.hpp"
+
+#include <sqlite3.h>
 
 #include "cmocka.hpp"
 
@@ -210,13 +211,15 @@ static void an_unknown_setting_is_kept(void **)
 {
     WorkFolder folder;
     std::string path = folder.new_path();
-    auto db = cli::Database::temporary();
-    db.run("CREATE TABLE namespaces(name); CREATE TABLE cluster(key, value)");
+    std::string sql = "CREATE TABLE namespaces(name); CREATE TABLE cluster(key, value);";
     for (std::string key :
          {KEY_SETTING("'n'", "novel"), KEY_SETTING("'n'", "moving"), KEY_PINNED("1")}) {
-        db.run("INSERT INTO cluster VALUES(" + key + ", 7)");
+        sql += "INSERT INTO cluster VALUES(" + key + ", 7);";
     }
-    db.run("VACUUM INTO '" + path + "'");
+    sqlite3 *db = nullptr;
+    sqlite3_open(path.c_str(), &db);
+    assert_int_equal(sqlite3_exec(db, sql.c_str(), nullptr, nullptr, nullptr), SQLITE_OK);
+    sqlite3_close(db);
     SystemTables tables = read_system_tables(path);
     assert_int_equal(tables.scopes["n"].settings.size(), 1);
     assert_int_equal(tables.scopes["n"].settings["novel"], 7);

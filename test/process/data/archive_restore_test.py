@@ -353,7 +353,10 @@ class Restore(FolderCase):
         (first,) = {*self.bucket.glob("pages/erased/*")} - sets
         shutil.rmtree(first)
         for path in self.bucket.glob("log/00000000/*"):
-            if path.name.split("-")[2] >= first.name.split("-")[3] and path.name[:16] > path.name[17:33]:
+            if (
+                path.name.split("-")[2] >= first.name.split("-")[3]
+                and path.name[:16] > path.name[17:33]
+            ):
                 path.unlink()
         done = run("restore", *self.start("third", "--for-restore"), *self.source, "--all")
         self.assertIn("erased is not restored", done.stderr)
