@@ -1,7 +1,10 @@
 // Archives with one page, in states that a real cluster seldom gives.
 #include "archive/extract.hpp"
 #include "archive/fetch.hpp"
+#include "cluster/schema.h"
 #include "files.hpp"
+
+#include <sqlite3.h>
 
 #include "cmocka.hpp"
 
@@ -182,6 +185,47 @@ static void retention_breaks_no_running_restore(void **)
     assert_int_equal(replay(timeline, plan, m.folder.new_path()).index, 51);
 }
 
+static void later_objects_show_a_lost_end(void **)
+{
+    Made m;
+    auto lost = [&](int64_t interval_ms) {
+        Timeline timeline(m.store);
+        timeline.spans(list_history(*m.bucket, "n"));
+        auto ends = timeline.early_ends(timeline.latest_ms(), interval_ms);
+        return ends.empty() ? "" : ends.front().name;
+    };
+    m.round(11, 11, 20, 11, {change(11, 15, "ab")});
+    m.store.write(Mark{"n", 0, 9, hour_ms}.text(), ""); // The clock has fallen.
+    assert_true(lost(0).empty());
+    for (const std::string &name :
+         {Mark{"n", 0, 40, hour_ms}.text(), SetName{"n", 0, 40, 0, hour_ms, 1}.part(0),
+          LogName{1, 1, 1, hour_ms, 1}.text()}) {
+        m.store.write(name, encode_log({}));
+        assert_true(lost(0) == log_pattern(0, 12));
+        assert_true(lost(hour_ms).empty());
+        m.bucket->remove(name);
+    }
+}
+
+static void an_unknown_setting_is_kept(void **)
+{
+    WorkFolder folder;
+    std::string path = folder.new_path();
+    std::string sql = "CREATE TABLE namespaces(name); CREATE TABLE cluster(key, value);";
+    for (std::string key :
+         {KEY_SETTING("'n'", "novel"), KEY_SETTING("'n'", "moving"), KEY_PINNED("1")}) {
+        sql += "INSERT INTO cluster VALUES(" + key + ", 7);";
+    }
+    sqlite3 *db = nullptr;
+    sqlite3_open(path.c_str(), &db);
+    assert_int_equal(sqlite3_exec(db, sql.c_str(), nullptr, nullptr, nullptr), SQLITE_OK);
+    sqlite3_close(db);
+    SystemTables tables = read_system_tables(path);
+    assert_int_equal(tables.scopes["n"].settings.size(), 1);
+    assert_int_equal(tables.scopes["n"].settings["novel"], 7);
+    assert_true(tables.scopes["*"].settings.empty());
+}
+
 static void objects_and_errors_keep_their_order(void **)
 {
     size_t n_taken = 0;
@@ -208,6 +252,8 @@ int main()
         cmocka_unit_test(a_hole_is_no_end),
         cmocka_unit_test(an_idle_namespace_needs_no_old_log),
         cmocka_unit_test(retention_breaks_no_running_restore),
+        cmocka_unit_test(later_objects_show_a_lost_end),
+        cmocka_unit_test(an_unknown_setting_is_kept),
         cmocka_unit_test(objects_and_errors_keep_their_order),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);

@@ -2,18 +2,21 @@
 
 import json
 import os
+import pty
 import re
 import shutil
+import signal
 import sqlite3
+import termios
 import time
 import unittest
 from contextlib import closing
 from datetime import UTC, datetime
 from pathlib import Path
-from subprocess import CompletedProcess
+from subprocess import CompletedProcess, Popen
 from typing import Any
 
-from harness import FolderCase, Process, run
+from harness import DEBROS, FolderCase, Process, environment, run
 
 STATE = "SELECT count(*) || '/' || total(length(item)) AS state FROM orders"
 SESSIONS = {f"users/{i}": f"name {i}" for i in range(8)}
@@ -216,6 +219,21 @@ class Restore(FolderCase):
             shutil.rmtree(folder)
         self.fails(self.extract(of="sessions"), 1, "pages/sessions~00/")
 
+    def test_a_later_report_shows_a_lost_end(self) -> None:
+        def warns(ns: str) -> bool:
+            done = run("restore", *self.old, *self.source, "--of", "shop", "-n", ns)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return "lacks log/00000001/" in done.stderr
+
+        self.assertFalse(warns("whole"))
+        self.addCleanup(must, "ns", "set", *self.old, "*", "archived_until=")
+        must("ns", "set", *self.old, "*", f"archived_until={int(time.time()) + 3600}")
+        self.assertTrue(warns("short"))
+        must("archive", "run", self.bucket, *self.key, *self.old, "--once")
+        done = self.read("verify")
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stdout, r"log/00000001/\S+ +missing")
+
     def test_a_restore_needs_nothing_before_its_base(self) -> None:
         for folder in ("log/00000000", "pages/_system"):
             shutil.rmtree(self.bucket / folder)
@@ -235,6 +253,42 @@ class Restore(FolderCase):
         self.assertEqual(
             (self.state(done), os.stat(self.file).st_mode & 0o77), (self.newest, 0)
         )
+
+    def held_extract(self, *before: str) -> tuple[Popen[bytes], int, int]:
+        """It has decrypted pages, and waits to show its progress on a stopped terminal."""
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        self.addCleanup(os.close, theirs)
+        termios.tcflow(theirs, termios.TCOOFF)
+        self.file.unlink(missing_ok=True)
+        words = ("archive", "extract", self.bucket, self.file, *self.key, "--of", "shop")
+        child = Popen([*before, DEBROS, *map(str, words)], stderr=theirs, env=environment())
+        self.addCleanup(child.kill)
+        end = time.monotonic() + 60
+        while not any(p.stat().st_size for p in self.root.glob("out.db.*/*")):
+            self.assertLess(time.monotonic(), end)
+            time.sleep(0.01)
+        return child, ours, theirs
+
+    def test_a_signal_leaves_no_decrypted_file(self) -> None:
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            self.addCleanup(signal.signal, number, signal.signal(number, signal.SIG_DFL))
+            child, _, theirs = self.held_extract()
+            child.send_signal(number)
+            end = time.monotonic() + 20
+            while any(self.root.glob("out.db*")):
+                self.assertLess(time.monotonic(), end, number)
+                time.sleep(0.01)
+            termios.tcflow(theirs, termios.TCOON)
+            self.assertEqual(child.wait(60), 130 if number == signal.SIGINT else -number)
+
+    def test_progress_goes_on_after_an_ignored_hangup(self) -> None:
+        child, ours, theirs = self.held_extract("sh", "-c", 'trap "" HUP; exec "$@"', "sh")
+        child.send_signal(signal.SIGHUP)
+        termios.tcflow(theirs, termios.TCOON)
+        self.assertEqual(child.wait(60), 0)
+        with open(ours, "rb", closefd=False) as screen:
+            self.assertRegex(screen.readline(), rb"pages of shop \[.*%.*\r\x1b\[Kwrote ")
 
     def test_wrong_words_are_refused(self) -> None:
         for words in (
@@ -280,14 +334,47 @@ class Restore(FolderCase):
         part.rename(self.root / "part")
         self.fails(run(*words), 1, str(part.relative_to(self.bucket)), "except 1 namespace")
         (self.root / "part").rename(part)
-        self.fails(run(*words, "--at", self.with_sessions), 6, "not finished")
         # What a killed run leaves. Without the note, it is the work of somebody else.
+        must("kv", "delete", *new, "-n", "restore_is_not_finished", "has_tried_all")
+        self.fails(run(*words, "--at", self.with_sessions), 6, "not finished")
         must("ns", "create", *new, "shop", "--group", "new")
         must("query", *new, "-n", "shop", "CREATE TABLE restore_is_not_finished(since)")
         self.fails(run(*words), 6, "shop is not empty")
         must("kv", "put", *new, "-n", "restore_is_not_finished", "ns/shop", "begun")
         self.assertEqual([row["namespace"] for row in must(*words)], ["shop"])
         self.compare_clusters(new)
+
+    def test_all_gives_no_erased_data_to_a_new_owner(self) -> None:
+        must("ns", "create", *self.old, "erased")
+        self.addCleanup(must, "ns", "drop", *self.old, "erased", "--now", "--yes")
+        sets = {*self.bucket.glob("pages/erased/*")}
+        must("archive", "run", self.bucket, *self.key, *self.old, "--once")
+        # The machines are lost before its first set is stored.
+        (first,) = {*self.bucket.glob("pages/erased/*")} - sets
+        shutil.rmtree(first)
+        for path in self.bucket.glob("log/00000000/*"):
+            if (
+                path.name.split("-")[2] >= first.name.split("-")[3]
+                and path.name[:16] > path.name[17:33]
+            ):
+                path.unlink()
+        done = run("restore", *self.start("third", "--for-restore"), *self.source, "--all")
+        self.assertIn("erased is not restored", done.stderr)
+
+    def test_all_at_a_moment_that_one_namespace_lacks(self) -> None:
+        new = self.start("earlier", "--for-restore")
+        words = ("restore", *new, *self.source, "--all", "--at")
+        part = max(self.bucket.glob("pages/dropped/*/00000000"))
+        part.rename(self.root / "part")
+        self.fails(run(*words, self.in_gap), 4, "pages/dropped/", "except 2 namespaces")
+        (self.root / "part").rename(part)
+        done = run(*words, self.in_gap)
+        self.fails(done, 4, "except 1 namespace")
+        (nearest,) = re.findall(r"nearest moment, (\S+)", done.stderr)
+        self.assertEqual([row["namespace"] for row in must(*words, nearest)], ["shop"])
+        (row,) = must("query", *new, "--identity", self.root / "app.key", "-n", "shop", STATE)
+        self.assertEqual(row["state"], [*self.moments.values()][3])
+        self.assertFalse(must("ns", "show", *new, "shop")["read_only"])
 
 
 if __name__ == "__main__":
