@@ -71,6 +71,11 @@ std::optional<Time> time_of(const Args &args, const char *flag, Time max = hundr
 
 int create(const Args &args)
 {
+    // In the other settings, 0 means no limit.
+    if (args.time.value == "0") {
+        throw UsageError("--keep 0 is not clear: use forever to keep all messages, or 0s "
+                         "to keep only those that a consumer still needs");
+    }
     debros::StreamSettings settings;
     settings.keep = args.time.value == "forever" ? debros::StreamSettings::forever
                                                  : time_of(args, "--keep");
