@@ -27,7 +27,7 @@ function row({ type, data, time }) {
     return h('div', 'event lost', when, h('span', {}, type === 'resync' ? 'Changes are missing.'
       : body.count ? `Lost: ${plural(body.count, 'message')}.` : 'Messages may be missing.'));
   }
-  const name = oneLine(body.topic ?? readable(bytesOf(body, 'key')));
+  const name = oneLine(body.topic ?? readable(bytesOf(body, type === 'message' ? 'topic' : 'key')));
   const bytes = bytesOf(body, type === 'message' ? 'payload' : 'value');
   const onclick = () => inspect(name || 'Message', toText(bytes) ?? toHexLines(bytes));
   return h('button', { type: 'button', class: 'event', onclick }, when, h('span', 'name', name),
