@@ -122,7 +122,7 @@ class Arrival : public std::enable_shared_from_this<Arrival>
     Plan plan_;
 };
 
-Answer answer_with_code(const Refusal &refusal)
+Answer answer_with_code(const Exchange & /*exchange*/, const Refusal &refusal)
 {
     const Error &error = refusal.error();
     if (dynamic_cast<const Expired *>(&refusal) != nullptr) {

@@ -46,7 +46,7 @@ void Exchange::reply_json(std::string body)
 void Exchange::refuse(const Refusal &refusal)
 {
     bool has_own_form = route_ != nullptr && route_->refusal_answer != nullptr;
-    reply(has_own_form ? route_->refusal_answer(refusal) : answer_of(refusal));
+    reply(has_own_form ? route_->refusal_answer(*this, refusal) : answer_of(refusal));
 }
 
 void Exchange::guard(const std::function<void()> &work)

@@ -25,7 +25,7 @@ struct Route {
     // For clients that do not read the answer to an error, and so spoil their connection.
     bool closes_after_error = false;
     // For a protocol whose refusals have another form than that of answer_of().
-    Answer (*refusal_answer)(const Refusal &) = nullptr;
+    Answer (*refusal_answer)(const Exchange &, const Refusal &) = nullptr;
     // Other members may pass requests on to it. These have no headers, query or token.
     bool takes_forwarded = false;
 };

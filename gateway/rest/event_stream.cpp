@@ -116,14 +116,7 @@ void EventStream::opened(debros_feed feed, const Error &error)
     if (error) {
         throw Refusal(error);
     }
-    begin_answer();
-}
-
-void EventStream::begin_answer()
-{
-    if (std::exchange(has_replied_, true)) {
-        return;
-    }
+    has_replied_ = true;
     plan_comment();
     Answer answer;
     answer.type = "text/event-stream";

@@ -55,8 +55,6 @@ class EventStream : public std::enable_shared_from_this<EventStream>
     virtual void write(std::string &out, const debros_event &event) = 0;
 
     void opened(debros_feed feed, const Error &error);
-    // Sends the status 200, once. After it, an error is the event `closed`.
-    void begin_answer();
     // Adds an event without data, before those of the next feed.
     void announce(const char *name, std::string_view id);
     const Readers &readers() const

@@ -28,8 +28,11 @@ void add_routes(Router &router, Context &context)
     add("POST", "/streams/{stream}/ack", ack_messages);
     add("POST", "/streams/{stream}/retry", retry_messages);
     add("POST", "/streams/{stream}", append_message);
-    add("GET", "/streams/{stream}",
-        [readers](Exchange &exchange) { follow_stream(exchange, readers); });
+    Route follow{"GET", "/streams/{stream}",
+                 [readers](Exchange &exchange) { follow_stream(exchange, readers); },
+                 true, nullptr};
+    follow.refusal_answer = refuse_follower;
+    router.add(std::move(follow));
 }
 
 } // namespace gateway::rest

@@ -32,8 +32,7 @@ class MessageStream final : public EventStream
     MessageStream(Exchange &exchange, std::shared_ptr<Readers> readers,
                   std::string_view last_event_id)
         : EventStream(exchange, std::move(readers)),
-          after_(decode_follow(exchange.target(), last_event_id)),
-          resumes_(!last_event_id.empty())
+          after_(decode_follow(exchange.target(), last_event_id))
     {
     }
 
@@ -50,10 +49,6 @@ class MessageStream final : public EventStream
                 if (!error && !std::exchange(is_ready_, true)) {
                     after_ = done.position;
                     announce("ready", after_);
-                }
-                // After an error status, EventSource would never connect again.
-                if (error && resumes_ && http_status(error) == 503) {
-                    begin_answer();
                 }
                 opened(done.feed, error);
             });
@@ -77,7 +72,6 @@ class MessageStream final : public EventStream
     }
 
     std::string after_; // the position of the last event
-    bool resumes_;
     bool is_ready_ = false;
 };
 
@@ -154,6 +148,21 @@ void follow_stream(Exchange &exchange, const std::shared_ptr<Readers> &readers)
 {
     std::string_view last = exchange.header("Last-Event-ID").value_or("");
     std::make_shared<MessageStream>(exchange, readers, last)->start("");
+}
+
+Answer refuse_follower(const Exchange &exchange, const Refusal &refusal)
+{
+    Answer answer = answer_of(refusal);
+    std::string last(exchange.header("Last-Event-ID").value_or(""));
+    if (answer.status == 503 && !last.empty() &&
+        last.find_first_of("\r\n") == std::string::npos) {
+        answer.status = 200;
+        answer.type = "text/event-stream";
+        // A first event without an id can make a client forget its position.
+        answer.body =
+            "retry: 1000\nid: " + last + "\nevent: closed\ndata: " + answer.body + "\n";
+    }
+    return answer;
 }
 
 void take_messages(Exchange &exchange)

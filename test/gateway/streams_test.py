@@ -134,6 +134,7 @@ class Streams(GatewayCase):
             self.assertEqual(self.request("GET", f"{self.path}?after={after}").status, 400)
         for line in (
             "create --keep 7",
+            "create --keep 0",
             "create --max-messages -1",
             "consumer c --from last",
             "consumer c --drop --attempts 1",
@@ -193,15 +194,20 @@ class Streams(GatewayCase):
 
     @soak
     def test_without_a_leader_a_browser_tries_again(self) -> None:
-        last = {"Last-Event-ID": self.events(node=1).ready.id}
+        self.post("", "m")
+        last = self.events(node=1).ready.id
         for n in (2, 3):
             os.kill(self.cluster.pid(n), signal.SIGSTOP)
             self.addCleanup(os.kill, self.cluster.pid(n), signal.SIGCONT)
         until(lambda: self.request("GET", "/readyz").status == 503)
         self.assertEqual(self.request("GET", self.path).status, 503)
-        answer = self.request("GET", self.path, headers=last)
-        self.assertEqual(answer.status, 200)
-        self.assertRegex(answer.text, r"^retry: 1000\nevent: closed\n")
+        # A member that was cut off does not know a new token.
+        for token in ("dbt_" + "a" * 32, self.admin_token):
+            headers = {"Last-Event-ID": last}
+            answer = self.request("GET", self.path, headers=headers, token=token)
+            self.assertEqual(answer.status, 200, answer.text)
+            event = rf'^retry: 1000\nid: {last}\nevent: closed\ndata: {{"error".*}}\n\n\Z'
+            self.assertRegex(answer.text, event)
 
 
 class OneNode(NodeCase):
