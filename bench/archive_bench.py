@@ -60,6 +60,11 @@ class Bench:
     def sql(self, text: str) -> None:
         run(self.program, "query", text, "--timeout", "10m")
 
+    def create(self, ns: str) -> None:
+        """With a first write: otherwise the leader makes one later."""
+        run(self.program, "ns", "create", ns)
+        run(self.program, "query", "-n", ns, "CREATE TABLE t(x)")
+
     def fill(self, mib: int) -> None:
         self.sql("CREATE TABLE t(n, b)")
         for done in range(0, mib, 100):
@@ -152,7 +157,7 @@ def measure_speed(bench: Bench, mib: int, writes: int) -> None:
 def measure_cost(bench: Bench, idle: int, objects: int) -> None:
     show("PUTs in 120 idle rounds", bench.idle_puts("one namespace"))
     with ThreadPoolExecutor(CREATORS) as pool:
-        list(pool.map(lambda i: run(bench.program, "ns", "create", f"idle{i}"), range(idle)))
+        list(pool.map(bench.create, (f"idle{i}" for i in range(idle))))
     show("PUTs in 120 idle rounds", bench.idle_puts(f"{idle} more namespaces"), "as many")
     sets = bench.count("pages/*/*/end-*")
     with bench.archiver("kills", "200ms"):

@@ -458,6 +458,7 @@ struct Storm : World {
     void run(uint64_t seed)
     {
         state = seed;
+        work(); // Two that both begin an archive can leave a hole between their starts.
         std::map<std::string, Spans> offered;
         for (int day = 0; day < 9; day++) {
             bucket.fails = [this] { return below(150) == 0; };
