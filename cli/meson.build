@@ -42,7 +42,8 @@ cli_groups = {
     'nearest.cpp', 'options.cpp', 'schema.cpp', 'secrets.cpp', 'target.cpp',
     'load/file_options.cpp', 'load/http_job.cpp', 'load/load_schema.cpp'],
   'bucket': ['archive/bucket.cpp', 'archive/folder_bucket.cpp', 'archive/s3_location.cpp'] + (not with_s3 ? [] :
-    ['archive/curl_library.cpp', 'archive/s3_answer.cpp', 'archive/s3_bucket.cpp', 'archive/s3_connection.cpp']),
+    ['archive/curl_library.cpp', 'archive/s3_answer.cpp', 'archive/s3_bucket.cpp', 'archive/s3_connection.cpp',
+     'archive/s3_listing.cpp']),
   'archive': [
     'archive/catalog.cpp', 'archive/format.cpp', 'archive/key.cpp', 'archive/names.cpp', 'archive/store.cpp',
   ],

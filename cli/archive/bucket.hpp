@@ -35,8 +35,8 @@ class Bucket
     virtual void remove(const std::string &name) = 0;
     // Reports the objects below `prefix` that follow `start_after`, until `found` returns
     // false. `prefix` is "" or ends with '/'. Names are whole, and in the order of their
-    // bytes; but some servers put the folder "a/" before "a-b/". `found` may call all.
-    // `start_after` is "", or a name from an earlier list.
+    // bytes. `found` may call all. `start_after` is "", or a name from an earlier list in
+    // the same top folder; then the objects can be those of that time.
     virtual void list(const std::string &prefix, const std::string &start_after,
                       const Found &found) = 0;
     // From now on, calls that wait for the network end with exit_interrupted.
@@ -46,7 +46,7 @@ class Bucket
 };
 
 // `url` is a folder or s3://BUCKET/PREFIX. It touches neither: a folder that is missing
-// has no objects, and put() creates it. Throws UsageError.
+// has no objects, and the first put() creates it. Throws UsageError.
 std::unique_ptr<Bucket> open_bucket(const std::string &url);
 
 } // namespace cli::archive

@@ -242,7 +242,16 @@ class Folder final : public Bucket
     void prepare_root()
     {
         std::lock_guard<std::mutex> lock(folders_);
-        make_parents(root_);
+        if (!has_root_) {
+            make_parents(root_);
+            has_root_ = true;
+        } else if (!exists(root_)) {
+            // A new one would lack the older objects, and may be on the wrong disk.
+            throw Failure(
+                exit_unavailable,
+                "the folder " + root_ +
+                    " is gone: mount it, or restart the archiver to begin anew");
+        }
         std::time_t now = std::time(nullptr);
         if (now - swept_at_ < draft_life_s) {
             return;
@@ -277,7 +286,8 @@ class Folder final : public Bucket
     {
         std::lock_guard<std::mutex> lock(folders_);
         for (int i = 1; ::rename(draft.c_str(), path.c_str()) != 0; i++) {
-            if (errno != ENOENT || i == max_renames) {
+            if (errno != ENOENT || i == max_renames ||
+                ::access(draft.c_str(), F_OK) != 0) {
                 throw_errno("cannot write", path);
             }
             make_parents(path);
@@ -286,6 +296,7 @@ class Folder final : public Bucket
 
     const std::string root_; // ends with '/'
     std::mutex folders_;     // no thread uses a folder before it is durable
+    bool has_root_ = false;
     std::time_t swept_at_ = 0;
     std::atomic<std::uint64_t> n_drafts_{0};
 };

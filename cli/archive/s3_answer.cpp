@@ -50,6 +50,14 @@ std::optional<ListPage> parse_list(std::string_view xml)
     return page;
 }
 
+bool is_late_error(std::string_view body)
+{
+    auto has = [&](std::string_view tag) {
+        return body.find(tag) != std::string_view::npos;
+    };
+    return has("<Error>") || (has("<ListBucketResult") && !has("</ListBucketResult"));
+}
+
 // The words of a server go to terminals and logs.
 static std::string printable(const std::string &text)
 {
@@ -69,7 +77,7 @@ static bool is_among(const std::string &code, std::initializer_list<const char *
 static bool is_transient(long status, const std::string &code)
 {
     return (status >= 500 && status != 501 && status != 505) || status == 408 ||
-           status == 429 ||
+           status == 429 || status / 100 == 2 ||
            is_among(code, {"RequestTimeout", "SlowDown", "Throttling", "InternalError",
                            "OperationAborted", "IncompleteBody", "BadDigest",
                            "XAmzContentSHA256Mismatch", "TemporaryRedirect"});
@@ -126,6 +134,7 @@ Refusal explain(const Answer &answer, const Location &at)
     auto [exit, advice] = advise(answer, code, region, at);
     return {code, exit,
             at.server + " answers " + std::to_string(answer.status) +
+                (answer.status / 100 == 2 ? " and then fails" : "") +
                 (code.empty() ? "" : ' ' + code) +
                 (message.empty() ? "" : " (" + message + ')') + ": " + advice};
 }

@@ -35,7 +35,11 @@ struct Refusal {
     std::string text; // with what to do
 };
 
-// For an answer whose status is not 2xx.
+// Amazon can fail after it has sent the status 200. The body is then an error, or a list
+// without its end.
+bool is_late_error(std::string_view body);
+
+// For a late error, or an answer whose status is not 2xx.
 Refusal explain(const Answer &answer, const Location &at);
 
 } // namespace cli::archive::s3

@@ -1,6 +1,7 @@
 #include "archive/s3_bucket.hpp"
 
 #include "archive/s3_connection.hpp"
+#include "archive/s3_listing.hpp"
 #include "errors.hpp"
 
 #include <algorithm>
@@ -8,7 +9,6 @@
 #include <condition_variable>
 #include <map>
 #include <mutex>
-#include <set>
 #include <utility>
 
 namespace cli::archive::s3
@@ -18,20 +18,8 @@ constexpr int max_attempts = 6;
 constexpr std::chrono::microseconds first_pause{100'000};
 constexpr std::chrono::seconds max_retry_time{45};
 constexpr size_t max_list_pages = 100'000;
-constexpr size_t proof_of_order_bytes = size_t{8} << 20;
-constexpr size_t max_sorted_bytes = size_t{64} << 20;
-constexpr size_t held_name_overhead_bytes = 96;
-
-// By bytes, or folder by folder as SeaweedFS does.
-static bool is_in_order(std::string first, std::string second)
-{
-    if (first < second) {
-        return true;
-    }
-    std::replace(first.begin(), first.end(), '/', '\0');
-    std::replace(second.begin(), second.end(), '/', '\0');
-    return first < second;
-}
+// rclone begins again if the last object of a page has been removed.
+constexpr int max_page_visits = 4;
 
 class Client final : public Bucket
 {
@@ -50,7 +38,7 @@ class Client final : public Bucket
 
     std::optional<std::string> get(const std::string &name) override
     {
-        return call("read", name, {"GET", at_.object_url(name), {}});
+        return call("read", name, {"GET", at_.object_url(name), {}, true});
     }
 
     void remove(const std::string &name) override
@@ -58,48 +46,20 @@ class Client final : public Bucket
         call("remove", name, {"DELETE", at_.object_url(name), {}});
     }
 
-    // Some servers list in another order, such as rclone 1.73 by time. So names are held
-    // back and sorted, unless many have come in order: in this list, or in the one that
-    // `start_after` is from.
+    // Not all servers list by name: rclone 1.73 does it by time, and SeaweedFS folder by
+    // folder. Only the last page shows that no name comes earlier, so it reads all.
     void list(const std::string &prefix, const std::string &start_after,
               const Found &found) override
     {
-        bool streams = !start_after.empty() && !lacks_order_;
-        std::map<std::string, std::uint64_t> held;
-        size_t held_bytes = 0;
-        std::string last;
-        auto release = [&] {
-            auto all = std::exchange(held, {});
-            return std::all_of(all.begin(), all.end(), [&](const auto &one) {
-                return found(one.first, one.second);
-            });
-        };
-        auto take = [&](const std::string &name, std::uint64_t size) {
-            if (name <= start_after) {
-                return true;
+        std::shared_ptr<Listing> listing = take_listing(prefix, !start_after.empty());
+        for (auto batch = listing->after(std::max(prefix, start_after)); !batch.empty();
+             batch = listing->after(batch.back().key)) {
+            for (const auto &[name, size] : batch) {
+                if (name.rfind(prefix, 0) != 0 || !found(name, size)) {
+                    return;
+                }
             }
-            bool is_next = is_in_order(std::exchange(last, name), name);
-            if (!is_next) {
-                lacks_order_ = true;
-            }
-            if (streams ? !is_next : held_bytes > max_sorted_bytes) {
-                fail(exit_failed, "list", prefix,
-                     at_.server +
-                         " does not sort long lists by name: update that server, "
-                         "or copy the objects to a folder");
-            }
-            if (streams) {
-                return found(name, size);
-            }
-            held[name] = size;
-            held_bytes += name.size() + held_name_overhead_bytes;
-            // No later name may belong between those that are released.
-            streams = held_bytes > proof_of_order_bytes && !lacks_order_ &&
-                      name == held.rbegin()->first;
-            return !streams || release();
-        };
-        read_pages(prefix, streams ? start_after : "", take);
-        release();
+        }
     }
 
     void cancel() override
@@ -119,33 +79,46 @@ class Client final : public Bucket
                                 name + ": " + reason);
     }
 
-    void read_pages(const std::string &prefix, const std::string &start_after,
-                    const Found &found)
+    // One list is read at a time, so the kept one is never older than another one.
+    std::shared_ptr<Listing> take_listing(const std::string &prefix, bool continues)
     {
+        std::lock_guard<std::mutex> lock(listings_mutex_);
+        std::shared_ptr<Listing> &kept = listings_[prefix.substr(0, prefix.find('/'))];
+        if (!continues || !kept || prefix.rfind(kept->prefix, 0) != 0) {
+            kept.reset(); // frees its room first
+            kept = read_listing(prefix);
+        }
+        return kept;
+    }
+
+    std::shared_ptr<Listing> read_listing(const std::string &prefix)
+    {
+        auto listing = std::make_shared<Listing>(prefix);
         const std::string start = at_.prefix + prefix;
-        std::set<size_t> seen; // hashes of the tokens
+        std::map<size_t, int> visits; // by the hash of the token
         std::string token;
-        while (seen.size() < max_list_pages &&
-               seen.insert(std::hash<std::string>()(token)).second) {
-            Request request{"GET", at_.list_url(prefix, start_after, token), {}};
+        while (visits.size() < max_list_pages &&
+               ++visits[std::hash<std::string>()(token)] <= max_page_visits) {
+            Request request{"GET", at_.list_url(prefix, token), {}};
             auto page = parse_list(call("list", prefix, request).value_or(""));
             if (!page) {
                 fail(exit_failed, "list", prefix,
                      at_.server + " answers with no list of S3: check AWS_ENDPOINT_URL");
             }
+            std::vector<ListedObject> objects;
             for (const auto &[key, size] : page->objects) {
                 if (key.rfind(start, 0) != 0) {
                     fail(exit_failed, "list", prefix,
                          at_.server +
                              " lists other names: use a prefix of plain letters");
                 }
-                // Some tools store folders as objects.
-                if (key.back() != '/' && !found(key.substr(at_.prefix.size()), size)) {
-                    return;
+                if (key.back() != '/') { // Some tools store folders as objects.
+                    objects.push_back({key.substr(at_.prefix.size()), size});
                 }
             }
+            listing->add(objects);
             if ((token = page->next_token).empty()) {
-                return;
+                return listing;
             }
         }
         fail(exit_failed, "list", prefix, "the list of " + at_.server + " does not end");
@@ -176,7 +149,8 @@ class Client final : public Bucket
         std::unique_ptr<Connection> connection = take_connection();
         Answer answer = connection->send(request);
         std::optional<std::string> body;
-        if (answer.status / 100 == 2) {
+        if (answer.status / 100 == 2 &&
+            (request.reads_object || !is_late_error(answer.body))) {
             body = std::move(answer.body);
         } else if (Refusal refusal = explain(answer, at_); refusal.code != "NoSuchKey") {
             throw Failure(refusal.exit, refusal.text);
@@ -209,7 +183,8 @@ class Client final : public Bucket
 
     const Location at_;
     std::atomic<bool> is_cancelled_{false};
-    std::atomic<bool> lacks_order_{false};
+    std::mutex listings_mutex_;
+    std::map<std::string, std::shared_ptr<Listing>> listings_; // by their top folder
     std::mutex mutex_;
     std::condition_variable cancelled_;
     std::vector<std::unique_ptr<Connection>> idle_; // at most one for each caller

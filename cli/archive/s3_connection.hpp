@@ -12,6 +12,7 @@ struct Request {
     const char *method;
     std::string url;
     std::optional<std::string_view> body;
+    bool reads_object = false; // so the answer can have any bytes
 };
 
 // It stays open between requests. One thread at a time may use it.

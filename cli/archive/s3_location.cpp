@@ -42,16 +42,12 @@ std::string Location::object_url(const std::string &name) const
     return server + path + '/' + uri_encode(prefix + name, true);
 }
 
-std::string Location::list_url(const std::string &below, const std::string &after,
-                               const std::string &token) const
+std::string Location::list_url(const std::string &below, const std::string &token) const
 {
     std::string start = uri_encode(prefix + below, false);
     return server + (path.empty() ? "/" : path) + '?' +
            (token.empty() ? "" : "continuation-token=" + uri_encode(token, false) + '&') +
-           "list-type=2" + (start.empty() ? "" : "&prefix=" + start) +
-           (after.empty() || !token.empty()
-                ? ""
-                : "&start-after=" + uri_encode(prefix + after, false));
+           "list-type=2" + (start.empty() ? "" : "&prefix=" + start);
 }
 
 static bool has_control(std::string_view text)

@@ -22,8 +22,7 @@ struct Location {
 
     std::string object_url(const std::string &name) const;
     // `token` is "" for the first page.
-    std::string list_url(const std::string &below, const std::string &after,
-                         const std::string &token) const;
+    std::string list_url(const std::string &below, const std::string &token) const;
 };
 
 using Environment = std::function<const char *(const char *name)>;

@@ -106,6 +106,18 @@ static void a_broken_folder_gives_errors(void **)
     assert_int_equal(exit_of([&] { at.listed(""); }), cli::exit_failed);
 }
 
+static void a_folder_that_is_gone_is_not_replaced(void **)
+{
+    Place at;
+    at.bucket->put("a", "x");
+    std::filesystem::rename(at.root, at.top + "/away");
+    assert_int_equal(exit_of([&] { at.bucket->put("b", "x"); }), cli::exit_unavailable);
+    assert_false(cli::exists(at.root));
+    std::filesystem::rename(at.top + "/away", at.root);
+    at.bucket->put("b", "x");
+    assert_string_equal(at.listed("").c_str(), "a=1 b=1 ");
+}
+
 static void threads_share_a_folder(void **)
 {
     Place at;
@@ -145,15 +157,14 @@ static void addresses_of_s3(void **)
 {
     assert_string_equal(locate("s3://b/p q/", {}).object_url("x~0/+").c_str(),
                         "https://b.s3.eu-west-1.amazonaws.com/p%20q/x~0/%2B");
-    assert_string_equal(
-        locate("s3://b", {}).list_url("", "a/b", "").c_str(),
-        "https://b.s3.eu-west-1.amazonaws.com/?list-type=2&start-after=a%2Fb");
+    assert_string_equal(locate("s3://b", {}).list_url("", "").c_str(),
+                        "https://b.s3.eu-west-1.amazonaws.com/?list-type=2");
     auto china = locate("s3://b.c", {{"AWS_REGION", "cn-north-1"}});
     assert_string_equal(china.object_url("x").c_str(),
                         "https://s3.cn-north-1.amazonaws.com.cn/b.c/x");
     auto own = locate("s3://b/p", {{"AWS_ENDPOINT_URL", "http://[::1]:9/"}});
     assert_string_equal(
-        own.list_url("log/", "x", "a=").c_str(),
+        own.list_url("log/", "a=").c_str(),
         "http://[::1]:9/b?continuation-token=a%3D&list-type=2&prefix=p%2Flog%2F");
 }
 
@@ -185,6 +196,7 @@ int main()
         cmocka_unit_test(a_list_is_in_the_order_of_bytes),
         cmocka_unit_test(old_drafts_are_removed_and_none_is_listed),
         cmocka_unit_test(a_broken_folder_gives_errors),
+        cmocka_unit_test(a_folder_that_is_gone_is_not_replaced),
         cmocka_unit_test(threads_share_a_folder),
         cmocka_unit_test(a_mistyped_url_is_no_folder),
         cmocka_unit_test(addresses_of_s3),

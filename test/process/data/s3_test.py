@@ -73,15 +73,32 @@ class S3(FolderCase):
         self.assertFalse(any(self.server.faults.values()))
 
     def test_a_server_may_list_in_any_order(self) -> None:
-        with mock.patch.object(self.server, "reverses", True):
+        self.server.listed.clear()
+        with mock.patch.object(self.server, "order", lambda keys: sorted(keys)[::-1]):
+            self.check_the_data()
+        self.assertEqual([x for x in self.server.listed if "/log/" in x], [f"{PREFIX}/log/"])
+
+    def test_the_first_names_may_come_at_the_end_of_a_long_list(self) -> None:
+        names = [f"{PREFIX}/log/x{n:0900}" for n in range(10000)]
+        objects = dict.fromkeys(names, b"") | self.server.objects
+        with mock.patch.multiple(self.server, objects=objects, page_size=1000, order=list):
             self.check_the_data()
 
-    @soak
-    def test_a_list_that_is_too_long_to_hold(self) -> None:
-        names = [f"{PREFIX}/log/0-{n:0900}" for n in range(10000)]
-        self.enterContext(mock.patch.dict(self.server.objects, dict.fromkeys(names, b"")))
-        self.enterContext(mock.patch.object(self.server, "page_size", 1000))
+    def test_a_list_may_begin_again(self) -> None:
+        def forget_the_place(request: Request) -> None:
+            del request.query["continuation-token"]
+            request.serve_list()
+
+        self.server.faults = {"LIST": [Request.serve_list, forget_the_place]}
         self.check_the_data()
+
+    def test_the_status_200_can_precede_an_error(self) -> None:
+        url, error = "s3://bucket/late", refusal(200, "InternalError")
+        cut = answer(200, b"<ListBucketResult><IsTruncated>false</IsTruncated>")
+        self.server.faults = {"PUT": [error], "LIST": [error, cut]}
+        done = self.archive("run", url, "--once", "--node", self.data)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("late/archive", self.server.objects)
 
     def test_a_wrong_setting_is_named(self) -> None:
         for name in self.server.variables:
@@ -109,8 +126,8 @@ class S3(FolderCase):
             b"</ListBucketResult>",
         )
         endless = start + b"<NextContinuationToken>t</NextContinuationToken>" + end
-        for body in b"<html/>", start.replace(b"true", b"false"), start + end, endless:
-            self.server.faults = {"LIST": [answer(200, body)] * 2}
+        for body in b"<html/>", start + end, endless:
+            self.server.faults = {"LIST": [answer(200, body)] * 10}
             self.fails(self.archive("status", URL), 1, "cannot list")
 
     def test_no_other_server_gets_a_request(self) -> None:

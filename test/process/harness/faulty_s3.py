@@ -12,7 +12,7 @@ import re
 import ssl
 import subprocess
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from urllib.parse import parse_qsl, quote, unquote
 from xml.sax.saxutils import escape
 
@@ -111,13 +111,10 @@ class Request(http.server.BaseHTTPRequestHandler):
     def serve_list(self) -> None:
         """The first page is empty, as in a bucket with many deleted versions."""
         token, objects = self.query.get("continuation-token"), self.server.objects.copy()
-        after = self.query.get("start-after", "")
-        if token:
-            after = base64.b64decode(token.removeprefix("+/=")).decode()
+        after = base64.b64decode((token or "").removeprefix("+/=")).decode()
         prefix = self.query.get("prefix", "")
-        keys = sorted(
-            (x for x in objects if x.startswith(prefix)), reverse=self.server.reverses
-        )
+        self.server.listed += [] if token else [prefix]
+        keys = self.server.order(x for x in objects if x.startswith(prefix))
         keys = keys[keys.index(after) + 1 :] if after in keys else keys
         page = keys[: self.server.page_size] if token else []
         text = f"<IsTruncated>{str(page != keys).lower()}</IsTruncated>"
@@ -132,12 +129,13 @@ class Request(http.server.BaseHTTPRequestHandler):
 class FaultyS3(http.server.ThreadingHTTPServer):
     request_queue_size = 64
     page_size = 3
-    reverses = False
 
     def __init__(self, folder: str) -> None:
         super().__init__(("127.0.0.1", 0), Request)
         self.objects: dict[str, bytes] = {}
         self.faults: dict[str, list[Fault]] = {}  # for the next GET, PUT, DELETE or LIST
+        self.order: Callable[[Iterable[str]], list[str]] = sorted
+        self.listed: list[str] = []  # the prefix of each list
         self.lock = threading.Lock()
         certificate, key = make_certificate(folder)
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
