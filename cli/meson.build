@@ -41,7 +41,8 @@ cli_groups = {
   'once': ['errors.cpp', 'folder_owner.cpp', 'help.cpp', 'manual.cpp', 'member_names.cpp',
     'nearest.cpp', 'options.cpp', 'schema.cpp', 'secrets.cpp', 'target.cpp',
     'load/file_options.cpp', 'load/http_job.cpp', 'load/load_schema.cpp'],
-  'bucket': ['archive/bucket.cpp', 'archive/folder_bucket.cpp', 'archive/s3_location.cpp'] + (not with_s3 ? [] :
+  'bucket': ['archive/bucket.cpp', 'archive/folder_bucket.cpp', 'archive/s3_location.cpp',
+    'archive/s3_signature.cpp'] + (not with_s3 ? [] :
     ['archive/curl_library.cpp', 'archive/s3_answer.cpp', 'archive/s3_bucket.cpp', 'archive/s3_connection.cpp',
      'archive/s3_listing.cpp']),
   'archive': [

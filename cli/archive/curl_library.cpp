@@ -8,7 +8,7 @@
 namespace cli::archive::s3
 {
 
-// Older ones do not sign all headers that S3 needs.
+// That of Debian 12. No older one is tested.
 constexpr unsigned oldest_libcurl = CURL_VERSION_BITS(7, 88, 0);
 
 #ifdef LINK_CURL

@@ -2,12 +2,7 @@
 
 #include "archive/bucket.hpp"
 #include "archive/curl_library.hpp"
-#include "byte_text.hpp"
 #include "errors.hpp"
-
-extern "C" {
-#include "crypto/digest.h" // S3 wants MD5 and SHA-256
-}
 
 #include <algorithm>
 
@@ -18,14 +13,6 @@ constexpr long connect_timeout_s = 10;
 constexpr long stall_timeout_s = 30;
 constexpr long stall_bytes_per_s = 256;
 constexpr long receive_buffer_bytes = 256 << 10;
-
-static std::string digest_of(enum dbr_digest kind, std::string_view bytes)
-{
-    std::uint8_t out[DBR_DIGEST_MAX_SIZE];
-    size_t size = dbr_digest(
-        out, kind, {reinterpret_cast<const std::uint8_t *>(bytes.data()), bytes.size()});
-    return {reinterpret_cast<const char *>(out), size};
-}
 
 // One request on a handle. It owns all that the options point to.
 class Transfer
@@ -99,17 +86,10 @@ class Transfer
         set(CURLOPT_URL, request.url.c_str());
         set(CURLOPT_CUSTOMREQUEST, request.method);
         set(CURLOPT_USERAGENT, "debros/" DEBROS_VERSION);
-        set(CURLOPT_AWS_SIGV4, ("aws:amz:" + at_.region + ":s3").c_str());
-        set(CURLOPT_USERNAME, at_.key_id.c_str());
-        set(CURLOPT_PASSWORD, at_.secret.c_str());
-        add("x-amz-content-sha256: " + cli::hex(digest_of(DBR_DIGEST_SHA256, body)));
-        if (!at_.session_token.empty()) {
-            add("x-amz-security-token: " + at_.session_token);
+        for (const auto &one : signed_headers(request, at_, std::time(nullptr))) {
+            add(one.first + ": " + one.second);
         }
         if (request.body) {
-            // Some servers check only this digest, and Object Lock demands it.
-            add("Content-MD5: " + cli::base64(digest_of(DBR_DIGEST_MD5, body)));
-            add("Content-Type: application/octet-stream");
             set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
             // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it has the size
             set(CURLOPT_POSTFIELDS, body.data());

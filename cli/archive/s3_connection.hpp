@@ -1,19 +1,13 @@
 // Signed requests to an S3 server, by libcurl.
 #pragma once
 #include "archive/s3_answer.hpp"
+#include "archive/s3_signature.hpp"
 
 #include <atomic>
 #include <memory>
 
 namespace cli::archive::s3
 {
-
-struct Request {
-    const char *method;
-    std::string url;
-    std::optional<std::string_view> body;
-    bool reads_object = false; // so the answer can have any bytes
-};
 
 // It stays open between requests. One thread at a time may use it.
 class Connection

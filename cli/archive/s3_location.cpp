@@ -20,8 +20,8 @@ static bool is_word(std::string_view text, std::string_view others)
     });
 }
 
-// Older versions of libcurl sign the URL as it is. So it must have the canonical form of
-// Signature Version 4: this encoding, and a sorted query.
+// A URL is signed as it is. So it must have the canonical form of Signature Version 4:
+// this encoding, and a sorted query.
 static std::string uri_encode(std::string_view text, bool keeps_slash)
 {
     constexpr const char *digits = "0123456789ABCDEF";
@@ -99,6 +99,11 @@ static void take_endpoint(Location &at, std::string endpoint)
         !is_word(endpoint, "-._~:/[]")) {
         throw UsageError("AWS_ENDPOINT_URL is not the URL of a server: write "
                          "https://HOST or http://HOST:PORT, without keys");
+    }
+    // The host is signed, and proxies drop a default port from it.
+    std::string port = endpoint.rfind("https", 0) == 0 ? ":443/" : ":80/";
+    if (size_t found = (endpoint + '/').find(port); found != std::string::npos) {
+        endpoint.erase(found, port.size() - 1);
     }
     at.server = endpoint;
     at.path = '/' + at.bucket;

@@ -105,7 +105,7 @@ LIBRARIES = [
         cp src/*.hpp $prefix/include""",
         {"pugixml": "-lpugixml"},
     ),
-    # Only HTTP/1.1, TLS and the signatures of S3.
+    # Only HTTP/1.1 and TLS.
     Library(
         "curl",
         """configure --with-gnutls --enable-unity --without-ca-{bundle,path} \

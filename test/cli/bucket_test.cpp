@@ -1,6 +1,6 @@
 // The folder, and the addresses of S3. test/process/data/s3_test.py has the requests.
 #include "archive/bucket.hpp"
-#include "archive/s3_location.hpp"
+#include "archive/s3_signature.hpp"
 #include "files.hpp"
 
 #include <atomic>
@@ -162,10 +162,28 @@ static void addresses_of_s3(void **)
     auto china = locate("s3://b.c", {{"AWS_REGION", "cn-north-1"}});
     assert_string_equal(china.object_url("x").c_str(),
                         "https://s3.cn-north-1.amazonaws.com.cn/b.c/x");
+    auto usual = locate("s3://b", {{"AWS_ENDPOINT_URL", "https://localhost:443"}});
+    assert_string_equal(usual.object_url("x").c_str(), "https://localhost/b/x");
     auto own = locate("s3://b/p", {{"AWS_ENDPOINT_URL", "http://[::1]:9/"}});
     assert_string_equal(
         own.list_url("log/", "a=").c_str(),
         "http://[::1]:9/b?continuation-token=a%3D&list-type=2&prefix=p%2Flog%2F");
+}
+
+// The values are those of the example "List Objects" in Amazon's guide to signatures.
+static void the_signature_is_that_of_amazon(void **)
+{
+    auto at =
+        locate("s3://b",
+               {{"AWS_REGION", "us-east-1"},
+                {"AWS_SECRET_ACCESS_KEY", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"}});
+    const char *url = "https://examplebucket.s3.amazonaws.com/?max-keys=2&prefix=J";
+    auto headers = cli::archive::s3::signed_headers({"GET", url, {}}, at, 1369353600);
+    assert_string_equal(
+        headers["authorization"].c_str(),
+        "AWS4-HMAC-SHA256 Credential=id/20130524/us-east-1/s3/aws4_request, "
+        "SignedHeaders=host;x-amz-content-sha256;x-amz-date, "
+        "Signature=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7");
 }
 
 static void wrong_settings_of_s3(void **)
@@ -200,6 +218,7 @@ int main()
         cmocka_unit_test(threads_share_a_folder),
         cmocka_unit_test(a_mistyped_url_is_no_folder),
         cmocka_unit_test(addresses_of_s3),
+        cmocka_unit_test(the_signature_is_that_of_amazon),
         cmocka_unit_test(wrong_settings_of_s3),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);

@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable
 from urllib.parse import parse_qsl, quote, unquote
 from xml.sax.saxutils import escape
 
-KEY_ID, SECRET, TOKEN, REGION = "tester", "se/cr+et:", "to+ken/=" * 200, "eu-test-1"
+KEY_ID, SECRET, TOKEN, REGION = "tester", "se/cr+et:" * 8, "to+ken/=" * 200, "eu-test-1"
 SIGNED = r"AWS4-HMAC-SHA256 Credential=(.*?)/(.*), ?SignedHeaders=(.*), ?Signature=(.*)"
 Fault = Callable[["Request"], None]
 
