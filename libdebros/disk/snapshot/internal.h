@@ -20,7 +20,10 @@ struct dbr_snapshot_store {
     struct dbr_mutex lock;
     struct dbr_cond changed; /* `copying` has become false */
     struct dbr_snapshot_targets targets;
+    uint64_t least_saved;    /* bytes that each view may save */
     atomic_uint n_doublings; /* of what a view may save */
+    /* Bulk thread: the subject of the view that has caused the last doubling. */
+    char outgrown[DBR_SQL_MAX_NAME + 1];
     atomic_bool doubts_sums; /* a receiver has found a wrong one */
     /* guarded by lock */
     struct dbr_snapshot_view *views;

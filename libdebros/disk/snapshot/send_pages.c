@@ -80,7 +80,7 @@ static uint64_t max_saved(struct dbr_snapshot_store *store,
     for (size_t i = 0; i < count; i++) {
         bytes += (uint64_t)sources[i].n_pages * DBR_PAGE_SIZE / DBR_SNAPSHOT_SAVED_SHARE;
     }
-    bytes = bytes > DBR_SNAPSHOT_SAVED_LEAST ? bytes : DBR_SNAPSHOT_SAVED_LEAST;
+    bytes = bytes > store->least_saved ? bytes : store->least_saved;
     return bytes << atomic_load(&store->n_doublings);
 }
 
@@ -334,6 +334,13 @@ static int add_record(struct dbr_snapshot_store *store, struct dbr_snapshot_view
     return read_page(store, view, file, r->sent.page, place, &job->detail);
 }
 
+/* The name of its only database, or "". The success of a view says nothing of the room
+ * that one with another subject needs. */
+static const char *subject_of(const struct dbr_snapshot_view *view)
+{
+    return view->n_files == 1 ? view->files->name : "";
+}
+
 static int read_chunk(struct dbr_snapshot_store *store, struct dbr_snapshot_view *view,
                       struct dbr_bulk_job *job)
 {
@@ -357,7 +364,8 @@ static int read_chunk(struct dbr_snapshot_store *store, struct dbr_snapshot_view
     dbr_frozen_lock(view->frozen);
     r->stored = stored;
     dbr_frozen_unlock(view->frozen);
-    if (err == 0 && end == r->selection.count) {
+    if (err == 0 && end == r->selection.count &&
+        strcmp(store->outgrown, subject_of(view)) == 0) {
         atomic_store(&store->n_doublings, 0);
     }
     return err;
@@ -377,6 +385,7 @@ static void drop(struct dbr_snapshot_store *store, struct dbr_snapshot_view *vie
     dbr_mutex_unlock(&store->lock);
     if (status == DEBROS_ELIMIT && atomic_load(&store->n_doublings) < DOUBLINGS_MAX) {
         atomic_fetch_add(&store->n_doublings, 1);
+        memcpy(store->outgrown, subject_of(view), strlen(subject_of(view)) + 1);
     }
     if (job->is_damaged) {
         atomic_store(&store->doubts_sums, true);

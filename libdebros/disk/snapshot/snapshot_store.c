@@ -19,6 +19,7 @@ int dbr_snapshot_store_create(struct dbr_snapshot_store **out, struct dbr_fs *fs
     dbr_mutex_init(&store->lock);
     dbr_cond_init(&store->changed);
     store->fs = fs;
+    store->least_saved = DBR_SNAPSHOT_SAVED_LEAST;
     store->config = *config;
     *out = store;
     return 0;

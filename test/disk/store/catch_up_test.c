@@ -7,6 +7,7 @@
 #include "lib/look.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
+#include "snapshot/internal.h"
 #include "snapshot/snapshot_file.h"
 #include "staging.h"
 #include "store/internal.h"
@@ -334,6 +335,44 @@ static void without_room_the_view_ends_and_writes_go_on(void **state)
     checkpoint(&leader);
     assert_int_equal(begin(), DEBROS_ECANCELED);
     assert_string_equal(fixture_rows(&leader, "default", "PRAGMA integrity_check"), "ok");
+}
+
+/* Reads the last page of the view's first file, and drops the view. */
+static int finish_view(void)
+{
+    static const uint8_t first_file[] = {0, 0, 0};
+    offset = 0;
+    int err = serve(DBR_BULK_PLAN, 1, dbr_bytes(first_file, 3));
+    if (err == 0) {
+        offset = leader.bulk->offset - DBR_TRANSFER_RECORD;
+        err = serve(DBR_BULK_READ, 1, dbr_bytes(NULL, 0));
+    }
+    assert_int_equal(serve(DBR_BULK_DROP, 1, dbr_bytes(NULL, 0)), 0);
+    return err;
+}
+
+static int send_beside_writes(void)
+{
+    checkpoint(&leader);
+    freeze();
+    leading_write(&leader, NULL, CHANGE_ALL " WHERE a % 3 = 0");
+    checkpoint(&leader);
+    return finish_view();
+}
+
+static void a_view_for_the_archive_leaves_a_snapshot_its_doubled_room(void **state)
+{
+    (void)state;
+    leader.store->snapshots->least_saved = 0;
+    assert_int_equal(send_beside_writes(), DEBROS_ECANCELED);
+    struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_ARCHIVE);
+    view = 1000;
+    job->archive = (struct dbr_job_archive){.freeze = view, .ns = "default"};
+    dbr_store_apply(leader.store, job);
+    dbr_apply_job_destroy(job);
+    assert_int_equal(finish_view(), 0);
+    assert_int_equal(send_beside_writes(), 0);
+    assert_int_equal(send_beside_writes(), DEBROS_ECANCELED);
 }
 
 static void the_receiver_checks_its_room_first(void **state)
@@ -701,6 +740,7 @@ int main(void)
         TEST(a_view_outlives_writes_checkpoints_and_vacuum),
         TEST(only_wanted_pages_take_room_at_the_sender),
         TEST(without_room_the_view_ends_and_writes_go_on),
+        TEST(a_view_for_the_archive_leaves_a_snapshot_its_doubled_room),
         TEST(the_receiver_checks_its_room_first),
         TEST(an_entry_ends_the_stages),
         TEST(a_whole_file_goes_on_after_a_crash_and_damage_is_found),
