@@ -70,7 +70,7 @@ static void send(struct dbr_core *core, struct dbr_operation *op,
 static bool is_of_archiver(const struct dbr_request *request)
 {
     return request->type == DBR_REQUEST_QUERY &&
-           dbr_command_is(request->statements, DBR_CMD_ARCHIVE);
+           dbr_archiver_is_request(request->ns, request->statements);
 }
 
 static void send_of_archiver(struct dbr_core *core, struct dbr_operation *op,

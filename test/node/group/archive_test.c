@@ -14,6 +14,7 @@ static struct fixture f;
 static struct sim_op *asked; /* it has the bytes of `answer` */
 static struct dbr_archive_answer answer;
 static uint32_t group;
+static const char *asked_ns = DBR_SQL_SYSTEM_NAMESPACE;
 static uint8_t pages[PAGES_MAX + 1][DBR_REPLAY_PAGE];
 static struct dbr_replay copy;
 
@@ -30,7 +31,7 @@ static int ask_at(int node, struct dbr_archive_request request)
     request.group = group;
     request.archiver++;
     sim_op_free(asked);
-    asked = tenant_op(&f, node, DBR_REQUEST_QUERY, DBR_SQL_SYSTEM_NAMESPACE);
+    asked = tenant_op(&f, node, DBR_REQUEST_QUERY, asked_ns);
     asked->params[0] = dbr_sql_blob(bytes, dbr_archive_request_encode(bytes, &request));
     asked->statements[0] =
         (debros_statement){DBR_COMMAND(DBR_CMD_ARCHIVE), asked->params, 1};
@@ -269,6 +270,18 @@ static void it_needs_an_admin_of_all(void **state)
     MUST(DBR_ARCHIVE_LOG);
 }
 
+/* A program with all rights can run the SQL of its users in their namespaces. */
+static void a_query_does_not_leave_its_namespace(void **state)
+{
+    (void)state;
+    asked_ns = "default";
+    int of_client = ASK(DBR_ARCHIVE_BEGIN, .ns = "shop");
+    int of_member = ASK_AT(0, DBR_ARCHIVE_LOG);
+    asked_ns = DBR_SQL_SYSTEM_NAMESPACE;
+    assert_int_equal(of_client, DEBROS_EINVAL);
+    assert_int_equal(of_member, DEBROS_EINVAL);
+}
+
 static void update(int node)
 {
     sim_crash_node(&f.world, node, false);
@@ -338,6 +351,7 @@ int main(void)
         CASE(views_are_few_and_end),
         CASE(a_second_archiver_waits_for_the_end_of_the_first),
         CASE(it_needs_an_admin_of_all),
+        CASE(a_query_does_not_leave_its_namespace),
         CASE(it_waits_for_the_last_old_member),
         CASE(health_misses_three_notes),
     };

@@ -124,6 +124,12 @@ static int admit(struct dbr_group *group, struct dbr_archive_call *call,
                  debros_detail *why)
 {
     debros_bytes bytes = call->job->statement.params->as.bytes;
+    if (!call->job->internal) {
+        return dbr_detail_set(why, DEBROS_EINVAL,
+                              "@archive is no query for the namespace '%s': use "
+                              "`debros archive run`",
+                              call->job->ns);
+    }
     if (group->archive == NULL) {
         group->archive = dbr_calloc(1, sizeof(*group->archive));
     }

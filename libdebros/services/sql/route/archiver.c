@@ -4,6 +4,12 @@
 #include "command/archive.h"
 #include "sql/internal.h"
 
+bool dbr_archiver_is_request(const char *ns, const debros_statement *statement)
+{
+    return strcmp(ns, DBR_SQL_SYSTEM_NAMESPACE) == 0 &&
+           dbr_command_is(statement, DBR_CMD_ARCHIVE);
+}
+
 int dbr_archiver_check(const struct dbr_access *access, const struct dbr_caller *caller,
                        debros_detail *why)
 {

@@ -8,6 +8,8 @@
 
 struct dbr_router;
 
+/* In another namespace the command is an ordinary query, which its group refuses. */
+bool dbr_archiver_is_request(const char *ns, const debros_statement *statement);
 /* EACCES unless the caller is an admin of all namespaces. */
 int dbr_archiver_check(const struct dbr_access *access, const struct dbr_caller *caller,
                        debros_detail *why);

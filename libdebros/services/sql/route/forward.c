@@ -264,7 +264,7 @@ static bool answer_again(struct dbr_sql *sql, uint64_t stream,
 static bool is_of_archiver(const struct dbr_sql_frame *frame)
 {
     return frame->kind == DBR_SQL_FRAME_QUERY &&
-           dbr_command_is(&frame->query.statement, DBR_CMD_ARCHIVE);
+           dbr_archiver_is_request(frame->query.ns, &frame->query.statement);
 }
 
 /* True: only a member may ask for it, and `why` says so. */
