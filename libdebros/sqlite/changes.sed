@@ -27,3 +27,7 @@ N
 s/\n *nDoclist = 0;//
 }
 }
+
+# A trigger on a shadow table must not give the statements of a search index a savepoint. FTS5 would
+# write its words again while it writes them, without an end. Only these statements have NO_VTAB.
+/p->usesStmtJournal = (u8)/s/pParse->mayAbort/& \&\& !(pParse->pTriggerPrg \&\& (pParse->prepFlags \& SQLITE_PREPARE_NO_VTAB))/

@@ -2,6 +2,7 @@
  * sanitizers. */
 #include "db/capture/capture.h"
 
+#include <sqlite3.h>
 #include <stdio.h>
 
 #include "store/leading.h"
@@ -188,6 +189,39 @@ static void a_trigger_of_a_search_index_counts(void **state)
     assert_string_equal(leading_rows(&f, "SELECT count(*) FROM t"), "3");
 }
 
+/* For the call of a function, plain SQLite gives each statement of FTS5 a savepoint. */
+static void a_search_index_can_have_any_triggers(void **state)
+{
+    (void)state;
+    static const char *const events[] = {"INSERT ON w_idx",     "DELETE ON w_idx",
+                                         "INSERT ON w_data",    "DELETE ON w_data",
+                                         "INSERT ON w_content", "INSERT ON w_docsize"};
+    static const char fails[] =
+        KEEPS "INSERT INTO w(rowid, a) VALUES (99, 'one'), (98, 'one'), (1, '')";
+    if (sqlite3_libversion_number() < 3053000) {
+        return; /* that of the system */
+    }
+    begin_with("CREATE TABLE t(a)");
+    leading_rows(&f, "CREATE VIRTUAL TABLE w USING fts5(a)");
+    leading_rows(&f, "INSERT INTO w(w, rank) VALUES ('crisismerge', 2)");
+    for (size_t i = 0; i < DBR_COUNT(events); i++) {
+        char sql[128];
+        (void)snprintf(
+            sql, sizeof(sql),
+            "CREATE TRIGGER g%zu AFTER %s BEGIN INSERT INTO t SELECT abs(%zu); END", i,
+            events[i], i);
+        leading_rows(&f, sql);
+        leading_rows(&f, "INSERT INTO w VALUES ('one')");
+        leading_rows(&f, "INSERT INTO w VALUES ('two'), ('three')");
+        assert_int_equal(leading_exec(&f, fails)->status, DEBROS_ESQL);
+    }
+    leading_rows(&f, "INSERT INTO w(w) VALUES ('integrity-check')");
+    assert_string_equal(leading_rows(&f, "SELECT count(*) FROM w('one')"), "6");
+    assert_string_equal(leading_rows(&f, "SELECT count(DISTINCT a), count(*) - (SELECT "
+                                         "count(*) FROM debros_stream_s) FROM t"),
+                        "6|0");
+}
+
 static void some_tables_are_refused(void **state)
 {
     (void)state;
@@ -230,6 +264,7 @@ int main(void)
         TEST(each_stream_has_its_own_switch),
         TEST(vacuum_can_change_rowids),
         TEST(a_trigger_of_a_search_index_counts),
+        TEST(a_search_index_can_have_any_triggers),
         TEST(some_tables_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
