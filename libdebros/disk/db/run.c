@@ -356,13 +356,19 @@ static int review_indexes(struct dbr_run *out, struct dbr_db *db)
     return rc;
 }
 
-/* SQLite keeps a journal for a statement only if it expects an error, as of a constraint.
- * It does not expect a wrong type, a large row, or the error of a table function. */
-static bool may_be_torn(const struct dbr_db *db, int rc)
+/* SQLite counts each run of a trigger or a cascade as a run of the statement. */
+static unsigned count_runs(sqlite3_stmt *stmt)
 {
-    return db->proposes != 0 && !db->kv.is_named &&
-           (rc == SQLITE_CONSTRAINT_DATATYPE || rc == SQLITE_MISMATCH ||
-            rc == SQLITE_TOOBIG || rc == SQLITE_ERROR || rc == SQLITE_CORRUPT_VTAB);
+    return (unsigned)sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_RUN, 0);
+}
+
+/* SQLite keeps a journal for a statement only if it expects an error, as of a constraint.
+ * And it counts the rows that OR FAIL leaves only outside of triggers. */
+static bool may_be_torn(const struct dbr_db *db, int rc, bool ran_trigger)
+{
+    bool is_expected =
+        (rc & 0xff) == SQLITE_CONSTRAINT && rc != SQLITE_CONSTRAINT_DATATYPE;
+    return db->proposes != 0 && !db->kv.is_named && (!is_expected || ran_trigger);
 }
 
 /* A row must not stay without its message, and SQLite cannot undo the statement now. */
@@ -402,6 +408,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     rc = rc == SQLITE_OK ? dbr_capture_begin(db, stmt) : rc;
     rc = rc == SQLITE_OK ? dbr_counters_before(db, statement->sql) : rc;
     int64_t before = sqlite3_total_changes64(db->sql);
+    unsigned runs = count_runs(stmt);
     /* The limit in steps begins anew with each run of a kept statement. */
     (void)sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_VM_STEP, 1);
     struct dbr_quick_start start = dbr_quick_before_run(db);
@@ -411,7 +418,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     if (rc != SQLITE_DONE) {
         explain(out, db, vfs, rc);
         out->undone = db->kind == DBR_DB_APPLIER && sqlite3_get_autocommit(db->sql) != 0;
-        out->is_torn = may_be_torn(db, rc);
+        out->is_torn = may_be_torn(db, rc, count_runs(stmt) - runs > 1);
     } else if (sqlite3_total_changes64(db->sql) != before) {
         out->rows_affected = sqlite3_changes64(db->sql);
     }

@@ -76,6 +76,26 @@ static void only_autocommit_keeps_the_rows_of_or_fail(void **state)
     assert_string_equal(leading_rows(&f, "SELECT count(*) FROM log"), "2");
 }
 
+static void so_it_is_with_rows_that_sqlite_has_not_counted(void **state)
+{
+    (void)state;
+    static const char *const all[] = {
+        "INSERT INTO v VALUES (1)",
+        "/*counters 0 0 0 1*/INSERT INTO v VALUES (2)",
+        "/*counters 0 0 0 1*/WITH a AS (SELECT 3) INSERT INTO v SELECT * FROM a",
+        "/*counters 0 0 0 1*/INSERT OR ABORT INTO v VALUES (4)",
+        "REPLACE INTO u VALUES (5), ('text')",
+        "REPLACE INTO u SELECT 6 UNION ALL SELECT key FROM json_each('[')"};
+    leading_rows(&f, "CREATE TABLE u(id INTEGER PRIMARY KEY ON CONFLICT FAIL)");
+    leading_rows(&f, "CREATE VIEW v AS SELECT id FROM u");
+    leading_rows(&f, "CREATE TRIGGER h INSTEAD OF INSERT ON v BEGIN "
+                     "INSERT INTO u VALUES (new.id), (new.id); END");
+    for (size_t i = 0; i < DBR_COUNT(all); i++) {
+        assert_int_equal(run(all[i])->status, DEBROS_ESQL);
+    }
+    assert_string_equal(leading_rows(&f, "SELECT group_concat(id) FROM u"), "2,3");
+}
+
 static void other_numbers_find_the_same_prepared_statement(void **state)
 {
     (void)state;
@@ -116,6 +136,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_trigger_sees_the_changes_of_its_own_caller),
         TEST(only_autocommit_keeps_the_rows_of_or_fail),
+        TEST(so_it_is_with_rows_that_sqlite_has_not_counted),
         TEST(other_numbers_find_the_same_prepared_statement),
         TEST(a_damaged_mark_is_a_comment_and_a_text_is_no_probe)};
     return cmocka_run_group_tests(tests, NULL, NULL);

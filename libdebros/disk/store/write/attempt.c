@@ -71,7 +71,7 @@ static bool may_have_left_rows(const struct attempt *t, const struct dbr_run *ru
     return dbr_counters_is_autocommit(db) && !t->is_replay && i + 1 == count_results(t) &&
            run->err == DEBROS_ESQL && (run->reason & 0xff) == SQLITE_CONSTRAINT &&
            run->reason != SQLITE_CONSTRAINT_DATATYPE && !run->undone &&
-           db->counters.own.total_changes > 0;
+           (db->counters.own.total_changes > 0 || run->is_torn);
 }
 
 static int tell_trouble(struct attempt *t, const struct dbr_run *run)
