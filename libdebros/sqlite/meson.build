@@ -4,6 +4,7 @@
 #   dep_sqlite_static   to link what ships
 #   dep_sqlite_shared   to link tests: it is quicker, and their malloc() does not reach SQLite
 has_private_sqlite = false
+has_preupdate_hook = true
 want_sqlite = get_option('private_sqlite').disable_auto_if(
   get_option('wrap_mode') == 'nofallback' and 'sqlite3' not in get_option('force_fallback_for'))
 if want_sqlite.allowed()
@@ -17,8 +18,9 @@ if want_sqlite.allowed()
 endif
 if not has_private_sqlite
   dep_sqlite = dependency('sqlite3', version: '>=3.37', not_found_message: missing)
-  if not cc.has_function('sqlite3_preupdate_hook', dependencies: dep_sqlite)
-    error('The SQLite of the system lacks SQLITE_ENABLE_PREUPDATE_HOOK: use -Dprivate_sqlite=enabled')
+  has_preupdate_hook = cc.has_function('sqlite3_preupdate_hook', dependencies: dep_sqlite)
+  if not has_preupdate_hook
+    warning('The system\'s SQLite lacks SQLITE_ENABLE_PREUPDATE_HOOK, so streams cannot capture row changes.')
   endif
   dep_sqlite_static = dep_sqlite
   dep_sqlite_shared = dep_sqlite

@@ -78,6 +78,7 @@ lib_db = static_library('dbr_db', files(
   'rewrite/rewrite.c',
   'rewrite/strict_names.c',
 ), include_directories: inc,
-  c_args: ['-DSQLITE_ENABLE_PREUPDATE_HOOK', has_private_sqlite ? [] : '-DDBR_SYSTEM_SQLITE'],
+  c_args: [has_preupdate_hook ? '-DSQLITE_ENABLE_PREUPDATE_HOOK' : [],
+           has_private_sqlite ? [] : '-DDBR_SYSTEM_SQLITE'],
   dependencies: [dep_sqlite_calls, dep_pcre2, dep_math, dep_proto, dep_threads], pic: true)
 layers += lib_db

@@ -144,12 +144,14 @@ int dbr_capture_load(struct dbr_db *db)
 
 int dbr_capture_begin(struct dbr_db *db, sqlite3_stmt *stmt)
 {
-    if (db->capture == NULL || db->kv.is_named || sqlite3_stmt_readonly(stmt)) {
+    struct dbr_capture *c = db->capture;
+    if (c == NULL || db->kv.is_named || sqlite3_stmt_readonly(stmt)) {
         return SQLITE_OK;
     }
     int rc = dbr_quiet_watch(db);
-    db->capture->is_running = rc == SQLITE_OK;
-    db->capture->rc = SQLITE_OK;
+    c->is_running = rc == SQLITE_OK;
+    /* Without the hook, any write may change a captured row. */
+    c->rc = DBR_HAS_PREUPDATE_HOOK ? SQLITE_OK : refuse(c, c->list.entries->table);
     return rc;
 }
 

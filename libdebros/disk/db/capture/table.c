@@ -208,7 +208,10 @@ int dbr_captured_create(struct dbr_captured **out, struct dbr_db *db, const char
     }
     t->name = dbr_arena_strdup(&t->arena, name);
     t->create = dbr_arena_strdup(&t->arena, create);
-    t->refusal = check_name(db, name);
+    t->refusal = DBR_HAS_PREUPDATE_HOOK
+                     ? check_name(db, name)
+                     : "the SQLite of the leader lacks the preupdate hook: build it with "
+                       "-Dprivate_sqlite=enabled, or capture no table";
     int rc = t->name == NULL || t->create == NULL ? SQLITE_NOMEM : SQLITE_OK;
     if (rc == SQLITE_OK && t->refusal == NULL && create[0] != '\0') {
         rc = describe(t, db);

@@ -9,6 +9,16 @@
 #include "base/arena.h"
 #include "db/capture/event.h"
 
+/* A system's SQLite can lack the hook. Then we refuse each table. */
+#ifdef SQLITE_ENABLE_PREUPDATE_HOOK
+#define DBR_HAS_PREUPDATE_HOOK true
+#else
+#define DBR_HAS_PREUPDATE_HOOK                  false
+#define sqlite3_preupdate_hook(sql, hook, data) (hook)
+#define sqlite3_preupdate_old(sql, i, out)      SQLITE_MISUSE
+#define sqlite3_preupdate_new(sql, i, out)      SQLITE_MISUSE
+#endif
+
 struct dbr_db;
 
 struct dbr_captured_column {
