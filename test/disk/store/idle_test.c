@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <stdio.h>
 
+#include "lib/look.h"
 #include "staging.h"
 #include "store/idle/notes.h"
 #include "vfs/internal.h"
@@ -374,10 +375,30 @@ static void the_node_thread_closes_nothing_for_a_new_namespace(void **state)
     dbr_apply_job_destroy(job);
 }
 
+static void write_to_a_and_the_log(const char *sql)
+{
+    struct dbr_apply_job *job =
+        leading_run_entry(&f, fixture_statement(&f, f.index + 1, "a", sql));
+    assert_int_equal(leading_commit(&f, job), 0);
+    for (uint64_t index = 1; index <= f.index; index++) {
+        struct dbr_log_entry entry = {.term = 1, .type = DBR_ENTRY_BARRIER};
+        struct dbr_log_op op = {
+            .type = DBR_LOG_APPEND, .index = index, .entries = &entry, .n_entries = 1};
+        if (index == f.index) {
+            entry.type = DBR_ENTRY_COMMAND;
+            entry.data = test_view(job->write.parts->data);
+        }
+        assert_int_equal(dbr_store_write_log(f.store, &op, NULL), 0);
+    }
+    dbr_apply_job_destroy(job);
+}
+
 /* A close goes on if it cannot write these two files. */
 static void old_checksums_with_their_note_lose_no_write(void **state)
 {
     (void)state;
+    write_to_a_and_the_log("UPDATE t SET n = 0");
+    assert_true(dbr_idle_close(f.store, find("a")));
     struct sim_disk *old = sim_disk_clone(f.disk, 1);
     write_to("a", ADD);
     assert_true(dbr_idle_close(f.store, find("a")));
@@ -385,9 +406,25 @@ static void old_checksums_with_their_note_lose_no_write(void **state)
     put_file(old, "db/a.checksums", "db/a.checksums");
     put_file(old, DBR_IDLE_NOTES_PATH, DBR_IDLE_NOTES_PATH);
     fixture_reopen(&f);
-    assert_int_equal(fixture_job(&f, DBR_APPLY_RESUME, 0), 0);
+    assert_int_equal(fixture_damage(&f)->n_found, 0);
     assert_string_equal(fixture_rows(&f, "a", READ), "1");
     sim_disk_destroy(old);
+}
+
+/* That program moves the WAL to the database, and leaves checksums and note alone. */
+static void another_sqlite_may_read_after_a_crash(void **state)
+{
+    struct look look;
+    (void)state;
+    write_to_a_and_the_log(ADD);
+    assert_int_equal(dbr_pages_write_dirty(dbr_pages_of(find("a")->db)), 0);
+    struct sim_disk *crashed = sim_disk_clone(f.disk, 1);
+    look_open(&look, crashed, "db/a.db");
+    look_close(&look, crashed, "db/a.db");
+    staging_open_on(&f, crashed, 1);
+    sim_disk_destroy(crashed);
+    assert_string_equal(fixture_rows(&f, "a", READ), "1");
+    assert_int_equal(fixture_damage(&f)->n_found, 0);
 }
 
 static void idle_databases_can_be_read_on_a_full_disk(void **state)
@@ -455,6 +492,7 @@ int main(void)
         TEST(a_repair_still_counts_after_a_close),
         TEST(the_node_thread_closes_nothing_for_a_new_namespace),
         TEST(old_checksums_with_their_note_lose_no_write),
+        TEST(another_sqlite_may_read_after_a_crash),
         TEST(idle_databases_can_be_read_on_a_full_disk),
         TEST(readers_and_the_applier_close_each_others_databases)};
     return cmocka_run_group_tests(tests, NULL, NULL);

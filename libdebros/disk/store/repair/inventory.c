@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/check.h"
 #include "base/detail.h"
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
@@ -273,6 +274,42 @@ static int open_all(struct dbr_store *store, const struct inventory *inv,
     return err == 0 ? take_folder(store, detail) : err;
 }
 
+static void drop_note_before(struct dbr_store *store, const char *name, uint64_t index)
+{
+    struct dbr_namespace *ns = dbr_namespace_find(store, name);
+    if (ns != NULL && ns->applied < index) {
+        dbr_namespace_remove(store, ns);
+    }
+}
+
+static int drop_notes_of(void *store, uint64_t index, const struct dbr_sql_entry *entry)
+{
+    for (size_t i = 0; i < entry->n_pages; i++) {
+        drop_note_before(store, entry->pages[i].ns, entry->pages[i].number);
+    }
+    for (size_t i = 0; i < entry->n_transactions; i++) {
+        drop_note_before(store, entry->transactions[i].ns, index);
+    }
+    return 0;
+}
+
+/* A later change can be in the database although note and checksums are as before:
+ * another SQLite that reads it after a crash moves the WAL there. */
+static void load_notes(struct dbr_store *store, const struct inventory *inv)
+{
+    struct dbr_checkpoint_item item;
+    dbr_assert(store->namespaces == NULL);
+    dbr_idle_notes_load(store);
+    for (struct cursor at = {inv->checkpoint, 0}; next(inv, &at, &item);) {
+        drop_note_before(store, item.name, item.state.index);
+    }
+    if (store->namespaces != NULL &&
+        dbr_history_walk(store, store->durable + 1, store->logged_at_open, drop_notes_of,
+                         store) != 0) {
+        dbr_namespaces_close(store);
+    }
+}
+
 /* Its checksums give the sum of its note. That is enough if this state was committed. */
 static bool is_proved_by_note(struct dbr_store *store, struct dbr_namespace *ns)
 {
@@ -371,7 +408,7 @@ int dbr_inventory_open(struct dbr_store *store, bool is_start, debros_detail *de
     dbr_mutex_lock(&store->opening);
     int err = read_inventory(&inv, store, detail);
     if (err == 0 && is_start) {
-        dbr_idle_notes_load(store);
+        load_notes(store, &inv);
     }
     err = err == 0 ? open_all(store, &inv, detail) : err;
     if (err == 0 && is_start) {
