@@ -73,6 +73,7 @@ struct dbr_db {
     enum dbr_db_kind kind;
     struct dbr_cache cache;
     uint64_t used_at; /* a reader: number of the store's query */
+    uint64_t generation; /* a reader: that of its namespace when it was opened */
     sqlite3_stmt *internal[DBR_BUILTIN_COUNT];
     /* authorizer.c */
     bool trusted;        /* our own statement */

@@ -316,6 +316,7 @@ static int commit_file(struct dbr_store *store, const struct dbr_descriptor *d,
     }
     if (is_staged(store, ns, d)) {
         note_pages(store, ns, d, file);
+        ns->generation++;
         int err = dbr_stages_commit(store, ns, detail);
         if (err != 0 && dbr_fault_met(err) != ns) {
             return err;

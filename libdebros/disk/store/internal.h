@@ -88,6 +88,9 @@ struct dbr_namespace {
     uint64_t expires_after;
     enum dbr_lost_stage lost;
     bool is_replaced;     /* by an entry with all pages: the files have the old ones */
+    /* Grows after an image or a snapshot. These can bring another schema with the same
+     * version, which SQLite would not notice. So older readers are not used again. */
+    _Atomic uint64_t generation;
     struct dbr_ranges ranges; /* each commit by pages notes its own before it is made */
     uint64_t ranges_sum;      /* at a start: of the state that `ranges` describes */
     struct dbr_wal_plan wal;
@@ -315,10 +318,10 @@ bool dbr_namespace_exists(const struct dbr_store *store, const struct dbr_namesp
 /* False: the next change reads all its pages first, and not on the node thread. */
 bool dbr_namespace_has_sum(const struct dbr_namespace *ns);
 /* These three are also for one that is idle, but not for a held one. The last two return
- * SQLite's code. Blank is a new or erased database. */
+ * SQLite's code. Blank is a new or erased database; `below` is an index of pages.h. */
 bool dbr_namespace_sum(const struct dbr_namespace *ns, uint64_t *out);
 int dbr_namespace_used(const struct dbr_namespace *ns, uint64_t *out);
-int dbr_namespace_is_blank(const struct dbr_namespace *ns, bool *out);
+int dbr_namespace_is_blank(const struct dbr_namespace *ns, uint64_t below, bool *out);
 /* Makes durable what is in the files of all databases. */
 int dbr_store_sync(struct dbr_store *store, debros_detail *detail);
 /* The lowest applied index of all files. */

@@ -714,7 +714,7 @@ int dbr_namespace_used(const struct dbr_namespace *ns, uint64_t *out)
     return ns->is_idle ? SQLITE_OK : dbr_pages_used(dbr_pages_of(ns->db), out);
 }
 
-int dbr_namespace_is_blank(const struct dbr_namespace *ns, bool *out)
+int dbr_namespace_is_blank(const struct dbr_namespace *ns, uint64_t below, bool *out)
 {
     uint8_t cells[2] = {0};
     uint32_t n_pages = 0;
@@ -723,10 +723,9 @@ int dbr_namespace_is_blank(const struct dbr_namespace *ns, bool *out)
         return SQLITE_OK;
     }
     struct dbr_pages *pages = dbr_pages_of(ns->db);
-    int rc = dbr_pages_count(pages, DBR_PAGES_COMMITTED, &n_pages);
+    int rc = dbr_pages_count(pages, below, &n_pages);
     if (rc == SQLITE_OK && n_pages > 0 && n_pages <= DBR_STORE_BLANK_PAGES) {
-        rc = dbr_pages_read(pages, DBR_PAGES_COMMITTED, 1, cells, CELL_COUNT,
-                            sizeof(cells));
+        rc = dbr_pages_read(pages, below, 1, cells, CELL_COUNT, sizeof(cells));
     }
     *out = n_pages <= DBR_STORE_BLANK_PAGES && cells[0] == 0 && cells[1] <= BLANK_CELLS;
     return rc;

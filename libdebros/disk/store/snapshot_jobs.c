@@ -92,7 +92,7 @@ static int list_sources(struct dbr_store *store, struct dbr_snapshot_source *lis
         bool is_left_out = !dbr_namespace_exists(store, ns) && ns->hold == NULL;
         int rc = describe(&list[*count], ns);
         if (rc == SQLITE_OK && is_left_out) {
-            rc = dbr_namespace_is_blank(ns, &is_left_out);
+            rc = dbr_namespace_is_blank(ns, DBR_PAGES_COMMITTED, &is_left_out);
         }
         *count += !is_left_out;
         if (rc != SQLITE_OK) {

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "command/tx.h"
 #include "lib/look.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
@@ -194,6 +195,67 @@ static void checkpoint(struct fixture *f)
 static void close_default(struct fixture *f)
 {
     assert_true(dbr_idle_close(f->store, dbr_namespace_find(f->store, "default")));
+}
+
+/* The leader keeps its erased file. The follower makes a new one. */
+static void create_again_after_a_snapshot(void)
+{
+    static const char create[] =
+        "INSERT INTO namespaces VALUES('default', debros_index())";
+    fixture_must(&leader, "_system", "DELETE FROM namespaces");
+    fixture_must(&leader, "_system",
+                 "INSERT INTO cluster VALUES('ns:default:erasing', 1)");
+    leading_write(&leader, NULL, DBR_COMMAND(DBR_CMD_ERASE));
+    freeze();
+    assert_int_equal(receive(), 0);
+    install();
+    assert_null(dbr_namespace_find(follower.store, "default"));
+    follower.seq = leader.seq;
+    fixture_must(&leader, "_system", create);
+    fixture_must(&follower, "_system", create);
+}
+
+static void an_erased_name_is_used_again(void **state)
+{
+    (void)state;
+    create_again_after_a_snapshot();
+    leading_write(&leader, &follower, "CREATE TABLE t(a, b)");
+    assert_string_equal(follower.job->report.differs, "");
+    assert_caught_up();
+}
+
+/* By a query and by a transaction. Both keep their connection. */
+static void assert_least(struct fixture *f, const char *a)
+{
+    static const char sql[] = "SELECT min(a) FROM t";
+    assert_string_equal(fixture_rows(f, "default", sql), a);
+    for (size_t n = 2; n > 0; n--) {
+        struct dbr_buf head = {0};
+        struct dbr_tx_head tx = {.step = n == 2 ? DBR_TX_READ : DBR_TX_END, .seed = 1};
+        dbr_tx_head_encode(&head, &tx);
+        debros_value params[] = {dbr_sql_blob(head.data, head.len), dbr_sql_text(sql)};
+        debros_statement step = {DBR_COMMAND(DBR_CMD_TX), params, n};
+        struct dbr_query_job *job = dbr_query_job_create(1, "default", &step);
+        if (!dbr_store_query_quick(f->store, job)) {
+            dbr_store_query(f->store, job, 0);
+        }
+        assert_int_equal(job->reply->status, 0);
+        if (tx.step == DBR_TX_READ) {
+            assert_string_equal(fixture_result_text(f, &job->reply->results[1]), a);
+        }
+        dbr_query_job_destroy(job);
+        dbr_buf_finish(&head);
+    }
+}
+
+/* The new file counts its schema versions from the beginning. */
+static void no_reader_keeps_the_schema_of_an_erased_namespace(void **state)
+{
+    (void)state;
+    assert_least(&leader, "1");
+    create_again_after_a_snapshot();
+    leading_write(&follower, &leader, "CREATE TABLE t AS SELECT 7 AS a");
+    assert_least(&leader, "7");
 }
 
 static void a_view_keeps_its_pages_while_the_database_closes_and_opens(void **state)
@@ -758,6 +820,8 @@ int main(void)
         TEST(a_stage_stays_for_a_commit_record_that_came_after_the_start),
         TEST(the_notes_of_a_commit_record_survive_the_process),
         TEST(a_full_disk_ends_only_a_view_that_takes_room),
+        TEST(an_erased_name_is_used_again),
+        TEST(no_reader_keeps_the_schema_of_an_erased_namespace),
         TEST(the_power_fails_at_each_step),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

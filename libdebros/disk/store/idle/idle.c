@@ -94,7 +94,7 @@ static bool note_state(struct dbr_store *store, struct dbr_namespace *ns)
     return state->has_sum &&
            dbr_pages_count(pages, DBR_PAGES_COMMITTED, &state->n_pages) == SQLITE_OK &&
            dbr_pages_used(pages, &state->used) == SQLITE_OK &&
-           dbr_namespace_is_blank(ns, &state->is_blank) == SQLITE_OK;
+           dbr_namespace_is_blank(ns, DBR_PAGES_COMMITTED, &state->is_blank) == SQLITE_OK;
 }
 
 static bool try_close(struct dbr_store *store, struct dbr_namespace *ns)

@@ -180,7 +180,7 @@ static bool close_oldest(struct dbr_store *store, size_t reader)
 static bool is_usable(const struct dbr_store *store, const struct dbr_namespace *ns,
                       const struct dbr_db *db)
 {
-    return db != NULL &&
+    return db != NULL && db->generation == ns->generation &&
            dbr_sqlite_is_old(db->sql) == dbr_namespace_reads_with_old_sqlite(store, ns);
 }
 
@@ -200,8 +200,10 @@ static int open_reader(struct dbr_store *store, struct dbr_namespace *ns, size_t
         .kind = DBR_DB_READER,
         .has_old_sqlite = dbr_namespace_reads_with_old_sqlite(store, ns),
         .dates = DBR_DATES_FIRST_SET};
+    uint64_t generation = ns->generation;
     int err = dbr_db_open_with(&ns->readers[reader], store->vfs, path, &options, detail);
     if (err == 0) {
+        ns->readers[reader]->generation = generation;
         dbr_namespace_limit_cache(ns, ns->readers[reader], UINT32_MAX);
     }
     return err;
@@ -235,7 +237,7 @@ static int answer(struct dbr_store *store, struct dbr_query_job *job,
         return 0;
     }
     if (type == DBR_CMD_TX) {
-        dbr_tx_snapshot_query(store, job);
+        dbr_tx_snapshot_query(store, job, ns->generation);
     } else if (dbr_command_is_backup(type)) {
         dbr_backup_query(store, job);
     } else if (dbr_command_is_rows(type) && type != DBR_CMD_ROWS_BEGIN) {
@@ -385,7 +387,7 @@ bool dbr_store_query_quick(struct dbr_store *store, struct dbr_query_job *job)
     struct dbr_db *db = NULL;
     bool may_run = ns != NULL && !differs(store, ns) && has_small_params(&job->statement);
     if (may_run && dbr_command_is(&job->statement, DBR_CMD_TX)) {
-        dbr_tx_snapshot_query_quick(store, job);
+        dbr_tx_snapshot_query_quick(store, job, ns->generation);
     } else if (may_run && (db = find_quick(store, ns, job->statement.sql)) != NULL) {
         try_query(store, job, db, false);
     }

@@ -138,11 +138,15 @@ static struct dbr_tx_snapshot *add(struct dbr_store *store, struct dbr_query_job
 
 /* False: the reply says why not. */
 static bool pin(struct dbr_store *store, struct dbr_tx_snapshot *s,
-                struct dbr_query_job *job)
+                struct dbr_query_job *job, uint64_t generation)
 {
     char path[DBR_PATH_MAX];
     debros_detail detail;
     dbr_namespace_path(path, s->ns);
+    if (s->db != NULL && s->db->generation != generation) {
+        dbr_db_close(s->db);
+        s->db = NULL;
+    }
     int err = s->db != NULL
                   ? 0
                   : dbr_db_open(&s->db, store->vfs, DBR_DB_READER, path, false, &detail);
@@ -150,6 +154,7 @@ static bool pin(struct dbr_store *store, struct dbr_tx_snapshot *s,
         (void)dbr_sql_reply_fail(job->reply, err, "%s", detail.text);
         return false;
     }
+    s->db->generation = generation;
     if (!dbr_store_begin_read(store, job, s->db, &s->pin, &s->index)) {
         return false;
     }
@@ -185,6 +190,7 @@ static void add_outcome(struct dbr_sql_reply *reply, int64_t time_ms)
 struct step {
     struct dbr_tx_head head;
     debros_statement statement; /* of a READ */
+    uint64_t generation;
 };
 
 /* False: the reply says why not. */
@@ -260,7 +266,7 @@ static void read_step(struct dbr_store *store, struct dbr_query_job *job,
     }
     s->is_busy = true;
     dbr_mutex_unlock(&store->cursors.lock);
-    bool is_pinned = s->pin != NULL || pin(store, s, job);
+    bool is_pinned = s->pin != NULL || pin(store, s, job, step->generation);
     if (is_pinned) {
         run(store, s, job, step);
     }
@@ -284,9 +290,10 @@ static void end_step(struct dbr_store *store, const struct dbr_query_job *job,
     }
 }
 
-void dbr_tx_snapshot_query(struct dbr_store *store, struct dbr_query_job *job)
+void dbr_tx_snapshot_query(struct dbr_store *store, struct dbr_query_job *job,
+                           uint64_t generation)
 {
-    struct step step = {0};
+    struct step step = {.generation = generation};
     if (!decode(&step, job)) {
         return;
     }
@@ -305,14 +312,15 @@ static bool read_quickly(struct dbr_store *store, struct dbr_query_job *job,
 {
     struct dbr_tx_snapshot *s = find(store, job, step->head.seed);
     s = s != NULL ? s : find(store, job, 0);
-    if (s == NULL || s->is_busy ||
+    if (s == NULL || s->is_busy || s->db->generation != step->generation ||
         dbr_quick_steps(s->db, step->statement.sql, false) == 0 ||
         take(store, job, &step->head) != s) {
         return false;
     }
     s->used_ms = now_ms(store);
     dbr_store_begin_quick(store, s->db, false);
-    bool is_pinned = s->pin != NULL || (pin(store, s, job) && !s->db->stopped);
+    bool is_pinned =
+        s->pin != NULL || (pin(store, s, job, step->generation) && !s->db->stopped);
     if (is_pinned) {
         run(store, s, job, step);
     } else {
@@ -324,9 +332,10 @@ static bool read_quickly(struct dbr_store *store, struct dbr_query_job *job,
     return is_pinned && job->reply != NULL;
 }
 
-void dbr_tx_snapshot_query_quick(struct dbr_store *store, struct dbr_query_job *job)
+void dbr_tx_snapshot_query_quick(struct dbr_store *store, struct dbr_query_job *job,
+                                 uint64_t generation)
 {
-    struct step step = {0};
+    struct step step = {.generation = generation};
     job->reply = dbr_sql_reply_create();
     if (job->reply == NULL || !decode(&step, job)) {
         return;

@@ -10,11 +10,13 @@
 
 struct dbr_store;
 
-/* Reader thread, in a query: fills job->reply. */
-void dbr_tx_snapshot_query(struct dbr_store *store, struct dbr_query_job *job);
+/* Reader thread, in a query: fills job->reply. `generation` is the namespace's. */
+void dbr_tx_snapshot_query(struct dbr_store *store, struct dbr_query_job *job,
+                           uint64_t generation);
 /* The same on the node thread, which opens and closes no connection, and waits for no
  * lock. Without job->reply: a reader must run it, and the snapshot is as it was. */
-void dbr_tx_snapshot_query_quick(struct dbr_store *store, struct dbr_query_job *job);
+void dbr_tx_snapshot_query_quick(struct dbr_store *store, struct dbr_query_job *job,
+                                 uint64_t generation);
 /* A reader's DBR_CMD_DESCRIBE. False: it names no snapshot that is still there. */
 bool dbr_tx_snapshot_describe(struct dbr_store *store, struct dbr_query_job *job);
 /* With the lock of the cursors. Closes idle and old ones; returns how many are left. */

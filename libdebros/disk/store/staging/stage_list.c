@@ -152,6 +152,7 @@ void dbr_stage_list_after_commit(struct dbr_store *store, struct dbr_namespace *
     if (item != NULL) {
         dbr_assert(item->is_closed && dbr_stage_of(dbr_pages_of(ns->db)) == NULL);
         ns->is_replaced = ns->is_replaced || item->head.staged.is_image;
+        ns->generation += item->head.staged.is_image;
         ns->wal.look_at = 0;
         ns->wal.staged_end = (uint32_t)ns->db->wal_pages;
         remove_item(store, item);

@@ -188,19 +188,32 @@ static bool owes_image(struct dbr_namespace *ns)
            dbr_proposals_commit_record_index(pages) == 0;
 }
 
+/* A snapshot leaves out an erased database. So when its name is created again, some
+ * replicas have the erased file and others a new one. SQLite's code. */
+static int begins_blank(const struct dbr_apply *a, const struct dbr_namespace *ns,
+                        bool *out)
+{
+    *out = ns->applied < ns->created &&
+           dbr_proposals_commit_record_index(dbr_pages_of(ns->db)) == 0;
+    return *out ? dbr_namespace_is_blank(ns, a->proposes, out) : SQLITE_OK;
+}
+
 /* After a replay, the other replicas may hold the same rows on other pages. Then the
  * entry gets all pages. */
 static int begun(struct dbr_apply *a, struct dbr_namespace *ns)
 {
     bool was_replayed = false;
+    bool is_blank = false;
     ns->proposed_at = a->proposes;
     int rc = dbr_dedup_set_paged(ns->db, true, &was_replayed);
+    rc = rc == SQLITE_OK ? begins_blank(a, ns, &is_blank) : rc;
     if (rc == SQLITE_OK && ns == a->store->system) {
         rc = dbr_namespaces_add_journal(a->store);
     }
     if (rc == SQLITE_OK) {
         ns->is_paged = true;
-        ns->image_at = was_replayed || owes_image(ns) ? a->proposes : ns->image_at;
+        ns->image_at =
+            was_replayed || is_blank || owes_image(ns) ? a->proposes : ns->image_at;
     }
     return rc;
 }

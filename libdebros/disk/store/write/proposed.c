@@ -129,6 +129,7 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
             dbr_sums_save_stamped(a->store, ns);
         }
         ns->is_replaced = ns->is_replaced || ns->image_at == p->index;
+        ns->generation += ns->image_at == p->index;
         if (ns->fault.is_erased) {
             dbr_fault_end(a->store, ns);
         }

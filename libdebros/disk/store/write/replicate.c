@@ -135,6 +135,7 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
     }
     ns->is_stale = ns->is_paged = true;
     ns->is_replaced = ns->is_replaced || in->has_image;
+    ns->generation += in->has_image;
     if (dbr_namespace_limit(a->store, ns) != 0) {
         (void)dbr_pages_used(dbr_pages_of(ns->db), &ns->size); /* or with the next one */
     }
