@@ -18,6 +18,10 @@ namespace cli::archive
 namespace
 {
 
+// Linux caches a large write as one folio, and ext4 walks all of it for each later write
+// of a page.
+constexpr size_t max_write_pages = 16;
+
 template <class Call, class Byte>
 bool transfer_all(Call call, int fd, Byte *bytes, size_t size, uint64_t at)
 {
@@ -125,7 +129,8 @@ void Image::add(const Part &part)
 {
     const std::vector<uint32_t> &numbers = part.numbers;
     for (size_t first = 0, end = 1; first < numbers.size(); first = end++) {
-        while (end < numbers.size() && numbers[end] == numbers[end - 1] + 1) {
+        while (end < numbers.size() && end - first < max_write_pages &&
+               numbers[end] == numbers[end - 1] + 1) {
             end++;
         }
         file_.require(file_.try_write(part.page(first), (end - first) * page_bytes,
