@@ -245,11 +245,15 @@ static int renew_part(sqlite3 *sql, struct dbr_backup_digest *digest, uint8_t *p
     if (at == 0) {
         dbr_backup_pages_mark(part);
     }
+    bool has_changed = at == 0;
     for (size_t i = 0; i < len; i += DBR_PAGE_SIZE) {
-        dbr_page_seal(part + i, page_at(at + i));
+        if (has_changed || !dbr_page_ok(part + i, page_at(at + i))) {
+            dbr_page_seal(part + i, page_at(at + i));
+            has_changed = true;
+        }
     }
     dbr_backup_digest_add(digest, at, part);
-    return transfer(sql, part, len, at, true);
+    return has_changed ? transfer(sql, part, len, at, true) : SQLITE_OK;
 }
 
 /* Everybody knows the key, so the signature gives the pages no trust. */
