@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What an archive in a folder costs, and how fast it gives a database back. For Linux.
 
-    archive_bench.py DEBROS [--mib 200] [--writes 100000] [--idle 1000] [--objects 500000]
+    archive_bench.py DEBROS [--mib 200] [--writes 50000] [--idle 1000] [--objects 500000]
 
 Three members. It prints each figure beside its goal. --objects adds names to the log before
 the archiver starts again: a busy group has 500,000 in a month. It needs 6 times --mib of disk.
@@ -9,7 +9,9 @@ the archiver starts again: a busy group has 500,000 in a month. It needs 6 times
 
 import argparse
 import contextlib
+import hashlib
 import os
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -23,6 +25,7 @@ from move_bench import PAGES_IN_MIB, run
 
 CREATORS = 4
 PATIENCE_S = 1800
+MB_IN_MIB = 2**20 / 1e6
 
 
 def show(what: str, value: float, goal: str = "") -> None:
@@ -36,6 +39,30 @@ def cpu_s(pid: int) -> float:
 
 def peak_mib(pid: int) -> float:
     return int(Path(f"/proc/{pid}/status").read_text().split("VmHWM:")[1].split()[0]) / 1024
+
+
+def now() -> str:
+    return datetime.now(UTC).isoformat(timespec="milliseconds")
+
+
+def children_cpu_s() -> float:
+    times = os.times()
+    return times.children_user + times.children_system
+
+
+def measure_machine(file: Path, mib: int) -> None:
+    """The least that a backup needs: its bytes on the disk, and their digest."""
+    block = os.urandom(2**20)
+    began = time.perf_counter()
+    with file.open("wb") as out:
+        out.writelines([block] * mib)
+        os.fsync(out.fileno())
+    written = time.perf_counter()
+    for _ in range(mib):
+        hashlib.blake2b(block)
+    show("this machine, MB/s of BLAKE2b", mib * MB_IN_MIB / (time.perf_counter() - written))
+    show("this machine, MB/s of write and fsync", mib * MB_IN_MIB / (written - began))
+    file.unlink()
 
 
 class Bench:
@@ -92,8 +119,7 @@ class Bench:
                 process.kill()
 
     def catch_up(self) -> None:
-        now = datetime.now(UTC).isoformat(timespec="milliseconds")
-        words = (self.program, "archive", "status", *self.archive, "--until", now)
+        words = (self.program, "archive", "status", *self.archive, "--until", now())
         self.sql("UPDATE t SET n = n + 1 WHERE rowid = 1")
         for _ in range(PATIENCE_S):
             if subprocess.run(words, capture_output=True, check=False).returncode == 0:
@@ -113,13 +139,16 @@ class Bench:
     def members_cpu_s(self) -> float:
         return sum(cpu_s(member.pid) for member in self.members)
 
-    def extract_s(self) -> float:
+    def extract(self, *more: str) -> tuple[float, float, int]:
+        """Seconds, CPU seconds, and a sum that each write raises by one."""
         file = self.folder / "extracted.db"
-        began = time.perf_counter()
-        run(self.program, "archive", "extract", *self.archive, file, "--of", "default")
-        took = time.perf_counter() - began
+        began, before = time.perf_counter(), children_cpu_s()
+        run(self.program, "archive", "extract", *self.archive, file, "--of", "default", *more)
+        took, cpu = time.perf_counter() - began, children_cpu_s() - before
+        with contextlib.closing(sqlite3.connect(file)) as sql:
+            (total,) = sql.execute("SELECT sum(n) FROM t").fetchone()
         file.unlink()
-        return took
+        return took, cpu, total
 
     def count(self, pattern: str) -> int:
         return sum(path.is_file() for path in self.bucket.glob(pattern))
@@ -133,25 +162,46 @@ class Bench:
             return self.count("**/*") - before
 
 
-def measure_speed(bench: Bench, mib: int, writes: int) -> None:
-    bench.fill(mib)
-    bench.write(writes // 10, mib * PAGES_IN_MIB)
-    before = bench.members_cpu_s()
-    bench.write(writes, mib * PAGES_IN_MIB)
-    alone = bench.members_cpu_s() - before
-    with bench.archiver("base and writes", "5s"):
-        pages_s = min(bench.extract_s() for _ in range(2))
+def measure_members(bench: Bench, rows: int, writes: int) -> str:
+    """Writes before, beside and after an archiver. Returns the moment of its base."""
+
+    def cost_s() -> float:
         before = bench.members_cpu_s()
-        bench.write(writes, mib * PAGES_IN_MIB)
+        bench.write(writes, rows)
+        return bench.members_cpu_s() - before
+
+    bench.write(writes // 10, rows)
+    first = cost_s()
+    with bench.archiver("base and writes", "5s"):
+        base = now()
+        beside = cost_s()
         bench.catch_up()
-        beside = bench.members_cpu_s() - before
-    show("more CPU of the members for a write, %", 100 * (beside / alone - 1), "at most 5")
-    show("extract, MB/s of pages", mib * 2**20 / 1e6 / pages_s, "at least 200")
-    entries_s = min(bench.extract_s() for _ in range(2)) - pages_s
-    if entries_s > pages_s / 10:
-        show("extract, entries/s", writes / entries_s, "at least 50,000")
-    else:
+    last = cost_s()
+    before = bench.members_cpu_s()
+    run(bench.program, "archive", "run", *bench.archive, "--once")
+    serving = bench.members_cpu_s() - before
+    alone = (first + last) / 2
+    show("CPU of the members for a write, microseconds", 1e6 * alone / writes)
+    show("  more beside the archiver, %", 100 * (beside / alone - 1), "at most 5")
+    show("  noise between two runs without it, %", 100 * abs(first - last) / alone)
+    show("  to serve the entries afterwards, %", 100 * serving / alone, "at most 5")
+    return base
+
+
+def measure_extract(bench: Bench, mib: int, base: str) -> None:
+    measure_machine(bench.folder / "plain", mib)
+    runs = [(bench.extract("--at", base), bench.extract()) for _ in range(3)]
+    pages, both = min(pair[0] for pair in runs), min(pair[1] for pair in runs)
+    show("extract, MB/s of pages", mib * MB_IN_MIB / pages[0], "at least 200")
+    show("  MB for a CPU second", mib * MB_IN_MIB / pages[1])
+    took, cpu, entries = (a - b for a, b in zip(both, pages, strict=True))
+    if bench.count("pages/default/*/end-*") > 1:
+        print("extract, entries/s: a page set has replaced entries; use more --mib")
+    elif took < pages[0] / 10 or cpu < pages[1] / 10:
         print("extract, entries/s: too few --writes to measure it")
+    else:
+        show(f"extract of {entries:,} entries, entries/s", entries / took, "at least 50,000")
+        show("  entries for a CPU second", entries / cpu)
 
 
 def measure_cost(bench: Bench, idle: int, objects: int) -> None:
@@ -176,13 +226,15 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("debros", help="the program")
     parser.add_argument("--mib", type=int, default=200)
-    parser.add_argument("--writes", type=int, default=100000)
+    parser.add_argument("--writes", type=int, default=50000)
     parser.add_argument("--idle", type=int, default=1000)
     parser.add_argument("--objects", type=int, default=500000)
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as name, contextlib.ExitStack() as stack:
         bench = Bench(stack, options.debros, Path(name))
-        measure_speed(bench, options.mib, options.writes)
+        bench.fill(options.mib)
+        base = measure_members(bench, options.mib * PAGES_IN_MIB, options.writes)
+        measure_extract(bench, options.mib, base)
         measure_cost(bench, options.idle, options.objects)
     return 0
 
