@@ -111,6 +111,12 @@ def whole_nodes(seeds: int) -> Iterator[Stage]:
     for how in ("--nodes 1", "--nodes 3", "--nodes 5", "--nodes 3 --poor 1"):
         runs += seed_runs(f"archive_sim {how} --ms 30000", seeds // 1000 + 4, 120)
     yield from simulated("archive-seeds", "archivers and restores under faults", runs, 4)
+    yield Stage(
+        "archiver-weeks",
+        "two archivers and retention over weeks, on a model of the cluster",
+        ["scripts/setup build", f"{BUILD} test/cli_tests"],
+        [f"ARCHIVER_SEEDS={min(seeds // 250 + 2, 600)} build/test/cli_tests archiver"],
+    )
 
 
 def topics(seeds: int) -> Iterator[Stage]:
