@@ -1,5 +1,7 @@
 """`debros archive run` with a real node: two archivers, the life of a namespace, refusals."""
 
+# The harness has no types.
+# mypy: allow-untyped-calls, no-warn-return-any
 import contextlib
 import sqlite3
 import time
