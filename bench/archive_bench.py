@@ -215,7 +215,7 @@ def measure_cost(bench: Bench, idle: int, objects: int) -> None:
         bench.catch_up()
     sets = bench.count("pages/*/*/end-*") - sets
     show("page sets after a killed archiver and leader", sets, "0")
-    oldest = min(bench.bucket.glob("log/*/0*"))
+    oldest = min(p for p in bench.bucket.glob("log/*/0*") if not p.suffix)
     for i in range(objects):
         oldest.with_name(f"{oldest.name[:-8]}{i:08x}").touch()
     with bench.archiver(f"{objects} more objects", "5s"):

@@ -80,6 +80,10 @@ class Archiver::Machine
 
     std::unique_ptr<Job> poll()
     {
+        if (now.steady_ms < silent_until_ms_) {
+            deadline_ms = silent_until_ms_;
+            return nullptr;
+        }
         deadline_ms = never_ms;
         if (phase_ == yielding && n_out_ == 0) {
             groups_.clear();
@@ -166,10 +170,17 @@ class Archiver::Machine
         }
     }
 
+    // A round that fails finds the same in each try.
     void tell_warnings(std::vector<std::string> &warnings)
     {
+        if (now.steady_ms - told_ms_ >= repeat_warning_ms || told_.size() > max_notices) {
+            told_.clear();
+            told_ms_ = now.steady_ms;
+        }
         for (std::string &text : std::exchange(warnings, {})) {
-            tell(true, std::move(text));
+            if (told_.insert(text).second) {
+                tell(true, std::move(text));
+            }
         }
     }
 
@@ -194,6 +205,19 @@ class Archiver::Machine
         return false;
     }
 
+    // Each request renews the claim. But another archiver may reach the bucket.
+    void watch_bucket(bool has_failed)
+    {
+        failing_ms_ = has_failed ? std::min(failing_ms_, now.steady_ms) : never_ms;
+        if (!settings_.once && failing_ms_ <= now.steady_ms - settings_.hold_ms()) {
+            int64_t pause_ms = settings_.hold_ms() + 2 * settings_.every_ms;
+            silent_until_ms_ = now.steady_ms + pause_ms;
+            failing_ms_ = never_ms;
+            tell(false, "this archiver pauses for " + std::to_string(pause_ms / 1000) +
+                            " s, so that another one can take over");
+        }
+    }
+
     // What it knows of the bucket gets old while the other one works.
     bool must_yield(const Failure *error)
     {
@@ -210,6 +234,7 @@ class Archiver::Machine
         }
         phase_ = yielding;
         leader_ms_ = 0;
+        failing_ms_ = never_ms;
         claim_.due_ms = now.steady_ms + settings_.every_ms;
         return true;
     }
@@ -252,11 +277,14 @@ class Archiver::Machine
         auto found = std::make_shared<Survey>();
         auto work = [found](Source &, const Store &store) {
             Store::open_for(store.bucket(), store.key(), store.cluster_id());
-            *found = take_survey(store.bucket());
+            *found = take_survey(store);
         };
         return hand_out(survey_, work, [this, found](const Failure *error) {
             if (error != nullptr && error->code() == exit_conflict) {
                 throw Failure(*error);
+            }
+            if (phase_ == listing) {
+                watch_bucket(error != nullptr);
             }
             if (has_worked(survey_, "listing the bucket", error)) {
                 take_listing(*found);
@@ -358,6 +386,9 @@ class Archiver::Machine
         };
         return hand_out(group, work, [this, id, &group, outcome](const Failure *error) {
             tell_warnings(group.follower->warnings);
+            if (id == 0) {
+                watch_bucket(error != nullptr && group.follower->has_fetched);
+            }
             if ((id != 0 || !must_yield(error)) &&
                 has_worked(group, "archiving the log of group " + std::to_string(id),
                            error)) {
@@ -534,7 +565,11 @@ class Archiver::Machine
     bool is_new_ = false;
     size_t n_out_ = 0;
     uint64_t n_surveys_ = 0;
-    int64_t leader_ms_ = 0; // of the last round of group 0
+    int64_t leader_ms_ = 0;         // of the last round of group 0
+    int64_t failing_ms_ = never_ms; // Since then, the bucket fails.
+    int64_t silent_until_ms_ = 0;
+    std::set<std::string> told_; // warnings since `told_ms_`
+    int64_t told_ms_ = 0;
     Duty claim_;
     Duty survey_;
     Duty note_;

@@ -11,9 +11,6 @@ namespace cli::archive
 namespace
 {
 
-// The second archiver takes over after this silence, or after three rounds.
-constexpr uint64_t least_hold_ms = 15000;
-
 std::string_view viewed(debros_bytes bytes)
 {
     return {reinterpret_cast<const char *>(bytes.data), bytes.len};
@@ -49,8 +46,7 @@ ClientSource::ClientSource(const Settings &settings, Fetch fetch, Setter set)
 dbr_archive_answer ClientSource::exchange(std::string &bytes, dbr_archive_request request)
 {
     request.archiver = uint64_t{settings_.writer} + 1;
-    request.hold_ms =
-        std::clamp<uint64_t>(3 * settings_.every_ms, least_hold_ms, DBR_ARCHIVE_HOLD_MS);
+    request.hold_ms = std::min<uint64_t>(settings_.hold_ms(), DBR_ARCHIVE_HOLD_MS);
     uint8_t encoded[DBR_ARCHIVE_REQUEST_MAX];
     size_t size = dbr_archive_request_encode(encoded, &request);
     try {

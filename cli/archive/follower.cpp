@@ -43,7 +43,11 @@ void Follower::take_listing(GroupSurvey survey)
         }
     }
     tracker_.tips = std::move(survey.tips);
-    if (survey.missing > missing_) {
+    hole_ahead_ = newest_ && survey.missing > newest_->last ? survey.missing : 0;
+    if (hole_ahead_ != 0 && survey.newest) {
+        warnings.push_back("the object " + survey.newest->text() +
+                           " is ahead of the log: remove it if it is of another archive");
+    } else if (survey.missing > missing_) {
         warnings.push_back("the bucket lacks objects of " + log_folder(group_) +
                            ", up to entry " + std::to_string(survey.missing) +
                            ": run `debros archive verify`");
@@ -75,13 +79,15 @@ void Follower::load(const Store &store)
     }
 }
 
-// An archiver can end between a set and the log object with its sum.
+// An archiver can end between a set and the log object with its sum. And a set that no
+// row has named may be only a name.
 void Follower::load_sums(const Store &store)
 {
     for (const auto &[ns, row] : tracker_.rows) {
-        auto at = row.has_sum ? tracker_.tips.end() : tracker_.tips.find(ns);
+        auto at = tracker_.tips.find(ns);
         if (at == tracker_.tips.end() || at->second.sum ||
-            at->second.name.index < row.from) {
+            at->second.name.index < row.from ||
+            (row.has_sum && at->second.name.index <= row.set)) {
             continue;
         }
         try {
@@ -103,25 +109,22 @@ Source::Round Follower::fetch(Source &source) const
         throw Failure(exit_failed,
                       "the archive has entry " + std::to_string(stored) +
                           ", but the leader's log ends at " + std::to_string(round.last) +
-                          ": if the cluster runs on old folders, take a new URL");
+                          ": if the cluster runs on old folders, take a new URL; `debros "
+                          "archive verify` names objects of another archive");
     }
     round.time_ms = std::clamp<int64_t>(round.time_ms, 1, max_time_ms);
     return round;
 }
 
-Follower::Outcome Follower::round(Source &source, const Store &store, int64_t unix_ms,
-                                  const std::set<std::string> &resting)
+// Returns the object before this round.
+LogName Follower::write_skips(const Store &store, const Source::Round &round)
 {
-    Source::Round round = fetch(source);
-    Log log;
-    log.groups = source.groups();
-    if (!std::exchange(is_loaded_, false)) {
-        load(store);
-    }
-    load_sums(store);
-    bool is_empty = tracker_.rows.empty();
     uint64_t after = began_after_.value_or(round.first - 1);
     began_after_ = after;
+    if (!newest_ && after > 0) { // Another writer may have begun this log earlier.
+        LogName skip{group_, 1, after, round.time_ms, settings_.writer, true};
+        store.write(skip.text(), encode_log({}));
+    }
     LogName before = newest_.value_or(LogName{group_, after + 1, after});
     if (round.first > before.last + 1) {
         LogName skip{group_,         before.last + 1,  round.first - 1,
@@ -131,8 +134,26 @@ Follower::Outcome Follower::round(Source &source, const Store &store, int64_t un
         warnings.push_back("group " + std::to_string(group_) +
                            " has not kept the entries " + std::to_string(skip.first) +
                            " to " + std::to_string(skip.last) +
-                           ", so their moments are lost: raise max_retained_log");
+                           ", so their moments are lost: check max_retained_log and the "
+                           "disks of the members");
     }
+    return before;
+}
+
+Follower::Outcome Follower::round(Source &source, const Store &store, int64_t unix_ms,
+                                  const std::set<std::string> &resting)
+{
+    has_fetched = false;
+    Source::Round round = fetch(source);
+    has_fetched = true;
+    Log log;
+    log.groups = source.groups();
+    if (!std::exchange(is_loaded_, false)) {
+        load(store);
+    }
+    load_sums(store);
+    bool is_empty = tracker_.rows.empty();
+    LogName before = write_skips(store, round);
     LogName name{group_, round.first, round.last, 0, settings_.writer};
     name.time_ms =
         tracker_.take(round, is_empty && group_ != 0 && start_ != Source::from_now);
@@ -153,6 +174,9 @@ Follower::Outcome Follower::round(Source &source, const Store &store, int64_t un
         quiet_rounds_ = has_news ? 0 : idle_rounds - 1;
     }
     is_loaded_ = true;
+    if (hole_ahead_ > round.last && !settings_.once) {
+        outcome.until_ms = 0; // Readers take the object behind it for the newest.
+    }
     add_wanted(outcome, resting);
     return outcome;
 }

@@ -37,12 +37,14 @@ class Follower
     void close(const Store &store);
 
     std::vector<std::string> warnings;
+    bool has_fetched = false; // The leader has answered in the last round.
 
   private:
     void take_listing(GroupSurvey survey);
     void load(const Store &store);
     void load_sums(const Store &store);
     Source::Round fetch(Source &source) const;
+    LogName write_skips(const Store &store, const Source::Round &round);
     void write_marks(const Store &store);
     void write_log(const Store &store, const LogName &name, Log log);
     std::optional<WantedSet> wanted_set(const std::string &ns, const Row &row,
@@ -63,6 +65,7 @@ class Follower
     int64_t quiet_rounds_ = 0; // so many more may pass without an object
     uint64_t oldest_ = 0;
     uint64_t missing_ = 0;
+    uint64_t hole_ahead_ = 0; // its last index; no base helps before the log is there
     std::set<std::string> damaged_;
 };
 

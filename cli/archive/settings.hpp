@@ -2,11 +2,14 @@
 #pragma once
 #include "archive/names.hpp"
 
+#include <algorithm>
+
 namespace cli::archive
 {
 
 // An idle group gets a log object after so many rounds, and the cluster a note.
 constexpr int64_t idle_rounds = 60;
+constexpr int64_t least_hold_ms = 15000;
 
 struct Settings {
     int64_t every_ms = 5000;
@@ -19,6 +22,12 @@ struct Settings {
     int64_t survey_ms = hour_ms; // between two listings
     int64_t set_ms = day_ms;     // from a change to the set that has it
     uint64_t least_dirty_bytes = uint64_t{16} << 20; // Fewer entries outgrow no database.
+
+    // A second archiver takes over after this silence.
+    int64_t hold_ms() const
+    {
+        return std::max(3 * every_ms, least_hold_ms);
+    }
 };
 
 } // namespace cli::archive

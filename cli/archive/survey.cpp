@@ -5,7 +5,20 @@ namespace cli::archive
 namespace
 {
 
-void find_tips(Survey &survey, const History &history)
+// A false set ahead of the log would hide all later ones.
+bool is_false(const Store &store, const GroupSurvey &group, const Set &set)
+{
+    try {
+        if (set.has_end && (!group.newest || set.name.index > group.newest->last)) {
+            store.read(set.name.end(set.n_parts));
+        }
+        return false;
+    } catch (const BadObject &) {
+        return true;
+    }
+}
+
+void find_tips(Survey &survey, const Store &store, const History &history)
 {
     std::map<uint32_t, uint64_t> left_at;
     for (const Mark &mark : history.marks) {
@@ -15,7 +28,8 @@ void find_tips(Survey &survey, const History &history)
     }
     for (auto set = history.sets.rbegin(); set != history.sets.rend(); ++set) {
         Tips &tips = survey[set->name.group].tips;
-        if (tips.count(history.ns) == 0 && set->name.index >= left_at[set->name.group]) {
+        if (tips.count(history.ns) == 0 && set->name.index >= left_at[set->name.group] &&
+            !is_false(store, survey[set->name.group], *set)) {
             for (const Set *link : history.chain(*set)) {
                 tips[history.ns].add(link->name, link->n_parts, link->bytes);
             }
@@ -37,8 +51,9 @@ void Tip::add(const SetName &set, uint32_t parts, uint64_t bytes)
     n_sets++;
 }
 
-Survey take_survey(Bucket &bucket)
+Survey take_survey(const Store &store)
 {
+    Bucket &bucket = store.bucket();
     Survey survey;
     for (const auto &[id, log] : list_logs(bucket)) {
         GroupSurvey &group = survey[id];
@@ -48,7 +63,8 @@ Survey take_survey(Bucket &bucket)
             group.missing = hole.is_missing ? hole.last : group.missing;
         }
     }
-    list_histories(bucket, [&](const History &history) { find_tips(survey, history); });
+    list_histories(bucket,
+                   [&](const History &history) { find_tips(survey, store, history); });
     return survey;
 }
 

@@ -1,6 +1,7 @@
 // What an archiver must know of the bucket. It lists it at its start, and then hourly.
 #pragma once
 #include "archive/catalog.hpp"
+#include "archive/store.hpp"
 
 namespace cli::archive
 {
@@ -29,6 +30,6 @@ struct GroupSurvey {
 };
 using Survey = std::map<uint32_t, GroupSurvey>;
 
-Survey take_survey(Bucket &bucket);
+Survey take_survey(const Store &store);
 
 } // namespace cli::archive

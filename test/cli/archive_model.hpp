@@ -124,6 +124,7 @@ struct Cluster : Source {
     bool is_taken = false;
     bool forgets_pages = false;
     size_t n_views = 0;
+    int64_t asked_ms = 0; // for the log, the last time
     int64_t noted_ms = 0;
 
     void fill(Database &db, uint32_t i, uint64_t index)
@@ -224,6 +225,7 @@ struct Cluster : Source {
             throw cli::Failure(is_taken ? cli::exit_conflict : cli::exit_unavailable,
                                "no");
         }
+        asked_ms = now_ms;
         const Group &group = logs[id];
         Round round{std::max(std::min(after, group.last) + 1, group.first)};
         round.last = std::min(group.last, round.first + 6);

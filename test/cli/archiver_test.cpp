@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <unistd.h>
+#include <utility>
 
 #include "cmocka.hpp"
 
@@ -272,11 +273,91 @@ static void an_heir_takes_the_place_of_a_lost_group(void **)
 static void a_lost_answer_to_the_first_put_leaves_no_hole(void **)
 {
     World w;
-    w.bucket.fails = [&] { return !w.bucket.names("log/").empty(); };
+    w.bucket.fails = [&] { return !list_logs(w.bucket).empty(); };
     w.pass(1);
     w.bucket.fails = [] { return false; };
     w.pass(2, "shop");
     assert_true(list_logs(w.bucket)[0].holes.empty());
+}
+
+static void an_archiver_without_its_bucket_lets_its_claim_end(void **)
+{
+    for (int hours : {0, 2}) { // in its first listing, and later
+        World w;
+        w.pass(hours, "shop");
+        w.bucket.fails = [] { return true; };
+        int64_t silence_ms = 0;
+        for (int i = 0; i < 12; i++) {
+            w.pass(1, "shop");
+            silence_ms = std::max(silence_ms, w.cluster.now_ms - w.cluster.asked_ms);
+        }
+        assert_true(silence_ms > 3 * hour_ms);
+        w.bucket.fails = [] { return false; };
+        w.pass(6, "shop");
+        w.check_now("shop");
+        assert_int_equal(w.cluster.n_views, 2);
+    }
+}
+
+static void a_failing_round_warns_once(void **)
+{
+    World w;
+    w.pass(2, "shop");
+    w.bucket.objects.clear();
+    w.bucket.fails = [&] { return !std::exchange(w.bucket.objects, {}).empty(); };
+    w.pass(1);
+    for (int i = 0; i < 20; i++) {
+        w.cluster.now_ms += 1000;
+        w.work();
+    }
+    assert_true(w.has_said("is missing"));
+    assert_int_equal(w.said.find("is missing"), w.said.rfind("is missing"));
+}
+
+static void two_that_begin_a_log_leave_no_missing_object(void **)
+{
+    World w;
+    w.pass(2, "shop");
+    auto of_first = w.bucket.objects;
+    w.bucket.objects.clear();
+    w.restart();
+    w.pass(2, "shop");
+    w.bucket.objects.merge(of_first);
+    assert_int_equal(w.spans("shop").size(), 2);
+    w.check_offers();
+}
+
+static void a_foreign_set_ends_no_gap(void **)
+{
+    for (uint64_t ahead : {0, 1000000}) {
+        World w;
+        w.pass(2, "shop");
+        if (ahead != 0) {
+            w.cluster.write("shop", Cluster::staged);
+        }
+        SetName set{"shop", 0, w.cluster.logs[0].last + ahead, 0, w.cluster.now_ms};
+        w.bucket.put(set.end(0), "foreign");
+        w.restart();
+        w.pass(14, "shop");
+        assert_int_equal(w.cluster.n_views, 3);
+        w.bucket.remove(set.end(0));
+        w.check_now("shop");
+    }
+}
+
+static void a_foreign_log_object_costs_no_base_and_stops_the_notes(void **)
+{
+    World w;
+    w.pass(2, "shop");
+    std::string name = LogName{0, 1000000, 1000000, w.cluster.now_ms}.text();
+    w.bucket.put(name, "foreign");
+    w.pass(10, "shop");
+    assert_true(w.has_said(name.c_str()));
+    assert_true(w.archiver->archived_until() < w.cluster.now_ms - 2 * hour_ms);
+    w.bucket.remove(name);
+    w.pass(7, "shop");
+    assert_int_equal(w.cluster.n_views, 2);
+    w.check_now("shop");
 }
 
 static void a_set_with_a_wrong_sum_becomes_a_base(void **)
@@ -458,7 +539,6 @@ struct Storm : World {
     void run(uint64_t seed)
     {
         state = seed;
-        work(); // Two that both begin an archive can leave a hole between their starts.
         std::map<std::string, Spans> offered;
         for (int day = 0; day < 9; day++) {
             bucket.fails = [this] { return below(150) == 0; };
@@ -527,6 +607,11 @@ int main()
         cmocka_unit_test(a_move_is_no_gap_and_its_source_goes_later),
         cmocka_unit_test(an_heir_takes_the_place_of_a_lost_group),
         cmocka_unit_test(a_lost_answer_to_the_first_put_leaves_no_hole),
+        cmocka_unit_test(an_archiver_without_its_bucket_lets_its_claim_end),
+        cmocka_unit_test(a_failing_round_warns_once),
+        cmocka_unit_test(two_that_begin_a_log_leave_no_missing_object),
+        cmocka_unit_test(a_foreign_set_ends_no_gap),
+        cmocka_unit_test(a_foreign_log_object_costs_no_base_and_stops_the_notes),
         cmocka_unit_test(a_set_with_a_wrong_sum_becomes_a_base),
         cmocka_unit_test(each_lost_object_is_made_up_for),
         cmocka_unit_test(retention_keeps_the_time_and_a_day_more),
