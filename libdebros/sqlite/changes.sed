@@ -28,6 +28,10 @@ s/\n *nDoclist = 0;//
 }
 }
 
-# A trigger on a shadow table must not give the statements of a search index a savepoint. FTS5 would
-# write its words again while it writes them, without an end. Only these statements have NO_VTAB.
-/p->usesStmtJournal = (u8)/s/pParse->mayAbort/& \&\& !(pParse->pTriggerPrg \&\& (pParse->prepFlags \& SQLITE_PREPARE_NO_VTAB))/
+# A trigger on a shadow table must give no savepoint to the statements that write the words of a
+# search index. It would write them again meanwhile: FTS5 without an end, and FTS4 damages its index.
+# NORMALIZE, a flag without effect, marks them. All others need their savepoint: RAISE(ABORT) must
+# undo a row of NAME_content.
+/^static int fts5IndexPrepareStmt($/,/^}/s/SQLITE_PREPARE_NO_VTAB/&|SQLITE_PREPARE_NORMALIZE/
+s/|((bAllowVtab==0) ? SQLITE_PREPARE_NO_VTAB : 0)/&|(strstr(zSql, "_segdir'") || strstr(zSql, "_segments'") ? SQLITE_PREPARE_NORMALIZE : 0)/
+/p->usesStmtJournal = (u8)/s/pParse->mayAbort/& \&\& !(pParse->pTriggerPrg \&\& (pParse->prepFlags \& SQLITE_PREPARE_NORMALIZE))/

@@ -222,6 +222,32 @@ static void a_search_index_can_have_any_triggers(void **state)
                         "6|0");
 }
 
+static void triggers_damage_no_search_index(void **state)
+{
+    (void)state;
+    static const char *const creates[] = {"CREATE VIRTUAL TABLE w USING fts5(a)",
+                                          "CREATE VIRTUAL TABLE w USING fts4(a)"};
+    static const char check[] = "INSERT INTO w(w) VALUES ('integrity-check')";
+    if (sqlite3_libversion_number() < 3053000) {
+        return; /* that of the system */
+    }
+    for (size_t i = 0; i < DBR_COUNT(creates); i++) {
+        leading_rows(&f, "DROP TABLE IF EXISTS w");
+        leading_rows(&f, creates[i]);
+        leading_rows(&f, "CREATE TRIGGER g AFTER INSERT ON w_content BEGIN SELECT "
+                         "RAISE(ABORT, 'no'); END");
+        assert_int_not_equal(leading_exec(&f, "INSERT INTO w VALUES ('x')")->status, 0);
+        assert_string_equal(leading_rows(&f, "SELECT count(*) FROM w"), "0");
+        leading_rows(&f, check);
+    }
+    leading_rows(&f, "DROP TRIGGER g");
+    leading_rows(&f,
+                 "CREATE TRIGGER g AFTER INSERT ON w_segdir BEGIN SELECT abs(1); END");
+    leading_rows(&f, "INSERT INTO w(docid, a) VALUES (2, 'x'), (1, 'y')");
+    leading_rows(&f, check);
+    assert_string_equal(leading_rows(&f, "SELECT count(*) FROM w_segdir"), "2");
+}
+
 static void some_tables_are_refused(void **state)
 {
     (void)state;
@@ -265,6 +291,7 @@ int main(void)
         TEST(vacuum_can_change_rowids),
         TEST(a_trigger_of_a_search_index_counts),
         TEST(a_search_index_can_have_any_triggers),
+        TEST(triggers_damage_no_search_index),
         TEST(some_tables_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
