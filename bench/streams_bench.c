@@ -230,8 +230,13 @@ int main(int argc, char **argv)
         dbr_assert(load.count > 0 && load.flight > 0 && load.flight <= FLIGHT_MAX);
         dbr_assert(load.batch > 0 && load.batch <= BATCH_MAX);
         bool captures = strcmp(*word, "capture") == 0;
-        admin(captures ? DEBROS_STREAM_CAPTURE : DEBROS_STREAM_DROP_CAPTURE, "changes");
+        if (captures) {
+            admin(DEBROS_STREAM_CAPTURE, "changes");
+        }
         printf("%.1f\n", measure(*word, load));
+        if (captures) {
+            admin(DEBROS_STREAM_DROP_CAPTURE, "changes");
+        }
     }
     debros_node_destroy(client);
     stop_nodes();

@@ -39,8 +39,9 @@ class Loader
   public:
     Loader(debros::Node &node, const std::string &ns, Database &source,
            const LoadOptions &options)
-        : node_(node), target_(node.ns(ns).sql()), source_(source),
-          schema_(read_schema(source, !options.replace)), options_(options)
+        : node_(node), target_(node.ns(ns).sql()), streams_(node.ns(ns).streams()),
+          source_(source), schema_(read_schema(source, !options.replace)),
+          options_(options)
     {
         if (options.with_keys && count_keys(source) > 0) {
             keys_.emplace(node, node.ns(ns).kv(), source);
@@ -54,6 +55,9 @@ class Loader
         }
         if (!options_.replace) {
             check_names();
+        }
+        if (has_streams(source_)) {
+            require_streams(streams_);
         }
         if (keys_) {
             keys_->check();
@@ -317,6 +321,7 @@ class Loader
 
     debros::Node &node_;
     debros::Sql target_;
+    debros::Streams streams_;
     Database &source_;
     LoadSchema schema_;
     LoadOptions options_;

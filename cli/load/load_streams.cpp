@@ -1,6 +1,7 @@
 #include "load/load_streams.hpp"
 
 #include "db/streams/tables.h" // only names: it finds streams in a file
+#include "errors.hpp"
 
 namespace cli
 {
@@ -27,8 +28,24 @@ bool captures_rowids(Database &source)
     return has_streams(source) && !source.texts(sql).empty();
 }
 
+void require_streams(const debros::Streams &target)
+{
+    try {
+        target.ack(DBR_STREAMS_PROBE).get();
+    } catch (const debros::Error &error) {
+        if (error.reason() == DEBROS_REASON_OLD_VERSION) {
+            throw Failure(exit_code(error.err()), DBR_STREAMS_NOT_RESTORED);
+        }
+        if (error.err() != DEBROS_ECONFLICT) {
+            throw;
+        }
+    }
+}
+
 void drop_streams(std::vector<debros::Statement> &out, const debros::Sql &target)
 {
+    // Only beside the marker of a restore can SQL drop them.
+    out.emplace_back("CREATE TABLE IF NOT EXISTS restore_is_not_finished(since)");
     for (const auto &row : target.query("SELECT name FROM debros_streams").get()) {
         out.emplace_back("DROP TABLE IF EXISTS " +
                          quoted_name(DBR_STREAM_TABLE + row[0].as<std::string>()));
@@ -36,6 +53,7 @@ void drop_streams(std::vector<debros::Statement> &out, const debros::Sql &target
     for (const char *name : {"captures", "ack", "pending", "consumers", "streams"}) {
         out.emplace_back(std::string("DROP TABLE IF EXISTS debros_") + name);
     }
+    out.emplace_back("DROP TABLE restore_is_not_finished");
 }
 
 } // namespace cli

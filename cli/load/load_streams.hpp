@@ -12,6 +12,8 @@ bool has_streams(Database &source);
 bool has_streams(const debros::Sql &target);
 // A captured table has no key, so the readers of its stream depend on its rowids.
 bool captures_rowids(Database &source);
+// Throws unless all members with a replica know streams.
+void require_streams(const debros::Streams &target);
 // Adds the statements that drop all of them, with their consumers.
 void drop_streams(std::vector<debros::Statement> &out, const debros::Sql &target);
 

@@ -69,6 +69,8 @@ class Streams(unittest.TestCase):
 
     def check(self, ns: Namespace) -> None:
         self.assertEqual(state_of(ns), state_of(self.source))
+        drop = ["DROP TABLE IF EXISTS debros_ack"]
+        self.assertRaisesRegex(RefusalError, "a stream needs it", ns.sql, "/db/execute", drop)
         writes = [
             f"INSERT INTO debros_ack VALUES ('{self.receipt}')",
             "INSERT INTO debros_stream_orders(id, payload) VALUES (3, 'again'), (4, 'd')",

@@ -556,6 +556,30 @@ class From091Searches(NodesCase):
         self.assertEqual(self.count("mixed('mine')"), 0)
 
 
+class From091Streams(NodesCase):
+    """An old leader would take the tables of streams, and keep none of their rules."""
+
+    kind = Updating
+    nodes = 1
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        Updating.old = build(From091LeaderFirst.commit) / "cli/debros"
+        super().setUpClass()
+
+    def test_a_file_with_streams_waits_for_the_update(self) -> None:
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "streams.db")
+        with contextlib.closing(sqlite3.connect(file)) as db:
+            db.execute("CREATE TABLE debros_ack(/*debros:stream*/receipt)")
+        self.cluster.json(1, "ns", "create", "copy")
+        for command in "restore", "load":
+            done = self.cluster.run(1, command, file, "-n", "copy", program=harness.DEBROS)
+            self.assertEqual(done.returncode, 5, done.stderr)
+            self.assertIn("the file has streams", done.stderr)
+        self.cluster.update(1)
+        eventually(lambda: self.cluster.run(1, "restore", file, "-n", "copy").returncode == 0)
+
+
 def main() -> None:
     """Runs the tests of the script that was started."""
     if not PREBUILT:

@@ -229,7 +229,8 @@ def applications() -> Iterator[Stage]:
 def released() -> Iterator[Stage]:
     update = "test/released/update.py build"
     parts = [[f"{update} -k From{name}Leader"] for name in ("04", "07", "08", "09", "091")]
-    parts.append([f"{update} From091{name}" for name in ("Indexes", "Standby", "Searches")])
+    cases = ("Indexes", "Standby", "Searches", "Streams")
+    parts.append([f"{update} From091{name}" for name in cases])
     parts.append([f"{update} From04Values From04Crash From04Recovery From04SharedSqlite"])
     yield from family("update", "a released version is updated under load", PROGRAM, parts)
     check = "test/released/mixed.py build"

@@ -17,6 +17,8 @@
 #include "pragma.h"
 #include "db/backup/source_schema.h"
 #include "command/types.h"
+#include "command/streams.h"
+#include "db/streams/tables.h"
 
 #ifdef __GNUC__
 __attribute__((format(printf, 4, 5)))
@@ -179,6 +181,12 @@ static int check_text(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vf
                     "%s in the schema is not allowed yet: all members with a replica "
                     "must run libdebros 0.8 or later",
                     function);
+    }
+    /* It would also write to a captured table without a message. */
+    if (db->proposes != 0 && !dbr_level_has_streams(db->feature_level) &&
+        strncasecmp(dbr_sql_skip_blanks(statement->sql), "CREATE", 6) == 0 &&
+        strstr(statement->sql, DBR_STREAMS_MARK) != NULL) {
+        return fail(out, DEBROS_EACCES, SQLITE_AUTH, DBR_STREAM_TOO_EARLY);
     }
     return 0;
 }

@@ -1,4 +1,5 @@
 #include "db/db.h"
+#include "db/streams/tables.h"
 #include "store/internal.h"
 #include "streams_fixture.h"
 
@@ -98,6 +99,37 @@ static void sql_only_appends_with_the_next_number(void **state)
     must("REPLACE INTO debros_stream_s(id, payload) VALUES ('a', 'again')");
     must(INSERT "(seq, payload) VALUES (3, 33)");
     assert_rows(MESSAGES, "1|one;2|two;3|33");
+}
+
+static void sql_drops_nothing_that_a_stream_needs(void **state)
+{
+    (void)state;
+    static const char *const tables[] = {"streams",  "consumers", "PENDING",
+                                         "captures", "ack",       "stream_s"};
+    must(SETUP "\n@stream.capture s invoice 1");
+    fails("DROP TRIGGER DEBROS_APPEND_S", DEBROS_EACCES);
+    fails("DROP INDEX IF EXISTS main.debros_ids_s", DEBROS_EACCES);
+    for (size_t i = 0; i < DBR_COUNT(tables); i++) {
+        fails(TEXT("DROP TABLE debros_%s", tables[i]), DEBROS_EACCES);
+        fails(TEXT("ALTER TABLE debros_%s RENAME TO x", tables[i]), DEBROS_EACCES);
+        fails(TEXT("ALTER TABLE debros_%s ADD x", tables[i]), DEBROS_EACCES);
+    }
+    fails("ALTER TABLE debros_pending RENAME gap TO x", DEBROS_EACCES);
+    fails("ALTER TABLE debros_pending DROP gap", DEBROS_EACCES);
+    must("CREATE INDEX own ON debros_stream_s(topic)\nDROP INDEX own");
+    must("CREATE TABLE debros_stream_x(" DBR_STREAMS_MARK
+         "seq)\nDROP TABLE debros_stream_x");
+    must("INSERT INTO invoice VALUES (1)");
+    assert_rows("SELECT topic FROM debros_stream_s WHERE seq = 3", "invoice");
+}
+
+static void only_a_capture_that_exists_can_end(void **state)
+{
+    (void)state;
+    must(SETUP "\n@stream.capture s invoice 1");
+    fails("@stream.capture s invoice 0\n@stream.capture s invoise 0", DEBROS_ENOTFOUND);
+    must("DROP TABLE invoice\n@stream.capture s INVOICE 0");
+    fails("@stream.capture s invoice 0", DEBROS_ENOTFOUND);
 }
 
 static void sql_has_the_topics_and_ids_of_the_calls(void **state)
@@ -236,8 +268,9 @@ static void an_earlier_level_has_no_streams(void **state)
     (void)state;
     must(SETUP);
     fixture_reopen(&f);
-    f.feature_level =
-        DBR_FEATURE_STREAMS - 1; /* as after a restore into such a cluster */
+    f.feature_level = DBR_FEATURE_STREAMS - 1;
+    fails("CREATE TABLE debros_stream_x(" DBR_STREAMS_MARK "seq)", DEBROS_EACCES);
+    must("INSERT INTO invoice VALUES ('" DBR_STREAMS_MARK "')");
     assert_int_equal(fails("@stream.append s t - x", DEBROS_ESTATE),
                      DEBROS_REASON_OLD_VERSION);
     fails(INSERT "(payload) VALUES (1)", DEBROS_EACCES);
@@ -261,7 +294,7 @@ static void wrong_rows_of_an_admin_stop_no_node(void **state)
         run("@stream.take s c 8 10\n@stream.append s t - x\n@stream.trim s 0");
         ask("@stream.look s c");
         ask("@stream.list -");
-        must("DROP TABLE debros_stream_s\nDROP TABLE invoice");
+        must("@stream.drop s -\nDROP TABLE invoice");
     }
 }
 
@@ -272,6 +305,8 @@ int main(void)
         TEST(tools_see_no_table_of_streams),
         TEST(a_table_of_a_user_keeps_its_name),
         TEST(sql_only_appends_with_the_next_number),
+        TEST(sql_drops_nothing_that_a_stream_needs),
+        TEST(only_a_capture_that_exists_can_end),
         TEST(sql_has_the_topics_and_ids_of_the_calls),
         TEST(retention_writes_to_no_table_of_a_user),
         TEST(a_trigger_appends_and_acknowledges),

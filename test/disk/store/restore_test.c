@@ -245,6 +245,21 @@ static void the_namespace_keeps_its_keys_and_its_requests(void **state)
     assert_string_equal(fixture_rows(&f, "copy", "SELECT length(a) FROM t"), "1200000");
 }
 
+static void streams_need_their_feature_level(void **state)
+{
+    (void)state;
+    const debros_value params[] = {
+        dbr_sql_text("s"), {.type = DEBROS_NULL}, {.type = DEBROS_NULL}};
+    const debros_statement create = {DBR_COMMAND(DBR_CMD_STREAM_CREATE), params, 3};
+    struct dbr_sql_transaction t = fixture_transaction(&f, "default", &create, 1);
+    assert_int_equal(run(&t), 0);
+    back_up();
+    f.feature_level = DBR_FEATURE_STREAMS - 1;
+    assert_refused(upload());
+    f.feature_level = DBR_FEATURE_STREAMS;
+    assert_int_equal(restore_to("copy", upload()), 0);
+}
+
 static void a_large_one_is_a_staged_change(void **state)
 {
     may_stage = true;
@@ -433,6 +448,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_namespace_keeps_its_keys_and_its_requests, up,
                                         down),
+        cmocka_unit_test_setup_teardown(streams_need_their_feature_level, up, down),
         cmocka_unit_test_setup_teardown(a_large_one_is_a_staged_change, up, down),
         cmocka_unit_test_setup_teardown(a_write_that_loses_its_lane_leaves_nothing, up,
                                         down),

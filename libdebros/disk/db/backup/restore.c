@@ -1,5 +1,7 @@
 #include "db/backup/restore.h"
 
+#include <string.h>
+
 #include "command/token.h"
 #include "db/backup/keys.h"
 #include "db/db.h"
@@ -7,6 +9,7 @@
 #include "db/functions/schema_dates.h"
 #include "db/functions/supplied.h"
 #include "db/reindex/reindex.h"
+#include "db/streams/tables.h"
 #include "vfs/page.h"
 
 #define OURS                                                                             \
@@ -105,6 +108,8 @@ static void check_schema(struct work *w)
         const char *sql = (const char *)sqlite3_column_text(stmt, 0);
         if (sql != NULL) {
             dbr_schema_dates(sql, &dates);
+            require(w, dbr_level_has_streams(w->db->feature_level) ||
+                           strstr(sql, DBR_STREAMS_MARK) == NULL);
             require(w, sqlite3_column_int(stmt, 2) == 0 || has_allowed_module(sql));
         }
         require(w,

@@ -62,7 +62,7 @@ void dbr_stream_make(struct dbr_stream_work *w, int64_t keep_ms, size_t max)
     if (!dbr_streams_exist(w->db)) {
         dbr_stream_change_schema(w, DBR_STREAMS_SCHEMA);
     }
-    delete_rows(w); /* DROP TABLE leaves them */
+    delete_rows(w); /* an unfinished restore can leave some */
     (void)dbr_stream_write(w, "INSERT INTO main.debros_streams VALUES(?1, ?2, 0)",
                            DBR_ARGS(dbr_sql_text(w->stream), DBR_INT(keep_ms)));
     dbr_stream_change_schema(w, DBR_STREAM_SCHEMA);
@@ -184,6 +184,14 @@ void dbr_stream_run_capture(struct dbr_stream_work *w)
         check_capture(w);
     }
     w->out->rows_affected = dbr_stream_write(w, is_on ? on : off, w->params, 2);
+    if (!is_on && w->out->rows_affected == 0) {
+        debros_bytes name = w->params[1].as.bytes;
+        dbr_stream_fail(w, DEBROS_ENOTFOUND, 0,
+                        "the stream '%s' does not capture the table '%.*s': look up its "
+                        "tables (debros stream show)",
+                        w->stream, (int)name.len,
+                        name.len > 0 ? (const char *)name.data : "");
+    }
     if (is_on && dbr_stream_query(w, count, NULL, 0) &&
         dbr_stream_number(w, 0) > DBR_STREAM_CAPTURES_MAX) {
         dbr_stream_fail(w, DEBROS_ELIMIT, 0,

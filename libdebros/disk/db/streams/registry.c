@@ -61,15 +61,21 @@ static int read_tables(struct dbr_db *db)
     return rc == SQLITE_DONE ? SQLITE_OK : rc;
 }
 
+static int look_for(struct dbr_db *db, const char *table)
+{
+    return sqlite3_table_column_metadata(db->sql, "main", table, NULL, NULL, NULL, NULL,
+                                         NULL, NULL);
+}
+
 int dbr_streams_load(struct dbr_db *db)
 {
     struct dbr_streams *streams = &db->streams;
     if (streams->is_known) {
         return SQLITE_OK;
     }
-    int rc = sqlite3_table_column_metadata(db->sql, "main", common[0], NULL, NULL, NULL,
-                                           NULL, NULL, NULL);
+    int rc = look_for(db, common[0]);
     if (rc == SQLITE_OK) {
+        streams->is_restoring = look_for(db, DBR_SCRIPT_RESTORING) == SQLITE_OK;
         rc = read_tables(db);
     } else if (rc == SQLITE_ERROR) {
         rc = SQLITE_OK; /* there is no such table */
@@ -166,18 +172,44 @@ static int check_write(struct dbr_db *db, int action,
     return dbr_db_need_admin(db, "this change of a stream");
 }
 
+static bool starts_with(const char *name, const char *prefix)
+{
+    return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+/* Whether a live stream needs what this DROP takes away. What an unfinished load or
+ * restore has left can go. */
+static bool is_needed(const struct dbr_db *db, int action, const char *name,
+                      const struct dbr_stream_table *table)
+{
+    if (action != SQLITE_DROP_TABLE) {
+        return table->is_live && (starts_with(name, DBR_STREAM_TRIGGER) ||
+                                  starts_with(name, DBR_STREAM_INDEX));
+    }
+    for (size_t i = 0; i < DBR_COUNT(common); i++) {
+        if (strcmp(name, common[i]) == 0) {
+            return dbr_streams_next(db, &(size_t){0}) != NULL;
+        }
+    }
+    return table->is_live;
+}
+
 int dbr_streams_authorize(struct dbr_db *db, int action, const char *a, const char *b,
                           const char *schema, const char *inner)
 {
     bool writes =
         action == SQLITE_INSERT || action == SQLITE_UPDATE || action == SQLITE_DELETE;
-    if (!writes && action != SQLITE_ALTER_TABLE && action != SQLITE_CREATE_TRIGGER) {
+    bool drops = action == SQLITE_DROP_TABLE || action == SQLITE_DROP_TRIGGER ||
+                 action == SQLITE_DROP_INDEX;
+    if (!writes && !drops && action != SQLITE_ALTER_TABLE &&
+        action != SQLITE_CREATE_TRIGGER) {
         return SQLITE_OK;
     }
     schema = action == SQLITE_ALTER_TABLE ? a : schema;
     bool is_main = schema != NULL && strcmp(schema, "main") == 0;
     const struct dbr_stream_table *table =
-        is_main ? find(&db->streams, writes ? a : b) : NULL;
+        is_main ? find(&db->streams, writes || action == SQLITE_DROP_TABLE ? a : b)
+                : NULL;
     /* Capture and the checks of indexes would not see such a write. */
     if (writes && db->streams.is_own && (table == NULL || inner != NULL) &&
         strncmp(a, "sqlite_", strlen("sqlite_")) != 0) {
@@ -189,8 +221,13 @@ int dbr_streams_authorize(struct dbr_db *db, int action, const char *a, const ch
     if (writes) {
         return check_write(db, action, table, b);
     }
-    bool is_restored =
-        !table->is_live && strncmp(table->name, DBR_STREAM_TABLE, PREFIX_LEN) == 0;
+    if (drops) {
+        return !db->streams.is_own && !db->streams.is_restoring &&
+                       is_needed(db, action, a, table)
+                   ? refuse(db, a, "a stream needs it; drop that (debros stream drop)")
+                   : SQLITE_OK;
+    }
+    bool is_restored = !table->is_live && starts_with(table->name, DBR_STREAM_TABLE);
     return is_restored ? SQLITE_OK
                        : refuse(db, table->name, "streams need this table as it is");
 }

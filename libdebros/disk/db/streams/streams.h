@@ -17,6 +17,7 @@ struct dbr_streams {
     /* Until the schema changes. */
     bool is_known;
     bool exist;                                /* the common tables do */
+    bool is_restoring;                         /* so SQL may drop them */
     struct dbr_buf tables;                     /* struct dbr_stream_table, by name */
     struct dbr_cache *cache;                   /* our statements; NULL: none has run */
     uint32_t quick_steps[DBR_STREAM_COMMANDS]; /* see dbr_quick_steps() */

@@ -9,6 +9,12 @@
 
 #define DBR_STREAMS_MARK "/*debros:stream*/"
 
+/* An earlier version would take these tables, and keep none of their rules. So a restore
+ * first acknowledges this receipt, which no take gives. It is stale if streams work. */
+#define DBR_STREAMS_PROBE "0-0-0"
+#define DBR_STREAMS_NOT_RESTORED                                                         \
+    "the file has streams, and a member is too old for them: update all members first"
+
 /* The name of the stream follows. */
 #define DBR_STREAM_TABLE   "debros_stream_"
 #define DBR_STREAM_INDEX   "debros_ids_"

@@ -17,6 +17,7 @@ static int run(struct dbr_apply *a, const struct dbr_apply_item *item,
                                      .filled_by = upload->trailer.filled_by,
                                      .max_size = dbr_namespace_limit(a->store, ns)};
     ns->db->deadline = (struct dbr_db_deadline){.canceled = &item->request->is_abandoned};
+    ns->db->feature_level = item->feature_level;
     ns->is_stale = true;
     return dbr_restore_run(ns->db, &from);
 }

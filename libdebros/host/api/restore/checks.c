@@ -6,6 +6,7 @@
 #include "base/detail.h"
 #include "command/command.h"
 #include "db/backup/unload.h"
+#include "db/streams/tables.h"
 
 #define SHOWN_KEY 60 /* bytes in a message */
 
@@ -70,6 +71,32 @@ int dbr_restore_check_keys(const struct dbr_talk *t, struct dbr_unload *from)
         err = err == 0 ? dbr_talk_report(t, 0, t->progress->total) : err;
     }
     return err;
+}
+
+/* ---- Streams ----------------------------------------------------------------------- */
+
+int dbr_restore_check_streams(const struct dbr_talk *t, struct dbr_unload *from)
+{
+    static const char count[] =
+        "SELECT count(*) FROM sqlite_schema WHERE " DBR_STREAMS_IS_MARKED;
+    uint64_t n = 0;
+    int err = dbr_unload_count(from, &n, count, t->detail);
+    if (err != 0 || n == 0) {
+        return err;
+    }
+    const char *receipt = DBR_STREAMS_PROBE;
+    debros_streams req = {.base.timeout = t->backup->timeout,
+                          .ns = t->ns,
+                          .receipts = &receipt,
+                          .n_receipts = 1};
+    err = debros_stream_ack(t->node, &req, NULL);
+    err = err == 0 ? debros_wait(t->node, &req.base) : err;
+    int reason = debros_reason(&req.base);
+    err = dbr_talk_explain(t, &req.base, err == DEBROS_ECONFLICT ? 0 : err);
+    if (reason == DEBROS_REASON_OLD_VERSION) {
+        dbr_detail_set(t->detail, err, DBR_STREAMS_NOT_RESTORED);
+    }
+    return err == 0 ? 0 : dbr_detail_reason(t->detail, reason, err);
 }
 
 /* ---- Rows -------------------------------------------------------------------------- */

@@ -260,6 +260,7 @@ static int prepare(const struct dbr_talk *t, struct target *target,
                              t->ns);
     }
     err = err == 0 && !is_missing ? dbr_restore_check_keys(t, from) : err;
+    err = err == 0 ? dbr_restore_check_streams(t, from) : err;
     const debros_statement mark = {.sql = DBR_SCRIPT_BEGIN_RESTORE};
     return err == 0 ? write_now(t, &mark, 1) : err;
 }
