@@ -19,8 +19,8 @@ enum dbr_sql_feature_level {
     DBR_FEATURE_ROLES,     /* 0.7: every leader checks roles, and knows the caller */
     DBR_FEATURE_GRANT_TTL, /* 0.8: every replica ends the grants that expire */
     DBR_FEATURE_STAGED,    /* 0.9: large changes and snapshots are staged */
-    DBR_FEATURE_GROUPS = DBR_FEATURE_STAGED, /* 0.9: several raft groups */
-    DBR_FEATURE_ARCHIVE,                     /* 0.10: each leader serves an archiver */
+    DBR_FEATURE_GROUPS = DBR_FEATURE_STAGED,   /* 0.9: several raft groups */
+    DBR_FEATURE_ARCHIVE,                       /* 0.10: each leader serves an archiver */
     DBR_FEATURE_STREAMS = DBR_FEATURE_ARCHIVE, /* 0.10: and keeps the rules of streams */
     DBR_FEATURE_KNOWN = DBR_FEATURE_ARCHIVE    /* the newest of this program */
 };
