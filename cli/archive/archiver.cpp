@@ -24,6 +24,7 @@ constexpr int64_t retry_pause_ms = 1000;
 constexpr int64_t retry_part_ms = 5000;
 constexpr int64_t repeat_warning_ms = 60000;
 constexpr int64_t least_note_ms = 2000; // A note has whole seconds.
+constexpr int64_t missed_notes = 3;     // Then `health` is degraded.
 constexpr int64_t never_ms = INT64_MAX;
 
 } // namespace
@@ -107,7 +108,9 @@ class Archiver::Machine
         if (auto job = next_set_step()) {
             return job;
         }
-        if (!settings_.once && until() != 0 && is_due(note_)) {
+        // Without any note, `health` would not know of an archive that never gets whole.
+        bool is_late = now.steady_ms - working_ms_ >= missed_notes * note_interval_ms();
+        if (!settings_.once && (until() != 0 || is_late) && is_due(note_)) {
             return note();
         }
         bool may_retain = settings_.once ? has_all() : leader_ms_ != 0;
@@ -297,6 +300,7 @@ class Archiver::Machine
         survey_.due_ms = now.steady_ms + settings_.survey_ms;
         if (phase_ == listing) {
             phase_ = working;
+            working_ms_ = now.steady_ms;
             is_new_ = found.empty();
             group_work(0).is_live = true;
             for (const auto &[id, listed] : found) {
@@ -519,10 +523,16 @@ class Archiver::Machine
         }
     }
 
+    int64_t note_interval_ms() const
+    {
+        return std::max(idle_rounds * settings_.every_ms, least_note_ms);
+    }
+
     std::unique_ptr<Job> note()
     {
-        int64_t interval_ms = std::max(idle_rounds * settings_.every_ms, least_note_ms);
+        int64_t interval_ms = note_interval_ms();
         note_.due_ms = now.steady_ms + interval_ms;
+        working_ms_ = until() != 0 ? now.steady_ms : working_ms_;
         auto work = [interval_ms, until_ms = until()](Source &source, const Store &) {
             source.note(until_ms, interval_ms);
         };
@@ -567,6 +577,7 @@ class Archiver::Machine
     uint64_t n_surveys_ = 0;
     int64_t leader_ms_ = 0;         // of the last round of group 0
     int64_t failing_ms_ = never_ms; // Since then, the bucket fails.
+    int64_t working_ms_ = 0;        // when it began, or last noted a whole archive
     int64_t silent_until_ms_ = 0;
     std::set<std::string> told_; // warnings since `told_ms_`
     int64_t told_ms_ = 0;

@@ -299,6 +299,20 @@ static void an_archiver_without_its_bucket_lets_its_claim_end(void **)
     }
 }
 
+static void an_archive_that_never_gets_whole_is_noted(void **)
+{
+    World w;
+    w.cluster.noted_ms = -1;
+    w.bucket.fails = [&w] { return w.bucket.objects.size() > 1; };
+    w.pass(170);
+    assert_int_equal(w.cluster.noted_ms, -1);
+    w.pass(40);
+    assert_int_equal(w.cluster.noted_ms, 0);
+    w.bucket.fails = [] { return false; };
+    w.pass(70);
+    assert_true(w.cluster.noted_ms > 0);
+}
+
 static void a_failing_round_warns_once(void **)
 {
     World w;
@@ -608,6 +622,7 @@ int main()
         cmocka_unit_test(an_heir_takes_the_place_of_a_lost_group),
         cmocka_unit_test(a_lost_answer_to_the_first_put_leaves_no_hole),
         cmocka_unit_test(an_archiver_without_its_bucket_lets_its_claim_end),
+        cmocka_unit_test(an_archive_that_never_gets_whole_is_noted),
         cmocka_unit_test(a_failing_round_warns_once),
         cmocka_unit_test(two_that_begin_a_log_leave_no_missing_object),
         cmocka_unit_test(a_foreign_set_ends_no_gap),

@@ -6,6 +6,7 @@
 
 #define MISSED_NOTES 3U
 #define INTERVAL_MS  300000U /* of an archiver that has not told its own */
+#define NOT_WHOLE    1U      /* the note of an archiver that can promise no time */
 
 void dbr_health_check_archive(struct dbr_checks *v)
 {
@@ -19,7 +20,12 @@ void dbr_health_check_archive(struct dbr_checks *v)
     uint64_t until = access->archived_until * 1000;
     uint64_t now = v->core->wall_ms > 0 ? (uint64_t)v->core->wall_ms : 0;
     dbr_checks_add(v, "archive", "ms", now > until ? now - until : 0, limit);
-    if (now > until + limit) {
+    if (access->archived_until == NOT_WHOLE) {
+        dbr_checks_judge(v, DEBROS_DEGRADED,
+                         "the archive does not have all namespaces yet: read the log of "
+                         "`debros archive run`. If you want no archive, run "
+                         "`debros ns set '*' archived_until=`");
+    } else if (now > until + limit) {
         dbr_checks_judge(v, DEBROS_DEGRADED,
                          "the archive may lack the last %" PRIu64
                          " s: start `debros archive run`, or read its log. If you want "
