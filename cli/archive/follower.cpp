@@ -1,5 +1,7 @@
 #include "archive/follower.hpp"
 
+#include "archive/moment.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -62,9 +64,7 @@ void Follower::take_listing(GroupSurvey survey)
 
 void Follower::load(const Store &store)
 {
-    tracker_.rows.clear();
-    tracker_.marks.clear();
-    tracker_.head_ms = 0;
+    tracker_.reset();
     table_.reset();
     quiet_rounds_ = 0;
     try {
@@ -198,6 +198,12 @@ void Follower::write_marks(const Store &store)
         mark.group = group_;
         mark.state = mark.state != 0 ? store.key().state_of(mark.state) : 0;
         store.write(mark.text(), "");
+        if (mark.kind == Mark::gap) {
+            warnings.push_back(mark.ns + " has a gap after " + moment_text(mark.time_ms) +
+                               ", until its pages are copied: entry " +
+                               std::to_string(mark.index) +
+                               " cannot be replayed, as after a large write");
+        }
     }
     tracker_.marks.clear();
 }

@@ -3,6 +3,7 @@
 #include "pages/replay.h" // It reads entries as a follower does.
 
 #include <algorithm>
+#include <utility>
 
 namespace cli::archive
 {
@@ -27,12 +28,27 @@ int64_t Tracker::take(const Source::Round &round, bool is_new_group)
     }
     if (round.is_at_head) {
         head_ms = round_ms_;
+        served_ms_.clear();
     }
+    was_at_head_ = round.is_at_head;
     return std::max(head_ms, entry_ms_);
+}
+
+void Tracker::reset()
+{
+    rows.clear();
+    marks.clear();
+    head_ms = 0;
+    was_at_head_ = true;
+    system_changed_ = 0;
+    served_.clear();
+    served_ms_.clear();
 }
 
 void Tracker::skip_to(uint64_t last)
 {
+    was_at_head_ = false;
+    served_.clear();
     for (auto &[ns, row] : rows) {
         row.from = last;
         row.dirty = row.dirty != 0 ? row.dirty : row.set + 1;
@@ -57,11 +73,25 @@ void Tracker::touch(const std::string &ns)
     has_news = true;
 }
 
-// Nobody says when a namespace has left. Another group may have changed it since its last
-// change here, or since the last round that has listed it.
-int64_t Tracker::sure_until(const Row &row) const
+// Nobody says by which change of _system a namespace has left, and after a move another
+// group changes it. So the first one counts that follows its last write or listing.
+int64_t Tracker::sure_until(const std::string &ns, const Row &row) const
 {
-    return std::max({row.changed_ms, head_ms, int64_t{1}});
+    auto at = served_ms_.find(ns);
+    int64_t served_ms = at != served_ms_.end() ? at->second : 0;
+    return std::max({row.changed_ms, head_ms, served_ms, int64_t{1}});
+}
+
+void Tracker::take_system_change(uint64_t number)
+{
+    system_changed_ = number;
+    for (const std::string &ns : std::exchange(served_, {})) {
+        served_ms_[ns] = entry_ms_ - 1;
+        if (Row &row = rows.at(ns); row.until_ms != 0) {
+            row.until_ms = sure_until(ns, row);
+            touch(ns);
+        }
+    }
 }
 
 Row Tracker::new_row(uint64_t from) const
@@ -78,9 +108,12 @@ void Tracker::take_list(const Source::Round &round, bool may_have_moved)
                                          round.namespaces.end());
     std::sort(listed.begin(), listed.end());
     for (auto &[ns, row] : rows) {
+        if (was_at_head_ && row.until_ms == 0) {
+            served_.insert(ns);
+        }
         bool is_listed = std::binary_search(listed.begin(), listed.end(), ns);
         if (is_listed != (row.until_ms == 0)) {
-            row.until_ms = is_listed ? 0 : sure_until(row);
+            row.until_ms = is_listed ? 0 : sure_until(ns, row);
             touch(ns);
         }
     }
@@ -132,6 +165,9 @@ void Tracker::take_entry(const Entry &entry)
 void Tracker::take_part(const dbr_replay_part &part)
 {
     entry_ms_ = std::clamp<int64_t>(part.time_ms, 1, round_ms_);
+    if (std::string_view(part.ns) == "_system") {
+        take_system_change(part.number);
+    }
     auto at = rows.find(part.ns);
     if (at == rows.end()) {
         return;
@@ -175,8 +211,11 @@ void Tracker::finish_change(const std::string &ns, Row &row, const dbr_replay_pa
     row.sum = part.sum_after;
     row.has_sum = part.sum_after != 0;
     row.n_pages = part.n_pages;
+    if (!part.is_image && part.number > system_changed_) { // Dropped ones get images too.
+        served_.insert(ns);
+    }
     if (row.until_ms != 0) {
-        row.until_ms = sure_until(row);
+        row.until_ms = sure_until(ns, row);
     }
     if (row.dirty == 0 && part.number > row.set) {
         row.dirty = part.number;
@@ -223,11 +262,13 @@ void Tracker::learn_sum(const std::string &ns, Row &row, uint64_t sum, int64_t t
 
 void Tracker::leave(const std::string &ns, const Row &row, uint64_t index)
 {
-    int64_t time_ms = row.until_ms != 0 ? row.until_ms : sure_until(row);
+    int64_t time_ms = row.until_ms != 0 ? row.until_ms : sure_until(ns, row);
     marks.push_back({ns, 0, index, time_ms, row.sum, Mark::left});
     if (auto at = tips.find(ns); at != tips.end() && at->second.name.index < index) {
         tips.erase(at);
     }
+    served_.erase(ns);
+    served_ms_.erase(ns);
     has_removed = has_news = true;
 }
 

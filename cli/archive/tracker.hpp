@@ -17,6 +17,8 @@ class Tracker
     // Takes the next round, and returns the time up to which it is complete.
     // `is_new_group`: its namespaces may have moved here.
     int64_t take(const Source::Round &round, bool is_new_group);
+    // The rows are replaced by those of a log object.
+    void reset();
     // The entries up to `last` are lost.
     void skip_to(uint64_t last);
     // The group is gone, before `index`.
@@ -37,15 +39,22 @@ class Tracker
     void take_list(const Source::Round &round, bool may_have_moved);
     void take_entry(const Entry &entry);
     void take_part(const dbr_replay_part &part);
+    void take_system_change(uint64_t number);
     void finish_change(const std::string &ns, Row &row, const dbr_replay_part &part);
     void settle(const std::string &ns, Row &row, uint64_t position);
     void learn_sum(const std::string &ns, Row &row, uint64_t sum, int64_t time_ms);
     void leave(const std::string &ns, const Row &row, uint64_t index);
-    int64_t sure_until(const Row &row) const;
+    int64_t sure_until(const std::string &ns, const Row &row) const;
     Row new_row(uint64_t from) const;
 
     int64_t round_ms_ = 0;
     int64_t entry_ms_ = 0; // of the newest entry
+
+    // A namespace leaves only by a change of the group's own _system.
+    bool was_at_head_ = true;
+    uint64_t system_changed_ = 0;
+    std::set<std::string> served_;             // after that change, for certain
+    std::map<std::string, int64_t> served_ms_; // until then, if later than `head_ms`
 };
 
 } // namespace cli::archive

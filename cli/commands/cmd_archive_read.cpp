@@ -2,6 +2,7 @@
 #include "commands/cmd_archive_read.hpp"
 
 #include "archive/restore_all.hpp"
+#include "archive/settings.hpp"
 #include "archive/verify.hpp"
 #include "files.hpp"
 #include "output/output.hpp"
@@ -112,9 +113,21 @@ std::string state_text(const archive::Extracted &file)
 
 // ---- status --------------------------------------------------------------------------
 
-void require_complete(const archive::Timeline &timeline,
-                      const std::map<std::string, archive::Spans> &all, int64_t until_ms)
+using AllSpans = std::map<std::string, archive::Spans>; // by database
+
+int64_t end_of_spans(const archive::Spans &spans)
 {
+    return spans.empty() ? 0 : spans.back().until_ms;
+}
+
+// `of` is empty for all namespaces.
+void require_complete(const archive::Timeline &timeline, const AllSpans &all,
+                      const std::string &of, int64_t until_ms)
+{
+    std::string advice = "wait, or check `debros archive run`. An idle group is "
+                         "confirmed only every " +
+                         std::to_string(archive::idle_rounds) + " rounds" +
+                         (of.empty() ? "; --of NAME asks for one namespace" : "");
     auto require = [&](const std::string &what, int64_t reached_ms) {
         if (reached_ms == 0 || reached_ms < until_ms) {
             throw Failure(exit_unavailable,
@@ -122,13 +135,23 @@ void require_complete(const archive::Timeline &timeline,
                               (reached_ms == 0
                                    ? " not yet"
                                    : " only until " + moment_text(reached_ms)) +
-                              ": wait, or check `debros archive run`");
+                              ": " + advice);
         }
     };
-    require("the logs of all groups", timeline.logged_until());
-    for (const std::string &ns : timeline.namespaces()) {
-        const archive::Spans &spans = all.at(ns);
-        require("the namespace " + ns, spans.empty() ? 0 : spans.back().until_ms);
+    if (of.empty()) {
+        require("the logs of all groups", timeline.logged_until());
+        for (const std::string &ns : timeline.namespaces()) {
+            require("the namespace " + ns, end_of_spans(all.at(ns)));
+        }
+    } else if (all.count(of) == 0) {
+        advice = "check the name, or wait";
+        require("the namespace " + of, 0);
+    } else {
+        if (!timeline.has_namespace(of)) {
+            advice = "use that moment if it was dropped, or wait if it has moved";
+        }
+        require("the namespace " + of,
+                end_of_spans(archive::spans_with_partitions(timeline, of, all)));
     }
 }
 
@@ -136,10 +159,13 @@ int status(const Args &args)
 {
     Format format = parse_format(args.format);
     archive::Moment until = moment_of(args, "--until");
+    if (!args.of.empty()) {
+        check_name(args.of);
+    }
     archive::remove_work_folders_on_signal();
     Reader reader(args);
     archive::Timeline &timeline = reader.timeline;
-    std::map<std::string, archive::Spans> all;
+    AllSpans all;
     std::set<std::string> faults;
     auto add = [&](const archive::History &history) {
         all[history.ns] = timeline.spans(history);
@@ -159,7 +185,7 @@ int status(const Args &args)
     }
     Sheet sheet{{"namespace", "from", "until"}, {}};
     for (const auto &[ns, own] : all) {
-        if (ns.find('~') != std::string::npos) {
+        if (ns.find('~') != std::string::npos || (!args.of.empty() && ns != args.of)) {
             continue;
         }
         archive::Spans spans = archive::spans_with_partitions(timeline, ns, all);
@@ -180,7 +206,10 @@ int status(const Args &args)
     reader.warn_of_early_ends();
     reader.hide();
     if (until) {
-        require_complete(timeline, all, *until);
+        require_complete(timeline, all, args.of, *until);
+    } else if (!args.of.empty() && all.count(args.of) == 0) {
+        throw Failure(exit_not_found, "the archive has no namespace " + args.of +
+                                          ": leave out --of to list all");
     }
     return exit_done;
 }
@@ -268,11 +297,16 @@ void check_restore(const Args &args)
     }
 }
 
+bool is_in_cluster(debros::Node &node, const std::string &cluster_id)
+{
+    auto status = node.status().wait();
+    return status && status.value().cluster_id == cluster_id;
+}
+
 // 0: the archive is of another cluster, or this key may not ask.
 int64_t archived_until_ms(debros::Node &node, const std::string &cluster_id)
 {
-    auto status = node.status().wait();
-    if (!status || status.value().cluster_id != cluster_id) {
+    if (!is_in_cluster(node, cluster_id)) {
         return 0;
     }
     auto all = node.show_namespace("*").wait();
@@ -345,7 +379,11 @@ int restore(const Args &args,
                            {Value(ns), Value(file.ns), Value(moment_text(file.time_ms)),
                             integer(file.index), integer(done.index),
                             integer(done.bytes)});
-        if (!has_warned) {
+        if (done.numbers_may_fall && ns != file.ns &&
+            is_in_cluster(session.node(), reader.store.cluster_id())) {
+            std::cerr << "if programs switch from " << file.ns << " to " << ns
+                      << ", let them forget their versions and lock numbers\n";
+        } else if (!has_warned) {
             warn_if_numbers_may_fall(done);
             has_warned = done.numbers_may_fall;
         }
@@ -395,6 +433,7 @@ void add_commands(Command parent)
                 "exit with 5 unless all is archived up to this time or age")
         .type("TIME")
         .given(args->has_at);
+    command.option("--of", args->of, "only this namespace").type("NAME");
     command.run(status, args);
 
     add_reader(parent, "verify", "read all objects, and check the databases", *args)

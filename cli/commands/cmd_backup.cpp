@@ -152,6 +152,10 @@ int run_restore(const Args &args)
     if (args.file.empty()) {
         throw UsageError("FILE is missing: give a backup, or an archive with --from");
     }
+    if (is_directory(args.file)) {
+        throw Failure(exit_failed, args.file + " is a folder: give a backup file, or an "
+                                               "archive with --from, --key and --of");
+    }
     return run_backup(args, from_file);
 }
 

@@ -41,6 +41,7 @@ class Restore(FolderCase):
     root: Path
     old: tuple[object, ...]
     key: tuple[object, ...]
+    log = ""  # of the archiver
     in_gap: str
     with_sessions: str
 
@@ -55,7 +56,9 @@ class Restore(FolderCase):
 
     @classmethod
     def archive(cls) -> None:
-        must("archive", "run", cls.root / "bucket", *cls.key, *cls.old, "--once")
+        done = run("archive", "run", cls.root / "bucket", *cls.key, *cls.old, "--once")
+        assert done.returncode == 0, done.stderr
+        cls.log += done.stderr
 
     @classmethod
     def write(cls, sql: str) -> None:
@@ -159,6 +162,8 @@ class Restore(FolderCase):
     def test_another_time_gets_the_nearest_ones(self) -> None:
         before, after = must("archive", "status", self.bucket, *self.key)[-2:]
         self.fails(self.extract("--at", self.in_gap), 4, before["until"], after["from"])
+        gaps = re.findall(r"(\w+) has a gap after (\S+),", self.log)
+        self.assertEqual(gaps[:1], [("shop", before["until"])])
         self.fails(self.extract("--at", "1d"), 4, before["from"])
         self.fails(self.extract("--at", now()), 4, after["until"])
         self.fails(self.extract(of="unknown"), 4, "unknown")
@@ -301,6 +306,12 @@ class Restore(FolderCase):
         ):
             self.fails(run("restore", *self.old, *self.source, *words), 2)
         self.fails(run("restore", *self.old, "file.db", "--at", "1m"), 2, "--from")
+        self.fails(run("restore", *self.old, self.bucket), 1, "is a folder", "--from")
+
+    def test_an_undo_after_a_move_needs_no_new_cluster(self) -> None:
+        done = run("restore", *self.old, *self.source, "--of", "shop", "-n", "undo")
+        self.assertIn("if programs switch from shop to undo", done.stderr)
+        self.assertNotIn("warning", done.stderr)
 
     def compare_clusters(self, new: tuple[object, ...]) -> None:
         def rights(node: tuple[object, ...]) -> object:

@@ -7,6 +7,7 @@ import sqlite3
 import time
 import unittest
 from datetime import UTC, datetime
+from itertools import product
 from pathlib import Path
 from subprocess import CompletedProcess
 
@@ -86,6 +87,53 @@ class Run(FolderCase):
         self.must("archive", "run", "--once", *self.archive)
         self.assertEqual([self.value("shop", moment) for moment in moments], [0, 1, 2, 3])
         self.must("archive", "verify", *self.archive)
+
+    def test_the_moment_before_a_drop_comes_back(self) -> None:
+        places = {"near": (), "far": ("--group", "new"), "split": ("--partitions", "2")}
+        for (place, how), flags in product(places.items(), ((), ("--now",))):
+            ns = f"{place}{len(flags)}"
+            with self.subTest(ns):
+                self.must("ns", "create", ns, *how)
+                self.must("query", "-n", ns, "CREATE TABLE t AS SELECT 1 AS x")
+                self.must("archive", "run", "--once", *self.archive)
+                moments = [now()]
+                if place == "near":
+                    self.must("ns", "set", ns, "max_size=1GiB")
+                self.must("query", "-n", ns, "UPDATE t SET x = 2")
+                moments.append(now())
+                self.must("ns", "drop", ns, "--yes", *flags)
+                after = now()
+                if ns == "near1":
+                    self.must("ns", "create", ns)
+                self.must("archive", "run", "--once", *self.archive)
+                self.assertEqual([self.value(ns, moment) for moment in moments], [1, 2])
+                words = ("archive", "extract", *self.archive, f"{self.folder}/{ns}.db")
+                if place == "near":  # Another group learns of the drop later.
+                    self.fails(run(*words, "--of", ns, "--at", after), 4, "nearest")
+                self.must(*words, "--of", ns)
+        self.must("archive", "verify", *self.archive)
+
+    def test_status_of_one_namespace_needs_no_other_group(self) -> None:
+        self.must("ns", "create", "busy", "--group", "new")
+        self.must("query", "-n", "busy", "CREATE TABLE t AS SELECT 1 AS x")
+        self.must("archive", "run", "--once", *self.archive)
+        before, moment = set(self.bucket.glob("log/00000000/*")), now()
+        self.must("archive", "run", "--once", *self.archive)
+        for path in set(self.bucket.glob("log/00000000/*")) - before:
+            path.unlink()  # Only --once confirms an idle group at once.
+        status = ("archive", "status", *self.archive)
+        for of, code, text in (
+            ((), 5, "60 rounds; --of"),
+            (("--of", "default"), 5, "60 rounds"),
+            (("--of", "unknown"), 5, "check the name"),
+            (("--of", "busy"), 0, ""),
+        ):
+            done = run(*status, "--until", moment, *of)
+            self.assertEqual(done.returncode, code, done.stderr)
+            self.assertIn(text, done.stderr)
+        self.assertEqual(done.stdout.split()[3::3], ["busy"])
+        self.assertEqual(self.value("busy", moment), 1)
+        self.assertEqual(run(*status, "--of", "unknown").returncode, 4)
 
     def test_refusals_leave_the_bucket_as_it_is(self) -> None:
         self.must("archive", "run", "--once", *self.archive)
