@@ -217,6 +217,25 @@ static void a_restart_and_a_second_archiver_cost_no_set(void **)
     w.check_now("shop");
 }
 
+static void a_span_ends_where_the_namespace_may_have_moved(void **)
+{
+    for (int n_writes : {0, 1, 7, 10}) { // A round has 7 entries.
+        World w;
+        w.pass(1);
+        for (int i = 0; i < n_writes; i++) {
+            w.cluster.write(i + 1 < n_writes ? "_system" : "shop");
+        }
+        int64_t last_ms = w.cluster.now_ms += 1000;
+        w.cluster.databases.erase("shop");
+        for (int i = 0; i < 20; i++) {
+            w.cluster.write("_system");
+        }
+        w.pass(1);
+        assert_int_equal(w.spans("shop").back().until_ms, last_ms);
+        w.check_offers();
+    }
+}
+
 static void idle_namespaces_cost_nothing_and_hold_no_log(void **)
 {
     World w;
@@ -603,6 +622,7 @@ int main()
         cmocka_unit_test(the_checksums_of_a_large_database_take_several_objects),
         cmocka_unit_test(the_catalog_tells_a_skip_from_a_loss),
         cmocka_unit_test(a_restart_and_a_second_archiver_cost_no_set),
+        cmocka_unit_test(a_span_ends_where_the_namespace_may_have_moved),
         cmocka_unit_test(idle_namespaces_cost_nothing_and_hold_no_log),
         cmocka_unit_test(a_move_is_no_gap_and_its_source_goes_later),
         cmocka_unit_test(an_heir_takes_the_place_of_a_lost_group),
