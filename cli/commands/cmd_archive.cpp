@@ -70,6 +70,10 @@ class Calls
     }
     void set(const std::string &setting, uint64_t value)
     {
+        // 1 promises no time. An earlier note says more, and `health` sees its age.
+        if (setting == "archived_until" && value == 1 && has_note()) {
+            return;
+        }
         debros_ns req{};
         req.ns = "*";
         req.setting = setting.c_str();
@@ -83,6 +87,15 @@ class Calls
     }
 
   private:
+    bool has_note()
+    {
+        debros_ns req{};
+        req.ns = "*";
+        wait(req.base, debros_ns_show(node_, &req, nullptr));
+        bool has_one = req.info->archived_until != 0;
+        debros_release(node_, &req.base);
+        return has_one;
+    }
     void wait(debros_req &req, int err)
     {
         while (err == 0 && !debros_wait_for(node_, &req, stop_check_ms)) {

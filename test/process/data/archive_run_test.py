@@ -72,6 +72,22 @@ class Run(FolderCase):
         self.assertEqual(set(self.bucket.glob("pages/*/*")), sets)
         self.assertEqual(second.stop(), 0)
 
+    def test_an_archive_that_is_not_whole_degrades_health_and_keeps_its_last_time(self) -> None:
+        def health() -> str:
+            return run("health", "-o", "json", DEBROS_NODE=self.data).stdout
+
+        self.must("archive", "run", "--once", *self.archive)
+        self.must("ns", "create", "stuck")
+        self.addCleanup(self.must, "ns", "drop", "stuck", "--now", "--yes")
+        self.addCleanup(self.must, "ns", "set", "*", "archived_until=")
+        (self.bucket / "pages/stuck").touch()
+        self.must("ns", "set", "*", "archived_until=")
+        self.start("stuck")
+        eventually(lambda: "all namespaces yet" in health())
+        self.must("ns", "set", "*", "archived_until=1000")
+        time.sleep(2.5)  # The next note is due.
+        self.assertIn("may lack the last", health())
+
     def test_a_name_moves_is_erased_and_comes_again_between_two_runs(self) -> None:
         moments = []
         for life in range(2):
