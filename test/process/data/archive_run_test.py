@@ -3,6 +3,7 @@
 # The harness has no types.
 # mypy: allow-untyped-calls, no-warn-return-any
 import contextlib
+import shutil
 import sqlite3
 import time
 import unittest
@@ -80,6 +81,9 @@ class Run(FolderCase):
         self.must("ns", "create", "stuck")
         self.addCleanup(self.must, "ns", "drop", "stuck", "--now", "--yes")
         self.addCleanup(self.must, "ns", "set", "*", "archived_until=")
+        for part in "log", "pages":
+            shutil.rmtree(self.bucket / part)
+        (self.bucket / "pages").mkdir()
         (self.bucket / "pages/stuck").touch()
         self.must("ns", "set", "*", "archived_until=")
         self.start("stuck")
