@@ -3,6 +3,7 @@
 import os
 import platform
 import shutil
+import zlib
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -77,6 +78,8 @@ def configure(target: Target, quick: bool = False, options: Sequence[str] = ()) 
     run("scripts/setup", "zig")
     run("scripts/wrap-source")
     file, text = folder / "cross.ini", cross_file(target, folder, quick)
+    # In an old folder, Meson refuses an option that the project did not have then.
+    text += f"# options {zlib.crc32((ROOT / 'meson_options.txt').read_bytes())}\n"
     stamp, wanted = folder / "configured-options", [*options_of(target, quick), *options]
     if not has_text(file, text):  # Meson reads the file only once
         shutil.rmtree(folder / "meson-private", ignore_errors=True)
