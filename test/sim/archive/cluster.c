@@ -176,7 +176,7 @@ static void rot(struct sim_trial *t)
                             : NULL;
         if (data != NULL && len > 0) {
             sim_trace(&t->w, "a bit of %s flips", path);
-            t->w.nodes[0].may_lack_pages = true;
+            t->w.nodes[0].has_bad_disk = t->w.nodes[0].may_lack_pages = true;
             data[sim_trial_pick(t, (int)len)] ^= 4U;
         }
     }
