@@ -72,6 +72,9 @@ if with_cli
     cpp_args: '-O0',
     dependencies: [dep_sim, cli_deps, dep_iconv, dep_cli.partial_dependency(includes: true, compile_args: true)])
   test('sim-archive', archive_sim, suite: 'sim', timeout: 300, args: ['--ms', '6000', '--lean', '1'])
+  # One of two connections of the archiver ends, and has no stream to a group with its slots.
+  test('sim-archive-seed-1002', archive_sim, suite: 'sim', timeout: 300,
+    args: ['--nodes', '5', '--first', '1002', '--ms', '30000'])
   foreach nodes : ['1', '3', '5']
     test('sim-archive-' + nodes, archive_sim, suite: ['sim', 'soak'], timeout: 1800,
       args: ['--nodes', nodes, '--count', '60', '--ms', '30000'])

@@ -27,6 +27,7 @@
 #include "requests/peer_requests.h"
 #include "requests/rpc.h"
 #include "requests/survey.h"
+#include "sql/owners.h"
 #include "swarm/mdns/mdns.h"
 #include "swarm/swarm.h"
 
@@ -196,6 +197,11 @@ static bool pump_swarm(struct dbr_core *core, dbr_time now)
     while (dbr_swarm_poll(core->swarm, &event)) {
         swarm_event(core, &event, now);
         busy = true;
+    }
+    uint64_t n_ended = dbr_swarm_ended_count(core->swarm);
+    if (n_ended != core->wakeups->n_ended && core->router != NULL) {
+        core->wakeups->n_ended = n_ended;
+        dbr_owners_wake(core->router);
     }
     return busy;
 }

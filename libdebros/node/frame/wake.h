@@ -56,6 +56,7 @@ struct dbr_wakeups {
     /* The parts, and then the slots of group_table.h. Zero: the node never visits it. */
     struct dbr_task tasks[DBR_PARTS + DBR_GROUP_SLOTS];
     struct dbr_task *heap[DBR_PARTS + DBR_GROUP_SLOTS];
+    uint64_t n_ended;  /* connections of the swarm, after its last turn */
     bool route_is_old; /* the group may need another gateway */
     bool has_replica;  /* of group 0, after its last turn */
 };

@@ -132,6 +132,16 @@ static void tell(struct dbr_sql *sql, uint64_t owner, enum debros_level level,
     }
 }
 
+void dbr_owners_wake(struct dbr_router *router)
+{
+    DBR_FOREACH_SIBLING(sql, router)
+    {
+        if (sql->owners.table != NULL) {
+            dbr_siblings_wake(sql);
+        }
+    }
+}
+
 void dbr_owners_flush(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_sql_owners *owners = &sql->owners;

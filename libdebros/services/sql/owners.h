@@ -10,6 +10,7 @@
 #include "access/pools.h"
 #include "sql/pending.h"
 
+struct dbr_router;
 struct dbr_sql;
 struct dbr_sql_owner;
 
@@ -26,6 +27,8 @@ void dbr_owners_note(struct dbr_sql *sql, struct dbr_pending *p,
 /* Gives the job of `p` its owner and its limit. */
 void dbr_owners_prepare(const struct dbr_sql *sql, const struct dbr_pending *p,
                         struct dbr_query_job *job);
+/* A connection has ended. If its peer has another one, the machines get no event. */
+void dbr_owners_wake(struct dbr_router *router);
 /* In each flush: ends the owners whose connections have ended. */
 void dbr_owners_flush(struct dbr_sql *sql, dbr_time now);
 /* A reader has run `job`. */
