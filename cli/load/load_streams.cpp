@@ -46,7 +46,8 @@ void drop_streams(std::vector<debros::Statement> &out, const debros::Sql &target
 {
     // Only beside the marker of a restore can SQL drop them.
     out.emplace_back("CREATE TABLE IF NOT EXISTS restore_is_not_finished(since)");
-    for (const auto &row : target.query("SELECT name FROM debros_streams").get()) {
+    const char *names = "SELECT name FROM debros_streams WHERE NOT instr(name, ':')";
+    for (const auto &row : target.query(names).get()) {
         out.emplace_back("DROP TABLE IF EXISTS " +
                          quoted_name(DBR_STREAM_TABLE + row[0].as<std::string>()));
     }

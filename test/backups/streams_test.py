@@ -110,6 +110,28 @@ class Streams(unittest.TestCase):
             ns.run("restore", "--from", *self.old.archive, "--of", self.source.name)
             self.check(ns)
 
+    def test_no_reader_goes_on_in_another_history_without_an_event(self) -> None:
+        """Each position of two histories, at each point of the retention."""
+        old, new = self.old.create(is_tenant=False), self.new.create(is_tenant=False)
+        append = ["INSERT INTO debros_stream_s(payload) VALUES (1), (2)"]
+        old.run("stream", "create", "s")
+        old.sql("/db/execute", append)
+        new.http("/db/load", old.http("/db/backup"))
+        old.sql("/db/execute", append)
+        lost = stream(old, "read", "s")[2:]
+        new.sql("/db/execute", append)
+        kept = stream(new, "read", "s")[1:]
+        new.run("stream", "create", "s", "--max-messages", 3)
+        for first in (3, 4, 5):
+            new.run("stream", "append", "s", "x")
+            for at in lost + kept:
+                got = stream(new, "read", "s", "--after", at["position"])[0]
+                if at["seq"] < first - 1:
+                    wanted = ("gap", kept[first - 3]["position"])
+                    self.assertEqual((got["event"], got["position"]), wanted)
+                else:
+                    self.assertEqual(got["event"], "resync" if at in lost else "message")
+
     def test_other_streams_stay_unless_they_are_replaced(self) -> None:
         ns, file = self.new.create(is_tenant=False), self.folder / "backup.db"
         ns.run("stream", "create", "mine")

@@ -81,7 +81,8 @@ enum dbr_head_column {
     DBR_HEAD_FIRST_SEQ,
     DBR_HEAD_LAST_SEQ,
     DBR_HEAD_LAST_TIME,
-    DBR_HEAD_AFTER_TIME /* of the message `after_seq`; NULL: there is none */
+    DBR_HEAD_AFTER_TIME,  /* of the message `after_seq`; NULL: it is not known */
+    DBR_HEAD_TRIMMED_TIME /* the same, of the message before the first one */
 };
 
 /* Streams come by name, each with its consumers and captured tables behind it. */

@@ -172,7 +172,8 @@ static void check_read(void)
     assert_int_equal(head[DBR_HEAD_LAST_SEQ].as.integer, m.last);
     assert_int_equal(head[DBR_HEAD_LAST_TIME].as.integer, m.times[m.last]);
     assert_int_equal(head[DBR_HEAD_AFTER_TIME].as.integer,
-                     after >= m.first && after <= m.last ? m.times[after] : 0);
+                     after >= m.first - 1 && after <= m.last ? m.times[after] : 0);
+    assert_int_equal(head[DBR_HEAD_TRIMMED_TIME].as.integer, m.times[m.first - 1]);
     size_t n = 0;
     for (int seq = after < m.first ? m.first : after + 1; seq <= m.last && n < max;
          seq++) {

@@ -207,6 +207,8 @@ static void streams_wait_for_the_last_update(void **state)
     assert_int_equal(fixture_status(&f, 1, DBR_REQUEST_NS_CREATE, "shop"), 0);
     tx_fails(&f, start(1, "@stream.create s - -"), DEBROS_ESTATE,
              DEBROS_REASON_OLD_VERSION, "on all members");
+    tx_fails(&f, start(1, "@stream.read s 0 1 1"), DEBROS_ESTATE,
+             DEBROS_REASON_OLD_VERSION, "on all members");
     for (int i = 0; i < config.n_nodes; i++) {
         sim_crash_node(&f.world, i, false);
         f.world.nodes[i].agent = NULL;

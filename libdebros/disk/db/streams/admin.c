@@ -44,7 +44,8 @@ static int64_t delete_consumers(struct dbr_stream_work *w, debros_value name)
 static void delete_rows(struct dbr_stream_work *w)
 {
     static const char captures[] = "DELETE FROM main.debros_captures WHERE stream = ?1";
-    static const char settings[] = "DELETE FROM main.debros_streams WHERE name = ?1";
+    static const char settings[] =
+        "DELETE FROM main.debros_streams WHERE name IN (?1, " DBR_STREAM_TRIMMED ")";
     (void)delete_consumers(w, (debros_value){.type = DEBROS_NULL});
     (void)dbr_stream_write(w, captures, DBR_ARGS(dbr_sql_text(w->stream)));
     (void)dbr_stream_write(w, settings, DBR_ARGS(dbr_sql_text(w->stream)));

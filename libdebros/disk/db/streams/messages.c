@@ -2,6 +2,9 @@
 #include "db/streams/work.h"
 
 #define FOR_EVER (-1)
+#define TRIMMED_TIME                                                                     \
+    "SELECT keep_ms FROM main.debros_streams WHERE name = " DBR_STREAM_TRIMMED           \
+    " AND max_messages = (SELECT min(seq) FROM main.debros_stream_$) - 1"
 
 void dbr_stream_run_append(struct dbr_stream_work *w)
 {
@@ -26,8 +29,9 @@ void dbr_stream_run_read(struct dbr_stream_work *w)
     static const char head[] =
         "SELECT ifnull((SELECT min(seq) FROM main.debros_stream_$), 0) AS seq, "
         "ifnull(max(seq), 0) AS time_ms, ifnull(time_ms, 0) AS topic, "
-        "(SELECT time_ms FROM main.debros_stream_$ WHERE seq = ?1) AS id, "
-        "NULL AS payload FROM main.debros_stream_$";
+        "ifnull((SELECT time_ms FROM main.debros_stream_$ WHERE seq = ?1), "
+        "(" TRIMMED_TIME " AND max_messages = ?1)) AS id, "
+        "(" TRIMMED_TIME ") AS payload FROM main.debros_stream_$";
     static const char messages[] =
         "SELECT seq, time_ms, CAST(topic AS TEXT), CAST(id AS TEXT), payload "
         "FROM main.debros_stream_$ WHERE seq > ?1 ORDER BY seq";
@@ -120,6 +124,9 @@ static void lose_pending(struct dbr_stream_work *w, int64_t last)
 static int64_t trim(struct dbr_stream_work *w, struct retention retention, int64_t max)
 {
     static const char sql[] = "DELETE FROM main.debros_stream_$ WHERE seq <= ?1";
+    static const char note[] =
+        "REPLACE INTO main.debros_streams VALUES(" DBR_STREAM_TRIMMED ", "
+        "ifnull((SELECT time_ms FROM main.debros_stream_$ WHERE seq = ?1), 0), ?1)";
     if (retention.keep_ms == FOR_EVER && retention.max_messages == 0) {
         return 0;
     }
@@ -133,7 +140,11 @@ static int64_t trim(struct dbr_stream_work *w, struct retention retention, int64
     if (retention.keep_ms != FOR_EVER && cut < bound) {
         cut = find_expired(w, retention.keep_ms, cut, bound);
     }
-    return cut < range.first ? 0 : dbr_stream_write(w, sql, DBR_ARGS(DBR_INT(cut)));
+    if (cut < range.first) {
+        return 0;
+    }
+    (void)dbr_stream_write(w, note, DBR_ARGS(DBR_INT(cut)));
+    return dbr_stream_write(w, sql, DBR_ARGS(DBR_INT(cut)));
 }
 
 void dbr_stream_retain(struct dbr_stream_work *w, int64_t max)

@@ -50,6 +50,12 @@
     "ROWID;" DBR_STREAMS_ACK_SCHEMA
 #define DBR_STREAMS_ACK_SCHEMA "CREATE TABLE main.debros_ack(" DBR_STREAMS_MARK "receipt)"
 
+/* A row of debros_streams with this name is no stream. It has the position of the last
+ * deleted message: the time in keep_ms, and the number in max_messages. A reader can
+ * stand there without a gap, and only the time tells its history. A leader of 0.10.0 does
+ * not renew the row, so compare the number. */
+#define DBR_STREAM_TRIMMED "'$:trimmed'"
+
 /* With some indexes, db/functions/dates.c would refuse the argument 'now'. */
 #define DBR_STREAM_NOW "CAST((julianday() - 2440587.5) * 86400000 + 0.5 AS INTEGER)"
 

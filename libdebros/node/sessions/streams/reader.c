@@ -220,9 +220,18 @@ static bool tell_jump(struct dbr_core *core, struct dbr_stream_reader *reader,
     return true;
 }
 
+/* The position before the message `seq`. */
+static struct dbr_position position_before(uint64_t seq, const debros_value *head)
+{
+    const debros_value *time = &head[DBR_HEAD_TRIMMED_TIME];
+    bool is_first = seq == dbr_cell_number(&head[DBR_HEAD_FIRST_SEQ]);
+    return (struct dbr_position){seq > 0 ? seq - 1 : 0, dbr_cell_number(time),
+                                 is_first && time->type != DEBROS_NULL};
+}
+
 /* False: there is no room or no memory, and the row is read again. */
 static bool tell_row(struct dbr_core *core, struct dbr_stream_reader *reader,
-                     const debros_value *row)
+                     const debros_value *head, const debros_value *row)
 {
     struct dbr_position at = dbr_stream_row_position(row);
     debros_bytes payload = dbr_cell_bytes(&row[DBR_MESSAGE_PAYLOAD]);
@@ -233,9 +242,8 @@ static bool tell_row(struct dbr_core *core, struct dbr_stream_reader *reader,
         return false;
     }
     reader->meets_large = false;
-    if (at.seq - 1 > reader->at.seq &&
-        !tell_jump(core, reader, DEBROS_EVENT_STREAM_GAP,
-                   (struct dbr_position){.seq = at.seq - 1})) {
+    if (at.seq - 1 > reader->at.seq && !tell_jump(core, reader, DEBROS_EVENT_STREAM_GAP,
+                                                  position_before(at.seq, head))) {
         return false;
     }
     struct dbr_event *event =
@@ -278,7 +286,7 @@ static void take_rows(struct dbr_core *core, struct dbr_stream_reader *reader,
     if (!is_of_other_history(reader->at, rows->cells)) {
         size_t i = 1;
         while (i < rows->n_rows && reader->at.seq < reader->last_seq &&
-               tell_row(core, reader, &rows->cells[i * rows->n_columns])) {
+               tell_row(core, reader, rows->cells, &rows->cells[i * rows->n_columns])) {
             i++;
         }
     } else if (!tell_jump(core, reader, DEBROS_EVENT_STREAM_RESYNC, newest)) {
@@ -362,8 +370,7 @@ static struct dbr_position start_of(const char *after, const debros_value *head)
 {
     struct dbr_position at = {0};
     if (after == NULL || after[0] == '\0') {
-        uint64_t first = dbr_cell_number(&head[DBR_HEAD_FIRST_SEQ]);
-        at.seq = first > 0 ? first - 1 : 0;
+        at = position_before(dbr_cell_number(&head[DBR_HEAD_FIRST_SEQ]), head);
     } else if (!dbr_position_read(&at, dbr_bytes_str(after))) {
         at = newest_of(head); /* DEBROS_STREAM_NOW */
     } else if (!at.has_time && head[DBR_HEAD_AFTER_TIME].type != DEBROS_NULL) {

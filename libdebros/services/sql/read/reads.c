@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/deadline.h"
 #include "base/failpoint.h"
+#include "command/streams.h"
 #include "sql/batch.h"
 #include "sql/damaged.h"
 #include "sql/internal.h"
@@ -271,6 +272,13 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     if (may_have_moved(sql, p)) {
         p->read.level = DEBROS_LINEARIZABLE;
         dbr_sql_wait(sql, p, now);
+        return;
+    }
+    /* An older leader can have loaded the tables of a stream, and captures nothing. */
+    if (!dbr_level_has_streams(sql->replica->feature_level) &&
+        dbr_command_is(p->transaction.statements, DBR_CMD_STREAM_READ)) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
+                         DBR_STREAM_TOO_EARLY);
         return;
     }
     struct dbr_query_job *job =
