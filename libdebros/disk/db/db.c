@@ -197,7 +197,7 @@ static int configure(struct dbr_db *db, const char *vfs, bool system)
                               "PRAGMA secure_delete = FAST";
     static const char reader[] =
         "PRAGMA temp_store = FILE; PRAGMA mmap_size = 0; PRAGMA foreign_keys = ON; "
-        "PRAGMA query_only = ON";
+        "PRAGMA query_only = ON; PRAGMA secure_delete = FAST"; /* a query can ask */
     sqlite3 *sql = db->sql;
     (void)sqlite3_extended_result_codes(sql, 1);
     (void)sqlite3_busy_timeout(sql,

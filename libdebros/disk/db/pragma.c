@@ -39,8 +39,7 @@ static const struct setting {
     {"DATABASE_LIST", "SELECT 0 AS seq, 'main' AS name, '' AS file", NULL, NULL},
 };
 
-/* END: it is no PRAGMA. */
-static struct dbr_sql_token name_of(const char *sql)
+struct dbr_sql_token dbr_pragma_name(const char *sql)
 {
     struct dbr_sql_token verb = dbr_sql_token(sql);
     if (!dbr_sql_token_is(verb, "PRAGMA")) {
@@ -53,7 +52,7 @@ static struct dbr_sql_token name_of(const char *sql)
 
 bool dbr_pragma_asks(const char *sql, const char *name)
 {
-    struct dbr_sql_token token = name_of(sql);
+    struct dbr_sql_token token = dbr_pragma_name(sql);
     return dbr_sql_token_names(token, name) &&
            dbr_sql_token_after(token).type == DBR_TOKEN_END;
 }
@@ -66,7 +65,7 @@ bool dbr_pragma_has_no_value(const char *sql)
 
 const char *dbr_pragma_question(char out[DBR_PRAGMA_SIZE], const char *sql)
 {
-    struct dbr_sql_token name = name_of(sql);
+    struct dbr_sql_token name = dbr_pragma_name(sql);
     if (name.type == DBR_TOKEN_END) {
         return sql;
     }

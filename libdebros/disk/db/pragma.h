@@ -6,8 +6,12 @@
 
 #include <stdbool.h>
 
+#include "command/token.h"
+
 #define DBR_PRAGMA_SIZE 128
 
+/* END: it is no PRAGMA. */
+struct dbr_sql_token dbr_pragma_name(const char *sql);
 /* The text to run in place of `sql`: written to `out`, or `sql` itself. */
 const char *dbr_pragma_question(char out[DBR_PRAGMA_SIZE], const char *sql);
 /* Whether `sql` reads the setting `name`, which is in capitals. */

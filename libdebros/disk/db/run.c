@@ -532,7 +532,10 @@ static debros_statement question(const struct dbr_db *db, char out[DBR_PRAGMA_SI
 {
     debros_statement asked = *statement;
     if (db->kind == DBR_DB_READER) {
-        asked.sql = dbr_pragma_question(out, statement->sql);
+        const char *sql = dbr_pragma_question(out, statement->sql);
+        if (sql != statement->sql && !dbr_script_does_more(statement->sql)) {
+            asked.sql = sql;
+        }
     }
     return asked;
 }

@@ -110,6 +110,42 @@ bool dbr_script_has_effect(const char *name, const char *value)
                                 is_on(value) != (word == DBR_SCRIPT_FOREIGN_KEYS)));
 }
 
+/* Without its quotes, and cut to fit. */
+static void copy_word(char out[DBR_PRAGMA_SIZE], struct dbr_sql_token token)
+{
+    int quote = token.type == DBR_TOKEN_QUOTED && token.len > 1;
+    (void)snprintf(out, DBR_PRAGMA_SIZE, "%.*s", (int)token.len - 2 * quote,
+                   token.at + quote);
+}
+
+static bool does_nothing(struct dbr_sql_token verb)
+{
+    char name[DBR_PRAGMA_SIZE];
+    char value[DBR_PRAGMA_SIZE];
+    struct dbr_sql_token token = dbr_pragma_name(verb.at);
+    if (dbr_pragma_question(value, verb.at) != verb.at) {
+        return true;
+    }
+    copy_word(name, token);
+    copy_word(value, dbr_sql_token_after(dbr_sql_token_after(token)));
+    return has_no_effect(name) || is_as_it_is(name, value) ||
+           strcasecmp(name, "optimize") == 0 ||
+           (switch_of(name) != DBR_SCRIPT_NONE && !dbr_script_has_effect(name, value));
+}
+
+bool dbr_script_does_more(const char *sql)
+{
+    struct dbr_sql_token token = dbr_sql_token(sql);
+    while (token.type != DBR_TOKEN_END) {
+        bool ends = dbr_sql_token_is_sign(token, ';');
+        token = (ends ? dbr_sql_token : dbr_sql_token_exact)(token.at + token.len);
+        if (ends && token.type != DBR_TOKEN_END && !does_nothing(token)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool dbr_script_tells(const struct dbr_db *db, const char *name)
 {
     static const char *const names[] = {"journal_mode", "auto_vacuum",

@@ -73,6 +73,8 @@ int dbr_script_savepoint(struct dbr_db *db, const char *word, const char *name);
 void dbr_script_alter(struct dbr_db *db, const char *table);
 /* Whether the PRAGMA changes the file, or turns a check off. */
 bool dbr_script_has_effect(const char *name, const char *value);
+/* Whether anything but settings without effect follows the first statement. */
+bool dbr_script_does_more(const char *sql);
 /* A setting that holds for one transaction. */
 bool dbr_script_switches(const struct dbr_db *db, const char *name);
 /* A setting that is read, with the same answer on each replica. */

@@ -33,6 +33,11 @@ static void settings_are_answered_as_by_sqlite(void **state)
         {"PRAGMA wal_autocheckpoint=100", "100"},
         {"PRAGMA wal_checkpoint(TRUNCATE)", "0|0|0"},
         {"PRAGMA locking_mode = NORMAL", "normal"},
+        {"PRAGMA secure_delete = ON", "2"}, /* freed pages keep their bytes */
+        {"PRAGMA busy_timeout = 5; -- ; DELETE FROM t\n;", "5"},
+        {"PRAGMA journal_mode = WAL; PRAGMA main.synchronous = 1; PRAGMA optimize; "
+         "PRAGMA foreign_keys('ON'); PRAGMA wal_checkpoint",
+         "wal"},
         {"PRAGMA synchronous = NORMAL", ""},
         {"PRAGMA cache_size = -2000", ""},
         {"PRAGMA temp_store = MEMORY", ""},
@@ -57,6 +62,22 @@ static void settings_are_answered_as_by_sqlite(void **state)
     }
 }
 
+static void a_setting_hides_no_later_statement(void **state)
+{
+    static const char *const all[] = {
+        "PRAGMA journal_mode = WAL; CREATE TABLE z(a)",
+        "PRAGMA busy_timeout = 5;; PRAGMA optimize; DELETE FROM t",
+        "PRAGMA busy_timeout = 5; PRAGMA user_version = 3",
+        "PRAGMA busy_timeout = 5; PRAGMA foreign_keys = OFF",
+        "PRAGMA busy_timeout = 5; PRAGMA recursive_triggers = 'ON'",
+        "PRAGMA busy_timeout = 5; PRAGMA x = '"};
+    (void)state;
+    for (size_t i = 0; i < DBR_COUNT(all); i++) {
+        assert_int_equal(fixture_query(&f, "default", all[i])->reason,
+                         DEBROS_REASON_STATEMENT_COUNT);
+    }
+}
+
 static void other_texts_stay(void **state)
 {
     (void)state;
@@ -76,6 +97,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(settings_are_answered_as_by_sqlite, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_setting_hides_no_later_statement, setup,
                                         teardown),
         cmocka_unit_test(other_texts_stay),
     };
