@@ -172,3 +172,14 @@ for (const disableTransactions of [false, true]) {
     assert.equal(await db.schema.hasTable('card'), false);
   });
 }
+
+test('a migrator ignores readLevel: an old list would make it undo another batch', async (t) => {
+  const [db, raw] = await open(t, { readLevel: 'none' });
+  const { mock } = t.mock.method(raw, 'run');
+  const levels = () => [...new Set(mock.calls.map((call) => call.arguments.at(-1).level))];
+  await db.migrate.rollback({ migrationSource: { getMigrations: async () => [] } });
+  assert.deepEqual(levels(), ['linearizable']);
+  mock.resetCalls();
+  await db('account');
+  assert.deepEqual(levels(), ['none']);
+});

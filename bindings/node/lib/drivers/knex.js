@@ -17,6 +17,9 @@ const POOL_MAX = 100; // a connection of the pool costs nothing
 // A migrator has its own copy of the config, and sets its lock to 1 while it works.
 const MIGRATION_LOCK = /^update \S+_lock` set `is_locked` = \?/;
 const migrating = new WeakSet(); // of configs
+// It reads what is applied before it has the lock. For its own queries, it clears two hooks.
+const isOfMigrator = (config) =>
+  config.wrapIdentifier === null && config.postProcessResponse === null;
 
 /**
  * As in the SQLite clients of Knex, a Date becomes milliseconds, and undefined becomes NULL. Knex
@@ -150,8 +153,9 @@ class Client extends SqliteClient {
     if (isLock) {
       migrating.delete(this.config);
     }
+    const level = isOfMigrator(this.config) ? 'linearizable' : undefined;
     const result = await connection.session
-      .run(query.sql, toParams(query.bindings), { insertId, forUpdate, timeout });
+      .run(query.sql, toParams(query.bindings), { insertId, forUpdate, timeout, level });
     if (isLock && query.bindings[0] === 1 && result.rowsAffected > 0) {
       migrating.add(this.config);
     }
