@@ -41,7 +41,8 @@ int run_dev(const DevArgs &args)
         throw;
     }
     std::cout << cluster.http_lines() << "ready: " << cluster.size()
-              << " nodes answer; try: debros query --node " << shell_word(cluster.dir(0))
+              << (cluster.size() == 1 ? " node answers" : " nodes answer")
+              << "; try: debros query --node " << shell_word(cluster.dir(0))
               << " 'SELECT 1'" << std::endl;
     cluster.watch();
     cluster.stop();

@@ -44,6 +44,7 @@ class Dev(FolderCase):
         here = ("env", "--chdir", self.folder)
         dev = Process("dev", "--nodes", 1, inside=here).wait_ready()
         self.addCleanup(dev.stop)
+        self.assertIn("ready: 1 node answers; try", "".join(dev.stdout))
         done = run("query", "SELECT 1", inside=here)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("using the node in data/dev/node1", done.stderr)
