@@ -67,11 +67,6 @@ bool dbr_ring_pop(struct dbr_ring *ring, void *item)
     return true;
 }
 
-void *dbr_ring_peek(const struct dbr_ring *ring)
-{
-    return ring->len == 0 ? NULL : slot(ring, 0);
-}
-
 bool dbr_ring_is_full(const struct dbr_ring *ring)
 {
     return ring->len >= ring->limit;

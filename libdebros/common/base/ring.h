@@ -21,7 +21,6 @@ void dbr_ring_finish(struct dbr_ring *ring);
 /* Copies the item into the queue. False: the queue is full, or there is no memory. */
 bool dbr_ring_push(struct dbr_ring *ring, const void *item);
 bool dbr_ring_pop(struct dbr_ring *ring, void *item);
-void *dbr_ring_peek(const struct dbr_ring *ring); /* the oldest item, or NULL */
 bool dbr_ring_is_full(const struct dbr_ring *ring);
 
 #endif

@@ -20,8 +20,6 @@
 #include "multi/peer_id.h"
 #include "noise_state.h"
 
-#define DBR_NOISE_FRAME_MAX (2 + DBR_NOISE_MESSAGE_MAX)
-
 struct dbr_noise_config {
     bool initiator;
     bool offer_muxer;                   /* list /yamux/1.0.0 in our payload */

@@ -43,10 +43,4 @@ static inline void dbr_token_bucket_refund(struct dbr_token_bucket *bucket,
     bucket->full_us -= bucket->full_us < every_us ? bucket->full_us : every_us;
 }
 
-static inline bool dbr_token_bucket_is_full(const struct dbr_token_bucket *bucket,
-                                            dbr_time now)
-{
-    return bucket->full_us <= now * 1000;
-}
-
 #endif

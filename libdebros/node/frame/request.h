@@ -100,9 +100,8 @@ enum dbr_drop {
 #define DBR_WATCH_QUEUE_SIZE   (8u << 20)
 
 /* Limits for the queue of a result that is read in parts, and for the next part, which is
- * requested when half of the queue is free. */
+ * requested when the queue has room. */
 #define DBR_STREAM_QUEUE_EVENTS 4u
-#define DBR_STREAM_QUEUE_SIZE   (16u << 20)
 #define DBR_STREAM_PART         (256u << 10)
 
 #define DBR_NEEDS_PRIVATE_KEY                                                            \

@@ -28,12 +28,9 @@ static void it_is_first_in_first_out(void **state)
             assert_int_equal(pushed, len < 100);
             next_in += pushed;
         } else if (len > 0) {
-            const struct item *oldest = dbr_ring_peek(&ring);
-            assert_int_equal(oldest->number, next_out);
             assert_true(dbr_ring_pop(&ring, &item));
             assert_int_equal(item.number, next_out++);
         } else {
-            assert_null(dbr_ring_peek(&ring));
             assert_false(dbr_ring_pop(&ring, &item));
         }
         assert_int_equal(ring.len, next_in - next_out);

@@ -18,7 +18,6 @@ enum dbr_addr_source {
     DBR_ADDR_SIGNED,     /* from its signed peer record */
     DBR_ADDR_GIVEN       /* from the configuration or the cluster: it does not expire */
 };
-#define DBR_ADDR_SOURCES 4u
 
 /* In one block of memory, because most addresses are short. */
 struct dbr_addr {
