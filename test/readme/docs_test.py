@@ -125,7 +125,6 @@ class Docs(ClusterCase):
         self.run_page('use/network.md')
 
     def test_sql(self):
-        self.assertEqual(self.cluster.run(1, 'ns', 'create', 'shop').returncode, 0)
         table = 'CREATE TABLE book(title TEXT, year INTEGER)'
         self.assertEqual(self.cluster.run(1, 'query', table).returncode, 0)
         self.run_page('use/sql.md')
