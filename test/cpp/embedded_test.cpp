@@ -201,6 +201,24 @@ void a_temporary_file_takes_a_backup_and_goes(void ** /*state*/)
     assert_int_equal(stat(path.substr(0, path.rfind('/')).c_str(), &info), -1);
 }
 
+void an_assigned_node_ends_before_its_log(void ** /*state*/)
+{
+    debros::Config config = new_cluster("assigned");
+    config.callback_thread = false;
+    auto file = std::make_shared<int>();
+    std::weak_ptr<int> seen = file;
+    config.log = [file = std::move(file)](const debros::LogRecord &) {};
+    Node node = start(config);
+    config.log = nullptr;
+    bool was_whole = false;
+    node.status().then([&, old = node.handle()](const auto &) {
+        was_whole = !seen.expired() && node.handle() == old;
+    });
+    node = Node(config);
+    assert_true(was_whole && seen.expired());
+    node.start().get();
+}
+
 } // namespace
 
 int main()
@@ -215,6 +233,7 @@ int main()
         cmocka_unit_test(port_0_is_the_last_port_if_that_is_free),
         cmocka_unit_test(only_a_token_of_the_own_cluster_is_ignored),
         cmocka_unit_test(a_temporary_file_takes_a_backup_and_goes),
+        cmocka_unit_test(an_assigned_node_ends_before_its_log),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

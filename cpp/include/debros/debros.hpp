@@ -93,7 +93,24 @@ class Node
         if (int err = debros_node_create(&node, view.get(), &detail)) {
             throw Error(err, detail);
         }
-        node_.reset(node);
+        node_ = node;
+    }
+    Node(Node &&other) noexcept
+        : log_(std::move(other.log_)), node_(std::exchange(other.node_, nullptr))
+    {
+    }
+    Node &operator=(Node &&other) noexcept
+    {
+        if (this != &other) {
+            destroy();
+            log_ = std::move(other.log_);
+            node_ = std::exchange(other.node_, nullptr);
+        }
+        return *this;
+    }
+    ~Node()
+    {
+        destroy();
     }
 
     Operation<Done> start()
@@ -108,7 +125,7 @@ class Node
 
     Namespace ns(std::string name) const
     {
-        return Namespace(node_.get(), std::move(name));
+        return Namespace(node_, std::move(name));
     }
     Sql sql() const
     {
@@ -127,7 +144,7 @@ class Node
 
     Dht dht() const
     {
-        return Dht(node_.get());
+        return Dht(node_);
     }
 
     Operation<Status> status()
@@ -143,7 +160,7 @@ class Node
     Operation<Metrics> metrics()
     {
         return {
-            detail::make_call(node_.get(), debros_metrics_get, detail::MetricsInputs{}),
+            detail::make_call(node_, debros_metrics_get, detail::MetricsInputs{}),
             detail::answer<Metrics, debros_metrics, detail::read_metrics>};
     }
     // All peers, or only those that offer a service: "database", "dht".
@@ -362,11 +379,11 @@ class Node
     // These three functions block like Operation::wait().
     BackupResult backup(const Backup &backup)
     {
-        return detail::run_backup(debros_backup_make, node_.get(), backup);
+        return detail::run_backup(debros_backup_make, node_, backup);
     }
     BackupResult restore(const Backup &backup)
     {
-        return detail::run_backup(debros_backup_restore, node_.get(), backup);
+        return detail::run_backup(debros_backup_restore, node_, backup);
     }
     // Creates the namespace `to` with the tables and keys of `from`, through a file in
     // TMPDIR. `progress` is called for the backup, and then for the restore.
@@ -443,7 +460,7 @@ class Node
     // the result while one is checking or repairing.
     Operation<Verification> verify(std::string ns = "", std::uint64_t run = 0)
     {
-        return {detail::make_call(node_.get(), debros_cluster_verify,
+        return {detail::make_call(node_, debros_cluster_verify,
                                   detail::VerifyInputs{std::move(ns), run}),
                 detail::answer<Verification, debros_verify, detail::read_verification>};
     }
@@ -452,21 +469,21 @@ class Node
     // "": of all namespaces.
     Operation<RequestList> requests(std::string ns = "")
     {
-        return {detail::make_call(node_.get(), debros_requests_list,
+        return {detail::make_call(node_, debros_requests_list,
                                   detail::RequestsInputs{std::move(ns), ""}),
                 detail::answer<RequestList, debros_requests, detail::read_requests>};
     }
     // The last requests that have taken longer than Config::slow_request.
     Operation<RequestList> slow_requests(std::string ns = "")
     {
-        return {detail::make_call(node_.get(), debros_requests_slow,
+        return {detail::make_call(node_, debros_requests_slow,
                                   detail::RequestsInputs{std::move(ns), ""}),
                 detail::answer<RequestList, debros_requests, detail::read_requests>};
     }
     // The request with this id fails with ECANCELED, and a transaction is rolled back.
     Operation<Done> cancel_request(std::string id)
     {
-        return {detail::make_call(node_.get(), debros_requests_cancel,
+        return {detail::make_call(node_, debros_requests_cancel,
                                   detail::RequestsInputs{"", std::move(id)}),
                 detail::answer<Done, debros_requests, detail::read_canceled>};
     }
@@ -476,19 +493,19 @@ class Node
     void check() const
     {
         debros_detail detail = {};
-        if (int err = debros_node_check(node_.get(), &detail)) {
+        if (int err = debros_node_check(node_, &detail)) {
             throw Error(err, detail);
         }
     }
     // "" until the identity is known: see debros_node_peer_id().
     std::string peer_id() const
     {
-        return debros_node_peer_id(node_.get());
+        return debros_node_peer_id(node_);
     }
     std::vector<std::string> listen_addrs() const
     {
         std::vector<std::string> addrs;
-        while (const char *addr = debros_node_listen_addr(node_.get(), addrs.size())) {
+        while (const char *addr = debros_node_listen_addr(node_, addrs.size())) {
             addrs.emplace_back(addr);
         }
         return addrs;
@@ -497,17 +514,17 @@ class Node
     // For programs with an event loop of their own and Config::callback_thread = false.
     int event_fd() const
     {
-        return debros_event_fd(node_.get());
+        return debros_event_fd(node_);
     }
     int dispatch(std::size_t max = 0)
     {
-        return debros_dispatch(node_.get(), max);
+        return debros_dispatch(node_, max);
     }
 
     // For functions of debros.h that this class does not have.
     debros_node *handle() const noexcept
     {
-        return node_.get();
+        return node_;
     }
 
   private:
@@ -516,7 +533,7 @@ class Node
 
     Operation<Done> life(Life submit)
     {
-        return {detail::make_call(node_.get(), submit, detail::NoInputs{}),
+        return {detail::make_call(node_, submit, detail::NoInputs{}),
                 [](const detail::Call &) { return Done{}; }};
     }
     template <typename T, T (*Read)(const debros_net &)>
@@ -524,7 +541,7 @@ class Node
                      std::string service = "")
     {
         detail::NetInputs inputs{std::move(target), ttl_s, std::move(service)};
-        return {detail::make_call(node_.get(), submit, std::move(inputs)),
+        return {detail::make_call(node_, submit, std::move(inputs)),
                 detail::answer<T, debros_net, Read>};
     }
 
@@ -532,7 +549,7 @@ class Node
     template <typename T, T (*Read)(const debros_cluster &)>
     Operation<T> cluster(Cluster submit, std::string target = "")
     {
-        return {detail::make_call(node_.get(), submit,
+        return {detail::make_call(node_, submit,
                                   detail::ClusterInputs{std::move(target)}),
                 detail::answer<T, debros_cluster, Read>};
     }
@@ -541,18 +558,19 @@ class Node
     template <typename T = Done, T (*Read)(const debros_ns &) = detail::read_ns_done>
     Operation<T> manage(Manage submit, detail::NsInputs inputs)
     {
-        return {detail::make_call(node_.get(), submit, std::move(inputs)),
+        return {detail::make_call(node_, submit, std::move(inputs)),
                 detail::answer<T, debros_ns, Read>};
     }
 
-    struct Destroy {
-        void operator()(debros_node *node) const
-        {
-            debros_node_destroy(node);
+    // The last callbacks and log lines still use both members.
+    void destroy() noexcept
+    {
+        if (node_ != nullptr) {
+            debros_node_destroy(node_);
         }
-    };
-    std::unique_ptr<Log> log_; // must be destroyed after the node
-    std::unique_ptr<debros_node, Destroy> node_;
+    }
+    std::unique_ptr<Log> log_;
+    debros_node *node_ = nullptr;
 };
 
 // Creates a cluster of one node in config.data_dir. Throws Error.
