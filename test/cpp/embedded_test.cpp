@@ -219,6 +219,27 @@ void an_assigned_node_ends_before_its_log(void ** /*state*/)
     node.start().get();
 }
 
+void a_text_is_not_cut_at_a_nul(void ** /*state*/)
+{
+    using namespace std::string_literals;
+    Node node = start(new_cluster("nul"));
+    node.sql().exec("CREATE TABLE t AS SELECT ? AS a", "a\0b"s).get();
+    auto is_refused = [](auto operation) {
+        auto result = std::move(operation).wait();
+        return !result && result.error().err() == DEBROS_EINVAL;
+    };
+    const std::string sql = "DELETE FROM t\0 WHERE 0"s;
+    const std::string ns = "default\0x"s;
+    assert_true(is_refused(node.sql().exec(sql)));
+    assert_true(is_refused(node.sql().begin().get().run(sql)));
+    assert_true(is_refused(node.ns(ns).kv().put("a", "")));
+    assert_true(is_refused(node.set_namespace(ns, "read_only", 1)));
+    assert_true(is_refused(node.pubsub().publish("a\0b"s, "")));
+    assert_true(is_refused(node.streams().append("s", "", "", "a\0b"s)));
+    assert_true(throws<debros::Error>([&] { node.backup({folder + "/b", ns}); }, "NUL"));
+    assert_true(node.sql().query("SELECT a FROM t").get()[0][0] == "a\0b"s);
+}
+
 } // namespace
 
 int main()
@@ -234,6 +255,7 @@ int main()
         cmocka_unit_test(only_a_token_of_the_own_cluster_is_ignored),
         cmocka_unit_test(a_temporary_file_takes_a_backup_and_goes),
         cmocka_unit_test(an_assigned_node_ends_before_its_log),
+        cmocka_unit_test(a_text_is_not_cut_at_a_nul),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

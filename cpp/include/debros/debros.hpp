@@ -639,7 +639,7 @@ inline std::string identity(const std::string &path)
 {
     char peer_id[64];
     debros_detail detail{};
-    if (int err = debros_identity_read(path.c_str(), peer_id, &detail)) {
+    if (int err = debros_identity_read(detail::c_text(path), peer_id, &detail)) {
         throw Error(err, detail);
     }
     return peer_id;

@@ -42,8 +42,8 @@ inline BackupResult run_backup(int (*call)(debros_node *, debros_backup *,
     check_may_wait(node);
     debros_backup request{};
     debros_detail detail{};
-    request.ns = backup.ns.c_str();
-    request.path = backup.path.c_str();
+    request.ns = c_text(backup.ns);
+    request.path = c_text(backup.path);
     request.replace = backup.replace;
     request.timeout = detail::to_msec(backup.timeout);
     request.progress = backup_progress;

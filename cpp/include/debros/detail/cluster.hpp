@@ -18,7 +18,7 @@ struct ClusterInputs {
 
     void fill(debros_cluster &req)
     {
-        req.target = target.empty() ? nullptr : target.c_str();
+        req.target = target.empty() ? nullptr : c_text(target);
     }
 };
 
@@ -48,7 +48,7 @@ struct VerifyInputs {
 
     void fill(debros_verify &req)
     {
-        req.ns = ns.c_str();
+        req.ns = c_text(ns);
         req.run = run;
     }
 };

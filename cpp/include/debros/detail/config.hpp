@@ -281,7 +281,7 @@ class ConfigView
   private:
     static void put(const std::string &text, const char *&out)
     {
-        out = text.empty() ? nullptr : text.c_str();
+        out = text.empty() ? nullptr : c_text(text);
     }
     static void put(debros_log_level level, debros_log_level &out)
     {
@@ -307,7 +307,7 @@ class ConfigView
     {
         auto &pointers = lists_.emplace_back();
         for (const auto &text : texts) {
-            pointers.push_back(text.c_str());
+            pointers.push_back(c_text(text));
         }
         out = pointers.data();
         n = pointers.size();

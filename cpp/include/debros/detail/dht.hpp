@@ -31,7 +31,7 @@ struct DhtInputs {
 
     void fill(debros_dht &req)
     {
-        req.key = key.c_str();
+        req.key = c_text(key);
         req.value = {reinterpret_cast<const std::uint8_t *>(value.data()), value.size()};
         req.ttl_s = ttl_s;
         req.version = version;

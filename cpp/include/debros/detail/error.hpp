@@ -81,6 +81,25 @@ class Error : public std::system_error
     int reason_;
 };
 
+namespace detail
+{
+
+inline constexpr const char *nul_refusal =
+    "a name, a path or SQL contains a NUL byte: remove it, or pass the value as a "
+    "parameter";
+
+// For each text that goes to the library. C would see only the part before a NUL: another
+// name, or a DELETE without its WHERE.
+inline const char *c_text(const std::string &text)
+{
+    if (text.find('\0') != std::string::npos) {
+        throw Error(DEBROS_EINVAL, nul_refusal);
+    }
+    return text.c_str();
+}
+
+} // namespace detail
+
 // The argument of a callback: a T, or the Error that get() would have thrown.
 template <typename T> class Result
 {

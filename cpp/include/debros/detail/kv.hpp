@@ -101,8 +101,8 @@ struct KvInputs {
     }
     void fill(debros_kv &req)
     {
-        req.ns = ns.c_str();
-        req.seal = seal ? seal->c_str() : nullptr;
+        req.ns = c_text(ns);
+        req.seal = seal ? c_text(*seal) : nullptr;
         req.key = view(key);
         req.value = view(value);
         req.version = view(version);

@@ -23,9 +23,9 @@ struct NetInputs {
 
     void fill(debros_net &req)
     {
-        req.target = target.empty() ? nullptr : target.c_str();
+        req.target = target.empty() ? nullptr : c_text(target);
         req.ttl_s = ttl_s;
-        req.service = service.empty() ? nullptr : service.c_str();
+        req.service = service.empty() ? nullptr : c_text(service);
     }
 };
 

@@ -113,7 +113,14 @@ class Call : public Canceler::Target
         return node_;
     }
     // Without a callback, a thread waits for the result.
-    virtual int submit(bool has_callback) = 0;
+    int submit(bool has_callback)
+    {
+        if (has_nul_) {
+            base().detail = nul_refusal;
+            return DEBROS_EINVAL;
+        }
+        return send(has_callback);
+    }
     virtual debros_req &base() noexcept = 0;
     // The request of the C library, for answer().
     virtual const void *request() const noexcept = 0;
@@ -156,6 +163,16 @@ class Call : public Canceler::Target
     {
     }
 
+    // The refusal of c_text() arrives like each other error of the call.
+    template <typename Inputs, typename Req> void fill(Inputs &inputs, Req &req)
+    {
+        try {
+            inputs.fill(req);
+        } catch (const Error &) {
+            has_nul_ = true;
+        }
+    }
+
     // An exception that leaves the callback ends the program, as in a thread.
     void finish(int status) noexcept
     {
@@ -177,9 +194,11 @@ class Call : public Canceler::Target
             call->finish(err);
         }
     }
+    virtual int send(bool has_callback) = 0;
     virtual std::size_t failed() const noexcept = 0;
 
     debros_node *node_;
+    bool has_nul_ = false;
     std::unique_ptr<Completion> done_;
     std::mutex mutex_; // for self_, which is not empty while the request is running
     std::shared_ptr<Call> self_;
@@ -194,10 +213,10 @@ template <typename Req, typename Inputs> class CallOf final : public Call
     CallOf(debros_node *node, Submit function, Inputs inputs)
         : Call(node), submit_(function), inputs_(std::move(inputs))
     {
-        inputs_.fill(req_);
+        fill(inputs_, req_);
     }
 
-    int submit(bool has_callback) override
+    int send(bool has_callback) override
     {
         base_of(req_).data = this;
         return submit_(node(), &req_, has_callback ? completed : nullptr);

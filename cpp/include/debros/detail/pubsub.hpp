@@ -192,27 +192,27 @@ struct PubsubInputs {
         req.posts = view;
         req.n_posts = posts.size();
         for (const Post &post : posts) {
-            view->topic = post.topic.c_str();
+            view->topic = c_text(post.topic);
             view->payload = to_bytes(post.payload);
             view->headers = header;
             view->n_headers = post.headers.size();
             view++;
             for (const Header &h : post.headers) {
-                *header++ = {h.name.c_str(), to_bytes(h.value)};
+                *header++ = {c_text(h.name), to_bytes(h.value)};
             }
         }
-        req.ns = ns.c_str();
-        req.seal = seal ? seal->c_str() : nullptr;
-        req.pattern = pattern.c_str();
+        req.ns = c_text(ns);
+        req.seal = seal ? c_text(*seal) : nullptr;
+        req.pattern = c_text(pattern);
         req.overflow = options.overflow;
         req.queue_events = options.queue_events;
         req.queue_bytes = options.queue_bytes;
         req.last = options.last;
         req.since_ms = static_cast<std::uint32_t>(
             std::min<std::int64_t>(options.since.count(), UINT32_MAX));
-        req.group = options.group.empty() ? nullptr : options.group.c_str();
+        req.group = options.group.empty() ? nullptr : c_text(options.group);
         req.presence = options.presence;
-        req.member = options.member.empty() ? nullptr : options.member.c_str();
+        req.member = options.member.empty() ? nullptr : c_text(options.member);
         req.meta = to_bytes(options.meta);
         req.event = listener ? Listener::event : nullptr;
         req.event_data = listener ? static_cast<void *>(listener.get()) : node;

@@ -20,8 +20,8 @@ struct RequestsInputs {
 
     void fill(debros_requests &req) const
     {
-        req.ns = ns.c_str();
-        req.id = id.find('\0') == std::string::npos ? id.c_str() : "";
+        req.ns = c_text(ns);
+        req.id = c_text(id);
     }
 };
 

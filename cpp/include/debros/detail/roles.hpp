@@ -13,7 +13,7 @@ inline std::string new_identity(const std::string &path)
 {
     char peer_id[64];
     debros_detail detail{};
-    if (int err = debros_identity_new(path.c_str(), peer_id, &detail)) {
+    if (int err = debros_identity_new(detail::c_text(path), peer_id, &detail)) {
         throw Error(err, detail);
     }
     return peer_id;
@@ -43,22 +43,22 @@ struct NsInputs {
     {
         // A time that is out of range stays so, and the library refuses it.
         bool fits = ttl.count() >= 0 && ttl.count() <= UINT32_MAX;
-        req.ns = ns.c_str();
-        req.roles = roles.c_str();
-        req.peer = peer.c_str();
-        req.note = note.c_str();
-        req.setting = setting.c_str();
+        req.ns = c_text(ns);
+        req.roles = c_text(roles);
+        req.peer = c_text(peer);
+        req.note = c_text(note);
+        req.setting = c_text(setting);
         req.value = value;
-        req.text = zone.c_str();
+        req.text = c_text(zone);
         req.uses = uses;
         req.ttl_s = fits ? static_cast<std::uint32_t>(ttl.count()) : UINT32_MAX;
         req.now = now;
         req.group = group;
-        req.to_peer = to_peer.c_str();
+        req.to_peer = c_text(to_peer);
         req.partitions = partitions;
         c_names.clear();
         for (const std::string &name : names) {
-            c_names.push_back(name.c_str());
+            c_names.push_back(c_text(name));
         }
         c_names.push_back(nullptr);
         req.names = c_names.data();

@@ -20,10 +20,10 @@ struct SealInputs {
     void fill(debros_sealed &req)
     {
         for (const std::string &peer : peers) {
-            views.push_back(peer.c_str());
+            views.push_back(c_text(peer));
         }
-        req.ns = ns.c_str();
-        req.seal = seal.c_str();
+        req.ns = c_text(ns);
+        req.seal = c_text(seal);
         req.value = to_bytes(value);
         req.place = to_bytes(place);
         req.peers = views.data();

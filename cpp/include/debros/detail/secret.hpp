@@ -43,7 +43,7 @@ inline std::string export_identity(const std::string &path)
 {
     char text[128];
     debros_detail detail{};
-    if (int err = debros_identity_export(path.c_str(), text, &detail)) {
+    if (int err = debros_identity_export(detail::c_text(path), text, &detail)) {
         throw Error(err, detail);
     }
     return text;

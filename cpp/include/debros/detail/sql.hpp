@@ -65,7 +65,7 @@ struct SqlInputs {
         }
         debros_value *value = values.make(n_values);
         debros_statement *view = views.make(statements.size());
-        req.ns = ns.c_str();
+        req.ns = c_text(ns);
         req.statements = view;
         req.n_statements = statements.size();
         for (const Statement &statement : statements) {

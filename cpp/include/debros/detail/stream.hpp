@@ -140,7 +140,7 @@ struct StreamInputs {
     void fill(debros_stream &req)
     {
         view = to_c(statement, values.make(statement.params.size()));
-        req.ns = ns.c_str();
+        req.ns = c_text(ns);
         req.statement = &view;
         req.level = static_cast<debros_level>(level);
         req.freshness = freshness;

@@ -18,19 +18,12 @@ struct StreamPost {
 namespace detail
 {
 
-// C would see only the part before a NUL, so two ids could become one. Such a text is
-// replaced by one that the library refuses.
-inline const char *whole_text(const std::string &text)
-{
-    return text.find('\0') == std::string::npos ? text.c_str() : "\xff";
-}
-
 inline const char *const *to_c(const std::vector<std::string> &texts,
                                Array<const char *> &memory)
 {
     const char **out = memory.make(texts.size());
     for (std::size_t i = 0; i < texts.size(); i++) {
-        out[i] = whole_text(texts[i]);
+        out[i] = c_text(texts[i]);
     }
     return out;
 }
@@ -38,7 +31,7 @@ inline const char *const *to_c(const std::vector<std::string> &texts,
 inline debros_stream_post to_c(const StreamPost &post)
 {
     const auto *data = reinterpret_cast<const std::uint8_t *>(post.payload.data());
-    return {{data, post.payload.size()}, whole_text(post.topic), whole_text(post.id), {}};
+    return {{data, post.payload.size()}, c_text(post.topic), c_text(post.id), {}};
 }
 
 } // namespace detail
@@ -49,8 +42,7 @@ inline Statement append_statement(const std::string &stream, const StreamPost &p
     debros_stream_insert insert{};
     debros_detail why{};
     debros_stream_post view = detail::to_c(post);
-    if (int err =
-            debros_stream_statement(&insert, detail::whole_text(stream), &view, &why)) {
+    if (int err = debros_stream_statement(&insert, detail::c_text(stream), &view, &why)) {
         throw Error(err, why);
     }
     const debros_statement &made = insert.statement;

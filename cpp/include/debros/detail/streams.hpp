@@ -81,10 +81,10 @@ struct StreamsInputs {
         }
         req.receipts = to_c(receipts, texts);
         req.n_receipts = receipts.size();
-        req.ns = ns.c_str();
-        req.stream = whole_text(stream);
-        req.consumer = whole_text(consumer);
-        req.after = whole_text(options.after);
+        req.ns = c_text(ns);
+        req.stream = c_text(stream);
+        req.consumer = c_text(consumer);
+        req.after = c_text(options.after);
         req.follow = options.follow;
         req.count = count;
         req.wait_ms = time.count() > 0 ? to_msec(time) : 0;
@@ -115,10 +115,10 @@ struct StreamSetupInputs {
     }
     void fill(debros_stream_setup &req)
     {
-        req.ns = ns.c_str();
+        req.ns = c_text(ns);
         req.action = action;
-        req.stream = whole_text(stream);
-        req.consumer = whole_text(consumer);
+        req.stream = c_text(stream);
+        req.consumer = c_text(consumer);
         req.tables = to_c(tables, texts);
         req.n_tables = tables.size();
         req.given = static_cast<unsigned>(

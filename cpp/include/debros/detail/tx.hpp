@@ -42,10 +42,10 @@ class TxCall final : public Call
     TxCall(debros_node *node, Step step, TxInputs inputs)
         : Call(node), step_(step), in_(std::move(inputs))
     {
-        in_.sql.fill(req_);
+        fill(in_.sql, req_);
         req_.base.data = this;
     }
-    int submit(bool has_callback) override
+    int send(bool has_callback) override
     {
         debros_sql_cb cb = has_callback ? completed : nullptr;
         switch (step_) {

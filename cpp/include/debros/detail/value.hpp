@@ -425,7 +425,7 @@ inline debros_statement to_c(const Statement &statement, debros_value *values)
     for (std::size_t i = 0; i < statement.params.size(); i++) {
         values[i] = to_c(statement.params[i]);
     }
-    return {statement.sql.c_str(), values, statement.params.size()};
+    return {c_text(statement.sql), values, statement.params.size()};
 }
 
 inline Value from_c(const debros_value &value)

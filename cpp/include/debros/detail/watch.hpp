@@ -26,8 +26,8 @@ struct WatchInputs {
 
     void fill(debros_watch &req)
     {
-        req.ns = ns.c_str();
-        req.seal = seal ? seal->c_str() : nullptr;
+        req.ns = c_text(ns);
+        req.seal = seal ? c_text(*seal) : nullptr;
         req.key = to_bytes(key);
         req.exact = options.exact;
         req.after = to_bytes(options.after);
