@@ -240,6 +240,43 @@ void a_text_is_not_cut_at_a_nul(void ** /*state*/)
     assert_true(node.sql().query("SELECT a FROM t").get()[0][0] == "a\0b"s);
 }
 
+void an_end_that_was_not_started_still_happens(void ** /*state*/)
+{
+    Node node = start(new_cluster("unstarted"));
+    debros::Sql sql = node.sql();
+    sql.exec("CREATE TABLE t(a)").get();
+    debros_tx id = 0;
+    auto insert = [&id](debros::Tx &tx, int a) -> debros::Tx & {
+        id = tx.id();
+        tx.run("INSERT INTO t VALUES (?)", a).get();
+        return tx;
+    };
+    sql.transaction([&](debros::Tx &tx) { (void)insert(tx, 1).commit(); });
+    sql.transaction([&](debros::Tx &tx) { insert(tx, 2).commit().get(); });
+    sql.transaction([&](debros::Tx &tx) { return insert(tx, 4).commit(); }).get();
+    sql.transaction([&](debros::Tx &tx) { (void)insert(tx, 8).rollback(); });
+    assert_true(sql.query("SELECT sum(a) FROM t").get()[0][0] == 7);
+    assert_false(debros_tx_is_open(node.handle(), id));
+}
+
+void a_full_node_takes_the_end_of_a_transaction(void ** /*state*/)
+{
+    debros::Config config = new_cluster("full");
+    config.callback_thread = false;
+    config.max_pending = 1;
+    Node node = start(config);
+    debros::Tx kept = node.sql().begin().get();
+    debros_tx id = 0;
+    {
+        debros::Tx tx = node.sql().begin().get();
+        id = tx.id();
+        node.status().then([](const auto &) {});
+        assert_int_equal(tx.run("SELECT 1").wait().error().err(), DEBROS_EBUSY);
+    }
+    assert_true(kept.commit().wait().has_value());
+    assert_false(debros_tx_is_open(node.handle(), id));
+}
+
 } // namespace
 
 int main()
@@ -256,6 +293,8 @@ int main()
         cmocka_unit_test(a_temporary_file_takes_a_backup_and_goes),
         cmocka_unit_test(an_assigned_node_ends_before_its_log),
         cmocka_unit_test(a_text_is_not_cut_at_a_nul),
+        cmocka_unit_test(an_end_that_was_not_started_still_happens),
+        cmocka_unit_test(a_full_node_takes_the_end_of_a_transaction),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

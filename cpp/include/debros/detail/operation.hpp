@@ -456,6 +456,8 @@ template <typename T> class [[nodiscard]] Operation
 #endif
 
   private:
+    friend class Tx;
+
     static Result<T> outcome(detail::Call &call, Read read, int status)
     {
         if (status == 0) {

@@ -4,6 +4,7 @@
 #include "stream_post.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -48,6 +49,7 @@ class TxCall final : public Call
     int send(bool has_callback) override
     {
         debros_sql_cb cb = has_callback ? completed : nullptr;
+        is_started_ = true;
         switch (step_) {
         case begins:
             return debros_tx_begin(node(), &in_.id, in_.flags, &req_, cb);
@@ -77,6 +79,10 @@ class TxCall final : public Call
     {
         return in_.id;
     }
+    bool is_unstarted(Step step) const noexcept
+    {
+        return step_ == step && !is_started_;
+    }
     void expect_wait() const noexcept override
     {
         if (step_ == runs) {
@@ -95,6 +101,7 @@ class TxCall final : public Call
     }
 
     Step step_;
+    std::atomic<bool> is_started_{false};
     TxInputs in_;
     debros_sql req_{};
 };
@@ -222,19 +229,23 @@ class Tx : private TxRef
     explicit Tx(TxRef ref) noexcept : TxRef(ref)
     {
     }
-    Tx(Tx &&other) noexcept : TxRef(other), is_open_(std::exchange(other.is_open_, false))
+    Tx(Tx &&other) noexcept
+        : TxRef(other), is_open_(std::exchange(other.is_open_, false)),
+          end_(std::move(other.end_))
     {
     }
     Tx &operator=(Tx other) noexcept
     {
         std::swap<TxRef>(*this, other);
         std::swap(is_open_, other.is_open_);
+        end_.swap(other.end_);
         return *this;
     }
     ~Tx()
     {
         try {
-            if (is_open_) {
+            if (is_open_ || has_dropped(detail::TxCall::commits) ||
+                has_dropped(detail::TxCall::rolls_back)) {
                 rollback().then([](const Result<Done> &) {});
             }
         } catch (const std::bad_alloc &) {
@@ -249,15 +260,15 @@ class Tx : private TxRef
     using TxRef::run;
     Operation<std::uint64_t> commit()
     {
-        return release().commit();
+        return end_with(release().commit());
     }
     Operation<Rows> commit_result()
     {
-        return release().commit_result();
+        return end_with(release().commit_result());
     }
     Operation<Done> rollback()
     {
-        return release().rollback();
+        return end_with(release().rollback());
     }
     // False after commit(), rollback() and release().
     bool is_open() const noexcept
@@ -272,7 +283,22 @@ class Tx : private TxRef
     }
 
   private:
+    friend class Sql;
+
+    template <typename T> Operation<T> end_with(Operation<T> operation)
+    {
+        end_ = operation.call_;
+        return operation;
+    }
+    // The program has destroyed the operation of this step, and has never started it.
+    bool has_dropped(detail::TxCall::Step step) const noexcept
+    {
+        return end_.use_count() == 1 &&
+               static_cast<const detail::TxCall &>(*end_).is_unstarted(step);
+    }
+
     bool is_open_ = true;
+    std::shared_ptr<detail::Call> end_;
 };
 
 // How long to wait after conflict number `n_conflicts`, counted from 1. The time is
@@ -321,7 +347,7 @@ std::invoke_result_t<F &, Tx &> Sql::transaction(F work, TxMode mode,
         try {
             Tx tx = begin(mode_of_attempt(mode, attempt)).get();
             auto commit = [&tx] {
-                if (tx.is_open()) {
+                if (tx.is_open() || tx.has_dropped(detail::TxCall::commits)) {
                     tx.commit().get();
                 }
             };

@@ -6,7 +6,17 @@
 #include "runtime/fork.h"
 #include "runtime/node.h"
 
-#define MEMBER_PART 8u /* one of so many pending calls is never that of a handle */
+#define MEMBER_PART 8u    /* one of so many pending calls is never that of a handle */
+#define MORE_ENDS   4096u /* commits and rollbacks beyond max_pending */
+
+/* A transaction whose end is refused would keep its lease, and a destructor cannot try
+ * again. */
+static size_t max_pending_for(const debros_node *node, const struct dbr_call *call)
+{
+    bool is_end = call->request.type == DBR_REQUEST_TX_COMMIT ||
+                  call->request.type == DBR_REQUEST_TX_ROLLBACK;
+    return node->config.c.max_pending + (is_end ? MORE_ENDS : 0);
+}
 
 /* The caller holds the lock. Returns 0, or why the node accepts no request now. */
 static int check_state(const debros_node *node, struct dbr_call *call, const char **why)
@@ -36,7 +46,7 @@ static int check_state(const debros_node *node, struct dbr_call *call, const cha
         return DEBROS_ESTATE;
     }
     *why = "there are already max_pending requests";
-    return node->completion.pending < node->config.c.max_pending ? 0 : DEBROS_EBUSY;
+    return node->completion.pending < max_pending_for(node, call) ? 0 : DEBROS_EBUSY;
 }
 
 /* The caller holds the lock. A key gets a slot as a namespace does (access/pools.h), and
