@@ -551,6 +551,9 @@ DEBROS_API bool debros_wait_for(debros_node *node, debros_req *req,
 /* Promises that this thread submits `req` next, without a callback, and then waits for it
  * at once. A client can then leave the sending to the wait, which saves system calls. */
 DEBROS_API void debros_will_wait(debros_req *req);
+/* The same promise, for work that callbacks must not delay, such as the renewal of a
+ * lock. The wait runs no callback, and does not wait for earlier ones. */
+DEBROS_API void debros_will_wait_alone(debros_req *req);
 
 /* False in a callback with `inline_callbacks`: the node stands still there, so waiting
  * for it is a programming error. Other callbacks can wait for another request. While one

@@ -277,6 +277,29 @@ void a_full_node_takes_the_end_of_a_transaction(void ** /*state*/)
     assert_false(debros_tx_is_open(node.handle(), id));
 }
 
+void a_lock_has_nothing_to_do_with_callbacks(void ** /*state*/)
+{
+    debros::Config config = new_cluster("slow");
+    for (bool has_thread : {true, false}) {
+        config.callback_thread = has_thread;
+        Node node = start(config);
+        debros::Kv kv = node.ns("default").kv();
+        debros::Lock lock(kv, "lock", std::chrono::hours(1));
+        std::promise<void> lost;
+        lock.on_lost([&] { lost.set_value(); });
+        auto has_heard = in_callback(node, [&] {
+            kv.remove("lock").then([](const auto &) {});
+            return lost.get_future().wait_for(std::chrono::seconds(10)) ==
+                   std::future_status::ready;
+        });
+        if (!has_thread) { // meanwhile the thread of the lock makes its first calls
+            std::this_thread::sleep_for(std::chrono::milliseconds(200));
+            node.status().get();
+        }
+        assert_true(has_heard.get());
+    }
+}
+
 } // namespace
 
 int main()
@@ -295,6 +318,7 @@ int main()
         cmocka_unit_test(a_text_is_not_cut_at_a_nul),
         cmocka_unit_test(an_end_that_was_not_started_still_happens),
         cmocka_unit_test(a_full_node_takes_the_end_of_a_transaction),
+        cmocka_unit_test(a_lock_has_nothing_to_do_with_callbacks),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

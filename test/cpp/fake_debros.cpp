@@ -282,6 +282,10 @@ void debros_will_wait(debros_req *)
 {
 }
 
+void debros_will_wait_alone(debros_req *)
+{
+}
+
 void debros_release(debros_node *, debros_req *)
 {
     fake.released++;

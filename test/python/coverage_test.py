@@ -86,7 +86,7 @@ WITHOUT = {
     'config_default': 'settings have names', 'config_check': 'Node() checks',
     'cancel': 'tasks are canceled', 'event_fd': 'the event loop', 'dispatch': 'the event loop',
     'next_ready': 'the event loop', 'wait': 'calls block',
-    'wait_for': 'calls block', 'will_wait': 'calls block',
+    'wait_for': 'calls block', 'will_wait': 'calls block', 'will_wait_alone': 'calls block',
     'release': 'values are owned', 'secret_kind': 'connect() knows codes and keys',
     'reason': 'Error.reason', 'detail_reason': 'Error.reason',
     'sql_is_write': 'execute() takes reads and writes',

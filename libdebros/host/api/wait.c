@@ -52,6 +52,11 @@ void debros_will_wait(debros_req *req)
     dbr_completion_mark_awaited(req);
 }
 
+void debros_will_wait_alone(debros_req *req)
+{
+    dbr_completion_mark_inner(req);
+}
+
 bool debros_may_wait(const debros_node *node)
 {
     const struct dbr_completion *c = dbr_handle_completion(node);

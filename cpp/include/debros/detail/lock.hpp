@@ -243,8 +243,9 @@ class Lock
     // Notices at once if somebody breaks the lock, not only at the next renewal.
     void watch()
     {
-        auto changes =
-            kv_.watch(keys_.watched(), WatchOptions{true, ""}).timeout(ttl_ / 3).wait();
+        auto changes = kv_.watch(keys_.watched(), WatchOptions{true, ""})
+                           .timeout(ttl_ / 3)
+                           .wait_alone();
         std::lock_guard<std::mutex> guard(mutex_);
         if (changes && !is_over_) {
             changes_ = std::move(changes).value();

@@ -79,7 +79,7 @@ class LockKeys
             if (!mark_.empty()) {
                 ops.push_back(KvOp::touch(name_, ttl_, mark_));
             }
-            auto renewed = kv_.commit(std::move(ops)).timeout(ttl_ / 3).wait();
+            auto renewed = kv_.commit(std::move(ops)).timeout(ttl_ / 3).wait_alone();
             if (!renewed && renewed.error().err() != DEBROS_ECONFLICT) {
                 return State::unknown;
             }
@@ -98,7 +98,7 @@ class LockKeys
     {
         std::vector<std::string> keys = {key_, name_};
         keys.resize(has_partitions_ ? 1 : 2);
-        auto found = kv_.get_many(keys).timeout(ttl_ / 3).wait();
+        auto found = kv_.get_many(keys).timeout(ttl_ / 3).wait_alone();
         if (!found) {
             return State::unknown;
         }
@@ -118,7 +118,7 @@ class LockKeys
         if (!mark_.empty()) {
             return State::lost; // somebody has broken it
         }
-        auto marked = kv_.create(name_, owner_, ttl_).timeout(ttl_ / 3).wait();
+        auto marked = kv_.create(name_, owner_, ttl_).timeout(ttl_ / 3).wait_alone();
         mark_ = marked ? marked.value() : "";
         return marked ? State::held : State::unknown;
     }
@@ -134,7 +134,7 @@ class LockKeys
                 ops.push_back(KvOp::check(name_, mark_));
                 ops.push_back(KvOp::remove(name_));
             }
-            auto released = kv_.commit(std::move(ops)).timeout(patience).wait();
+            auto released = kv_.commit(std::move(ops)).timeout(patience).wait_alone();
             if (released || state == State::lost) {
                 return state;
             }

@@ -417,6 +417,12 @@ template <typename T> class [[nodiscard]] Operation
         detail::Waited waited(*call_, patience);
         return outcome(*call_, read_, waited.status());
     }
+    // Like wait(), but it runs no callback, and does not wait for earlier ones.
+    Result<T> wait_alone() &&
+    {
+        debros_will_wait_alone(&call_->base());
+        return std::move(*this).wait();
+    }
     // Like wait(), but throws Error.
     T get() &&
     {
