@@ -2,6 +2,7 @@
 #include <debros/debros.hpp>
 
 #include <cstdlib>
+#include <filesystem>
 
 #include "cmocka.hpp"
 #include "folder.h"
@@ -300,6 +301,21 @@ void a_lock_has_nothing_to_do_with_callbacks(void ** /*state*/)
     }
 }
 
+void an_exception_of_progress_cancels_the_backup(void ** /*state*/)
+{
+    Node node = start(new_cluster("progress"));
+    node.sql().exec("CREATE TABLE t AS SELECT zeroblob(2000000)").get();
+    const std::string target = folder + "/target";
+    assert_true(std::filesystem::create_directory(target));
+    debros::Backup backup{target + "/a.db"};
+    backup.progress = [](std::uint64_t bytes, std::uint64_t) {
+        return bytes == 0 ? true : throw std::range_error("enough");
+    };
+    assert_true(throws<std::range_error>([&] { node.backup(backup); }, "enough"));
+    assert_true(std::filesystem::is_empty(target));
+    node.backup({backup.path});
+}
+
 } // namespace
 
 int main()
@@ -319,6 +335,7 @@ int main()
         cmocka_unit_test(an_end_that_was_not_started_still_happens),
         cmocka_unit_test(a_full_node_takes_the_end_of_a_transaction),
         cmocka_unit_test(a_lock_has_nothing_to_do_with_callbacks),
+        cmocka_unit_test(an_exception_of_progress_cancels_the_backup),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
