@@ -134,12 +134,40 @@ static void a_coroutine_may_be_destroyed_while_it_waits(void **)
     assert_int_equal(steps, 1);
 }
 
+__attribute__((noinline)) static std::uintptr_t stack_depth()
+{
+    return reinterpret_cast<std::uintptr_t>(__builtin_frame_address(0));
+}
+
+static Task try_again(debros::Node &unstarted, std::vector<std::uintptr_t> &depths)
+{
+    for (int i = 0; i < 3; i++) {
+        try {
+            co_await unstarted.status();
+        } catch (const debros::Error &) {
+            depths.push_back(stack_depth());
+        }
+    }
+}
+
+static void refusals_do_not_fill_the_stack(void **)
+{
+    debros::Config config;
+    config.client = true;
+    debros::Node unstarted(config);
+    std::vector<std::uintptr_t> depths;
+    try_again(unstarted, depths);
+    assert_int_equal(depths.size(), 3);
+    assert_int_equal(depths[1], depths[2]);
+}
+
 int main()
 {
     const CMUnitTest tests[] = {
         cmocka_unit_test(a_coroutine_gets_each_event_until_the_end),
         cmocka_unit_test(keys_are_watched_in_the_same_way),
         cmocka_unit_test(a_coroutine_may_be_destroyed_while_it_waits),
+        cmocka_unit_test(refusals_do_not_fill_the_stack),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

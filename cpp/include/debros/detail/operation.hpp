@@ -139,8 +139,15 @@ class Call : public Canceler::Target
     // `done` runs once, with the call and its status.
     template <typename F> static void start(const std::shared_ptr<Call> &call, F done)
     {
+        if (int err = try_start(call, std::move(done))) {
+            std::shared_ptr<Call>(call)->finish(err); // `done` may destroy the operation
+        }
+    }
+    // The same, but it returns a refusal, and does not run `done` then.
+    template <typename F> static int try_start(const std::shared_ptr<Call> &call, F done)
+    {
         call->done_.reset(new CompletionOf<F>(std::move(done)));
-        begin(call);
+        return begin(call);
     }
 
     // The error for `status`. Call it while the answer exists.
@@ -187,12 +194,15 @@ class Call : public Canceler::Target
     }
 
   private:
-    static void begin(std::shared_ptr<Call> call)
+    static int begin(std::shared_ptr<Call> call)
     {
         call->self_ = call; // a copy, because the callback may run before submit returns
-        if (int err = call->submit(true)) {
-            call->finish(err);
+        int err = call->submit(true);
+        if (err != 0) {
+            call->self_ = nullptr;
+            call->note_counters();
         }
+        return err;
     }
     virtual int send(bool has_callback) = 0;
     virtual std::size_t failed() const noexcept = 0;
@@ -444,13 +454,19 @@ template <typename T> class [[nodiscard]] Operation
             {
                 return false;
             }
-            void await_suspend(std::coroutine_handle<> handle)
+            // False: it is refused. With resume(), a loop would fill the stack.
+            bool await_suspend(std::coroutine_handle<> handle)
             {
-                auto keep = call; // the coroutine may end and destroy this object
-                detail::Call::start(keep, [this, handle](detail::Call &over, int status) {
+                auto done = [this, handle](detail::Call &over, int status) {
                     result.emplace(outcome(over, read, status));
                     handle.resume();
-                });
+                };
+                int err = detail::Call::try_start(call, done);
+                if (err == 0) {
+                    return true; // the coroutine may have destroyed this object
+                }
+                result.emplace(call->error(err));
+                return false;
             }
             T await_resume()
             {
