@@ -8,6 +8,9 @@
 #include "folder.h"
 
 #include <sys/stat.h>
+#ifndef _WIN32
+#include <sys/wait.h>
+#endif
 
 namespace
 {
@@ -316,6 +319,21 @@ void an_exception_of_progress_cancels_the_backup(void ** /*state*/)
     node.backup({backup.path});
 }
 
+void a_result_in_a_forked_child_is_an_error(void ** /*state*/)
+{
+#ifndef _WIN32
+    Node node = start(new_cluster("fork"));
+    debros::Stream rows = node.sql().stream("SELECT 1").get();
+    pid_t child = fork();
+    if (child == 0) {
+        _exit(throws<debros::Error>([&] { rows.next(); }, "fork()") ? 0 : 1);
+    }
+    int status = -1;
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+#endif
+}
+
 } // namespace
 
 int main()
@@ -336,6 +354,7 @@ int main()
         cmocka_unit_test(a_full_node_takes_the_end_of_a_transaction),
         cmocka_unit_test(a_lock_has_nothing_to_do_with_callbacks),
         cmocka_unit_test(an_exception_of_progress_cancels_the_backup),
+        cmocka_unit_test(a_result_in_a_forked_child_is_an_error),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -35,7 +35,12 @@ class Stream
     {
         const debros_event *event = nullptr;
         detail::check_may_wait(node_);
-        if (debros_next(node_, id_, &event, -1) != 0) {
+        int err = debros_next(node_, id_, &event, -1);
+        if (err == DEBROS_ESTATE) {
+            throw Error(err, "this result belongs to the parent process: create a new "
+                             "node after fork()");
+        }
+        if (err != 0) {
             return std::nullopt; // the end was already reported
         }
         if (event->type == DEBROS_EVENT_ROWS) {
