@@ -4,6 +4,7 @@
 #include "base/detail.h"
 #include "crypto/system.h"
 #include "files/user_file.h"
+#include "os/process.h"
 #include "os/thread.h"
 #include "runtime/calls/open_transactions.h"
 #include "runtime/failpoints.h"
@@ -87,6 +88,7 @@ int debros_node_create(debros_node **out, const debros_config *config,
 {
     *out = NULL;
     dbr_failpoints_from_environment();
+    dbr_process_reserve_stdio();
     debros_node *node = dbr_calloc(1, sizeof(*node));
     if (node == NULL) {
         return dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory");

@@ -243,6 +243,25 @@ static void a_callback_may_fork(void **state)
     }
 }
 
+static int run_as_daemon(debros_node *node)
+{
+    for (int fd = 0; fd <= STDERR_FILENO; fd++) {
+        (void)close(fd);
+    }
+    node = harness_lead(&folder);
+    for (int fd = 0; fd <= STDERR_FILENO; fd++) {
+        CHECK(write(fd, "a line\n", 8) == -1);
+    }
+    debros_node_destroy(node);
+    return 0;
+}
+
+static void a_daemon_may_close_its_output(void **state)
+{
+    (void)state;
+    in_child(run_as_daemon, NULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -255,6 +274,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_node_may_be_started_behind_a_fork, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_callback_may_fork, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_daemon_may_close_its_output, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
