@@ -54,7 +54,10 @@ static bool has_stack(size_t needed)
         own.is_known = true;
     }
     uintptr_t room = (uintptr_t)__builtin_frame_address(0) - own.stack.low;
-    return room >= needed && room <= own.stack.size;
+    /* An unlimited stack is said to reach down to the heap. The heap then grows into this
+     * range, with the stacks of coroutines. So only the top counts. */
+    return room >= needed && room <= own.stack.size &&
+           own.stack.size - room <= DBR_THREAD_STACK;
 }
 
 bool dbr_thread_may_run_sql(void)

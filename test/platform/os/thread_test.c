@@ -57,12 +57,33 @@ static void a_small_thread_runs_no_sql(void **state)
     assert_int_not_equal(id, dbr_thread_self());
 }
 
+__attribute__((noinline, no_sanitize("address"))) static void *ask_far_below(void *may)
+{
+    volatile char block[2 * DBR_THREAD_STACK];
+    block[0] = 1;
+    *(bool *)may = dbr_thread_may_run_loop() && block[0] == 1;
+    return NULL;
+}
+
+static void only_the_top_of_a_huge_stack_counts(void **state)
+{
+    (void)state;
+    struct dbr_thread thread;
+    bool may = true;
+    size_t size = (size_t)3 * DBR_THREAD_STACK;
+    assert_int_equal(dbr_thread_start_with(&thread, "huge", ask_far_below, &may, size),
+                     0);
+    dbr_thread_join(thread);
+    assert_false(may);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_thread_has_the_promised_stack),
         cmocka_unit_test(the_stack_of_the_main_thread_is_known),
         cmocka_unit_test(a_small_thread_runs_no_sql),
+        cmocka_unit_test(only_the_top_of_a_huge_stack_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
