@@ -234,6 +234,22 @@ static void a_reader_misses_nothing_while_members_fail(void **state)
     }
 }
 
+static void a_restore_wakes_the_readers_of_a_stream_that_it_drops(void **state)
+{
+    (void)state;
+    static const char *const restore[] = {"CREATE TABLE restore_is_not_finished(since)",
+                                          "DROP TABLE debros_stream_s"};
+    up(9, 0);
+    follow(f.client);
+    pass(SOON_MS);
+    for (size_t i = 0; i < DBR_COUNT(restore); i++) {
+        assert_int_equal(tenant_sql(&f, 0, DBR_REQUEST_EXEC, ns, restore[i]), 0);
+    }
+    pass(SOON_MS);
+    assert_int_equal(closed[f.client], DEBROS_ENOTFOUND);
+    fixture_down(&f);
+}
+
 static void become(const char *roles)
 {
     tenant_become(&f, ns, roles);
@@ -333,6 +349,7 @@ int main(void)
         cmocka_unit_test(a_take_waits_without_a_write_until_there_is_work),
         cmocka_unit_test(a_waiting_take_survives_the_leader),
         cmocka_unit_test(a_reader_misses_nothing_while_members_fail),
+        cmocka_unit_test(a_restore_wakes_the_readers_of_a_stream_that_it_drops),
         cmocka_unit_test(a_waiting_take_needs_the_role_writer),
         cmocka_unit_test(a_waiting_take_ends_with_the_last_role),
         cmocka_unit_test(a_reader_ends_with_its_role),

@@ -221,6 +221,9 @@ int dbr_streams_authorize(struct dbr_db *db, int action, const char *a, const ch
     if (writes) {
         return check_write(db, action, table, b);
     }
+    if (action == SQLITE_DROP_TABLE && table->is_live && db->streams.is_restoring) {
+        dbr_stream_touch(db, table->name + PREFIX_LEN, 0, true); /* its history ends */
+    }
     if (drops) {
         return !db->streams.is_own && !db->streams.is_restoring &&
                        is_needed(db, action, a, table)
