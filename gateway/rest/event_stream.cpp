@@ -1,5 +1,6 @@
 #include "gateway/rest/event_stream.hpp"
 
+#include "gateway/probes.hpp"
 #include "gateway/rest/limits.hpp"
 
 namespace gateway::rest
@@ -35,6 +36,21 @@ Source::State write_closed(std::string &out, const Error &error)
 
 } // namespace
 
+Answer refuse_reader(const Exchange &exchange, const Refusal &refusal)
+{
+    Answer answer = answer_of(refusal);
+    std::string last(exchange.header("Last-Event-ID").value_or(""));
+    if (answer.status == 503 && !last.empty() &&
+        last.find_first_of("\r\n") == std::string::npos) {
+        answer.status = 200;
+        answer.type = "text/event-stream";
+        // A first event without an id can make a client forget its position.
+        answer.body =
+            "retry: 1000\nid: " + last + "\nevent: closed\ndata: " + answer.body + "\n";
+    }
+    return answer;
+}
+
 bool Readers::is_crowd() const
 {
     return streams_.size() > crowd_streams;
@@ -67,6 +83,37 @@ void Readers::check()
         EventStream *stream = returning_.front();
         returning_.pop_front();
         stream->open(*stream->exchange_.lock());
+    }
+}
+
+// A member that is cut off or removed gets no changes, but its comments would keep the
+// readers with it. So they leave by the rule of /readyz.
+void Readers::plan_leader_check()
+{
+    if (streams_.empty() || std::exchange(is_leader_check_planned_, true)) {
+        return;
+    }
+    leader_timer_.start(leader_check_ms, [this] {
+        is_leader_check_planned_ = false;
+        plan_leader_check();
+        debros_net req{};
+        req.base.timeout = leader_check_ms;
+        auto note = [self = shared_from_this()](const debros_net &done,
+                                                const Error &error) {
+            self->note_leader(!error && probes::is_ready(*done.status));
+        };
+        call(context_, context_.node, debros_status_get, req, note);
+    });
+}
+
+void Readers::note_leader(bool is_known)
+{
+    for (EventStream *stream : streams_) {
+        if (is_known || !stream->has_replied_ || !stream->needs_leader()) {
+            stream->n_leaderless_checks_ = 0;
+        } else if (++stream->n_leaderless_checks_ == max_leaderless_checks) {
+            stream->wake();
+        }
     }
 }
 
@@ -118,6 +165,7 @@ void EventStream::opened(debros_feed feed, const Error &error)
     }
     has_replied_ = true;
     plan_comment();
+    readers_->plan_leader_check();
     Answer answer;
     answer.type = "text/event-stream";
     answer.headers.emplace_back("X-Accel-Buffering", "no"); // for nginx
@@ -182,6 +230,10 @@ Source::State EventStream::take(std::string &out)
     }
     if (failure_) {
         return write_closed(out, failure_);
+    }
+    if (n_leaderless_checks_ >= max_leaderless_checks) {
+        return write_closed(out, {DEBROS_ECANCELED, 0,
+                                  "this member knows no leader: connect to another one"});
     }
     if (feed_ == 0) {
         if (!std::exchange(is_opening_, true)) {

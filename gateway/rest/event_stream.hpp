@@ -13,12 +13,17 @@ namespace gateway::rest
 
 class EventStream;
 
+// EventSource never connects again after an error status. So one that resumes gets the
+// event `closed` in place of 503.
+Answer refuse_reader(const Exchange &exchange, const Refusal &refusal);
+
 // All streams of the gateway. Each feed has a queue of some megabytes, so only a few
 // stalled readers keep their feeds. The others get new ones when they read again.
-class Readers
+class Readers : public std::enable_shared_from_this<Readers>
 {
   public:
-    explicit Readers(Loop &loop) : timer_(loop)
+    explicit Readers(Context &context)
+        : context_(context), timer_(context.loop), leader_timer_(context.loop)
     {
     }
     bool is_crowd() const;
@@ -28,12 +33,17 @@ class Readers
 
     void plan_check();
     void check();
+    void plan_leader_check();
+    void note_leader(bool is_known);
 
+    Context &context_;
     std::list<EventStream *> streams_;
     std::list<EventStream *> returning_; // they read again, and wait for a new feed
     std::size_t stalled_bytes_ = 0;
     Timer timer_;
+    Timer leader_timer_;
     bool is_check_planned_ = false;
+    bool is_leader_check_planned_ = false;
 };
 
 class EventStream : public std::enable_shared_from_this<EventStream>
@@ -53,6 +63,10 @@ class EventStream : public std::enable_shared_from_this<EventStream>
     // Asks the library for a feed, and then calls opened(). It runs again after a stall.
     virtual void open(Exchange &exchange) = 0;
     virtual void write(std::string &out, const debros_event &event) = 0;
+    virtual bool needs_leader() const
+    {
+        return true;
+    }
 
     void opened(debros_feed feed, const Error &error);
     // Adds an event without data, before those of the next feed.
@@ -90,6 +104,7 @@ class EventStream : public std::enable_shared_from_this<EventStream>
     std::string copy_; // of the rest of an event, after its feed was given up
     Share copy_share_;
     Error failure_; // of open(), after the headers
+    int n_leaderless_checks_ = 0;
     bool has_replied_ = false;
     bool is_opening_ = false;
     bool is_broken_ = false;

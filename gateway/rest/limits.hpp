@@ -6,6 +6,8 @@ namespace gateway::rest
 {
 
 constexpr int event_comment_ms = 15000;
+constexpr int leader_check_ms = 5000;
+constexpr int max_leaderless_checks = 3; // in a row, so an election ends no stream
 constexpr std::size_t event_part_bytes = 16U << 10U; // and the event that passes it
 constexpr std::size_t event_slice_bytes = 6U << 10U; // of a large value
 constexpr std::size_t topic_queue_bytes = 2U << 20U;

@@ -14,25 +14,27 @@ void add_routes(Router &router, Context &context)
                    std::function<void(Exchange &)> handle) {
         router.add({method, path, std::move(handle), true, nullptr});
     };
-    auto readers = std::make_shared<Readers>(context.loop);
+    auto readers = std::make_shared<Readers>(context);
+    auto add_events = [&](std::string_view path, decltype(&watch) open) {
+        Route route{"GET", path,
+                    [readers, open](Exchange &exchange) { open(exchange, readers); },
+                    true, nullptr};
+        route.refusal_answer = refuse_reader;
+        router.add(std::move(route));
+    };
     // Before /kv, so that /kv/ is a missing key and not a list.
     add("GET", "/kv/{key}", get_key);
     add("PUT", "/kv/{key}", put_key);
     add("DELETE", "/kv/{key}", delete_key);
     add("GET", "/kv", list_keys);
-    add("GET", "/watch", [readers](Exchange &exchange) { watch(exchange, readers); });
+    add_events("/watch", watch);
     add("POST", "/topics/{topic}", publish);
-    add("GET", "/topics/{topic}",
-        [readers](Exchange &exchange) { subscribe(exchange, readers); });
+    add_events("/topics/{topic}", subscribe);
     add("POST", "/streams/{stream}/take", take_messages);
     add("POST", "/streams/{stream}/ack", ack_messages);
     add("POST", "/streams/{stream}/retry", retry_messages);
     add("POST", "/streams/{stream}", append_message);
-    Route follow{"GET", "/streams/{stream}",
-                 [readers](Exchange &exchange) { follow_stream(exchange, readers); },
-                 true, nullptr};
-    follow.refusal_answer = refuse_follower;
-    router.add(std::move(follow));
+    add_events("/streams/{stream}", follow_stream);
 }
 
 } // namespace gateway::rest

@@ -150,21 +150,6 @@ void follow_stream(Exchange &exchange, const std::shared_ptr<Readers> &readers)
     std::make_shared<MessageStream>(exchange, readers, last)->start("");
 }
 
-Answer refuse_follower(const Exchange &exchange, const Refusal &refusal)
-{
-    Answer answer = answer_of(refusal);
-    std::string last(exchange.header("Last-Event-ID").value_or(""));
-    if (answer.status == 503 && !last.empty() &&
-        last.find_first_of("\r\n") == std::string::npos) {
-        answer.status = 200;
-        answer.type = "text/event-stream";
-        // A first event without an id can make a client forget its position.
-        answer.body =
-            "retry: 1000\nid: " + last + "\nevent: closed\ndata: " + answer.body + "\n";
-    }
-    return answer;
-}
-
 void take_messages(Exchange &exchange)
 {
     debros_streams req = stream_request(exchange);

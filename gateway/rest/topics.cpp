@@ -40,6 +40,11 @@ class TopicStream final : public EventStream
     }
 
   private:
+    bool needs_leader() const override
+    {
+        return false;
+    }
+
     void open(Exchange &exchange) override
     {
         debros_pubsub req{};

@@ -3,6 +3,7 @@
 import http.client
 import json
 import socket
+import time
 import urllib.parse
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -44,8 +45,10 @@ class Events:
     def next(self) -> Event:
         """Waits for an event. No field may come twice."""
         fields: dict[str, str] = {}
+        end = time.monotonic() + TIMEOUT
         while (line := self.answer.readline().decode()) != "\n" or "data" not in fields:
             assert line.endswith("\n"), "the stream has ended"
+            assert fields or line != ":\n" or time.monotonic() < end, "only comments come"
             assert "\r" not in line, line
             name, _, value = line[:-1].partition(": ")
             if name not in {"", ":"}:

@@ -7,6 +7,7 @@ import json
 import os
 import re
 import signal
+import time
 import unittest
 from pathlib import Path
 from typing import Any
@@ -208,6 +209,28 @@ class Streams(GatewayCase):
             self.assertEqual(answer.status, 200, answer.text)
             event = rf'^retry: 1000\nid: {last}\nevent: closed\ndata: {{"error".*}}\n\n\Z'
             self.assertRegex(answer.text, event)
+
+    @soak
+    def test_a_member_that_is_cut_off_sends_its_readers_away(self) -> None:
+        readers = {path: Events(self.url(1), path, {}) for path in (self.path, "/watch")}
+        topic = Events(self.url(1), "/topics/t", {})
+        for events in (*readers.values(), topic):
+            self.addCleanup(events.close)
+        time.sleep(17)  # with a leader, they stay
+        self.post("", "m")
+        self.assertEqual(readers[self.path].next().name, "message")
+        for n in (2, 3):
+            os.kill(self.cluster.pid(n), signal.SIGSTOP)
+            self.addCleanup(os.kill, self.cluster.pid(n), signal.SIGCONT)
+        for path, events in readers.items():
+            last = events.next()
+            self.assertEqual((last.name, last.data["error"]), ("closed", "ECANCELED"))
+            again = self.request("GET", path, headers={"Last-Event-ID": events.ready.id})
+            self.assertIn(f"id: {events.ready.id}\nevent: closed\n", again.text)
+        self.request("POST", "/topics/t", "needs no leader")
+        self.assertEqual(topic.next().name, "message")
+        new = self.request("GET", "/topics/t", None, {"Last-Event-ID": "0"}, "dbt_" + "b" * 32)
+        self.assertIn("event: closed", new.text)
 
 
 class OneNode(NodeCase):
