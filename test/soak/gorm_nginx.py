@@ -6,12 +6,15 @@
 It needs `go` and `nginx` (scripts/setup soak).
 """
 
+import http.server
 import importlib
 import os
 import signal
+import socket
 import ssl
 import subprocess
 import sys
+import threading
 import unittest
 from collections.abc import Callable
 from pathlib import Path
@@ -105,6 +108,45 @@ class Shop(harness.GatewayCase):
         stream = events.getresponse()
         self.through("POST", "/topics/news", b"hello")
         self.assertTrue(any(b"hello" in stream.readline() for _ in range(20)))
+
+
+class Repeats(harness.GatewayCase):
+    def write_through(self, first: str, value: bytes | None) -> int:
+        """The status of a write, which a new nginx sends to this address first."""
+        good = self.url().removeprefix("http://")
+        path = "/ns/default/kv/a//b%2Fc"
+        method, check = ("DELETE", "If-Match") if value is None else ("PUT", "If-None-Match")
+        with nginx.running(self.folder, [first, good, good]) as front:
+            tls = ssl.create_default_context(cafile=f"{self.folder}/fullchain.pem")
+            answer = harness.fetch(front, method, path, value, {check: "*"}, tls=tls)
+        stored = self.request("GET", path)
+        self.assertEqual(stored.body if stored.status == http.HTTPStatus.OK else None, value)
+        return int(answer.status)
+
+    def check_writes(self, port: int, status: int) -> None:
+        for value in (b"", None, b"v" * 300_000, None):
+            self.assertEqual(self.write_through(f"127.0.0.1:{port}", value), status)
+
+    def test_a_write_whose_answer_is_lost_is_not_sent_again(self) -> None:
+        request = self.request
+
+        class LosesAnswers(http.server.BaseHTTPRequestHandler):
+            def do_PUT(self) -> None:
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                request(self.command, self.path, body, dict(self.headers))
+
+            def do_DELETE(self) -> None:
+                self.do_PUT()
+
+        relay = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), LosesAnswers))
+        threading.Thread(target=relay.serve_forever, daemon=True).start()
+        self.addCleanup(relay.shutdown)
+        self.check_writes(relay.server_port, 502)
+
+    def test_a_write_passes_a_member_that_is_down(self) -> None:
+        with socket.socket() as down:
+            down.bind(("127.0.0.1", 0))
+            self.check_writes(down.getsockname()[1], 204)
 
 
 if __name__ == "__main__":
