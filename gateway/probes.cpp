@@ -68,8 +68,8 @@ void metrics(Exchange &exchange)
         if (error) {
             throw Refusal(error);
         }
-        exchange.reply({200, "text/plain; version=0.0.4; charset=utf-8",
-                        done.text + http_metrics(exchange.context())});
+        exchange.reply_as_member({200, "text/plain; version=0.0.4; charset=utf-8",
+                                  done.text + http_metrics(exchange.context())});
     };
     exchange.call(debros_metrics_get, debros_metrics{}, tell);
 }

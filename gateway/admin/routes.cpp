@@ -33,7 +33,7 @@ void ask(Exchange &exchange, int (*submit)(debros_node *, Req *, void (*)(Req *,
                                reply.write(json.begin_object(), result);
                                json.end_object();
                            }
-                           exchange.reply(std::move(answer));
+                           exchange.reply_as_member(std::move(answer));
                        });
 }
 

@@ -43,6 +43,12 @@ void Exchange::reply_json(std::string body)
     reply(std::move(answer));
 }
 
+void Exchange::reply_as_member(Answer answer)
+{
+    answer.headers.emplace_back("Debros-Member", debros_node_peer_id(context_.node));
+    reply(std::move(answer));
+}
+
 void Exchange::refuse(const Refusal &refusal)
 {
     bool has_own_form = route_ != nullptr && route_->refusal_answer != nullptr;

@@ -139,6 +139,8 @@ class Exchange : public std::enable_shared_from_this<Exchange>
     // Only the first answer counts.
     virtual void reply(Answer answer) = 0;
     void reply_json(std::string body);
+    // Names this member in a header: behind a balancer, a client cannot know it.
+    void reply_as_member(Answer answer);
     void refuse(const Refusal &refusal);
     // The source of the answer has more, after State::wait.
     virtual void wake() = 0;

@@ -124,6 +124,7 @@ class Console(GatewayCase):
         cluster = {
             "url": self.url(1),
             "token": self.debros(*shlex.split(command)),
+            "urls": [self.url(n) for n in (1, 2, 3)],
             "folder": self.cluster.dir(1),
             "otherPort": self.other_port,
             "otherNodes": [self.cluster.pid(n) for n in (2, 3)],

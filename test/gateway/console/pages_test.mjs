@@ -7,7 +7,7 @@ import http from 'node:http';
 import { after, afterEach, test } from 'node:test';
 import { OTHER_NAME, client, launch } from './browser.mjs';
 
-const { url, token, folder, otherPort, otherNodes } = JSON.parse(process.env.DEBROS_CLUSTER);
+const { url, urls, token, folder, otherPort, otherNodes } = JSON.parse(process.env.DEBROS_CLUSTER);
 const MARKUP = '<img/src=x/onerror=alert(1)><b>é&amp;';
 const ENDLESS = 'WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c)';
 
@@ -361,12 +361,16 @@ test('a hidden tab does not poll', async () => {
   assert.deepEqual(calls, [0, 1]);
 });
 
-test('behind a proxy with a prefix, and without the libraries', async (t) => {
+test('behind a balancer with a prefix, and without the libraries', async (t) => {
+  let turn = 0;
+  const asked = {};
   const proxy = http.createServer((request, response) => {
     const [, route] = /^\/some\/db(\/.*)/.exec(request.url) ?? [];
     if (!route || route.includes('/lib/')) return response.writeHead(404).end();
     const { method, headers } = request;
-    request.pipe(http.request(url + route, { method, headers },
+    const isReading = /(status|health|metrics)$/.test(route);
+    asked[route] = isReading ? urls[turn++ % urls.length] : url;
+    request.pipe(http.request(asked[route] + route, { method, headers },
       (answer) => answer.pipe(response.writeHead(answer.statusCode, answer.headers))));
   });
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
@@ -377,6 +381,17 @@ test('behind a proxy with a prefix, and without the libraries', async (t) => {
   await press('Enter');
   await see('.legend');
   await gone('canvas');
+  // After two readings, a hidden tab begins no third one.
+  await page.evaluate(async () => {
+    const { monitor } = await import('./core/monitor.js');
+    for (let n = 0; n < 3000 && !monitor.points.length; n++) {
+      await new Promise((done) => setTimeout(done, 10));
+    }
+    Object.defineProperty(document, 'hidden', { value: true, configurable: true });
+  });
+  assert.equal(asked['/admin/health'], asked['/admin/status']);
+  assert.equal(asked['/metrics'], asked['/admin/status']);
+  await page.evaluate(() => delete document.hidden);
   await go('/sql?ns=shop');
   await runSql('SELECT a FROM t');
   assert.deepEqual(await cells(), ['1']);

@@ -68,11 +68,12 @@ export async function request(path, { ns, method, json, body, headers, signal } 
 }
 
 /** A read with a time limit. @param {string} path @param {Options} options */
-export async function getText(path, options = {}) {
+export async function read(path, options = {}) {
   const timeout = AbortSignal.timeout(TIMEOUT_MS);
   const signal = options.signal ? AbortSignal.any([options.signal, timeout]) : timeout;
   try {
-    return await (await request(path, { ...options, signal })).text();
+    const response = await request(path, { ...options, signal });
+    return { text: await response.text(), member: response.headers.get('Debros-Member') };
   } catch (error) {
     if (!timeout.aborted) throw error;
     throw new ApiError(`The node has not answered for ${TIMEOUT_MS / 1000} s.`, 'ETIMEDOUT', 0);
@@ -81,5 +82,5 @@ export async function getText(path, options = {}) {
 
 /** @param {string} path @param {Options} [options] @returns {Promise<any>} */
 export async function get(path, options) {
-  return JSON.parse(await getText(path, options));
+  return JSON.parse((await read(path, options)).text);
 }

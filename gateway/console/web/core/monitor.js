@@ -1,11 +1,12 @@
 // Follows the state of the node on all pages, so that the charts have a past.
 /** @import { Health, Status } from './types.js' */
 /** @import { Metrics, Rates } from './metrics.js' */
-import { get, getText } from './api.js';
+import { read } from './api.js';
 import { parseMetrics, ratesBetween, sum } from './metrics.js';
 import { poll } from './poll.js';
 
 const EVERY_MS = 2000;
+const MAX_TRIES = 24;
 const GAP_MS = 10_000;
 export const WINDOW_MS = 300_000;
 
@@ -43,19 +44,42 @@ function record(now) {
   Object.assign(monitor, { last: now, error: null });
 }
 
+/**
+ * A balancer gives each request to any member, so this asks until the wanted one answers.
+ * Older members do not name themselves.
+ * @param {string | undefined} wanted @param {string} path @param {AbortSignal} signal
+ */
+async function readAt(wanted, path, signal) {
+  for (let n = 1; ; n++) {
+    const { text, member } = await read(path, { signal });
+    const isOther = Boolean(wanted && member && member !== wanted);
+    if (!isOther || n === MAX_TRIES) return { text, isOther };
+  }
+}
+
+/** All parts are of one member: that of the last reading, while it answers.
+ * @param {AbortSignal} signal @returns {Promise<Reading>} */
+async function takeReading(signal) {
+  // One after the other: a browser has only six connections to a host.
+  const first = await readAt(monitor.last?.status.node_id, 'admin/status', signal);
+  const status = JSON.parse(first.text);
+  const health = await readAt(status.node_id, 'admin/health', signal);
+  const metrics = await readAt(status.node_id, 'metrics', signal);
+  if (health.isOther || metrics.isOther) {
+    throw new Error('A balancer sends the requests elsewhere: open the address of one member.');
+  }
+  return {
+    status, health: JSON.parse(health.text), metrics: parseMetrics(metrics.text), time: Date.now(),
+  };
+}
+
 /** @param {AbortSignal} signal */
 export function startMonitor(signal) {
   Object.assign(monitor, { last: null, error: null, points: [] });
   poll({
     ms: EVERY_MS,
     signal,
-    // One after the other: a browser has only six connections to a host.
-    load: async () => ({
-      status: await get('admin/status', { signal }),
-      health: await get('admin/health', { signal }),
-      metrics: parseMetrics(await getText('metrics', { signal })),
-      time: Date.now(),
-    }),
+    load: () => takeReading(signal),
     show(reading) {
       record(reading);
       changes.dispatchEvent(new Event('change'));
