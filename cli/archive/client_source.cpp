@@ -5,11 +5,15 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 namespace cli::archive
 {
 namespace
 {
+
+// The leader lists so many namespaces for each round, on average.
+constexpr size_t states_per_round = 256;
 
 std::string_view viewed(debros_bytes bytes)
 {
@@ -124,7 +128,9 @@ Source::Round ClientSource::log(uint32_t group, uint64_t after)
 {
     dbr_archive_request request = log_request(group, after);
     std::unique_lock lock(mutex_);
-    request.listed = lists_[group].index;
+    // After an error, the cluster may have started from other folders.
+    size_t n_unlisted = std::exchange(lists_[group].n_unlisted, 0);
+    request.listed = n_unlisted > 0 ? lists_[group].index : 0;
     lock.unlock();
     std::string bytes;
     dbr_archive_answer answer = ask(bytes, request);
@@ -143,6 +149,14 @@ Source::Round ClientSource::log(uint32_t group, uint64_t after)
         take_lists(group, answer);
     }
     round.namespaces = lists_[group].names;
+    if (round.is_at_head && after != from_now) {
+        dbr_archive_database item{};
+        while (dbr_archive_next_database(&item, &answer.databases)) {
+            round.states.push_back({item.name, item.index, item.sum});
+        }
+        lists_[group].n_unlisted =
+            n_unlisted > 0 ? n_unlisted - 1 : round.namespaces.size() / states_per_round;
+    }
     return round;
 }
 

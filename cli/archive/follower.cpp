@@ -199,10 +199,13 @@ void Follower::write_marks(const Store &store)
         mark.state = mark.state != 0 ? store.key().state_of(mark.state) : 0;
         store.write(mark.text(), "");
         if (mark.kind == Mark::gap) {
+            std::string why = tracker_.differed.erase(mark.ns) != 0
+                                  ? "it differs from its archived state, as after a "
+                                    "start from old folders"
+                                  : "entry " + std::to_string(mark.index) +
+                                        " cannot be replayed, as after a large write";
             warnings.push_back(mark.ns + " has a gap after " + moment_text(mark.time_ms) +
-                               ", until its pages are copied: entry " +
-                               std::to_string(mark.index) +
-                               " cannot be replayed, as after a large write");
+                               ", until its pages are copied: " + why);
         }
     }
     tracker_.marks.clear();

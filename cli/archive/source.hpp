@@ -21,6 +21,11 @@ class Source
     static constexpr uint64_t from_oldest = 0;
     static constexpr uint64_t from_now = UINT64_MAX;
 
+    struct State {
+        std::string ns;
+        uint64_t index = 0; // of its last change
+        uint64_t sum = 0;   // 0: not known
+    };
     struct Round {
         uint64_t first = 0; // above `after` + 1 if the members have lost entries
         uint64_t last = 0;
@@ -28,6 +33,7 @@ class Source
         int64_t time_ms = 0;
         std::vector<Entry> entries;
         std::vector<std::string> namespaces; // that the group serves now
+        std::vector<State> states; // of these, at the head. Not each round has them
     };
     struct View {
         uint32_t group = 0;

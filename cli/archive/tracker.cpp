@@ -7,6 +7,19 @@
 
 namespace cli::archive
 {
+namespace
+{
+
+// Only a set with at least this index tells it again.
+void forget_state(Row &row, uint64_t index)
+{
+    row.from = index;
+    row.dirty = row.dirty != 0 ? row.dirty : row.set + 1;
+    row.has_sum = false;
+    row.sum = row.changed = row.partial = 0;
+}
+
+} // namespace
 
 int64_t Tracker::take(const Source::Round &round, bool is_new_group)
 {
@@ -26,6 +39,9 @@ int64_t Tracker::take(const Source::Round &round, bool is_new_group)
             ++at;
         }
     }
+    for (const Source::State &state : round.states) {
+        compare(state, round);
+    }
     if (round.is_at_head) {
         head_ms = round_ms_;
         served_ms_.clear();
@@ -38,6 +54,7 @@ void Tracker::reset()
 {
     rows.clear();
     marks.clear();
+    differed.clear();
     head_ms = 0;
     was_at_head_ = true;
     system_changed_ = 0;
@@ -50,10 +67,7 @@ void Tracker::skip_to(uint64_t last)
     was_at_head_ = false;
     served_.clear();
     for (auto &[ns, row] : rows) {
-        row.from = last;
-        row.dirty = row.dirty != 0 ? row.dirty : row.set + 1;
-        row.has_sum = false;
-        row.sum = row.changed = row.partial = 0;
+        forget_state(row, last);
         touch(ns);
     }
 }
@@ -190,6 +204,9 @@ void Tracker::take_part(const dbr_replay_part &part)
             learn_sum(ns, row, before, entry_ms_);
         }
         bool follows = !part.is_gap && (part.is_image || before == row.sum);
+        if (!follows && !part.is_gap) {
+            differed.insert(ns);
+        }
         row.partial = follows ? part.number : 0;
     }
     row.dirty_bytes += part.changes.len;
@@ -201,7 +218,9 @@ void Tracker::take_part(const dbr_replay_part &part)
 void Tracker::finish_change(const std::string &ns, Row &row, const dbr_replay_part &part)
 {
     if (row.partial != part.number || part.is_gap) {
-        marks.push_back({ns, 0, part.number, entry_ms_ - 1, 0, Mark::gap});
+        int64_t until_ms =
+            part.is_gap ? entry_ms_ - 1 : std::max(row.changed_ms, head_ms);
+        marks.push_back({ns, 0, part.number, until_ms, 0, Mark::gap});
         row.from = std::max(row.from, part.number);
         row.has_moved = false;
     }
@@ -221,6 +240,31 @@ void Tracker::finish_change(const std::string &ns, Row &row, const dbr_replay_pa
         row.dirty = part.number;
         row.dirty_ms = row.set != 0 ? entry_ms_ : row.dirty_ms;
     }
+}
+
+// A cluster that starts from old folders uses its indexes again. So the entries alone do
+// not prove the state of a namespace that they do not change.
+void Tracker::compare(const Source::State &state, const Source::Round &round)
+{
+    auto at = rows.find(state.ns);
+    if (at == rows.end() || !at->second.has_sum || state.index > round.last) {
+        return;
+    }
+    auto &[ns, row] = *at;
+    // Before its first write, each replica has other bytes.
+    bool has_sum = state.sum != 0 && state.index != 0;
+    if (has_sum ? state.sum == row.sum : state.index >= row.changed) {
+        return;
+    }
+    if (round.last < round.first || round.last <= row.set) { // The gap needs an index.
+        throw Failure(exit_failed, ns +
+                                       " differs from its archived state: if the cluster "
+                                       "runs on old folders, take a new URL");
+    }
+    marks.push_back({ns, 0, round.last, std::max(row.changed_ms, head_ms), 0, Mark::gap});
+    differed.insert(ns);
+    forget_state(row, round.last);
+    touch(ns);
 }
 
 // Sets are made beside the rounds. One counts when the log has reached it.

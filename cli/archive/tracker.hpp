@@ -29,10 +29,11 @@ class Tracker
     int64_t head_ms = 0;
 
     // What has happened. The caller clears them.
-    std::vector<Mark> marks;       // without their group, and with a sum as `state`
-    std::set<std::string> changed; // rows
-    bool has_removed = false;      // a row
-    bool has_news = false;         // any of these
+    std::vector<Mark> marks;        // without their group, and with a sum as `state`
+    std::set<std::string> changed;  // rows
+    std::set<std::string> differed; // The cluster has another history of them.
+    bool has_removed = false;       // a row
+    bool has_news = false;          // any of these
 
   private:
     void touch(const std::string &ns);
@@ -41,6 +42,7 @@ class Tracker
     void take_part(const dbr_replay_part &part);
     void take_system_change(uint64_t number);
     void finish_change(const std::string &ns, Row &row, const dbr_replay_part &part);
+    void compare(const Source::State &state, const Source::Round &round);
     void settle(const std::string &ns, Row &row, uint64_t position);
     void learn_sum(const std::string &ns, Row &row, uint64_t sum, int64_t time_ms);
     void leave(const std::string &ns, const Row &row, uint64_t index);

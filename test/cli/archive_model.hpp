@@ -197,6 +197,15 @@ struct Cluster : Source {
     {
         logs[id].first = logs[id].last + 1;
     }
+    // All members start from old copies of their folders.
+    void go_back(const Cluster &old)
+    {
+        logs = old.logs;
+        databases = old.databases;
+        for (const auto &[ns, db] : databases) {
+            sums[ns][++now_ms] = sum_of(db.checksums);
+        }
+    }
     uint64_t sum_at(const std::string &ns, int64_t ms) const
     {
         auto at = sums.at(ns).upper_bound(ms);
@@ -238,6 +247,10 @@ struct Cluster : Source {
         for (const auto &[ns, db] : databases) {
             if (db.group == id) {
                 round.namespaces.push_back(ns);
+            }
+            if (db.group == id && round.is_at_head) {
+                uint64_t index = *std::max_element(db.changed.begin(), db.changed.end());
+                round.states.push_back({ns, index, sum_of(db.checksums)});
             }
         }
         return round;

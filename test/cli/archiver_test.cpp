@@ -419,6 +419,38 @@ static void each_lost_object_is_made_up_for(void **)
     }
 }
 
+static void old_folders_give_no_moment_the_rows_of_another_history(void **)
+{
+    // The new log is shorter than the archived one, as long, or longer.
+    for (int n_writes : {0, 3, 4, 5, 20}) {
+        for (int variant = 0; variant < 4; variant++) {
+            World w;
+            w.pass(1, "shop");
+            Cluster old = w.cluster;
+            w.pass(2, "shop");
+            int64_t before_ms = w.archiver->archived_until();
+            w.cluster.go_back(old);
+            for (int i = 0; i < n_writes; i++) {
+                w.cluster.write(i == 1 ? "shop" : "_system");
+            }
+            if (variant % 2 != 0) {
+                w.cluster.write("shop");
+            }
+            if (variant >= 2) {
+                w.restart();
+            }
+            w.cluster.now_ms += hour_ms;
+            w.work();
+            w.check_offers();
+            w.pass(12);
+            w.check_offers();
+            w.check_now("shop");
+            assert_true(w.has_said("differs from its archived state"));
+            assert_int_equal(w.spans("shop").front().until_ms, before_ms);
+        }
+    }
+}
+
 static void retention_keeps_the_time_and_a_day_more(void **)
 {
     World w;
@@ -649,6 +681,7 @@ int main()
         cmocka_unit_test(a_foreign_log_object_costs_no_base_and_stops_the_notes),
         cmocka_unit_test(a_set_with_a_wrong_sum_becomes_a_base),
         cmocka_unit_test(each_lost_object_is_made_up_for),
+        cmocka_unit_test(old_folders_give_no_moment_the_rows_of_another_history),
         cmocka_unit_test(retention_keeps_the_time_and_a_day_more),
         cmocka_unit_test(retention_needs_a_good_copy),
         cmocka_unit_test(the_log_stays_that_leads_past_a_damaged_set),

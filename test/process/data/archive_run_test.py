@@ -155,6 +155,29 @@ class Run(FolderCase):
         self.assertEqual(self.value("busy", moment), 1)
         self.assertEqual(run(*status, "--of", "unknown").returncode, 4)
 
+    def test_a_start_from_an_old_folder_is_a_gap(self) -> None:
+        self.data = f"{self.folder}/returns"
+        self.must("init", "--data-dir", self.data)
+        moments = []
+        for life in range(3):
+            node = Process("node", "--data-dir", self.data)
+            self.addCleanup(node.kill)
+            node.wait_ready()
+            self.must("query", "CREATE TABLE IF NOT EXISTS t AS SELECT 0 AS x")
+            self.must("query", f"UPDATE t SET x = {life}")
+            for i in range(5 if life == 2 else 0):  # The log outgrows the archived one.
+                self.must("ns", "create", f"other{i}")
+            self.must("archive", "run", "--once", *self.archive)
+            moments.append(now())
+            self.must("archive", "run", "--once", *self.archive)
+            self.assertEqual(node.stop(), 0)
+            if life == 0:
+                shutil.copytree(self.data, f"{self.data}.old")
+            elif life == 1:
+                self.data += ".old"
+        self.assertEqual([self.value("default", moment) for moment in moments], [0, 1, 2])
+        self.must("archive", "verify", *self.archive)
+
     def test_refusals_leave_the_bucket_as_it_is(self) -> None:
         self.must("archive", "run", "--once", *self.archive)
         before = set(self.bucket.rglob("*"))

@@ -44,6 +44,9 @@ class SimArchiver
         }
         for (const auto &notice : machine_.take_notices()) {
             trace("archiver " + std::to_string(number_) + ": " + notice.text);
+            if (notice.text.find("differs from its archived") != std::string::npos) {
+                sim_archive_fail(notice.text.c_str());
+            }
         }
         return !is_killed_ || !work_.empty();
     }
