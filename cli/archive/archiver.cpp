@@ -27,6 +27,16 @@ constexpr int64_t least_note_ms = 2000; // A note has whole seconds.
 constexpr int64_t missed_notes = 3;     // Then `health` is degraded.
 constexpr int64_t never_ms = INT64_MAX;
 
+bool lacks_any(Bucket &bucket, const std::vector<std::string> &names)
+{
+    try {
+        return std::any_of(names.begin(), names.end(),
+                           [&](const std::string &name) { return !bucket.get(name); });
+    } catch (const Failure &) {
+        return false; // The rounds report a bucket that is down.
+    }
+}
+
 } // namespace
 
 // Work of which one job at a time is out.
@@ -425,6 +435,7 @@ class Archiver::Machine
         }
         if (id == 0) {
             leader_ms_ = outcome.time_ms;
+            samples_ = std::move(outcome.samples);
             for (auto &[other, work] : groups_) {
                 work.is_live = other == 0;
             }
@@ -528,15 +539,27 @@ class Archiver::Machine
         return std::max(idle_rounds * settings_.every_ms, least_note_ms);
     }
 
+    // A bucket that was emptied, or replaced by an old copy, still takes each object. So
+    // a note first looks for some objects of the note before.
     std::unique_ptr<Job> note()
     {
         int64_t interval_ms = note_interval_ms();
         note_.due_ms = now.steady_ms + interval_ms;
         working_ms_ = until() != 0 ? now.steady_ms : working_ms_;
-        auto work = [interval_ms, until_ms = until()](Source &source, const Store &) {
-            source.note(until_ms, interval_ms);
+        auto has_lost = std::make_shared<bool>(false);
+        auto work = [has_lost, interval_ms, until_ms = until(),
+                     samples = std::exchange(noted_samples_, samples_)](
+                        Source &source, const Store &store) {
+            *has_lost = until_ms != 0 && lacks_any(store.bucket(), samples);
+            if (!*has_lost) {
+                source.note(until_ms, interval_ms);
+            }
         };
-        return hand_out(note_, work, [this](const Failure *error) {
+        return hand_out(note_, work, [this, has_lost](const Failure *error) {
+            if (*has_lost) {
+                noted_samples_.clear();
+                survey_.due_ms = 0;
+            }
             has_worked(note_, "setting archived_until", error);
         });
     }
@@ -581,6 +604,8 @@ class Archiver::Machine
     int64_t silent_until_ms_ = 0;
     std::set<std::string> told_; // warnings since `told_ms_`
     int64_t told_ms_ = 0;
+    std::vector<std::string> samples_; // of the last round of group 0
+    std::vector<std::string> noted_samples_;
     Duty claim_;
     Duty survey_;
     Duty note_;

@@ -178,6 +178,10 @@ Follower::Outcome Follower::round(Source &source, const Store &store, int64_t un
         outcome.until_ms = 0; // Readers take the object behind it for the newest.
     }
     add_wanted(outcome, resting);
+    if (newest_ && !tracker_.tips.empty()) {
+        const Tip &tip = tracker_.tips.begin()->second;
+        outcome.samples = {newest_->text(), tip.name.end(tip.n_parts)};
+    }
     return outcome;
 }
 

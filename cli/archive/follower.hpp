@@ -23,7 +23,8 @@ class Follower
         uint64_t stored = 0;
         bool is_empty = false; // It has no namespaces.
         std::vector<uint32_t> groups;
-        std::vector<WantedSet> wanted; // the urgent ones first
+        std::vector<WantedSet> wanted;    // the urgent ones first
+        std::vector<std::string> samples; // objects that the newest state needs
     };
 
     // `start` is for a group without a log in the bucket: from_oldest or from_now.

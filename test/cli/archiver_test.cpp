@@ -451,6 +451,30 @@ static void old_folders_give_no_moment_the_rows_of_another_history(void **)
     }
 }
 
+static void a_note_finds_a_bucket_that_is_emptied_or_old(void **)
+{
+    for (std::string lost : {"", "log/", "pages/", "the newest"}) {
+        World w;
+        w.settings.survey_ms = w.settings.set_ms = w.settings.keep_ms = 100 * day_ms;
+        w.restart();
+        w.pass(2, "shop");
+        auto old = w.bucket.objects;
+        w.pass(idle_rounds + 2, "shop");
+        for (const std::string &name : w.bucket.names(lost)) {
+            w.bucket.remove(name);
+        }
+        if (lost == "the newest") {
+            w.bucket.objects = old;
+        }
+        int64_t noted_ms = w.cluster.noted_ms;
+        w.pass(idle_rounds, "shop");
+        assert_int_equal(w.cluster.noted_ms, noted_ms);
+        w.check_now("shop");
+        w.pass(idle_rounds);
+        assert_true(w.cluster.noted_ms > noted_ms);
+    }
+}
+
 static void retention_keeps_the_time_and_a_day_more(void **)
 {
     World w;
@@ -682,6 +706,7 @@ int main()
         cmocka_unit_test(a_set_with_a_wrong_sum_becomes_a_base),
         cmocka_unit_test(each_lost_object_is_made_up_for),
         cmocka_unit_test(old_folders_give_no_moment_the_rows_of_another_history),
+        cmocka_unit_test(a_note_finds_a_bucket_that_is_emptied_or_old),
         cmocka_unit_test(retention_keeps_the_time_and_a_day_more),
         cmocka_unit_test(retention_needs_a_good_copy),
         cmocka_unit_test(the_log_stays_that_leads_past_a_damaged_set),
