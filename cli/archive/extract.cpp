@@ -100,6 +100,12 @@ std::vector<std::string> databases_of(const std::string &ns, uint32_t partitions
 
 std::string warning_of(const Extracted &extracted)
 {
+    if (extracted.earlier_end && !extracted.is_before_gap) {
+        return extracted.ns +
+               " has begun again, as after a drop or the recovery of a group: "
+               "for the data before that, use --at " +
+               moment_text(*extracted.earlier_end);
+    }
     return extracted.is_before_gap
                ? extracted.ns + " has changed after " + moment_text(extracted.time_ms) +
                      ", but the archiver has not stored these pages"
@@ -218,6 +224,7 @@ void Extractor::extract_all(const std::vector<Plans> &all,
             !one.plan.at &&
             (route.ending == Route::gap ||
              (route.ending == Route::left && timeline_.has_namespace(route.set.ns)));
+        made.earlier_end = std::max(made.earlier_end, one.plan.earlier_end);
         made.error = made.error ? made.error : one.error;
         if (!made.error) {
             make_backup(one, is_parent && is_last);

@@ -16,9 +16,10 @@ struct Extracted {
     std::string ns;
     std::string path;
     uint64_t index = 0;
-    int64_t time_ms = 0;              // with partitions, the earliest
-    bool is_before_gap = false;       // The newest changes are not in the archive.
-    std::optional<BrokenRoute> error; // Then there is no file.
+    int64_t time_ms = 0;               // with partitions, the earliest
+    bool is_before_gap = false;        // The newest changes are not in the archive.
+    std::optional<BrokenRoute> error;  // Then there is no file.
+    Moment earlier_end = std::nullopt; // the latest of its plans
 };
 
 class Extractor
@@ -46,7 +47,7 @@ class Extractor
     Pace pace_;
 };
 
-// For people; "" unless `is_before_gap`.
+// For people; "" without `is_before_gap` and `earlier_end`.
 std::string warning_of(const Extracted &extracted);
 // Makes the file durable under the name `to`, in the same file system.
 void publish_file(const std::string &from, const std::string &to, bool replace);

@@ -549,6 +549,12 @@ Plan Timeline::plan_newest(const History &history)
     if (best == nullptr || best->until_ms < horizon_ms_) {
         refuse(history, {});
     }
+    for (const Route &route : all) {
+        if (route.ending == Route::left && route.until_ms >= horizon_ms_ &&
+            route.until_ms < plan.route.set.time_ms) {
+            plan.earlier_end = std::max(plan.earlier_end.value_or(0), route.until_ms);
+        }
+    }
     return plan;
 }
 

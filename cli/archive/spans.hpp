@@ -46,6 +46,8 @@ struct Plan {
     Route route;
     std::vector<Set> chain; // from its base on; empty: a set is missing
     Moment at;              // empty: the end of the route
+    // Without `at`: the end of an earlier life of this name, which does not lead here.
+    Moment earlier_end = std::nullopt;
 };
 
 Plan plan_of(const History &history, const Route &route, Moment at);

@@ -106,6 +106,9 @@ class Run(FolderCase):
             self.must("ns", "drop", "shop", "--now", "--yes")
         self.must("archive", "run", "--once", *self.archive)
         self.assertEqual([self.value("shop", moment) for moment in moments], [0, 1, 2, 3])
+        done = run("archive", "extract", *self.archive, f"{self.folder}/new.db", "--of", "shop")
+        self.assertIn("has begun again", done.stderr)
+        self.assertEqual(self.value("shop", done.stderr.split("--at ")[1].split()[0]), 1)
         self.must("archive", "verify", *self.archive)
 
     def test_the_moment_before_a_drop_comes_back(self) -> None:
