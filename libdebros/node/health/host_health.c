@@ -7,7 +7,8 @@
 #include "frame/frame.h"
 #include "sql/activity/running.h"
 
-#define SMALL_WRITE 65536 /* bytes of the disk */
+#define SMALL_WRITE 65536                     /* bytes of the disk */
+#define JOURNAL     "restore_is_not_finished" /* the namespace of `restore --all` */
 
 void dbr_health_check_loop(struct dbr_checks *v)
 {
@@ -90,11 +91,18 @@ void dbr_health_check_disk(struct dbr_checks *v)
 
 void dbr_health_check_backup(struct dbr_checks *v)
 {
-    if (!v->host->makes_backups) {
+    const struct dbr_access_namespace *journal =
+        dbr_access_namespace(v->core->access, dbr_bytes(JOURNAL, sizeof(JOURNAL) - 1));
+    bool is_restoring = journal != NULL && journal->created != 0;
+    if (!v->host->makes_backups && !is_restoring) {
         return;
     }
     dbr_checks_add(v, "backup", "ms", v->host->backup_late_ms, 0);
-    if (v->host->backup_late_ms > 0 && v->host->has_all_backups) {
+    if (is_restoring) {
+        dbr_checks_judge(v, DEBROS_DEGRADED,
+                         "`debros restore --all` has not finished: wait, run it again, "
+                         "or give up with `debros ns drop " JOURNAL " --now`");
+    } else if (v->host->backup_late_ms > 0 && v->host->has_all_backups) {
         dbr_checks_judge(v, DEBROS_DEGRADED, "%s", v->host->backup_detail);
     } else if (v->host->backup_late_ms > 0) {
         dbr_checks_judge(v, DEBROS_DEGRADED,

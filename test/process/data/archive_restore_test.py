@@ -345,6 +345,7 @@ class Restore(FolderCase):
         part.rename(self.root / "part")
         self.fails(run(*words), 1, str(part.relative_to(self.bucket)), "except 1 namespace")
         (self.root / "part").rename(part)
+        self.assertRegex(run("health", *new).stdout, "backup +degraded .*restore --all")
         # What a killed run leaves. Without the note, it is the work of somebody else.
         must("kv", "delete", *new, "-n", "restore_is_not_finished", "has_tried_all")
         self.fails(run(*words, "--at", self.with_sessions), 6, "not finished")
@@ -354,6 +355,7 @@ class Restore(FolderCase):
         must("kv", "put", *new, "-n", "restore_is_not_finished", "ns/shop", "begun")
         self.assertEqual([row["namespace"] for row in must(*words)], ["shop"])
         self.compare_clusters(new)
+        self.assertNotIn("restore --all", run("health", *new).stdout)
 
     def test_all_gives_no_erased_data_to_a_new_owner(self) -> None:
         must("ns", "create", *self.old, "erased")
