@@ -99,6 +99,18 @@ bool exists(const std::string &path)
     return found;
 }
 
+void refuse_to_replace_key(const std::string &path)
+{
+    std::error_code error;
+    char peer_id[64];
+    debros_detail detail{};
+    if (std::filesystem::is_regular_file(path, error) &&
+        debros_identity_read(path.c_str(), peer_id, &detail) == 0) {
+        throw Failure(exit_conflict,
+                      path + " is a key, which is never replaced: use another name");
+    }
+}
+
 void make_directory(const std::string &path)
 {
     std::error_code error;

@@ -257,6 +257,7 @@ int extract(const Args &args)
         throw UsageError("FILE cannot be '" + args.file +
                          "': use a name such as shop.db");
     }
+    refuse_to_replace_key(args.file);
     if (!args.replace && exists(args.file)) {
         throw Failure(exit_conflict,
                       args.file + " exists: use another name, or --replace");

@@ -109,6 +109,9 @@ void create_namespace(debros::Node &node, const Args &args, const std::string &f
 int run_backup(const Args &args, const Direction &direction)
 {
     Format format = parse_format(args.format);
+    if (args.replace) {
+        refuse_to_replace_key(args.file);
+    }
     Session session(args);
     create_namespace(session.node(), args, args.file);
     debros::BackupResult done;

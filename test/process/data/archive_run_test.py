@@ -188,6 +188,9 @@ class Run(FolderCase):
         self.fails(self.once(str(self.bucket), "--key", other), 4, "--key")
         self.must("identity", "new", other)
         self.fails(self.once(str(self.bucket), "--key", other), 6, "another key")
+        extract = ("archive", "extract", *self.archive, "--of", "default")
+        for words in extract, ("backup", "--node", self.data):
+            self.fails(run(*words, other, "--replace"), 6, "is a key")
         self.fails(self.once(*self.archive, "--identity", other), 3, "admin")
         self.fails(self.once(*self.archive, "--every", "0s"), 2, "--every")
         self.fails(self.once(*self.archive, "--keep", "7"), 2, "--keep")
