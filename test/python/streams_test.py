@@ -5,6 +5,8 @@ import contextlib
 import itertools
 import json
 import math
+import sqlite3
+import tempfile
 import unittest
 from collections.abc import Iterable
 
@@ -118,6 +120,44 @@ class Blocking(unittest.TestCase):
         self.db.execute("INSERT INTO invoice VALUES (8)")
         [change] = self.streams.read("orders")
         self.assertEqual(json.loads(change.payload)["after"], {"n": 7})
+
+    def test_a_write_at_any_step_of_a_restore_has_all_its_effects_or_fails(self) -> None:
+        for name in ("source", "target"):
+            self.db.create_namespace(name)
+        source, target = self.db.namespace("source"), self.db.namespace("target")
+        source.execute("CREATE TABLE audit(op)")
+        writes = []
+        for table in ("captured", "audited"):
+            source.execute(f"CREATE TABLE {table} AS SELECT key FROM json_each('{[0] * 99}')")
+            writes += [
+                f"INSERT INTO {table}(rowid) VALUES (random())",
+                f"UPDATE {table} SET key = 1 WHERE rowid = 99",
+                f"DELETE FROM {table} WHERE rowid = (SELECT min(rowid) FROM {table})",
+            ]
+        for op in ("INSERT", "UPDATE", "DELETE"):
+            body = "BEGIN INSERT INTO audit VALUES (1); END"
+            source.execute(f"CREATE TRIGGER on_{op} AFTER {op} ON AUDITED {body}")
+        source.streams.create("changes")
+        source.streams.capture("changes", "Captured")
+        path = self.enterContext(tempfile.TemporaryDirectory()) + "/backup.db"
+        source.backup(path)
+        with contextlib.closing(sqlite3.connect(path)) as file:
+            file.execute("VACUUM")  # so it travels by rows
+        changed, errors = [], []
+
+        def write(*_: int) -> None:
+            for sql in writes:
+                try:
+                    changed.append(target.execute(sql).rowcount)
+                except debros.SqlError as error:
+                    errors.append(str(error))
+
+        target.restore(path, progress=write)
+        write()
+        self.assertEqual(changed[-6:], [1] * 6)
+        audited = target.fetch_value("SELECT count(*) FROM audit")
+        self.assertEqual(audited + target.streams.show("changes").messages, sum(changed))
+        self.assertIn("restore is not finished", errors[-1])
 
     def test_wrong_arguments(self) -> None:
         for call in (

@@ -14,6 +14,7 @@
 /* Another name with our prefix is the user's. The node refuses it, so it is not lost. */
 #define OBJECTS                                                                          \
     "main.sqlite_schema WHERE sql IS NOT NULL AND lower(name) NOT GLOB 'sqlite_*' AND "  \
+    "NOT (type = 'trigger' AND name GLOB '" DBR_SOURCE_GUARD "*') AND "                  \
     "tbl_name NOT IN ('_debros_meta', '_debros_requests', '_debros_answers', "           \
     "'_debros_kv', '_debros_kv_clock', '_debros_backup', '_debros_backup_partitions')"
 
@@ -312,6 +313,16 @@ static void add_objects(struct reading *r, const struct dbr_source_statement **l
     add_statements(r, format(r, text, type));
 }
 
+static void add_captures(struct reading *r)
+{
+    static const char text[] =
+        "SELECT '', name FROM main.debros_captures WHERE typeof(name) = 'text'";
+    r->next_statement = &r->schema->captures;
+    if (has_table(r, r->sql, "debros_captures") && attempt(r, r->sql, text)) {
+        add_statements(r, text);
+    }
+}
+
 /* An older SQLite ignores the later settings in a file, but refuses to set them. */
 static void add_search_settings(struct reading *r, const char *table)
 {
@@ -410,6 +421,7 @@ int dbr_source_schema_create(struct dbr_source_schema **out, sqlite3 *sql,
     add_objects(&r, &schema->views, "view");
     add_objects(&r, &schema->indexes, "index");
     add_objects(&r, &schema->triggers, "trigger");
+    add_captures(&r);
     add_settings(&r);
     (void)sqlite3_close(r.model);
     if (r.err != 0) {

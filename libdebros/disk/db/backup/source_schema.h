@@ -19,6 +19,10 @@ extern "C" {
  * has some rows there already. */
 #define DBR_SHADOW_INSERT "INSERT OR REPLACE /*shadow*/ INTO "
 
+/* The names of the triggers begin so that keep other writers from a table during a
+ * restore. They do not travel. */
+#define DBR_SOURCE_GUARD "restore_is_not_finished:"
+
 enum dbr_source_kind {
     DBR_SOURCE_ORDINARY,
     DBR_SOURCE_VIRTUAL, /* it stores its rows, and they are all that it has */
@@ -55,6 +59,7 @@ struct dbr_source_schema {
     /* Of full-text tables, the counters of AUTOINCREMENT, statistics, and PRAGMAs. */
     const struct dbr_source_statement *settings;
     const struct dbr_source_statement *triggers; /* also shadow tables can have some */
+    const struct dbr_source_statement *captures; /* only their `table` counts */
     /* Why this SQLite cannot open one of the virtual tables; NULL: it can open all. */
     const char *unreadable;
     /* A full-text index that only its application can fill again; NULL: none. */

@@ -33,6 +33,7 @@ enum part {
     INDEXES,
     SETTINGS,
     TRIGGERS,
+    END_OF_GUARDS,
     ENDED
 };
 
@@ -171,7 +172,8 @@ static void begin_part(struct dbr_unload *u, enum part part)
     const struct dbr_source_schema *schema = u->schema;
     end_table(u);
     u->part = part;
-    u->table = part < VIRTUAL_TABLES ? schema->tables : schema->virtual_tables;
+    u->table = part < VIRTUAL_TABLES || part == END_OF_GUARDS ? schema->tables
+                                                              : schema->virtual_tables;
     u->statement = part == VIEWS      ? schema->views
                    : part == INDEXES  ? schema->indexes
                    : part == TRIGGERS ? schema->triggers
@@ -185,7 +187,7 @@ int dbr_unload_begin_all(struct dbr_unload *u, debros_detail *detail)
         err = dbr_source_schema_check(u->schema, u->source.sql, true, detail);
     }
     begin_part(u, err == 0 ? TABLES : ENDED);
-    u->last_part = TRIGGERS;
+    u->last_part = END_OF_GUARDS;
     u->done = 0;
     return err;
 }
@@ -217,6 +219,14 @@ static void add_statement(struct dbr_unload_batch *batch, const char *text,
     dbr_assert(batch->n < STATEMENTS + GROUP_ROWS);
     batch->statements[batch->n++] =
         (debros_statement){.sql = text, .params = params, .n_params = n_params};
+}
+
+/* The copy counts for the size of the batch. */
+static int add_text(struct dbr_unload_batch *batch, const char *text)
+{
+    const char *copy = dbr_arena_strdup(&batch->arena, text);
+    add_statement(batch, copy, NULL, 0);
+    return copy != NULL ? SQLITE_OK : SQLITE_NOMEM;
 }
 
 static bool copy_cell(struct dbr_unload *u, struct dbr_arena *arena, int column,
@@ -265,6 +275,54 @@ static debros_value *copy_row(struct dbr_unload *u, struct dbr_arena *arena,
         }
     }
     return row;
+}
+
+/* ---- Guards ------------------------------------------------------------------------ */
+
+/* Triggers and captures begin after the last row, so they would miss an earlier write of
+ * an application. Until then, guards refuse each write to their tables. A batch of rows
+ * lifts the guard for INSERT inside its own transaction. */
+static const char create_guard[] =
+    "CREATE TRIGGER \"" DBR_SOURCE_GUARD "%s:%w\" BEFORE %s ON \"%w\" BEGIN SELECT "
+    "RAISE(ABORT, 'the restore is not finished: write to this table after it'); END";
+static const char drop_guard[] = "DROP TRIGGER \"" DBR_SOURCE_GUARD "%s:%w\"";
+
+enum guards { INSERT_GUARD = 1, ALL_GUARDS = 3 };
+
+static bool names_table(const struct dbr_source_statement *list, const char *table)
+{
+    while (list != NULL && sqlite3_stricmp(list->table, table) != 0) {
+        list = list->next;
+    }
+    return list != NULL;
+}
+
+/* For the present table, if it needs them. `format` is one of the two above. */
+static int add_guards(const struct dbr_unload *u, struct dbr_unload_batch *batch,
+                      const char *format, enum guards n)
+{
+    static const char *const writes[ALL_GUARDS] = {"INSERT", "UPDATE", "DELETE"};
+    const char *table = u->table->name;
+    bool is_guarded = u->table->kind == DBR_SOURCE_ORDINARY &&
+                      (names_table(u->schema->triggers, table) ||
+                       names_table(u->schema->captures, table));
+    int rc = SQLITE_OK;
+    for (size_t i = 0; is_guarded && rc == SQLITE_OK && i < (size_t)n; i++) {
+        char *text = sqlite3_mprintf(format, writes[i], table, writes[i], table);
+        rc = text != NULL ? add_text(batch, text) : SQLITE_NOMEM;
+        sqlite3_free(text);
+    }
+    return rc;
+}
+
+static int next_guard_drops(struct dbr_unload *u, struct dbr_unload_batch *batch)
+{
+    int rc = u->table != NULL ? SQLITE_OK : SQLITE_DONE;
+    while (rc == SQLITE_OK && u->table != NULL && has_room(batch, STATEMENTS)) {
+        rc = add_guards(u, batch, drop_guard, ALL_GUARDS);
+        u->table = u->table->next;
+    }
+    return rc;
 }
 
 /* ---- Rows -------------------------------------------------------------------------- */
@@ -381,39 +439,35 @@ static int next_rows(struct dbr_unload *u, struct dbr_unload_batch *batch)
     if (one == NULL || many == NULL) {
         return SQLITE_NOMEM;
     }
-    bool has_parents = u->table->has_parents;
-    if (has_parents) {
+    if (u->table->has_parents) {
         add_statement(batch, unchecked, NULL, 0);
     }
-    while (rc == SQLITE_OK && has_room(batch, STATEMENTS)) {
+    rc = add_guards(u, batch, drop_guard, INSERT_GUARD);
+    size_t before = batch->n;
+    while (rc == SQLITE_OK && (batch->n == before || has_room(batch, STATEMENTS))) {
         rc = add_group(u, batch, one, many);
+    }
+    if (batch->n == before) { /* no rows: the PRAGMA alone is refused */
+        batch->n = 0;
+    } else if (add_guards(u, batch, create_guard, INSERT_GUARD) != SQLITE_OK) {
+        return SQLITE_NOMEM;
     }
     if (rc == SQLITE_DONE) {
         end_table(u);
         u->table = u->table->next;
         rc = SQLITE_OK;
     }
-    if (has_parents && batch->n == 1) { /* no rows: the PRAGMA alone is refused */
-        batch->n = 0;
-    }
     return rc;
 }
 
 /* ---- The other parts --------------------------------------------------------------- */
-
-/* The copy counts for the size of the batch. */
-static int add_text(struct dbr_unload_batch *batch, const char *text)
-{
-    const char *copy = dbr_arena_strdup(&batch->arena, text);
-    add_statement(batch, copy, NULL, 0);
-    return copy != NULL ? SQLITE_OK : SQLITE_NOMEM;
-}
 
 static int next_tables(struct dbr_unload *u, struct dbr_unload_batch *batch)
 {
     int rc = u->table != NULL ? SQLITE_OK : SQLITE_DONE;
     while (rc == SQLITE_OK && u->table != NULL && has_room(batch, STATEMENTS)) {
         rc = u->table->create != NULL ? add_text(batch, u->table->create) : SQLITE_OK;
+        rc = rc == SQLITE_OK ? add_guards(u, batch, create_guard, ALL_GUARDS) : rc;
         u->table = u->table->next;
     }
     return rc;
@@ -490,6 +544,8 @@ static int next_of(struct dbr_unload *u, struct dbr_unload_batch *batch)
     case TRIGGERS:
     case SETTINGS:
         return next_statements(u, batch, STATEMENTS);
+    case END_OF_GUARDS:
+        return next_guard_drops(u, batch);
     case ENDED:
         break;
     }
