@@ -32,6 +32,18 @@ test('results and streams', async (t) => {
   assert.deepEqual(Object.keys(await db('account').columnInfo()), ['id', 'money']);
 });
 
+test('applications recognize the dialect, and can copy the config', async (t) => {
+  const [db] = await open(t);
+  for (const client of [db.client, await db.transaction(async (tx) => tx.client)]) {
+    assert.equal(client.constructor.name, 'Client_SQLite3');
+    assert.equal(String(client.config.client), 'sqlite3');
+    assert.deepEqual(['sqlite', 'pg'].map((x) => client.config.client.includes(x)), [true, false]);
+  }
+  const copy = knex(db.client.config);
+  t.after(() => copy.destroy());
+  assert.deepEqual(await copy('account').pluck('money'), [100, 0]);
+});
+
 test('a key that a row does not have is NULL', async (t) => {
   const [db] = await open(t);
   await db.raw('CREATE TABLE book(title, year)');

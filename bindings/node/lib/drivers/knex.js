@@ -89,6 +89,17 @@ class Ddl extends SqliteDdl {
 }
 
 class Client extends SqliteClient {
+  // Applications tell the dialect by the name of the class, or take `config.client` for a text.
+  static name = SqliteClient.name;
+
+  static toString() {
+    return 'sqlite3';
+  }
+
+  static includes(text) {
+    return String(this).includes(text);
+  }
+
   _driver() {
     return {};
   }
