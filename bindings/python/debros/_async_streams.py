@@ -60,7 +60,8 @@ class AsyncStreams:
     ) -> AsyncStreamReader:
         """Returns the messages in order, in `async for`. With `follow`, it waits for more.
 
-        It begins with the oldest one, or `after` a position, a `seq`, or "now".
+        It begins with the oldest one, or `after` a position, a `seq`, or "now": the start
+        of its `async with`, or else of its first loop.
         """
         start = "" if after is None else str(after)
         return AsyncStreamReader(
