@@ -13,6 +13,7 @@ import textwrap
 import unittest
 
 from harness import ClusterCase
+from nodes import eventually
 
 SOURCE = sys.argv[1]
 GOES_ON = re.compile(r'debros (pubsub subscribe|kv watch|stream read .*--follow) ')
@@ -46,6 +47,9 @@ class Docs(ClusterCase):
                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                 stderr=subprocess.STDOUT)
 
+    def has_dht_peer(self):
+        return any(peer['connected'] for peer in self.cluster.json(1, 'dht', 'table'))
+
     def run_page(self, page):
         """Addresses and peers of the page are those of our other node, and of who writes."""
         address = self.cluster.read(2, 'peer.info').split()[0]
@@ -69,6 +73,8 @@ class Docs(ClusterCase):
             said = process.communicate(timeout=300)[0]  # some lines compile C++
             self.assertEqual(process.returncode, 0, f'{line}: {said}')
             writer = (re.findall(r'/debros/app/\w+', said) or [writer])[0]
+            if line.startswith('debros disconnect '):  # it was the only other node
+                eventually(self.has_dht_peer)
         for line, process in going_on:
             self.assertIsNone(process.poll(), line)
 

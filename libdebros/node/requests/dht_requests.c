@@ -239,6 +239,20 @@ static void conflict(struct dbr_core *core, struct dbr_operation *op, debros_byt
     dbr_operation_done(core, op, DEBROS_ECONFLICT, words_of(DEBROS_ECONFLICT), now);
 }
 
+static bool is_alone(const struct dbr_core *core)
+{
+    return dbr_dht_table(core->dht->link->dht)->n == 0;
+}
+
+/* There was no peer to ask. One can enter the table before this result is polled. */
+static void looked_alone(struct dbr_core *core, struct dbr_operation *op,
+                         const struct dbr_dht_event *event, dbr_time now)
+{
+    struct dbr_dht_event result = *event;
+    result.status = event->status == DEBROS_EUNREACHABLE ? 0 : event->status;
+    looked(core, op, &result, now);
+}
+
 static void look(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     int err = begin(core, op, now);
@@ -259,7 +273,7 @@ static void look(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
     } else if (err != 0) {
         dbr_operation_done(core, op, err, words_of(err), now);
     } else {
-        dbr_dht_part_await(op, looked);
+        dbr_dht_part_await(op, is_alone(core) ? looked_alone : looked);
     }
 }
 
@@ -357,7 +371,7 @@ static void stored(struct dbr_core *core, struct dbr_operation *op,
                    const struct dbr_dht_event *event, dbr_time now)
 {
     struct dbr_request *request = op->request;
-    int err = dbr_dht_table(core->dht->link->dht)->n == 0 ? 0 : event->status;
+    int err = is_alone(core) ? 0 : event->status;
     if (err == DEBROS_ECONFLICT) {
         conflict(core, op, event->data, now);
         return;

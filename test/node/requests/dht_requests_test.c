@@ -369,6 +369,29 @@ static void providers_are_found_with_addresses(void **state)
                      DEBROS_ENOTFOUND);
 }
 
+/* One turn brings the request, and then the answer that lets a peer into the table. */
+static void the_first_peer_comes_just_after_a_provide(void **state)
+{
+    (void)state;
+    struct sim_node *nodes = f.world.nodes;
+    struct dbr_dht *dht = dht_of(&f, 0);
+    struct sim_op *op = dht_op(&f, 0, DBR_REQUEST_DHT_PROVIDE, "early");
+    dbr_dht_table_remove(&dht->table, &nodes[1].id);
+    dbr_dht_table_remove(&dht->table, &nodes[2].id);
+    op->request.deadline = f.world.now + 1000;
+    dbr_list_push_back(&nodes[0].ops, &op->link);
+    sim_act(&f.world, 0);
+    dbr_core_request(nodes[0].core, &op->request, f.world.now);
+    dbr_dht_meet(dht, &nodes[1].id);
+    dbr_dht_meet(dht, &nodes[2].id);
+    sim_drain(&f.world, 0);
+    assert_true(op->done);
+    assert_int_equal(op->request.status, 0);
+    assert_int_equal(op->request.stored, 0);
+    sim_op_free(op);
+    sim_step_until(&f.world, f.world.now + 5000);
+}
+
 static void a_client_has_its_member_provide(void **state)
 {
     (void)state;
@@ -507,6 +530,7 @@ int main(void)
         cmocka_unit_test(a_client_has_a_share_of_its_member),
         cmocka_unit_test(a_client_believes_no_forged_answer),
         cmocka_unit_test(providers_are_found_with_addresses),
+        cmocka_unit_test(the_first_peer_comes_just_after_a_provide),
         cmocka_unit_test(a_client_has_its_member_provide),
         cmocka_unit_test(the_librarys_keys_are_not_for_applications),
         cmocka_unit_test(peers_are_found),
