@@ -35,13 +35,16 @@ class Lock(ClusterCase):
         self.assertEqual(self.kv(1, "lock", "code", "--", "/no/such").returncode, 127)
 
     def test_one_has_it_and_its_number_rises(self):
-        say = "echo $DEBROS_LOCK_NUMBER; sleep 1"
-        first = self.start(1, "lock", "one", "--", "sh", "-c", say)
+        say = "echo $DEBROS_LOCK_NUMBER"
+        first = self.start(1, "lock", "one", "--", "sh", "-c", f"{say}; exec sleep 100")
         eventually(lambda: first.stdout)
         done = self.kv(2, "lock", "one", "--wait", "200ms", "--", "true")
         self.assertEqual(done.returncode, 5, done.stderr)
-        second = self.kv(3, "lock", "one", "--", "sh", "-c", say)
-        self.assertGreater(int(second.stdout), int(first.stdout[0]))
+        second = self.start(3, "lock", "one", "--", "sh", "-c", say)
+        time.sleep(0.3)  # it waits
+        self.assertEqual(second.stdout, [])
+        first.stop()
+        self.assertGreater(int(eventually(lambda: second.stdout)[0]), int(first.stdout[0]))
 
     def test_it_is_free_when_its_holder_has_died(self):
         holder = self.start(1, "lock", "dead", "--ttl", "2s", "--", "sh", "-c",
