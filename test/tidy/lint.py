@@ -9,6 +9,7 @@ that have passed, unless they, their includes, their flags or its settings have 
 scripts/setup installs the linters. `.deps/lint/bin/clang-format -i FILE` formats a file.
 """
 
+import functools
 import hashlib
 import json
 import os
@@ -17,13 +18,15 @@ import re
 import shlex
 import subprocess
 import sys
+import time
 
 import house
 
+STARTED = time.time()
 OLDER_FILES = "test/tidy/older_files.txt"
 DEPS = pathlib.Path(__file__).resolve().parents[2] / ".deps"
 LANGUAGES = {".c": "c", ".h": "c", ".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "sh"}
-JOINED = ("cli/", "gateway/", "cpp/include/", "bindings/")
+JOINED = ("cli/", "gateway/", "cpp/include/", "cpp/session/", "bindings/")
 FOREIGN = re.compile(r"_(windows|macos)(_test)?\.")  # clang-tidy lacks their headers
 # What git ignores, what others wrote, and the copies of released versions.
 SKIPPED = re.compile(
@@ -68,6 +71,7 @@ def run(root, program, *args):
     folders = [*DEPS.glob("lint/lib/*/site-packages/clang_tidy/data/bin")]
     folders += [DEPS / "lint/bin", DEPS / "check/bin", "/usr/bin"]
     env = os.environ | {"PATH": os.pathsep.join(map(str, folders))}
+    env.pop("MALLOC_PERTURB_", None)  # Meson sets it for the code under test
     try:
         return subprocess.run([program, *args], cwd=root, env=env, check=False).returncode == 0
     except FileNotFoundError:
@@ -84,7 +88,9 @@ def flags_of(path, language, commands):
         shared = os.path.commonprefix([source, path])  # noqa: RUF071 - test/cli_tests too
         return source.endswith(path), len(shared), command["command"].count(" -I")
 
-    command = max((one for one in commands if one["file"].endswith(ending)), key=nearness)
+    own = [one for one in commands if one["file"].endswith(path)]
+    near = own or [one for one in commands if one["file"].endswith(ending)]
+    command = max(near, key=nearness)
     flags = [f"-x{language}", f"-working-directory={command['directory']}"]
     words = shlex.split(command["command"])
     return flags + [word for word in words if word.startswith(("-I", "-isystem", "-D", "-std"))]
@@ -102,22 +108,22 @@ def groups_of(files):
     return [sorted(one, key=lambda path: path.endswith(".hpp")) for one in groups.values()]
 
 
-def digest_of(source: pathlib.Path, options: list[str], flags: list[str]) -> str | None:
-    """Covers all that the result of clang-tidy depends on. None if an include is missing."""
-    language, directory, *others = flags
-    folder = pathlib.Path(directory.partition("=")[2])
-    command = ["cc", "-M", language, *others, str(source)]
-    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        return None
-    names = re.findall(r"(?:\\.|[^\s\\])+", done.stdout)[1:]  # a rule of make
-    paths = [folder / name.replace("\\", "") for name in names]
+@functools.cache
+def digest_of_file(path: str) -> bytes:
+    """A file that is missing, or has changed during this run, never matches."""
+    if not os.path.exists(path) or STARTED <= os.path.getmtime(path) <= time.time():
+        return os.urandom(32)
+    return hashlib.sha256(pathlib.Path(path).read_bytes()).digest()
+
+
+def digest_of(source: pathlib.Path, build: pathlib.Path, rule: pathlib.Path) -> str:
+    """Covers the settings, and all files that clang-tidy has named in its rule for make."""
+    names = re.findall(r"(?:\\.|[^\s\\])+", rule.read_text())[1:]
+    paths = [os.path.join(build, name.replace("\\", "")) for name in names]
     settings = [parent / ".clang-tidy" for parent in source.parents]
-    paths += filter(pathlib.Path.exists, [*settings, DEPS / "lint-requirements.txt"])
-    digest = hashlib.sha256(repr((options, flags, paths)).encode())
-    for path in paths:
-        digest.update(path.read_bytes() + b"\0")
-    return digest.hexdigest()
+    paths += map(str, filter(os.path.exists, [*settings, DEPS / "lint-requirements.txt"]))
+    parts = [repr(paths).encode(), *map(digest_of_file, paths)]
+    return hashlib.sha256(b"".join(parts)).hexdigest()
 
 
 def clang_tidy(root, build, files):
@@ -135,13 +141,17 @@ def clang_tidy(root, build, files):
             flags += [f"-include{root / path}" for path in others]
         elif "DEBROS_BRIEF" in os.environ:
             options.append("--checks=-clang-analyzer-*")  # it needs as long as all the rest
-        digest = digest_of(root / first, options, flags)
-        if digest and (results / digest).exists():
+        words = [*options, str(root / first), "--", *flags]
+        result = results / hashlib.sha256(repr(words).encode()).hexdigest()
+        rule = result.with_suffix(".d")
+        if result.exists() and result.read_text() == digest_of(root / first, build, rule):
             n_kept += 1 + len(others)
-        elif not run(root, "clang-tidy", *options, root / first, "--", *flags):
+            continue
+        result.unlink(missing_ok=True)
+        if run(root, "clang-tidy", *words, f"-Wp,-MD,{rule.relative_to(build)}"):
+            result.write_text(digest_of(root / first, build, rule))
+        else:
             passed = False
-        elif digest:
-            (results / digest).touch()
     print(f"{n_kept} of them had passed before")
     return passed
 

@@ -17,6 +17,7 @@ test('records_test', find_program('records_test.py'), env: tidy_env, suite: 'tid
 foreach linter : ['clang-format', 'clang-tidy', 'ruff', 'shellcheck']
   test(linter, find_program('lint.py'), env: tidy_env, suite: 'tidy', timeout: 120,
     args: [linter, meson.project_source_root(), meson.project_build_root()],
+    priority: linter == 'clang-tidy' ? 2 : 0, # it takes longest
     depends: linter == 'clang-tidy' ? layers : [])
 endforeach
 test('lint_test', find_program('lint_test.py'), env: tidy_env, suite: 'tidy')

@@ -264,8 +264,11 @@ def check_calls(source):
         tables.append(house.BANNED_BELOW)
     elif source.folder not in house.ON_THE_SYSTEM:
         tables.append(house.SYSTEM_CALLS)
+    words = set(re.findall(r'\b(\w+)[ \t]*\(', source.code))
     for names, homes in [item for table in tables for item in table.items()]:
         if f'{source.folder}/{source.inner}' in homes:
+            continue
+        if not any(map(re.compile(names).fullmatch, words)):  # the search below is slow
             continue
         for match in re.finditer(r'(?<![\w.>])(' + names + r')[ \t]*\(', source.code):
             if not re.search(r'static\b[^;{}()=]*\b' + match.group(1) + r'\(', source.code):
