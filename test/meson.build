@@ -13,6 +13,10 @@ dep_inside = declare_dependency(link_whole: layers,
 unoptimized = ['optimization=0']
 # This linker needs less than half of the time, and the tests are many programs.
 quick_link = cc.get_supported_link_arguments('-fuse-ld=gold')
+# Python compiles each module once, also those in .deps/, which scripts/setup leaves as text.
+# With a prefix that it may not write to, each start would compile the standard library.
+python_cache = {'PYTHONPYCACHEPREFIX': meson.project_build_root() / 'python-cache',
+                'PYTHONDONTWRITEBYTECODE': ''}
 vectors_dir = meson.current_source_dir() / 'vectors'
 lsan_supp = meson.current_source_dir() / 'lib' / 'lsan.supp'
 # A libraft from its wrap is static, so its allocations fail in the simulations too.

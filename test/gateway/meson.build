@@ -2,7 +2,7 @@
 if not with_cli
   subdir_done()
 endif
-gateway_env = {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1',
+gateway_env = python_cache + {'DEBROS': debros.full_path(),
                'DEBROS_SANITIZED': (get_option('b_sanitize') != 'none').to_string()}
 foreach name : [
   'admin',

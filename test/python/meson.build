@@ -2,9 +2,7 @@
 if not is_variable('python_package')
   subdir_done()
 endif
-# Python compiles each module once, also those in .deps/, which scripts/setup leaves as text.
-python_cache = meson.project_build_root() / 'python-cache'
-python_env = environment({'PYTHONPYCACHEPREFIX': python_cache, 'PYTHONWARNINGS': 'error::RuntimeWarning'})
+python_env = environment(python_cache + {'PYTHONWARNINGS': 'error::RuntimeWarning'})
 python_env.set('PYTHONPATH', meson.project_build_root() / 'bindings/python')
 python_run = {'depends': python_package, 'env': python_env, 'suite': 'python', 'timeout': 60}
 foreach name : ['async', 'dbapi', 'django', 'gevent', 'large', 'lease', 'limits', 'migration', 'package', 'pools', 'pragma', 'programs', 'roles', 'seal', 'secrets', 'session', 'sqlalchemy', 'streams', 'tx', 'waiting']

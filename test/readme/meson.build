@@ -23,8 +23,8 @@ if with_cli and get_option('b_sanitize') == 'none'
   endforeach
   if is_variable('python_package')
     test('first_commands_test', python_module, args: files('first_commands_test.py'), suite: 'process',
-      timeout: 600, depends: [debros, libdebros, python_package],
-      env: {'DEBROS': debros.full_path(), 'PYTHONPYCACHEPREFIX': meson.project_build_root() / 'python-cache',
+      timeout: 600, priority: 1, depends: [debros, libdebros, python_package],
+      env: python_cache + {'DEBROS': debros.full_path(),
             'PYTHONPATH': meson.project_source_root() / 'test/process/harness'})
   endif
   test('recover_test', find_program('recover_test.py'), suite: ['process', 'soak'], timeout: 1200,

@@ -19,6 +19,5 @@ if is_variable('python_package') and get_option('b_sanitize') == 'none'
     depends: [debros, python_package, node_addon],
     env: {'DEBROS': debros.full_path(), 'DEBROS_NATIVE': node_addon.full_path(),
           'PYTHONPATH': meson.project_build_root() / 'bindings/python',
-          'PYTHONPYCACHEPREFIX': meson.project_build_root() / 'python-cache',
-          'MALLOC_PERTURB_': '0'}, suite: 'released', timeout: 120)
+          'MALLOC_PERTURB_': '0'} + python_cache, suite: 'released', timeout: 120)
 endif
