@@ -4,18 +4,18 @@ foreach std : ['c++17', 'c++20']
   test(name, executable(name, 'debros_test.cpp', 'fake_debros.cpp',
       include_directories: [inc_cpp, '../../libdebros/include'],
       dependencies: [dep_cmocka, dep_threads, dep_main], override_options: unoptimized + ['cpp_std=' + std]),
-    args: 'debros', suite: std == 'c++17' ? ['cpp', 'soak'] : 'cpp', timeout: 60)
+    args: 'debros', suite: ['cpp', std == 'c++17' ? 'soak' : 'once'], timeout: 60)
 endforeach
 # Coroutines, and the library itself.
 test('cpp-coroutine', executable('coroutine_test', 'coroutine_test.cpp',
     dependencies: [dep_debros_cpp, dep_test, dep_threads, dep_main], override_options: unoptimized + ['cpp_std=c++20']),
-  args: 'coroutine', suite: 'cpp', timeout: 60)
+  args: 'coroutine', suite: ['cpp', 'once'], timeout: 60)
 test('cpp-tx', executable('tx_test', 'tx_test.cpp',
     dependencies: [dep_debros_cpp, dep_test, dep_threads, dep_main], override_options: unoptimized),
-  args: 'tx', suite: 'cpp', timeout: 60)
+  args: 'tx', suite: ['cpp', 'once'], timeout: 60)
 test('cpp-embedded', executable('embedded_test', 'embedded_test.cpp',
     dependencies: [dep_debros_cpp, dep_test, dep_threads, dep_main], override_options: unoptimized),
-  args: 'embedded', suite: 'cpp', timeout: 60)
+  args: 'embedded', suite: ['cpp', 'once'], timeout: 60)
 
 # The example, run as a reader would run it.
 test('hello', find_program('hello_test.sh'), args: hello, suite: ['cpp', 'large'], timeout: 60)

@@ -102,7 +102,7 @@ endforeach
 replay = executable('fuzz_replay', fuzz_sources, 'replay.c', '../lib/sim_disk.c', quic_link,
   c_args: '-DDBR_FUZZ_REPLAY', link_args: quick_link, override_options: unoptimized, kwargs: fuzz_parts)
 foreach name : fuzz_targets
-  test('fuzz-' + name, replay, args: [name, corpus], suite: 'fuzz', timeout: 60)
+  test('fuzz-' + name, replay, args: [name, corpus], suite: ['fuzz', 'once'], timeout: 60)
 endforeach
 # The program's: C++ beside the library.
 if with_cli

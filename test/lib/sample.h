@@ -38,4 +38,11 @@ static inline unsigned long long test_first_seed(void)
 #define TEST_SOAK(...)                                                                   \
     (test_is_brief() ? (struct CMUnitTest){0} : (struct CMUnitTest)__VA_ARGS__)
 
+/* The same under the thread sanitizer only, which is slow for each byte. */
+#ifdef __SANITIZE_THREAD__
+#define TEST_THREAD_SOAK(...) TEST_SOAK(__VA_ARGS__)
+#else
+#define TEST_THREAD_SOAK(...) __VA_ARGS__
+#endif
+
 #endif

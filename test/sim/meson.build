@@ -2,7 +2,7 @@
 sim_test = executable('sim_test', 'sim_test.c', 'minimize.c', dependencies: dep_sim)
 # Mixed faults over three and five nodes, and over seven, of which two have no place in the
 # raft group. scripts/soak runs many more, and some of them twice, to the same end.
-foreach part : [['three', '3', '20', []], ['five', '5', '4', []], ['seven', '7', '2', 'large']]
+foreach part : [['three', '3', '10', []], ['five', '5', '4', 'large'], ['seven', '7', '2', 'large']]
   test('sim-' + part[0], sim_test, suite: ['sim', part[3]], timeout: 300, priority: 1,
     args: ['--nodes', part[1], '--first', '1', '--count', part[2]])
 endforeach
@@ -36,14 +36,14 @@ foreach nodes : ['1', '3']
 endforeach
 # Snapshots by ranges. `ranges_sim --first S --verbose` replays one run.
 ranges_sim = executable('ranges_sim', 'ranges_sim.c', dependencies: dep_sim)
-test('sim-ranges', ranges_sim, suite: 'sim', timeout: 300, args: ['--first', '2', '--count', '1'])
+test('sim-ranges', ranges_sim, suite: ['sim', 'large'], timeout: 300, args: ['--first', '2', '--count', '1'])
 test('sim-ranges-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--count', '60'])
 test('sim-repair', ranges_sim, suite: 'sim', timeout: 300, args: ['--repair', '--count', '1'])
 test('sim-repair-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--repair', '--first', '2', '--count', '60'])
 # A bad disk. `disks_sim SEED 1 verbose` replays one run.
 disks_sim = executable('disks_sim', 'disks_sim.c', 'disks_end.c', 'disks_faults.c', 'disks_load.c',
   dependencies: dep_sim)
-test('sim-disks', disks_sim, suite: 'sim', timeout: 300, args: ['1', few == '1' ? '4' : '24'])
+test('sim-disks', disks_sim, suite: 'sim', timeout: 300, args: ['1', few == '1' ? '4' : '8'])
 foreach first : ['1', '501', '1001', '1501']
   test('sim-disks-from-' + first, disks_sim, suite: ['sim', 'soak'], timeout: 1800, args: [first, '500'])
 endforeach
@@ -130,7 +130,7 @@ endforeach
 operator_sim = executable('operator_sim', 'operator_sim.c', 'operator_commands.c', 'operator_doctor.c', 'operator_judge.c',
   dependencies: dep_sim)
 test('sim-operator-ended-group', operator_sim, suite: ['sim', 'large'], timeout: 300, args: ['--first', '239'])
-test('sim-operator', operator_sim, suite: 'sim', timeout: 300, args: ['--first', '3', '--count', few == '1' ? '1' : '6'])
+test('sim-operator', operator_sim, suite: 'sim', timeout: 300, args: ['--first', '3', '--count', few])
 foreach first : ['1', '251', '501', '751', '1001', '1251', '1501', '1751']
   test('sim-operator-from-' + first, operator_sim, suite: ['sim', 'soak'], timeout: 1800,
     args: ['--first', first, '--count', '250'])

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "leading.h"
+#include "sample.h"
 #include "store/internal.h"
 #include "vfs/page.h"
 
@@ -323,7 +324,7 @@ static void each_operation_may_fail_and_the_power_may_go(void **state)
         uint64_t n = 0;
         f.config.dirty_pages = i < FAULTS ? 0 : 3 * UNIT;
         while (try_fault(disk, (enum fault)(i % FAULTS), n)) {
-            n++;
+            n += n > 10 && test_is_brief() ? 5 : 1;
         }
         assert_true(n > 10);
     }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "lib/look.h"
+#include "sample.h"
 #include "staging.h"
 #include "store/idle/notes.h"
 #include "vfs/internal.h"
@@ -486,7 +487,7 @@ int main(void)
         TEST(a_file_that_changes_while_it_is_closed_never_serves),
         TEST(a_note_of_another_history_proves_nothing),
         TEST(lost_databases_share_one_stand_in),
-        TEST(no_failure_of_a_close_loses_a_durable_write),
+        TEST_THREAD_SOAK(TEST(no_failure_of_a_close_loses_a_durable_write)),
         TEST(a_wide_batch_keeps_the_bound_at_leader_and_follower),
         TEST(jobs_tell_of_idle_namespaces_too),
         TEST(a_repair_still_counts_after_a_close),

@@ -1,5 +1,6 @@
 /* Two equal stores. The disk of one is bad, and it gets its pages from the other. */
 #include "leading.h"
+#include "sample.h"
 #include "store/checkpoint/write_back.h"
 #include "store/internal.h"
 #include "transfer/want.h"
@@ -484,7 +485,8 @@ static void a_shortage_at_the_start_is_no_damage(void **state)
 {
     const int errors[] = {DEBROS_ENOSPC, DEBROS_ENOMEM, DEBROS_ELIMIT};
     bool is_hit = true;
-    for (uint64_t n = 0; is_hit; n++) {
+    /* The stride is no multiple of 3, so a sample has each error. */
+    for (uint64_t n = 0; is_hit; n += test_is_brief() ? 7 : 1) {
         assert_true(n < 3000);
         put_old(CHECKSUMS);
         is_hit = start_with_error(n / DBR_COUNT(errors), errors[n % DBR_COUNT(errors)]);

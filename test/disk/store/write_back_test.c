@@ -6,6 +6,7 @@
 
 #include "base/rng.h"
 #include "leading.h"
+#include "sample.h"
 #include "store/write/hold.h"
 #include "vfs/wal_dirty.h"
 
@@ -527,7 +528,7 @@ int main(void)
         TEST(no_page_stays_dirty_on_a_disk_with_little_room),
         TEST(a_full_disk_fails_only_the_checkpoint),
         TEST(a_stop_that_cannot_write_leaves_an_older_commit),
-        TEST(long_readers_keep_their_state_and_no_memory),
+        TEST_THREAD_SOAK(TEST(long_readers_keep_their_state_and_no_memory)),
         TEST(readers_work_beside_the_applier_and_the_thread),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

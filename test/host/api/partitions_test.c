@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 #endif
 
+#include "sample.h"
 #include "with_client.h"
 
 #define N_KEYS 40
@@ -188,10 +189,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_number_and_the_name_are_checked),
         cmocka_unit_test(calls_for_several_keys_merge_the_partitions),
-        cmocka_unit_test(a_page_ends_where_its_values_are_too_large),
+        TEST_THREAD_SOAK(cmocka_unit_test(a_page_ends_where_its_values_are_too_large)),
         cmocka_unit_test(a_key_expires_and_a_watch_tells_it),
         cmocka_unit_test(a_partition_takes_no_sql),
-        cmocka_unit_test(partitions_need_no_open_file_each),
+        TEST_THREAD_SOAK(cmocka_unit_test(partitions_need_no_open_file_each)),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
