@@ -4,6 +4,7 @@
 
 #include "shop.h"
 
+#include "command/archive.h"
 #include "group/internal.h"
 #include "runtime/replicas/folders.h"
 #include "sample.h"
@@ -108,6 +109,23 @@ static void an_empty_successor_begins_at_the_level_of_group_0(void **state)
         assert_true(sim_step(w, end));
     }
     assert_int_equal(groups_at(&f, BARE, 2)->feature_level.used, DBR_FEATURE_KNOWN);
+}
+
+static void the_archiver_waits_until_a_successor_has_the_roles(void **state)
+{
+    (void)state;
+    const struct dbr_archive_request request = {
+        .step = DBR_ARCHIVE_LOG, .group = 2, .archiver = 1};
+    uint8_t bytes[DBR_ARCHIVE_REQUEST_MAX];
+    give_up_the_group();
+    dbr_time end = w->now + 30000;
+    while (groups_at(&f, BARE, 2) == NULL) {
+        assert_true(sim_step(w, end));
+    }
+    struct sim_op *op = tenant_op(&f, f.client, DBR_REQUEST_QUERY, "_system");
+    op->params[0] = dbr_sql_blob(bytes, dbr_archive_request_encode(bytes, &request));
+    op->statements[0] = (debros_statement){DBR_COMMAND(DBR_CMD_ARCHIVE), op->params, 1};
+    assert_int_equal(tenant_run(&f, op), 0);
 }
 
 /* The group has a majority only while group 0 has none. */
@@ -376,6 +394,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         NINE_TEST(a_group_that_returns_while_group_0_is_down_stays),
         NINE_TEST(an_empty_successor_begins_at_the_level_of_group_0),
+        NINE_TEST(the_archiver_waits_until_a_successor_has_the_roles),
         TEST_SOAK(NINE_TEST(a_group_that_returns_while_the_member_is_cut_off_stays)),
         TEST_SOAK(NINE_TEST(a_request_ends_also_without_group_0)),
         TEST_SOAK(NINE_TEST(a_replica_that_opens_slowly_is_awaited)),

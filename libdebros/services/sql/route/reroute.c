@@ -2,6 +2,7 @@
 
 #include "sql/internal.h"
 #include "sql/replica.h"
+#include "sql/route/archiver.h"
 #include "sql/route/moving.h"
 #include "sql/route/state.h"
 
@@ -165,11 +166,14 @@ static bool is_listed(const struct dbr_sql *sql, const struct dbr_pending *p)
     return ns != NULL && ns->created != 0;
 }
 
-/* The group may have a successor, or it is one whose copy may lack a revocation. */
+/* The group may have a successor, or it is one whose copy may lack a revocation. Of the
+ * requests for _system, only those of the archiver depend on the roles. */
 static bool is_in_doubt(struct dbr_sql *sql, const struct dbr_pending *p)
 {
     const struct dbr_access *access = sql->config.access;
-    if (p->transaction.ns[0] == '_') {
+    const struct dbr_sql_transaction *t = &p->transaction;
+    if (t->ns[0] == '_' &&
+        !(p->is_query && dbr_archiver_is_request(t->ns, t->statements))) {
         return false;
     }
     if (access->is_open && access->copied == 0) {
