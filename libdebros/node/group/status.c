@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "cluster/server_id.h"
+#include "consensus/lag.h"
 #include "consensus/slow_disk.h"
 #include "consensus/faults.h"
 #include "group/internal.h"
@@ -106,7 +107,8 @@ struct dbr_server_status dbr_group_server_status(const struct dbr_group *group,
     return (struct dbr_server_status){
         .match_index = dbr_consensus_match_index(group->consensus, server),
         .has_damage = faults != 0 && faults != DBR_FAULTS_UNKNOWN,
-        .lags = dbr_consensus_lags(group->consensus, server)};
+        .lags = dbr_consensus_lags(group->consensus, server) ||
+                dbr_lag_lacks_room(group->consensus, server)};
 }
 
 uint32_t dbr_group_lagging_voters(const struct dbr_group *group)

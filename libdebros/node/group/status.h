@@ -37,7 +37,7 @@ struct dbr_replica_status {
 /* What a leader knows of another server. */
 struct dbr_server_status {
     uint64_t match_index;
-    bool lags;
+    bool lags;       /* or its disk is full */
     bool has_damage; /* a follower knows this of its leader too */
 };
 

@@ -97,13 +97,14 @@ void dbr_health_check_followers(struct dbr_checks *v)
     dbr_checks_add(v, "followers", "members", behind.n > 0 ? behind.n : voters, 0);
     if (behind.n > 0) {
         dbr_checks_judge(v, DEBROS_DEGRADED,
-                         "members are far behind this leader: %s; " WAIT_FOR_IT,
+                         "members are far behind this leader, or their disks are full: "
+                         "%s; " WAIT_FOR_IT,
                          dbr_short_ids_text(&behind));
     } else if (voters > 0) {
         dbr_checks_judge(v, DEBROS_DEGRADED,
                          "%" PRIu32
-                         " of the voters are far behind the leader, whose health names "
-                         "them: " WAIT_FOR_IT,
+                         " of the voters are far behind, or their disks are full; the "
+                         "health of the leader names them: " WAIT_FOR_IT,
                          voters);
     }
 }

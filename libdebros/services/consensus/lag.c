@@ -24,6 +24,12 @@ bool dbr_consensus_lags(const struct dbr_consensus *c, uint64_t id)
            dbr_step_match_index(c, id) < c->lag.due;
 }
 
+bool dbr_lag_lacks_room(const struct dbr_consensus *c, uint64_t id)
+{
+    struct dbr_disk_room room = dbr_consensus_room_of(c, id);
+    return dbr_consensus_leads(c) && dbr_disk_room_is_filled(&room);
+}
+
 uint32_t dbr_consensus_lagging_voters(const struct dbr_consensus *c)
 {
     const struct dbr_configuration *members = dbr_history_newest(&c->members);
@@ -33,7 +39,8 @@ uint32_t dbr_consensus_lagging_voters(const struct dbr_consensus *c)
     }
     for (size_t i = 0; i < members->n; i++) {
         const struct dbr_server *server = &members->servers[i];
-        n += server->role == DBR_SERVER_VOTER && dbr_consensus_lags(c, server->id);
+        n += server->role == DBR_SERVER_VOTER &&
+             (dbr_consensus_lags(c, server->id) || dbr_lag_lacks_room(c, server->id));
     }
     return n;
 }

@@ -4,6 +4,7 @@
 #ifndef DBR_CONSENSUS_LAG_H
 #define DBR_CONSENSUS_LAG_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/clock.h"
@@ -22,5 +23,8 @@ struct dbr_lag {
 
 void dbr_lag_tick(struct dbr_consensus *c);
 void dbr_lag_heard(struct dbr_consensus *c, const struct dbr_message_append *append);
+/* When this server leads: the disk of `id` is full. It counts as one that lags, although
+ * its log takes entries until the room in its open file ends. */
+bool dbr_lag_lacks_room(const struct dbr_consensus *c, uint64_t id);
 
 #endif

@@ -200,6 +200,49 @@ static void a_voter_that_is_behind_in_a_group_does_not_count(void **state)
     assert_int_equal(count_obstacles(leader, leader), 1);
 }
 
+static int count_healthy(void)
+{
+    int n = 0;
+    for (int node = 0; node < 3; node++) {
+        struct sim_op *op = fixture_ask(&f, node, DBR_REQUEST_HEALTH, "", 1000);
+        n += op->request.health->state == DEBROS_HEALTHY;
+        sim_op_free(op);
+    }
+    return n;
+}
+
+static void leave_room(int node, uint64_t bytes)
+{
+    sim_disk_set_size(w->nodes[node].disk, sim_disk_used(w->nodes[node].disk) + bytes);
+    groups_pass(&f, 5000);
+}
+
+/* Its log has all entries, until the room in its open file ends. */
+static void a_voter_with_a_full_disk_does_not_count(void **state)
+{
+    shop_up(state);
+    leave_room(2, 0);
+    assert_int_equal(count_obstacles(1, 1), 2);
+    assert_int_equal(count_obstacles(2, 2), 0);
+    assert_int_equal(count_healthy(), 0);
+    leave_room(2, 1000000000);
+    assert_int_equal(count_obstacles(1, 1), 0);
+    assert_int_equal(count_healthy(), 3);
+}
+
+static void a_removal_does_not_rely_on_a_full_disk(void **state)
+{
+    (void)state;
+    fixture_up(&f, 3);
+    leave_room(2, 4096);
+    assert_int_equal(ask(0, DBR_REQUEST_REMOVE, 1), 0);
+    groups_pass(&f, 3000);
+    assert_true(votes(1));
+    assert_int_equal(count_obstacles(1, 1), 1);
+    leave_room(2, 1000000000);
+    assert_false(votes(1));
+}
+
 static int end_group(uint64_t group, bool forgets)
 {
     struct sim_op *op = tenant_op(&f, f.client, DBR_REQUEST_GROUP_END, "");
@@ -333,6 +376,8 @@ int main(void)
         CASE(a_removed_member_refuses_requests_at_once),
         CASE(a_cancel_keeps_the_replica_of_a_group),
         CASE(a_voter_that_is_behind_in_a_group_does_not_count),
+        CASE(a_voter_with_a_full_disk_does_not_count),
+        CASE(a_removal_does_not_rely_on_a_full_disk),
         CASE(only_a_group_without_namespaces_ends),
         CASE(idle_groups_end_when_the_cluster_shrinks),
         CASE(a_removed_voter_is_not_asked_to_lead),

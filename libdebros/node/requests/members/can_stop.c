@@ -76,7 +76,7 @@ static void count(struct tally *tally, const struct inquiry *q,
         bool leaves = replica->leaves || dbr_members_find(&q->core->membership->members,
                                                           &replica->peer) == NULL;
         const char *weakness = !replica->answers    ? "does not answer"
-                               : replica->is_behind ? "is behind, or damaged"
+                               : replica->is_behind ? "is behind, damaged or out of space"
                                : leaves             ? "leaves the group"
                                                     : NULL;
         tally->voters++;

@@ -30,7 +30,7 @@ const char *dbr_removal_successor_text(char *out, size_t size,
                                   (replica.snapshot.out_total / 100 + 1)));
     } else {
         (void)snprintf(out, size,
-                       "the other members must confirm that they have the data");
+                       "the other members must confirm that they have the data and room");
     }
     return out;
 }
