@@ -239,9 +239,24 @@ void a_text_is_not_cut_at_a_nul(void ** /*state*/)
     assert_true(is_refused(node.ns(ns).kv().put("a", "")));
     assert_true(is_refused(node.set_namespace(ns, "read_only", 1)));
     assert_true(is_refused(node.pubsub().publish("a\0b"s, "")));
-    assert_true(is_refused(node.streams().append("s", "", "", "a\0b"s)));
+    assert_true(is_refused(node.streams().append("s", "", "", "a\0"s)));
+    assert_true(node.ns("default\0"s).sql().query("SELECT 1\0\0"s).wait().has_value());
     assert_true(throws<debros::Error>([&] { node.backup({folder + "/b", ns}); }, "NUL"));
     assert_true(node.sql().query("SELECT a FROM t").get()[0][0] == "a\0b"s);
+}
+
+void a_time_that_has_passed_ends_the_call(void ** /*state*/)
+{
+    using namespace std::chrono_literals;
+    Node node = start(new_cluster("late"));
+    auto endless = node.sql().query("WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL "
+                                    "SELECT 1 FROM c) SELECT count(*) FROM c");
+    std::chrono::milliseconds left = 10s;
+    auto result =
+        std::move(endless).timeout(-5ms).wait([&] { return std::exchange(left, 0ms); });
+    // The code depends on the step at which the time ends. Only `left` cancels.
+    assert_int_not_equal(result.error().err(), DEBROS_ECANCELED);
+    assert_int_equal(debros::detail::to_timeout(-1ms), UINT32_MAX);
 }
 
 void an_end_that_was_not_started_still_happens(void ** /*state*/)
@@ -350,6 +365,7 @@ int main()
         cmocka_unit_test(a_temporary_file_takes_a_backup_and_goes),
         cmocka_unit_test(an_assigned_node_ends_before_its_log),
         cmocka_unit_test(a_text_is_not_cut_at_a_nul),
+        cmocka_unit_test(a_time_that_has_passed_ends_the_call),
         cmocka_unit_test(an_end_that_was_not_started_still_happens),
         cmocka_unit_test(a_full_node_takes_the_end_of_a_transaction),
         cmocka_unit_test(a_lock_has_nothing_to_do_with_callbacks),

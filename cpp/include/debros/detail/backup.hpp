@@ -61,7 +61,7 @@ inline BackupResult run_backup(int (*call)(debros_node *, debros_backup *,
     request.ns = c_text(backup.ns);
     request.path = c_text(backup.path);
     request.replace = backup.replace;
-    request.timeout = detail::to_msec(backup.timeout);
+    request.timeout = detail::to_timeout(backup.timeout);
     request.progress = backup_progress;
     BackupRun run{backup};
     request.data = &run;

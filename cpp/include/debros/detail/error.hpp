@@ -89,10 +89,10 @@ inline constexpr const char *nul_refusal =
     "parameter";
 
 // For each text that goes to the library. C would see only the part before a NUL: another
-// name, or a DELETE without its WHERE.
+// name, or a DELETE without its WHERE. NULs at the end, as of a buffer, hide nothing.
 inline const char *c_text(const std::string &text)
 {
-    if (text.find('\0') != std::string::npos) {
+    if (text.find_first_not_of('\0', text.find('\0')) != std::string::npos) {
         throw Error(DEBROS_EINVAL, nul_refusal);
     }
     return text.c_str();

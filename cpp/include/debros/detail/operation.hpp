@@ -366,7 +366,7 @@ template <typename T> class [[nodiscard]] Operation
 
     Operation &&timeout(std::chrono::milliseconds ms) &&
     {
-        call_->base().timeout = detail::to_msec(ms);
+        call_->base().timeout = detail::to_timeout(ms);
         return std::move(*this);
     }
 

@@ -30,6 +30,9 @@ inline const char *const *to_c(const std::vector<std::string> &texts,
 
 inline debros_stream_post to_c(const StreamPost &post)
 {
+    if (post.id.find('\0') != std::string::npos) { // or two ids would become one
+        throw Error(DEBROS_EINVAL, nul_refusal);
+    }
     const auto *data = reinterpret_cast<const std::uint8_t *>(post.payload.data());
     return {{data, post.payload.size()}, c_text(post.topic), c_text(post.id), {}};
 }

@@ -16,4 +16,10 @@ inline debros_msec to_msec(std::chrono::milliseconds time)
                : static_cast<debros_msec>(time.count());
 }
 
+// -1 ms is the longest wait, as for next() and Lock. Another negative time has passed.
+inline debros_msec to_timeout(std::chrono::milliseconds time)
+{
+    return time.count() < -1 ? 1 : to_msec(time);
+}
+
 } // namespace debros::detail
