@@ -328,6 +328,10 @@ static void a_key_has_a_share_of_the_pending_requests(void **state)
         .sql = "WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT 1 FROM c) "
                "SELECT count(*) FROM c"};
     struct endless reads[MAX_PENDING];
+    debros_tx tx = 0;
+    debros_sql step = {0};
+    assert_int_equal(
+        done(writer, debros_tx_begin(writer, &tx, 0, &step, NULL), &step.base), 0);
     int n = 0;
     int err = 0;
     for (; err == 0; n += err == 0) {
@@ -340,6 +344,8 @@ static void a_key_has_a_share_of_the_pending_requests(void **state)
     assert_int_equal(err, DEBROS_EBUSY);
     assert_int_equal(debros_reason(&reads[n].req.base), DEBROS_REASON_QUOTA);
     assert_int_equal(n, 7);
+    assert_int_equal(
+        done(writer, debros_tx_rollback(writer, tx, &step, NULL), &step.base), 0);
     assert_true(debros_wait_for(admin, &reads[0].req.base, 0));
     assert_int_equal(debros_wait(admin, &reads[0].req.base), DEBROS_EACCES);
     debros_cancel(admin, &reads[0].req.base);

@@ -50,7 +50,8 @@ static int check_state(const debros_node *node, struct dbr_call *call, const cha
 }
 
 /* The caller holds the lock. A key gets a slot as a namespace does (access/pools.h), and
- * all handles together leave a part of the slots to the member. */
+ * all handles together leave a part of the slots to the member. A rollback needs no
+ * slot: it only frees what the key holds. A commit can take long, so it needs one. */
 static int take_share(debros_node *node, const struct dbr_handle *handle,
                       struct dbr_call *call, const char **why)
 {
@@ -87,7 +88,7 @@ static int submit(debros_node *node, const struct dbr_handle *handle,
     bool is_free = dbr_completion_release(req);
     dbr_assert(is_free); /* the request was submitted twice */
     int err = check_state(node, call, &why);
-    if (err == 0 && handle != NULL) {
+    if (err == 0 && handle != NULL && call->request.type != DBR_REQUEST_TX_ROLLBACK) {
         err = take_share(node, handle, call, &why);
     }
     if (err != 0) {
