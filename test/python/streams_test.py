@@ -7,6 +7,7 @@ import json
 import math
 import sqlite3
 import tempfile
+import time
 import unittest
 from collections.abc import Iterable
 
@@ -28,6 +29,15 @@ def reset() -> None:
     node.execute("CREATE TABLE invoice(n INTEGER PRIMARY KEY)")
     node.streams.create("orders")
     node.streams.create_consumer("orders", "billing", ack_wait=600)
+
+
+def block_until_pending() -> None:
+    """The event loop stands still, so the answer of the take cannot arrive."""
+    for _ in range(3000):
+        if package_test.node.streams.show("orders").consumers[0].pending:
+            return
+        time.sleep(0.01)
+    raise AssertionError("no message was taken")
 
 
 class Blocking(unittest.TestCase):
@@ -199,6 +209,36 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
                 worker.cancel()
         self.assertCountEqual(got, range(10))
         self.assertEqual((await self.db.streams.show("orders")).consumers[0][1:3], (0, 0))
+
+    async def test_a_canceled_step_of_a_consumer_loses_no_message(self) -> None:
+        await self.db.streams.append_many("orders", ["a", "b"])
+        consumer = self.db.streams.consume("orders", "billing")
+        for payload in (b"a", b"b"):
+            step = asyncio.ensure_future(anext(consumer))
+            await asyncio.sleep(0)
+            block_until_pending()
+            step.cancel()
+            await asyncio.wait([step])
+            message = await asyncio.wait_for(anext(consumer), 10)
+            self.assertEqual((message.payload, message.attempt), (payload, 1))
+            await self.db.streams.ack(message)
+
+    async def test_a_canceled_worker_stops_taking(self) -> None:
+        streams = self.db.streams
+
+        async def work(consumer: debros.AsyncConsumer | None) -> None:
+            async for _ in consumer or streams.consume("orders", "billing"):
+                pass
+
+        for kept, pause in (None, 0), (streams.consume("orders", "billing"), 1.1):
+            worker = asyncio.create_task(work(kept))
+            await streams.list()
+            worker.cancel()
+            await asyncio.wait([worker])
+            await asyncio.sleep(pause)
+            await streams.append("orders", "a")
+            await asyncio.sleep(0.1)
+            self.assertEqual(len((await streams.take("orders", "billing")).messages), 1)
 
     async def test_takes_that_wait_leave_room_for_other_calls(self) -> None:
         async with debros.connect(package_test.folder, max_pending=8) as db:

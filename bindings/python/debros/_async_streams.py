@@ -6,7 +6,6 @@ from __future__ import annotations
 import builtins
 import collections
 import logging
-import math
 from collections.abc import Awaitable, Callable, Iterable
 from typing import Self
 
@@ -15,6 +14,7 @@ from ._async_feeds import AsyncFeed
 from ._async_kv import Data, Scope
 from ._errors import GapError, InvalidError, ResyncError
 from ._reply import Reply
+from ._taker import AsyncTaker
 from ._values import Appended, StreamInfo, StreamMessage, StreamPost, Taken
 from ._wait import deadline_after
 
@@ -80,7 +80,7 @@ class AsyncStreams:
         It takes `count` at a time. Their `ack_wait` runs from then on.
         """
         return AsyncConsumer(
-            lambda: self.take(stream, consumer, count=count, wait=math.inf),
+            lambda wait: self.take(stream, consumer, count=count, wait=wait),
             f"the consumer '{consumer}' of the stream '{stream}'",
         )
 
@@ -198,8 +198,8 @@ class AsyncStreamReader(AsyncFeed):
 class AsyncConsumer:
     """The messages of one worker. After an exception, the next loop continues."""
 
-    def __init__(self, take: Callable[[], Awaitable[Taken]], name: str) -> None:
-        self._take = take
+    def __init__(self, take: Callable[[float], Awaitable[Taken]], name: str) -> None:
+        self._taker = AsyncTaker(take)
         self._name = name
         self._messages: collections.deque[StreamMessage] = collections.deque()
         self.lost = 0
@@ -209,11 +209,22 @@ class AsyncConsumer:
         return self
 
     async def __anext__(self) -> StreamMessage:
-        while not self._messages:
-            taken = await self._take()
-            self._messages.extend(taken.messages)
-            self.lost += taken.gap
-            if taken.gap:
-                text = "%s has lost %d messages: raise max_messages, or add workers"
-                logging.getLogger("debros").warning(text, self._name, taken.gap)
-        return self._messages.popleft()
+        try:
+            while not self._messages:
+                taken = await self._taker.next()
+                self._keep(taken)
+            return self._messages.popleft()
+        finally:
+            del self  # the traceback of a canceled worker must not keep its take
+
+    def __del__(self) -> None:
+        self._taker.close()
+
+    def _keep(self, taken: Taken | None) -> None:
+        if taken is None:
+            return
+        self._messages.extend(taken.messages)
+        self.lost += taken.gap
+        if taken.gap:
+            text = "%s has lost %d messages: raise max_messages, or add workers"
+            logging.getLogger("debros").warning(text, self._name, taken.gap)
