@@ -16,6 +16,13 @@ static bool has(const struct dbr_sql_transaction *t, bool (*is)(enum dbr_command
     return false;
 }
 
+/* Programs up to 0.10.0 send puts. */
+static bool restores_key(enum dbr_command_type type)
+{
+    return type == DBR_CMD_KV_CREATE || type == DBR_CMD_KV_CREATE_TTL ||
+           type == DBR_CMD_KV_PUT || type == DBR_CMD_KV_PUT_TTL;
+}
+
 /* A restore puts keys of many prefixes at once. Unlike a commit, it expects nothing. */
 static bool fills(const struct dbr_sql_transaction *t, uint32_t count)
 {
@@ -26,8 +33,7 @@ static bool fills(const struct dbr_sql_transaction *t, uint32_t count)
     }
     for (size_t i = 0; i < t->n_statements; i++) {
         const debros_statement *s = &t->statements[i];
-        if ((!dbr_command_is(s, DBR_CMD_KV_PUT) &&
-             !dbr_command_is(s, DBR_CMD_KV_PUT_TTL)) ||
+        if (!restores_key(dbr_command_type(s->sql)) ||
             dbr_partition_of(s->params->as.bytes, count) != number) {
             return false;
         }

@@ -51,8 +51,8 @@ static size_t pairs; /* of keys and values */
 
 static void run_statement(sqlite3 *db, const debros_statement *statement)
 {
-    bool expires = strcmp(statement->sql, DBR_COMMAND(DBR_CMD_KV_PUT_TTL)) == 0;
-    if (expires || strcmp(statement->sql, DBR_COMMAND(DBR_CMD_KV_PUT)) == 0) {
+    bool expires = strcmp(statement->sql, DBR_COMMAND(DBR_CMD_KV_CREATE_TTL)) == 0;
+    if (expires || strcmp(statement->sql, DBR_COMMAND(DBR_CMD_KV_CREATE)) == 0) {
         assert_int_equal(statement->n_params, 2 + expires);
         assert_true(!expires || statement->params[2].as.integer == 300);
         assert_int_equal(statement->params[0].type, DEBROS_BLOB);
@@ -210,7 +210,8 @@ static void keys_and_values_are_no_table(void **state)
     size_t n = 0;
     make(
         "CREATE TABLE _debros_kv(key BLOB PRIMARY KEY, value BLOB, version BLOB) WITHOUT "
-        "ROWID; INSERT INTO _debros_kv VALUES(x'6b', x'76', x'00'), (x'6c', x'', x'00')");
+        "ROWID; INSERT INTO _debros_kv VALUES(x'6b', x'76', x'00'), ('l', x'', x'00'), "
+        "('k', 'hidden by the blob', x'00')");
     pairs = 0;
     sqlite3_close(load(&n));
     assert_int_equal(pairs, 2);

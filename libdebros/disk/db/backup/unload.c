@@ -501,10 +501,14 @@ static int next_puts(struct dbr_unload *u, struct dbr_unload_batch *batch,
     return rc;
 }
 
-/* Members before 0.8 have also stored texts and numbers, if a caller sent them. */
+/* Members before 0.8 have also stored texts and numbers, if a caller sent them. Beside a
+ * blob with the same bytes, such a key does not count. */
 #define PAIR "SELECT CAST(key AS BLOB), CAST(value AS BLOB)"
+#define KEYS                                                                             \
+    " FROM main._debros_kv a WHERE (typeof(key) = 'blob' OR NOT EXISTS (SELECT 1 FROM "  \
+    "main._debros_kv WHERE key = CAST(a.key AS BLOB)))"
 
-/* Keys that expire have the time that was left. */
+/* They replace no key. Keys that expire have the time that was left. */
 static int next_pairs(struct dbr_unload *u, struct dbr_unload_batch *batch)
 {
     bool expires = has(u, "_debros_kv", "deadline");
@@ -514,14 +518,11 @@ static int next_pairs(struct dbr_unload *u, struct dbr_unload_batch *batch)
     if (u->part == EXPIRING) {
         return next_puts(u, batch,
                          PAIR ", max(1, deadline - (SELECT max(ms) FROM "
-                              "main._debros_kv_clock)) FROM main._debros_kv WHERE "
-                              "deadline IS NOT NULL",
-                         DBR_COMMAND(DBR_CMD_KV_PUT_TTL));
+                              "main._debros_kv_clock))" KEYS " AND deadline IS NOT NULL",
+                         DBR_COMMAND(DBR_CMD_KV_CREATE_TTL));
     }
-    return next_puts(u, batch,
-                     expires ? PAIR " FROM main._debros_kv WHERE deadline IS NULL"
-                             : PAIR " FROM main._debros_kv",
-                     DBR_COMMAND(DBR_CMD_KV_PUT));
+    return next_puts(u, batch, expires ? PAIR KEYS " AND deadline IS NULL" : PAIR KEYS,
+                     DBR_COMMAND(DBR_CMD_KV_CREATE));
 }
 
 /* SQLITE_DONE: the part is over. */

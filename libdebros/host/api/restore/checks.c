@@ -21,12 +21,18 @@ static int look_for_any_key(const struct dbr_talk *t, bool *has_one)
     return dbr_talk_explain(t, &req.base, err);
 }
 
-static int refuse_key(const struct dbr_talk *t, debros_bytes key)
+/* `shown` is filled with zeros. */
+static void show_key(char shown[SHOWN_KEY + 1], debros_bytes key)
 {
-    char shown[SHOWN_KEY + 1] = "";
     for (size_t i = 0; i < key.len && i < SHOWN_KEY; i++) {
         shown[i] = (char)(key.data[i] >= ' ' && key.data[i] <= '~' ? key.data[i] : '?');
     }
+}
+
+static int refuse_key(const struct dbr_talk *t, debros_bytes key)
+{
+    char shown[SHOWN_KEY + 1] = "";
+    show_key(shown, key);
     return dbr_detail_set(t->detail, DEBROS_EEXISTS,
                           "the namespace %s is not empty, and the file would overwrite "
                           "its key %s: delete the key, or use another namespace",
@@ -71,6 +77,24 @@ int dbr_restore_check_keys(const struct dbr_talk *t, struct dbr_unload *from)
         err = err == 0 ? dbr_talk_report(t, 0, t->progress->total) : err;
     }
     return err;
+}
+
+int dbr_restore_check_created(const struct dbr_talk *t, const debros_sql *req)
+{
+    for (size_t i = 0; i < req->n_results && i < req->n_statements; i++) {
+        const debros_statement *s = &req->statements[i];
+        if (req->results[i].rows_affected == 0 &&
+            dbr_command_is_kv(dbr_command_type(s->sql))) {
+            char shown[SHOWN_KEY + 1] = "";
+            show_key(shown, s->params->as.bytes);
+            return dbr_detail_set(t->detail, DEBROS_EEXISTS,
+                                  "the key %s of %s was written during the restore, and "
+                                  "keeps that value: stop all writers, erase the "
+                                  "namespace, and restore again",
+                                  shown, t->ns);
+        }
+    }
+    return 0;
 }
 
 /* ---- Streams ----------------------------------------------------------------------- */

@@ -58,8 +58,24 @@ static int await_write(const struct dbr_talk *t, debros_sql *req)
     if (req->ns == t->ns && req->index > t->backup->index) {
         t->backup->index = req->index;
     }
+    err = dbr_restore_check_created(t, req);
     debros_release(t->node, &req->base);
     return err;
+}
+
+/* In a partition, members up to 0.10.0 take keys of several prefixes only as puts. */
+static int write_as_puts(const struct dbr_talk *t, struct write *w)
+{
+    for (size_t i = 0; i < w->batch.n; i++) {
+        debros_statement *s = &w->batch.statements[i];
+        s->sql = dbr_command_is(s, DBR_CMD_KV_CREATE) ? DBR_COMMAND(DBR_CMD_KV_PUT)
+                                                      : DBR_COMMAND(DBR_CMD_KV_PUT_TTL);
+    }
+    if (t->detail != NULL) {
+        *t->detail = (debros_detail){{0}};
+    }
+    int err = dbr_sql_exec_as_is(t->node, &w->req);
+    return err == 0 ? await_write(t, &w->req) : dbr_talk_complain(t, &w->req, err);
 }
 
 static int write_done(const struct dbr_talk *t, struct write *w)
@@ -68,6 +84,10 @@ static int write_done(const struct dbr_talk *t, struct write *w)
         return 0;
     }
     int err = await_write(t, &w->req);
+    if (err == DEBROS_EINVAL && w->req.ns != t->ns &&
+        debros_reason(&w->req.base) == DEBROS_REASON_SEVERAL_PARTITIONS) {
+        err = write_as_puts(t, w);
+    }
     w->asked = false;
     dbr_unload_batch_finish(&w->batch);
     return err;
