@@ -1,6 +1,7 @@
 #include "archive/restore_all.hpp"
 
 #include "output/output.hpp"
+#include "pages/replay.h"
 
 #include <algorithm>
 #include <cstdio>
@@ -70,6 +71,7 @@ class ClusterRestore
     void set(const std::string &ns, const std::string &setting, uint64_t value);
     void attempt(const std::string &ns, const std::function<void()> &step);
     Plans plan(const std::string &ns, const Scope &scope);
+    void refuse_earlier_life(const Plans &plans, const Scope &scope);
     void create(const std::string &ns, const Scope &scope);
     void fill(const Extracted &file);
     void grant(const std::string &ns, const Scope &scope);
@@ -251,6 +253,68 @@ Plans ClusterRestore::plan(const std::string &ns, const Scope &scope)
     return plans;
 }
 
+// max_time_ms: the object does not tell it.
+int64_t time_of_entry(const Store &store, const LogName &object, uint64_t index)
+{
+    auto take = [](void *out, const dbr_replay_part *part) {
+        *static_cast<int64_t *>(out) = part->time_ms;
+        return 0;
+    };
+    int64_t time_ms = max_time_ms;
+    for (const Entry &entry : store.read_log(object).entries) {
+        debros_bytes bytes{reinterpret_cast<const uint8_t *>(entry.bytes.data()),
+                           entry.bytes.size()};
+        if (entry.index == index && dbr_replay_read(index, bytes, &time_ms, take) == 0) {
+            break;
+        }
+    }
+    return time_ms;
+}
+
+// Whether group 0 had this entry at the moment, for certain. Its clock can fall, so each
+// later object counts.
+bool was_committed(Timeline &timeline, uint64_t index, int64_t at_ms)
+{
+    auto log = timeline.logs().find(0);
+    if (log == timeline.logs().end() || index <= log->second.oldest().first) {
+        return true;
+    }
+    std::optional<LogName> holder;
+    for (const LogRun &run : log->second.runs) {
+        if (run.back.last >= index && run.back.time_ms <= at_ms) {
+            return true;
+        }
+        if (run.front.first <= index && index <= run.back.last) {
+            auto names = timeline.objects(run);
+            for (const LogName &name : *names) {
+                if (name.last >= index && name.time_ms <= at_ms) {
+                    return true;
+                }
+                holder = name.first <= index && index <= name.last ? name : holder;
+            }
+        }
+    }
+    return holder && time_of_entry(timeline.store(), *holder, index) <= at_ms;
+}
+
+// The log of a group can end, or have a gap, before it tells of an erasure. So roles get
+// no state that is older than the creation of their namespace.
+void ClusterRestore::refuse_earlier_life(const Plans &plans, const Scope &scope)
+{
+    const std::string &ns = plans.front().route.set.ns;
+    for (const Plan &one : plans) {
+        int64_t at_ms = one.at.value_or(one.route.until_ms);
+        bool is_later = (at_ && at_ms >= *at_) || (one.route.set.group == 0 &&
+                                                   one.route.set.index >= scope.created);
+        if (!is_later && !was_committed(timeline_, scope.created, at_ms)) {
+            throw Failure(exit_not_found,
+                          "its state is from before its creation or undrop, so it can be "
+                          "of an earlier owner: restore it without roles, with --of " +
+                              ns + " --at " + moment_text(at_ms));
+        }
+    }
+}
+
 // Namespaces that shared a group do so again, unless the cluster places them itself.
 void ClusterRestore::create(const std::string &ns, const Scope &scope)
 {
@@ -358,6 +422,7 @@ void ClusterRestore::run()
                 settle(ns, item.second);
             } else if (item.second.has_data && !is_done) {
                 if (Plans plans = plan(ns, item.second); !plans.empty()) {
+                    refuse_earlier_life(plans, item.second);
                     all.push_back(std::move(plans));
                 }
             }

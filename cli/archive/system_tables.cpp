@@ -66,9 +66,12 @@ SystemTables read_system_tables(const std::string &path)
 {
     SystemTables tables;
     Database db = Database::open(path);
-    for (const std::string &name :
-         db.texts("SELECT name FROM namespaces WHERE NOT instr(name, '~')")) {
-        tables.scopes[name].has_data = true;
+    for (Cursor row =
+             db.query("SELECT name, created FROM namespaces WHERE NOT instr(name, '~')");
+         row.next();) {
+        Scope &scope = tables.scopes[row.text(0)];
+        scope.has_data = true;
+        scope.created = static_cast<uint64_t>(row.integer(1));
     }
     read_archived_settings(tables, db);
     Cursor note = db.query("SELECT 1000 * " VALUE_OF("'archived_until'"));

@@ -19,6 +19,7 @@ struct ArchivedGrant {
 struct Scope {
     bool has_data = false;
     bool is_dropped = false;
+    uint64_t created = 0; // the entry of group 0 that has created or undropped it
     uint64_t group = 0;
     uint32_t partitions = 0;
     std::map<std::string, uint64_t> settings; // those that a user sets

@@ -211,7 +211,8 @@ static void an_unknown_setting_is_kept(void **)
 {
     WorkFolder folder;
     std::string path = folder.new_path();
-    std::string sql = "CREATE TABLE namespaces(name); CREATE TABLE cluster(key, value);";
+    std::string sql =
+        "CREATE TABLE namespaces(name, created); CREATE TABLE cluster(key, value);";
     for (std::string key :
          {KEY_SETTING("'n'", "novel"), KEY_SETTING("'n'", "moving"), KEY_PINNED("1")}) {
         sql += "INSERT INTO cluster VALUES(" + key + ", 7);";

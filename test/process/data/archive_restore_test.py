@@ -374,6 +374,27 @@ class Restore(FolderCase):
         done = run("restore", *self.start("third", "--for-restore"), *self.source, "--all")
         self.assertIn("erased is not restored", done.stderr)
 
+    def test_all_gives_no_erased_data_if_the_log_of_its_group_ends_early(self) -> None:
+        old, bucket = self.start("lagging"), self.root / "early"
+        must("ns", "create", *old, "taken", "--group", "new")
+        must("ns", "create", *old, "kept", "--group", 1)
+        must("kv", "put", *old, "-n", "taken", "secret", "of the first owner")
+        must("archive", "run", bucket, *self.key, *old, "--once")
+        stored = {*bucket.rglob("*")}
+        must("ns", "drop", *old, "taken", "--now", "--yes")
+        must("ns", "create", *old, "taken")
+        must("archive", "run", bucket, *self.key, *old, "--once")
+        for path in {*bucket.rglob("*")} - stored:
+            if path.is_file() and "/00000001" in str(path):
+                path.unlink()
+        new = self.start("fourth", "--for-restore")
+        words = ("restore", *new, "--from", bucket, *self.key, "--all")
+        done = run(*words)
+        self.fails(done, 4, "taken is not restored", "except 1 namespace")
+        (moment,) = re.findall(r"--of taken --at (\S+)", done.stderr)
+        self.fails(run(*words, "--at", moment), 4, "earlier owner")
+        must(*words[:-1], "-n", "before", "--of", "taken", "--at", moment)
+
     def test_all_at_a_moment_that_one_namespace_lacks(self) -> None:
         new = self.start("earlier", "--for-restore")
         words = ("restore", *new, *self.source, "--all", "--at")
