@@ -19,8 +19,9 @@ void dbr_health_check_archive(struct dbr_checks *v)
     uint64_t limit = MISSED_NOTES * (interval != 0 ? interval : INTERVAL_MS) + 1000;
     uint64_t until = access->archived_until * 1000;
     uint64_t now = v->core->wall_ms > 0 ? (uint64_t)v->core->wall_ms : 0;
-    dbr_checks_add(v, "archive", "ms", now > until ? now - until : 0, limit);
-    if (access->archived_until == NOT_WHOLE) {
+    bool is_whole = access->archived_until != NOT_WHOLE;
+    dbr_checks_add(v, "archive", "ms", is_whole && now > until ? now - until : 0, limit);
+    if (!is_whole) {
         dbr_checks_judge(v, DEBROS_DEGRADED,
                          "the archive does not have all namespaces yet: read the log of "
                          "`debros archive run`. If you want no archive, run "

@@ -110,6 +110,8 @@ test('a cluster with an archive shows its age', async () => {
   await gone('.figure', 'archive');
   note(Math.floor(Date.now() / 1000) - 7200);
   await see('.figure', /Age of the archive2 h \d minThe archiver is late/);
+  note(1);
+  await see('.figure', /Age of the archiveUnknown/);
   note('');
 });
 

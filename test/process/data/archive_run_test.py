@@ -3,6 +3,7 @@
 # The harness has no types.
 # mypy: allow-untyped-calls, no-warn-return-any
 import contextlib
+import json
 import shutil
 import sqlite3
 import time
@@ -88,6 +89,7 @@ class Run(FolderCase):
         self.must("ns", "set", "*", "archived_until=")
         self.start("stuck")
         eventually(lambda: "all namespaces yet" in health())
+        self.assertEqual(json.loads(health())["checks"]["archive"]["value"], 0)
         self.must("ns", "set", "*", "archived_until=1000")
         time.sleep(2.5)  # The next note is due.
         self.assertIn("may lack the last", health())

@@ -43,7 +43,8 @@ function figures({ status, health, metrics }) {
       free && `${size(free.value)} free on the disk`),
     figure('This member', capital(status.role), `Up for ${duration(status.uptime_ms)} · ` +
       `${size(sum(metrics, 'process_resident_memory_bytes'))} of memory`),
-    archive && figure('Age of the archive', duration(archive.value),
+    archive && figure('Age of the archive',
+      archive.value || archive.state === 'healthy' ? duration(archive.value) : 'Unknown',
       archive.state === 'healthy' ? 'At most, by its last report' : 'The archiver is late'),
   ];
 }
