@@ -99,6 +99,7 @@ class Archiver::Machine
         if (phase_ == yielding && n_out_ == 0) {
             groups_.clear();
             sets_.clear();
+            noted_samples_.clear();
             phase_ = waiting;
         }
         // It stays the owner during a long first listing.
@@ -118,9 +119,11 @@ class Archiver::Machine
         if (auto job = next_set_step()) {
             return job;
         }
-        // Without any note, `health` would not know of an archive that never gets whole.
+        // The last note stays while it catches up. But without any note, `health` would
+        // not know of an archive that never gets whole.
         bool is_late = now.steady_ms - working_ms_ >= missed_notes * note_interval_ms();
-        if (!settings_.once && (until() != 0 || is_late) && is_due(note_)) {
+        note_.due_ms = is_late && is_current() ? 0 : note_.due_ms;
+        if (!settings_.once && (is_current() || is_late) && is_due(note_)) {
             return note();
         }
         bool may_retain = settings_.once ? has_all() : leader_ms_ != 0;
@@ -401,7 +404,7 @@ class Archiver::Machine
         return hand_out(group, work, [this, id, &group, outcome](const Failure *error) {
             tell_warnings(group.follower->warnings);
             if (id == 0) {
-                watch_bucket(error != nullptr && group.follower->has_fetched);
+                watch_bucket(error != nullptr && !group.follower->awaits_leader);
             }
             if ((id != 0 || !must_yield(error)) &&
                 has_worked(group, "archiving the log of group " + std::to_string(id),
@@ -539,13 +542,21 @@ class Archiver::Machine
         return std::max(idle_rounds * settings_.every_ms, least_note_ms);
     }
 
+    // `health` would accept this note until the next one.
+    bool is_current() const
+    {
+        int64_t until_ms = until();
+        return until_ms != 0 &&
+               leader_ms_ - until_ms <= (missed_notes - 1) * note_interval_ms();
+    }
+
     // A bucket that was emptied, or replaced by an old copy, still takes each object. So
     // a note first looks for some objects of the note before.
     std::unique_ptr<Job> note()
     {
         int64_t interval_ms = note_interval_ms();
         note_.due_ms = now.steady_ms + interval_ms;
-        working_ms_ = until() != 0 ? now.steady_ms : working_ms_;
+        working_ms_ = is_current() ? now.steady_ms : working_ms_;
         auto has_lost = std::make_shared<bool>(false);
         auto work = [has_lost, interval_ms, until_ms = until(),
                      samples = std::exchange(noted_samples_, samples_)](
@@ -600,7 +611,7 @@ class Archiver::Machine
     uint64_t n_surveys_ = 0;
     int64_t leader_ms_ = 0;         // of the last round of group 0
     int64_t failing_ms_ = never_ms; // Since then, the bucket fails.
-    int64_t working_ms_ = 0;        // when it began, or last noted a whole archive
+    int64_t working_ms_ = 0;        // when it began, or last noted a current archive
     int64_t silent_until_ms_ = 0;
     std::set<std::string> told_; // warnings since `told_ms_`
     int64_t told_ms_ = 0;

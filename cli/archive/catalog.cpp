@@ -19,6 +19,7 @@ void add_to_log(GroupLog &log, const LogName &name, uint64_t size, uint64_t expl
             log.holes.push_back({newest.last + 1, name.first - 1, newest.time_ms,
                                  name.first > explained + 1});
             begins_run = true;
+            log.filled.reset();
         } else if (name.last >= newest.last) {
             begins_run = log.runs.back().n_objects >= max_run_objects;
         }
@@ -29,6 +30,7 @@ void add_to_log(GroupLog &log, const LogName &name, uint64_t size, uint64_t expl
     LogRun &run = log.runs.back();
     if (name.last >= run.back.last) {
         run.back = name;
+        log.filled = name.first <= name.last ? name : log.filled;
     }
     run.min_ms = std::min(run.min_ms, name.time_ms);
     run.max_ms = std::max(run.max_ms, name.time_ms);

@@ -34,6 +34,8 @@ struct Hole {
 struct GroupLog {
     std::vector<LogRun> runs; // by index; not empty
     std::vector<Hole> holes;  // between the runs
+    // The newest object that is not of an idle round, unless a hole follows it.
+    std::optional<LogName> filled;
 
     const LogName &oldest() const
     {

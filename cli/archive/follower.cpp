@@ -17,6 +17,11 @@ Follower::Follower(uint32_t group, const Settings &settings, uint64_t start)
 {
 }
 
+Follower::LastEntry::LastEntry(const Entry &entry)
+    : index(entry.index), hash(std::hash<std::string>()(entry.bytes))
+{
+}
+
 void Follower::take(News news)
 {
     for (auto &[ns, tip] : news.sets) {
@@ -58,6 +63,7 @@ void Follower::take_listing(GroupSurvey survey)
     oldest_ = survey.oldest;
     if (!newest_) {
         newest_ = survey.newest;
+        filled_ = survey.filled;
     }
     table_.reset(); // It may be lost too.
 }
@@ -99,11 +105,22 @@ void Follower::load_sums(const Store &store)
     }
 }
 
-Source::Round Follower::fetch(Source &source) const
+void Follower::load_last_entry(const Store &store)
 {
-    Source::Round round =
-        source.log(group_, newest_ ? newest_->last : began_after_.value_or(start_));
-    uint64_t stored = newest_ ? newest_->last : 0;
+    try {
+        if (Log log = filled_ ? store.read_log(*filled_) : Log{}; !log.entries.empty()) {
+            last_entry_.emplace(log.entries.back());
+        }
+    } catch (const BadObject &bad) {
+        warnings.push_back(bad.what() + std::string(": run `debros archive verify`"));
+    }
+    filled_.reset();
+}
+
+Source::Round Follower::ask(Source &source, uint64_t after) const
+{
+    Source::Round round = source.log(group_, after);
+    uint64_t stored = newest_ ? after : 0;
     if (round.first <= stored || round.last + 1 < round.first ||
         round.last >= max_index) {
         throw Failure(exit_failed,
@@ -114,6 +131,74 @@ Source::Round Follower::fetch(Source &source) const
     }
     round.time_ms = std::clamp<int64_t>(round.time_ms, 1, max_time_ms);
     return round;
+}
+
+// Members that start from old folders use their indexes again. But an entry has its time
+// and its sums, so only one history has it. Empty: the leader has another one.
+std::optional<Source::Round> Follower::ask_from(Source &source, LastEntry own,
+                                                uint64_t stored)
+{
+    Source::Round round = ask(source, own.index - 1);
+    if (round.last < own.index) { // A new leader learns from this how far it must go.
+        ask(source, stored);
+        round = ask(source, own.index - 1);
+    }
+    std::vector<Entry> &entries = round.entries;
+    auto fresh = std::find_if(entries.begin(), entries.end(),
+                              [&](const Entry &entry) { return entry.index > stored; });
+    if (round.first > own.index) {
+        history_ = unknown;
+    } else if (!entries.empty() && entries[0].index == own.index &&
+               LastEntry(entries[0]).hash == own.hash) {
+        history_ = same;
+    } else {
+        return std::nullopt;
+    }
+    if (round.last < stored || (round.last == stored && !round.is_at_head)) {
+        return ask(source, stored);
+    }
+    entries.erase(entries.begin(), fresh);
+    round.first = std::max(round.first, stored + 1);
+    return round;
+}
+
+Source::Round Follower::fetch(Source &source)
+{
+    if (!newest_) {
+        uint64_t after = began_after_.value_or(start_);
+        if (after == Source::from_now) { // The next rounds need a last entry.
+            after = std::max<uint64_t>(ask(source, after).last, 1) - 1;
+        }
+        return ask(source, after);
+    }
+    uint64_t stored = newest_->last;
+    if (!last_entry_) {
+        history_ = unknown;
+        return ask(source, stored);
+    }
+    // That entry can be large, so a round that stores nothing does without it.
+    if (is_loaded_ && quiet_rounds_ > 0 && !tracker_.has_news && !settings_.once) {
+        Source::Round round = ask(source, stored);
+        const auto &names = round.namespaces;
+        auto has_row = [&](const std::string &ns) {
+            return tracker_.rows.count(ns) != 0;
+        };
+        if (round.last == stored && names.size() == tracker_.rows.size() &&
+            std::all_of(names.begin(), names.end(), has_row)) {
+            return round;
+        }
+    }
+    if (auto round = ask_from(source, *last_entry_, stored)) {
+        return std::move(*round);
+    }
+    // No replay passes a skip. It must follow all sets of the history before.
+    history_ = other;
+    is_loaded_ = false;
+    uint64_t end = stored;
+    for (const auto &[ns, tip] : tracker_.tips) {
+        end = std::max(end, tip.name.index);
+    }
+    return ask(source, end + 1);
 }
 
 // Returns the object before this round.
@@ -131,11 +216,15 @@ LogName Follower::write_skips(const Store &store, const Source::Round &round)
                      before.time_ms, settings_.writer, true};
         store.write(skip.text(), encode_log({}));
         tracker_.skip_to(skip.last);
-        warnings.push_back("group " + std::to_string(group_) +
-                           " has not kept the entries " + std::to_string(skip.first) +
-                           " to " + std::to_string(skip.last) +
-                           ", so their moments are lost: check max_retained_log and the "
-                           "disks of the members");
+        std::string what =
+            history_ == other
+                ? " gets a gap: its log differs from its archived state, as after a "
+                  "start from old folders"
+                : " has not kept the entries " + std::to_string(skip.first) + " to " +
+                      std::to_string(skip.last) +
+                      ", so their moments are lost: check max_retained_log and the "
+                      "disks of the members";
+        warnings.push_back("group " + std::to_string(group_) + what);
     }
     return before;
 }
@@ -143,9 +232,14 @@ LogName Follower::write_skips(const Store &store, const Source::Round &round)
 Follower::Outcome Follower::round(Source &source, const Store &store, int64_t unix_ms,
                                   const std::set<std::string> &resting)
 {
-    has_fetched = false;
+    awaits_leader = false;
+    load_last_entry(store);
+    awaits_leader = true;
     Source::Round round = fetch(source);
-    has_fetched = true;
+    awaits_leader = false;
+    if (history_ == same && round.last < round.first) {
+        round.states.clear(); // Blank replicas can differ, and a gap needs an index.
+    }
     Log log;
     log.groups = source.groups();
     if (!std::exchange(is_loaded_, false)) {
@@ -198,11 +292,12 @@ void Follower::close(const Store &store)
 
 void Follower::write_marks(const Store &store)
 {
+    bool has_spans = newest_ || start_ != Source::from_now;
     for (Mark mark : tracker_.marks) {
         mark.group = group_;
         mark.state = mark.state != 0 ? store.key().state_of(mark.state) : 0;
         store.write(mark.text(), "");
-        if (mark.kind == Mark::gap) {
+        if (mark.kind == Mark::gap && has_spans) {
             std::string why = tracker_.differed.erase(mark.ns) != 0
                                   ? "it differs from its archived state, as after a "
                                     "start from old folders"
@@ -232,8 +327,15 @@ void Follower::write_log(const Store &store, const LogName &name, Log log)
     }
     log.head_ms = tracker_.head_ms;
     std::string plain = encode_log(log);
+    std::optional<LastEntry> last;
+    if (!log.entries.empty()) {
+        last.emplace(log.entries.back());
+    }
     log.entries.clear();
     store.write(name.text(), plain);
+    if (last || (newest_ && name.first > newest_->last + 1)) {
+        last_entry_ = last;
+    }
     if (has_all) {
         log.rows.swap(rows);
         table_ = name;

@@ -38,13 +38,22 @@ class Follower
     void close(const Store &store);
 
     std::vector<std::string> warnings;
-    bool has_fetched = false; // The leader has answered in the last round.
+    bool awaits_leader = false; // The last round has failed there, not at the bucket.
 
   private:
+    struct LastEntry {
+        explicit LastEntry(const Entry &entry);
+        uint64_t index;
+        size_t hash;
+    };
+
     void take_listing(GroupSurvey survey);
     void load(const Store &store);
     void load_sums(const Store &store);
-    Source::Round fetch(Source &source) const;
+    void load_last_entry(const Store &store);
+    Source::Round ask(Source &source, uint64_t after) const;
+    std::optional<Source::Round> ask_from(Source &source, LastEntry own, uint64_t stored);
+    Source::Round fetch(Source &source);
     LogName write_skips(const Store &store, const Source::Round &round);
     void write_marks(const Store &store);
     void write_log(const Store &store, const LogName &name, Log log);
@@ -60,6 +69,10 @@ class Follower
     Tracker tracker_;
     bool is_loaded_ = false; // The rows are those after `newest_`.
     std::optional<LogName> newest_;
+    std::optional<LastEntry> last_entry_; // of the bucket
+    std::optional<LogName> filled_;       // It has that entry, and is not read yet.
+    // What the leader has in the place of that entry.
+    enum { unknown, same, other } history_ = unknown;
     std::optional<LogName> table_; // the last object with all rows
     size_t table_cost_ = 0;        // rows and objects since then
     std::vector<uint32_t> groups_;

@@ -58,6 +58,7 @@ Survey take_survey(const Store &store)
     for (const auto &[id, log] : list_logs(bucket)) {
         GroupSurvey &group = survey[id];
         group.newest = log.newest();
+        group.filled = log.filled;
         group.oldest = log.oldest().first;
         for (const Hole &hole : log.holes) {
             group.missing = hole.is_missing ? hole.last : group.missing;

@@ -24,6 +24,7 @@ using Tips = std::map<std::string, Tip>;
 struct GroupSurvey {
     uint64_t number = 0; // from 1
     std::optional<LogName> newest;
+    std::optional<LogName> filled;
     uint64_t oldest = 0;  // the first index of the log
     uint64_t missing = 0; // the last index that the bucket has lost
     Tips tips;

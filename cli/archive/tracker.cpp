@@ -242,8 +242,7 @@ void Tracker::finish_change(const std::string &ns, Row &row, const dbr_replay_pa
     }
 }
 
-// A cluster that starts from old folders uses its indexes again. So the entries alone do
-// not prove the state of a namespace that they do not change.
+// It shows a start from old folders if the bucket or the leader lacks the last entry.
 void Tracker::compare(const Source::State &state, const Source::Round &round)
 {
     auto at = rows.find(state.ns);

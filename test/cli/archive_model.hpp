@@ -106,6 +106,7 @@ struct Cluster : Source {
         std::vector<std::string> pages = std::vector<std::string>(n_pages);
         std::vector<uint32_t> checksums = std::vector<uint32_t>(n_pages);
         std::vector<uint64_t> changed = std::vector<uint64_t>(n_pages);
+        uint64_t written = 0; // the number of its last change
     };
     struct Group {
         uint64_t first = 2;
@@ -154,6 +155,7 @@ struct Cluster : Source {
         uint32_t i = counter % n_pages;
         std::string first = field(3, number) + fixed(5, sum_of(db.checksums));
         fill(db, i, number);
+        db.written = number;
         first += field(7, varint(2 * i + 3) + db.pages[i].substr(page_bytes - 8, 4) +
                               varint(9) + varint(8 << 2 | 1) + db.pages[i].substr(0, 8));
         std::string last = field(3, number) + fixed(6, sum_of(db.checksums));
@@ -201,10 +203,14 @@ struct Cluster : Source {
     void go_back(const Cluster &old)
     {
         logs = old.logs;
+        for (const auto &[ns, db] : databases) {
+            sums[ns][now_ms + 1] = 0;
+        }
         databases = old.databases;
         for (const auto &[ns, db] : databases) {
-            sums[ns][++now_ms] = sum_of(db.checksums);
+            sums[ns][now_ms + 1] = sum_of(db.checksums);
         }
+        now_ms++;
     }
     uint64_t sum_at(const std::string &ns, int64_t ms) const
     {
@@ -249,8 +255,7 @@ struct Cluster : Source {
                 round.namespaces.push_back(ns);
             }
             if (db.group == id && round.is_at_head) {
-                uint64_t index = *std::max_element(db.changed.begin(), db.changed.end());
-                round.states.push_back({ns, index, sum_of(db.checksums)});
+                round.states.push_back({ns, db.written, sum_of(db.checksums)});
             }
         }
         return round;

@@ -328,7 +328,7 @@ static void an_archive_that_never_gets_whole_is_noted(void **)
     w.pass(40);
     assert_int_equal(w.cluster.noted_ms, 0);
     w.bucket.fails = [] { return false; };
-    w.pass(70);
+    w.pass(7);
     assert_true(w.cluster.noted_ms > 0);
 }
 
@@ -419,36 +419,111 @@ static void each_lost_object_is_made_up_for(void **)
     }
 }
 
+enum Rollback { restarts = 1, was_never_written = 2, writes = 4, stages = 8, forms = 16 };
+
+static void roll_back(int form, int n_writes)
+{
+    World w;
+    w.pass((form & was_never_written) != 0 ? 0 : 1, "shop");
+    Cluster old = w.cluster;
+    w.cluster.create("later");
+    w.pass(1, "shop");
+    w.cluster.now_ms += hour_ms;
+    w.work(); // The newest object has no entry.
+    int64_t before_ms = w.spans("shop").front().until_ms;
+    w.cluster.go_back(old);
+    w.cluster.now_ms += hour_ms;
+    for (int i = 0; i < n_writes; i++) {
+        w.cluster.write(i == 1 && (form & writes) != 0 ? "shop" : "_system");
+    }
+    if ((form & stages) != 0) {
+        w.cluster.write("shop", Cluster::staged);
+    }
+    if ((form & restarts) != 0) {
+        w.restart();
+    }
+    w.work();
+    w.check_offers();
+    w.pass(7);
+    w.check_offers();
+    w.check_now("shop");
+    assert_true(w.has_said("differs from its archived state"));
+    assert_int_equal(w.spans("shop").front().until_ms, before_ms);
+}
+
 static void old_folders_give_no_moment_the_rows_of_another_history(void **)
 {
     // The new log is shorter than the archived one, as long, or longer.
-    for (int n_writes : {0, 3, 4, 5, 20}) {
-        for (int variant = 0; variant < 4; variant++) {
-            World w;
-            w.pass(1, "shop");
-            Cluster old = w.cluster;
-            w.pass(2, "shop");
-            int64_t before_ms = w.archiver->archived_until();
-            w.cluster.go_back(old);
-            for (int i = 0; i < n_writes; i++) {
-                w.cluster.write(i == 1 ? "shop" : "_system");
-            }
-            if (variant % 2 != 0) {
-                w.cluster.write("shop");
-            }
-            if (variant >= 2) {
-                w.restart();
-            }
-            w.cluster.now_ms += hour_ms;
-            w.work();
-            w.check_offers();
-            w.pass(12);
-            w.check_offers();
-            w.check_now("shop");
-            assert_true(w.has_said("differs from its archived state"));
-            assert_int_equal(w.spans("shop").front().until_ms, before_ms);
+    for (int n_writes : {0, 5, 15}) {
+        for (int form = 0; form < forms; form++) {
+            roll_back(form, n_writes);
         }
     }
+}
+
+static void the_sums_show_old_folders_if_the_last_entry_is_gone(void **)
+{
+    World w;
+    w.pass(1, "shop");
+    Cluster old = w.cluster;
+    w.pass(1, "shop");
+    w.cluster.go_back(old);
+    w.cluster.write("_system");
+    w.cluster.write("_system");
+    w.cluster.lose_log(0);
+    w.pass(2);
+    w.check_offers();
+    w.check_now("shop");
+}
+
+static void a_new_leader_with_other_blank_pages_stops_no_idle_group(void **)
+{
+    World w;
+    w.pass(2);
+    Cluster::Database &db = w.cluster.databases["shop"];
+    w.cluster.fill(db, 0, db.written = 1); // This replica has kept an erased file.
+    for (int i = 0; i < 3; i++) {
+        w.cluster.now_ms += hour_ms;
+        w.work();
+    }
+    assert_false(w.has_said("has failed"));
+}
+
+static void a_restart_that_needs_pages_sets_no_note_back(void **)
+{
+    World w;
+    w.settings.set_ms = w.settings.keep_ms = 100 * day_ms;
+    w.restart();
+    w.pass(3 * idle_rounds);
+    w.cluster.write("shop", Cluster::staged);
+    w.restart();
+    for (int n = 0; n < 100; n++) { // The note runs beside the set.
+        std::vector<std::unique_ptr<Archiver::Job>> jobs;
+        while (auto job = w.archiver->poll(w.now())) {
+            jobs.push_back(std::move(job));
+        }
+        for (auto &job : jobs) {
+            job->run(w.cluster, w.store);
+            w.archiver->done(std::move(job), w.now());
+        }
+        assert_true(w.cluster.noted_ms > w.cluster.now_ms - 2 * idle_rounds * hour_ms);
+    }
+    assert_true(w.cluster.noted_ms > w.cluster.now_ms - hour_ms);
+}
+
+static void a_takeover_looks_for_no_object_of_its_earlier_turn(void **)
+{
+    World w;
+    w.pass(2, "shop");
+    auto first = std::move(w.archiver);
+    w.restart();
+    w.pass(7 * 24, "shop"); // Retention takes these objects.
+    w.archiver = std::move(first);
+    w.cluster.is_taken = true;
+    w.pass(1);
+    w.cluster.is_taken = false;
+    w.pass(1);
+    assert_true(w.cluster.noted_ms > w.cluster.now_ms - hour_ms);
 }
 
 static void a_note_finds_a_bucket_that_is_emptied_or_old(void **)
@@ -619,6 +694,11 @@ struct Storm : World {
         auto at = writer.jobs.begin() + below(writer.jobs.size());
         if (at->second) {
             writer.archiver->done(std::move(at->first), now());
+            for (const Notice &notice : writer.archiver->take_notices()) {
+                if (notice.text.find("its log differs") != std::string::npos) {
+                    throw std::runtime_error(notice.text);
+                }
+            }
             writer.jobs.erase(at);
         } else {
             at->first->run(cluster, store);
@@ -705,6 +785,10 @@ int main()
         cmocka_unit_test(a_foreign_log_object_costs_no_base_and_stops_the_notes),
         cmocka_unit_test(a_set_with_a_wrong_sum_becomes_a_base),
         cmocka_unit_test(each_lost_object_is_made_up_for),
+        cmocka_unit_test(a_new_leader_with_other_blank_pages_stops_no_idle_group),
+        cmocka_unit_test(a_restart_that_needs_pages_sets_no_note_back),
+        cmocka_unit_test(a_takeover_looks_for_no_object_of_its_earlier_turn),
+        cmocka_unit_test(the_sums_show_old_folders_if_the_last_entry_is_gone),
         cmocka_unit_test(old_folders_give_no_moment_the_rows_of_another_history),
         cmocka_unit_test(a_note_finds_a_bucket_that_is_emptied_or_old),
         cmocka_unit_test(retention_keeps_the_time_and_a_day_more),

@@ -168,9 +168,12 @@ class Run(FolderCase):
             node = Process("node", "--data-dir", self.data)
             self.addCleanup(node.kill)
             node.wait_ready()
+            started = now()
+            if life == 1:
+                self.must("ns", "create", "abandoned")
             self.must("query", "CREATE TABLE IF NOT EXISTS t AS SELECT 0 AS x")
             self.must("query", f"UPDATE t SET x = {life}")
-            for i in range(5 if life == 2 else 0):  # The log outgrows the archived one.
+            for i in range(8 if life == 2 else 0):  # The log outgrows the archived one.
                 self.must("ns", "create", f"other{i}")
             self.must("archive", "run", "--once", *self.archive)
             moments.append(now())
@@ -181,6 +184,8 @@ class Run(FolderCase):
             elif life == 1:
                 self.data += ".old"
         self.assertEqual([self.value("default", moment) for moment in moments], [0, 1, 2])
+        extract = ("archive", "extract", *self.archive, f"{self.folder}/abandoned.db")
+        self.fails(run(*extract, "--of", "abandoned", "--at", started), 4, "nearest")
         self.must("archive", "verify", *self.archive)
 
     def test_refusals_leave_the_bucket_as_it_is(self) -> None:
