@@ -648,6 +648,8 @@ export interface SurveyReplica {
   term: number;
   index: number;
   isDamaged: boolean;
+  /** Its disk has no room. */
+  isFull?: boolean;
 }
 
 /** A Raft group in a Survey. */

@@ -116,6 +116,12 @@ class Examination
             tell("lacks_voter", group, "works, but only " + votes_of(group));
         }
         for (const debros::SurveyReplica &replica : group.replicas) {
+            if (replica.is_full) {
+                tell("disk_full", group,
+                     "has a full disk on " + names_.word_for(replica.member) +
+                         ", so its writes can wait or fail: free some space there",
+                     replica.member);
+            }
             if (replica.is_damaged) {
                 tell("damaged", group,
                      "has a damaged replica on " + names_.word_for(replica.member) +

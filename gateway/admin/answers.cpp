@@ -220,6 +220,7 @@ void put_fields(JsonWriter &json, const debros_survey_replica &r)
     put(json.key("term"), r.term);
     put(json.key("index"), r.index);
     put(json.key("is_damaged"), r.is_damaged);
+    put(json.key("is_full"), r.is_full);
 }
 
 void put_fields(JsonWriter &json, const debros_survey_group &r)

@@ -1721,6 +1721,7 @@ typedef struct debros_survey_replica {
     const char *state;
     enum debros_role role; /* by the best log. A leader and followers are the voters */
     bool is_damaged;
+    bool is_full;  /* its disk */
     uint64_t term; /* of its last log entry. Both are 0 unless it is "running" */
     uint64_t index;
     uint64_t reserved[3];

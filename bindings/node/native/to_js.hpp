@@ -612,6 +612,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::SurveyReplica &r)
     object("term", r.term);
     object("index", r.index);
     object("isDamaged", r.is_damaged);
+    object("isFull", r.is_full);
     return object;
 }
 

@@ -506,9 +506,7 @@ class SurveyMember(NamedTuple):
     """False: it has a replica, but is not in the table of members."""
 
 
-class SurveyReplica(NamedTuple):
-    """A replica in a Survey."""
-
+class _SurveyReplica(NamedTuple):
     member: str
     number: int
     seat: str
@@ -518,6 +516,13 @@ class SurveyReplica(NamedTuple):
     term: int
     log_index: int
     is_damaged: bool
+
+
+class SurveyReplica(_SurveyReplica):
+    """A replica in a Survey. The fields below are no items of the tuple."""
+
+    is_full: bool = False
+    """Its disk has no room."""
 
 
 class SurveyGroup(NamedTuple):

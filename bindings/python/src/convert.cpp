@@ -680,6 +680,7 @@ py::object to_python(const debros::SurveyReplica &r)
     static const py::handle type = type_named("SurveyReplica");
     py::object out = record(type, r.member, r.number, r.seat, r.state,
         debros_role_name(r.role), r.term, r.index, r.is_damaged);
+    py::setattr(out, "is_full", item(r.is_full));
     return out;
 }
 

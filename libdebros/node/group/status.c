@@ -104,7 +104,9 @@ struct dbr_server_status dbr_group_server_status(const struct dbr_group *group,
                                                  uint64_t server)
 {
     uint32_t faults = dbr_faults_of(group->consensus, server);
+    struct dbr_disk_room room = dbr_consensus_room_of(group->consensus, server);
     return (struct dbr_server_status){
+        .is_full = dbr_disk_room_is_filled(&room),
         .match_index = dbr_consensus_match_index(group->consensus, server),
         .has_damage = faults != 0 && faults != DBR_FAULTS_UNKNOWN,
         .lags = dbr_consensus_lags(group->consensus, server) ||

@@ -38,6 +38,7 @@ struct dbr_replica_status {
 struct dbr_server_status {
     uint64_t match_index;
     bool lags;       /* or its disk is full */
+    bool is_full;    /* its disk. A follower knows this of itself */
     bool has_damage; /* a follower knows this of its leader too */
 };
 

@@ -7,6 +7,7 @@
 #include "cluster/members/duplicate_identity.h"
 #include "frame/frame.h"
 #include "frame/groups.h"
+#include "group/quorum.h"
 #include "membership/advertised.h"
 #include "sql/sql.h"
 #include "sql/write/stuck.h"
@@ -83,6 +84,25 @@ void dbr_health_check_catch_up(struct dbr_checks *v)
     }
 }
 
+/* For a leader: a majority needs a follower whose disk is full. */
+static bool needs_full_voter(const struct dbr_checks *v)
+{
+    size_t voters = 0;
+    size_t full = 0;
+    size_t fit = 0;
+    for (size_t i = 0; i < v->raft.n_servers; i++) {
+        const struct dbr_server *server = &v->raft.servers[i];
+        if (server->role == DBR_SERVER_VOTER) {
+            bool is_full = server->id != v->raft.id &&
+                           dbr_group_server_status(v->group, server->id).is_full;
+            voters++;
+            full += is_full;
+            fit += !is_full && dbr_quorum_reaches(v->group, &v->raft, server, v->now);
+        }
+    }
+    return full > 0 && fit <= voters / 2;
+}
+
 /* The leader knows their names, other members only the number of voters. */
 void dbr_health_check_followers(struct dbr_checks *v)
 {
@@ -95,7 +115,12 @@ void dbr_health_check_followers(struct dbr_checks *v)
         }
     }
     dbr_checks_add(v, "followers", "members", behind.n > 0 ? behind.n : voters, 0);
-    if (behind.n > 0) {
+    if (behind.n > 0 && needs_full_voter(v)) {
+        dbr_checks_judge(v, DEBROS_UNHEALTHY,
+                         "no majority of the voters answers and has room, so writes wait "
+                         "or fail: free disk space on %s",
+                         dbr_short_ids_text(&behind));
+    } else if (behind.n > 0) {
         dbr_checks_judge(v, DEBROS_DEGRADED,
                          "members are far behind this leader, or their disks are full: "
                          "%s; " WAIT_FOR_IT,

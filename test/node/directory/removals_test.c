@@ -230,6 +230,23 @@ static void a_voter_with_a_full_disk_does_not_count(void **state)
     assert_int_equal(count_healthy(), 3);
 }
 
+static void a_leader_that_needs_a_full_disk_is_unhealthy(void **state)
+{
+    (void)state;
+    fixture_up(&f, 3);
+    int leader = fixture_leader(&f);
+    leave_room((leader + 1) % 3, 4096);
+    for (int lost = 0; lost <= 1; lost++) {
+        w->group[(leader + 2) % 3] = lost;
+        groups_pass(&f, 5000);
+        assert_int_equal(fixture_leader(&f), leader);
+        struct sim_op *op = fixture_ask(&f, leader, DBR_REQUEST_HEALTH, "", 1000);
+        assert_int_equal(op->request.health->state,
+                         lost ? DEBROS_UNHEALTHY : DEBROS_DEGRADED);
+        sim_op_free(op);
+    }
+}
+
 static void a_removal_does_not_rely_on_a_full_disk(void **state)
 {
     (void)state;
@@ -377,6 +394,7 @@ int main(void)
         CASE(a_cancel_keeps_the_replica_of_a_group),
         CASE(a_voter_that_is_behind_in_a_group_does_not_count),
         CASE(a_voter_with_a_full_disk_does_not_count),
+        CASE(a_leader_that_needs_a_full_disk_is_unhealthy),
         CASE(a_removal_does_not_rely_on_a_full_disk),
         CASE(only_a_group_without_namespaces_ends),
         CASE(idle_groups_end_when_the_cluster_shrinks),

@@ -1,4 +1,5 @@
 """A node's disk is full, for a while: a small tmpfs in a mount namespace of the test."""
+import json
 import os
 import shutil
 import subprocess
@@ -63,6 +64,10 @@ class DiskFull(NodesCase):
     def says_why(self, *nodes):
         return all("no space left" in self.cluster.said(n) for n in nodes)
 
+    def full_by_doctor(self):
+        found = json.loads(self.cluster.run(1, "cluster", "doctor", "-o", "json").stdout)
+        return sum(one["code"] == "disk_full" for one in found["findings"])
+
     def reads(self, n):
         """What n holds. A linearizable read may have to wait: for a write that is committed
         and has no room in the databases."""
@@ -78,6 +83,7 @@ class DiskFull(NodesCase):
                 self.fill(n)
             eventually(self.is_refused, full[0])
             eventually(self.says_why, full[0])
+            eventually(lambda: self.full_by_doctor() == len(full))
             self.reads(full[0])
             for n in full:
                 self.assertIsNone(self.cluster.processes[n].process.poll(),

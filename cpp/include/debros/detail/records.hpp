@@ -278,6 +278,8 @@ struct SurveyReplica {
     std::uint64_t term{};
     std::uint64_t index{};
     bool is_damaged{};
+    // Its disk has no room.
+    bool is_full{};
 };
 
 // A Raft group in a Survey.
@@ -868,6 +870,7 @@ inline SurveyReplica from_c(const debros_survey_replica &r)
         r.term,
         r.index,
         r.is_damaged,
+        r.is_full,
     };
 }
 

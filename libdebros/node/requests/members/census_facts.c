@@ -84,14 +84,15 @@ static void report_log(debros_survey_group *out, struct facts *f,
                                  .leader = dbr_group_leads(group) ? self : leader,
                                  .replicas = rows,
                                  .n_replicas = 1};
-    rows[0] = (debros_survey_replica){.member = self,
-                                      .number = out->id != 0 ? raft.id : 0,
-                                      .state = "running",
-                                      .role = dbr_group_survey_role(&raft, raft.id),
-                                      .term = raft.last_term,
-                                      .index = raft.last_index,
-                                      .is_damaged = status.damage->n_pages > 0 ||
-                                                    status.damage->n_differing > 0};
+    rows[0] = (debros_survey_replica){
+        .member = self,
+        .number = out->id != 0 ? raft.id : 0,
+        .state = "running",
+        .role = dbr_group_survey_role(&raft, raft.id),
+        .term = raft.last_term,
+        .index = raft.last_index,
+        .is_full = dbr_group_server_status(group, raft.id).is_full,
+        .is_damaged = status.damage->n_pages > 0 || status.damage->n_differing > 0};
     for (size_t i = 0; i < raft.n_servers; i++) {
         const struct dbr_server *server = &raft.servers[i];
         if (server->id != raft.id) {

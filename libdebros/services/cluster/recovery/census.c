@@ -226,6 +226,7 @@ static size_t merge_replicas(debros_survey_replica *out, const struct row *rows,
             to->term = row->replica.term;
             to->index = row->replica.index;
             to->is_damaged = row->replica.is_damaged;
+            to->is_full = row->replica.is_full;
         }
     }
     return n_out;

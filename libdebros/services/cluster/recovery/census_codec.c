@@ -46,6 +46,7 @@ static void put_replica(DbrPb__CensusReplica *pb, const debros_survey_replica *f
     pb->term = from->term;
     pb->index = from->index;
     pb->is_damaged = from->is_damaged;
+    pb->is_full = from->is_full;
 }
 
 static void put_group(DbrPb__CensusGroup *pb, struct memory *m,
@@ -140,7 +141,8 @@ static debros_survey_replica get_replica(struct memory *m, const DbrPb__CensusRe
                                                    : DEBROS_ROLE_NONE,
                                    .term = pb->term,
                                    .index = pb->index,
-                                   .is_damaged = pb->is_damaged};
+                                   .is_damaged = pb->is_damaged,
+                                   .is_full = pb->is_full};
 }
 
 static debros_survey_group get_group(struct memory *m, const DbrPb__CensusGroup *pb)
