@@ -51,6 +51,8 @@ static void check_frame(debros_bytes bytes)
                                 &frame.query);
         } else if (frame.kind == DBR_SQL_FRAME_CANCEL) {
             dbr_sql_frame_cancel(&out, frame.id);
+        } else if (frame.kind == DBR_SQL_FRAME_NOTICE) {
+            dbr_sql_frame_notice(&out, frame.id);
         } else {
             dbr_sql_frame_reply(&out, frame.id, frame.reply);
             dbr_sql_reply_destroy(frame.reply);
