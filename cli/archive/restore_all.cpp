@@ -72,6 +72,7 @@ class ClusterRestore
     void attempt(const std::string &ns, const std::function<void()> &step);
     Plans plan(const std::string &ns, const Scope &scope);
     void refuse_earlier_life(const Plans &plans, const Scope &scope);
+    void refuse_later_life(const std::string &ns, const Scope &scope);
     void create(const std::string &ns, const Scope &scope);
     void fill(const Extracted &file);
     void grant(const std::string &ns, const Scope &scope);
@@ -87,7 +88,8 @@ class ClusterRestore
     Extractor extractor_;
     RestoreJournal journal_;
     SystemTables tables_;
-    std::set<std::string> present_; // in the new cluster, at the start
+    std::optional<SystemTables> later_tables_; // of the other moment
+    std::set<std::string> present_;            // in the new cluster, at the start
     uint64_t n_failed_ = 0;
     int exit_ = exit_failed;
 };
@@ -225,10 +227,28 @@ Moment last_moment_of(Timeline &timeline, const std::string &ns, int64_t until_m
     return last;
 }
 
+// The roles are those of the first run, and the name can have a new owner after that.
+void ClusterRestore::refuse_later_life(const std::string &ns, const Scope &scope)
+{
+    if (how_.at.value_or(max_time_ms) <= at_.value_or(max_time_ms)) {
+        return;
+    }
+    if (!later_tables_) {
+        later_tables_ = extractor_.system_tables(how_.at);
+    }
+    if (later_tables_->scopes[ns].created != scope.created) {
+        throw Failure(exit_not_found,
+                      "it was dropped or created again after the moment of its roles, so "
+                      "it can be of a later owner: restore it without roles, with --of " +
+                          ns);
+    }
+}
+
 // A dropped namespace does not change, so its last state before the moment counts.
 Plans ClusterRestore::plan(const std::string &ns, const Scope &scope)
 {
     if (has_other_moment_) {
+        refuse_later_life(ns, scope);
         return extractor_.plan(ns, how_.at);
     }
     Plans plans;

@@ -395,6 +395,23 @@ class Restore(FolderCase):
         self.fails(run(*words, "--at", moment), 4, "earlier owner")
         must(*words[:-1], "-n", "before", "--of", "taken", "--at", moment)
 
+    def test_all_gives_no_later_data_to_the_earlier_owner(self) -> None:
+        old, bucket = self.start("resold"), self.root / "resold-archive"
+        must("ns", "create", *old, "taken")
+        must("kv", "put", *old, "-n", "taken", "secret", "of the first owner")
+        must("archive", "run", bucket, *self.key, *old, "--once")
+        moment, parts = now(), [*bucket.glob("pages/taken/*/00000000")]
+        must("ns", "drop", *old, "taken", "--now", "--yes")
+        must("ns", "create", *old, "taken")
+        must("kv", "put", *old, "-n", "taken", "secret", "of the second owner")
+        must("archive", "run", bucket, *self.key, *old, "--once")
+        for part in parts:
+            part.unlink()
+        new = self.start("fifth", "--for-restore")
+        words = ("restore", *new, "--from", bucket, *self.key, "--all")
+        self.fails(run(*words, "--at", moment), 4, "taken is not restored")
+        self.fails(run(*words), 4, "later owner")
+
     def test_all_at_a_moment_that_one_namespace_lacks(self) -> None:
         new = self.start("earlier", "--for-restore")
         words = ("restore", *new, *self.source, "--all", "--at")
