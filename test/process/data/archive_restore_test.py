@@ -409,7 +409,7 @@ class Restore(FolderCase):
             part.unlink()
         new = self.start("fifth", "--for-restore")
         words = ("restore", *new, "--from", bucket, *self.key, "--all")
-        self.fails(run(*words, "--at", moment), 4, "taken is not restored")
+        self.fails(run(*words, "--at", moment), 1, "taken is not restored")
         self.fails(run(*words), 4, "later owner")
 
     def test_all_at_a_moment_that_one_namespace_lacks(self) -> None:
