@@ -34,6 +34,8 @@ foreach nodes : ['1', '3']
   test('sim-room-' + nodes, room_sim, suite: ['sim', nodes == '1' ? [] : 'large'], timeout: 300,
     args: ['--nodes', nodes, '--count', few])
 endforeach
+# A standby has no room for a snapshot, and then the data shrinks.
+test('sim-room-known-1004', room_sim, suite: ['sim', 'large'], timeout: 300, args: ['--nodes', '5', '--first', '1004'])
 # Snapshots by ranges. `ranges_sim --first S --verbose` replays one run.
 ranges_sim = executable('ranges_sim', 'ranges_sim.c', dependencies: dep_sim)
 test('sim-ranges', ranges_sim, suite: ['sim', 'large'], timeout: 300, args: ['--first', '2', '--count', '1'])

@@ -41,6 +41,7 @@ struct dbr_copy {
     bool is_damaged;
     struct dbr_buf descriptor;
     dbr_time used; /* when it was last used */
+    dbr_time fetch_due; /* it ends then; 0: no want has come after the last fetch */
 };
 
 /* A receiver. */
@@ -66,6 +67,7 @@ struct dbr_fetch {
 };
 
 struct dbr_sender {
+    unsigned doublings; /* of the time from a want to a fetch */
     struct dbr_copy copies[DBR_TRANSFER_COPIES_MAX];
     uint64_t next_number;
     bool asked;

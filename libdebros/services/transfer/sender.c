@@ -7,6 +7,7 @@
 
 /* The rate's amount for this time may be sent at once after a pause. */
 #define CREDIT_MS 100
+#define DOUBLINGS_MAX 6 /* see await_fetch() */
 
 static const uint8_t named_id[DBR_SNAPSHOT_ID_SIZE] = {0};
 
@@ -314,6 +315,8 @@ static void serve_one(struct dbr_transfer *t, const struct dbr_fetch *fetch)
     job->receiver = out->receiver;
     if (copy != NULL) {
         copy->used = t->now;
+        copy->fetch_due = 0;
+        t->sender.doublings = 0;
     }
     t->sender.reading++;
     t->sender.credit -= fetch->length;
@@ -483,6 +486,17 @@ static uint64_t receiver_of(const struct dbr_peer_id *peer)
     return id;
 }
 
+/* A receiver without room asks for its plan for ever. The data can shrink meanwhile, so
+ * the copy ends. Each next one lives longer, for a receiver that is slow to begin. */
+static void await_fetch(struct dbr_transfer *t, struct dbr_copy *copy)
+{
+    struct dbr_sender *s = &t->sender;
+    if (copy->fetch_due == 0) {
+        uint64_t ms = (uint64_t)t->config.limits.keep_ms << s->doublings;
+        copy->fetch_due = dbr_time_add(t->now, ms);
+    }
+}
+
 static int want(struct dbr_transfer *t, struct dbr_outgoing *out,
                 const struct dbr_transfer_message *message)
 {
@@ -509,6 +523,7 @@ static int want(struct dbr_transfer *t, struct dbr_outgoing *out,
     out->receiver = job->receiver = receiver_of(&out->peer);
     job->stream = out->stream;
     copy->used = t->now;
+    await_fetch(t, copy);
     dbr_transfer_push_job(t, job);
     return 0;
 }
@@ -591,14 +606,19 @@ void dbr_sender_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
 
 /* ---- Time ------------------------------------------------------------------------ */
 
+static dbr_time end_of(const struct dbr_transfer *t, const struct dbr_copy *copy)
+{
+    dbr_time at = dbr_time_add(copy->used, t->config.limits.keep_ms);
+    return copy->fetch_due != 0 ? dbr_time_min(at, copy->fetch_due) : at;
+}
+
 dbr_time dbr_sender_deadline(const struct dbr_transfer *t)
 {
     const struct dbr_sender *s = &t->sender;
     dbr_time at = DBR_TIME_NEVER;
     for (size_t i = 0; i < DBR_TRANSFER_COPIES_MAX; i++) {
         if (s->copies[i].state == DBR_COPY_READY) {
-            at = dbr_time_min(at,
-                              dbr_time_add(s->copies[i].used, t->config.limits.keep_ms));
+            at = dbr_time_min(at, end_of(t, &s->copies[i]));
         }
     }
     if (s->fetches.len > 0 && s->reading < t->config.limits.reads) {
@@ -613,8 +633,10 @@ void dbr_sender_expire(struct dbr_transfer *t)
 {
     for (size_t i = 0; i < DBR_TRANSFER_COPIES_MAX; i++) {
         struct dbr_copy *copy = &t->sender.copies[i];
-        if (copy->state == DBR_COPY_READY &&
-            dbr_time_add(copy->used, t->config.limits.keep_ms) <= t->now) {
+        if (copy->state == DBR_COPY_READY && end_of(t, copy) <= t->now) {
+            if (copy->fetch_due != 0 && t->sender.doublings < DOUBLINGS_MAX) {
+                t->sender.doublings++;
+            }
             drop(t, copy);
         }
     }
