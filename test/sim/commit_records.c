@@ -88,7 +88,8 @@ void sim_commit_records_applied(struct sim_world *w, int i,
         w->nodes[i].may_lack_pages = true;
     }
     if (w->config.stage_pages != 0 && job->type == DBR_APPLY_ENTRIES &&
-        job->report.differs[0] != '\0' && !w->nodes[i].may_lack_pages) {
+        job->report.differs[0] != '\0' && !w->nodes[i].may_lack_pages &&
+        !(w->nodes[i].has_met_eio && strstr(job->report.differs, "cannot be opened"))) {
         sim_fail(w, "node %d: %s", i, job->report.differs);
     }
 }

@@ -303,6 +303,7 @@ static void bad_disk(struct sim_world *w, size_t number)
     int i = pick_disk(w);
     (void)number;
     sim_disk_fail_after(w->nodes[i].disk, pick(w, 30), DEBROS_EIO);
+    w->nodes[i].has_met_eio = true;
     tell(w, "the disk of node %d fails once", i);
 }
 

@@ -297,6 +297,7 @@ struct sim_node {
     bool was_full;  /* its log waits for room */
     bool apply_lacks_room;
     bool has_bad_disk;
+    bool has_met_eio;    /* a database that it cannot open counts as different */
     bool may_lack_pages; /* of a commit record, by no fault of its own */
     char *invite;
     struct dbr_multiaddr members[8];
