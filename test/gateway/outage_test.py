@@ -48,7 +48,7 @@ class Outage(NodeCase):
         nodes = [self.single({"node.name": "db1"})]
         first, token = nodes[0], nodes[0].token("*", "reader")
         for name in ("db2", "db3"):
-            folder = os.path.join(self.folder, name)
+            folder = os.path.join(self.folder, f"removal-{name}")
             debros("join", debros("invite", "--node", first.dir), "--data-dir", folder)
             nodes.append(self.single({"node.name": name}, folder))
         until(lambda: first.request("GET", "/admin/status", token=token).json["voters"] == 3)

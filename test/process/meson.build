@@ -9,13 +9,15 @@ load = executable('load', 'harness/load.c', dependencies: dep_debros)
 # Loaded before the program by tests: no sanitizer may be in it.
 power_loss = shared_module('power_loss', 'harness/power_loss.c', name_prefix: '',
   c_args: '-fvisibility=default', dependencies: dependency('dl'), override_options: ['b_sanitize=none'])
+hanging_disk = shared_module('hanging_disk', 'harness/hanging_disk.c', name_prefix: '',
+  c_args: '-fvisibility=default', override_options: ['b_sanitize=none'])
 shared_module('real_sleep', 'harness/real_sleep.c', name_prefix: '', build_by_default: false,
   c_args: '-fvisibility=default', override_options: ['b_sanitize=none'])
 peer = executable('peer', 'harness/peer.c', dependencies: dep_inside)
 dht = executable('dht', 'harness/dht.c', dependencies: dep_inside)
 process_env = {'DEBROS': debros.full_path(), 'DEBROS_LOAD': load.full_path(),
                'DEBROS_POWER_LOSS': power_loss.full_path(), 'DEBROS_PEER': peer.full_path(),
-               'DEBROS_DHT': dht.full_path(),
+               'DEBROS_DHT': dht.full_path(), 'DEBROS_HANGING_DISK': hanging_disk.full_path(),
                'DEBROS_SANITIZED': (get_option('b_sanitize') != 'none').to_string(),
                'PYTHONPATH': meson.current_source_dir() / 'harness',
                'PYTHONDONTWRITEBYTECODE': '1'}
@@ -26,7 +28,8 @@ process_otherwise = {
   'network': {'depends': [debros, dht]},
   'hundred': process_soak + {'is_parallel': false, 'priority': -1},
   'homes': process_soak, 'shrink': process_soak, 'six': process_soak,
-  'capture_memory': process_soak, 'stuck': process_soak, 'zones': process_soak,
+  'capture_memory': process_soak, 'zones': process_soak,
+  'stuck': process_soak + {'depends': [debros, hanging_disk]},
 }
 # Those that need network or mount namespaces say what is missing and are skipped where
 # these are not allowed.
