@@ -19,8 +19,8 @@ extern "C" {
  * has some rows there already. */
 #define DBR_SHADOW_INSERT "INSERT OR REPLACE /*shadow*/ INTO "
 
-/* The names of the triggers begin so that keep other writers from a table during a
- * restore. They do not travel. */
+/* During a restore, triggers with this prefix keep other writers from a table. A copy by
+ * rows leaves them out. */
 #define DBR_SOURCE_GUARD "restore_is_not_finished:"
 
 enum dbr_source_kind {
