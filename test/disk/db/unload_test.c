@@ -124,6 +124,7 @@ static sqlite3 *load(size_t *batches)
         assert_true(batch.n <= 1000 && batch.arena.used < (3u << 20));
         run(db, "BEGIN");
         for (size_t i = 0; i < batch.n; i++) {
+            assert_true(i == 0 || !strstr(batch.statements[i].sql, "foreign_keys"));
             run_statement(db, &batch.statements[i]);
         }
         run(db, "COMMIT");
@@ -239,6 +240,32 @@ static void many_rows_come_in_parts(void **state)
     sqlite3_close(db);
 }
 
+static void small_tables_share_a_batch(void **state)
+{
+    (void)state;
+    size_t n = 0;
+    sqlite3_str *all = sqlite3_str_new(NULL);
+    for (int i = 0; i < 100; i++) {
+        sqlite3_str_appendf(all,
+                            "CREATE TABLE t%d(a PRIMARY KEY %s);"
+                            "WITH n(i) AS (VALUES (1) UNION SELECT i + 1 FROM n LIMIT %d)"
+                            "INSERT INTO t%d SELECT i FROM n;"
+                            "CREATE TRIGGER g%d INSERT ON t%d BEGIN DELETE FROM t1; END;",
+                            i, i % 7 == 6 ? "REFERENCES t99" : "", i % 50, i, i, i);
+    }
+    make(sqlite3_str_value(all));
+    sqlite3_free(sqlite3_str_finish(all));
+    sqlite3 *db = load(&n);
+    assert_in_range(n, 5, 8);
+    assert_same(db, "SELECT name, sql FROM sqlite_schema ORDER BY name");
+    for (int i = 0; i < 100; i++) {
+        char sql[64];
+        snprintf(sql, sizeof(sql), "SELECT count(*), sum(a) FROM t%d", i);
+        assert_same(db, sql);
+    }
+    sqlite3_close(db);
+}
+
 static void other_files_are_refused(void **state)
 {
     (void)state;
@@ -285,6 +312,7 @@ int main(void)
         cmocka_unit_test(every_kind_of_table_comes_back),
         cmocka_unit_test(keys_and_values_are_no_table),
         cmocka_unit_test(many_rows_come_in_parts),
+        cmocka_unit_test(small_tables_share_a_batch),
         cmocka_unit_test(other_files_are_refused),
         cmocka_unit_test(a_foreign_file_reaches_nothing_outside),
     };

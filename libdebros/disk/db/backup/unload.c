@@ -428,7 +428,19 @@ static int add_group(struct dbr_unload *u, struct dbr_unload_batch *batch,
     return rc == SQLITE_DONE ? SQLITE_DONE : SQLITE_OK;
 }
 
-static int next_rows(struct dbr_unload *u, struct dbr_unload_batch *batch)
+/* The PRAGMA counts only at the beginning of a transaction. */
+static void switch_off_foreign_keys(struct dbr_unload_batch *batch)
+{
+    debros_statement *first = batch->statements;
+    if (first->sql != unchecked) {
+        add_statement(batch, unchecked, NULL, 0);
+        memmove(first + 1, first, (batch->n - 1) * sizeof(*first));
+        *first = (debros_statement){.sql = unchecked};
+    }
+}
+
+/* Of one table. */
+static int add_rows(struct dbr_unload *u, struct dbr_unload_batch *batch)
 {
     int rc = u->stmt == NULL ? next_table(u) : SQLITE_OK;
     if (rc != SQLITE_OK) {
@@ -439,23 +451,33 @@ static int next_rows(struct dbr_unload *u, struct dbr_unload_batch *batch)
     if (one == NULL || many == NULL) {
         return SQLITE_NOMEM;
     }
-    if (u->table->has_parents) {
-        add_statement(batch, unchecked, NULL, 0);
-    }
+    size_t of_other_tables = batch->n;
     rc = add_guards(u, batch, drop_guard, INSERT_GUARD);
     size_t before = batch->n;
     while (rc == SQLITE_OK && (batch->n == before || has_room(batch, STATEMENTS))) {
         rc = add_group(u, batch, one, many);
     }
-    if (batch->n == before) { /* no rows: the PRAGMA alone is refused */
-        batch->n = 0;
+    if (batch->n == before) { /* no rows */
+        batch->n = of_other_tables;
     } else if (add_guards(u, batch, create_guard, INSERT_GUARD) != SQLITE_OK) {
         return SQLITE_NOMEM;
+    } else if (u->table->has_parents) {
+        switch_off_foreign_keys(batch);
     }
     if (rc == SQLITE_DONE) {
         end_table(u);
         u->table = u->table->next;
         rc = SQLITE_OK;
+    }
+    return rc;
+}
+
+/* Small tables share a batch: after each one with guards, members read the schema. */
+static int next_rows(struct dbr_unload *u, struct dbr_unload_batch *batch)
+{
+    int rc = SQLITE_OK;
+    while (rc == SQLITE_OK && has_room(batch, STATEMENTS - GROUP_ROWS)) {
+        rc = add_rows(u, batch);
     }
     return rc;
 }
@@ -534,8 +556,9 @@ static int next_of(struct dbr_unload *u, struct dbr_unload_batch *batch)
     case VIRTUAL_TABLES:
         return next_tables(u, batch);
     case ROWS:
-    case VIRTUAL_ROWS:
         return next_rows(u, batch);
+    case VIRTUAL_ROWS:
+        return add_rows(u, batch);
     case PAIRS:
     case EXPIRING:
         return next_pairs(u, batch);
