@@ -226,7 +226,7 @@ void an_assigned_node_ends_before_its_log(void ** /*state*/)
 void a_text_is_not_cut_at_a_nul(void ** /*state*/)
 {
     using namespace std::string_literals;
-    Node node = start(new_cluster("nul"));
+    Node node = start(new_cluster("cut"));
     node.sql().exec("CREATE TABLE t AS SELECT ? AS a", "a\0b"s).get();
     auto is_refused = [](auto operation) {
         auto result = std::move(operation).wait();
