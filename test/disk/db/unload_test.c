@@ -266,6 +266,29 @@ static void small_tables_share_a_batch(void **state)
     sqlite3_close(db);
 }
 
+static void empty_tables_do_not_fill_a_batch(void **state)
+{
+    (void)state;
+    static const char *const behind[] = {
+        "CREATE INDEX i ON t0(a)", "CREATE VIEW v AS SELECT 1", "PRAGMA user_version = 1",
+        "INSERT INTO t299(a) VALUES (1)"};
+    for (size_t k = 0; k < sizeof(behind) / sizeof(behind[0]); k++) {
+        size_t n = 0;
+        sqlite3_str *all = sqlite3_str_new(NULL);
+        for (int i = 0; i < 300; i++) {
+            sqlite3_str_appendf(all, "CREATE TABLE t%d(a, b, c, d, e, f, g, h, i);", i);
+        }
+        sqlite3_str_appendall(all, behind[k]);
+        make(sqlite3_str_value(all));
+        sqlite3_free(sqlite3_str_finish(all));
+        sqlite3 *db = load(&n);
+        assert_same(db, "SELECT name, sql FROM sqlite_schema ORDER BY name");
+        assert_same(db, "SELECT count(*) FROM t299");
+        assert_same(db, "PRAGMA user_version");
+        sqlite3_close(db);
+    }
+}
+
 static void other_files_are_refused(void **state)
 {
     (void)state;
@@ -313,6 +336,7 @@ int main(void)
         cmocka_unit_test(keys_and_values_are_no_table),
         cmocka_unit_test(many_rows_come_in_parts),
         cmocka_unit_test(small_tables_share_a_batch),
+        cmocka_unit_test(empty_tables_do_not_fill_a_batch),
         cmocka_unit_test(other_files_are_refused),
         cmocka_unit_test(a_foreign_file_reaches_nothing_outside),
     };

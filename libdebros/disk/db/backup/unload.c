@@ -439,7 +439,7 @@ static void switch_off_foreign_keys(struct dbr_unload_batch *batch)
     }
 }
 
-/* Of one table. */
+/* Adds rows of the present table, until it ends or the batch is full. */
 static int add_rows(struct dbr_unload *u, struct dbr_unload_batch *batch)
 {
     int rc = u->stmt == NULL ? next_table(u) : SQLITE_OK;
@@ -580,12 +580,13 @@ int dbr_unload_next(struct dbr_unload *u, struct dbr_unload_batch *batch,
                     debros_detail *detail)
 {
     *batch = (struct dbr_unload_batch){0};
-    dbr_arena_init(&batch->arena, 0);
-    batch->statements = dbr_arena_calloc(&batch->arena, STATEMENTS + GROUP_ROWS,
-                                         sizeof(*batch->statements));
-    int rc = batch->statements == NULL ? SQLITE_NOMEM : SQLITE_OK;
+    int rc = SQLITE_OK;
     while (rc == SQLITE_OK && batch->n == 0 && u->part != ENDED) {
-        rc = next_of(u, batch);
+        dbr_unload_batch_finish(batch); /* empty tables may have used up its room */
+        dbr_arena_init(&batch->arena, 0);
+        batch->statements = dbr_arena_calloc(&batch->arena, STATEMENTS + GROUP_ROWS,
+                                             sizeof(*batch->statements));
+        rc = batch->statements != NULL ? next_of(u, batch) : SQLITE_NOMEM;
         if (rc == SQLITE_DONE) {
             begin_part(u, u->part == u->last_part ? ENDED : u->part + 1);
             rc = SQLITE_OK;
