@@ -123,6 +123,7 @@ void sim_store_config(struct dbr_store_config *out, struct sim_world *w, int i)
     config.fs = sim_disk_fs(node->disk);
     config.segment_size = 64 * 1024;
     config.log_bytes = LOG_BYTES;
+    config.disk_reserve = w->config.disk_reserve;
     config.bulk_step = 64 * 1024;
     config.bulk_sync = 8 * 1024;
     config.n_readers = 1;

@@ -95,6 +95,7 @@ struct sim_config {
     uint32_t mesh; /* dbr_discovery_limits.mesh; 0: default */
     uint64_t max_database_size; /* 0: none */
     uint64_t max_retained_log;  /* 0: by the seed */
+    uint64_t disk_reserve;      /* 0: by the size of the disk */
     uint64_t disk_size;         /* of each member; 0: any */
     uint32_t stage_pages;       /* a larger change is staged; 0: default */
     uint32_t scrub_ms;          /* for one pass over all pages; 0: none */

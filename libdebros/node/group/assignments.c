@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "consensus/lag.h"
 #include "group/internal.h"
 #include "group/quorum.h"
 #include "group/versions/sqlite_builds.h"
@@ -56,6 +57,23 @@ static bool may_lack_room(const struct view *v, const struct dbr_server *server)
                   room.index < v->group->voters.ready_index;
     return has_leaving && room.reserve_bytes != 0 &&
            (is_old || room.free_bytes < room.owed_bytes + room.reserve_bytes);
+}
+
+/* With its vote, the voters that have room would cease to be a majority. */
+static bool would_stop_writes(const struct view *v, const struct dbr_server *standby)
+{
+    const struct dbr_consensus *consensus = v->group->consensus;
+    size_t voters = 0;
+    size_t with_room = 0;
+    for (size_t i = 0; i < v->status.n_servers; i++) {
+        const struct dbr_server *server = &v->status.servers[i];
+        if (server->role == DBR_SERVER_VOTER) {
+            voters++;
+            with_room += dbr_quorum_reaches(v->group, &v->status, server, v->now) &&
+                         !dbr_lag_lacks_room(consensus, server->id);
+        }
+    }
+    return dbr_lag_lacks_room(consensus, standby->id) && 2 * with_room == voters + 1;
 }
 
 /* Raft has one server for each address. So the older replica of a member goes first. */
@@ -116,7 +134,7 @@ static bool raise_assignment(const struct view *v,
                                          DBR_SERVER_STANDBY, v->now));
     }
     return server->role == DBR_SERVER_STANDBY && can_vote(v, server) &&
-           !may_lack_room(v, server) &&
+           !may_lack_room(v, server) && !would_stop_writes(v, server) &&
            tell(v, assignment->number, "becomes a voter",
                 dbr_consensus_assign(consensus, assignment->number, DBR_SERVER_VOTER,
                                      v->now));
@@ -135,15 +153,20 @@ static bool do_all_assignments_vote(const struct view *v)
     return true;
 }
 
+/* Full disks count as in cluster/members/voters.h. */
 static bool can_do_without(const struct view *v, const struct dbr_server *voter)
 {
+    const struct dbr_consensus *consensus = v->group->consensus;
+    bool takes_writes = dbr_quorum_reaches(v->group, &v->status, voter, v->now) &&
+                        !dbr_lag_lacks_room(consensus, voter->id);
     size_t proven = 0;
     size_t others = 0;
     for (size_t i = 0; i < v->status.n_servers; i++) {
         const struct dbr_server *server = &v->status.servers[i];
         if (server != voter && server->role == DBR_SERVER_VOTER) {
             others++;
-            proven += dbr_quorum_is_proven(v->group, &v->status, server, v->now);
+            proven += dbr_quorum_is_proven(v->group, &v->status, server, v->now) &&
+                      !(takes_writes && dbr_lag_lacks_room(consensus, server->id));
         }
     }
     return 2 * proven > others;

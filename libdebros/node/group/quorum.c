@@ -4,7 +4,6 @@
 
 #include "cluster/members/members.h"
 #include "consensus/consensus.h"
-#include "consensus/lag.h"
 #include "group/internal.h"
 #include "group/raft_link.h"
 #include "group/status.h"
@@ -57,12 +56,10 @@ bool dbr_quorum_is_proven(const struct dbr_group *group,
                           const struct dbr_server *server, dbr_time now)
 {
     uint64_t match = dbr_consensus_match_index(group->consensus, server->id);
-    bool has_worse_disk = dbr_lag_lacks_room(group->consensus, server->id) &&
-                          !dbr_lag_lacks_room(group->consensus, group->server);
     return server->id == group->server ||
            (dbr_quorum_reaches(group, status, server, now) &&
             dbr_quorum_is_current(group, status, server->id) &&
-            match >= group->config.access->index && !has_worse_disk &&
+            match >= group->config.access->index &&
             !dbr_repair_is_worse(group, server->id));
 }
 

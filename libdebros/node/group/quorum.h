@@ -18,9 +18,8 @@ bool dbr_quorum_reaches(const struct dbr_group *group,
 bool dbr_quorum_is_current(const struct dbr_group *group,
                            const struct dbr_consensus_status *status, uint64_t server);
 /* For a leader: the group may depend on this server. It answers, is current, and has no
- * more damage than the leader. Its disk has room, if that of the leader has. It also
- * holds the last change of _system, so it has run after the command that asks for a
- * change of the voters. */
+ * more damage than the leader. It also holds the last change of _system, so it has run
+ * after the command that asks for a change of the voters. */
 bool dbr_quorum_is_proven(const struct dbr_group *group,
                           const struct dbr_consensus_status *status,
                           const struct dbr_server *server, dbr_time now);

@@ -65,6 +65,7 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
                          struct dbr_group_member *out, dbr_time now)
 {
     size_t n = 0;
+    bool has_any_room = false;
     for (size_t i = 0; i < status->n_servers; i++) {
         const struct dbr_server *server = &status->servers[i];
         struct dbr_group_member *c = &out[n];
@@ -85,6 +86,8 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
             !c->is_removed && dbr_feature_level_is_supported(group, &c->peer, now);
         c->is_current = dbr_quorum_is_current(group, status, server->id);
         c->is_unproven = !dbr_quorum_is_proven(group, status, server, now);
+        c->is_full = dbr_group_server_status(group, server->id).is_full;
+        has_any_room |= !c->is_full && !c->is_unproven;
         n++;
     }
     for (size_t i = 0; i < members->n; i++) {
@@ -102,6 +105,7 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
     }
     for (struct dbr_group_member *c = out; c < out + n; c++) {
         c->is_online = c->is_online && dbr_group_may_copy_to(group, &c->peer, now);
+        c->is_full = c->is_full && has_any_room;
     }
     return n;
 }

@@ -84,11 +84,10 @@ void dbr_health_check_catch_up(struct dbr_checks *v)
     }
 }
 
-/* For a leader: a majority needs a follower whose disk is full. */
-static bool needs_full_voter(const struct dbr_checks *v)
+/* For a leader: a majority needs a follower whose disk is full. `full` gets them all. */
+static bool needs_full_voter(struct dbr_short_ids *full, const struct dbr_checks *v)
 {
     size_t voters = 0;
-    size_t full = 0;
     size_t fit = 0;
     for (size_t i = 0; i < v->raft.n_servers; i++) {
         const struct dbr_server *server = &v->raft.servers[i];
@@ -96,11 +95,13 @@ static bool needs_full_voter(const struct dbr_checks *v)
             bool is_full = server->id != v->raft.id &&
                            dbr_group_server_status(v->group, server->id).is_full;
             voters++;
-            full += is_full;
+            if (is_full) {
+                dbr_short_ids_add(v, full, server->address);
+            }
             fit += !is_full && dbr_quorum_reaches(v->group, &v->raft, server, v->now);
         }
     }
-    return full > 0 && fit <= voters / 2;
+    return full->n > 0 && fit <= voters / 2;
 }
 
 /* The leader knows their names, other members only the number of voters. */
@@ -108,6 +109,7 @@ void dbr_health_check_followers(struct dbr_checks *v)
 {
     const struct dbr_group *group = v->group;
     struct dbr_short_ids behind = {.text = ""};
+    struct dbr_short_ids full = {.text = ""};
     uint32_t voters = v->has_place ? dbr_group_lagging_voters(group) : 0;
     for (size_t i = 0; i < v->raft.n_servers; i++) {
         if (dbr_group_server_status(group, v->raft.servers[i].id).lags) {
@@ -115,11 +117,11 @@ void dbr_health_check_followers(struct dbr_checks *v)
         }
     }
     dbr_checks_add(v, "followers", "members", behind.n > 0 ? behind.n : voters, 0);
-    if (behind.n > 0 && needs_full_voter(v)) {
+    if (behind.n > 0 && needs_full_voter(&full, v)) {
         dbr_checks_judge(v, DEBROS_UNHEALTHY,
                          "no majority of the voters answers and has room, so writes wait "
                          "or fail: free disk space on %s",
-                         dbr_short_ids_text(&behind));
+                         dbr_short_ids_text(&full));
     } else if (behind.n > 0) {
         dbr_checks_judge(v, DEBROS_DEGRADED,
                          "members are far behind this leader, or their disks are full: "

@@ -260,6 +260,51 @@ static void a_removal_does_not_rely_on_a_full_disk(void **state)
     assert_false(votes(1));
 }
 
+/* With this reserve, a disk with FILLED bytes is full, but its logs go on. */
+#define FILLED (8U << 20)
+static void up_with_large_reserve(int n)
+{
+    const struct sim_config config = {.seed = 42, .n_nodes = n, .disk_reserve = 1U << 30};
+    sim_init(w, &config, &f.result);
+    sim_bring_up(w);
+    f.client = n;
+    groups_pass(&f, 2000);
+}
+
+static void a_full_voter_leaves_although_another_one_is_full(void **state)
+{
+    (void)state;
+    up_with_large_reserve(3);
+    assert_int_equal(create_in(f.client, "shop", DEBROS_NEW_GROUP), 0);
+    groups_pass(&f, 2000);
+    leave_room(1, FILLED);
+    leave_room(2, FILLED);
+    assert_int_equal(ask(0, DBR_REQUEST_REMOVE, 2), 0);
+    groups_pass(&f, 5000);
+    assert_int_equal(count_obstacles(2, 2), 0);
+}
+
+static void health_asks_for_room_only_where_the_majority_needs_it(void **state)
+{
+    (void)state;
+    up_with_large_reserve(4);
+    for (int node = 1; node < 4; node++) {
+        leave_room(node, FILLED);
+    }
+    struct sim_op *op = fixture_ask(&f, 0, DBR_REQUEST_HEALTH, "", 1000);
+    const debros_check *check = op->request.health->checks;
+    while (strcmp(check->name, "followers") != 0) {
+        check++;
+    }
+    for (int node = 1; node < 4; node++) {
+        char id[DBR_PEER_ID_TEXT_SIZE];
+        size_t len = strlen(dbr_peer_id_text(&w->nodes[node].id, id));
+        assert_int_equal(strstr(check->reason, id + len - DBR_LOG_PEER_LEN) != NULL,
+                         votes(node));
+    }
+    sim_op_free(op);
+}
+
 static int end_group(uint64_t group, bool forgets)
 {
     struct sim_op *op = tenant_op(&f, f.client, DBR_REQUEST_GROUP_END, "");
@@ -396,6 +441,8 @@ int main(void)
         CASE(a_voter_with_a_full_disk_does_not_count),
         CASE(a_leader_that_needs_a_full_disk_is_unhealthy),
         CASE(a_removal_does_not_rely_on_a_full_disk),
+        CASE(a_full_voter_leaves_although_another_one_is_full),
+        CASE(health_asks_for_room_only_where_the_majority_needs_it),
         CASE(only_a_group_without_namespaces_ends),
         CASE(idle_groups_end_when_the_cluster_shrinks),
         CASE(a_removed_voter_is_not_asked_to_lead),

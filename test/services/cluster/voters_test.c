@@ -7,7 +7,8 @@
 /* Places and presence of members as letters: v s p - (voter, standby, spare, none),
  * capital: online and current. Behind it ! says that it is lost, x that it is removed,
  * ~ that it partly needs a relay, # that it is hidden, ? that it is new, < that it is
- * behind. The first member leads. A digit before all of them is the setting. */
+ * behind, f that its disk is full. The first member leads. A digit before all of them is
+ * the setting. */
 static enum dbr_voter_change next(const char *text, size_t *which)
 {
     struct dbr_group_member all[16] = {0};
@@ -22,12 +23,13 @@ static enum dbr_voter_change next(const char *text, size_t *which)
             all[n - 1].is_removed = *text == 'x';
             continue;
         }
-        if (strchr("~#?<", *text) != NULL) {
+        if (strchr("~#?<f", *text) != NULL) {
             all[n - 1].reach = *text == '~'   ? DBR_REACH_PARTLY
                                : *text == '#' ? DBR_REACH_HIDDEN
                                               : all[n - 1].reach;
             all[n - 1].is_settled &= *text != '?';
             all[n - 1].is_current &= *text != '<';
+            all[n - 1].is_full |= *text == 'f';
             continue;
         }
         all[n].is_leader = n == 0;
@@ -100,6 +102,22 @@ static void who_is_removed_leaves(void **state)
     assert_next("VVPx", DBR_CHANGE_REMOVE, 2);
     assert_next("VVVSx", DBR_CHANGE_REMOVE, 3);
     assert_next("Vx", DBR_CHANGE_NOTHING, 0); /* the last one */
+}
+
+static void no_vote_moves_to_a_full_disk(void **state)
+{
+    (void)state;
+    assert_next("VSf", DBR_CHANGE_NOTHING, 0);
+    assert_next("VVSfS", DBR_CHANGE_VOTER, 3);
+    assert_next("Vv!VSf", DBR_CHANGE_NOTHING, 0);
+    assert_next("VVV#Sf", DBR_CHANGE_NOTHING, 0);
+    assert_next("VV#VfV", DBR_CHANGE_RETIRE, 2);
+    assert_next("VVfvV", DBR_CHANGE_RETIRE, 2);
+    assert_next("VfVVx", DBR_CHANGE_NOTHING, 0);
+    assert_next("VxVfVf", DBR_CHANGE_NOTHING, 0);
+    assert_next("VfxVfV", DBR_CHANGE_RELIEVE, 2);
+    assert_next("VVfVfVfx", DBR_CHANGE_DEMOTE, 3);
+    assert_next("5VVVfvxvx", DBR_CHANGE_DEMOTE, 3);
 }
 
 static void voters_grow_from_odd_to_odd(void **state)
@@ -305,6 +323,7 @@ int main(void)
         cmocka_unit_test(an_absent_voter_stays_for_a_while),
         cmocka_unit_test(who_is_lost_is_replaced),
         cmocka_unit_test(who_is_removed_leaves),
+        cmocka_unit_test(no_vote_moves_to_a_full_disk),
         cmocka_unit_test(voters_grow_from_odd_to_odd),
         cmocka_unit_test(surplus_places_end_with_the_silent_ones),
         cmocka_unit_test(who_needs_no_relay_is_preferred),

@@ -64,10 +64,20 @@ static bool answers(const struct dbr_group_member *member)
     return is_online(member) && !member->is_silent;
 }
 
+static bool may_get_vote(const struct dbr_group_member *member)
+{
+    return answers(member) && !member->is_full;
+}
+
+static bool is_up(const struct dbr_group_member *member)
+{
+    return answers(member) && member->is_current;
+}
+
 /* It can vote at once, so that a passing state lasts only a moment. */
 static bool is_successor(const struct dbr_group_member *member)
 {
-    return answers(member) && member->is_current;
+    return may_get_vote(member) && member->is_current;
 }
 
 /* The group may depend on it. */
@@ -76,9 +86,20 @@ static bool is_proven(const struct dbr_group_member *member)
     return !member->is_silent && member->is_current && !member->is_unproven;
 }
 
+static bool is_proven_with_room(const struct dbr_group_member *member)
+{
+    return is_proven(member) && !member->is_full;
+}
+
+/* What a voter must be, so that the group loses nothing when `voter` goes. */
+static member_test as_good_as(const struct dbr_group_member *voter)
+{
+    return voter->is_full || voter->is_silent ? is_proven : is_proven_with_room;
+}
+
 static bool is_proven_successor(const struct dbr_group_member *member)
 {
-    return is_online(member) && is_proven(member);
+    return is_online(member) && is_proven_with_room(member);
 }
 
 static bool is_settled_successor(const struct dbr_group_member *member)
@@ -114,7 +135,7 @@ static unsigned zone_cost(const struct view *v, const struct dbr_group_member *m
 
 static unsigned worth(const struct view *v, const struct dbr_group_member *member)
 {
-    return 256U * member->is_current +
+    return 512U * !member->is_full + 256U * member->is_current +
            4U * (DBR_ZONE_COST_MAX - zone_cost(v, member, member)) + DBR_REACH_HIDDEN -
            member->reach;
 }
@@ -123,7 +144,7 @@ static unsigned worth(const struct view *v, const struct dbr_group_member *membe
 static unsigned burden_as_voter(const struct view *v,
                                 const struct dbr_group_member *member)
 {
-    return 1024U * member->is_lost + 512U * member->is_silent +
+    return 2048U * member->is_lost + 1024U * member->is_silent + 512U * member->is_full +
            8U * zone_cost(v, member, member) + 2U * member->reach + !member->is_leader;
 }
 
@@ -235,7 +256,7 @@ static size_t count_ready(const struct view *v)
  * removed member at once. So a long wait needs a majority of listed voters. */
 static bool can_wait(const struct view *v)
 {
-    return 2 * count(v, DBR_SUFFRAGE_VOTER, is_successor) > v->voters + v->removed;
+    return 2 * count(v, DBR_SUFFRAGE_VOTER, is_up) > v->voters + v->removed;
 }
 
 /* Other removed voters count: the last one of them stays if the listed ones need it. */
@@ -243,7 +264,7 @@ static bool can_do_without(const struct view *v, const struct dbr_group_member *
 {
     size_t proven = 0;
     for (const struct dbr_group_member *m = v->members; m < v->members + v->n; m++) {
-        proven += m != voter && m->suffrage == DBR_SUFFRAGE_VOTER && is_proven(m);
+        proven += m != voter && m->suffrage == DBR_SUFFRAGE_VOTER && as_good_as(voter)(m);
     }
     return 2 * proven > v->voters + v->removed - 1;
 }
@@ -257,7 +278,7 @@ static enum dbr_voter_change drop_removed(struct view *v)
         if (!m->is_removed) {
             continue;
         }
-        if (m->is_leader && choose(v, DBR_SUFFRAGE_VOTER, is_proven, worth)) {
+        if (m->is_leader && choose(v, DBR_SUFFRAGE_VOTER, as_good_as(m), worth)) {
             return DBR_CHANGE_RELIEVE;
         }
         v->chosen = m;
@@ -276,7 +297,7 @@ static enum dbr_voter_change add_voter(struct view *v)
 {
     return (count_new_votes(v, 1) > 0 || count_ready(v) > 0) &&
                    choose(v, DBR_SUFFRAGE_STANDBY,
-                          v->removed > 0 ? is_proven_successor : answers, worth)
+                          v->removed > 0 ? is_proven_successor : may_get_vote, worth)
                ? DBR_CHANGE_VOTER
                : DBR_CHANGE_NOTHING;
 }
@@ -375,7 +396,7 @@ enum dbr_voter_need dbr_voters_need(const struct dbr_group_member *members, size
                                     size_t wanted, bool is_forced)
 {
     const struct view v = view_of(members, n, wanted);
-    size_t up = count(&v, DBR_SUFFRAGE_VOTER, is_successor);
+    size_t up = count(&v, DBR_SUFFRAGE_VOTER, is_up);
     size_t ready = count_ready(&v);
     size_t coming = count_coming(&v);
     bool ends_soon = ready == coming && 2 * (up + ready) > v.voters + ready;

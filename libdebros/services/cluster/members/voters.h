@@ -4,7 +4,10 @@
  * learn. A member that was silent for long loses its role; a voter loses it only when a
  * standby can take its place. Members that need no relay are preferred in each role.
  * A removed voter keeps its vote until its successor has one, and until the others are a
- * majority without it. */
+ * majority without it.
+ *
+ * A member with a full disk gets no vote, and is the first to lose a surplus one. It
+ * counts for that majority only if the removed voter takes no writes either. */
 #ifndef DBR_CLUSTER_MEMBERS_VOTERS_H
 #define DBR_CLUSTER_MEMBERS_VOTERS_H
 
@@ -32,6 +35,7 @@ struct dbr_group_member {
     bool is_lost; /* in the group, but silent for longer than the leader waits */
     bool is_current; /* has nearly all of the log */
     bool is_unproven; /* it has not confirmed the last change of _system, or is damaged */
+    bool is_full;    /* its disk, while another server has room */
     bool is_removed; /* still in the group, but no longer a member of the cluster */
 };
 
