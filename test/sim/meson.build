@@ -130,11 +130,19 @@ foreach nodes : ['3', '5', '8', '12']
 endforeach
 # A careless operator. `operator_sim --first S --verbose 1` replays one run.
 operator_sim = executable('operator_sim', 'operator_sim.c', 'operator_commands.c', 'operator_doctor.c', 'operator_judge.c',
-  dependencies: dep_sim)
+  'operator_disks.c', dependencies: dep_sim)
 test('sim-operator-ended-group', operator_sim, suite: ['sim', 'large'], timeout: 300, args: ['--first', '239'])
 test('sim-operator', operator_sim, suite: 'sim', timeout: 300, args: ['--first', '3', '--count', few])
 foreach first : ['1', '251', '501', '751', '1001', '1251', '1501', '1751']
   test('sim-operator-from-' + first, operator_sim, suite: ['sim', 'soak'], timeout: 1800,
+    args: ['--first', first, '--count', '250'])
+endforeach
+# From the seed 100000 on, disks get full. In 100082 a removal meets a full leader.
+test('sim-operator-full-leader', operator_sim, suite: ['sim', 'large'], timeout: 300, args: ['--first', '100082'])
+# A new group has a member with a full disk.
+test('sim-operator-full-new-group', operator_sim, suite: ['sim', 'soak'], timeout: 300, args: ['--first', '100075'])
+foreach first : ['100000', '100250']
+  test('sim-operator-full-from-' + first, operator_sim, suite: ['sim', 'soak'], timeout: 1800,
     args: ['--first', first, '--count', '250'])
 endforeach
 # All members but the first ones are behind routers, and need relays.

@@ -5,6 +5,7 @@
  *
  *   operator_sim.c       the scenario, and the machines that fail
  *   operator_commands.c  the commands
+ *   operator_disks.c     another program fills disks for a while
  *   operator_doctor.c    the steps of `cluster doctor`, after the faults
  *   operator_judge.c     the majorities, as the logs of the replicas have them */
 #ifndef DBR_TEST_SIM_OPERATOR_H
@@ -12,8 +13,10 @@
 
 #include "trial.h"
 
-#define SIM_OPERATOR_NODES 6
-#define SIM_OPERATOR_NS    "spare" /* is dropped, and comes back */
+#define SIM_OPERATOR_NODES   6
+#define SIM_OPERATOR_NS      "spare"    /* is dropped, and comes back */
+#define SIM_OPERATOR_RESERVE (1U << 30) /* of disks that get full */
+#define SIM_OPERATOR_GROUPS  64         /* whose votes are followed */
 
 enum sim_command {
     SIM_JOIN,
@@ -45,11 +48,21 @@ struct sim_machine {
     bool must_return;       /* doctor says: cancel its removal */
     dbr_time back_at;       /* 0: it is not away */
     dbr_time fetches_until; /* its snapshot of group 0 takes so long */
+    dbr_time full_until;    /* 0: its disk has room */
+    dbr_time changed_at;    /* its disk, or it did not run */
+};
+
+/* Of one group, at the last look. */
+struct sim_votes {
+    int leader;
+    unsigned voters;
 };
 
 struct sim_operator {
     struct sim_machine machines[SIM_OPERATOR_NODES];
+    struct sim_votes votes[SIM_OPERATOR_GROUPS];
     bool has_groups;
+    bool fills_disks;
     int wrong_clock; /* the node; -1: none */
     int64_t wrong_ms;
     dbr_time calm_until;
@@ -71,16 +84,29 @@ void sim_operator_recover_group(struct sim_trial *t);
 void sim_operator_recover_cluster(struct sim_trial *t);
 void sim_operator_end_machine(struct sim_trial *t, int node);
 
+/* operator_disks.c */
+/* One disk is full before the first command. */
+void sim_full_disks_start(struct sim_trial *t);
+void sim_full_disks_tick(struct sim_trial *t);
+/* The set of those that have run for so long with a full disk, or with room, that the
+ * cluster must know it. It is empty without `fills_disks`. */
+unsigned sim_steady_machines(const struct sim_trial *t, bool are_full);
+
 /* operator_doctor.c */
 /* Whether a member does not know the leader, or a group has not reported. */
 bool sim_doctor_is_needed(const struct sim_trial *t);
 /* If that lasts, the operator asks for a survey, and acts on it. */
 void sim_doctor_tick(struct sim_trial *t);
+/* The run fails if the survey is wrong about the disk of a voter. */
+void sim_doctor_ask_for_disks(struct sim_trial *t);
 
 /* operator_judge.c */
 /* Whether the loss of this machine is one that the cluster must survive. */
 bool sim_judge_may_lose(const struct sim_trial *t, int node);
 /* The run fails if half of the voters of a leader are gone. */
 void sim_judge_majorities(struct sim_trial *t, const char *cause);
+/* It fails if a group needs a full disk for its majority, because the set `stopped` stops
+ * now, or because its voters have changed. */
+void sim_judge_room(struct sim_trial *t, unsigned stopped);
 
 #endif

@@ -65,6 +65,7 @@ static void stop_named(struct sim_trial *t)
         o->machines[o->named[i]].is_awaited = false;
     }
     sim_judge_majorities(t, "a stop that was allowed");
+    sim_judge_room(t, 1U << o->named[0] | 1U << o->named[1]);
     for (size_t i = 0; i < DBR_COUNT(o->named); i++) {
         sim_operator_end_machine(t, o->named[i]);
     }

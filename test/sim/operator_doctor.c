@@ -157,3 +157,32 @@ void sim_doctor_tick(struct sim_trial *t)
     o->doctor_at = t->w.now + PATIENCE_MS;
     sim_trial_send(t, call, on_survey);
 }
+
+/* `id` has the machines that were full at the question, and `floor` those with room. */
+static void check_disks(struct sim_trial *t, const struct sim_call *call, int status)
+{
+    const debros_survey *survey = call->op->request.census;
+    unsigned full = sim_steady_machines(t, true) & (unsigned)call->id;
+    unsigned roomy = sim_steady_machines(t, false) & (unsigned)call->floor;
+    for (size_t i = 0; status == 0 && i < survey->n_groups; i++) {
+        for (size_t k = 0; k < survey->groups[i].n_replicas; k++) {
+            const debros_survey_replica *replica = &survey->groups[i].replicas[k];
+            int node = node_of(t->data, replica->member);
+            if (dbr_census_is(replica->state, "running") && dbr_census_votes(replica) &&
+                ((replica->is_full ? roomy : full) >> node & 1) != 0) {
+                sim_fail(&t->w, "doctor is wrong about the disk of node %d in group %d",
+                         node, (int)survey->groups[i].id);
+            }
+        }
+    }
+}
+
+void sim_doctor_ask_for_disks(struct sim_trial *t)
+{
+    struct sim_call *call = sim_trial_call(t, DBR_REQUEST_SURVEY, 0);
+    if (call != NULL) {
+        call->id = sim_steady_machines(t, true);
+        call->floor = sim_steady_machines(t, false);
+        sim_trial_send(t, call, check_disks);
+    }
+}

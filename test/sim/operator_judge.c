@@ -86,3 +86,27 @@ void sim_judge_majorities(struct sim_trial *t, const char *cause)
         }
     }
 }
+
+void sim_judge_room(struct sim_trial *t, unsigned stopped)
+{
+    struct sim_operator *o = t->data;
+    unsigned full = sim_steady_machines(t, true);
+    unsigned roomy = sim_steady_machines(t, false);
+    for (uint32_t id = 0; id < SIM_OPERATOR_GROUPS && o->fills_disks; id++) {
+        struct sim_votes before = o->votes[id];
+        int leader = sim_group_leader(&t->w, id);
+        unsigned voters =
+            leader < 0
+                ? 0
+                : servers_of(o, dbr_groups_find(t->w.nodes[leader].core, id)).voters;
+        o->votes[id] = (struct sim_votes){leader, voters};
+        if (leader == before.leader && (voters & full) != 0 &&
+            has_majority(before.voters, ~roomy) &&
+            !has_majority(voters, full | stopped)) {
+            sim_fail(&t->w,
+                     "group %u now needs a full disk: voters %#x, before %#x, full %#x, "
+                     "stopped %#x",
+                     id, voters, before.voters, full, stopped);
+        }
+    }
+}

@@ -10,7 +10,8 @@
 #define REPLACE_MS 8000
 #define AWAY_MS    6000
 #define DAY_MS     INT64_C(86400000)
-#define MANY_SEEDS 100 /* in so many, each command must succeed */
+#define MANY_SEEDS 100    /* in so many, each command must succeed */
+#define FULL_SEEDS 100000 /* from this one on, disks get full */
 
 enum layout { NO_GROUPS, OWN_GROUP, AUTO_GROUPS };
 
@@ -31,6 +32,10 @@ static void configure(struct sim_config *config)
     config->nemesis = config->seed % 9 < 3 ? SIM_NEMESIS_MIXED : SIM_NEMESIS_NONE;
     config->stage_pages = 0;
     config->is_lean = config->seed % 13 != 0;
+    if (config->seed >= FULL_SEEDS) {
+        config->disk_reserve = SIM_OPERATOR_RESERVE;
+        config->nemesis = SIM_NEMESIS_NONE; /* the judge must know what a leader hears */
+    }
     scenario.groups[1] = layout == OWN_GROUP ? DEBROS_NEW_GROUP : DEBROS_ANY_GROUP;
 }
 
@@ -60,6 +65,9 @@ static void start(struct sim_trial *t)
     op = sim_ns_op(w, 0, DBR_REQUEST_EXEC, SIM_OPERATOR_NS);
     op->statements[0].sql = "CREATE TABLE t(x)";
     sim_op_must(w, op);
+    if (w->config.seed >= FULL_SEEDS) {
+        sim_full_disks_start(t);
+    }
 }
 
 /* ---- Machines ---------------------------------------------------------------------- */
@@ -69,6 +77,7 @@ static int tick_machines(struct sim_trial *t)
 {
     struct sim_operator *o = t->data;
     int n_away = 0;
+    sim_full_disks_tick(t);
     for (int i = 0; i < SIM_OPERATOR_NODES; i++) {
         struct sim_machine *machine = &o->machines[i];
         struct sim_node *node = &t->w.nodes[i];
@@ -135,9 +144,11 @@ static bool tidy_up(struct sim_trial *t, int i)
 static void tick(struct sim_trial *t)
 {
     struct sim_operator *o = t->data;
-    bool is_calm = tick_machines(t) == 0 && t->w.config.nemesis == SIM_NEMESIS_NONE;
+    bool is_calm = tick_machines(t) == 0 && t->w.config.nemesis == SIM_NEMESIS_NONE &&
+                   !o->fills_disks;
     int node = sim_trial_pick(t, SIM_OPERATOR_NODES);
     sim_judge_majorities(t, "a change of the voters");
+    sim_judge_room(t, 0);
     if (t->is_healed) {
         sim_doctor_tick(t);
         (void)tidy_up(t, node);
@@ -147,6 +158,8 @@ static void tick(struct sim_trial *t)
         sim_operator_give_any(t);
     } else if (sim_trial_pick(t, 300) == 0) {
         fail_machine(t);
+    } else if (o->fills_disks && sim_trial_pick(t, 200) == 0) {
+        sim_doctor_ask_for_disks(t);
     } else if (is_calm && o->has_groups && sim_trial_pick(t, 1500) == 0) {
         sim_operator_recover_group(t);
     } else if (is_calm && o->n_open == 0 && o->wrong_clock >= 0 &&
@@ -202,7 +215,8 @@ int main(int argc, char **argv)
                                      .is_done = is_done,
                                      .check = check};
     int code = sim_trial_main(&scenario, argc, argv);
-    for (enum sim_command i = 0; i < SIM_COMMANDS; i++) {
+    bool recovers = sim_option(argc, argv, "--first", 1) < FULL_SEEDS;
+    for (enum sim_command i = 0; i < (recovers ? SIM_COMMANDS : SIM_REQUESTS); i++) {
         bool lacks = n_done[i] == 0 && sim_option(argc, argv, "--count", 1) >= MANY_SEEDS;
         printf("%6d %s%s\n", n_done[i], sim_command_name(i),
                lacks ? "; FAILED: it has never succeeded" : "");
