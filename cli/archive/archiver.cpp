@@ -54,6 +54,10 @@ struct GroupWork : Duty {
     std::map<std::string, Duty> failed; // sets
     bool is_live = false;               // Group 0 names it as the home of a namespace.
     bool is_drained = false;            // All its namespaces have their mark `left`.
+    bool is_awaited = false;            // A set needs one more round.
+    uint64_t n_rounds = 0;              // that have begun
+    uint64_t good_round = 0;            // the last of them that has worked
+    uint64_t history_from = 0;
     uint64_t stored = 0;
     uint64_t surveyed = 0; // `stored` when the last survey began
     int64_t until_ms = 0;
@@ -65,6 +69,8 @@ struct SetWork : Duty {
     std::string ns;
     bool is_urgent = false;
     std::shared_ptr<SetWriter> writer;
+    uint64_t stored = 0;   // of its group, before it asked for its view
+    uint64_t n_rounds = 0; // of its group, when it had the view
 };
 
 void Archiver::Job::run(Source &source, const Store &store)
@@ -345,7 +351,8 @@ class Archiver::Machine
     bool is_done(const GroupWork &group) const
     {
         return (group.is_live ? has_reached_goal(group) : group.is_drained) &&
-               group.news.sets.empty() && !group.is_out && group.n_errors == 0;
+               group.news.sets.empty() && !group.is_awaited && !group.is_out &&
+               group.n_errors == 0;
     }
 
     bool has_all() const
@@ -380,6 +387,11 @@ class Archiver::Machine
             return nullptr;
         }
         auto &[id, group] = *next;
+        for (const SetWork &set : sets_) {
+            group.news.has_views |= set.group == id;
+        }
+        group.is_awaited = false;
+        group.n_rounds++;
         group.follower->take(std::exchange(group.news, {}));
         group.due_ms = now.steady_ms + settings_.every_ms;
         bool is_gone = !group.is_live && group.n_errors >= max_errors_of_drain;
@@ -429,6 +441,14 @@ class Archiver::Machine
             }
         }
         group.stored = outcome.stored;
+        group.good_round = group.n_rounds;
+        group.history_from = outcome.history_from;
+        for (SetWork &set : sets_) {
+            if (set.group == id && !set.is_out && set.writer->awaits_log() &&
+                is_in_log(set)) {
+                set.due_ms = now.steady_ms;
+            }
+        }
         group.is_drained = outcome.is_empty;
         group.goal_ms = std::min(group.goal_ms, outcome.time_ms);
         group.until_ms =
@@ -473,7 +493,7 @@ class Archiver::Machine
                 auto &wanted = at->second.wanted;
                 bool has_room = sets_.size() < max_sets_at_once &&
                                 (is_urgent || sets_.empty() || sets_.front().is_urgent);
-                if (has_room && !wanted.empty() &&
+                if (has_room && at->second.n_errors == 0 && !wanted.empty() &&
                     wanted.front().is_urgent == is_urgent) {
                     last_set_group_ = at->first;
                     sets_.push_back({{},
@@ -481,10 +501,48 @@ class Archiver::Machine
                                      wanted.front().ns,
                                      is_urgent,
                                      std::make_shared<SetWriter>(
-                                         at->first, wanted.front(), settings_.writer)});
+                                         at->first, wanted.front(), settings_.writer),
+                                     at->second.stored});
                     wanted.pop_front();
                     return;
                 }
+            }
+        }
+    }
+
+    // A round counts if it has begun after the view. A set at the very end of the log
+    // needs none: if it is of another history, the next round puts a skip behind it.
+    LogProof proof_for(const SetWork &set) const
+    {
+        auto at = groups_.find(set.group);
+        if (at == groups_.end()) {
+            return {0, 0, true};
+        }
+        const GroupWork &group = at->second;
+        bool is_at_end = group.good_round == group.n_rounds &&
+                         group.stored == set.writer->name().index;
+        return {std::max(set.stored, group.history_from),
+                is_at_end || group.good_round > set.n_rounds ? group.stored : 0,
+                group.n_errors > 0};
+    }
+
+    bool is_in_log(const SetWork &set) const
+    {
+        return set.writer->name().index <= proof_for(set).last;
+    }
+
+    void plan_next_step(SetWork &set, bool had_view, bool has_failed)
+    {
+        bool waits = set.writer->awaits_log() && !is_in_log(set);
+        if (waits || has_failed) {
+            set.due_ms = now.steady_ms + std::min(settings_.every_ms, retry_part_ms);
+        }
+        if (auto at = groups_.find(set.group); at != groups_.end()) {
+            GroupWork &group = at->second;
+            set.n_rounds = had_view ? set.n_rounds : group.n_rounds;
+            if (waits && group.n_errors == 0) {
+                group.is_awaited = true;
+                group.due_ms = std::min(group.due_ms, now.steady_ms);
             }
         }
     }
@@ -497,17 +555,19 @@ class Archiver::Machine
         if (set == sets_.end()) {
             return nullptr;
         }
-        auto work = [writer = set->writer](Source &source, const Store &store) {
-            writer->step(source, store);
+        auto work = [writer = set->writer, proof = proof_for(*set)](Source &source,
+                                                                    const Store &store) {
+            writer->step(source, store, proof);
         };
-        return hand_out(*set, work, [this, set](const Failure *error) {
+        bool had_view = set->writer->has_view();
+        return hand_out(*set, work, [this, set, had_view](const Failure *error) {
             tell_warnings(set->writer->warnings);
             if (set->writer->result() || set->writer->has_given_up()) {
                 SetWork ended = std::move(*set);
                 sets_.erase(set);
                 end_set(ended, error);
-            } else if (error != nullptr) {
-                set->due_ms = now.steady_ms + std::min(settings_.every_ms, retry_part_ms);
+            } else {
+                plan_next_step(*set, had_view, error != nullptr);
             }
         });
     }

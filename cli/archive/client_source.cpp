@@ -184,7 +184,7 @@ Part ClientSource::read(const View &view, uint64_t n_read)
     part.pages.reserve(count * page_bytes);
     dbr_archive_request request{DBR_ARCHIVE_READ, view.group};
     request.view = view.id;
-    while (part.numbers.size() < count) {
+    do {
         request.offset = n_read + part.numbers.size();
         request.count = count - part.numbers.size();
         std::string bytes;
@@ -195,11 +195,11 @@ Part ClientSource::read(const View &view, uint64_t n_read)
             part.numbers.push_back(number);
             part.pages += viewed({page, page_bytes});
         }
-        if (n_read + part.numbers.size() == request.offset ||
+        if ((count != 0 && n_read + part.numbers.size() == request.offset) ||
             part.numbers.size() > count) {
             throw bad_answer();
         }
-    }
+    } while (part.numbers.size() < count);
     return part;
 }
 

@@ -32,6 +32,7 @@ void Follower::take(News news)
         tracker_.has_news = true;
     }
     damaged_.merge(news.damaged);
+    has_views_ = news.has_views;
     if (news.survey) {
         take_listing(std::move(*news.survey));
     }
@@ -177,7 +178,8 @@ Source::Round Follower::fetch(Source &source)
         return ask(source, stored);
     }
     // That entry can be large, so a round that stores nothing does without it.
-    if (is_loaded_ && quiet_rounds_ > 0 && !tracker_.has_news && !settings_.once) {
+    if (is_loaded_ && quiet_rounds_ > 0 && !tracker_.has_news && !has_views_ &&
+        !settings_.once) {
         Source::Round round = ask(source, stored);
         const auto &names = round.namespaces;
         auto has_row = [&](const std::string &ns) {
@@ -216,6 +218,7 @@ LogName Follower::write_skips(const Store &store, const Source::Round &round)
                      before.time_ms, settings_.writer, true};
         store.write(skip.text(), encode_log({}));
         tracker_.skip_to(skip.last);
+        history_from_ = history_ == other ? skip.last : history_from_;
         std::string what =
             history_ == other
                 ? " gets a gap: its log differs from its archived state, as after a "
@@ -271,6 +274,7 @@ Follower::Outcome Follower::round(Source &source, const Store &store, int64_t un
     if (hole_ahead_ > round.last && !settings_.once) {
         outcome.until_ms = 0; // Readers take the object behind it for the newest.
     }
+    outcome.history_from = history_from_;
     add_wanted(outcome, resting);
     if (newest_ && !tracker_.tips.empty()) {
         const Tip &tip = tracker_.tips.begin()->second;

@@ -15,6 +15,7 @@ class Follower
         std::optional<GroupSurvey> survey;
         Tips sets;
         std::set<std::string> damaged; // Their newest chain cannot be read.
+        bool has_views = false; // Their sets rely on this round to compare the history.
     };
     struct Outcome {
         bool is_at_head = false;
@@ -25,6 +26,7 @@ class Follower
         std::vector<uint32_t> groups;
         std::vector<WantedSet> wanted;    // the urgent ones first
         std::vector<std::string> samples; // objects that the newest state needs
+        uint64_t history_from = 0;        // The log below it is of another history.
     };
 
     // `start` is for a group without a log in the bucket: from_oldest or from_now.
@@ -73,6 +75,8 @@ class Follower
     std::optional<LogName> filled_;       // It has that entry, and is not read yet.
     // What the leader has in the place of that entry.
     enum { unknown, same, other } history_ = unknown;
+    uint64_t history_from_ = 0;
+    bool has_views_ = false;
     std::optional<LogName> table_; // the last object with all rows
     size_t table_cost_ = 0;        // rows and objects since then
     std::vector<uint32_t> groups_;

@@ -18,13 +18,13 @@ bool SetWriter::has_given_up() const
     return n_errors_ >= max_set_errors;
 }
 
-void SetWriter::step(Source &source, const Store &store)
+void SetWriter::step(Source &source, const Store &store, const LogProof &proof)
 {
     try {
         if (has_all_) {
             finish(store);
         } else if (has_view_) {
-            copy_part(source, store);
+            copy_part(source, store, proof);
         } else {
             begin(source, store);
         }
@@ -68,13 +68,27 @@ void SetWriter::begin(Source &source, const Store &store)
     n_read_ = bytes_ = last_page_ = 0;
 }
 
-void SetWriter::copy_part(Source &source, const Store &store)
+void SetWriter::copy_part(Source &source, const Store &store, const LogProof &proof)
 {
+    awaits_log_ = false;
+    if (view_.index < proof.first) {
+        throw Failure(exit_failed, "the leader's pages are of entry " +
+                                       std::to_string(view_.index) +
+                                       ", but the archive was already at " +
+                                       std::to_string(proof.first));
+    }
     if (unsent_.empty()) {
         Part part = source.read(view_, n_read_);
         if (part.numbers.empty()) {
-            has_all_ = true;
-            close_view(source);
+            has_all_ = view_.index <= proof.last;
+            if (has_all_) {
+                close_view(source);
+            } else if (proof.is_failing) {
+                throw Failure(exit_unavailable,
+                              "the log of its group is not archived up to entry " +
+                                  std::to_string(view_.index));
+            }
+            awaits_log_ = !has_all_;
             return;
         }
         for (size_t i = 0; i < part.numbers.size(); i++) {

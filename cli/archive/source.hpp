@@ -57,6 +57,7 @@ class Source
     // The pages that have changed after the index `since`; with 0, all.
     virtual View begin(uint32_t group, const std::string &ns, uint64_t since) = 0;
     // Those after the first `n_read`: at most max_part_pages, and none at the end.
+    // Also then it fails if the leader has lost the view.
     virtual Part read(const View &view, uint64_t n_read) = 0;
     virtual void end(const View &view) = 0;
     // Sets `archived_until`. The next note comes after `interval_ms`.

@@ -127,6 +127,8 @@ struct Cluster : Source {
     size_t n_views = 0;
     int64_t asked_ms = 0; // for the log, the last time
     int64_t noted_ms = 0;
+    int64_t copied_ms = 0; // The cluster has lost its writes between these two.
+    int64_t went_back_ms = 0;
 
     void fill(Database &db, uint32_t i, uint64_t index)
     {
@@ -203,6 +205,9 @@ struct Cluster : Source {
     void go_back(const Cluster &old)
     {
         logs = old.logs;
+        views.clear();
+        copied_ms = old.now_ms;
+        went_back_ms = now_ms;
         for (const auto &[ns, db] : databases) {
             sums[ns][now_ms + 1] = 0;
         }
@@ -278,6 +283,9 @@ struct Cluster : Source {
     }
     Part read(const View &view, uint64_t n_read) override
     {
+        if (views.count(view.id) == 0) {
+            throw cli::Failure(cli::exit_not_found, "no such view");
+        }
         const Part &all = views.at(view.id);
         if (n_read == all.numbers.size()) {
             return {};

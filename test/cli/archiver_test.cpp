@@ -1,5 +1,6 @@
 // The archiver and retention over weeks. The judge is a restore, beside the model's sums.
 // ARCHIVER_SEEDS=1000 tries more histories.
+#include "archive/client_source.hpp"
 #include "archive/replay.hpp"
 #include "archive_model.hpp"
 
@@ -19,7 +20,8 @@ struct World {
     Settings settings{hour_ms, 2 * day_ms};
     std::unique_ptr<Archiver> archiver;
     std::string said;
-    int64_t skew_ms = 0; // of the archiver
+    int64_t skew_ms = 0;            // of the archiver
+    bool lacks_lost_writes = false; // The log may not have them, before go_back().
     std::string file = "/tmp/debros-archiver-XXXXXX";
 
     World()
@@ -77,6 +79,10 @@ struct World {
     void check_moment(Timeline &timeline, const History &history, int64_t ms)
     {
         uint64_t sum = replay(timeline, timeline.plan(history, ms), file, Pace{0}).sum;
+        if (lacks_lost_writes && cluster.copied_ms < ms && ms <= cluster.went_back_ms &&
+            sum == cluster.sum_at(history.ns, cluster.copied_ms)) {
+            return;
+        }
         // An object can end within a millisecond.
         if (sum != cluster.sum_at(history.ns, ms) &&
             sum != cluster.sum_at(history.ns, ms - 1)) {
@@ -695,7 +701,8 @@ struct Storm : World {
         if (at->second) {
             writer.archiver->done(std::move(at->first), now());
             for (const Notice &notice : writer.archiver->take_notices()) {
-                if (notice.text.find("its log differs") != std::string::npos) {
+                if (cluster.went_back_ms == 0 &&
+                    notice.text.find("its log differs") != std::string::npos) {
                     throw std::runtime_error(notice.text);
                 }
             }
@@ -742,17 +749,53 @@ struct Storm : World {
             check_now(ns);
         }
     }
+    void write_and_step(uint32_t n_steps)
+    {
+        uint32_t rarity = 1 + below(6);
+        for (uint32_t i = 0; i < n_steps; i++) {
+            cluster.now_ms += hour_ms / 16;
+            if (below(rarity) == 0) {
+                auto how = below(3) == 0 ? Cluster::staged : Cluster::plain;
+                cluster.write(cluster.namespaces().at(below(3)), how);
+            }
+            step(writers[0]);
+        }
+    }
+    // The members go back while sets are wanted, begun, or almost stored.
+    void run_with_old_folders(uint64_t seed)
+    {
+        state = seed;
+        lacks_lost_writes = true;
+        cluster.create("third");
+        pass(1);
+        write_and_step(10 + below(40));
+        Cluster old = cluster;
+        write_and_step(below(50));
+        cluster.go_back(old);
+        for (int i = 0; i < 2; i++) {
+            write_and_step(40);
+            check_offers();
+        }
+        for (int i = 0; i < 50; i++) { // The log outgrows the archived one.
+            cluster.write("_system");
+        }
+        restart();
+        pass(2);
+        for (const std::string &ns : cluster.namespaces()) {
+            check_now(ns);
+        }
+    }
 };
 
-static void each_offered_moment_is_right_in_a_storm(void **)
+static void run_storms(void (Storm::*run)(uint64_t), uint64_t n_quick_seeds)
 {
     const char *more = std::getenv("ARCHIVER_SEEDS");
-    uint64_t n_seeds = more != nullptr ? std::strtoull(more, nullptr, 10) : 2;
+    uint64_t n_seeds = more != nullptr ? std::strtoull(more, nullptr, 10) : n_quick_seeds;
     int n_failed = 0;
     for (uint64_t seed = 0; seed < n_seeds; seed++) {
         Storm storm;
         try {
-            storm.run(seed);
+            (storm.*run)(seed);
         } catch (const std::runtime_error &error) {
             std::fprintf(stderr, "seed %d: %s\n", int(seed), error.what());
             for (const std::string &name : storm.bucket.names("")) {
@@ -762,6 +805,70 @@ static void each_offered_moment_is_right_in_a_storm(void **)
         }
     }
     assert_int_equal(n_failed, 0);
+}
+
+static void each_offered_moment_is_right_in_a_storm(void **)
+{
+    run_storms(&Storm::run, 2);
+}
+
+static void no_set_joins_the_log_of_another_history(void **)
+{
+    run_storms(&Storm::run_with_old_folders, 20);
+}
+
+static void a_request_for_a_view_can_outlast_its_history(void **)
+{
+    World w;
+    w.pass(1);
+    w.cluster.write("shop", Cluster::staged);
+    w.cluster.now_ms += hour_ms;
+    auto finish = [&](std::unique_ptr<Archiver::Job> job) {
+        job->run(w.cluster, w.store);
+        w.archiver->done(std::move(job), w.now());
+    };
+    finish(w.archiver->poll(w.now())); // This round finds the gap.
+    auto begin = w.archiver->poll(w.now());
+    Cluster old = w.cluster;
+    w.pass(1, "shop");
+    w.cluster.go_back(old);
+    finish(std::move(begin));
+    assert_int_equal(w.cluster.views.size(), 1);
+    w.work();
+    w.pass(7);
+    w.check_offers();
+    w.check_now("shop");
+}
+
+static void a_read_behind_the_last_page_asks_the_leader(void **)
+{
+    auto fetch = [](const std::string &) -> std::string {
+        throw cli::Failure(cli::exit_not_found, "no such view");
+    };
+    ClientSource source(Settings{}, fetch, nullptr);
+    assert_int_equal(code_of([&] { source.read({}, 0); }), cli::exit_not_found);
+}
+
+static void a_group_without_rounds_holds_up_no_set_of_another(void **)
+{
+    World w;
+    for (const char *ns : {"a", "b", "c", "d", "e", "f"}) {
+        w.cluster.create(ns, 1);
+    }
+    w.bucket.fails = [&] { // Its views are ahead of the log, and then its rounds fail.
+        if (!w.bucket.names("pages/a/").empty()) {
+            w.cluster.logs[1].entries[w.cluster.logs[1].last] = "malformed";
+        } else {
+            w.cluster.logs[1].last++;
+        }
+        return false;
+    };
+    w.pass(1);
+    w.cluster.write("shop", Cluster::staged);
+    w.pass(8);
+    assert_true(w.has_said("the log of group 1 has failed"));
+    assert_true(w.spans("a").empty() && w.cluster.views.empty());
+    assert_true(w.spans("shop").back().until_ms > w.cluster.now_ms - hour_ms);
 }
 
 int main()
@@ -797,6 +904,10 @@ int main()
         cmocka_unit_test(wrong_clocks_and_a_refused_delete_take_nothing),
         cmocka_unit_test(once_ends_with_all_or_with_an_error),
         cmocka_unit_test(each_offered_moment_is_right_in_a_storm),
+        cmocka_unit_test(no_set_joins_the_log_of_another_history),
+        cmocka_unit_test(a_request_for_a_view_can_outlast_its_history),
+        cmocka_unit_test(a_read_behind_the_last_page_asks_the_leader),
+        cmocka_unit_test(a_group_without_rounds_holds_up_no_set_of_another),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -1,0 +1,70 @@
+#include "archive/drops.hpp"
+
+#include <algorithm>
+
+namespace cli::archive
+{
+namespace
+{
+
+// Between the stamp of a drop and the time of its entry.
+constexpr int64_t max_stamp_error_s = 900;
+
+// One name can be dropped twice in a second, so the last drop with its stamp counts.
+void watch_drops(SystemTables &tables, Timeline &timeline, Rebuild rebuild, Lives lives,
+                 const Pace &pace)
+{
+    std::map<std::string, uint64_t> found;
+    rebuild.watch = [&] {
+        Lives before = lives;
+        read_lives(lives, rebuild.path);
+        for (const auto &[ns, life] : lives) {
+            if (life.dropped_s == tables.scopes.at(ns).dropped_s &&
+                life.dropped_s != before.at(ns).dropped_s) {
+                found[ns] = before.at(ns).created;
+            }
+        }
+    };
+    replay_all(timeline, {rebuild}, pace, [](const Rebuild &done) { done.result(); });
+    for (const auto &[ns, created] : found) {
+        tables.scopes.at(ns).created = created;
+    }
+}
+
+} // namespace
+
+std::vector<std::string> trace_drops(SystemTables &tables, Timeline &timeline,
+                                     const std::string &path, const Pace &pace)
+{
+    std::vector<std::string> errors;
+    History history = list_history(timeline.store().bucket(), system_namespace);
+    std::vector<Route> routes = timeline.routes(history);
+    for (size_t i = 0; i < routes.size(); i++) {
+        int64_t from_ms = std::max(routes[i].set.time_ms, timeline.horizon_ms());
+        int64_t next_ms = i + 1 < routes.size() ? routes[i + 1].set.time_ms : max_time_ms;
+        int64_t until_ms = std::min({routes[i].until_ms, next_ms, tables.time_ms});
+        int64_t needed_ms = 0;
+        Lives lives;
+        for (const auto &[ns, scope] : tables.scopes) {
+            if (scope.is_dropped &&
+                scope.dropped_s >= from_ms / 1000 - max_stamp_error_s &&
+                scope.dropped_s <= until_ms / 1000 + max_stamp_error_s) {
+                lives[ns].dropped_s = scope.dropped_s; // So the set itself is no drop.
+                needed_ms =
+                    std::max(needed_ms, (scope.dropped_s + max_stamp_error_s) * 1000);
+            }
+        }
+        until_ms = std::min(until_ms, needed_ms);
+        Plan plan = plan_of(history, routes[i], until_ms);
+        try {
+            if (from_ms <= until_ms && !plan.chain.empty()) {
+                watch_drops(tables, timeline, {plan, path}, std::move(lives), pace);
+            }
+        } catch (const BrokenRoute &broken) {
+            errors.emplace_back(broken.what());
+        }
+    }
+    return errors;
+}
+
+} // namespace cli::archive
