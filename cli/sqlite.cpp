@@ -1,5 +1,6 @@
 #include "sqlite.hpp"
 
+#include "byte_text.hpp"
 #include "db/backup/source.h"
 #include "db/functions/supplied.h"
 #include "errors.hpp"
@@ -149,6 +150,15 @@ Database Database::open_to_write(const std::string &path)
     Database database(path, SQLITE_OPEN_READWRITE);
     database.run("PRAGMA synchronous = OFF");
     return database;
+}
+
+Database Database::open_immutable(const std::string &path)
+{
+    std::string uri = "file:";
+    for (char c : path) {
+        uri += "%" + hex(std::string(1, c));
+    }
+    return Database(uri + "?immutable=1", SQLITE_OPEN_READONLY | SQLITE_OPEN_URI);
 }
 
 Database Database::temporary()

@@ -41,6 +41,8 @@ class Database
     static Database open(const std::string &path);
     // For a backup that this program has just made.
     static Database open_to_write(const std::string &path);
+    // For the pages of a member's database. It takes no lock, and makes no WAL.
+    static Database open_immutable(const std::string &path);
     // A temporary database. When it is large it is on the disk; it disappears with the
     // process.
     static Database temporary();

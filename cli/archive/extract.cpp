@@ -150,7 +150,9 @@ SystemTables Extractor::system_tables(Moment at)
     Rebuild system{plan(system_namespace, 0, at).front(), folder_.new_path()};
     system.reached = replay(timeline_, system.plan, system.path, pace_);
     make_backup(system, true);
-    return read_system_tables(system.path);
+    SystemTables tables = read_system_tables(system.path);
+    tables.time_ms = system.reached.time_ms;
+    return tables;
 }
 
 Plans Extractor::plan(const std::string &ns, uint32_t partitions, Moment at)

@@ -129,6 +129,7 @@ void Walk::load_sets(const Pace &pace)
     }
     rebuild_.reached = {route_.set.group, route_.set.index,
                         plan.at.value_or(route_.until_ms)};
+    rebuild_.watch();
 }
 
 // The first one that is complete up to the moment.
@@ -255,6 +256,7 @@ void Walk::take(const LogName &object, uint64_t index, const dbr_replay_part &pa
         rebuild_.reached.group = leg_.group;
         rebuild_.reached.index = part.number;
         rebuild_.reached.clock_ms = std::max(rebuild_.reached.clock_ms, part.clock_ms);
+        rebuild_.watch();
         if (goal_ && goal_->changed == part.number) {
             last_ = 0;
         }

@@ -30,6 +30,8 @@ struct Rebuild {
     std::string path; // It is replaced by the pages, as a member has them.
     Reached reached{};
     std::optional<BrokenRoute> error{};
+    // It can read the file after the sets, and after each change.
+    std::function<void()> watch = [] {};
 
     const Reached &result() const; // It throws the error.
 };

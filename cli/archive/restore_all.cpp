@@ -1,5 +1,6 @@
 #include "archive/restore_all.hpp"
 
+#include "archive/drops.hpp"
 #include "output/output.hpp"
 #include "pages/replay.h"
 
@@ -67,12 +68,13 @@ class ClusterRestore
     Content content_of(const std::string &ns);
     void refuse_content();
     void resume(const std::string &option);
+    SystemTables read_tables(Moment at);
     void begin();
     void set(const std::string &ns, const std::string &setting, uint64_t value);
     void attempt(const std::string &ns, const std::function<void()> &step);
     Plans plan(const std::string &ns, const Scope &scope);
     void refuse_earlier_life(const Plans &plans, const Scope &scope);
-    void refuse_later_life(const std::string &ns, const Scope &scope);
+    void refuse_later_life(const Plans &plans, const Scope &scope);
     void create(const std::string &ns, const Scope &scope);
     void fill(const Extracted &file);
     void grant(const std::string &ns, const Scope &scope);
@@ -161,6 +163,16 @@ void ClusterRestore::set(const std::string &ns, const std::string &setting,
     }
 }
 
+SystemTables ClusterRestore::read_tables(Moment at)
+{
+    SystemTables tables = extractor_.system_tables(at);
+    for (const std::string &error :
+         trace_drops(tables, timeline_, folder_.new_path(), pace_)) {
+        how_.warn(error);
+    }
+    return tables;
+}
+
 // It changes nothing unless all namespaces are free.
 void ClusterRestore::begin()
 {
@@ -174,7 +186,7 @@ void ClusterRestore::begin()
     if (!is_first_run) {
         resume(option);
     }
-    tables_ = extractor_.system_tables(at_);
+    tables_ = read_tables(at_);
     tables_.scopes.erase(journal_namespace);
     refuse_content();
     if (present_.count(journal_namespace) == 0) {
@@ -227,28 +239,10 @@ Moment last_moment_of(Timeline &timeline, const std::string &ns, int64_t until_m
     return last;
 }
 
-// The roles are those of the first run, and the name can have a new owner after that.
-void ClusterRestore::refuse_later_life(const std::string &ns, const Scope &scope)
-{
-    if (how_.at.value_or(max_time_ms) <= at_.value_or(max_time_ms)) {
-        return;
-    }
-    if (!later_tables_) {
-        later_tables_ = extractor_.system_tables(how_.at);
-    }
-    if (later_tables_->scopes[ns].created != scope.created) {
-        throw Failure(exit_not_found,
-                      "it was dropped or created again after the moment of its roles, so "
-                      "it can be of a later owner: restore it without roles, with --of " +
-                          ns);
-    }
-}
-
 // A dropped namespace does not change, so its last state before the moment counts.
 Plans ClusterRestore::plan(const std::string &ns, const Scope &scope)
 {
     if (has_other_moment_) {
-        refuse_later_life(ns, scope);
         return extractor_.plan(ns, how_.at);
     }
     Plans plans;
@@ -326,12 +320,59 @@ void ClusterRestore::refuse_earlier_life(const Plans &plans, const Scope &scope)
         int64_t at_ms = one.at.value_or(one.route.until_ms);
         bool is_later = (at_ && at_ms >= *at_) || (one.route.set.group == 0 &&
                                                    one.route.set.index >= scope.created);
-        if (!is_later && !was_committed(timeline_, scope.created, at_ms)) {
-            throw Failure(exit_not_found,
-                          "its state is from before its creation or undrop, so it can be "
-                          "of an earlier owner: restore it without roles, with --of " +
-                              ns + " --at " + moment_text(at_ms));
+        bool is_unknown = scope.is_dropped && scope.created == 0;
+        if (is_unknown ||
+            (!is_later && !was_committed(timeline_, scope.created, at_ms))) {
+            std::string why = is_unknown
+                                  ? "the archive lacks the moment of its drop"
+                                  : "its state is from before its creation or undrop";
+            throw Failure(exit_not_found, why +
+                                              ", so it can be of an earlier owner: "
+                                              "restore it without roles, with --of " +
+                                              ns + " --at " + moment_text(at_ms));
         }
+    }
+}
+
+// Whether the life that began with `created` has ended, and `set` is of one that came
+// after `known_ms`. An erased name comes back in its group.
+bool has_come_back(Timeline &timeline, const SetName &set, uint64_t created,
+                   int64_t known_ms)
+{
+    if (set.time_ms <= known_ms) {
+        return false;
+    }
+    History history = list_history(timeline.store().bucket(), set.ns);
+    return std::any_of(history.marks.begin(), history.marks.end(), [&](const Mark &mark) {
+        auto next =
+            std::find_if(history.sets.begin(), history.sets.end(), [&](const Set &one) {
+                return one.name.group == mark.group && one.name.index >= mark.index;
+            });
+        return mark.kind == Mark::left && next != history.sets.end() &&
+               next->name.time_ms > known_ms && next->name.time_ms <= set.time_ms &&
+               was_committed(timeline, created, mark.time_ms);
+    });
+}
+
+// A state can be newer than the roles: in a second run with another moment, and where the
+// log of group 0 ends before that of its group.
+void ClusterRestore::refuse_later_life(const Plans &plans, const Scope &scope)
+{
+    const std::string &ns = plans.front().route.set.ns;
+    if (has_other_moment_ && !later_tables_ &&
+        how_.at.value_or(max_time_ms) > at_.value_or(max_time_ms)) {
+        later_tables_ = read_tables(how_.at);
+    }
+    SystemTables &last = later_tables_ ? *later_tables_ : tables_;
+    auto is_later = [&](const Plan &one) {
+        return has_come_back(timeline_, one.route.set, scope.created, last.time_ms);
+    };
+    if (last.scopes[ns].created != scope.created ||
+        std::any_of(plans.begin(), plans.end(), is_later)) {
+        throw Failure(exit_not_found,
+                      "it was dropped or created again after the moment of its roles, so "
+                      "it can be of a later owner: restore it without roles, with --of " +
+                          ns);
     }
 }
 
@@ -443,6 +484,7 @@ void ClusterRestore::run()
             } else if (item.second.has_data && !is_done) {
                 if (Plans plans = plan(ns, item.second); !plans.empty()) {
                     refuse_earlier_life(plans, item.second);
+                    refuse_later_life(plans, item.second);
                     all.push_back(std::move(plans));
                 }
             }

@@ -44,6 +44,7 @@ void read_archived_settings(SystemTables &out, Database &db)
         std::string setting = row.text(1);
         if (setting == "dropped") {
             scope.has_data = scope.is_dropped = true;
+            scope.dropped_s = row.integer(2);
         } else if (setting == "partitions") {
             scope.partitions = static_cast<uint32_t>(row.integer(2));
         } else if (!is_state(setting)) {
@@ -92,6 +93,21 @@ SystemTables read_system_tables(const std::string &path)
         tables.scopes[row.text(0)].grants.push_back(std::move(grant));
     }
     return tables;
+}
+
+void read_lives(Lives &lives, const std::string &path)
+{
+    Database db = Database::open_immutable(path);
+    Cursor row =
+        db.query("SELECT (SELECT created FROM namespaces WHERE name = ?1), " VALUE_OF(
+            KEY_SETTING("?1", "dropped")));
+    for (auto &[ns, life] : lives) {
+        debros::Value name(ns);
+        row.bind(1, name);
+        row.next();
+        life = {static_cast<uint64_t>(row.integer(0)), row.integer(1)};
+        row.reset();
+    }
 }
 
 } // namespace cli::archive

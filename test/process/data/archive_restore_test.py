@@ -16,7 +16,7 @@ from pathlib import Path
 from subprocess import CompletedProcess, Popen
 from typing import Any
 
-from harness import DEBROS, FolderCase, Process, environment, run
+from harness import DEBROS, FolderCase, Process, environment, run, soak
 
 STATE = "SELECT count(*) || '/' || total(length(item)) AS state FROM orders"
 SESSIONS = {f"users/{i}": f"name {i}" for i in range(8)}
@@ -411,6 +411,61 @@ class Restore(FolderCase):
         words = ("restore", *new, "--from", bucket, *self.key, "--all")
         self.fails(run(*words, "--at", moment), 1, "taken is not restored")
         self.fails(run(*words), 4, "later owner")
+
+    def test_all_gives_a_dropped_name_no_data_of_an_earlier_owner(self) -> None:
+        old, bucket = self.start("twice"), self.root / "twice-archive"
+        for ns, group in ("near", 0), ("far", "new"), ("kept", 1):
+            must("ns", "create", *old, ns, "--group", group)
+            must("kv", "put", *old, "-n", ns, "secret", "of the first owner")
+        must("archive", "run", bucket, *self.key, *old, "--once")
+        stored = {*bucket.rglob("*")}
+        must("ns", "drop", *old, "near", "--yes")
+        for ns in "near", "far":
+            must("ns", "drop", *old, ns, "--now", "--yes")
+            must("ns", "create", *old, ns)
+            must("ns", "drop", *old, ns, "--yes")
+        must("ns", "drop", *old, "kept", "--yes")
+        must("archive", "run", bucket, *self.key, *old, "--once")
+        for path in {*bucket.rglob("*")} - stored:
+            if path.is_file() and "/00000001" in str(path):
+                path.unlink()
+        new = self.start("sixth", "--for-restore")
+        done = run("restore", *new, "--from", bucket, *self.key, "--all")
+        self.fails(done, 4, "near is not", "far is not", "earlier owner", "except 2 namespaces")
+        must("ns", "undrop", *new, "kept")
+        self.assertEqual(self.keys(new, "kept"), {"secret": "of the first owner"})
+
+    @soak
+    def test_all_gives_no_later_data_if_dropped_or_if_group_0_ends_early(self) -> None:
+        old, bucket = self.start("ahead"), self.root / "ahead-archive"
+        once = ("archive", "run", bucket, *self.key, *old, "--once")
+        must("ns", "create", *old, "taken", "--group", "new")
+        must("ns", "create", *old, "dropped")
+        must(*once)
+        must("ns", "drop", *old, "dropped", "--yes")
+        moment, parts = now(), [*bucket.glob("pages/dropped/*/00000000")]
+        must(*once)
+        stored = {*bucket.rglob("*")}
+        for ns in "taken", "dropped":
+            must("ns", "drop", *old, ns, "--now", "--yes")
+            must("ns", "create", *old, ns)
+            must("kv", "put", *old, "-n", ns, "secret", "of the second owner")
+        must(*once)
+        must("ns", "drop", *old, "dropped", "--yes")
+        must(*once)
+        for part in parts:
+            part.unlink()
+        words = ("restore", "--from", bucket, *self.key, "--all")
+        with self.subTest("dropped at both moments"):
+            new = self.start("seventh", "--for-restore")
+            self.fails(run(*words, *new, "--at", moment), 1, "dropped is not restored")
+            self.fails(run(*words, *new), 4, "later owner")
+        for path in {*bucket.glob("log/00000000/*")} - stored:
+            path.unlink()
+        new = self.start("eighth", "--for-restore")
+        self.assertRegex(run(*words, *new).stderr, "taken is not restored.*later owner")
+        self.assertIn("restored taken", run(*words, *new, "--at", moment).stderr)
+        self.assertEqual(self.keys(new, "taken"), {})
 
     def test_all_at_a_moment_that_one_namespace_lacks(self) -> None:
         new = self.start("earlier", "--for-restore")
