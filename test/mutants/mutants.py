@@ -97,10 +97,14 @@ class Build:
         return program
 
 
+def places(mutant: dict[str, str]) -> int:
+    return (ROOT / mutant['file']).read_text().count(mutant['old'])
+
+
 def mutate(mutant, into):
     source = ROOT / mutant['file']
     text = source.read_text()
-    found = text.count(mutant['old'])
+    found = places(mutant)
     if found != 1:
         raise Stale(f"{mutant['file']} holds the old text {found} times, not once: "
                     'the code has changed; change test/mutants/mutants.toml, too')
@@ -147,8 +151,9 @@ def main():
     if len(set(names)) != len(names):
         print('two mutants of one name')
         return 1
+    # A stale one fails at once, so the quick run reports it too.
     chosen = [m for m in table if (not options.only or m['name'] in options.only)
-              and (not options.quick or m.get('quick'))]
+              and (not options.quick or m.get('quick') or places(m) != 1)]
     k, n = map(int, options.part.split('/'))
     chosen = chosen[k - 1::n]
     if options.list:
