@@ -155,6 +155,15 @@ class Generator:
         self.insert(child, ["a", "b"], [[1, -i] for i in ids])
         self.made.later.append(f"DELETE FROM {parent} WHERE id % 2 AND id <> up")
 
+    def many_tables(self) -> None:
+        """More than one batch of a restore has room for. Few or none have a row."""
+        share = self.random.choice([0, 0.01, 0.5])
+        for n in range(self.random.randint(250, 400)):
+            self.add(f"CREATE TABLE many{n}(id, a, b, c, d, e, f, g, h)")
+            self.insert(f"many{n}", ["id"], [[n]] if self.chance(share) else [])
+            if self.chance(0.02):
+                self.objects_on(f"many{n}", "a")
+
     # ---- Virtual tables ----------------------------------------------------------------
 
     def search_options(self, module: str) -> list[str]:
@@ -287,4 +296,6 @@ class Generator:
             make()
         self.add(*self.some("ANALYZE", "PRAGMA user_version = 7", "PRAGMA application_id = -2"))
         self.keys()
+        if self.chance(0.02):
+            self.many_tables()
         return self.made
