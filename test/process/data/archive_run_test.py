@@ -4,6 +4,7 @@
 # mypy: allow-untyped-calls, no-warn-return-any
 import contextlib
 import json
+import re
 import shutil
 import sqlite3
 import time
@@ -13,7 +14,7 @@ from itertools import product
 from pathlib import Path
 from subprocess import CompletedProcess
 
-from harness import FolderCase, Process, run
+from harness import FolderCase, Process, run, soak
 from nodes import eventually
 
 
@@ -187,6 +188,55 @@ class Run(FolderCase):
         extract = ("archive", "extract", *self.archive, f"{self.folder}/abandoned.db")
         self.fails(run(*extract, "--of", "abandoned", "--at", started), 4, "nearest")
         self.must("archive", "verify", *self.archive)
+
+    def start_node(self) -> Process:
+        node = Process("node", "--data-dir", self.data, "--listen", "/ip4/127.0.0.1/tcp/0")
+        self.addCleanup(node.kill)
+        node.wait_ready()
+        return node
+
+    @soak
+    def test_a_group_that_began_empty_names_the_moment_before(self) -> None:
+        def keys(ns: str) -> list[str]:
+            lines = run("kv", "export", "-n", ns, DEBROS_NODE=self.data).stdout.splitlines()
+            return [json.loads(line)["key"] for line in lines]
+
+        self.data = f"{self.folder}/emptied"
+        self.must("init", "--data-dir", self.data)
+        node = self.start_node()
+        self.must("ns", "create", "shop", "--group", "new")
+        self.must("ns", "create", "split", "--group", "1", "--partitions", "2")
+        self.must("ns", "create", "moved", "--group", "1")
+        once = ("archive", "run", "--once", "--every=20ms", "--timeout=5s", *self.archive)
+        for ns in "shop", "split", "moved":
+            self.must("kv", "put", "-n", ns, "before", "x")
+        self.must(*once)
+        self.must("ns", "move", "moved")
+        self.must(*once)
+        for mark in self.bucket.glob("pages/moved/*.came"):
+            mark.unlink()  # as after a gap
+        node.stop()
+        shutil.rmtree(next(Path(self.data).glob("groups/1-*/")))
+        self.must("cluster", "recover", "--group", "1", "--empty", "--data-dir", self.data)
+        self.start_node()
+        self.must("kv", "put", "-n", "split", "after", "x")
+        self.must(*once)
+        restore = ("restore", "--from", *self.archive)
+        for ns, into in ("shop", "shop"), ("split", "beside"):
+            done = run(*restore, "--of", ns, "-n", f"new_{ns}", DEBROS_NODE=self.data)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertIn(f"{ns} has begun again", done.stderr)
+            (before,) = re.findall(r"--at (\S+)", done.stderr)
+            self.must(*restore, "--of", ns, "-n", into, "--at", before)
+            self.assertEqual(keys(into), ["before"])
+        self.data = f"{self.folder}/refilled"
+        self.must("init", "--data-dir", self.data, "--for-restore")
+        self.start_node()
+        done = run(*restore, "--all", DEBROS_NODE=self.data)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        for ns in "shop", "split":
+            self.assertIn(f"{ns} has begun again", done.stderr)
+        self.assertEqual([keys("split"), keys("moved")], [["after"], ["before"]])
 
     def test_refusals_leave_the_bucket_as_it_is(self) -> None:
         self.must("archive", "run", "--once", *self.archive)
