@@ -3,6 +3,9 @@
  * until it is replaced. It comes back with its old replicas, or is lost for ever. */
 #include <stdio.h>
 
+#include "frame/frame.h"
+#include "frame/groups.h"
+#include "group/status.h"
 #include "trial_erasures.h"
 #include "trial_partitions.h"
 
@@ -14,6 +17,7 @@ struct spread {
     struct sim_partitions partitions;
     int away; /* the node + 1; 0: none yet */
     dbr_time back_at;
+    bool is_needed;
     bool is_moving_replica, is_moving_space;
     char from[DBR_PEER_ID_TEXT_SIZE], to[DBR_PEER_ID_TEXT_SIZE];
     uint32_t groups[SPACES]; /* the highest in which each was seen */
@@ -33,6 +37,33 @@ static void start(struct sim_trial *t)
 
 /* ---- A member stays away ----------------------------------------------------------- */
 
+/* A group opens with two voters if its third member does not answer. Until that one
+ * votes, only `recover` helps after the loss of another. */
+static bool is_one_of_two_voters(const struct sim_world *w, int node)
+{
+    const struct dbr_directory *directory = sim_directory(w);
+    const struct dbr_core *core = w->nodes[node].core;
+    for (const struct dbr_group *group = dbr_groups_next(core, core->group);
+         group != NULL; group = dbr_groups_next(core, group)) {
+        struct dbr_consensus_status status = {0};
+        size_t voters = 0;
+        if (dbr_group_has_replica(group)) {
+            dbr_group_raft_status(group, &status);
+        }
+        for (size_t i = 0; i < status.n_servers; i++) {
+            voters += status.servers[i].role == DBR_SERVER_VOTER;
+        }
+        const struct dbr_server *self = dbr_group_find(&status, status.id);
+        const struct dbr_directory_group *row =
+            directory != NULL ? dbr_directory_find(directory, dbr_group_id(group)) : NULL;
+        if (voters == 2 && self != NULL && self->role == DBR_SERVER_VOTER &&
+            (row == NULL || row->is_open || row->is_ready)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void send_away(struct sim_trial *t)
 {
     struct spread *spread = t->data;
@@ -41,6 +72,7 @@ static void send_away(struct sim_trial *t)
     if (w->nodes[node].core != NULL) {
         spread->away = node + 1;
         spread->back_at = w->now + REPLACE_MS + (dbr_time)sim_trial_pick(t, REPLACE_MS);
+        spread->is_needed = is_one_of_two_voters(w, node);
         sim_crash_node(w, node, true);
         w->nodes[node].is_lost = true;
     }
@@ -55,7 +87,8 @@ static void tick_absence(struct sim_trial *t)
         send_away(t);
     }
     /* The last member of three has no successor, and the client knows only two. */
-    bool returns = w->config.seed % 4 == 0 || w->config.n_nodes < 4 || spread->away <= 2;
+    bool returns = w->config.seed % 4 == 0 || w->config.n_nodes < 4 ||
+                   spread->away <= 2 || spread->is_needed;
     if (spread->away != 0 && returns && spread->back_at <= w->now) {
         spread->back_at = DBR_TIME_NEVER;
         w->nodes[spread->away - 1].is_lost = false;
