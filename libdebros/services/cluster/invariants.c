@@ -35,6 +35,8 @@ static const struct dbr_invariant invariants[] = {
      "HAVING count(*) > 1"},
     {DBR_SCOPE_GROUPS, "a group that has reported counts as away",
      "SELECT id FROM " AWAY_GROUPS " WHERE id NOT IN " GROUPS_IN("'away'")},
+    {DBR_SCOPE_GROUPS, "group 0 is sure of a copy that it has never had",
+     "SELECT id FROM " AWAY_GROUPS " WHERE changed < " VALUE_OF(KEY_SURE("id"))},
 
     {DBR_SCOPE_MOVES, "a name is in a target that has not opened",
      "SELECT name FROM " PLACES " WHERE place IN " GROUPS_IN("'moving', 'ready'")},

@@ -251,6 +251,28 @@ static void rejoin_all(int at)
     sim_settle(w, 60000);
 }
 
+/* Node 2 has the new group in its log, but has not applied it. */
+static void a_repeated_recovery_still_believes_the_groups(void **state)
+{
+    (void)state;
+    leave_behind(1); /* so each commit needs node 2 */
+    struct sim_op *op = create_op(0, "young", DEBROS_NEW_GROUP);
+    (void)begin(op, 20000);
+    while (sim_group_of(w, "young") != 2 && !op->done) {
+        groups_pass(&f, 1);
+    }
+    sim_turn_off(w, 2);
+    sim_turn_on(w, 1);
+    groups_pass(&f, 21000);
+    sim_op_free(op);
+    assert_int_equal(create_in(0, "later", 2), 0);
+    assert_int_equal(exec(0, "later", "CREATE TABLE t(id)"), 0);
+    assert_int_equal(sim_recover(w, 2, 0, false), 0);
+    lose_group_0(2, false);
+    rejoin_all(2);
+    assert_int_equal(exec(2, "later", "INSERT INTO t VALUES(1)"), 0);
+}
+
 static void the_groups_know_better_than_a_group_0_that_was_behind(void **state)
 {
     (void)state;
@@ -625,6 +647,7 @@ int main(void)
         TEST_SOAK(SEVEN_TEST(old_replicas_that_return_take_no_write)),
         TEST_SOAK(SHOP_TEST(after_a_start_a_group_waits_a_while_for_group_0)),
         TEST_SOAK(SEVEN_TEST(without_any_replica_the_namespaces_begin_empty)),
+        SHOP_TEST(a_repeated_recovery_still_believes_the_groups),
         SHOP_TEST(the_groups_know_better_than_a_group_0_that_was_behind),
         TEST_SOAK(
             SHOP_TEST(a_revocation_after_the_recovery_waits_for_the_group_and_stays)),

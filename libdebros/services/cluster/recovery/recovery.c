@@ -103,9 +103,14 @@ static const char send_away[] =
 static const char skip_numbers[] =
     "UPDATE sqlite_sequence SET seq = max(seq, " OLD_NUMBERS ") "
     "WHERE name IN ('groups', 'replicas')";
+/* The `changed` of a group that is still away from an earlier recovery is that of no
+ * copy. With it, each report would seem known. So such a group gets no new rows. */
+#define PRESENT "groups WHERE state <> 'away'"
+static const char note_away[] =
+    "INSERT OR IGNORE INTO cluster SELECT " KEY_AWAY("id") ", changed FROM " PRESENT;
 static const char note_sure[] =
     "INSERT OR IGNORE INTO cluster SELECT " KEY_SURE("id") ", changed FROM sure "
-    "WHERE id IN (SELECT id FROM groups)";
+    "WHERE id IN (SELECT id FROM " PRESENT ")";
 /* Else a replica that has missed the end would wait for ever to report. */
 static const char note_ended_groups[] =
     "INSERT OR IGNORE INTO cluster SELECT " KEY_LOST("id") ", 0 FROM sure "
@@ -125,15 +130,11 @@ static void add_with_sure(struct dbr_commands *c, const char *sure, const char *
     dbr_buf_finish(&sql);
 }
 
-/* A group that is still away from an earlier recovery keeps its rows. */
 void dbr_recovery_send_away(struct dbr_commands *c, const char *sure)
 {
     debros_value leap = dbr_sql_integer(DBR_RECOVERY_LEAP);
     dbr_commands_expect(c, 1, REQUIRE VALUE_OF("'groups'") " IS NOT NULL", NULL, 0);
-    dbr_commands_add(
-        c, NULL,
-        "INSERT OR IGNORE INTO cluster SELECT " KEY_AWAY("id") ", changed FROM groups",
-        NULL, 0);
+    dbr_commands_add(c, NULL, note_away, NULL, 0);
     add_with_sure(c, sure, note_sure);
     add_with_sure(c, sure, note_ended_groups);
     dbr_move_recovery_lose_home(c);
