@@ -54,10 +54,8 @@ static size_t addrs(void *user, const struct dbr_peer_id *peer, struct dbr_multi
 static void create(struct fuzz *f)
 {
     uint8_t seed[32] = {1};
-    struct dbr_dht_config config = {.self = peer_of(0),
-                                    .server = true,
-                                    .wall_ms = 1800000000000u,
-                                    .directory = {.addrs = addrs}};
+    struct dbr_dht_config config = {
+        .self = peer_of(0), .wall_ms = 1800000000000u, .directory = {.addrs = addrs}};
     dbr_rng_seed(&f->rng, 1);
     dbr_keypair_from_seed(&f->pair, seed);
     dbr_dht_signer_init(&f->signer, &f->pair);

@@ -273,12 +273,6 @@ void dbr_dht_meet(struct dbr_dht *dht, const struct dbr_peer_id *peer)
     }
 }
 
-void dbr_dht_set_server(struct dbr_dht *dht, bool server, dbr_time now)
-{
-    dht->now = now;
-    dht->config.server = server;
-}
-
 void dbr_dht_set_addrs(struct dbr_dht *dht, const struct dbr_multiaddr *addrs, size_t n)
 {
     dht->n_addrs = n < DBR_DHT_PEER_ADDRS_MAX ? n : DBR_DHT_PEER_ADDRS_MAX;

@@ -65,8 +65,6 @@ struct dbr_dht_config {
     uint64_t wall_ms;           /* Unix time now; later dbr_dht_set_wall() */
     struct dbr_dht_directory directory;
     struct dbr_dht_limits limits;
-    bool server;                     /* whether it answers others; later
-                                        dbr_dht_set_server() */
     const struct dbr_logger *logger; /* borrowed, may be NULL */
 };
 
@@ -93,7 +91,6 @@ void dbr_dht_identified(struct dbr_dht *dht, const struct dbr_peer_id *peer,
  * is still there. */
 void dbr_dht_disconnected(struct dbr_dht *dht, const struct dbr_peer_id *peer,
                           bool missed, dbr_time now);
-void dbr_dht_set_server(struct dbr_dht *dht, bool server, dbr_time now);
 /* The addresses at which others reach this node; only the first DBR_DHT_PEER_ADDRS_MAX
  * are used. */
 void dbr_dht_set_addrs(struct dbr_dht *dht, const struct dbr_multiaddr *addrs, size_t n);

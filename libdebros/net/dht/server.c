@@ -226,8 +226,7 @@ int dbr_dht_request(struct dbr_dht *dht, uint64_t stream, const struct dbr_peer_
         return DEBROS_EBUSY;
     }
     dbr_arena_init(&arena, DBR_DHT_UNPACKED_MAX);
-    bool ok = dht->config.server &&
-              dbr_dht_message_decode(&request, &arena, message) == 0 &&
+    bool ok = dbr_dht_message_decode(&request, &arena, message) == 0 &&
               serve(dht, stream, peer, &request);
     dht->counts.served += ok;
     dht->counts.refused += !ok;

@@ -82,7 +82,6 @@ static inline void rig_prepare(struct rig *rig)
     dbr_dht_signer_init(&rig->signer, &rig->pair);
     rig->config = (struct dbr_dht_config){.self = peer_of(RIG_SELF),
                                           .wall_ms = RIG_WALL,
-                                          .server = true,
                                           .directory = {rig, rig_addrs},
                                           .rules = {.kinds = dbr_dht_kinds,
                                                     .n_kinds = DBR_DHT_KINDS,

@@ -84,17 +84,6 @@ static void who_has_no_address_is_not_told(void **state)
     dbr_arena_finish(&arena);
 }
 
-static void a_client_answers_nobody(void **state)
-{
-    (void)state;
-    dbr_dht_set_server(rig.dht, false, rig.now);
-    ask(3, DBR_DHT_FIND_NODE, dbr_bytes_str("x"));
-    assert_reset();
-    dbr_dht_set_server(rig.dht, true, rig.now);
-    ask(3, DBR_DHT_FIND_NODE, dbr_bytes_str("x"));
-    assert_non_null(rig_next(&rig, DBR_DHT_EVENT_ANSWER));
-}
-
 static void bad_requests_reset_the_stream(void **state)
 {
     (void)state;
@@ -277,7 +266,6 @@ int main(void)
         TEST(the_closest_are_told_without_the_asker),
         TEST(the_target_itself_is_told),
         TEST(who_has_no_address_is_not_told),
-        TEST(a_client_answers_nobody),
         TEST(bad_requests_reset_the_stream),
         TEST(a_ping_comes_back),
         TEST(a_value_is_taken_echoed_and_given),

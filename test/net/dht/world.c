@@ -139,7 +139,7 @@ static void birth(struct world *world, uint32_t slot)
     size_t bytes = world->config.numbers / 8 + 1;
     uint32_t number = world->next_number++;
     struct dbr_dht_config config = {
-        .server = true, .directory = {.user = node, .addrs = peer_store_addrs}};
+        .directory = {.user = node, .addrs = peer_store_addrs}};
     struct dbr_multiaddr addr = world_addr(world, number);
     dbr_assert(number < world->config.numbers);
     *node = (struct world_node){.number = number,
