@@ -136,6 +136,9 @@ test('takes that wait hold up neither other requests nor close()', async () => {
 
 test('wrong arguments', async () => {
   await assert.rejects(streams.append('orders', 7), TypeError);
+  for (const post of ['x', Buffer.from('x'), null, { topic: 'a' }]) {
+    await assert.rejects(streams.appendMany('orders', [post]), /^TypeError: .* no payload/);
+  }
   await assert.rejects(streams.ack({}), TypeError);
   await assert.rejects(streams.create('orders', { keep: -1 }), RangeError);
   await assert.rejects(streams.read('orders', { after: 'x' }), debros.InvalidError);

@@ -9,6 +9,11 @@ from package_test import setUpModule  # noqa: F401  the same node
 
 class Dbapi(unittest.TestCase):
 
+    def test_a_node_of_a_wrong_type_is_explained(self):
+        for node in (4001, [4001], object()):
+            with self.assertRaisesRegex(TypeError, "`node` must be a folder"):
+                dbapi.connect(node)
+
     def test_a_cursor_hands_out_rows(self):
         with dbapi.connect(package_test.folder) as connection:
             cursor = connection.cursor()

@@ -9,7 +9,14 @@ const GAP = 12, RESYNC = 13; // debros_event_type
 const ACK_SQL = native.ackSql();
 
 const listOf = (items) => (Array.isArray(items) ? items : [items]);
-const flatPost = ({ payload, topic = '', id = '' }) => [payload, topic, id];
+
+function flatPost(post) {
+  if (!('payload' in Object(post))) {
+    throw new TypeError('a message has no payload: write it as { payload, topic, id }');
+  }
+  const { payload, topic = '', id = '' } = post;
+  return [payload, topic, id];
+}
 
 function receiptOf(message) {
   const receipt = message?.receipt ?? message;

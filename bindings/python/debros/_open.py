@@ -153,6 +153,15 @@ def _check_key(key: str) -> None:
     raise NotFoundError(f"there is no key file {key}")
 
 
+def _addresses_in(node: Sequence[str]) -> list[str]:
+    try:
+        return [os.fspath(one) for one in node]
+    except TypeError as error:
+        raise TypeError(
+            f"`node` must be a folder, an address or a list of addresses: {error}"
+        ) from None
+
+
 def connect(
     node: Folder | Sequence[str] | None = None,
     *,
@@ -186,7 +195,7 @@ def connect(
                 _, own = find_node(Path(text))
                 addresses, key = [os.path.abspath(text)], key or own
         else:
-            addresses = [os.fspath(one) for one in where]
+            addresses = _addresses_in(where)
         key = key or Secret(os.environ.get("DEBROS_IDENTITY", ""))
         _check_key(key)
         return {"client": True, "bootstrap": addresses, "identity_path": key, **settings}
