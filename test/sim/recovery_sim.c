@@ -74,6 +74,11 @@ static void lose_group_0(struct sim_trial *t)
     w->group[behind] = 0;
     recover(t, behind, 0);
     shake(t, behind, 2);
+    if (w->config.seed % 4 == 0) { /* once more, before any group has reported */
+        sim_turn_off(w, behind);
+        recover(t, behind, 0);
+        shake(t, behind, 1);
+    }
     for (int k = 0, first = sim_trial_pick(t, n); k < n && goes_on(t); k++) {
         if ((first + k) % n != behind) {
             sim_rejoin(w, (first + k) % n, behind);

@@ -157,7 +157,8 @@
 #define KEY_ABSENT(peer)   "'absent:' || " peer
 #define ABSENT_PEERS       SCHEMA_NAMED("absent:", "peer", "absent")
 #define KEY_ENDED(key)     "'ended:' || " key
-#define ENDED_ROWS         SCHEMA_NAMED("ended:", "ended", "value")
+#define KEY_RECOVERY(index) "'recovery:' || " index
+#define RECOVERIES         SCHEMA_NUMBERED("recovery:", "entry", "leap")
 #define KEY_LOST(group)    "'lost:' || " group
 #define LOST_GROUPS        SCHEMA_NUMBERED("lost:", "lost", "heir")
 #define SUCCESSOR_OF_GROUP(id)  VALUE_OF(KEY_LOST(id))

@@ -240,8 +240,28 @@ static void lose_group_0(int node, bool is_alone)
     groups_pass(&f, 2000);
 }
 
+/* A second recovery before the others return must change no result. */
+static bool recovers_twice;
+
+static int twice_up(void **state)
+{
+    recovers_twice = true;
+    return shop_up(state);
+}
+
+static int twice_down(void **state)
+{
+    recovers_twice = false;
+    return shop_down(state);
+}
+
+#define TWICE_TEST(name) {#name "_twice", name, twice_up, twice_down, NULL}
+
 static void rejoin_all(int at)
 {
+    if (recovers_twice) {
+        lose_group_0(at, false);
+    }
     for (int i = 0; i < f.client; i++) {
         if (i != at) {
             sim_rejoin(w, i, at);
@@ -360,6 +380,54 @@ static void so_can_a_role_in_a_namespace_that_only_the_group_knows(void **state)
     rejoin_all(0);
     assert_int_equal(exec(0, "late", "CREATE TABLE t(id)"), 0);
     assert_false(may_write("late"));
+}
+
+static void a_new_namespace_outlasts_the_report_of_an_erased_one(void **state)
+{
+    (void)state;
+    leave_behind(0);
+    assert_int_equal(create_in(1, "late", DEBROS_NEW_GROUP), 0);
+    assert_int_equal(tenant_drop(&f, 1, "late", DBR_DROP_ERASE), 0);
+    groups_pass(&f, 2000);
+    lose_group_0(0, false);
+    assert_int_equal(create_in(0, "late", 0), 0);
+    assert_int_equal(exec(0, "late", "CREATE TABLE t(id)"), 0);
+    rejoin_all(0);
+    assert_int_equal(exec(0, "late", INSERT), 0);
+}
+
+/* The copies are newer than the first recovery, so its rows must not count. */
+static void a_later_recovery_believes_the_groups_again(void **state)
+{
+    (void)state;
+    tenant_become(&f, "shop", "writer");
+    assert_int_equal(create_in(0, "more", 1), 0);
+    groups_pass(&f, 1000);
+    lose_group_0(0, false);
+    rejoin_all(0);
+    assert_int_equal(tenant_grant(&f, 0, "more", "writer"), 0);
+    assert_int_equal(tenant_grant(&f, 0, "shop", ""), 0);
+    leave_behind(0);
+    assert_int_equal(tenant_grant(&f, 1, "shop", "writer"), 0);
+    assert_int_equal(tenant_grant(&f, 1, "more", ""), 0);
+    lose_group_0(0, false);
+    rejoin_all(0);
+    assert_true(may_write("shop"));
+    assert_false(may_write("more"));
+}
+
+/* The operator has taken the wrong folder first. */
+static void another_folder_takes_the_groups_of_the_first_recovery(void **state)
+{
+    (void)state;
+    lose_group_0(0, false);
+    assert_int_equal(create_in(0, "newer", DEBROS_NEW_GROUP), 0);
+    assert_int_equal(exec(0, "newer", "CREATE TABLE t(id)"), 0);
+    groups_pass(&f, 30000);
+    lose_group_0(1, false);
+    assert_int_equal(create_in(1, "newest", DEBROS_NEW_GROUP), 0);
+    rejoin_all(1);
+    assert_int_equal(exec(1, "newer", INSERT), 0);
 }
 
 static void a_report_gives_no_role_to_a_namespace_that_is_erased(void **state)
@@ -601,6 +669,30 @@ static void a_new_founder_leaves_a_lost_assignment_as_it_is(void **state)
     assert_int_equal(proposal_status, 0);
 }
 
+/* An interrupted recovery may have applied an end that was never committed. The test
+ * gives the second one what it would then read. */
+static void a_repeated_recovery_ends_no_group(void **state)
+{
+    (void)state;
+    struct dbr_commands c;
+    struct dbr_arena arena;
+    leave_behind(0);
+    assert_int_equal(create_in(1, "late", DEBROS_NEW_GROUP), 0);
+    assert_int_equal(exec(1, "late", "CREATE TABLE t(id)"), 0);
+    assert_int_equal(sim_recover(w, 0, 0, false), 0);
+    lose_group_0(0, false);
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&c, &arena);
+    dbr_recovery_send_away(&c, "(2,-1)");
+    proposal_status = DEBROS_ETIMEDOUT;
+    assert_true(dbr_question_propose(w->nodes[0].core, &c, 0, keep_status, w->now));
+    dbr_arena_finish(&arena);
+    sim_drain(w, 0);
+    rejoin_all(0);
+    assert_int_equal(proposal_status, 0);
+    assert_int_equal(exec(0, "late", INSERT), 0);
+}
+
 static int plain_up(void **state)
 {
     (void)state;
@@ -653,6 +745,16 @@ int main(void)
             SHOP_TEST(a_revocation_after_the_recovery_waits_for_the_group_and_stays)),
         SHOP_TEST(a_role_or_setting_that_only_the_group_knows_can_end),
         TEST_SOAK(SHOP_TEST(so_can_a_role_in_a_namespace_that_only_the_group_knows)),
+        TWICE_TEST(so_can_a_role_in_a_namespace_that_only_the_group_knows),
+        TEST_SOAK(SHOP_TEST(a_new_namespace_outlasts_the_report_of_an_erased_one)),
+        TEST_SOAK(TWICE_TEST(a_new_namespace_outlasts_the_report_of_an_erased_one)),
+        TEST_SOAK(TWICE_TEST(the_groups_know_better_than_a_group_0_that_was_behind)),
+        TEST_SOAK(
+            TWICE_TEST(a_revocation_after_the_recovery_waits_for_the_group_and_stays)),
+        TEST_SOAK(TWICE_TEST(a_namespace_returns_from_each_step_of_a_move)),
+        TEST_SOAK(TWICE_TEST(partitions_return_with_their_parent)),
+        TEST_SOAK(SHOP_TEST(a_later_recovery_believes_the_groups_again)),
+        TEST_SOAK(SHOP_TEST(another_folder_takes_the_groups_of_the_first_recovery)),
         TEST_SOAK(SHOP_TEST(a_report_gives_no_role_to_a_namespace_that_is_erased)),
         TEST_SOAK(SHOP_TEST(a_group_that_seems_new_keeps_its_folders)),
         TEST_SOAK(SHOP_TEST(a_namespace_returns_from_each_step_of_a_move)),
@@ -661,6 +763,7 @@ int main(void)
         TEST_SOAK(SHOP_TEST(an_entry_that_was_never_committed_deletes_no_folder)),
         TEST_SOAK(SEVEN_TEST(a_move_ends_when_its_source_is_lost)),
         TEST_SOAK(SHOP_TEST(a_new_founder_leaves_a_lost_assignment_as_it_is)),
+        TEST_SOAK(SHOP_TEST(a_repeated_recovery_ends_no_group)),
         TEST_SOAK(SHOP_TEST(partitions_return_with_their_parent)),
         TEST_SOAK(SHOP_TEST(the_assignment_of_a_member_that_stays_away_is_replaced_late)),
         TEST_SOAK(cmocka_unit_test_setup_teardown(

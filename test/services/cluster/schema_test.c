@@ -28,7 +28,7 @@ static const struct {
     {KEY_FIRST("12"), FIRST_ASSIGNMENTS " WHERE target = 12 AND seat = 7"},
     {KEY_AWAY("12"), AWAY_GROUPS " WHERE id = 12 AND changed = 7"},
     {KEY_ABSENT("'m'"), ABSENT_PEERS " WHERE peer = 'm'"},
-    {KEY_ENDED("'x:y'"), ENDED_ROWS " WHERE ended = 'x:y'"},
+    {KEY_RECOVERY("12"), RECOVERIES " WHERE entry = 12"},
     {KEY_LOST("12"), LOST_GROUPS " WHERE lost = 12 AND heir = 7"},
     {KEY_EMPTIED("12"), EMPTIED_GROUPS " WHERE emptied = 12 AND again = 7"}};
 

@@ -33,6 +33,13 @@ uint64_t dbr_recovery_index_at(int64_t wall_ms)
     return FIRST_INDEX + (within_the_years(wall_ms) - DBR_LEAP_FIRST_MS) * ENTRIES_PER_MS;
 }
 
+uint64_t dbr_leap_number(uint64_t index)
+{
+    uint64_t ms = index > FIRST_INDEX ? (index - FIRST_INDEX) / ENTRIES_PER_MS : 0;
+    uint64_t most_ms = DBR_LEAP_LAST_MS - DBR_LEAP_FIRST_MS;
+    return DBR_RECOVERY_LEAP + (ms < most_ms ? ms : most_ms) / 1000;
+}
+
 bool dbr_leap_is_made(uint64_t index)
 {
     return index >= LOCK_SPAN;

@@ -30,9 +30,9 @@ const char dbr_recovery_strays_end[] =
 /* Only so many rows can end as were there at the recovery, or while a group is away. */
 static const char note_ended[] =
     "CREATE TRIGGER IF NOT EXISTS row_ended AFTER DELETE ON cluster "
-    "WHEN " IS_COPIED("OLD.key") " AND (" IS_OLD("OLD.rowid") " "
+    "WHEN " IS_COPIED("OLD.key") " AND (OLD.rowid < " ROWID_OF("'recovered'") " "
     "OR EXISTS(SELECT 1 FROM groups WHERE state = 'away')) "
-    "BEGIN INSERT OR IGNORE INTO cluster VALUES(" KEY_ENDED("OLD.key") ", 1); END";
+    "BEGIN REPLACE INTO cluster VALUES(" KEY_ENDED("OLD.key") ", 1); END";
 static const char note_return[] =
     "CREATE TRIGGER IF NOT EXISTS member_returned AFTER INSERT ON members "
     "BEGIN DELETE FROM cluster WHERE key = " KEY_ABSENT("NEW.peer") "; END";
@@ -80,13 +80,23 @@ void dbr_recovery_retire(struct dbr_commands *c, uint32_t group)
 static const char begin_gap[] = "REPLACE INTO cluster SELECT 'gap_from', debros_index() "
                                 "WHERE debros_index() - 2 IS NOT " VALUE_OF("'gap_to'");
 
+/* clang-format off */
+/* The folder has run since its last recovery, so this one is no mere repetition. */
+#define HAS_RUN "debros_index() - 2 > " LAST_LEAP
+static const char raise_numbers[] =
+    "REPLACE INTO cluster VALUES('old_numbers', "
+    "max(" OLD_NUMBERS " + iif(" HAS_RUN ", ?1, 0), ?2))";
+static const char note_recovery[] =
+    "REPLACE INTO cluster SELECT " KEY_RECOVERY("debros_index()") ", ?1 WHERE " HAS_RUN;
+/* clang-format on */
+
 void dbr_recovery_mark(struct dbr_commands *c, uint64_t index)
 {
     debros_value to = dbr_sql_integer(index);
-    debros_value leap = dbr_sql_integer(DBR_RECOVERY_LEAP);
-    dbr_commands_add(c, NULL,
-                     "REPLACE INTO cluster VALUES('old_numbers', " OLD_NUMBERS " + ?1)",
-                     &leap, 1);
+    const debros_value numbers[] = {dbr_sql_integer(DBR_RECOVERY_LEAP),
+                                    dbr_sql_integer(dbr_leap_number(index))};
+    dbr_commands_add(c, NULL, raise_numbers, numbers, 2);
+    dbr_commands_add(c, NULL, note_recovery, &to, 1);
     dbr_commands_add(c, NULL, begin_gap, NULL, 0);
     dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES('gap_to', ?1)", &to, 1);
     dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES('recovered', debros_index())",
@@ -111,10 +121,12 @@ static const char note_away[] =
 static const char note_sure[] =
     "INSERT OR IGNORE INTO cluster SELECT " KEY_SURE("id") ", changed FROM sure "
     "WHERE id IN (SELECT id FROM " PRESENT ")";
-/* Else a replica that has missed the end would wait for ever to report. */
+/* Else a replica that has missed the end would wait for ever to report. A repetition may
+ * have read what the first run has applied, committed or not. */
 static const char note_ended_groups[] =
     "INSERT OR IGNORE INTO cluster SELECT " KEY_LOST("id") ", 0 FROM sure "
-    "WHERE changed = " ENDED;
+    "WHERE changed = " ENDED " AND " VALUE_OF("'recovered'") " "
+    "IN (SELECT entry FROM " RECOVERIES ")";
 /* clang-format on */
 
 static void add_with_sure(struct dbr_commands *c, const char *sure, const char *statement)
@@ -138,7 +150,8 @@ void dbr_recovery_send_away(struct dbr_commands *c, const char *sure)
     add_with_sure(c, sure, note_sure);
     add_with_sure(c, sure, note_ended_groups);
     dbr_move_recovery_lose_home(c);
-    dbr_commands_add(c, NULL, DELETE_ALL(ENDED_ROWS), NULL, 0);
+    /* That of a version up to 0.10.2 does not renew a row. */
+    dbr_commands_add(c, NULL, "DROP TRIGGER IF EXISTS row_ended", NULL, 0);
     dbr_commands_add(c, NULL, keep_folders, NULL, 0);
     dbr_commands_add(c, NULL, send_away, &leap, 1);
     dbr_move_recovery_settle(c);

@@ -10,11 +10,13 @@
  * 0:
  *
  *   recovered     the index of the last recovery. Older rows have a lower rowid
- *   old_numbers   groups and replicas up to this number are from before it
+ *   recovery:N    the leap of the recovery at index N. Later copies have at least this
+ *                 `changed`. A run that only repeats the one before has no such row
+ *   old_numbers   groups and replicas up to this number are from before the last one
  *   away:GROUP    its `changed` at the recovery
  *   sure:GROUP    the same, without the entries that may never have been committed
  *   absent:PEER   it has an assignment, and has not joined again
- *   ended:KEY     the row KEY was deleted after the recovery; no report brings it back
+ *   ended:KEY     the row KEY was deleted after a recovery; no older copy brings it back
  *   lost:GROUP    its successor; 0: it had no namespace, or had ended before
  *   heir:REPLICA  the replica whose folder this founder takes; 0: it begins empty
  *

@@ -21,6 +21,7 @@ enum { COPIED, SUCCESSOR_OF, IS_OPEN_COPY, N_HEADS }; /* the first rows */
 #define GAVE   "5" /* a name whose move is not finished; the value: its target */
 #define PARENT "6" /* the report decides its rules; the value: it may add grants */
 #define FIRST  "7" /* such a target; the value: an assignment of its last attempt */
+#define SINCE  "8" /* the rowid of the first recovery after the copy, and its index */
 #define OF(kind) "(SELECT key FROM report WHERE kind = " kind ")"
 
 const char dbr_report_query[] =
@@ -40,10 +41,12 @@ const char dbr_report_query[] =
     "ORDER BY 1, 2";
 
 /* ?1 is the group, ?2 its `copied`, ?3 whether it is open, and ?4 who reports. */
+#define IS_OLD(rowid) rowid " < " OF(SINCE)
+#define RECOVERED "(SELECT value FROM report WHERE kind = " SINCE ")"
 #define IS_ERASING(name) HAS_ROW(KEY_SETTING(name, "erasing"))
 #define IS_NEW(name) \
     "EXISTS(SELECT 1 FROM namespaces AS n WHERE n.name = " name " AND n.created > " \
-    VALUE_OF("'recovered'") ")"
+    RECOVERED ")"
 #define MERGES    "EXISTS" OF(PARENT)
 #define REPORTED \
     "(SELECT p.value FROM report AS p WHERE p.kind = " RULE " AND p.key = cluster.key)"
@@ -68,7 +71,7 @@ const char dbr_report_query[] =
 #define IS_NAME "kind IN (" HOLDS ", " GAVE ")"
 /* About a row of `namespaces`: the group has given it to one that has not reported. */
 #define IS_MISSING \
-    MERGES " AND " GROUP_OF("name") " = ?1 AND created <= " VALUE_OF("'recovered'") \
+    MERGES " AND " GROUP_OF("name") " = ?1 AND created <= " RECOVERED \
     " AND name NOT IN (SELECT key FROM report WHERE " IS_NAME ")"
 
 struct step {
@@ -116,6 +119,13 @@ static const struct step merge[] = {
      "SELECT id, 'away', " HIGH_CHANGED " FROM (SELECT ?1 AS id UNION SELECT " TAKER
      " FROM report WHERE " IS_NAME ") WHERE id <> 0", 1},
 
+    /* What has happened since then is newer than the copy, also if group 0 was recovered
+     * again. */
+    {"INSERT INTO report SELECT " SINCE ", " ROWID_OF("row_key") ", entry "
+     "FROM (SELECT row_key, entry FROM " RECOVERIES " WHERE leap > ?2 "
+     "UNION ALL SELECT key, value FROM cluster WHERE key = 'recovered') "
+     "ORDER BY 2 LIMIT 1", 2},
+
     /* The names. */
     {"DELETE FROM report WHERE kind = " HOLDS " AND iif(" IS_NEW("report.key") ", "
      "NOT value, "
@@ -159,13 +169,13 @@ static const struct step merge[] = {
      "AND (" IS_SETTING("key", "*") " OR " MAY_ADD("report.key") ") "
      "AND (" IS_SETTING("key", "partitions") " "
      "OR NOT " IS_ERASING(NS_IN("report.key")) ") "
-     "AND " VALUE_OF(KEY_ENDED("report.key")) " IS NULL", 4},
+     "AND ifnull(" IS_OLD(ROWID_OF(KEY_ENDED("report.key"))) ", 1)", 4},
 
     /* The list. A missing namespace must not seem empty, so it counts as dropped. */
     {"INSERT OR IGNORE INTO cluster(rowid, key, value) SELECT " OLD_ROWID ", "
      KEY_SETTING("name", "dropped") ", unixepoch('now') FROM namespaces "
      "WHERE " IS_MISSING " AND NOT instr(name, '~')", 1},
-    {"DELETE FROM namespaces WHERE " IS_MISSING " OR created <= " VALUE_OF("'recovered'")
+    {"DELETE FROM namespaces WHERE " IS_MISSING " OR created <= " RECOVERED
      " AND name IN (SELECT key FROM report WHERE kind = " HOLDS " AND NOT value) "
      "OR " PARENT_OF("name") " IN " OF(PARENT) " AND " IS_DROPPED(PARENT_OF("name")), 1},
     {"INSERT OR IGNORE INTO namespaces SELECT name, iif(" GROUP_OF("name") " = 0, "
@@ -189,8 +199,8 @@ static const struct step merge[] = {
      "substr(value, instr(value, ' ') + 1), substr(value, 1, instr(value, ' ') - 1) "
      "FROM report WHERE kind = " ASSIGNMENT, 1},
 
-    {"UPDATE groups SET state = 'open', changed = max(changed, ?2) + 1 WHERE id = ?1 "
-     "AND (?3 OR " VALUE_OF(KEY_HANDED("?1")) " IS NOT NULL)", 3},
+    {"UPDATE groups SET state = 'open', changed = max(changed, ?2, " LAST_LEAP ") + 1 "
+     "WHERE id = ?1 AND (?3 OR " VALUE_OF(KEY_HANDED("?1")) " IS NOT NULL)", 3},
     {"UPDATE replicas SET state = 'wanted' WHERE group_id = ?1 AND state = 'founder' "
      "AND ?1 IN (SELECT id FROM groups WHERE state = 'open')", 1},
     {"DELETE FROM cluster WHERE key IN (" KEYS_OF_AWAY("?1") ") "

@@ -7,11 +7,11 @@
 
 /* clang-format off */
 #define OLD_NUMBERS "ifnull(" VALUE_OF("'old_numbers'") ", 0)"
-#define IS_OLD(rowid) \
-    rowid " < (SELECT r.rowid FROM cluster AS r WHERE r.key = 'recovered')"
+#define LAST_LEAP   "ifnull(" VALUE_OF("'gap_to'") ", 0)"
+#define ROWID_OF(key) "(SELECT r.rowid FROM cluster AS r WHERE r.key = " key ")"
 
 /* No group has copied so high a `changed`. So each SYNC waits until it has reported. */
-#define HIGH_CHANGED "max(unixepoch('now') << 20, ifnull(" VALUE_OF("'gap_to'") ", 0))"
+#define HIGH_CHANGED "max(unixepoch('now') << 20, " LAST_LEAP ")"
 
 /* A group that group 0 has never heard of. */
 #define IS_UNKNOWN(group) \
