@@ -61,6 +61,7 @@ void Follower::take_listing(GroupSurvey survey)
                            ": run `debros archive verify`");
         missing_ = survey.missing;
     }
+    barriers_.merge(survey.barriers);
     oldest_ = survey.oldest;
     if (!newest_) {
         newest_ = survey.newest;
@@ -116,6 +117,23 @@ void Follower::load_last_entry(const Store &store)
         warnings.push_back(bad.what() + std::string(": run `debros archive verify`"));
     }
     filled_.reset();
+}
+
+void Follower::note_stored(const Sent &sent)
+{
+    if (sent.last || (newest_ && sent.name.first > newest_->last + 1)) {
+        last_entry_ = sent.last;
+    }
+    newest_ = sent.name;
+}
+
+// The leader's log must continue what the bucket has, not what it has confirmed.
+void Follower::look_for_sent(const Store &store)
+{
+    if (sent_ && store.bucket().get(sent_->name.text())) {
+        note_stored(*sent_);
+    }
+    sent_.reset();
 }
 
 Source::Round Follower::ask(Source &source, uint64_t after) const
@@ -237,6 +255,7 @@ Follower::Outcome Follower::round(Source &source, const Store &store, int64_t un
 {
     awaits_leader = false;
     load_last_entry(store);
+    look_for_sent(store);
     awaits_leader = true;
     Source::Round round = fetch(source);
     awaits_leader = false;
@@ -275,6 +294,7 @@ Follower::Outcome Follower::round(Source &source, const Store &store, int64_t un
         outcome.until_ms = 0; // Readers take the object behind it for the newest.
     }
     outcome.history_from = history_from_;
+    forget_passed_barriers();
     add_wanted(outcome, resting);
     if (newest_ && !tracker_.tips.empty()) {
         const Tip &tip = tracker_.tips.begin()->second;
@@ -300,6 +320,9 @@ void Follower::write_marks(const Store &store)
     for (Mark mark : tracker_.marks) {
         mark.group = group_;
         mark.state = mark.state != 0 ? store.key().state_of(mark.state) : 0;
+        if (mark.kind != Mark::came) {
+            barriers_.emplace(mark.ns, mark.index);
+        }
         store.write(mark.text(), "");
         if (mark.kind == Mark::gap && has_spans) {
             std::string why = tracker_.differed.erase(mark.ns) != 0
@@ -312,6 +335,23 @@ void Follower::write_marks(const Store &store)
         }
     }
     tracker_.marks.clear();
+}
+
+void Follower::forget_passed_barriers()
+{
+    for (auto at = barriers_.begin(); newest_ && at != barriers_.end();) {
+        auto row = tracker_.rows.find(at->first);
+        uint64_t passed = row != tracker_.rows.end() ? row->second.set : newest_->last;
+        at = at->second <= passed ? barriers_.erase(at) : std::next(at);
+    }
+}
+
+// Whether a replay from this set stops before the end of the stored log.
+bool Follower::has_barrier(const SetName &set) const
+{
+    auto next = barriers_.upper_bound({set.ns, set.index});
+    return newest_ && next != barriers_.end() && next->first == set.ns &&
+           next->second <= newest_->last;
 }
 
 // All rows are written again when their changes have cost as much.
@@ -331,15 +371,15 @@ void Follower::write_log(const Store &store, const LogName &name, Log log)
     }
     log.head_ms = tracker_.head_ms;
     std::string plain = encode_log(log);
-    std::optional<LastEntry> last;
+    Sent sent{name, std::nullopt};
     if (!log.entries.empty()) {
-        last.emplace(log.entries.back());
+        sent.last.emplace(log.entries.back());
     }
     log.entries.clear();
+    sent_ = sent;
     store.write(name.text(), plain);
-    if (last || (newest_ && name.first > newest_->last + 1)) {
-        last_entry_ = last;
-    }
+    sent_.reset();
+    note_stored(sent);
     if (has_all) {
         log.rows.swap(rows);
         table_ = name;
@@ -348,7 +388,6 @@ void Follower::write_log(const Store &store, const LogName &name, Log log)
     }
     tracker_.has_news = tracker_.has_removed = false;
     groups_ = log.groups;
-    newest_ = name;
 }
 
 std::optional<WantedSet> Follower::wanted_set(const std::string &ns, const Row &row,
@@ -372,7 +411,7 @@ std::optional<WantedSet> Follower::wanted_set(const std::string &ns, const Row &
         std::max(uint64_t{row.n_pages} * page_bytes, settings_.least_dirty_bytes);
     bool is_due = is_dirty && (std::abs(now_ms - row.dirty_ms) >= settings_.set_ms ||
                                row.dirty_bytes > size);
-    bool has_gap = index < row.from;
+    bool has_gap = index < row.from || has_barrier(tip.name);
     if (!has_gap && !is_due && !(is_old && (is_dirty || tip.n_sets > 1))) {
         return std::nullopt;
     }

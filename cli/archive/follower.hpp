@@ -49,15 +49,24 @@ class Follower
         size_t hash;
     };
 
+    struct Sent {
+        LogName name;
+        std::optional<LastEntry> last;
+    };
+
     void take_listing(GroupSurvey survey);
     void load(const Store &store);
     void load_sums(const Store &store);
     void load_last_entry(const Store &store);
+    void note_stored(const Sent &sent);
+    void look_for_sent(const Store &store);
     Source::Round ask(Source &source, uint64_t after) const;
     std::optional<Source::Round> ask_from(Source &source, LastEntry own, uint64_t stored);
     Source::Round fetch(Source &source);
     LogName write_skips(const Store &store, const Source::Round &round);
     void write_marks(const Store &store);
+    void forget_passed_barriers();
+    bool has_barrier(const SetName &set) const;
     void write_log(const Store &store, const LogName &name, Log log);
     std::optional<WantedSet> wanted_set(const std::string &ns, const Row &row,
                                         int64_t now_ms) const;
@@ -73,6 +82,7 @@ class Follower
     std::optional<LogName> newest_;
     std::optional<LastEntry> last_entry_; // of the bucket
     std::optional<LogName> filled_;       // It has that entry, and is not read yet.
+    std::optional<Sent> sent_;            // Its PUT has failed, but it may be stored.
     // What the leader has in the place of that entry.
     enum { unknown, same, other } history_ = unknown;
     uint64_t history_from_ = 0;
@@ -85,6 +95,9 @@ class Follower
     uint64_t missing_ = 0;
     uint64_t hole_ahead_ = 0; // its last index; no base helps before the log is there
     std::set<std::string> damaged_;
+    // A mark is stored before its log object. If the members start from old folders in
+    // between, no row tells of it.
+    Barriers barriers_;
 };
 
 } // namespace cli::archive

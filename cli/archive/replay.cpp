@@ -66,6 +66,7 @@ class Walk
     uint64_t next_ = 1; // the entries that it still needs
     uint64_t last_ = 0;
     std::optional<Row> goal_; // It knows the last change up to `last_`.
+    bool ends_at_goal_ = false;
 };
 
 void Walk::fail_at(const BadObject &bad, int64_t time_ms)
@@ -166,6 +167,7 @@ void Walk::consult(const LogName &object)
     if (row && row->from < leg_.first) {
         next_ = first_change(*row, leg_.first);
         goal_ = row;
+        ends_at_goal_ = row->changed >= leg_.first && object.last < leg_.stop;
     }
 }
 
@@ -208,7 +210,8 @@ bool Walk::enter(uint32_t group)
     }
     const Moment &at = rebuild_.plan.at;
     leg_ = *leg;
-    has_arrived_ = at && *at <= leg_.until_ms;
+    // A mark of another history can be older than the set.
+    has_arrived_ = at && (*at <= leg_.until_ms || leg + 1 == route_.legs.end());
     at_ = has_arrived_ ? at : std::nullopt;
     goal_.reset();
     LogName object = last_object();
@@ -241,6 +244,7 @@ void Walk::take(const LogName &object, uint64_t index, const dbr_replay_part &pa
         return;
     }
     if (at_ && object.time_ms >= *at_ && part.time_ms > *at_) {
+        ends_at_goal_ = false;
         last_ = 0;
         return;
     }
@@ -272,6 +276,11 @@ void Walk::leave()
 {
     if (is_walking()) {
         fail({log_pattern(leg_.group, next_), true}, next_);
+    } else if (!rebuild_.error && goal_ && ends_at_goal_ && goal_->has_sum &&
+               goal_->sum != image_.sum()) {
+        // Objects that overlap can be of two histories.
+        fail_at({set_pattern(ns(), leg_.group, goal_->changed), true},
+                route_.set.time_ms + 1);
     }
 }
 

@@ -334,6 +334,31 @@ void ClusterRestore::refuse_earlier_life(const Plans &plans, const Scope &scope)
     }
 }
 
+// Whether a log lacks entries between the time of the roles and `until_ms`. A hole that
+// an archiver has met at its start is older than the roles that it has stored.
+bool has_hole_between(const Timeline &timeline, int64_t roles_ms, int64_t until_ms)
+{
+    auto home = timeline.logs().find(0);
+    auto has_stored_roles = [&](const LogName &object) {
+        return home != timeline.logs().end() &&
+               home->second.newest().time_ms <= roles_ms &&
+               home->second.newest().writer == object.writer;
+    };
+    for (const auto &[group, log] : timeline.logs()) {
+        for (size_t i = 1; i < log.runs.size(); i++) {
+            const LogName &before = log.runs[i - 1].back;
+            const LogName &after = log.runs[i].front;
+            bool is_older = after.time_ms <= roles_ms ||
+                            (after.writer != before.writer && has_stored_roles(after));
+            if (after.first > before.last + 1 && !is_older &&
+                before.time_ms <= until_ms) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 // Whether the life that began with `created` has ended, and `set` is of one that came
 // after `known_ms`. An erased name comes back in its group.
 bool has_come_back(Timeline &timeline, const SetName &set, uint64_t created,
@@ -341,6 +366,9 @@ bool has_come_back(Timeline &timeline, const SetName &set, uint64_t created,
 {
     if (set.time_ms <= known_ms) {
         return false;
+    }
+    if (has_hole_between(timeline, known_ms, set.time_ms)) {
+        return true; // An erasure there has left no mark.
     }
     History history = list_history(timeline.store().bucket(), set.ns);
     return std::any_of(history.marks.begin(), history.marks.end(), [&](const Mark &mark) {
@@ -370,7 +398,7 @@ void ClusterRestore::refuse_later_life(const Plans &plans, const Scope &scope)
     if (last.scopes[ns].created != scope.created ||
         std::any_of(plans.begin(), plans.end(), is_later)) {
         throw Failure(exit_not_found,
-                      "it was dropped or created again after the moment of its roles, so "
+                      "a drop, a creation or a gap follows the moment of its roles, so "
                       "it can be of a later owner: restore it without roles, with --of " +
                           ns);
     }

@@ -37,6 +37,24 @@ void find_tips(Survey &survey, const Store &store, const History &history)
     }
 }
 
+void find_barriers(Survey &survey, const History &history)
+{
+    for (const Mark &mark : history.marks) {
+        auto at = survey.find(mark.group);
+        if (mark.kind == Mark::came || at == survey.end()) {
+            continue;
+        }
+        GroupSurvey &group = at->second;
+        uint64_t passed = group.newest ? group.newest->last : 0;
+        if (auto tip = group.tips.find(history.ns); tip != group.tips.end()) {
+            passed = tip->second.name.index;
+        }
+        if (mark.index > passed) {
+            group.barriers.emplace(history.ns, mark.index);
+        }
+    }
+}
+
 } // namespace
 
 void Tip::add(const SetName &set, uint32_t parts, uint64_t bytes)
@@ -64,8 +82,10 @@ Survey take_survey(const Store &store)
             group.missing = hole.is_missing ? hole.last : group.missing;
         }
     }
-    list_histories(bucket,
-                   [&](const History &history) { find_tips(survey, store, history); });
+    list_histories(bucket, [&](const History &history) {
+        find_tips(survey, store, history);
+        find_barriers(survey, history);
+    });
     return survey;
 }
 

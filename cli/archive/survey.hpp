@@ -3,6 +3,8 @@
 #include "archive/catalog.hpp"
 #include "archive/store.hpp"
 
+#include <set>
+
 namespace cli::archive
 {
 
@@ -21,6 +23,9 @@ struct Tip {
 };
 using Tips = std::map<std::string, Tip>;
 
+// The namespaces and indexes of the marks at which a replay stops.
+using Barriers = std::set<std::pair<std::string, uint64_t>>;
+
 struct GroupSurvey {
     uint64_t number = 0; // from 1
     std::optional<LogName> newest;
@@ -28,6 +33,7 @@ struct GroupSurvey {
     uint64_t oldest = 0;  // the first index of the log
     uint64_t missing = 0; // the last index that the bucket has lost
     Tips tips;
+    Barriers barriers; // behind the tips, or ahead of the log
 };
 using Survey = std::map<uint32_t, GroupSurvey>;
 

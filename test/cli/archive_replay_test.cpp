@@ -136,6 +136,18 @@ static void two_writers_can_overlap(void **)
     assert_string_equal(m.states({14, 15, 25, 34, 35, {}}).c_str(), "abccdd");
 }
 
+// The answer to the first object was lost, and the members went back to old folders.
+static void an_overlap_of_two_histories_gives_no_wrong_state(void **)
+{
+    Made m;
+    m.row.has_sum = true;
+    m.row.sum = sum_of({checksum_with('x')});
+    m.round(11, 11, 16, 11, {change(11, 15, "ax")});
+    m.row.sum = sum_of({checksum_with('b')});
+    m.round(11, 12, 26, 11, {change(11, 25, "ab")});
+    assert_string_equal(m.states({14, 16, 26, {}}).c_str(), "ax!!");
+}
+
 static void no_entry_is_later_than_its_round(void **)
 {
     Made m;
@@ -249,6 +261,7 @@ int main()
     const CMUnitTest tests[] = {
         cmocka_unit_test(a_change_counts_with_its_last_part),
         cmocka_unit_test(two_writers_can_overlap),
+        cmocka_unit_test(an_overlap_of_two_histories_gives_no_wrong_state),
         cmocka_unit_test(no_entry_is_later_than_its_round),
         cmocka_unit_test(a_hole_is_no_end),
         cmocka_unit_test(an_idle_namespace_needs_no_old_log),

@@ -663,6 +663,7 @@ struct Storm : World {
     };
     Writer writers[2];
     uint64_t state = 0;
+    bool loses_answers = false;
 
     uint32_t below(size_t n)
     {
@@ -758,6 +759,10 @@ struct Storm : World {
                 auto how = below(3) == 0 ? Cluster::staged : Cluster::plain;
                 cluster.write(cluster.namespaces().at(below(3)), how);
             }
+            if (loses_answers && below(40) == 0) {
+                cluster.erase("third");
+                cluster.create("third");
+            }
             step(writers[0]);
         }
     }
@@ -770,7 +775,9 @@ struct Storm : World {
         pass(1);
         write_and_step(10 + below(40));
         Cluster old = cluster;
+        bucket.fails = [&] { return loses_answers && below(3) == 0; };
         write_and_step(below(50));
+        bucket.fails = [] { return false; };
         cluster.go_back(old);
         for (int i = 0; i < 2; i++) {
             write_and_step(40);
@@ -784,6 +791,11 @@ struct Storm : World {
         for (const std::string &ns : cluster.namespaces()) {
             check_now(ns);
         }
+    }
+    void run_with_old_folders_and_errors(uint64_t seed)
+    {
+        loses_answers = true;
+        run_with_old_folders(seed);
     }
 };
 
@@ -815,6 +827,11 @@ static void each_offered_moment_is_right_in_a_storm(void **)
 static void no_set_joins_the_log_of_another_history(void **)
 {
     run_storms(&Storm::run_with_old_folders, 20);
+}
+
+static void no_object_joins_one_whose_answer_was_lost(void **)
+{
+    run_storms(&Storm::run_with_old_folders_and_errors, 20);
 }
 
 static void a_request_for_a_view_can_outlast_its_history(void **)
@@ -905,6 +922,7 @@ int main()
         cmocka_unit_test(once_ends_with_all_or_with_an_error),
         cmocka_unit_test(each_offered_moment_is_right_in_a_storm),
         cmocka_unit_test(no_set_joins_the_log_of_another_history),
+        cmocka_unit_test(no_object_joins_one_whose_answer_was_lost),
         cmocka_unit_test(a_request_for_a_view_can_outlast_its_history),
         cmocka_unit_test(a_read_behind_the_last_page_asks_the_leader),
         cmocka_unit_test(a_group_without_rounds_holds_up_no_set_of_another),

@@ -467,6 +467,79 @@ class Restore(FolderCase):
         self.assertIn("restored taken", run(*words, *new, "--at", moment).stderr)
         self.assertEqual(self.keys(new, "taken"), {})
 
+    def archive_with_gap(self, old: tuple[object, ...], bucket: Path, group: int) -> None:
+        """As if the members had lost the new entries. A restore reads only a skip's name."""
+        once = ("archive", "run", bucket, *self.key, *old, "--once")
+        log = bucket / f"log/{group:08x}"
+        stored = {*log.iterdir()}
+        must(*once)
+        lost = {*log.iterdir()} - stored
+        must(*once)
+        for path in lost:
+            path.unlink()
+        must(*once)  # It sees the hole, and copies the pages again.
+        for path in lost:
+            path.with_suffix(".skip").touch()
+
+    @soak
+    def test_all_refuses_a_drop_in_a_gap(self) -> None:
+        old, bucket = self.start("unseen"), self.root / "unseen-archive"
+        for ns in "hidden", "kept":
+            must("ns", "create", *old, ns)
+            must("kv", "put", *old, "-n", ns, "secret", ns)
+        must("archive", "run", bucket, *self.key, *old, "--once")
+        must("ns", "drop", *old, "hidden", "--yes")
+        self.archive_with_gap(old, bucket, 0)
+        must("ns", "drop", *old, "kept", "--yes")
+        must("archive", "run", bucket, *self.key, *old, "--once")
+        new = self.start("ninth", "--for-restore")
+        words = ("restore", *new, "--from", bucket, *self.key)
+        done = run(*words, "--all")
+        self.fails(done, 4, "hidden is not", "moment of its drop", "except 1 namespace")
+        must("ns", "undrop", *new, "kept")
+        self.assertEqual(self.keys(new, "kept"), {"secret": "kept"})
+        (moment,) = re.findall(r"--of hidden --at (\S+)", done.stderr)
+        must(*words, "-n", "before", "--of", "hidden", "--at", moment)
+        self.assertEqual(self.keys(new, "before"), {"secret": "hidden"})
+
+    def test_all_gives_no_later_data_if_a_gap_hides_the_erasure(self) -> None:
+        old, bucket = self.start("skipped"), self.root / "skipped-archive"
+        must("ns", "create", *old, "taken", "--group", "new")
+        must("kv", "put", *old, "-n", "taken", "secret", "of the first owner")
+        must("archive", "run", bucket, *self.key, *old, "--once")
+        stored = {*bucket.rglob("*")}
+        must("ns", "drop", *old, "taken", "--now", "--yes")
+        must("ns", "create", *old, "taken")
+        must("kv", "put", *old, "-n", "taken", "secret", "of the second owner")
+        self.archive_with_gap(old, bucket, 1)
+        # Lost entries give no mark, and the log of group 0 ends early.
+        for pattern in "pages/taken/*.left", "log/00000000/*":
+            for path in {*bucket.glob(pattern)} - stored:
+                path.unlink()
+        new = self.start("tenth", "--for-restore")
+        done = run("restore", *new, "--from", bucket, *self.key, "--all")
+        self.fails(done, 4, "taken is not restored", "later owner")
+
+    @soak
+    def test_all_accepts_a_gap_between_two_runs(self) -> None:
+        old, bucket = self.start("nightly"), self.root / "nightly-archive"
+        once = ("archive", "run", bucket, *self.key, *old, "--once")
+        must("ns", "create", *old, "early", "--group", "new")
+        must(*once)
+        stored = {*bucket.glob("log/00000001/*")}
+        must("kv", "put", *old, "-n", "early", "a", "1")
+        must(*once)
+        lost = {*bucket.glob("log/00000001/*")} - stored
+        must("ns", "create", *old, "late", "--group", "1")
+        must("kv", "put", *old, "-n", "late", "b", "2")
+        must(*once)
+        for path in lost:
+            path.rename(path.with_suffix(".skip"))
+        new = self.start("eleventh", "--for-restore")
+        done = run("restore", *new, "--from", bucket, *self.key, "--all")
+        self.assertIn("restored late", done.stderr)
+        self.assertEqual(self.keys(new, "late"), {"b": "2"})
+
     def test_all_at_a_moment_that_one_namespace_lacks(self) -> None:
         new = self.start("earlier", "--for-restore")
         words = ("restore", *new, *self.source, "--all", "--at")
