@@ -43,6 +43,16 @@ if os == 'windows'
   test_folders = ['lib', 'net/multi', 'platform/os', 'disk/files', 'disk/log', 'disk/store', 'host/api',
                   'cpp', 'windows']
 endif
+# Simulated clusters. scripts/test runs them once: under the address sanitizer, or as the library
+# ships if they are slow there and are listed here.
+of_clusters = ['directory', 'group', 'membership', 'requests', 'sql']
+large_clusters = {
+  'directory': ['copies', 'leaps', 'members', 'move_damage', 'move_recovery', 'placer', 'recovery',
+                'removals', 'returns', 'successors', 'zones'],
+  'group': ['archive', 'disk', 'repair', 'resync', 'voters'],
+  'membership': ['tenants', 'wall_clocks'],
+  'requests': ['merge', 'ns_requests', 'partitions'],
+  'sql': ['damaged', 'lane', 'lease', 'lease_times', 'moving', 'refill', 'trials']}
 foreach folder : test_folders
   suite = folder.split('/')[-1]
   test_programs = {}
@@ -63,8 +73,11 @@ foreach folder : test_folders
       cpp_args: program.get('cpp_args', []))
     foreach file : program['files']
       how = {'timeout': 60, 'suite': suite} + program.get('run', {})
-      test(suite + '-' + file, built, args: file,
-        kwargs: how + program.get('run_otherwise', {}).get(file, {}))
+      how += program.get('run_otherwise', {}).get(file, {})
+      if suite in of_clusters
+        how += {'suite': [how['suite'], file in large_clusters.get(suite, []) ? 'large' : 'once']}
+      endif
+      test(suite + '-' + file, built, args: file, kwargs: how)
     endforeach
   endforeach
 endforeach

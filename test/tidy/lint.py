@@ -16,6 +16,7 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import time
@@ -26,7 +27,8 @@ STARTED = time.time()
 OLDER_FILES = "test/tidy/older_files.txt"
 DEPS = pathlib.Path(__file__).resolve().parents[2] / ".deps"
 LANGUAGES = {".c": "c", ".h": "c", ".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "sh"}
-JOINED = ("cli/", "gateway/", "cpp/include/", "cpp/session/", "bindings/")
+JOINED = ("cli/", "gateway/", "cpp/include/", "cpp/session/", "bindings/", "test/")
+TEST_ENDINGS = ("_test.cpp", "_fuzz.cpp")
 FOREIGN = re.compile(r"_(windows|macos)(_test)?\.")  # clang-tidy lacks their headers
 # What git ignores, what others wrote, and the copies of released versions.
 SKIPPED = re.compile(
@@ -126,30 +128,47 @@ def digest_of(source: pathlib.Path, build: pathlib.Path, rule: pathlib.Path) -> 
     return hashlib.sha256(b"".join(parts)).hexdigest()
 
 
+def join_tests(root: pathlib.Path, folder: pathlib.Path, tests: list[str]) -> pathlib.Path:
+    """Tests share names, so each needs a namespace. The result lies below their settings."""
+    source = folder / f"{os.path.dirname(tests[0])}.cpp"
+    source.parent.mkdir(parents=True, exist_ok=True)
+    for name in (".clang-tidy", "test/.clang-tidy"):
+        shutil.copy2(root / name, folder / name)
+    join = [sys.executable, DEPS.parent / "scripts/join-sources", source, "--tests"]
+    subprocess.run([*join, *(root / path for path in tests)], check=True)
+    os.utime(source, (0, 0))  # see digest_of_file()
+    return source
+
+
 def clang_tidy(root, build, files):
     commands = json.loads((build / "compile_commands.json").read_text())
     passed, n_kept = True, 0
     results = build / "clang-tidy-passed"
     results.mkdir(exist_ok=True)
     here = {path: language for path, language in files.items() if not FOREIGN.search(path)}
-    for first, *others in groups_of(here):
-        options = ["--quiet", "--header-filter=" + ("|".join(map(re.escape, others)) or "^$")]
-        flags = flags_of(first, files[first], commands)
+    for group in groups_of(here):
+        first, *others = group
+        options = ["--quiet", "--header-filter=" + "|".join(map(re.escape, group))]
+        source, flags = root / first, flags_of(first, files[first], commands)
+        if tests := [path for path in group if path.endswith(TEST_ENDINGS)]:
+            flags += [f"-I{source.parent}", "-DDBR_FUZZ_REPLAY"]
+            source = join_tests(root, results, tests)
+            others = [path for path in group if path not in tests]
         if files[first] == "c++":
             # The analyzer would spend its time in the STL.
             options.append("--checks=-clang-analyzer-*,-bugprone-suspicious-include")
             flags += [f"-include{root / path}" for path in others]
         elif "DEBROS_BRIEF" in os.environ:
             options.append("--checks=-clang-analyzer-*")  # it needs as long as all the rest
-        words = [*options, str(root / first), "--", *flags]
+        words = [*options, str(source), "--", *flags]
         result = results / hashlib.sha256(repr(words).encode()).hexdigest()
         rule = result.with_suffix(".d")
-        if result.exists() and result.read_text() == digest_of(root / first, build, rule):
-            n_kept += 1 + len(others)
+        if result.exists() and result.read_text() == digest_of(source, build, rule):
+            n_kept += len(group)
             continue
         result.unlink(missing_ok=True)
         if run(root, "clang-tidy", *words, f"-Wp,-MD,{rule.relative_to(build)}"):
-            result.write_text(digest_of(root / first, build, rule))
+            result.write_text(digest_of(source, build, rule))
         else:
             passed = False
     print(f"{n_kept} of them had passed before")

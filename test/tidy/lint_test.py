@@ -67,6 +67,15 @@ class Linters(unittest.TestCase):
         (self.root / "cli/a.cpp").write_text("int a;\n")  # it is read with the next file
         self.check("clang-tidy", "cli/b.cpp", good, bad, "catch-by-reference")
 
+    def test_clang_tidy_reads_cpp_tests_with_the_same_names(self):
+        good, bad = function("return *p && p[1];"), function("return *p && *p;")
+        (self.root / "test/tidy/main.h").write_text("struct test_file;\n")
+        head = '#include "main.h"\n'
+        for name in ("a", "b"):
+            path = f"test/tidy/{name}_test.cpp"
+            self.check("clang-tidy", path, head + good, head + bad, "redundant-expression")
+            (self.root / path).write_text(head + good)
+
     def test_clang_tidy_reads_a_header_alone_and_with_its_source(self):
         good, bad = "#define TWICE(x) (2 * (x))\n", "#define TWICE(x) 2 * x\n"
         self.check("clang-tidy", "src/x.h", good, bad, "bugprone-macro-parentheses")

@@ -816,7 +816,7 @@ static void a_reader_never_sees_a_part_of_a_change(void **state)
 }
 
 #define BOTH_WAYS(test)                                                                  \
-    cmocka_unit_test_setup_teardown(test, up, down),                                     \
+    TEST_THREAD_SOAK(cmocka_unit_test_setup_teardown(test, up, down)),                   \
         cmocka_unit_test_setup_teardown(test, up_with_thread, down)
 #define ONCE(test) cmocka_unit_test_setup_teardown(test, up_with_thread, down)
 
@@ -829,7 +829,7 @@ int main(void)
         ONCE(a_savepoint_goes_back_to_the_pages_below),
         ONCE(freed_pages_leave_the_change),
         BOTH_WAYS(an_update_needs_its_size_once),
-        ONCE(the_applier_writes_little_also_if_the_disk_is_tight),
+        TEST_THREAD_SOAK(ONCE(the_applier_writes_little_also_if_the_disk_is_tight)),
         ONCE(watches_hear_of_the_keys_of_a_staged_change),
         ONCE(a_large_write_leaves_the_short_lane),
         ONCE(a_change_without_a_commit_record_leaves_nothing),

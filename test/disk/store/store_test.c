@@ -476,7 +476,8 @@ static void defaults_are_set(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_crash_at_any_operation_loses_nothing_acknowledged),
+        TEST_THREAD_SOAK(
+            cmocka_unit_test(a_crash_at_any_operation_loses_nothing_acknowledged)),
         cmocka_unit_test(readers_log_and_applier_run_side_by_side),
         cmocka_unit_test(a_long_read_holds_up_no_write),
         cmocka_unit_test(a_long_read_holds_up_no_snapshot),

@@ -21,4 +21,4 @@ test_programs += {'api_disk_tests': {'files': ['disk'], 'sources': files('../../
   'link_args': api_fault_args, 'run': api_tests_run + {'suite': ['api', 'large'], 'timeout': 300}}}
 test_programs += {'api_fault_tests': {'files': ['faults'], 'sources': files('../../lib/fault_fs.c'),
   'dependencies': [dep_api_test, dep_raft, dep_fault_heap],
-  'link_args': api_fault_args, 'run': api_tests_run + {'suite': ['api', 'exhaustive'], 'timeout': 900, 'priority': 1}}}
+  'link_args': api_fault_args, 'run': api_tests_run + {'suite': ['api', 'exhaustive', 'once'], 'timeout': 900, 'priority': 1}}}
