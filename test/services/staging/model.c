@@ -130,7 +130,15 @@ static void start_log(struct model_node *node)
     disk->log.n_entries = disk->last + 1 - disk->log.first_index;
     int err = dbr_consensus_create(&node->consensus, &config, &disk->log,
                                    &node->model->rng, node->model->now);
-    dbr_assert(err == 0);
+    if (err != 0) {
+        (void)fprintf(stderr,
+                      "seed %d: node %d cannot start with the entries %d to %d and the "
+                      "snapshot %d: %s\n",
+                      (int)node->model->config.seed, (int)node->id,
+                      (int)disk->log.first_index, (int)disk->last,
+                      (int)disk->log.snapshot_index, debros_strerror(err));
+        abort();
+    }
 }
 
 void model_start(struct model_node *node)

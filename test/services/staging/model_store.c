@@ -75,7 +75,10 @@ static void note_snapshot(struct model_disk *disk, const struct dbr_log_op *op)
 {
     disk->log.snapshot_index = op->index;
     disk->log.snapshot_term = op->term;
-    disk->log.first_index = op->keep_from;
+    /* As in the real log, `keep_from` brings no entry back. */
+    if (op->type == DBR_LOG_INSTALL || op->keep_from > disk->log.first_index) {
+        disk->log.first_index = op->keep_from;
+    }
     disk->log.configuration_index = op->configuration_index;
     dbr_buf_clear(&disk->configuration);
     dbr_buf_add(&disk->configuration, op->configuration.data, op->configuration.len);
