@@ -693,6 +693,31 @@ static void a_repeated_recovery_ends_no_group(void **state)
     assert_int_equal(exec(0, "late", INSERT), 0);
 }
 
+static void a_first_recovery_by_version_0_10_2_counts_too(void **state)
+{
+    (void)state;
+    static const struct dbr_refusal has_none = {DEBROS_ECONFLICT, 0, ""};
+    struct dbr_commands c;
+    struct dbr_arena arena;
+    tenant_become(&f, "shop", "writer");
+    leave_behind(0);
+    assert_int_equal(create_in(1, "late", 1), 0);
+    lose_group_0(0, false);
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&c, &arena);
+    dbr_commands_add(&c, &has_none, "DELETE FROM cluster WHERE key GLOB 'recovery:*'",
+                     NULL, 0);
+    proposal_status = DEBROS_ETIMEDOUT;
+    assert_true(dbr_question_propose(w->nodes[0].core, &c, 0, keep_status, w->now));
+    dbr_arena_finish(&arena);
+    sim_drain(w, 0);
+    assert_int_equal(tenant_grant(&f, 0, "shop", ""), DEBROS_ETIMEDOUT);
+    assert_int_equal(proposal_status, 0);
+    lose_group_0(0, false);
+    rejoin_all(0);
+    assert_false(may_write("shop"));
+}
+
 static int plain_up(void **state)
 {
     (void)state;
@@ -764,6 +789,7 @@ int main(void)
         TEST_SOAK(SEVEN_TEST(a_move_ends_when_its_source_is_lost)),
         TEST_SOAK(SHOP_TEST(a_new_founder_leaves_a_lost_assignment_as_it_is)),
         TEST_SOAK(SHOP_TEST(a_repeated_recovery_ends_no_group)),
+        TEST_SOAK(SHOP_TEST(a_first_recovery_by_version_0_10_2_counts_too)),
         TEST_SOAK(SHOP_TEST(partitions_return_with_their_parent)),
         TEST_SOAK(SHOP_TEST(the_assignment_of_a_member_that_stays_away_is_replaced_late)),
         TEST_SOAK(cmocka_unit_test_setup_teardown(

@@ -25,7 +25,7 @@
 int64_t dbr_leap_time(int64_t wall_ms, int64_t written_ms);
 uint64_t dbr_recovery_index_at(int64_t wall_ms);
 /* The numbers of groups and replicas go on above this, when group 0 leaps to `index`. It
- * rises with the clock too, so it is above those of a recovery from another folder. */
+ * rises with the clock too, so it is above those of one recovery from another folder. */
 uint64_t dbr_leap_number(uint64_t index);
 /* Whether a log with this index has leapt. */
 bool dbr_leap_is_made(uint64_t index);

@@ -86,6 +86,10 @@ static const char begin_gap[] = "REPLACE INTO cluster SELECT 'gap_from', debros_
 static const char raise_numbers[] =
     "REPLACE INTO cluster VALUES('old_numbers', "
     "max(" OLD_NUMBERS " + iif(" HAS_RUN ", ?1, 0), ?2))";
+/* One of a version up to 0.10.2 has only this row, whose rowid must stay. */
+static const char keep_earlier[] =
+    "UPDATE cluster SET key = " KEY_RECOVERY("value") ", value = " LAST_LEAP " "
+    "WHERE key = 'recovered' AND NOT EXISTS" RECOVERIES;
 static const char note_recovery[] =
     "REPLACE INTO cluster SELECT " KEY_RECOVERY("debros_index()") ", ?1 WHERE " HAS_RUN;
 /* clang-format on */
@@ -96,6 +100,7 @@ void dbr_recovery_mark(struct dbr_commands *c, uint64_t index)
     const debros_value numbers[] = {dbr_sql_integer(DBR_RECOVERY_LEAP),
                                     dbr_sql_integer(dbr_leap_number(index))};
     dbr_commands_add(c, NULL, raise_numbers, numbers, 2);
+    dbr_commands_add(c, NULL, keep_earlier, NULL, 0);
     dbr_commands_add(c, NULL, note_recovery, &to, 1);
     dbr_commands_add(c, NULL, begin_gap, NULL, 0);
     dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES('gap_to', ?1)", &to, 1);
