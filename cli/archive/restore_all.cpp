@@ -334,9 +334,9 @@ void ClusterRestore::refuse_earlier_life(const Plans &plans, const Scope &scope)
     }
 }
 
-// Whether a log lacks entries between the time of the roles and `until_ms`. A hole that
+// Whether a log lacks entries between the time of the roles and `set`. A hole that
 // an archiver has met at its start is older than the roles that it has stored.
-bool has_hole_between(const Timeline &timeline, int64_t roles_ms, int64_t until_ms)
+bool has_hole_between(const Timeline &timeline, int64_t roles_ms, const SetName &set)
 {
     auto home = timeline.logs().find(0);
     auto has_stored_roles = [&](const LogName &object) {
@@ -345,13 +345,14 @@ bool has_hole_between(const Timeline &timeline, int64_t roles_ms, int64_t until_
                home->second.newest().writer == object.writer;
     };
     for (const auto &[group, log] : timeline.logs()) {
-        for (size_t i = 1; i < log.runs.size(); i++) {
+        // A namespace only moves to higher groups.
+        for (size_t i = 1; group <= set.group && i < log.runs.size(); i++) {
             const LogName &before = log.runs[i - 1].back;
             const LogName &after = log.runs[i].front;
             bool is_older = after.time_ms <= roles_ms ||
                             (after.writer != before.writer && has_stored_roles(after));
             if (after.first > before.last + 1 && !is_older &&
-                before.time_ms <= until_ms) {
+                before.time_ms <= set.time_ms) {
                 return true;
             }
         }
@@ -367,7 +368,7 @@ bool has_come_back(Timeline &timeline, const SetName &set, uint64_t created,
     if (set.time_ms <= known_ms) {
         return false;
     }
-    if (has_hole_between(timeline, known_ms, set.time_ms)) {
+    if (has_hole_between(timeline, known_ms, set)) {
         return true; // An erasure there has left no mark.
     }
     History history = list_history(timeline.store().bucket(), set.ns);
