@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+import time
 import unittest
 
 HERE = pathlib.Path(__file__).parent
@@ -266,8 +267,23 @@ class Cluster07TenYearsLater(Tenants07, unittest.TestCase):
         self.assertEqual(self.use_the_code("second"), 3)
 
     @harness.soak
-    def test_the_name_of_the_dropped_namespace_is_free(self):
-        eventually(lambda: self.cluster.run(1, "ns", "create", "old").returncode == 0)
+    def test_the_name_of_the_dropped_namespace_is_free_a_week_after_the_update(self):
+        """The stamp of 0.7 is that of one clock, so the 7 days begin again."""
+        def becomes_free():
+            time.sleep(15)  # a leader looks each 10 s
+            return self.cluster.run(1, "ns", "create", "old").returncode == 0
+
+        def is_free_8_days_later():
+            self.cluster.stop()
+            ahead = int(os.environ["FAKETIME"]) + 8 * 24 * 3600
+            date = calendar_date.starting_at(calendar_date.real_time() + ahead)
+            date.start()
+            self.addClassCleanup(date.stop)
+            self.cluster.start()
+            return becomes_free()
+
+        self.assertFalse(becomes_free())
+        eventually(is_free_8_days_later)  # a busy leader may have missed its look
         self.assertEqual(self.cluster.run(1, "query", "-n", "old", "SELECT * FROM kept").returncode,
                          1)
 
