@@ -298,6 +298,29 @@ static void a_move_to_a_full_or_lost_member_is_taken_back(void **state)
     }
 }
 
+/* It cannot leave before the lost one votes, and no other member can replace that. */
+static void a_voter_that_was_full_and_not_noted_replaces_a_lost_member(void **state)
+{
+    (void)state;
+    struct dbr_placement_step step;
+    model_up(4, false);
+    model_add_groups(1);
+    model_settle();
+    struct dbr_place *full = &m.places[model_member(&model_assignment(1, 1)->peer)];
+    m.groups[0].voted = model_assignment(1, 0)->number;
+    full->marks.lacks_room = true;
+    assert_int_equal(model_decide(), 1);
+    assert_int_equal(model_assignment(1, 1)->state, DBR_ASSIGNMENT_LEAVING);
+    m.places[model_member(&model_assignment(1, 2)->peer)].is_online = false;
+    model_wait(DBR_PLACEMENT_REPLACE_MS);
+    assert_int_equal(model_decide(), 0);
+    full->marks.lacks_room = false;
+    model_look();
+    assert_true(dbr_placement_next(&step, &m.placement));
+    assert_ptr_equal(step.leaving, model_assignment(1, 2));
+    assert_ptr_equal(step.revived, model_assignment(1, 1));
+}
+
 static void the_balance_leaves_a_pinned_group_alone(void **state)
 {
     (void)state;
@@ -540,6 +563,7 @@ int main(void)
         TEST(a_member_that_has_lost_its_folder_gets_a_new_one),
         TEST(a_stuck_move_gives_up_its_turn),
         TEST(a_move_to_a_full_or_lost_member_is_taken_back),
+        TEST(a_voter_that_was_full_and_not_noted_replaces_a_lost_member),
         TEST(the_balance_leaves_a_pinned_group_alone),
         TEST(groups_follow_the_setting_voters),
         TEST(members_behind_relays_get_replicas_last),

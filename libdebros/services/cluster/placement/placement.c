@@ -173,18 +173,26 @@ static bool has_turn(struct plan *p)
            wait_for(p, DBR_WAIT_TURN, NULL, 0);
 }
 
-/* An assignment that has not left yet has the data. */
+/* An assignment that has not left yet has the data, or room for it. It can have a vote
+ * that the directory has not noted, and then it stays until all others vote. */
 static const struct dbr_assignment *find_revivable(const struct dbr_map_group *group)
 {
+    const struct dbr_assignment *with_room = NULL;
     DBR_FOREACH_ASSIGNMENT(assignment, group)
     {
-        if (assignment->row->state == DBR_ASSIGNMENT_LEAVING &&
-            dbr_map_has_voted(assignment) && assignment->member->place.is_online &&
-            !assignment->member->is_removed) {
+        const struct dbr_map_member *member = assignment->member;
+        if (assignment->row->state != DBR_ASSIGNMENT_LEAVING ||
+            !member->place.is_online || member->is_removed) {
+            continue;
+        }
+        if (dbr_map_has_voted(assignment)) {
             return assignment->row;
         }
+        if (group->row->is_open && !member->place.marks.lacks_room) {
+            with_room = assignment->row;
+        }
     }
-    return NULL;
+    return with_room;
 }
 
 /* The assignment and its replacement change in one step. Else the group would remove a
