@@ -186,6 +186,28 @@ static int count_differing(void)
     return n;
 }
 
+/* Without the scrub, a wrong page stays until its first use. That read may fail, but it
+ * must give no forged row. */
+static void read_forged(int node, dbr_time until)
+{
+    for (int status = DEBROS_EAGAIN; status != 0 && is_good();) {
+        struct sim_op *op = sim_test_op(&w, node, DBR_REQUEST_QUERY);
+        op->request.ns = FORGED;
+        op->request.level = DEBROS_NONE;
+        op->statements[0].sql = "SELECT a FROM r WHERE typeof(b) <> 'blob'";
+        status = sim_test_run(&w, op, TIMEOUT_MS);
+        if (status == 0 && op->request.sql->results[0].n_rows > 0) {
+            sim_fail(&w, "n%d gives a forged row", node);
+        } else if (status != 0 && w.now > until) {
+            sim_fail(&w, "n%d cannot read: %s", node, debros_err_name(status));
+        }
+        if (op->done) {
+            sim_op_free(op);
+        }
+        sim_step_until(&w, w.now + 1000);
+    }
+}
+
 /* The writes do not end before the repair. */
 static void play_repair(void)
 {
@@ -264,6 +286,10 @@ static bool run(uint64_t seed, bool verbose, uint64_t seen[SIM_SEEN_COUNT])
     }
     for (int i = 0; i < (repairs ? 2 : ROUNDS) && is_good(); i++) {
         (repairs ? play_repair : play_round)();
+    }
+    for (int i = 0; repairs && i < NODES; i++) {
+        read_forged(i, w.now + (dbr_time)3 * TIMEOUT_MS);
+        wait_until_level();
     }
     if (!repairs && result.seen[SIM_SEEN_DAMAGED] + result.seen[SIM_SEEN_WRONG_SUM] > 0) {
         sim_fail(&w, "the pages of a snapshot did not give its sum");
