@@ -273,6 +273,7 @@ struct dbr_version *dbr_dirty_take(struct dbr_dirty *d)
     prune_all(d);
     for (struct dbr_dirty_page *page = d->pages; page != NULL; page = page->hh.next) {
         struct dbr_version *v = page->newest;
+        dbr_assert(v != NULL);
         for (; v != NULL && v->frame == 0; v = v->older) {
             v->is_taken = true;
             push(end, v);

@@ -2,6 +2,7 @@
 
 #include "api/sql.h"
 #include "base/deadline.h"
+#include "base/check.h"
 #include "base/detail.h"
 #include "command/command.h"
 #include "command/types.h"
@@ -129,6 +130,7 @@ int dbr_talk_ask_two(const struct dbr_talk *t, const char *text, const uint64_t 
         err = dbr_talk_hear(t, &q, 2, &row);
     }
     if (err == 0) {
+        dbr_assert(row != NULL);
         out[0] = (uint64_t)row[0].as.integer;
         out[1] = (uint64_t)row[1].as.integer;
         debros_release(t->node, &q.req.base);

@@ -160,6 +160,7 @@ static int admit(struct dbr_group *group, struct dbr_archive_call *call,
 /* False: the group belongs to another archiver. */
 static bool hold(struct dbr_archive *a, const struct dbr_archive_call *call, dbr_time now)
 {
+    dbr_assert(a != NULL);
     if (call->request.archiver != a->archiver && a->held_until > now) {
         return false;
     }
