@@ -35,3 +35,7 @@ s/\n *nDoclist = 0;//
 /^static int fts5IndexPrepareStmt($/,/^}/s/SQLITE_PREPARE_NO_VTAB/&|SQLITE_PREPARE_NORMALIZE/
 s/|((bAllowVtab==0) ? SQLITE_PREPARE_NO_VTAB : 0)/&|(strstr(zSql, "_segdir'") || strstr(zSql, "_segments'") ? SQLITE_PREPARE_NORMALIZE : 0)/
 /p->usesStmtJournal = (u8)/s/pParse->mayAbort/& \&\& !(pParse->pTriggerPrg \&\& (pParse->prepFlags \& SQLITE_PREPARE_NORMALIZE))/
+
+# With the flag 8, which SQLite does not use, a LIKE in a view of the statement calls debros_like():
+# db/rewrite/like.h. The expression is a copy here. Triggers have a Parse of their own.
+/^static int resolveExprStep(.*{/,/^}/s/^ *zId = pExpr->u.zToken;/if( (pParse->prepFlags \& 8) \&\& !pParse->pToplevel \&\& !(pNC->ncFlags \& NC_SelfRef) \&\& ExprHasProperty(pExpr, EP_FromDDL) \&\& sqlite3StrICmp(pExpr->u.zToken, "like")==0 ){ pExpr->u.zToken = "debros_like"; ExprClearProperty(pExpr, EP_FromDDL); } &/

@@ -394,11 +394,15 @@ static bool is_data_version(const char *text)
     return dbr_sql_token_is(verb, "PRAGMA") && dbr_sql_token_names(name, "DATA_VERSION");
 }
 
+static bool is_case_sensitive(const struct dbr_db *db)
+{
+    return db->has_like_mark || db->script.is_case_sensitive;
+}
+
 static int rewrite_like(struct dbr_db *db, struct dbr_rewrite *rewrite, const char **sql)
 {
     db->has_like_mark = dbr_db_runs_alone(db) && dbr_like_is_marked(*sql);
-    bool is_on = db->has_like_mark || db->script.is_case_sensitive;
-    int rc = is_on ? dbr_like_rewrite(rewrite, sql) : SQLITE_OK;
+    int rc = is_case_sensitive(db) ? dbr_like_rewrite(rewrite, sql) : SQLITE_OK;
     if (rc == SQLITE_TOOBIG) {
         (void)snprintf(db->refusal, sizeof(db->refusal),
                        "more than %u LIKE within each other are not allowed with PRAGMA "
@@ -435,8 +439,9 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
     }
     rc = rc == SQLITE_OK ? dbr_strict_names_check(db, &sql, &copy) : rc;
     if (rc == SQLITE_OK) {
+        unsigned views = is_case_sensitive(db) ? DBR_LIKE_IN_VIEWS : 0;
         rc = sqlite3_prepare_v3(db->sql, sql, (int)strlen(sql) + 1,
-                                SQLITE_PREPARE_PERSISTENT, out, &tail);
+                                SQLITE_PREPARE_PERSISTENT | views, out, &tail);
     }
     db->asks_version = false;
     *more = rc == SQLITE_OK && (*out != NULL || db->script.word != DBR_SCRIPT_NONE) &&

@@ -76,7 +76,7 @@ static const char *const forms[] = {
     "by LIKE p", "glob LIKE p", "regexp NOT LIKE p", "with LIKE p", "\"like\"(p, a)",
     "a LIKE CASE WHEN 1 THEN by END", "a LIKE 1.", "1 GLOB like(p, a)",
     "1 AND[like](p, a)", "(SELECT 1 LIMIT 1 OFFSET like('a', 'A'))", "(a LIKE p) x",
-    "a LIKE p /* c */ ",
+    "a LIKE p /* c */ ", "like(x'6125', a)", "like(p, CAST(a AS BLOB))",
     "(WITH x AS (SELECT 1), like(y, z) AS (SELECT a, p) SELECT y LIKE z FROM like)",
     "(WITH RECURSIVE like AS (SELECT 1) SELECT a LIKE p FROM like)",
     "like NOT LIKE p", "'a LIKE b' /* LIKE */"};
@@ -177,6 +177,37 @@ static void the_schema_keeps_its_meaning(void **state)
     fixture_finish(&f);
 }
 
+/* The index and the trigger still ignore the case. */
+static void views_follow_the_statement(void **state)
+{
+    static const debros_statement script[] = {
+        {ON},
+        {"CREATE TABLE t(a TEXT COLLATE NOCASE)"},
+        {"CREATE INDEX i ON t(a, a LIKE 'ab') WHERE a LIKE 'a%'"},
+        {"CREATE VIEW v AS SELECT a, a LIKE 'ab' FROM t WHERE a LIKE 'a%'"},
+        {"CREATE VIEW w AS SELECT count(*) || sum(\"a LIKE 'ab'\") FROM v"},
+        {"INSERT INTO t VALUES('AB'), ('aB'), ('ab')"},
+        {"CREATE TABLE u(seen)"},
+        {"CREATE TRIGGER g AFTER INSERT ON u WHEN 'A' LIKE 'a' BEGIN "
+         "INSERT INTO u SELECT * FROM w; END"},
+        {"INSERT INTO u SELECT * FROM w"}};
+    struct fixture f;
+    (void)state;
+    if (sqlite3_libversion_number() < 3053000) {
+        skip(); /* that of the system lacks our change */
+    }
+    leading_open_newest(&f);
+    assert_int_equal(leading_exec_list(&f, script, DBR_COUNT(script))->status, 0);
+    assert_string_equal(leading_rows(&f, "SELECT * FROM u"), "21;33");
+    for (int round = 0; round < 2; round++) { /* then SQLite prepares them again */
+        const char *marked = DBR_LIKE_MARK "SELECT * FROM w";
+        assert_string_equal(fixture_rows(&f, "default", marked), "21");
+        assert_string_equal(fixture_rows(&f, "default", "SELECT * FROM w"), "33");
+        assert_int_equal(leading_exec(&f, "DROP TABLE IF EXISTS u")->status, 0);
+    }
+    fixture_finish(&f);
+}
+
 static void nesting_has_a_limit(void **state)
 {
     struct dbr_buf text = {0};
@@ -215,6 +246,7 @@ int main(void)
         cmocka_unit_test(it_lasts_for_a_script),
         cmocka_unit_test(a_mark_counts_for_one_statement),
         cmocka_unit_test(the_schema_keeps_its_meaning),
+        cmocka_unit_test(views_follow_the_statement),
         cmocka_unit_test(nesting_has_a_limit),
         cmocka_unit_test(entries_with_statements_run_as_before),
     };

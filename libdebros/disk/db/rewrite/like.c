@@ -6,6 +6,7 @@
 #include "db/functions/wildcards.h"
 #include "db/rewrite/column_names.h"
 #include "db/rewrite/operands.h"
+#include "vfs/old_sqlite.h"
 
 #define TO_GLOB "debros_glob" /* (pattern [, escape]) */
 #define CALL    "debros_like" /* (pattern, text [, escape]), as like() */
@@ -81,6 +82,13 @@ static void to_glob(sqlite3_context *context, int argc, sqlite3_value **argv)
 
 static void call(sqlite3_context *context, int argc, sqlite3_value **argv)
 {
+    sqlite3 *sql = sqlite3_context_db_handle(context);
+    bool has_blob = sqlite3_value_type(argv[0]) == SQLITE_BLOB ||
+                    sqlite3_value_type(argv[1]) == SQLITE_BLOB;
+    if (has_blob && dbr_sqlite_has_option(sql, "LIKE_DOESNT_MATCH_BLOBS")) {
+        sqlite3_result_int(context, 0);
+        return;
+    }
     char *glob = glob_of(context, argv[0], argc > 2 ? argv[2] : NULL);
     const char *text = (const char *)sqlite3_value_text(argv[1]);
     if (glob != NULL && text != NULL) {
