@@ -360,10 +360,20 @@ bool has_hole_between(const Timeline &timeline, int64_t roles_ms, const SetName 
     return false;
 }
 
+bool has_moved_between(Timeline &timeline, const History &history, uint64_t a, uint64_t b)
+{
+    std::vector<Route> routes = timeline.routes(history);
+    return std::any_of(routes.begin(), routes.end(), [&](const Route &route) {
+        return std::count_if(route.legs.begin(), route.legs.end(), [&](const Leg &leg) {
+                   return leg.group == a || leg.group == b;
+               }) == 2;
+    });
+}
+
 // Whether the life that began with `created` has ended, and `set` is of one that came
-// after `known_ms`. An erased name comes back in its group.
+// after `known_ms`. An erased name comes back in `group`, unless that has ended.
 bool has_come_back(Timeline &timeline, const SetName &set, uint64_t created,
-                   int64_t known_ms)
+                   uint64_t group, int64_t known_ms)
 {
     if (set.time_ms <= known_ms) {
         return false;
@@ -372,6 +382,9 @@ bool has_come_back(Timeline &timeline, const SetName &set, uint64_t created,
         return true; // An erasure there has left no mark.
     }
     History history = list_history(timeline.store().bucket(), set.ns);
+    if (set.group != group && !has_moved_between(timeline, history, group, set.group)) {
+        return true;
+    }
     return std::any_of(history.marks.begin(), history.marks.end(), [&](const Mark &mark) {
         auto next =
             std::find_if(history.sets.begin(), history.sets.end(), [&](const Set &one) {
@@ -394,7 +407,9 @@ void ClusterRestore::refuse_later_life(const Plans &plans, const Scope &scope)
     }
     SystemTables &last = later_tables_ ? *later_tables_ : tables_;
     auto is_later = [&](const Plan &one) {
-        return has_come_back(timeline_, one.route.set, scope.created, last.time_ms);
+        const SetName &set = one.route.set;
+        return has_come_back(timeline_, set, scope.created, last.groups[set.ns],
+                             last.time_ms);
     };
     if (last.scopes[ns].created != scope.created ||
         std::any_of(plans.begin(), plans.end(), is_later)) {
@@ -409,11 +424,11 @@ void ClusterRestore::refuse_later_life(const Plans &plans, const Scope &scope)
 void ClusterRestore::create(const std::string &ns, const Scope &scope)
 {
     bool is_automatic = tables_.scopes["*"].settings.count("groups") != 0;
-    if (is_automatic || scope.partitions != 0 || scope.group == 0) {
+    if (is_automatic || scope.partitions != 0 || tables_.groups[ns] == 0) {
         node_.create_namespace(ns, debros::any_group, scope.partitions).get();
         return;
     }
-    std::string key = "group/" + std::to_string(scope.group);
+    std::string key = "group/" + std::to_string(tables_.groups[ns]);
     std::string known = journal_.get(key);
     auto made =
         node_.create_namespace(ns, known.empty() ? debros::new_group : std::stoull(known))

@@ -80,10 +80,7 @@ SystemTables read_system_tables(const std::string &path)
     note = db.query("SELECT " VALUE_OF("'archive_interval'"));
     tables.archive_interval_ms = note.next() ? note.integer(0) : 0;
     for (Cursor row = db.query("SELECT name, place FROM " PLACES); row.next();) {
-        auto scope = tables.scopes.find(row.text(0));
-        if (scope != tables.scopes.end()) {
-            scope->second.group = static_cast<uint64_t>(row.integer(1));
-        }
+        tables.groups[row.text(0)] = static_cast<uint64_t>(row.integer(1));
     }
     for (Cursor row = db.query("SELECT ns, peer, value, iif(" EXPIRES ", " GRANT_END
                                ", 0) FROM " GRANTS);

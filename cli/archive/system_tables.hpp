@@ -26,7 +26,6 @@ using Lives = std::map<std::string, Life>;
 struct Scope : Life {
     bool has_data = false;
     bool is_dropped = false;
-    uint64_t group = 0;
     uint32_t partitions = 0;
     std::map<std::string, uint64_t> settings; // those that a user sets
     std::vector<ArchivedGrant> grants;
@@ -34,6 +33,7 @@ struct Scope : Life {
 
 struct SystemTables {
     std::map<std::string, Scope> scopes;
+    std::map<std::string, uint64_t> groups; // by namespace or partition; none: group 0
     int64_t time_ms = 0; // The cluster had them at this time.
     std::string leader_zone;
     int64_t archived_until_ms = 0; // the last note of the archiver; 0: none

@@ -521,6 +521,30 @@ class Restore(FolderCase):
         self.fails(done, 4, "taken is not restored", "later owner")
 
     @soak
+    def test_all_tells_a_move_from_a_name_that_returns_in_another_group(self) -> None:
+        old, bucket = self.start("ended"), self.root / "ended-archive"
+        once = ("archive", "run", bucket, *self.key, *old, "--once")
+        for ns, group in ("moved", "new"), ("taken", "new"), ("stays", 1):
+            must("ns", "create", *old, ns, "--group", group)
+            must("kv", "put", *old, "-n", ns, "secret", "of the first owner")
+        must(*once)
+        stored = {*bucket.rglob("*")}
+        must("ns", "drop", *old, "taken", "--now", "--yes")
+        must(*once)
+        must("group", "end", *old, 2, "--forget-names")
+        must("ns", "create", *old, "taken", "--group", 1)
+        must("kv", "put", *old, "-n", "taken", "secret", "of the second owner")
+        must("ns", "move", *old, "moved")
+        must("kv", "put", *old, "-n", "moved", "secret", "newer")
+        must(*once)
+        for path in {*bucket.glob("log/00000000/*")} - stored:
+            path.unlink()
+        new = self.start("twelfth", "--for-restore")
+        done = run("restore", *new, "--from", bucket, *self.key, "--all")
+        self.fails(done, 4, "taken is not restored", "later owner", "except 1 namespace")
+        self.assertEqual(self.keys(new, "moved"), {"secret": "newer"})
+
+    @soak
     def test_all_accepts_a_gap_between_two_runs(self) -> None:
         old, bucket = self.start("nightly"), self.root / "nightly-archive"
         once = ("archive", "run", bucket, *self.key, *old, "--once")
