@@ -99,7 +99,7 @@ bool exists(const std::string &path)
     return found;
 }
 
-void refuse_to_replace_key(const std::string &path)
+void refuse_to_replace_state(const std::string &path)
 {
     std::error_code error;
     char peer_id[64];
@@ -108,6 +108,14 @@ void refuse_to_replace_key(const std::string &path)
         debros_identity_read(path.c_str(), peer_id, &detail) == 0) {
         throw Failure(exit_conflict,
                       path + " is a key, which is never replaced: use another name");
+    }
+    for (auto at = std::filesystem::canonical(path, error); at.has_relative_path();
+         at = at.parent_path()) {
+        std::string name = at.filename().string();
+        if ((name == "db" || name == "log" || name == "groups" || name == "cluster.json") &&
+            std::filesystem::exists(at.parent_path() / "cluster.json", error)) {
+            throw Failure(exit_conflict, path + " is a file of a node: use another name");
+        }
     }
 }
 

@@ -12,6 +12,10 @@
 
 #include <iostream>
 
+extern "C" {
+#include "files/journal.h"
+}
+
 namespace cli::cmd_archive_read
 {
 namespace
@@ -257,10 +261,13 @@ int extract(const Args &args)
         throw UsageError("FILE cannot be '" + args.file +
                          "': use a name such as shop.db");
     }
-    refuse_to_replace_key(args.file);
+    refuse_to_replace_state(args.file);
     if (!args.replace && exists(args.file)) {
         throw Failure(exit_conflict,
                       args.file + " exists: use another name, or --replace");
+    }
+    if (debros_detail why{}; dbr_journal_refuse(args.file.c_str(), &why) != 0) {
+        throw Failure(exit_conflict, why.text);
     }
     archive::remove_work_folders_on_signal();
     Reader reader(args);

@@ -110,7 +110,7 @@ int run_backup(const Args &args, const Direction &direction)
 {
     Format format = parse_format(args.format);
     if (args.replace) {
-        refuse_to_replace_key(args.file);
+        refuse_to_replace_state(args.file);
     }
     Session session(args);
     create_namespace(session.node(), args, args.file);

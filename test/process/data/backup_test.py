@@ -86,6 +86,18 @@ class Backup(ClusterCase):
         again = run("restore", "--node", self.cluster.dir(1), "--namespace", "copy", file)
         self.fails(again, 6, "copy is not empty")
 
+    def test_names_that_would_lose_data(self) -> None:
+        node, file = self.cluster.dir(1), os.path.join(self.folder, "live.db")
+        for name in "cluster.json", "db/_system.db", "log/vote":
+            done = run("backup", "--node", node, os.path.join(node, name), "--replace")
+            self.fails(done, 6, "file of a node")
+        db = sqlite3.connect(file)
+        self.addCleanup(db.close)
+        db.executescript("PRAGMA journal_mode = WAL; CREATE TABLE old(a)")
+        self.fails(run("backup", "--node", node, file, "--replace"), 6, "live.db-wal")
+        db.executescript("PRAGMA journal_mode = PERSIST; DROP TABLE old")
+        self.record("backup", "--node", node, file, "--replace")
+
     def test_pages_or_rows(self) -> None:
         """Only pages bring the free pages with them."""
         node = ["--node", self.cluster.dir(2)]

@@ -14,6 +14,7 @@
 #include "base/secret/secret.h"
 #include "files/atomic_file.h"
 #include "files/fs.h"
+#include "files/journal.h"
 #include "files/path.h"
 #include "files/user_file.h"
 #include "os/thread.h"
@@ -65,6 +66,10 @@ static int open_target(const struct dbr_talk *t, struct dbr_atomic_file *to)
     }
     if (!t->backup->replace && to->fs->ops->exists(to->fs, name)) {
         return file_failed(t, to, DEBROS_EEXISTS);
+    }
+    err = dbr_journal_refuse(t->backup->path, t->detail);
+    if (err != 0) {
+        return err;
     }
     err = dbr_atomic_file_open(to, to->fs, name);
     return err == 0 ? 0 : file_failed(t, to, err);
