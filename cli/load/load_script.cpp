@@ -109,6 +109,9 @@ Database run_script(TextFile &file, const std::string &caller)
         std::string_view rest = std::string_view(text).substr(at);
         line += count_lines(rest.substr(0, piece.begin));
         std::string sql(rest.substr(piece.begin, piece.size));
+        if (ends_script(sql)) {
+            break;
+        }
         std::string where = "line " + std::to_string(line) + ": ";
         check_text(sql, file.encoding(), where);
         try {

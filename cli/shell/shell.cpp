@@ -41,6 +41,31 @@ const int idle_ms = 100; // after this time, the writer of a pipe waits for a re
 const char *const too_long = "this is longer than a transaction can be (16 MiB): `debros "
                              "load` reads scripts of any size";
 
+// A word with spaces is in single or double quotes.
+std::vector<std::string> words_of_command(const std::string &line)
+{
+    std::istringstream in(line);
+    std::vector<std::string> words;
+    for (char first = 0; in >> first;) {
+        if (first != '"' && first != '\'') {
+            in.unget() >> words.emplace_back();
+        } else if (std::getline(in, words.emplace_back(), first).eof()) {
+            throw UsageError(std::string("the closing ") + first + " is missing");
+        }
+    }
+    return words;
+}
+
+// Such a word could name the file, or say how to read it.
+void refuse_words_after(const std::vector<std::string> &words, size_t count)
+{
+    if (words.size() > count && words[count] != ";" && words[count] != "--" &&
+        words[count][0] != '#') {
+        throw UsageError("'" + words[count] +
+                         "' is one word too many: see .help, and quote a name with spaces");
+    }
+}
+
 class Shell
 {
   public:
@@ -145,7 +170,10 @@ class Shell
         for (; piece.ends; piece = first_piece(text_)) {
             std::string statement = text_.substr(piece.begin, piece.size);
             text_.erase(0, piece.next);
-            if (!statement.empty()) {
+            if (ends_script(statement)) {
+                done_ = true;
+                text_.clear();
+            } else if (!statement.empty()) {
                 reader_.remember(statement + ";");
                 add(std::move(statement));
             }
@@ -184,6 +212,8 @@ class Shell
             throw Failure(exit_limit, too_long);
         }
         session::SharedText text = session::parse(statement);
+        has_written_ = (has_written_ && is_inside()) ||
+                       (text->writes && text->kind == session::Kind::ordinary);
         if (text->verb == "VACUUM") {
             send_held_writes();
         }
@@ -395,11 +425,7 @@ class Shell
 
     void command(const std::string &line)
     {
-        std::istringstream in(line);
-        Words given;
-        for (std::string word; in >> word;) {
-            given.push_back(word);
-        }
+        Words given = words_of_command(line);
         std::vector<std::string> known;
         for (const Command &command : commands()) {
             if (command.name == given[0]) {
@@ -492,8 +518,19 @@ class Shell
         return loose_ ? *loose_ : session_;
     }
 
+    // The file would be committed first, and an earlier DELETE would then take its rows.
+    void refuse_after_writes() const
+    {
+        if (is_inside() && has_written_) {
+            throw UsageError("a file is loaded outside the transaction, which has writes: "
+                             "COMMIT first");
+        }
+    }
+
     void import(const Words &given)
     {
+        refuse_words_after(given, 2);
+        refuse_after_writes();
         FileOptions options;
         options.table = given.size() > 1 ? given[1] : "";
         options.encoding = encoding_;
@@ -517,22 +554,25 @@ class Shell
         dump_namespace(session_.node(), options_.ns, true);
     }
 
-    debros::Backup file(const std::string &path) const
+    debros::Backup file(const Words &given) const
     {
+        size_t at = given.size() > 1 && given[0] == "main" ? 1 : 0; // as in sqlite3
+        refuse_words_after(given, at + 1);
         debros::Backup backup;
-        backup.path = path;
+        backup.path = given[at];
         backup.ns = options_.ns;
         return backup;
     }
 
     void backup(const Words &given)
     {
-        session_.node().backup(file(given[0]));
+        session_.node().backup(file(given));
     }
 
     void restore(const Words &given)
     {
-        warn_if_numbers_may_fall(session_.node().restore(file(given[0])));
+        refuse_after_writes();
+        warn_if_numbers_may_fall(session_.node().restore(file(given)));
         completer_.forget();
     }
 
@@ -600,6 +640,7 @@ class Shell
     SqlConnection sql_{session_, options_};
     Texts unsent_;             // of an interactive transaction
     bool has_failed_ = false;  // in it, since the last COMMIT that was refused
+    bool has_written_ = false; // the open transaction
     bool is_refusing_ = false; // the next error is that refusal
     bool rebuilds_ = false;    // see table_rebuild.hpp
     bool is_too_old_ = false;  // the cluster, for an interactive transaction

@@ -1,6 +1,9 @@
 #include "sqltext/script_file.hpp"
 
 #include "encoding.hpp"
+#include "sqltext/sqlite3_script.hpp"
+
+#include <algorithm>
 
 namespace cli
 {
@@ -10,6 +13,8 @@ std::vector<ScriptStatement> decode_script(std::string_view bytes,
                                            const std::string &encoding)
 {
     auto script = split_script(to_utf8(bytes, name, encoding));
+    auto is_end = [](const ScriptStatement &one) { return ends_script(one.sql); };
+    script.erase(std::find_if(script.begin(), script.end(), is_end), script.end());
     check_script(script, encoding, name + ", ");
     return script;
 }

@@ -148,6 +148,11 @@ class Translator
     bool in_values_ = false;
 };
 
+std::string_view command_name(std::string_view line)
+{
+    return line.substr(0, line.find_first_of(" \t\r"));
+}
+
 // Accepts commands that only change how sqlite3 prints, and not the data.
 void check_command(const std::string &line)
 {
@@ -156,7 +161,7 @@ void check_command(const std::string &line)
         ".exit",      ".explain", ".headers",  ".header", ".mode",
         ".nullvalue", ".output",  ".print",    ".prompt", ".quit",
         ".separator", ".stats",   ".timeout",  ".timer",  ".width"};
-    std::string name = line.substr(0, line.find_first_of(" \t\r"));
+    std::string name(command_name(line));
     if (std::none_of(std::begin(harmless), std::end(harmless),
                      [&](const char *known) { return name == known; })) {
         throw Failure(exit_failed,
@@ -199,6 +204,12 @@ bool is_schema(const std::string &table)
 }
 
 } // namespace
+
+bool ends_script(std::string_view statement)
+{
+    std::string_view name = command_name(statement.substr(0, sizeof(".quit")));
+    return name == ".quit" || name == ".exit";
+}
 
 std::string portable_sql(std::string statement)
 {

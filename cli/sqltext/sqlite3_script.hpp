@@ -2,9 +2,13 @@
 // cannot read: functions of its own version, infinities and its commands.
 #pragma once
 #include <string>
+#include <string_view>
 
 namespace cli
 {
+
+// Whether it is .quit or .exit. Nothing after it may run.
+bool ends_script(std::string_view statement);
 
 // Converts a statement, or a line with a command, to SQL that SQLite has read since 3.40;
 // "" when it does not change data. Throws Failure for a command that does.

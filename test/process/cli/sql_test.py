@@ -205,6 +205,30 @@ class Sql(ClusterCase):
         self.fails(self.cluster.run(1, "tx", path), 3, "line 2", "interactive")
         self.assertEqual(self.cell("SELECT count(*) FROM pragma_table_info('kept')"), "0")
 
+    def test_nothing_runs_after_quit(self):
+        ns, path = self.namespace(), os.path.join(self.cluster.folder, "ends early.sql")
+        ways = ("tx", path), ("load", path), ("sql",), ("sql",)
+        for i, words in enumerate(ways):
+            script = f"CREATE TABLE q{i} AS SELECT 1;\n/* end */\n.quit\nDELETE FROM q{i};\n"
+            with open(path, "w") as file:
+                file.write(script)
+            self.command(*words, "-n", ns, stdin=f".read '{path}'" if i == 3 else script)
+            self.assertEqual(len(self.cluster.json(1, "query", "-n", ns, f"SELECT * FROM q{i}")), 1)
+
+    def test_the_shell_loads_no_file_ahead_of_earlier_writes(self):
+        ns, path = self.namespace(), os.path.join(self.cluster.folder, "new rows.csv")
+        with open(path, "w") as file:
+            file.write("a\n1\n")
+        load = f'.import "{path}" "t"'
+        self.command("sql", "-n", ns, stdin=f"CREATE TABLE t(a);\nBEGIN IMMEDIATE;\n{load}\nEND;")
+        for script, words in ((f"BEGIN;\nDELETE FROM t;\n{load}\nCOMMIT;", "COMMIT first"),
+                              (f"{load} --skip 1", "'--skip'"), (load[:-1], "closing"),
+                              (f".backup {path}", "'rows.csv'")):
+            self.fails(self.cluster.run(1, "sql", "-n", ns, stdin=script), 2, words)
+        self.assertEqual(self.cluster.json(1, "query", "-n", ns, "SELECT a FROM t"), [{"a": 1}])
+        self.command("sql", "-n", ns, stdin=f".backup main '{path}.db'")
+        self.assertTrue(os.path.exists(f"{path}.db"))
+
     def test_the_shell_in_a_pipe(self):
         ns = self.namespace()
         out = self.command("sql", "-n", ns, stdin=(
