@@ -94,6 +94,7 @@ void configure_log(debros::Config &config)
 
 ClientSettings client_settings(const Options &options)
 {
+    (void)parse_format(options.format); // after a write, it would be too late
     ClientSettings settings =
         client_configuration(options.config, options.assigned).client();
     settings.strict_names = options.strict_names;

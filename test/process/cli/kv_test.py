@@ -40,6 +40,15 @@ class Kv(ClusterCase):
         self.assertIn("operation 1 ", self.kv("commit", "-", stdin=lines, code=6).stderr)
         self.assertEqual(self.kv("get", "orders", "--raw").stdout, "1")
 
+    def test_a_refused_command_deletes_nothing(self):
+        old, new = (json.loads(self.kv("put", "kept", x, "-o", "json").stdout) for x in "12")
+        line = '{"op":"delete","key":"kept","version":"%(version)s"}'
+        self.kv("commit", "-", stdin=line % old, code=6)
+        self.kv("take", "kept", "-o", "yaml", code=2)
+        done = self.kv("commit", "-", "-o", "json", stdin=line % new)
+        self.assertEqual(len(json.loads(done.stdout)), 1)
+        self.kv("get", "kept", code=4)
+
     def test_files_as_people_save_them(self):
         plain = '{"key":"i/%d","value":"Größe %d"}'
         text = "\r\n".join(plain % (i, i) for i in range(300))
