@@ -5,6 +5,7 @@
 #include "load/csv_number.hpp"
 #include "options.hpp"
 #include "output/output.hpp"
+#include "params.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -96,6 +97,44 @@ std::string shown(std::string_view text, char mark)
                                    " (--decimal ,)");
 }
 
+char likely_mark(const std::vector<CsvColumn> &columns, char delimiter)
+{
+    const CsvColumn *point = nullptr, *comma = nullptr, *both = nullptr;
+    for (const CsvColumn &column : columns) {
+        bool is_point = column.fits('.');
+        bool is_comma = column.fits(',');
+        point = is_point && !is_comma ? &column : point;
+        comma = is_comma && !is_point ? &column : comma;
+        both = is_point && is_comma && column.unclear_line > 0 ? &column : both;
+    }
+    // When the comma is the decimal mark, spreadsheets separate cells with semicolons.
+    char usual = delimiter == ';' ? ',' : '.';
+    if (point && comma && delimiter != ',' && delimiter != ';') {
+        fail_unclear(*comma);
+    }
+    if (comma && !point && delimiter == ',') { // "1,5" may be a list
+        fail_unclear(*comma);
+    }
+    if (point && comma) {
+        return usual;
+    }
+    if (point || comma) {
+        return point ? '.' : ',';
+    }
+    if (both && (usual == ',' || both->unclear.find(',') != std::string::npos)) {
+        fail_unclear(*both);
+    }
+    return usual;
+}
+
+// As `-o csv` writes it.
+bool is_blob(const CsvField &field)
+{
+    const std::string &text = field.text;
+    return !field.is_quoted && text.rfind("blob:", 0) == 0 && text.size() % 2 == 1 &&
+           text.find_first_not_of("0123456789abcdef", 5) == text.npos;
+}
+
 } // namespace
 
 void CsvColumn::read(Reading &reading, const std::optional<debros::Value> &number,
@@ -122,7 +161,7 @@ void CsvColumn::add(const CsvField &field, size_t line)
         return;
     }
     has_value = true;
-    if (declared == CsvType::text) {
+    if (declared == CsvType::text || declared == CsvType::blob) {
         return;
     }
     truths += truth_of(field.text).has_value();
@@ -135,10 +174,18 @@ void CsvColumn::add(const CsvField &field, size_t line)
     }
     read(readings_[0], point, field.text, line);
     read(readings_[1], comma, field.text, line);
-    if (has_mark && (point || comma) && unclear_line == 0) {
+    n_numbers_ += point || comma;
+    if (has_mark && (point && comma ? !is_ambiguous : (point || comma) && unclear_line == 0)) {
+        is_ambiguous = point && comma;
         unclear_line = line;
         unclear = field.text;
     }
+}
+
+// One word makes a new column a text, but a declared one keeps its numbers.
+bool CsvColumn::fits(char mark) const
+{
+    return as(mark).numbers > 0 && (declared == CsvType::number ? as(mark).numbers == n_numbers_ : as(mark).others == 0);
 }
 
 bool CsvColumn::has_truths(char mark) const
@@ -148,35 +195,16 @@ bool CsvColumn::has_truths(char mark) const
 
 char decimal_mark(const std::vector<CsvColumn> &columns, char delimiter, char given)
 {
-    const CsvColumn *point = nullptr, *comma = nullptr, *both = nullptr;
-    for (const CsvColumn &column : columns) {
-        bool is_point = column.as('.').numbers > 0 && column.as('.').others == 0;
-        bool is_comma = column.as(',').numbers > 0 && column.as(',').others == 0;
-        point = is_point && !is_comma ? &column : point;
-        comma = is_comma && !is_point ? &column : comma;
-        both = is_point && is_comma && column.unclear_line > 0 ? &column : both;
-    }
-    // When the comma is the decimal mark, spreadsheets separate cells with semicolons.
-    char usual = delimiter == ';' ? ',' : '.';
     if (given) {
         return given;
     }
-    if (point && comma && delimiter != ',' && delimiter != ';') {
-        fail_unclear(*comma);
+    char mark = likely_mark(columns, delimiter);
+    for (const CsvColumn &column : columns) {
+        if (column.declared == CsvType::number && column.is_ambiguous && !column.fits(mark)) {
+            fail_unclear(column);
+        }
     }
-    if (comma && !point && delimiter == ',') { // "1,5" may be a list
-        fail_unclear(*comma);
-    }
-    if (point && comma) {
-        return usual;
-    }
-    if (point || comma) {
-        return point ? '.' : ',';
-    }
-    if (both && (usual == ',' || both->unclear.find(',') != std::string::npos)) {
-        fail_unclear(*both);
-    }
-    return usual;
+    return mark;
 }
 
 CsvType type_of(const CsvColumn &column, char mark)
@@ -226,6 +254,9 @@ debros::Value value_of(const CsvField &field, CsvType type, char mark)
 {
     if (is_null(field)) {
         return nullptr;
+    }
+    if (type == CsvType::blob) {
+        return is_blob(field) ? parse_param(field.text) : debros::Value(field.text);
     }
     if (type == CsvType::text || type == CsvType::unknown) {
         return field.text;

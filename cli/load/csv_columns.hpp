@@ -19,7 +19,8 @@ enum class CsvType {
     integer,
     real,
     text,
-    number // the column exists and is declared so; it also accepts text
+    number, // the column exists and is declared so; it also accepts text
+    blob    // the same
 };
 
 class CsvColumn
@@ -50,13 +51,16 @@ class CsvColumn
     {
         return readings_[mark == ','];
     }
+    // Whether its numbers can be read with this mark.
+    bool fits(char mark) const;
     // All values are true or false.
     bool has_truths(char mark) const;
     std::uint64_t truths = 0;
     // The first word such as n/a, which becomes NULL in a column of numbers.
     size_t missing_line = 0;
     std::string missing;
-    // The first number with a mark, such as 1.234 or 12,50.
+    // The first number that both marks can read, such as 1.234; else one such as 12,50.
+    bool is_ambiguous = false;
     size_t unclear_line = 0;
     std::string unclear;
 
@@ -64,6 +68,7 @@ class CsvColumn
     static void read(Reading &reading, const std::optional<debros::Value> &number,
                      const std::string &text, size_t line);
     std::array<Reading, 2> readings_;
+    std::uint64_t n_numbers_ = 0; // with any mark
 };
 
 // The decimal mark of the file. `given` is the user's choice, 0: none. Throws Failure

@@ -41,7 +41,9 @@ CsvType declared_type(const std::string &declaration)
         std::any_of(std::begin(numbers), std::end(numbers), [&](const char *word) {
             return ::strcasestr(declaration.c_str(), word);
         });
+    bool is_blob = ::strcasestr(declaration.c_str(), "BLOB") != nullptr;
     return is_number             ? CsvType::number
+           : is_blob             ? CsvType::blob
            : declaration.empty() ? CsvType::unknown
                                  : CsvType::text;
 }
@@ -245,7 +247,7 @@ class CsvLoader
 
     Database insert_rows()
     {
-        static const char *const types[] = {"", " INTEGER", " REAL", " TEXT", ""};
+        static const char *const types[] = {"", " INTEGER", " REAL", " TEXT", "", ""};
         std::string columns, places;
         for (size_t i = 0; i < columns_.size(); i++) {
             if (!is_left_out(i)) {

@@ -57,7 +57,9 @@ TextFile::TextFile(const std::string &path, const std::string &encoding)
     if (!file_) {
         throw_errno("cannot read", path, errno == ENOENT ? exit_not_found : exit_failed);
     }
-    if (::fstat(::fileno(file_.get()), &status) == 0 && S_ISREG(status.st_mode)) {
+    // Another program may have taken the first lines of stdin.
+    if (::fstat(::fileno(file_.get()), &status) == 0 && S_ISREG(status.st_mode) &&
+        std::ftell(file_.get()) == 0) {
         is_regular_ = true;
         size_ = static_cast<std::uint64_t>(status.st_size);
     }

@@ -1,9 +1,11 @@
 """Files as spreadsheets and sqlite3 write them, into a cluster by `debros load`."""
 import json
 import os
+import subprocess
+import tempfile
 import unittest
 
-from harness import ClusterCase
+from harness import DEBROS, ClusterCase, environment
 
 SHOP = """id,item,price,zip
 1,tea,12.50,01234
@@ -56,6 +58,22 @@ class Load(ClusterCase):
     def rows(self, sql: str) -> list[list[object]]:
         return [list(row.values()) for row in
                 self.cluster.json(1, "query", "-n", self.ns, sql)]
+
+    def test_declared_columns_keep_their_values(self) -> None:
+        self.load("m.sql", "CREATE TABLE m(b BLOB, kg REAL, price REAL);")
+        self.load("m.csv", 'b;kg\nblob:00ff;1.250\n"blob:00";-\nblob:0;2.5\n')
+        self.assertEqual(self.rows("SELECT quote(b), kg FROM m"),
+                         [["X'00FF'", 1.25], ["'blob:00'", "-"], ["'blob:0'", 2.5]])
+        for rows in "1.250;1\n-;1", "2.5;1,5\n1.250;1", "2.5;1\n2,5;1\n1.250;1":
+            self.refused("m.csv", f"kg;price\n{rows}\n", "'1.250'", "--decimal")
+
+    def test_stdin_begins_where_another_program_has_stopped(self) -> None:
+        words = ["load", "-", "--table", "t", "-n", self.ns, "--node", self.cluster.dir(1)]
+        with tempfile.TemporaryFile(buffering=0) as file:
+            file.write(b"title\na\n1\n")
+            file.seek(6)
+            subprocess.run([DEBROS, *words], stdin=file, env=environment(), check=True)
+        self.assertEqual(self.rows("SELECT * FROM t"), [[1]])
 
     def test_a_column_has_one_type(self) -> None:
         self.load("shop.csv", SHOP)
