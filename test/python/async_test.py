@@ -171,6 +171,23 @@ class Async(unittest.IsolatedAsyncioTestCase):
                 self.assertIn(edge, got)
                 self.assertLessEqual(len(got), 20)
 
+    async def test_a_full_queue_can_end_the_subscription(self) -> None:
+        small = {"queue_events": 3, "overflow": "close"}
+        async with (self.connect() as db, db.subscribe("full.a", **small) as slow,
+                    db.subscribe("full.a", **small) as closed, db.subscribe("full.*") as every):
+            for i in range(6):
+                await db.publish("full.a", str(i))
+                await anext(every)
+            self.assertEqual([int((await anext(slow)).payload) for _ in range(3)], [0, 1, 2])
+            async with asyncio.timeout(30):
+                while "full.a" in [topic.pattern for topic in await db.topics()]:
+                    await asyncio.sleep(0.01)
+            closed.close()
+            for messages in (slow, closed):
+                with self.assertRaisesRegex(debros.BusyError, "queue was full"):
+                    await messages.receive(30)
+                self.assertIsNone(await messages.receive(30))
+
     async def test_changes_of_keys_are_a_loop(self):
         async with self.connect() as db, db.kv.watch("async-seen/") as changes:
             for value in ("1", "2", "end"):

@@ -43,6 +43,14 @@ class Greenlets(waiting_test.Blocking):
         with self.db.kv.lock("a", wait=30) as lock:
             self.assertFalse(lock.lost)
 
+    def test_two_greenlets_share_one_reader(self) -> None:
+        self.db.streams.create("orders")
+        reader = self.db.streams.read("orders", follow=True)
+        waits = [self.pool.submit(reader.receive, 5) for _ in range(2)]
+        gevent.sleep(0.05)
+        self.db.streams.append_many("orders", ["a", "b"])
+        self.assertCountEqual([wait.result().payload for wait in waits], [b"a", b"b"])
+
     def test_close_ends_all_waits(self) -> None:
         messages = self.pool.submit(list, self.db.subscribe("a").__enter__())
         query = self.pool.submit(self.db.execute, ENDLESS)

@@ -188,6 +188,17 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
         reset()
         self.db = await self.enterAsyncContext(debros.connect(package_test.folder))
 
+    async def test_two_tasks_share_one_reader(self) -> None:
+        await self.db.streams.append_many("orders", ["a", "b"])
+        reader = self.db.streams.read("orders", follow=True)
+        got = await asyncio.gather(anext(reader), anext(reader))
+        self.assertCountEqual(payloads(got), [b"a", b"b"])
+        self.assertEqual(reader.position, max(got, key=lambda one: one.seq).position)
+        waits = [reader._feed.ready(math.inf) for _ in range(2)]
+        self.assertFalse(waits[0].done())  # or they wake each other without an end
+        await self.db.streams.append("orders", "c")
+        await asyncio.gather(*waits)
+
     async def test_workers_bill_each_order_once(self) -> None:
         async def work() -> None:
             async for message in self.db.streams.consume("orders", "billing"):

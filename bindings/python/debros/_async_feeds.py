@@ -21,10 +21,12 @@ class AsyncFeed:
     def __init__(self, begin: Callable[[], Awaitable[_native.Feed]]) -> None:
         self._begin = begin
         self._feed: _native.Feed | None = None
+        self._opening = AsyncWait.lock()
 
     async def __aenter__(self) -> Self:
-        if self._feed is None:
-            self._feed = await self._begin()
+        async with self._opening:
+            if self._feed is None:
+                self._feed = await self._begin()
         return self
 
     async def __aexit__(

@@ -108,6 +108,8 @@ def _blocking(method: Callable[..., Any]) -> Callable[..., Any]:
         if isinstance(result, _Future):
             connection.wait(result)
             result = result.get()
+        if type(result) is tuple and result and isinstance(result[0], _native.Feed):
+            return _Feed(connection, result[0]), *result[1:]  # a reader and its position
         return _Feed(connection, result) if isinstance(result, _native.Feed) else result
 
     return call

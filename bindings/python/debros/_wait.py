@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import math
+import threading
 import time
 
 from . import _native
@@ -20,6 +21,10 @@ def deadline_after(timeout: float | None) -> float:
 
 class Wait:
     @staticmethod
+    def lock() -> threading.Lock:
+        return threading.Lock()
+
+    @staticmethod
     def pause(seconds: float) -> None:
         time.sleep(seconds)
 
@@ -29,6 +34,10 @@ class Wait:
 
 
 class AsyncWait:
+    @staticmethod
+    def lock() -> asyncio.Lock:
+        return asyncio.Lock()
+
     @staticmethod
     async def pause(seconds: float) -> None:
         await asyncio.sleep(seconds)

@@ -3,6 +3,7 @@
 #include "seal.hpp"
 #include "timed_mutex.hpp"
 #include "unlocked.hpp"
+#include "waiters.hpp"
 
 namespace binding
 {
@@ -11,6 +12,8 @@ namespace
 
 constexpr std::size_t default_events = 16384; // as in debros.h
 constexpr std::size_t default_bytes = 8u << 20;
+constexpr const char *full_text =
+    "the queue was full: events arrive faster than the program reads them";
 
 // ---- For a loop: the library calls back, and events wait here -------------------------
 
@@ -32,6 +35,9 @@ class Queue
 
     void push(const debros::Event &event)
     {
+        if (has_overflowed_) {
+            return;
+        }
         std::size_t size = size_of(event);
         bool is_end = event.type == DEBROS_EVENT_CLOSED;
         while (!is_end && !events_.empty() &&
@@ -40,6 +46,11 @@ class Queue
                 clear();
                 events_.push_back({DEBROS_EVENT_LIST_AGAIN, {}, 0, 0, ""});
                 break;
+            }
+            if (overflow_ == DEBROS_CLOSE_WHEN_FULL) {
+                has_overflowed_ = true;
+                events_.push_back({DEBROS_EVENT_CLOSED, {}, 0, DEBROS_EBUSY, full_text});
+                return;
             }
             if (overflow_ == DEBROS_DROP_NEWEST) {
                 n_behind_ += weight(event);
@@ -72,9 +83,17 @@ class Queue
     {
         return events_.empty() && n_lost_ == 0 && n_behind_ == 0;
     }
+    // Whether it has ended itself because it was full.
+    bool has_overflowed() const
+    {
+        return has_overflowed_;
+    }
+    // The end stays, because it comes only once.
     void clear()
     {
-        events_.clear();
+        while (!events_.empty() && events_.front().type != DEBROS_EVENT_CLOSED) {
+            events_.pop_front();
+        }
         bytes_ = n_lost_ = n_behind_ = 0;
     }
 
@@ -100,6 +119,7 @@ class Queue
     }
 
     bool lists_again_ = false;
+    bool has_overflowed_ = false;
     debros_overflow overflow_;
     std::size_t max_events_;
     std::size_t max_bytes_;
@@ -119,26 +139,19 @@ struct Inbox {
     {
         py::gil_scoped_acquire gil;
         queue.push(event);
-        wake();
+        end_if_overflowed();
+        waiters.wake();
     }
-    void wake()
+    void end_if_overflowed()
     {
-        for (const py::object &future : std::exchange(waiters, {})) {
-            Connection::set_result(future, py::none());
-        }
-    }
-    // The futures of those who have given up.
-    void drop_done()
-    {
-        for (py::object &future : std::exchange(waiters, {})) {
-            if (!future.attr("done")().cast<bool>()) {
-                waiters.push_back(std::move(future));
-            }
+        if (queue.has_overflowed() && unsubscribe) {
+            std::exchange(unsubscribe, nullptr)();
         }
     }
 
     Queue queue;
-    std::vector<py::object> waiters{}; // futures; none once the last event has come
+    Waiters waiters{};                   // none once the last event has come
+    std::function<void()> unsubscribe{}; // only while the Feed lives
 };
 
 class AsyncFeed final : public Feed
@@ -148,19 +161,21 @@ class AsyncFeed final : public Feed
               std::shared_ptr<Inbox> inbox)
         : Feed(std::move(connection)), id_(id), inbox_(std::move(inbox))
     {
+        inbox_->unsubscribe = [this] { unsubscribe(); };
+        inbox_->end_if_overflowed();
     }
     ~AsyncFeed() override
     {
+        inbox_->unsubscribe = nullptr;
         close();
     }
     py::object ready(double) override
     {
-        inbox_->drop_done();
         py::object future = connection_->future();
         if (has_ended_ || !inbox_->queue.empty()) {
             Connection::set_result(future, py::none());
         } else {
-            inbox_->waiters.push_back(future);
+            inbox_->waiters.add(future);
         }
         return future;
     }
@@ -168,7 +183,7 @@ class AsyncFeed final : public Feed
     {
         if (!has_ended_ && connection_->is_open()) {
             inbox_->queue.clear();
-            connection_->node()->pubsub().close(id_); // the last event follows
+            unsubscribe();
         }
     }
 
@@ -179,6 +194,13 @@ class AsyncFeed final : public Feed
     }
 
   private:
+    void unsubscribe()
+    {
+        if (connection_->is_open()) {
+            connection_->node()->pubsub().close(id_); // the last event follows
+        }
+    }
+
     debros_feed id_;
     std::shared_ptr<Inbox> inbox_;
 };

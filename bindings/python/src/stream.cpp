@@ -1,6 +1,7 @@
 #include "stream.hpp"
 
 #include "unlocked.hpp"
+#include "waiters.hpp"
 
 namespace binding
 {
@@ -101,26 +102,19 @@ class PulledFeed final : public Feed
     }
     py::object future()
     {
-        wake(); // of two who wait, both look
-        waiter_ = connection_->future();
-        py::object future = waiter_;
+        py::object future = connection_->future();
+        waiters_.add(future);
         debros_node *node = connection_->node()->handle();
         (void)debros_next_ready(node, id_, nullptr, nullptr);
         if (part_ || has_ended_ || debros_next_ready(node, id_, arrived, this) != 0) {
-            wake();
+            waiters_.wake();
         }
         return future;
     }
     static void arrived(void *feed)
     {
         py::gil_scoped_acquire gil;
-        static_cast<PulledFeed *>(feed)->wake();
-    }
-    void wake()
-    {
-        if (py::object future = std::move(waiter_)) {
-            Connection::set_result(future, py::none());
-        }
+        static_cast<PulledFeed *>(feed)->waiters_.wake();
     }
 
     debros_feed id_;
@@ -128,7 +122,7 @@ class PulledFeed final : public Feed
     bool is_fetching_ = false;
     py::object part_{};
     std::optional<debros::Error> error_;
-    py::object waiter_{};
+    Waiters waiters_;
 };
 
 } // namespace
