@@ -19,6 +19,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.db import IntegrityError, OperationalError, connection, models, transaction
 from django.db.backends.sqlite3 import _functions
 from django.db.models import F, Func, Value, functions
+from kept_test import reused
 from lease_test import has_lease
 
 SETTINGS, PROGRAM = re.findall(r"^```python\n(.*?)^```$",
@@ -80,6 +81,13 @@ class Backend(unittest.TestCase):
                   connection.schema_editor() as editor):
                 editor.execute("ALTER TABLE shop_product RENAME name TO title")
                 change(editor)
+
+    def test_executemany_copies_a_reused_row(self) -> None:
+        add = "UPDATE shop_product SET stock = stock * 10 + "
+        with connection.cursor() as cursor:
+            cursor.executemany(add + "%s", reused([0], 0, (1, 2)))
+            cursor.executemany(add + "%(n)s", reused({}, "n", (4, 5)))
+        self.assertEqual(value("stock"), 31245)
 
     def test_raw_sql_can_have_a_text_in_double_quotes(self):
         self.assertEqual(Product.objects.extra(where=['name = "cup"']).update(stock=0), 1)

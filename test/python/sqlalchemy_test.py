@@ -95,6 +95,25 @@ class Blocking(Bank, unittest.TestCase):
         run_transaction(sessions, work)
         self.assert_stored([12])
 
+    def test_a_conflict_after_its_own_commit_does_not_run_it_again(self) -> None:
+        def hook(_: orm.Session) -> None:
+            raise self.engine.dialect.dbapi.ConflictError("of another transaction")
+
+        def work(session: orm.Session) -> None:
+            sa.event.listen(session, "after_commit", hook)
+            session.get(Account, 1).money += 1
+
+        async def with_asyncio() -> None:
+            engine = create_async_engine(self.url)
+            sessions = async_sessionmaker(engine)
+            with self.assertRaisesRegex(Exception, "another"):
+                await run_transaction_async(sessions, lambda s: s.run_sync(work), attempts=2)
+            await engine.dispose()
+        with self.assertRaisesRegex(Exception, "another"):
+            run_transaction(orm.sessionmaker(self.engine), work, attempts=2)
+        asyncio.run(with_asyncio())
+        self.assert_stored([2])
+
     def test_a_stale_receipt_does_not_run_the_function_again(self):
         def work(connection):
             calls.append(connection.execute(sa.update(Account).values(money=1)))

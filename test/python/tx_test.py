@@ -8,6 +8,7 @@ import unittest
 import debros
 import package_test
 from debros import dbapi
+from lease_test import has_lease
 from package_test import setUpModule  # noqa: F401  the same node
 
 READ = "SELECT n FROM counter"
@@ -104,6 +105,16 @@ class Blocking(Tables, unittest.TestCase):
         self.assert_stored(40)
         self.assertRaises(debros.InvalidError, self.db.transaction, work, attempts=0)
 
+    def test_a_function_runs_again_only_until_its_own_commit(self) -> None:
+        def work(tx: debros.Tx) -> None:
+            tx.execute(SET, ((n := tx.fetch_value(READ)) + 10,))
+            if n == 0:
+                self.other.execute(ADD)
+            tx.commit()
+            raise debros.ConflictError("of another call")
+        self.assertRaises(debros.ConflictError, self.db.transaction, work, attempts=3)
+        self.assert_stored(11)
+
     def test_a_coroutine_function_is_refused(self):
         async def work(tx):
             tx.execute(ADD)
@@ -132,6 +143,44 @@ class Asyncio(Tables, unittest.IsolatedAsyncioTestCase):
                 asyncio.current_task().cancel()
                 await tx.execute(ADD)
         self.assertFalse(tx.is_open)
+        self.assert_stored(0)
+
+    async def test_a_function_runs_again_only_until_its_own_commit(self) -> None:
+        async def work(tx: debros.AsyncTx) -> None:
+            await tx.execute(SET, ((n := await tx.fetch_value(READ)) + 10,))
+            if n == 0:
+                self.other.execute(ADD)
+            await tx.commit()
+            raise debros.ConflictError("of another call")
+        with self.assertRaises(debros.ConflictError):
+            await self.db.transaction(work, attempts=3)
+        self.assert_stored(11)
+
+    async def assert_lease_ends(self) -> None:
+        async with asyncio.timeout(4):
+            while has_lease(self.other):
+                await asyncio.sleep(0.01)
+
+    async def test_a_refused_commit_frees_the_lease(self) -> None:
+        with self.assertRaisesRegex(debros.StateError, "await"):
+            async with self.db.begin(mode="immediate") as tx:
+                await tx.execute(ADD)
+                tx.execute(ADD)
+        await self.assert_lease_ends()
+        async with tx:
+            await tx.execute(ADD)
+            self.assertRaises(debros.InvalidError, tx.commit, timeout=-1)
+        await self.assert_lease_ends()
+        self.assert_stored(0)
+
+    async def test_a_commit_that_is_canceled_before_its_turn_frees_the_lease(self) -> None:
+        async with (debros.connect(package_test.folder, max_pending=2) as db,
+                    db.begin(mode="immediate") as tx):
+            await tx.execute(ADD)
+            status = db.status()
+            tx.commit().cancel()
+            await status
+            await self.assert_lease_ends()
         self.assert_stored(0)
 
     async def test_a_forgotten_await_commits_nothing(self):

@@ -18,9 +18,10 @@ from ._async_streams import AsyncStreams, Receipt, receipt_of
 from ._async_tx import AsyncTx, repeat
 from ._async_verify import AsyncVerify
 from ._errors import CanceledError, StateError
+from ._kept import kept_data, kept_row, kept_rows, rows_to_send
 from ._reply import Reply
 from ._retry import ATTEMPTS, Mode
-from ._sql import Params, in_order, rows_in_order
+from ._sql import Params, in_order
 from ._values import (
     Backup,
     Description,
@@ -129,7 +130,7 @@ class AsyncNamespace:
         The rows arrive while you read them, and all are from one state. An exception there says
         why the other rows are missing.
         """
-        values = in_order(sql, params)
+        values = kept_row(sql, params)
         query = (self.name, sql, values, level, freshness)
         return AsyncStream(lambda: self._native.stream(*query))
 
@@ -137,7 +138,7 @@ class AsyncNamespace:
         self, sql: str, rows: Iterable[Params], *, timeout: float = 0.0
     ) -> Reply[list[Rows]]:
         """Runs one statement for each of `rows`, at most 250,000, as one transaction."""
-        return self._native.execute_many(self.name, sql, rows_in_order(sql, rows), timeout)
+        return self._native.execute_many(self.name, sql, rows_to_send(sql, rows), timeout)
 
     def schema(self) -> Reply[Rows]:
         """Lists tables and views, each followed by its columns, indexes and triggers.
@@ -238,7 +239,7 @@ class AsyncNamespace:
 
     def publish_all(self, messages: Iterable[tuple[str, Data]]) -> Reply[Reached]:
         """Publishes up to 1,024 messages in order. Each is a pair of topic and payload."""
-        posts = [(topic, payload, None) for topic, payload in messages]
+        posts = [(topic, kept_data(payload), None) for topic, payload in messages]
         return self._native.publish(self._scope, posts)
 
     def ask(self, topic: str, payload: Data, *, timeout: float = 0.0) -> Reply[Message]:
@@ -272,7 +273,7 @@ class AsyncNamespace:
         dropped if you read too slowly.
         """
         limits = (overflow, queue_events, queue_bytes)
-        options = (*limits, last, since, group, presence, member, meta)
+        options = (*limits, last, since, group, presence, member, kept_data(meta))
         return AsyncSubscription(lambda: self._native.subscribe(self._scope, pattern, *options))
 
 
@@ -303,11 +304,11 @@ class AsyncTransaction:
 
     def execute(self, sql: str, params: Params = ()) -> None:
         """Adds a statement. It is not sent yet."""
-        self._statements.append((sql, in_order(sql, params)))
+        self._statements.append((sql, kept_row(sql, params)))
 
     def executemany(self, sql: str, rows: Iterable[Params]) -> None:
         """Adds a statement for each of `rows`."""
-        self._statements += [(sql, values) for values in rows_in_order(sql, rows)]
+        self._statements += [(sql, values) for values in kept_rows(sql, rows)]
 
     def append(self, stream: str, payload: Data, *, topic: str = "", id: str = "") -> None:
         """Adds a message for a stream."""

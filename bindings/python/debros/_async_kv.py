@@ -12,6 +12,7 @@ from . import _native
 from ._async_feeds import AsyncWatch
 from ._errors import LockLostError
 from ._holders import Holders
+from ._kept import kept_data
 from ._reply import Reply
 from ._values import Entry
 
@@ -20,6 +21,7 @@ Data = str | bytes | bytearray | memoryview
 Scope = str | tuple[str, str]
 """A namespace, or a namespace and a seal."""
 
+_Change = tuple[str, Data, Data, bytes, float, int]
 _PAGE = 1000  # keys that list() reads at once
 _LOST = "the lock was lost while it was held: others may have had it"
 
@@ -45,7 +47,7 @@ class AsyncKv:
 
     def get_many(self, keys: Iterable[Data]) -> Reply[list[Entry | None]]:
         """Reads up to 128 keys, from one consistent state."""
-        return self._native.kv_get_many(self._scope, [*keys])
+        return self._native.kv_get_many(self._scope, [*map(kept_data, keys)])
 
     def put(self, key: Data, value: Data, *, ttl: float = 0.0) -> Reply[bytes]:
         """Writes a value. The key expires after `ttl` seconds; 0: never.
@@ -84,7 +86,7 @@ class AsyncKv:
         lock. An asyncio task is canceled as soon as this happens; other code can check `lost`.
         """
         namespace = self._scope if isinstance(self._scope, str) else self._scope[0]
-        take = (namespace, name, ttl, wait, None)
+        take = (namespace, kept_data(name), ttl, wait, None)
         return AsyncLock(self._native, lambda: self._native.lock(*take))
 
     def take(self, key: Data) -> Reply[bytes | None]:
@@ -97,6 +99,7 @@ class AsyncKv:
 
     async def clear(self, prefix: Data) -> int:
         """Deletes all keys that begin with `prefix`. Returns their number."""
+        prefix = kept_data(prefix)
         count = 0
         more = True
         while more:
@@ -104,7 +107,7 @@ class AsyncKv:
             count += cleared
         return count
 
-    async def list(
+    def list(
         self, prefix: Data = "", *, values: bool = True, limit: int = 0
     ) -> AsyncIterator[Entry]:
         """Lists the entries whose keys begin with `prefix`, in the order of their bytes.
@@ -112,6 +115,9 @@ class AsyncKv:
         Returns at most `limit` entries; 0: all. Up to 1,000 at a time are from one consistent
         state.
         """
+        return self._list(kept_data(prefix), values, limit)
+
+    async def _list(self, prefix: Data, values: bool, limit: int) -> AsyncIterator[Entry]:
         after = b""
         left = limit
         size = _PAGE
@@ -139,6 +145,7 @@ class AsyncKv:
         next loop over the same watch continues. With partitions, `after` needs `exact` or a
         prefix with two "/".
         """
+        prefix, after = kept_data(prefix), kept_data(after)
         return AsyncWatch(lambda: self._native.kv_watch(self._scope, prefix, exact, after))
 
 
@@ -214,37 +221,42 @@ class AsyncKvTransaction:
     def __init__(self, native: _native.Connection, scope: Scope) -> None:
         self._native = native
         self._scope = scope
-        self._changes: list[tuple[str, Data, Data, bytes, float, int]] = []
+        self._changes: list[_Change] = []
         self.results: list[Entry] = []
         """What each change made of its key, after the block."""
 
+    def _keep(self, change: _Change) -> None:
+        kind, key, value, version, ttl, delta = change
+        kept = (kind, kept_data(key), kept_data(value), kept_data(version), ttl, delta)
+        self._changes.append(kept)
+
     def put(self, key: Data, value: Data, *, ttl: float = 0.0) -> None:
         """Like AsyncKv.put(). The change is not sent yet; this is the same for all methods."""
-        self._changes.append(("put", key, value, b"", ttl, 0))
+        self._keep(("put", key, value, b"", ttl, 0))
 
     def create(self, key: Data, value: Data, *, ttl: float = 0.0) -> None:
         """Writes a key that does not exist."""
-        self._changes.append(("create", key, value, b"", ttl, 0))
+        self._keep(("create", key, value, b"", ttl, 0))
 
     def cas(self, key: Data, version: bytes, value: Data, *, ttl: float = 0.0) -> None:
         """Writes a key that still has `version`."""
-        self._changes.append(("cas", key, value, version, ttl, 0))
+        self._keep(("cas", key, value, version, ttl, 0))
 
     def delete(self, key: Data) -> None:
         """Deletes a key, if it exists."""
-        self._changes.append(("delete", key, b"", b"", 0.0, 0))
+        self._keep(("delete", key, b"", b"", 0.0, 0))
 
     def add(self, key: Data, delta: int = 1) -> None:
         """Adds to a number."""
-        self._changes.append(("add", key, b"", b"", 0.0, delta))
+        self._keep(("add", key, b"", b"", 0.0, delta))
 
     def touch(self, key: Data, ttl: float, *, version: bytes = b"") -> None:
         """Sets another time to live."""
-        self._changes.append(("touch", key, b"", version, ttl, 0))
+        self._keep(("touch", key, b"", version, ttl, 0))
 
     def check(self, key: Data, version: bytes = b"") -> None:
         """Changes nothing: requires that the key has `version`, or does not exist."""
-        self._changes.append(("check", key, b"", version, 0.0, 0))
+        self._keep(("check", key, b"", version, 0.0, 0))
 
     async def __aenter__(self) -> Self:
         return self

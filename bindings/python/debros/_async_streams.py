@@ -13,6 +13,7 @@ from . import _native
 from ._async_feeds import AsyncFeed
 from ._async_kv import Data, Scope
 from ._errors import GapError, InvalidError, ResyncError
+from ._kept import kept_data
 from ._reply import Reply
 from ._taker import AsyncTaker
 from ._values import Appended, StreamInfo, StreamMessage, StreamPost, Taken
@@ -27,6 +28,11 @@ def receipt_of(message: Receipt) -> str:
     if not receipt:
         raise InvalidError("the message has no receipt: get it from take() or consume()")
     return receipt
+
+
+def _kept_post(post: StreamPost | Data) -> tuple[Data, str, str]:
+    payload, topic, id = post if isinstance(post, StreamPost) else (post, "", "")
+    return kept_data(payload), topic, id
 
 
 class AsyncStreams:
@@ -52,8 +58,7 @@ class AsyncStreams:
         """Appends up to 1,000 messages in order, or none."""
         if isinstance(posts, str | StreamPost):
             raise TypeError("posts is one message: put it into a list, or use append()")
-        each = [post if isinstance(post, StreamPost) else (post, "", "") for post in posts]
-        return self._native.stream_append(self._ns, stream, each)
+        return self._native.stream_append(self._ns, stream, [*map(_kept_post, posts)])
 
     def read(
         self, stream: str, *, after: str | int | None = None, follow: bool = False

@@ -13,9 +13,10 @@ from . import _native
 from ._async_kv import Data
 from ._async_streams import Receipt, receipt_of
 from ._errors import ConflictError, Error, StateError
+from ._kept import rows_to_send
 from ._reply import Reply
 from ._retry import AsyncRetry, Mode, finished, is_repeatable, mode_of_attempt
-from ._sql import Params, in_order, may_insert, rows_in_order
+from ._sql import Params, in_order, may_insert
 from ._values import Description, Row, Rows
 
 T = TypeVar("T")
@@ -38,6 +39,8 @@ class AsyncTx:
         self._level = level
         self._id: int | None = None
         self._running: asyncio.Future[Any] | None = None
+        self._commit: asyncio.Future[int] | None = None  # the last one, with asyncio
+        self._is_final = False  # another commit may have succeeded
 
     @property
     def is_open(self) -> bool:
@@ -93,7 +96,7 @@ class AsyncTx:
         self, sql: str, rows: Iterable[Params], *, timeout: float = 0.0
     ) -> Reply[list[Rows]]:
         """Runs one statement for each of `rows`, until one fails. `lastrowid` is always 0."""
-        values = rows_in_order(sql, rows)
+        values = rows_to_send(sql, rows)
         return self._start(self._native.tx_execute_many, sql, values, timeout)
 
     def append(
@@ -133,10 +136,42 @@ class AsyncTx:
 
         The leader runs all statements again, so `timeout` must be enough for all of them.
         """
+        ending = self._open_id()
+        self._is_final = self._may_have_committed()
         try:
-            return self._start(self._native.tx_commit, timeout)
+            result = self._start(self._native.tx_commit, timeout)
+        except BaseException as error:
+            if not isinstance(error, ConflictError):
+                self._is_final = True
+                if self._running is not None:
+                    self._running.cancel()
+                self._release(ending)
+            raise
         finally:
             self._id = None
+        if isinstance(result, asyncio.Future):
+            self._commit = result
+            result.add_done_callback(
+                lambda reply: self._release(ending) if reply.cancelled() else None
+            )
+        else:
+            self._is_final = True
+        return result
+
+    def _release(self, tx: int) -> None:
+        """A refused or canceled commit may not reach the library, which keeps the lease."""
+        with contextlib.suppress(Error):
+            ended = self._native.tx_rollback(tx)
+            if isinstance(ended, asyncio.Future):
+                ended.add_done_callback(asyncio.Future.exception)  # nobody needs its error
+
+    def _may_have_committed(self) -> bool:
+        """Whether commit() was called, and has not failed with a conflict."""
+        reply = self._commit
+        if self._is_final or reply is None:
+            return self._is_final
+        has_answer = reply.done() and not reply.cancelled()
+        return not (has_answer and isinstance(reply.exception(), ConflictError))
 
     def rollback(self) -> Reply[None]:
         """Ends the transaction without any effect. It does nothing after the end."""
@@ -167,13 +202,17 @@ async def repeat(
     mode: Mode,
     attempts: int,
 ) -> T:
-    """Runs `work` in new transactions until one has no conflict."""
+    """Runs `work` in new transactions until one has no conflict, or has committed."""
+    tx: AsyncTx | None = None
 
     async def once(attempt: int) -> T:
+        nonlocal tx
         async with begin(mode_of_attempt(attempt, mode)) as tx:
             return finished(await work(tx))
 
     def is_conflict(error: Exception) -> bool:
+        if tx is not None and tx._may_have_committed():
+            return False
         return isinstance(error, ConflictError) and is_repeatable(error, ConflictError)
 
     return await AsyncRetry.run(once, is_conflict, attempts)

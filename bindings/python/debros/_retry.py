@@ -31,6 +31,10 @@ class Attempt:
     mode: Mode
     conflict: Exception | None = None
     """The conflict that has ended it, even if the program has caught the exception."""
+    is_committed: bool = False
+    """Then it must not run again."""
+    has_stored: bool = False
+    """Whether a commit had writes. A session of SQLAlchemy has a commit for each engine."""
 
 
 def mode_of_attempt(attempt: int, mode: Mode = "optimistic") -> Mode:

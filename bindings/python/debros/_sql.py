@@ -8,7 +8,7 @@ import operator
 import os
 import re
 import sys
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from datetime import date, datetime, time
 from decimal import Decimal
 from enum import Enum
@@ -20,6 +20,7 @@ from ._errors import InvalidError
 from ._text_cache import TextCache
 
 Params = Sequence[Any] | Mapping[str, Any]
+PLAIN = frozenset((type(None), int, float, str, bytes))  # they need no adapter and no copy
 
 # Strings, quoted identifiers and comments: they contain no keywords and no parameters.
 _QUOTED = r"""'[^']*'|"[^"]*"|`[^`]*`|\[[^]]*]|--[^\n]*|/\*.*?(?:\*/|\Z)"""
@@ -102,11 +103,6 @@ def in_order(sql: str, params: Params, row: int = 0) -> Sequence[Any]:
     values = _Named(params[name[1:]] for name in names)
     values.names = names
     return values
-
-
-def rows_in_order(sql: str, rows: Iterable[Params]) -> list[Sequence[Any]]:
-    """Like in_order(), for each of `rows`."""
-    return [in_order(sql, params, row) for row, params in enumerate(rows, 1)]
 
 
 def blame(error: BaseException, params: object, index: int, noun: str, number: int) -> None:

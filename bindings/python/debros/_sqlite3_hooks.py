@@ -9,9 +9,9 @@ import warnings
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from ._sql import PLAIN
 from ._values import Rows, _row_type
 
-_PLAIN = frozenset((type(None), int, float, str, bytes))
 _OPERATORS = ("glob", "like", "match", "regexp")
 _TYPED_NAME = re.compile(r"(.*?) ?\[([^]]*)]")
 
@@ -34,10 +34,10 @@ def _adapted(value: Any) -> Any:
 
 def adapted(values: Sequence[Any]) -> Sequence[Any]:
     """Applies what sqlite3.register_adapter() has got."""
-    if not isinstance(values, (tuple, list)) or _PLAIN.issuperset(map(type, values)):
+    if not isinstance(values, (tuple, list)) or PLAIN.issuperset(map(type, values)):
         return values
     result = copy.copy(values) if isinstance(values, list) else []  # a list may have names
-    result[:] = [value if type(value) in _PLAIN else _adapted(value) for value in values]
+    result[:] = [value if type(value) in PLAIN else _adapted(value) for value in values]
     return result
 
 

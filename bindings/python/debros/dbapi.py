@@ -31,13 +31,14 @@ from ._blocking import Namespace
 from ._blocking_feeds import Stream
 from ._blocking_kv import Level
 from ._errors import Reason
+from ._kept import kept_rows
 from ._open import Folder
 from ._open import connect as _connect
 from ._retry import Attempt, Mode
 from ._secret import Key, hide_secrets
 from ._session import Session, Text, parse
 from ._settings import REQUEST_TIMEOUT, ClientSettings
-from ._sql import Params, in_order, rows_in_order
+from ._sql import Params, in_order
 from ._sqlite3_hooks import ERROR_NAMES, Functions, adapted, convert
 from ._values import Row, Rows
 
@@ -283,6 +284,9 @@ class Cursor:
     def executemany(self, sql: str, rows: Iterable[Params]) -> Self:
         """Runs one statement for each of `rows`, with many rows in each request."""
         self._reset()
+        return self._run_many(sql, self.connection._call(kept_rows, sql, rows, adapted))
+
+    def _run_many(self, sql: str, rows: list[Sequence[Any]]) -> Self:
         total = self.connection._call(self.connection._execute_many, sql, rows)
         self.rowcount = 0
         if total is not None:
@@ -686,8 +690,7 @@ class Connection:
         self._has_only_read = False
         return _large.write_in_parts(lambda part: self._send(text, part, False, True), rows)
 
-    def _execute_many(self, sql: str, rows: Iterable[Params]) -> Rows | None:
-        values = list(map(adapted, rows_in_order(sql, rows)))  # `rows` may use this connection
+    def _execute_many(self, sql: str, values: list[Sequence[Any]]) -> Rows | None:
         text = parse(sql)
         self._database()
         if text.kind != "ordinary":
@@ -732,6 +735,13 @@ class Connection:
             self._machine.make_explicit()
             self._tx_timeout = self._timeout or self._tx_timeout
             self._wants_lease |= mode == "immediate" and attempt.mode != mode
+
+    def _commit(self) -> None:
+        attempt = self._attempt or Attempt(self._next_mode())
+        attempt.is_committed = attempt.has_stored  # if this fails, mere reads can run again
+        _call(self._session.drive, self._machine.commit(), (), self._tx_timeout)
+        attempt.is_committed = True
+        attempt.has_stored |= not self._has_only_read
 
     def _leave(self) -> None:
         """Forgets the transaction. If it is still open, it is rolled back."""
@@ -778,7 +788,7 @@ class Connection:
         with self._turn:
             try:
                 if self.in_transaction:
-                    _call(self._session.drive, self._machine.commit(), (), self._tx_timeout)
+                    self._commit()
             finally:
                 self._leave()
 

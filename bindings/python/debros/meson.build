@@ -9,7 +9,7 @@ python_native = python_module.extension_module('_native', native_sources, depend
   override_options: install_python ? [] : ['optimization=1']) # its templates take the compiler a minute
 python_package = [python_native]
 fs = import('fs')
-foreach name : ['__init__.py', '__main__.py', '_async.py', '_async_feeds.py', '_async_kv.py', '_async_requests.py', '_async_roles.py', '_async_seal.py', '_async_streams.py', '_async_tx.py', '_async_verify.py', '_errors.py', '_gevent.py', '_guard.py', '_holders.py', '_large.py', '_log.py', '_loop.py', '_native.pyi', '_open.py', '_reply.py', '_retry.py', '_secret.py', '_session.py', '_settings.py', '_sql.py', '_sqlalchemy_driver.py', '_sqlalchemy_schemas.py', '_sqlite3_hooks.py', '_taker.py', '_text_cache.py', '_threads.py', '_values.py', '_wait.py', '_watch.py', 'dbapi.py', 'py.typed', 'sqlalchemy.py']
+foreach name : ['__init__.py', '__main__.py', '_async.py', '_async_feeds.py', '_async_kv.py', '_async_requests.py', '_async_roles.py', '_async_seal.py', '_async_streams.py', '_async_tx.py', '_async_verify.py', '_errors.py', '_gevent.py', '_guard.py', '_holders.py', '_kept.py', '_large.py', '_log.py', '_loop.py', '_native.pyi', '_open.py', '_reply.py', '_retry.py', '_secret.py', '_session.py', '_settings.py', '_sql.py', '_sqlalchemy_driver.py', '_sqlalchemy_schemas.py', '_sqlite3_hooks.py', '_taker.py', '_text_cache.py', '_threads.py', '_values.py', '_wait.py', '_watch.py', 'dbapi.py', 'py.typed', 'sqlalchemy.py']
   python_package += fs.copyfile(name, install: install_python, install_dir: package_dir, install_tag: 'python-runtime')
 endforeach
 # Each call is written once, for asyncio.

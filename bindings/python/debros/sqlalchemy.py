@@ -404,10 +404,23 @@ def _joins(session: orm.Session) -> bool:
     return isinstance(session.bind, Connection) and session.bind.in_transaction()
 
 
+class _Attempts:
+    """The attempts of one function."""
+
+    _last: Attempt | None = None
+
+    def begin(self, number: int) -> Attempt:
+        self._last = Attempt(mode_of_attempt(number))
+        return self._last
+
+    def can_repeat(self, error: Exception) -> bool:
+        """After the commit, a conflict is that of another transaction, as in a hook."""
+        return is_conflict(error) and not (self._last and self._last.is_committed)
+
+
 @contextlib.contextmanager
-def _attempt(scope: Any, number: int) -> Iterator[None]:
+def _attempt(scope: Any, attempt: Attempt) -> Iterator[None]:
     """Chooses the mode of the transaction of a Connection or a Session that has just begun."""
-    attempt = Attempt(mode_of_attempt(number))
 
     def prepare(connection: Connection) -> None:
         driver = connection.connection.dbapi_connection
@@ -436,12 +449,13 @@ def run_transaction(
     `work` gets a Connection if `source` is an Engine, and a Session if it is a sessionmaker.
     The transaction is serializable. It takes the lease only from the third attempt on.
     """
+    made = _Attempts()
 
     def once(number: int) -> T:
-        with source.begin() as scope, _attempt(scope, number):
+        with source.begin() as scope, _attempt(scope, made.begin(number)):
             return finished(work(scope))
 
-    return Retry.run(once, is_conflict, attempts)
+    return Retry.run(once, made.can_repeat, attempts)
 
 
 async def run_transaction_async(
@@ -451,10 +465,11 @@ async def run_transaction_async(
     attempts: int = ATTEMPTS,
 ) -> T:
     """Like run_transaction(), for an AsyncEngine or an async_sessionmaker."""
+    made = _Attempts()
 
     async def once(number: int) -> T:
         async with source.begin() as scope:
-            with _attempt(scope, number):
+            with _attempt(scope, made.begin(number)):
                 return finished(await work(scope))
 
-    return await AsyncRetry.run(once, is_conflict, attempts)
+    return await AsyncRetry.run(once, made.can_repeat, attempts)

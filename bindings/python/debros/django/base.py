@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import itertools
 import math
 import os
 import sys
@@ -23,9 +24,11 @@ from django.utils.asyncio import async_unsafe
 from django.utils.dateparse import parse_date, parse_datetime, parse_time
 
 from .. import _open, dbapi
+from .._kept import kept_row
 from .._retry import Attempt, Mode
 from .._secret import is_code, is_key, path_or_text
 from .._sql import Params, with_strict_names
+from .._sqlite3_hooks import adapted
 from .._text_cache import TextCache
 from .._values import Rows
 from .operations import DatabaseOperations
@@ -111,9 +114,14 @@ class _Cursor(dbapi.Cursor):
         return self
 
     def executemany(self, sql: str, rows: Iterable[Params]) -> Self:
-        rows = list(rows)
-        if rows:
-            return super().executemany(_with_marks(sql, rows[0]), rows)
+        """`rows` may read from this cursor, and its own exceptions keep their class."""
+        rest = iter(rows)
+        if first := list(itertools.islice(rest, 1)):
+            sql, call = _with_marks(sql, first[0]), self.connection._call
+            each = enumerate(itertools.chain(first, rest), 1)
+            values = [call(kept_row, sql, params, row, adapted) for row, params in each]
+            self._reset()
+            return self._run_many(sql, values)
         self._reset()
         self.rowcount = 0
         return self
