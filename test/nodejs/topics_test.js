@@ -100,6 +100,18 @@ test('no answer is lost when this thread and that of the client wake at once', a
   }
 });
 
+test('a full queue can end the subscription', async () => {
+  const slow = await db.subscribe('full', { overflow: 'close', queueEvents: 2 });
+  const every = await db.subscribe('full');
+  for (const payload of 'abcd') {
+    await db.publish('full', payload);
+    await every.next();
+  }
+  every.close();
+  assert.equal(`${(await slow.receive()).payload}${(await slow.receive()).payload}`, 'ab');
+  await assert.rejects(slow.next(), debros.BusyError);
+});
+
 test('wrong subscriptions are refused', async () => {
   await assert.rejects(db.subscribe('a..b'), debros.InvalidError);
   await assert.rejects(db.subscribe('a', { overflow: 'all' }), /'oldest', 'newest' or 'close'/);

@@ -120,6 +120,20 @@ test('a read-only transaction sees one state', async () => {
   }, { readOnly: true });
 });
 
+test('streams and keys use the arguments that they were given', async () => {
+  const db = await bank();
+  await db.kv.put('a', '1');
+  const key = Buffer.from('a'), keys = ['a'], operation = { type: 'get', key: 'a' };
+  const rows = db.stream('SELECT hex(?) AS x', [key]);
+  const entries = db.kv.list(key);
+  const reads = [db.kv.getMany(keys), db.kv.commit([operation])];
+  key[0]++;
+  keys[0] = operation.key = 'b';
+  assert.deepEqual(await Array.fromAsync(rows), [{ x: '61' }]);
+  const found = await Promise.all([Array.fromAsync(entries), ...reads]);
+  assert.deepEqual(found.flat().map((entry) => entry.key), ['a', 'a', 'a']);
+});
+
 test('calls run in order, with the parameters that they were given', async () => {
   const db = await bank();
   const tx = await db.begin();

@@ -4,6 +4,7 @@
 const { isUtf8 } = require('node:buffer');
 const { classes, makeError, Reason } = require('./errors');
 const { levelOf } = require('./levels');
+const { copyOf } = require('./link');
 const { Lock } = require('./lock');
 const { Subscription } = require('./subscription');
 const { withTtlMs } = require('./ttl');
@@ -100,8 +101,9 @@ class Kv {
 
   /** Reads the keys from one consistent state; undefined for missing keys. */
   getMany(keys, options) {
+    const kept = Array.isArray(keys) ? [...keys] : keys;
     return this.#link.request('kvGetMany', [this.#ns, keys], options,
-      (pairs) => pairs.map((pair, i) => pair && toEntry(keys[i], pair)));
+      (pairs) => pairs.map((pair, i) => pair && toEntry(kept[i], pair)));
   }
 
   /** Runs all operations in this order, or none. Returns a version or an entry for each. */
@@ -115,16 +117,17 @@ class Kv {
       }
       return [OPERATIONS[type], key, value, Buffer.from(version, 'hex'), ttlMs, delta];
     });
+    const keys = operations.map(({ key }) => key);
     return this.#link.request('kvCommit', [this.#ns, ops], options,
-      (pairs) => pairs.map((pair, i) => toEntry(operations[i].key, pair)));
+      (pairs) => pairs.map((pair, i) => toEntry(keys[i], pair)));
   }
 
   /** Deletes all keys that begin with `prefix`. Returns their number. */
   async clear(prefix, options) {
+    const args = [this.#ns, copyOf(prefix), PAGE];
     let count = 0;
     let more = true;
     while (more) {
-      const args = [this.#ns, prefix, PAGE];
       const [deleted, isCut] = await this.#link.request('kvClear', args, options);
       count += deleted;
       more = isCut;
@@ -143,9 +146,13 @@ class Kv {
   }
 
   /** Lists the entries whose keys begin with `prefix`, in the order of their bytes. */
-  async* list(prefix = '', {
+  list(prefix = '', options = {}) {
+    return this.#list(copyOf(prefix), options);
+  }
+
+  async* #list(prefix, {
     values = true, binaryKeys = false, limit = Infinity, ...options
-  } = {}) {
+  }) {
     const toKey = binaryKeys ? (bytes) => bytes : keyText;
     let after = '';
     let more = true;

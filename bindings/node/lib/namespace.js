@@ -3,6 +3,7 @@
 
 const { Kv } = require('./kv');
 const { levelOf } = require('./levels');
+const { copyOf } = require('./link');
 const { byPosition, flatten } = require('./params');
 const { resultReader, toObjects, toResult, toTable } = require('./rows');
 const { stream } = require('./stream');
@@ -88,7 +89,7 @@ class Namespace {
 
   /** Returns any number of rows as objects, while you read them. All rows are from one state. */
   stream(sql, params = [], options = {}) {
-    return stream(this.#link, this.#toArgs(sql, params, options), options);
+    return stream(this.#link, copyOf(this.#toArgs(sql, params, options)), options);
   }
 
   async #query(sql, params, options, read) {
