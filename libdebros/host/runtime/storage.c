@@ -1,9 +1,48 @@
 #include "runtime/storage.h"
 
+#include <string.h>
+
 #include "base/check.h"
 #include "base/detail.h"
+#include "db/namespace_file.h"
+#include "runtime/cluster_file.h"
+#include "snapshot/snapshot_file.h"
 #include "store/checkpoint/checkpoint.h"
 #include "store/folder.h"
+#include "vfs/vfs.h"
+
+static void note_file(void *has_files, const char *name)
+{
+    *(bool *)has_files |= strcmp(name, "lost+found") != 0 && strcmp(name, ".keep") != 0 &&
+                          strcmp(name, ".gitkeep") != 0;
+}
+
+/* A node deletes unknown files in these folders. A project or a home can have them too. */
+static int refuse_foreign_files(struct dbr_fs *fs, debros_detail *detail)
+{
+    static const char *const marks[] = {DBR_CLUSTER_FILE, DBR_DB_FOLDER "/_system.db",
+                                        DBR_LOG_FOLDER "/vote"};
+    static const char *const folders[] = {DBR_DB_FOLDER, DBR_IMAGE_FOLDER,
+                                          DBR_VFS_TEMPORARY};
+    for (size_t i = 0; i < DBR_COUNT(marks); i++) {
+        if (fs->ops->exists(fs, marks[i])) {
+            return 0;
+        }
+    }
+    for (size_t i = 0; i < DBR_COUNT(folders); i++) {
+        bool has_files = false;
+        /* If it cannot be listed, nothing in it is deleted. */
+        (void)fs->ops->list(fs, folders[i], note_file, &has_files);
+        if (has_files) {
+            /* Not EEXISTS: programs take that for a cluster, and go on. */
+            return dbr_detail_set(detail, DEBROS_EINVAL,
+                                  "%s/%s has files that a node would delete: choose an "
+                                  "empty folder",
+                                  fs->root, folders[i]);
+        }
+    }
+    return 0;
+}
 
 static int open_peer_cache(struct dbr_peer_cache_db *peer_cache,
                            const struct dbr_store_config *config, debros_detail *detail)
@@ -17,7 +56,10 @@ int dbr_storage_open(struct dbr_log **log, struct dbr_store **store,
                      const struct dbr_store_config *config, debros_detail *detail)
 {
     dbr_assert(*log == NULL && *store == NULL && peer_cache->fs == NULL);
-    int err = dbr_folder_prepare(config->fs, detail);
+    int err = refuse_foreign_files(config->fs, detail);
+    if (err == 0) {
+        err = dbr_folder_prepare(config->fs, detail);
+    }
     if (err == 0) {
         err = dbr_folder_open_log(log, config, detail);
     }

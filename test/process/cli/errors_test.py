@@ -33,6 +33,15 @@ class Unreachable(FolderCase):
         self.fails(run("node", "--data-dir", folder), 4, "debros init", "debros join")
         self.fails(run("status", "--node", folder), 4, "debros init", "debros join")
 
+    def test_a_folder_with_files_of_the_user(self):
+        for name in "tmp", "image", "db":
+            folder = os.path.join(self.folder, "project-" + name)
+            os.makedirs(os.path.join(folder, name))
+            open(os.path.join(folder, name, "notes.txt"), "w").close()
+            for _ in range(2):
+                self.fails(run("init", "--data-dir", folder), 2, f"/{name} has files")
+            self.assertEqual(os.listdir(os.path.join(folder, name)), ["notes.txt"])
+
     def test_a_missing_key_is_not_made(self):
         folder, key = os.path.join(self.folder, "keyless"), os.path.join(self.folder, "oprator.key")
         run("init", "--data-dir", folder)
