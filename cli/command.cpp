@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include <type_traits>
 #include <utility>
 
 namespace cli
@@ -18,6 +19,20 @@ Option finish(CLI::Option &option)
         option.type_name("");
     }
     return Option(option);
+}
+
+// CLI11 would read 010 as 8, and an empty variable as 0.
+std::string as_decimal(std::string word)
+{
+    word = as_typed(word);
+    if (word.empty()) {
+        throw CLI::ValidationError("the number is empty");
+    }
+    size_t at = word[0] == '-' || word[0] == '+' ? 1 : 0;
+    while (word[at] == '0' && word[at + 1] >= '0' && word[at + 1] <= '9') {
+        word.erase(at, 1);
+    }
+    return word;
 }
 
 } // namespace
@@ -73,7 +88,8 @@ void Command::footer(const std::string &text)
 template <class Value>
 Option Command::add(const std::string &name, Value &value, const std::string &about)
 {
-    return finish(*app_->add_option(name, value, about)->transform(as_typed));
+    CLI::Option *option = app_->add_option(name, value, about);
+    return finish(std::is_integral_v<Value> ? *option->transform(as_decimal) : *option->transform(as_typed));
 }
 
 Option Command::option(const std::string &name, std::string &value,

@@ -58,12 +58,24 @@ int look(const Args &args, Format format, const Migrator &migrator)
     return exit_done;
 }
 
+void tell_baseline(const Migrator &migrator, std::int64_t baseline)
+{
+    for (const auto &step : migrator.steps()) {
+        if (step.state == MigrationState::pending && step.number <= baseline) {
+            std::cerr << step.file->file << " does not run: --baseline only records it\n";
+        }
+    }
+}
+
 int migrate(const Args &args)
 {
     Format format = parse_format(args.format);
     auto time = long_write_timeout(args);
     Session session(args);
     Migrator migrator(session.sql(args.ns), args.folder, time, args.encoding);
+    if (args.baseline >= 0) {
+        tell_baseline(migrator, args.baseline);
+    }
     if (args.only_status || args.dry_run) {
         return look(args, format, migrator);
     }

@@ -85,8 +85,6 @@ Direction direction_of(const std::string &words)
         {"+micrate down", Direction::back},
         {"rambler up", Direction::forward},
         {"rambler down", Direction::back},
-        {"up migration", Direction::forward},
-        {"down migration", Direction::back}, // node-pg-migrate
         {"!ups", Direction::forward},
         {"!downs", Direction::back},                    // Play
         {"@undo", Direction::back},                     // MyBatis
@@ -131,6 +129,29 @@ bool is_hash_line(const std::string &text, size_t at)
     return text[at] == '#' && (at == 0 || text[at - 1] == '\n');
 }
 
+// The marks of node-pg-migrate can also begin a sentence. Then only the first one counts,
+// and only in a file without other marks for its direction.
+void find_marks_in_words(std::vector<Comment> &comments)
+{
+    auto has = [&](Direction way) {
+        return std::any_of(comments.begin(), comments.end(),
+                           [way](const Comment &one) { return one.way == way; });
+    };
+    bool is_of_other_tool = has(Direction::forward) || has(Direction::back);
+    auto find = [&](const char *mark, Direction way, Direction plain) {
+        for (Comment &one : comments) {
+            one.way = one.words == mark ? way : one.way;
+        }
+        auto first = std::find_if(comments.begin(), comments.end(),
+                                  [&](const Comment &one) { return begins(one.words, mark); });
+        if (first != comments.end() && !is_of_other_tool && !has(way) && !has(plain)) {
+            first->way = plain;
+        }
+    };
+    find("up migration", Direction::forward, Direction::plain_forward);
+    find("down migration", Direction::back, Direction::plain_back);
+}
+
 // All comments, but not similar text in strings and quoted names.
 std::vector<Comment> comments_of(const std::string &text)
 {
@@ -149,6 +170,7 @@ std::vector<Comment> comments_of(const std::string &text)
         }
         at = std::max(at + 1, end);
     }
+    find_marks_in_words(comments);
     return comments;
 }
 
@@ -180,12 +202,20 @@ std::string problem_of(const std::string &text, const std::vector<Comment> &comm
 {
     auto is_mark = [](const Comment &comment) { return comment.way != Direction::none; };
     bool has_mark = std::any_of(comments.begin(), comments.end(), is_mark);
+    bool has_way_back = std::any_of(comments.begin(), comments.end(), [](const Comment &one) {
+        return one.way == Direction::back || one.way == Direction::plain_back ||
+               begins(one.words, "liquibase") || begins(one.words, "changeset");
+    });
     bool is_forward = false;
     for (const Comment &comment : comments) {
         std::string_view rest = std::string_view(text).substr(comment.end);
-        std::string verb =
-            !has_mark && speaks_of_back(comment.words) ? taking_away(rest) : "";
-        if ((comment.way == Direction::plain_back && !is_forward) || !verb.empty()) {
+        // After a mark that leads forward, only a title can be a misspelled mark.
+        const std::string &words = comment.words;
+        bool is_title = words.find(' ') == words.rfind(' ') || begins(words, "down");
+        bool is_suspect = !has_mark || (!has_way_back && is_title);
+        std::string verb = is_suspect && speaks_of_back(words) ? taking_away(rest) : "";
+        bool is_unclear = !has_way_back && begins(words, "down migration") && first_piece(rest).size > 0;
+        if ((comment.way == Direction::plain_back && !is_forward && first_piece(rest).size > 0) || is_unclear || !verb.empty()) {
             auto end = text.begin() + static_cast<std::ptrdiff_t>(comment.begin);
             return "line " + std::to_string(std::count(text.begin(), end, '\n') + 1) +
                    ": the statements after '" + comment.words.substr(0, 60) +

@@ -117,6 +117,10 @@ static void only_the_way_forward_runs(void **)
              "-- +migrate Up notransaction\nA;\n-- +migrate Down\nB;\n",
              "-- +migrate Down\nB;\n-- +migrate Up\nA;\n",
              "-- Up Migration\nA;\n-- Down Migration\nB;",
+             "-- Up migration of a\nA;\n-- Down migration of a\nB;",
+             "-- Up Migration\nA;\n-- Down Migration\n-- up migration made a\nB;",
+             "-- +goose Up\nA;\n-- +goose Down\n-- Up migration made a\nB;",
+             "A;\n-- Down migration is not possible",
              "-- rambler up\nA;\n-- rambler down\nB;",
              "-----\n-- Up\n-----\nA;\n-----\n-- Down\n-----\nB;",
              "-- ==== UP ====\nA;\n-- ==== DOWN ====\nB;",
@@ -148,6 +152,11 @@ static void what_may_lead_back_is_refused(void **)
 {
     for (const char *text : {"CREATE TABLE a(b);\n-- Down\nDROP TABLE a;",
                              "CREATE TABLE a(b);\n-- @@ROLLBACK\nDROP TABLE a;",
+                             "-- Up\nA;\n-- Rollback\nDELETE FROM a;",
+                             "-- migrate:up\nA;\n-- migrate: down\nDROP TABLE a;",
+                             "-- Up Migration\nA;\n-- Down Migration: all\nDROP TABLE a;",
+                             "-- Down migration is not possible\nA;",
+                             "-- +goose Up\n-- Down migration is not possible\nA;",
                              "-- Revert shop:users from sqlite\nBEGIN;\nDROP TABLE a;"}) {
         if (forward(text).find("put '-- migrate:up' before") == std::string::npos) {
             fail_msg("%s", text);

@@ -106,6 +106,13 @@ class Migrate(ClusterCase):
         self.fails(self.migrate(), 2, "20240103120000_odd.sql, line 2", "-- migrate:down")
         self.assertEqual(self.cell("SELECT count(*) FROM pragma_table_info('more')"), "0")
 
+    def test_a_baseline_is_written_as_in_the_file(self):
+        self.write("010_old.sql", "This must not run;")
+        self.fails(self.migrate("--baseline", ""), 2, "empty")
+        self.assertIn("010_old.sql does not run",
+                      self.migrate("--baseline", "010", "--dry-run").stderr)
+        self.assertEqual(self.states("--baseline", "010"), ["applied"])
+
     def test_another_tool_has_begun(self):
         self.write("1_users.sql", "DROP TABLE IF EXISTS users; CREATE TABLE users(a);")
         self.write("2_more.sql", "CREATE TABLE more(a);")
