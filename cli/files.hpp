@@ -43,7 +43,7 @@ std::optional<std::string> read_stdin_line(size_t max);
 // Replaces the whole file at once: readers see the old text or the new one.
 void write_file(const std::string &path, const std::string &text, mode_t mode = 0644);
 
-// Before --replace: throws Failure for a key or the data of a node. They may have no copy.
+// Before a backup: throws Failure for a key or the data of a node. They may have no copy.
 void refuse_to_replace_state(const std::string &path);
 
 // The process id in a file; 0: there is none, or it cannot be read.

@@ -109,7 +109,7 @@ void create_namespace(debros::Node &node, const Args &args, const std::string &f
 int run_backup(const Args &args, const Direction &direction)
 {
     Format format = parse_format(args.format);
-    if (args.replace) {
+    if (&direction == &to_file) {
         refuse_to_replace_state(args.file);
     }
     Session session(args);

@@ -566,6 +566,7 @@ class Shell
 
     void backup(const Words &given)
     {
+        refuse_to_replace_state(file(given).path);
         session_.node().backup(file(given));
     }
 

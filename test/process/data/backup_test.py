@@ -90,7 +90,8 @@ class Backup(ClusterCase):
         node, file = self.cluster.dir(1), os.path.join(self.folder, "live.db")
         for name in "cluster.json", "db/_system.db", "log/vote":
             done = run("backup", "--node", node, os.path.join(node, name), "--replace")
-            self.fails(done, 6, "file of a node")
+            self.fails(done, 6, "files of a node")
+        self.fails(run("backup", "--node", node, f"{node}/db/new.db"), 6, "files of a node")
         db = sqlite3.connect(file)
         self.addCleanup(db.close)
         db.executescript("PRAGMA journal_mode = WAL; CREATE TABLE old(a)")
