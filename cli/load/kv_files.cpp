@@ -96,6 +96,19 @@ class Input
                             (later > 0 ? ", and " + plural(later, "later key") : ""));
 }
 
+// It is no error: `kv get` prints a version beside the value.
+const char *ignored_field(const debros::KvOp &op)
+{
+    bool adds = op.type == DEBROS_KV_ADD;
+    if ((adds || op.type == DEBROS_KV_PUT) && !op.version.empty()) {
+        return "version: use cas or check";
+    }
+    if (adds && !op.value.empty()) {
+        return "value: use delta";
+    }
+    return adds && op.ttl.count() != 0 ? "ttl_ms: use touch" : nullptr;
+}
+
 } // namespace
 
 KvPages::KvPages(debros::Kv kv, std::string prefix, bool with_values, std::uint32_t limit)
@@ -250,6 +263,9 @@ int commit_file(const SealOptions &options, const std::string &file)
     std::vector<debros::KvOp> ops;
     std::vector<size_t> shown; // one for each line
     read_ops(lines, parse_kv_op, [&](debros::KvOp op) {
+        if (const char *field = ignored_field(op)) {
+            std::cerr << "debros: warning: operation " << shown.size() + 1 << " ignores its " << field << "\n";
+        }
         if (op.type == DEBROS_KV_DELETE && !op.version.empty()) {
             ops.push_back(debros::KvOp::check(op.key, op.version));
         }

@@ -48,6 +48,8 @@ class Kv(ClusterCase):
         done = self.kv("commit", "-", "-o", "json", stdin=line % new)
         self.assertEqual(len(json.loads(done.stdout)), 1)
         self.kv("get", "kept", code=4)
+        done = self.kv("commit", "-", stdin='{"op":"add","key":"kept","value":"5"}')
+        self.assertIn("use delta", done.stderr)
 
     def test_files_as_people_save_them(self):
         plain = '{"key":"i/%d","value":"Größe %d"}'
