@@ -118,6 +118,13 @@ static void a_function_runs_again_after_a_conflict(void **)
     assert_int_equal(n_runs, 2);
     assert_int_equal(*sql.transaction(work), 5);
     assert_int_equal(count(sql), 104);
+    auto commits_itself = [&](Tx &tx) {
+        tx.run("UPDATE t SET n = n + 1").get();
+        tx.commit().get();
+        throw debros::Error(DEBROS_ECONFLICT, "of another call");
+    };
+    assert_int_equal(error_of([&] { sql.transaction(commits_itself); }), DEBROS_ECONFLICT);
+    assert_int_equal(count(sql), 105);
 }
 
 static void a_hidden_insert_id_does_not_conflict(void **)

@@ -3,6 +3,7 @@
 #include "error.hpp"
 #include "time.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -154,7 +155,12 @@ class Call : public Canceler::Target
     Error error(int status)
     {
         const char *detail = base().detail;
+        has_conflict_ = status == DEBROS_ECONFLICT;
         return Error(status, detail ? detail : "", failed(), debros_reason(&base()));
+    }
+    bool has_conflict() const noexcept
+    {
+        return has_conflict_;
     }
 
     void cancel() override
@@ -209,6 +215,7 @@ class Call : public Canceler::Target
 
     debros_node *node_;
     bool has_nul_ = false;
+    std::atomic<bool> has_conflict_{false};
     std::unique_ptr<Completion> done_;
     std::mutex mutex_; // for self_, which is not empty while the request is running
     std::shared_ptr<Call> self_;

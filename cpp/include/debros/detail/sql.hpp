@@ -198,7 +198,8 @@ class Sql
     Operation<Tx> begin(TxMode mode, Level read_level) const;
     // Calls work(Tx &), commits, and returns the result of `work`. An exception rolls
     // back. After ECONFLICT it waits a moment and calls `work` again, from the
-    // third attempt with the lease. It blocks like Operation::wait().
+    // third attempt with the lease, but never after its commit. It blocks like
+    // Operation::wait().
     template <typename F>
     std::invoke_result_t<F &, Tx &> transaction(F work, TxMode mode = TxMode::read_write,
                                                 unsigned attempts = tx_attempts) const;

@@ -83,6 +83,10 @@ class TxCall final : public Call
     {
         return step_ == step && !is_started_;
     }
+    bool may_have_committed() const noexcept
+    {
+        return step_ == commits && is_started_ && !has_conflict();
+    }
     void expect_wait() const noexcept override
     {
         if (step_ == runs) {
@@ -287,8 +291,14 @@ class Tx : private TxRef
 
     template <typename T> Operation<T> end_with(Operation<T> operation)
     {
-        end_ = operation.call_;
+        if (!may_have_committed()) {
+            end_ = operation.call_;
+        }
         return operation;
+    }
+    bool may_have_committed() const noexcept
+    {
+        return end_ && static_cast<const detail::TxCall &>(*end_).may_have_committed();
     }
     // The program has destroyed the operation of this step, and has never started it.
     bool has_dropped(detail::TxCall::Step step) const noexcept
@@ -344,8 +354,9 @@ std::invoke_result_t<F &, Tx &> Sql::transaction(F work, TxMode mode,
                                                  unsigned attempts) const
 {
     for (unsigned attempt = 1;; attempt++) {
+        std::optional<Tx> begun;
         try {
-            Tx tx = begin(mode_of_attempt(mode, attempt)).get();
+            Tx &tx = begun.emplace(begin(mode_of_attempt(mode, attempt)).get());
             auto commit = [&tx] {
                 if (tx.is_open() || tx.has_dropped(detail::TxCall::commits)) {
                     tx.commit().get();
@@ -361,10 +372,12 @@ std::invoke_result_t<F &, Tx &> Sql::transaction(F work, TxMode mode,
             }
         } catch (const Error &error) {
             if (error.err() != DEBROS_ECONFLICT || attempt >= attempts ||
-                error.reason() == DEBROS_REASON_STALE_RECEIPT) {
+                error.reason() == DEBROS_REASON_STALE_RECEIPT ||
+                (begun && begun->may_have_committed())) {
                 throw;
             }
         }
+        begun.reset();
         std::this_thread::sleep_for(conflict_pause(attempt));
     }
 }
