@@ -99,12 +99,20 @@ class Cursor final : public BatchRun
         return !is_batch_done() && (feed_ == 0 || step() + 1 < batch().n_steps);
     }
 
+    // A stateless baton has last_insert_rowid() and changes(), so these must be final.
+    bool has_writes_left() const
+    {
+        const auto &all = plan_.statements;
+        return std::any_of(all.begin() + static_cast<std::ptrdiff_t>(step()), all.end(),
+                           [](const auto &one) { return one.text && one.text->writes; });
+    }
+
     std::string next_baton()
     {
         if (!needs_stream()) {
             return streams_->put(std::move(stream_));
         }
-        if (!stream_->has_state() && !plan_.may_leave_state) {
+        if (!stream_->has_state() && !plan_.may_leave_state && !has_writes_left()) {
             return stateless_baton(stream_->session->state());
         }
         promised_ = streams_->promise();

@@ -34,6 +34,20 @@ Refusal no_such_route(const Target &target)
             "there is no route " + in_quotes(target.path) + ": /openapi.json lists all"};
 }
 
+// libmicrohttpd 0.9.75 adds the second line of a header to its name. Without one of these
+// headers, a request would write something else.
+bool is_folded(std::string_view name)
+{
+    for (std::string_view known :
+         {"If-Match", "If-None-Match", "Content-Length", "Transfer-Encoding"}) {
+        if (name.size() > known.size() &&
+            is_same_word(name.substr(0, known.size()), known)) {
+            return name[known.size()] != '-';
+        }
+    }
+    return false;
+}
+
 } // namespace
 
 std::string_view Request::header_text(const char *name) const
@@ -72,6 +86,8 @@ void Request::find_body()
         std::string_view value = text != nullptr ? text : "";
         if (without_spaces(name).size() != name.size()) {
             fault = "the name of a header has white space: remove it";
+        } else if (is_folded(name)) {
+            fault = "a header goes on in the next line: write it in one line";
         } else if (is_same_word(name, "Content-Length")) {
             if (length.value_or(value) != value) {
                 fault = "the request has two values of Content-Length: send one";

@@ -74,8 +74,11 @@ class RequestReader
                                              std::to_string(sql::max_statements) +
                                              " statements: split it");
         }
-        Error error = add_statements();
+        Error error = lacks_begin_ ? Error{DEBROS_ECANCELED, 0,
+                                           "not run: the text with its BEGIN has failed"}
+                                   : add_statements();
         if (error) {
+            note_left_out();
             all.resize(begin);
         }
         request_.memory.add(sizeof(Item) + error.message.size() +
@@ -90,6 +93,19 @@ class RequestReader
     {
         throw Refusal(DEBROS_EINVAL, std::string(kind) + ": statement " +
                                          std::to_string(number_) + " " + what);
+    }
+
+    // Without their BEGIN, the next statements would commit one by one.
+    void note_left_out()
+    {
+        for (const sql::SharedText &text : texts_) {
+            if (text->kind == sql::Kind::begin || text->kind == sql::Kind::savepoint) {
+                lacks_begin_ = true;
+            } else if (text->kind == sql::Kind::commit ||
+                       text->kind == sql::Kind::rollback) {
+                lacks_begin_ = false;
+            }
+        }
     }
 
     void add_parameter(json_t *parameter)
@@ -223,6 +239,7 @@ class RequestReader
     // Bulk requests repeat one text.
     std::string_view last_sql_;
     std::vector<sql::SharedText> texts_;
+    bool lacks_begin_ = false;
 };
 
 } // namespace

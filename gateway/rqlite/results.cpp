@@ -96,7 +96,7 @@ void write_cell(JsonWriter &json, const debros_value &cell, Form form, bool blob
         }
     }
     if (cell.type == DEBROS_INTEGER && form == Form::boolean) {
-        json.boolean(cell.as.integer > 0);
+        json.boolean(cell.as.integer != 0);
     } else if (cell.type == DEBROS_INTEGER) {
         json.integer(cell.as.integer);
     } else if (cell.type == DEBROS_REAL) {

@@ -713,6 +713,11 @@ class Hrana(GatewayCase):
         self.db.run("COMMIT")
         self.assertEqual(self.stored(), [1])
 
+    def test_a_long_cursor_keeps_the_counters_of_its_last_write(self) -> None:
+        self.db.run("INSERT INTO t(id) VALUES (1)")
+        self.db.cursor(batch("SELECT zeroblob(300000)", "INSERT INTO t(id) VALUES (2)"))
+        self.assertEqual(self.db.value("SELECT last_insert_rowid()"), 2)
+
     # ---- Real clients, and faults
 
     def node_js(self, *args: object, program: str | None = None) -> str:

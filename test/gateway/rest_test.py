@@ -143,6 +143,8 @@ class Rest(GatewayCase):
         tag = self.put("/kv/lines")
         lines = {"If-None-Match": '"x"', "if-none-match": tag, "IF-NONE-MATCH": '"y"'}
         self.assertEqual(self.request("PUT", "/kv/lines", "new", lines).status, 412)
+        for folded in {"If-Match": '"00",\r\n "01"'}, {"If-None-Match": "\r\n *"}:
+            self.assertIn(self.request("PUT", "/kv/lines", "new", folded).status, (400, 412))
 
     def test_a_full_namespace_takes_a_deletion_with_a_condition(self) -> None:
         self.debros("ns", "create", "full")

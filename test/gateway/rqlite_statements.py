@@ -77,6 +77,7 @@ class StatementTests(RqliteCase):
         self.assertEqual(
             self.rows("SELECT * FROM t"), [[at, True, "A"] for at in dates.values()]
         )
+        self.execute("UPDATE t SET ok = -1")
         self.assertIs(self.rows("SELECT ok FROM t")[0][0], True)
 
     def test_plain_text(self) -> None:
@@ -148,6 +149,8 @@ class StatementTests(RqliteCase):
         _, last = self.errors("/db/execute", ["BEGIN", insert(5)])
         self.assertIn("rolled back", last or "")
         self.assertEqual(self.rows("SELECT id FROM t"), [[1], [2], [4]])
+        self.errors("/db/execute", [["BEGIN; SELECT ?, ?", 5], insert(6), "ROLLBACK", insert(7)])
+        self.assertEqual(self.rows("SELECT id FROM t WHERE id > 4"), [[7]])
 
     def test_nothing_commits_after_a_broken_deferred_key(self) -> None:
         self.execute(TABLE, "CREATE TABLE c(t REFERENCES t DEFERRABLE INITIALLY DEFERRED)")
