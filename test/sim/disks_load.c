@@ -317,6 +317,12 @@ void disks_load_create(struct disks *d)
             sim_op_must(&d->w,
                         sim_ns_op(&d->w, 0, DBR_REQUEST_NS_CREATE, disks_spaces[i]));
         }
+        if (i > 0 && d->w.config.seed % 3 == 0) { /* the registry reads its size */
+            struct sim_op *set = sim_ns_op(&d->w, 0, DBR_REQUEST_NS_SET, disks_spaces[i]);
+            set->request.subject = "max_size";
+            set->request.number = 1U << 30U;
+            sim_op_must(&d->w, set);
+        }
         struct sim_op *op = sim_ns_op(&d->w, 0, DBR_REQUEST_EXEC, disks_spaces[i]);
         op->statements[0].sql = "CREATE TABLE r(id INTEGER PRIMARY KEY, n, b)";
         op->statements[1].sql = "CREATE TABLE version(n NOT NULL)";

@@ -102,6 +102,22 @@ static int reload_feature_level(struct dbr_store *store)
     return rc;
 }
 
+/* A fault of one namespace is none of the registry. The read has noted it for the repair,
+ * and the old size counts until the next commit. */
+static void reload_size(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    uint64_t size = 0;
+    if (ns->hold != NULL) {
+        return;
+    }
+    if (dbr_namespace_used(ns, &size) == SQLITE_OK) {
+        ns->size = size;
+    } else {
+        (void)dbr_vfs_error(store->vfs, true);
+        dbr_checks_set_met(NULL);
+    }
+}
+
 static int reload_limits(struct dbr_store *store)
 {
     sqlite3_stmt *stmt = NULL;
@@ -117,7 +133,7 @@ static int reload_limits(struct dbr_store *store)
         if (ns != NULL) {
             dbr_reserve_set(ns, (uint64_t)sqlite3_column_int64(stmt, 1),
                             (uint64_t)sqlite3_column_int64(stmt, 2));
-            rc = ns->hold != NULL ? rc : dbr_namespace_used(ns, &ns->size);
+            reload_size(store, ns);
         }
     }
     (void)sqlite3_reset(stmt);
@@ -242,7 +258,7 @@ static int reload_changed(struct dbr_store *store, int *err, debros_detail *deta
             ns->created = created;
             dbr_reserve_set(ns, max_size, 0);
             note_change(store, ns);
-            rc = ns->hold != NULL ? rc : dbr_namespace_used(ns, &ns->size);
+            reload_size(store, ns);
         }
     }
     (void)sqlite3_reset(stmt);
