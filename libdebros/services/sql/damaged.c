@@ -111,6 +111,14 @@ static void hold(struct dbr_sql *sql, struct dbr_pending *p, enum dbr_pending_fa
     dbr_sql_set_busy(sql, p, DBR_PENDING_HELD);
 }
 
+/* An erasure needs no repair. Once the damage is known, it reads no old page. */
+static bool needs_repair(const struct dbr_damaged *damaged, const struct dbr_pending *p)
+{
+    return p->is_query || p->transaction.n_statements != 1 ||
+           !dbr_command_is(p->transaction.statements, DBR_CMD_ERASE) ||
+           strcmp(damaged->known.ns, DBR_SQL_SYSTEM_NAMESPACE) == 0;
+}
+
 static void await_repair(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_damaged *damaged = &sql->replica->damaged;
@@ -118,7 +126,8 @@ static void await_repair(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
         p->n_repairs = damaged->known.n_repaired;
     } else if (p->write.is_expiry) {
         dbr_sql_finish(sql, p, NULL, now);
-    } else if (damaged->hopeless[0] != '\0' && concerns(damaged->known.ns, p)) {
+    } else if (damaged->hopeless[0] != '\0' && concerns(damaged->known.ns, p) &&
+               needs_repair(damaged, p)) {
         fail(sql, p, now);
     } else {
         hold(sql, p, DBR_DAMAGED_WAITS, now);
@@ -272,7 +281,8 @@ static void look(struct dbr_sql *sql, dbr_time now)
         }
         dbr_sql_send_notice(sql, p, now);
         if (p->fault == DBR_DAMAGED_BEHIND || p->fault == DBR_DAMAGED_STALE ||
-            !has_fault || (p->is_query && dbr_sql_is_watch(p))) {
+            !has_fault || (p->is_query && dbr_sql_is_watch(p)) ||
+            (damaged->hopeless[0] != '\0' && !needs_repair(damaged, p))) {
             dbr_list_remove(item);
             dbr_list_push_back(&again, item);
         } else if (damaged->hopeless[0] != '\0') {
