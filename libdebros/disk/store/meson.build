@@ -32,6 +32,7 @@ store_sources = files(
   'read/query.c',
   'read/read.c',
   'read/tx_snapshot.c',
+  'repair/erased.c',
   'repair/fault.c',
   'repair/fork.c',
   'repair/fork_files.c',

@@ -75,6 +75,24 @@ static uint32_t doubled(uint32_t ms)
 
 /* ---- What callers hear ------------------------------------------------------------- */
 
+/* A drop erases the namespace where it is now, and a move leaves a file in the source.
+ * Each group with a partition has the rows of a dropped parent. */
+static bool surely_holds(const struct dbr_group *group, const char *name)
+{
+    const struct dbr_access *access = dbr_group_access(group);
+    debros_bytes bytes = dbr_bytes_str(name);
+    const struct dbr_access_namespace *ns = dbr_access_namespace(access, bytes);
+    const struct dbr_access_namespace *parent =
+        dbr_access_namespace(access, dbr_partition_parent(bytes));
+    if (!access->is_current || strcmp(name, DBR_SQL_SYSTEM_NAMESPACE) == 0 ||
+        (ns != NULL && (ns->group != 0 || ns->moved))) {
+        return false;
+    }
+    return (ns != NULL && ns->created != 0) ||
+           (parent != NULL && (parent->dropped != 0 || parent->erasing != 0) &&
+            (group->config.id == 0 || parent->partitions == 0));
+}
+
 /* Nobody is told to drop a namespace while a good copy may only be away. The members come
  * last, because a long text is cut. */
 static void explain(char out[DBR_HOPELESS_SIZE], const struct dbr_group *group)
@@ -88,11 +106,16 @@ static void explain(char out[DBR_HOPELESS_SIZE], const struct dbr_group *group)
     int parent = (int)dbr_partition_parent(dbr_bytes_str(ns)).len;
     if (!has_all) {
         (void)snprintf(next, sizeof(next), "start the members that are away");
-    } else if (strcmp(ns, DBR_SQL_SYSTEM_NAMESPACE) != 0) {
+    } else if (surely_holds(group, ns)) {
         (void)snprintf(next, sizeof(next),
                        "if `debros cluster verify` agrees, run `debros ns drop %.*s "
                        "--now --yes` and `debros restore -n %.*s FILE`",
                        parent, ns, parent, ns);
+    } else if (strcmp(ns, DBR_SQL_SYSTEM_NAMESPACE) != 0) {
+        (void)snprintf(next, sizeof(next),
+                       "this group does not serve it, so do not drop the namespace: see "
+                       "`debros cluster verify %.*s`",
+                       parent, ns);
     }
     (void)snprintf(out, DBR_HOPELESS_SIZE, "no replica can repair db/%s.db: %s; %s:", ns,
                    next, has_all ? "members" : "these are");

@@ -23,6 +23,18 @@
     "SELECT 1 FROM cluster WHERE key IN ('gone:' || ?1, " \
     "'ns:' || substr(?1, 1, instr(?1 || '~', '~') - 1) || ':erasing')"
 
+/* A row if the group has no use for the file of ?1. A group that is not open may not list
+ * its files yet. `gone` keeps the file for a target that gets lost. */
+#define DBR_QUERY_IS_UNUSED \
+    "SELECT 1 FROM (SELECT 'ns:' || substr(?1, 1, instr(?1 || '~', '~') - 1) " \
+    "AS parent) " \
+    "WHERE ('open' IN (SELECT key FROM cluster) " \
+    "OR 'copied' NOT IN (SELECT key FROM cluster)) " \
+    "AND 'gone:' || ?1 NOT IN (SELECT key FROM cluster) " \
+    "AND ('at:' || ?1 IN (SELECT key FROM cluster) " \
+    "OR ?1 NOT IN (SELECT name FROM namespaces) AND NOT EXISTS(SELECT 1 FROM cluster " \
+    "WHERE key IN (parent || ':dropped', parent || ':erasing')))"
+
 /* The names whose writes wait for a move. */
 #define DBR_QUERY_MOVING \
     "SELECT name, max(value) FROM namespaces CROSS JOIN cluster ON key IN " \

@@ -15,6 +15,9 @@
 #include "sample.h"
 
 #define ROWS 12
+#define FILL                                                                             \
+    "CREATE TABLE big AS WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM "  \
+    "c WHERE i < 12) SELECT 'row-' || i || '!' AS k, 2 AS v, zeroblob(3900) AS b FROM c"
 #define SCAN "SELECT count(*) FROM big WHERE length(hex(b)) = 7800"
 
 static const char *const names[] = {"a", "b", "c"};
@@ -119,11 +122,7 @@ static void up(int members, bool has_groups)
     }
     for (size_t i = 0; i < (has_groups ? 1 : DBR_COUNT(names)); i++) {
         sim_op_must(&f.world, sim_ns_op(&f.world, 0, DBR_REQUEST_NS_CREATE, names[i]));
-        assert_int_equal(ask(0, DBR_REQUEST_EXEC, names[i],
-                             "CREATE TABLE big AS WITH RECURSIVE c(i) AS (SELECT 1 UNION "
-                             "ALL SELECT i + 1 FROM c WHERE i < 12) SELECT 'row-' || i "
-                             "|| '!' AS k, 2 AS v, zeroblob(3900) AS b FROM c"),
-                         0);
+        assert_int_equal(ask(0, DBR_REQUEST_EXEC, names[i], FILL), 0);
     }
     group_id = 0;
     if (has_groups) {
@@ -252,11 +251,17 @@ static void assert_calm(void)
     assert_in_range(n_warnings, 0, 12);
 }
 
+static void change(enum dbr_request_type type, const char *subject, uint64_t number)
+{
+    struct sim_op *op = sim_ns_op(&f.world, 0, type, "a");
+    op->request.subject = subject;
+    op->request.number = number;
+    sim_op_must(&f.world, op);
+}
+
 static void end_by_dropping(void)
 {
-    struct sim_op *op = sim_ns_op(&f.world, 0, DBR_REQUEST_NS_DROP, "a");
-    op->request.number = DBR_DROP_ERASE;
-    sim_op_must(&f.world, op);
+    change(DBR_REQUEST_NS_DROP, "", DBR_DROP_ERASE);
     pass(8000); /* the files are cut, and the next round finds no damaged page */
     assert_faults(0);
     fixture_down(&f);
@@ -347,6 +352,40 @@ static void a_leader_that_gets_no_page_hands_over(void **state)
     sim_bulk_start(&f.world, 2);
     pass(10000);
     end_healed();
+}
+
+static void must_not_end(struct sim_world *w, int node, const char *why)
+{
+    sim_fail(w, "n%d ends: %s", node, why);
+}
+
+static void an_unreadable_size_ends_no_member(void **state)
+{
+    (void)state;
+    up(3, false);
+    change(DBR_REQUEST_NS_SET, "max_size", 100U << 20U);
+    stop_all();
+    start_all(5000);
+    f.world.gives_up = must_not_end;
+    damage((leader() + 1) % 3, "a", "CREATE TABLE");
+    change(DBR_REQUEST_NS_SET, "max_size", 200U << 20U);
+    pass(3000);
+    assert_int_equal(n_repairs, 1);
+    end_healed();
+}
+
+static void a_drop_is_the_first_to_meet_the_damage(void **state)
+{
+    (void)state;
+    for (int members = 1; members <= 3; members += 2) {
+        up(members, false);
+        stop_all();
+        start_all(5000);
+        for (int i = 0; i < members; i++) {
+            damage(i, "a", "CREATE TABLE");
+        }
+        end_by_dropping();
+    }
 }
 
 /* ---- Databases --------------------------------------------------------------------- */
@@ -503,6 +542,106 @@ static void a_wrong_leader_destroys_no_right_copy(void **state)
     }
 }
 
+/* ---- Erased files ------------------------------------------------------------------ */
+
+static bool has_set_aside(int node)
+{
+    struct dbr_fs *fs = sim_disk_fs(f.world.nodes[node].disk);
+    return fs->ops->exists(fs, "differed/a.db.erased");
+}
+
+static void an_erased_file_needs_no_good_copy(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        bool moves = i % 2 != 0;
+        up(1, false);
+        change(moves ? DBR_REQUEST_NS_MOVE : DBR_REQUEST_NS_DROP, "a",
+               moves ? 0 : DBR_DROP_ERASE);
+        pass(8000);
+        if (i >= 2) {
+            forget_log();
+        }
+        stop(0);
+        damage(0, "a", "CREATE TABLE");
+        start_all(5000);
+        assert_faults(0);
+        assert_true(has_set_aside(0));
+        if (!moves) {
+            change(DBR_REQUEST_NS_CREATE, "", 0);
+            assert_int_equal(
+                ask(0, DBR_REQUEST_EXEC, "a", "CREATE TABLE big AS SELECT 12 AS v"), 0);
+        }
+        sim_crash_node(&f.world, 0, true);
+        start_all(5000);
+        assert_int_equal(group_at(0)->stats.damage_found, 0);
+        assert_int_equal(
+            ask(0, DBR_REQUEST_QUERY, "a", moves ? SCAN : "SELECT v FROM big"), 0);
+        fixture_down(&f);
+    }
+}
+
+/* Afterwards the name is used again. */
+static void only_one_member_has_the_erased_file(void **state)
+{
+    (void)state;
+    up(3, false);
+    change(DBR_REQUEST_NS_DROP, "", DBR_DROP_ERASE);
+    pass(8000);
+    forget_log();
+    stop_all();
+    lose(1, "a");
+    lose(2, "a");
+    start_all(8000);
+    damage(0, "a", "CREATE TABLE");
+    sim_op_must(&f.world, sim_ns_op(&f.world, 0, DBR_REQUEST_VERIFY, ""));
+    pass(5000);
+    assert_faults(0);
+    assert_true(has_set_aside(0));
+    change(DBR_REQUEST_NS_CREATE, "", 0);
+    assert_int_equal(ask(0, DBR_REQUEST_EXEC, "a", FILL), 0);
+    end_healed();
+}
+
+static void a_dropped_namespace_does_not_become_empty(void **state)
+{
+    (void)state;
+    up(1, false);
+    change(DBR_REQUEST_NS_DROP, "", 0);
+    stop(0);
+    lose(0, "a");
+    start_all(5000);
+    assert_faults(DBR_FAULT_DATABASE);
+    assert_non_null(strstr(group_at(0)->repair.advice, "ns drop a --now"));
+    end_by_dropping();
+}
+
+static void a_file_with_content_stays_after_a_move(void **state)
+{
+    (void)state;
+    struct dbr_buf old = {0};
+    up(1, false);
+    struct sim_disk *disk = f.world.nodes[0].disk;
+    stop(0);
+    assert_int_equal(dbr_fs_read_file(sim_disk_fs(disk), "db/a.db", &old, 1U << 20U), 0);
+    start_all(3000);
+    change(DBR_REQUEST_NS_MOVE, "a", 0);
+    pass(8000);
+    forget_log();
+    stop(0);
+    sim_disk_put(disk, "db/a.db", dbr_bytes(old.data, old.len));
+    dbr_buf_finish(&old);
+    start_all(5000);
+    assert_false(has_set_aside(0));
+    assert_non_null(strstr(group_at(0)->repair.advice, "do not drop"));
+    stop(0);
+    lose(0, "a");
+    start_all(5000);
+    assert_faults(0);
+    assert_int_equal(scan(0, "a"), 0);
+    fixture_down(&f);
+}
+
 /* ---- _system ----------------------------------------------------------------------- */
 
 static void a_damaged_page_of_system_needs_no_snapshot(void **state)
@@ -599,12 +738,18 @@ int main(void)
         cmocka_unit_test(a_write_meets_a_damaged_page_at_each_member),
         cmocka_unit_test(a_standby_that_comes_back_has_the_only_good_page),
         cmocka_unit_test(a_leader_that_gets_no_page_hands_over),
+        cmocka_unit_test(an_unreadable_size_ends_no_member),
+        cmocka_unit_test(a_drop_is_the_first_to_meet_the_damage),
         cmocka_unit_test(each_database_is_left_at_one_member),
         cmocka_unit_test(a_page_is_damaged_everywhere),
         cmocka_unit_test(a_database_is_lost_everywhere),
         cmocka_unit_test(a_long_write_gives_no_hope),
         cmocka_unit_test(the_last_copy_has_a_damaged_page),
         cmocka_unit_test(a_wrong_leader_destroys_no_right_copy),
+        cmocka_unit_test(an_erased_file_needs_no_good_copy),
+        cmocka_unit_test(only_one_member_has_the_erased_file),
+        cmocka_unit_test(a_dropped_namespace_does_not_become_empty),
+        cmocka_unit_test(a_file_with_content_stays_after_a_move),
         cmocka_unit_test(a_damaged_page_of_system_needs_no_snapshot),
         cmocka_unit_test(two_members_have_lost_all_databases),
         cmocka_unit_test(a_member_without_the_directory_keeps_its_replicas),

@@ -204,6 +204,47 @@ int dbr_checkpoint_read(struct dbr_checkpoint *out, struct dbr_buf *content,
     return err;
 }
 
+static int write_without(struct dbr_fs *fs, struct dbr_checkpoint old, const char *name,
+                         debros_detail *detail)
+{
+    struct dbr_checkpoint_item item;
+    struct dbr_buf content;
+    size_t n = 0;
+    for (struct dbr_checkpoint at = old; dbr_checkpoint_next(&at, &item);) {
+        n += strcmp(item.name, name) != 0;
+    }
+    if (n == old.n_left) {
+        return 0;
+    }
+    begin(&content, n);
+    while (dbr_checkpoint_next(&old, &item)) {
+        if (strcmp(item.name, name) != 0) {
+            add_state(&content, item.name, item.state);
+        }
+    }
+    dbr_buf_le32(&content, dbr_crc32c(0, content.data, content.len));
+    int err = dbr_checkpoint_write(fs, &content, detail);
+    dbr_buf_finish(&content);
+    return err;
+}
+
+int dbr_checkpoint_forget(struct dbr_store *store, const char *name,
+                          debros_detail *detail)
+{
+    struct dbr_background *background = &store->background;
+    struct dbr_checkpoint old;
+    struct dbr_buf content = {0};
+    dbr_mutex_lock(&background->lock); /* its thread writes the file too */
+    while (background->running != NULL) {
+        dbr_cond_wait(&background->changed, &background->lock);
+    }
+    int err = dbr_checkpoint_read(&old, &content, store->fs);
+    err = dbr_is_exhaustion(err) ? err : write_without(store->fs, old, name, detail);
+    dbr_mutex_unlock(&background->lock);
+    dbr_buf_finish(&content);
+    return err;
+}
+
 /* The sums stay out: that of a database which is not paged was never committed. */
 int dbr_checkpoint_from_sums(struct dbr_checkpoint *out, struct dbr_buf *content,
                              const struct dbr_store *store)

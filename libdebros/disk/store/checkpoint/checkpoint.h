@@ -55,6 +55,10 @@ int dbr_checkpoint_write(struct dbr_fs *fs, const struct dbr_buf *content,
  * no copy can be read. After an error `out` is empty. */
 int dbr_checkpoint_read(struct dbr_checkpoint *out, struct dbr_buf *content,
                         struct dbr_fs *fs);
+/* Applier thread: takes one database out of the file. A checkpoint that has begun can
+ * name it again. */
+int dbr_checkpoint_forget(struct dbr_store *store, const char *name,
+                          debros_detail *detail);
 /* If both files are missing: the indexes of sums.h, as far as the log takes them for
  * durable. Without that file `out` is empty. 0, or a shortage. */
 int dbr_checkpoint_from_sums(struct dbr_checkpoint *out, struct dbr_buf *content,

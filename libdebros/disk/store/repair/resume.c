@@ -8,6 +8,7 @@
 #include "pages/pages.h"
 #include "pages/proposals.h"
 #include "store/internal.h"
+#include "store/repair/erased.h"
 #include "store/repair/fork.h"
 #include "store/repair/inventory.h"
 #include "store/repair/missed.h"
@@ -25,13 +26,23 @@ static bool is_lost(const struct dbr_namespace *ns)
     return !ns->fault.is_closed && atomic_load(&ns->checks.is_lost);
 }
 
+static bool is_busy(const struct dbr_store *store, const struct dbr_namespace *ns)
+{
+    return ns->hold != NULL || !store->ready || store->failed_at != 0 ||
+           store->expects_snapshot || store->partial != 0 ||
+           dbr_proposals_exist(dbr_pages_of(ns->db));
+}
+
+static bool can_replace(struct dbr_store *store, const struct dbr_namespace *ns)
+{
+    return !is_busy(store, ns) && dbr_erased_is_due(store, ns);
+}
+
 static bool can_resume(const struct dbr_store *store, const struct dbr_namespace *ns)
 {
     const struct dbr_fault *fault = &ns->fault;
     bool has_news = fault->is_due || fault->n_repaired != ns->checks.n_repaired;
-    if (!ns->differs || ns->hold != NULL || !store->ready || store->failed_at != 0 ||
-        store->expects_snapshot || store->partial != 0 ||
-        dbr_proposals_exist(dbr_pages_of(ns->db))) {
+    if (!ns->differs || is_busy(store, ns)) {
         return false;
     }
     if (fault->is_closed) {
@@ -122,6 +133,7 @@ void dbr_resume_all(struct dbr_store *store, struct dbr_apply_job *job)
          ns = ns->next_open) {
         (void)dbr_vfs_error(store->vfs, true);
         int err = can_resume(store, ns) ? resume(&a, ns) : 0;
+        err = err == 0 && can_replace(store, ns) ? dbr_erased_replace(&a, ns) : err;
         ns->fault.is_due = ns->fault.is_due || dbr_is_exhaustion(err);
         /* EBUSY: its name now leads to a file that is open elsewhere. */
         job->status =
@@ -187,7 +199,8 @@ void dbr_resume_tell(struct dbr_store *store, struct dbr_apply_job *job)
         out->n_pages += counts.n_damaged;
         out->n_repaired += counts.n_repaired;
         out->n_differing += ns->differs;
-        out->can_resume = out->can_resume || can_resume(store, ns);
+        out->can_resume =
+            out->can_resume || can_resume(store, ns) || can_replace(store, ns);
     }
     out->n_found = out->n_repaired + out->n_pages + out->n_differing;
 }
