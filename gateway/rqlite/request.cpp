@@ -74,11 +74,13 @@ class RequestReader
                                              std::to_string(sql::max_statements) +
                                              " statements: split it");
         }
-        Error error = lacks_begin_ ? Error{DEBROS_ECANCELED, 0,
-                                           "not run: the text with its BEGIN has failed"}
-                                   : add_statements();
+        Error error =
+            is_torn_
+                ? Error{DEBROS_ECANCELED, 0,
+                        "not run: a text that begins or ends a transaction has failed"}
+                : add_statements();
         if (error) {
-            note_left_out();
+            is_torn_ = is_torn_ || !stands_alone();
             all.resize(begin);
         }
         request_.memory.add(sizeof(Item) + error.message.size() +
@@ -95,17 +97,21 @@ class RequestReader
                                          std::to_string(number_) + " " + what);
     }
 
-    // Without their BEGIN, the next statements would commit one by one.
-    void note_left_out()
+    // Whether the next texts are in the same transaction without this one.
+    bool stands_alone() const
     {
+        int depth = 0;
         for (const sql::SharedText &text : texts_) {
-            if (text->kind == sql::Kind::begin || text->kind == sql::Kind::savepoint) {
-                lacks_begin_ = true;
-            } else if (text->kind == sql::Kind::commit ||
-                       text->kind == sql::Kind::rollback) {
-                lacks_begin_ = false;
+            sql::Kind kind = text->kind;
+            bool ends = kind == sql::Kind::commit || kind == sql::Kind::rollback;
+            if (depth == 0 &&
+                (ends || kind == sql::Kind::release || kind == sql::Kind::rollback_to)) {
+                return false;
             }
+            depth += kind == sql::Kind::begin || kind == sql::Kind::savepoint;
+            depth = ends ? 0 : depth - (kind == sql::Kind::release);
         }
+        return depth == 0;
     }
 
     void add_parameter(json_t *parameter)
@@ -239,7 +245,7 @@ class RequestReader
     // Bulk requests repeat one text.
     std::string_view last_sql_;
     std::vector<sql::SharedText> texts_;
-    bool lacks_begin_ = false;
+    bool is_torn_ = false; // a text is left out that does not stand alone
 };
 
 } // namespace

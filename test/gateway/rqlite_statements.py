@@ -149,7 +149,12 @@ class StatementTests(RqliteCase):
         _, last = self.errors("/db/execute", ["BEGIN", insert(5)])
         self.assertIn("rolled back", last or "")
         self.assertEqual(self.rows("SELECT id FROM t"), [[1], [2], [4]])
-        self.errors("/db/execute", [["BEGIN; SELECT ?, ?", 5], insert(6), "ROLLBACK", insert(7)])
+        for texts in (
+            [["BEGIN; SELECT ?"], insert(6), "ROLLBACK"],
+            ["BEGIN", insert(6), ["SELECT ?; ROLLBACK"], "BEGIN", "COMMIT"],
+            ["BEGIN", insert(6), ["SAVEPOINT s; SELECT ?; RELEASE s"], "ROLLBACK", insert(7)],
+        ):
+            self.errors("/db/execute", texts)
         self.assertEqual(self.rows("SELECT id FROM t WHERE id > 4"), [[7]])
 
     def test_nothing_commits_after_a_broken_deferred_key(self) -> None:
