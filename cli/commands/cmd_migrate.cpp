@@ -54,7 +54,7 @@ int look(const Args &args, Format format, const Migrator &migrator)
         }
     }
     print(format, sheet);
-    check_history(steps, args.folder);
+    check_history(steps, args.folder, args.baseline);
     return exit_done;
 }
 

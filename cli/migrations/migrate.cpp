@@ -170,7 +170,7 @@ void Migrator::apply(std::int64_t baseline,
     size_t expected = 0;
     for (bool is_ours = false; !is_ours;) {
         auto now = steps();
-        check_history(now, folder_);
+        check_history(now, folder_, baseline);
         size_t next = 0;
         while (next < now.size() && now[next].state == MigrationState::applied) {
             next++;

@@ -124,11 +124,13 @@ compare_migrations(const std::vector<Migration> &files,
     return steps;
 }
 
-void check_history(const std::vector<MigrationStep> &steps, const std::string &folder)
+void check_history(const std::vector<MigrationStep> &steps, const std::string &folder,
+                   std::int64_t baseline)
 {
     for (const auto &step : steps) {
         std::string text;
-        if (step.state == MigrationState::pending && !step.file->problem.empty()) {
+        if (step.state == MigrationState::pending && step.number > baseline &&
+            !step.file->problem.empty()) {
             throw Failure(exit_usage, step.file->file + ", " + step.file->problem);
         }
         if (step.state == MigrationState::changed) {

@@ -52,6 +52,7 @@ const char *state_name(MigrationState state);
 
 // Throws Failure for the first file that contradicts the history or must not run. The
 // message says what to do.
-void check_history(const std::vector<MigrationStep> &steps, const std::string &folder);
+void check_history(const std::vector<MigrationStep> &steps, const std::string &folder,
+                   std::int64_t baseline = -1);
 
 } // namespace cli

@@ -144,7 +144,7 @@ void find_marks_in_words(std::vector<Comment> &comments)
         }
         auto first = std::find_if(comments.begin(), comments.end(),
                                   [&](const Comment &one) { return begins(one.words, mark); });
-        if (first != comments.end() && !is_of_other_tool && !has(way) && !has(plain)) {
+        if (first != comments.end() && !is_of_other_tool && !has(way) && (way == Direction::back || !has(plain))) {
             first->way = plain;
         }
     };
@@ -197,25 +197,35 @@ std::string taking_away(std::string_view text)
     return "";
 }
 
+// For example "rollback", "down (undo)" or "migrate: down".
+bool is_like_mark(const std::string &words)
+{
+    constexpr size_t longest_tool = sizeof("+ migrate :");
+    return words.find(' ') == words.npos || words.find("down") <= longest_tool;
+}
+
 // Two marks that are also used as ordinary comments count only together.
 std::string problem_of(const std::string &text, const std::vector<Comment> &comments)
 {
     auto is_mark = [](const Comment &comment) { return comment.way != Direction::none; };
-    bool has_mark = std::any_of(comments.begin(), comments.end(), is_mark);
-    bool has_way_back = std::any_of(comments.begin(), comments.end(), [](const Comment &one) {
+    auto leads_back = [](const Comment &one) {
         return one.way == Direction::back || one.way == Direction::plain_back ||
                begins(one.words, "liquibase") || begins(one.words, "changeset");
-    });
+    };
+    auto first = std::find_if(comments.begin(), comments.end(), is_mark);
+    bool has_way_back = std::any_of(comments.begin(), comments.end(), leads_back);
+    size_t first_statement = first_piece(text).begin;
     bool is_forward = false;
     for (const Comment &comment : comments) {
         std::string_view rest = std::string_view(text).substr(comment.end);
-        // After a mark that leads forward, only a title can be a misspelled mark.
         const std::string &words = comment.words;
-        bool is_title = words.find(' ') == words.rfind(' ') || begins(words, "down");
-        bool is_suspect = !has_mark || (!has_way_back && is_title);
-        std::string verb = is_suspect && speaks_of_back(words) ? taking_away(rest) : "";
-        bool is_unclear = !has_way_back && begins(words, "down migration") && first_piece(rest).size > 0;
-        if ((comment.way == Direction::plain_back && !is_forward && first_piece(rest).size > 0) || is_unclear || !verb.empty()) {
+        bool is_suspect = first == comments.end() ||
+            (!has_way_back && comment.begin > first_statement &&
+             (first->way == Direction::plain_forward || is_like_mark(words)));
+        bool is_unclear = (comment.way == Direction::plain_back && !is_forward) ||
+                          (!has_way_back && begins(words, "down migration"));
+        if ((is_unclear && first_piece(rest).size > 0) ||
+            (is_suspect && speaks_of_back(words) && !taking_away(rest).empty())) {
             auto end = text.begin() + static_cast<std::ptrdiff_t>(comment.begin);
             return "line " + std::to_string(std::count(text.begin(), end, '\n') + 1) +
                    ": the statements after '" + comment.words.substr(0, 60) +

@@ -143,6 +143,8 @@ static void only_the_way_forward_runs(void **)
     assert_string_equal(
         forward("INSERT INTO a VALUES ('\n-- migrate:down\n', 1);").c_str(),
         "INSERT INTO a VALUES (' -- migrate:down ', 1);");
+    assert_string_equal(forward("-- migrate:up\nA;\n-- Revert 7\nDROP TABLE a;").c_str(),
+                        "A; -- Revert 7 DROP TABLE a;");
     assert_string_equal(forward("-- slow down here\nCREATE TABLE a(b);").c_str(),
                         "-- slow down here CREATE TABLE a(b);");
 }
@@ -154,6 +156,8 @@ static void what_may_lead_back_is_refused(void **)
                              "CREATE TABLE a(b);\n-- @@ROLLBACK\nDROP TABLE a;",
                              "-- Up\nA;\n-- Rollback\nDELETE FROM a;",
                              "-- migrate:up\nA;\n-- migrate: down\nDROP TABLE a;",
+                             "-- +goose Up\nA;\n-- + goose Down\nDROP TABLE a;",
+                             "-- Up\nA;\n-- Rollback the table\nDROP TABLE a;",
                              "-- Up Migration\nA;\n-- Down Migration: all\nDROP TABLE a;",
                              "-- Down migration is not possible\nA;",
                              "-- +goose Up\n-- Down migration is not possible\nA;",

@@ -107,7 +107,7 @@ class Migrate(ClusterCase):
         self.assertEqual(self.cell("SELECT count(*) FROM pragma_table_info('more')"), "0")
 
     def test_a_baseline_is_written_as_in_the_file(self):
-        self.write("010_old.sql", "This must not run;")
+        self.write("010_old.sql", "-- Undo\nDROP TABLE nothing;")
         self.fails(self.migrate("--baseline", ""), 2, "empty")
         self.assertIn("010_old.sql does not run",
                       self.migrate("--baseline", "010", "--dry-run").stderr)
