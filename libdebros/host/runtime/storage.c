@@ -5,11 +5,59 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "db/namespace_file.h"
+#include "files/user_file.h"
 #include "runtime/cluster_file.h"
+#include "runtime/replicas/rejoin.h"
 #include "snapshot/snapshot_file.h"
 #include "store/checkpoint/checkpoint.h"
 #include "store/folder.h"
 #include "vfs/vfs.h"
+
+/* A node deletes unknown files there. */
+static const char *const swept[] = {DBR_DB_FOLDER, DBR_IMAGE_FOLDER, DBR_VFS_TEMPORARY};
+
+static const char *next_name(const char *path)
+{
+    while (strspn(path, "/\\") > 0 || (path[0] == '.' && strcspn(path, "/\\") == 1)) {
+        path++;
+    }
+    return path;
+}
+
+/* The rest of `path`; NULL: it is not in `folder`. */
+static const char *below(const char *folder, const char *path)
+{
+    for (folder = next_name(folder); *folder != '\0'; folder = next_name(folder)) {
+        size_t len = strcspn(folder, "/\\");
+        path = next_name(path);
+        if (strcspn(path, "/\\") != len || memcmp(path, folder, len) != 0) {
+            return NULL;
+        }
+        folder += len;
+        path += len;
+    }
+    return path;
+}
+
+int dbr_storage_check_place(const char *data_dir, const char *path, debros_detail *detail)
+{
+    char root[DBR_USER_PATH_MAX];
+    char whole[DBR_USER_PATH_MAX];
+    if (strstr(path, "/..") != NULL || dbr_user_file_absolute(root, data_dir) != 0 ||
+        dbr_user_file_absolute(whole, path) != 0) {
+        return 0;
+    }
+    const char *rest = below(root, whole);
+    for (size_t i = 0; rest != NULL && i < DBR_COUNT(swept); i++) {
+        if (below(swept[i], rest) != NULL) {
+            return dbr_detail_set(
+                detail, DEBROS_EINVAL,
+                "the node deletes files in its %s/: choose another place than %s",
+                swept[i], path);
+        }
+    }
+    return 0;
+}
 
 static void note_file(void *has_files, const char *name)
 {
@@ -17,28 +65,30 @@ static void note_file(void *has_files, const char *name)
                           strcmp(name, ".gitkeep") != 0;
 }
 
-/* A node deletes unknown files in these folders. A project or a home can have them too. */
+/* A project or a home can have such folders too. */
 static int refuse_foreign_files(struct dbr_fs *fs, debros_detail *detail)
 {
-    static const char *const marks[] = {DBR_CLUSTER_FILE, DBR_DB_FOLDER "/_system.db",
+    static const char *const marks[] = {DBR_REJOIN_FILE, DBR_DB_FOLDER "/_system.db",
                                         DBR_LOG_FOLDER "/vote"};
-    static const char *const folders[] = {DBR_DB_FOLDER, DBR_IMAGE_FOLDER,
-                                          DBR_VFS_TEMPORARY};
     for (size_t i = 0; i < DBR_COUNT(marks); i++) {
         if (fs->ops->exists(fs, marks[i])) {
             return 0;
         }
     }
-    for (size_t i = 0; i < DBR_COUNT(folders); i++) {
+    struct dbr_cluster_file file;
+    if (dbr_cluster_file_read(&file, fs, NULL) == 0) {
+        return 0;
+    }
+    for (size_t i = 0; i < DBR_COUNT(swept); i++) {
         bool has_files = false;
         /* If it cannot be listed, nothing in it is deleted. */
-        (void)fs->ops->list(fs, folders[i], note_file, &has_files);
+        (void)fs->ops->list(fs, swept[i], note_file, &has_files);
         if (has_files) {
             /* Not EEXISTS: programs take that for a cluster, and go on. */
             return dbr_detail_set(detail, DEBROS_EINVAL,
                                   "%s/%s has files that a node would delete: choose an "
                                   "empty folder",
-                                  fs->root, folders[i]);
+                                  fs->root, swept[i]);
         }
     }
     return 0;

@@ -19,5 +19,8 @@ void dbr_storage_close(struct dbr_log **log, struct dbr_store **store,
                        struct dbr_peer_cache_db *peer_cache);
 /* For work without other servers, which could repair _system. EIO: it differs. */
 int dbr_storage_check_system(const struct dbr_store *store, debros_detail *detail);
+/* EINVAL: a file at `path` would not last. It does not follow links or "..". */
+int dbr_storage_check_place(const char *data_dir, const char *path,
+                            debros_detail *detail);
 
 #endif

@@ -111,14 +111,11 @@ static void a_backup_spares_other_files_and_is_restored(void **state)
     debros_node_destroy(node);
 }
 
-static void a_failure_is_told_and_harms_nobody(void **state)
+static void check_failure_in(const char *name)
 {
-    (void)state;
     char text[512];
-    debros_node_destroy(harness_lead(&folder));
-    touch("file");
     char dir[HARNESS_PATH];
-    snprintf(dir, sizeof(dir), "%s", harness_path(&folder, "file"));
+    snprintf(dir, sizeof(dir), "%s", harness_path(&folder, name));
     debros_node *node = start(1000, dir);
     time_t end = time(NULL) + DEADLINE;
     while (check_of(node, text).state != DEBROS_DEGRADED) {
@@ -127,9 +124,18 @@ static void a_failure_is_told_and_harms_nobody(void **state)
     }
     assert_non_null(strstr(text, "no backup could be made for"));
     assert_non_null(strstr(text, dir));
-    assert_int_equal(harness_exec(node, "CREATE TABLE t (a)"), 0);
+    assert_int_equal(harness_exec(node, "CREATE TABLE IF NOT EXISTS t (a)"), 0);
     assert_int_equal(harness_stop(node), 0);
     debros_node_destroy(node);
+}
+
+static void a_failure_is_told_and_harms_nobody(void **state)
+{
+    (void)state;
+    debros_node_destroy(harness_lead(&folder));
+    check_failure_in(".//tmp/copies"); /* a start empties tmp/ */
+    touch("file");
+    check_failure_in("file");
 }
 
 static int64_t last_backup_of(debros_node *node)

@@ -40,6 +40,8 @@ class Unreachable(FolderCase):
             open(os.path.join(folder, name, "notes.txt"), "w").close()
             for _ in range(2):
                 self.fails(run("init", "--data-dir", folder), 2, f"/{name} has files")
+            open(os.path.join(folder, "cluster.json"), "w").close()  # of another program
+            self.fails(run("node", "--data-dir", folder), 2, f"/{name} has files")
             self.assertEqual(os.listdir(os.path.join(folder, name)), ["notes.txt"])
 
     def test_a_missing_key_is_not_made(self):

@@ -14,6 +14,7 @@
 #include "db/backup/unfinished.h"
 #include "os/thread.h"
 #include "runtime/node.h"
+#include "runtime/storage.h"
 
 #define MODULE "backup"
 /* Wait after a failed backup, unless the next one is due earlier. */
@@ -550,7 +551,8 @@ static dbr_time make_round(struct keeper *k)
     struct dbr_backup_plan plan = {.ns = ""};
     debros_detail why = {.text = ""};
     dbr_backup_schedule_progress(k->node, "all namespaces");
-    if (dbr_fs_local_create(&r.folder.fs, c->backup_dir, &why) != 0 ||
+    if (dbr_storage_check_place(c->data_dir, c->backup_dir, &why) != 0 ||
+        dbr_fs_local_create(&r.folder.fs, c->backup_dir, &why) != 0 ||
         dbr_fs_local_create(&r.folder.data_dir, c->data_dir, &why) != 0) {
         fail(&r, "all namespaces", why.text);
     } else {

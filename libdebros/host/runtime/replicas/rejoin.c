@@ -14,8 +14,6 @@
 #include "runtime/replicas/folders.h"
 #include "store/folder.h"
 
-#define BEFORE_FILE "cluster.before.json"
-
 static int check_invite(const struct dbr_cluster_file *before, const char *text,
                         const char *root, debros_detail *detail)
 {
@@ -72,8 +70,8 @@ int dbr_rejoin_prepare(struct dbr_fs *fs, const char *invite, debros_detail *det
     struct dbr_cluster_file before;
     int err = dbr_folder_lock(fs, detail);
     bool has_begun =
-        !fs->ops->exists(fs, DBR_CLUSTER_FILE) && fs->ops->exists(fs, BEFORE_FILE);
-    const char *name = has_begun ? BEFORE_FILE : DBR_CLUSTER_FILE;
+        !fs->ops->exists(fs, DBR_CLUSTER_FILE) && fs->ops->exists(fs, DBR_REJOIN_FILE);
+    const char *name = has_begun ? DBR_REJOIN_FILE : DBR_CLUSTER_FILE;
     err = err != 0 ? err : dbr_cluster_file_read_from(&before, fs, name, detail);
     if (err == 0 && invite != NULL) {
         err = check_invite(&before, invite, fs->root, detail);
@@ -84,8 +82,8 @@ int dbr_rejoin_prepare(struct dbr_fs *fs, const char *invite, debros_detail *det
     dbr_hex_encode(id, dbr_bytes(before.cluster_id, sizeof(before.cluster_id)));
     dbr_path_format(folder, "before-%s", id);
     err = dbr_recovery_requests_clear(fs, 0); /* they were for the old cluster */
-    err =
-        err != 0 || has_begun ? err : fs->ops->rename(fs, DBR_CLUSTER_FILE, BEFORE_FILE);
+    err = err != 0 || has_begun ? err
+                                : fs->ops->rename(fs, DBR_CLUSTER_FILE, DBR_REJOIN_FILE);
     err = err != 0 ? err : fs->ops->sync_dir(fs, ".");
     err = err != 0 ? err : move_aside(fs, folder);
     return err == 0 ? 0
@@ -97,7 +95,7 @@ int dbr_rejoin_check(struct dbr_fs *fs, const struct dbr_log_state *log,
                      const char *invite, debros_detail *detail)
 {
     struct dbr_cluster_file before;
-    if (!fs->ops->exists(fs, BEFORE_FILE)) {
+    if (!fs->ops->exists(fs, DBR_REJOIN_FILE)) {
         return dbr_replica_folders_check_none(fs, detail);
     }
     if (log->term != 0) {
@@ -106,13 +104,13 @@ int dbr_rejoin_check(struct dbr_fs *fs, const struct dbr_log_state *log,
                               "join --keep-groups`",
                               fs->root);
     }
-    int err = dbr_cluster_file_read_from(&before, fs, BEFORE_FILE, detail);
+    int err = dbr_cluster_file_read_from(&before, fs, DBR_REJOIN_FILE, detail);
     return err != 0 ? err : check_invite(&before, invite, fs->root, detail);
 }
 
 void dbr_rejoin_end(struct dbr_fs *fs)
 {
-    if (fs->ops->exists(fs, BEFORE_FILE)) {
-        (void)fs->ops->remove(fs, BEFORE_FILE);
+    if (fs->ops->exists(fs, DBR_REJOIN_FILE)) {
+        (void)fs->ops->remove(fs, DBR_REJOIN_FILE);
     }
 }

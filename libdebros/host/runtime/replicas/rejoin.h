@@ -10,6 +10,8 @@
 #include "core/core.h"
 #include "files/fs.h"
 
+#define DBR_REJOIN_FILE "cluster.before.json"
+
 #define DBR_CLUSTER_ID_CHANGES (DBR_CLUSTER_ID_SIZE / 2) /* bytes, in a recovery */
 
 /* Locks the folder. It may be repeated. `invite` can be NULL. */
