@@ -16,8 +16,8 @@ std::uint64_t count_keys(Database &source);
 Cursor read_keys(Database &source, std::int64_t clock = 0);
 
 // The present time by the clock of the cluster that has just made this backup; 0: not
-// known. The backup itself has only the time at which a key with a time to live was last
-// written. With partitions it has the times that are left, and needs no clock.
+// known. A backup by 0.10.3 or older has only the time of the last write that expires.
+// With partitions it has the times that are left, and needs no clock.
 std::int64_t present_clock(Database &backup, const debros::Kv &kv);
 
 // Copies the keys of a source that has some into a namespace, and replaces no value. The

@@ -3,6 +3,7 @@ import json
 import os
 import sqlite3
 import threading
+import time
 import unittest
 
 from harness import ClusterCase, run
@@ -85,6 +86,16 @@ class Backup(ClusterCase):
         self.assertEqual(pair["value"], "v")
         again = run("restore", "--node", self.cluster.dir(1), "--namespace", "copy", file)
         self.fails(again, 6, "copy is not empty")
+
+    def test_a_quiet_namespace_keeps_only_the_time_that_was_left(self) -> None:
+        node = ("--node", self.cluster.dir(1))
+        for ns in "quiet", "busy":
+            self.assertEqual(run("ns", "create", *node, ns).returncode, 0)
+        self.record("kv", "put", *node, "-n", "quiet", "k", "v", "--ttl", "1000s")
+        time.sleep(2)
+        self.record("kv", "put", *node, "-n", "busy", "k", "v", "--ttl", "1000s")
+        self.assertEqual(run("ns", "copy", *node, "quiet", "later").returncode, 0)
+        self.assertLess(self.record("kv", "get", *node, "-n", "later", "k")["ttl_ms"], 998_500)
 
     def test_names_that_would_lose_data(self) -> None:
         node, file = self.cluster.dir(1), os.path.join(self.folder, "live.db")

@@ -2,12 +2,8 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "access/partitions.h"
-
-/* The file has the clock of its last write with a time to live. For one partition of
- * many, that can be long ago. */
+/* The file has the clock of its last write with a time to live. That can be long ago. */
 static int set_clock(sqlite3 *to, uint64_t clock_ms)
 {
     char text[80];
@@ -35,7 +31,5 @@ int dbr_backup_label_write(sqlite3 *to, const struct dbr_backup_label *label)
         label->ns, (unsigned long long)label->index, (long long)label->time_ms,
         label->cluster_id, (unsigned)label->group);
     int rc = sqlite3_exec(to, text, NULL, NULL, NULL);
-    return rc == SQLITE_OK && strchr(label->ns, DBR_PARTITION_MARK) != NULL
-               ? set_clock(to, label->clock_ms)
-               : rc;
+    return rc == SQLITE_OK ? set_clock(to, label->clock_ms) : rc;
 }
