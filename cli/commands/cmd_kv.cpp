@@ -36,6 +36,11 @@ debros::Value integer_of(std::int64_t n)
     return debros::Value(n);
 }
 
+Cell ttl_cell(const debros::Pair &pair)
+{
+    return pair.ttl.count() == 0 ? Cell(Absent()) : Cell(integer_of(pair.ttl.count()));
+}
+
 std::string value_of(const Args &args)
 {
     return read_operand(args.value, 1 << 20, "a value has at most 1,048,576 bytes");
@@ -118,6 +123,11 @@ int show(const Args &args, const debros::Pair &pair)
 int show_many(const Args &args, const std::vector<std::optional<debros::Pair>> &pairs)
 {
     Sheet sheet{{"key", "value", "version"}, {}};
+    Format format = parse_format(args.format);
+    bool has_ttl = format == Format::json || format == Format::jsonl; // for `kv import`
+    if (has_ttl) {
+        sheet.columns.push_back("ttl_ms");
+    }
     std::string missing;
     for (std::size_t i = 0; i < pairs.size(); i++) {
         if (!pairs[i]) {
@@ -127,8 +137,11 @@ int show_many(const Args &args, const std::vector<std::optional<debros::Pair>> &
         sheet.cells.push_back(Bytes{pairs[i]->key});
         sheet.cells.push_back(Bytes{pairs[i]->value});
         sheet.cells.push_back(debros::Value(hex(pairs[i]->version)));
+        if (has_ttl) {
+            sheet.cells.push_back(ttl_cell(*pairs[i]));
+        }
     }
-    write_stdout(render(parse_format(args.format), sheet));
+    write_stdout(render(format, sheet));
     if (!missing.empty()) {
         throw Failure(exit_not_found, "there is no value for " + missing);
     }
@@ -216,9 +229,7 @@ void add_row(Sheet &sheet, const debros::Pair &pair)
         sheet.cells.push_back(Bytes{pair.value});
     }
     if (sheet.columns.size() > 2) {
-        bool lasts = pair.ttl.count() == 0;
-        sheet.cells.push_back(lasts ? Cell(Absent())
-                                    : Cell(integer_of(pair.ttl.count())));
+        sheet.cells.push_back(ttl_cell(pair));
     }
 }
 

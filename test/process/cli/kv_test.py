@@ -23,6 +23,7 @@ class Kv(ClusterCase):
                                "short").returncode == 4)
         left = json.loads(self.kv("get", "long", "-o", "json", n=3).stdout)["ttl_ms"]
         self.assertTrue(42_000_000 < left <= 43_200_000, left)
+        self.assertIn("ttl_ms", self.kv("get", "long", "long", "-o", "jsonl").stdout)
         self.kv("touch", "long")
         self.assertNotIn("ttl_ms", self.kv("get", "long", "-o", "json").stdout)
 

@@ -63,6 +63,15 @@ class Lock(ClusterCase):
         self.assertEqual(self.kv(2, "delete", "lost").returncode, 0)
         eventually(lambda: any("could not be renewed" in line for line in holder.stderr))
 
+    def test_the_holder_notices_an_erasure_before_its_renewal(self):
+        self.cluster.run(1, "ns", "create", "gone")
+        holder = self.start(1, "lock", "j", "-n", "gone", "--ttl", "1h", "--", "sh", "-c",
+                            "echo there; exec sleep 1000")
+        eventually(lambda: holder.stdout)
+        time.sleep(0.3)  # it watches
+        self.cluster.run(1, "ns", "drop", "gone", "--now", "--yes")
+        eventually(lambda: any("could not be renewed" in line for line in holder.stderr))
+
     def test_all_that_the_command_has_started_ends_with_it(self):
         """Pipelines, other sessions, orphans, and whoever takes no notice of SIGTERM."""
         steps = """

@@ -99,8 +99,8 @@ class LockKeys
         std::vector<std::string> keys = {key_, name_};
         keys.resize(has_partitions_ ? 1 : 2);
         auto found = kv_.get_many(keys).timeout(ttl_ / 3).wait_alone();
-        if (!found) {
-            return State::unknown;
+        if (!found) { // its namespace can be gone
+            return found.error().err() == DEBROS_ENOTFOUND ? State::lost : State::unknown;
         }
         const auto &lock = found.value()[0];
         if (!lock || lock->version != version_) {
@@ -155,7 +155,7 @@ class LockKeys
     bool concerns(const Event &event) const
     {
         const std::string &own = has_partitions_ ? version_ : mark_;
-        return event.type == DEBROS_EVENT_DELETE ||
+        return event.type == DEBROS_EVENT_DELETE || event.type == DEBROS_EVENT_CLOSED ||
                event.type == DEBROS_EVENT_LIST_AGAIN ||
                (event.type == DEBROS_EVENT_PUT && !own.empty() &&
                 event.pair.version != own);
