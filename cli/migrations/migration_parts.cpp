@@ -144,7 +144,7 @@ void find_marks_in_words(std::vector<Comment> &comments)
         }
         auto first = std::find_if(comments.begin(), comments.end(),
                                   [&](const Comment &one) { return begins(one.words, mark); });
-        if (first != comments.end() && !is_of_other_tool && !has(way) && (way == Direction::back || !has(plain))) {
+        if (first != comments.end() && !is_of_other_tool && !has(way) && !has(plain)) {
             first->way = plain;
         }
     };
@@ -201,7 +201,10 @@ std::string taking_away(std::string_view text)
 bool is_like_mark(const std::string &words)
 {
     constexpr size_t longest_tool = sizeof("+ migrate :");
-    return words.find(' ') == words.npos || words.find("down") <= longest_tool;
+    std::string last = words.substr(words.rfind(' ') + 1);
+    bool is_short = words.find(' ') == words.rfind(' ');
+    return (is_short && (speaks_of_back(last) || last == "migration")) ||
+           words.find("down") <= longest_tool;
 }
 
 // Two marks that are also used as ordinary comments count only together.
@@ -213,7 +216,8 @@ std::string problem_of(const std::string &text, const std::vector<Comment> &comm
                begins(one.words, "liquibase") || begins(one.words, "changeset");
     };
     auto first = std::find_if(comments.begin(), comments.end(), is_mark);
-    bool has_way_back = std::any_of(comments.begin(), comments.end(), leads_back);
+    auto back = std::find_if(comments.begin(), comments.end(), leads_back);
+    bool has_way_back = back != comments.end();
     size_t first_statement = first_piece(text).begin;
     bool is_forward = false;
     for (const Comment &comment : comments) {
@@ -223,7 +227,8 @@ std::string problem_of(const std::string &text, const std::vector<Comment> &comm
             (!has_way_back && comment.begin > first_statement &&
              (first->way == Direction::plain_forward || is_like_mark(words)));
         bool is_unclear = (comment.way == Direction::plain_back && !is_forward) ||
-                          (!has_way_back && begins(words, "down migration"));
+                          (comment.way == Direction::none && begins(words, "down migration") &&
+ (!has_way_back || (back->way == Direction::plain_back && comment.begin < back->begin)));
         if ((is_unclear && first_piece(rest).size > 0) ||
             (is_suspect && speaks_of_back(words) && !taking_away(rest).empty())) {
             auto end = text.begin() + static_cast<std::ptrdiff_t>(comment.begin);

@@ -161,6 +161,9 @@ static void what_may_lead_back_is_refused(void **)
                              "-- Up Migration\nA;\n-- Down Migration: all\nDROP TABLE a;",
                              "-- Down migration is not possible\nA;",
                              "-- +goose Up\n-- Down migration is not possible\nA;",
+                             "-- +goose Up\nA;\n-- +goose Rollback\nDROP TABLE a;",
+                             "-- Up Migration\nA;\n-- Rollback Migration\nDROP TABLE a;",
+                             "-- Up\nA;\n-- Down migration is below\nC;\n-- Down\nB;",
                              "-- Revert shop:users from sqlite\nBEGIN;\nDROP TABLE a;"}) {
         if (forward(text).find("put '-- migrate:up' before") == std::string::npos) {
             fail_msg("%s", text);
