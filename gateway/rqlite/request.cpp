@@ -101,11 +101,14 @@ class RequestReader
     bool stands_alone() const
     {
         int depth = 0;
+        bool has_begin = false;
         for (const sql::SharedText &text : texts_) {
             sql::Kind kind = text->kind;
             bool ends = kind == sql::Kind::commit || kind == sql::Kind::rollback;
-            if (depth == 0 &&
-                (ends || kind == sql::Kind::release || kind == sql::Kind::rollback_to)) {
+            bool needs_savepoint =
+                kind == sql::Kind::release || kind == sql::Kind::rollback_to;
+            has_begin = has_begin || kind == sql::Kind::begin;
+            if ((ends && !has_begin) || (needs_savepoint && depth == 0)) {
                 return false;
             }
             depth += kind == sql::Kind::begin || kind == sql::Kind::savepoint;

@@ -151,7 +151,7 @@ class StatementTests(RqliteCase):
         self.assertEqual(self.rows("SELECT id FROM t"), [[1], [2], [4]])
         for texts in (
             [["BEGIN; SELECT ?"], insert(6), "ROLLBACK"],
-            ["BEGIN", insert(6), ["SELECT ?; ROLLBACK"], "BEGIN", "COMMIT"],
+            ["BEGIN", insert(6), ["SAVEPOINT s; SELECT ?; ROLLBACK"], "BEGIN", "COMMIT"],
             ["BEGIN", insert(6), ["SAVEPOINT s; SELECT ?; RELEASE s"], "ROLLBACK", insert(7)],
         ):
             self.errors("/db/execute", texts)
