@@ -1,6 +1,7 @@
 #include "archive/catalog.hpp"
 
 #include <algorithm>
+#include <deque>
 #include <set>
 #include <tuple>
 
@@ -20,8 +21,10 @@ void add_to_log(GroupLog &log, const LogName &name, uint64_t size, uint64_t expl
                                  name.first > explained + 1});
             begins_run = true;
             log.filled.reset();
-        } else if (name.last >= newest.last) {
+        } else if (name.first > newest.last) {
             begins_run = log.runs.back().n_objects >= max_run_objects;
+        } else {
+            log.has_overlap = true;
         }
     }
     if (begins_run) {
@@ -36,6 +39,13 @@ void add_to_log(GroupLog &log, const LogName &name, uint64_t size, uint64_t expl
     run.max_ms = std::max(run.max_ms, name.time_ms);
     run.n_objects++;
     run.bytes += size;
+}
+
+// Whether `skip` has ended the history of an object that has landed late.
+bool is_ended_by(const LogName &name, const LogName &skip)
+{
+    return skip.first > 1 && name.first <= skip.first && skip.last <= name.last &&
+           name.time_ms < skip.time_ms;
 }
 
 // The parts come in their order, and then `end`.
@@ -105,18 +115,36 @@ Logs list_logs(Bucket &bucket)
 {
     Logs logs;
     std::map<uint32_t, uint64_t> explained;
+    std::deque<std::pair<LogName, uint64_t>> open; // A skip may still begin in them.
+    std::vector<LogName> skips;
+    auto add_before = [&](uint32_t group, uint64_t index) {
+        for (; !open.empty(); open.pop_front()) {
+            const LogName &name = open.front().first;
+            if (name.group == group && name.last >= index) {
+                return;
+            }
+            auto ends_it = [&](const LogName &skip) { return is_ended_by(name, skip); };
+            uint64_t &end = explained[name.group];
+            if (!name.is_skip && std::none_of(skips.begin(), skips.end(), ends_it)) {
+                add_to_log(logs[name.group], name, open.front().second, end);
+            }
+            if (!name.is_skip || name.first <= end + 1) {
+                end = std::max(end, name.last);
+            }
+        }
+        skips.clear();
+    };
     bucket.list("log/", "", [&](const std::string &text, uint64_t size) {
         if (auto name = parse_log_name(text)) {
-            uint64_t &end = explained[name->group];
-            if (!name->is_skip) {
-                add_to_log(logs[name->group], *name, size, end);
-            }
-            if (!name->is_skip || name->first <= end + 1) {
-                end = std::max(end, name->last);
+            add_before(name->group, name->first);
+            open.emplace_back(*name, size);
+            if (name->is_skip) {
+                skips.push_back(*name);
             }
         }
         return true;
     });
+    add_before(0, UINT64_MAX);
     return logs;
 }
 

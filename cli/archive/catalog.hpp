@@ -13,7 +13,7 @@ namespace cli::archive
 constexpr uint32_t max_run_objects = 1000;
 
 // Neighbours in the listing, with all entries from front.first to back.last. Objects of
-// two writers can overlap.
+// two writers can overlap, but only within one run.
 struct LogRun {
     LogName front;
     LogName back; // the one that reaches furthest
@@ -36,6 +36,7 @@ struct GroupLog {
     std::vector<Hole> holes;  // between the runs
     // The newest object that is not of an idle round, unless a hole follows it.
     std::optional<LogName> filled;
+    bool has_overlap = false;
 
     const LogName &oldest() const
     {

@@ -234,6 +234,9 @@ LogName Follower::write_skips(const Store &store, const Source::Round &round)
     if (round.first > before.last + 1) {
         LogName skip{group_,         before.last + 1,  round.first - 1,
                      before.time_ms, settings_.writer, true};
+        if (history_ == other) { // So no late object of the old history fills it.
+            skip.time_ms = round.time_ms;
+        }
         store.write(skip.text(), encode_log({}));
         tracker_.skip_to(skip.last);
         history_from_ = history_ == other ? skip.last : history_from_;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <list>
+#include <utility>
 
 namespace cli::archive
 {
@@ -13,6 +14,44 @@ namespace
 
 constexpr size_t max_batch_files = 100;
 constexpr uint64_t max_batch_parts = 256; // 1 GiB; a larger database goes alone
+
+// The entries that a replay takes from one object.
+struct Piece {
+    LogName object;
+    uint64_t first = 0;
+    uint64_t last = 0;
+};
+
+// Objects that overlap can be of two histories, because a PUT can land after its error.
+// The history of a moment is that of the next object, or else of the newest one.
+std::vector<Piece> pieces_of(const std::vector<LogName> &names, Moment at)
+{
+    auto rank = [&](const LogName *name) {
+        bool is_after = at && name->time_ms >= *at;
+        return std::pair(!is_after, is_after ? name->time_ms : -name->time_ms);
+    };
+    std::multimap<std::pair<bool, int64_t>, const LogName *> begun;
+    std::vector<Piece> pieces;
+    const LogName *previous = nullptr;
+    for (size_t i = 0; i < names.size(); i++) {
+        uint64_t next = names[i].first;
+        uint64_t stop = i + 1 < names.size() ? names[i + 1].first : max_index;
+        begun.emplace(rank(&names[i]), &names[i]);
+        while (next < stop && !begun.empty()) {
+            const LogName *best = begun.begin()->second;
+            if (best->last < next) {
+                begun.erase(begun.begin());
+                continue;
+            }
+            if (std::exchange(previous, best) != best) {
+                pieces.push_back({*best, next});
+            }
+            next = std::min(best->last + 1, stop);
+            pieces.back().last = next - 1;
+        }
+    }
+    return pieces;
+}
 
 // One database on its way.
 class Walk
@@ -27,6 +66,10 @@ class Walk
     {
         return route_.set.ns;
     }
+    Moment at() const
+    {
+        return rebuild_.plan.at;
+    }
 
     void load_sets(const Pace &pace);
     // False: it needs no entry of this group.
@@ -39,9 +82,9 @@ class Walk
     {
         return !rebuild_.error && next_ <= last_;
     }
-    void begin_object(const LogName &object);
+    void begin_piece(const Piece &piece);
     void take(const LogName &object, uint64_t index, const dbr_replay_part &part);
-    void end_object(const LogName &object);
+    void end_piece(const Piece &piece);
     void leave();
     void fail(const BadObject &bad, uint64_t index);
     void finish()
@@ -52,9 +95,11 @@ class Walk
 
   private:
     void fail_at(const BadObject &bad, int64_t time_ms);
+    bool is_taken(const LogName &object, const std::vector<LogName> &names) const;
     LogName last_object();
     void consult(const LogName &object);
     void skip_to_horizon();
+    int64_t time_after(int64_t change_ms) const;
 
     Timeline &timeline_;
     Rebuild &rebuild_;
@@ -133,6 +178,18 @@ void Walk::load_sets(const Pace &pace)
     rebuild_.watch();
 }
 
+// Whether the replay would end in this object, and not in one that overlaps it.
+bool Walk::is_taken(const LogName &object, const std::vector<LogName> &names) const
+{
+    uint64_t last = std::min(object.last, leg_.stop - 1);
+    for (const Piece &piece : pieces_of(names, at())) {
+        if (piece.last >= last && object.first <= last) {
+            return piece.object.text() == object.text();
+        }
+    }
+    return true;
+}
+
 // The first one that is complete up to the moment.
 LogName Walk::last_object()
 {
@@ -145,7 +202,7 @@ LogName Walk::last_object()
         if (is_enough(run.back.last, run.max_ms)) {
             auto names = timeline_.objects(run);
             for (const LogName &name : *names) {
-                if (is_enough(name.last, name.time_ms)) {
+                if (is_enough(name.last, name.time_ms) && is_taken(name, *names)) {
                     return name;
                 }
             }
@@ -210,7 +267,11 @@ bool Walk::enter(uint32_t group)
     }
     const Moment &at = rebuild_.plan.at;
     leg_ = *leg;
-    // A mark of another history can be older than the set.
+    // A mark or an object of another history can be older than the set.
+    if (at == route_.set.time_ms && leg_.until_ms < route_.set.time_ms) {
+        has_arrived_ = true;
+        return false;
+    }
     has_arrived_ = at && (*at <= leg_.until_ms || leg + 1 == route_.legs.end());
     at_ = has_arrived_ ? at : std::nullopt;
     goal_.reset();
@@ -231,11 +292,20 @@ bool Walk::enter(uint32_t group)
     return is_walking();
 }
 
-void Walk::begin_object(const LogName &object)
+void Walk::begin_piece(const Piece &piece)
 {
-    if (is_walking() && object.first > next_) {
+    if (is_walking() && piece.first > next_) {
         leave();
     }
+}
+
+// The time of the result, if this change is the last. A mark or an object of another
+// history can end the route at a time that does not fit its set or its changes.
+int64_t Walk::time_after(int64_t change_ms) const
+{
+    bool fits = route_.set.time_ms <= leg_.until_ms &&
+                (route_.ending == Route::open || change_ms <= route_.until_ms + 1);
+    return at().value_or(fits ? route_.until_ms : change_ms);
 }
 
 void Walk::take(const LogName &object, uint64_t index, const dbr_replay_part &part)
@@ -259,6 +329,7 @@ void Walk::take(const LogName &object, uint64_t index, const dbr_replay_part &pa
     case Image::applied:
         rebuild_.reached.group = leg_.group;
         rebuild_.reached.index = part.number;
+        rebuild_.reached.time_ms = time_after(std::min(part.time_ms, object.time_ms));
         rebuild_.reached.clock_ms = std::max(rebuild_.reached.clock_ms, part.clock_ms);
         rebuild_.watch();
         if (goal_ && goal_->changed == part.number) {
@@ -267,9 +338,9 @@ void Walk::take(const LogName &object, uint64_t index, const dbr_replay_part &pa
     }
 }
 
-void Walk::end_object(const LogName &object)
+void Walk::end_piece(const Piece &piece)
 {
-    next_ = std::max(next_, object.last + 1);
+    next_ = std::max(next_, piece.last + 1);
 }
 
 void Walk::leave()
@@ -284,11 +355,12 @@ void Walk::leave()
     }
 }
 
-// Leads some walks through the log of one group.
+// Leads some walks through the log of one group, to one moment.
 class LogPass
 {
   public:
-    LogPass(Timeline &timeline, const Pace &pace) : timeline_(timeline), pace_(pace)
+    LogPass(Timeline &timeline, const Pace &pace, Moment at)
+        : timeline_(timeline), pace_(pace), at_(at)
     {
     }
     void add(Walk &walk)
@@ -305,12 +377,13 @@ class LogPass
         });
     }
     void read_run(const LogRun &run);
-    void take(const LogName &object, const Log &log, const BadObject *bad);
+    void take(const Piece &piece, const Log &log, const BadObject *bad);
     void take_entry(const LogName &object, const Entry &entry);
     void fail(const BadObject &bad, uint64_t first, uint64_t last);
 
     Timeline &timeline_;
     const Pace &pace_;
+    Moment at_;
     std::multimap<std::string_view, Walk *> walks_;
     uint64_t n_done_ = 0; // objects
     uint64_t n_objects_ = 0;
@@ -359,47 +432,45 @@ void LogPass::take_entry(const LogName &object, const Entry &entry)
     }
 }
 
-void LogPass::take(const LogName &object, const Log &log, const BadObject *bad)
+void LogPass::take(const Piece &piece, const Log &log, const BadObject *bad)
 {
     for (auto &[ns, walk] : walks_) {
-        walk->begin_object(object);
+        walk->begin_piece(piece);
     }
     if (bad != nullptr) {
-        fail(*bad, object.first, object.last);
+        fail(*bad, piece.first, piece.last);
     }
     for (const Entry &entry : log.entries) {
-        if (needs(entry.index, entry.index)) {
-            take_entry(object, entry);
+        if (entry.index <= piece.last && needs(entry.index, entry.index)) {
+            take_entry(piece.object, entry);
         }
     }
     for (auto &[ns, walk] : walks_) {
-        walk->end_object(object);
+        walk->end_piece(piece);
     }
     pace_.tell("replaying the log", ++n_done_, n_objects_);
 }
 
 void LogPass::read_run(const LogRun &run)
 {
-    auto all = timeline_.objects(run);
-    std::vector<LogName> names;
-    for (const LogName &name : *all) {
-        if (needs(name.first, name.last) &&
-            (names.empty() || name.last > names.back().last)) {
-            names.push_back(name);
+    std::vector<Piece> pieces;
+    for (const Piece &piece : pieces_of(*timeline_.objects(run), at_)) {
+        if (needs(piece.first, piece.last)) {
+            pieces.push_back(piece);
         }
     }
-    n_objects_ = n_objects_ + names.size() - run.n_objects;
-    fetch_in_order(names.size(), pace_.n_threads, [&](size_t i) -> TakeFetched {
+    n_objects_ = n_objects_ + pieces.size() - run.n_objects;
+    fetch_in_order(pieces.size(), pace_.n_threads, [&](size_t i) -> TakeFetched {
         Log log;
         std::optional<BadObject> bad;
         try {
-            log.entries = timeline_.store().read_log(names[i]).entries;
+            log.entries = timeline_.store().read_log(pieces[i].object).entries;
         } catch (const BadObject &error) {
             bad = error;
         }
         return [&, i, bad, log = std::move(log)] {
-            take(names[i], log, bad ? &*bad : nullptr);
-            return needs(names[i].last + 1, run.back.last);
+            take(pieces[i], log, bad ? &*bad : nullptr);
+            return needs(pieces[i].last + 1, run.back.last);
         };
     });
 }
@@ -426,13 +497,16 @@ void replay_batch(Timeline &timeline, std::vector<Rebuild> &rebuilds, const Pace
         walks.emplace_back(timeline, rebuild).load_sets(pace);
     }
     for (const auto &[group, log] : timeline.logs()) { // A move goes to a higher one.
-        LogPass pass(timeline, pace);
+        std::map<Moment, LogPass> passes;
         for (Walk &walk : walks) {
             if (walk.enter(group)) {
-                pass.add(walk);
+                Moment at = log.has_overlap ? walk.at() : std::nullopt;
+                passes.try_emplace(at, timeline, pace, at).first->second.add(walk);
             }
         }
-        pass.run(log);
+        for (auto &[at, pass] : passes) {
+            pass.run(log);
+        }
     }
     for (Walk &walk : walks) {
         walk.finish();

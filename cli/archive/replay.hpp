@@ -36,8 +36,9 @@ struct Rebuild {
     const Reached &result() const; // It throws the error.
 };
 
-// Builds them in batches, each of which reads the log once. `use` gets them in their
-// order, and should remove the file. Errors of the bucket and of the disk are thrown.
+// Builds them in batches, each of which reads the log once, or once for each moment if
+// objects overlap. `use` gets them in their order, and should remove the file. Errors of
+// the bucket and of the disk are thrown.
 void replay_all(Timeline &timeline, std::vector<Rebuild> rebuilds, const Pace &pace,
                 const std::function<void(const Rebuild &)> &use);
 // It also throws BrokenRoute.

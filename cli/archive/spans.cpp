@@ -376,6 +376,30 @@ void Timeline::pass_holes(Route &route, Leg &leg)
     }
 }
 
+// Whether the log has reached it. A `left` at its end is of another history if the group
+// has still served the namespace later.
+bool Timeline::counts(const Mark &mark)
+{
+    const LogName &newest = logs_.at(mark.group).newest();
+    const Table &rows = heads_[mark.group];
+    auto own = rows.find(mark.ns);
+    bool is_stale = mark.kind == Mark::left && mark.time_ms < newest.time_ms &&
+                    own != rows.end() && own->second.until_ms == 0 &&
+                    !is_gone(mark.group) && faults_.empty();
+    return mark.index <= newest.last + (is_stale ? 0 : 1);
+}
+
+// The round of this mark can have failed, and the namespace have left before the next.
+// Then nothing else in this group tells of it.
+bool Timeline::has_arrived(const History &history, const Mark &came)
+{
+    auto is_there = [&](const Set &set) { return set.name.group == came.group; };
+    return logs_.count(came.group) != 0 &&
+           (heads_[came.group].count(came.ns) != 0 || !faults_.empty() ||
+            first_barrier(history, {came.group, came.index}) != nullptr ||
+            std::any_of(history.sets.begin(), history.sets.end(), is_there));
+}
+
 // Returns the mark with which the route goes on in another group.
 const Mark *Timeline::add_leg(Route &route, const History &history, Leg leg)
 {
@@ -387,7 +411,7 @@ const Mark *Timeline::add_leg(Route &route, const History &history, Leg leg)
     const LogName &newest = logs_.at(leg.group).newest();
     const Mark *mark = first_barrier(history, leg);
     leg.until_ms = newest.time_ms;
-    if (mark != nullptr && mark->index <= newest.last + 1) {
+    if (mark != nullptr && counts(*mark)) {
         leg = {leg.group, leg.first, mark->index, mark->time_ms, true};
         route.ending = mark->kind == Mark::left ? Route::left : Route::gap;
     } else {
@@ -427,7 +451,7 @@ std::vector<Route> Timeline::routes(const History &history)
             }
         }
         const Mark *came = add_leg(route, history, {set.name.group, set.name.index + 1});
-        while (came != nullptr && logs_.count(came->group) != 0) {
+        while (came != nullptr && has_arrived(history, *came)) {
             came = add_leg(route, history, {came->group, came->index});
         }
         all.push_back(std::move(route));

@@ -122,6 +122,8 @@ class Timeline
     void note_object(uint32_t group, uint64_t index, int64_t time_ms);
     int64_t time_of_end(uint32_t group) const;
     bool is_gone(uint32_t group) const;
+    bool counts(const Mark &mark);
+    bool has_arrived(const History &history, const Mark &came);
     void pass_holes(Route &route, Leg &leg);
     const Mark *add_leg(Route &route, const History &history, Leg leg);
     std::string missing_newest_set(const History &history) const;

@@ -17,6 +17,9 @@ using namespace cli::archive;
 struct MemoryBucket : Bucket {
     std::map<std::string, std::string> objects;
     std::function<bool()> fails = [] { return false; };
+    // Such a PUT or DELETE fails, and has its effect only with land().
+    std::function<bool(const std::string &)> is_late = [](auto &) { return false; };
+    std::vector<std::function<void()>> late;
     bool refuses_delete = false;
     size_t n_puts = 0;
 
@@ -26,10 +29,23 @@ struct MemoryBucket : Bucket {
             throw cli::Failure(cli::exit_unavailable, "the bucket is down");
         }
     }
-    void put(const std::string &name, std::string_view bytes) override
+    void change(const std::string &name, const std::function<void()> &effect)
     {
         may_fail();
-        objects[name] = bytes;
+        if (is_late(name)) {
+            late.push_back(effect);
+            throw cli::Failure(cli::exit_unavailable, "the bucket does not answer");
+        }
+        effect();
+    }
+    void land(size_t i)
+    {
+        late.at(i)();
+        late.erase(late.begin() + i);
+    }
+    void put(const std::string &name, std::string_view bytes) override
+    {
+        change(name, [this, name, copy = std::string(bytes)] { objects[name] = copy; });
         n_puts++;
         may_fail(); // The answer is lost.
     }
@@ -44,8 +60,7 @@ struct MemoryBucket : Bucket {
         if (refuses_delete) {
             throw cli::Failure(cli::exit_refused, "no DELETE");
         }
-        may_fail();
-        objects.erase(name);
+        change(name, [this, name] { objects.erase(name); });
     }
     void list(const std::string &prefix, const std::string &after,
               const Found &found) override

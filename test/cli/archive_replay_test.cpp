@@ -145,7 +145,25 @@ static void an_overlap_of_two_histories_gives_no_wrong_state(void **)
     m.round(11, 11, 16, 11, {change(11, 15, "ax")});
     m.row.sum = sum_of({checksum_with('b')});
     m.round(11, 12, 26, 11, {change(11, 25, "ab")});
-    assert_string_equal(m.states({14, 16, 26, {}}).c_str(), "ax!!");
+    assert_string_equal(m.states({14, 16, 26, {}}).c_str(), "axbb");
+}
+
+static void a_late_object_fills_no_newer_skip(void **)
+{
+    Made m;
+    m.round(11, 11, 20, 11, {change(11, 15, "ab")});
+    m.round(12, 12, 30, 12, {change(12, 25, "bx")});
+    m.store.write(LogName{0, 12, 12, 40, 1, true}.text(), encode_log({}));
+    m.row.from = 12;
+    m.round(13, 13, 40, 0);
+    assert_string_equal(m.states({20, 40}).c_str(), "b-");
+}
+
+static void a_late_object_changes_no_newer_set(void **)
+{
+    Made m;
+    m.round(10, 11, 8, 11, {change(11, 7, "ax")});
+    assert_string_equal(m.states({10}).c_str(), "a");
 }
 
 static void no_entry_is_later_than_its_round(void **)
@@ -262,6 +280,8 @@ int main()
         cmocka_unit_test(a_change_counts_with_its_last_part),
         cmocka_unit_test(two_writers_can_overlap),
         cmocka_unit_test(an_overlap_of_two_histories_gives_no_wrong_state),
+        cmocka_unit_test(a_late_object_fills_no_newer_skip),
+        cmocka_unit_test(a_late_object_changes_no_newer_set),
         cmocka_unit_test(no_entry_is_later_than_its_round),
         cmocka_unit_test(a_hole_is_no_end),
         cmocka_unit_test(an_idle_namespace_needs_no_old_log),
