@@ -89,7 +89,8 @@ template <class Value>
 Option Command::add(const std::string &name, Value &value, const std::string &about)
 {
     CLI::Option *option = app_->add_option(name, value, about);
-    return finish(std::is_integral_v<Value> ? *option->transform(as_decimal) : *option->transform(as_typed));
+    return finish(std::is_integral_v<Value> ? *option->transform(as_decimal)
+                                            : *option->transform(as_typed));
 }
 
 Option Command::option(const std::string &name, std::string &value,

@@ -110,13 +110,15 @@ void refuse_to_replace_state(const std::string &path)
                       path + " is a key, which is never replaced: use another name");
     }
     auto whole = std::filesystem::absolute(path, error);
-    for (auto at = std::filesystem::weakly_canonical(whole, error); at.has_relative_path();
-         at = at.parent_path()) {
+    for (auto at = std::filesystem::weakly_canonical(whole, error);
+         at.has_relative_path(); at = at.parent_path()) {
         std::string name = at.filename().string();
-        if ((name == "db" || name == "log" || name == "groups" || name == "tmp" || name == "image" || name == "cluster.json") &&
+        if ((name == "db" || name == "log" || name == "groups" || name == "tmp" ||
+             name == "image" || name == "cluster.json") &&
             std::filesystem::exists(at.parent_path() / "cluster.json", error) &&
             std::filesystem::exists(at.parent_path() / "db/_system.db", error)) {
-            throw Failure(exit_conflict, path + " is among the files of a node: use another folder");
+            throw Failure(exit_conflict,
+                          path + " is among the files of a node: use another folder");
         }
     }
 }

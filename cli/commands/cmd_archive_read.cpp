@@ -13,7 +13,7 @@
 #include <iostream>
 
 extern "C" {
-#include "files/journal.h"
+#include "files/journal.h" // the same rule as for a backup
 }
 
 namespace cli::cmd_archive_read

@@ -175,7 +175,8 @@ void CsvColumn::add(const CsvField &field, size_t line)
     read(readings_[0], point, field.text, line);
     read(readings_[1], comma, field.text, line);
     n_numbers_ += point || comma;
-    if (has_mark && (point && comma ? !is_ambiguous : (point || comma) && unclear_line == 0)) {
+    if (has_mark &&
+        (point && comma ? !is_ambiguous : (point || comma) && unclear_line == 0)) {
         is_ambiguous = point && comma;
         unclear_line = line;
         unclear = field.text;
@@ -185,7 +186,9 @@ void CsvColumn::add(const CsvField &field, size_t line)
 // One word makes a new column a text, but a declared one keeps its numbers.
 bool CsvColumn::fits(char mark) const
 {
-    return as(mark).numbers > 0 && (declared == CsvType::number ? as(mark).numbers == n_numbers_ : as(mark).others == 0);
+    return as(mark).numbers > 0 &&
+           (declared == CsvType::number ? as(mark).numbers == n_numbers_
+                                        : as(mark).others == 0);
 }
 
 bool CsvColumn::has_truths(char mark) const
@@ -200,7 +203,8 @@ char decimal_mark(const std::vector<CsvColumn> &columns, char delimiter, char gi
     }
     char mark = likely_mark(columns, delimiter);
     for (const CsvColumn &column : columns) {
-        if (column.declared == CsvType::number && column.is_ambiguous && !column.fits(mark)) {
+        if (column.declared == CsvType::number && column.is_ambiguous &&
+            !column.fits(mark)) {
             fail_unclear(column);
         }
     }

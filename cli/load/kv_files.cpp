@@ -264,7 +264,8 @@ int commit_file(const SealOptions &options, const std::string &file)
     std::vector<size_t> shown; // one for each line
     read_ops(lines, parse_kv_op, [&](debros::KvOp op) {
         if (const char *field = ignored_field(op)) {
-            std::cerr << "debros: warning: operation " << shown.size() + 1 << " ignores its " << field << "\n";
+            std::cerr << "debros: warning: operation " << shown.size() + 1
+                      << " ignores its " << field << "\n";
         }
         if (op.type == DEBROS_KV_DELETE && !op.version.empty()) {
             ops.push_back(debros::KvOp::check(op.key, op.version));

@@ -142,8 +142,9 @@ void find_marks_in_words(std::vector<Comment> &comments)
         for (Comment &one : comments) {
             one.way = one.words == mark ? way : one.way;
         }
-        auto first = std::find_if(comments.begin(), comments.end(),
-                                  [&](const Comment &one) { return begins(one.words, mark); });
+        auto first =
+            std::find_if(comments.begin(), comments.end(),
+                         [&](const Comment &one) { return begins(one.words, mark); });
         if (first != comments.end() && !is_of_other_tool && !has(way) && !has(plain)) {
             first->way = plain;
         }
@@ -223,12 +224,15 @@ std::string problem_of(const std::string &text, const std::vector<Comment> &comm
     for (const Comment &comment : comments) {
         std::string_view rest = std::string_view(text).substr(comment.end);
         const std::string &words = comment.words;
-        bool is_suspect = first == comments.end() ||
+        bool is_suspect =
+            first == comments.end() ||
             (!has_way_back && comment.begin > first_statement &&
              (first->way == Direction::plain_forward || is_like_mark(words)));
-        bool is_unclear = (comment.way == Direction::plain_back && !is_forward) ||
-                          (comment.way == Direction::none && begins(words, "down migration") &&
- (!has_way_back || (back->way == Direction::plain_back && comment.begin < back->begin)));
+        bool is_unclear =
+            (comment.way == Direction::plain_back && !is_forward) ||
+            (comment.way == Direction::none && begins(words, "down migration") &&
+             (!has_way_back ||
+              (back->way == Direction::plain_back && comment.begin < back->begin)));
         if ((is_unclear && first_piece(rest).size > 0) ||
             (is_suspect && speaks_of_back(words) && !taking_away(rest).empty())) {
             auto end = text.begin() + static_cast<std::ptrdiff_t>(comment.begin);

@@ -61,8 +61,9 @@ void refuse_words_after(const std::vector<std::string> &words, size_t count)
 {
     if (words.size() > count && words[count] != ";" && words[count] != "--" &&
         words[count][0] != '#') {
-        throw UsageError("'" + words[count] +
-                         "' is one word too many: see .help, and quote a name with spaces");
+        throw UsageError(
+            "'" + words[count] +
+            "' is one word too many: see .help, and quote a name with spaces");
     }
 }
 
@@ -522,8 +523,9 @@ class Shell
     void refuse_after_writes() const
     {
         if (is_inside() && has_written_) {
-            throw UsageError("a file is loaded outside the transaction, which has writes: "
-                             "COMMIT first");
+            throw UsageError(
+                "a file is loaded outside the transaction, which has writes: "
+                "COMMIT first");
         }
     }
 

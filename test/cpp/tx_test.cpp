@@ -123,7 +123,8 @@ static void a_function_runs_again_after_a_conflict(void **)
         tx.commit().get();
         throw debros::Error(DEBROS_ECONFLICT, "of another call");
     };
-    assert_int_equal(error_of([&] { sql.transaction(commits_itself); }), DEBROS_ECONFLICT);
+    assert_int_equal(error_of([&] { sql.transaction(commits_itself); }),
+                     DEBROS_ECONFLICT);
     assert_int_equal(count(sql), 105);
 }
 

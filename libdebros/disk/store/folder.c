@@ -9,6 +9,9 @@
 #include "snapshot/snapshot_file.h"
 #include "vfs/vfs.h"
 
+const char *const dbr_folder_swept[] = {DBR_DB_FOLDER, DBR_IMAGE_FOLDER,
+                                        DBR_VFS_TEMPORARY};
+
 /* 0: it did not say. */
 static unsigned long lock_owner(struct dbr_fs *fs)
 {

@@ -6,6 +6,9 @@
 #include "log/log.h"
 #include "store.h"
 
+/* The subfolders in which a store deletes unknown files. */
+extern const char *const dbr_folder_swept[3];
+
 /* Locks the folder until `fs` is destroyed, makes its subfolders and empties tmp/.
  * EBUSY: another process holds it. */
 int dbr_folder_prepare(struct dbr_fs *fs, debros_detail *detail);

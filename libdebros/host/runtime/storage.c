@@ -8,13 +8,8 @@
 #include "files/user_file.h"
 #include "runtime/cluster_file.h"
 #include "runtime/replicas/rejoin.h"
-#include "snapshot/snapshot_file.h"
 #include "store/checkpoint/checkpoint.h"
 #include "store/folder.h"
-#include "vfs/vfs.h"
-
-/* A node deletes unknown files there. */
-static const char *const swept[] = {DBR_DB_FOLDER, DBR_IMAGE_FOLDER, DBR_VFS_TEMPORARY};
 
 static const char *next_name(const char *path)
 {
@@ -48,12 +43,12 @@ int dbr_storage_check_place(const char *data_dir, const char *path, debros_detai
         return 0;
     }
     const char *rest = below(root, whole);
-    for (size_t i = 0; rest != NULL && i < DBR_COUNT(swept); i++) {
-        if (below(swept[i], rest) != NULL) {
+    for (size_t i = 0; rest != NULL && i < DBR_COUNT(dbr_folder_swept); i++) {
+        if (below(dbr_folder_swept[i], rest) != NULL) {
             return dbr_detail_set(
                 detail, DEBROS_EINVAL,
                 "the node deletes files in its %s/: choose another place than %s",
-                swept[i], path);
+                dbr_folder_swept[i], path);
         }
     }
     return 0;
@@ -79,16 +74,16 @@ static int refuse_foreign_files(struct dbr_fs *fs, debros_detail *detail)
     if (dbr_cluster_file_read(&file, fs, NULL) == 0) {
         return 0;
     }
-    for (size_t i = 0; i < DBR_COUNT(swept); i++) {
+    for (size_t i = 0; i < DBR_COUNT(dbr_folder_swept); i++) {
         bool has_files = false;
         /* If it cannot be listed, nothing in it is deleted. */
-        (void)fs->ops->list(fs, swept[i], note_file, &has_files);
+        (void)fs->ops->list(fs, dbr_folder_swept[i], note_file, &has_files);
         if (has_files) {
             /* Not EEXISTS: programs take that for a cluster, and go on. */
             return dbr_detail_set(detail, DEBROS_EINVAL,
                                   "%s/%s has files that a node would delete: choose an "
                                   "empty folder",
-                                  fs->root, swept[i]);
+                                  fs->root, dbr_folder_swept[i]);
         }
     }
     return 0;
