@@ -41,7 +41,7 @@ struct MemoryBucket : Bucket {
     void land(size_t i)
     {
         late.at(i)();
-        late.erase(late.begin() + i);
+        late.erase(late.begin() + static_cast<std::ptrdiff_t>(i));
     }
     void put(const std::string &name, std::string_view bytes) override
     {

@@ -248,8 +248,8 @@ class Run(FolderCase):
         extract = ("archive", "extract", *self.archive, "--of", "default")
         for words in extract, ("backup", "--node", self.data):
             self.fails(run(*words, other, "--replace"), 6, "is a key")
-            Path(self.folder, "new.db-journal").write_text("of an earlier file")
-            self.fails(run(*words, f"{self.folder}/new.db"), 6, "new.db-journal")
+            Path(self.folder, "stale.db-journal").write_text("of an earlier file")
+            self.fails(run(*words, f"{self.folder}/stale.db"), 6, "stale.db-journal")
         self.fails(self.once(*self.archive, "--identity", other), 3, "admin")
         self.fails(self.once(*self.archive, "--every", "0s"), 2, "--every")
         self.fails(self.once(*self.archive, "--keep", "7"), 2, "--keep")
