@@ -221,10 +221,15 @@ int import_pairs(const SealOptions &options, const std::string &file)
     Lines lines(source.stream(), kv_line_max);
     try {
         Progress progress("importing", source.size());
-        read_ops(lines, parse_kv_line, [&](debros::KvOp op) {
-            writer.add(std::move(op));
-            progress.reach(lines.bytes_read());
-        });
+        try {
+            read_ops(lines, parse_kv_line, [&](debros::KvOp op) {
+                writer.add(std::move(op));
+                progress.reach(lines.bytes_read());
+            });
+        } catch (const Failure &) {
+            writer.flush(); // so the next import can begin at the wrong line
+            throw;
+        }
         writer.flush();
     } catch (const Failure &failure) {
         stop_import(failure.what(), failure.code(), writer);

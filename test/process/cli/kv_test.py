@@ -52,6 +52,10 @@ class Kv(ClusterCase):
         done = self.kv("commit", "-", stdin='{"op":"add","key":"kept","value":"5"}')
         self.assertIn("use delta", done.stderr)
 
+    def test_a_pipe_is_imported_up_to_its_wrong_line(self):
+        self.kv("import", "-", stdin='{"key":"piped","value":"1"}\nbad\n', code=2)
+        self.kv("take", "piped")
+
     def test_files_as_people_save_them(self):
         plain = '{"key":"i/%d","value":"Größe %d"}'
         text = "\r\n".join(plain % (i, i) for i in range(300))
