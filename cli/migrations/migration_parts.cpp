@@ -219,6 +219,7 @@ std::string problem_of(const std::string &text, const std::vector<Comment> &comm
     auto first = std::find_if(comments.begin(), comments.end(), is_mark);
     auto back = std::find_if(comments.begin(), comments.end(), leads_back);
     bool has_way_back = back != comments.end();
+    size_t forward_end = has_way_back ? back->begin : text.size();
     size_t first_statement = first_piece(text).begin;
     bool is_forward = false;
     for (const Comment &comment : comments) {
@@ -228,12 +229,11 @@ std::string problem_of(const std::string &text, const std::vector<Comment> &comm
             first == comments.end() ||
             (!has_way_back && comment.begin > first_statement &&
              (first->way == Direction::plain_forward || is_like_mark(words)));
-        bool is_unclear =
-            (comment.way == Direction::plain_back && !is_forward) ||
-            (comment.way == Direction::none && begins(words, "down migration") &&
-             (!has_way_back ||
-              (back->way == Direction::plain_back && comment.begin < back->begin)));
-        if ((is_unclear && first_piece(rest).size > 0) ||
+        bool lacks_up = comment.way == Direction::plain_back && !is_forward;
+        bool may_be_mark = comment.end <= forward_end && begins(words, "down migration");
+        if ((lacks_up && first_piece(rest).size > 0) ||
+            (may_be_mark &&
+             first_piece(rest.substr(0, forward_end - comment.end)).size > 0) ||
             (is_suspect && speaks_of_back(words) && !taking_away(rest).empty())) {
             auto end = text.begin() + static_cast<std::ptrdiff_t>(comment.begin);
             return "line " + std::to_string(std::count(text.begin(), end, '\n') + 1) +

@@ -145,6 +145,8 @@ static void only_the_way_forward_runs(void **)
         "INSERT INTO a VALUES (' -- migrate:down ', 1);");
     assert_string_equal(forward("-- migrate:up\nA;\n-- Revert 7\nDROP TABLE a;").c_str(),
                         "A; -- Revert 7 DROP TABLE a;");
+    assert_string_equal(forward("-- Up\nA;\n-- Down migration next\n-- Down\nB;").c_str(),
+                        "A; -- Down migration next");
     assert_string_equal(forward("-- slow down here\nCREATE TABLE a(b);").c_str(),
                         "-- slow down here CREATE TABLE a(b);");
 }
@@ -164,6 +166,7 @@ static void what_may_lead_back_is_refused(void **)
                              "-- +goose Up\nA;\n-- +goose Rollback\nDROP TABLE a;",
                              "-- Up Migration\nA;\n-- Rollback Migration\nDROP TABLE a;",
                              "-- Up\nA;\n-- Down migration is below\nC;\n-- Down\nB;",
+                             "A;\n-- Down migration of a\nB;\n-- Down Migration",
                              "-- Revert shop:users from sqlite\nBEGIN;\nDROP TABLE a;"}) {
         if (forward(text).find("put '-- migrate:up' before") == std::string::npos) {
             fail_msg("%s", text);
