@@ -5,9 +5,10 @@
 #include "base/reader.h"
 #include "crypto/hash.h"
 
-#define COPY_FOLDER "log"
-#define SWAP_COPY   COPY_FOLDER "/swap"
-#define CRC_SIZE    4U
+#define COPY_FOLDER  "log"
+#define SWAP_COPY    COPY_FOLDER "/swap"
+#define CRC_SIZE     4U
+#define INDEX_DIGITS 16U
 
 static const char *copy_of(char out[DBR_PATH_MAX], const char *path)
 {
@@ -64,8 +65,9 @@ static void sweep_one(void *data, const char *name)
 {
     struct sweep *sweep = data;
     char path[DBR_PATH_MAX];
-    if (sweep->err == 0 && strstr(name, ".img") != NULL &&
-        strcmp(name, sweep->kept) != 0 &&
+    bool is_note = strspn(name, "0123456789abcdef") == INDEX_DIGITS &&
+                   strncmp(name + INDEX_DIGITS, ".img", 4) == 0;
+    if (sweep->err == 0 && is_note && strcmp(name, sweep->kept) != 0 &&
         strlen(name) < DBR_PATH_MAX - sizeof(COPY_FOLDER "/")) {
         dbr_path_format(path, COPY_FOLDER "/%s", name);
         sweep->err = remove_any(sweep->fs, path);

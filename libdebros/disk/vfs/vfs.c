@@ -138,11 +138,27 @@ struct sweep {
     int err;
 };
 
+static bool is_own_temporary(const char *name)
+{
+    static const struct {
+        const char *prefix;
+        size_t digits; /* at least so many follow it */
+    } kinds[] = {{"backup-", 16}, {"frozen-", 1}, {"move-", 1}, {"stand-in.", 0}};
+    for (size_t i = 0; i < DBR_COUNT(kinds); i++) {
+        size_t len = strlen(kinds[i].prefix);
+        if (strncmp(name, kinds[i].prefix, len) == 0) {
+            return strspn(name + len, "0123456789abcdef") >= kinds[i].digits;
+        }
+    }
+    return name[strspn(name, "0123456789")] == '\0';
+}
+
 static void sweep_one(void *data, const char *name)
 {
     struct sweep *sweep = data;
     char path[DBR_PATH_MAX];
-    if (strlen(name) < DBR_PATH_MAX - sizeof(DBR_VFS_TEMPORARY "/")) {
+    if (is_own_temporary(name) &&
+        strlen(name) < DBR_PATH_MAX - sizeof(DBR_VFS_TEMPORARY "/")) {
         dbr_path_format(path, DBR_VFS_TEMPORARY "/%s", name);
         int err = sweep->fs->ops->remove(sweep->fs, path);
         sweep->err = sweep->err == 0 ? err : sweep->err;

@@ -44,6 +44,19 @@ class Unreachable(FolderCase):
             self.fails(run("node", "--data-dir", folder), 2, f"/{name} has files")
             self.assertEqual(os.listdir(os.path.join(folder, name)), ["notes.txt"])
 
+    def test_a_start_deletes_only_its_own_leftovers(self):
+        folder = os.path.join(self.folder, "leftovers")
+        run("init", "--data-dir", folder)
+        os.mkdir(os.path.join(folder, "tmp/lost+found"))
+        foreign = ["tmp/node.key", "tmp/backup-2026.db", "tmp/2026.csv", "log/disk.img"]
+        own = ["tmp/7", "tmp/frozen-1", "tmp/move-a-shop", f"tmp/backup-{10:016x}",
+               f"log/{999:016x}.img"]
+        for name in foreign + own:
+            open(os.path.join(folder, name), "w").close()
+        self.node(folder)
+        left = [name for name in foreign + own if os.path.exists(os.path.join(folder, name))]
+        self.assertEqual(left, foreign)
+
     def test_a_missing_key_is_not_made(self):
         folder, key = os.path.join(self.folder, "keyless"), os.path.join(self.folder, "oprator.key")
         run("init", "--data-dir", folder)

@@ -39,6 +39,7 @@ int dbr_refill_admit(struct dbr_apply *a, const struct dbr_apply_item *item,
         return DBR_APPLY_LATER;
     }
     if (is_due && dbr_budget_has_lanes(a, ns)) {
+        dbr_assert(item->request != NULL); /* only a job of requests has lanes */
         item->request->awaits_refill = !item->request->refills;
         return DBR_APPLY_LATER;
     }
