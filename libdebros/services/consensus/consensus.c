@@ -314,7 +314,7 @@ dbr_time dbr_consensus_deadline(const struct dbr_consensus *c)
 static void look_at_clock(struct dbr_consensus *c)
 {
     bool is_due = dbr_step_is_due(c) && dbr_read_lease_bound_ms(c) == 0;
-    if (!dbr_slow_disk_holds_back(c, is_due) && is_due && c->lost_log.index == 0) {
+    if (!dbr_slow_disk_holds_back(c, is_due) && is_due && dbr_lost_log_may_stand(c)) {
         dbr_repair_new_term(c);
         dbr_step_timeout(c, dbr_repair_stands(c));
     }

@@ -11,7 +11,8 @@
  * committed. So until the follower has it again, it does not stand for election, and
  * votes only for a log that may have it.
  *
- * Nothing protects the time from its start to the first append. A leader that has got no
+ * The same holds while its log lacks the newest entry of its databases. Nothing else
+ * protects the time from its start to the first append. A leader that has got no
  * acknowledgement from it, or one before version 0.9.2, names no entry. */
 #ifndef DBR_CONSENSUS_LOST_LOG_H
 #define DBR_CONSENSUS_LOST_LOG_H
@@ -39,6 +40,9 @@ struct dbr_lost_log {
     uint64_t pause_ms;
 };
 
+/* EIO: a sole voter lacks entries of its databases, and nobody can send them. */
+int dbr_lost_log_start(const struct dbr_consensus *c);
+bool dbr_lost_log_may_stand(const struct dbr_consensus *c);
 /* Before an append of the current term, or of a later one, is delivered. */
 void dbr_lost_log_check(struct dbr_consensus *c, const struct dbr_message *append);
 /* The entry that a result reports as lost; 0: none. */

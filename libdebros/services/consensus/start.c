@@ -124,6 +124,7 @@ static void set_up(struct dbr_consensus *c, const struct dbr_consensus_config *c
 static int start_machine(struct dbr_consensus *c, const struct dbr_log_state *state)
 {
     int rv = load_log(c, state);
+    rv = rv != 0 ? rv : dbr_lost_log_start(c);
     if (rv != 0) {
         return rv;
     }

@@ -60,6 +60,27 @@ static void it_elects_no_log_without_the_entry(void **state)
     rig_finish(&rig);
 }
 
+static void the_databases_name_a_lost_entry_too(void **state)
+{
+    (void)state;
+    rig_init(&rig, 3, 0);
+    rig.config.committed = 5;
+    rig_entry(&rig, 1, "mine");
+    assert_int_equal(rig_start(&rig), 0);
+    rig_wait(&rig, 5000);
+    assert_null(rig_sent(&rig, DBR_MESSAGE_VOTE));
+    assert_false(grants(4, 1));
+    assert_true(grants(5, 1));
+    assert_int_equal(rig_append(&rig, 2, 4, 2, 1, 2, 1, 3), 0);
+    rig_wait(&rig, 3000);
+    assert_non_null(rig_sent(&rig, DBR_MESSAGE_VOTE));
+    rig_finish(&rig);
+    rig_init(&rig, 1, 0);
+    rig.config.committed = 5;
+    assert_int_equal(rig_start(&rig), DEBROS_EIO);
+    rig_finish(&rig);
+}
+
 /* The next leader has the entry, or has replaced it because it was not committed. */
 static void it_stands_again_when_it_has_caught_up(void **state)
 {
@@ -133,6 +154,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_acknowledged_entry_can_be_lost),
         cmocka_unit_test(it_elects_no_log_without_the_entry),
+        cmocka_unit_test(the_databases_name_a_lost_entry_too),
         cmocka_unit_test(it_stands_again_when_it_has_caught_up),
         cmocka_unit_test(the_leader_begins_new_terms_with_growing_pauses),
         cmocka_unit_test(a_sole_voter_begins_a_new_term_for_its_standby),
