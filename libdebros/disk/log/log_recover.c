@@ -306,6 +306,37 @@ static int damaged(struct dbr_log *log, int err, const char *path, size_t offset
         log->fs->root, path, offset);
 }
 
+/* A segment has its whole size before its first record. So a record that passes the end
+ * of the file is no torn write. `written`: how many of the bytes are unmasked. */
+static int check_size(const struct replay *replay, const char *path, size_t written,
+                      size_t offset, debros_detail *detail)
+{
+    const struct dbr_buf *bytes = &replay->bytes;
+    struct dbr_log *log = replay->log;
+    if (offset == bytes->len) {
+        return 0;
+    }
+    debros_bytes rest = dbr_bytes(bytes->data + offset, bytes->len - offset);
+    if (offset == written && dbr_bytes_is_zero(rest)) {
+        return 0;
+    }
+    uint64_t file_size = 0;
+    size_t size = dbr_record_stated_size(dbr_bytes(rest.data, written - offset),
+                                         replay->number, offset);
+    int err = dbr_fs_size_of(log->fs, path, &file_size);
+    if (err != 0) {
+        return dbr_detail_set(detail, err, "%s/%s: cannot be read: %s", log->fs->root,
+                              path, debros_strerror(err));
+    }
+    if (offset + (size > 0 ? size : DBR_RECORD_HEAD) <= file_size) {
+        return 0;
+    }
+    return dbr_detail_set(detail, DEBROS_EIO,
+                          "%s/%s: damaged at offset %zu, the file has lost its end: copy "
+                          "it again, or restore this node from the others",
+                          log->fs->root, path, offset);
+}
+
 /* Replays one segment. *begun is false for a last one that no batch had reached. */
 static int recover_segment(struct replay *replay, bool last, bool *begun,
                            debros_detail *detail)
@@ -333,8 +364,9 @@ static int recover_segment(struct replay *replay, bool last, bool *begun,
         return damaged(log, err, path, end.offset, detail);
     }
     *begun = replay->begun;
-    if (!replay->begun) {
-        return 0;
+    err = check_size(replay, path, written.len, end.offset, detail);
+    if (err != 0 || !replay->begun) {
+        return err;
     }
     replay->oldest = false;
     replay->previous_end = end.offset;

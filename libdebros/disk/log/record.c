@@ -134,6 +134,12 @@ bool dbr_record_parse(struct dbr_record *out, debros_bytes bytes, uint64_t numbe
     return parse(out, bytes, number, offset) == NO_FAULT;
 }
 
+size_t dbr_record_stated_size(debros_bytes bytes, uint64_t number, size_t offset)
+{
+    struct dbr_record record;
+    return parse(&record, bytes, number, offset) == BAD_HEAD ? 0 : record.size;
+}
+
 enum dbr_record_state dbr_record_read(struct dbr_record *out, debros_bytes segment,
                                       uint64_t number, size_t offset)
 {

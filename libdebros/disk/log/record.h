@@ -63,6 +63,8 @@ void dbr_record_add(struct dbr_buf *out, const struct dbr_record_place *place,
  */
 bool dbr_record_parse(struct dbr_record *out, debros_bytes bytes, uint64_t number,
                       size_t offset);
+/* The size that the head of a record names; 0: `bytes` do not begin with a valid head. */
+size_t dbr_record_stated_size(debros_bytes bytes, uint64_t number, size_t offset);
 /* What stands at `offset` of the segment's bytes. */
 enum dbr_record_state dbr_record_read(struct dbr_record *out, debros_bytes segment,
                                       uint64_t number, size_t offset);
