@@ -52,7 +52,8 @@ static int write_log(struct dbr_log *log, struct dbr_store *store, bool leaps,
     int err = dbr_core_bootstrap(&ops, &arena, file->cluster_id, identity->public_key,
                                  operator_key->public_key, rng, wall_ms);
     if (err == 0 && leaps) {
-        err = dbr_log_leap(log, store, ops, dbr_log_leap_index(log, 0, wall_ms), detail);
+        err = dbr_log_leap(log, store, ops, dbr_log_leap_index(log, store, 0, wall_ms),
+                           detail);
     } else if (err == 0) {
         err = dbr_store_write_log(store, ops, detail);
     } else {

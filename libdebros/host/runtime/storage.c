@@ -7,6 +7,7 @@
 #include "db/namespace_file.h"
 #include "files/user_file.h"
 #include "runtime/cluster_file.h"
+#include "runtime/replicas/log_leap.h"
 #include "runtime/replicas/rejoin.h"
 #include "store/checkpoint/checkpoint.h"
 #include "store/folder.h"
@@ -63,17 +64,6 @@ static void note_file(void *has_files, const char *name)
 /* A project or a home can have such folders too. */
 static int refuse_foreign_files(struct dbr_fs *fs, debros_detail *detail)
 {
-    static const char *const marks[] = {DBR_REJOIN_FILE, DBR_DB_FOLDER "/_system.db",
-                                        DBR_LOG_FOLDER "/vote"};
-    for (size_t i = 0; i < DBR_COUNT(marks); i++) {
-        if (fs->ops->exists(fs, marks[i])) {
-            return 0;
-        }
-    }
-    struct dbr_cluster_file file;
-    if (dbr_cluster_file_read(&file, fs, NULL) == 0) {
-        return 0;
-    }
     for (size_t i = 0; i < DBR_COUNT(dbr_folder_swept); i++) {
         bool has_files = false;
         /* If it cannot be listed, nothing in it is deleted. */
@@ -89,6 +79,26 @@ static int refuse_foreign_files(struct dbr_fs *fs, debros_detail *detail)
     return 0;
 }
 
+/* Before anything is made. With a new log, a member could elect one that lacks writes. */
+static int check_folder(struct dbr_fs *fs, debros_detail *detail)
+{
+    struct dbr_cluster_file file;
+    uint64_t size = 0;
+    if (dbr_fs_size_of(fs, DBR_LOG_FOLDER "/vote", &size) != 0 || size > 0) {
+        return 0; /* the log tells an error */
+    }
+    if (dbr_cluster_file_read(&file, fs, NULL) == 0) {
+        return dbr_detail_set(detail, DEBROS_EIO,
+                              "%s/log/ is missing or empty, or log/vote is: this member "
+                              "has lost its votes; restore it from the others (a new "
+                              "folder, then join)",
+                              fs->root);
+    }
+    bool is_own = fs->ops->exists(fs, DBR_REJOIN_FILE) ||
+                  fs->ops->exists(fs, DBR_DB_FOLDER "/_system.db");
+    return is_own ? 0 : refuse_foreign_files(fs, detail);
+}
+
 static int open_peer_cache(struct dbr_peer_cache_db *peer_cache,
                            const struct dbr_store_config *config, debros_detail *detail)
 {
@@ -101,7 +111,7 @@ int dbr_storage_open(struct dbr_log **log, struct dbr_store **store,
                      const struct dbr_store_config *config, debros_detail *detail)
 {
     dbr_assert(*log == NULL && *store == NULL && peer_cache->fs == NULL);
-    int err = refuse_foreign_files(config->fs, detail);
+    int err = check_folder(config->fs, detail);
     if (err == 0) {
         err = dbr_folder_prepare(config->fs, detail);
     }
@@ -111,7 +121,8 @@ int dbr_storage_open(struct dbr_log **log, struct dbr_store **store,
     if (err == 0) {
         err = dbr_store_open(store, config, *log, detail);
     }
-    if (err == 0) {
+    /* A recovery can be ahead of the log until it ends. */
+    if (err == 0 && dbr_log_leap_check(config->fs, NULL) == 0) {
         err = dbr_checkpoint_check_log(*store, detail);
     }
     if (err == 0) {

@@ -176,6 +176,18 @@ static void a_prepared_stage_does_not_count_without_it(void **state)
     assert_has_leapt("20");
 }
 
+static void databases_can_be_ahead_of_the_log(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 5; i++) {
+        (void)leading_write(&leader, &f, STAGING_ROWS(1));
+    }
+    assert_int_equal(fixture_job(&f, DBR_APPLY_CHECKPOINT, f.index), 0);
+    uint64_t ahead = f.index;
+    assert_recovers("25");
+    assert_true(dbr_store_committed(f.store) > ahead); /* the recovery's own entry */
+}
+
 static void half_a_change_is_left_out(void **state)
 {
     (void)state;
@@ -241,6 +253,7 @@ int main(void)
         TEST(a_successor_leaves_it_out_too),
         TEST(a_prepared_stage_counts_with_its_commit_record),
         TEST(a_prepared_stage_does_not_count_without_it),
+        TEST(databases_can_be_ahead_of_the_log),
         TEST(half_a_change_is_left_out),
         TEST(a_database_that_differs_keeps_its_entries),
         TEST(a_damaged_database_keeps_its_entries),

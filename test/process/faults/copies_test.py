@@ -4,7 +4,7 @@ import json
 import os
 import shutil
 
-from harness import FolderCase, soak
+from harness import FolderCase, run, soak
 from nodes import Nodes, eventually, main
 
 
@@ -59,6 +59,16 @@ class Copies(FolderCase):
         cluster.query(2, "INSERT INTO load(n) VALUES (12)")
         self.assertEqual(self.rows(cluster, leader), [10, 11, 12])
         self.assertEqual(self.rows(cluster, 1), [0, 1, 2, 3, 4])
+
+    def test_a_member_without_log_and_databases_does_not_start(self):
+        folder = os.path.join(self.folder, "emptied")
+        run("init", "--data-dir", folder)
+        for name in "log", "db":
+            shutil.rmtree(os.path.join(folder, name))
+        for _ in range(2):
+            done = run("node", "--data-dir", folder, timeout=30)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn("has lost its votes", done.stderr)
 
     def runs_twice(self, cluster, original, copy):
         """Somebody says so, in the log and in its health."""

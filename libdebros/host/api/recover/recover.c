@@ -165,7 +165,7 @@ static int write_beginning(struct folder *f, debros_detail *detail)
     struct dbr_arena arena;
     struct dbr_log_op *ops = NULL;
     const char *sure = (const char *)f->groups.sure.data;
-    uint64_t leap = dbr_log_leap_index(f->log, 0, f->leap_ms);
+    uint64_t leap = dbr_log_leap_index(f->log, f->store, 0, f->leap_ms);
     dbr_arena_init(&arena, 0);
     int err = dbr_core_recover(&ops, &arena, dbr_log_state(f->log), f->file.cluster_id,
                                c->node_key, c->operator_key, sure, leap, c->rng,

@@ -13,6 +13,10 @@ struct work {
     struct dbr_log *log;
     struct dbr_store *store;
     debros_detail *detail;
+    /* A snapshot can bring databases that are ahead of the log. They would skip the new
+     * entries, so these are applied with indexes that are higher by `gap`. */
+    uint64_t first_new;
+    uint64_t gap;
 };
 
 static int no_memory(const struct work *w)
@@ -54,8 +58,9 @@ static int apply_read(const struct work *w, const struct dbr_log_read *read)
         if (entry->type != DBR_ENTRY_COMMAND) {
             continue;
         }
-        *tail = dbr_apply_entry_create(read->range.first + i, entry->term, false,
-                                       entry->data);
+        uint64_t index = read->range.first + i;
+        index += index >= w->first_new ? w->gap : 0;
+        *tail = dbr_apply_entry_create(index, entry->term, false, entry->data);
         if (*tail == NULL) {
             dbr_apply_job_destroy(apply);
             return no_memory(w);
@@ -94,20 +99,30 @@ static int apply_up_to(const struct work *w, uint64_t first, uint64_t last)
     return err != 0 ? err : checkpoint(w);
 }
 
-uint64_t dbr_log_leap_index(const struct dbr_log *log, uint64_t home, int64_t wall_ms)
+static uint64_t newest_index(const struct dbr_log *log, const struct dbr_store *store)
 {
     const struct dbr_log_state *state = dbr_log_state(log);
     uint64_t last = state->n_entries > 0 ? state->first_index + state->n_entries - 1
                                          : state->snapshot_index;
-    return dbr_leap_index(last + FIRST_ENTRIES, home, wall_ms);
+    return last > dbr_store_committed(store) ? last : dbr_store_committed(store);
+}
+
+uint64_t dbr_log_leap_index(const struct dbr_log *log, const struct dbr_store *store,
+                            uint64_t home, int64_t wall_ms)
+{
+    return dbr_leap_index(newest_index(log, store) + FIRST_ENTRIES, home, wall_ms);
 }
 
 int dbr_log_leap(struct dbr_log *log, struct dbr_store *store,
                  const struct dbr_log_op *ops, uint64_t index, debros_detail *detail)
 {
-    const struct work w = {.log = log, .store = store, .detail = detail};
     uint64_t first = dbr_log_state(log)->snapshot_index + 1;
     const struct dbr_log_op *append = ops->next;
+    const struct work w = {.log = log,
+                           .store = store,
+                           .detail = detail,
+                           .first_new = append->index,
+                           .gap = newest_index(log, store) + 1 - append->index};
     const struct dbr_log_op leap = {.type = DBR_LOG_SNAPSHOT,
                                     .index = index,
                                     .term = ops->value,
@@ -117,6 +132,8 @@ int dbr_log_leap(struct dbr_log *log, struct dbr_store *store,
     int err = dbr_storage_check_system(store, detail);
     err = err != 0 ? err : dbr_log_write(log, ops, detail);
     err = err != 0 ? err : apply_up_to(&w, first, append->index + append->n_entries - 1);
+    err =
+        err == DBR_LOG_LEAP_DIFFERS && w.gap > 0 ? DEBROS_EBUSY : err; /* it must leap */
     return err != 0 ? err : dbr_log_write(log, &leap, detail);
 }
 

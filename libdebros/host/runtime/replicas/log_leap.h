@@ -8,7 +8,8 @@
 #define DBR_LOG_LEAP_DIFFERS 1
 
 /* dbr_leap_index() for a log that was just opened. */
-uint64_t dbr_log_leap_index(const struct dbr_log *log, uint64_t home, int64_t wall_ms);
+uint64_t dbr_log_leap_index(const struct dbr_log *log, const struct dbr_store *store,
+                            uint64_t home, int64_t wall_ms);
 /* Writes the `ops` of dbr_bootstrap_begin(), and applies all entries. The log then goes
  * on behind `index`. The store must have 0 as `checkpoint_pages` and `dirty_pages`.
  * After a success, `detail` names a database that differs, or is empty.

@@ -17,7 +17,8 @@ static int write_all(struct work *w)
 {
     const struct dbr_log_state *state = dbr_log_state(w->log);
     const struct dbr_replica_job *job = w->job;
-    uint64_t index = dbr_log_leap_index(w->log, job->system_index, job->wall_ms);
+    uint64_t index =
+        dbr_log_leap_index(w->log, w->store, job->system_index, job->wall_ms);
     struct dbr_log_op *ops = NULL;
     struct dbr_commands commands;
     struct dbr_rng rng;
