@@ -330,7 +330,7 @@ void Walk::take(const LogName &object, uint64_t index, const dbr_replay_part &pa
         rebuild_.reached.group = leg_.group;
         rebuild_.reached.index = part.number;
         rebuild_.reached.time_ms = time_after(std::min(part.time_ms, object.time_ms));
-        rebuild_.reached.clock_ms = std::max(rebuild_.reached.clock_ms, part.clock_ms);
+        rebuild_.reached.clock_ms = part.clock_ms; // It can fall with a new leader.
         rebuild_.watch();
         if (goal_ && goal_->changed == part.number) {
             last_ = 0;

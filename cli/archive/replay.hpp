@@ -15,7 +15,7 @@ struct Reached {
     uint64_t index = 0;    // of the last change, or of the set
     int64_t time_ms = 0;   // The database had this state at this time.
     uint64_t sum = 0;      // of its pages
-    uint64_t clock_ms = 0; // by which keys expire; 0: no entry has told it
+    uint64_t clock_ms = 0; // by which keys expire; 0: the last change has not told it
 };
 
 struct Pace {

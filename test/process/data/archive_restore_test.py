@@ -579,6 +579,24 @@ class Restore(FolderCase):
         self.assertEqual(row["state"], [*self.moments.values()][3])
         self.assertFalse(must("ns", "show", *new, "shop")["read_only"])
 
+    def test_the_clock_of_an_earlier_leader_takes_no_time_from_keys(self) -> None:
+        folder, bucket = self.root / "clock", self.root / "clock-bucket"
+        at = ("--node", folder)
+        must("init", "--data-dir", folder)
+        node = self.node(folder)
+        must("archive", "run", bucket, *self.key, *at, "--once")
+        time.sleep(2)
+        must("query", *at, "CREATE TABLE t(a)")
+        must("archive", "run", bucket, *self.key, *at, "--once")
+        node.stop()
+        self.node(folder)
+        must("kv", "put", *at, "k", "v", "--ttl", "1000s")
+        must("archive", "run", bucket, *self.key, *at, "--once")
+        begun = time.monotonic()
+        must("restore", *at, "--from", bucket, *self.key, "--of", "default", "-n", "back")
+        left = must("kv", "get", *at, "-n", "back", "k")["ttl_ms"] / 1000
+        self.assertGreater(left, 999.9 - (time.monotonic() - begun))
+
 
 if __name__ == "__main__":
     unittest.main()
