@@ -222,7 +222,10 @@ bool DevCluster::answers(Member &member, bool &votes)
                 std::make_unique<Session>(resolve_target(options), probe_settings());
         }
         auto &node = member.session->node();
-        node.sql().query("SELECT 1").timeout(probe_timeout).get();
+        auto one = node.sql().query("SELECT 1").timeout(probe_timeout).wait();
+        if (!one && one.error().err() != DEBROS_ENOTFOUND) { // `default` can be dropped
+            throw debros::Error(one.error());
+        }
         debros::Status status = node.status().timeout(probe_timeout).get();
         // A member without a vote sends its client to the leader, which then answers.
         std::string address = read_all(member.dir + "/peer.info");
@@ -339,6 +342,14 @@ void DevCluster::start()
 {
     Member &first = members_[0];
     if (!exists(first.dir + "/cluster.json")) {
+        for (const Member &other : members_) {
+            if (other.joined && &other != &first) {
+                throw Failure(
+                    exit_conflict,
+                    other.dir + " belongs to a cluster, but " + first.dir +
+                        " does not: put that folder back, or choose another --data-dir");
+            }
+        }
         make_directory(args_.data_dir);
         debros::Config config;
         config.data_dir = first.dir;

@@ -40,6 +40,15 @@ class Dev(FolderCase):
         for n in cluster.numbers():
             self.assertEqual(cluster.cell(n, "SELECT a FROM t"), "kept")
 
+    def test_it_needs_no_default_namespace_but_its_first_folder(self):
+        cluster = self.cluster("reduced", nodes=1)
+        self.assertEqual(cluster.run(1, "ns", "drop", "default", "--yes").returncode, 0)
+        cluster.stop()
+        cluster.start().stop()
+        os.rename(cluster.dir(1), cluster.dir(2))
+        done = run("dev", "--data-dir", cluster.folder, timeout=30)
+        self.fails(done, 6, "node2 belongs to a cluster")
+
     def test_the_default_folder_is_where_other_commands_look(self) -> None:
         here = ("env", "--chdir", self.folder)
         dev = Process("dev", "--nodes", 1, inside=here).wait_ready()
