@@ -41,6 +41,26 @@ std::string subject_of(const Text &text)
     return table_at(token, rest);
 }
 
+// The table of CREATE INDEX or CREATE TRIGGER, if it can be in temp; or "".
+std::string table_behind_on(std::string_view sql)
+{
+    bool has_table = false;
+    SqlToken last{};
+    for (SqlToken token = take_token(sql); token.kind != SqlToken::end;
+         token = take_token(sql)) {
+        if (is_keyword(last, "ON")) {
+            return table_at(token, sql);
+        }
+        has_table = has_table || is_one_of(token, {"INDEX", "TRIGGER"});
+        if ((!has_table && is_one_of(token, {"TABLE", "VIEW"})) ||
+            (token.text == "." && upper_case(name_of(last)) != "TEMP")) {
+            break;
+        }
+        last = token;
+    }
+    return "";
+}
+
 std::string last_name(std::string_view sql)
 {
     SqlToken last{};
@@ -58,17 +78,20 @@ template <typename Test> std::string find_table(std::string_view sql, Test is_wa
     SqlToken last{};
     for (SqlToken token = take_token(sql); token.kind != SqlToken::end;
          token = take_token(sql)) {
-        bool is_table = is_one_of(last, {"FROM", "JOIN", "INTO", "IN", "UPDATE", "ABORT",
-                                         "FAIL", "IGNORE", "REPLACE", "ROLLBACK"}) ||
-                        (last.text == "," && is_in_from.back());
+        bool is_source = is_one_of(last, {"FROM", "JOIN"}) ||
+                         ((last.text == "," || last.text == "(") && is_in_from.back());
+        bool is_table =
+            is_source || is_one_of(last, {"INTO", "IN", "UPDATE", "ABORT", "FAIL",
+                                          "IGNORE", "REPLACE", "ROLLBACK"});
         if (is_table && is_wanted(table_at(token, sql))) {
             return table_at(token, sql);
         }
         if (token.text == "(") {
-            is_in_from.push_back(false);
+            is_in_from.push_back(is_source);
         } else if (token.text == ")" && is_in_from.size() > 1) {
             is_in_from.pop_back();
-        } else if (is_one_of(token, {"FROM", "SELECT", "BY", "SET", "RETURNING"})) {
+        } else if (is_one_of(token, {"FROM", "SELECT", "VALUES", "WITH", "BY", "SET",
+                                     "RETURNING"})) {
             is_in_from.back() = is_keyword(token, "FROM");
         }
         last = token;
@@ -87,17 +110,21 @@ const TempTables::Entry *TempTables::newest(const std::string &name) const
 
 std::string TempTables::lost_in(const Text &text, const LostTables &lost) const
 {
-    // A real view or trigger cannot refer to temp. Who creates a temporary table again
-    // does not expect the old one.
-    if (lost.empty() || (text.verb == "CREATE" && !text.creates_from_query)) {
+    if (lost.empty()) {
         return "";
     }
     std::string subject = subject_of(text);
+    // Who creates a temporary table again does not expect the old one.
     std::string created = text.creates_temp ? upper_case(subject) : "";
     auto is_lost = [&](const std::string &written) {
         std::string name = upper_case(written);
         return lost.count(name) > 0 && name != created && newest(name) == nullptr;
     };
+    // The body of a real view or trigger cannot refer to temp.
+    if (text.verb == "CREATE" && !text.creates_from_query) {
+        std::string table = table_behind_on(text.sql);
+        return is_lost(table) ? table : "";
+    }
     return text.verb != "CREATE" && is_lost(subject) ? subject
                                                      : find_table(text.sql, is_lost);
 }

@@ -349,7 +349,15 @@ class Connections(unittest.TestCase):
             SELECT * FROM child""")
         db = self._connect("autocommit")
         db.executescript("BEGIN; CREATE TEMP TABLE IF NOT EXISTS [Child](id); COMMIT")
-        for sql in ("DELETE FROM child", 'SELECT 1 FROM (SELECT 1), "child"'):
+        db.execute("SELECT * FROM (VALUES ('a'), ('child'))")
+        db.execute("CREATE INDEX main.real ON child(id)")
+        for sql in (
+            "DELETE FROM child",
+            'SELECT 1 FROM (SELECT 1), "child"',
+            "SELECT 1 FROM ((child) JOIN sqlite_schema)",
+            "CREATE UNIQUE INDEX IF NOT EXISTS i ON child(id)",
+            "CREATE TRIGGER g AFTER UPDATE OF id ON child BEGIN DELETE FROM child; END",
+        ):
             self.assertRaisesRegex(dbapi.OperationalError, "TEMP table ends", db.execute, sql)
 
     def test_a_waiting_write_holds_up_no_other_thread(self) -> None:
