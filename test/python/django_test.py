@@ -169,6 +169,7 @@ class Backend(unittest.TestCase):
                              list(local.isocalendar()))
             self.assertEqual(value(functions.TruncQuarter("at", tzinfo=zone)),
                              datetime(local.year, 1, 1, tzinfo=zone))
+            self.assertEqual(value(Value(at.time()) + tick), (at + tick).time())
             self.assertEqual(value(F("at") + tick + tick - tick), at + tick)
             self.assertEqual(value(F("at") - summer), at - summer)
 

@@ -83,6 +83,8 @@ class SQLCompiler(compiler.SQLCompiler):
             sides = map(self.compile, (node.lhs, node.rhs))
             return fill(f"(1.0 * {{0}} {node.connector} {{1}})", *sides)
         moment, is_date = self._moment(node)
+        if _kind(node) == "TimeField":
+            return fill(f"substr({_DATETIME}, 12)", moment)
         return fill(_DATE if is_date else _DATETIME, moment)
 
     def _moment(self, node: Any) -> tuple[Sql, bool]:
