@@ -176,6 +176,10 @@ test('SQL: transactions, a question before harm, and an endless result', async (
   await runSql('CREATE TABLE t(a); BEGIN; INSERT INTO t VALUES(1); COMMIT; ' +
     'BEGIN; INSERT INTO t VALUES(2)');
   await see('.notice', 'rolled back');
+  await see('.summary', '1 row changed');
+  await runSql(`CREATE TABLE many(n); ${ENDLESS} INSERT INTO many SELECT n FROM c LIMIT 5001
+    RETURNING n; INSERT INTO many VALUES(0)`);
+  await see('.summary', '5,002 rows changed');
   await typeSql('DELETE FROM t');
   await press('Control+Enter');
   await see('dialog button:focus', 'Cancel');
@@ -184,8 +188,11 @@ test('SQL: transactions, a question before harm, and an endless result', async (
   await runSql(`${ENDLESS} SELECT n FROM c; INSERT INTO t VALUES(3)`);
   await see('.notice', /first 5,000 rows.* 1 later statement did not run/);
   assert.equal((await cells()).length, 100);
-  await typeSql(`${ENDLESS} SELECT max(n) FROM c`);
+  await typeSql(`${ENDLESS} SELECT max(n) FROM c; INSERT INTO t VALUES(4)`);
   await press('Control+Enter');
+  await see('button:not([hidden])', 'Stop');
+  await go('/activity?ns=shop');
+  await click('Stay');
   await click('Stop');
   await see('.notice', 'was stopped');
   assert.deepEqual(await node.sql('shop', 'SELECT a FROM t'), [['1']]);

@@ -7,6 +7,7 @@ import { duration, oneLine, size } from '../../../gateway/console/web/core/forma
 import { eventsOf } from '../../../gateway/console/web/core/lines.js';
 import { parseMetrics, quantile, ratesBetween } from '../../../gateway/console/web/core/metrics.js';
 import { fromEditable, toEditable } from '../../../gateway/console/web/keys/value_text.js';
+import { Changes } from '../../../gateway/console/web/sql/changes.js';
 import { isDestructive, split } from '../../../gateway/console/web/sql/statements.js';
 import { toCsv } from '../../../gateway/console/web/sql/values.js';
 
@@ -108,4 +109,19 @@ test('the verdict tells of damage, and then of its repair', () => {
   assert.equal(of('replica', 'degraded').title, 'A replica is damaged');
   assert.deepEqual(of('repairs', 'healthy'),
     { state: 'healthy', title: 'The cluster is healthy', text: 'why' });
+});
+
+test('only committed rows count as changed', () => {
+  for (const [script, ...expected] of [
+    ['SAVEPOINT "a"; INSERT; SAVEPOINT "b"; INSERT; RELEASE [A]', 2, false],
+    ['SAVEPOINT a; SAVEPOINT "a"; INSERT; RELEASE a', 0, true],
+    ['SAVEPOINT "a""b"; SAVEPOINT b; INSERT; RELEASE SAVEPOINT `a"b`', 1, false],
+    ['BEGIN; INSERT; ROLLBACK; ROLLBACK', 0, false],
+    ['INSERT; BEGIN; INSERT', 1, true],
+    ['BEGIN; INSERT; SAVEPOINT a; INSERT; ROLLBACK TO a; INSERT; RELEASE a; END', 2, false],
+  ]) {
+    const changes = new Changes();
+    for (const statement of split(script)) changes.note(statement, 1);
+    assert.deepEqual([changes.committed, changes.isInTransaction], expected, script);
+  }
 });

@@ -35,6 +35,7 @@
  * @property {string} ns The chosen namespace.
  * @property {string} tab The part of the address after the name of the page.
  * @property {AbortSignal} signal Says that the user has left.
- * @property {(hasChanges: () => boolean) => void} guard While this is true, leaving asks first.
+ * @property {(hasChanges: () => boolean, ask?: () => Promise<boolean>) => void} guard While
+ *   the first is true, leaving asks first.
  */
 export {};

@@ -34,6 +34,13 @@ export function shell(signal, leave) {
   let visit;
   let shown = '';
   let hasChanges = () => false;
+  let askToLeave = askToDiscard;
+
+  /** @param {() => boolean} is */
+  function guard(is, ask = askToDiscard) {
+    hasChanges = is;
+    askToLeave = ask;
+  }
 
   // It keeps the page, with what the user has typed, unless its place or roles have changed.
   function show() {
@@ -50,7 +57,7 @@ export function shell(signal, leave) {
     hasChanges = () => false;
     const wasInTabs = main.querySelector('nav :focus');
     fill(main, page.id !== 'cluster' && outage,
-      page.make({ ns, tab, signal: visit.signal, guard: (is) => { hasChanges = is; } }));
+      page.make({ ns, tab, signal: visit.signal, guard }));
     main.scrollTop = 0;
     const tabLink = wasInTabs && main.querySelector('[aria-current=page]');
     /** @type {HTMLElement} */ (tabLink ?? main).focus();
@@ -66,7 +73,7 @@ export function shell(signal, leave) {
   async function navigate({ oldURL, newURL }) {
     if (hasChanges()) {
       history.replaceState(null, '', oldURL);
-      if (!await askToDiscard()) return;
+      if (!await askToLeave()) return;
       history.replaceState(null, '', newURL);
     }
     show();

@@ -4,7 +4,8 @@
 /** @import { Value } from './values.js' */
 import { ApiError, request } from '../core/api.js';
 import { linesOf } from '../core/lines.js';
-import { verbOf } from './statements.js';
+import { Changes } from './changes.js';
+import { isWrite } from './statements.js';
 
 const MAX_ROWS = 5000;
 const MAX_RESULT_TEXT = 16 << 20; // of one result, as JSON
@@ -16,15 +17,16 @@ const MAX_RESULTS = 8;
  * @typedef {object} Outcome
  * @property {Result[]} results The last ones that have columns.
  * @property {number} done Statements that have run.
- * @property {number} changed Rows.
+ * @property {number} changed Rows that are committed.
  * @property {number} ms
  * @property {unknown} error Of the statement after those that have run.
  * @property {boolean} isRolledBack A transaction was open at the end.
  * @typedef {{ns: string, baton: string | null, signal: AbortSignal}} Stream
  */
 
-/** @param {Stream} stream @param {string} sql @param {number} number */
-async function execute(stream, sql, number) {
+/** @param {Stream} stream @param {Statement} statement @param {number} number */
+async function execute(stream, statement, number) {
+  const { sql } = statement;
   const { ns, baton, signal } = stream;
   const json = { baton, batch: { steps: [{ stmt: { sql, want_rows: true } }] } };
   /** @type {Result} */
@@ -39,8 +41,9 @@ async function execute(stream, sql, number) {
       if (!entry.type) stream.baton = entry.baton;
       else if (entry.type === 'step_begin') result.columns = entry.cols;
       else if (entry.type !== 'row') end = entry;
-      else if (isFull()) return { ...result, isCut: true };
-      else result.rows.push(entry.row);
+      else if (!isFull()) result.rows.push(entry.row);
+      else if (isWrite(statement)) result.isCut = true; // its end tells what has happened
+      else return { ...result, isCut: true };
       length += line.length;
     }
   }
@@ -57,38 +60,23 @@ async function close({ ns, baton }) {
   await request('v3/pipeline', { ns, json, signal: AbortSignal.timeout(2000) }).catch(() => {});
 }
 
-/** @param {Statement[]} statements That have run. */
-function leavesTransaction(statements) {
-  /** @type {string[]} The savepoints; "" stands for BEGIN. */
-  let open = [];
-  for (const { words } of statements) {
-    const name = words.at(-1) ?? '';
-    if (words[0] === 'BEGIN') open = [''];
-    else if (words[0] === 'SAVEPOINT') open.push(words[1] ?? 'RELEASE');
-    else if (words[0] === 'RELEASE') open = open.slice(0, open.lastIndexOf(name));
-    else if (/^(COMMIT|END|ROLLBACK)$/.test(words[0]) && !words.includes('TO')) open = [];
-  }
-  return open.length > 0;
-}
-
 /**
  * @param {string} ns @param {Statement[]} statements @param {AbortSignal} signal
  * @returns {Promise<Outcome>}
  */
 export async function run(ns, statements, signal) {
   const stream = { ns, baton: null, signal };
+  const changes = new Changes();
   const start = performance.now();
   /** @type {Outcome} */
   const outcome = { results: [], done: 0, changed: 0, ms: 0, error: null, isRolledBack: false };
   try {
     for (const statement of statements) {
-      const result = await execute(stream, statement.sql, outcome.done + 1);
+      const result = await execute(stream, statement, outcome.done + 1);
       outcome.done++;
-      if (/^(INSERT|REPLACE|UPDATE|DELETE)$/.test(verbOf(statement))) {
-        outcome.changed += result.changed;
-      }
+      changes.note(statement, result.changed);
       if (result.columns.length) outcome.results = [...outcome.results, result].slice(-MAX_RESULTS);
-      if (result.isCut) break; // its connection is closed, and so is the stream
+      if (result.isCut && !isWrite(statement)) break; // the stream has closed with its connection
     }
   } catch (error) {
     outcome.error = error;
@@ -99,7 +87,8 @@ export async function run(ns, statements, signal) {
     /^SQLITE_(BUSY|CONSTRAINT)/.test(outcome.error.code);
   const isInDoubt = Boolean(outcome.error) && !isAnswered &&
     /^(COMMIT|END|RELEASE)$/.test(statements[outcome.done].words[0]);
-  outcome.isRolledBack = !isInDoubt && leavesTransaction(statements.slice(0, outcome.done));
+  outcome.isRolledBack = !isInDoubt && changes.isInTransaction;
+  outcome.changed = changes.committed;
   await close(stream);
   return outcome;
 }

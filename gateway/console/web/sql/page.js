@@ -30,10 +30,20 @@ async function isWanted(ns, statements) {
   });
 }
 
+const askToStop = () => ask({
+  title: 'Stop the script?',
+  content: [h('p', {}, 'If you leave this page, its later statements do not run.')],
+  verb: 'Stop and leave',
+  refusal: 'Stay',
+  isDangerous: true,
+});
+
 /** @param {Visit} visit */
-function workbench({ ns, signal }) {
+function workbench({ ns, signal, guard }) {
   /** @type {AbortController | null} */
   let running = null;
+  let isScript = false;
+  guard(() => running !== null && isScript, askToStop);
   const text = editor(recall(`draft.${ns}`) ?? '', signal,
     (sql) => keep(`draft.${ns}`, sql.length > MAX_DRAFT ? '' : sql));
   const output = h('section', { class: 'results', 'aria-label': 'Results' }, empty('sql',
@@ -53,6 +63,7 @@ function workbench({ ns, signal }) {
   async function start(statements, isPlan) {
     if (running || !statements.length) return;
     running = new AbortController();
+    isScript = statements.length > 1;
     stop.hidden = false;
     fill(output, loading('Running'));
     const outcome = await run(ns, statements, AbortSignal.any([signal, running.signal]));

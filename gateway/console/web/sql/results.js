@@ -12,7 +12,7 @@ const MAX_PLAN_STEPS = 500;
 
 /** @param {Outcome} outcome @param {number} total */
 function notices({ error, done, results, isRolledBack }, total) {
-  const cut = results.find((result) => result.isCut);
+  const cut = results.findLast((result) => result.isCut);
   const skipped = total - done - (error ? 1 : 0);
   const rest = skipped > 0 && ` ${plural(skipped, 'later statement')} did not run.`;
   const which = total > 1 ? `Statement ${done + 1} of ${total}` : 'The statement';
@@ -23,7 +23,8 @@ function notices({ error, done, results, isRolledBack }, total) {
       rest, error instanceof ApiError && error.code && badge(error.code, 'unhealthy'),
       h('pre', {}, messageOf(error))),
     cut && notice('degraded', `These are the first ${plural(cut.rows.length, 'row')}; the result ` +
-      'has more. Use WHERE or LIMIT to see others.', rest),
+      `has more. ${cut.changed ? 'The write has run whole' : 'Use WHERE or LIMIT to see others'}.`,
+    !error && rest),
     isRolledBack && notice('degraded',
       'The transaction was rolled back. Its COMMIT must be in the same run as its BEGIN.'),
   ];
@@ -59,7 +60,7 @@ export function results(outcome, total, isPlan) {
     const parts = [
       result && (isPlan ? 'Query plan' : plural(result.rows.length, 'row')),
       total > 1 && `${count(done)} of ${plural(total, 'statement')}`,
-      changed > 0 && !outcome.isRolledBack && `${plural(changed, 'row')} changed`, duration(ms)];
+      changed > 0 && `${plural(changed, 'row')} changed`, duration(ms)];
     fill(summary, light(error ? 'unhealthy' : 'healthy', parts.filter(Boolean).join(' · ')));
     if (!result) {
       fill(view, !error && !outcome.isRolledBack &&

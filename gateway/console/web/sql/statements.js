@@ -48,6 +48,19 @@ export function verbOf({ words }) {
   return (words[0] === 'WITH' ? words.find((word) => verbs.includes(word)) : words[0]) ?? '';
 }
 
+/** @param {Statement} statement */
+export const isWrite = (statement) => /^(INSERT|REPLACE|UPDATE|DELETE)$/.test(verbOf(statement));
+
+/** Its last name as SQLite compares it: without quotes and case. @param {Statement} statement */
+export function lastNameOf({ sql }) {
+  let name = '';
+  for (const { 0: token, index } of sql.matchAll(TOKEN)) {
+    if (!/^['"`[]/.test(token)) name = token;
+    else name = (sql[index - 1] === token[0] ? name + token[0] : '') + token.slice(1, -1);
+  }
+  return name.replace(/[a-z]+/g, (letters) => letters.toUpperCase());
+}
+
 /** DROP, and UPDATE or DELETE of all rows. @param {Statement} statement */
 export function isDestructive(statement) {
   const verb = verbOf(statement);
