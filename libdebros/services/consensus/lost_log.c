@@ -45,20 +45,15 @@ static bool is_behind_databases(const struct dbr_consensus *c)
     return dbr_entries_last(&c->entries) < c->config.committed;
 }
 
-int dbr_lost_log_start(const struct dbr_consensus *c)
+void dbr_lost_log_start(const struct dbr_consensus *c)
 {
-    if (!is_behind_databases(c)) {
-        return 0;
+    if (is_behind_databases(c)) {
+        dbr_log(c->config.logger, DEBROS_LOG_WARN, "raft",
+                "the log ends at entry %" PRIu64 ", but the databases have entry %" PRIu64
+                ": this node waits for a leader that has it; if no other member has it, "
+                "use a newer copy of the folder, or `debros cluster recover`",
+                dbr_entries_last(&c->entries), c->config.committed);
     }
-    bool is_alone =
-        dbr_configuration_is_sole_voter(dbr_history_newest(&c->members), c->config.id);
-    dbr_log(c->config.logger, is_alone ? DEBROS_LOG_ERROR : DEBROS_LOG_WARN, "raft",
-            "the log ends at entry %" PRIu64 ", but the databases have entry %" PRIu64
-            ": %s",
-            dbr_entries_last(&c->entries), c->config.committed,
-            is_alone ? "use a newer copy of the folder, or `debros cluster recover`"
-                     : "this node waits for a leader that has it");
-    return is_alone ? DEBROS_EIO : 0;
 }
 
 bool dbr_lost_log_may_stand(const struct dbr_consensus *c)

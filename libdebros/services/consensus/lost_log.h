@@ -40,8 +40,8 @@ struct dbr_lost_log {
     uint64_t pause_ms;
 };
 
-/* EIO: a sole voter lacks entries of its databases, and nobody can send them. */
-int dbr_lost_log_start(const struct dbr_consensus *c);
+/* Warns if the log lacks entries of the databases. */
+void dbr_lost_log_start(const struct dbr_consensus *c);
 bool dbr_lost_log_may_stand(const struct dbr_consensus *c);
 /* Before an append of the current term, or of a later one, is delivered. */
 void dbr_lost_log_check(struct dbr_consensus *c, const struct dbr_message *append);

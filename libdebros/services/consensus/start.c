@@ -124,10 +124,10 @@ static void set_up(struct dbr_consensus *c, const struct dbr_consensus_config *c
 static int start_machine(struct dbr_consensus *c, const struct dbr_log_state *state)
 {
     int rv = load_log(c, state);
-    rv = rv != 0 ? rv : dbr_lost_log_start(c);
     if (rv != 0) {
         return rv;
     }
+    dbr_lost_log_start(c);
     uint64_t term = dbr_repair_first_term(c, state->term);
     uint64_t vote = term == state->term ? state->vote : 0;
     if (term != state->term) {

@@ -383,6 +383,26 @@ static int start_raft(struct dbr_consensus *c, struct raft_event *event)
     return rv;
 }
 
+static void set_own_role(const struct raft *r, struct raft_configuration *in, int role)
+{
+    for (unsigned i = 0; i < in->n; i++) {
+        in->servers[i].role = in->servers[i].id == r->id ? role : in->servers[i].role;
+    }
+}
+
+/* libraft elects a sole voter at its start, unless it is shown a standby. */
+static int start_without_election(struct dbr_consensus *c, struct raft_event *event)
+{
+    struct raft *r = &c->step->raft;
+    set_own_role(r, &event->start.metadata->configuration, RAFT_STANDBY);
+    int rv = start_raft(c, event);
+    if (rv == 0) {
+        set_own_role(r, &r->configuration, RAFT_VOTER);
+        set_own_role(r, &r->configuration_committed, RAFT_VOTER);
+    }
+    return rv;
+}
+
 /* libraft would read the members from the entries, and frees memory twice when there is
  * none for them. So all entries come as commands, and the newest members with a snapshot;
  * where there is none, with one of the first entry, which is the same everywhere. What it
@@ -406,7 +426,9 @@ static int start_with_members(struct dbr_consensus *c, struct raft_event *event)
         return RAFT_NOMEM;
     }
     event->start.metadata = &metadata;
-    int rv = start_raft(c, event);
+    bool waits = !dbr_lost_log_may_stand(c) &&
+                 dbr_configuration_is_sole_voter(dbr_history_newest(members), r->id);
+    int rv = waits ? start_without_election(c, event) : start_raft(c, event);
     if (rv != 0 || !is_open) {
         raft_configuration_close(&before);
         return rv;

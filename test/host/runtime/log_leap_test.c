@@ -227,6 +227,20 @@ static void a_damaged_database_keeps_its_entries(void **state)
     assert_entries_are_kept();
 }
 
+static void a_database_that_was_ahead_can_be_missing(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 5; i++) {
+        (void)leading_write(&leader, &f, STAGING_ROWS(1));
+    }
+    f.feature_level = DBR_FEATURE_SCRIPTS;
+    fixture_must(&f, "_system", "CREATE TABLE ahead(a)");
+    assert_int_equal(fixture_job(&f, DBR_APPLY_CHECKPOINT, f.index), 0);
+    stop();
+    assert_int_equal(f.config.fs->ops->remove(f.config.fs, STAGING_DB), 0);
+    assert_entries_are_kept();
+}
+
 static void a_successor_begins_without_a_database(void **state)
 {
     (void)state;
@@ -257,6 +271,7 @@ int main(void)
         TEST(half_a_change_is_left_out),
         TEST(a_database_that_differs_keeps_its_entries),
         TEST(a_damaged_database_keeps_its_entries),
+        TEST(a_database_that_was_ahead_can_be_missing),
         TEST(a_successor_begins_without_a_database),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -77,7 +77,12 @@ static void the_databases_name_a_lost_entry_too(void **state)
     rig_finish(&rig);
     rig_init(&rig, 1, 0);
     rig.config.committed = 5;
-    assert_int_equal(rig_start(&rig), DEBROS_EIO);
+    assert_int_equal(rig_start(&rig), 0);
+    rig_wait(&rig, 5000);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_FOLLOWER);
+    assert_int_equal(rig_append(&rig, 2, 4, 1, 1, 1, 1, 4), 0);
+    rig_wait(&rig, 5000);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_LEADER);
     rig_finish(&rig);
 }
 

@@ -136,7 +136,11 @@ static int append_all(struct dbr_store *store, struct missed *m)
     dbr_buf_finish(&buf);
     m->end = end;
     if (err == 0 || err == DEBROS_ENOTFOUND) {
-        err = dbr_history_walk(store, floor + 1, store->applied, append, m);
+        /* A recovery goes on behind databases that are ahead of the log. */
+        bool has_gap = store->committed_at_open > store->logged_at_open &&
+                       !dbr_log_has(store->log, store->applied);
+        uint64_t last = has_gap ? store->logged_at_open : store->applied;
+        err = dbr_history_walk(store, floor + 1, last, append, m);
     }
     err = err == 0 ? m->fs->ops->sync(m->fs, m->file) : err;
     return err == 0 ? m->fs->ops->sync_dir(m->fs, DBR_DB_FOLDER) : err;
