@@ -151,6 +151,22 @@ static void files_that_are_missing_never_start_an_empty_replica(void **state)
     sim_disk_destroy(disk);
 }
 
+static void a_number_stays_used_without_the_folder_groups(void **state)
+{
+    struct dbr_replica_folders folders;
+    (void)state;
+    disk = sim_disk_create(1);
+    struct dbr_fs *fs = sim_disk_fs(disk);
+    assert_int_equal(fs->ops->mkdir(fs, "log"), 0);
+    assert_int_equal(run(DBR_REPLICA_CREATE), 0);
+    assert_int_equal(dbr_fs_remove_tree(fs, PATH), 0);
+    assert_int_equal(dbr_fs_remove_tree(fs, DBR_GROUPS_FOLDER), 0);
+    assert_int_equal(dbr_replica_folders_find(&folders, fs, NULL), 0);
+    assert_int_equal(folders.made, 41);
+    dbr_replica_folders_finish(&folders);
+    sim_disk_destroy(disk);
+}
+
 static void a_fork_outlives_its_replica(void **state)
 {
     int status = DEBROS_EIO;
@@ -179,6 +195,7 @@ int main(void)
         cmocka_unit_test(a_replica_is_whole_or_can_be_created_again),
         cmocka_unit_test(a_replica_is_whole_or_never_runs_again),
         cmocka_unit_test(a_deleted_replica_stays_away_after_a_power_failure),
+        cmocka_unit_test(a_number_stays_used_without_the_folder_groups),
         cmocka_unit_test(a_fork_outlives_its_replica),
         cmocka_unit_test(a_shortage_at_any_step_only_delays_the_creation),
         cmocka_unit_test(files_that_are_missing_never_start_an_empty_replica),

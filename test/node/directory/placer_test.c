@@ -318,6 +318,7 @@ static void a_member_that_has_lost_all_folders_gets_new_numbers(void **state)
     sim_disk_revive(f.world.nodes[1].disk);
     assert_int_equal(dbr_replica_folder_delete(fs, path), 0);
     assert_int_equal(fs->ops->remove(fs, "groups/made"), 0);
+    assert_int_equal(fs->ops->remove(fs, "log/made"), 0);
     sim_start_node(&f.world, 1);
     groups_pass(&f, 2000);
     settle();

@@ -18,6 +18,7 @@
 #define EMPTY     ".empty"
 #define FROM      ".from-"
 #define ANYWAY    ".anyway"
+#define MADE_COPY "log/made"
 #define LINE_SIZE 24 /* 20 digits, the end of the line and the NUL */
 
 /* ---- Names ----------------------------------------------------------------------- */
@@ -113,13 +114,12 @@ static int write_line(struct dbr_fs *fs, const char *path, uint64_t number)
 }
 
 /* EIO also if it is damaged. */
-static int read_made(struct dbr_fs *fs, uint64_t *out)
+static int read_made(struct dbr_fs *fs, const char *path, uint64_t *out)
 {
     struct dbr_buf line = {0};
     *out = 0;
-    int err = fs->ops->exists(fs, DBR_MADE_FILE)
-                  ? dbr_fs_read_file(fs, DBR_MADE_FILE, &line, DBR_PATH_MAX)
-                  : DEBROS_ENOTFOUND;
+    int err = fs->ops->exists(fs, path) ? dbr_fs_read_file(fs, path, &line, DBR_PATH_MAX)
+                                        : DEBROS_ENOTFOUND;
     if (err == 0) {
         *out = dbr_replica_line_parse(dbr_bytes(line.data, line.len));
         err = *out != 0 ? 0 : DEBROS_EIO;
@@ -128,16 +128,27 @@ static int read_made(struct dbr_fs *fs, uint64_t *out)
     return err == DEBROS_ENOTFOUND ? 0 : err;
 }
 
+/* 0: it is missing or damaged. */
+static uint64_t read_copy_of_made(struct dbr_fs *fs)
+{
+    uint64_t made = 0;
+    (void)read_made(fs, MADE_COPY, &made);
+    return made;
+}
+
 /* The sync is also for a process that has ended before its own. */
 static int raise_made(struct dbr_fs *fs, uint64_t *made, uint64_t number)
 {
     int err = fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
-    err = err != 0 ? err : read_made(fs, made);
-    if (err != 0 || *made >= number) {
-        return err;
+    err = err != 0 ? err : read_made(fs, DBR_MADE_FILE, made);
+    if (err == 0 && *made < number) {
+        *made = number;
+        err = write_line(fs, DBR_MADE_FILE, number);
     }
-    *made = number;
-    return write_line(fs, DBR_MADE_FILE, number);
+    if (err == 0 && read_copy_of_made(fs) < *made) {
+        (void)write_line(fs, MADE_COPY, *made); /* a full disk must not stop a start */
+    }
+    return err;
 }
 
 /* ---- Marks and recovery requests --------------------------------------------------- */
@@ -339,6 +350,8 @@ int dbr_replica_folders_find(struct dbr_replica_folders *out, struct dbr_fs *fs,
 {
     *out = (struct dbr_replica_folders){0};
     int err = fs->ops->exists(fs, DBR_GROUPS_FOLDER) ? find(out, fs, detail) : 0;
+    uint64_t copy = read_copy_of_made(fs);
+    out->made = copy > out->made ? copy : out->made;
     if (err != 0) {
         dbr_replica_folders_finish(out);
     }

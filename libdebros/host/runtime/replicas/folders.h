@@ -10,6 +10,8 @@
  *   7.empty       the same, for a successor without data
  *   made          the highest number of a replica that was ever whole here, as a line
  *
+ * The folder can be lost or old as a whole. So log/ has a copy of `made`.
+ *
  * Only a mark lets a folder be deleted: a file that is missing never does. The caller
  * holds the lock of the data folder. */
 #ifndef DBR_RUNTIME_REPLICAS_FOLDERS_H
