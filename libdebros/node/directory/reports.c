@@ -154,13 +154,16 @@ static bool is_better(const struct dbr_group_row *row, const struct dbr_group_ro
 }
 
 static void count_assignment(struct tally *tally, const struct dbr_core *core,
+                             const struct dbr_directory_group *group,
                              const struct dbr_assignment *assignment)
 {
     struct dbr_group_row row;
     debros_bytes report = report_of(core, &assignment->peer);
     bool is_reachable =
         report.len > 0 || dbr_swarm_is_connected(core->swarm, &assignment->peer);
-    tally->is_reachable |= is_reachable;
+    /* A replacement has no data of its own, unless its member reports a row. */
+    bool is_replacement = group->voted != 0 && assignment->number > group->voted;
+    tally->is_reachable |= is_reachable && !(is_replacement && report.len > 0);
     tally->n_assignments++;
     if (!find_row(&row, report, assignment->group)) {
         tally->n_astray += !is_reachable;
@@ -210,7 +213,7 @@ static struct dbr_buf list_faults(const struct dbr_core *core, dbr_time now)
         const struct dbr_directory_group *group =
             dbr_directory_find(table, assignment->group);
         if (group != NULL && dbr_assignment_is_live(assignment)) {
-            count_assignment(&tallies[group - table->groups], core, assignment);
+            count_assignment(&tallies[group - table->groups], core, group, assignment);
         }
     }
     add_fault(&report, 0, dbr_group_health_of_replica(core, core->group, now));

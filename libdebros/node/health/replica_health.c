@@ -185,7 +185,7 @@ void dbr_health_check_copies(struct dbr_checks *v)
     size_t n = dbr_group_duplicates(v->group, twice, DBR_COUNT(twice), v->now);
     for (size_t i = 0; i < raft->n_divergences; i++) {
         const struct dbr_server *s = dbr_group_find(raft, raft->divergences[i].server);
-        dbr_short_ids_add(v, &others, s != NULL ? s->address : "a former member");
+        dbr_short_ids_add(v, &others, s != NULL ? s->address : "another");
     }
     for (size_t i = 0; i < n; i++) {
         dbr_short_ids_add(v, &duplicates, dbr_peer_id_text(&twice[i], id));

@@ -3,6 +3,7 @@
 #include "shop.h"
 #include "sample.h"
 
+#include "runtime/replicas/folders.h"
 #include "sim/groups_cluster.h"
 
 #define MEMBERS 9
@@ -50,6 +51,24 @@ static int follower(uint32_t group, int first)
         first++;
     }
     return first;
+}
+
+static void empty_replacements_are_no_majority(void **state)
+{
+    (void)state;
+    for (int i = 5; i <= 7; i++) {
+        char path[DBR_PATH_MAX];
+        dbr_replica_folder_path(path, 1, dbr_group_server(groups_at(&f, i, 1)));
+        sim_crash_node(&f.world, i, false);
+        sim_disk_revive(f.world.nodes[i].disk);
+        assert_int_equal(
+            dbr_replica_folder_delete(sim_disk_fs(f.world.nodes[i].disk), path), 0);
+    }
+    for (int i = 5; i <= 7; i++) {
+        sim_start_node(&f.world, i);
+    }
+    groups_pass(&f, 15000);
+    expect_state(5, "groups", DEBROS_UNHEALTHY, "majority");
 }
 
 static void each_member_tells_the_faults_of_each_group(void **state)
@@ -138,6 +157,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         REPORTS_TEST(each_member_tells_the_faults_of_each_group),
         REPORTS_TEST(the_followers_outvote_a_silent_leader),
+        TEST_SOAK(REPORTS_TEST(empty_replacements_are_no_majority)),
         TEST_SOAK(REPORTS_TEST(the_reports_follow_the_leader_of_group_0)),
         TEST_SOAK(REPORTS_TEST(status_and_members_show_the_replicas)),
         TEST_SOAK(
