@@ -15,6 +15,7 @@
 #include "frame/frame.h"
 #include "frame/operations.h"
 #include "membership/advertised.h"
+#include "membership/membership.h"
 #include "swarm/swarm.h"
 #include "swarm/token_bucket.h"
 
@@ -127,6 +128,12 @@ void dbr_joins_done(struct dbr_core *core, const struct dbr_operation *op,
         answer_join(core, op->stream, op->id, DEBROS_EACCES,
                     "the access code is valid, but its namespace has its whole share of "
                     "the grants: ask its admin to revoke some",
+                    now);
+    } else if (reply->status == DEBROS_ECONFLICT &&
+               dbr_members_find(&core->membership->members, &op->peer) != NULL) {
+        answer_join(core, op->stream, op->id, DEBROS_EACCES,
+                    "the cluster has a member with this key: remove it first (debros "
+                    "cluster remove), and ask for a new invite",
                     now);
     } else if (reply->status == DEBROS_ECONFLICT) {
         answer_join(core, op->stream, op->id, DEBROS_EACCES,

@@ -33,9 +33,11 @@ static const char end_lost_keys[] =
     " OR EXISTS(SELECT 1 FROM clients WHERE NOT " ENDS_WITH_OTHERS "))";
 static const char forget_others[] = DELETE_ALL(OTHERS) " OR " IS_AMONG(INVITE_MAKERS);
 
+/* A member that has run may have voted. With an empty log it must not do so again. */
 static const char use_invite[] =
     "UPDATE invites SET used_by = ?1 WHERE key = ?2 AND expires > unixepoch('now') "
     "AND (used_by IS NULL OR used_by = ?1 AND ?1 IN (SELECT peer FROM members)) "
+    "AND NOT EXISTS(SELECT 1 FROM members WHERE peer = ?1 AND addrs <> '') "
     "AND NOT " MAKER_IS_GONE;
 /* Each attempt of a node has a new admin key, and only the last one is saved. */
 static const char end_earlier_attempt[] =

@@ -56,6 +56,7 @@ class Copies(FolderCase):
             self.assertIn(node_id[-8:], json.dumps(self.copies(cluster, 1)))
             self.assertIn(node_id[-8:], json.dumps(self.copies(cluster, leader)))
             self.assertRegex(cluster.said(1), f"the logs .*{node_id}.* differ")
+        self.assertIn("damaged replica", cluster.run(2, "cluster", "doctor").stdout)
         cluster.query(2, "INSERT INTO load(n) VALUES (12)")
         self.assertEqual(self.rows(cluster, leader), [10, 11, 12])
         self.assertEqual(self.rows(cluster, 1), [0, 1, 2, 3, 4])
@@ -69,6 +70,18 @@ class Copies(FolderCase):
             done = run("node", "--data-dir", folder, timeout=30)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn("has lost its votes", done.stderr)
+
+    @soak
+    def test_an_empty_folder_does_not_join_with_the_key_of_a_member(self):
+        cluster = self.cluster("again", 3)
+        peer = cluster.status(3)["node_id"]
+        cluster.processes[3].stop()
+        os.mkdir(cluster.dir(4), 0o700)
+        shutil.copy(cluster.dir(3) + "/identity.key", cluster.dir(4))
+        join = ("join", cluster.run(1, "invite").stdout.strip(), "--data-dir", cluster.dir(4))
+        self.fails(run(*join), 3, "remove it first")
+        for done in cluster.run(1, "cluster", "remove", peer, "--wait"), run(*join):
+            self.assertEqual(done.returncode, 0, done.stderr)
 
     def runs_twice(self, cluster, original, copy):
         """Somebody says so, in the log and in its health."""
