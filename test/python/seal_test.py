@@ -41,6 +41,21 @@ class Seals(unittest.IsolatedAsyncioTestCase):
             self.assertEqual(((await anext(messages)).payload, messages.refused), (b'2', 2))
             self.assertEqual((await anext(changes))[:2], (b'2', b'value'))
 
+    async def test_a_backup_of_partitions_has_the_keys_of_its_values(self):
+        file = self.enterContext(tempfile.TemporaryDirectory()) + '/split.db'
+        self.client.create_namespace('split', partitions=2, group=0)
+        self.client.create_namespace('back')
+        seal = self.client.namespace('split').sealed('own')
+        seal.create()
+
+        def rotate(*_):
+            if seal.kv.get('k') is None:
+                seal.rotate()
+                seal.kv.put('k', 'v')
+        self.client.namespace('split').backup(file, progress=rotate)
+        self.client.namespace('back').restore(file)
+        self.assertEqual(self.client.namespace('back').sealed('own').kv.get('k'), b'v')
+
     async def test_readers_change(self):
         both = [self.node.peer_id, self.client.peer_id]
         self.assertEqual((await self.cards.remove(both[1])).readers, both[:1])

@@ -25,8 +25,17 @@ static const char add_row[] =
     "INSERT INTO main." DBR_BACKUP_PARTITIONS " SELECT (SELECT count(*) FROM "
     "main." DBR_BACKUP_PARTITIONS "), log_index, time_ms, %lld FROM part._debros_backup";
 
+#define HAS_SEALS(schema)                                                                \
+    "SELECT count(*) FROM " schema                                                       \
+    ".sqlite_schema WHERE name = 'debros_seals' AND type = 'table'"
+
+static const char renew_seals[] =
+    "REPLACE INTO main.debros_seals SELECT * FROM part.debros_seals "
+    "EXCEPT SELECT * FROM main.debros_seals";
+
 struct dbr_backup_keys {
     sqlite3 *sql;
+    bool has_seals;
 };
 
 static int outcome(const struct dbr_backup_keys *keys, int rc, debros_detail *detail)
@@ -77,6 +86,7 @@ int dbr_backup_keys_open(struct dbr_backup_keys **out, const char *path,
     int rc = sqlite3_open_v2(dbr_user_file_for_sqlite(room, path), &keys->sql, flags,
                              DBR_USER_FILE_VFS_NO_LOCKS);
     rc = rc == SQLITE_OK ? sqlite3_exec(keys->sql, begin, NULL, NULL, NULL) : rc;
+    rc = rc == SQLITE_OK ? ask(keys, &keys->has_seals, HAS_SEALS("main")) : rc;
     int err = outcome(keys, rc, detail);
     if (err != 0) {
         dbr_backup_keys_close(keys);
@@ -85,14 +95,19 @@ int dbr_backup_keys_open(struct dbr_backup_keys **out, const char *path,
     return err;
 }
 
+static int attach(const struct dbr_backup_keys *keys, const char *path)
+{
+    char room[DBR_USER_PATH_MAX];
+    const char *name = dbr_user_file_for_sqlite(room, path);
+    return run_once(keys, sqlite3_mprintf("ATTACH %Q AS part", name));
+}
+
 int dbr_backup_keys_add(struct dbr_backup_keys *keys, const char *path,
                         debros_detail *detail)
 {
     bool has_table = false; /* the first write makes it */
     long long n = 0;
-    char room[DBR_USER_PATH_MAX];
-    const char *name = dbr_user_file_for_sqlite(room, path);
-    int rc = run_once(keys, sqlite3_mprintf("ATTACH %Q AS part", name));
+    int rc = attach(keys, path);
     if (rc == SQLITE_OK) {
         rc = ask(keys, &has_table,
                  "SELECT count(*) FROM part.sqlite_schema WHERE name = '_debros_kv'");
@@ -102,6 +117,25 @@ int dbr_backup_keys_add(struct dbr_backup_keys *keys, const char *path,
         n = sqlite3_changes64(keys->sql);
     }
     rc = rc == SQLITE_OK ? run_once(keys, sqlite3_mprintf(add_row, n)) : rc;
+    rc = rc == SQLITE_OK ? sqlite3_exec(keys->sql, "DETACH part", NULL, NULL, NULL) : rc;
+    return outcome(keys, rc, detail);
+}
+
+bool dbr_backup_keys_have_seals(const struct dbr_backup_keys *keys)
+{
+    return keys->has_seals;
+}
+
+int dbr_backup_keys_renew_seals(struct dbr_backup_keys *keys, const char *path,
+                                debros_detail *detail)
+{
+    bool has_table = false;
+    int rc = sqlite3_db_config(keys->sql, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, (int *)NULL);
+    rc = rc == SQLITE_OK ? attach(keys, path) : rc;
+    rc = rc == SQLITE_OK ? ask(keys, &has_table, HAS_SEALS("part")) : rc;
+    if (rc == SQLITE_OK && has_table) {
+        rc = sqlite3_exec(keys->sql, renew_seals, NULL, NULL, NULL);
+    }
     rc = rc == SQLITE_OK ? sqlite3_exec(keys->sql, "DETACH part", NULL, NULL, NULL) : rc;
     return outcome(keys, rc, detail);
 }

@@ -22,6 +22,10 @@ int dbr_backup_keys_open(struct dbr_backup_keys **out, const char *path,
 /* Adds the keys of the next partition, whose backup is `path`. */
 int dbr_backup_keys_add(struct dbr_backup_keys *keys, const char *path,
                         debros_detail *detail);
+bool dbr_backup_keys_have_seals(const struct dbr_backup_keys *keys);
+/* Takes the keyrings of `path`, a later backup of the namespace itself. */
+int dbr_backup_keys_renew_seals(struct dbr_backup_keys *keys, const char *path,
+                                debros_detail *detail);
 /* Checks that the file has all keys, and gives its pages their checksums again. */
 int dbr_backup_keys_end(struct dbr_backup_keys *keys, debros_detail *detail);
 void dbr_backup_keys_close(struct dbr_backup_keys *keys); /* NULL is allowed */

@@ -207,6 +207,13 @@ static int add_keys(void *data)
     return dbr_backup_keys_add(m->keys, path_of(path, &m->part), m->detail);
 }
 
+static int renew_seals(void *data)
+{
+    struct merge *m = data;
+    char path[2 * DBR_PATH_MAX];
+    return dbr_backup_keys_renew_seals(m->keys, path_of(path, &m->part), m->detail);
+}
+
 static int end_keys(void *data)
 {
     struct merge *m = data;
@@ -235,6 +242,13 @@ static int add_partitions(const struct dbr_talk *parent, struct merge *m)
         err = download(&t, &m->part, false);
         err = err == 0 ? dbr_thread_call(add_keys, m, t.detail) : err;
         sum += backup.bytes;
+    }
+    /* A value can have a newer key than the keyrings of the first copy. */
+    if (err == 0 && dbr_backup_keys_have_seals(m->keys)) {
+        t.ns = parent->ns;
+        t.before = parent->backup->bytes + sum;
+        err = download(&t, &m->part, false);
+        err = err == 0 ? dbr_thread_call(renew_seals, m, t.detail) : err;
     }
     return err;
 }
