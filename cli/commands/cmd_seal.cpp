@@ -100,19 +100,45 @@ int show(const Args &args)
     return report(args, [](auto seal) { return seal.show(); });
 }
 
+// `touch` keeps the version, so a CAS can undo it. The GET before the CAS shows that.
+void repeat_touches(const debros::Kv &kv, const std::vector<debros::KvOp> &ops,
+                    const std::vector<debros::Pair> &results)
+{
+    for (std::size_t i = 1; i < ops.size(); i++) {
+        auto ttl = results[i - 1].ttl;
+        if (ops[i - 1].type != DEBROS_KV_GET ||
+            (ttl.count() != 0 && abs(ttl - ops[i].ttl) < std::chrono::seconds(1))) {
+            continue;
+        }
+        auto done = kv.touch(ops[i].key, ttl, results[i].version).wait();
+        if (!done && done.error().err() != DEBROS_ECONFLICT &&
+            done.error().err() != DEBROS_ENOTFOUND) {
+            throw debros::Error(done.error());
+        }
+    }
+}
+
 // Writes values again, so that they get the newest key. Returns their number. It skips a
 // value that the seal does not open, or that another program has just written.
 std::uint64_t rewrite(const debros::Kv &kv, const std::vector<std::string> &keys)
 {
     try {
         std::vector<debros::KvOp> ops;
+        std::uint64_t n_values = 0;
         for (const auto &old : kv.get_many(keys).get()) {
+            if (old && old->ttl.count() != 0) {
+                ops.push_back(debros::KvOp::get(old->key));
+            }
             if (old) {
+                n_values++;
                 ops.push_back(
                     debros::KvOp::cas(old->key, old->version, old->value, old->ttl));
             }
         }
-        return ops.empty() ? 0 : kv.commit(std::move(ops)).get().size();
+        if (!ops.empty()) {
+            repeat_touches(kv, ops, kv.commit(ops).get());
+        }
+        return n_values;
     } catch (const debros::Error &error) {
         if (error.err() != DEBROS_EAUTH && error.err() != DEBROS_ECONFLICT &&
             error.reason() != DEBROS_REASON_SEVERAL_PARTITIONS) {

@@ -2,9 +2,11 @@
 import json
 import pathlib
 import subprocess
+import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
-from harness import DEBROS, ClusterCase, Process, files_with, run
+from harness import DEBROS, ClusterCase, Process, files_with, run, soak
 from nodes import eventually
 
 
@@ -62,6 +64,23 @@ class Seals(ClusterCase):
         pair = json.loads(self.ok(1, "kv", "get", "r/1", "--seal", name, "-o", "json"))
         self.assertEqual((pair["value"], pair["ttl_ms"] > 3_000_000), ("one", True))
         self.fails(self.at(3, "seal", "renew", name), 3, "is not a reader")
+
+    @soak
+    def test_renew_keeps_a_touch_after_its_read(self):
+        """Both wait behind a slow write."""
+        self.seal(1, "create", "touched")
+        for i in range(15):
+            self.cluster.run(1, "kv", "put", f"t/{i}", "-", "--ttl", "1h", "--seal", "touched",
+                             stdin="x" * 1_000_000)
+        slow = ("CREATE TABLE slow AS WITH c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c "
+                "LIMIT 6000000) SELECT max(n) FROM c")
+        with ThreadPoolExecutor() as pool:
+            for words in ("query", slow), ("kv", "touch", "t/0", "--ttl", "9h"):
+                pool.submit(self.ok, 1, *words)
+                time.sleep(0.1)
+            self.assertEqual(self.seal(1, "renew", "touched", "t/")["renewed"], 15)
+        pair = json.loads(self.ok(1, "kv", "get", "t/0", "--seal", "touched", "-o", "json"))
+        self.assertGreater(pair["ttl_ms"], 8 * 3_600_000)
 
     def test_list_and_rotate(self):
         self.ok(1, "ns", "create", "listed")
