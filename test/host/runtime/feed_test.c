@@ -222,6 +222,20 @@ static void a_series_counts_as_its_messages(void **state)
     assert_int_equal(dbr_feed_next(&feeds, feed)->type, DEBROS_EVENT_CLOSED);
 }
 
+static void a_dropped_gap_counts_as_its_messages(void **state)
+{
+    (void)state;
+    for (int oldest = 0; oldest <= 1; oldest++) {
+        debros_feed feed = create(oldest ? DEBROS_DROP_OLDEST : DEBROS_DROP_NEWEST, 1, 0);
+        struct dbr_event *gap = dbr_event_create(DEBROS_EVENT_GAP, feed, 0);
+        gap->event.count = 40;
+        dbr_feed_open(&feeds, feed, true);
+        assert_true(push(feed, 5, 0) && dbr_feeds_push(&feeds, gap) && push(feed, 6, 0));
+        assert_told(oldest ? "-41;6;" : "5;-41;");
+    }
+    assert_int_equal(feeds.dropped_messages, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -237,6 +251,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_full_one_closes_if_it_shall, set_up, tear_down),
         cmocka_unit_test_setup_teardown(feeds_take_turns, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_end_comes_once, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_dropped_gap_counts_as_its_messages, set_up,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

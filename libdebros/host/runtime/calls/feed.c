@@ -228,6 +228,13 @@ static bool is_full(const struct dbr_feed *feed, const struct dbr_event *event)
                                   feed->size + event->size > feed->max_size);
 }
 
+/* What the application misses without this event. A gap counts as its messages. */
+static uint64_t count_missing(const struct dbr_event *event)
+{
+    bool is_gap = event->event.type == DEBROS_EVENT_GAP;
+    return event->dropped + (is_gap ? event->event.count : 1);
+}
+
 static void drop(struct dbr_feeds *feeds, struct dbr_event *event)
 {
     feeds->dropped_messages += event->event.type == DEBROS_EVENT_MESSAGE;
@@ -239,7 +246,7 @@ static void drop(struct dbr_feeds *feeds, struct dbr_event *event)
 static void drop_oldest(struct dbr_feeds *feeds, struct dbr_feed *feed)
 {
     struct dbr_event *event = oldest(feed);
-    uint64_t n = event->dropped + 1;
+    uint64_t n = count_missing(event);
     feeds->dropped_messages += event->event.type == DEBROS_EVENT_MESSAGE;
     event->dropped = 0;
     discard(feed, pop(feed));
@@ -261,7 +268,7 @@ bool dbr_feeds_push(struct dbr_feeds *feeds, struct dbr_event *event)
         return true;
     }
     if (is_full(feed, event) && feed->overflow == DEBROS_DROP_NEWEST) {
-        feed->dropped += event->dropped + 1;
+        feed->dropped += count_missing(event);
         drop(feeds, event);
         return true;
     }
