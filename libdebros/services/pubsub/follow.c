@@ -60,8 +60,7 @@ struct dbr_recent_message *dbr_follow_publish(const struct dbr_follow *follow,
     if (post == NULL) {
         return NULL;
     }
-    post->previous = follow->topic->position;
-    post->previous_at = follow->topic->at;
+    dbr_relay_note_post(follow->topic, post, message->place);
     note(follow, pubsub, message, post->position);
     pubsub->stats.published++;
     if (!message->has_next || dbr_relay_has_batch(pubsub)) {
@@ -141,9 +140,11 @@ void dbr_follow_batch(struct dbr_pubsub *pubsub, struct dbr_batch_reader *batch,
         uint64_t sent = message->position;
         note(&follow, pubsub, message, sent);
         if (!pubsub->config.is_client) {
-            is_in_ring = (is_in_ring ? dbr_recent_add_next(&pubsub->recent, message, now)
-                                     : dbr_recent_add(&pubsub->recent, message, false,
-                                                      now)) != NULL;
+            struct dbr_recent_message *post =
+                is_in_ring ? dbr_recent_add_next(&pubsub->recent, message, now)
+                           : dbr_recent_add(&pubsub->recent, message, false, now);
+            dbr_relay_note_post(follow.topic, post, message->place);
+            is_in_ring = post != NULL;
             message->position = sent; /* the ring has put its own there */
         }
         if (dbr_relay_has_batch(pubsub)) {

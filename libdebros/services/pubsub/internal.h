@@ -450,7 +450,7 @@ struct dbr_tail_times {
     dbr_time first_at;
 };
 
-/* tail.c. of_ours: for own messages that were removed before the peer received them.
+/* tail.c. of_ours: for messages that left our ring before the peer received them.
  * of_incarnation: for the messages of a member that is gone. */
 void dbr_tail_of_ours(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                       dbr_time now);
@@ -531,6 +531,10 @@ static inline bool dbr_relay_has_batch(const struct dbr_pubsub *pubsub)
     uint64_t waiting = pubsub->recent.offset - pubsub->pumped;
     return waiting >= DBR_BATCH_SIZE || waiting >= pubsub->recent.max / 8;
 }
+/* Notes what a tail announcement needs if `post` leaves the ring too early. It is the
+ * message after `last`; NULL: that is not in the ring. */
+void dbr_relay_note_post(struct dbr_sequence *last, struct dbr_recent_message *post,
+                         uint64_t place);
 int dbr_relay_recv_tail(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                         const struct dbr_pubsub_frame *frame, dbr_time now);
 /* Handles the message in a tail announcement: subscribers that lack it are told. */

@@ -22,10 +22,11 @@ struct dbr_recent_message {
     uint64_t time_ms;
     uint64_t boot;        /* the incarnation of the member that sent it; 0: this node */
     uint64_t origin;      /* its position in that member's ring */
-    /* Of an own message: the position and the time of the author's previous message on
-     * this topic. 0: this node has not sent one. */
+    /* The position and the time of the author's previous message on this topic. 0: the
+     * ring has not had one. */
     uint64_t previous;
     dbr_time previous_at;
+    bool previous_is_ours;
     bool is_ours;         /* published by this node or one of its clients, so this node
                              sends it to the members */
     bool is_given;        /* a queue group has received it */

@@ -176,16 +176,16 @@ static bool note_number(struct dbr_pubsub *pubsub,
     return true;
 }
 
-/* Notes what a tail announcement needs, if own messages are removed too early. */
-static void note_times(struct dbr_sequence *last, struct dbr_recent_message *post,
-                       uint64_t place)
+void dbr_relay_note_post(struct dbr_sequence *last, struct dbr_recent_message *post,
+                         uint64_t place)
 {
-    bool is_ours = post != NULL && post->is_ours;
-    if (is_ours && last->at != 0 && last->place > 0) {
-        post->previous = last->position;
+    if (post != NULL && last->at != 0 && last->place > 0) {
+        post->previous = last->here;
         post->previous_at = last->at;
+        post->previous_is_ours = last->boot == 0;
     }
-    last->at = is_ours ? post->first_at : 0;
+    last->here = post != NULL ? post->position : 0;
+    last->at = post != NULL ? post->first_at : 0;
     last->first_at = place == 1 ? last->at : last->first_at;
 }
 
@@ -207,7 +207,7 @@ static uint32_t take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message 
     }
     uint64_t lost = last->place > 0 ? message->place - last->place - 1 : 0;
     uint64_t turn = last->turn;
-    note_times(last, post, message->place);
+    dbr_relay_note_post(last, post, message->place);
     last->place = message->place;
     last->turn = ++pubsub->turn;
     last->number = message->number;

@@ -21,7 +21,8 @@ struct dbr_sequence {
         boot; /* the incarnation of the member that sent it; 0: this node sent it, and
                  `position` is in its own ring */
     uint64_t position;
-    dbr_time at;       /* when it was published, if this node sent it; else 0 */
+    uint64_t here;     /* its position in the ring of this node; 0: none */
+    dbr_time at;       /* when it was published here, or arrived; 0: unknown */
     dbr_time first_at; /* the same for the message with place 1 */
     struct dbr_peer_id author;
     uint16_t key_len;

@@ -151,6 +151,99 @@ static void only_messages_after_the_subscription_are_a_gap(void **state)
     }
 }
 
+static uint64_t n_got;
+static uint64_t n_lost;
+
+/* Counts the events of all topics but "b". */
+static void count(void *data, int node, const debros_event *event)
+{
+    (void)data;
+    (void)node;
+    if (event->feed == 1 && strcmp(event->message->topic, "b") != 0) {
+        n_got += event->type == DEBROS_EVENT_MESSAGE;
+        n_lost += event->type == DEBROS_EVENT_GAP ? event->count : 0;
+    }
+}
+
+static void start_counting(void)
+{
+    mesh.event = count;
+    n_got = n_lost = 0;
+}
+
+/* The second node of the stream reads nothing, and one frame fills the stream. */
+static void stall(uint64_t stream, bool is_stalled)
+{
+    mesh.pipes[stream - 1].room[1] = 1;
+    mesh.pipes[stream - 1].is_stopped[1] = is_stalled;
+    mesh_run(&mesh);
+}
+
+/* Members 0 and 1, with a small ring. Returns the stream from 1 to its client 2. */
+static uint64_t start_in_a_row(void)
+{
+    struct dbr_pubsub_limits limits;
+    dbr_pubsub_limits_default(&limits);
+    limits.recent = 16000;
+    mesh_up(&mesh, 3, 1, &limits);
+    start_counting();
+    mesh_link(&mesh, 0, 1);
+    return mesh_link(&mesh, 1, 2);
+}
+
+static void publish_batch(const char *topic)
+{
+    static debros_post posts[10];
+    const char *why;
+    for (size_t i = 0; i < DBR_COUNT(posts); i++) {
+        posts[i] = (debros_post){.topic = topic};
+    }
+    assert_int_equal(dbr_pubsub_publish(mesh.nodes[0], ++mesh.token, NULL, "default",
+                                        posts, DBR_COUNT(posts), &why, mesh.now),
+                     0);
+    mesh_run(&mesh);
+}
+
+/* The ring keeps all of the batch, a part of it, or nothing. */
+static void a_slow_client_is_told_of_first_messages_of_another_member(void **state)
+{
+    (void)state;
+    for (int n = 0; n < 100; n++) {
+        uint64_t stream = start_in_a_row();
+        assert_int_equal(mesh_subscribe(&mesh, 2, 1, "*"), 0);
+        stall(stream, true);
+        publish_many("b", 2);
+        publish_batch("a");
+        publish_many("b", n);
+        stall(stream, false);
+        assert_int_equal(n_got + n_lost, 10);
+        mesh_down(&mesh);
+    }
+    assert_int_equal(n_lost, 10);
+}
+
+static void a_late_announcement_counts_nothing_before_the_subscription(void **state)
+{
+    (void)state;
+    for (int n = 0; n <= 1; n++) {
+        uint64_t stream = start_in_a_row();
+        assert_int_equal(mesh_subscribe(&mesh, 1, 2, "*"), 0);
+        publish_many("a", 5);
+        mesh_later(&mesh, 10);
+        assert_int_equal(mesh_subscribe(&mesh, 2, 1, "*"), 0);
+        stall(stream, true);
+        publish_many("b", 2);
+        publish_many("a", n);
+        publish_many("b", 100);
+        mesh.pipes[stream - 1].room[1] = 0;
+        dbr_pubsub_writable(mesh.nodes[1], stream, mesh.now);
+        mesh_later(&mesh, 500);
+        stall(stream, false);
+        assert_int_equal(n_lost, n);
+        mesh_down(&mesh);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -159,6 +252,8 @@ int main(void)
         cmocka_unit_test(a_first_message_arrives_after_an_hour_without_a_path),
         cmocka_unit_test(first_messages_that_were_removed_are_a_gap),
         cmocka_unit_test(only_messages_after_the_subscription_are_a_gap),
+        cmocka_unit_test(a_slow_client_is_told_of_first_messages_of_another_member),
+        cmocka_unit_test(a_late_announcement_counts_nothing_before_the_subscription),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

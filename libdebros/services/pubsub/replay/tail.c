@@ -63,25 +63,35 @@ static bool wants(const struct dbr_pubsub_stream *link, debros_bytes ns,
 
 /* ---- For who was too slow, or asks ------------------------------------------------- */
 
-/* Whether the peer had subscribed when an own message was published. */
+/* Whether the peer had subscribed when a message came into the ring. */
 static bool wanted(const struct dbr_pubsub_stream *link, debros_bytes ns,
                    debros_bytes topic, dbr_time at)
 {
     return at != 0 && dbr_patterns_want(&link->wants, ns, topic, at);
 }
 
-/* For messages of other members, the position is in their ring and cannot be compared, so
- * a client is told of all of them. */
+/* A slow peer reads an age late, and takes the message for younger than it is. So it gets
+ * no time from before its subscription. */
+static struct dbr_tail_times times_for(const struct dbr_pubsub_stream *link,
+                                       debros_bytes ns, debros_bytes topic, dbr_time at,
+                                       dbr_time first_at)
+{
+    return (struct dbr_tail_times){at, wanted(link, ns, topic, first_at) ? first_at : 0};
+}
+
+/* Only clients get the messages of other members. Such a sequence can be ahead of the
+ * ring, because this node may have lost messages too. */
 static bool may_lack(const struct dbr_pubsub *pubsub,
                      const struct dbr_pubsub_stream *link,
                      const struct dbr_sequence *sequence)
 {
-    return sequence->boot == 0 ? sequence->position >= link->lost_from &&
-                                     sequence->position < pubsub->recent.first
-                               : link->kind == DBR_PUBSUB_CLIENT;
+    return sequence->boot == 0
+               ? sequence->position >= link->lost_from &&
+                     sequence->position < pubsub->recent.first
+               : link->kind == DBR_PUBSUB_CLIENT && sequence->here >= link->lost_from;
 }
 
-/* Without a request: about own messages. */
+/* Without a request: about messages that have left the ring. */
 static void look(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                  const struct dbr_pubsub_frame *question, dbr_time now)
 {
@@ -97,8 +107,10 @@ static void look(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
             continue;
         }
         const struct dbr_pubsub_message message = describe(sequence);
-        const struct dbr_tail_times times = {sequence->at, sequence->first_at};
-        if (wanted(link, message.ns, message.topic, times.at)) {
+        if (sequence->here < pubsub->recent.first &&
+            wanted(link, message.ns, message.topic, sequence->at)) {
+            const struct dbr_tail_times times = times_for(
+                link, message.ns, message.topic, sequence->at, sequence->first_at);
             send(pubsub, link, question, &message, times, now);
             n++;
         } else if ((question != NULL || !link->is_new) &&
@@ -124,14 +136,16 @@ void dbr_tail_before(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     struct dbr_arena arena;
     if (post->previous < link->lost_from || post->previous >= pubsub->recent.first ||
         post->position == link->announced || !link->takes_tails ||
+        (link->kind == DBR_PUBSUB_MEMBER && !post->previous_is_ours) ||
         !wanted(link, post->ns, post->topic, post->previous_at)) {
         return;
     }
     link->announced = post->position;
     const struct dbr_sequence *sequence =
         dbr_sequences_find(&pubsub->seen, post->session, post->ns, post->topic);
-    const struct dbr_tail_times times = {post->previous_at,
-                                         sequence != NULL ? sequence->first_at : 0};
+    const struct dbr_tail_times times =
+        times_for(link, post->ns, post->topic, post->previous_at,
+                  sequence != NULL ? sequence->first_at : 0);
     uint8_t room[DBR_RECENT_ROOM];
     dbr_arena_init(&arena, 0);
     if (dbr_pubsub_frame_decode(&frame, &arena, dbr_recent_frame(room, post)) == 0) {
