@@ -50,6 +50,8 @@
 /* Frames carry ages, not times. So for the receiver, a subscription begins later by the
  * time that the frames were on the way. This margin makes up for it. */
 #define DBR_PUBSUB_MARGIN_MS 3000u
+/* The bytes of replies that may wait for one peer. */
+#define DBR_PUBSUB_REPLIES_MAX (64u << 20)
 
 struct dbr_pubsub_stream {
     UT_hash_handle hh; /* by stream */
@@ -154,6 +156,7 @@ struct dbr_replay {
     struct dbr_list live; /* events that arrived meanwhile */
     size_t live_size;
     struct dbr_sequences firsts; /* the first number of each session among these */
+    struct dbr_sequences tails;  /* announcements that follow the messages */
 };
 
 struct dbr_present_key {
@@ -456,6 +459,9 @@ void dbr_tail_of_ours(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                       dbr_time now);
 void dbr_tail_of_incarnation(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                              const struct dbr_pubsub_frame *question, dbr_time now);
+struct dbr_pubsub_message dbr_tail_describe(const struct dbr_sequence *sequence);
+/* Keeps an announcement for the end of the replay, unless that has a later one. */
+void dbr_tail_keep(struct dbr_replay *replay, const struct dbr_pubsub_message *message);
 /* `post` is sent next, and messages before it were removed. */
 void dbr_tail_before(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                      const struct dbr_recent_message *post, dbr_time now);

@@ -3,8 +3,7 @@
 #include "pubsub/beats.h"
 #include "pubsub/internal.h"
 
-#define REPLIES_MAX (64u << 20) /* bytes for one peer */
-#define REPLY_COST  128u        /* the memory of a reply besides its frame */
+#define REPLY_COST 128u /* the memory of a reply besides its frame */
 
 struct dbr_pubsub_stream *dbr_pubsub_stream_find(const struct dbr_pubsub *pubsub,
                                                  uint64_t stream)
@@ -121,7 +120,7 @@ static void add_reply(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     dbr_list_push_back(&link->replies, &reply->node);
     link->replies_size += reply->frame.len + REPLY_COST;
     dbr_beats_use(pubsub, link, now);
-    if (reply->frame.failed || link->replies_size > REPLIES_MAX) {
+    if (reply->frame.failed || link->replies_size > DBR_PUBSUB_REPLIES_MAX) {
         dbr_pubsub_stream_end(
             pubsub, link, now); /* the peer keeps asking and does not read the answers */
         return;

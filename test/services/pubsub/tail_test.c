@@ -1,3 +1,5 @@
+#include <stdio.h>
+
 #include "mesh.h"
 #include "pubsub/uplink.h"
 
@@ -244,6 +246,51 @@ static void a_late_announcement_counts_nothing_before_the_subscription(void **st
     }
 }
 
+static void publish_on_topics(int n)
+{
+    char topic[16];
+    for (int i = 0; i < n; i++) {
+        snprintf(topic, sizeof(topic), "t%d", i);
+        publish_many(topic, 1);
+    }
+}
+
+static void losses_on_many_topics_are_all_told(void **state)
+{
+    (void)state;
+    for (uint64_t slow = 1; slow <= 2; slow++) {
+        start_in_a_row();
+        assert_int_equal(mesh_subscribe(&mesh, 0, 2, "b"), 0); /* it takes a flood */
+        assert_int_equal(mesh_subscribe(&mesh, 2, 1, "*"), 0);
+        publish_on_topics(6000);
+        stall(slow, true);
+        publish_on_topics(6000);
+        stall(slow, false);
+        assert_int_equal(n_got + n_lost, 12000);
+        mesh_down(&mesh);
+    }
+}
+
+static void announcements_about_a_lost_member_displace_no_message(void **state)
+{
+    (void)state;
+    const int n = DBR_PUBSUB_LAST_MAX + 100;
+    mesh_up(&mesh, 3, 0, NULL);
+    mesh_link_all(&mesh, 3);
+    start_counting();
+    assert_int_equal(mesh_subscribe(&mesh, 1, 1, "*"), 0);
+    assert_int_equal(mesh_subscribe(&mesh, 2, 2, "*"), 0);
+    publish_on_topics(100);
+    stall(1, true);
+    publish_on_topics(n);
+    mesh_cut(&mesh, 1);
+    mesh_cut(&mesh, 2);
+    mesh_rest(&mesh);
+    assert_int_equal(n_got, n);
+    assert_int_equal(n_lost, 100);
+    mesh_down(&mesh);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -254,6 +301,8 @@ int main(void)
         cmocka_unit_test(only_messages_after_the_subscription_are_a_gap),
         cmocka_unit_test(a_slow_client_is_told_of_first_messages_of_another_member),
         cmocka_unit_test(a_late_announcement_counts_nothing_before_the_subscription),
+        cmocka_unit_test(losses_on_many_topics_are_all_told),
+        cmocka_unit_test(announcements_about_a_lost_member_displace_no_message),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,6 +19,7 @@ struct dbr_replay *dbr_replay_add(struct dbr_pubsub *pubsub, uint32_t last)
         dbr_list_init(&replay->node);
         dbr_list_init(&replay->live);
         dbr_sequences_init(&replay->firsts, SESSIONS);
+        dbr_sequences_init(&replay->tails, pubsub->seen.max);
         dbr_list_push_back(&pubsub->replays, &replay->node);
     }
     return replay;
@@ -38,6 +39,7 @@ void dbr_replay_destroy(struct dbr_replay *replay)
     }
     dbr_free(replay->items);
     dbr_sequences_finish(&replay->firsts);
+    dbr_sequences_finish(&replay->tails);
     dbr_list_remove(&replay->node);
     dbr_free(replay);
 }

@@ -3,7 +3,6 @@
 #include "pubsub/replay/search.h"
 
 #define PATIENCE_MS 1000 /* for the next message of a peer */
-#define TAIL_TIME UINT64_MAX /* tail announcements are sorted behind all messages */
 
 /* ---- The end ----------------------------------------------------------------------- */
 
@@ -30,14 +29,24 @@ static void inherit(struct dbr_pubsub *pubsub, const struct dbr_replay *replay,
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
     int err = dbr_pubsub_frame_decode(&frame, &arena, dbr_bytes(item->frame, item->len));
-    if (err == 0 && item->time_ms == TAIL_TIME) {
-        dbr_relay_tail(pubsub, &frame.message, now);
-    } else if (err == 0) {
+    if (err == 0) {
         frame.message.boot = replay->boot;
         frame.message.position = 0;
         (void)dbr_relay(pubsub, &frame.message, false, now);
     }
     dbr_arena_finish(&arena);
+}
+
+static void tell_tails(struct dbr_pubsub *pubsub, const struct dbr_replay *replay,
+                       dbr_time now)
+{
+    for (const struct dbr_sequence *tail = replay->tails.all;
+         tail != NULL && !replay->is_alive; tail = tail->hh.next) {
+        const struct dbr_pubsub_message message = dbr_tail_describe(tail);
+        if (replay->boot != 0) {
+            dbr_relay_tail(pubsub, &message, now);
+        }
+    }
 }
 
 /* The client has received what it missed; new messages follow. */
@@ -75,6 +84,7 @@ static void finish(struct dbr_pubsub *pubsub, struct dbr_replay *replay, dbr_tim
                         dbr_bytes(replay->items[i]->frame, replay->items[i]->len), now);
         }
     }
+    tell_tails(pubsub, replay, now);
     if (replay->client_id != 0) {
         dbr_pubsub_stream_reply(pubsub, dbr_pubsub_stream_find(pubsub, replay->stream),
                                 &end, now);
@@ -210,13 +220,15 @@ static int take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame,
     dbr_arena_init(&arena, 0);
     int err = dbr_pubsub_frame_decode(&inner, &arena, frame->inner);
     err = err == 0 && inner.type != DBR_PUBSUB_MESSAGE ? DEBROS_EPROTO : err;
-    if (err == 0 && frame->boot == replay->boot &&
-        is_wanted(pubsub, replay, &inner.message) &&
-        replay->size < (size_t)DBR_REPLAY_SIZE * (1 + replay->n_pending)) {
-        const struct dbr_replayed key = {
-            .time_ms = frame->is_tail ? TAIL_TIME : inner.message.time_ms,
-            .session = inner.message.session,
-            .number = inner.message.number};
+    bool is_one = err == 0 && frame->boot == replay->boot &&
+                  is_wanted(pubsub, replay, &inner.message);
+    if (is_one && frame->is_tail) {
+        dbr_tail_keep(replay, &inner.message);
+    } else if (is_one &&
+               replay->size < (size_t)DBR_REPLAY_SIZE * (1 + replay->n_pending)) {
+        const struct dbr_replayed key = {.time_ms = inner.message.time_ms,
+                                         .session = inner.message.session,
+                                         .number = inner.message.number};
         dbr_replay_keep(replay, &key, frame->inner);
     }
     dbr_arena_finish(&arena);

@@ -8,7 +8,11 @@
  * compare. For it, the announcement of a removed message says when that was published. */
 #include "pubsub/internal.h"
 
-#define TAILS_MAX       4096u
+/* Before this revision, announcements take the places of messages in a replay. */
+#define TAILS_REVISION 4u
+#define OLD_TAILS_MAX  4096u
+/* One replay and the announcements of a full `seen` fit into this. */
+#define WAITING_MAX     (DBR_PUBSUB_REPLIES_MAX / 4 * 3)
 #define CLIENT_MAX      1024u
 #define CLIENT_AFTER_MS 10000 /* by then the others have sent what they had */
 
@@ -26,6 +30,9 @@ static void send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
 {
     struct dbr_pubsub_frame inner = {.type = DBR_PUBSUB_MESSAGE, .message = *message};
     struct dbr_buf bytes = {0};
+    if (question != NULL && link->replies_size > WAITING_MAX) {
+        return; /* many answers at once must not end the stream */
+    }
     inner.message.headers = NULL;
     inner.message.n_headers = 0;
     inner.message.payload = dbr_bytes(NULL, 0);
@@ -43,7 +50,7 @@ static void send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     dbr_buf_finish(&bytes);
 }
 
-static struct dbr_pubsub_message describe(const struct dbr_sequence *sequence)
+struct dbr_pubsub_message dbr_tail_describe(const struct dbr_sequence *sequence)
 {
     return (struct dbr_pubsub_message){.position = sequence->position,
                                        .session = dbr_sequence_session(sequence),
@@ -91,13 +98,16 @@ static bool may_lack(const struct dbr_pubsub *pubsub,
                : link->kind == DBR_PUBSUB_CLIENT && sequence->here >= link->lost_from;
 }
 
-/* Without a request: about messages that have left the ring. */
+/* Without a request: about messages that have left the ring. Then no reply waits, so
+ * there is room for all of `seen`. */
 static void look(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                  const struct dbr_pubsub_frame *question, dbr_time now)
 {
+    bool is_old = question != NULL && link->revision < TAILS_REVISION;
+    size_t max = is_old ? OLD_TAILS_MAX : pubsub->seen.max;
     size_t n = 0;
     for (const struct dbr_list *item = pubsub->seen.oldest.prev;
-         item != &pubsub->seen.oldest && n < TAILS_MAX; item = item->prev) {
+         item != &pubsub->seen.oldest && n < max; item = item->prev) {
         const struct dbr_sequence *sequence =
             DBR_LIST_ENTRY(item, struct dbr_sequence, node);
         bool is_one = question == NULL ? may_lack(pubsub, link, sequence)
@@ -106,7 +116,7 @@ static void look(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
         if (!is_one) {
             continue;
         }
-        const struct dbr_pubsub_message message = describe(sequence);
+        const struct dbr_pubsub_message message = dbr_tail_describe(sequence);
         if (sequence->here < pubsub->recent.first &&
             wanted(link, message.ns, message.topic, sequence->at)) {
             const struct dbr_tail_times times = times_for(
@@ -162,6 +172,21 @@ void dbr_tail_of_incarnation(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream
     look(pubsub, link, question, now);
 }
 
+/* ---- At the end of a replay -------------------------------------------------------- */
+
+void dbr_tail_keep(struct dbr_replay *replay, const struct dbr_pubsub_message *message)
+{
+    struct dbr_sequence *tail =
+        dbr_sequences_take(&replay->tails, message->session, message->ns, message->topic);
+    if (tail != NULL && tail->place < message->place) {
+        tail->place = message->place;
+        tail->number = message->number;
+        tail->time_ms = message->time_ms;
+        tail->position = message->position;
+        tail->author = message->author;
+    }
+}
+
 /* ---- A client's own ---------------------------------------------------------------- */
 
 void dbr_tail_plan(struct dbr_pubsub *pubsub, dbr_time now)
@@ -190,7 +215,7 @@ void dbr_tail_expire(struct dbr_pubsub *pubsub, dbr_time now)
          n++ < CLIENT_MAX;
          item = item->prev) {
         const struct dbr_pubsub_message message =
-            describe(DBR_LIST_ENTRY(item, struct dbr_sequence, node));
+            dbr_tail_describe(DBR_LIST_ENTRY(item, struct dbr_sequence, node));
         send(pubsub, server, NULL, &message, no_times, now);
     }
 }
