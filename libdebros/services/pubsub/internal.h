@@ -462,6 +462,16 @@ void dbr_tail_of_incarnation(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream
 struct dbr_pubsub_message dbr_tail_describe(const struct dbr_sequence *sequence);
 /* Keeps an announcement for the end of the replay, unless that has a later one. */
 void dbr_tail_keep(struct dbr_replay *replay, const struct dbr_pubsub_message *message);
+/* A catch-up can be cut, so it ends with an announcement for each topic that was used
+ * meanwhile. collect: keeps those of this node. answer: sends them to a member that asks.
+ * tell: sends one to the client. */
+void dbr_tail_collect(const struct dbr_pubsub *pubsub, struct dbr_replay *replay,
+                      dbr_time since);
+void dbr_tail_answer(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                     const struct dbr_pubsub_frame *question, dbr_time since,
+                     dbr_time now);
+void dbr_tail_tell(struct dbr_pubsub *pubsub, const struct dbr_replay *replay,
+                   const struct dbr_pubsub_message *message, dbr_time now);
 /* `post` is sent next, and messages before it were removed. */
 void dbr_tail_before(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                      const struct dbr_recent_message *post, dbr_time now);

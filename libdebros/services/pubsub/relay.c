@@ -88,11 +88,13 @@ static void tell_gap(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message 
     }
 }
 
-static void note_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message)
+static void note_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
+                      dbr_time now)
 {
     struct dbr_sequence *last =
         dbr_sequences_take(&pubsub->seen, message->session, message->ns, message->topic);
     if (last != NULL) {
+        last->used_at = now;
         last->place = message->place;
         last->number = message->number; /* peers refuse one that is below the place */
         last->author = message->author;
@@ -111,7 +113,7 @@ static void take_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message
     }
     if (last != NULL || times.at != 0) {
         tell_gap(pubsub, message, last, times);
-        note_tail(pubsub, message);
+        note_tail(pubsub, message, now);
     }
     dbr_tail_to_clients(pubsub, message, times, now);
 }
@@ -192,13 +194,14 @@ void dbr_relay_note_post(struct dbr_sequence *last, struct dbr_recent_message *p
 /* Checks the numbers on one topic. `sent` is the position on the member that sent
  * the message. `post` is its entry in the ring, or NULL. */
 static uint32_t take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
-                     struct dbr_recent_message *post, uint64_t sent)
+                     struct dbr_recent_message *post, uint64_t sent, dbr_time now)
 {
     struct dbr_sequence *last =
         dbr_sequences_take(&pubsub->seen, message->session, message->ns, message->topic);
     if (last == NULL) {
         return deliver(pubsub, message, 0, 0);
     }
+    last->used_at = now;
     if (!dbr_peer_id_equal(&last->author, &message->author)) {
         last->place = 0; /* the numbers of another author in this session do not count */
     }
@@ -245,7 +248,8 @@ struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,
         is_repeat && post != NULL &&
         !dbr_patterns_want(&pubsub->interest, post->ns, post->topic, post->first_at);
     if (!is_double && !is_too_old) {
-        subscribers = take(pubsub, message, post, is_ours ? message->position : sent);
+        subscribers =
+            take(pubsub, message, post, is_ours ? message->position : sent, now);
     }
     if (post != NULL) {
         post->subscribers = subscribers;

@@ -14,6 +14,7 @@ struct dbr_sequence {
     struct dbr_list node;
     uint64_t place;
     uint64_t turn; /* for the caller: the turn in which it was last set */
+    dbr_time used_at; /* for the caller: when it became the newest; 0: unknown */
     /* Also for the caller, about the last message: */
     uint64_t number;
     uint64_t time_ms;

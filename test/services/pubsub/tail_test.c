@@ -291,6 +291,93 @@ static void announcements_about_a_lost_member_displace_no_message(void **state)
     mesh_down(&mesh);
 }
 
+enum { FIRST, SECOND, OLD, LEAF, CLIENT, NODES };
+
+/* The subscriber gets a message on "a", and loses its member. */
+static void start_and_leave(int subscriber)
+{
+    mesh_up(&mesh, NODES, 1, NULL);
+    dbr_pubsub_set_leaf(mesh.nodes[LEAF], true, mesh.now);
+    mesh_link_all(&mesh, 3);
+    start_counting();
+    uint64_t stream = mesh_link(&mesh, OLD, subscriber);
+    publish_many("before", 1);
+    mesh_later(&mesh, 10);
+    assert_int_equal(mesh_subscribe(&mesh, subscriber, 1, "*"), 0);
+    publish_many("a", 1);
+    mesh_cut(&mesh, stream);
+    mesh_later(&mesh, 10);
+}
+
+/* Publishes more than a replay takes. */
+static void flood(int node)
+{
+    dbr_pubsub_wall(mesh.nodes[node], 1790000001000); /* these are the newest */
+    for (size_t i = 0; i < DBR_PUBSUB_LAST_MAX; i++) {
+        assert_int_equal(mesh_publish(&mesh, node, "b", "x"), 0);
+    }
+}
+
+static void what_a_catch_up_leaves_out_is_a_gap(void **state)
+{
+    static const struct {
+        int subscriber, member, flooder;
+    } forms[] = {{CLIENT, FIRST, FIRST},
+                 {CLIENT, SECOND, FIRST},
+                 {CLIENT, SECOND, OLD},
+                 {CLIENT, LEAF, FIRST},
+                 {LEAF, SECOND, FIRST}};
+    (void)state;
+    for (size_t i = 0; i < DBR_COUNT(forms); i++) {
+        start_and_leave(forms[i].subscriber);
+        if (forms[i].member == LEAF) {
+            mesh_link(&mesh, SECOND, LEAF);
+        }
+        publish_many("a", 2);
+        flood(forms[i].flooder);
+        mesh_link(&mesh, forms[i].member, forms[i].subscriber);
+        mesh_run(&mesh);
+        assert_int_equal(n_lost, 2);
+        publish_many("a", 1);
+        assert_true(n_got == 2 && n_lost == 2);
+        mesh_down(&mesh);
+    }
+}
+
+/* It would pass an announcement on as an empty message. */
+static void an_older_member_gets_no_announcement_for_a_catch_up(void **state)
+{
+    (void)state;
+    start_and_leave(CLIENT);
+    dbr_pubsub_stream_find(mesh.nodes[FIRST], 1)->revision = 3;
+    publish_many("a", 2);
+    flood(FIRST);
+    mesh_link(&mesh, SECOND, CLIENT);
+    mesh_run(&mesh);
+    assert_true(n_got == 1 && n_lost == 0);
+    mesh_down(&mesh);
+}
+
+/* The message waits in the ring of its member, and the answer overtakes it. */
+static void a_message_on_its_way_is_no_gap_of_a_catch_up(void **state)
+{
+    (void)state;
+    for (int n_before = 0; n_before <= 20; n_before += 20) {
+        start_and_leave(CLIENT);
+        assert_int_equal(mesh_subscribe(&mesh, SECOND, 2, "*"), 0);
+        stall(1, true);
+        publish_many("b", n_before);
+        publish_many("a", 1);
+        flood(OLD);
+        mesh_link(&mesh, SECOND, CLIENT);
+        mesh_run(&mesh);
+        mesh_later(&mesh, 2000); /* the member asks without waiting any longer */
+        stall(1, false);
+        assert_true(n_got == 2 && n_lost == 0);
+        mesh_down(&mesh);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -303,6 +390,9 @@ int main(void)
         cmocka_unit_test(a_late_announcement_counts_nothing_before_the_subscription),
         cmocka_unit_test(losses_on_many_topics_are_all_told),
         cmocka_unit_test(announcements_about_a_lost_member_displace_no_message),
+        cmocka_unit_test(what_a_catch_up_leaves_out_is_a_gap),
+        cmocka_unit_test(an_older_member_gets_no_announcement_for_a_catch_up),
+        cmocka_unit_test(a_message_on_its_way_is_no_gap_of_a_catch_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -45,6 +45,8 @@ static void tell_tails(struct dbr_pubsub *pubsub, const struct dbr_replay *repla
         const struct dbr_pubsub_message message = dbr_tail_describe(tail);
         if (replay->boot != 0) {
             dbr_relay_tail(pubsub, &message, now);
+        } else if (replay->is_for_all) {
+            dbr_tail_tell(pubsub, replay, &message, now);
         }
     }
 }
@@ -141,6 +143,9 @@ static void begin(struct dbr_pubsub *pubsub, struct dbr_replay *replay,
             uint8_t room[DBR_RECENT_ROOM];
             dbr_replay_keep(replay, &key, dbr_recent_frame(room, post));
         }
+    }
+    if (replay->is_for_all) {
+        dbr_tail_collect(pubsub, replay, search.since);
     }
     ask_others(pubsub, replay, frame, now);
 }

@@ -83,6 +83,8 @@ void dbr_search_answer(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
     }
     if (is_life && has_more) {
         dbr_tail_of_incarnation(pubsub, link, frame, now);
+    } else if (!is_life && frame->pattern.len == 0) {
+        dbr_tail_answer(pubsub, link, frame, search.since, now);
     }
     out.is_alive = is_life && dbr_incarnation_is_connected(pubsub, frame->boot);
     out.inner = dbr_bytes(NULL, 0);

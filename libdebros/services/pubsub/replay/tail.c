@@ -1,14 +1,16 @@
 /* Tail announcements tell the last sequence number of an author on a topic. Normally the
  * next message on the topic shows that an earlier one is missing; when no message
  * follows, a tail announcement does it. It is sent to a peer whose messages were removed
- * before it could receive them, to a peer that asks about a lost member, and by a client
- * that has lost its member, because the last messages may have reached nobody.
+ * before it could receive them, to a peer that asks about a lost member, and to a client
+ * at the end of its catch-up. A client that has lost its member sends it too, because the
+ * last messages may have reached nobody.
  *
  * A subscription that has had no message of the author on the topic has no number to
  * compare. For it, the announcement of a removed message says when that was published. */
 #include "pubsub/internal.h"
 
-/* Before this revision, announcements take the places of messages in a replay. */
+/* Before this revision, announcements take the places of messages in a replay. In a
+ * catch-up, they would even be passed on as messages. */
 #define TAILS_REVISION 4u
 #define OLD_TAILS_MAX  4096u
 /* One replay and the announcements of a full `seen` fit into this. */
@@ -184,6 +186,80 @@ void dbr_tail_keep(struct dbr_replay *replay, const struct dbr_pubsub_message *m
         tail->time_ms = message->time_ms;
         tail->position = message->position;
         tail->author = message->author;
+    }
+}
+
+/* Walks from the newest sequence to the oldest one that was used at `since` or later.
+ * `last` is NULL at the start, and so is the result at the end. */
+static const struct dbr_sequence *next_since(const struct dbr_sequences *seen,
+                                             const struct dbr_sequence *last,
+                                             dbr_time since)
+{
+    for (const struct dbr_list *item = last != NULL ? last->node.prev : seen->oldest.prev;
+         item != &seen->oldest; item = item->prev) {
+        const struct dbr_sequence *sequence =
+            DBR_LIST_ENTRY(item, struct dbr_sequence, node);
+        if (sequence->used_at != 0) {
+            return sequence->used_at >= since ? sequence : NULL;
+        }
+    }
+    return NULL;
+}
+
+void dbr_tail_collect(const struct dbr_pubsub *pubsub, struct dbr_replay *replay,
+                      dbr_time since)
+{
+    const struct dbr_pubsub_stream *link = dbr_pubsub_stream_find(pubsub, replay->stream);
+    const struct dbr_sequence *sequence = NULL;
+    while (link != NULL &&
+           (sequence = next_since(&pubsub->seen, sequence, since)) != NULL) {
+        const struct dbr_pubsub_message message = dbr_tail_describe(sequence);
+        if (wants(link, message.ns, message.topic)) {
+            dbr_tail_keep(replay, &message);
+        }
+    }
+}
+
+/* A member speaks for lost members, and for own messages that have had their turn. */
+static bool has_passed(const struct dbr_pubsub *pubsub,
+                       const struct dbr_pubsub_stream *link,
+                       const struct dbr_sequence *sequence)
+{
+    return sequence->boot != 0 ? !dbr_incarnation_is_connected(pubsub, sequence->boot)
+                               : sequence->here != 0 && sequence->here <= link->position;
+}
+
+void dbr_tail_answer(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                     const struct dbr_pubsub_frame *question, dbr_time since,
+                     dbr_time now)
+{
+    const struct dbr_sequence *sequence = NULL;
+    while (link->revision >= TAILS_REVISION &&
+           (sequence = next_since(&pubsub->seen, sequence, since)) != NULL) {
+        const struct dbr_pubsub_message message = dbr_tail_describe(sequence);
+        if (wants(link, message.ns, message.topic) &&
+            has_passed(pubsub, link, sequence)) {
+            send(pubsub, link, question, &message, no_times, now);
+        }
+    }
+}
+
+/* It has no times: behind a whole replay, an age would be too wrong. */
+void dbr_tail_tell(struct dbr_pubsub *pubsub, const struct dbr_replay *replay,
+                   const struct dbr_pubsub_message *message, dbr_time now)
+{
+    struct dbr_pubsub_stream *link = dbr_pubsub_stream_find(pubsub, replay->stream);
+    const struct dbr_pubsub_frame question = {.id = replay->client_id};
+    bool has_asked = replay->client_id != 0; /* a leaf, for one of its clients */
+    if (link == NULL || !link->takes_tails ||
+        (has_asked && link->revision < TAILS_REVISION)) {
+        return;
+    }
+    const struct dbr_sequence *last =
+        dbr_sequences_find(&pubsub->seen, message->session, message->ns, message->topic);
+    /* It must not overtake a message that the ring still sends. */
+    if (last == NULL || last->here <= (has_asked ? link->position : replay->position)) {
+        send(pubsub, link, &question, message, no_times, now);
     }
 }
 
