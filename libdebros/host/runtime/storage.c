@@ -7,7 +7,6 @@
 #include "db/namespace_file.h"
 #include "files/user_file.h"
 #include "runtime/cluster_file.h"
-#include "runtime/replicas/log_leap.h"
 #include "runtime/replicas/rejoin.h"
 #include "store/checkpoint/checkpoint.h"
 #include "store/folder.h"
@@ -122,7 +121,7 @@ int dbr_storage_open(struct dbr_log **log, struct dbr_store **store,
         err = dbr_store_open(store, config, *log, detail);
     }
     /* A recovery can be ahead of the log until it ends. */
-    if (err == 0 && dbr_log_leap_check(config->fs, NULL) == 0) {
+    if (err == 0 && !config->fs->ops->exists(config->fs, DBR_RECOVERY_MARK)) {
         err = dbr_checkpoint_check_log(*store, detail);
     }
     if (err == 0) {

@@ -7,6 +7,9 @@
 #include "peer_cache/peer_cache.h"
 #include "store/store.h"
 
+/* Of replicas/log_leap.h. `join --keep-groups` moves it away with the log. */
+#define DBR_RECOVERY_MARK DBR_LOG_FOLDER "/recovering"
+
 /* Locks the data folder, and opens or creates the parts, which must be NULL or zeroed.
  * After an error nothing is open. EBUSY: another process holds the folder or a database.
  * EIO: damage; `detail` names file and offset. */

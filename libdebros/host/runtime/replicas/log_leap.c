@@ -6,8 +6,6 @@
 
 #define READ_BYTES    (4U << 20)
 #define FIRST_ENTRIES 2 /* of dbr_bootstrap_begin() */
-/* `join --keep-groups` moves it away with the log. */
-#define MARK DBR_LOG_FOLDER "/recovering"
 
 struct work {
     struct dbr_log *log;
@@ -139,17 +137,17 @@ int dbr_log_leap(struct dbr_log *log, struct dbr_store *store,
 
 int dbr_log_leap_mark(struct dbr_fs *fs, bool is_under_way, debros_detail *detail)
 {
-    int err = is_under_way ? dbr_fs_write_file(fs, MARK, dbr_bytes_str(""))
-                           : fs->ops->remove(fs, MARK);
+    int err = is_under_way ? dbr_fs_write_file(fs, DBR_RECOVERY_MARK, dbr_bytes_str(""))
+                           : fs->ops->remove(fs, DBR_RECOVERY_MARK);
     err = err != 0 ? err : fs->ops->sync_dir(fs, DBR_LOG_FOLDER);
     return err == 0 ? 0
-                    : dbr_detail_set(detail, err, "%s/" MARK ": %s", fs->root,
-                                     debros_strerror(err));
+                    : dbr_detail_set(detail, err, "%s/" DBR_RECOVERY_MARK ": %s",
+                                     fs->root, debros_strerror(err));
 }
 
 int dbr_log_leap_check(struct dbr_fs *fs, debros_detail *detail)
 {
-    if (!fs->ops->exists(fs, MARK)) {
+    if (!fs->ops->exists(fs, DBR_RECOVERY_MARK)) {
         return 0;
     }
     return dbr_detail_set(
