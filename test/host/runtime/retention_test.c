@@ -6,6 +6,7 @@
 
 #include "base/rng.h"
 #include "runtime/backup/retention.h"
+#include "sample.h"
 
 #define SEEDS     1000
 #define STEPS     600
@@ -274,7 +275,7 @@ static void a_damaged_record_knows_no_file(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_event_breaks_the_promise),
+        TEST_THREAD_SOAK(cmocka_unit_test(no_event_breaks_the_promise)),
         cmocka_unit_test(a_shorter_interval_of_the_namespace_waits_for_the_promise),
         cmocka_unit_test(the_uptime_of_another_machine_proves_nothing),
         cmocka_unit_test(a_clock_that_is_set_back_over_a_reboot_makes_a_backup_due),
