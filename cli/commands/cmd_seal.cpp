@@ -104,10 +104,10 @@ int show(const Args &args)
 void repeat_touches(const debros::Kv &kv, const std::vector<debros::KvOp> &ops,
                     const std::vector<debros::Pair> &results)
 {
-    for (std::size_t i = 1; i < ops.size(); i++) {
+    for (std::size_t i = 1; i < ops.size(); i += 2) {
         auto ttl = results[i - 1].ttl;
-        if (ops[i - 1].type != DEBROS_KV_GET ||
-            (ttl.count() != 0 && abs(ttl - ops[i].ttl) < std::chrono::seconds(1))) {
+        if ((ttl.count() == 0) == (ops[i].ttl.count() == 0) &&
+            abs(ttl - ops[i].ttl) < std::chrono::seconds(1)) {
             continue;
         }
         auto done = kv.touch(ops[i].key, ttl, results[i].version).wait();
@@ -124,13 +124,9 @@ std::uint64_t rewrite(const debros::Kv &kv, const std::vector<std::string> &keys
 {
     try {
         std::vector<debros::KvOp> ops;
-        std::uint64_t n_values = 0;
         for (const auto &old : kv.get_many(keys).get()) {
-            if (old && old->ttl.count() != 0) {
-                ops.push_back(debros::KvOp::get(old->key));
-            }
             if (old) {
-                n_values++;
+                ops.push_back(debros::KvOp::get(old->key));
                 ops.push_back(
                     debros::KvOp::cas(old->key, old->version, old->value, old->ttl));
             }
@@ -138,7 +134,7 @@ std::uint64_t rewrite(const debros::Kv &kv, const std::vector<std::string> &keys
         if (!ops.empty()) {
             repeat_touches(kv, ops, kv.commit(ops).get());
         }
-        return n_values;
+        return ops.size() / 2;
     } catch (const debros::Error &error) {
         if (error.err() != DEBROS_EAUTH && error.err() != DEBROS_ECONFLICT &&
             error.reason() != DEBROS_REASON_SEVERAL_PARTITIONS) {

@@ -72,15 +72,18 @@ class Seals(ClusterCase):
         for i in range(15):
             self.cluster.run(1, "kv", "put", f"t/{i}", "-", "--ttl", "1h", "--seal", "touched",
                              stdin="x" * 1_000_000)
+        self.ok(1, "kv", "put", "t/1", "for ever", "--seal", "touched")
         slow = ("CREATE TABLE slow AS WITH c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c "
                 "LIMIT 6000000) SELECT max(n) FROM c")
         with ThreadPoolExecutor() as pool:
-            for words in ("query", slow), ("kv", "touch", "t/0", "--ttl", "9h"):
+            touches = [("kv", "touch", key, "--ttl", "9h") for key in ("t/0", "t/1")]
+            for words in ("query", slow), *touches:
                 pool.submit(self.ok, 1, *words)
                 time.sleep(0.1)
             self.assertEqual(self.seal(1, "renew", "touched", "t/")["renewed"], 15)
-        pair = json.loads(self.ok(1, "kv", "get", "t/0", "--seal", "touched", "-o", "json"))
-        self.assertGreater(pair["ttl_ms"], 8 * 3_600_000)
+        for key in "t/0", "t/1":
+            pair = json.loads(self.ok(1, "kv", "get", key, "--seal", "touched", "-o", "json"))
+            self.assertGreater(pair["ttl_ms"], 8 * 3_600_000)
 
     def test_list_and_rotate(self):
         self.ok(1, "ns", "create", "listed")
