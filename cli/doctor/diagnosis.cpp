@@ -125,7 +125,8 @@ class Examination
             if (replica.is_damaged) {
                 tell("damaged", group,
                      "has a damaged replica on " + names_.word_for(replica.member) +
-                         ": `debros health` there names the namespace",
+                         ", or its log differs from the leader's: read `debros health` "
+                         "there before you replace a member",
                      replica.member);
             }
         }
