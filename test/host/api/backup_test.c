@@ -5,7 +5,6 @@
 #include <sys/stat.h>
 
 #include "harness.h"
-#include "sample.h"
 
 static struct harness_pair pair;
 
@@ -242,7 +241,7 @@ int main(void)
         cmocka_unit_test(a_caller_may_have_the_small_stack_of_musl),
         cmocka_unit_test(a_file_with_too_deep_views_is_refused),
         cmocka_unit_test(a_too_deep_expression_of_a_file_is_never_parsed),
-        TEST_THREAD_SOAK(cmocka_unit_test(a_namespace_moves_by_a_file)),
+        cmocka_unit_test(a_namespace_moves_by_a_file),
         cmocka_unit_test(who_stops_it_leaves_nothing),
         cmocka_unit_test(a_restore_can_be_stopped_while_it_waits),
     };
