@@ -6,6 +6,8 @@ const fs = require('node:fs');
 const net = require('node:net');
 const path = require('node:path');
 const { after, before, test } = require('node:test');
+const v8 = require('node:v8');
+const vm = require('node:vm');
 const { Worker } = require('node:worker_threads');
 const debros = require('../../bindings/node');
 const { Nodes } = require('./nodes');
@@ -112,10 +114,13 @@ test('closing with a thousand pending answers all of them', async () => {
 test('bursts of requests leave nothing behind', async () => {
   const bursts = process.env.DEBROS_LONG ? 250 : 10; // of 4,000
   const sizes = [];
+  v8.setFlagsFromString('--expose-gc');
+  const collect = vm.runInNewContext('gc'); // or garbage would count as a leak
   for (let burst = 0; burst < bursts; burst++) {
     const rows = await Promise.all(Array.from({ length: 4000 },
       (_, n) => db.query('SELECT ? AS n', [n], { level: 'none' })));
     assert(rows.every(([{ n }], i) => n === i));
+    collect();
     sizes.push(process.resourceUsage().maxRSS);
   }
   assert(sizes.at(-1) - sizes[sizes.length >> 1] < 32 << 10, sizes.join()); // KiB
