@@ -9,7 +9,7 @@
 /* The subfolders in which a store deletes unknown files. */
 extern const char *const dbr_folder_swept[3];
 
-/* Locks the folder until `fs` is destroyed, makes its subfolders and empties tmp/.
+/* Locks the folder until `fs` is destroyed, makes its subfolders and sweeps tmp/.
  * EBUSY: another process holds it. */
 int dbr_folder_prepare(struct dbr_fs *fs, debros_detail *detail);
 /* Opens the log with segments that fit the disk. If the disk is short of room, the log
