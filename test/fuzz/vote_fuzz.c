@@ -18,7 +18,8 @@ static void choose(const uint8_t *data, size_t size)
     dbr_vote_encode(slot, &vote);
     size_t at = (size_t)(vote.seq % 2) * DBR_VOTE_BLOCK;
     dbr_assert(!empty && damaged <= 1 && at + sizeof(slot) <= size);
-    dbr_assert(memcmp(data + at, slot, sizeof(slot)) == 0);
+    dbr_assert(memcmp(data + at, slot, vote.size != 0 ? sizeof(slot) : DBR_VOTE_BASE) ==
+               0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -29,9 +30,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     memcpy(file, data, size < sizeof(file) ? size : sizeof(file));
     for (size_t i = 0; i < 2; i++) {
         uint8_t *slot = file + i * DBR_VOTE_BLOCK;
-        uint32_t crc = dbr_crc32c(0, slot, DBR_VOTE_SLOT - 4);
+        uint32_t crc = dbr_crc32c(0, slot, DBR_VOTE_BASE - 4);
         for (size_t byte = 0; byte < 4; byte++) {
-            slot[DBR_VOTE_SLOT - 4 + byte] = (uint8_t)(crc >> (8 * byte));
+            slot[DBR_VOTE_BASE - 4 + byte] = (uint8_t)(crc >> (8 * byte));
         }
     }
     choose(file, sizeof(file));

@@ -62,6 +62,7 @@ struct disks_member {
      * other one, or if the log has lost its note of the snapshot that brought it. */
     bool may_doubt_log;
     bool had_other_database;
+    bool is_needed; /* for a while, no other running member has its newest entries */
     int n_ends;
     struct {
         enum disks_fault fault;
@@ -100,6 +101,8 @@ enum disks_kind disks_kind_of(const char *path);
 bool disks_has_kind(const struct disks_member *m, enum disks_kind kind);
 /* Any fault, in a file of any kind. */
 void disks_strike(struct disks_member *m);
+/* One fault in a log of a stopped member, which its next start can notice. */
+void disks_strike_log(struct disks_member *m, bool has_crashed);
 /* One of the next reads or writes of such a file goes wrong. */
 void disks_set_trap(struct disks_member *m, enum disks_kind kind);
 /* `page` counts from 0. */

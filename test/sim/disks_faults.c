@@ -200,6 +200,21 @@ static bool change_database(struct disks_member *m, const char *path)
     return true;
 }
 
+/* Anywhere, between two pages, or where an earlier write has ended. */
+static size_t pick_cut(struct disks_member *m, const char *path, size_t len)
+{
+    debros_bytes old = content_of(m->old, path);
+    while (old.len > 0 && old.data[old.len - 1] == 0) {
+        old.len--;
+    }
+    if (m->is_needed && old.len < len && disks_pick(m->run, 3) > 0) {
+        return old.len + (disks_pick(m->run, 2) == 0 ? 0 : (len - old.len) % 100);
+    }
+    size_t cut = (size_t)disks_pick(m->run, len);
+    return cut > DBR_PAGE_SIZE && disks_pick(m->run, 2) == 0 ? cut - cut % DBR_PAGE_SIZE
+                                                             : cut;
+}
+
 static bool change_file(struct disks_member *m, enum disks_fault fault, const char *path)
 {
     struct dbr_fs *fs = sim_disk_fs(disk_of(m));
@@ -211,10 +226,7 @@ static bool change_file(struct disks_member *m, enum disks_fault fault, const ch
     wrong =
         fault == FAULT_OTHER_FILE ? content_of(disk_of(m), other_file(m, path)) : wrong;
     if (fault == FAULT_CUT && now.len > 0) {
-        wrong = dbr_bytes(now.data, (size_t)disks_pick(m->run, now.len));
-        if (wrong.len > DBR_PAGE_SIZE && disks_pick(m->run, 2) == 0) {
-            wrong.len -= wrong.len % DBR_PAGE_SIZE;
-        }
+        wrong = dbr_bytes(now.data, pick_cut(m, path, now.len));
     }
     if (fault == FAULT_MISSING) {
         (void)fs->ops->remove(fs, path);
@@ -227,11 +239,21 @@ static bool change_file(struct disks_member *m, enum disks_fault fault, const ch
     return true;
 }
 
+static void remove_all(struct disks_member *m, const char *prefix, size_t len)
+{
+    struct dbr_fs *fs = sim_disk_fs(disk_of(m));
+    const char *path;
+    for (size_t i = 0; (path = sim_disk_path(disk_of(m), i)) != NULL;) {
+        char copy[DBR_PATH_MAX];
+        (void)snprintf(copy, sizeof(copy), "%s", path);
+        i += strncmp(copy, prefix, len) != 0 || fs->ops->remove(fs, copy) != 0;
+    }
+}
+
 /* The folder of this file, or only the files of its database. */
 static bool change_folder(struct disks_member *m, enum disks_fault fault,
                           const char *file)
 {
-    struct dbr_fs *fs = sim_disk_fs(disk_of(m));
     const char *end = strrchr(file, disks_pick(m->run, 3) == 0 ? '.' : '/');
     const char *path;
     bool is_log = strstr(file, "log/") != NULL;
@@ -240,11 +262,7 @@ static bool change_folder(struct disks_member *m, enum disks_fault fault,
         return false;
     }
     size_t len = (size_t)(end - file) + 1;
-    for (size_t i = 0; (path = sim_disk_path(disk_of(m), i)) != NULL;) {
-        char copy[DBR_PATH_MAX];
-        (void)snprintf(copy, sizeof(copy), "%s", path);
-        i += strncmp(copy, file, len) != 0 || fs->ops->remove(fs, copy) != 0;
-    }
+    remove_all(m, file, len);
     for (size_t i = 0; (path = sim_disk_path(m->old, i)) != NULL; i++) {
         if (fault == FAULT_OLD_FOLDER && strncmp(path, file, len) == 0) {
             sim_disk_put(disk_of(m), path, content_of(m->old, path));
@@ -291,6 +309,13 @@ void disks_set_trap(struct disks_member *m, enum disks_kind kind)
 
 /* ---- All of them ---- */
 
+static bool change(struct disks_member *m, enum disks_fault fault, const char *path)
+{
+    return fault >= FAULT_NO_FOLDER ? change_folder(m, fault, path)
+           : fault >= FAULT_MISSING ? change_file(m, fault, path)
+                                    : change_any_page(m, fault, path);
+}
+
 void disks_strike(struct disks_member *m)
 {
     char path[DBR_PATH_MAX];
@@ -302,9 +327,58 @@ void disks_strike(struct disks_member *m)
             disks_set_trap(m, disks_kind_of(path));
             return;
         }
-        has_hit = fault >= FAULT_NO_FOLDER ? change_folder(m, fault, path)
-                  : fault >= FAULT_MISSING ? change_file(m, fault, path)
-                                           : change_any_page(m, fault, path);
+        has_hit = change(m, fault, path);
+    }
+}
+
+/* The newest segment of the same log. */
+static void find_newest(char path[DBR_PATH_MAX], struct disks_member *m)
+{
+    size_t len = (size_t)(strrchr(path, '/') - path);
+    const char *other;
+    for (size_t i = 0; (other = sim_disk_path(disk_of(m), i)) != NULL; i++) {
+        if (strncmp(other, path, len) == 0 && strstr(other, ".seg") != NULL &&
+            strcmp(other, path) > 0) {
+            dbr_path_format(path, "%s", other);
+        }
+    }
+}
+
+void disks_strike_log(struct disks_member *m, bool has_crashed)
+{
+    /* After a crash, the last ones can look exactly like writes that never came. */
+    enum { VISIBLE = 7 };
+    static const enum disks_fault faults[] = {
+        FAULT_CUT,      FAULT_CUT,        FAULT_CUT,        FAULT_BIT,
+        FAULT_MISSING,  FAULT_EMPTY,      FAULT_NO_FOLDER,  FAULT_OLD,
+        FAULT_OLD_PAGE, FAULT_OTHER_PAGE, FAULT_OLD_FOLDER, FAULT_OLD_FOLDER};
+    char path[DBR_PATH_MAX];
+    if (disks_has_kind(m, KIND_IDENTITY) && disks_pick(m->run, 6) == 0) {
+        remove_all(m, "groups/", strlen("groups/"));
+        note_hit(m, FAULT_NO_FOLDER, "groups/made", 0);
+        return;
+    }
+    if (disks_pick(m->run, 10) == 0) {
+        static const uint8_t zeros[DBR_PAGE_SIZE];
+        remove_all(m, "log/", strlen("log/"));
+        remove_all(m, "db/", strlen("db/"));
+        if (disks_pick(m->run, 2) == 0) {
+            sim_disk_put(disk_of(m), "log/vote", dbr_bytes(zeros, sizeof(zeros)));
+        }
+        note_hit(m, FAULT_NO_FOLDER, "log/vote", 0);
+        return;
+    }
+    for (int i = 0; i < TRIES * TRIES && pick_file(path, m); i++) {
+        if (disks_kind_of(path) != KIND_VOTE && disks_kind_of(path) != KIND_LOG) {
+            continue;
+        }
+        if (disks_pick(m->run, 4) > 0) {
+            find_newest(path, m);
+        }
+        size_t n = has_crashed ? VISIBLE : DBR_COUNT(faults);
+        if (change(m, faults[disks_pick(m->run, n)], path)) {
+            return;
+        }
     }
 }
 

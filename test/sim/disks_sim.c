@@ -5,6 +5,9 @@
  * In each eighth run, all three members have a damaged page instead, each another one.
  * Then requests may fail until the cluster has healed.
  *
+ * From the seed 100000 on, the member with a bad log meets only one that is behind.
+ * Together they are a majority, and must not elect a leader that lacks writes.
+ *
  *   disks_sim FIRST_SEED COUNT [verbose] */
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +18,7 @@
 #include "frame/groups.h"
 #include "group/group.h"
 #include "group/status.h"
+#include "runtime/cluster_file.h"
 #include "vfs/page.h"
 
 #define ROUNDS      2
@@ -23,6 +27,8 @@
 #define WAIT_MS     1500 /* for a file that lives shortly */
 #define STARTS      3    /* an operator tries so often */
 #define MANY_SEEDS  200  /* they meet each fault */
+#define NEEDED_FROM 100000
+#define ELECTION_MS 5000
 
 enum scene { PLAIN, STAGING, RECEIVING, MOVING, SENDING, EACH, SCENES };
 enum stop { RUNNING, CLEAN, KILL, POWER_CUT, BLACKOUT, STOPS };
@@ -94,13 +100,18 @@ static void make_leader(struct disks *d, int node)
     disks_pass(d, 200, true);
 }
 
-static void make_bad(struct disks *d, int node)
+static void mark_bad(struct disks *d, int node)
 {
     struct sim_node *n = &d->w.nodes[node];
     n->has_bad_disk = n->may_lack_pages = true;
-    stop_member(d, node, disks_pick(d, 2) == 0 ? CLEAN : RUNNING);
     d->members[node] =
         (struct disks_member){.run = d, .node = node, .old = sim_disk_clone(n->disk, 1)};
+}
+
+static void make_bad(struct disks *d, int node)
+{
+    stop_member(d, node, disks_pick(d, 2) == 0 ? CLEAN : RUNNING);
+    mark_bad(d, node);
     start_all(d);
 }
 
@@ -251,6 +262,50 @@ static void play_each(struct disks *d)
     disks_pass(d, 3000, disks_pick(d, 4) > 0);
 }
 
+/* By this file, a start knows that there must be a log. */
+static void write_cluster_file(struct sim_world *w, int node)
+{
+    static struct dbr_cluster_file file;
+    memcpy(file.cluster_id, w->cluster_id, sizeof(file.cluster_id));
+    if (dbr_cluster_file_write(&file, sim_disk_fs(w->nodes[node].disk), NULL) != 0) {
+        sim_fail(w, "n%d cannot write " DBR_CLUSTER_FILE, node);
+    }
+}
+
+static void play_needed(struct disks *d)
+{
+    int bad = disks_pick(d, 3);
+    int behind = (bad + 1) % 3;
+    int good = (bad + 2) % 3;
+    struct disks_member *m = &d->members[bad];
+    enum stop stop = CLEAN + disks_pick(d, 3);
+    if (disks_pick(d, 2) == 0) {
+        begin_move(d, 0);
+        disks_pass(d, 8000, false);
+    }
+    make_leader(d, disks_pick(d, 2) == 0 ? bad : good);
+    disks_load_drain(d);
+    stop_member(d, behind, CLEAN);
+    disks_pass(d, 2000, false);
+    write_cluster_file(&d->w, bad);
+    mark_bad(d, bad);
+    m->is_needed = d->may_refuse = true;
+    d->spares_logs = false;
+    disks_pass(d, 20 + (dbr_time)disks_pick(d, disks_pick(d, 4) == 0 ? 1500 : 60), true);
+    disks_load_drain(d);
+    disks_pass(d, 300, false);
+    counts.stops[stop]++;
+    stop_member(d, good, CLEAN);
+    stop_member(d, bad, stop);
+    disks_strike_log(m, stop != CLEAN);
+    sim_start_node(&d->w, behind);
+    sim_start_node(&d->w, bad);
+    disks_pass(d, ELECTION_MS, false);
+    disks_pass(d, 500, true);
+    start_all(d);
+    disks_pass(d, 500, true);
+}
+
 /* ---- Runs ---- */
 
 /* Afterwards no power cut takes the tables from a replica. */
@@ -270,8 +325,11 @@ static bool run(uint64_t seed, bool verbose)
     dbr_rng_seed(&d->rng, seed);
     bool hits_each = disks_pick(d, 8) == 0;
     struct sim_config config = {.seed = seed, .verbose = verbose};
-    config.n_nodes = config.voters = !hits_each && disks_pick(d, 5) == 0 ? 5 : 3;
+    bool is_needed = seed >= NEEDED_FROM;
+    config.n_nodes = config.voters =
+        !hits_each && !is_needed && disks_pick(d, 5) == 0 ? 5 : 3;
     config.stage_pages = disks_pick(d, 4) > 0 ? STAGE_PAGES : 0;
+    config.is_shipped = is_needed && disks_pick(d, 3) > 0; /* pages stay in memory */
     config.scrub_ms = DISKS_SCRUB_MS;
     config.is_lean = disks_pick(d, 8) > 0;
     d->spares_logs = disks_pick(d, 4) > 0;
@@ -280,7 +338,7 @@ static bool run(uint64_t seed, bool verbose)
     sim_bring_up(&d->w);
     d->w.gives_up = on_give_up;
     warm_up(d);
-    (hits_each ? play_each : play_minority)(d);
+    (is_needed ? play_needed : hits_each ? play_each : play_minority)(d);
     disks_check_end(d);
     bool is_good = disks_is_good(d);
     if (!is_good) {
@@ -327,5 +385,5 @@ int main(int argc, char **argv)
     printf("%u requests used up their attempts or leaders while members stopped\n",
            counts.worn_out);
     printf("%llu seeds: %u failed\n", (unsigned long long)count, failed);
-    return failed != 0 || (count >= MANY_SEEDS && !has_all);
+    return failed != 0 || (count >= MANY_SEEDS && first < NEEDED_FROM && !has_all);
 }

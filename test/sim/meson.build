@@ -46,7 +46,8 @@ test('sim-repair-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: 
 disks_sim = executable('disks_sim', 'disks_sim.c', 'disks_end.c', 'disks_faults.c', 'disks_load.c',
   dependencies: dep_sim)
 test('sim-disks', disks_sim, suite: 'sim', timeout: 300, args: ['1', few == '1' ? '4' : '8'])
-foreach first : ['1', '501', '1001', '1501']
+test('sim-disks-needed', disks_sim, suite: 'sim', timeout: 300, args: ['100028', '3'])
+foreach first : ['1', '501', '1001', '1501', '100000']
   test('sim-disks-from-' + first, disks_sim, suite: ['sim', 'soak'], timeout: 1800, args: [first, '500'])
 endforeach
 

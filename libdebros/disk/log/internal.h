@@ -14,6 +14,11 @@
 #include "segment.h"
 #include "vote.h"
 
+/* A format for the folder, the segment and an offset. */
+#define DBR_LOG_LOST_END                                                                 \
+    "%s/%s: damaged at offset %zu, the file has lost its end: copy it again, or "        \
+    "restore this node from the others"
+
 /* An older segment may go when everything from its successor's `next` on is enough. */
 struct dbr_log_segment {
     uint64_t number;

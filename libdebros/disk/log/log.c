@@ -342,7 +342,8 @@ static int write_batch(struct dbr_log *log, const struct dbr_log_op *ops, size_t
             log, &(struct dbr_vote){.term = head.term,
                                     .vote = head.vote,
                                     .segment = target.number,
-                                    .offset = target.offset + log->batch.len});
+                                    .offset = target.offset + log->batch.len,
+                                    .size = target.size});
     }
     if (err != 0) {
         if (is_new_segment) {

@@ -331,10 +331,8 @@ static int check_size(const struct replay *replay, const char *path, size_t writ
     if (offset + (size > 0 ? size : DBR_RECORD_HEAD) <= file_size) {
         return 0;
     }
-    return dbr_detail_set(detail, DEBROS_EIO,
-                          "%s/%s: damaged at offset %zu, the file has lost its end: copy "
-                          "it again, or restore this node from the others",
-                          log->fs->root, path, offset);
+    return dbr_detail_set(detail, DEBROS_EIO, DBR_LOG_LOST_END, log->fs->root, path,
+                          offset);
 }
 
 /* Replays one segment. *begun is false for a last one that no batch had reached. */

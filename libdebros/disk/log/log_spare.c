@@ -156,6 +156,12 @@ int dbr_log_cut_unused(struct dbr_log *log, debros_detail *detail)
     }
     struct dbr_log_segment *last = &log->segments[log->n_segments - 1];
     int err = log->fs->ops->truncate(log->fs, log->file, size);
+    if (err == 0) {
+        log->segments_size -= log->size - size;
+        last->size = log->size = size;
+        atomic_store(&log->total_size, log->segments_size);
+        err = dbr_log_vote_settle(log);
+    }
     if (err == DEBROS_ENOSPC) {
         return 0; /* a file system that copies on write needs room even for that */
     }
@@ -165,8 +171,5 @@ int dbr_log_cut_unused(struct dbr_log *log, debros_detail *detail)
         return dbr_detail_set(detail, err, "%s/%s: cannot be cut: %s", log->fs->root,
                               path, debros_strerror(err));
     }
-    log->segments_size -= log->size - size;
-    last->size = log->size = size;
-    atomic_store(&log->total_size, log->segments_size);
     return 0;
 }

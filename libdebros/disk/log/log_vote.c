@@ -34,7 +34,8 @@ static struct dbr_vote vote_now(const struct dbr_log *log)
         .term = log->head.term,
         .vote = log->head.vote,
         .segment = log->n_segments == 0 ? 0 : log->segments[log->n_segments - 1].number,
-        .offset = log->offset};
+        .offset = log->offset,
+        .size = log->size};
 }
 
 int dbr_log_vote_settle(struct dbr_log *log)
@@ -43,7 +44,8 @@ int dbr_log_vote_settle(struct dbr_log *log)
     const struct dbr_vote *last = &log->votes.last;
     if (log->votes.file == NULL || log->failed ||
         (now.term == last->term && now.vote == last->vote &&
-         now.segment == last->segment && now.offset == last->offset)) {
+         now.segment == last->segment && now.offset == last->offset &&
+         now.size == last->size)) {
         return 0;
     }
     return dbr_log_vote_write(log, &now);
@@ -132,6 +134,13 @@ int dbr_log_vote_check(const struct dbr_log *log, debros_detail *detail)
             "join)",
             log->fs->root, path, now.segment == slot->segment ? now.offset : 0,
             slot->offset);
+    }
+    /* Only zeros behind the last record show that a shorter file has lost none. */
+    if (now.segment == slot->segment && now.size < slot->size && now.offset == now.size) {
+        char path[DBR_PATH_MAX];
+        dbr_log_path(path, slot->segment);
+        return dbr_detail_set(detail, DEBROS_EIO, DBR_LOG_LOST_END, log->fs->root, path,
+                              log->offset);
     }
     if (now.term < slot->term ||
         (now.term == slot->term && slot->vote != 0 && now.vote == 0)) {

@@ -6,7 +6,7 @@
 #include "crypto/hash.h"
 
 #define MAGIC "DBVOTE01"
-#define BODY  (DBR_VOTE_SLOT - 4)
+#define BODY  (DBR_VOTE_BASE - 4)
 
 static uint8_t *put_le(uint8_t *out, uint64_t value, size_t len)
 {
@@ -24,7 +24,10 @@ void dbr_vote_encode(uint8_t out[DBR_VOTE_SLOT], const struct dbr_vote *vote)
     at = put_le(at, vote->vote, 8);
     at = put_le(at, vote->segment, 8);
     at = put_le(at, vote->offset, 8);
-    (void)put_le(at, dbr_crc32c(0, out, BODY), 4);
+    uint32_t crc = dbr_crc32c(0, out, BODY);
+    at = put_le(at, crc, 4);
+    at = put_le(at, vote->size, 8);
+    (void)put_le(at, dbr_crc32c(crc, out + DBR_VOTE_BASE, 8), 4);
 }
 
 static bool is_empty(debros_bytes slot)
@@ -50,6 +53,10 @@ static bool decode(struct dbr_vote *out, debros_bytes slot, uint64_t parity)
     out->segment = dbr_reader_le64(&r);
     out->offset = dbr_reader_le64(&r);
     uint32_t crc = dbr_reader_le32(&r);
+    out->size = dbr_reader_le64(&r);
+    if (dbr_reader_le32(&r) != dbr_crc32c(crc, slot.data + DBR_VOTE_BASE, 8)) {
+        out->size = 0;
+    }
     return crc == dbr_crc32c(0, slot.data, BODY) && out->seq > 0 &&
            out->seq % 2 == parity;
 }

@@ -82,8 +82,12 @@ static int refuse_foreign_files(struct dbr_fs *fs, debros_detail *detail)
 static int check_folder(struct dbr_fs *fs, debros_detail *detail)
 {
     struct dbr_cluster_file file;
-    uint64_t size = 0;
-    if (dbr_fs_size_of(fs, DBR_LOG_FOLDER "/vote", &size) != 0 || size > 0) {
+    struct dbr_buf votes = {0};
+    int err = dbr_fs_read_written(fs, DBR_LOG_FOLDER "/vote", &votes);
+    bool is_empty = err == DEBROS_ENOTFOUND ||
+                    (err == 0 && dbr_bytes_is_zero(dbr_bytes(votes.data, votes.len)));
+    dbr_buf_finish(&votes);
+    if (!is_empty) {
         return 0; /* the log tells an error */
     }
     if (dbr_cluster_file_read(&file, fs, NULL) == 0) {

@@ -124,7 +124,7 @@ static size_t used(struct sim_disk *disk, const char *path)
 }
 
 /* log/vote does not know where this log ends. */
-static void a_file_that_ends_in_a_record_is_damaged(void **state)
+static void a_file_that_may_have_lost_a_record_is_damaged(void **state)
 {
     (void)state;
     static const char path[] = "log/0000000000000001.seg";
@@ -139,13 +139,13 @@ static void a_file_that_ends_in_a_record_is_damaged(void **state)
     size_t begin = used(disk, path);
     assert_int_equal(dbr_log_write(writer, &append, NULL), 0);
     size_t end = used(disk, path);
-    for (size_t cut = begin + 1; cut < end + 40; cut++) {
+    for (size_t cut = begin; cut < end + 40; cut++) {
         size_t len = 0;
         struct dbr_log *log = NULL;
         struct sim_disk *copy = sim_disk_clone(disk, 1);
         sim_disk_put(copy, path, dbr_bytes(sim_disk_data(disk, path, &len), cut));
         for (int start = 0; start < 2; start++) {
-            assert_int_equal(try_open(copy, &log, NULL), cut < end ? DEBROS_EIO : 0);
+            assert_int_equal(try_open(copy, &log, NULL), cut <= end ? DEBROS_EIO : 0);
             assert_true(log == NULL || dbr_log_state(log)->n_entries == 1);
             dbr_log_close(log);
         }
@@ -288,7 +288,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_crash_at_any_operation_leaves_a_prefix),
-        cmocka_unit_test(a_file_that_ends_in_a_record_is_damaged),
+        cmocka_unit_test(a_file_that_may_have_lost_a_record_is_damaged),
         cmocka_unit_test(each_flipped_byte_is_an_error_with_its_place),
         cmocka_unit_test(a_torn_tail_is_cut_and_never_comes_back),
         cmocka_unit_test(a_lost_sector_at_the_end_is_damage_where_the_end_is_known),

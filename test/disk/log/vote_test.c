@@ -51,7 +51,7 @@ static void one_damaged_slot_leaves_the_other(void **state)
     put(4, 7, 70);
     put(5, 8, 80);
     for (size_t slot = 0; slot < 2; slot++) {
-        for (size_t i = 0; i < DBR_VOTE_SLOT * 8; i++) {
+        for (size_t i = 0; i < (size_t)DBR_VOTE_BASE * 8; i++) {
             uint8_t *byte = &file[slot * DBR_VOTE_BLOCK + i / 8];
             *byte ^= (uint8_t)(1 << (i % 8));
             assert_int_equal(choose(), 0);
@@ -97,6 +97,20 @@ static void a_slot_in_the_place_of_the_other_does_not_count(void **state)
     assert_int_equal(damaged, 1);
 }
 
+static void a_slot_of_an_older_version_has_no_size(void **state)
+{
+    (void)state;
+    uint8_t older[DBR_VOTE_SLOT];
+    dbr_vote_encode(file, &(struct dbr_vote){.seq = 2, .segment = 1, .size = 9000});
+    assert_int_equal(choose(), 0);
+    assert_int_equal(vote.size, 9000);
+    dbr_vote_encode(older, &(struct dbr_vote){.seq = 4, .segment = 2});
+    memcpy(file, older, DBR_VOTE_BASE);
+    assert_int_equal(choose(), 0);
+    assert_int_equal(vote.segment, 2);
+    assert_int_equal(vote.size, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -105,6 +119,7 @@ int main(void)
         cmocka_unit_test_setup(two_damaged_slots_are_an_error, setup),
         cmocka_unit_test_setup(nothing_written_is_told_from_damage, setup),
         cmocka_unit_test_setup(a_slot_in_the_place_of_the_other_does_not_count, setup),
+        cmocka_unit_test_setup(a_slot_of_an_older_version_has_no_size, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
