@@ -29,7 +29,6 @@
 #define DEFAULT_SEGMENT_SIZE (16u << 20)
 #define DEFAULT_LOG_BYTES    (16u << 20)
 #define DEFAULT_READERS      2u
-#define DEFAULT_HORIZON      100000u
 #define DEFAULT_STEPS        300u
 #define DEFAULT_WAL_PAGES    16384
 #define DEFAULT_PART_SIZE    (1u << 20)
@@ -42,9 +41,9 @@ void dbr_store_config_default(struct dbr_store_config *config)
         (struct dbr_store_config){.segment_size = DEFAULT_SEGMENT_SIZE,
                                   .log_bytes = DEFAULT_LOG_BYTES,
                                   .n_readers = DEFAULT_READERS,
-                                        .max_open = DBR_STORE_MAX_OPEN,
-                                        .journal_from = DBR_NAMESPACES_MANY,
-                                  .request_horizon = DEFAULT_HORIZON,
+                                  .max_open = DBR_STORE_MAX_OPEN,
+                                  .journal_from = DBR_NAMESPACES_MANY,
+                                  .request_horizon = DBR_SQL_REQUEST_HORIZON,
                                   .max_steps = DEFAULT_STEPS,
                                   .wal_pages = DEFAULT_WAL_PAGES,
                                   .part_size = DEFAULT_PART_SIZE,

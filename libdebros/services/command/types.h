@@ -27,6 +27,8 @@
 #define DBR_SQL_MAX_REPLY        (16u << 20)          /* bytes of one reply's results */
 #define DBR_SQL_SYSTEM_NAMESPACE "_system"            /* the cluster's own tables */
 
+#define DBR_SQL_REQUEST_HORIZON 100000U /* for so many entries, a write is remembered */
+
 /* The SQL with which members of every version create a namespace begins so. */
 #define DBR_SQL_ADD_NAMESPACE "INSERT INTO namespaces"
 
@@ -84,6 +86,7 @@ struct dbr_sql_transaction {
     /* On the way to the leader, and never in the log: */
     struct dbr_sql_key alias; /* the key that another try may have; seq 0: unknown */
     uint64_t confirmed;       /* the client has the answers to all its writes below it */
+    uint64_t age_ms;          /* in a frame with is_repeated: since its first try */
     bool for_user;            /* somebody waits for it who can be told to try later */
     bool is_repeated;         /* it was sent before: there may be copies of it */
     bool knows_groups;        /* its member waits for the copies of a change of _system */

@@ -142,8 +142,8 @@ uint64_t dbr_sql_confirmed(const struct dbr_sql *sql, const struct dbr_pending *
 
 /* send.c */
 /* 0, ELIMIT, ENOMEM, or what the swarm says. */
-int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
-                         const struct dbr_pending *p, dbr_time now);
+int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream, struct dbr_pending *p,
+                         dbr_time now);
 /* The route's peer need not work on `p`, a query, any more. */
 void dbr_sql_call_off(struct dbr_sql *sql, const struct dbr_pending *p, dbr_time now);
 /* Tells the sender of `p` that it is not forgotten. */

@@ -56,6 +56,7 @@ sql_sources = files(
   'write/execute.c',
   'write/expiry.c',
   'write/gather.c',
+  'write/horizon.c',
   'write/lane.c',
   'write/lane_stage.c',
   'write/lane_table.c',

@@ -7,6 +7,7 @@
 #include "sql/internal.h"
 #include "sql/route/deaths.h"
 #include "sql/route/moving.h"
+#include "sql/write/horizon.h"
 
 /* What group 0 has said about the requests below an id: see reroute.h. */
 struct dbr_sql_lookup {
@@ -26,6 +27,7 @@ struct dbr_sql_replica {
     struct dbr_moving moving;
     struct dbr_damaged damaged;
     struct dbr_deaths deaths;
+    struct dbr_horizon horizon;
 };
 
 static inline bool dbr_sql_may_stage(const struct dbr_sql *sql)

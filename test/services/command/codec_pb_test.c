@@ -179,6 +179,7 @@ static void a_request_has_the_bytes_of_protobuf_c(void **state)
                                     .confirmed = 700,
                                     .for_user = true,
                                     .is_repeated = true,
+                                    .age_ms = 70000,
                                     .knows_groups = true,
                                     .group = 300,
                                     .lease = DBR_LEASE_ANNOUNCED,
@@ -195,7 +196,8 @@ static void a_request_has_the_bytes_of_protobuf_c(void **state)
     frame.timeout_ms = 5000;
     frame.hops = frame.tx_tag = 1;
     frame.confirmed = t.confirmed;
-    frame.for_user = frame.repeated_write = frame.takes_notices = true;
+    frame.for_user = frame.takes_notices = true;
+    frame.repeated_write = 70001;
     frame.follows_groups = true;
     frame.group = t.group;
     frame.lease = t.lease;

@@ -122,15 +122,16 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
                         uint32_t hops, const struct dbr_sql_transaction *transaction)
 {
     const struct dbr_peer_id *caller = &transaction->caller.peer;
-    const uint64_t numbers[] = {[ID] = id,
-                                [TIMEOUT_MS] = timeout_ms,
-                                [HOPS] = hops,
-                                [CONFIRMED] = transaction->confirmed,
-                                [FOR_USER] = transaction->for_user,
-                                [CALLER_KIND] = transaction->caller.kind,
-                                [REPEATED_WRITE] = transaction->is_repeated,
-                                [LEASE] = transaction->lease,
-                                [TAKES_NOTICES] = true};
+    const uint64_t numbers[] = {
+        [ID] = id,
+        [TIMEOUT_MS] = timeout_ms,
+        [HOPS] = hops,
+        [CONFIRMED] = transaction->confirmed,
+        [FOR_USER] = transaction->for_user,
+        [CALLER_KIND] = transaction->caller.kind,
+        [REPEATED_WRITE] = transaction->is_repeated ? 1 + transaction->age_ms : 0,
+        [LEASE] = transaction->lease,
+        [TAKES_NOTICES] = true};
     size_t size = dbr_proto_bytes_size(transaction_size(transaction)) +
                   dbr_proto_nonempty_size(caller->len);
     for (unsigned field = ID; field <= TAKES_NOTICES; field++) {
@@ -411,6 +412,7 @@ static int read_body(struct dbr_sql_frame *out, struct dbr_arena *arena,
     out->transaction.confirmed = f->number[CONFIRMED];
     out->transaction.for_user = f->number[FOR_USER] != 0;
     out->transaction.is_repeated = f->number[REPEATED_WRITE] != 0;
+    out->transaction.age_ms = f->number[REPEATED_WRITE] - out->transaction.is_repeated;
     out->transaction.route_epoch = (uint32_t)f->number[ROUTE_EPOCH];
     out->transaction.group = (uint32_t)f->number[GROUP];
     out->transaction.knows_groups = f->number[FOLLOWS_GROUPS] != 0;

@@ -24,6 +24,7 @@ static void hand_over(struct dbr_pending *to, struct dbr_pending *from)
     to->route.is_routed = true;
     to->sent = from->sent && !from->is_query;
     to->attempts = from->attempts;
+    to->write.first_try_at = from->write.first_try_at;
     to->origin = from->origin;
     to->account.stats_kind = from->account.stats_kind;
     to->account.began_us = from->account.began_us;

@@ -27,8 +27,8 @@ static void add_losses(struct dbr_buf *frame, const struct dbr_sql *sql,
     dbr_sql_frame_losses(frame, &losses);
 }
 
-int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
-                         const struct dbr_pending *p, dbr_time now)
+int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream, struct dbr_pending *p,
+                         dbr_time now)
 {
     struct dbr_buf frame = {0};
     uint32_t left = dbr_deadline_left(p->deadline, now);
@@ -57,6 +57,8 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
         t.group = sql->config.group;
         t.route_epoch = p->route.epoch;
         t.is_repeated = t.is_repeated || p->attempts > 0;
+        p->write.first_try_at = t.is_repeated ? p->write.first_try_at : now;
+        t.age_ms = now - p->write.first_try_at;
         dbr_sql_frame_exec(&frame, p->id, left, p->origin.hops + 1, &t);
     }
     add_losses(&frame, sql, p, now);

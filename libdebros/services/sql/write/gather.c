@@ -23,6 +23,7 @@ bool dbr_sql_may_join(struct dbr_sql *sql, struct dbr_pending *p, uint64_t clock
 {
     return !p->is_query && p->retry_at <= now && dbr_damaged_admits(sql, p, now) &&
            dbr_sql_authorize(sql, p, now) && !dbr_sql_refuse_write(sql, p, now) &&
+           !dbr_horizon_refuses(sql, p, now) &&
            !dbr_sql_lacks_clock(sql, p, clock_ms, now);
 }
 

@@ -71,6 +71,7 @@ void dbr_sql_applied(struct dbr_sql *sql, struct dbr_apply_outcome *outcomes,
     DBR_FAILPOINT("sql.leader.applied");
     dbr_sql_settle(sql, outcomes, applied, now);
     dbr_sql_set_applied(sql, applied);
+    dbr_horizon_note_applied(sql, applied, now);
     drop_applied(sql, now);
     dbr_sql_catch_up(sql, now);
 }

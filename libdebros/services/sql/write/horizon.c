@@ -1,0 +1,42 @@
+#include "sql/write/horizon.h"
+
+#include <inttypes.h>
+
+#include "sql/internal.h"
+#include "sql/replica.h"
+
+#define STEP (DBR_SQL_REQUEST_HORIZON / (DBR_HORIZON_MARKS + 1))
+
+void dbr_horizon_note_applied(struct dbr_sql *sql, uint64_t applied, dbr_time now)
+{
+    struct dbr_horizon *horizon = &sql->replica->horizon;
+    if (horizon->next == 0) { /* what a start applies again is old */
+        struct dbr_consensus_status status;
+        dbr_consensus_status(sql->config.consensus, &status);
+        horizon->next = status.last_index + STEP;
+    }
+    if (applied < horizon->next) {
+        return;
+    }
+    for (size_t i = 0; i < DBR_HORIZON_MARKS; i++) {
+        horizon->marks[i] = i + 1 < DBR_HORIZON_MARKS ? horizon->marks[i + 1] : now;
+    }
+    horizon->next = applied + STEP - (applied - horizon->next) % STEP;
+}
+
+bool dbr_horizon_refuses(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    if (p->attempts == 0 && !p->transaction.is_repeated) {
+        p->write.first_try_at = now;
+    }
+    if (p->write.first_try_at >= sql->replica->horizon.marks[0] ||
+        dbr_sql_tx_step(p) == DBR_TX_TRY) {
+        return false;
+    }
+    dbr_sql_fail_for(sql, p, now, DEBROS_ETIMEDOUT, DEBROS_REASON_OUTCOME_UNKNOWN,
+                     "the write was first sent %" PRIu64 " ms ago, and too many others "
+                     "came since to tell whether it has happened: check that before you "
+                     "send it again",
+                     now - p->write.first_try_at);
+    return true;
+}
