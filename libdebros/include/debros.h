@@ -495,7 +495,8 @@ DEBROS_API int debros_node_create(debros_node **out, const debros_config *config
 
 /* Stops the node if it runs, completes every pending request with ECANCELED, runs their
  * callbacks on the calling thread, and frees the node. Accepts NULL. Blocks. Never call
- * it in a callback. */
+ * it in a callback, or while another thread uses debros_next() or its event. Call
+ * debros_stop() first, which ends each feed, and wait for that thread. */
 DEBROS_API void debros_node_destroy(debros_node *node);
 
 /* ---- Requests ------------------------------------------------------------- */
@@ -538,9 +539,9 @@ DEBROS_API int debros_event_fd(const debros_node *node);
 DEBROS_API int debros_dispatch(debros_node *node, size_t max);
 
 /* Blocks until `req` has completed and its callback has run. Runs other callbacks
- * meanwhile. Returns the status of the request. Its results stay valid until
- * debros_release(), or until the request is submitted again. So a program can get results
- * without a callback; then `cb` can be NULL. */
+ * meanwhile. Returns the status of the request. If its `cb` is NULL, its results stay
+ * valid until debros_release(), or until it is submitted again. With a callback, this
+ * holds only if the callback had not ended before this call. */
 DEBROS_API int debros_wait(debros_node *node, debros_req *req);
 
 /* Waits like debros_wait() for a request without a callback, but at most `timeout_ms`.

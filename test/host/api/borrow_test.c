@@ -244,6 +244,26 @@ static void a_client_can_end_under_its_borrower(void **state)
     }
 }
 
+static void on_done_slowly(debros_sql *req, int status)
+{
+    (void)req;
+    (void)status;
+    count();
+    harness_sleep_ms(200);
+}
+
+static void a_client_can_end_while_its_waiter_runs_a_callback(void **state)
+{
+    (void)state;
+    debros_sql other = quick;
+    open_client(RING, NULL);
+    start_borrower();
+    assert_int_equal(debros_sql_query(client, &other, on_done_slowly), 0);
+    AWAIT(n_callbacks == 1);
+    debros_node_destroy(client);
+    assert_int_equal(join_borrower(), DEBROS_ECANCELED);
+}
+
 static void a_canceled_thread_leaves_the_client_usable(void **state)
 {
     (void)state;
@@ -491,6 +511,7 @@ int main(void)
         cmocka_unit_test(callbacks_keep_their_threads),
         cmocka_unit_test(the_log_stays_on_threads_of_the_library),
         cmocka_unit_test(a_client_can_end_under_its_borrower),
+        cmocka_unit_test(a_client_can_end_while_its_waiter_runs_a_callback),
         cmocka_unit_test(a_canceled_thread_leaves_the_client_usable),
         cmocka_unit_test(signals_and_a_fork_disturb_no_borrower),
         cmocka_unit_test(a_client_works_while_nobody_waits),

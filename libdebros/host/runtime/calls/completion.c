@@ -494,6 +494,7 @@ static struct waiter begin_wait(struct dbr_completion *c, struct dbr_call *call)
     struct waiter w = {c, call, is_apart ? &c->apart : &c->waiting,
                        !is_apart && c->mode == DBR_CALLBACKS_RING, 0, 0};
     ++*w.count;
+    c->n_away++;
     call->waiters++;
     call->refs++;
     dbr_borrow_note_wait(&c->borrow);
@@ -522,14 +523,13 @@ static void end_wait(const struct waiter *w, const debros_req *req)
         }
     }
     dbr_completion_unref(call);
+    come_back(c);
     dbr_mutex_unlock(&c->lock);
 }
 
 static void on_thread_canceled(void *data)
 {
-    const struct waiter *w = data;
-    come_back(w->c);
-    end_wait(w, NULL);
+    end_wait(data, NULL);
 }
 
 static void sleep_once(void *data)
@@ -545,10 +545,8 @@ static void sleep_once(void *data)
 
 static void sleep_cancelably(struct waiter *w, dbr_time until)
 {
-    w->c->n_away++;
     w->sleeps_until = until;
     dbr_thread_run_cancelably(w, sleep_once, on_thread_canceled);
-    come_back(w->c);
 }
 
 static bool has_nothing_to_do(const void *data)
@@ -567,12 +565,9 @@ static bool run_loop(struct waiter *w, dbr_time until)
     if (w->borrows_until == 0) {
         w->borrows_until = dbr_time_min(until, dbr_time_add(now, DBR_BORROW_MS));
     }
-    c->n_away++;
-    bool has_run = now < w->borrows_until &&
-                   dbr_borrow_wait(&c->borrow, &c->lock, w->call, w->borrows_until,
-                                   has_nothing_to_do, w);
-    come_back(c);
-    return has_run;
+    return now < w->borrows_until &&
+           dbr_borrow_wait(&c->borrow, &c->lock, w->call, w->borrows_until,
+                           has_nothing_to_do, w);
 }
 
 /* Runs the loop, runs a callback, or sleeps. Callbacks never run during a loan. */

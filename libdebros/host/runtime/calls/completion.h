@@ -44,7 +44,7 @@ struct dbr_completion {
     bool has_thread;
     bool is_blocked;  /* THREAD: the running callback has waited for a request */
     bool in_callback; /* THREAD and INLINE: `thread` is running callbacks */
-    size_t n_away;    /* threads that have released the lock to sleep, or for a loan */
+    size_t n_away;    /* threads that wait for a call, or have a loan */
     uint32_t owed;    /* only for the node's own thread: conditions that it will wake */
     struct dbr_borrow borrow;
     struct dbr_thread thread;
