@@ -61,7 +61,7 @@ struct dbr_store_config {
     uint32_t stage_pages; /* a change of more pages is staged, if its jobs allow that;
                              default 4,096 (16 MiB) */
     bool loads_old_sqlite; /* for old entries: vfs/old_sqlite.h; default false */
-    uint64_t seed;    /* of random() in queries; in life a random number */
+    uint64_t seed;         /* of random() in queries, and of ids; new for each open */
     size_t bulk_step; /* bytes that one bulk job copies or hashes; default 8 MiB */
     size_t bulk_sync; /* bytes received between two syncs; default 16 MiB */
     int64_t (*wall_ms)(void *clock_data); /* unix time that queries see; NULL: 0 */

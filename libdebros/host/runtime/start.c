@@ -135,6 +135,7 @@ static int open_store(debros_node *node, debros_detail *detail)
     config.now_ms = config.budget_ms = store_now_ms;
     config.max_database_size = node->config.c.max_database_size;
     config.disk_reserve = node->config.c.disk_reserve;
+    config.seed = dbr_rng_u64(&node->rng);
     config.logger = &node->logger;
     config.identity = &node->identity;
     config.cluster_id = node->cluster.cluster_id;

@@ -101,6 +101,7 @@ static void run(void *data, struct dbr_worker *worker, size_t thread, void *job)
     (void)worker;
     (void)thread;
     config.neighbor = node->store;
+    config.seed = dbr_rng_u64(&node->rng);
     dbr_replica_storage_run(storage, job, &config);
     if (storage->store != NULL) {
         dbr_store_note_usage(storage->store);
