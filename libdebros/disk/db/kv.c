@@ -189,6 +189,14 @@ static bool has_column(const struct dbr_db *db, const char *name)
     "CREATE TABLE _debros_kv_clock(id INTEGER PRIMARY KEY, ms INTEGER NOT NULL);"       \
     "INSERT INTO _debros_kv_clock VALUES(1, 0)"
 
+/* Until its commit, each rollback can take the trigger that tells of deletions. */
+static int keep_trigger(struct dbr_db *db)
+{
+    return db->kv.table != DBR_KV_UNKNOWN && db->kv.has_new_trigger
+               ? dbr_changes_begin(db)
+               : SQLITE_OK;
+}
+
 int dbr_kv_make(struct dbr_db *db)
 {
     dbr_assert(db->kind == DBR_DB_APPLIER);
@@ -196,7 +204,7 @@ int dbr_kv_make(struct dbr_db *db)
     const char *text = NULL;
     if (db->kv.table == DBR_KV_EXPIRING ||
         (db->kv.table == DBR_KV_PLAIN && !may_expire)) {
-        return SQLITE_OK;
+        return keep_trigger(db);
     }
     bool is_there = has_column(db, "key");
     bool expires = is_there && has_column(db, "deadline");
@@ -217,6 +225,7 @@ int dbr_kv_make(struct dbr_db *db)
     }
     if (rc == SQLITE_OK) {
         rc = dbr_changes_begin(db);
+        db->kv.has_new_trigger = true;
     }
     if (rc == SQLITE_OK) {
         db->kv.table = expires || may_expire ? DBR_KV_EXPIRING : DBR_KV_PLAIN;
@@ -249,10 +258,12 @@ int dbr_kv_open(struct dbr_db *db)
 int dbr_kv_commit(struct dbr_db *db)
 {
     sqlite3_stmt *stmt = NULL;
-    if (db->kv.used_ms == 0) {
-        return SQLITE_OK;
+    int rc = keep_trigger(db);
+    db->kv.has_new_trigger = false;
+    if (rc != SQLITE_OK || db->kv.used_ms == 0) {
+        return rc;
     }
-    int rc = dbr_builtin_get(db, DBR_BUILTIN_KV_CLOCK, &stmt);
+    rc = dbr_builtin_get(db, DBR_BUILTIN_KV_CLOCK, &stmt);
     if (rc == SQLITE_ERROR) {
         db->kv.used_ms = 0; /* the table went with the statement that failed */
         return SQLITE_OK;

@@ -23,6 +23,7 @@ enum dbr_kv_table {
 /* Of one connection. */
 struct dbr_kv {
     bool is_named;           /* the statement is one that a request has named */
+    bool has_new_trigger;    /* that of changes.h is not committed yet */
     enum dbr_kv_table table; /* the applier's */
     uint64_t clock_ms;       /* the cluster's: of the entry, or about now; 0: unknown */
     uint64_t used_ms;        /* the newest that the present batch counts by */

@@ -116,6 +116,55 @@ static void what_is_rolled_back_is_not_told(void **state)
     fixture_finish(&f);
 }
 
+/* The statement that fails comes last. */
+static void write_anything(struct fixture *f, struct dbr_rng *rng)
+{
+    const debros_value pair[] = {blob("k"), blob("v")};
+    const debros_statement kinds[] = {{DBR_COMMAND(DBR_CMD_KV_PUT), pair, 2},
+                                      {DBR_COMMAND(DBR_CMD_KV_CREATE), pair, 2},
+                                      {DBR_COMMAND(DBR_CMD_KV_DELETE), pair, 1},
+                                      {DBR_COMMAND(DBR_CMD_KV_TAKE), pair, 1},
+                                      {"CREATE TABLE IF NOT EXISTS t(n)"},
+                                      {"DROP TABLE IF EXISTS t"}};
+    debros_statement all[2][3];
+    struct dbr_sql_transaction t[2];
+    for (size_t i = 0; i < 2; i++) {
+        all[i][0] = kinds[dbr_rng_below(rng, DBR_COUNT(kinds))];
+        all[i][1] = kinds[dbr_rng_below(rng, DBR_COUNT(kinds))];
+        all[i][2] = (debros_statement){"INSERT INTO nowhere VALUES(1)"};
+        t[i] = fixture_transaction(f, "default", all[i], 1 + dbr_rng_below(rng, 3));
+    }
+    size_t n = 1 + dbr_rng_below(rng, 2);
+    assert_int_equal(fixture_apply(f, fixture_entry(++f->index, t, n)), 0);
+}
+
+static void a_copy_from_the_changes_stays_equal(void **state)
+{
+    (void)state;
+    const debros_value pair[] = {blob("k"), blob("v")};
+    const debros_statement put = {DBR_COMMAND(DBR_CMD_KV_PUT), pair, 2};
+    const debros_statement get = {DBR_COMMAND(DBR_CMD_KV_GET), pair, 1};
+    struct fixture f;
+    struct dbr_rng rng;
+    bool has_key = true;
+    dbr_rng_seed(&rng, 1);
+    fixture_init_default(&f);
+    assert_int_equal(fixture_exec_list(&f, "default", &put, 1)->status, 0);
+    for (int i = 0; i < 400; i++) {
+        if (dbr_rng_below(&rng, 5) == 0) {
+            fixture_reopen(&f);
+        }
+        write_anything(&f, &rng);
+        for (const struct dbr_change *c = f.job->changes.first; c != NULL; c = c->next) {
+            has_key = !c->is_deletion;
+        }
+        const struct dbr_sql_reply *reply = fixture_exec_list(&f, "default", &get, 1);
+        assert_string_equal(reply->detail, "");
+        assert_int_equal(reply->results->n_rows, has_key);
+    }
+    fixture_finish(&f);
+}
+
 static void sql_can_tell_nothing(void **state)
 {
     (void)state;
@@ -133,6 +182,7 @@ int main(void)
         cmocka_unit_test(each_change_is_told_in_its_place),
         cmocka_unit_test(each_way_to_write_is_told),
         cmocka_unit_test(what_is_rolled_back_is_not_told),
+        cmocka_unit_test(a_copy_from_the_changes_stays_equal),
         cmocka_unit_test(sql_can_tell_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
