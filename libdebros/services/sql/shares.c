@@ -22,7 +22,12 @@ static void refuse(struct dbr_sql *sql, struct dbr_pending *p, struct dbr_pool *
     if (reason == DEBROS_REASON_QUOTA) {
         dbr_pool_refused(&pool->log, sql->config.logger, pool->kind, ns, now);
     }
-    dbr_sql_fail_for(sql, p, now, err, reason, "%s", why->text);
+    if (p->sent && !p->is_query) { /* another machine has handed it over */
+        dbr_sql_fail_for(sql, p, now, DEBROS_ETIMEDOUT, DEBROS_REASON_OUTCOME_UNKNOWN,
+                         DBR_SQL_NO_ANSWER);
+    } else {
+        dbr_sql_fail_for(sql, p, now, err, reason, "%s", why->text);
+    }
 }
 
 /* Thousands of large writes can wait behind a long one. The request that reaches the

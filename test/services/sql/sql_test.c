@@ -238,6 +238,26 @@ static void a_stopped_job_does_not_answer_the_next_run(void **state)
     HASH_CLEAR(hh, table.namespaces);
 }
 
+static void freshness_counts_after_a_wait_for_an_index(void **state)
+{
+    (void)state;
+    struct dbr_sql_read read = {.ns = "default",
+                                .statement.sql = "SELECT 1",
+                                .level = DEBROS_NONE,
+                                .freshness_ms = 300,
+                                .caller = member};
+    become_replica(false);
+    dbr_sql_set_fresh(sql, 1000, 7);
+    for (read.min_index = 6; read.min_index <= 7; read.min_index++) {
+        dbr_router_query(router, read.min_index, &read, false, 5000, 1000);
+        dbr_sql_flush(sql, 1000);
+    }
+    dbr_sql_applied(sql, NULL, 6, 1010);
+    expect_done(6, DEBROS_ESTATE);
+    dbr_sql_applied(sql, NULL, 7, 1020);
+    expect_job(7);
+}
+
 static void a_bound_of_freshness_refuses_older_state(void **state)
 {
     (void)state;
@@ -287,6 +307,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_stopped_job_does_not_answer_the_next_run, up,
                                         down),
         cmocka_unit_test_setup_teardown(a_bound_of_freshness_refuses_older_state, up,
+                                        down),
+        cmocka_unit_test_setup_teardown(freshness_counts_after_a_wait_for_an_index, up,
                                         down),
         cmocka_unit_test_setup_teardown(auto_is_none_without_a_vote_and_weak_with_one, up,
                                         down),

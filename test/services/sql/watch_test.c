@@ -2,6 +2,8 @@
 #include "sql/read/watch.h"
 
 #include "fixture.h"
+#include "sim/groups_cluster.h"
+#include "sim/tenant.h"
 
 static struct fixture f;
 
@@ -18,8 +20,7 @@ static void put(debros_value *key, const debros_value *value, int times)
     }
 }
 
-/* Asks node `node`, which the caller frees. */
-static struct sim_op *ask(int node, struct dbr_moment after, int64_t wait_ms)
+static struct sim_op *question(int node, struct dbr_moment after, int64_t wait_ms)
 {
     static uint8_t version[DBR_MOMENT_SIZE];
     struct sim_op *op = sim_test_op(&f.world, node, DBR_REQUEST_QUERY);
@@ -32,6 +33,13 @@ static struct sim_op *ask(int node, struct dbr_moment after, int64_t wait_ms)
     op->statements[0] =
         (debros_statement){DBR_COMMAND(DBR_CMD_KV_WATCH), op->params, DBR_WATCH_PARAMS};
     op->request.level = DEBROS_NONE;
+    return op;
+}
+
+/* Asks node `node`, which the caller frees. */
+static struct sim_op *ask(int node, struct dbr_moment after, int64_t wait_ms)
+{
+    struct sim_op *op = question(node, after, wait_ms);
     sim_test_run(&f.world, op, 60000);
     assert_true(op->done);
     return op;
@@ -118,12 +126,42 @@ static void nonsense_is_refused(void **state)
     fixture_down(&f);
 }
 
+static void a_follower_tells_of_a_namespace_that_was_replaced(void **state)
+{
+    (void)state;
+    bool is_late = false;
+    debros_value key = blob("a", 1);
+    struct dbr_moment after = dbr_moment_after(2);
+    fixture_up(&f, 3);
+    int leader = fixture_leader(&f);
+    int follower = (leader + 1) % 3;
+    put(&key, &key, 1);
+    tenant_wait(&f, 1000);
+    (void)ask_rows(follower, &after, 50, &is_late);
+    struct sim_op *op = question(follower, after, 30000);
+    sim_op_begin(&f.world, op, 60000);
+    tenant_wait(&f, 100);
+    assert_false(op->done);
+    f.world.blocked[leader][follower] = true; /* one job applies both entries */
+    assert_int_equal(tenant_drop(&f, leader, "default", DBR_DROP_ERASE), 0);
+    assert_int_equal(fixture_status(&f, leader, DBR_REQUEST_NS_CREATE, "default"), 0);
+    sim_node_links_die(&f.world, follower);
+    f.world.blocked[leader][follower] = false;
+    tenant_wait(&f, 15000);
+    assert_true(op->done);
+    assert_int_equal(op->request.status, 0);
+    assert_int_equal(op->request.sql->results->cells[1].as.integer, 1); /* is late */
+    sim_op_free(op);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_waits_in_vain_is_told_how_far_it_is),
         cmocka_unit_test(what_is_forgotten_is_said),
         cmocka_unit_test(nonsense_is_refused),
+        cmocka_unit_test(a_follower_tells_of_a_namespace_that_was_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,6 +23,28 @@ static bool waits_for(const struct dbr_sql *sql, const struct dbr_pending *p,
                                              !dbr_partition_check_is_astray(sql, p));
 }
 
+static bool is_fresh_for(const struct dbr_sql *sql, const struct dbr_pending *p,
+                         dbr_time now)
+{
+    dbr_time at = sql->reads->fresh_at;
+    return p->read.freshness_ms == 0 ||
+           (at != 0 && now <= dbr_time_add(at, p->read.freshness_ms));
+}
+
+static void refuse_stale(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    dbr_time age = now - sql->reads->fresh_at;
+    if (sql->reads->fresh_at == 0) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_STALE_READ,
+                         "stale read: this node has not heard from a leader yet");
+    } else {
+        dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_STALE_READ,
+                         "stale read: this node's state is %llu ms old, more than the %u "
+                         "ms that are allowed",
+                         (unsigned long long)age, p->read.freshness_ms);
+    }
+}
+
 void dbr_sql_catch_up(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_list *item;
@@ -30,7 +52,12 @@ void dbr_sql_catch_up(struct dbr_sql *sql, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (p->state == DBR_PENDING_CATCHING && !waits_for(sql, p, p->read.index)) {
+        if (p->state != DBR_PENDING_CATCHING || waits_for(sql, p, p->read.index)) {
+            continue;
+        }
+        if (p->read.was_stale && !is_fresh_for(sql, p, now)) {
+            refuse_stale(sql, p, now);
+        } else {
             dbr_sql_start_query(sql, p, now);
         }
     }
@@ -137,15 +164,14 @@ void dbr_sql_expire_reads(struct dbr_sql *sql, dbr_time now)
 void dbr_sql_read_here(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     dbr_assert(sql->has_replica || (p->origin.is_local && p->internal));
-    dbr_time age = now > sql->reads->fresh_at ? now - sql->reads->fresh_at : 0;
-    bool is_fresh = p->read.freshness_ms == 0 ||
-                    (sql->reads->fresh_at != 0 && age <= p->read.freshness_ms);
+    bool is_fresh = is_fresh_for(sql, p, now);
     if (is_fresh && p->read.own_index > p->read.min_index &&
         waits_for(sql, p, p->read.own_index)) {
         wait_for_own_write(sql, p, now);
         dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
     } else if (waits_for(sql, p, p->read.min_index)) {
         p->read.index = p->read.min_index;
+        p->read.was_stale = !is_fresh && sql->route != DBR_SQL_ROUTE_SELF;
         dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
     } else if (is_fresh) {
         dbr_sql_start_query(sql, p, now);
@@ -156,14 +182,8 @@ void dbr_sql_read_here(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     } else if (sql->route == DBR_SQL_ROUTE_SELF) {
         read_weak(sql, p); /* the leader's databases may lag behind its log */
         dbr_sql_catch_up(sql, now);
-    } else if (sql->reads->fresh_at == 0) {
-        dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_STALE_READ,
-                         "stale read: this node has not heard from a leader yet");
     } else {
-        dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_STALE_READ,
-                         "stale read: this node's state is %llu ms old, more than the %u "
-                         "ms that are allowed",
-                         (unsigned long long)age, p->read.freshness_ms);
+        refuse_stale(sql, p, now);
     }
 }
 

@@ -263,6 +263,11 @@ static bool fill_row(struct dbr_arena *arena, debros_value *row,
     return ok;
 }
 
+static bool is_replaced(const struct wish *wish)
+{
+    return wish->after.index != 0 && wish->after.index < wish->created;
+}
+
 /* What wish->after names is forgotten, or belongs to a namespace that was dropped. */
 static bool is_late(const struct dbr_watch_log *log, const struct wish *wish)
 {
@@ -271,8 +276,7 @@ static bool is_late(const struct dbr_watch_log *log, const struct wish *wish)
         return false;
     }
     return is_ready(log) &&
-           (dbr_moment_compare(wish->after, log->from) < 0 ||
-            (wish->after.index != 0 && wish->after.index < wish->created));
+           (dbr_moment_compare(wish->after, log->from) < 0 || is_replaced(wish));
 }
 
 static struct dbr_list *next_fit(const struct dbr_watch_log *log, const struct wish *wish,
@@ -487,7 +491,7 @@ static void tell(struct dbr_sql *sql, struct dbr_moment old, dbr_time now)
         if (p->state != DBR_PENDING_WATCHING || !read_wish(&wish, sql, p)) {
             continue;
         }
-        wish.after = later(wish.after, old);
+        wish.after = is_replaced(&wish) ? wish.after : later(wish.after, old);
         if (has_news(&sql->reads->changes, &wish)) {
             put_off_if_large(&sql->reads->changes, &wish, &told);
             answer(sql, p, &wish, now);
@@ -499,6 +503,7 @@ void dbr_sql_begin(struct dbr_sql *sql, uint64_t applied)
 {
     begin_at(&sql->reads->changes, dbr_moment_after(applied));
     sql->reads->changes.upto = dbr_moment_after(applied);
+    dbr_horizon_begin(sql);
 }
 
 /* Before the log goes on: the watches that wait look again whether they can stay. */
@@ -535,7 +540,7 @@ void dbr_sql_changed(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time no
     DBR_FAILPOINT("sql.watch.changed");
     struct dbr_watch_log *log = &sql->reads->changes;
     struct dbr_moment old = is_ready(log) ? log->upto : (struct dbr_moment){0};
-    bool is_news = job->changes.first != NULL || !is_ready(log);
+    bool is_news = job->changes.first != NULL || job->system_changed || !is_ready(log);
     if (job->report.differs[0] != '\0' || log->differs[0] != '\0') {
         note_gap(sql, job, now);
     }

@@ -7,14 +7,17 @@
 
 #define STEP (DBR_SQL_REQUEST_HORIZON / (DBR_HORIZON_MARKS + 1))
 
+/* What a start applies again is old. */
+void dbr_horizon_begin(struct dbr_sql *sql)
+{
+    struct dbr_consensus_status status;
+    dbr_consensus_status(sql->config.consensus, &status);
+    sql->replica->horizon.next = status.last_index + STEP;
+}
+
 void dbr_horizon_note_applied(struct dbr_sql *sql, uint64_t applied, dbr_time now)
 {
     struct dbr_horizon *horizon = &sql->replica->horizon;
-    if (horizon->next == 0) { /* what a start applies again is old */
-        struct dbr_consensus_status status;
-        dbr_consensus_status(sql->config.consensus, &status);
-        horizon->next = status.last_index + STEP;
-    }
     if (applied < horizon->next) {
         return;
     }

@@ -18,9 +18,10 @@ struct dbr_sql;
 
 struct dbr_horizon {
     dbr_time marks[DBR_HORIZON_MARKS]; /* the oldest first; 0: not reached yet */
-    uint64_t next;                     /* the index of the next one; 0: not known yet */
+    uint64_t next;                     /* the index of the next one */
 };
 
+void dbr_horizon_begin(struct dbr_sql *sql);
 void dbr_horizon_note_applied(struct dbr_sql *sql, uint64_t applied, dbr_time now);
 /* Before a write runs. True: it has ended with an unknown outcome. */
 bool dbr_horizon_refuses(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
