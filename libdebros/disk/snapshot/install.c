@@ -151,6 +151,20 @@ static bool is_new(const struct clear *clear, const char *name)
     return false;
 }
 
+/* Another name can be a folder that must stay, such as lost+found. */
+static bool is_own(const char *name)
+{
+    static const char *const kinds[] = {".db",     ".checksums", ".missed",
+                                        ".staged", ".dropped",   "checkpoint",
+                                        "sums",    "idle",       "in-"};
+    for (size_t i = 0; i < DBR_COUNT(kinds); i++) {
+        if (strstr(name, kinds[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void remove_file(void *data, const char *name)
 {
     struct clear *clear = data;
@@ -158,7 +172,7 @@ static void remove_file(void *data, const char *name)
     if (clear->err == 0 && strlen(name) < DBR_PATH_MAX - 8 && !is_new(clear, name)) {
         dbr_path_format(path, DBR_DB_FOLDER "/%s", name);
         int err = clear->fs->ops->remove(clear->fs, path);
-        clear->err = err == DEBROS_ENOTFOUND ? 0 : err;
+        clear->err = err == DEBROS_ENOTFOUND || !is_own(name) ? 0 : err;
     }
 }
 

@@ -62,6 +62,32 @@ static void assert_new(struct fixture *f)
     assert_string_equal(fixture_rows(f, "extra", "SELECT count(*) FROM e"), "0");
 }
 
+static const struct dbr_fs_ops *usual_ops;
+
+static int remove_no_folder(struct dbr_fs *fs, const char *path)
+{
+    return strcmp(path, "db/lost+found") == 0 ? DEBROS_EIO : usual_ops->remove(fs, path);
+}
+
+static void a_foreign_folder_does_not_stop_the_swap(void **state)
+{
+    (void)state;
+    struct fixture f;
+    struct source s;
+    source_init(&s);
+    init_behind(&f);
+    sim_disk_put(f.disk, "db/lost+found", dbr_bytes_str("x"));
+    usual_ops = f.config.fs->ops;
+    struct dbr_fs_ops ops = *usual_ops;
+    ops.remove = remove_no_folder;
+    f.config.fs->ops = &ops;
+    assert_int_equal(install(&f, &s), 0);
+    assert_int_equal(fixture_job(&f, DBR_APPLY_RESTORE, s.index), 0);
+    assert_new(&f);
+    fixture_finish(&f);
+    source_finish(&s);
+}
+
 static void a_received_snapshot_takes_the_place(void **state)
 {
     (void)state;
@@ -281,6 +307,7 @@ int main(void)
         cmocka_unit_test(a_failure_in_the_middle_is_made_good),
         cmocka_unit_test(nothing_passes_a_swap_that_failed),
         cmocka_unit_test(a_swap_needs_no_room),
+        cmocka_unit_test(a_foreign_folder_does_not_stop_the_swap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -82,6 +82,23 @@ static void a_snapshot_is_fetched_again_after_a_command(void **state)
     rig_finish(&rig);
 }
 
+static void the_same_offer_in_a_new_term_needs_its_files(void **state)
+{
+    (void)state;
+    struct rig rig;
+    rig_begin(&rig, 3, 0);
+    rig.slow = rig.slow_fetch = true;
+    assert_int_equal(rig_install(&rig, 2, 1, 50, 1), 0);
+    assert_int_equal(rig_append(&rig, 3, 2, 1, 1, 1, 1, 1), 0);
+    assert_int_equal(rig_install(&rig, 3, 2, 50, 1), 0);
+    rig_disk(&rig);
+    assert_null(rig_op(&rig, DBR_LOG_INSTALL));
+    dbr_consensus_fetched(rig.c, 0, dbr_bytes("image", 5), rig.now);
+    rig_drain(&rig);
+    assert_non_null(rig_op(&rig, DBR_LOG_INSTALL));
+    rig_finish(&rig);
+}
+
 /* Its stages would keep the member from the staged changes of the new leader. */
 static void a_new_term_stops_the_fetch(void **state)
 {
@@ -227,6 +244,7 @@ int main(void)
         cmocka_unit_test(what_the_log_has_is_not_fetched),
         cmocka_unit_test(an_old_leader_hears_of_the_new_term),
         cmocka_unit_test(a_vote_for_no_candidate_changes_nothing),
+        cmocka_unit_test(the_same_offer_in_a_new_term_needs_its_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -66,7 +66,9 @@ static void keep_install(struct dbr_consensus *c, struct dbr_message *m)
     new->message.address = new->address;
     new->message.install.descriptor =
         dbr_bytes(new->descriptor.data, new->descriptor.len);
-    if (old == NULL || !dbr_bytes_equal(old->message.install.descriptor, descriptor)) {
+    /* An offer of an old term counts as fetched without its files. */
+    if (old == NULL || (old->message.term != m->term && inbox->fetched) ||
+        !dbr_bytes_equal(old->message.install.descriptor, descriptor)) {
         inbox->told = inbox->fetched = false;
     }
     free_install(old);
