@@ -4,6 +4,7 @@
 
 #include "cluster/members/members.h"
 #include "consensus/consensus.h"
+#include "consensus/lag.h"
 #include "group/internal.h"
 #include "group/raft_link.h"
 #include "group/status.h"
@@ -48,7 +49,8 @@ bool dbr_quorum_is_current(const struct dbr_group *group,
 {
     uint64_t match = dbr_consensus_match_index(group->consensus, server);
     return server == group->server ||
-           (match != 0 && match + DBR_VOTERS_LAG_MAX >= status->last_index);
+           (match != 0 && match + DBR_VOTERS_LAG_MAX >= status->last_index &&
+            !dbr_lag_needs_snapshot(group->consensus, server));
 }
 
 bool dbr_quorum_is_proven(const struct dbr_group *group,

@@ -10,6 +10,7 @@
 #include "cluster/server_id.h"
 #include "consensus/consensus.h"
 #include "group/applier.h"
+#include "consensus/lag.h"
 #include "group/internal.h"
 #include "group/quorum.h"
 #include "group/raft_link.h"
@@ -85,6 +86,7 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
         c->is_online =
             !c->is_removed && dbr_feature_level_is_supported(group, &c->peer, now);
         c->is_current = dbr_quorum_is_current(group, status, server->id);
+        c->needs_snapshot = dbr_lag_needs_snapshot(group->consensus, server->id);
         c->is_unproven = !dbr_quorum_is_proven(group, status, server, now);
         c->is_full = dbr_group_server_status(group, server->id).is_full;
         has_any_room |= !c->is_full && !c->is_unproven;

@@ -30,6 +30,13 @@ bool dbr_lag_lacks_room(const struct dbr_consensus *c, uint64_t id)
     return dbr_consensus_leads(c) && dbr_disk_room_is_filled(&room);
 }
 
+bool dbr_lag_needs_snapshot(struct dbr_consensus *c, uint64_t id)
+{
+    const struct dbr_follower *f = dbr_follower_of(c, id);
+    return f != NULL && f->need.is_restoring &&
+           dbr_step_match_index(c, id) < f->need.index;
+}
+
 uint32_t dbr_consensus_lagging_voters(const struct dbr_consensus *c)
 {
     const struct dbr_configuration *members = dbr_history_newest(&c->members);

@@ -26,5 +26,7 @@ void dbr_lag_heard(struct dbr_consensus *c, const struct dbr_message_append *app
 /* When this server leads: the disk of `id` is full. It counts as one that lags, although
  * its log takes entries until the room in its open file ends. */
 bool dbr_lag_lacks_room(const struct dbr_consensus *c, uint64_t id);
+/* When this server leads: the log of `id` cannot go on before a snapshot has arrived. */
+bool dbr_lag_needs_snapshot(struct dbr_consensus *c, uint64_t id);
 
 #endif

@@ -85,6 +85,30 @@ static void standbys_take_the_votes_of_the_lost(void **state)
     fixture_down(&f);
 }
 
+static void a_standby_without_room_for_its_snapshot_takes_no_vote(void **state)
+{
+    (void)state;
+    fixture_up(&f, 4);
+    run(5000);
+    struct sim_disk *disk = f.world.nodes[3].disk;
+    sim_close_node(&f.world, 3);
+    const char *large = "CREATE TABLE large AS SELECT randomblob(2000000)";
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC, large), 0);
+    for (int i = 1; i <= 100; i++) {
+        write_one(i);
+    }
+    sim_disk_set_size(disk, sim_disk_used(disk) + 1000000);
+    sim_start_node(&f.world, 3);
+    lose(2);
+    run(30000);
+    sim_start_node(&f.world, 2);
+    run(15000);
+    assert_int_equal(count(DBR_SERVER_VOTER), 3);
+    lose(1);
+    write_one(0);
+    fixture_down(&f);
+}
+
 static void a_short_absence_costs_no_place(void **state)
 {
     (void)state;
@@ -199,6 +223,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(standbys_take_the_votes_of_the_lost),
+        cmocka_unit_test(a_standby_without_room_for_its_snapshot_takes_no_vote),
         cmocka_unit_test(a_short_absence_costs_no_place),
         cmocka_unit_test(who_returns_is_told),
         cmocka_unit_test(half_of_the_other_voters_may_fail_at_once),

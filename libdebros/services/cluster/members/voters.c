@@ -66,7 +66,7 @@ static bool answers(const struct dbr_group_member *member)
 
 static bool may_get_vote(const struct dbr_group_member *member)
 {
-    return answers(member) && !member->is_full;
+    return answers(member) && !member->is_full && !member->needs_snapshot;
 }
 
 static bool is_up(const struct dbr_group_member *member)
