@@ -112,6 +112,9 @@ static void answer_hello(struct dbr_core *core, uint64_t stream, uint64_t id,
             reply.term =
                 core->learner->term > status.term ? core->learner->term : status.term;
         }
+    } else if (status.leader_address[0] == '\0' &&
+               !dbr_swarm_is_connected(core->swarm, &core->learner->leader)) {
+        reply.unsure_index = core->membership->index;
     }
     dbr_cluster_frame_send(core->swarm, stream, &reply, now);
 }

@@ -244,8 +244,12 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
     }
     if (frame->cls == DBR_PEER_STRANGER ||
         !dbr_bytes_equal(frame->cluster_id, dbr_core_cluster(core))) {
+        bool is_behind = frame->unsure_index != 0 &&
+                         frame->unsure_index < core->membership->index &&
+                         dbr_bytes_equal(frame->cluster_id, dbr_core_cluster(core));
         /* With an index, it is the host that was removed. */
-        if (frame->cls != DBR_PEER_STRANGER || frame->members_index == 0) {
+        if (frame->cls != DBR_PEER_STRANGER ||
+            (frame->members_index == 0 && !is_behind)) {
             note_unlisted(core, now); /* or the table does not list it yet */
         }
         learner->ask_at = dbr_time_min(learner->ask_at, dbr_time_add(now, ASK_MS));

@@ -280,6 +280,7 @@ static void fill_listed(DbrPb__HelloReply *pb, struct dbr_arena *arena,
 {
     pb->leader = dbr_proto_bytes(dbr_bytes(frame->leader.bytes, frame->leader.len));
     pb->term = frame->term;
+    pb->unsure_index = frame->unsure_index;
     pb->members_index = frame->members_index;
     pb->members = dbr_arena_calloc(arena, frame->n_listed + 1, sizeof(*pb->members));
     for (size_t i = 0; pb->members != NULL && i < frame->n_listed; i++) {

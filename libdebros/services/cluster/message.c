@@ -104,6 +104,7 @@ static int take_hello_reply(struct dbr_cluster_frame *out, struct dbr_arena *are
     out->kind = DBR_CLUSTER_HELLO_REPLY;
     out->cls = pb->peer_class;
     out->term = pb->term;
+    out->unsure_index = pb->unsure_index;
     out->members_index = pb->members_index;
     int err = pb->leader.len == 0 ? 0 : take_peer_id(&out->leader, pb->leader);
     if (err == 0) {

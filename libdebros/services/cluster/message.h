@@ -64,6 +64,7 @@ struct dbr_cluster_frame {
     const struct dbr_listed_member *listed;
     size_t n_listed;
     uint64_t members_index; /* HELLO_REPLY to a member: of the table with `listed` */
+    uint64_t unsure_index;  /* and to a stranger: see cluster.proto */
     debros_bytes invite_key; /* JOIN: 32 bytes */
     debros_bytes signature;
     debros_bytes operator_key; /* 32 bytes or none */

@@ -2,6 +2,7 @@
 #include "shop.h"
 
 #include "cluster/message.h"
+#include "membership/group_view.h"
 #include "membership/membership.h"
 #include "sim/disaster.h"
 
@@ -90,6 +91,7 @@ static void without_a_known_member_only_the_operator_gives_trust(void **state)
     start(AWAY, 20000);
     assert_false(trusts(AWAY, LATE));
     assert_true(health_advises(AWAY));
+    assert_false(dbr_group_is_unlisted(w->nodes[LATE].core)); /* the operator needs it */
     sim_turn_off(w, AWAY);
     w->nodes[AWAY].members[0] = w->nodes[FIRST].addr;
     w->nodes[AWAY].trusted = &w->nodes[LATE].addr;
