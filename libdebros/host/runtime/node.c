@@ -22,6 +22,8 @@ dbr_time dbr_node_now(debros_node *node)
     if (!node->in_turn) {
         node->in_turn = true;
         dbr_core_wall(node->core, dbr_loop_wall_ms());
+        atomic_store_explicit(&node->wall_correction_ms,
+                              dbr_core_wall_correction(node->core), memory_order_relaxed);
     }
     return dbr_core_clock(node->core, dbr_loop_now_us());
 }

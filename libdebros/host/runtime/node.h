@@ -78,6 +78,7 @@ struct debros_node {
     atomic_bool has_peer_id;
     char *addr_texts[DBR_NODE_MAX_ADDRS];
     atomic_size_t n_addr_texts;
+    _Atomic int64_t wall_correction_ms; /* that of the core, for readers */
 
     /* The rest belongs to the node thread, or to the borrower of its loop. */
     enum dbr_node_phase phase;

@@ -105,8 +105,8 @@ static int check_folder(debros_node *node, debros_detail *detail)
 
 static int64_t store_wall_ms(void *data)
 {
-    (void)data;
-    return dbr_loop_wall_ms();
+    debros_node *node = data;
+    return dbr_loop_wall_ms() + atomic_load(&node->wall_correction_ms);
 }
 
 static int64_t store_now_ms(void *data)
@@ -131,6 +131,7 @@ static int open_store(debros_node *node, debros_detail *detail)
     config.loads_old_sqlite = true;
     config.n_local = DBR_LOCAL_READERS;
     config.max_open = dbr_store_max_open(dbr_fs_local_max_files());
+    config.clock_data = node;
     config.wall_ms = store_wall_ms;
     config.now_ms = config.budget_ms = store_now_ms;
     config.max_database_size = node->config.c.max_database_size;

@@ -36,8 +36,14 @@
 
 /* ---- In: time -------------------------------------------------------------------- */
 
+int64_t dbr_core_wall_correction(const struct dbr_core *core)
+{
+    return core->sql_wall_ms - core->wall_ms;
+}
+
 void dbr_core_wall(struct dbr_core *core, int64_t wall_ms)
 {
+    core->sql_wall_ms = wall_ms + dbr_core_wall_correction(core);
     core->wall_ms = wall_ms;
     uint64_t seconds = wall_ms > 0 ? (uint64_t)wall_ms / 1000 : 0;
     if (seconds != core->access->time) {

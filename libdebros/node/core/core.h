@@ -45,6 +45,8 @@ void dbr_core_destroy(struct dbr_core *core);
 /* Call it once per turn, before other events. `wall_ms` is the Unix time in milliseconds,
  * which entries contain. */
 void dbr_core_wall(struct dbr_core *core, int64_t wall_ms);
+/* What SQL must add to that time, because most members agree on another one; mostly 0. */
+int64_t dbr_core_wall_correction(const struct dbr_core *core);
 /* Tells the next `now` in microseconds, and returns it in milliseconds. Only the metrics
  * need the finer time; without this call they count whole milliseconds. */
 dbr_time dbr_core_clock(struct dbr_core *core, uint64_t now_us);

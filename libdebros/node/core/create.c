@@ -297,7 +297,7 @@ int dbr_core_create(struct dbr_core **out, const struct dbr_core_config *config,
     core->rng = rng;
     core->started = core->now = now;
     dbr_health_limits_default(&core->health->limits);
-    core->wall_ms = wall_ms;
+    core->wall_ms = core->sql_wall_ms = wall_ms;
     core->membership->look_at = core->advertised->announce_at = DBR_TIME_NEVER;
     core->offers->register_at = core->others->ask_at = DBR_TIME_NEVER;
     core->stop.at = core->operations->due_at = core->clients->tell_at = DBR_TIME_NEVER;

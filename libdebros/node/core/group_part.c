@@ -105,7 +105,7 @@ static struct dbr_group_config config_of(struct dbr_core *core)
                                                    DBR_PROTOCOL_SNAPSHOT,
                                                    DBR_PROTOCOL_STAGING},
                                      .rng = core->rng,
-                                     .wall_ms = &core->wall_ms,
+                                     .wall_ms = &core->sql_wall_ms,
                                      .now_us = &core->now_us,
                                      .access = core->access,
                                      .cluster_access = core->access,

@@ -23,6 +23,7 @@
 #include "membership/event_log.h"
 #include "membership/other_clusters.h"
 #include "membership/tenants.h"
+#include "membership/wall_clocks.h"
 #include "messaging/pubsub_link.h"
 #include "requests/peer_requests.h"
 #include "requests/rpc.h"
@@ -225,6 +226,7 @@ static bool round_once(struct dbr_core *core, dbr_time now)
 void dbr_core_pump(struct dbr_core *core, dbr_time now)
 {
     core->now = now;
+    dbr_wall_clocks_correct(core, now);
     dbr_dht_part_tell_wall(core, now);
     for (int i = 0; i < PUMP_ROUNDS_MAX && round_once(core, now); i++) {
     }

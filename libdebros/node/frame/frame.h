@@ -27,6 +27,7 @@ struct dbr_core {
     dbr_time now; /* of the last pump */
     uint64_t now_us; /* see dbr_core_clock() */
     int64_t wall_ms;
+    int64_t sql_wall_ms; /* the same, corrected by membership/wall_clocks.h */
     struct {
         struct dbr_multiaddr *addrs;
         size_t n;

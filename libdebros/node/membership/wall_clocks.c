@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "frame/frame.h"
 #include "frame/protocols.h"
+#include "frame/wake.h"
 #include "group/status.h"
 #include "membership/membership.h"
 #include "swarm/swarm.h"
@@ -227,4 +228,17 @@ void dbr_wall_clocks_expire(struct dbr_core *core, dbr_time now)
             ask(core, &clocks->peers[i], now);
         }
     }
+}
+
+void dbr_wall_clocks_correct(struct dbr_core *core, dbr_time now)
+{
+    if (core->clocks->n < 2) { /* one other clock is no majority */
+        core->sql_wall_ms = core->wall_ms;
+        return;
+    }
+    if (has_jumped(core, now)) { /* all clocks may have, so ask at once */
+        dbr_wall_clocks_expire(core, now);
+        dbr_wake(core, DBR_PART_CLOCKS);
+    }
+    core->sql_wall_ms = dbr_wall_clocks_best(core, now);
 }

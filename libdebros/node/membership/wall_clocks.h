@@ -33,6 +33,8 @@ struct dbr_proven_time dbr_wall_clocks_prove(const struct dbr_core *core, dbr_ti
 int64_t dbr_wall_clocks_best(const struct dbr_core *core, dbr_time now);
 /* The base of most clocks. False: there is none, and `out` is the own base. */
 bool dbr_wall_clocks_agreed(int64_t *out, const struct dbr_core *core, dbr_time now);
+/* In each turn: gives SQL the best time. Streams delete their messages by it. */
+void dbr_wall_clocks_correct(struct dbr_core *core, dbr_time now);
 
 int dbr_wall_clocks_create(struct dbr_core *core, dbr_time now);
 void dbr_wall_clocks_stream(struct dbr_core *core, const struct dbr_swarm_event *event,

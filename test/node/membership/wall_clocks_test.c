@@ -61,6 +61,46 @@ static void a_clock_that_is_ahead_deletes_nothing(void **state)
     }
 }
 
+static void append(void)
+{
+    const char *sql = "INSERT INTO debros_stream_s(topic, payload) VALUES('t', 'p')";
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC, sql), 0);
+}
+
+static int64_t count_messages(void)
+{
+    return fixture_number(&f, f.client, "SELECT count(*) FROM debros_stream_s");
+}
+
+static void one_wrong_clock_deletes_no_message(void **state)
+{
+    (void)state;
+    struct dbr_rng rng;
+    dbr_rng_seed(&rng, 1);
+    begin(3);
+    int leader = fixture_leader(&f);
+    struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_EXEC, "default");
+    op->params[0] = dbr_sql_text("s");
+    op->params[1] = dbr_sql_integer(DAY_MS);
+    op->params[2] = dbr_sql_integer(0);
+    op->statements[0] =
+        (debros_statement){DBR_COMMAND(DBR_CMD_STREAM_CREATE), op->params, 3};
+    assert_int_equal(tenant_run(&f, op), 0);
+    for (int n = 1; n <= 40; n++) {
+        set_clock(leader, ((int64_t)dbr_rng_below(&rng, 3) - 1) * 8 * DAY_MS);
+        tenant_wait(&f, n % 2 * 1500);
+        append();
+        assert_int_equal(count_messages(), n);
+    }
+    for (int node = 0; node < 3; node++) { /* as after the sleep of a laptop */
+        set_clock(node, 2 * DAY_MS);
+    }
+    tenant_wait(&f, 300);
+    append();
+    assert_true(count_messages() <= 40);
+    fixture_down(&f);
+}
+
 static void a_wrong_stamp_neither_shortens_nor_lengthens_the_week(void **state)
 {
     (void)state;
@@ -154,6 +194,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_clock_that_is_ahead_deletes_nothing),
+        cmocka_unit_test(one_wrong_clock_deletes_no_message),
         cmocka_unit_test(a_wrong_stamp_neither_shortens_nor_lengthens_the_week),
         cmocka_unit_test(a_lone_member_erases_after_a_week_of_its_monotonic_clock),
         cmocka_unit_test(a_jump_of_the_monotonic_clock_deletes_nothing),
