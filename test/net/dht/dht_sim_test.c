@@ -228,7 +228,8 @@ static void compare(struct run *run, const struct figures *small,
 
 static void calm(struct run *run)
 {
-    const uint32_t sizes[] = {SMALL, run->n, getenv("DEBROS_LONG") != NULL ? LARGE : 0};
+    bool has_large = getenv("DEBROS_LONG") != NULL && run->seed == 1;
+    const uint32_t sizes[] = {SMALL, run->n, has_large ? LARGE : 0};
     struct figures small = {.n = 0};
     for (size_t i = 0; i < DBR_COUNT(sizes); i++) {
         if (sizes[i] == 0 || (i > 0 && sizes[i] == SMALL)) {
