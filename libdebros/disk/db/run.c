@@ -371,12 +371,13 @@ static unsigned count_runs(sqlite3_stmt *stmt)
 }
 
 /* SQLite keeps a journal for a statement only if it expects an error, as of a constraint.
- * And it counts the rows that OR FAIL leaves only outside of triggers. */
+ * And it counts the rows that OR FAIL leaves only outside of triggers. Any statement can
+ * also fail while a search index writes the words of earlier ones. */
 static bool may_be_torn(const struct dbr_db *db, int rc, bool ran_trigger)
 {
     bool is_expected =
         (rc & 0xff) == SQLITE_CONSTRAINT && rc != SQLITE_CONSTRAINT_DATATYPE;
-    return db->proposes != 0 && !db->kv.is_named && (!is_expected || ran_trigger);
+    return db->proposes != 0 && (!is_expected || (ran_trigger && !db->kv.is_named));
 }
 
 /* A row must not stay without its message, and SQLite cannot undo the statement now. */
@@ -572,6 +573,7 @@ static int explain_streams(struct dbr_run *out, struct dbr_db *db, int rc)
     if (rc != SQLITE_OK) {
         explain(out, db, db->vfs, rc);
         out->undone = db->kind == DBR_DB_APPLIER && sqlite3_get_autocommit(db->sql) != 0;
+        out->is_torn = may_be_torn(db, rc, false);
     }
     return out->err;
 }

@@ -86,6 +86,7 @@
     X(VOID, void, set_last_insert_rowid, sqlite3 *, sqlite3_int64)                       \
     X(PLAIN, const char *, sql, sqlite3_stmt *)                                          \
     X(PLAIN, int, step, sqlite3_stmt *)                                                  \
+    X(PLAIN, int, stmt_busy, sqlite3_stmt *)                                             \
     X(PLAIN, int, stmt_isexplain, sqlite3_stmt *)                                        \
     X(PLAIN, int, stmt_readonly, sqlite3_stmt *)                                         \
     X(PLAIN, int, stmt_status, sqlite3_stmt *, int, int)                                 \

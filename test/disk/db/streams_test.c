@@ -298,6 +298,61 @@ static void wrong_rows_of_an_admin_stop_no_node(void **state)
     }
 }
 
+/* Requests that share one transaction of SQLite. */
+static void must_together(const char *const *scripts, size_t n)
+{
+    struct dbr_arena arena = {0};
+    struct dbr_sql_transaction *t = dbr_arena_calloc(&arena, n, sizeof(*t));
+    for (size_t i = 0; i < n; i++) {
+        size_t n_statements = 0;
+        const debros_statement *all = stream_script(&n_statements, &arena, scripts[i]);
+        t[i] = fixture_transaction(&f, "default", all, n_statements);
+    }
+    struct dbr_apply_job *job =
+        leading_run_entry(&f, fixture_entry_by(f.feature_level, f.index + 1, t, n));
+    assert_int_equal(leading_commit(&f, job), 0);
+    for (const struct dbr_apply_outcome *o = f.job->outcomes; o != NULL; o = o->next) {
+        assert_string_equal(o->reply->detail, "");
+    }
+    dbr_apply_job_destroy(job);
+    dbr_arena_finish(&arena);
+}
+
+/* A search index writes its words during a later statement, which can be ours. */
+static void a_search_index_beside_a_stream_has_all_rows(void **state)
+{
+    static const char *const kinds[] = {"INSERT INTO words VALUES ('word')",
+                                        "INSERT INTO captured VALUES ('word')",
+                                        "@stream.append s t - x",
+                                        "@stream.take s c 1 1",
+                                        "@stream.trim s 0",
+                                        "@stream.create other - -",
+                                        "@stream.create other - -\n@stream.drop other -",
+                                        "CREATE TABLE z(a)\nDROP TABLE z"};
+    struct dbr_rng rng;
+    (void)state;
+    dbr_rng_seed(&rng, 1);
+    must("@stream.create s - 3\n@consumer s c - - - -\nCREATE TABLE captured(v)\n"
+         "CREATE TRIGGER g AFTER INSERT ON captured BEGIN INSERT INTO words VALUES "
+         "(new.v); END\n"
+         "@stream.capture s captured 1");
+    for (int version = 4; version <= 5; version++) {
+        int n = 0;
+        must(TEXT("CREATE VIRTUAL TABLE words USING fts%d(v)", version));
+        for (int round = 0; round < 40; round++) {
+            const char *scripts[4];
+            for (size_t i = 0; i < DBR_COUNT(scripts); i++) {
+                uint64_t kind = dbr_rng_below(&rng, i % 2 == 0 ? 3 : DBR_COUNT(kinds));
+                scripts[i] = kinds[kind];
+                n += kind < 2;
+            }
+            must_together(scripts, DBR_COUNT(scripts));
+            assert_rows("SELECT count(*) FROM words WHERE v MATCH 'word'", TEXT("%d", n));
+        }
+        must("INSERT INTO words(words) VALUES ('integrity-check')\nDROP TABLE words");
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
@@ -316,6 +371,7 @@ int main(void)
         TEST(the_work_does_not_grow_with_the_stream),
         TEST(an_earlier_level_has_no_streams),
         TEST(wrong_rows_of_an_admin_stop_no_node),
+        TEST(a_search_index_beside_a_stream_has_all_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

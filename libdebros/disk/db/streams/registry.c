@@ -150,6 +150,13 @@ static int refuse(struct dbr_db *db, const char *table, const char *why)
     return SQLITE_DENY;
 }
 
+/* What is prepared while our statement runs belongs to a virtual table. A search index
+ * writes the words of earlier statements then. */
+static bool is_own(const struct dbr_db *db)
+{
+    return db->streams.is_own && sqlite3_stmt_busy(db->streams.running) == 0;
+}
+
 /* Not even an admin may make numbers return, or take a pending row's message away. */
 static int check_write(struct dbr_db *db, int action,
                        const struct dbr_stream_table *table, const char *column)
@@ -159,7 +166,7 @@ static int check_write(struct dbr_db *db, int action,
                    ? SQLITE_OK
                    : refuse(db, table->name, DBR_STREAM_TOO_EARLY);
     }
-    if (db->streams.is_own) {
+    if (is_own(db)) {
         return SQLITE_OK;
     }
     bool is_drop = db->changes_schema;
@@ -211,7 +218,7 @@ int dbr_streams_authorize(struct dbr_db *db, int action, const char *a, const ch
         is_main ? find(&db->streams, writes || action == SQLITE_DROP_TABLE ? a : b)
                 : NULL;
     /* Capture and the checks of indexes would not see such a write. */
-    if (writes && db->streams.is_own && (table == NULL || inner != NULL) &&
+    if (writes && is_own(db) && (table == NULL || inner != NULL) &&
         strncmp(a, "sqlite_", strlen("sqlite_")) != 0) {
         return refuse(db, a, "drop the trigger or foreign key that ties it to a stream");
     }
@@ -225,8 +232,7 @@ int dbr_streams_authorize(struct dbr_db *db, int action, const char *a, const ch
         dbr_stream_touch(db, table->name + PREFIX_LEN, 0, true); /* its history ends */
     }
     if (drops) {
-        return !db->streams.is_own && !db->streams.is_restoring &&
-                       is_needed(db, action, a, table)
+        return !is_own(db) && !db->streams.is_restoring && is_needed(db, action, a, table)
                    ? refuse(db, a, "a stream needs it; drop that (debros stream drop)")
                    : SQLITE_OK;
     }

@@ -24,6 +24,7 @@ struct dbr_streams {
     /* Of the transaction. */
     struct dbr_buf touched; /* struct dbr_stream_touch */
     bool has_receipts;      /* debros_ack may have rows */
+    sqlite3_stmt *running;  /* with `is_own`; NULL: it is being prepared */
     bool is_own;            /* our statement runs */
     uint32_t steps;         /* of those, since the last look whether they must stop */
 };

@@ -116,12 +116,21 @@ int dbr_stream_end(struct dbr_stream_work *w)
     return w->rc;
 }
 
+/* A step can prepare it again. */
+static int step(struct dbr_streams *streams, sqlite3_stmt *stmt)
+{
+    streams->is_own = true;
+    streams->running = stmt;
+    int rc = sqlite3_step(stmt);
+    streams->is_own = false;
+    streams->running = NULL;
+    return rc;
+}
+
 bool dbr_stream_next(struct dbr_stream_work *w)
 {
     if (w->stmt != NULL && dbr_stream_is_ok(w)) {
-        w->db->streams.is_own = true; /* a step can prepare it again */
-        int rc = sqlite3_step(w->stmt);
-        w->db->streams.is_own = false;
+        int rc = step(&w->db->streams, w->stmt);
         if (rc == SQLITE_ROW) {
             return true;
         }
@@ -159,6 +168,23 @@ int64_t dbr_stream_write(struct dbr_stream_work *w, const char *sql,
     return dbr_stream_is_ok(w) ? sqlite3_changes64(w->db->sql) : 0;
 }
 
+/* None of the statements has rows. */
+static int run_script(struct dbr_db *db, const char *text)
+{
+    int rc = SQLITE_OK;
+    while (rc == SQLITE_OK && text[0] != '\0') {
+        sqlite3_stmt *stmt = NULL;
+        db->streams.is_own = true;
+        rc = sqlite3_prepare_v3(db->sql, text, -1, 0, &stmt, &text);
+        db->streams.is_own = false;
+        if (stmt != NULL) {
+            (void)step(&db->streams, stmt);
+            rc = sqlite3_finalize(stmt);
+        }
+    }
+    return rc;
+}
+
 void dbr_stream_change_schema(struct dbr_stream_work *w, const char *sql)
 {
     struct dbr_db *db = w->db;
@@ -174,9 +200,9 @@ void dbr_stream_change_schema(struct dbr_stream_work *w, const char *sql)
     }
     bool is_restricted = db->is_restricted; /* a writer's take can make a stream */
     db->is_restricted = false;
-    db->schema_changed = db->streams.is_own = true;
-    w->rc = sqlite3_exec(db->sql, expand(text, sql, w->stream), NULL, NULL, NULL);
-    db->streams.is_own = db->needs_admin = false;
+    db->schema_changed = true;
+    w->rc = run_script(db, expand(text, sql, w->stream));
+    db->needs_admin = false;
     db->is_restricted = is_restricted;
     if (w->rc == SQLITE_OK) {
         dbr_db_clear_cache(db);

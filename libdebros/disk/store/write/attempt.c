@@ -141,6 +141,7 @@ static int run_all(struct attempt *t)
         t->ns->db->index = t->item->index; /* an open trial has an earlier one */
         if (dbr_run_end_transaction(&run, t->ns->db) != 0) {
             t->undone = run.undone;
+            t->is_torn = run.is_torn;
             return run.trouble ? tell_trouble(t, &run)
                                : attempt_fail(t, run.err, run.reason, count, run.detail);
         }
