@@ -303,6 +303,8 @@ int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
  * changed were dropped, or it needs the other SQLite. */
 int dbr_namespace_renew(struct dbr_store *store, struct dbr_namespace *ns,
                         debros_detail *detail);
+/* Pages that its connection has committed were dropped. */
+void dbr_namespace_note_undone(const struct dbr_store *store, struct dbr_namespace *ns);
 bool dbr_namespace_needs_renewal(const struct dbr_store *store,
                                  const struct dbr_namespace *ns);
 /* Readers need the SQLite that fills the indexes (vfs/old_sqlite.h). Any thread. */

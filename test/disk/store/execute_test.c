@@ -421,6 +421,33 @@ static void a_refused_write_does_not_fill_its_namespace(void **state)
     fixture_finish(&f);
 }
 
+static void a_lost_write_leaves_neither_its_size_nor_its_deadlines(void **state)
+{
+    (void)state;
+    const debros_value pair[] = {dbr_sql_blob("k", 1), dbr_sql_blob("v", 1),
+                                 dbr_sql_integer(9000)};
+    const debros_statement put = {DBR_COMMAND(DBR_CMD_KV_PUT_TTL), pair, 3};
+    const debros_value no_ttl[] = {pair[0], {.type = DEBROS_NULL}, {.type = DEBROS_NULL}};
+    const debros_statement both[] = {{DBR_COMMAND(DBR_CMD_KV_TOUCH), no_ttl, 3},
+                                     {.sql = LEADING_LARGE}};
+    struct fixture f;
+    leading_open(&f);
+    f.config.max_database_size = 100000;
+    fixture_reopen(&f);
+    assert_int_equal(fixture_exec_list(&f, "default", &put, 1)->status, 0);
+    uint64_t due_ms = f.job->report.expiry.due_ms;
+    struct dbr_sql_transaction t = fixture_transaction(&f, "default", both, 2);
+    struct dbr_apply_job *lost = leading_run_entry(&f, fixture_entry(f.index + 1, &t, 1));
+    assert_true(lost->report.full != NULL && lost->report.expiry.due_ms == 0);
+    dbr_apply_job_destroy(lost);
+    struct dbr_apply_entry *other = fixture_entry(f.index + 1, NULL, 0);
+    other->term = 2;
+    assert_int_equal(fixture_apply(&f, other), 0);
+    assert_null(f.job->report.full);
+    assert_in_range(f.job->report.expiry.due_ms, 1, due_ms);
+    fixture_finish(&f);
+}
+
 static void a_write_in_the_place_of_a_refused_image_is_small(void **state)
 {
     (void)state;
@@ -456,6 +483,7 @@ int main(void)
         cmocka_unit_test(what_sqlite_cannot_commit_changes_nothing),
         cmocka_unit_test(a_refused_write_does_not_fill_its_namespace),
         cmocka_unit_test(a_write_in_the_place_of_a_refused_image_is_small),
+        cmocka_unit_test(a_lost_write_leaves_neither_its_size_nor_its_deadlines),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

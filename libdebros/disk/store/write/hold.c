@@ -112,7 +112,7 @@ void dbr_hold_destroy(struct dbr_hold *hold)
         ns->is_stale = true;
     }
     if (dbr_proposals_drop(dbr_pages_of(db), DBR_PROPOSAL_UNNUMBERED)) {
-        ns->is_stale = true;
+        dbr_namespace_note_undone(hold->store, ns);
     }
     if (hold->is_staged) {
         dbr_stage_list_drop(hold->store, ns);
