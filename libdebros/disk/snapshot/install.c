@@ -151,18 +151,12 @@ static bool is_new(const struct clear *clear, const char *name)
     return false;
 }
 
-/* Another name can be a folder that must stay, such as lost+found. */
-static bool is_own(const char *name)
+/* The store makes none here. This also sees lost+found, which only root can list. */
+static bool is_folder(struct dbr_fs *fs, const char *name)
 {
-    static const char *const kinds[] = {".db",     ".checksums", ".missed",
-                                        ".staged", ".dropped",   "checkpoint",
-                                        "sums",    "idle",       "in-"};
-    for (size_t i = 0; i < DBR_COUNT(kinds); i++) {
-        if (strstr(name, kinds[i]) != NULL) {
-            return true;
-        }
-    }
-    return false;
+    char path[DBR_PATH_MAX];
+    dbr_path_format(path, DBR_DB_FOLDER "/%s/", name);
+    return fs->ops->exists(fs, path);
 }
 
 static void remove_file(void *data, const char *name)
@@ -172,7 +166,8 @@ static void remove_file(void *data, const char *name)
     if (clear->err == 0 && strlen(name) < DBR_PATH_MAX - 8 && !is_new(clear, name)) {
         dbr_path_format(path, DBR_DB_FOLDER "/%s", name);
         int err = clear->fs->ops->remove(clear->fs, path);
-        clear->err = err == DEBROS_ENOTFOUND || !is_own(name) ? 0 : err;
+        clear->err =
+            err == 0 || err == DEBROS_ENOTFOUND || is_folder(clear->fs, name) ? 0 : err;
     }
 }
 

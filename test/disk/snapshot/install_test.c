@@ -69,6 +69,11 @@ static int remove_no_folder(struct dbr_fs *fs, const char *path)
     return strcmp(path, "db/lost+found") == 0 ? DEBROS_EIO : usual_ops->remove(fs, path);
 }
 
+static bool exists_as_folder(struct dbr_fs *fs, const char *path)
+{
+    return strcmp(path, "db/lost+found/") == 0 || usual_ops->exists(fs, path);
+}
+
 static void a_foreign_folder_does_not_stop_the_swap(void **state)
 {
     (void)state;
@@ -80,6 +85,7 @@ static void a_foreign_folder_does_not_stop_the_swap(void **state)
     usual_ops = f.config.fs->ops;
     struct dbr_fs_ops ops = *usual_ops;
     ops.remove = remove_no_folder;
+    ops.exists = exists_as_folder;
     f.config.fs->ops = &ops;
     assert_int_equal(install(&f, &s), 0);
     assert_int_equal(fixture_job(&f, DBR_APPLY_RESTORE, s.index), 0);
