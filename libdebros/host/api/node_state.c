@@ -12,7 +12,7 @@ static int check_key(const debros_node *node, const struct dbr_peer_id *key,
                      debros_detail *detail)
 {
     uint64_t until = dbr_known_keys_until(&node->known_keys, key);
-    return until == UINT64_MAX || (uint64_t)dbr_loop_wall_ms() / 1000 < until
+    return until == UINT64_MAX || (uint64_t)dbr_node_sql_wall_ms(node) / 1000 < until
                ? 0
                : dbr_access_refuse_unknown(detail);
 }

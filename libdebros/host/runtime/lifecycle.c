@@ -342,6 +342,10 @@ static dbr_time on_tick(void *data, dbr_time now)
         next = tick_once(node, next);
     }
     node->in_turn = false;
+    if (node->core != NULL) {
+        atomic_store_explicit(&node->wall_correction_ms,
+                              dbr_core_wall_correction(node->core), memory_order_relaxed);
+    }
     /* While the log is being flushed, requests are collected: handling each one as it
      * arrives would make small groups. */
     dbr_loop_pause_poll(node->loop, dbr_workers_are_flushing(node));

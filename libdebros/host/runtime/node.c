@@ -17,13 +17,16 @@ void dbr_node_count_refusal(debros_node *node, const struct dbr_request *request
     dbr_mutex_unlock(&node->gauges.lock);
 }
 
+int64_t dbr_node_sql_wall_ms(const debros_node *node)
+{
+    return dbr_loop_wall_ms() + node->wall_correction_ms;
+}
+
 dbr_time dbr_node_now(debros_node *node)
 {
     if (!node->in_turn) {
         node->in_turn = true;
         dbr_core_wall(node->core, dbr_loop_wall_ms());
-        atomic_store_explicit(&node->wall_correction_ms,
-                              dbr_core_wall_correction(node->core), memory_order_relaxed);
     }
     return dbr_core_clock(node->core, dbr_loop_now_us());
 }

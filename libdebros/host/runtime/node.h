@@ -158,6 +158,8 @@ void dbr_node_count_refusal(debros_node *node, const struct dbr_request *request
 
 /* Begins a turn if this is its first event. Returns the time. */
 dbr_time dbr_node_now(debros_node *node);
+/* Any thread: the Unix time that SQL and grants use. */
+int64_t dbr_node_sql_wall_ms(const debros_node *node);
 /* The node closes at the end of this turn, as requested or because of an error. */
 void dbr_node_end(debros_node *node);
 void dbr_node_fail(debros_node *node, int status, int reason, const char *detail);

@@ -105,8 +105,7 @@ static int check_folder(debros_node *node, debros_detail *detail)
 
 static int64_t store_wall_ms(void *data)
 {
-    debros_node *node = data;
-    return dbr_loop_wall_ms() + atomic_load(&node->wall_correction_ms);
+    return dbr_node_sql_wall_ms(data);
 }
 
 static int64_t store_now_ms(void *data)

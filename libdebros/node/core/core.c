@@ -23,6 +23,7 @@
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/membership.h"
+#include "membership/wall_clocks.h"
 #include "messaging/pubsub_link.h"
 #include "pubsub/pubsub.h"
 #include "requests/status.h"
@@ -43,13 +44,8 @@ int64_t dbr_core_wall_correction(const struct dbr_core *core)
 
 void dbr_core_wall(struct dbr_core *core, int64_t wall_ms)
 {
-    core->sql_wall_ms = wall_ms + dbr_core_wall_correction(core);
+    dbr_wall_clocks_use(core, wall_ms + dbr_core_wall_correction(core));
     core->wall_ms = wall_ms;
-    uint64_t seconds = wall_ms > 0 ? (uint64_t)wall_ms / 1000 : 0;
-    if (seconds != core->access->time) {
-        core->access->time = seconds;
-        dbr_groups_tell_time(core);
-    }
     dbr_swarm_wall(core->swarm, wall_ms);
     core->dht->wall_is_old = core->dht->link != NULL;
     if (core->pubsub->machine != NULL) {

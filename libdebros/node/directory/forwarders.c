@@ -89,7 +89,7 @@ static struct dbr_sql *make(void *data, uint32_t group)
                                           .logger = core->config.logger,
                                           .now_us = &core->now_us,
                                           .group = group,
-                                          .wall_ms = &core->wall_ms,
+                                          .wall_ms = &core->sql_wall_ms,
                                           .task = &f->task};
     if (dbr_sql_create(&f->sql, core->router, &config) != 0) {
         dbr_free(f);

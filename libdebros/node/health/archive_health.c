@@ -18,7 +18,7 @@ void dbr_health_check_archive(struct dbr_checks *v)
     /* A note has whole seconds. */
     uint64_t limit = MISSED_NOTES * (interval != 0 ? interval : INTERVAL_MS) + 1000;
     uint64_t until = access->archived_until * 1000;
-    uint64_t now = v->core->wall_ms > 0 ? (uint64_t)v->core->wall_ms : 0;
+    uint64_t now = v->core->sql_wall_ms > 0 ? (uint64_t)v->core->sql_wall_ms : 0;
     bool is_whole = access->archived_until != NOT_WHOLE;
     dbr_checks_add(v, "archive", "ms", is_whole && now > until ? now - until : 0, limit);
     if (!is_whole) {

@@ -142,7 +142,7 @@ static void act_on_losses(struct dbr_core *core, struct dbr_access old, dbr_time
 
 /* ---- Grants that expire ------------------------------------------------------------ */
 
-/* Each member ends a grant by its own wall clock, so also without a leader. The clock of
+/* Each member ends a grant by the time of SQL, so also without a leader. The clock of
  * the cluster would not do: it stands while the cluster is down. The leader deletes the
  * row when its end is proven, so that the grant stays over when a clock is set back. */
 
@@ -152,7 +152,7 @@ static void plan_expiry(struct dbr_core *core, dbr_time now)
     core->tenants->expiry_at =
         core->access->first_expiry == 0
             ? DBR_TIME_NEVER
-            : dbr_time_add(now, 1000 - (uint64_t)core->wall_ms % 1000);
+            : dbr_time_add(now, 1000 - (uint64_t)core->sql_wall_ms % 1000);
 }
 
 static bool has_new_expiry(const struct dbr_core *core)

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "frame/frame.h"
+#include "frame/group_table.h"
 #include "frame/protocols.h"
 #include "frame/wake.h"
 #include "group/status.h"
@@ -230,15 +231,45 @@ void dbr_wall_clocks_expire(struct dbr_core *core, dbr_time now)
     }
 }
 
+/* ---- The time of SQL --------------------------------------------------------------- */
+
+void dbr_wall_clocks_use(struct dbr_core *core, int64_t wall_ms)
+{
+    core->sql_wall_ms = wall_ms;
+    if (seconds_of(wall_ms) != core->access->time) {
+        core->access->time = seconds_of(wall_ms);
+        dbr_groups_tell_time(core);
+    }
+}
+
+/* Without a majority, as while a member restarts: a clock that is still with the last one. */
+static int64_t steady_base(const struct dbr_wall_clocks *clocks, int64_t own)
+{
+    if (clocks->agreed_base == 0 ||
+        dbr_clocks_distance(own, clocks->agreed_base) <= DBR_CLOCKS_AGREE_MS) {
+        return own;
+    }
+    for (const struct dbr_peer_clock *c = clocks->peers; c < clocks->peers + clocks->n;
+         c++) {
+        if (c->is_known &&
+            dbr_clocks_distance(c->base, clocks->agreed_base) <= DBR_CLOCKS_AGREE_MS) {
+            return c->base;
+        }
+    }
+    return own;
+}
+
 void dbr_wall_clocks_correct(struct dbr_core *core, dbr_time now)
 {
-    if (core->clocks->n < 2) { /* one other clock is no majority */
-        core->sql_wall_ms = core->wall_ms;
-        return;
-    }
-    if (has_jumped(core, now)) { /* all clocks may have, so ask at once */
+    struct dbr_wall_clocks *clocks = core->clocks;
+    int64_t base = own_base(core, now);
+    if (clocks->n > 0 &&
+        has_jumped(core, now)) { /* all clocks may have, so ask at once */
         dbr_wall_clocks_expire(core, now);
         dbr_wake(core, DBR_PART_CLOCKS);
     }
-    core->sql_wall_ms = dbr_wall_clocks_best(core, now);
+    if (clocks->n > 0 && dbr_wall_clocks_agreed(&base, core, now)) {
+        clocks->agreed_base = base;
+    }
+    dbr_wall_clocks_use(core, steady_base(clocks, base) + (int64_t)now);
 }

@@ -23,7 +23,8 @@ struct dbr_peer_clock {
 struct dbr_wall_clocks {
     struct dbr_peer_clock peers[DBR_CLOCKS_MAX - 1];
     size_t n;
-    int64_t own_base; /* after its last jump */
+    int64_t own_base;    /* after its last jump */
+    int64_t agreed_base; /* the last one; 0: there was none */
     dbr_time steady_since;
     dbr_time look_at;
 };
@@ -33,6 +34,8 @@ struct dbr_proven_time dbr_wall_clocks_prove(const struct dbr_core *core, dbr_ti
 int64_t dbr_wall_clocks_best(const struct dbr_core *core, dbr_time now);
 /* The base of most clocks. False: there is none, and `out` is the own base. */
 bool dbr_wall_clocks_agreed(int64_t *out, const struct dbr_core *core, dbr_time now);
+/* Sets the time of SQL, by which grants end too. */
+void dbr_wall_clocks_use(struct dbr_core *core, int64_t wall_ms);
 /* In each turn: gives SQL the best time. Streams delete their messages by it. */
 void dbr_wall_clocks_correct(struct dbr_core *core, dbr_time now);
 

@@ -262,7 +262,7 @@ void dbr_ns_request_code(struct dbr_core *core, struct dbr_operation *op, dbr_ti
                             .rights = r->rights,
                             .ttl_s = r->ttl_s != 0 ? r->ttl_s : CODE_TTL_S,
                             .uses = r->number != 0 ? (uint32_t)r->number : 1};
-    op->expires = (uint64_t)(core->wall_ms / 1000) + code.ttl_s;
+    op->expires = (uint64_t)(core->sql_wall_ms / 1000) + code.ttl_s;
     dbr_operation_commands(&commands, op, r->target);
     dbr_expired_delete_codes(&commands, dbr_wall_clocks_prove(core, now));
     dbr_tenancy_add_code(&commands, &code, dbr_peer_id_text(&op->caller.peer, by));

@@ -89,7 +89,7 @@ void dbr_system_request_invite(struct dbr_core *core, struct dbr_operation *op,
         return;
     }
     dbr_rng_fill(core->rng, op->seed, sizeof(op->seed));
-    op->expires = (uint64_t)(core->wall_ms / 1000) + ttl;
+    op->expires = (uint64_t)(core->sql_wall_ms / 1000) + ttl;
     dbr_keypair_from_seed(&key, op->seed);
     dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
     dbr_expired_delete_invites(&commands, dbr_wall_clocks_prove(core, now));

@@ -87,6 +87,11 @@ static void one_wrong_clock_deletes_no_message(void **state)
         (debros_statement){DBR_COMMAND(DBR_CMD_STREAM_CREATE), op->params, 3};
     assert_int_equal(tenant_run(&f, op), 0);
     for (int n = 1; n <= 40; n++) {
+        if (n == 20) {
+            sim_close_node(&f.world, (leader + 1) % 3);
+        } else if (n == 30) {
+            sim_start_node(&f.world, (leader + 1) % 3);
+        }
         set_clock(leader, ((int64_t)dbr_rng_below(&rng, 3) - 1) * 8 * DAY_MS);
         tenant_wait(&f, n % 2 * 1500);
         append();
@@ -99,6 +104,22 @@ static void one_wrong_clock_deletes_no_message(void **state)
     append();
     assert_true(count_messages() <= 40);
     fixture_down(&f);
+}
+
+static void a_grant_lasts_its_time_under_a_wrong_clock(void **state)
+{
+    (void)state;
+    for (int days = -1; days <= 1; days += 2) {
+        begin(3);
+        tenant_become(&f, "shop", "reader");
+        set_clock(fixture_leader(&f), days * DAY_MS);
+        grant_for(&f.world.nodes[f.client].id, 10);
+        assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_QUERY, "SELECT 1"), 0);
+        tenant_wait(&f, 12000);
+        assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_QUERY, "SELECT 1"),
+                         DEBROS_EACCES);
+        fixture_down(&f);
+    }
 }
 
 static void a_wrong_stamp_neither_shortens_nor_lengthens_the_week(void **state)
@@ -195,6 +216,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_clock_that_is_ahead_deletes_nothing),
         cmocka_unit_test(one_wrong_clock_deletes_no_message),
+        cmocka_unit_test(a_grant_lasts_its_time_under_a_wrong_clock),
         cmocka_unit_test(a_wrong_stamp_neither_shortens_nor_lengthens_the_week),
         cmocka_unit_test(a_lone_member_erases_after_a_week_of_its_monotonic_clock),
         cmocka_unit_test(a_jump_of_the_monotonic_clock_deletes_nothing),

@@ -165,13 +165,13 @@ void dbr_sql_read_here(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     dbr_assert(sql->has_replica || (p->origin.is_local && p->internal));
     bool is_fresh = is_fresh_for(sql, p, now);
+    p->read.was_stale = !is_fresh && sql->route != DBR_SQL_ROUTE_SELF;
     if (is_fresh && p->read.own_index > p->read.min_index &&
         waits_for(sql, p, p->read.own_index)) {
         wait_for_own_write(sql, p, now);
         dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
     } else if (waits_for(sql, p, p->read.min_index)) {
         p->read.index = p->read.min_index;
-        p->read.was_stale = !is_fresh && sql->route != DBR_SQL_ROUTE_SELF;
         dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
     } else if (is_fresh) {
         dbr_sql_start_query(sql, p, now);
