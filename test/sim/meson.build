@@ -200,6 +200,8 @@ test('sim-tree-cuts', tree_sim, suite: 'sim', timeout: 120, args: ['--cuts', '30
 test('sim-tree-changes', tree_sim, suite: ['sim', 'large'], timeout: 120,
   args: ['--changes', '1', '--count', '3'])
 test('sim-tree-sparse', tree_sim, suite: 'sim', timeout: 120, args: ['--sparse', '1', '--sends', '350'])
+# Each loss must have its gap, without a further message.
+gaps_sim = executable('gaps_sim', 'gaps_sim.c', 'tree_net.c', dependencies: dep_sim)
 if get_option('failpoints')
   # It takes longest, and on one processor: first.
   test('sim-failpoints', files('points_test.py'), suite: 'sim', timeout: 600, priority: 1,

@@ -52,11 +52,18 @@ static void close_in(dbr_time ms, int node, uint64_t stream)
 
 static int send_frame(void *user, uint64_t stream, debros_bytes bytes, dbr_time now)
 {
-    struct event event = {FRAME, far_end(stream, number_of(user)), (int)stream,
-                          malloc(bytes.len), bytes.len};
+    struct tree_link *link = &tree.links[stream];
+    int to = link->node[0] == number_of(user);
+    if (link->waiting[to] >= tree.room) {
+        link->is_full[to] = true;
+        return DEBROS_EBUSY;
+    }
+    struct event event = {FRAME, link->node[to], (int)stream, malloc(bytes.len),
+                          bytes.len};
     struct dbr_pubsub_frame frame;
     struct dbr_arena arena;
-    (void)now;
+    dbr_time stall = link->stalled_until > now ? link->stalled_until - now : 0;
+    link->waiting[to] += bytes.len;
     dbr_arena_init(&arena, 0);
     dbr_assert(dbr_pubsub_frame_decode(&frame, &arena, bytes) == 0);
     dbr_arena_finish(&arena);
@@ -64,7 +71,7 @@ static int send_frame(void *user, uint64_t stream, debros_bytes bytes, dbr_time 
     tree.bytes += frame.type != DBR_PUBSUB_BEAT ? bytes.len : 0;
     tree.sends += frame.message.number > 0 || (frame.inner.len > 0 && !frame.is_tail);
     memcpy(event.data, bytes.data, bytes.len);
-    plan(delay(number_of(user), event.node), event);
+    plan(stall + delay(number_of(user), event.node), event);
     return 0;
 }
 
@@ -85,7 +92,10 @@ static void silent(void *user, uint64_t stream, const struct dbr_peer_id *peer,
     int other = far_end(stream, node);
     dbr_time dial = DIAL_HOPS * delay(node, other);
     (void)peer;
-    dbr_assert(tree.links[stream].is_cut);
+    if (!tree.links[stream].is_cut) {
+        dbr_assert(tree.links[stream].stalled_until != 0 || tree.room != SIZE_MAX);
+        return;
+    }
     if (tree.nodes[node].is_leaf) {
         reset(user, stream, now);
     } else if (tree.nodes[other].machine != NULL && !tree.links[stream].is_probed) {
@@ -159,6 +169,10 @@ static void open_stream(int from, int to)
     if (dbr_pubsub_has(a->machine, &b->id) || dbr_pubsub_has_server(a->machine)) {
         return;
     }
+    if (a->away_until > tree.now || b->away_until > tree.now) {
+        plan(RETRY_MS, (struct event){is_below ? LOOK : OPEN, from, to, NULL, 0});
+        return;
+    }
     if (b->machine == NULL || from == to) {
         if (is_below) {
             look(from);
@@ -219,7 +233,7 @@ int tree_add(bool is_client)
     dbr_rng_fill(&tree.rng, key, sizeof(key));
     dbr_peer_id_from_key(&node->id, key);
     config.self = node->id;
-    dbr_pubsub_limits_default(&config.limits);
+    config.limits = tree.limits;
     dbr_assert(dbr_pubsub_create(&node->machine, &config, &tree.rng, tree.now) == 0);
     plan(100, (struct event){.type = TABLE, .node = number});
     if (tree.n_links > 1) {
@@ -266,6 +280,19 @@ void tree_poll(int number)
     }
 }
 
+static void make_room(const struct event *frame)
+{
+    struct tree_link *link = &tree.links[frame->other];
+    int to = link->node[1] == frame->node;
+    link->waiting[to] -= frame->len;
+    if (link->is_full[to] && link->waiting[to] <= tree.room / 2) {
+        link->is_full[to] = false;
+        dbr_pubsub_writable(tree.nodes[link->node[!to]].machine, (uint64_t)frame->other,
+                            tree.now);
+        tree_poll(link->node[!to]);
+    }
+}
+
 static void happen(const struct event *event)
 {
     struct tree_node *node = &tree.nodes[event->node];
@@ -275,6 +302,7 @@ static void happen(const struct event *event)
     if (event->type == FRAME && *is_open && !link->is_cut) {
         dbr_assert(dbr_pubsub_recv(node->machine, stream,
                                    dbr_bytes(event->data, event->len), tree.now) == 0);
+        make_room(event);
     } else if (event->type == CLOSED && *is_open) {
         *is_open = false;
         dbr_pubsub_closed(node->machine, stream, tree.now);
@@ -315,6 +343,8 @@ void tree_init(uint64_t seed, int n_hubs)
     memset(&tree, 0, sizeof(tree));
     tree.n_links = 1;
     tree.n_hubs = n_hubs;
+    tree.room = SIZE_MAX;
+    dbr_pubsub_limits_default(&tree.limits);
     tree.now = 1000000;
     dbr_rng_seed(&tree.rng, seed);
     timeline_init(&tree.timeline, sizeof(struct event));

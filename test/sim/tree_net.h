@@ -19,6 +19,7 @@ struct tree_node {
     int server; /* the last one */
     int x, y;
     dbr_time timer;
+    dbr_time away_until; /* it gets no new stream before */
 };
 
 /* Its index is the id of the stream at both ends. */
@@ -27,6 +28,9 @@ struct tree_link {
     bool is_open[2];
     bool is_cut;
     bool is_probed;
+    dbr_time stalled_until; /* new frames wait so long; it must not decrease */
+    size_t waiting[2];      /* bytes on the way to that end */
+    bool is_full[2];
 };
 
 extern struct tree {
@@ -35,6 +39,8 @@ extern struct tree {
     int n_nodes;
     int n_links; /* links[0] is not used */
     int n_hubs;
+    struct dbr_pubsub_limits limits; /* of new nodes */
+    size_t room;                     /* bytes that fill a stream */
     struct timeline timeline;
     struct dbr_rng rng;
     dbr_time now;

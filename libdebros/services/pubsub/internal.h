@@ -390,6 +390,11 @@ int dbr_interest_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                       const struct dbr_pubsub_frame *frame, dbr_time now);
 
 /* replay/buffer.c */
+static inline uint32_t dbr_replay_limit(const struct dbr_pubsub *pubsub, uint32_t last)
+{
+    uint32_t max = pubsub->config.limits.replayed;
+    return last != 0 && last < max ? last : max;
+}
 /* Adds a replay of the `last` messages; 0: as many as allowed. NULL: out of memory. */
 struct dbr_replay *dbr_replay_add(struct dbr_pubsub *pubsub, uint32_t last);
 /* The same for a subscription, if it wants recent messages. */

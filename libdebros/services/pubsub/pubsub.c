@@ -15,6 +15,7 @@ void dbr_pubsub_limits_default(struct dbr_pubsub_limits *limits)
                                          .patterns = 4096,
                                          .subscriptions = 16384,
                                          .unanswered = 32u << 20,
+                                         .replayed = DBR_PUBSUB_LAST_MAX,
                                          .settle_ms = 1000,
                                          .patience_ms = 2000};
 }

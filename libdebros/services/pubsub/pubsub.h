@@ -38,6 +38,7 @@ struct dbr_pubsub_limits {
     size_t subscriptions; /* subscriptions of this node alone; default 16,384 */
     size_t unanswered;    /* bytes of a client's messages without an ACK; default 32
                              MiB */
+    uint32_t replayed;    /* messages of one replay; default 16,384 */
     uint32_t settle_ms;   /* the longest wait for the subscriptions of peers; default
                              1,000 */
     uint32_t patience_ms; /* the longest wait until peers know a new subscription; default

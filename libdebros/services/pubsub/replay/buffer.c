@@ -13,8 +13,7 @@ struct dbr_replay *dbr_replay_add(struct dbr_pubsub *pubsub, uint32_t last)
     struct dbr_replay *replay = dbr_calloc(1, sizeof(*replay));
     if (replay != NULL) {
         replay->id = ++pubsub->last_replay;
-        replay->last =
-            last != 0 && last < DBR_PUBSUB_LAST_MAX ? last : DBR_PUBSUB_LAST_MAX;
+        replay->last = dbr_replay_limit(pubsub, last);
         replay->until = DBR_TIME_NEVER;
         dbr_list_init(&replay->node);
         dbr_list_init(&replay->live);

@@ -73,6 +73,7 @@ void dbr_search_answer(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
         !is_life || dbr_incarnation_received(pubsub, frame->boot) > frame->had_position;
     uint8_t room[DBR_RECENT_ROOM];
     search.ours = pubsub;
+    search.last = dbr_replay_limit(pubsub, search.last);
     for (uint64_t i = has_more ? dbr_search_begin(recent, &search) : recent->next;
          i < recent->next; i++) {
         const struct dbr_recent_message *post = dbr_recent_at(recent, i);
