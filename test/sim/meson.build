@@ -202,6 +202,7 @@ test('sim-tree-changes', tree_sim, suite: ['sim', 'large'], timeout: 120,
 test('sim-tree-sparse', tree_sim, suite: 'sim', timeout: 120, args: ['--sparse', '1', '--sends', '350'])
 # Each loss must have its gap, without a further message.
 gaps_sim = executable('gaps_sim', 'gaps_sim.c', 'tree_net.c', dependencies: dep_sim)
+test('sim-gaps', gaps_sim, suite: 'sim', timeout: 120, args: ['--count', '15'])
 if get_option('failpoints')
   # It takes longest, and on one processor: first.
   test('sim-failpoints', files('points_test.py'), suite: 'sim', timeout: 600, priority: 1,

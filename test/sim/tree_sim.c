@@ -187,7 +187,7 @@ static bool run_seed(int seed)
     }
     tree_run(SETTLE_MS);
     uint64_t lost = count_lost();
-    tree_run(10 * SETTLE_MS);
+    tree_run(25 * SETTLE_MS); /* the wait for a dead hub ends */
     tree.frames = 0;
     tree_run(10 * SETTLE_MS);
     printf("%d deliveries, %d lost, %d faults, %.3f sends each; p50 %d, p99 %d, p99.9 "

@@ -123,6 +123,7 @@ def topics(seeds: int) -> Iterator[Stage]:
     runs = ["topics_sim --nodes 5 --count 6"]
     for nodes in (3, 5, 12):
         runs += seed_runs(f"topics_sim --nodes {nodes}", seeds // 500 + 1, 210)
+    runs.append("gaps_sim --count 4000")
     yield from simulated("topics", "messages under faults", runs, 4)
     runs = []
     for nodes in (3, 5):

@@ -16,6 +16,9 @@ static int recv_message(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *lin
     link->had = message->position;
     message->boot = link->boot;
     message->repeat_ms = 0;
+    /* An older server sends its catch-up in the same way. */
+    message->is_live =
+        link->kind == DBR_PUBSUB_MEMBER || link->revision >= DBR_AGES_REVISION;
     (void)dbr_relay(pubsub, message, false, now);
     return 0;
 }
@@ -74,6 +77,9 @@ static int recv_synced(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
     link->late_since = frame->missing_ms == 0    ? 0
                        : frame->missing_ms < now ? now - frame->missing_ms
                                                  : 1;
+    if (link->late_since != 0) {
+        pubsub->disturbed = pubsub->subscribed;
+    }
     if (pubsub->is_leaf && link->kind == DBR_PUBSUB_SERVER && link->late_since != 0) {
         dbr_missing_since(pubsub, link->late_since, now);
     }

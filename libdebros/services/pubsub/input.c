@@ -71,6 +71,7 @@ void dbr_pubsub_closed(struct dbr_pubsub *pubsub, uint64_t stream, dbr_time now)
         }
         dbr_pubsub_pending_client_left(pubsub, stream);
         dbr_replays_client_left(pubsub, stream);
+        dbr_catch_ups_drop(pubsub, link);
     }
     pubsub->n_awaited -= link->is_awaited;
     pubsub->n_members -= link->kind == DBR_PUBSUB_MEMBER;

@@ -46,6 +46,7 @@ static void backdate(struct dbr_pubsub *pubsub, struct dbr_pattern *pattern,
 
 void dbr_interest_cut(struct dbr_pubsub *pubsub, dbr_time heard_at)
 {
+    pubsub->disturbed = pubsub->subscribed;
     for (struct dbr_pattern *pattern = pubsub->interest.all; pattern != NULL;
          pattern = pattern->hh.next) {
         pattern->has_margin |= pattern->since + DBR_PUBSUB_MARGIN_MS > heard_at;
@@ -168,6 +169,7 @@ int dbr_interest_add(struct dbr_pubsub *pubsub, struct dbr_pattern **out,
         return DEBROS_ENOMEM;
     }
     pattern->refs++;
+    pubsub->subscribed = ++pubsub->turn;
     if (is_new) {
         const struct dbr_interest interest = describe(pattern, now);
         tell(pubsub, &interest, now);
@@ -215,7 +217,9 @@ static void forget(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
 static int learn(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                  const struct dbr_interest *interest, dbr_time now)
 {
-    dbr_time since = interest->age_ms < now ? now - interest->age_ms : 0;
+    /* A greeting was written when the stream opened, however late it is read. */
+    dbr_time since =
+        dbr_pubsub_ago(link->has_greeted ? now : link->opened_at, interest->age_ms);
     since = since > link->missing_since ? since : link->missing_since;
     struct dbr_pattern *known =
         dbr_patterns_find(&link->wants, interest->ns, interest->pattern, interest->group);
@@ -278,6 +282,7 @@ int dbr_interest_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                       const struct dbr_pubsub_frame *frame, dbr_time now)
 {
     int status = 0;
+    link->wants_from = pubsub->recent.next;
     for (size_t i = 0; i < frame->n_interests; i++) {
         const struct dbr_interest *interest = &frame->interests[i];
         if (interest->over) {
@@ -302,6 +307,10 @@ int dbr_interest_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
         link->has_greeted = true;
         pubsub->n_awaited -= link->is_awaited;
         link->is_awaited = false;
+        if (link->kind != DBR_PUBSUB_CLIENT) {
+            pubsub->disturbed = pubsub->n_past > 0 ? pubsub->subscribed : 0;
+            dbr_missing_news(pubsub, now);
+        }
     }
     answer(pubsub, link, frame->id, status, now);
     dbr_pubsub_streams_pump(pubsub, now);

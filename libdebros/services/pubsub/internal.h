@@ -12,6 +12,7 @@
  *   interest.c       what this node and its clients subscribe to, and who is told
  *   progress.c       the next step of the requests that wait
  *   replay.c         collects recent messages from this node and from others
+ *   catch_up.c       when a client or leaf gets what it has missed
  *   posts.c          checks and numbers own messages
  *   relay.c          a message on its way: duplicates, gaps, subscriptions, peers
  *   replay/buffer.c  the messages that a replay has collected
@@ -52,6 +53,15 @@
 #define DBR_PUBSUB_MARGIN_MS 3000u
 /* The bytes of replies that may wait for one peer. */
 #define DBR_PUBSUB_REPLIES_MAX (64u << 20)
+/* Answers stop here, so that many of them do not end the stream. One replay and the
+ * announcements of a full `seen` fit into this. */
+#define DBR_PUBSUB_ANSWERS_MAX (DBR_PUBSUB_REPLIES_MAX / 4 * 3)
+#define DBR_PUBSUB_INVITATION  UINT64_MAX /* see `partial` in PubsubReplayed */
+#define DBR_CATCH_UP_OPEN_MS   600000u    /* the longest wait for an absent member */
+/* Before this revision, announcements take the places of messages in a replay. In a
+ * catch-up, they would even be passed on as messages. */
+#define DBR_TAILS_REVISION 4u
+#define DBR_AGES_REVISION  5u
 
 struct dbr_pubsub_stream {
     UT_hash_handle hh; /* by stream */
@@ -99,6 +109,14 @@ struct dbr_pubsub_stream {
                              member; 0: none */
     dbr_time late_since;  /* client: the member may lack messages since then; 0: none */
     uint64_t answered;    /* for a client: the id of the last SYNCED */
+    bool is_owed;         /* its catch-up is open */
+    bool lacks_answer;    /* it has got a partial one */
+    bool is_behind;       /* a slow client that has been told so */
+    uint32_t n_catch_ups;
+    uint64_t wants_from;  /* the next position when its last interest came */
+    dbr_time full_since;  /* messages of the ring wait since then; 0: none */
+    dbr_time served_at;   /* with a catch-up */
+    dbr_time tails_since; /* announcements since then wait for the ring; 0: none */
 };
 
 /* What is remembered of a stream, for the next one with the same peer. */
@@ -130,21 +148,17 @@ struct dbr_replayed {
 };
 
 /* Recent messages that are being collected: for one subscription of this node or of a
- * client, for a client that changed its member, or from a member that is gone. */
+ * client, or from a member that is gone. */
 struct dbr_replay {
     struct dbr_list node;
     uint64_t id;
     struct dbr_subscription *subscription; /* for a subscription of this node; or */
     uint64_t stream;                       /* for a client with this stream, */
-    uint64_t client_id;                    /* which uses this id; 0: all that the client
-                                              missed */
-    uint64_t position;                     /* then the client continues from this
-                                              position */
+    uint64_t client_id;                    /* which uses this id; */
     uint64_t boot;                         /* or the messages of this incarnation of a
                                               member */
     bool is_alive;                         /* another member still has a stream with that
                                               incarnation */
-    bool is_for_all;                       /* subscriptions of the client */
     bool has_asked;                        /* at least one peer was asked */
     uint32_t last;
     size_t n_pending; /* peers that have not sent everything yet */
@@ -255,6 +269,8 @@ struct dbr_pubsub {
     size_t n_members;
     size_t n_awaited;
     uint64_t turn; /* counts messages and subscriptions, to know which came first */
+    uint64_t subscribed; /* the turn after the last subscription, also of a client */
+    uint64_t disturbed;  /* subscriptions before this turn have seen a failure */
     struct dbr_pubsub_past past[DBR_PUBSUB_PAST_MAX];
     size_t n_past;
     struct dbr_patterns interest; /* the subscriptions of this node and its clients */
@@ -286,6 +302,11 @@ struct dbr_pubsub {
     struct dbr_list waiters;
     size_t n_parked;
     struct dbr_list replays;
+    struct dbr_list catch_ups;
+    struct dbr_round *round; /* of catch-ups; NULL: none */
+    dbr_time catch_up_at;    /* when they go on */
+    uint32_t doublings;      /* of the patience of a round */
+    uint64_t news;           /* counts the reasons to repeat a partial round */
     struct dbr_list incarnations; /* the one that ended first comes first */
     size_t n_incarnations;
     dbr_time late_since; /* messages of other members may be missing since then; 0: none
@@ -395,6 +416,15 @@ static inline uint32_t dbr_replay_limit(const struct dbr_pubsub *pubsub, uint32_
     uint32_t max = pubsub->config.limits.replayed;
     return last != 0 && last < max ? last : max;
 }
+static inline bool dbr_replay_is_asked(const struct dbr_pubsub_stream *link)
+{
+    return link->kind != DBR_PUBSUB_CLIENT && link->has_greeted && !link->is_dead;
+}
+/* Sends a question to the other hubs or to the server. Returns how many they are. */
+size_t dbr_replay_ask(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *question,
+                      dbr_time now);
+/* The longest wait for the next frame of an answer. */
+uint32_t dbr_replay_patience_ms(const struct dbr_pubsub *pubsub);
 /* Adds a replay of the `last` messages; 0: as many as allowed. NULL: out of memory. */
 struct dbr_replay *dbr_replay_add(struct dbr_pubsub *pubsub, uint32_t last);
 /* The same for a subscription, if it wants recent messages. */
@@ -415,15 +445,22 @@ void dbr_replay_deliver(struct dbr_pubsub *pubsub, struct dbr_replay *replay);
 
 /* replay.c. begin: peers know the subscription now. */
 void dbr_replay_begin(struct dbr_pubsub *pubsub, debros_feed feed, dbr_time now);
-/* Collects what a client has missed before it connected to this member. */
-void dbr_replay_missed(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *client,
-                       dbr_time now);
 int dbr_replay_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                     const struct dbr_pubsub_frame *frame, dbr_time now);
 dbr_time dbr_replays_deadline(const struct dbr_pubsub *pubsub);
 void dbr_replays_expire(struct dbr_pubsub *pubsub, dbr_time now);
 /* Asks the others about each member that is gone, when its time has come. */
 void dbr_replay_incarnations(struct dbr_pubsub *pubsub, dbr_time now);
+
+/* catch_up.c. `id` is that of the question of a leaf; 0: the peer itself catches up. */
+void dbr_catch_up_add(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                      uint64_t id, dbr_time since, dbr_time now);
+/* Takes an answer for which no replay waits. Returns 0 or EPROTO. */
+int dbr_catch_ups_recv(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame,
+                       dbr_time now);
+void dbr_catch_ups_run(struct dbr_pubsub *pubsub, dbr_time now);
+/* Drops those of a stream; NULL: all. */
+void dbr_catch_ups_drop(struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream *link);
 
 /* incarnations.c. disconnected: a stream has ended. connected: a stream is open, and the
  * peer has sent its incarnation. replayed: the others have sent the messages that they
@@ -446,7 +483,15 @@ dbr_time dbr_incarnations_deadline(const struct dbr_pubsub *pubsub);
 void dbr_missing_begin(struct dbr_pubsub *pubsub, dbr_time now);
 void dbr_missing_since(struct dbr_pubsub *pubsub, dbr_time since, dbr_time now);
 void dbr_missing_connected(struct dbr_pubsub *pubsub, dbr_time now);
-uint64_t dbr_missing_ms(const struct dbr_pubsub *pubsub, dbr_time now);
+uint64_t dbr_missing_ms(const struct dbr_pubsub *pubsub,
+                        const struct dbr_pubsub_stream *link, dbr_time now);
+/* tell: sends that to a client. invite: a peer with a partial answer may ask again. news:
+ * a member may have more to say, so partial catch-ups are repeated. */
+void dbr_missing_tell(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                      dbr_time now);
+void dbr_missing_invite(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                        dbr_time now);
+void dbr_missing_news(struct dbr_pubsub *pubsub, dbr_time now);
 dbr_time dbr_missing_deadline(const struct dbr_pubsub *pubsub);
 /* `will_ask`: the node will still ask the others about a member that is gone. */
 void dbr_missing_expire(struct dbr_pubsub *pubsub, bool will_ask, dbr_time now);
@@ -465,18 +510,20 @@ void dbr_tail_of_ours(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
 void dbr_tail_of_incarnation(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                              const struct dbr_pubsub_frame *question, dbr_time now);
 struct dbr_pubsub_message dbr_tail_describe(const struct dbr_sequence *sequence);
+/* age: a time as a frame has it. of: the times in a frame. for: those that a subscriber
+ * may be told. */
+uint64_t dbr_tail_age(dbr_time at, dbr_time now);
+struct dbr_tail_times dbr_tail_times_of(const struct dbr_pubsub_frame *frame,
+                                        dbr_time now);
+struct dbr_tail_times dbr_tail_times_for(const struct dbr_pubsub_stream *link,
+                                         debros_bytes ns, debros_bytes topic,
+                                         struct dbr_tail_times times);
 /* Keeps an announcement for the end of the replay, unless that has a later one. */
-void dbr_tail_keep(struct dbr_replay *replay, const struct dbr_pubsub_message *message);
-/* A catch-up can be cut, so it ends with an announcement for each topic that was used
- * meanwhile. collect: keeps those of this node. answer: sends them to a member that asks.
- * tell: sends one to the client. */
-void dbr_tail_collect(const struct dbr_pubsub *pubsub, struct dbr_replay *replay,
-                      dbr_time since);
-void dbr_tail_answer(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                     const struct dbr_pubsub_frame *question, dbr_time since,
-                     dbr_time now);
-void dbr_tail_tell(struct dbr_pubsub *pubsub, const struct dbr_replay *replay,
-                   const struct dbr_pubsub_message *message, dbr_time now);
+void dbr_tail_keep(struct dbr_replay *replay, const struct dbr_pubsub_message *message,
+                   struct dbr_tail_times times);
+/* Sends the announcements that have waited for the ring. */
+void dbr_tail_release(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                      dbr_time now);
 /* `post` is sent next, and messages before it were removed. */
 void dbr_tail_before(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                      const struct dbr_recent_message *post, dbr_time now);
@@ -556,11 +603,12 @@ static inline bool dbr_relay_has_batch(const struct dbr_pubsub *pubsub)
  * message after `last`; NULL: that is not in the ring. */
 void dbr_relay_note_post(struct dbr_sequence *last, struct dbr_recent_message *post,
                          uint64_t place);
-int dbr_relay_recv_tail(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                        const struct dbr_pubsub_frame *frame, dbr_time now);
+/* Takes an announcement, or a message of a catch-up. */
+int dbr_relay_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                   const struct dbr_pubsub_frame *frame, dbr_time now);
 /* Handles the message in a tail announcement: subscribers that lack it are told. */
 void dbr_relay_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
-                    dbr_time now);
+                    struct dbr_tail_times times, dbr_time now);
 /* Relays a message of this node or of a client, or with `is_ours` false, a message that a
  * member has sent. Returns the entry in the ring; NULL: a duplicate, or out of memory. */
 struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,

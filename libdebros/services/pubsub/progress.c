@@ -68,7 +68,8 @@ static void answer_client(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *
                                            .id = waiter->id,
                                            .subscribers = waiter->subscribers,
                                            .peers = waiter->peers,
-                                           .missing_ms = dbr_missing_ms(pubsub, now)};
+                                           .missing_ms =
+                                               dbr_missing_ms(pubsub, link, now)};
     if (link != NULL) {
         link->answered = type == DBR_PUBSUB_SYNCED ? waiter->id : link->answered;
         dbr_pubsub_stream_reply(pubsub, link, &frame, now);
@@ -80,8 +81,8 @@ static void client_is_synced(struct dbr_pubsub *pubsub, struct dbr_pubsub_pendin
                              dbr_time now)
 {
     struct dbr_pubsub_stream *client = dbr_pubsub_stream_find(pubsub, waiter->stream);
-    if (client != NULL && client->is_catching_up) {
-        dbr_replay_missed(pubsub, client, now);
+    if (client != NULL && client->is_catching_up && !client->is_owed) {
+        dbr_catch_up_add(pubsub, client, 0, client->missing_since, now);
     }
     answer_client(pubsub, waiter, DBR_PUBSUB_SYNCED, now);
 }
@@ -106,14 +107,25 @@ static void publish_question(struct dbr_pubsub *pubsub, struct dbr_pubsub_pendin
     }
 }
 
+/* Losses count from here. An earlier message may have passed before peers knew. */
+static void subscribed(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *waiter,
+                       dbr_time now)
+{
+    struct dbr_subscription *subscription = dbr_subscription_find(pubsub, waiter->feed);
+    if (subscription != NULL) {
+        subscription->began_at = now;
+    }
+    dbr_replay_begin(pubsub, waiter->feed, now);
+    dbr_pubsub_pending_done(pubsub, waiter, 0, NULL);
+}
+
 static void look_at(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *waiter,
                     uint64_t known, bool holds_acks, dbr_time now)
 {
     switch (waiter->kind) {
     case DBR_PUBSUB_SUBSCRIBED:
         if (waiter->sync <= known || waiter->until <= now) {
-            dbr_replay_begin(pubsub, waiter->feed, now);
-            dbr_pubsub_pending_done(pubsub, waiter, 0, NULL);
+            subscribed(pubsub, waiter, now);
         }
         break;
     case DBR_PUBSUB_CLIENT_SYNCED:

@@ -47,8 +47,9 @@ int dbr_pubsub_create(struct dbr_pubsub **out, const struct dbr_pubsub_config *c
     dbr_list_init(&pubsub->acked);
     dbr_list_init(&pubsub->waiters);
     dbr_list_init(&pubsub->replays);
+    dbr_list_init(&pubsub->catch_ups);
     dbr_list_init(&pubsub->incarnations);
-    pubsub->tail_at = pubsub->beat_at = DBR_TIME_NEVER;
+    pubsub->tail_at = pubsub->beat_at = pubsub->catch_up_at = DBR_TIME_NEVER;
     dbr_ring_init(&pubsub->events, sizeof(struct dbr_pubsub_event), EVENTS_MAX);
     *out = pubsub;
     return 0;
@@ -91,6 +92,7 @@ void dbr_pubsub_destroy(struct dbr_pubsub *pubsub)
     dbr_presence_finish(pubsub);
     dbr_incarnations_finish(pubsub);
     finish_application(pubsub);
+    dbr_catch_ups_drop(pubsub, NULL);
     HASH_ITER(hh, pubsub->links, link, tmp)
     {
         HASH_DELETE(hh, pubsub->links, link);
@@ -196,6 +198,7 @@ dbr_time dbr_pubsub_deadline(const struct dbr_pubsub *pubsub)
     at = dbr_time_min(at, dbr_incarnations_deadline(pubsub));
     at = dbr_time_min(at, dbr_missing_deadline(pubsub));
     at = dbr_time_min(at, pubsub->tail_at);
+    at = dbr_time_min(at, pubsub->catch_up_at);
     at = dbr_time_min(at, pubsub->beat_at);
     for (link = pubsub->n_awaited > 0 ? pubsub->links : NULL; link != NULL;
          link = link->hh.next) {
@@ -220,6 +223,9 @@ void dbr_pubsub_expire(struct dbr_pubsub *pubsub, dbr_time now)
         }
     }
     dbr_replays_expire(pubsub, now);
+    if (pubsub->catch_up_at <= now) {
+        dbr_catch_ups_run(pubsub, now);
+    }
     dbr_presence_expire(pubsub, now);
     dbr_replay_incarnations(pubsub, now);
     dbr_missing_expire(pubsub, dbr_incarnations_deadline(pubsub) != DBR_TIME_NEVER, now);

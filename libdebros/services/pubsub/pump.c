@@ -3,6 +3,9 @@
 #include "pubsub/internal.h"
 #include "pubsub/wire/batch.h"
 
+/* A client that is so far behind is told, so that its next catch-up begins earlier. */
+#define BEHIND_MS 5000u
+
 /* A hub itself sends its messages to all other hubs. A leaf has its own messages. */
 static bool is_for(const struct dbr_pubsub_stream *link,
                    const struct dbr_recent_message *post)
@@ -52,10 +55,9 @@ static void skip(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link)
     link->position = pubsub->recent.first - 1;
 }
 
-void dbr_pubsub_stream_pump(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                            dbr_time now)
+static void send_ring(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                      dbr_time now)
 {
-    dbr_pubsub_stream_send_replies(pubsub, link, now);
     while (!link->is_blocked && !link->is_dead &&
            link->position + 1 < pubsub->recent.next) {
         uint64_t position = link->position + 1;
@@ -91,6 +93,32 @@ void dbr_pubsub_stream_pump(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream 
     }
     if (link->lost_from != 0 && !link->is_blocked && !link->is_dead) {
         dbr_tail_of_ours(pubsub, link, now); /* or learns of them here if none follows */
+    }
+}
+
+void dbr_pubsub_stream_pump(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                            dbr_time now)
+{
+    if (link->full_since != 0 && !link->is_behind && now - link->full_since > BEHIND_MS) {
+        link->is_behind = true;
+        dbr_missing_tell(pubsub, link, now);
+    }
+    dbr_pubsub_stream_send_replies(pubsub, link, now);
+    send_ring(pubsub, link, now);
+    if (link->is_blocked) {
+        link->full_since = link->full_since != 0 ? link->full_since : now;
+        return;
+    }
+    link->full_since = 0;
+    if (link->tails_since != 0) {
+        dbr_tail_release(pubsub, link, now);
+    }
+    if (link->is_behind) {
+        link->is_behind = false;
+        dbr_missing_tell(pubsub, link, now);
+    }
+    if (link->lacks_answer && link->kind == DBR_PUBSUB_MEMBER) {
+        dbr_missing_invite(pubsub, link, now);
     }
 }
 

@@ -26,7 +26,6 @@ struct dbr_recent_message {
      * ring has not had one. */
     uint64_t previous;
     dbr_time previous_at;
-    bool previous_is_ours;
     bool is_ours;         /* published by this node or one of its clients, so this node
                              sends it to the members */
     bool is_given;        /* a queue group has received it */

@@ -18,10 +18,11 @@ void dbr_relay_tell(struct dbr_pubsub *pubsub, struct dbr_subscription *subscrip
 
 /* Delivers a message to the subscriptions of this node; returns how many have received
  * it. Subscriptions that already existed at `turn`, when the last message on the topic
- * came, are also told how many messages are missing since then. */
+ * came, are also told how many messages are missing since then. Only they get a message
+ * that `is_old`. */
 static uint32_t deliver(struct dbr_pubsub *pubsub,
                         const struct dbr_pubsub_message *message, uint64_t lost,
-                        uint64_t turn)
+                        uint64_t turn, bool is_old)
 {
     struct dbr_pattern *pattern = NULL;
     uint32_t n = 0;
@@ -33,11 +34,14 @@ static uint32_t deliver(struct dbr_pubsub *pubsub,
         {
             struct dbr_subscription *subscription =
                 DBR_LIST_ENTRY(item, struct dbr_subscription, node);
+            if (is_old && subscription->since > turn) {
+                continue;
+            }
             if (subscription->wish.is_inbox) {
                 dbr_inbox_take(pubsub, message);
                 continue;
             }
-            if (lost > 0 && subscription->since < turn) {
+            if (lost > 0 && subscription->since <= turn) {
                 dbr_relay_tell(pubsub, subscription, DEBROS_EVENT_GAP, message, lost);
             }
             dbr_relay_tell(pubsub, subscription, DEBROS_EVENT_MESSAGE, message, 0);
@@ -47,30 +51,34 @@ static uint32_t deliver(struct dbr_pubsub *pubsub,
     return n;
 }
 
-/* How many messages the subscription has lost, up to that of a tail announcement. `last`
- * is the last message that this node knows, or NULL. If the subscription has not had it,
- * only the times tell: it has lost all messages, or at least the announced one. */
+/* How many of the skipped messages the subscription has lost. If it has not had the one
+ * before them, only the times tell: it has lost all, or at least the announced one. */
 static uint64_t count_lost(const struct dbr_pubsub *pubsub,
                            const struct dbr_subscription *subscription,
-                           const struct dbr_sequence *last, uint64_t place,
+                           const struct dbr_skipped *skipped, bool is_new,
                            struct dbr_tail_times times)
 {
-    if (last != NULL && subscription->since < last->turn) {
-        return place - last->place;
+    uint64_t all = skipped->last - skipped->after;
+    if (subscription->since <= skipped->after_turn) {
+        return is_new ? all : 0;
     }
-    if (times.at == 0 || subscription->began_at > times.at) {
+    if (times.at == 0 || subscription->began_at > times.at ||
+        (!is_new && subscription->since > skipped->before_turn)) {
         return 0;
     }
-    bool is_first = last == NULL && !dbr_sequences_is_full(&pubsub->seen);
-    return is_first && subscription->began_at <= times.first_at ? place : 1;
+    bool is_first = skipped->after == 0 && !dbr_sequences_is_full(&pubsub->seen);
+    return is_first && subscription->began_at <= times.first_at ? all : 1;
 }
 
+/* Older subscriptions are told first, so one turn says which have been told. */
 static void tell_gap(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
-                     const struct dbr_sequence *last, struct dbr_tail_times times)
+                     struct dbr_skipped *skipped, bool is_new,
+                     struct dbr_tail_times times)
 {
     struct dbr_pubsub_message next = *message;
     struct dbr_pattern *pattern = NULL;
-    next.number++; /* lost messages are reported before the next one */
+    uint64_t told = skipped->after_turn;
+    next.number = skipped->next_number;
     while ((pattern = dbr_patterns_match(&pubsub->interest, message->ns, message->topic,
                                          pattern)) != NULL) {
         struct dbr_list *item;
@@ -79,89 +87,121 @@ static void tell_gap(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message 
         {
             struct dbr_subscription *subscription =
                 DBR_LIST_ENTRY(item, struct dbr_subscription, node);
-            uint64_t count =
-                count_lost(pubsub, subscription, last, message->place, times);
+            uint64_t count = count_lost(pubsub, subscription, skipped, is_new, times);
             if (count > 0 && !subscription->wish.is_inbox) {
                 dbr_relay_tell(pubsub, subscription, DEBROS_EVENT_GAP, &next, count);
+                told = subscription->since > told ? subscription->since : told;
             }
         }
     }
+    skipped->after_turn = told;
+}
+
+/* The places behind `last` up to `place` will not be delivered. */
+static struct dbr_skipped skip(const struct dbr_pubsub *pubsub,
+                               const struct dbr_sequence *last, uint64_t place,
+                               uint64_t next_number)
+{
+    return (struct dbr_skipped){last->place, place, next_number, last->turn,
+                                pubsub->disturbed};
 }
 
 static void note_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
-                      dbr_time now)
+                      struct dbr_tail_times times, dbr_time now)
 {
     struct dbr_sequence *last =
         dbr_sequences_take(&pubsub->seen, message->session, message->ns, message->topic);
-    if (last != NULL) {
-        last->used_at = now;
-        last->place = message->place;
-        last->number = message->number; /* peers refuse one that is below the place */
-        last->author = message->author;
-        last->turn = ++pubsub->turn;
-    }
-}
-
-static void take_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
-                      struct dbr_tail_times times, dbr_time now)
-{
-    const struct dbr_sequence *last =
-        dbr_sequences_find(&pubsub->seen, message->session, message->ns, message->topic);
-    if (last != NULL && (last->place >= message->place ||
-                         !dbr_peer_id_equal(&last->author, &message->author))) {
+    if (last == NULL) {
         return;
     }
-    if (last != NULL || times.at != 0) {
-        tell_gap(pubsub, message, last, times);
-        note_tail(pubsub, message, now);
+    struct dbr_skipped skipped = skip(pubsub, last, message->place, message->number + 1);
+    tell_gap(pubsub, message, &skipped, true, times);
+    if (last->turn < pubsub->disturbed) {
+        last->skipped = skipped;
+    }
+    last->used_at = now;
+    last->place = message->place;
+    last->number = message->number; /* peers refuse one that is below the place */
+    last->time_ms = message->time_ms;
+    last->author = message->author;
+    last->turn = skipped.after_turn; /* younger subscriptions cannot count from it */
+    last->at = times.at != 0 ? times.at : last->at;
+    last->first_at = last->first_at != 0 ? last->first_at : times.first_at;
+    last->is_announced = true;
+    last->lacks_time = times.at == 0;
+}
+
+void dbr_relay_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
+                    struct dbr_tail_times times, dbr_time now)
+{
+    struct dbr_sequence *last =
+        dbr_sequences_find(&pubsub->seen, message->session, message->ns, message->topic);
+    if (last != NULL && !dbr_peer_id_equal(&last->author, &message->author)) {
+        return;
+    }
+    if (last != NULL && last->place >= message->place) {
+        if (last->lacks_time && last->place == message->place && times.at != 0) {
+            last->at = times.at;
+            last->lacks_time = false;
+        }
+        /* Of a later message, only the time of the first one says something. */
+        times.at = message->place > last->skipped.last ? times.first_at : times.at;
+        if (times.at == 0 || last->skipped.last == 0 ||
+            message->place <= last->skipped.after) {
+            return;
+        }
+        tell_gap(pubsub, message, &last->skipped, false, times);
+    } else if (last != NULL || times.at != 0) {
+        note_tail(pubsub, message, times, now);
     }
     dbr_tail_to_clients(pubsub, message, times, now);
 }
 
-void dbr_relay_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
-                    dbr_time now)
+/* The latest time at which a late message can have been published. The author's clock
+ * says how much older it is than the author's newest message. */
+static dbr_time published_by(const struct dbr_pubsub *pubsub,
+                             const struct dbr_pubsub_message *message, dbr_time now)
 {
-    take_tail(pubsub, message, (struct dbr_tail_times){0}, now);
+    debros_bytes author = dbr_bytes(message->author.bytes, message->author.len);
+    const struct dbr_sequence *newest =
+        dbr_sequences_find(&pubsub->seen, message->session, dbr_bytes("", 0), author);
+    return newest != NULL && newest->time_ms >= message->time_ms
+               ? dbr_pubsub_ago(newest->at, newest->time_ms - message->time_ms)
+               : now;
 }
 
-/* Only members and servers tell the times. */
-static struct dbr_tail_times times_of(const struct dbr_pubsub_stream *link,
-                                      const struct dbr_pubsub_frame *frame, dbr_time now)
+/* A message that is not delivered may be new, but too late. `post` may be NULL. */
+static void take_late(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
+                      struct dbr_recent_message *post, dbr_time now)
 {
     struct dbr_tail_times times = {0};
-    if (link->kind != DBR_PUBSUB_CLIENT && frame->age_ms != 0) {
-        times.at = dbr_pubsub_ago(now, frame->age_ms - 1);
-        times.first_at =
-            frame->first_age_ms != 0 ? dbr_pubsub_ago(now, frame->first_age_ms - 1) : 0;
+    if (post != NULL && post->is_ours) {
+        times.at = post->first_at;
+    } else if (message->is_live) {
+        times.at = published_by(pubsub, message, now);
     }
-    return times;
-}
-
-int dbr_relay_recv_tail(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                        const struct dbr_pubsub_frame *frame, dbr_time now)
-{
-    struct dbr_pubsub_frame inner;
-    struct dbr_arena arena;
-    dbr_arena_init(&arena, 0);
-    int err = dbr_pubsub_frame_decode(&inner, &arena, frame->inner);
-    err = err == 0 && inner.type != DBR_PUBSUB_MESSAGE ? DEBROS_EPROTO : err;
-    if (err == 0 && link->kind == DBR_PUBSUB_CLIENT) {
-        if (!link->is_leaf) {
-            inner.message.author = link->peer; /* ignore the author in the message */
-        }
-        dbr_tail_to_members(pubsub, &inner.message, now);
+    dbr_relay_tail(pubsub, message, times, now);
+    struct dbr_sequence *last =
+        dbr_sequences_find(&pubsub->seen, message->session, message->ns, message->topic);
+    if (post == NULL || last == NULL ||
+        !dbr_peer_id_equal(&last->author, &message->author)) {
+        return;
     }
-    if (err == 0) {
-        take_tail(pubsub, &inner.message, times_of(link, frame, now), now);
+    /* Peers still get it from the ring, and may lose the one before it. */
+    if (last->late.place < message->place) {
+        post->previous = last->late.here;
+        post->previous_at = last->late.at;
     }
-    dbr_arena_finish(&arena);
-    return err;
+    last->late.place = message->place;
+    last->late.here = post->position;
+    last->late.at = post->first_at;
+    last->here = last->place == message->place ? post->position : last->here;
 }
 
 /* The messages of an author arrive in the order of their numbers. Any other message is a
  * duplicate, or so late that it was reported as lost. False: it is one of these. */
 static bool note_number(struct dbr_pubsub *pubsub,
-                        const struct dbr_pubsub_message *message)
+                        const struct dbr_pubsub_message *message, dbr_time now)
 {
     /* With the author, so that nobody can use up the numbers of another's session. */
     debros_bytes author = dbr_bytes(message->author.bytes, message->author.len);
@@ -174,6 +214,8 @@ static bool note_number(struct dbr_pubsub *pubsub,
         return false;
     }
     last->place = message->number;
+    last->time_ms = message->time_ms;
+    last->at = dbr_pubsub_ago(now, message->repeat_ms);
     last->turn = ++pubsub->turn;
     return true;
 }
@@ -184,7 +226,6 @@ void dbr_relay_note_post(struct dbr_sequence *last, struct dbr_recent_message *p
     if (post != NULL && last->at != 0 && last->place > 0) {
         post->previous = last->here;
         post->previous_at = last->at;
-        post->previous_is_ours = last->boot == 0;
     }
     last->here = post != NULL ? post->position : 0;
     last->at = post != NULL ? post->first_at : 0;
@@ -199,33 +240,41 @@ static uint32_t take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message 
     struct dbr_sequence *last =
         dbr_sequences_take(&pubsub->seen, message->session, message->ns, message->topic);
     if (last == NULL) {
-        return deliver(pubsub, message, 0, 0);
+        return deliver(pubsub, message, 0, 0, false);
     }
     last->used_at = now;
     if (!dbr_peer_id_equal(&last->author, &message->author)) {
         last->place = 0; /* the numbers of another author in this session do not count */
     }
     if (message->place <= last->place) {
+        take_late(pubsub, message, post, now);
         return 0; /* it was already reported as lost */
     }
     uint64_t lost = last->place > 0 ? message->place - last->place - 1 : 0;
     uint64_t turn = last->turn;
+    if (message->place > last->place + 1 && turn < pubsub->disturbed) {
+        last->skipped = skip(pubsub, last, message->place - 1, message->number);
+    }
     dbr_relay_note_post(last, post, message->place);
+    last->is_announced = last->lacks_time = false;
     last->place = message->place;
-    last->turn = ++pubsub->turn;
     last->number = message->number;
     last->time_ms = message->time_ms;
     last->author = message->author;
     last->boot = message->boot;
     last->position = sent;
-    return deliver(pubsub, message, lost, turn);
+    bool is_old = /* repeated, and older than all subscriptions */
+        post != NULL && post->first_at != now &&
+        !dbr_patterns_want(&pubsub->interest, post->ns, post->topic, post->first_at);
+    last->turn = is_old ? turn : ++pubsub->turn;
+    return deliver(pubsub, message, lost, turn, is_old);
 }
 
 struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,
                                      struct dbr_pubsub_message *message, bool is_ours,
                                      dbr_time now)
 {
-    bool is_double = !note_number(pubsub, message);
+    bool is_double = !note_number(pubsub, message, now);
     uint64_t sent = message->position;
     bool is_repeat = message->repeat_ms > 0;
     uint32_t subscribers = 0;
@@ -233,7 +282,7 @@ struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,
     /* A message that a client sends again may not have reached all members; they check it
      * themselves. */
     if (is_double && !is_ours) {
-        dbr_relay_tail(pubsub, message, now); /* it may be new, but too late */
+        take_late(pubsub, message, NULL, now);
         return NULL;
     }
     if (!pubsub->config.is_client) {
@@ -244,10 +293,7 @@ struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,
     }
     pubsub->stats.published += is_ours && !is_double && !is_repeat;
     pubsub->stats.received += !is_ours;
-    bool is_too_old =
-        is_repeat && post != NULL &&
-        !dbr_patterns_want(&pubsub->interest, post->ns, post->topic, post->first_at);
-    if (!is_double && !is_too_old) {
+    if (!is_double) {
         subscribers =
             take(pubsub, message, post, is_ours ? message->position : sent, now);
     }
@@ -259,6 +305,38 @@ struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,
         if (is_ours && !is_double && !is_repeat && !pubsub->is_leaf) {
             dbr_groups_spread(pubsub, message, post, now);
         }
+        if (is_double) {
+            take_late(pubsub, message, post, now);
+        }
     }
     return post;
+}
+
+int dbr_relay_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                   const struct dbr_pubsub_frame *frame, dbr_time now)
+{
+    struct dbr_tail_times times = dbr_tail_times_of(frame, now);
+    struct dbr_pubsub_frame inner;
+    struct dbr_pubsub_message *message = &inner.message;
+    struct dbr_arena arena;
+    dbr_arena_init(&arena, 0);
+    if (dbr_pubsub_frame_decode(&inner, &arena, frame->inner) != 0 ||
+        inner.type != DBR_PUBSUB_MESSAGE ||
+        (!frame->is_tail &&
+         (link->kind != DBR_PUBSUB_SERVER || dbr_peer_id_is_none(&message->author)))) {
+        dbr_arena_finish(&arena);
+        return DEBROS_EPROTO;
+    }
+    if (link->kind == DBR_PUBSUB_CLIENT) {
+        times = (struct dbr_tail_times){0}; /* only members and servers tell them */
+        message->author = link->is_leaf ? message->author : link->peer;
+        dbr_tail_to_members(pubsub, message, now);
+    } else if (!frame->is_tail) {
+        message->boot = link->boot;
+        message->repeat_ms = times.at != 0 ? now - times.at : 0;
+        (void)dbr_relay(pubsub, message, false, now);
+    }
+    dbr_relay_tail(pubsub, message, times, now); /* a message may have come too late */
+    dbr_arena_finish(&arena);
+    return 0;
 }

@@ -74,6 +74,21 @@ struct dbr_sequence *dbr_sequences_find(const struct dbr_sequences *sequences,
     return sequence;
 }
 
+const struct dbr_sequence *dbr_sequences_since(const struct dbr_sequences *sequences,
+                                               const struct dbr_sequence *last,
+                                               dbr_time since)
+{
+    const struct dbr_list *item = last != NULL ? last->node.prev : sequences->oldest.prev;
+    for (; item != &sequences->oldest; item = item->prev) {
+        const struct dbr_sequence *sequence =
+            DBR_LIST_ENTRY(item, struct dbr_sequence, node);
+        if (sequence->used_at != 0) {
+            return sequence->used_at >= since ? sequence : NULL;
+        }
+    }
+    return NULL;
+}
+
 static struct dbr_sequence *add(struct dbr_sequences *sequences, const uint8_t *key,
                                 size_t len)
 {

@@ -9,6 +9,14 @@
 #include "multi/peer_id.h"
 #include "pubsub/topic.h"
 
+/* Places that a node has skipped. Subscriptions between the two turns got no gap: for all
+ * they know, these messages are older than they are. */
+struct dbr_skipped {
+    uint64_t after, last; /* places */
+    uint64_t next_number;
+    uint64_t after_turn, before_turn;
+};
+
 struct dbr_sequence {
     UT_hash_handle hh; /* by key */
     struct dbr_list node;
@@ -25,7 +33,14 @@ struct dbr_sequence {
     uint64_t here;     /* its position in the ring of this node; 0: none */
     dbr_time at;       /* when it was published here, or arrived; 0: unknown */
     dbr_time first_at; /* the same for the message with place 1 */
+    struct dbr_skipped skipped;
+    struct {
+        uint64_t place, here;
+        dbr_time at;
+    } late; /* the last message that came into the ring again, or too late */
     struct dbr_peer_id author;
+    bool is_announced; /* this node has had only its announcement */
+    bool lacks_time;   /* then `at` is that of an earlier message */
     uint16_t key_len;
     uint8_t key[]; /* session, namespace, space, topic */
 };
@@ -50,6 +65,11 @@ bool dbr_sequences_is_full(const struct dbr_sequences *sequences);
 struct dbr_sequence *dbr_sequences_find(const struct dbr_sequences *sequences,
                                         uint64_t session, debros_bytes ns,
                                         debros_bytes topic);
+/* Walks from the newest sequence to the oldest one that was used at `since` or later.
+ * `last` is NULL at the start, and so is the result at the end. */
+const struct dbr_sequence *dbr_sequences_since(const struct dbr_sequences *sequences,
+                                               const struct dbr_sequence *last,
+                                               dbr_time since);
 /* Finds or adds a sequence and makes it the newest. A new sequence has place 0; when the
  * table is full, it replaces the oldest. NULL: out of memory. */
 struct dbr_sequence *dbr_sequences_take(struct dbr_sequences *sequences, uint64_t session,

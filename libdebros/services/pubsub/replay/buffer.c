@@ -8,6 +8,29 @@
 /* Sessions whose new messages must not be mixed with recent ones. */
 #define SESSIONS 1024
 
+#define PATIENCE_MS 1000
+
+/* A server itself waits for others before it answers: a leaf for its hub, and a hub for
+ * the other hubs. */
+uint32_t dbr_replay_patience_ms(const struct dbr_pubsub *pubsub)
+{
+    return PATIENCE_MS * (pubsub->config.is_client ? 3u : pubsub->is_leaf ? 2u : 1u);
+}
+
+size_t dbr_replay_ask(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *question,
+                      dbr_time now)
+{
+    size_t n = 0;
+    for (struct dbr_pubsub_stream *link = pubsub->links; link != NULL;
+         link = link->hh.next) {
+        if (dbr_replay_is_asked(link)) {
+            dbr_pubsub_stream_reply(pubsub, link, question, now);
+            n++;
+        }
+    }
+    return n;
+}
+
 struct dbr_replay *dbr_replay_add(struct dbr_pubsub *pubsub, uint32_t last)
 {
     struct dbr_replay *replay = dbr_calloc(1, sizeof(*replay));

@@ -105,7 +105,9 @@ void dbr_incarnation_replayed(struct dbr_pubsub *pubsub, uint64_t boot, bool is_
                               dbr_time now)
 {
     struct dbr_incarnation *incarnation = find(pubsub, boot);
-    if (incarnation != NULL && !is_gone) {
+    if (is_gone) {
+        dbr_missing_news(pubsub, now); /* all others speak for it now */
+    } else if (incarnation != NULL) {
         incarnation->ask_at = dbr_time_add(now, incarnation->patience_ms);
         incarnation->patience_ms = incarnation->patience_ms < PATIENCE_MAX_MS / 2
                                        ? 2 * incarnation->patience_ms

@@ -1,8 +1,7 @@
 #include "base/check.h"
 #include "pubsub/internal.h"
+#include "pubsub/replay/missed.h"
 #include "pubsub/replay/search.h"
-
-#define PATIENCE_MS 1000 /* for the next message of a peer */
 
 /* ---- The end ----------------------------------------------------------------------- */
 
@@ -12,12 +11,7 @@ static void tell_client(struct dbr_pubsub *pubsub, const struct dbr_replay *repl
     const struct dbr_pubsub_frame frame = {
         .type = DBR_PUBSUB_REPLAYED, .id = replay->client_id, .inner = bytes};
     struct dbr_pubsub_stream *client = dbr_pubsub_stream_find(pubsub, replay->stream);
-    if (replay->client_id != 0) {
-        dbr_pubsub_stream_reply(pubsub, client, &frame, now);
-    } else {
-        /* It is sent like a new message. */
-        dbr_pubsub_stream_reply_bytes(pubsub, client, bytes, now);
-    }
+    dbr_pubsub_stream_reply(pubsub, client, &frame, now);
 }
 
 /* Handles what a lost member has sent to others as if it had just arrived from that
@@ -32,6 +26,7 @@ static void inherit(struct dbr_pubsub *pubsub, const struct dbr_replay *replay,
     if (err == 0) {
         frame.message.boot = replay->boot;
         frame.message.position = 0;
+        frame.message.is_live = true;
         (void)dbr_relay(pubsub, &frame.message, false, now);
     }
     dbr_arena_finish(&arena);
@@ -43,28 +38,8 @@ static void tell_tails(struct dbr_pubsub *pubsub, const struct dbr_replay *repla
     for (const struct dbr_sequence *tail = replay->tails.all;
          tail != NULL && !replay->is_alive; tail = tail->hh.next) {
         const struct dbr_pubsub_message message = dbr_tail_describe(tail);
-        if (replay->boot != 0) {
-            dbr_relay_tail(pubsub, &message, now);
-        } else if (replay->is_for_all) {
-            dbr_tail_tell(pubsub, replay, &message, now);
-        }
-    }
-}
-
-/* The client has received what it missed; new messages follow. */
-static void go_on(struct dbr_pubsub *pubsub, const struct dbr_replay *replay,
-                  dbr_time now)
-{
-    struct dbr_pubsub_stream *client = dbr_pubsub_stream_find(pubsub, replay->stream);
-    if (client != NULL) {
-        const struct dbr_recent_message *oldest =
-            dbr_recent_at(&pubsub->recent, pubsub->recent.first);
-        bool is_too_late = pubsub->recent.first > 1 && oldest != NULL &&
-                           oldest->at > client->missing_since;
-        client->is_catching_up = false;
-        client->position = replay->position;
-        client->lost_from = is_too_late ? 1 : 0;
-        dbr_pubsub_streams_pump(pubsub, now);
+        const struct dbr_tail_times times = {tail->at, tail->first_at};
+        dbr_relay_tail(pubsub, &message, times, now);
     }
 }
 
@@ -90,38 +65,23 @@ static void finish(struct dbr_pubsub *pubsub, struct dbr_replay *replay, dbr_tim
     if (replay->client_id != 0) {
         dbr_pubsub_stream_reply(pubsub, dbr_pubsub_stream_find(pubsub, replay->stream),
                                 &end, now);
-    } else if (replay->boot != 0) {
+    } else {
         dbr_incarnation_replayed(pubsub, replay->boot,
                                  replay->has_asked && !replay->is_alive, now);
-    } else {
-        go_on(pubsub, replay, now);
     }
     dbr_replay_destroy(replay);
 }
 
 /* ---- The beginning ----------------------------------------------------------------- */
 
-/* A server itself waits for others before it answers: a leaf for its hub, and a hub for
- * the other hubs. */
-static uint32_t patience_ms(const struct dbr_pubsub *pubsub)
-{
-    return PATIENCE_MS * (pubsub->config.is_client ? 3u : pubsub->is_leaf ? 2u : 1u);
-}
-
 static void ask_others(struct dbr_pubsub *pubsub, struct dbr_replay *replay,
                        struct dbr_pubsub_frame *frame, dbr_time now)
 {
     frame->type = DBR_PUBSUB_REPLAY;
     frame->id = replay->id;
-    for (struct dbr_pubsub_stream *link = pubsub->links; link != NULL;
-         link = link->hh.next) {
-        if (link->kind != DBR_PUBSUB_CLIENT && link->has_greeted && !link->is_dead) {
-            dbr_pubsub_stream_reply(pubsub, link, frame, now);
-            replay->n_pending++;
-            replay->has_asked = true;
-        }
-    }
-    replay->until = dbr_time_add(now, patience_ms(pubsub));
+    replay->n_pending = dbr_replay_ask(pubsub, frame, now);
+    replay->has_asked = replay->n_pending > 0;
+    replay->until = dbr_time_add(now, dbr_replay_patience_ms(pubsub));
     if (replay->n_pending == 0) {
         finish(pubsub, replay, now);
     }
@@ -129,12 +89,10 @@ static void ask_others(struct dbr_pubsub *pubsub, struct dbr_replay *replay,
 
 /* Collects messages of this node and asks the other members. */
 static void begin(struct dbr_pubsub *pubsub, struct dbr_replay *replay,
-                  struct dbr_pubsub_frame *frame, const struct dbr_patterns *wants,
-                  dbr_time now)
+                  struct dbr_pubsub_frame *frame, dbr_time now)
 {
     const struct dbr_recent *recent = &pubsub->recent;
-    const struct dbr_search search = dbr_search_make(frame, wants, now);
-    replay->is_for_all = frame->pattern.len == 0;
+    const struct dbr_search search = dbr_search_make(frame, NULL, now);
     for (uint64_t i = dbr_search_begin(recent, &search); i < recent->next; i++) {
         const struct dbr_recent_message *post = dbr_recent_at(recent, i);
         const struct dbr_replayed key = {
@@ -143,9 +101,6 @@ static void begin(struct dbr_pubsub *pubsub, struct dbr_replay *replay,
             uint8_t room[DBR_RECENT_ROOM];
             dbr_replay_keep(replay, &key, dbr_recent_frame(room, post));
         }
-    }
-    if (replay->is_for_all) {
-        dbr_tail_collect(pubsub, replay, search.since);
     }
     ask_others(pubsub, replay, frame, now);
 }
@@ -174,7 +129,7 @@ void dbr_replay_begin(struct dbr_pubsub *pubsub, debros_feed feed, dbr_time now)
                                          .pattern = subscription->pattern->pattern,
                                          .last = subscription->wish.last,
                                          .since_ms = subscription->wish.since_ms};
-        begin(pubsub, subscription->replay, &frame, NULL, now);
+        begin(pubsub, subscription->replay, &frame, now);
     }
 }
 
@@ -194,17 +149,6 @@ static struct dbr_replay *find(const struct dbr_pubsub *pubsub, uint64_t id)
     return NULL;
 }
 
-/* A peer sends everything that this node subscribes to; the client may want less. */
-static bool is_wanted(const struct dbr_pubsub *pubsub, const struct dbr_replay *replay,
-                      const struct dbr_pubsub_message *message)
-{
-    const struct dbr_pubsub_stream *client =
-        dbr_pubsub_stream_find(pubsub, replay->stream);
-    return !replay->is_for_all ||
-           (client != NULL && dbr_patterns_match(&client->wants, message->ns,
-                                                 message->topic, NULL) != NULL);
-}
-
 static int take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame,
                 dbr_time now)
 {
@@ -212,9 +156,9 @@ static int take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame,
     struct dbr_pubsub_frame inner;
     struct dbr_arena arena;
     if (replay == NULL || replay->n_pending == 0) {
-        return 0; /* it arrived too late */
+        return dbr_catch_ups_recv(pubsub, frame, now);
     }
-    replay->until = dbr_time_add(now, patience_ms(pubsub));
+    replay->until = dbr_time_add(now, dbr_replay_patience_ms(pubsub));
     replay->is_alive = replay->is_alive || frame->is_alive;
     if (frame->is_end) {
         if (--replay->n_pending == 0) {
@@ -225,10 +169,9 @@ static int take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame,
     dbr_arena_init(&arena, 0);
     int err = dbr_pubsub_frame_decode(&inner, &arena, frame->inner);
     err = err == 0 && inner.type != DBR_PUBSUB_MESSAGE ? DEBROS_EPROTO : err;
-    bool is_one = err == 0 && frame->boot == replay->boot &&
-                  is_wanted(pubsub, replay, &inner.message);
+    bool is_one = err == 0 && frame->boot == replay->boot;
     if (is_one && frame->is_tail) {
-        dbr_tail_keep(replay, &inner.message);
+        dbr_tail_keep(replay, &inner.message, dbr_tail_times_of(frame, now));
     } else if (is_one &&
                replay->size < (size_t)DBR_REPLAY_SIZE * (1 + replay->n_pending)) {
         const struct dbr_replayed key = {.time_ms = inner.message.time_ms,
@@ -244,18 +187,26 @@ int dbr_replay_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                     const struct dbr_pubsub_frame *frame, dbr_time now)
 {
     if (frame->type == DBR_PUBSUB_REPLAYED && frame->id == 0) {
-        return frame->is_tail ? dbr_relay_recv_tail(pubsub, link, frame, now)
-                              : DEBROS_EPROTO;
+        return dbr_relay_recv(pubsub, link, frame, now);
     }
     if (frame->type == DBR_PUBSUB_REPLAYED) {
         return link->kind != DBR_PUBSUB_CLIENT ? take(pubsub, frame, now) : DEBROS_EPROTO;
     }
     if (link->kind != DBR_PUBSUB_CLIENT) {
-        dbr_search_answer(pubsub, link, frame, now);
+        if (frame->pattern.len == 0 && frame->boot == 0) {
+            dbr_missed_answer(pubsub, link, frame, now);
+        } else {
+            dbr_search_answer(pubsub, link, frame, now);
+        }
         return 0;
     }
     if (frame->id == 0) {
         return DEBROS_EPROTO;
+    }
+    if (frame->pattern.len == 0) {
+        dbr_time since = dbr_search_make(frame, NULL, now).since;
+        dbr_catch_up_add(pubsub, link, frame->id, since, now);
+        return 0;
     }
     struct dbr_replay *replay = dbr_replay_add(pubsub, frame->last);
     struct dbr_pubsub_frame question = *frame;
@@ -263,25 +214,9 @@ int dbr_replay_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
         replay->stream = link->stream;
         replay->client_id = frame->id;
         question.boot = 0; /* only members may ask for incarnations */
-        begin(pubsub, replay, &question, &link->wants, now);
+        begin(pubsub, replay, &question, now);
     }
     return 0;
-}
-
-void dbr_replay_missed(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *client,
-                       dbr_time now)
-{
-    struct dbr_replay *replay = dbr_replay_add(pubsub, 0);
-    struct dbr_pubsub_frame question = {.since_ms =
-                                            (uint32_t)(now - client->missing_since)};
-    if (replay == NULL) {
-        client->is_catching_up = false; /* the client will notice that messages are
-                                           missing */
-        return;
-    }
-    replay->stream = client->stream;
-    replay->position = pubsub->recent.next - 1;
-    begin(pubsub, replay, &question, &client->wants, now);
 }
 
 /* ---- Time ------------------------------------------------------------------------ */

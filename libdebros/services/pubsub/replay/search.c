@@ -5,7 +5,10 @@
 static bool is_told(const struct dbr_search *search,
                     const struct dbr_recent_message *post)
 {
-    return search->ours == NULL || post->is_ours ||
+    if (post->is_ours) {
+        return search->unsent == 0 || post->position < search->unsent;
+    }
+    return search->ours == NULL ||
            (post->boot != 0 && !dbr_incarnation_is_connected(search->ours, post->boot));
 }
 
@@ -84,8 +87,6 @@ void dbr_search_answer(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
     }
     if (is_life && has_more) {
         dbr_tail_of_incarnation(pubsub, link, frame, now);
-    } else if (!is_life && frame->pattern.len == 0) {
-        dbr_tail_answer(pubsub, link, frame, search.since, now);
     }
     out.is_alive = is_life && dbr_incarnation_is_connected(pubsub, frame->boot);
     out.inner = dbr_bytes(NULL, 0);

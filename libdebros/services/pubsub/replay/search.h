@@ -14,6 +14,7 @@ struct dbr_search {
                                          NULL: all */
     uint64_t boot;                    /* messages of this incarnation of a member, */
     uint64_t position;                /* after this position */
+    uint64_t unsent; /* the ring will send own messages from here on; 0: none */
     const struct dbr_patterns *wants; /* used instead of one pattern */
 };
 

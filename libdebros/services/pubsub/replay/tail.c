@@ -2,27 +2,34 @@
  * next message on the topic shows that an earlier one is missing; when no message
  * follows, a tail announcement does it. It is sent to a peer whose messages were removed
  * before it could receive them, to a peer that asks about a lost member, and to a client
- * at the end of its catch-up. A client that has lost its member sends it too, because the
+ * as a part of its catch-up. A client that has lost its member sends it too, because the
  * last messages may have reached nobody.
  *
  * A subscription that has had no message of the author on the topic has no number to
  * compare. For it, the announcement of a removed message says when that was published. */
 #include "pubsub/internal.h"
 
-/* Before this revision, announcements take the places of messages in a replay. In a
- * catch-up, they would even be passed on as messages. */
-#define TAILS_REVISION 4u
-#define OLD_TAILS_MAX  4096u
-/* One replay and the announcements of a full `seen` fit into this. */
-#define WAITING_MAX     (DBR_PUBSUB_REPLIES_MAX / 4 * 3)
+#define OLD_TAILS_MAX   4096u /* in a replay before DBR_TAILS_REVISION */
 #define CLIENT_MAX      1024u
 #define CLIENT_AFTER_MS 10000 /* by then the others have sent what they had */
 
 static const struct dbr_tail_times no_times;
 
-static uint64_t age_of(dbr_time at, dbr_time now)
+uint64_t dbr_tail_age(dbr_time at, dbr_time now)
 {
     return at != 0 ? now - at + 1 : 0;
+}
+
+struct dbr_tail_times dbr_tail_times_of(const struct dbr_pubsub_frame *frame,
+                                        dbr_time now)
+{
+    struct dbr_tail_times times = {0};
+    if (frame->age_ms != 0) {
+        times.at = dbr_pubsub_ago(now, frame->age_ms - 1);
+        times.first_at =
+            frame->first_age_ms != 0 ? dbr_pubsub_ago(now, frame->first_age_ms - 1) : 0;
+    }
+    return times;
 }
 
 static void send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
@@ -32,7 +39,7 @@ static void send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
 {
     struct dbr_pubsub_frame inner = {.type = DBR_PUBSUB_MESSAGE, .message = *message};
     struct dbr_buf bytes = {0};
-    if (question != NULL && link->replies_size > WAITING_MAX) {
+    if (question != NULL && link->replies_size > DBR_PUBSUB_ANSWERS_MAX) {
         return; /* many answers at once must not end the stream */
     }
     inner.message.headers = NULL;
@@ -44,8 +51,9 @@ static void send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                                               .boot =
                                                   question != NULL ? question->boot : 0,
                                               .is_tail = true,
-                                              .age_ms = age_of(times.at, now),
-                                              .first_age_ms = age_of(times.first_at, now),
+                                              .age_ms = dbr_tail_age(times.at, now),
+                                              .first_age_ms =
+                                                  dbr_tail_age(times.first_at, now),
                                               .inner = dbr_bytes(bytes.data, bytes.len)};
         dbr_pubsub_stream_reply(pubsub, link, &tail, now);
     }
@@ -81,11 +89,19 @@ static bool wanted(const struct dbr_pubsub_stream *link, debros_bytes ns,
 
 /* A slow peer reads an age late, and takes the message for younger than it is. So it gets
  * no time from before its subscription. */
+struct dbr_tail_times dbr_tail_times_for(const struct dbr_pubsub_stream *link,
+                                         debros_bytes ns, debros_bytes topic,
+                                         struct dbr_tail_times times)
+{
+    times.first_at = wanted(link, ns, topic, times.first_at) ? times.first_at : 0;
+    return wanted(link, ns, topic, times.at) ? times : no_times;
+}
+
 static struct dbr_tail_times times_for(const struct dbr_pubsub_stream *link,
                                        debros_bytes ns, debros_bytes topic, dbr_time at,
                                        dbr_time first_at)
 {
-    return (struct dbr_tail_times){at, wanted(link, ns, topic, first_at) ? first_at : 0};
+    return dbr_tail_times_for(link, ns, topic, (struct dbr_tail_times){at, first_at});
 }
 
 /* Only clients get the messages of other members. Such a sequence can be ahead of the
@@ -105,7 +121,7 @@ static bool may_lack(const struct dbr_pubsub *pubsub,
 static void look(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                  const struct dbr_pubsub_frame *question, dbr_time now)
 {
-    bool is_old = question != NULL && link->revision < TAILS_REVISION;
+    bool is_old = question != NULL && link->revision < DBR_TAILS_REVISION;
     size_t max = is_old ? OLD_TAILS_MAX : pubsub->seen.max;
     size_t n = 0;
     for (const struct dbr_list *item = pubsub->seen.oldest.prev;
@@ -148,7 +164,6 @@ void dbr_tail_before(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     struct dbr_arena arena;
     if (post->previous < link->lost_from || post->previous >= pubsub->recent.first ||
         post->position == link->announced || !link->takes_tails ||
-        (link->kind == DBR_PUBSUB_MEMBER && !post->previous_is_ours) ||
         !wanted(link, post->ns, post->topic, post->previous_at)) {
         return;
     }
@@ -176,7 +191,8 @@ void dbr_tail_of_incarnation(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream
 
 /* ---- At the end of a replay -------------------------------------------------------- */
 
-void dbr_tail_keep(struct dbr_replay *replay, const struct dbr_pubsub_message *message)
+void dbr_tail_keep(struct dbr_replay *replay, const struct dbr_pubsub_message *message,
+                   struct dbr_tail_times times)
 {
     struct dbr_sequence *tail =
         dbr_sequences_take(&replay->tails, message->session, message->ns, message->topic);
@@ -186,80 +202,8 @@ void dbr_tail_keep(struct dbr_replay *replay, const struct dbr_pubsub_message *m
         tail->time_ms = message->time_ms;
         tail->position = message->position;
         tail->author = message->author;
-    }
-}
-
-/* Walks from the newest sequence to the oldest one that was used at `since` or later.
- * `last` is NULL at the start, and so is the result at the end. */
-static const struct dbr_sequence *next_since(const struct dbr_sequences *seen,
-                                             const struct dbr_sequence *last,
-                                             dbr_time since)
-{
-    for (const struct dbr_list *item = last != NULL ? last->node.prev : seen->oldest.prev;
-         item != &seen->oldest; item = item->prev) {
-        const struct dbr_sequence *sequence =
-            DBR_LIST_ENTRY(item, struct dbr_sequence, node);
-        if (sequence->used_at != 0) {
-            return sequence->used_at >= since ? sequence : NULL;
-        }
-    }
-    return NULL;
-}
-
-void dbr_tail_collect(const struct dbr_pubsub *pubsub, struct dbr_replay *replay,
-                      dbr_time since)
-{
-    const struct dbr_pubsub_stream *link = dbr_pubsub_stream_find(pubsub, replay->stream);
-    const struct dbr_sequence *sequence = NULL;
-    while (link != NULL &&
-           (sequence = next_since(&pubsub->seen, sequence, since)) != NULL) {
-        const struct dbr_pubsub_message message = dbr_tail_describe(sequence);
-        if (wants(link, message.ns, message.topic)) {
-            dbr_tail_keep(replay, &message);
-        }
-    }
-}
-
-/* A member speaks for lost members, and for own messages that have had their turn. */
-static bool has_passed(const struct dbr_pubsub *pubsub,
-                       const struct dbr_pubsub_stream *link,
-                       const struct dbr_sequence *sequence)
-{
-    return sequence->boot != 0 ? !dbr_incarnation_is_connected(pubsub, sequence->boot)
-                               : sequence->here != 0 && sequence->here <= link->position;
-}
-
-void dbr_tail_answer(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                     const struct dbr_pubsub_frame *question, dbr_time since,
-                     dbr_time now)
-{
-    const struct dbr_sequence *sequence = NULL;
-    while (link->revision >= TAILS_REVISION &&
-           (sequence = next_since(&pubsub->seen, sequence, since)) != NULL) {
-        const struct dbr_pubsub_message message = dbr_tail_describe(sequence);
-        if (wants(link, message.ns, message.topic) &&
-            has_passed(pubsub, link, sequence)) {
-            send(pubsub, link, question, &message, no_times, now);
-        }
-    }
-}
-
-/* It has no times: behind a whole replay, an age would be too wrong. */
-void dbr_tail_tell(struct dbr_pubsub *pubsub, const struct dbr_replay *replay,
-                   const struct dbr_pubsub_message *message, dbr_time now)
-{
-    struct dbr_pubsub_stream *link = dbr_pubsub_stream_find(pubsub, replay->stream);
-    const struct dbr_pubsub_frame question = {.id = replay->client_id};
-    bool has_asked = replay->client_id != 0; /* a leaf, for one of its clients */
-    if (link == NULL || !link->takes_tails ||
-        (has_asked && link->revision < TAILS_REVISION)) {
-        return;
-    }
-    const struct dbr_sequence *last =
-        dbr_sequences_find(&pubsub->seen, message->session, message->ns, message->topic);
-    /* It must not overtake a message that the ring still sends. */
-    if (last == NULL || last->here <= (has_asked ? link->position : replay->position)) {
-        send(pubsub, link, &question, message, no_times, now);
+        tail->at = times.at;
+        tail->first_at = times.first_at;
     }
 }
 
@@ -298,16 +242,40 @@ void dbr_tail_expire(struct dbr_pubsub *pubsub, dbr_time now)
 
 /* ---- Passing on -------------------------------------------------------------------- */
 
+/* An announcement must not overtake a message that the stream will still get. */
 static void spread(struct dbr_pubsub *pubsub, enum dbr_pubsub_peer kind,
                    const struct dbr_pubsub_message *message, struct dbr_tail_times times,
                    dbr_time now)
 {
+    const struct dbr_sequence *last =
+        dbr_sequences_find(&pubsub->seen, message->session, message->ns, message->topic);
     for (struct dbr_pubsub_stream *link = pubsub->links; link != NULL;
          link = link->hh.next) {
-        if (link->kind == kind && wants(link, message->ns, message->topic)) {
+        if (link->kind != kind || !wants(link, message->ns, message->topic) ||
+            (last != NULL && link->is_catching_up)) {
+            continue;
+        }
+        if (last == NULL || last->here <= link->position) {
             send(pubsub, link, NULL, message, times, now);
+        } else if (link->tails_since == 0) {
+            link->tails_since = now;
         }
     }
+}
+
+void dbr_tail_release(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                      dbr_time now)
+{
+    const struct dbr_sequence *last = NULL;
+    while ((last = dbr_sequences_since(&pubsub->seen, last, link->tails_since)) != NULL) {
+        const struct dbr_pubsub_message m = dbr_tail_describe(last);
+        if (last->is_announced && wants(link, m.ns, m.topic) &&
+            (link->kind == DBR_PUBSUB_CLIENT || last->boot == 0)) {
+            send(pubsub, link, NULL, &m,
+                 times_for(link, m.ns, m.topic, last->at, last->first_at), now);
+        }
+    }
+    link->tails_since = 0;
 }
 
 void dbr_tail_to_clients(struct dbr_pubsub *pubsub,

@@ -7,7 +7,7 @@
 #include "multi/peer_id.h"
 #include "pubsub/topic.h"
 
-#define DBR_PUBSUB_REVISION     4u /* see PubsubHello */
+#define DBR_PUBSUB_REVISION     5u /* see PubsubHello */
 #define DBR_PUBSUB_PAYLOAD_MAX  ((1u << 20) - 4096u)
 #define DBR_PUBSUB_FRAME_MAX    (1u << 20)
 #define DBR_PUBSUB_HEADERS_MAX  64u
@@ -52,6 +52,7 @@ struct dbr_pubsub_message {
     /* Not on the wire: the caller relays more messages at once, and then calls
      * dbr_pubsub_streams_pump(). */
     bool has_next;
+    bool is_live; /* not on the wire: it was sent for a subscription that is older */
     struct dbr_peer_id author; /* empty in the PUBLISH of a client */
     debros_bytes ns;
     debros_bytes topic;
@@ -109,8 +110,9 @@ struct dbr_pubsub_frame {
     uint32_t since_ms;
     bool is_end; /* REPLAYED */
     bool is_alive;
+    bool is_partial;
     bool is_tail;
-    uint64_t age_ms; /* of a tail announcement */
+    uint64_t age_ms; /* of the message in `inner` */
     uint64_t first_age_ms;
     debros_bytes inner; /* all others, and TO_GROUP: the bytes of a message */
 };

@@ -127,6 +127,7 @@ static void build_replayed(DbrPb__PubsubReplayed *out,
     out->is_end = frame->is_end;
     out->boot = frame->boot;
     out->is_alive = frame->is_alive;
+    out->partial = frame->is_partial;
     out->tail = frame->is_tail;
     out->age_ms = frame->age_ms;
     out->first_age_ms = frame->first_age_ms;
@@ -426,6 +427,7 @@ static int take_rare(struct dbr_pubsub_frame *out, struct dbr_arena *arena,
         out->is_end = frame->replayed->is_end;
         out->boot = frame->replayed->boot;
         out->is_alive = frame->replayed->is_alive;
+        out->is_partial = frame->replayed->partial;
         out->is_tail = frame->replayed->tail;
         out->age_ms = frame->replayed->age_ms;
         out->first_age_ms = frame->replayed->first_age_ms;

@@ -1,0 +1,166 @@
+#include "mesh.h"
+
+enum { AUTHOR, HUB, CLIENT };
+
+static struct mesh mesh;
+
+static void publish(int node, const char *topic, const char *text)
+{
+    assert_int_equal(mesh_publish(&mesh, node, topic, text), 0);
+}
+
+/* All clients subscribe and leave. Returns the stream between the two members. */
+static uint64_t start(int n_clients, size_t recent)
+{
+    struct dbr_pubsub_limits limits;
+    dbr_pubsub_limits_default(&limits);
+    limits.recent = recent;
+    limits.replayed = 2;
+    mesh_up(&mesh, CLIENT + n_clients, n_clients, &limits);
+    uint64_t between = mesh_link(&mesh, AUTHOR, HUB);
+    dbr_pubsub_expect(mesh.nodes[HUB], 1, mesh.now);
+    for (int i = CLIENT; i < CLIENT + n_clients; i++) {
+        uint64_t stream = mesh_link(&mesh, AUTHOR, i);
+        assert_int_equal(mesh_subscribe(&mesh, i, 1, "*"), 0);
+        mesh_cut(&mesh, stream);
+    }
+    mesh_later(&mesh, 10);
+    return between;
+}
+
+/* The second node of the stream reads nothing, and one frame fills the stream. */
+static void stall(uint64_t stream, bool is_stalled)
+{
+    mesh.pipes[stream - 1].room[1] = 1;
+    mesh.pipes[stream - 1].is_stopped[1] = is_stalled;
+    mesh_run(&mesh);
+}
+
+static void first_messages_that_are_left_out_are_a_gap(void **state)
+{
+    (void)state;
+    for (int member = AUTHOR; member <= HUB; member++) {
+        start(1, 64000);
+        for (int i = 0; i < 7; i++) {
+            publish(AUTHOR, i < 2 ? "a" : "b", "x");
+        }
+        mesh_link(&mesh, member, CLIENT);
+        mesh_assert_got(&mesh, CLIENT, "1!2;1!3;1:b=x;1:b=x;");
+        mesh_down(&mesh);
+    }
+}
+
+static void a_silent_member_is_asked_again(void **state)
+{
+    (void)state;
+    uint64_t between = start(1, 64000);
+    publish(AUTHOR, "a", "1");
+    mesh_link(&mesh, HUB, CLIENT);
+    stall(between, true);
+    mesh_rest(&mesh);
+    publish(HUB, "b", "2");
+    mesh_assert_got(&mesh, CLIENT, "1:b=2;");
+    stall(between, false);
+    mesh_later(&mesh, 1);
+    mesh_assert_got(&mesh, CLIENT, "1:a=1;");
+    assert_true(dbr_list_is_empty(&mesh.nodes[HUB]->catch_ups));
+    mesh_down(&mesh);
+}
+
+static void the_wait_for_an_absent_member_ends(void **state)
+{
+    (void)state;
+    mesh_cut(&mesh, start(1, 64000));
+    mesh_link(&mesh, HUB, CLIENT);
+    mesh_rest(&mesh);
+    assert_false(dbr_list_is_empty(&mesh.nodes[HUB]->catch_ups));
+    mesh_later(&mesh, DBR_CATCH_UP_OPEN_MS + DBR_PUBSUB_UNDER_WAY_MS);
+    assert_true(dbr_list_is_empty(&mesh.nodes[HUB]->catch_ups));
+    mesh_down(&mesh);
+}
+
+static void waiting_clients_share_a_question(void **state)
+{
+    (void)state;
+    start(MESH_NODES - CLIENT, 64000);
+    publish(AUTHOR, "a", "1");
+    for (int i = CLIENT; i < MESH_NODES; i++) {
+        mesh_link(&mesh, HUB, i);
+    }
+    for (int i = CLIENT; i < MESH_NODES; i++) {
+        mesh_assert_got(&mesh, i, "1:a=1;");
+    }
+    assert_int_equal(mesh.nodes[HUB]->last_replay, 2);
+    mesh_down(&mesh);
+}
+
+static void a_slow_client_catches_up_from_where_it_was(void **state)
+{
+    (void)state;
+    start(1, 64000);
+    uint64_t stream = mesh_link(&mesh, HUB, CLIENT);
+    mesh_run(&mesh);
+    stall(stream, true);
+    publish(AUTHOR, "a", "1");
+    publish(AUTHOR, "a", "2");
+    mesh_later(&mesh, 100000);
+    mesh.pipes[stream - 1].room[1] += mesh.pipes[stream - 1].waiting[1] + 30;
+    dbr_pubsub_writable(mesh.nodes[HUB], stream, mesh.now);
+    mesh.pipes[stream - 1].is_full[1] = false; /* the second message stays behind */
+    stall(stream, false);
+    mesh_assert_got(&mesh, CLIENT, "1:a=1;");
+    mesh_cut(&mesh, stream);
+    mesh_link(&mesh, AUTHOR, CLIENT);
+    mesh_assert_got(&mesh, CLIENT, "1:a=2;");
+    mesh_down(&mesh);
+}
+
+static void a_gap_does_not_overtake_a_message_for_a_slow_client(void **state)
+{
+    (void)state;
+    uint64_t between = start(1, 3000);
+    uint64_t stream = mesh_link(&mesh, HUB, CLIENT);
+    mesh_run(&mesh);
+    stall(stream, true);
+    publish(AUTHOR, "a", "1");
+    publish(AUTHOR, "a", "2");
+    mesh_cut(&mesh, between);
+    for (int i = 0; i < 50; i++) {
+        publish(AUTHOR, i == 0 ? "a" : "not.wanted", "x");
+    }
+    mesh_link(&mesh, AUTHOR, HUB);
+    mesh_run(&mesh);
+    stall(stream, false);
+    mesh_assert_got(&mesh, CLIENT, "1:a=1;1:a=2;1!1;");
+    mesh_down(&mesh);
+}
+
+static void clients_that_do_not_read_delay_the_next_one_for_a_while(void **state)
+{
+    (void)state;
+    start(2, 64000);
+    uint64_t stream = mesh_link(&mesh, HUB, CLIENT);
+    mesh_run(&mesh);
+    struct dbr_pubsub_stream *slow = dbr_pubsub_stream_find(mesh.nodes[HUB], stream);
+    slow->replies_size += DBR_PUBSUB_REPLIES_MAX;
+    stream = mesh_link(&mesh, HUB, CLIENT + 1);
+    mesh_later(&mesh, 1000);
+    assert_true(dbr_pubsub_stream_find(mesh.nodes[HUB], stream)->is_catching_up);
+    mesh_later(&mesh, 4000);
+    assert_false(dbr_pubsub_stream_find(mesh.nodes[HUB], stream)->is_catching_up);
+    mesh_down(&mesh);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(first_messages_that_are_left_out_are_a_gap),
+        cmocka_unit_test(a_silent_member_is_asked_again),
+        cmocka_unit_test(the_wait_for_an_absent_member_ends),
+        cmocka_unit_test(waiting_clients_share_a_question),
+        cmocka_unit_test(a_slow_client_catches_up_from_where_it_was),
+        cmocka_unit_test(a_gap_does_not_overtake_a_message_for_a_slow_client),
+        cmocka_unit_test(clients_that_do_not_read_delay_the_next_one_for_a_while),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
