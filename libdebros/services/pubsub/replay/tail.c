@@ -135,7 +135,7 @@ static void look(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
             continue;
         }
         const struct dbr_pubsub_message message = dbr_tail_describe(sequence);
-        if (sequence->here < pubsub->recent.first &&
+        if ((question != NULL || sequence->here < pubsub->recent.first) &&
             wanted(link, message.ns, message.topic, sequence->at)) {
             const struct dbr_tail_times times = times_for(
                 link, message.ns, message.topic, sequence->at, sequence->first_at);
