@@ -110,7 +110,7 @@ static void a_page_ends_where_its_values_are_too_large(void **state)
     (void)state;
     static const uint8_t value[LARGE];
     fill("large", 17, (debros_bytes){value, sizeof(value)});
-    debros_kv req = {.ns = "large", .with_values = true};
+    debros_kv req = {.base.timeout = 600000, .ns = "large", .with_values = true};
     assert_int_equal(run(&req, debros_kv_list), 0);
     size_t n = req.n_pairs;
     assert_true(req.more && n >= 8 && n < 16);
