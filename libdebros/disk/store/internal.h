@@ -14,6 +14,7 @@
 #include "files/path.h"
 #include "log/log.h"
 #include "pages/page_encoder.h"
+#include "pages/pages.h"
 #include "pages/ranges.h"
 #include "slots.h"
 #include "store.h"
@@ -303,8 +304,6 @@ int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
  * changed were dropped, or it needs the other SQLite. */
 int dbr_namespace_renew(struct dbr_store *store, struct dbr_namespace *ns,
                         debros_detail *detail);
-/* Pages that its connection has committed were dropped. */
-void dbr_namespace_note_undone(const struct dbr_store *store, struct dbr_namespace *ns);
 bool dbr_namespace_needs_renewal(const struct dbr_store *store,
                                  const struct dbr_namespace *ns);
 /* Readers need the SQLite that fills the indexes (vfs/old_sqlite.h). Any thread. */
@@ -394,6 +393,19 @@ int dbr_apply_checkpoint_one(struct dbr_store *store, struct dbr_namespace *ns,
 static inline bool dbr_namespace_has_fault(const struct dbr_namespace *ns)
 {
     return ns->differs || ns->checks.n_damaged > 0 || ns->checks.is_lost;
+}
+
+/* Pages that its connection has committed were dropped. Only the next write renews it. So
+ * no wrong size may refuse that write, and a leader must look for expired keys now. */
+static inline void dbr_namespace_note_undone(struct dbr_namespace *ns)
+{
+    ns->is_stale = true;
+    if (ns->db->kv.newest_ms != 0) {
+        ns->db->kv.due_ms = 1;
+    }
+    if (ns->size != 0) {
+        (void)dbr_pages_used(dbr_pages_of(ns->db), &ns->size);
+    }
 }
 
 #endif

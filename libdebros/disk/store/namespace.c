@@ -505,19 +505,6 @@ int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
     return 0;
 }
 
-/* Only the next write renews it. So no wrong size may refuse that write, and a leader must
- * look for expired keys at once. */
-void dbr_namespace_note_undone(const struct dbr_store *store, struct dbr_namespace *ns)
-{
-    ns->is_stale = true;
-    if (ns->db->kv.newest_ms != 0) {
-        ns->db->kv.due_ms = 1;
-    }
-    if (dbr_namespace_limit(store, ns) != 0) {
-        (void)dbr_pages_used(dbr_pages_of(ns->db), &ns->size);
-    }
-}
-
 int dbr_namespace_renew(struct dbr_store *store, struct dbr_namespace *ns,
                         debros_detail *detail)
 {

@@ -242,7 +242,7 @@ void dbr_wall_clocks_use(struct dbr_core *core, int64_t wall_ms)
     }
 }
 
-/* Without a majority, as while a member restarts: a clock that is still with the last one. */
+/* Without a majority, as while a member restarts: a clock that was in the last one. */
 static int64_t steady_base(const struct dbr_wall_clocks *clocks, int64_t own)
 {
     if (clocks->agreed_base == 0 ||

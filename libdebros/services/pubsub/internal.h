@@ -303,10 +303,10 @@ struct dbr_pubsub {
     size_t n_parked;
     struct dbr_list replays;
     struct dbr_list catch_ups;
-    struct dbr_round *round; /* of catch-ups; NULL: none */
-    dbr_time catch_up_at;    /* when they go on */
-    uint32_t doublings;      /* of the patience of a round */
-    uint64_t news;           /* counts the reasons to repeat a partial round */
+    struct dbr_round *round;      /* of catch-ups; NULL: none */
+    dbr_time catch_up_at;         /* when they go on */
+    uint32_t doublings;           /* of the patience of a round */
+    uint64_t news;                /* counts the reasons to repeat a partial round */
     struct dbr_list incarnations; /* the one that ended first comes first */
     size_t n_incarnations;
     dbr_time late_since; /* messages of other members may be missing since then; 0: none

@@ -184,8 +184,7 @@ static void a_request_has_the_bytes_of_protobuf_c(void **state)
                                     .group = 300,
                                     .lease = DBR_LEASE_ANNOUNCED,
                                     .scope = {1, 2, {3, 4, 5, UINT32_MAX}, 7},
-                                    .caller = {.kind = DBR_CALLER_TENANT}};
-    t.caller.peer.len = 34;
+                                    .caller = {{.len = 34}, DBR_CALLER_TENANT}};
     memcpy(t.caller.peer.bytes, "\x12\x20", 2);
     struct dbr_arena arena;
     struct dbr_buf ours = {0};
@@ -196,9 +195,8 @@ static void a_request_has_the_bytes_of_protobuf_c(void **state)
     frame.timeout_ms = 5000;
     frame.hops = frame.tx_tag = 1;
     frame.confirmed = t.confirmed;
-    frame.for_user = frame.takes_notices = true;
+    frame.for_user = frame.takes_notices = frame.follows_groups = true;
     frame.repeated_write = 70001;
-    frame.follows_groups = true;
     frame.group = t.group;
     frame.lease = t.lease;
     frame.max_pause_ms = 2;

@@ -22,11 +22,11 @@ struct dbr_streams {
     struct dbr_cache *cache;                   /* our statements; NULL: none has run */
     uint32_t quick_steps[DBR_STREAM_COMMANDS]; /* see dbr_quick_steps() */
     /* Of the transaction. */
-    struct dbr_buf touched; /* struct dbr_stream_touch */
-    bool has_receipts;      /* debros_ack may have rows */
-    sqlite3_stmt *running;  /* with `is_own`; NULL: it is being prepared */
-    bool is_own;            /* our statement runs */
-    uint32_t steps;         /* of those, since the last look whether they must stop */
+    struct dbr_buf touched;       /* struct dbr_stream_touch */
+    bool has_receipts;            /* debros_ack may have rows */
+    struct sqlite3_stmt *running; /* with `is_own`; NULL: it is being prepared */
+    bool is_own;                  /* our statement runs */
+    uint32_t steps; /* of those, since the last look whether they must stop */
 };
 
 /* Reads the schema, unless it is known. The next three functions need that. */

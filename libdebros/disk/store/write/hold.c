@@ -112,7 +112,7 @@ void dbr_hold_destroy(struct dbr_hold *hold)
         ns->is_stale = true;
     }
     if (dbr_proposals_drop(dbr_pages_of(db), DBR_PROPOSAL_UNNUMBERED)) {
-        dbr_namespace_note_undone(hold->store, ns);
+        dbr_namespace_note_undone(ns);
     }
     if (hold->is_staged) {
         dbr_stage_list_drop(hold->store, ns);

@@ -27,7 +27,7 @@ void dbr_proposed_undo(struct dbr_store *store, uint64_t from)
         ns->proposed_at = from - 1;
         ns->image_at = ns->image_at < from ? ns->image_at : 0;
         if (dbr_proposals_drop(dbr_pages_of(ns->db), from)) {
-            dbr_namespace_note_undone(store, ns);
+            dbr_namespace_note_undone(ns);
             if (ns == store->system) {
                 store->registry_stale = true;
                 dbr_store_forget_journal(store);

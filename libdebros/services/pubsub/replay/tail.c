@@ -46,15 +46,14 @@ static void send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     inner.message.n_headers = 0;
     inner.message.payload = dbr_bytes(NULL, 0);
     if (dbr_pubsub_frame_encode(&bytes, &inner) == 0) {
-        const struct dbr_pubsub_frame tail = {.type = DBR_PUBSUB_REPLAYED,
-                                              .id = question != NULL ? question->id : 0,
-                                              .boot =
-                                                  question != NULL ? question->boot : 0,
-                                              .is_tail = true,
-                                              .age_ms = dbr_tail_age(times.at, now),
-                                              .first_age_ms =
-                                                  dbr_tail_age(times.first_at, now),
-                                              .inner = dbr_bytes(bytes.data, bytes.len)};
+        const struct dbr_pubsub_frame tail = {
+            .type = DBR_PUBSUB_REPLAYED,
+            .id = question != NULL ? question->id : 0,
+            .boot = question != NULL ? question->boot : 0,
+            .is_tail = true,
+            .age_ms = dbr_tail_age(times.at, now),
+            .first_age_ms = dbr_tail_age(times.first_at, now),
+            .inner = dbr_bytes(bytes.data, bytes.len)};
         dbr_pubsub_stream_reply(pubsub, link, &tail, now);
     }
     dbr_buf_finish(&bytes);
