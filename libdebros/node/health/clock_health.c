@@ -27,7 +27,7 @@ void dbr_health_check_clocks(struct dbr_checks *v)
         dbr_checks_add(v, "clocks", "ms", most_ms, DBR_CLOCKS_AGREE_MS);
         dbr_checks_judge(v, DEBROS_DEGRADED,
                          "the clock of %s differs from %s by up to %" PRIu64
-                         " s, so roles and tokens can be refused too early or too late: "
+                         " s, so backups, rows and tokens can get wrong times: "
                          "compare `date -u`, and turn on NTP",
                          dbr_short_ids_text(&wrong),
                          is_agreed ? "those of most members" : "that of this member",
