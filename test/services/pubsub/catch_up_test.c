@@ -67,6 +67,21 @@ static void a_silent_member_is_asked_again(void **state)
     mesh_down(&mesh);
 }
 
+static void late_answers_do_not_delay_new_messages(void **state)
+{
+    (void)state;
+    uint64_t between = start(1, 64000);
+    assert_int_equal(mesh_subscribe(&mesh, HUB, 1, "*"), 0);
+    mesh.nodes[HUB]->doublings = 3;
+    stall(between, true);
+    mesh_link(&mesh, HUB, CLIENT);
+    publish(HUB, "a", "1");
+    mesh_later(&mesh, 2000); /* for the subscriptions */
+    mesh_later(&mesh, 1000);
+    mesh_assert_got(&mesh, CLIENT, "1:a=1;");
+    mesh_down(&mesh);
+}
+
 static void the_wait_for_an_absent_member_ends(void **state)
 {
     (void)state;
@@ -76,6 +91,49 @@ static void the_wait_for_an_absent_member_ends(void **state)
     assert_false(dbr_list_is_empty(&mesh.nodes[HUB]->catch_ups));
     mesh_later(&mesh, DBR_CATCH_UP_OPEN_MS + DBR_PUBSUB_UNDER_WAY_MS);
     assert_true(dbr_list_is_empty(&mesh.nodes[HUB]->catch_ups));
+    mesh_down(&mesh);
+}
+
+/* The client gets a message of AUTHOR, and then forgets it. */
+static void overflow_topics(void)
+{
+    for (int i = AUTHOR; i <= CLIENT; i++) {
+        mesh.nodes[i]->seen.max = 8;
+    }
+    publish(AUTHOR, "quiet", "x");
+    for (char topic[] = "a"; topic[0] < 'k'; topic[0]++) {
+        mesh_later(&mesh, 10);
+        dbr_pubsub_wall(mesh.nodes[HUB], mesh.nodes[AUTHOR]->wall_ms + 1000);
+        publish(HUB, topic, "x");
+    }
+    mesh.got[CLIENT][0] = '\0';
+}
+
+static void a_forgotten_topic_is_no_gap(void **state)
+{
+    (void)state;
+    start(1, 64000);
+    uint64_t stream = mesh_link(&mesh, HUB, CLIENT);
+    mesh_run(&mesh);
+    overflow_topics();
+    mesh_cut(&mesh, stream);
+    mesh_link(&mesh, HUB, CLIENT);
+    mesh_assert_got(&mesh, CLIENT, "");
+    mesh_down(&mesh);
+}
+
+static void a_later_round_repeats_no_forgotten_message(void **state)
+{
+    (void)state;
+    start(1, 64000);
+    dbr_pubsub_expect(mesh.nodes[HUB], 2, mesh.now);
+    mesh_later(&mesh, 1000);
+    mesh_link(&mesh, HUB, CLIENT);
+    mesh_run(&mesh);
+    overflow_topics();
+    dbr_missing_news(mesh.nodes[HUB], mesh.now);
+    mesh_later(&mesh, 1);
+    mesh_assert_got(&mesh, CLIENT, "");
     mesh_down(&mesh);
 }
 
@@ -156,7 +214,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(first_messages_that_are_left_out_are_a_gap),
         cmocka_unit_test(a_silent_member_is_asked_again),
+        cmocka_unit_test(late_answers_do_not_delay_new_messages),
         cmocka_unit_test(the_wait_for_an_absent_member_ends),
+        cmocka_unit_test(a_forgotten_topic_is_no_gap),
+        cmocka_unit_test(a_later_round_repeats_no_forgotten_message),
         cmocka_unit_test(waiting_clients_share_a_question),
         cmocka_unit_test(a_slow_client_catches_up_from_where_it_was),
         cmocka_unit_test(a_gap_does_not_overtake_a_message_for_a_slow_client),

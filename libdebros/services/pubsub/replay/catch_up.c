@@ -141,6 +141,16 @@ static size_t count_unread(const struct dbr_pubsub *pubsub, dbr_time now)
     return size;
 }
 
+/* It is not doubled while new messages wait for this round or the next. */
+static uint32_t patience_ms(const struct dbr_pubsub *pubsub)
+{
+    const struct dbr_pubsub_stream *link = pubsub->links;
+    while (link != NULL && !(link->is_catching_up && link->is_owed)) {
+        link = link->hh.next;
+    }
+    return dbr_replay_patience_ms(pubsub) << (link == NULL ? pubsub->doublings : 0);
+}
+
 /* False: the round goes on later. */
 static bool serve_round(struct dbr_pubsub *pubsub, dbr_time now)
 {
@@ -148,8 +158,7 @@ static bool serve_round(struct dbr_pubsub *pubsub, dbr_time now)
     struct dbr_list *item;
     struct dbr_list *tmp;
     size_t work = 0;
-    dbr_time until =
-        round->heard_at + (dbr_replay_patience_ms(pubsub) << pubsub->doublings);
+    dbr_time until = round->heard_at + patience_ms(pubsub);
     if (round->n_pending > 0 && until > now) {
         wake(pubsub, until);
         return false;
@@ -272,6 +281,8 @@ void dbr_catch_up_add(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     link->is_owed |= id == 0;
     if (pubsub->round == NULL) {
         dbr_catch_ups_run(pubsub, now);
+    } else {
+        wake(pubsub, now + PAUSE_MS); /* the patience may be shorter now */
     }
 }
 

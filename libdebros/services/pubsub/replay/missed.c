@@ -336,6 +336,41 @@ static void sift(struct dbr_missed *missed, const struct dbr_pubsub *pubsub)
     dbr_sequences_finish(&cut);
 }
 
+/* The topics that the peer may have got from this node since then. Adds to `work`. */
+static size_t count_topics(const struct dbr_sequences *seen,
+                           const struct dbr_search *search, size_t *work)
+{
+    const struct dbr_sequence *sequence = NULL;
+    size_t n = 0;
+    while ((sequence = dbr_sequences_since(seen, sequence, 0)) != NULL &&
+           sequence->used_at >= search->since) {
+        (*work)++;
+        n += dbr_patterns_match(search->wants, dbr_sequence_ns(sequence),
+                                dbr_sequence_topic(sequence), NULL) != NULL;
+    }
+    return sequence == NULL && dbr_sequences_is_full(seen) ? seen->max : n;
+}
+
+/* A peer that has forgotten a topic takes a dated announcement for a loss, and a repeated
+ * message for a new one. Each topic can cost it two sequences, with that of the author.
+ * `n_newer` topics are not among the items. */
+static void undate_oldest(struct dbr_missed *missed, size_t n_newer, size_t sequences)
+{
+    size_t n = n_newer;
+    for (size_t i = count(missed); i-- > 0;) {
+        struct item *item = item_at(missed, i);
+        if (item->is_needless || ++n <= sequences / 2) {
+            continue;
+        }
+        if (!item->is_tail && n_newer > 0) {
+            strip(item);
+        }
+        if (item->is_tail) {
+            item->times = (struct dbr_tail_times){0};
+        }
+    }
+}
+
 /* The answers are for all clients of this node. An older member tells no times. */
 static bool is_wished(const struct item *item, const struct dbr_missed_wish *wish)
 {
@@ -363,9 +398,9 @@ size_t dbr_missed_tell(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
                                       .since = wish->since,
                                       .last = pubsub->config.limits.replayed};
     struct dbr_missed missed = {0};
-    size_t n = wish->until == DBR_TIME_NEVER
-                   ? collect(&missed, pubsub, &search, wish->fresh)
-                   : 0;
+    bool is_first = wish->until == DBR_TIME_NEVER;
+    size_t n = is_first ? collect(&missed, pubsub, &search, wish->fresh) : 0;
+    size_t n_newer = is_first ? 0 : count_topics(&pubsub->seen, &search, &n);
     for (size_t i = 0; i < count(answers); i++) {
         const struct item *item = item_at(answers, i);
         if (is_wished(item, wish) &&
@@ -377,6 +412,7 @@ size_t dbr_missed_tell(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
         dbr_pubsub_stream_end(pubsub, link, now); /* the peer asks again */
     }
     sift(&missed, pubsub);
+    undate_oldest(&missed, n_newer, pubsub->seen.max);
     for (size_t i = 0; i < count(&missed); i++) {
         if (wish->id == 0) {
             adapt(item_at(&missed, i), link);
