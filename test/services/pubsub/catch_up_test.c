@@ -82,6 +82,28 @@ static void late_answers_do_not_delay_new_messages(void **state)
     mesh_down(&mesh);
 }
 
+static void a_burst_ends_the_wait_for_a_silent_member(void **state)
+{
+    (void)state;
+    static char large[30000];
+    memset(large, 'x', sizeof(large) - 1);
+    uint64_t between = start(1, 64000);
+    assert_int_equal(mesh_subscribe(&mesh, HUB, 1, "*"), 0);
+    stall(between, true);
+    mesh_link(&mesh, HUB, CLIENT);
+    for (int i = 0; i < 300 && mesh.nodes[HUB]->round == NULL; i++) {
+        mesh_later(&mesh, 10);
+    }
+    assert_non_null(mesh.nodes[HUB]->round);
+    for (int i = 0; i < 300; i++) {
+        publish(HUB, "not.wanted", large);
+    }
+    publish(HUB, "a", "1");
+    mesh_later(&mesh, 20);
+    mesh_assert_got(&mesh, CLIENT, "1:a=1;");
+    mesh_down(&mesh);
+}
+
 static void the_wait_for_an_absent_member_ends(void **state)
 {
     (void)state;
@@ -222,6 +244,7 @@ int main(void)
         cmocka_unit_test(a_slow_client_catches_up_from_where_it_was),
         cmocka_unit_test(a_gap_does_not_overtake_a_message_for_a_slow_client),
         cmocka_unit_test(clients_that_do_not_read_delay_the_next_one_for_a_while),
+        cmocka_unit_test(a_burst_ends_the_wait_for_a_silent_member),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,6 +17,9 @@
 /* No client is served while those of the last READ_MS have so many bytes to read. */
 #define UNREAD_MAX (64u << 20)
 #define READ_MS    5000u
+/* A round ends early, while its clients can still get all that came meanwhile. */
+#define HELD_MAX (8u << 20)
+#define HELD_MS  10u
 
 struct catch_up {
     struct dbr_list node;
@@ -30,6 +33,7 @@ struct catch_up {
 
 struct dbr_round {
     uint64_t id;
+    uint64_t offset; /* of the ring, at its start */
     size_t n_asked;
     size_t n_pending;
     bool is_partial;
@@ -141,14 +145,27 @@ static size_t count_unread(const struct dbr_pubsub *pubsub, dbr_time now)
     return size;
 }
 
-/* It is not doubled while new messages wait for this round or the next. */
-static uint32_t patience_ms(const struct dbr_pubsub *pubsub)
+/* Whether new messages wait for this round or the next. */
+static bool holds_messages(const struct dbr_pubsub *pubsub)
 {
     const struct dbr_pubsub_stream *link = pubsub->links;
     while (link != NULL && !(link->is_catching_up && link->is_owed)) {
         link = link->hh.next;
     }
-    return dbr_replay_patience_ms(pubsub) << (link == NULL ? pubsub->doublings : 0);
+    return link != NULL;
+}
+
+/* The next look at a round that lacks answers. `now` or earlier: it waits no longer. */
+static dbr_time waits_until(const struct dbr_pubsub *pubsub, dbr_time now)
+{
+    const struct dbr_round *round = pubsub->round;
+    uint32_t patience_ms = dbr_replay_patience_ms(pubsub);
+    if (!holds_messages(pubsub)) {
+        return round->heard_at + (patience_ms << pubsub->doublings);
+    }
+    return pubsub->recent.offset - round->offset > HELD_MAX
+               ? now
+               : dbr_time_min(round->heard_at + patience_ms, now + HELD_MS);
 }
 
 /* False: the round goes on later. */
@@ -158,7 +175,7 @@ static bool serve_round(struct dbr_pubsub *pubsub, dbr_time now)
     struct dbr_list *item;
     struct dbr_list *tmp;
     size_t work = 0;
-    dbr_time until = round->heard_at + patience_ms(pubsub);
+    dbr_time until = waits_until(pubsub, now);
     if (round->n_pending > 0 && until > now) {
         wake(pubsub, until);
         return false;
@@ -245,6 +262,7 @@ static bool begin_round(struct dbr_pubsub *pubsub, dbr_time now)
         .id = ++pubsub->last_replay,
         .since_ms = (uint32_t)dbr_time_min(now - since, UINT32_MAX)};
     round->id = question.id;
+    round->offset = pubsub->recent.offset;
     round->asked_at = round->heard_at = now;
     round->n_asked = round->n_pending = dbr_replay_ask(pubsub, &question, now);
     round->is_partial = round->n_asked < (pubsub->is_leaf ? 1 : pubsub->expected);
