@@ -74,6 +74,8 @@ def run(root, program, *args):
     folders += [DEPS / "lint/bin", DEPS / "check/bin", "/usr/bin"]
     env = os.environ | {"PATH": os.pathsep.join(map(str, folders))}
     env.pop("MALLOC_PERTURB_", None)  # Meson sets it for the code under test
+    # With fewer page faults, clang-tidy needs about a tenth less time.
+    env["GLIBC_TUNABLES"] = "glibc.malloc.top_pad=67108864:glibc.malloc.hugetlb=1"
     try:
         return subprocess.run([program, *args], cwd=root, env=env, check=False).returncode == 0
     except FileNotFoundError:
