@@ -11,6 +11,8 @@
 
 #define TAKE_FROM (16u << 10) /* bytes of a proposal; a smaller one is copied */
 
+#define PAUSE_MS 1000u /* a turn that is so late shows a pause of this process */
+
 #define SETTLE_MAX 64 /* rounds of calls that one fact may lead to */
 
 void dbr_consensus_fail(struct dbr_consensus *c, int err)
@@ -24,6 +26,9 @@ void dbr_consensus_fail(struct dbr_consensus *c, int err)
 static bool begin_turn(struct dbr_consensus *c, dbr_time now)
 {
     if (now > c->now) {
+        if (now - c->now > c->config.heartbeat_ms + PAUSE_MS) {
+            c->reads.hears_from = dbr_time_add(now, PAUSE_MS);
+        }
         c->now = now;
     }
     return dbr_consensus_is_running(c);

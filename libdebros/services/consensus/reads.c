@@ -338,7 +338,7 @@ bool dbr_reads_flush(struct dbr_consensus *c)
 void dbr_reads_heard(struct dbr_consensus *c, uint64_t commit)
 {
     struct dbr_reads *q = &c->reads;
-    if (!q->hears) {
+    if (!q->hears && c->now >= q->hears_from) {
         q->hears = true;
         q->heard_at = c->now;
         q->heard_term = c->view.term;

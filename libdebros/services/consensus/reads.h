@@ -83,6 +83,7 @@ struct dbr_reads {
     /* How old this server's own state is: the leader's commit index of a message that is
      * being waited for, and of the last one that was reached. */
     bool hears;
+    dbr_time hears_from; /* after a pause of this process, old messages arrive first */
     dbr_time heard_at;
     uint64_t heard_term;
     uint64_t heard_commit;

@@ -335,17 +335,23 @@ static void a_follower_is_fresh_when_it_has_all_that_was_committed(void **state)
     (void)state;
     struct rig rig;
     rig_begin(&rig, 3, 0);
-    rig.now = 10000; /* the leader has committed 5 entries since long */
+    dbr_time start = rig.now;
+    rig.now = start + 100; /* the leader has committed 5 entries since long */
     assert_int_equal(rig_append(&rig, 2, 4, 1, 1, 5, 4, 2), 0);
     assert_int_equal(rig_status(&rig).commit_index, 3);
     assert_int_equal(rig_status(&rig).fresh_at, 0);
-    rig.now = 10200;
+    rig.now = start + 200;
     assert_int_equal(rig_append(&rig, 2, 4, 3, 4, 5, 4, 2), 0);
-    assert_int_equal(rig_status(&rig).fresh_at, 10000);
+    assert_int_equal(rig_status(&rig).fresh_at, start + 100);
     assert_int_equal(rig_status(&rig).fresh_index, 5);
-    rig.now = 10300; /* an entry that is new */
+    rig.now = start + 300; /* an entry that is new */
     assert_int_equal(rig_append(&rig, 2, 4, 5, 4, 5, 4, 1), 0);
-    assert_int_equal(rig_status(&rig).fresh_at, 10300);
+    assert_int_equal(rig_status(&rig).fresh_at, start + 300);
+    for (int i = 0; i <= 10; i++) { /* these may have waited during its pause */
+        rig.now = start + 9000 + 100 * (dbr_time)i;
+        assert_int_equal(rig_append(&rig, 2, 4, 6, 4, 5, 4, 0), 0);
+        assert_int_equal(rig_status(&rig).fresh_at, i < 10 ? start + 300 : rig.now);
+    }
     rig_finish(&rig);
 }
 
