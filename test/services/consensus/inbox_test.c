@@ -92,10 +92,10 @@ static void the_same_offer_in_a_new_term_needs_its_files(void **state)
     assert_int_equal(rig_append(&rig, 3, 2, 1, 1, 1, 1, 1), 0);
     assert_int_equal(rig_install(&rig, 3, 2, 50, 1), 0);
     rig_disk(&rig);
-    assert_null(rig_op(&rig, DBR_LOG_INSTALL));
+    assert_false(rig.c->view.installing);
     dbr_consensus_fetched(rig.c, 0, dbr_bytes("image", 5), rig.now);
     rig_drain(&rig);
-    assert_non_null(rig_op(&rig, DBR_LOG_INSTALL));
+    assert_true(rig.c->view.installing);
     rig_finish(&rig);
 }
 
