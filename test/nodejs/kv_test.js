@@ -229,3 +229,36 @@ test('a key that is no text is told as bytes, and never as another key', async (
   const [entry] = await all(db.kv.list('bin', { binaryKeys: true }));
   assert.deepEqual(entry.key, Buffer.from('62696eff', 'hex'));
 });
+
+test('a version is a condition or an error', async () => {
+  const old = await db.kv.put('guarded', 'old');
+  const version = await db.kv.put('guarded', 'new');
+  const key = 'guarded';
+  await assert.rejects(db.kv.commit([{ type: 'delete', key, version: old }]), debros.ConflictError);
+  for (const wrong of [`"${old}"`, 'undefined', '7']) {
+    await assert.rejects(db.kv.touch(key, 1, { version: wrong }), TypeError);
+    await assert.rejects(db.kv.commit([{ type: 'check', key: 'none', version: wrong }]), TypeError);
+    await assert.rejects(db.kv.watch(key, { after: wrong }), TypeError);
+    await assert.rejects(db.kv.cas(key, wrong, 'x'));
+  }
+  assert.equal((await all(db.kv.list(key, { limit: null }))).length, 1);
+  await assert.rejects(all(db.kv.list(key, { limit: NaN })), RangeError);
+  const done = await db.kv.commit([
+    { type: 'get', key }, { type: 'delete', key, version }, { type: 'add', key, delta: 4 }]);
+  assert.deepEqual(done.map(({ value }) => String(value ?? '')), ['new', '', '4']);
+});
+
+test('an option that a write does not read gives one warning', async (t) => {
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+  const version = await db.kv.put('warn', '1', { ttlMs: 0, timeout: 60000, other: undefined });
+  for (let round = 0; round < 2; round++) {
+    await db.kv.put('warn', '1', { version });
+    await db.kv.put('warn', '1', 5000);
+    await db.kv.add('warn', 1, { ttlMs: 5 });
+    await db.kv.commit([{ type: 'touch', key: 'warn', ttl_ms: 5 }]);
+    await db.kv.clear('warn', { limit: 1 });
+    await db.transaction(['CREATE TABLE IF NOT EXISTS warn(a)'], { readOnly: true });
+  }
+  assert.deepEqual(mock.calls.map((call) => /ignores (?:a |')(\w+)/.exec(call.arguments[0])[1]),
+    ['version', 'number', 'ttlMs', 'ttl_ms', 'limit', 'readOnly']);
+});

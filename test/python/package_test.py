@@ -182,6 +182,8 @@ class Blocking(unittest.TestCase):
             with db.begin() as tx:
                 self.assertEqual(tx.executemany("INSERT INTO nowhere VALUES (?)", []), [])
             self.assertEqual(db.kv.get_many([]), [])
+            self.assertRaises(TypeError, db.kv.get_many, "key")
+            self.assertRaises(ValueError, db.kv.list, limit=-1)
             db.publish_all([])
         with debros.dbapi.connect(folder) as connection:
             self.assertEqual(connection.executemany("DELETE FROM nowhere", []).rowcount, 0)

@@ -6,12 +6,25 @@ const { classes, makeError, Reason } = require('./errors');
 const { levelOf } = require('./levels');
 const { copyOf } = require('./link');
 const { Lock } = require('./lock');
+const { checkOptions, versionBytes } = require('./options');
 const { Subscription } = require('./subscription');
 const { withTtlMs } = require('./ttl');
 
 const KEY = 0, VALUE = 1, VERSION = 2, TTL = 3;
 // debros_kv_type
 const OPERATIONS = { get: 0, put: 1, create: 2, cas: 3, delete: 4, add: 5, touch: 6, check: 7 };
+const TTL_OPTIONS = ['ttl', 'ttlMs'];
+// What an operation reads beside its type and key.
+const FIELDS = {
+  get: [],
+  put: ['value', ...TTL_OPTIONS],
+  create: ['value', ...TTL_OPTIONS],
+  cas: ['version', 'value', ...TTL_OPTIONS],
+  delete: ['version'],
+  add: ['delta'],
+  touch: ['version', ...TTL_OPTIONS],
+  check: ['version'],
+};
 // debros_event_type
 const PUT = 6, DELETE = 7, REFUSED = 10;
 const PAGE = 1000; // keys that list() requests at once
@@ -30,6 +43,25 @@ const versionOf = (bytes) => bytes.toString('hex');
 function toEntry(key, pair) {
   const entry = { key, value: pair[VALUE], version: versionOf(pair[VERSION]) };
   return pair[TTL] === 0 ? entry : withTtlMs({ ...entry, ttl: pair[TTL] });
+}
+
+function ttlOf(call, options = {}) {
+  checkOptions(call, options, TTL_OPTIONS);
+  const { ttl = 0, ttlMs = ttl } = options;
+  return ttlMs;
+}
+
+/** The operations of the library for one of commit(). The last one gives its result. */
+function toSteps(operation) {
+  const { type, key, value = '', version = '', ttl = 0, ttlMs = ttl, delta = 1 } = operation;
+  if (!Object.hasOwn(OPERATIONS, type)) {
+    throw new TypeError(`there is no operation '${type}'; there are: `
+      + Object.keys(OPERATIONS).join(', '));
+  }
+  checkOptions(`the operation ${type}`, operation, ['type', 'key', ...FIELDS[type]]);
+  const bytes = versionBytes(FIELDS[type].includes('version') ? version : '');
+  const types = type === 'delete' && bytes.length > 0 ? ['check', type] : [type];
+  return types.map((name) => [OPERATIONS[name], key, value, bytes, ttlMs, delta]);
 }
 
 class Kv {
@@ -57,6 +89,7 @@ class Kv {
 
   /** Reads and deletes a key in one step: only one of several callers gets it. */
   async take(key, options) {
+    checkOptions('kv.take()', options);
     return (await this.#orNothing('kvTake', key, [], options))?.value;
   }
 
@@ -73,29 +106,34 @@ class Kv {
   }
 
   /** Returns the new version. With `ttlMs`, the key is deleted after this time. */
-  put(key, value, { ttl = 0, ttlMs = ttl, ...options } = {}) {
+  put(key, value, options) {
+    const ttlMs = ttlOf('kv.put()', options);
     return this.#link.request('kvPut', [this.#ns, key, value, ttlMs], options, versionOf);
   }
 
   /** Writes a key that does not exist. ExistsError: it exists. */
-  create(key, value, { ttl = 0, ttlMs = ttl, ...options } = {}) {
+  create(key, value, options) {
+    const ttlMs = ttlOf('kv.create()', options);
     return this.#link.request('kvCreate', [this.#ns, key, value, ttlMs], options, versionOf);
   }
 
   /** Writes a key that still has `version`. ConflictError: it does not. */
-  cas(key, version, value, { ttl = 0, ttlMs = ttl, ...options } = {}) {
+  cas(key, version, value, options) {
+    const ttlMs = ttlOf('kv.cas()', options);
     const args = [this.#ns, key, Buffer.from(version, 'hex'), value, ttlMs];
     return this.#link.request('kvCas', args, options, versionOf);
   }
 
   /** Sets another time to live, from now on; 0: the key never expires. */
-  touch(key, ttlMs, { version = '', ...options } = {}) {
-    const args = [this.#ns, key, ttlMs, Buffer.from(version, 'hex')];
+  async touch(key, ttlMs, { version = '', ...options } = {}) {
+    checkOptions('kv.touch()', options);
+    const args = [this.#ns, key, ttlMs, versionBytes(version)];
     return this.#link.request('kvTouch', args, options);
   }
 
   /** Adds to an integer in decimal digits. A missing key counts as 0. Returns the sum. */
   add(key, delta = 1, options) {
+    checkOptions('kv.add()', options);
     return this.#link.request('kvAdd', [this.#ns, key, delta], options);
   }
 
@@ -108,22 +146,18 @@ class Kv {
 
   /** Runs all operations in this order, or none. Returns a version or an entry for each. */
   async commit(operations, options) {
-    const ops = operations.map(({
-      type, key, value = '', version = '', ttl = 0, ttlMs = ttl, delta = 1,
-    }) => {
-      if (!Object.hasOwn(OPERATIONS, type)) {
-        throw new TypeError(`there is no operation '${type}'; there are: `
-          + Object.keys(OPERATIONS).join(', '));
-      }
-      return [OPERATIONS[type], key, value, Buffer.from(version, 'hex'), ttlMs, delta];
-    });
+    checkOptions('kv.commit()', options);
+    const steps = operations.map(toSteps);
     const keys = operations.map(({ key }) => key);
-    return this.#link.request('kvCommit', [this.#ns, ops], options,
-      (pairs) => pairs.map((pair, i) => toEntry(keys[i], pair)));
+    return this.#link.request('kvCommit', [this.#ns, steps.flat()], options, (pairs) => {
+      let at = -1;
+      return keys.map((key, i) => toEntry(key, pairs[at += steps[i].length]));
+    });
   }
 
   /** Deletes all keys that begin with `prefix`. Returns their number. */
   async clear(prefix, options) {
+    checkOptions('kv.clear()', options);
     const args = [this.#ns, copyOf(prefix), PAGE];
     let count = 0;
     let more = true;
@@ -142,6 +176,7 @@ class Kv {
   }
 
   delete(key, options) {
+    checkOptions('kv.delete()', options);
     return this.#link.request('kvDelete', [this.#ns, key], options);
   }
 
@@ -151,12 +186,16 @@ class Kv {
   }
 
   async* #list(prefix, {
-    values = true, binaryKeys = false, limit = Infinity, ...options
+    values = true, binaryKeys = false, limit, ...options
   }) {
+    checkOptions('kv.list()', options);
     const toKey = binaryKeys ? (bytes) => bytes : keyText;
     let after = '';
     let more = true;
-    let left = limit;
+    let left = limit ?? Infinity;
+    if (Number.isNaN(Number(left))) {
+      throw new RangeError(`limit must be a number of keys, not ${left}`);
+    }
     let size = PAGE;
     while (more && left > 0) {
       const count = Math.min(size, left);

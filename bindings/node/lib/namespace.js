@@ -4,6 +4,7 @@
 const { Kv } = require('./kv');
 const { levelOf } = require('./levels');
 const { copyOf } = require('./link');
+const { checkOptions } = require('./options');
 const { byPosition, flatten } = require('./params');
 const { resultReader, toObjects, toResult, toTable } = require('./rows');
 const { stream } = require('./stream');
@@ -52,6 +53,7 @@ class Namespace {
     if (typeof work === 'function') {
       return Transaction.around(this.#link, this.#name, work, options);
     }
+    checkOptions('transaction() with statements', { readOnly: options?.readOnly || undefined });
     return this.#link.request('exec', [this.#name, flatten(work)], options,
       (results) => results.map(resultReader(options)));
   }

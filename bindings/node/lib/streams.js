@@ -3,6 +3,7 @@
 
 const native = require('./native');
 const { classes, fromNative } = require('./errors');
+const { checkOptions } = require('./options');
 const { PulledFeed } = require('./pulled-feed');
 
 const GAP = 12, RESYNC = 13; // debros_event_type
@@ -99,6 +100,7 @@ class Streams {
   }
 
   async appendMany(stream, posts, options) {
+    checkOptions('this append', options);
     return this.#request('streamAppend', [stream, posts.map(flatPost)], options);
   }
 

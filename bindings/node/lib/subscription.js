@@ -4,6 +4,7 @@
 const native = require('./native');
 const { offAbort, onAbort } = require('./abort');
 const { classes, makeError } = require('./errors');
+const { versionBytes } = require('./options');
 const { EventQueue } = require('./queue');
 
 // debros_event_type, debros_overflow, and a status
@@ -52,9 +53,10 @@ class Subscription {
 
   /** A subscription to changes of keys. `read` creates the events for changes and losses. */
   static async watch(link, ns, key, { signal, timeout, exact = false, after = '' }, read) {
+    const version = versionBytes(after);
     const subscription = new Subscription(link, QUEUE_EVENTS, 'listAgain', read);
     await subscription.#begin('kvWatch',
-      (number) => [ns, number, key, exact, Buffer.from(after, 'hex')], { signal, timeout });
+      (number) => [ns, number, key, exact, version], { signal, timeout });
     return subscription;
   }
 

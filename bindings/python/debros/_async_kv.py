@@ -47,6 +47,8 @@ class AsyncKv:
 
     def get_many(self, keys: Iterable[Data]) -> Reply[list[Entry | None]]:
         """Reads up to 128 keys, from one consistent state."""
+        if isinstance(keys, str):
+            raise TypeError("keys is one key: put it into a list, or use entry()")
         return self._native.kv_get_many(self._scope, [*map(kept_data, keys)])
 
     def put(self, key: Data, value: Data, *, ttl: float = 0.0) -> Reply[bytes]:
@@ -115,6 +117,8 @@ class AsyncKv:
         Returns at most `limit` entries; 0: all. Up to 1,000 at a time are from one consistent
         state.
         """
+        if limit < 0:
+            raise ValueError(f"limit is {limit}: use a number of entries, or 0 for all")
         return self._list(kept_data(prefix), values, limit)
 
     async def _list(self, prefix: Data, values: bool, limit: int) -> AsyncIterator[Entry]:

@@ -28,8 +28,9 @@ template <typename Time> Time time_from(double seconds)
     // Out of range stays so: the library refuses it.
     double most = UINT32_MAX;
     auto time =
-        std::chrono::duration<double>(seconds < 0 || seconds > most ? most : seconds);
-    return std::chrono::duration_cast<Time>(time);
+        std::chrono::duration<double>(seconds >= 0 && seconds <= most ? seconds : most);
+    // A short time must not become 0, which means the default or no limit.
+    return std::max(std::chrono::duration_cast<Time>(time), Time(seconds > 0 ? 1 : 0));
 }
 
 debros::Post post_from(py::handle topic, py::handle payload, py::handle headers)
