@@ -36,8 +36,9 @@ int load_file(const Args &args)
         std::cerr << "debros: load: " << note << "\n";
     }
     note_interrupt();
-    Loaded loaded = load(session.node(), args.ns, database,
-                         {source.is_table(), !args.no_keys, long_write_timeout(args)});
+    Loaded loaded = load(
+        session.node(), args.ns, database,
+        {source.is_table(), !args.no_keys, long_write_timeout(args), source.asked()});
     if (loaded.added.value_or(loaded.rows) != loaded.rows) {
         std::cerr << "debros: warning: the table has taken " << *loaded.added
                   << " of the " << plural(loaded.rows, "row")

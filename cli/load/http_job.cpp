@@ -152,7 +152,7 @@ class HttpJob
         std::vector<std::string> notes;
         Database database =
             source.read(session_.sql(ns_), session_.node().peer_id(), notes);
-        LoadOptions options{false, !has(job::no_keys), no_deadline};
+        LoadOptions options{false, !has(job::no_keys), no_deadline, source.asked()};
         options.replace = has(job::replace);
         options.may_be_empty = !options.replace;
         watch_.set_gentle(true);

@@ -7,6 +7,7 @@
 #include "load/load_streams.hpp"
 #include "output/output.hpp"
 #include "output/progress.hpp"
+#include "sqltext/splitter.hpp"
 #include "process/signals.hpp"
 
 #include <algorithm>
@@ -81,17 +82,21 @@ class Loader
             throw Failure(exit_conflict, "a stream already exists: drop all streams, or "
                                          "load into another namespace with -n");
         }
-        auto there =
-            target_.query("SELECT name FROM sqlite_schema WHERE type <> 'trigger'").get();
+        auto there = target_.query("SELECT name, type FROM sqlite_schema").get();
         for (const auto &row : there) {
             const std::string &name = row[0].as<std::string>();
+            const std::string &type = row[1].as<std::string>();
             for (const std::string &table : schema_.names) {
-                appends_ = appends_ || same_name(table, name);
-                if (appends_ && !options_.append) {
-                    throw Failure(exit_conflict, "the table " + table +
-                                                     " already exists: drop it, or load "
-                                                     "into another namespace with -n");
-                }
+                appends_ = appends_ || (same_name(table, name) && type != "trigger");
+            }
+            // Each namespace can have the tables of SQLite and of the library.
+            bool is_asked = options_.asked.count(upper_case(name)) > 0 &&
+                            name.rfind("sqlite_", 0) != 0 &&
+                            name.rfind("_debros_", 0) != 0;
+            if (is_asked || (appends_ && !options_.append)) {
+                throw Failure(exit_conflict, "the " + type + " " + name +
+                                                 " already exists: drop it, or load "
+                                                 "into another namespace with -n");
             }
         }
         if (appends_) {

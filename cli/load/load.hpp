@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace cli
@@ -24,6 +25,9 @@ struct LoadOptions {
     bool append; // adds rows to a table that exists
     bool with_keys;
     std::chrono::milliseconds timeout; // of each transaction
+    // The names, in capitals, of which a script has asked whether they exist. It has run
+    // in an empty database, so its result is right only if they do not.
+    std::set<std::string> asked{};
     bool replace = false;      // the last transaction drops all other tables and views
     bool may_be_empty = false; // a source without tables is no error
 };

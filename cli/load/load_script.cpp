@@ -66,6 +66,44 @@ class Runner
     std::map<std::string, Cursor> prepared_;
 };
 
+// In capitals, and without its quotes.
+std::string take_name(std::string_view &sql)
+{
+    SqlToken token = session::take_token(sql);
+    if (token.kind != SqlToken::name && token.kind != SqlToken::string) {
+        return upper_case(token.text);
+    }
+    std::string name;
+    for (size_t i = 1; i + 1 < token.text.size(); i++) {
+        name += token.text[i];
+        i += token.text[i] == token.text.back() ? 1 : 0; // a doubled quote
+    }
+    return upper_case(name);
+}
+
+// DROP ... IF EXISTS and CREATE ... IF NOT EXISTS, of what is not temporary.
+void note_asked(std::set<std::string> &asked, std::string_view sql)
+{
+    using session::take_token;
+    SqlToken token = take_token(sql);
+    if (!session::is_one_of(token, {"CREATE", "DROP"})) {
+        return;
+    }
+    do {
+        token = take_token(sql);
+    } while (session::is_one_of(
+        token, {"TABLE", "VIEW", "INDEX", "TRIGGER", "UNIQUE", "VIRTUAL", "IF", "NOT"}));
+    if (!session::is_keyword(token, "EXISTS")) {
+        return;
+    }
+    std::string name = take_name(sql);
+    if (take_token(sql).text != ".") {
+        asked.insert(name);
+    } else if (name == "MAIN") {
+        asked.insert(take_name(sql));
+    }
+}
+
 // An earlier transaction may have ended correctly; only the last one counts.
 void check_end(const Database &database, const std::string &last,
                const std::string &beginning)
@@ -83,7 +121,8 @@ void check_end(const Database &database, const std::string &last,
 
 } // namespace
 
-Database run_script(TextFile &file, const std::string &caller)
+Database run_script(TextFile &file, const std::string &caller,
+                    std::set<std::string> &asked)
 {
     Database database = Database::temporary();
     database.define_constant("debros_caller", caller);
@@ -116,6 +155,7 @@ Database run_script(TextFile &file, const std::string &caller)
         check_text(sql, file.encoding(), where);
         try {
             last = sql.empty() ? last : first_keyword(sql);
+            note_asked(asked, sql);
             runner.run(std::move(sql));
         } catch (const Failure &failure) {
             throw Failure(failure.code(), where + failure.what());

@@ -152,10 +152,10 @@ Database LoadSource::read(const debros::Sql &target, const std::string &caller,
     }
     try {
         bool is_lines = ending_ == ".JSONL" || ending_ == ".NDJSON";
-        Database database =
-            kind_ == Kind::csv    ? read_csv(file_, options_, notes)
-            : kind_ == Kind::json ? read_json(file_, options_, is_lines, caller, notes)
-                                  : run_script(file_, caller);
+        Database database = kind_ == Kind::csv ? read_csv(file_, options_, notes)
+                            : kind_ == Kind::json
+                                ? read_json(file_, options_, is_lines, caller, notes)
+                                : run_script(file_, caller, asked_);
         for (std::string &note : notes) {
             note = named(note);
         }

@@ -5,6 +5,7 @@
 #include "load/text_file.hpp"
 #include "sqlite.hpp"
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,11 @@ class LoadSource
     // returns `caller`. Throws Failure with the file and the line.
     Database read(const debros::Sql &target, const std::string &caller,
                   std::vector<std::string> &notes);
+    // After read(): see LoadOptions.
+    const std::set<std::string> &asked() const
+    {
+        return asked_;
+    }
 
   private:
     enum class Kind { script, database, csv, json };
@@ -43,6 +49,7 @@ class LoadSource
     FileOptions options_;
     TextFile file_;
     Kind kind_;
+    std::set<std::string> asked_;
 };
 
 } // namespace cli

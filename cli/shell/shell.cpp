@@ -543,8 +543,9 @@ class Shell
         for (const std::string &note : notes) {
             std::cerr << note << "\n";
         }
-        Loaded loaded = load(loading_session().node(), options_.ns, database,
-                             {source.is_table(), true, long_write_timeout(options_)});
+        Loaded loaded =
+            load(loading_session().node(), options_.ns, database,
+                 {source.is_table(), true, long_write_timeout(options_), source.asked()});
         completer_.forget();
         std::cerr << plural(loaded.rows, "row")
                   << (loaded.keys > 0 ? ", " + plural(loaded.keys, "key") : "")

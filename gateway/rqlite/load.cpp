@@ -1,5 +1,6 @@
 #include "gateway/rqlite/load.hpp"
 
+#include "gateway/http/parameters.hpp"
 #include "gateway/rqlite/job_protocol.hpp"
 #include "gateway/rqlite/limits.hpp"
 #include "gateway/rqlite/options.hpp"
@@ -124,6 +125,12 @@ std::uint64_t announced_length(const Exchange &exchange)
 
 std::shared_ptr<Sink> open_upload(Exchange &exchange, Transfers &transfers)
 {
+    // rqlite ignores unknown parameters, but ?replace&dry_run must not drop the tables.
+    if (exchange.target().flag(job::replace)) {
+        allow_parameters(exchange.target(),
+                         {job::replace, job::no_keys, "timeout", "db_timeout", "level",
+                          "pretty", "redirect", "retries", "timings", "transaction"});
+    }
     auto upload = std::make_shared<Upload>(exchange, transfers);
     debros_ns req{};
     req.base.timeout = read_options(exchange.target()).timeout;

@@ -122,6 +122,8 @@ class FileTests(RqliteCase):
         self.execute(SHOP, "UPDATE sale SET price = 9", "CREATE TABLE other(a)")
         before = self.rows(TABLES)
         self.refused(self.call("/db/load", file), 409, "?replace")
+        for unknown in ("dry_run", "ns=other"):
+            self.refused(self.call(f"/db/load?replace&{unknown}", file), 400, "unknown")
         orphan = SHOP + "INSERT INTO sale VALUES (8, 1);"
         self.refused(self.call("/db/load?replace", orphan), 400, "FOREIGN KEY")
         self.assertEqual(
@@ -131,6 +133,20 @@ class FileTests(RqliteCase):
         self.assertEqual(self.rows(CHECK), CONTENT)
         self.assertEqual(self.rows(TABLES), [name for name in before if name != ["other"]])
         self.assertEqual(self.rows("PRAGMA application_id"), [[5]])
+
+    def test_a_script_does_not_pretend_to_change_what_exists(self) -> None:
+        self.execute('CREATE TABLE "a""b"(a)', "CREATE TABLE t(a)", "CREATE INDEX i ON t(a)")
+        for script in (
+            "DROP TABLE IF EXISTS t;",
+            "drop table if exists /**/ [main] . 'T'; CREATE TABLE u(a);",
+            'DROP TABLE IF EXISTS "a""b";',
+            "DROP INDEX IF EXISTS `i`;",
+            "CREATE TABLE IF NOT EXISTS t(a); ALTER TABLE t RENAME TO u;",
+        ):
+            self.refused(self.call("/db/load", script), 409, "already exists")
+        script = "DROP TABLE IF EXISTS temp.t; DROP TABLE IF EXISTS u; CREATE TABLE u(a);"
+        self.results("/db/load", script)
+        self.assertEqual(self.rows("SELECT count(*) FROM u"), [[0]])
 
     def test_a_bad_file_changes_nothing(self) -> None:
         file, table = self.shop_file().read_bytes(), "CREATE TABLE t(a);\n"
