@@ -4,6 +4,9 @@
 
 #include <CLI/CLI.hpp>
 
+#include <cerrno>
+#include <cstdlib>
+#include <iostream>
 #include <type_traits>
 #include <utility>
 
@@ -21,7 +24,7 @@ Option finish(CLI::Option &option)
     return Option(option);
 }
 
-// CLI11 would read 010 as 8, and an empty variable as 0.
+// CLI11 would read 010 as 8, an empty variable as 0, and 2^64 as the largest number.
 std::string as_decimal(std::string word)
 {
     word = as_typed(word);
@@ -31,6 +34,10 @@ std::string as_decimal(std::string word)
     size_t at = word[0] == '-' || word[0] == '+' ? 1 : 0;
     while (word[at] == '0' && word[at + 1] >= '0' && word[at + 1] <= '9') {
         word.erase(at, 1);
+    }
+    errno = 0;
+    if (std::strtoll(word.c_str(), nullptr, 0) != 0 && errno == ERANGE) {
+        throw CLI::ValidationError(word + " does not fit into 64 bits");
     }
     return word;
 }
@@ -52,6 +59,27 @@ Option &Option::type(const char *name)
 Option &Option::given(bool &flag)
 {
     option_->each([&flag](const std::string &) { flag = true; });
+    return *this;
+}
+
+Option &Option::not_empty()
+{
+    option_->each([](const std::string &word) {
+        if (word.empty()) {
+            throw CLI::ValidationError(
+                "the value is empty: give one, or omit the option");
+        }
+    });
+    return *this;
+}
+
+Option &Option::warn_if_empty()
+{
+    option_->each([name = option_->get_name()](const std::string &word) {
+        if (word.empty()) {
+            std::cerr << "debros: warning: " << name << " is empty, and has no effect\n";
+        }
+    });
     return *this;
 }
 

@@ -34,6 +34,9 @@ class Option
     Option &range(int first, int last);
     // Sets `flag` if the user gives the option, even with an empty value.
     Option &given(bool &flag);
+    // Both are for a script whose variable is not set.
+    Option &not_empty();
+    Option &warn_if_empty();
 
   private:
     CLI::Option *option_;

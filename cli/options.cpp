@@ -78,14 +78,16 @@ void add_client_options(Command command, Options &options)
                 "the node: its folder, its multiaddr with /p2p/ID, or an access code; or "
                 "DEBROS_NODE")
         .type("DIR|MULTIADDR")
-        .given(options.has_node);
+        .given(options.has_node)
+        .warn_if_empty();
     add_config_option(command, options.config);
     add_set_option(command, options.assigned, "client.connect_timeout=10s");
     command
         .option("--identity", options.identity,
                 "your key: a file, a pipe or its text (default: operator.key in the "
                 "folder of the node, else DEBROS_IDENTITY)")
-        .type("FILE");
+        .type("FILE")
+        .warn_if_empty();
     command
         .option("-t,--timeout", options.timeout,
                 "the time for each request, such as 500ms, 30s or 2m")

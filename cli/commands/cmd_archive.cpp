@@ -242,7 +242,8 @@ void add_commands(Command app)
     command.option("--every", args->every, "time between two rounds (default: 5s)")
         .type("TIME");
     command.option("--keep", args->keep, "how far back a restore can go (default: 7d)")
-        .type("TIME");
+        .type("TIME")
+        .warn_if_empty();
     command.flag("--once", args->once, "stop when the archive has the current state");
     add_client_options(command, *args);
     command.footer("It needs an admin of '*'. A second archiver waits, and takes over.");

@@ -183,9 +183,12 @@ void add_invite(Command app, const std::shared_ptr<Args> &args)
     Command top =
         app.command("invite", "print a one-time join token, or list or cancel tokens");
     top.option("--ttl", args->ttl, "how long the token is valid (default: 1h)")
-        .type("TIME");
+        .type("TIME")
+        .warn_if_empty();
     top.flag("--list", args->list, "the same as `invite list`");
-    top.option("--cancel", args->cancel, "the same as `invite cancel ID`").type("ID");
+    top.option("--cancel", args->cancel, "the same as `invite cancel ID`")
+        .type("ID")
+        .warn_if_empty();
     add_client_options(top, *args);
     top.run(invite, args);
 

@@ -194,7 +194,8 @@ void add_values(Command group)
         add(group, "put", "sign VALUE and store it in the DHT", put, "NAME", args);
     command.option("VALUE", args->value, "text, or - for stdin").required();
     command.option("--ttl", args->ttl, "time to live, 1s to 7d (default: 24h)")
-        .type("TIME");
+        .type("TIME")
+        .warn_if_empty();
     command = add(group, "get", "print the newest value of a key", get, "KEY", args);
     add_want(command, *args, "stop when N peers have returned the same value");
     command.flag("--raw", args->raw, "print only the bytes of the value");

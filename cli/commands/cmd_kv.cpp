@@ -280,7 +280,8 @@ void add_ttl(Command command, Args &args)
     command
         .option("--ttl", args.ttl,
                 "time to live, for example 30s, 12h or 90d (default: for ever)")
-        .type("TIME");
+        .type("TIME")
+        .warn_if_empty();
 }
 
 void add_value(Command command, Args &args)

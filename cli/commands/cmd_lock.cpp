@@ -114,7 +114,8 @@ void add_commands(Command kv)
     command
         .option("--ttl", args->ttl,
                 "if the holder fails, the lock is free after this time (default: 10s)")
-        .type("TIME");
+        .type("TIME")
+        .warn_if_empty();
     command
         .option("--wait", args->patience,
                 "stop waiting for the lock after this time (default: never)")

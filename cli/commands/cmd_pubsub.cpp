@@ -448,9 +448,12 @@ void add_commands(Command app)
     command
         .option("--since", args->since,
                 "replay the messages of this time, for example 5m")
-        .type("TIME");
-    command.option("--group", args->group,
-                   "a queue group: each message goes to one subscriber of the group");
+        .type("TIME")
+        .warn_if_empty();
+    command
+        .option("--group", args->group,
+                "a queue group: each message goes to one subscriber of the group")
+        .warn_if_empty();
     command.option(
         "--member", args->member,
         "announce this subscription with this name, and show others that do so");

@@ -302,7 +302,8 @@ void add_recovery_options(Command command, Args &args, const std::string &other_
     command
         .option("--replica", args.replica,
                 "recover the group from the stopped folder groups/GROUP-N")
-        .type("N");
+        .type("N")
+        .not_empty();
     command.flag("--empty", args.empty,
                  "if the folder has no replica of the group, its namespaces begin empty");
     command.flag("--dry-run", args.dry_run, "only show how far the log of the folder is");
@@ -323,7 +324,9 @@ void add_commands(Command cluster)
     add_folder_options(command, args->folder);
     command.flag("--alone", args->alone,
                  "no other member is left: recover all groups from this folder too");
-    command.option("--group", args->group, "the same as `group recover N`").type("N");
+    command.option("--group", args->group, "the same as `group recover N`")
+        .type("N")
+        .not_empty();
     add_recovery_options(command, *args, ", or --alone lacks a group");
     command.run(recover, args);
 }

@@ -181,7 +181,8 @@ void add_read_options(Command command, Options &options)
         .option("--freshness", options.freshness,
                 "with --level none or auto: fail if the state of the node is older than "
                 "this, for example 2s")
-        .type("TIME");
+        .type("TIME")
+        .warn_if_empty();
     command
         .option("--min-index", options.min_index,
                 "for a read: wait until the node has applied this log entry; the output "

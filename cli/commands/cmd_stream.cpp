@@ -460,7 +460,8 @@ void add_for_messages(Command group)
     it.command.option("PAYLOAD", it.args->payload.value, "text, or - for stdin")
         .given(it.args->payload.is_given);
     it.command.option("--topic", it.args->topic, "a label for the readers");
-    it.command.option("--id", it.args->id, "append nothing if the stream has this id");
+    it.command.option("--id", it.args->id, "append nothing if the stream has this id")
+        .warn_if_empty();
     it.command.flag("--lines", it.args->lines, "append each line of stdin as it arrives");
     it = {group, "read", "print the messages in order", read};
     it.command

@@ -100,13 +100,18 @@ class Input
 const char *ignored_field(const debros::KvOp &op)
 {
     bool adds = op.type == DEBROS_KV_ADD;
-    if ((adds || op.type == DEBROS_KV_PUT) && !op.version.empty()) {
+    bool sets = op.type == DEBROS_KV_PUT || op.type == DEBROS_KV_CREATE;
+    if ((adds || sets || op.type == DEBROS_KV_GET) && !op.version.empty()) {
         return "version: use cas or check";
     }
-    if (adds && !op.value.empty()) {
-        return "value: use delta";
+    if (sets || op.type == DEBROS_KV_CAS) {
+        return nullptr;
     }
-    return adds && op.ttl.count() != 0 ? "ttl_ms: use touch" : nullptr;
+    if (!op.value.empty()) {
+        return adds ? "value: use delta" : "value: only a version can be a condition";
+    }
+    return op.type != DEBROS_KV_TOUCH && op.ttl.count() != 0 ? "ttl_ms: use touch"
+                                                             : nullptr;
 }
 
 } // namespace

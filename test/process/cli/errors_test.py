@@ -312,6 +312,9 @@ class Usage(unittest.TestCase):
         self.says(["invite", *here, "--ttl", "1ms"], "--ttl 1ms is not a time from 1s to 7 days")
         self.says(["join", "", "--data-dir", "a"], "the invite is empty")
         self.says(["query", "", *here], "the statement is empty")
+        for flag in ("--group", "--replica"):
+            self.says(["cluster", "recover", "--data-dir", "a", flag, ""], "value is empty")
+        self.says(["kv", "add", "k", str(2**63), *here], "does not fit into 64 bits")
         self.says(["status", "--node", "localhost:4001"], "localhost:4001",
                   "/ip4/127.0.0.1/tcp/4001/p2p/PEER_ID")
 

@@ -51,6 +51,9 @@ class Kv(ClusterCase):
         self.kv("get", "kept", code=4)
         done = self.kv("commit", "-", stdin='{"op":"add","key":"kept","value":"5"}')
         self.assertIn("use delta", done.stderr)
+        done = self.kv("commit", "-", stdin='{"op":"check","key":"none","value":"me"}')
+        self.assertIn("ignores its value", done.stderr)
+        self.assertIn("--ttl is empty", self.kv("put", "kept", "1", "--ttl", "").stderr)
 
     def test_a_pipe_is_imported_up_to_its_wrong_line(self):
         self.kv("import", "-", stdin='{"key":"piped","value":"1"}\nbad\n', code=2)
