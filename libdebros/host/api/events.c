@@ -75,7 +75,9 @@ void debros_feed_close(debros_node *node, debros_feed id)
     struct dbr_completion *c = dbr_handle_completion(node);
     dbr_mutex_lock(&c->lock);
     struct dbr_feed *feed = dbr_handle_find_feed(node, id);
-    if (feed != NULL && !feed->has_ended && !c->feeds.in_child) {
+    if (feed != NULL && feed->has_ended) {
+        dbr_feed_close(&c->feeds, feed); /* the core has forgotten it */
+    } else if (feed != NULL && !c->feeds.in_child) {
         dbr_feed_close(&c->feeds, feed);
         feed->refs++; /* for the message */
         if (dbr_completion_is_here(c)) {

@@ -104,6 +104,25 @@ static void next_tells_how_it_is(void **state)
     assert_int_equal(debros_next(node, 999999, &event, -1), DEBROS_ENOTFOUND);
 }
 
+static void closing_an_ended_feed_drops_its_events(void **state)
+{
+    const debros_event *event;
+    (void)state;
+    debros_pubsub req = {
+        .pattern = "full", .queue_events = 1, .overflow = DEBROS_CLOSE_WHEN_FULL};
+    assert_int_equal(run(node, &req, debros_subscribe), 0);
+    debros_feed witness = subscribe(node, "full");
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(publish(node, "full", "x", 1), 0);
+        assert_int_equal(debros_next(node, witness, &event, -1), 0);
+    }
+    debros_feed_close(node, witness);
+    debros_feed_close(node, req.feed);
+    assert_int_equal(debros_next(node, req.feed, &event, 0), 0);
+    assert_int_equal(event->type, DEBROS_EVENT_CLOSED);
+    assert_int_equal(event->status, DEBROS_EBUSY);
+}
+
 static void note_ready(void *data)
 {
     ++*(int *)data;
@@ -337,6 +356,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(payloads_arrive_byte_for_byte),
         cmocka_unit_test(next_tells_how_it_is),
+        cmocka_unit_test(closing_an_ended_feed_drops_its_events),
         cmocka_unit_test(who_cannot_wait_is_called),
         cmocka_unit_test(callbacks_run_and_close_themselves),
         cmocka_unit_test(the_end_of_a_node_is_the_last_event),

@@ -418,7 +418,6 @@ const debros_event *dbr_feed_next(struct dbr_feeds *feeds, struct dbr_feed *feed
 
 void dbr_feed_close(struct dbr_feeds *feeds, struct dbr_feed *feed)
 {
-    dbr_assert(!feed->has_ended);
     clear(feed);
     finish(feeds, feed, 0, 0, "closed");
 }
