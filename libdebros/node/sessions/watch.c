@@ -51,6 +51,7 @@ struct leg {
     struct leg *next;
     uint64_t token; /* of the query that is running; 0: none */
     struct dbr_moment after;
+    uint64_t log;    /* 1 + the group whose log `after` is in; 0: not known */
     dbr_time ask_at; /* NEVER: the feed has no room, or a query is running */
     uint32_t failures;
     bool is_behind;  /* the next answer may be large, and come at once */
@@ -333,12 +334,28 @@ static void check_position(struct leg *leg, uint64_t index)
     leg->must_list = true;
 }
 
+/* A position says nothing in another log. False: the rows of the answer do not count. */
+static bool check_log(struct leg *leg, const struct dbr_sql_reply *reply)
+{
+    const debros_result *rows = reply->results;
+    const debros_value *last = &rows->cells[(rows->n_rows - 1) * DBR_WATCH_COLUMNS];
+    uint64_t before = leg->log;
+    leg->log = last[0].type == DEBROS_INTEGER ? (uint64_t)last[0].as.integer + 1 : before;
+    if (before == 0 || before == leg->log || last[1].as.integer != 0) {
+        return true;
+    }
+    leg->after = dbr_moment_after(reply->index);
+    leg->must_list = true;
+    return false;
+}
+
 /* If a settled leg loses partitions, they move. Its moment is from before the move, and
  * so it counts in their new group too. False: the rows of this answer do not count. */
 static bool take_served(struct dbr_watch *watch, struct leg *leg, const uint8_t *served)
 {
     struct leg rest = {.next = leg->next,
                        .after = leg->after,
+                       .log = leg->log,
                        .ask_at = DBR_TIME_NEVER,
                        .is_settled = leg->is_settled};
     bool has_rest = false;
@@ -554,8 +571,9 @@ void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
     } else {
         leg->failures = 0;
         watch->has_waited = true;
-        if (watch->starts == NULL ||
-            take_served(watch, leg, reply->results[1].cells->as.bytes.data)) {
+        bool is_served = watch->starts == NULL ||
+                         take_served(watch, leg, reply->results[1].cells->as.bytes.data);
+        if (is_served && check_log(leg, reply)) {
             take(core, watch, leg, &reply->results[0], now);
         }
         leg->is_doubted = reply->index != 0 && reply->index < leg->after.index;

@@ -161,21 +161,33 @@ static void a_replica_that_is_behind_is_no_reason_to_list_again(void **state)
     assert_watch_goes_on(leader, "shop", 0);
 }
 
-static void a_watch_whose_namespace_returns_in_a_shorter_log_lists_again(void **state)
+static void replace_watched(bool is_longer)
 {
-    (void)state;
     assert_int_equal(create_in(0, "cart", 0), 0);
     uint64_t last = put(0, "cart", 30);
     watch_after(f.client, "cart", last);
+    assert_watch_goes_on(0, "cart", 0);
     w->group[f.client] = 1;
     groups_pass(&f, 3000);
     assert_int_equal(tenant_drop(&f, 0, "cart", DBR_DROP_ERASE), 0);
     groups_pass(&f, 2000);
     assert_int_equal(create_in(0, "cart", 1), 0);
-    assert_true(put(0, "cart", 1) < last);
+    assert_int_equal(put(0, "cart", is_longer ? (int)last + 20 : 1) > last, is_longer);
     w->group[f.client] = 0;
     groups_pass(&f, 20000);
     assert_watch_goes_on(0, "cart", 1);
+}
+
+static void a_watch_whose_namespace_returns_in_a_shorter_log_lists_again(void **state)
+{
+    (void)state;
+    replace_watched(false);
+}
+
+static void also_in_a_longer_log(void **state)
+{
+    (void)state;
+    replace_watched(true);
 }
 
 int main(void)
@@ -188,6 +200,7 @@ int main(void)
         SHOP_TEST(a_watch_that_begins_ahead_of_the_log_lists_again),
         SHOP_TEST(a_replica_that_is_behind_is_no_reason_to_list_again),
         SHOP_TEST(a_watch_whose_namespace_returns_in_a_shorter_log_lists_again),
+        SHOP_TEST(also_in_a_longer_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

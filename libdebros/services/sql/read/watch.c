@@ -137,6 +137,7 @@ struct wish {
     struct dbr_moment after;
     uint64_t created; /* the log index of the namespace; 0: it does not exist here */
     uint64_t last;    /* it moves, and later indexes are not its own; or 0 */
+    uint32_t group;
     size_t max;
     int64_t wait_ms;
     const uint8_t *set; /* of partitions; NULL: only `ns` */
@@ -158,6 +159,7 @@ static bool read_wish(struct wish *out, const struct dbr_sql *sql,
         dbr_access_namespace(sql->config.access, dbr_bytes_str(p->transaction.ns));
     out->created = ns != NULL ? ns->created : 0;
     out->last = dbr_moving_since(sql, p->transaction.ns);
+    out->group = sql->config.group;
     out->ns = p->transaction.ns;
     out->key = params[0].as.bytes;
     out->is_exact = ((uint64_t)params[1].as.integer & DBR_WATCH_EXACT) != 0;
@@ -337,6 +339,9 @@ static bool fill(const struct dbr_watch_log *log, const struct wish *wish,
     }
     if (!ok) {
         return false;
+    }
+    if (is_ready(log) && wish->created != 0) {
+        cells[n * DBR_WATCH_COLUMNS] = dbr_sql_integer(wish->group);
     }
     cells[n * DBR_WATCH_COLUMNS + 1] =
         (debros_value){.type = DEBROS_INTEGER, .as.integer = late};

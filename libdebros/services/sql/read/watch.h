@@ -12,7 +12,8 @@
  * the moment to go on from; its value is 1 if what was asked for is forgotten: whoever
  * wants to know the state has to list the keys. If many wait for a large change, some get
  * an early answer without it, and ask again. The index of the reply tells how far the
- * replica is; members of 0.9.1 and earlier send 0.
+ * replica is; members of 0.9.1 and earlier send 0. In the place of the last key is the
+ * group of this log (INTEGER), or NULL if the replica is not ready or older than 0.10.7.
  *
  * A query to a partition can have one more parameter: a set of partitions of the same
  * parent (BLOB, access/partitions.h). It then gets the changes of all of them that are in
