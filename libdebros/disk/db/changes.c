@@ -13,27 +13,26 @@ struct dbr_moment dbr_changes_version(const struct dbr_db *db)
     return (struct dbr_moment){.index = db->index, .write = db->kv.given - 1};
 }
 
-/* NULL: the change is lost. */
-static void add(struct dbr_db *db, struct dbr_change *change)
+/* NULL: out of memory. The write must fail, or no follower would know of the loss. */
+static bool add(struct dbr_db *db, struct dbr_change *change)
 {
     if (change != NULL) {
         dbr_changes_add(&db->changes, change);
-    } else {
-        db->lost_changes = true;
     }
+    return change != NULL;
 }
 
-static void note_write(struct dbr_db *db, debros_bytes key, debros_bytes value)
+static bool note_write(struct dbr_db *db, debros_bytes key, debros_bytes value)
 {
-    add(db, dbr_change_create(dbr_changes_version(db), db->ns, key, &value));
+    return add(db, dbr_change_create(dbr_changes_version(db), db->ns, key, &value));
 }
 
-static void note_deletion(struct dbr_db *db, debros_bytes key)
+static bool note_deletion(struct dbr_db *db, debros_bytes key)
 {
     struct dbr_moment next = {.index = db->index,
                               .write = (uint32_t)db->number << 16 | db->versions};
     struct dbr_moment at = dbr_moment_deletion(next, ++db->deletions);
-    add(db, dbr_change_create(at, db->ns, key, NULL));
+    return add(db, dbr_change_create(at, db->ns, key, NULL));
 }
 
 static bool has_bytes(const debros_value *value)
@@ -41,14 +40,14 @@ static bool has_bytes(const debros_value *value)
     return value->type == DEBROS_BLOB || value->type == DEBROS_TEXT;
 }
 
-void dbr_changes_note(struct dbr_db *db, const debros_value *key,
+bool dbr_changes_note(struct dbr_db *db, const debros_value *key,
                       const debros_value *value)
 {
     if (has_bytes(key) && has_bytes(value)) {
-        note_write(db, key->as.bytes, value->as.bytes);
-    } else {
-        add(db, NULL); /* old versions did not check the types */
+        return note_write(db, key->as.bytes, value->as.bytes);
     }
+    db->lost_changes = true; /* old versions did not check the types */
+    return true;
 }
 
 void dbr_changes_wake(struct dbr_db *db, const char *stream, enum dbr_wake_kind kind)
@@ -82,10 +81,10 @@ static void changed_function(sqlite3_context *context, int argc, sqlite3_value *
     struct dbr_db *db = sqlite3_user_data(context);
     if (!db->kv.is_named || (argc != 1 && argc != 2)) {
         sqlite3_result_error(context, "debros_changed() is the store's own", -1);
-    } else if (argc == 1) {
-        note_deletion(db, blob(argv[0]));
-    } else {
-        note_write(db, blob(argv[0]), blob(argv[1]));
+    } else if (argc == 1 ? !note_deletion(db, blob(argv[0]))
+                         : !note_write(db, blob(argv[0]), blob(argv[1]))) {
+        sqlite3_result_error_nomem(context);
+    } else if (argc == 2) {
         sqlite3_result_value(context, argv[1]);
     }
 }

@@ -9,8 +9,8 @@ struct dbr_db;
 
 /* The version that the statement has got from debros_version(). */
 struct dbr_moment dbr_changes_version(const struct dbr_db *db);
-/* The statement has written the key, with that version. */
-void dbr_changes_note(struct dbr_db *db, const debros_value *key,
+/* The statement has written the key, with that version. False: out of memory. */
+bool dbr_changes_note(struct dbr_db *db, const debros_value *key,
                       const debros_value *value);
 /* Those who wait for the stream look again after the commit. It is cheap to repeat. The
  * rollback of a statement leaves it, because a false wake costs only a read. */

@@ -114,7 +114,7 @@ struct dbr_db {
     struct dbr_changes changes; /* of keys, since the last commit */
     uint32_t deletions;         /* of keys, in the transaction */
     struct dbr_changes wakes;   /* of streams, each once */
-    bool lost_changes;          /* memory was short for one */
+    bool lost_changes;          /* the lists are not exact */
     /* counters.c */
     struct dbr_counters counters;
     bool schema_reads_changes; /* a trigger or view with changes() was compiled */

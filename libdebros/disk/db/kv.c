@@ -157,22 +157,21 @@ void dbr_kv_begin(struct dbr_db *db, const char *text)
     }
 }
 
-void dbr_kv_end(struct dbr_db *db, const debros_statement *statement, bool has_changed,
+bool dbr_kv_end(struct dbr_db *db, const debros_statement *statement, bool has_changed,
                 struct dbr_rows *rows)
 {
     uint8_t version[DBR_MOMENT_SIZE];
     if (dbr_command_of(statement)->params[1] != DBR_PARAM_VALUE) {
-        return;
+        return true;
     }
     if (rows != NULL) {
         dbr_rows_begin_blobs(rows, "version");
     }
-    if (has_changed) {
-        dbr_changes_note(db, &statement->params[0], &statement->params[1]);
-    }
     if (has_changed && rows != NULL) {
         dbr_rows_add_blob(rows, dbr_moment_write(dbr_changes_version(db), version));
     }
+    return !has_changed ||
+           dbr_changes_note(db, &statement->params[0], &statement->params[1]);
 }
 
 /* ---- The table ------------------------------------------------------------------------

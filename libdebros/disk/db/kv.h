@@ -41,8 +41,9 @@ const char *dbr_kv_plain(const char *name);
 /* Notes whether `text` names one here: entries of a lower level know fewer, or none. */
 void dbr_kv_begin(struct dbr_db *db, const char *text);
 /* A named statement has run. If it stores one of its parameters, this notes the change
- * for watches, and gives `rows` the new version. `rows` may be NULL. */
-void dbr_kv_end(struct dbr_db *db, const debros_statement *statement, bool has_changed,
+ * for watches, and gives `rows` the new version. `rows` may be NULL. False: out of
+ * memory. */
+bool dbr_kv_end(struct dbr_db *db, const debros_statement *statement, bool has_changed,
                 struct dbr_rows *rows);
 /* The applier's: makes the table, or gives it what it lacks. SQLite's code. */
 int dbr_kv_make(struct dbr_db *db);

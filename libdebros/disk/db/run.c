@@ -431,8 +431,10 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     } else if (sqlite3_total_changes64(db->sql) != before) {
         out->rows_affected = sqlite3_changes64(db->sql);
     }
-    if (rc == SQLITE_DONE && db->kv.is_named) {
-        dbr_kv_end(db, statement, out->rows_affected > 0, rows);
+    if (rc == SQLITE_DONE && db->kv.is_named &&
+        !dbr_kv_end(db, statement, out->rows_affected > 0, rows)) {
+        out->trouble = true;
+        fail(out, DEBROS_ENOMEM, SQLITE_NOMEM, "out of memory");
     }
     bool gives_version =
         db->kv.is_named && dbr_level_tells_kv_versions(db->feature_level);

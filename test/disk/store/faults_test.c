@@ -197,6 +197,31 @@ static void each_allocation_of_sqlite_fails(void **state)
     all_faults(SQLITE_MEMORY, 100);
 }
 
+/* The followers get these changes with the entry, and could not know of a lost one. */
+static void no_key_changes_untold(void **state)
+{
+    (void)state;
+    const debros_value pair[] = {dbr_sql_blob("k", 1), dbr_sql_blob("v", 1)};
+    const debros_statement both[] = {{DBR_COMMAND(DBR_CMD_KV_PUT), pair, 2},
+                                     {DBR_COMMAND(DBR_CMD_KV_DELETE), pair, 1}};
+    bool has_failed = true;
+    for (uint64_t n = 0; has_failed; n++) {
+        struct fixture f;
+        assert_true(n < 1000);
+        fixture_init_default(&f);
+        assert_int_equal(fixture_exec_list(&f, "default", both, 2)->status, 0);
+        struct dbr_sql_transaction t = fixture_transaction(&f, "default", both, 2);
+        failing = FAULT_HEAP_OURS;
+        sticky = false;
+        n_left = n;
+        int err = fixture_apply(&f, fixture_entry(f.index + 1, &t, 1));
+        has_failed = n_left == UINT64_MAX;
+        n_left = UINT64_MAX;
+        assert_true(err != 0 || f.job->changes.first != f.job->changes.last);
+        fixture_finish(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -204,6 +229,7 @@ int main(void)
         cmocka_unit_test(the_disk_is_full_once_at_each_operation),
         cmocka_unit_test(each_allocation_fails),
         cmocka_unit_test(each_allocation_of_sqlite_fails),
+        cmocka_unit_test(no_key_changes_untold),
     };
     if (!fault_heap_wrap_sqlite()) {
         return 1;

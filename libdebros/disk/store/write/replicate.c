@@ -183,8 +183,10 @@ static int read_keys(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
     dbr_changes_cut(&changes, NULL);
     if (err == DEBROS_EPROTO) {
         dbr_log(a->store->config.logger, DEBROS_LOG_ERROR, "store",
-                "entry %llu: the changed keys cannot be read, and no watch hears of them",
+                "entry %llu: the changed keys cannot be read, so watches list again",
                 (unsigned long long)index);
+        a->store->changes_from =
+            index > a->store->changes_from ? index : a->store->changes_from;
         return 0;
     }
     return err;
