@@ -3,9 +3,7 @@
  * Each subscription must have got each message once and in order, or a gap for it.
  *
  * A gap is exact if the subscription has had a message of this author on this topic.
- * Before that, its count may be too small. One loss can still be silent: between a
- * message from before the subscription and the first one that arrives. Nodes do not keep
- * the times of such messages. That is UNDATED, and only its rate is checked.
+ * Before that, its count may be too small.
  *
  *   gaps_sim [--first SEED] [--count N] */
 #include <stdio.h>
@@ -25,10 +23,10 @@ enum { HUBS = 3, MEMBERS = 5, NODES = 9, FEEDS = 2, GROUPS = 3, TOPICS = 24 };
 #define EARLY_MS  100000     /* no gap counts a message so long before the subscription */
 #define PUBLISH   UINT64_MAX /* a token; that of a subscription is its feed */
 
-enum fault { SILENT, SILENT_FIRST, FALSE_GAP, DISORDER, RESTLESS, UNDATED, FAULTS };
+enum fault { SILENT, SILENT_FIRST, FALSE_GAP, DISORDER, RESTLESS, FAULTS };
 
-static const char *const fault_names[FAULTS] = {
-    "silent loss", "silent first loss", "false gap", "disorder", "restless", "undated"};
+static const char *const fault_names[FAULTS] = {"silent loss", "silent first loss",
+                                                "false gap", "disorder", "restless"};
 
 /* What a subscription has of one author and topic. Places count from 1. */
 struct account {
@@ -150,8 +148,7 @@ static void close_account(int node, int feed, int author, int topic)
     if (a->gaps_before > unseen - run.early[author][topic]) {
         fail(FALSE_GAP, node, feed, author, topic);
     } else if (due > 0 && a->gaps_before == 0) {
-        bool is_undated = a->before > 0 && a->first != 0;
-        fail(is_undated ? UNDATED : SILENT_FIRST, node, feed, author, topic);
+        fail(SILENT_FIRST, node, feed, author, topic);
     }
     int possible = unseen > a->older ? unseen - a->older : 0;
     n_uncounted += due > a->gaps_before ? (unsigned)(due - a->gaps_before) : 0;
@@ -330,7 +327,7 @@ int main(int argc, char **argv)
            n_delivered, n_older, n_told, n_earlier, n_uncounted, count);
     for (int i = 0; i < FAULTS; i++) {
         printf(", %d %s", seeds[i], fault_names[i]);
-        failed += seeds[i] > (i == UNDATED ? 1 + count / 40 : 0);
+        failed += seeds[i];
     }
     printf("\n");
     return failed != 0 || n_delivered == 0;

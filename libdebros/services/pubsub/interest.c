@@ -170,6 +170,9 @@ int dbr_interest_add(struct dbr_pubsub *pubsub, struct dbr_pattern **out,
     }
     pattern->refs++;
     pubsub->subscribed = ++pubsub->turn;
+    if (pubsub->late_since != 0) {
+        pubsub->disturbed = pubsub->subscribed;
+    }
     if (is_new) {
         const struct dbr_interest interest = describe(pattern, now);
         tell(pubsub, &interest, now);

@@ -36,7 +36,8 @@ struct numbers {
 
 /* When the table of topics is full, new sessions begin. */
 static int number(struct numbers *out, struct dbr_pubsub *pubsub,
-                  struct dbr_pubsub_message *message, const struct dbr_peer_id *key)
+                  struct dbr_pubsub_message *message, const struct dbr_peer_id *key,
+                  dbr_time now)
 {
     uint64_t *counter = NULL;
     int err = take_session(pubsub, message, key, &counter);
@@ -61,6 +62,8 @@ static int number(struct numbers *out, struct dbr_pubsub *pubsub,
     message->number = last->number = ++*counter;
     message->place = ++last->place;
     message->time_ms = last->time_ms = pubsub->last_ms;
+    message->pause_ms = dbr_tail_age(last->at, now);
+    last->at = now;
     last->author = message->author;
     *out = (struct numbers){counter, last};
     return 0;
@@ -173,6 +176,7 @@ static int publish_followers(struct dbr_pubsub *pubsub, struct dbr_pubsub_pendin
         !dbr_follow_ours(&follow, pubsub, message)) {
         return 0;
     }
+    message->pause_ms = DBR_PUBSUB_NO_PAUSE;
     do {
         message->payload = waiter->posts[++*i].payload;
         message->has_next = *i + 1 < waiter->n_posts;
@@ -203,7 +207,7 @@ int dbr_publish_pending(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *wa
         }
         message.has_next = i + 1 < waiter->n_posts;
         struct numbers numbers;
-        err = number(&numbers, pubsub, &message, &waiter->key);
+        err = number(&numbers, pubsub, &message, &waiter->key, now);
         err = err != 0 ? err : dbr_publish_accept(pubsub, &message, waiter, now);
         if (err == 0) {
             err = publish_followers(pubsub, waiter, &i, &message, numbers, now);

@@ -250,25 +250,40 @@ struct dbr_recent_message *dbr_recent_add_next(struct dbr_recent *recent,
     return append(recent, post);
 }
 
-debros_bytes dbr_recent_frame(uint8_t room[DBR_RECENT_ROOM],
-                              const struct dbr_recent_message *post)
+struct dbr_pubsub_message dbr_recent_decode(const struct dbr_recent_message *post)
 {
+    const struct dbr_recent_message *head = post->head != NULL ? post->head : post;
     struct dbr_pubsub_frame frame;
     struct dbr_arena unused = {0}; /* the head has no headers */
-    if (post->head == NULL) {
-        return post->bytes;
-    }
     struct dbr_pubsub_message *message = &frame.message;
-    int err = dbr_pubsub_frame_decode(&frame, &unused, post->head->bytes);
+    int err = dbr_pubsub_frame_decode(&frame, &unused, head->bytes);
+    dbr_assert(err == 0);
     dbr_arena_finish(&unused);
     message->place += post->number - message->number;
     message->number = post->number;
     message->position = post->position;
-    message->payload = post->bytes;
+    message->pause_ms = post == head ? message->pause_ms : DBR_PUBSUB_NO_PAUSE;
+    message->payload = dbr_recent_payload(post);
+    return *message;
+}
+
+debros_bytes dbr_recent_encode(uint8_t room[DBR_RECENT_ROOM],
+                               const struct dbr_pubsub_message *message)
+{
     size_t size = dbr_pubsub_message_size(message);
-    dbr_assert(err == 0 && size <= DBR_RECENT_ROOM);
+    dbr_assert(size <= DBR_RECENT_ROOM);
     dbr_pubsub_message_put(room, size, DBR_PUBSUB_MESSAGE, message);
     return dbr_bytes(room, size);
+}
+
+debros_bytes dbr_recent_frame(uint8_t room[DBR_RECENT_ROOM],
+                              const struct dbr_recent_message *post)
+{
+    if (post->head == NULL) {
+        return post->bytes;
+    }
+    const struct dbr_pubsub_message message = dbr_recent_decode(post);
+    return dbr_recent_encode(room, &message);
 }
 
 size_t dbr_recent_frame_size(const struct dbr_recent_message *post)

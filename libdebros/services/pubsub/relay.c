@@ -232,6 +232,19 @@ void dbr_relay_note_post(struct dbr_sequence *last, struct dbr_recent_message *p
     last->first_at = place == 1 ? last->at : last->first_at;
 }
 
+/* Each message dates the one before it. An unknown delay makes that time too late, so it
+ * can cause a needless gap, but hides no loss. */
+static void date_skipped(struct dbr_pubsub *pubsub, struct dbr_sequence *last,
+                         const struct dbr_pubsub_message *message, dbr_time at)
+{
+    bool may_be_forgotten = last->place == 0 && dbr_sequences_is_full(&pubsub->seen);
+    if (message->pause_ms != 0 && !may_be_forgotten) {
+        const struct dbr_tail_times times = {dbr_pubsub_ago(at, message->pause_ms - 1),
+                                             last->first_at};
+        tell_gap(pubsub, message, &last->skipped, false, times);
+    }
+}
+
 /* Checks the numbers on one topic. `sent` is the position on the member that sent
  * the message. `post` is its entry in the ring, or NULL. */
 static uint32_t take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
@@ -254,6 +267,11 @@ static uint32_t take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message 
     uint64_t turn = last->turn;
     if (message->place > last->place + 1 && turn < pubsub->disturbed) {
         last->skipped = skip(pubsub, last, message->place - 1, message->number);
+    }
+    if (last->skipped.last + 1 == message->place) {
+        date_skipped(pubsub, last, message,
+                     post != NULL ? post->first_at
+                                  : dbr_pubsub_ago(now, message->repeat_ms));
     }
     dbr_relay_note_post(last, post, message->place);
     last->is_announced = last->lacks_time = false;

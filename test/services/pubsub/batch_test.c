@@ -123,6 +123,35 @@ static void the_short_way_gives_the_same_messages(void **state)
     }
 }
 
+/* Older versions refuse a batch whose first message has an unknown field. */
+static void the_pause_travels_in_the_head(void **state)
+{
+    struct dbr_pubsub_frame frame;
+    struct dbr_batch_reader batch;
+    struct dbr_arena arena;
+    (void)state;
+    mesh_up(&mesh, 1, 0, NULL);
+    for (int i = 0; i < 3; i++) {
+        mesh_later(&mesh, i == 1 ? 70 : 0);
+        assert_int_equal(mesh_publish(&mesh, 0, "t", "x"), 0);
+    }
+    const struct dbr_recent *recent = &mesh.nodes[0]->recent;
+    struct dbr_buf *buf = &mesh.nodes[0]->batch;
+    assert_int_equal(dbr_batch_encode(buf, recent, dbr_recent_at(recent, 2), 2), 0);
+    dbr_arena_init(&arena, 0);
+    debros_bytes bytes = dbr_bytes(buf->data, buf->len);
+    assert_int_equal(dbr_pubsub_frame_decode(&frame, &arena, bytes), 0);
+    assert_int_equal(dbr_batch_open(&batch, &frame), 0);
+    assert_int_equal(batch.message.pause_ms, 71);
+    assert_true(dbr_batch_next(&batch));
+    assert_int_equal(batch.message.pause_ms, DBR_PUBSUB_NO_PAUSE);
+    bytes = dbr_bytes(frame.inner.data + 1, frame.inner.data[0]);
+    assert_int_equal(dbr_pubsub_frame_decode(&frame, &arena, bytes), 0);
+    assert_int_equal(frame.message.pause_ms, 0);
+    dbr_arena_finish(&arena);
+    mesh_down(&mesh);
+}
+
 /* Opens a batch of 200 bytes. Those behind the first message are `fill`. */
 static int open_with(const struct dbr_pubsub_frame *first, uint32_t count, uint8_t fill)
 {
@@ -170,6 +199,7 @@ int main(void)
         cmocka_unit_test(full_and_cut_streams_lose_nothing),
         cmocka_unit_test(an_older_peer_gets_no_batch),
         cmocka_unit_test(the_short_way_gives_the_same_messages),
+        cmocka_unit_test(the_pause_travels_in_the_head),
         cmocka_unit_test(malformed_batches_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

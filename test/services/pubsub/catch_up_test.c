@@ -50,6 +50,31 @@ static void first_messages_that_are_left_out_are_a_gap(void **state)
     }
 }
 
+/* The new member has only the newest message, and the author's member is absent. */
+static void a_message_dates_the_one_before_it(void **state)
+{
+    (void)state;
+    for (int is_lost = 0; is_lost <= 1; is_lost++) {
+        mesh_up(&mesh, 3, 1, NULL);
+        uint64_t between = mesh_link(&mesh, AUTHOR, HUB);
+        uint64_t stream = mesh_link(&mesh, AUTHOR, CLIENT);
+        publish(AUTHOR, "a", "1");
+        mesh_later(&mesh, 10);
+        assert_int_equal(mesh_subscribe(&mesh, CLIENT, 1, "a"), 0);
+        mesh_cut(&mesh, stream);
+        publish(AUTHOR, is_lost ? "a" : "b", "2");
+        mesh_later(&mesh, 5000);
+        assert_int_equal(mesh_subscribe(&mesh, HUB, 1, "a"), 0);
+        publish(AUTHOR, "a", "3");
+        mesh_cut(&mesh, between);
+        mesh_later(&mesh, 1000);
+        mesh_link(&mesh, HUB, CLIENT);
+        mesh_assert_got(&mesh, CLIENT, is_lost ? "1!1;1:a=3;" : "1:a=3;");
+        mesh_assert_got(&mesh, HUB, "1:a=3;");
+        mesh_down(&mesh);
+    }
+}
+
 static void a_silent_member_is_asked_again(void **state)
 {
     (void)state;
@@ -235,6 +260,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(first_messages_that_are_left_out_are_a_gap),
+        cmocka_unit_test(a_message_dates_the_one_before_it),
         cmocka_unit_test(a_silent_member_is_asked_again),
         cmocka_unit_test(late_answers_do_not_delay_new_messages),
         cmocka_unit_test(the_wait_for_an_absent_member_ends),

@@ -32,6 +32,7 @@ static struct dbr_pubsub_frame some_message(struct dbr_pubsub_header *headers)
     m->number = number() | 1;
     m->place = 1 + dbr_rng_below(&rng, m->number);
     m->time_ms = number();
+    m->pause_ms = number();
     m->ns = dbr_bytes_str("default");
     m->topic = dbr_bytes_str(topics[dbr_rng_below(&rng, 3)]);
     m->n_headers = dbr_rng_below(&rng, 4);
@@ -53,6 +54,7 @@ static void assert_same(const struct dbr_pubsub_message *a,
     assert_int_equal(a->number, b->number);
     assert_int_equal(a->place, b->place);
     assert_int_equal(a->time_ms, b->time_ms);
+    assert_int_equal(a->pause_ms, b->pause_ms);
     assert_true(dbr_peer_id_equal(&a->author, &b->author));
     assert_true(dbr_bytes_equal(a->topic, b->topic) && dbr_bytes_equal(a->ns, b->ns));
     assert_int_equal(a->n_headers, b->n_headers);

@@ -70,6 +70,7 @@ static void a_follower_has_the_frame_that_it_would_have_alone(void **state)
     struct dbr_pubsub_message message = {.session = 1,
                                          .number = 50,
                                          .place = 1,
+                                         .pause_ms = DBR_PUBSUB_NO_PAUSE,
                                          .ns = dbr_bytes_str("x"),
                                          .topic = dbr_bytes_str("a.b")};
     size_t n_followers = 0;

@@ -86,10 +86,8 @@ static void add_tail(struct dbr_missed *missed, struct dbr_pubsub_message messag
 {
     uint8_t room[DBR_RECENT_ROOM];
     message.n_headers = message.payload.len = 0;
-    size_t len = dbr_pubsub_message_size(&message);
-    dbr_assert(len <= sizeof(room));
-    dbr_pubsub_message_put(room, len, DBR_PUBSUB_MESSAGE, &message);
-    const struct item item = describe(&message, dbr_bytes(room, len), times, true);
+    const struct item item =
+        describe(&message, dbr_recent_encode(room, &message), times, true);
     add(missed, &item);
 }
 

@@ -30,11 +30,14 @@ static void add_part(struct dbr_buf *out, debros_bytes part)
 int dbr_batch_encode(struct dbr_buf *out, const struct dbr_recent *recent,
                      const struct dbr_recent_message *first, uint32_t count)
 {
-    const struct dbr_pubsub_frame head = {.type = DBR_PUBSUB_BATCH, .count = count};
+    struct dbr_pubsub_message message = dbr_recent_decode(first);
+    const struct dbr_pubsub_frame head = {
+        .type = DBR_PUBSUB_BATCH, .count = count, .message.pause_ms = message.pause_ms};
     int err = dbr_pubsub_frame_encode(out, &head);
     size_t padded = out->len + (size_t)count * DBR_BATCH_SHARE;
     uint8_t room[DBR_RECENT_ROOM];
-    debros_bytes part = dbr_recent_frame(room, first);
+    message.pause_ms = 0;
+    debros_bytes part = dbr_recent_encode(room, &message);
     for (uint32_t i = 0; i < count; i++) {
         if (i > 0) {
             part = dbr_recent_payload(dbr_recent_at(recent, first->position + i));
@@ -70,6 +73,7 @@ int dbr_batch_open(struct dbr_batch_reader *out, const struct dbr_pubsub_frame *
     bool is_plain = arena.used == 0; /* no headers and no unknown fields */
     dbr_arena_finish(&arena);
     out->message = first.message;
+    out->message.pause_ms = frame->message.pause_ms;
     out->left = frame->count - 1;
     struct dbr_reader ahead = out->rest;
     out->payload_len = 0;
@@ -93,6 +97,7 @@ bool dbr_batch_next(struct dbr_batch_reader *batch)
     batch->message.position++;
     batch->message.number++;
     batch->message.place++;
+    batch->message.pause_ms = DBR_PUBSUB_NO_PAUSE;
     batch->message.payload = read_part(&batch->rest);
     batch->payload_len -= batch->message.payload.len;
     return true;

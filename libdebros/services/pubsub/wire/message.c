@@ -24,7 +24,8 @@ enum {
     NS,
     TOPIC,
     HEADER,
-    REPEAT_MS
+    REPEAT_MS,
+    PAUSE_MS
 };
 enum { HEADER_NAME = 1, HEADER_VALUE };
 
@@ -41,7 +42,7 @@ static size_t body_size(const struct dbr_pubsub_message *m)
         dbr_proto_number_size(m->number) + dbr_proto_number_size(m->place) +
         dbr_proto_number_size(m->time_ms) + dbr_proto_nonempty_size(m->author.len) +
         dbr_proto_nonempty_size(m->ns.len) + dbr_proto_nonempty_size(m->topic.len) +
-        dbr_proto_number_size(m->repeat_ms);
+        dbr_proto_number_size(m->repeat_ms) + dbr_proto_number_size(m->pause_ms);
     for (size_t i = 0; i < m->n_headers; i++) {
         size += dbr_proto_bytes_size(dbr_proto_nonempty_size(m->headers[i].name.len) +
                                      dbr_proto_nonempty_size(m->headers[i].value.len));
@@ -51,6 +52,7 @@ static size_t body_size(const struct dbr_pubsub_message *m)
 
 static void put_body(uint8_t **at, const struct dbr_pubsub_message *m)
 {
+    dbr_proto_put_number(at, PAUSE_MS, m->pause_ms);
     dbr_proto_put_number(at, REPEAT_MS, m->repeat_ms);
     for (size_t i = m->n_headers; i > 0; i--) {
         const struct dbr_pubsub_header *header = &m->headers[i - 1];
@@ -164,6 +166,9 @@ static void get_field(struct dbr_pubsub_message *m, debros_bytes *author, uint8_
         break;
     case NUMBER_TAG(REPEAT_MS):
         m->repeat_ms = dbr_reader_uvarint(reader);
+        break;
+    case NUMBER_TAG(PAUSE_MS):
+        m->pause_ms = dbr_reader_uvarint(reader);
         break;
     case BYTES_TAG(AUTHOR):
         *author = get_text(reader);

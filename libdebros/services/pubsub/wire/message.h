@@ -16,6 +16,7 @@
 #define DBR_MEMBER_MAX          128u  /* bytes of a member's name in presence events */
 #define DBR_META_MAX            1024u /* bytes of the metadata beside it */
 #define DBR_PUBSUB_TOPICS_MAX   2048u /* topics in one answer */
+#define DBR_PUBSUB_NO_PAUSE     1u    /* a `pause_ms` of 0 ms */
 
 enum dbr_pubsub_frame_type {
     DBR_PUBSUB_HELLO,
@@ -47,6 +48,7 @@ struct dbr_pubsub_message {
     uint64_t number;
     uint64_t place;
     uint64_t time_ms;
+    uint64_t pause_ms;  /* see PubsubMessage */
     uint64_t repeat_ms; /* PUBLISH: the age of a repeated message (uplink.h); 0: new */
     uint64_t leaf;      /* the stream of the leaf that sent it, or 0. Not on the wire */
     /* Not on the wire: the caller relays more messages at once, and then calls

@@ -71,6 +71,7 @@ static int build_message(DbrPb__PubsubMessage *out, struct dbr_arena *arena,
     out->number = message->number;
     out->place = message->place;
     out->time_ms = message->time_ms;
+    out->pause_ms = message->pause_ms;
     out->repeat_ms = message->repeat_ms;
     out->author = dbr_proto_bytes(dbr_bytes(message->author.bytes, message->author.len));
     out->ns = dbr_proto_bytes(message->ns);
@@ -223,6 +224,7 @@ static int build(DbrPb__PubsubFrame *out, struct parts *parts, struct dbr_arena 
         return 0;
     case DBR_PUBSUB_BATCH:
         parts->batch.count = frame->count;
+        parts->batch.pause_ms = frame->message.pause_ms;
         out->body_case = DBR_PB__PUBSUB_FRAME__BODY_BATCH;
         out->batch = &parts->batch;
         return 0;
@@ -349,6 +351,7 @@ static int take_message(struct dbr_pubsub_frame *out, struct dbr_arena *arena,
                                            .number = from->number,
                                            .place = from->place,
                                            .time_ms = from->time_ms,
+                                           .pause_ms = from->pause_ms,
                                            .repeat_ms = from->repeat_ms,
                                            .ns = dbr_proto_view(from->ns),
                                            .topic = dbr_proto_view(from->topic),
@@ -486,6 +489,7 @@ static int take(struct dbr_pubsub_frame *out, debros_bytes *author,
     case DBR_PB__PUBSUB_FRAME__BODY_BATCH:
         out->type = DBR_PUBSUB_BATCH;
         out->count = frame->batch->count;
+        out->message.pause_ms = frame->batch->pause_ms;
         out->inner = payload;
         return 0;
     case DBR_PB__PUBSUB_FRAME__BODY_BEAT:
