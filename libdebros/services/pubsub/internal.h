@@ -454,7 +454,7 @@ void dbr_replay_incarnations(struct dbr_pubsub *pubsub, dbr_time now);
 
 /* catch_up.c. `id` is that of the question of a leaf; 0: the peer itself catches up. */
 void dbr_catch_up_add(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                      uint64_t id, dbr_time since, dbr_time now);
+                      uint64_t id, dbr_time since, bool is_urgent, dbr_time now);
 /* Takes an answer for which no replay waits. Returns 0 or EPROTO. */
 int dbr_catch_ups_recv(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame,
                        dbr_time now);

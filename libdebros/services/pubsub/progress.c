@@ -82,7 +82,7 @@ static void client_is_synced(struct dbr_pubsub *pubsub, struct dbr_pubsub_pendin
 {
     struct dbr_pubsub_stream *client = dbr_pubsub_stream_find(pubsub, waiter->stream);
     if (client != NULL && client->is_catching_up && !client->is_owed) {
-        dbr_catch_up_add(pubsub, client, 0, client->missing_since, now);
+        dbr_catch_up_add(pubsub, client, 0, client->missing_since, true, now);
     }
     answer_client(pubsub, waiter, DBR_PUBSUB_SYNCED, now);
 }

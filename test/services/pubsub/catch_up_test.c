@@ -107,6 +107,33 @@ static void late_answers_do_not_delay_new_messages(void **state)
     mesh_down(&mesh);
 }
 
+static void a_hub_answers_before_its_leaf_gives_up(void **state)
+{
+    enum { SILENT = HUB + 1, LEAF, SUBSCRIBER, NODES };
+    (void)state;
+    for (uint32_t doublings = 0; doublings <= 3; doublings++) {
+        mesh_up(&mesh, NODES, 1, NULL);
+        dbr_pubsub_set_leaf(mesh.nodes[LEAF], true, mesh.now);
+        mesh_link(&mesh, AUTHOR, HUB);
+        mesh_link(&mesh, HUB, LEAF);
+        uint64_t silent = mesh_link(&mesh, SILENT, HUB);
+        uint64_t stream = mesh_link(&mesh, AUTHOR, SUBSCRIBER);
+        assert_int_equal(mesh_subscribe(&mesh, SUBSCRIBER, 1, "a"), 0);
+        mesh_cut(&mesh, stream);
+        publish(AUTHOR, "a", "1");
+        mesh.nodes[HUB]->doublings = doublings;
+        stall(silent, true);
+        mesh_link(&mesh, LEAF, SUBSCRIBER);
+        mesh_run(&mesh);
+        publish(AUTHOR, "a", "2");
+        for (int i = 0; i < 300; i++) {
+            mesh_later(&mesh, 100);
+        }
+        mesh_assert_got(&mesh, SUBSCRIBER, "1:a=1;1:a=2;");
+        mesh_down(&mesh);
+    }
+}
+
 static void a_burst_ends_the_wait_for_a_silent_member(void **state)
 {
     (void)state;
@@ -263,6 +290,7 @@ int main(void)
         cmocka_unit_test(a_message_dates_the_one_before_it),
         cmocka_unit_test(a_silent_member_is_asked_again),
         cmocka_unit_test(late_answers_do_not_delay_new_messages),
+        cmocka_unit_test(a_hub_answers_before_its_leaf_gives_up),
         cmocka_unit_test(the_wait_for_an_absent_member_ends),
         cmocka_unit_test(a_forgotten_topic_is_no_gap),
         cmocka_unit_test(a_later_round_repeats_no_forgotten_message),

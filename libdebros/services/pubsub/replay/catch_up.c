@@ -27,6 +27,7 @@ struct catch_up {
     struct dbr_missed_wish wish;
     uint64_t news; /* at the start of its last round */
     bool is_in_round;
+    bool is_urgent;    /* new messages wait for it, here or at the leaf */
     uint32_t pause_ms; /* after its next round; it grows, so there are few */
     dbr_time next_at;
 };
@@ -123,7 +124,7 @@ static size_t serve(struct dbr_pubsub *pubsub, struct catch_up *catch_up, dbr_ti
         return work;
     }
     if (link->is_catching_up) {
-        link->is_catching_up = false;
+        link->is_catching_up = catch_up->is_urgent = false;
         link->position = pubsub->recent.next - 1;
         catch_up->wish.until = now + DBR_PUBSUB_UNDER_WAY_MS;
     }
@@ -148,11 +149,12 @@ static size_t count_unread(const struct dbr_pubsub *pubsub, dbr_time now)
 /* Whether new messages wait for this round or the next. */
 static bool holds_messages(const struct dbr_pubsub *pubsub)
 {
-    const struct dbr_pubsub_stream *link = pubsub->links;
-    while (link != NULL && !(link->is_catching_up && link->is_owed)) {
-        link = link->hh.next;
+    const struct dbr_list *item = pubsub->catch_ups.next;
+    while (item != &pubsub->catch_ups &&
+           !DBR_LIST_ENTRY(item, struct catch_up, node)->is_urgent) {
+        item = item->next;
     }
-    return link != NULL;
+    return item != &pubsub->catch_ups;
 }
 
 /* The next look at a round that lacks answers. `now` or earlier: it waits no longer. */
@@ -260,6 +262,7 @@ static bool begin_round(struct dbr_pubsub *pubsub, dbr_time now)
     const struct dbr_pubsub_frame question = {
         .type = DBR_PUBSUB_REPLAY,
         .id = ++pubsub->last_replay,
+        .is_urgent = holds_messages(pubsub),
         .since_ms = (uint32_t)dbr_time_min(now - since, UINT32_MAX)};
     round->id = question.id;
     round->offset = pubsub->recent.offset;
@@ -280,7 +283,7 @@ void dbr_catch_ups_run(struct dbr_pubsub *pubsub, dbr_time now)
 }
 
 void dbr_catch_up_add(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                      uint64_t id, dbr_time since, dbr_time now)
+                      uint64_t id, dbr_time since, bool is_urgent, dbr_time now)
 {
     uint32_t max = link->is_leaf ? QUESTIONS_MAX : 2;
     struct catch_up *catch_up =
@@ -292,7 +295,8 @@ void dbr_catch_up_add(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     *catch_up =
         (struct catch_up){.link = link,
                           .wish = {id, since, pubsub->recent.next, DBR_TIME_NEVER},
-                          .news = pubsub->news - 1};
+                          .news = pubsub->news - 1,
+                          .is_urgent = is_urgent};
     dbr_list_init(&catch_up->node);
     dbr_list_push_back(&pubsub->catch_ups, &catch_up->node);
     link->n_catch_ups++;

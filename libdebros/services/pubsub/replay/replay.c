@@ -205,7 +205,7 @@ int dbr_replay_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     }
     if (frame->pattern.len == 0) {
         dbr_time since = dbr_search_make(frame, NULL, now).since;
-        dbr_catch_up_add(pubsub, link, frame->id, since, now);
+        dbr_catch_up_add(pubsub, link, frame->id, since, frame->is_urgent, now);
         return 0;
     }
     struct dbr_replay *replay = dbr_replay_add(pubsub, frame->last);

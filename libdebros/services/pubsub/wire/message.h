@@ -110,6 +110,7 @@ struct dbr_pubsub_frame {
     struct dbr_peer_id peer;
     uint32_t last;
     uint32_t since_ms;
+    bool is_urgent;
     bool is_end; /* REPLAYED */
     bool is_alive;
     bool is_partial;

@@ -117,6 +117,7 @@ static void build_replay(DbrPb__PubsubReplay *out, const struct dbr_pubsub_frame
     out->pattern = dbr_proto_bytes(frame->pattern);
     out->last = frame->last;
     out->since_ms = frame->since_ms;
+    out->urgent = frame->is_urgent;
     out->boot = frame->boot;
     out->position = frame->had_position;
 }
@@ -381,6 +382,7 @@ static int take_replay(struct dbr_pubsub_frame *out, const DbrPb__PubsubReplay *
     out->pattern = dbr_proto_view(from->pattern);
     out->last = from->last;
     out->since_ms = from->since_ms;
+    out->is_urgent = from->urgent;
     out->boot = from->boot;
     out->had_position = from->position;
     bool is_for_all = out->ns.len == 0 && out->pattern.len == 0;
