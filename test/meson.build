@@ -45,12 +45,15 @@ if os == 'windows'
 endif
 # Simulated clusters. scripts/test runs them once: under the address sanitizer, or as the library
 # ships if they are slow there and are listed here.
-of_clusters = ['directory', 'group', 'membership', 'requests', 'sql']
+of_clusters = ['core', 'directory', 'discovery', 'group', 'membership', 'messaging', 'requests', 'sql']
 large_clusters = {
-  'directory': ['copies', 'leaps', 'members', 'move_damage', 'move_recovery', 'placer', 'recovery',
-                'removals', 'returns', 'successors', 'zones'],
+  'core': ['handles'],
+  'directory': ['copies', 'leaps', 'members', 'move_damage', 'move_recovery', 'moves', 'placer',
+                'recovery', 'removals', 'returns', 'successors', 'zones'],
+  'discovery': ['discovery'],
   'group': ['archive', 'disk', 'repair', 'resync', 'voters'],
   'membership': ['tenants', 'wall_clocks'],
+  'messaging': ['pubsub_link'],
   'requests': ['merge', 'ns_requests', 'partitions'],
   'sql': ['damaged', 'lane', 'lease', 'lease_times', 'moving', 'refill', 'trials']}
 foreach folder : test_folders

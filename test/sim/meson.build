@@ -2,7 +2,7 @@
 sim_test = executable('sim_test', 'sim_test.c', 'minimize.c', dependencies: dep_sim)
 # Mixed faults over three and five nodes, and over seven, of which two have no place in the
 # raft group. scripts/soak runs many more, and some of them twice, to the same end.
-foreach part : [['three', '3', '10', []], ['five', '5', '4', 'large'], ['seven', '7', '2', 'large']]
+foreach part : [['three', '3', '10', 'once'], ['five', '5', '4', 'large'], ['seven', '7', '2', 'large']]
   test('sim-' + part[0], sim_test, suite: ['sim', part[3]], timeout: 300, priority: 1,
     args: ['--nodes', part[1], '--first', '1', '--count', part[2]])
 endforeach
@@ -14,7 +14,7 @@ test('sim-read-lease', sim_test, suite: ['sim', 'large'], timeout: 300,
 # A batch of 140 seeds must have met every rare event (seen.h).
 test('sim-rare-events', sim_test, suite: ['sim', 'soak'], timeout: 300, priority: 1,
   args: ['--nodes', '3', '--first', '1', '--count', '140'])
-test('sim-poor', sim_test, suite: 'sim', timeout: 300, env: poor_env,
+test('sim-poor', sim_test, suite: ['sim', 'once'], timeout: 300, env: poor_env,
   args: ['--nodes', '3', '--first', '700001', '--count', '6', '--poor'])
 if get_option('b_sanitize') == 'none'
   # Seeds that once found a fault: add those that do.
@@ -25,7 +25,7 @@ if get_option('b_sanitize') == 'none'
   # Every kind of faults, and every load. scripts/soak runs all 4 * 16 pairs.
   test('sim-matrix', sim_test, suite: 'sim', timeout: 300, args: ['--matrix', '--diagonal', '--count', '1'])
 endif
-test('sim-bare-library-fails', sim_test, suite: 'sim', timeout: 600,
+test('sim-bare-library-fails', sim_test, suite: ['sim', 'once'], timeout: 600,
   args: ['--bare', '--nodes', '3', '--count', '200'])
 few = get_option('b_sanitize') == 'none' ? '2' : '1'
 # Large writes on small disks. `room_sim --nodes N --first S --verbose` replays one run.
@@ -40,13 +40,13 @@ test('sim-room-known-1004', room_sim, suite: ['sim', 'large'], timeout: 300, arg
 ranges_sim = executable('ranges_sim', 'ranges_sim.c', dependencies: dep_sim)
 test('sim-ranges', ranges_sim, suite: ['sim', 'large'], timeout: 300, args: ['--first', '2', '--count', '1'])
 test('sim-ranges-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--count', '60'])
-test('sim-repair', ranges_sim, suite: 'sim', timeout: 300, args: ['--repair', '--count', '1'])
+test('sim-repair', ranges_sim, suite: ['sim', 'once'], timeout: 300, args: ['--repair', '--count', '1'])
 test('sim-repair-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--repair', '--first', '2', '--count', '60'])
 # A bad disk. `disks_sim SEED 1 verbose` replays one run.
 disks_sim = executable('disks_sim', 'disks_sim.c', 'disks_end.c', 'disks_faults.c', 'disks_load.c',
   dependencies: dep_sim)
 test('sim-disks', disks_sim, suite: 'sim', timeout: 300, args: ['1', few == '1' ? '4' : '8'])
-test('sim-disks-needed', disks_sim, suite: 'sim', timeout: 300, args: ['100028', '3'])
+test('sim-disks-needed', disks_sim, suite: ['sim', 'once'], timeout: 300, args: ['100028', '3'])
 foreach first : ['1', '501', '1001', '1501', '100000']
   test('sim-disks-from-' + first, disks_sim, suite: ['sim', 'soak'], timeout: 1800, args: [first, '500'])
 endforeach
@@ -85,7 +85,7 @@ if with_cli
 endif
 # A stream with a consumer. It takes the same arguments.
 streams_sim = executable('streams_sim', 'streams_sim.c', dependencies: dep_sim)
-test('sim-streams', streams_sim, suite: 'sim', timeout: 120, args: ['--ms', '6000'])
+test('sim-streams', streams_sim, suite: ['sim', 'once'], timeout: 120, args: ['--ms', '6000'])
 # The same with groups=auto, a short replace_after, and moves.
 placement_sim = executable('placement_sim', 'placement_sim.c', dependencies: dep_sim)
 foreach nodes : ['4', '7']
@@ -164,8 +164,8 @@ topics_sim = executable('topics_sim', 'topics_sim.c', 'questions.c', dependencie
 test('sim-topics', topics_sim, suite: 'sim', timeout: 120, args: ['--nodes', '5', '--count', few])
 if with_quic
   # All addresses are those of QUIC, and datagrams are lost, repeated and reordered.
-  test('sim-quic', sim_test, suite: 'sim', timeout: 300, args: ['--quic', '--nodes', '3', '--count', '3'])
-  test('sim-quic-topics', topics_sim, suite: 'sim', timeout: 120, args: ['--quic', '--nodes', '3', '--ms', '5000'])
+  test('sim-quic', sim_test, suite: ['sim', 'once'], timeout: 300, args: ['--quic', '--nodes', '3', '--count', '3'])
+  test('sim-quic-topics', topics_sim, suite: ['sim', 'once'], timeout: 120, args: ['--quic', '--nodes', '3', '--ms', '5000'])
   test('sim-quic-many', sim_test, suite: ['sim', 'soak'], timeout: 1800,
     args: ['--quic', '--nodes', '5', '--count', '100'])
   test('sim-quic-poor', sim_test, suite: ['sim', 'soak'], timeout: 1800, env: poor_env,
@@ -181,7 +181,7 @@ test('sim-lines-faults', sim_test, suite: ['sim', 'soak'], timeout: 1800,
   args: ['--nodes', '3', '--slow', '--count', '100'])
 # Members behind routers. `homes_sim SEED` replays one run.
 homes_sim = executable('homes_sim', 'homes_sim.c', 'questions.c', dependencies: dep_sim)
-test('sim-homes', homes_sim, suite: 'sim', timeout: 120)
+test('sim-homes', homes_sim, suite: ['sim', 'once'], timeout: 120)
 test('sim-homes-faults', sim_test, suite: 'sim', timeout: 120,
   args: ['--nodes', '3', '--public', '1', '--first', '2', '--count', few])
 test('sim-homes-topics', topics_sim, suite: ['sim', 'large'], timeout: 120,
@@ -196,13 +196,13 @@ test('sim-churn-leaves', churn_sim, suite: ['sim', 'large'], timeout: 120,
   args: ['--nodes', '20', '--hubs', '4'])
 # The pub/sub machines alone, as hubs, leaves and clients. scripts/soak runs 1,000 members.
 tree_sim = executable('tree_sim', 'tree_sim.c', 'tree_net.c', dependencies: dep_sim)
-test('sim-tree-cuts', tree_sim, suite: 'sim', timeout: 120, args: ['--cuts', '30', '--count', '3'])
+test('sim-tree-cuts', tree_sim, suite: ['sim', 'once'], timeout: 120, args: ['--cuts', '30', '--count', '3'])
 test('sim-tree-changes', tree_sim, suite: ['sim', 'large'], timeout: 120,
   args: ['--changes', '1', '--count', '3'])
-test('sim-tree-sparse', tree_sim, suite: 'sim', timeout: 120, args: ['--sparse', '1', '--sends', '350'])
+test('sim-tree-sparse', tree_sim, suite: ['sim', 'once'], timeout: 120, args: ['--sparse', '1', '--sends', '350'])
 # Each loss must have its gap, without a further message.
 gaps_sim = executable('gaps_sim', 'gaps_sim.c', 'tree_net.c', dependencies: dep_sim)
-test('sim-gaps', gaps_sim, suite: 'sim', timeout: 120, args: ['--count', '15'])
+test('sim-gaps', gaps_sim, suite: ['sim', 'once'], timeout: 120, args: ['--count', '15'])
 if get_option('failpoints')
   # It takes longest, and on one processor: first.
   test('sim-failpoints', files('points_test.py'), suite: 'sim', timeout: 600, priority: 1,

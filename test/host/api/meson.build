@@ -12,7 +12,8 @@ test_programs += {'api_tests': {
   'files': ['auto_backup', 'backup', 'backup_folder', 'borrow', 'cluster', 'describe', 'dht', 'init', 'kv', 'lanes', 'metrics', 'net',
             'handle', 'node', 'ns', 'partitions', 'pubsub', 'recover',
             'result_cursor', 'seal', 'sql', 'sql_route', 'streams', 'tx', 'watch'],
-  'dependencies': dep_api_test, 'run': api_tests_run}}
+  'dependencies': dep_api_test, 'run': api_tests_run + {'suite': ['api', 'once']},
+  'run_otherwise': {'borrow': {'suite': 'api'}}}}
 # A disk and a memory that fail, under whole nodes.
 api_fault_args = ['-Wl,--wrap=dbr_fs_local_create', '-Wl,--wrap=dbr_fs_local_destroy',
                   '-Wl,--wrap=dbr_fs_local_explain']

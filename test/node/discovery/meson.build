@@ -1,4 +1,3 @@
 test_programs += {'discovery_tests': {
   'files': ['dht_part', 'discovery', 'hubs', 'mdns_link', 'offers', 'peer_cache'],
-  'dependencies': dep_sim, 'run': {'timeout': 120},
-  'run_otherwise': {'discovery': {'suite': ['discovery', 'large']}}}}
+  'dependencies': dep_sim, 'run': {'timeout': 120}}}
