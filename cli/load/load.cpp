@@ -90,9 +90,9 @@ class Loader
                 appends_ = appends_ || (same_name(table, name) && type != "trigger");
             }
             // Each namespace can have the tables of SQLite and of the library.
-            bool is_asked = options_.asked.count(upper_case(name)) > 0 &&
-                            name.rfind("sqlite_", 0) != 0 &&
-                            name.rfind("_debros_", 0) != 0;
+            bool is_asked =
+                options_.asked.count({upper_case(name), type == "trigger"}) > 0 &&
+                name.rfind("sqlite_", 0) != 0 && name.rfind("_debros_", 0) != 0;
             if (is_asked || (appends_ && !options_.append)) {
                 throw Failure(exit_conflict, "the " + type + " " + name +
                                                  " already exists: drop it, or load "

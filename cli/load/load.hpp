@@ -2,12 +2,12 @@
 // names. One transaction at the end renames all of them, so that nobody sees an
 // incomplete copy. Keys and values are written just before it.
 #pragma once
+#include "load/load_script.hpp"
 #include "sqlite.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 
 namespace cli
@@ -25,9 +25,7 @@ struct LoadOptions {
     bool append; // adds rows to a table that exists
     bool with_keys;
     std::chrono::milliseconds timeout; // of each transaction
-    // The names, in capitals, of which a script has asked whether they exist. It has run
-    // in an empty database, so its result is right only if they do not.
-    std::set<std::string> asked{};
+    AskedNames asked{};
     bool replace = false;      // the last transaction drops all other tables and views
     bool may_be_empty = false; // a source without tables is no error
 };

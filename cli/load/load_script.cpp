@@ -82,14 +82,16 @@ std::string take_name(std::string_view &sql)
 }
 
 // DROP ... IF EXISTS and CREATE ... IF NOT EXISTS, of what is not temporary.
-void note_asked(std::set<std::string> &asked, std::string_view sql)
+void note_asked(AskedNames &asked, std::string_view sql)
 {
     using session::take_token;
     SqlToken token = take_token(sql);
     if (!session::is_one_of(token, {"CREATE", "DROP"})) {
         return;
     }
+    bool is_trigger = false;
     do {
+        is_trigger = is_trigger || session::is_keyword(token, "TRIGGER");
         token = take_token(sql);
     } while (session::is_one_of(
         token, {"TABLE", "VIEW", "INDEX", "TRIGGER", "UNIQUE", "VIRTUAL", "IF", "NOT"}));
@@ -98,9 +100,9 @@ void note_asked(std::set<std::string> &asked, std::string_view sql)
     }
     std::string name = take_name(sql);
     if (take_token(sql).text != ".") {
-        asked.insert(name);
+        asked.emplace(name, is_trigger);
     } else if (name == "MAIN") {
-        asked.insert(take_name(sql));
+        asked.emplace(take_name(sql), is_trigger);
     }
 }
 
@@ -121,8 +123,7 @@ void check_end(const Database &database, const std::string &last,
 
 } // namespace
 
-Database run_script(TextFile &file, const std::string &caller,
-                    std::set<std::string> &asked)
+Database run_script(TextFile &file, const std::string &caller, AskedNames &asked)
 {
     Database database = Database::temporary();
     database.define_constant("debros_caller", caller);

@@ -10,9 +10,12 @@
 namespace cli
 {
 
-// debros_caller() returns `caller`. `asked`: see LoadOptions.
-// Throws Failure with the line.
-Database run_script(TextFile &file, const std::string &caller,
-                    std::set<std::string> &asked);
+// The names, in capitals, of which a script has asked whether they exist. It has run
+// in an empty database, so its result is right only if they do not.
+// With true, it is that of a trigger: a table can have it too.
+using AskedNames = std::set<std::pair<std::string, bool>>;
+
+// debros_caller() returns `caller`. Throws Failure with the line.
+Database run_script(TextFile &file, const std::string &caller, AskedNames &asked);
 
 } // namespace cli

@@ -2,10 +2,10 @@
 // the whole file was read without an error.
 #pragma once
 #include "load/file_options.hpp"
+#include "load/load_script.hpp"
 #include "load/text_file.hpp"
 #include "sqlite.hpp"
 
-#include <set>
 #include <string>
 #include <vector>
 
@@ -32,8 +32,8 @@ class LoadSource
     // returns `caller`. Throws Failure with the file and the line.
     Database read(const debros::Sql &target, const std::string &caller,
                   std::vector<std::string> &notes);
-    // After read(): see LoadOptions.
-    const std::set<std::string> &asked() const
+    // After read().
+    const AskedNames &asked() const
     {
         return asked_;
     }
@@ -49,7 +49,7 @@ class LoadSource
     FileOptions options_;
     TextFile file_;
     Kind kind_;
-    std::set<std::string> asked_;
+    AskedNames asked_;
 };
 
 } // namespace cli

@@ -145,7 +145,7 @@ class FileTests(RqliteCase):
         ):
             self.refused(self.call("/db/load", script), 409, "already exists")
         script = "DROP TABLE IF EXISTS temp.t; DROP TABLE IF EXISTS u; CREATE TABLE u(a);"
-        self.results("/db/load", script)
+        self.results("/db/load", "DROP TRIGGER IF EXISTS t;" + script)
         self.assertEqual(self.rows("SELECT count(*) FROM u"), [[0]])
 
     def test_a_bad_file_changes_nothing(self) -> None:
