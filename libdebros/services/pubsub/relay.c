@@ -232,15 +232,21 @@ void dbr_relay_note_post(struct dbr_sequence *last, struct dbr_recent_message *p
     last->first_at = place == 1 ? last->at : last->first_at;
 }
 
+#define DATED_AFTER_MS 250u
+
 /* Each message dates the one before it. An unknown delay makes that time too late, so it
- * can cause a needless gap, but hides no loss. */
+ * can cause a needless gap. On a busy topic, that would hit most new subscriptions. So
+ * for those younger than DATED_AFTER_MS, only announcements count. */
 static void date_skipped(struct dbr_pubsub *pubsub, struct dbr_sequence *last,
-                         const struct dbr_pubsub_message *message, dbr_time at)
+                         const struct dbr_pubsub_message *message, dbr_time at,
+                         dbr_time now)
 {
     bool may_be_forgotten = last->place == 0 && dbr_sequences_is_full(&pubsub->seen);
     if (message->pause_ms != 0 && !may_be_forgotten) {
-        const struct dbr_tail_times times = {dbr_pubsub_ago(at, message->pause_ms - 1),
-                                             last->first_at};
+        const struct dbr_tail_times times = {
+            dbr_time_min(dbr_pubsub_ago(at, message->pause_ms - 1),
+                         dbr_pubsub_ago(now, DATED_AFTER_MS)),
+            last->first_at};
         tell_gap(pubsub, message, &last->skipped, false, times);
     }
 }
@@ -269,9 +275,9 @@ static uint32_t take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message 
         last->skipped = skip(pubsub, last, message->place - 1, message->number);
     }
     if (last->skipped.last + 1 == message->place) {
-        date_skipped(pubsub, last, message,
-                     post != NULL ? post->first_at
-                                  : dbr_pubsub_ago(now, message->repeat_ms));
+        date_skipped(
+            pubsub, last, message,
+            post != NULL ? post->first_at : dbr_pubsub_ago(now, message->repeat_ms), now);
     }
     dbr_relay_note_post(last, post, message->place);
     last->is_announced = last->lacks_time = false;

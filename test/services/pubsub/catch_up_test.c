@@ -75,6 +75,21 @@ static void a_message_dates_the_one_before_it(void **state)
     }
 }
 
+static void an_absent_member_is_no_gap_on_a_busy_topic(void **state)
+{
+    (void)state;
+    mesh_up(&mesh, 3, 0, NULL);
+    mesh_link(&mesh, 0, 1);
+    uint64_t other = mesh_link(&mesh, 1, 2);
+    mesh_later(&mesh, 5000);
+    mesh_cut(&mesh, other);
+    publish(0, "a", "1");
+    assert_int_equal(mesh_subscribe(&mesh, 1, 1, "a"), 0);
+    publish(0, "a", "2");
+    mesh_assert_got(&mesh, 1, "1:a=2;");
+    mesh_down(&mesh);
+}
+
 static void a_silent_member_is_asked_again(void **state)
 {
     (void)state;
@@ -288,6 +303,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(first_messages_that_are_left_out_are_a_gap),
         cmocka_unit_test(a_message_dates_the_one_before_it),
+        cmocka_unit_test(an_absent_member_is_no_gap_on_a_busy_topic),
         cmocka_unit_test(a_silent_member_is_asked_again),
         cmocka_unit_test(late_answers_do_not_delay_new_messages),
         cmocka_unit_test(a_hub_answers_before_its_leaf_gives_up),
