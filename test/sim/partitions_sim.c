@@ -6,8 +6,8 @@
  *   n/N  come and go between them, by puts and clears
  *
  * With an even seed, partitions and their parent move to new groups.
- * One node watches all keys, and lists them when it has to. In the end it knows each p/N.
- */
+ * One node watches all keys, and lists them when it has to. In the end it knows which keys
+ * exist, and their versions. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -27,6 +27,13 @@ struct lister {
     bool must_have[PUTS_MAX];
 };
 
+/* What the watcher knows of a key. */
+struct copy {
+    uint8_t version[DBR_KV_VERSION_SIZE];
+    bool exists;
+    bool is_told; /* by an event since the list began, so the list may be older */
+};
+
 struct keys {
     bool is_created, is_creating, is_moving;
     int64_t floor[COUNTERS], n_acked[COUNTERS], n_sent[COUNTERS];
@@ -36,8 +43,8 @@ struct keys {
     struct {
         int node;
         uint64_t incarnation; /* in which its watch runs */
-        bool is_on, is_starting, must_list, is_listing;
-        bool knows[PUTS_MAX];
+        bool is_on, is_starting, must_list, is_listing, is_compared;
+        struct copy copies[3 * PUTS_MAX];
     } watcher;
 };
 
@@ -139,6 +146,12 @@ static void write_key(struct sim_trial *t, bool stays)
 
 /* ---- Lists ------------------------------------------------------------------------- */
 
+static struct copy *copy_of(struct keys *k, debros_bytes key)
+{
+    int kind = key.data[0] == 'c' ? 0 : key.data[0] == 'n' ? 1 : 2;
+    return &k->watcher.copies[kind * PUTS_MAX + number_in(key, 2)];
+}
+
 static void take_row(struct sim_trial *t, const debros_value *row)
 {
     struct keys *k = t->data;
@@ -150,7 +163,17 @@ static void take_row(struct sim_trial *t, const debros_value *row)
     memcpy(k->lister.last, key, sizeof(key));
     if (key[0] == 'p') {
         k->lister.must_have[number_in(row->as.bytes, 2)] = false;
-        k->watcher.knows[number_in(row->as.bytes, 2)] |= k->watcher.is_listing;
+    }
+    struct copy *copy = copy_of(k, row->as.bytes);
+    const uint8_t *version = row[2].as.bytes.data;
+    if (k->watcher.is_compared) {
+        if (!copy->exists || memcmp(copy->version, version, sizeof(copy->version)) != 0) {
+            sim_fail(&t->w, "the watch has lost a write of %s", key);
+        }
+        copy->exists = false;
+    } else if (k->watcher.is_listing && !copy->is_told) {
+        memcpy(copy->version, version, sizeof(copy->version));
+        copy->exists = true;
     }
 }
 
@@ -190,6 +213,9 @@ static void list(struct sim_trial *t)
         memcpy(k->lister.must_have, k->is_acked, sizeof(k->is_acked));
         k->watcher.is_listing = k->watcher.must_list;
         k->watcher.must_list = false;
+        if (k->watcher.is_listing) {
+            memset(k->watcher.copies, 0, sizeof(k->watcher.copies));
+        }
     }
     call->id = 1 + sim_trial_pick(t, 120);
     keys_list(call->op, "", dbr_bytes_str(k->lister.last), (size_t)call->id);
@@ -207,8 +233,11 @@ static void on_event(void *data, int node, const debros_event *event)
         sim_fail(&t->w, "the watch has ended: %s", event->detail);
     } else if (event->type == DEBROS_EVENT_LIST_AGAIN) {
         k->watcher.must_list = true;
-    } else if (event->type == DEBROS_EVENT_PUT && event->pair->key.data[0] == 'p') {
-        k->watcher.knows[number_in(event->pair->key, 2)] = true;
+    } else if (event->type == DEBROS_EVENT_PUT || event->type == DEBROS_EVENT_DELETE) {
+        struct copy *copy = copy_of(k, event->pair->key);
+        memcpy(copy->version, event->pair->version.data, sizeof(copy->version));
+        copy->exists = event->type == DEBROS_EVENT_PUT;
+        copy->is_told = true;
         k->n_events++;
     }
     (void)node;
@@ -336,9 +365,15 @@ static void check(struct sim_trial *t)
         }
         sim_trial_pass(t, 10, false);
     }
-    for (int i = 0; i < PUTS_MAX; i++) {
-        if (k->is_acked[i] && !k->watcher.knows[i]) {
-            sim_fail(&t->w, "the watch has lost %s", key_of('p', i));
+    k->watcher.is_compared = true;
+    for (int i = 0, n = k->n_lists; i < 1000 && k->n_lists == n; i++) {
+        list(t);
+        sim_trial_pass(t, 10, false);
+    }
+    for (int i = 0; i < 3 * PUTS_MAX; i++) {
+        if (k->watcher.copies[i].exists) {
+            sim_fail(&t->w, "the watch has lost the deletion of %s",
+                     key_of("cnp"[i / PUTS_MAX], i % PUTS_MAX));
         }
     }
     (void)snprintf(t->summary, sizeof(t->summary),
