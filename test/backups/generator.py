@@ -159,10 +159,12 @@ class Generator:
         """More than one batch of a restore has room for. Few or none have a row."""
         share = self.random.choice([0, 0.01, 0.5])
         for n in range(self.random.randint(250, 400)):
-            self.add(f"CREATE TABLE many{n}(id, a, b, c, d, e, f, g, h)")
-            self.insert(f"many{n}", ["id"], [[n]] if self.chance(share) else [])
+            # A load renames its tables, and SQLite then writes their names in quotes.
+            table = quoted(f"many{n}")
+            self.add(f"CREATE TABLE {table}(id, a, b, c, d, e, f, g, h)")
+            self.insert(table, ["id"], [[n]] if self.chance(share) else [])
             if self.chance(0.02):
-                self.objects_on(f"many{n}", "a")
+                self.objects_on(table, "a")
 
     # ---- Virtual tables ----------------------------------------------------------------
 
