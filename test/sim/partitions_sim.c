@@ -6,8 +6,8 @@
  *   n/N  come and go between them, by puts and clears
  *
  * With an even seed, partitions and their parent move to new groups.
- * One node watches all keys, and lists them when it has to. In the end it knows which keys
- * exist, and their versions. */
+ * One node watches all keys, and lists them when it has to. In the end it knows which
+ * keys exist, and their versions. */
 #include <stdio.h>
 #include <stdlib.h>
 

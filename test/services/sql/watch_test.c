@@ -53,7 +53,7 @@ static size_t ask_rows(int node, struct dbr_moment *after, int64_t wait_ms, bool
     const debros_result *rows = &op->request.sql->results[0];
     const debros_value *last = &rows->cells[(rows->n_rows - 1) * rows->n_columns];
     size_t n = rows->n_rows - 1;
-    assert_int_equal(last[0].type, DEBROS_NULL);
+    assert_int_equal(last[0].type, DEBROS_INTEGER); /* the group */
     *is_late = last[1].as.integer != 0;
     assert_true(dbr_moment_read(after, last[2].as.bytes));
     sim_op_free(op);
