@@ -250,7 +250,7 @@ struct dbr_recent_message *dbr_recent_add_next(struct dbr_recent *recent,
     return append(recent, post);
 }
 
-struct dbr_pubsub_message dbr_recent_decode(const struct dbr_recent_message *post)
+struct dbr_pubsub_message dbr_recent_fields(const struct dbr_recent_message *post)
 {
     const struct dbr_recent_message *head = post->head != NULL ? post->head : post;
     struct dbr_pubsub_frame frame;
@@ -282,7 +282,7 @@ debros_bytes dbr_recent_frame(uint8_t room[DBR_RECENT_ROOM],
     if (post->head == NULL) {
         return post->bytes;
     }
-    const struct dbr_pubsub_message message = dbr_recent_decode(post);
+    const struct dbr_pubsub_message message = dbr_recent_fields(post);
     return dbr_recent_encode(room, &message);
 }
 

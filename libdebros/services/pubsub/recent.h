@@ -101,7 +101,7 @@ static inline debros_bytes dbr_recent_payload(const struct dbr_recent_message *p
 }
 
 /* These two are for a message without headers, of at most DBR_RECENT_BATCHED bytes. */
-struct dbr_pubsub_message dbr_recent_decode(const struct dbr_recent_message *post);
+struct dbr_pubsub_message dbr_recent_fields(const struct dbr_recent_message *post);
 debros_bytes dbr_recent_encode(uint8_t room[DBR_RECENT_ROOM],
                                const struct dbr_pubsub_message *message);
 /* The complete MESSAGE. It may be in `room`. */

@@ -30,7 +30,7 @@ static void add_part(struct dbr_buf *out, debros_bytes part)
 int dbr_batch_encode(struct dbr_buf *out, const struct dbr_recent *recent,
                      const struct dbr_recent_message *first, uint32_t count)
 {
-    struct dbr_pubsub_message message = dbr_recent_decode(first);
+    struct dbr_pubsub_message message = dbr_recent_fields(first);
     const struct dbr_pubsub_frame head = {
         .type = DBR_PUBSUB_BATCH, .count = count, .message.pause_ms = message.pause_ms};
     int err = dbr_pubsub_frame_encode(out, &head);
