@@ -42,11 +42,29 @@ static struct {
     } messages[MESSAGES_MAX];
     int n_messages;
     dbr_time subscribed_at[TREE_NODES_MAX];
+    uint64_t session[TREE_NODES_MAX];
     uint16_t last[TREE_NODES_MAX][TREE_NODES_MAX]; /* number, by subscriber and author */
     uint64_t took[SETTLE_MS + 1];                  /* deliveries by ms */
     uint64_t deliveries;
     uint64_t faults; /* errors, gaps, duplicates, wrong order */
 } run;
+
+/* A node cannot always tell that the message before its first one of an author is older
+ * than its subscription. It then reports a gap, so that no loss is silent. */
+static bool is_gap_of_older(int node, const debros_event *event)
+{
+    if (event->type != DEBROS_EVENT_GAP || event->count != 1) {
+        return false;
+    }
+    for (int id = 0; id < run.n_messages && run.messages[id].at < run.subscribed_at[node];
+         id++) {
+        int author = run.messages[id].author;
+        if (run.session[author] == event->message->session) {
+            return run.last[node][author] == 0;
+        }
+    }
+    return false;
+}
 
 static void on_event(int node, const struct dbr_pubsub_event *event)
 {
@@ -58,7 +76,7 @@ static void on_event(int node, const struct dbr_pubsub_event *event)
         return;
     }
     if (event->event->event.type != DEBROS_EVENT_MESSAGE) {
-        run.faults++;
+        run.faults += !is_gap_of_older(node, &event->event->event);
         return;
     }
     const debros_message *got = event->event->event.message;
@@ -66,6 +84,7 @@ static void on_event(int node, const struct dbr_pubsub_event *event)
     struct message *message = &run.messages[id];
     run.faults += got->number <= run.last[node][message->author];
     run.last[node][message->author] = (uint16_t)got->number;
+    run.session[message->author] = got->session;
     message->had[node] = true;
     run.took[dbr_time_min(tree.now - message->at, SETTLE_MS)]++;
     run.deliveries++;
