@@ -77,7 +77,8 @@ Option &Option::warn_if_empty()
 {
     option_->each([name = option_->get_name()](const std::string &word) {
         if (word.empty()) {
-            std::cerr << "debros: warning: " << name << " is empty, and has no effect\n";
+            std::cerr << "debros: warning: " << name
+                      << " is empty: it counts as not given\n";
         }
     });
     return *this;

@@ -23,7 +23,7 @@ class LocalNode(FolderCase):
             (done.stdout, done.stderr), ("n\r\n1\r\n", "using the node in data/bootstrap\n")
         )
         self.start("data/dev/node1")
-        self.fails(self.here("peers", "--node", ""), 2, "is empty")
+        self.fails(self.here("peers", "--node", ""), 2, "DEBROS_NODE is empty")
         self.fails(self.here("peers", DEBROS_NODE=""), 2, "is empty")
         self.fails(self.here("peers"), 2, "data/bootstrap and in data/dev/node1")
         self.assertEqual(self.here("peers", DEBROS_NODE="data/bootstrap").stderr, "")
