@@ -137,9 +137,10 @@ def topics(seeds: int) -> Iterator[Stage]:
         "tree_sim --hubs 64 --members 1000 --clients 200 --sends 105",
         "tree_sim --hubs 64 --members 1000 --clients 200 --sparse 1 --sends 350",
         "tree_sim --hubs 64 --members 400 --clients 80 --cuts 30 --seconds 100",
-        "tree_sim --hubs 64 --members 60 --changes 1",
+        "tree_sim --hubs 64 --members 60 --changes 1 --count 10",
+        "tree_sim --changes 1 --count 40",
     ]
-    yield from simulated("tree", "messages among up to 1,000 members", runs, 4)
+    yield from simulated("tree", "messages among up to 1,000 members", runs, 5)
 
 
 def histories(seeds: int) -> Iterator[Stage]:

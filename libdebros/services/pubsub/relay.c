@@ -52,7 +52,8 @@ static uint32_t deliver(struct dbr_pubsub *pubsub,
 }
 
 /* How many of the skipped messages the subscription has lost. If it has not had the one
- * before them, only the times tell: it has lost all, or at least the announced one. */
+ * before them, only the times tell: it has lost all, or at least the announced one.
+ * A delay on the way makes a time too late, so the earliest one counts. */
 static uint64_t count_lost(const struct dbr_pubsub *pubsub,
                            const struct dbr_subscription *subscription,
                            const struct dbr_skipped *skipped, bool is_new,
@@ -63,6 +64,7 @@ static uint64_t count_lost(const struct dbr_pubsub *pubsub,
         return is_new ? all : 0;
     }
     if (times.at == 0 || subscription->began_at > times.at ||
+        subscription->began_at > skipped->published_by ||
         (!is_new && subscription->since > skipped->before_turn)) {
         return 0;
     }
@@ -102,8 +104,12 @@ static struct dbr_skipped skip(const struct dbr_pubsub *pubsub,
                                const struct dbr_sequence *last, uint64_t place,
                                uint64_t next_number)
 {
-    return (struct dbr_skipped){last->place, place, next_number, last->turn,
-                                pubsub->disturbed};
+    return (struct dbr_skipped){.after = last->place,
+                                .last = place,
+                                .next_number = next_number,
+                                .after_turn = last->turn,
+                                .before_turn = pubsub->disturbed,
+                                .published_by = DBR_TIME_NEVER};
 }
 
 static void note_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
@@ -243,10 +249,9 @@ static void date_skipped(struct dbr_pubsub *pubsub, struct dbr_sequence *last,
 {
     bool may_be_forgotten = last->place == 0 && dbr_sequences_is_full(&pubsub->seen);
     if (message->pause_ms != 0 && !may_be_forgotten) {
-        const struct dbr_tail_times times = {
-            dbr_time_min(dbr_pubsub_ago(at, message->pause_ms - 1),
-                         dbr_pubsub_ago(now, DATED_AFTER_MS)),
-            last->first_at};
+        const struct dbr_tail_times times = {dbr_pubsub_ago(now, DATED_AFTER_MS),
+                                             last->first_at};
+        last->skipped.published_by = dbr_pubsub_ago(at, message->pause_ms - 1);
         tell_gap(pubsub, message, &last->skipped, false, times);
     }
 }

@@ -15,6 +15,7 @@ struct dbr_skipped {
     uint64_t after, last; /* places */
     uint64_t next_number;
     uint64_t after_turn, before_turn;
+    dbr_time published_by; /* as the next message has told; NEVER: unknown */
 };
 
 struct dbr_sequence {

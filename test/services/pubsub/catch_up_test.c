@@ -75,6 +75,33 @@ static void a_message_dates_the_one_before_it(void **state)
     }
 }
 
+/* The new member has got the first message late, and tells the time of its arrival. */
+static void a_late_copy_of_an_older_message_is_no_gap(void **state)
+{
+    (void)state;
+    mesh_up(&mesh, 3, 1, NULL);
+    uint64_t between = mesh_link(&mesh, AUTHOR, HUB);
+    uint64_t stream = mesh_link(&mesh, AUTHOR, CLIENT);
+    assert_int_equal(mesh_subscribe(&mesh, HUB, 1, "a"), 0);
+    mesh_later(&mesh, 5000);
+    mesh_cut(&mesh, between);
+    publish(AUTHOR, "a", "1");
+    mesh_later(&mesh, 1000);
+    assert_int_equal(mesh_subscribe(&mesh, CLIENT, 1, "a"), 0);
+    mesh_later(&mesh, 1000);
+    publish(AUTHOR, "a", "2");
+    mesh_assert_got(&mesh, CLIENT, "1:a=2;");
+
+    between = mesh_link(&mesh, AUTHOR, HUB);
+    mesh_assert_got(&mesh, HUB, "1:a=1;1:a=2;");
+    mesh_cut(&mesh, stream);
+    publish(AUTHOR, "a", "3");
+    mesh_cut(&mesh, between);
+    mesh_link(&mesh, HUB, CLIENT);
+    mesh_assert_got(&mesh, CLIENT, "1:a=3;");
+    mesh_down(&mesh);
+}
+
 static void an_absent_member_is_no_gap_on_a_busy_topic(void **state)
 {
     (void)state;
@@ -303,6 +330,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(first_messages_that_are_left_out_are_a_gap),
         cmocka_unit_test(a_message_dates_the_one_before_it),
+        cmocka_unit_test(a_late_copy_of_an_older_message_is_no_gap),
         cmocka_unit_test(an_absent_member_is_no_gap_on_a_busy_topic),
         cmocka_unit_test(a_silent_member_is_asked_again),
         cmocka_unit_test(late_answers_do_not_delay_new_messages),
