@@ -4,6 +4,7 @@
 #include <cstdarg>
 #include <cstddef>
 #include <cstdint>
+#include <ios> // it has a fail(), which is a macro in cmocka
 extern "C" {
 #include <cmocka.h>
 }
