@@ -91,7 +91,7 @@ class Loader
             }
             // Each namespace can have the tables of SQLite and of the library.
             bool is_asked =
-                options_.asked.count({upper_case(name), type == "trigger"}) > 0 &&
+                options_.asked.absent.count({upper_case(name), type == "trigger"}) > 0 &&
                 name.rfind("sqlite_", 0) != 0 && name.rfind("_debros_", 0) != 0;
             if (is_asked || (appends_ && !options_.append)) {
                 throw Failure(exit_conflict, "the " + type + " " + name +
@@ -298,6 +298,9 @@ class Loader
         }
         if (options_.replace) {
             drop_old(last);
+        }
+        for (const std::string &pragma : options_.asked.zeroed) {
+            last.emplace_back("PRAGMA " + pragma + " = 0"); // a later value follows
         }
         last.insert(last.end(), schema_.last.begin(), schema_.last.end());
         auto results = exec_last(std::move(last));

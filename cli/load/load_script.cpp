@@ -81,6 +81,18 @@ std::string take_name(std::string_view &sql)
     return upper_case(name);
 }
 
+// Empty for a name in another database, such as temp.
+std::string take_main_name(std::string_view &sql)
+{
+    std::string name = take_name(sql);
+    std::string_view rest = sql;
+    if (session::take_token(rest).text != ".") {
+        return name;
+    }
+    sql = rest;
+    return name == "MAIN" ? take_name(sql) : "";
+}
+
 // DROP ... IF EXISTS and CREATE ... IF NOT EXISTS, of what is not temporary.
 void note_asked(AskedNames &asked, std::string_view sql)
 {
@@ -98,12 +110,19 @@ void note_asked(AskedNames &asked, std::string_view sql)
     if (!session::is_keyword(token, "EXISTS")) {
         return;
     }
-    std::string name = take_name(sql);
-    if (take_token(sql).text != ".") {
-        asked.emplace(name, is_trigger);
-    } else if (name == "MAIN") {
-        asked.emplace(take_name(sql), is_trigger);
+    asked.absent.emplace(take_main_name(sql), is_trigger);
+}
+
+// The stored PRAGMA that the statement sets, or nothing.
+std::string stored_pragma(std::string_view sql)
+{
+    if (!session::is_keyword(session::take_token(sql), "PRAGMA")) {
+        return "";
     }
+    std::string name = take_main_name(sql);
+    std::string_view sign = session::take_token(sql).text;
+    bool is_stored = name == "USER_VERSION" || name == "APPLICATION_ID";
+    return is_stored && (sign == "=" || sign == "(") ? name : "";
 }
 
 // An earlier transaction may have ended correctly; only the last one counts.
@@ -157,7 +176,11 @@ Database run_script(TextFile &file, const std::string &caller, AskedNames &asked
         try {
             last = sql.empty() ? last : first_keyword(sql);
             note_asked(asked, sql);
+            std::string pragma = stored_pragma(sql);
             runner.run(std::move(sql));
+            if (!pragma.empty() && database.texts("PRAGMA " + pragma).at(0) == "0") {
+                asked.zeroed.insert(pragma);
+            }
         } catch (const Failure &failure) {
             throw Failure(failure.code(), where + failure.what());
         }

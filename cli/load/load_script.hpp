@@ -10,10 +10,14 @@
 namespace cli
 {
 
-// The names, in capitals, of which a script has asked whether they exist. It has run
-// in an empty database, so its result is right only if they do not.
-// With true, it is that of a trigger: a table can have it too.
-using AskedNames = std::set<std::pair<std::string, bool>>;
+// What a script has asked for, and its result does not show: it has run in an empty
+// database. All names are in capitals.
+struct AskedNames {
+    // Those behind IF [NOT] EXISTS. The result is right only if they do not exist.
+    // With true, it is that of a trigger: a table can have it too.
+    std::set<std::pair<std::string, bool>> absent;
+    std::set<std::string> zeroed; // PRAGMAs that are stored in the database
+};
 
 // debros_caller() returns `caller`. Throws Failure with the line.
 Database run_script(TextFile &file, const std::string &caller, AskedNames &asked);

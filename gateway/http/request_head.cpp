@@ -48,6 +48,22 @@ bool is_folded(std::string_view name)
     return false;
 }
 
+// Routes of rqlite and libSQL ignore unknown parameters. With these two, they would
+// change another namespace than the caller means.
+void refuse_other_namespace(const Target &target, const std::string &ns)
+{
+    if (target.path.rfind("/db/", 0) != 0 && target.path.rfind("/v", 0) != 0) {
+        return;
+    }
+    for (const auto &[name, value] : target.query) {
+        if ((name == "ns" || name == "namespace") && !value.empty() && value != ns) {
+            throw Refusal(DEBROS_EINVAL, "unknown parameter " + in_quotes(name) +
+                                             ": for the namespace " + in_quotes(value) +
+                                             ", begin the path with /ns/NAME/");
+        }
+    }
+}
+
 } // namespace
 
 std::string_view Request::header_text(const char *name) const
@@ -170,6 +186,7 @@ void Request::find_caller()
     if (target_.ns.empty() && !given.user.empty()) {
         ns_ = given.user;
     }
+    refuse_other_namespace(target_, ns_);
     if (given.token.empty() && is_loopback_host(header_text("Host"))) {
         given.token = entrance_.default_token;
     }

@@ -148,6 +148,30 @@ class FileTests(RqliteCase):
         self.results("/db/load", "DROP TRIGGER IF EXISTS t;" + script)
         self.assertEqual(self.rows("SELECT count(*) FROM u"), [[0]])
 
+    def test_a_script_sets_the_stored_numbers_as_in_sqlite(self) -> None:
+        names = ("user_version", "application_id")
+        for script in (
+            "PRAGMA user_version=0;",
+            "pragma main.[application_id]('0');",
+            "PRAGMA user_version = 0; PRAGMA user_version = 3;",
+            "PRAGMA user_version; PRAGMA temp.application_id = 0;",
+            "BEGIN; PRAGMA user_version = 3; ROLLBACK; SELECT 1;",
+        ):
+            before = [f"PRAGMA {name} = 7;" for name in names]
+            self.execute(*before)
+            self.results("/db/load", script)
+            judge = sqlite3.connect(":memory:")
+            self.addCleanup(judge.close)
+            judge.executescript("".join(before) + script)
+            for sql in (f"PRAGMA {name}" for name in names):
+                self.assertEqual(self.rows(sql), [list(judge.execute(sql).fetchone())], script)
+
+    def test_a_parameter_does_not_pretend_to_choose_the_namespace(self) -> None:
+        for route in ("/db/load", "/db/execute", "/db/request", "/v2/pipeline"):
+            for name in ("ns", "namespace"):
+                answer = self.call(f"{route}?{name}=other", "CREATE TABLE t(a);")
+                self.refused(answer, 400, "/ns/NAME/")
+
     def test_a_bad_file_changes_nothing(self) -> None:
         file, table = self.shop_file().read_bytes(), "CREATE TABLE t(a);\n"
         outside = Path(self.folder, "outside.db")
