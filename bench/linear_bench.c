@@ -39,7 +39,7 @@ struct peak {
 
 static struct sim_world w;
 static struct dbr_rng rng;
-static char names[SPACES_MAX][12];
+static char names[SPACES_MAX][16];
 static int n_spaces;
 static struct call calls[CALLS_MAX]; /* a ring */
 static size_t n_begun, n_ended;
