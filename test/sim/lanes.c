@@ -59,6 +59,14 @@ static bool died(struct sim_world *w, int i)
 
 /* ---- Jobs -------------------------------------------------------------------------- */
 
+/* As in the real host, one replica that waits for room makes the whole node short. */
+void sim_tell_short(struct sim_world *w, int i)
+{
+    const struct sim_node *node = &w->nodes[i];
+    bool waits = node->was_full || node->apply_lacks_room || sim_replicas_lack_room(node);
+    dbr_core_short(node->core, waits ? DEBROS_ENOSPC : 0, w->now);
+}
+
 static void log_refused(struct sim_world *w, int i, int err, const debros_detail *detail)
 {
     if (dbr_is_exhaustion(err)) {
@@ -90,7 +98,7 @@ void sim_log_done(struct sim_world *w, int i)
     }
     if (node->was_full) {
         node->was_full = false;
-        dbr_core_short(node->core, 0, w->now);
+        sim_tell_short(w, i);
         sim_seen(w, SIM_SEEN_ENOSPC_OVER);
     }
     while (op->next != NULL) {
@@ -161,8 +169,7 @@ void sim_apply_done(struct sim_world *w, int i)
     bool lacks_room = job->status == DEBROS_ENOSPC && job->type == DBR_APPLY_ENTRIES;
     if (lacks_room != node->apply_lacks_room) {
         node->apply_lacks_room = lacks_room;
-        dbr_core_short(node->core, lacks_room || node->was_full ? DEBROS_ENOSPC : 0,
-                       w->now);
+        sim_tell_short(w, i);
     }
     if (w->config.disk_size != 0) {
         sim_trace(w, "n%d uses %llu bytes; free %llu, owed %llu", i,

@@ -19,6 +19,7 @@ struct sim_replica {
     struct dbr_replica_storage storage;
     struct dbr_chain queue[DBR_JOB_KINDS]; /* each job begins with `next` */
     bool is_running[DBR_JOB_KINDS];        /* an event is on its way */
+    bool lacks_room[DBR_JOB_KINDS];
 };
 
 struct sim_replicas {
@@ -79,8 +80,18 @@ static void drop_jobs(struct sim_replica *replica)
         while ((job = dbr_chain_pop(&replica->queue[kind])) != NULL) {
             dbr_job_destroy((enum dbr_job_kind)kind, job);
         }
-        replica->is_running[kind] = false;
+        replica->is_running[kind] = replica->lacks_room[kind] = false;
     }
+}
+
+bool sim_replicas_lack_room(const struct sim_node *node)
+{
+    bool found = false;
+    for (size_t k = 0; node->replicas != NULL && k < DBR_REPLICAS_MAX; k++) {
+        const bool *lacks = node->replicas->items[k].lacks_room;
+        found = found || lacks[DBR_JOB_LOG] || lacks[DBR_JOB_APPLY];
+    }
+    return found;
 }
 
 void sim_replicas_add(struct sim_world *w, int i, enum dbr_job_kind kind, void *job)
@@ -133,6 +144,7 @@ static void folder_event(struct sim_world *w, int i)
 {
     struct sim_node *node = &w->nodes[i];
     struct dbr_replica_job *job = node->replicas->job;
+    bool lacked_room = sim_replicas_lack_room(node);
     struct sim_replica *replica = run_folder_job(w, i);
     sim_trace(w, "n%d replica %llu, job %d: %s %s", i, (unsigned long long)job->number,
               (int)job->type, debros_err_name(job->status), job->detail.text);
@@ -144,6 +156,9 @@ static void folder_event(struct sim_world *w, int i)
     dbr_core_job_done(node->core, DBR_JOB_REPLICA, job, w->now);
     if (replica != NULL) {
         dbr_log_forget_state(replica->storage.log);
+    }
+    if (lacked_room) {
+        sim_tell_short(w, i);
     }
     sim_drain(w, i);
 }
@@ -195,10 +210,17 @@ static void store_event(struct sim_world *w, int i, struct sim_replica *replica,
     }
     SIM_TRACE_TURN(w, "n%d group %u, job %zu: %s", i, replica->group, kind,
                    debros_err_name(err));
+    if (replica->lacks_room[kind] != (err == DEBROS_ENOSPC)) {
+        replica->lacks_room[kind] = err == DEBROS_ENOSPC;
+        sim_trace(w, "n%d group %u, job %zu waits for room: %d", i, replica->group, kind,
+                  replica->lacks_room[kind]);
+        sim_tell_short(w, i);
+    }
     if (node->is_doomed) {
         sim_crash_and_return(w, i);
     } else if (dbr_is_exhaustion(err)) {
         push(w, i, replica->life, kind, RETRY_MS);
+        sim_drain(w, i);
     } else if (err != 0) {
         (void)sim_gives_up(w, i, "the log of a group cannot be written");
         sim_crash_node(w, i, false);

@@ -428,6 +428,7 @@ void sim_store_config(struct dbr_store_config *out, struct sim_world *w, int i);
 
 /* replicas.c */
 void sim_replicas_add(struct sim_world *w, int i, enum dbr_job_kind kind, void *job);
+bool sim_replicas_lack_room(const struct sim_node *node);
 void sim_replicas_event(struct sim_world *w, int i, size_t which);
 /* True: the power goes in the middle of one of their jobs. */
 bool sim_replicas_crash(struct sim_world *w, int i);
@@ -443,6 +444,7 @@ void sim_drain(struct sim_world *w, int i);
 void sim_check_wakeups(struct sim_world *w, int i);
 void sim_check_invariants(struct sim_world *w, int i, struct dbr_store *store,
                           const struct dbr_apply_job *applied);
+void sim_tell_short(struct sim_world *w, int i);
 void sim_log_done(struct sim_world *w, int i);
 void sim_log_read_done(struct sim_world *w, int i, struct dbr_log_read *read);
 void sim_apply_done(struct sim_world *w, int i);
