@@ -28,6 +28,11 @@ endif
 test('sim-bare-library-fails', sim_test, suite: ['sim', 'once'], timeout: 600,
   args: ['--bare', '--nodes', '3', '--count', '200'])
 few = get_option('b_sanitize') == 'none' ? '2' : '1'
+# A sanitizer takes a tenth of the soak's seeds. With all, one test can outlast its stage.
+seeds = {}
+foreach n : [10, 30, 50, 60, 100, 250, 500]
+  seeds += {n.to_string(): (few == '1' ? n / 10 : n).to_string()}
+endforeach
 # Large writes on small disks. `room_sim --nodes N --first S --verbose` replays one run.
 room_sim = executable('room_sim', 'room_sim.c', dependencies: dep_sim)
 foreach nodes : ['1', '3']
@@ -39,16 +44,16 @@ test('sim-room-known-1004', room_sim, suite: ['sim', 'large'], timeout: 300, arg
 # Snapshots by ranges. `ranges_sim --first S --verbose` replays one run.
 ranges_sim = executable('ranges_sim', 'ranges_sim.c', dependencies: dep_sim)
 test('sim-ranges', ranges_sim, suite: ['sim', 'large'], timeout: 300, args: ['--first', '2', '--count', '1'])
-test('sim-ranges-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--count', '60'])
+test('sim-ranges-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--count', seeds['60']])
 test('sim-repair', ranges_sim, suite: ['sim', 'once'], timeout: 300, args: ['--repair', '--count', '1'])
-test('sim-repair-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--repair', '--first', '2', '--count', '60'])
+test('sim-repair-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--repair', '--first', '2', '--count', seeds['60']])
 # A bad disk. `disks_sim SEED 1 verbose` replays one run.
 disks_sim = executable('disks_sim', 'disks_sim.c', 'disks_end.c', 'disks_faults.c', 'disks_load.c',
   dependencies: dep_sim)
 test('sim-disks', disks_sim, suite: 'sim', timeout: 300, args: ['1', few == '1' ? '4' : '8'])
 test('sim-disks-needed', disks_sim, suite: ['sim', 'once'], timeout: 300, args: ['100028', '3'])
 foreach first : ['1', '501', '1001', '1501', '100000']
-  test('sim-disks-from-' + first, disks_sim, suite: ['sim', 'soak'], timeout: 1800, args: [first, '500'])
+  test('sim-disks-from-' + first, disks_sim, suite: ['sim', 'soak'], timeout: 1800, args: [first, seeds['500']])
 endforeach
 
 # Namespaces in several groups. `groups_sim --nodes N --first S --verbose 1` replays one run.
@@ -57,17 +62,17 @@ test('sim-groups', groups_sim, suite: ['sim', 'large'], timeout: 120, args: ['--
 foreach nodes : ['3', '6', '12']
   foreach first : ['1', '51']
     test('sim-groups-@0@-from-@1@'.format(nodes, first), groups_sim, suite: ['sim', 'soak'],
-      timeout: 1800, args: ['--nodes', nodes, '--first', first, '--count', '50'])
+      timeout: 1800, args: ['--nodes', nodes, '--first', first, '--count', seeds['50']])
   endforeach
 endforeach
 test('sim-groups-poor', groups_sim, suite: ['sim', 'soak'], timeout: 1800, env: poor_env,
-  args: ['--nodes', '4', '--count', '50', '--poor', '1'])
+  args: ['--nodes', '4', '--count', seeds['50'], '--poor', '1'])
 # Namespaces that move. It takes the same arguments.
 ns_move_sim = executable('ns_move_sim', 'ns_move_sim.c', dependencies: dep_sim)
 test('sim-ns-move', ns_move_sim, suite: ['sim', 'large'], timeout: 120, args: ['--ms', '6000'])
 foreach nodes : ['3', '6', '12']
   test('sim-ns-move-' + nodes, ns_move_sim, suite: ['sim', 'soak'], timeout: 1800,
-    args: ['--nodes', nodes, '--count', '50'])
+    args: ['--nodes', nodes, '--count', seeds['50']])
 endforeach
 # The archiver and the replay of the program. It takes the same arguments.
 if with_cli
@@ -80,7 +85,7 @@ if with_cli
     args: ['--nodes', '5', '--first', '1002', '--ms', '30000'])
   foreach nodes : ['1', '3', '5']
     test('sim-archive-' + nodes, archive_sim, suite: ['sim', 'soak'], timeout: 1800,
-      args: ['--nodes', nodes, '--count', '60', '--ms', '30000'])
+      args: ['--nodes', nodes, '--count', seeds['60'], '--ms', '30000'])
   endforeach
 endif
 # A stream with a consumer. It takes the same arguments.
@@ -90,26 +95,26 @@ test('sim-streams', streams_sim, suite: ['sim', 'once'], timeout: 120, args: ['-
 placement_sim = executable('placement_sim', 'placement_sim.c', dependencies: dep_sim)
 foreach nodes : ['4', '7']
   test('sim-placement-' + nodes, placement_sim, suite: ['sim', 'soak'], timeout: 1800,
-    args: ['--nodes', nodes, '--count', '30'])
+    args: ['--nodes', nodes, '--count', seeds['30']])
 endforeach
 # The routes of a client. It takes the same arguments.
 routes_sim = executable('routes_sim', 'routes_sim.c', dependencies: dep_sim)
 foreach nodes : ['4', '8']
   test('sim-routes-' + nodes, routes_sim, suite: ['sim', 'soak'], timeout: 1800,
-    args: ['--nodes', nodes, '--count', '50'])
+    args: ['--nodes', nodes, '--count', seeds['50']])
 endforeach
 # Keys in partitions. It takes the same arguments.
 partitions_sim = executable('partitions_sim', 'partitions_sim.c', dependencies: dep_sim)
 test('sim-partitions', partitions_sim, suite: ['sim', 'large'], timeout: 120, args: ['--ms', '4000'])
 foreach nodes : ['3', '6']
   test('sim-partitions-' + nodes, partitions_sim, suite: ['sim', 'soak'], timeout: 1800,
-    args: ['--nodes', nodes, '--count', '50'])
+    args: ['--nodes', nodes, '--count', seeds['50']])
 endforeach
 # The recovery of group 0 (even seeds), and of another group (odd seeds).
 recovery_sim = executable('recovery_sim', 'recovery_sim.c', dependencies: dep_sim)
 foreach nodes : ['3', '7']
   test('sim-recovery-' + nodes, recovery_sim, suite: ['sim', 'soak'], timeout: 1800,
-    args: ['--nodes', nodes, '--count', '100'])
+    args: ['--nodes', nodes, '--count', seeds['100']])
 endforeach
 # A recovery at a step of a move. Each line of its output begins with the arguments of that run.
 move_recovery_sim = executable('move_recovery_sim', 'move_recovery_sim.c', dependencies: dep_sim)
@@ -118,7 +123,7 @@ test('sim-move-recovery', move_recovery_sim, suite: ['sim', 'large'], timeout: 1
     '--founder', '1', '--home', '0', '--parted', '0'])
 foreach loss : ['0', '1', '2', '3', '4', '5', '6', '7', '8']
   test('sim-move-recovery-' + loss, move_recovery_sim, suite: ['sim', 'soak'], timeout: 1800,
-    args: ['--loss', loss, '--first', loss + '001', '--count', '60'])
+    args: ['--loss', loss, '--first', loss + '001', '--count', seeds['60']])
 endforeach
 # A trial with groups=auto, while replicas and namespaces move.
 spread_sim = executable('spread_sim', 'spread_sim.c', 'trial_erasures.c', 'trial_partitions.c',
@@ -126,7 +131,7 @@ spread_sim = executable('spread_sim', 'spread_sim.c', 'trial_erasures.c', 'trial
 foreach nodes : ['3', '5', '8', '12']
   foreach first : ['1', '11', '21', '31', '41', '51']
     test('sim-spread-@0@-from-@1@'.format(nodes, first), spread_sim, suite: ['sim', 'soak'],
-      timeout: 1800, args: ['--nodes', nodes, '--first', first, '--count', '10'])
+      timeout: 1800, args: ['--nodes', nodes, '--first', first, '--count', seeds['10']])
   endforeach
 endforeach
 # A careless operator. `operator_sim --first S --verbose 1` replays one run.
@@ -136,7 +141,7 @@ test('sim-operator-ended-group', operator_sim, suite: ['sim', 'large'], timeout:
 test('sim-operator', operator_sim, suite: 'sim', timeout: 300, args: ['--first', '3', '--count', few])
 foreach first : ['1', '251', '501', '751', '1001', '1251', '1501', '1751']
   test('sim-operator-from-' + first, operator_sim, suite: ['sim', 'soak'], timeout: 1800,
-    args: ['--first', first, '--count', '250'])
+    args: ['--first', first, '--count', seeds['250']])
 endforeach
 # From the seed 100000 on, disks get full. In 100082 a removal meets a full leader.
 test('sim-operator-full-leader', operator_sim, suite: ['sim', 'large'], timeout: 300, args: ['--first', '100082'])
@@ -144,15 +149,15 @@ test('sim-operator-full-leader', operator_sim, suite: ['sim', 'large'], timeout:
 test('sim-operator-full-new-group', operator_sim, suite: ['sim', 'soak'], timeout: 300, args: ['--first', '100075'])
 foreach first : ['100000', '100250']
   test('sim-operator-full-from-' + first, operator_sim, suite: ['sim', 'soak'], timeout: 1800,
-    args: ['--first', first, '--count', '250'])
+    args: ['--first', first, '--count', seeds['250']])
 endforeach
 # All members but the first ones are behind routers, and need relays.
 foreach homes : [['4', '1'], ['7', '2']]
   home_args = ['--nodes', homes[0], '--public', homes[1]]
   test('sim-groups-homes-' + homes[0], groups_sim, suite: ['sim', 'soak'], timeout: 1800,
-    args: home_args + ['--count', '100'])
+    args: home_args + ['--count', seeds['100']])
   test('sim-spread-homes-' + homes[0], spread_sim, suite: ['sim', 'soak'], timeout: 3600,
-    args: home_args + ['--count', '30'])
+    args: home_args + ['--count', seeds['30']])
 endforeach
 outage_sim = executable('outage_sim', 'outage_sim.c', dependencies: dep_sim)
 foreach part : [['no-leader', '0', '7', '10'], ['restarts', '1', '12', '10'], ['hundred', '1', '100', '1']]
@@ -167,9 +172,9 @@ if with_quic
   test('sim-quic', sim_test, suite: ['sim', 'once'], timeout: 300, args: ['--quic', '--nodes', '3', '--count', '3'])
   test('sim-quic-topics', topics_sim, suite: ['sim', 'once'], timeout: 120, args: ['--quic', '--nodes', '3', '--ms', '5000'])
   test('sim-quic-many', sim_test, suite: ['sim', 'soak'], timeout: 1800,
-    args: ['--quic', '--nodes', '5', '--count', '100'])
+    args: ['--quic', '--nodes', '5', '--count', seeds['100']])
   test('sim-quic-poor', sim_test, suite: ['sim', 'soak'], timeout: 1800, env: poor_env,
-    args: ['--quic', '--nodes', '3', '--count', '50', '--poor'])
+    args: ['--quic', '--nodes', '3', '--count', seeds['50'], '--poor'])
 endif
 # Slow lines. `SIM_VERBOSE=1 lines_sim tcp SEED PATTERN` replays one case.
 lines_sim = executable('lines_sim', 'lines_sim.c', dependencies: dep_sim)
@@ -178,7 +183,7 @@ if with_quic
   test('sim-lines-quic', lines_sim, suite: ['sim', 'soak'], timeout: 600, args: 'quic')
 endif
 test('sim-lines-faults', sim_test, suite: ['sim', 'soak'], timeout: 1800,
-  args: ['--nodes', '3', '--slow', '--count', '100'])
+  args: ['--nodes', '3', '--slow', '--count', seeds['100']])
 # Members behind routers. `homes_sim SEED` replays one run.
 homes_sim = executable('homes_sim', 'homes_sim.c', 'questions.c', dependencies: dep_sim)
 test('sim-homes', homes_sim, suite: ['sim', 'once'], timeout: 120)
