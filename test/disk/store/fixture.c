@@ -4,7 +4,7 @@
 
 #include "base/alloc.h"
 
-void fixture_init(struct fixture *f)
+void fixture_init_closed(struct fixture *f)
 {
     memset(f, 0, sizeof(*f));
     f->disk = sim_disk_create(1);
@@ -16,6 +16,11 @@ void fixture_init(struct fixture *f)
     f->config.bulk_step = 16384;
     f->config.bulk_sync = 8192;
     f->feature_level = DBR_FEATURE_SCRIPTS;
+}
+
+void fixture_init(struct fixture *f)
+{
+    fixture_init_closed(f);
     fixture_open(f);
 }
 

@@ -31,6 +31,7 @@ struct fixture {
 
 /* An empty disk, the store open on it. */
 void fixture_init(struct fixture *f);
+void fixture_init_closed(struct fixture *f); /* with an empty disk */
 /* The same with the namespace "default" made by the entries 1 and 2. */
 void fixture_init_default(struct fixture *f);
 /* The same, and queries see this as the time in milliseconds. */

@@ -236,11 +236,7 @@ void workload_init(struct fixture *f)
     if (pages[FIRST_WITH_PAGES].len == 0) {
         make_pages();
     }
-    fixture_init(f);
-    fixture_close(f);
-    sim_disk_destroy(f->disk);
-    f->disk = sim_disk_create(1);
-    f->config.fs = sim_disk_fs(f->disk);
+    fixture_init_closed(f);
     f->config.segment_size = 8192;
 }
 
