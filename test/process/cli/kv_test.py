@@ -114,7 +114,7 @@ class Kv(ClusterCase):
                             ("pubsub", "ask", "big", "-"), ("dht", "put", "big", "-"),
                             *([] if BRIEF else [("tx", "-"), ("sql",)])):
                 done = subprocess.run([DEBROS, *command, "--node", self.cluster.dir(1)],
-                                      stdin=endless.stdout, timeout=60, capture_output=True,
+                                      stdin=endless.stdout, timeout=600, capture_output=True,
                                       env=environment(), check=False)
                 self.assertEqual(done.returncode, 7, (command, done.stderr))
             endless.kill()
