@@ -110,7 +110,8 @@ class Homes(Nodes):
                 raise AssertionError(found)
             return True
 
-        eventually(has_route)
+        # If the first tries of hole punching fail, the next ones come 130 s later.
+        eventually(has_route, timeout=300)
 
     def by_relay(self, n: int) -> str:
         return f"relay {self.id(n)}"
