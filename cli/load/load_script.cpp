@@ -125,6 +125,20 @@ std::string stored_pragma(std::string_view sql)
     return is_stored && (sign == "=" || sign == "(") ? name : "";
 }
 
+// The mark is a view, so that a ROLLBACK takes it back.
+void mark_if_zero(Database &database, const std::string &pragma)
+{
+    if (!pragma.empty() && database.texts("PRAGMA " + pragma).at(0) == "0") {
+        database.run("CREATE TEMP VIEW IF NOT EXISTS _load_" + pragma + " AS SELECT 0");
+    }
+}
+
+std::vector<std::string> marked_pragmas(Database &database)
+{
+    return database.texts("SELECT substr(name, 7) FROM temp.sqlite_schema WHERE name IN "
+                          "('_load_USER_VERSION', '_load_APPLICATION_ID')");
+}
+
 // An earlier transaction may have ended correctly; only the last one counts.
 void check_end(const Database &database, const std::string &last,
                const std::string &beginning)
@@ -178,9 +192,7 @@ Database run_script(TextFile &file, const std::string &caller, AskedNames &asked
             note_asked(asked, sql);
             std::string pragma = stored_pragma(sql);
             runner.run(std::move(sql));
-            if (!pragma.empty() && database.texts("PRAGMA " + pragma).at(0) == "0") {
-                asked.zeroed.insert(pragma);
-            }
+            mark_if_zero(database, pragma);
         } catch (const Failure &failure) {
             throw Failure(failure.code(), where + failure.what());
         }
@@ -190,6 +202,7 @@ Database run_script(TextFile &file, const std::string &caller, AskedNames &asked
     check_end(database, last, beginning);
     // .dump uses this to write virtual tables
     database.run("PRAGMA writable_schema = RESET");
+    asked.zeroed = marked_pragmas(database);
     database.defend();
     return database;
 }

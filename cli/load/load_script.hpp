@@ -6,6 +6,7 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 namespace cli
 {
@@ -16,7 +17,7 @@ struct AskedNames {
     // Those behind IF [NOT] EXISTS. The result is right only if they do not exist.
     // With true, it is that of a trigger: a table can have it too.
     std::set<std::pair<std::string, bool>> absent;
-    std::set<std::string> zeroed; // PRAGMAs that are stored in the database
+    std::vector<std::string> zeroed; // PRAGMAs that are stored in the database
 };
 
 // debros_caller() returns `caller`. Throws Failure with the line.

@@ -155,7 +155,8 @@ class FileTests(RqliteCase):
             "pragma main.[application_id]('0');",
             "PRAGMA user_version = 0; PRAGMA user_version = 3;",
             "PRAGMA user_version; PRAGMA temp.application_id = 0;",
-            "BEGIN; PRAGMA user_version = 3; ROLLBACK; SELECT 1;",
+            "BEGIN; PRAGMA user_version = 0; ROLLBACK; SELECT 1;",
+            "SAVEPOINT s; PRAGMA application_id = 0; ROLLBACK TO s; RELEASE s;",
         ):
             before = [f"PRAGMA {name} = 7;" for name in names]
             self.execute(*before)
