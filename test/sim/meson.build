@@ -145,6 +145,8 @@ foreach first : ['1', '251', '501', '751', '1001', '1251', '1501', '1751']
 endforeach
 # From the seed 100000 on, disks get full. In 100082 a removal meets a full leader.
 test('sim-operator-full-leader', operator_sim, suite: ['sim', 'large'], timeout: 300, args: ['--first', '100082'])
+# The removal of a member with a full disk is canceled.
+test('sim-operator-full-return', operator_sim, suite: ['sim', 'large'], timeout: 300, args: ['--first', '100151'])
 # A new group has a member with a full disk.
 test('sim-operator-full-new-group', operator_sim, suite: ['sim', 'soak'], timeout: 300, args: ['--first', '100075'])
 foreach first : ['100000', '100250']

@@ -60,6 +60,13 @@ static bool is_settled(const struct dbr_group *group, const struct dbr_peer_id *
            dbr_time_add(info.since, SETTLE_MS) <= now;
 }
 
+/* A member that returns can ask for votes: it is not silent, but tells no room. */
+static bool has_unknown_disk(const struct dbr_group *group, uint64_t server)
+{
+    return dbr_consensus_match_index(group->consensus, server) == 0 &&
+           dbr_consensus_room_of(group->consensus, server).reserve_bytes == 0;
+}
+
 /* `out` has room for all servers and members: the youngest may be alone in its zone. */
 static size_t candidates(struct dbr_group *group, const struct dbr_members *members,
                          const struct dbr_consensus_status *status,
@@ -89,6 +96,7 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
         c->needs_snapshot = dbr_lag_needs_snapshot(group->consensus, server->id);
         c->is_unproven = !dbr_quorum_is_proven(group, status, server, now);
         c->is_full = dbr_group_server_status(group, server->id).is_full;
+        c->has_unknown_disk = has_unknown_disk(group, server->id);
         has_any_room |= !c->is_full && !c->is_unproven;
         n++;
     }

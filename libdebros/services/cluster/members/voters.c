@@ -66,7 +66,8 @@ static bool answers(const struct dbr_group_member *member)
 
 static bool may_get_vote(const struct dbr_group_member *member)
 {
-    return answers(member) && !member->is_full && !member->needs_snapshot;
+    return answers(member) && !member->is_full && !member->has_unknown_disk &&
+           !member->needs_snapshot;
 }
 
 static bool is_up(const struct dbr_group_member *member)

@@ -35,6 +35,7 @@ struct dbr_group_member {
     bool is_lost; /* in the group, but silent for longer than the leader waits */
     bool is_current; /* has nearly all of the log */
     bool needs_snapshot;
+    bool has_unknown_disk; /* it has not answered an append yet */
     bool is_unproven; /* it has not confirmed the last change of _system, or is damaged */
     bool is_full;    /* its disk, while another server has room */
     bool is_removed; /* still in the group, but no longer a member of the cluster */
