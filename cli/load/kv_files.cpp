@@ -271,16 +271,11 @@ int commit_file(const SealOptions &options, const std::string &file)
     Input source(file);
     Lines lines(source.stream(), kv_line_max);
     std::vector<debros::KvOp> ops;
-    std::vector<size_t> shown; // one for each line
     read_ops(lines, parse_kv_op, [&](debros::KvOp op) {
         if (const char *field = ignored_field(op)) {
-            std::cerr << "debros: warning: operation " << shown.size() + 1
+            std::cerr << "debros: warning: operation " << ops.size() + 1
                       << " ignores its " << field << "\n";
         }
-        if (op.type == DEBROS_KV_DELETE && !op.version.empty()) {
-            ops.push_back(debros::KvOp::check(op.key, op.version));
-        }
-        shown.push_back(ops.size());
         if (ops.size() >= batch_ops) {
             throw Failure(exit_limit, "a transaction has at most 128 operations");
         }
@@ -288,9 +283,7 @@ int commit_file(const SealOptions &options, const std::string &file)
     });
     Session session(options);
     Sheet sheet{{"key", "value", "version"}, {}};
-    auto pairs = options.kv(session).commit(ops).get();
-    for (size_t i : shown) {
-        const debros::Pair &pair = pairs.at(i);
+    for (const debros::Pair &pair : options.kv(session).commit(ops).get()) {
         sheet.cells.push_back(Bytes{pair.key});
         sheet.cells.push_back(Bytes{pair.value});
         sheet.cells.push_back(debros::Value(hex(pair.version)));

@@ -51,8 +51,8 @@ function ttlOf(call, options = {}) {
   return ttlMs;
 }
 
-/** The operations of the library for one of commit(). The last one gives its result. */
-function toSteps(operation) {
+/** An operation of commit(), as the compiled part takes it. */
+function toStep(operation) {
   const { type, key, value = '', version = '', ttl = 0, ttlMs = ttl, delta = 1 } = operation;
   if (!Object.hasOwn(OPERATIONS, type)) {
     throw new TypeError(`there is no operation '${type}'; there are: `
@@ -60,8 +60,7 @@ function toSteps(operation) {
   }
   checkOptions(`the operation ${type}`, operation, ['type', 'key', ...FIELDS[type]]);
   const bytes = versionBytes(FIELDS[type].includes('version') ? version : '');
-  const types = type === 'delete' && bytes.length > 0 ? ['check', type] : [type];
-  return types.map((name) => [OPERATIONS[name], key, value, bytes, ttlMs, delta]);
+  return [OPERATIONS[type], key, value, bytes, ttlMs, delta];
 }
 
 class Kv {
@@ -147,12 +146,10 @@ class Kv {
   /** Runs all operations in this order, or none. Returns a version or an entry for each. */
   async commit(operations, options) {
     checkOptions('kv.commit()', options);
-    const steps = operations.map(toSteps);
+    const steps = operations.map(toStep);
     const keys = operations.map(({ key }) => key);
-    return this.#link.request('kvCommit', [this.#ns, steps.flat()], options, (pairs) => {
-      let at = -1;
-      return keys.map((key, i) => toEntry(key, pairs[at += steps[i].length]));
-    });
+    return this.#link.request('kvCommit', [this.#ns, steps], options,
+      (pairs) => pairs.map((pair, i) => toEntry(keys[i], pair)));
   }
 
   /** Deletes all keys that begin with `prefix`. Returns their number. */

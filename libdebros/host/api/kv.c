@@ -53,6 +53,15 @@ static const struct {
     [DEBROS_KV_TOUCH] = {&touch, 1},   [DEBROS_KV_CHECK] = {&compare, 1},
 };
 
+static size_t count_statements(const debros_kv *req)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < req->n_ops; i++) {
+        n += dbr_kv_count_statements(&req->ops[i]);
+    }
+    return n;
+}
+
 /* ---- Checks ------------------------------------------------------------------------ */
 
 static debros_kv_op as_op(const debros_kv *req)
@@ -74,13 +83,21 @@ static const char *check_ops(const debros_kv *req, const struct dbr_kv_kind *kin
         *err = DEBROS_ELIMIT;
         return "there are at most 128 operations in one call";
     }
+    if (kind == &commit && count_statements(req) > DBR_KV_MANY) {
+        *err = DEBROS_ELIMIT;
+        return "there are at most 128 operations in one call, and a delete with a "
+               "version counts as two";
+    }
     for (size_t i = 0; i < req->n_ops; i++) {
-        size_t type = kind == &get_many ? DEBROS_KV_GET : (size_t)req->ops[i].type;
+        const debros_kv_op *op = &req->ops[i];
+        size_t type = kind == &get_many ? DEBROS_KV_GET : (size_t)op->type;
         if (type >= DBR_COUNT(steps) || steps[type].kind == NULL) {
             *err = DEBROS_EINVAL;
             return "the operation is not valid";
         }
-        const char *wrong = dbr_kv_check(steps[type].kind, &req->ops[i], err);
+        bool has_check = kind == &commit && dbr_kv_count_statements(op) > 1;
+        const char *wrong =
+            dbr_kv_check(has_check ? &compare : steps[type].kind, op, err);
         if (wrong != NULL) {
             return wrong;
         }
@@ -128,16 +145,23 @@ static const char *check(const debros_kv *req, const struct dbr_kv_kind *kind, i
 static bool build_commit(struct dbr_request *request, const debros_kv *req,
                          debros_statement *out)
 {
-    int32_t *expect = dbr_arena_calloc(&request->arena, req->n_ops, sizeof(*expect));
+    struct dbr_arena *arena = &request->arena;
+    int32_t *expect = dbr_arena_calloc(arena, request->n_statements, sizeof(*expect));
     request->expect = expect;
-    for (size_t i = 0; expect != NULL && i < req->n_ops; i++) {
+    if (expect == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < req->n_ops; i++) {
         const debros_kv_op *op = &req->ops[i];
-        expect[i] = steps[op->type].expect;
-        if (!dbr_kv_build(&request->arena, steps[op->type].kind, op, &out[i])) {
-            return false;
+        for (size_t left = dbr_kv_count_statements(op); left > 0; left--) {
+            enum debros_kv_type type = left > 1 ? DEBROS_KV_CHECK : op->type;
+            *expect++ = steps[type].expect;
+            if (!dbr_kv_build(arena, steps[type].kind, op, out++)) {
+                return false;
+            }
         }
     }
-    return expect != NULL;
+    return true;
 }
 
 static bool build(struct dbr_call *call, const debros_kv *req,
@@ -145,7 +169,7 @@ static bool build(struct dbr_call *call, const debros_kv *req,
 {
     struct dbr_request *request = &call->request;
     struct dbr_arena *arena = &request->arena;
-    size_t n = kind == &commit ? req->n_ops : 1;
+    size_t n = kind == &commit ? count_statements(req) : 1;
     debros_statement *out = dbr_arena_calloc(arena, n, sizeof(*out));
     request->statements = out;
     request->n_statements = n;

@@ -250,6 +250,68 @@ static void all_happen_or_none(void **state)
     debros_release(client, &list.base);
 }
 
+static void take_version(uint8_t version[12], const char *key)
+{
+    debros_kv req = {.key = bytes(key), .value = bytes("kept")};
+    assert_int_equal(run(client, &req, debros_kv_put), 0);
+    memcpy(version, req.pairs[0].version.data, 12);
+    debros_release(client, &req.base);
+}
+
+/* The operation that fails, from 1; 0: none. */
+static int64_t find_conflict(const debros_kv_op *ops, size_t n)
+{
+    debros_kv commit = {.ops = ops, .n_ops = n};
+    int err = run(client, &commit, debros_kv_commit);
+    assert_int_equal(err, commit.number != 0 ? DEBROS_ECONFLICT : 0);
+    debros_release(client, &commit.base);
+    return commit.number;
+}
+
+static void a_delete_keeps_its_condition(void **state)
+{
+    (void)state;
+    uint8_t old[12], first[12], second[12];
+    take_version(old, "d/2");
+    take_version(first, "d/1");
+    take_version(second, "d/2");
+    debros_kv_op ops[] = {
+        {.type = DEBROS_KV_DELETE, .key = bytes("d/1"), .version = {first, 12}},
+        {.type = DEBROS_KV_GET, .key = bytes("d/2")},
+        {.type = DEBROS_KV_DELETE, .key = bytes("d/2"), .version = {old, 12}},
+        {.type = DEBROS_KV_CREATE, .key = bytes("d/1"), .value = bytes("new")},
+        {.type = DEBROS_KV_CREATE, .key = bytes("d/1")}};
+    assert_int_equal(find_conflict(ops, 5), 3);
+    ops[2].version.data = second;
+    assert_int_equal(find_conflict(ops, 5), 5);
+    debros_kv commit = {.ops = ops, .n_ops = 4};
+    assert_int_equal(run(client, &commit, debros_kv_commit), 0);
+    assert_int_equal(commit.n_pairs, 4);
+    assert_int_equal(commit.pairs[0].version.len + commit.pairs[2].version.len, 0);
+    assert_memory_equal(commit.pairs[1].value.data, "kept", 4);
+    assert_int_equal(commit.pairs[3].version.len, 12);
+    debros_release(client, &commit.base);
+    assert_int_equal(find_conflict(ops, 1), 1);     /* it has another version */
+    assert_int_equal(find_conflict(ops + 2, 1), 1); /* it is gone */
+}
+
+static void a_delete_with_a_version_counts_twice(void **state)
+{
+    (void)state;
+    static const uint8_t unknown[12] = {1};
+    debros_kv_op ops[65];
+    for (size_t i = 0; i < DBR_COUNT(ops); i++) {
+        ops[i] = (debros_kv_op){
+            .type = DEBROS_KV_DELETE, .key = bytes("none"), .version = {unknown, 12}};
+    }
+    assert_int_equal(find_conflict(ops, 64), 1);
+    debros_kv commit = {.ops = ops, .n_ops = 65};
+    assert_int_equal(debros_kv_commit(client, &commit, NULL), DEBROS_ELIMIT);
+    ops[0].version.len = 5;
+    commit.n_ops = 1;
+    assert_int_equal(debros_kv_commit(client, &commit, NULL), DEBROS_EINVAL);
+}
+
 static void a_transaction_has_a_limit(void **state)
 {
     (void)state;
@@ -302,6 +364,8 @@ int main(void)
         cmocka_unit_test(numbers_are_added),
         cmocka_unit_test(many_are_read_at_once),
         cmocka_unit_test(all_happen_or_none),
+        cmocka_unit_test(a_delete_keeps_its_condition),
+        cmocka_unit_test(a_delete_with_a_version_counts_twice),
         cmocka_unit_test(a_transaction_has_a_limit),
         cmocka_unit_test(a_prefix_is_cleared),
     };

@@ -11,6 +11,7 @@ static int recall(struct dbr_kv_kind kind, debros_kv *req, uint8_t version[12])
     const char *detail = NULL;
     struct dbr_call *call = dbr_call_create(DBR_CALL_KV, &req->base);
     call->kv = &kind;
+    call->request.n_statements = 1;
     call->request.sql = dbr_sql_reply_create();
     call->request.sql->index = 0x0102;
     call->request.sql->results = &result;

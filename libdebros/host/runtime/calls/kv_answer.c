@@ -99,9 +99,11 @@ void dbr_kv_match(debros_pair *out, const debros_kv_op *ops, size_t n,
 
 static int take_commit(struct dbr_call *call, const debros_kv *req, const char **detail)
 {
+    size_t end = 0;
     for (size_t i = 0; i < req->n_ops; i++) {
-        const debros_result *rows = &call->request.sql->results[i];
         const debros_kv_op *op = &req->ops[i];
+        end += dbr_kv_count_statements(op);
+        const debros_result *rows = &call->request.sql->results[end - 1];
         bool has_value = op->type == DEBROS_KV_GET || op->type == DEBROS_KV_ADD;
         call->pairs[i].key = op->key;
         if (rows->n_rows > 0) {
@@ -158,7 +160,8 @@ int dbr_kv_answer(struct dbr_call *call, const char **detail)
         call->n_pairs = req->n_ops;
         return 0;
     }
-    if (reply == NULL || reply->n_results != (is_commit ? req->n_ops : 1)) {
+    size_t n_results = is_commit ? call->request.n_statements : 1;
+    if (reply == NULL || reply->n_results != n_results) {
         return DEBROS_EPROTO;
     }
     size_t n = is_commit || is_many ? req->n_ops : reply->results[0].n_rows + 1;
@@ -177,6 +180,16 @@ int dbr_kv_answer(struct dbr_call *call, const char **detail)
     return 0;
 }
 
+/* The operation of a commit that has this statement. Both count from 1. */
+static size_t operation_of(const debros_kv *req, size_t statement)
+{
+    size_t i = 0;
+    for (size_t end = 0; end < statement && i < req->n_ops; i++) {
+        end += dbr_kv_count_statements(&req->ops[i]);
+    }
+    return i;
+}
+
 int dbr_kv_failed(struct dbr_call *call, int status, const char **detail)
 {
     const struct dbr_sql_reply *reply = call->request.sql;
@@ -187,6 +200,7 @@ int dbr_kv_failed(struct dbr_call *call, int status, const char **detail)
         return DEBROS_ESTATE;
     }
     if (call->kv->shape == DBR_KV_COMMIT && status == DEBROS_ECONFLICT && failed != 0) {
+        failed = operation_of((const debros_kv *)call->req, failed);
         call->number = (int64_t)failed;
         (void)snprintf(text, sizeof(text),
                        "operation %zu is not possible in the current state of the keys: "

@@ -28,6 +28,12 @@ struct dbr_kv_kind {
     const char *why;
 };
 
+/* A delete with a version is two statements of a commit: a check, and then the delete. */
+static inline size_t dbr_kv_count_statements(const debros_kv_op *op)
+{
+    return op->type == DEBROS_KV_DELETE && op->version.len != 0 ? 2 : 1;
+}
+
 /* For one key: returns why the operation is invalid, and the error; NULL: it is valid. */
 const char *dbr_kv_check(const struct dbr_kv_kind *kind, const debros_kv_op *op,
                          int *err);
