@@ -44,10 +44,26 @@ static void the_drop_of_an_old_version_begins_when_it_is_seen(void **state)
     assert_true(is_due(7 * WEEK));
 }
 
+/* A leader before 0.10.6 stamps a drop by its own clock. */
+static void the_agreed_time_corrects_a_wrong_stamp(void **state)
+{
+    (void)state;
+    for (uint64_t weeks = 1; weeks <= 9; weeks += 8) {
+        unix_time = (int64_t)(weeks * WEEK);
+        dbr_tenancy_drop(&c, "default");
+        dbr_drops_begin(&c, "default", 5 * WEEK);
+        assert_int_equal(run(), 0);
+        assert_false(is_due(6 * WEEK - 1));
+        assert_true(is_due(6 * WEEK));
+        dbr_tenancy_undrop(&c, "default");
+        assert_int_equal(run(), 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(each_second_counts_once),
+        TEST(each_second_counts_once), TEST(the_agreed_time_corrects_a_wrong_stamp),
         TEST(the_drop_of_an_old_version_begins_when_it_is_seen)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -250,11 +250,36 @@ static void a_full_disk_refuses_the_writes_that_wait(void **state)
     assert_told(DEBROS_ENOSPC, dbr_exhaustion_reason(DEBROS_ENOSPC), "is full");
 }
 
+/* A copy that runs later could find room, after its caller has heard of a refusal. */
+static void the_log_refuses_a_write_that_may_have_copies(void **state)
+{
+    static const struct dbr_room_refusal refusal = {.why = "no room"};
+    struct dbr_sql_event event;
+    (void)state;
+    struct dbr_pending *single = admit(insert);
+    struct dbr_pending *repeated = admit(insert);
+    struct dbr_pending *first = admit(insert);
+    struct dbr_pending *copy = admit(insert);
+    single->transaction.key.seq = 1;
+    repeated->transaction.key.seq = 2;
+    repeated->transaction.is_repeated = true;
+    first->transaction.key.seq = 3;
+    copy->transaction.key = first->transaction.key;
+    dbr_sql_refuse_for_room(sql, repeated, &refusal, NOW);
+    dbr_sql_refuse_for_room(sql, first, &refusal, NOW);
+    assert_false(dbr_sql_poll(sql, &event));
+    assert_string_equal(repeated->write.refusal, refusal.why);
+    assert_string_equal(copy->write.refusal, refusal.why);
+    dbr_sql_refuse_for_room(sql, single, &refusal, NOW);
+    assert_told(DEBROS_ENOSPC, DEBROS_REASON_DISK_FULL, refusal.why);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_full_disk_refuses_the_writes_that_wait,
                                         open_sql, close_sql),
+        with_sql(the_log_refuses_a_write_that_may_have_copies),
         with_sql(a_calm_leader_refuses_nothing),
         with_sql(old_rules_take_short_transactions),
         with_sql(a_short_leader_refuses_users),
