@@ -33,15 +33,26 @@ static bool is_running(const struct dbr_scrub_run *run, dbr_time now)
     return run->until > now && run->state <= DEBROS_VERIFY_REPAIRING;
 }
 
-/* The cursor that has waited longest is next. The pass waits for its own run. */
+static void begin_run(struct dbr_scrub_run *run, const char *scope, dbr_time now)
+{
+    *run = (struct dbr_scrub_run){.until = DBR_TIME_NEVER, .at.due_at = now};
+    (void)snprintf(run->scope, sizeof(run->scope), "%s", scope);
+    move_to(&run->at, scope, 0);
+}
+
+/* The cursor that has waited longest is next. The pass waits for the own run. */
 static void choose(struct dbr_scrub *scrub, dbr_time now)
 {
     if (scrub->is_busy) {
         return;
     }
-    bool waits = is_running(&scrub->runs[DBR_SCRUB_RUNS], now);
+    struct dbr_scrub_run *own = &scrub->runs[DBR_SCRUB_RUNS];
+    if (scrub->has_suspect && !is_running(own, now)) {
+        scrub->has_suspect = false;
+        begin_run(own, scrub->suspect, now);
+    }
     scrub->owner = NULL;
-    scrub->due_at = waits ? DBR_TIME_NEVER : scrub->pass.due_at;
+    scrub->due_at = is_running(own, now) ? DBR_TIME_NEVER : scrub->pass.due_at;
     for (size_t i = 0; i < DBR_COUNT(scrub->runs); i++) {
         struct dbr_scrub_run *run = &scrub->runs[i];
         if (is_running(run, now) && run->at.due_at < scrub->due_at) {
@@ -52,13 +63,6 @@ static void choose(struct dbr_scrub *scrub, dbr_time now)
 }
 
 /* ---- Runs ------------------------------------------------------------------------ */
-
-static void begin_run(struct dbr_scrub_run *run, const char *scope, dbr_time now)
-{
-    *run = (struct dbr_scrub_run){.until = DBR_TIME_NEVER, .at.due_at = now};
-    (void)snprintf(run->scope, sizeof(run->scope), "%s", scope);
-    move_to(&run->at, scope, 0);
-}
 
 static bool covers(const struct dbr_scrub_run *run, const char *ns)
 {
@@ -204,6 +208,24 @@ const struct dbr_scrub_run *dbr_scrub_ask(struct dbr_group *group, uint64_t id,
     return oldest;
 }
 
+/* If two databases wait for a run, the disk is bad, and the run checks all. */
+void dbr_scrub_suspect(struct dbr_group *group, const char *ns, dbr_time now)
+{
+    struct dbr_scrub *scrub = &group->scrub;
+    bool is_needed = group->config.scrub_ms != 0;
+    for (size_t i = 0; is_needed && i < DBR_COUNT(scrub->runs); i++) {
+        is_needed = !is_running(&scrub->runs[i], now) || !covers(&scrub->runs[i], ns);
+    }
+    if (!is_needed) {
+        return;
+    }
+    bool is_second = scrub->has_suspect && strcmp(scrub->suspect, ns) != 0;
+    (void)snprintf(scrub->suspect, sizeof(scrub->suspect), "%s", is_second ? "" : ns);
+    scrub->has_suspect = true;
+    choose(scrub, now);
+    dbr_task_wake(group->config.task);
+}
+
 /* ---- The pass -------------------------------------------------------------------- */
 
 /* A pass is a little shorter than its setting. So a machine that is off each night does
@@ -248,7 +270,7 @@ static void continue_pass(struct dbr_group *group, const struct dbr_bulk_job *jo
     uint64_t next = at->page + (uint64_t)DBR_SCRUB_STRIPES * DBR_SCRUB_CHUNK;
     at->due_at = now + pause_ms(group, job->n_pages);
     if (job->n_damaged > 0 && !group->repair.has_no_source) {
-        begin_run(&scrub->runs[DBR_SCRUB_RUNS], job->ns, now);
+        dbr_scrub_suspect(group, job->ns, now);
     }
     if (job->status == 0 && strcmp(at->ns, job->ns) != 0) {
         move_pass(scrub, job->ns);

@@ -5,8 +5,8 @@
  * the wall clock: so a restart loses no position, and a wrong clock cannot hurry it.
  *
  * A *run* reads all chunks at full speed. It reads a damaged chunk again until that is
- * repaired, or no repair comes. Faults are seldom alone, so the pass begins a run for a
- * database in which it finds one. One job is out at a time. */
+ * repaired, or no repair comes. Faults are seldom alone, so the replica begins its own
+ * run for a database that has had one. One job is out at a time. */
 #ifndef DBR_GROUP_SCRUB_H
 #define DBR_GROUP_SCRUB_H
 
@@ -53,7 +53,9 @@ struct dbr_scrub {
     struct dbr_scrub_cursor pass;
     uint32_t stripe;
     dbr_time step_ends_at;                         /* 0: none has begun */
-    struct dbr_scrub_run runs[DBR_SCRUB_RUNS + 1]; /* the last one is that of the pass */
+    struct dbr_scrub_run runs[DBR_SCRUB_RUNS + 1]; /* the last one is its own */
+    bool has_suspect;                              /* its next own run is due, */
+    char suspect[DBR_SQL_MAX_NAME + 1];            /* with this scope */
     dbr_time due_at;                               /* of the first cursor */
     struct dbr_scrub_run *owner;                   /* of that cursor; NULL: the pass */
     struct dbr_bulk_job *job;                      /* that waits for the next poll */
@@ -67,6 +69,9 @@ void dbr_scrub_init(struct dbr_group *group, dbr_time now);
  * many runs. */
 const struct dbr_scrub_run *dbr_scrub_ask(struct dbr_group *group, uint64_t id,
                                           const char *scope, bool replays, dbr_time now);
+/* The database `ns` has had a damaged page. A run checks the rest, unless one does so
+ * now, or scrubbing is off. */
+void dbr_scrub_suspect(struct dbr_group *group, const char *ns, dbr_time now);
 
 /* False: there is none. */
 bool dbr_scrub_take_job(struct dbr_group *group, struct dbr_group_event *event);

@@ -174,7 +174,7 @@ static void transfer_event(struct dbr_group *group,
         dbr_consensus_fetched(group->consensus, event->status, event->data, now);
         break;
     case DBR_TRANSFER_REPAIRED:
-        dbr_repair_fetched(group, event);
+        dbr_repair_fetched(group, event, now);
         break;
     case DBR_TRANSFER_BROKEN:
         dbr_group_fail(group, event->status, "a snapshot cannot be received: %.*s",

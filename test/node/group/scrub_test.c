@@ -152,6 +152,30 @@ static void one_finding_heals_a_large_area(void **state)
     }
 }
 
+static void each_suspect_is_checked_soon_and_once(void **state)
+{
+    (void)state;
+    begin(WEEK);
+    m.bad_reads[7] = 5; /* so its run takes some time */
+    for (int i = 0; i < 3; i++) {
+        dbr_scrub_suspect(&m.group, "shop", m.now);
+        dbr_scrub_suspect(&m.group, "z", m.now);
+        pass(5);
+    }
+    pass(1000);
+    assert_true(m.reads[1][CHUNKS - 1] == 1 && m.reads[4][0] == 1 && m.reads[2][0] == 0);
+    begin(WEEK);
+    for (size_t i = 0; i < 3; i++) {
+        dbr_scrub_suspect(&m.group, databases[i].name, m.now);
+    }
+    pass(1000);
+    expect_reads(1, 2);
+    begin(0);
+    dbr_scrub_suspect(&m.group, "shop", m.now);
+    pass(1000);
+    assert_int_equal(m.n_jobs, 0);
+}
+
 static void a_run_has_the_partitions_and_counts_each_fault_once(void **state)
 {
     (void)state;
@@ -210,6 +234,7 @@ int main(void)
         cmocka_unit_test(a_week_reads_all_pages_with_any_clock),
         cmocka_unit_test(restarts_and_nights_lose_no_page),
         cmocka_unit_test(one_finding_heals_a_large_area),
+        cmocka_unit_test(each_suspect_is_checked_soon_and_once),
         cmocka_unit_test(a_run_has_the_partitions_and_counts_each_fault_once),
         cmocka_unit_test(a_run_ends_without_repairs_or_a_store),
         cmocka_unit_test(a_run_waits_for_the_replay),

@@ -86,6 +86,15 @@ class Verify(NodesCase):
             self.assertEqual(self.metric(n, "debros_damage_repaired_total"), 1)
             self.assertGreater(self.metric(n, "debros_scrubbed_pages_total"), 1200)
 
+    def test_one_damaged_page_reveals_the_others(self) -> None:
+        self.fill("rest")
+        for page in (50, 300, 550):
+            self.overwrite(2, "rest", page)
+        first_rows = "SELECT count(b) FROM (SELECT b FROM big LIMIT 100)"
+        self.cluster.cell(2, first_rows, "-n", "rest", "--level", "none")
+        eventually(lambda: self.metric(2, "debros_damage_repaired_total") == 3)
+        self.assertEqual(self.outcomes("rest"), [(0, 0, "ok")] * 3)
+
     def test_a_lost_write(self) -> None:
         self.fill("lost")
         old = self.file(2, "lost").read_bytes()[300 * PAGE : 301 * PAGE]
