@@ -5,6 +5,7 @@
 #include "requests/partitioned.h"
 
 #include "requests/partitions/fan_out.h"
+#include "sql/read/watch.h"
 #include "sql/sql.h"
 
 #define FEED 7
@@ -229,6 +230,28 @@ static void end_waiting_watches(struct dbr_core *core)
     }
 }
 
+/* A watch before 0.10.7 takes its position along to the new group. */
+static void assert_position_stays_at_the_move(void)
+{
+    static const uint8_t set[DBR_PARTITION_SET_SIZE] = {1U << 7U};
+    static const uint8_t beginning[DBR_MOMENT_SIZE];
+    const debros_value params[] = {dbr_sql_blob("none", 4),
+                                   dbr_sql_integer(0),
+                                   dbr_sql_blob(beginning, sizeof(beginning)),
+                                   dbr_sql_integer(1),
+                                   dbr_sql_integer(0),
+                                   dbr_sql_blob(set, sizeof(set))};
+    struct dbr_moment at;
+    struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_QUERY, "kv~07");
+    op->statements[0] =
+        (debros_statement){DBR_COMMAND(DBR_CMD_KV_WATCH), params, DBR_COUNT(params)};
+    op->request.level = DEBROS_NONE;
+    assert_int_equal(sim_test_run(&f.world, op, 100), 0);
+    assert_true(dbr_moment_read(&at, op->request.sql->results[0].cells[2].as.bytes));
+    assert_true(at.index + 10 < op->request.sql->index);
+    sim_op_free(op);
+}
+
 /* The client sleeps until the new group of partition 7 has passed the old one's index. */
 static void write_after_the_move_unseen(void)
 {
@@ -279,6 +302,7 @@ static void a_watch_goes_on_beside_a_partition_that_moves(void **state)
                                     "CREATE TABLE IF NOT EXISTS t(x)"),
                          0);
     }
+    assert_position_stays_at_the_move();
     for (int node = 0; node < f.client; node++) {
         end_waiting_watches(f.world.nodes[node].core);
     }
