@@ -7,6 +7,7 @@
 #include "sqltext/splitter.hpp"
 #include "sqltext/sqlite3_script.hpp"
 
+#include <algorithm>
 #include <map>
 
 namespace cli
@@ -31,10 +32,10 @@ class Runner
     {
     }
 
-    void run(std::string sql)
+    void run(const std::string &sql)
     {
         if (!read_plain_insert(insert_, sql)) {
-            database_.run(portable_sql(std::move(sql)));
+            database_.run(portable_sql(sql));
             return;
         }
         Cursor &cursor = prepared(insert_.sql);
@@ -113,31 +114,78 @@ void note_asked(AskedNames &asked, std::string_view sql)
     asked.absent.emplace(take_main_name(sql), is_trigger);
 }
 
-// The stored PRAGMA that the statement sets, or nothing.
+// The stored value that this PRAGMA sets, or nothing.
 std::string stored_pragma(std::string_view sql)
 {
-    if (!session::is_keyword(session::take_token(sql), "PRAGMA")) {
-        return "";
-    }
+    (void)session::take_token(sql);
     std::string name = take_main_name(sql);
     std::string_view sign = session::take_token(sql).text;
     bool is_stored = name == "USER_VERSION" || name == "APPLICATION_ID";
     return is_stored && (sign == "=" || sign == "(") ? name : "";
 }
 
-// The mark is a view, so that a ROLLBACK takes it back.
-void mark_if_zero(Database &database, const std::string &pragma)
+// The savepoint of SAVEPOINT, RELEASE and ROLLBACK TO.
+std::string last_name(std::string_view sql)
 {
-    if (!pragma.empty() && database.texts("PRAGMA " + pragma).at(0) == "0") {
-        database.run("CREATE TEMP VIEW IF NOT EXISTS _load_" + pragma + " AS SELECT 0");
+    std::string name;
+    for (std::string_view rest = sql;; name = take_name(sql)) {
+        std::string_view text = session::take_token(rest).text;
+        if (text.empty() || text == ";") {
+            return name;
+        }
     }
 }
 
-std::vector<std::string> marked_pragmas(Database &database)
+// The stored PRAGMAs that a script has set to 0. A rollback takes that back.
+class ZeroedPragmas
 {
-    return database.texts("SELECT substr(name, 7) FROM temp.sqlite_schema WHERE name IN "
-                          "('_load_USER_VERSION', '_load_APPLICATION_ID')");
-}
+  public:
+    // The statement has run. `keyword` is its first one.
+    void note(Database &database, const std::string &keyword, std::string_view sql)
+    {
+        if (keyword == "PRAGMA") {
+            note_pragma(database, stored_pragma(sql));
+        } else if (keyword == "SAVEPOINT") {
+            savepoints_.emplace_back(last_name(sql), names_.size());
+        } else if (keyword == "ROLLBACK") {
+            bool is_partial = database.in_transaction() && go_back_to(last_name(sql));
+            names_.resize(is_partial ? savepoints_.back().second : n_committed_);
+        } else if (keyword == "RELEASE" && go_back_to(last_name(sql))) {
+            savepoints_.pop_back();
+        }
+        if (!database.in_transaction()) {
+            n_committed_ = names_.size();
+            savepoints_.clear();
+        }
+    }
+
+    const std::vector<std::string> &names() const
+    {
+        return names_;
+    }
+
+  private:
+    void note_pragma(Database &database, const std::string &name)
+    {
+        if (!name.empty() && database.texts("PRAGMA " + name).at(0) == "0" &&
+            std::find(names_.begin(), names_.end(), name) == names_.end()) {
+            names_.push_back(name);
+        }
+    }
+
+    // Forgets the later savepoints. False: there is no such one.
+    bool go_back_to(const std::string &name)
+    {
+        while (!savepoints_.empty() && savepoints_.back().first != name) {
+            savepoints_.pop_back();
+        }
+        return !savepoints_.empty();
+    }
+
+    std::vector<std::string> names_;
+    size_t n_committed_ = 0;
+    std::vector<std::pair<std::string, size_t>> savepoints_; // with the size of names_
+};
 
 // An earlier transaction may have ended correctly; only the last one counts.
 void check_end(const Database &database, const std::string &last,
@@ -161,6 +209,7 @@ Database run_script(TextFile &file, const std::string &caller, AskedNames &asked
     Database database = Database::temporary();
     database.define_constant("debros_caller", caller);
     Runner runner(database);
+    ZeroedPragmas zeroed;
     Progress progress("reading", file.size());
     std::string text, last;
     const std::string beginning = file.head().substr(0, dump_beginning.size());
@@ -190,9 +239,8 @@ Database run_script(TextFile &file, const std::string &caller, AskedNames &asked
         try {
             last = sql.empty() ? last : first_keyword(sql);
             note_asked(asked, sql);
-            std::string pragma = stored_pragma(sql);
-            runner.run(std::move(sql));
-            mark_if_zero(database, pragma);
+            runner.run(sql);
+            zeroed.note(database, sql.empty() ? "" : last, sql);
         } catch (const Failure &failure) {
             throw Failure(failure.code(), where + failure.what());
         }
@@ -202,7 +250,7 @@ Database run_script(TextFile &file, const std::string &caller, AskedNames &asked
     check_end(database, last, beginning);
     // .dump uses this to write virtual tables
     database.run("PRAGMA writable_schema = RESET");
-    asked.zeroed = marked_pragmas(database);
+    asked.zeroed = zeroed.names();
     database.defend();
     return database;
 }

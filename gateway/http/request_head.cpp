@@ -49,10 +49,11 @@ bool is_folded(std::string_view name)
 }
 
 // Routes of rqlite and libSQL ignore unknown parameters. With these two, they would
-// change another namespace than the caller means.
+// use another namespace than the caller means.
 void refuse_other_namespace(const Target &target, const std::string &ns)
 {
-    if (target.path.rfind("/db/", 0) != 0 && target.path.rfind("/v", 0) != 0) {
+    if (target.path.rfind("/db/", 0) != 0 && target.path.rfind("/v", 0) != 0 &&
+        target.path != "/dump") {
         return;
     }
     for (const auto &[name, value] : target.query) {

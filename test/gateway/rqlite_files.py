@@ -157,6 +157,10 @@ class FileTests(RqliteCase):
             "PRAGMA user_version; PRAGMA temp.application_id = 0;",
             "BEGIN; PRAGMA user_version = 0; ROLLBACK; SELECT 1;",
             "SAVEPOINT s; PRAGMA application_id = 0; ROLLBACK TO s; RELEASE s;",
+            "SAVEPOINT a; PRAGMA user_version = 0; SAVEPOINT 'B'; PRAGMA application_id = 0;"
+            "SAVEPOINT b; RELEASE b; rollback transaction to savepoint [b] /**/; COMMIT;",
+            "PRAGMA user_version = 0; BEGIN; PRAGMA application_id = 0; ROLLBACK; SELECT 1;",
+            "BEGIN; PRAGMA user_version = 0; PRAGMA temp_store = MEMORY; COMMIT;",
         ):
             before = [f"PRAGMA {name} = 7;" for name in names]
             self.execute(*before)
@@ -172,6 +176,8 @@ class FileTests(RqliteCase):
             for name in ("ns", "namespace"):
                 answer = self.call(f"{route}?{name}=other", "CREATE TABLE t(a);")
                 self.refused(answer, 400, "/ns/NAME/")
+        for route in ("/dump", "/db/backup"):
+            self.refused(self.call(f"{route}?ns=other"), 400, "/ns/NAME/")
 
     def test_a_bad_file_changes_nothing(self) -> None:
         file, table = self.shop_file().read_bytes(), "CREATE TABLE t(a);\n"
