@@ -212,11 +212,9 @@ const struct dbr_scrub_run *dbr_scrub_ask(struct dbr_group *group, uint64_t id,
 void dbr_scrub_suspect(struct dbr_group *group, const char *ns, dbr_time now)
 {
     struct dbr_scrub *scrub = &group->scrub;
-    bool is_needed = group->config.scrub_ms != 0;
-    for (size_t i = 0; is_needed && i < DBR_COUNT(scrub->runs); i++) {
-        is_needed = !is_running(&scrub->runs[i], now) || !covers(&scrub->runs[i], ns);
-    }
-    if (!is_needed) {
+    const struct dbr_scrub_run *own = &scrub->runs[DBR_SCRUB_RUNS];
+    if (group->config.scrub_ms == 0 ||
+        (is_running(own, now) && strcmp(own->at.ns, ns) == 0)) {
         return;
     }
     bool is_second = scrub->has_suspect && strcmp(scrub->suspect, ns) != 0;

@@ -69,8 +69,8 @@ void dbr_scrub_init(struct dbr_group *group, dbr_time now);
  * many runs. */
 const struct dbr_scrub_run *dbr_scrub_ask(struct dbr_group *group, uint64_t id,
                                           const char *scope, bool replays, dbr_time now);
-/* The database `ns` has had a damaged page. A run checks the rest, unless one does so
- * now, or scrubbing is off. */
+/* The database `ns` has had a damaged page. Unless scrubbing is off, the own run checks
+ * the rest. That of a caller could end early. */
 void dbr_scrub_suspect(struct dbr_group *group, const char *ns, dbr_time now);
 
 /* False: there is none. */
