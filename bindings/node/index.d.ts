@@ -95,7 +95,7 @@ export interface PutOptions extends CallOptions {
 
 /** An operation of kv.commit(). It works like the method with the same name. */
 export type KvOperation =
-  /** With a version, `delete` needs the key to have it, and counts as two operations. */
+  /** With a version, `delete` needs the key to have it. */
   | { type: 'get' | 'delete', key: Bytes, version?: string }
   | { type: 'put' | 'create', key: Bytes, value: Bytes, ttlMs?: number, ttl?: number }
   | { type: 'cas', key: Bytes, version: string, value: Bytes, ttlMs?: number, ttl?: number }

@@ -1567,8 +1567,7 @@ enum debros_kv_type {
     DEBROS_KV_PUT,
     DEBROS_KV_CREATE,
     DEBROS_KV_CAS,
-    DEBROS_KV_DELETE, /* with a `version`, the key must have it; that counts as two of the
-                         128 operations */
+    DEBROS_KV_DELETE, /* with a `version`, the key must have it */
     DEBROS_KV_ADD,
     DEBROS_KV_TOUCH,
     DEBROS_KV_CHECK /* changes nothing: the key must have `version`; without one, the key

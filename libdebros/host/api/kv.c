@@ -83,11 +83,6 @@ static const char *check_ops(const debros_kv *req, const struct dbr_kv_kind *kin
         *err = DEBROS_ELIMIT;
         return "there are at most 128 operations in one call";
     }
-    if (kind == &commit && count_statements(req) > DBR_KV_MANY) {
-        *err = DEBROS_ELIMIT;
-        return "there are at most 128 operations in one call, and a delete with a "
-               "version counts as two";
-    }
     for (size_t i = 0; i < req->n_ops; i++) {
         const debros_kv_op *op = &req->ops[i];
         size_t type = kind == &get_many ? DEBROS_KV_GET : (size_t)op->type;

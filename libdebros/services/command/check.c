@@ -174,16 +174,20 @@ static int check_keys_of_tenant(debros_detail *why,
                                 const struct dbr_sql_transaction *request)
 {
     size_t n_keys = 0;
+    size_t n_conditions = 0; /* a check and a delete are one operation of the API */
     bool clears = false;
     for (size_t i = 0; i < request->n_statements; i++) {
         enum dbr_command_type type = dbr_command_type(request->statements[i].sql);
         n_keys += dbr_command_is_kv(type);
+        n_conditions += type == DBR_CMD_KV_DELETE && i > 0 &&
+                        dbr_command_is(&request->statements[i - 1], DBR_CMD_KV_CHECK);
         clears = clears || type == DBR_CMD_KV_CLEAR;
     }
     if (n_keys != 0 && n_keys != request->n_statements) {
         return dbr_detail_set(why, DEBROS_EINVAL,
                               "keys and SQL cannot share a transaction: send them apart");
     }
+    n_keys -= n_conditions;
     if (n_keys > (clears ? 1 : DBR_KV_MANY)) {
         return dbr_detail_set(why, DEBROS_ELIMIT,
                               "a transaction has %zu operations on keys: send at most "

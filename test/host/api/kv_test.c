@@ -1,6 +1,7 @@
 /* Keys and values through the public API: a node, and a light client of it. */
 #include "with_client.h"
 
+#include <stdio.h>
 #include <time.h>
 
 static debros_bytes bytes(const char *text)
@@ -295,20 +296,22 @@ static void a_delete_keeps_its_condition(void **state)
     assert_int_equal(find_conflict(ops + 2, 1), 1); /* it is gone */
 }
 
-static void a_delete_with_a_version_counts_twice(void **state)
+static void each_operation_can_be_a_delete_with_a_version(void **state)
 {
     (void)state;
-    static const uint8_t unknown[12] = {1};
-    debros_kv_op ops[65];
-    for (size_t i = 0; i < DBR_COUNT(ops); i++) {
-        ops[i] = (debros_kv_op){
-            .type = DEBROS_KV_DELETE, .key = bytes("none"), .version = {unknown, 12}};
+    char keys[128][8];
+    uint8_t versions[128][12];
+    debros_kv_op ops[128];
+    for (unsigned i = 0; i < DBR_COUNT(ops); i++) {
+        (void)snprintf(keys[i], sizeof(keys[i]), "e/%u", i);
+        take_version(versions[i], keys[i]);
+        ops[i] = (debros_kv_op){.type = DEBROS_KV_DELETE,
+                                .key = bytes(keys[i]),
+                                .version = {versions[i], 12}};
     }
-    assert_int_equal(find_conflict(ops, 64), 1);
-    debros_kv commit = {.ops = ops, .n_ops = 65};
-    assert_int_equal(debros_kv_commit(client, &commit, NULL), DEBROS_ELIMIT);
+    assert_int_equal(find_conflict(ops, DBR_COUNT(ops)), 0);
     ops[0].version.len = 5;
-    commit.n_ops = 1;
+    debros_kv commit = {.ops = ops, .n_ops = 1};
     assert_int_equal(debros_kv_commit(client, &commit, NULL), DEBROS_EINVAL);
 }
 
@@ -365,7 +368,7 @@ int main(void)
         cmocka_unit_test(many_are_read_at_once),
         cmocka_unit_test(all_happen_or_none),
         cmocka_unit_test(a_delete_keeps_its_condition),
-        cmocka_unit_test(a_delete_with_a_version_counts_twice),
+        cmocka_unit_test(each_operation_can_be_a_delete_with_a_version),
         cmocka_unit_test(a_transaction_has_a_limit),
         cmocka_unit_test(a_prefix_is_cleared),
     };

@@ -148,6 +148,26 @@ static void a_tenant_sends_no_more_keys_than_the_api_allows(void **state)
                      DEBROS_EINVAL);
 }
 
+static void a_check_and_a_delete_are_one_operation(void **state)
+{
+    (void)state;
+    const debros_value params[] = {blob(1), blob(DBR_KV_VERSION_SIZE)};
+    debros_statement list[2 * (DBR_KV_MANY + 1)];
+    struct dbr_sql_transaction request = {.statements = list,
+                                          .n_statements = DBR_COUNT(list) - 2,
+                                          .caller.kind = DBR_CALLER_TENANT};
+    debros_detail why;
+    size_t failed = 0;
+    for (size_t i = 0; i < DBR_COUNT(list); i += 2) {
+        list[i] = (debros_statement){DBR_COMMAND(DBR_CMD_KV_CHECK), params, 2};
+        list[i + 1] = (debros_statement){DBR_COMMAND(DBR_CMD_KV_DELETE), params, 1};
+    }
+    expect(request, false, 0, 0);
+    request.n_statements += 2;
+    assert_int_equal(dbr_command_check_request(&failed, &why, &request, false),
+                     DEBROS_ELIMIT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -155,6 +175,7 @@ int main(void)
         cmocka_unit_test(each_of_many_keys_is_checked),
         cmocka_unit_test(a_command_has_its_place_and_its_right),
         cmocka_unit_test(a_tenant_sends_no_more_keys_than_the_api_allows),
+        cmocka_unit_test(a_check_and_a_delete_are_one_operation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
