@@ -173,6 +173,7 @@ static bool flushes_before_call(bool wants_shadow)
                                  .write = {.requests = &request, .n_requests = 1}};
     struct dbr_log_op op = {.type = DBR_LOG_APPEND};
     idle = (debros_node){0};
+    dbr_gauges_init(&idle.gauges);
     dbr_workers_init_replica(replica, &idle, &idle.gauges);
     assert_int_equal(dbr_loop_create(&idle.loop, &handler, NULL), 0);
     assert_int_equal(dbr_worker_create(worker, idle.loop, &config), 0);
@@ -188,6 +189,7 @@ static bool flushes_before_call(bool wants_shadow)
     assert_ptr_equal(dbr_worker_take(*worker), &op);
     dbr_loop_destroy(idle.loop);
     dbr_worker_free(*worker);
+    dbr_gauges_finish(&idle.gauges);
     return writer[0] != '\0';
 }
 
