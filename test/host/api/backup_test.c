@@ -235,6 +235,30 @@ static void a_restore_can_be_stopped_while_it_waits(void **state)
     debros_release(pair.client, &holder.write.base);
 }
 
+static void put_key(const char *ns)
+{
+    debros_kv req = {.ns = ns, .key = {(const uint8_t *)"a\nkey", 5}};
+    assert_int_equal(debros_kv_put(pair.node, &req, NULL), 0);
+    assert_int_equal(debros_wait(pair.node, &req.base), 0);
+    debros_release(pair.node, &req.base);
+}
+
+static void a_restore_overwrites_no_key(void **state)
+{
+    (void)state;
+    debros_detail detail = {{0}};
+    debros_net create = {.target = "keys"};
+    assert_int_equal(debros_ns_create(pair.node, &create, NULL), 0);
+    assert_int_equal(debros_wait(pair.node, &create.base), 0);
+    debros_release(pair.node, &create.base);
+    put_key("keys");
+    name("keys.db");
+    debros_backup backup = {.path = path, .ns = "keys"};
+    assert_int_equal(debros_backup_make(pair.node, &backup, &detail), 0);
+    assert_int_equal(debros_backup_restore(pair.node, &backup, &detail), DEBROS_EEXISTS);
+    assert_non_null(strstr(detail.text, "its key a?key"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -242,6 +266,7 @@ int main(void)
         cmocka_unit_test(a_file_with_too_deep_views_is_refused),
         cmocka_unit_test(a_too_deep_expression_of_a_file_is_never_parsed),
         cmocka_unit_test(a_namespace_moves_by_a_file),
+        cmocka_unit_test(a_restore_overwrites_no_key),
         cmocka_unit_test(who_stops_it_leaves_nothing),
         cmocka_unit_test(a_restore_can_be_stopped_while_it_waits),
     };

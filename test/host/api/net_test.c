@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "tls/tls.h"
+
 static void targets_are_checked(void **state)
 {
     (void)state;
@@ -71,6 +73,31 @@ static void names_of_hosts_are_dialed(void **state)
     debros_release(node, &req.base);
 }
 
+static void a_client_reaches_a_member_by_quic(void **state)
+{
+    (void)state;
+    static const char *const listen[] = {"/ip4/127.0.0.1/udp/0/quic-v1"};
+    const char *addr;
+    debros_config config = harness_config(&folder);
+    config.listen = listen;
+    assert_int_equal(harness_stop(node), 0);
+    debros_node_destroy(node);
+    node = NULL;
+    if (!dbr_tls_has_quic()) {
+        assert_int_equal(debros_node_create(&node, &config, NULL), DEBROS_EINVAL);
+        return;
+    }
+    node = harness_create(&config);
+    assert_int_equal(harness_start(node), 0);
+    config = harness_client(node, &addr);
+    config.identity_path = harness_path(&folder, "operator.key");
+    debros_node *client = harness_create(&config);
+    assert_non_null(strstr(addr, "/quic-v1"));
+    assert_int_equal(harness_start(client), 0);
+    assert_int_equal(harness_count(client, "SELECT 7"), 7);
+    debros_node_destroy(client);
+}
+
 static void every_role_has_a_name(void **state)
 {
     (void)state;
@@ -87,6 +114,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_status_tells_who_leads, set_up, tear_down),
         cmocka_unit_test_setup_teardown(namespaces_are_made_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(names_of_hosts_are_dialed, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_client_reaches_a_member_by_quic, set_up,
+                                        tear_down),
         cmocka_unit_test(every_role_has_a_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

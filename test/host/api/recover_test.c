@@ -104,10 +104,58 @@ static void the_only_voter_has_all_writes_when_its_start_is_complete(void **stat
     stop(node);
 }
 
+static debros_node *join(debros_node *member, const struct harness_folder *into)
+{
+    debros_net invite = {0};
+    debros_config config = harness_config(into);
+    assert_int_equal(debros_invite(member, &invite, NULL), 0);
+    assert_int_equal(debros_wait(member, &invite.base), 0);
+    config.invite = invite.text;
+    debros_node *node = harness_create(&config);
+    debros_release(member, &invite.base);
+    assert_int_equal(harness_start(node), 0);
+    return node;
+}
+
+static bool lists_two_addresses(debros_node *node)
+{
+    debros_cluster req = {0};
+    assert_int_equal(debros_cluster_members(node, &req, NULL), 0);
+    assert_int_equal(debros_wait(node, &req.base), 0);
+    bool has_all =
+        req.n_members == 2 && req.members[0].n_addrs > 0 && req.members[1].n_addrs > 0;
+    debros_release(node, &req.base);
+    return has_all;
+}
+
+static void a_member_that_answers_prevents_a_recovery(void **state)
+{
+    (void)state;
+    struct harness_folder second;
+    debros_config config = harness_config(&folder);
+    debros_detail detail = {.text = ""};
+    debros_recovery recovery = {0};
+    harness_folder_make(&second);
+    debros_node *first = harness_lead(&folder);
+    debros_node *other = join(first, &second);
+    for (int i = 0; !lists_two_addresses(first); i++) {
+        assert_true(i < 6000);
+        harness_sleep_ms(10);
+    }
+    stop(first);
+    assert_int_equal(debros_recover(&config, &recovery, &detail), DEBROS_ECONFLICT);
+    assert_non_null(strstr(detail.text, debros_node_peer_id(other)));
+    debros_node_destroy(other);
+    assert_int_equal(debros_recover(&config, &recovery, &detail), 0);
+    harness_folder_remove(&second);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(all_rows_stay_under_another_id, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_member_that_answers_prevents_a_recovery, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_folder_without_a_cluster_is_refused, set_up,
                                         tear_down),

@@ -412,6 +412,26 @@ static void the_message_has_no_number_of_a_statement(void **state)
     debros_release(client, &req.base);
 }
 
+static void an_open_transaction_is_listed(void **state)
+{
+    (void)state;
+    debros_requests req = {.ns = "default"};
+    size_t n_found = 0;
+    debros_tx tx = begin(DEBROS_TX_IMMEDIATE);
+    OK(run(tx, "CREATE TABLE listed(a)"));
+    OK(debros_requests_list(node, &req, NULL));
+    OK(debros_wait(node, &req.base));
+    for (size_t i = 0; i < req.n_requests; i++) {
+        const debros_request_info *one = &req.requests[i];
+        n_found += strcmp(one->kind, "transaction") == 0 &&
+                   strcmp(one->caller, debros_node_peer_id(client)) == 0 &&
+                   strcmp(one->member, debros_node_peer_id(node)) == 0;
+    }
+    assert_int_equal(n_found, 1);
+    debros_release(node, &req.base);
+    rollback(tx);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -447,6 +467,7 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(the_message_has_no_number_of_a_statement, up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(an_open_transaction_is_listed, up, tear_down),
         cmocka_unit_test_setup_teardown(a_client_that_stops_gives_its_lease_back, up,
                                         tear_down),
     };
