@@ -229,8 +229,7 @@ bool dbr_repair_bulk_done(struct dbr_group *group, struct dbr_bulk_job *job, dbr
     return true;
 }
 
-void dbr_repair_fetched(struct dbr_group *group, const struct dbr_transfer_event *event,
-                        dbr_time now)
+void dbr_repair_fetched(struct dbr_group *group, const struct dbr_transfer_event *event)
 {
     char peer[DBR_PEER_ID_TEXT_SIZE];
     if (event->n_pages > 0) {
@@ -238,7 +237,6 @@ void dbr_repair_fetched(struct dbr_group *group, const struct dbr_transfer_event
         dbr_log_peer(group->config.logger, DEBROS_LOG_WARN, MODULE, peer,
                      "repaired %u page%s of the namespace %s from %s", event->n_pages,
                      event->n_pages == 1 ? "" : "s", group->repair.ns, peer);
-        dbr_scrub_suspect(group, group->repair.ns, now);
         dbr_repair_look_now(group);
     }
     ask_disk(group);

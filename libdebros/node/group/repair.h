@@ -72,8 +72,7 @@ void dbr_repair_applied(struct dbr_group *group, const struct dbr_apply_job *job
 bool dbr_repair_bulk_done(struct dbr_group *group, struct dbr_bulk_job *job,
                           dbr_time now);
 /* The event REPAIRED. */
-void dbr_repair_fetched(struct dbr_group *group, const struct dbr_transfer_event *event,
-                        dbr_time now);
+void dbr_repair_fetched(struct dbr_group *group, const struct dbr_transfer_event *event);
 void dbr_repair_connected(struct dbr_group *group, const struct dbr_peer_id *peer);
 bool dbr_repair_take_job(struct dbr_group *group, struct dbr_group_event *event);
 

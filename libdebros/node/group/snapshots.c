@@ -174,7 +174,10 @@ static void transfer_event(struct dbr_group *group,
         dbr_consensus_fetched(group->consensus, event->status, event->data, now);
         break;
     case DBR_TRANSFER_REPAIRED:
-        dbr_repair_fetched(group, event, now);
+        if (event->n_pages > 0) {
+            dbr_scrub_suspect(group, group->repair.ns, now);
+        }
+        dbr_repair_fetched(group, event);
         break;
     case DBR_TRANSFER_BROKEN:
         dbr_group_fail(group, event->status, "a snapshot cannot be received: %.*s",
