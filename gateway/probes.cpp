@@ -118,8 +118,8 @@ void add_routes(Router &router, Context &)
     };
     router.add({"GET", "/livez", livez, false});
     router.add({"GET", "/readyz", readyz, false});
-    router.add({"GET", "/metrics", metrics});
-    router.add({"GET", "/whoami", whoami});
+    router.add_about_cluster({"GET", "/metrics", metrics});
+    router.add_about_cluster({"GET", "/whoami", whoami});
 }
 
 } // namespace gateway::probes

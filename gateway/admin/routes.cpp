@@ -223,7 +223,7 @@ void add_routes(Router &router, Context & /*context*/)
 {
     auto add = [&](std::string_view method, std::string_view path,
                    std::function<void(Exchange &)> handle) {
-        router.add({method, path, std::move(handle), true, nullptr});
+        router.add_about_cluster({method, path, std::move(handle)});
     };
     auto without_query = [](void (*handle)(Exchange &)) {
         return [handle](Exchange &exchange) {
@@ -238,11 +238,11 @@ void add_routes(Router &router, Context & /*context*/)
     add("GET", "/admin/survey", without_query(get_survey));
     add("GET", "/admin/namespaces", without_query(get_namespaces));
     add("POST", "/admin/namespaces", without_query(post_namespace));
-    add("GET", "/admin/namespace", without_query(get_namespace));
-    add("GET", "/admin/schema", without_query(get_schema));
-    add("GET", "/admin/topics", without_query(get_topics));
-    add("GET", "/admin/streams", without_query(get_streams));
-    add("GET", "/admin/streams/{stream}", without_query(get_streams));
+    router.add({"GET", "/admin/namespace", without_query(get_namespace)});
+    router.add({"GET", "/admin/schema", without_query(get_schema)});
+    router.add({"GET", "/admin/topics", without_query(get_topics)});
+    router.add({"GET", "/admin/streams", without_query(get_streams)});
+    router.add({"GET", "/admin/streams/{stream}", without_query(get_streams)});
     add("GET", "/admin/grants", get_grants);
     add("POST", "/admin/grants", without_query(post_grant));
     add("DELETE", "/admin/grants", delete_grant);

@@ -55,6 +55,7 @@ class Request final : public Exchange
     void find_body();
     void keep_pages_out();
     void find_route();
+    void find_namespace(const std::string &user);
     void find_caller();
     void prepare_body();
     void make_room(std::size_t body_bytes);

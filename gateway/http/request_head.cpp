@@ -48,20 +48,15 @@ bool is_folded(std::string_view name)
     return false;
 }
 
-// Routes of rqlite and libSQL ignore unknown parameters. With these two, they would
-// use another namespace than the caller means.
-void refuse_other_namespace(const Target &target, const std::string &ns)
+// Other servers take the namespace from such a parameter or header. If a route ignored
+// it, the request would use another namespace than the caller means.
+void refuse_other_namespace(const std::string &source, std::string_view wanted,
+                            const std::string &ns)
 {
-    if (target.path.rfind("/db/", 0) != 0 && target.path.rfind("/v", 0) != 0 &&
-        target.path != "/dump") {
-        return;
-    }
-    for (const auto &[name, value] : target.query) {
-        if ((name == "ns" || name == "namespace") && !value.empty() && value != ns) {
-            throw Refusal(DEBROS_EINVAL, "unknown parameter " + in_quotes(name) +
-                                             ": for the namespace " + in_quotes(value) +
-                                             ", begin the path with /ns/NAME/");
-        }
+    if (!wanted.empty() && wanted != ns) {
+        throw Refusal(DEBROS_EINVAL, "unknown " + source + ": for the namespace " +
+                                         in_quotes(wanted) +
+                                         ", begin the path with /ns/NAME/");
     }
 }
 
@@ -181,13 +176,28 @@ void Request::keep_pages_out()
     }
 }
 
+void Request::find_namespace(const std::string &user)
+{
+    if (target_.ns.empty() && !user.empty()) {
+        ns_ = user;
+    }
+    if (route_->is_about_cluster) {
+        return;
+    }
+    for (const auto &[name, value] : target_.query) {
+        if (name == "ns" || name == "namespace") {
+            refuse_other_namespace("parameter " + in_quotes(name), value, ns_);
+        }
+    }
+    if (target_.ns.empty() && user.empty()) { // a proxy can add it for its own use
+        refuse_other_namespace("header X-Namespace", header_text("X-Namespace"), ns_);
+    }
+}
+
 void Request::find_caller()
 {
     Credentials given = parse_credentials(header_text("Authorization"));
-    if (target_.ns.empty() && !given.user.empty()) {
-        ns_ = given.user;
-    }
-    refuse_other_namespace(target_, ns_);
+    find_namespace(given.user);
     if (given.token.empty() && is_loopback_host(header_text("Host"))) {
         given.token = entrance_.default_token;
     }

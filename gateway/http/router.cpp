@@ -33,6 +33,12 @@ void Router::add(Route route)
     routes_.push_back(std::move(route));
 }
 
+void Router::add_about_cluster(Route route)
+{
+    route.is_about_cluster = true;
+    add(std::move(route));
+}
+
 Router::Match Router::find(std::string_view method, std::string_view path) const
 {
     std::string allowed;

@@ -28,6 +28,9 @@ struct Route {
     Answer (*refusal_answer)(const Exchange &, const Refusal &) = nullptr;
     // Other members may pass requests on to it. These have no headers, query or token.
     bool takes_forwarded = false;
+    // It reads and writes no data of the request's namespace. Other routes refuse a
+    // parameter or header that names another namespace.
+    bool is_about_cluster = false;
 };
 
 class Router
@@ -41,6 +44,7 @@ class Router
 
     // The state of a protocol lives in its handlers, and so as long as the router.
     void add(Route route);
+    void add_about_cluster(Route route);
     Match find(std::string_view method, std::string_view path) const;
     const std::deque<Route> &routes() const
     {

@@ -32,10 +32,10 @@ void add_routes(Router &router, Context &context)
     add("GET", "/db/query", statements(Endpoint::query));
 
     auto cluster = std::make_shared<Cluster>(context);
-    add("GET", "/status",
-        [cluster](Exchange &exchange) { cluster->answer_status(exchange); });
-    add("GET", "/nodes",
-        [cluster](Exchange &exchange) { cluster->answer_nodes(exchange); });
+    auto status = [cluster](Exchange &exchange) { cluster->answer_status(exchange); };
+    auto nodes = [cluster](Exchange &exchange) { cluster->answer_nodes(exchange); };
+    router.add_about_cluster({"GET", "/status", status, true, nullptr, true});
+    router.add_about_cluster({"GET", "/nodes", nodes, true, nullptr, true});
 
     auto transfers = std::make_shared<Transfers>(context);
     add("GET", "/db/backup",

@@ -171,14 +171,6 @@ class FileTests(RqliteCase):
             for sql in (f"PRAGMA {name}" for name in names):
                 self.assertEqual(self.rows(sql), [list(judge.execute(sql).fetchone())], script)
 
-    def test_a_parameter_does_not_pretend_to_choose_the_namespace(self) -> None:
-        for route in ("/db/load", "/db/execute", "/db/request", "/v2/pipeline"):
-            for name in ("ns", "namespace"):
-                answer = self.call(f"{route}?{name}=other", "CREATE TABLE t(a);")
-                self.refused(answer, 400, "/ns/NAME/")
-        for route in ("/dump", "/db/backup"):
-            self.refused(self.call(f"{route}?ns=other"), 400, "/ns/NAME/")
-
     def test_a_bad_file_changes_nothing(self) -> None:
         file, table = self.shop_file().read_bytes(), "CREATE TABLE t(a);\n"
         outside = Path(self.folder, "outside.db")

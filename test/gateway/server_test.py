@@ -103,6 +103,26 @@ class Server(GatewayCase):
         self.assertEqual(self.status("/kv/a", token=token), 403)
         self.assertEqual(self.status("/ns/shop%00x/kv/a", token=token), 400)
 
+    def test_no_route_with_data_ignores_the_name_of_another_namespace(self):
+        paths = json.loads((ROOT / "gateway/openapi.json").read_text("utf-8"))["paths"]
+        about_cluster = re.compile(
+            r"/(livez|readyz|metrics|whoami|status|nodes|openapi|console|$)|/admin/"
+            r"(status|health|members|groups|survey|namespaces|grants|tokens|requests)"
+        )
+        routes = [(m.upper(), path) for path in paths for m in paths[path]]
+        routes = [(m, path) for m, path in routes if not about_cluster.match(path)]
+        self.assertIn(("POST", "/v2/pipeline"), routes)
+        other = {"x-namespace": "other"}
+        for method, pattern in routes:
+            path = re.sub("{.*}", "a", pattern)
+            for query, headers in (("?ns=other", {}), ("?namespace=other", {}), ("", other)):
+                answer = self.request(method, path + query, None, headers)
+                self.assertEqual(answer.status, 400, (method, path + query))
+                self.assertIn(b"/ns/NAME/", answer.body)
+        for path in ("/ns/default/kv", "/metrics?namespace=other", "/status", "/nodes"):
+            self.assertEqual(self.status(path, other), 200, path)
+        self.assertEqual(self.status("/kv", {"X-Namespace": "default"}), 200)
+
     def test_a_token_in_the_url_counts_for_nothing_and_is_not_shown(self):
         other = {"Host": "db.example.org"}
         self.assertEqual(self.status(f"/whoami?token={self.default_token}", other), 401)
