@@ -84,9 +84,6 @@ static void ask_group(struct dbr_core *core, struct dbr_operation *op,
     question->group = read.group;
     dbr_assert(op->sync->n_open < WINDOW);
     op->sync->n_open++;
-    if (op->request != NULL) {
-        op->request->group = read.group;
-    }
 }
 
 /* After a late group it asks no further one: they copy by themselves. */

@@ -159,7 +159,7 @@ struct dbr_request {
     uint32_t raises;       /* how often the version was raised */
     const struct dbr_refusal **refusals; /* of its commands; in `arena` */
     struct dbr_peer_id peer;             /* FIND_PEER */
-    uint32_t group;                      /* DROP: that has copied its last step */
+    uint32_t group;                      /* DROP: that has the tables */
     uint32_t step;           /* STREAM */
     struct dbr_survey *survey;          /* ACTIVITY_*; in `arena` */
     struct dbr_activity_call *activity; /* the same; it has their results too */

@@ -64,11 +64,11 @@ void dbr_ns_partitions_erase(struct dbr_core *core, struct dbr_operation *op,
                            now);
         return;
     }
+    op->request->group = (uint32_t)groups->cells[count].as.integer;
     if (count == 0) {
         dbr_operation_resume(core, op, dbr_sql_reply_create(), now);
         return;
     }
-    op->request->group = (uint32_t)groups->cells[count].as.integer;
     struct dbr_fan *fan = plan(core, op, count, DBR_CMD_ERASE, now);
     if (fan == NULL) {
         return;
