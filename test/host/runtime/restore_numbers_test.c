@@ -44,7 +44,7 @@ static void in_the_same_cluster_the_group_counts(void **state)
     assert_true(rise(CLUSTER, "beside", 0, 200));
     assert_false(rise(CLUSTER, "shop", 1, 200));
     assert_true(rise(CLUSTER, "shop", 1, 600));
-    from.group = 1;
+    from.groups[0] = 1;
     assert_true(rise(RECOVERED, "shop", 2, 200));
     assert_false(rise(RECOVERED, "shop", 2, 50));
     assert_false(rise(CLUSTER, "beside", 2, 600));
@@ -56,6 +56,8 @@ static void each_partition_counts(void **state)
     struct dbr_restore_place to = {
         .ns = "shop", .cluster_id = CLUSTER, .partitions = 2, .group = 1, .index = 200};
     from.partitions = 2;
+    assert_false(dbr_restore_numbers_rise(&from, &to)); /* it was in group 0 */
+    from.groups[0] = from.groups[1] = 1;
     assert_true(dbr_restore_numbers_rise(&from, &to));
     to.number = 1;
     assert_false(dbr_restore_numbers_rise(&from, &to));

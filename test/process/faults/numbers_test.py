@@ -75,6 +75,27 @@ class Numbers(FolderCase):
         self.assertTrue(self.warns("lower", file))
         self.assertLess(self.number("lower"), last)
 
+    def test_partitions_that_leave_group_0_warn(self) -> None:
+        self.up()
+        self.ok("ns create carts --partitions 2")
+        self.ok("ns move carts")  # only the tables
+        file = self.back_up("carts")
+        before = [self.number("carts") for _ in range(30)][-1]
+        self.ok("ns create other --group new")
+        for n in range(20):
+            self.ok(f"kv put -n other k {n}")
+            self.ok("query -n carts", f"CREATE TABLE t{n}(x)")
+        self.ok("ns drop carts --now --yes")
+        self.assertTrue(self.warns("carts", file))
+        self.assertLess(self.number("carts"), before)
+
+        Path(file).unlink()
+        file = self.back_up("carts")
+        before = self.number("carts")
+        self.ok("ns drop carts --now --yes")
+        self.assertFalse(self.warns("carts", file))
+        self.assertGreater(self.number("carts"), before)
+
     def test_a_plain_cluster_warns_and_tells_a_watch_to_list_again(self) -> None:
         self.up()
         file = self.back_up("default")

@@ -15,7 +15,7 @@ static const char begin[] =
     "CREATE TABLE _debros_kv_clock(id INTEGER PRIMARY KEY, ms INTEGER NOT NULL);"
     "INSERT INTO _debros_kv_clock VALUES(1, 0);"
     "CREATE TABLE " DBR_BACKUP_PARTITIONS "(number INTEGER PRIMARY KEY, log_index "
-    "INTEGER, time_ms INTEGER, keys INTEGER); COMMIT";
+    "INTEGER, time_ms INTEGER, keys INTEGER, raft_group INTEGER); COMMIT";
 
 static const char add_keys[] =
     "INSERT INTO main._debros_kv SELECT key, version, max(1, deadline - (SELECT max(ms) "
@@ -23,7 +23,8 @@ static const char add_keys[] =
 
 static const char add_row[] =
     "INSERT INTO main." DBR_BACKUP_PARTITIONS " SELECT (SELECT count(*) FROM "
-    "main." DBR_BACKUP_PARTITIONS "), log_index, time_ms, %lld FROM part._debros_backup";
+    "main." DBR_BACKUP_PARTITIONS "), log_index, time_ms, %lld, %s FROM "
+    "part._debros_backup";
 
 #define HAS_SEALS(schema)                                                                \
     "SELECT count(*) FROM " schema                                                       \
@@ -106,6 +107,7 @@ int dbr_backup_keys_add(struct dbr_backup_keys *keys, const char *path,
                         debros_detail *detail)
 {
     bool has_table = false; /* the first write makes it */
+    bool has_group = false; /* a member before 0.9.2 does not tell it */
     long long n = 0;
     int rc = attach(keys, path);
     if (rc == SQLITE_OK) {
@@ -116,7 +118,15 @@ int dbr_backup_keys_add(struct dbr_backup_keys *keys, const char *path,
         rc = sqlite3_exec(keys->sql, add_keys, NULL, NULL, NULL);
         n = sqlite3_changes64(keys->sql);
     }
-    rc = rc == SQLITE_OK ? run_once(keys, sqlite3_mprintf(add_row, n)) : rc;
+    if (rc == SQLITE_OK) {
+        rc = ask(keys, &has_group,
+                 "SELECT count(*) FROM pragma_table_info('_debros_backup', 'part') "
+                 "WHERE name = 'raft_group'");
+    }
+    if (rc == SQLITE_OK) {
+        rc = run_once(keys,
+                      sqlite3_mprintf(add_row, n, has_group ? "raft_group" : "NULL"));
+    }
     rc = rc == SQLITE_OK ? sqlite3_exec(keys->sql, "DETACH part", NULL, NULL, NULL) : rc;
     return outcome(keys, rc, detail);
 }

@@ -34,18 +34,24 @@ static void read_cluster(struct dbr_backup_origin *out, sqlite3 *sql)
         first_row(sql, LABEL, "SELECT cluster_id, raft_group FROM " LABEL);
     if (stmt != NULL) {
         copy_first_column(out->cluster_id, sizeof(out->cluster_id), stmt);
-        out->group = (uint64_t)sqlite3_column_int64(stmt, 1);
+        out->groups[0] = (uint32_t)sqlite3_column_int64(stmt, 1);
     }
     (void)sqlite3_finalize(stmt);
 }
 
 static void read_partitions(struct dbr_backup_origin *out, sqlite3 *sql)
 {
-    sqlite3_stmt *stmt =
-        first_row(sql, DBR_BACKUP_PARTITIONS,
-                  "SELECT log_index FROM " DBR_BACKUP_PARTITIONS " ORDER BY number");
+    sqlite3_stmt *stmt = first_row(
+        sql, DBR_BACKUP_PARTITIONS,
+        "SELECT log_index, raft_group FROM " DBR_BACKUP_PARTITIONS " ORDER BY number");
+    if (stmt == NULL) { /* a backup before 0.10.9 */
+        stmt = first_row(sql, DBR_BACKUP_PARTITIONS,
+                         "SELECT log_index, 0 FROM " DBR_BACKUP_PARTITIONS
+                         " ORDER BY number");
+    }
     for (bool has_row = stmt != NULL; has_row && out->partitions < DBR_PARTITIONS_MAX;
          has_row = sqlite3_step(stmt) == SQLITE_ROW) {
+        out->groups[out->partitions] = (uint32_t)sqlite3_column_int64(stmt, 1);
         out->indexes[out->partitions++] = (uint64_t)sqlite3_column_int64(stmt, 0);
     }
     (void)sqlite3_finalize(stmt);

@@ -13,11 +13,11 @@ struct sqlite3;
 struct dbr_backup_origin {
     char ns[DBR_SQL_MAX_NAME + 1];
     char cluster_id[33]; /* hex; "": a backup before 0.9.2, which names no group */
-    uint64_t group;      /* of its tables */
     int64_t time_ms;
     uint32_t partitions;
-    uint64_t
-        indexes[DBR_PARTITIONS_MAX]; /* of each partition, or only of the namespace */
+    /* Of each partition, or only of the namespace. An unknown group is 0. */
+    uint64_t indexes[DBR_PARTITIONS_MAX];
+    uint32_t groups[DBR_PARTITIONS_MAX];
 };
 
 /* False: the file is no backup. */

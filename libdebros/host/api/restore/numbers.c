@@ -15,40 +15,43 @@ static bool is_same_cluster(const char *a, const char *b)
     return strlen(a) == len && strlen(b) == len && strcmp(a + kept, b + kept) == 0;
 }
 
-/* An erased name stays in its group, unless that is group 0. A move takes the indexes
- * along. */
-static bool continues_log(const struct dbr_backup_origin *from,
+/* For the database `i` of the backup. An erased name stays in its group, unless that is
+ * group 0. A move takes the indexes along. */
+static bool continues_log(const struct dbr_backup_origin *from, uint32_t i,
                           const struct dbr_restore_place *to)
 {
-    bool has_stayed = strcmp(from->ns, to->ns) == 0 &&
-                      from->partitions == to->partitions &&
-                      (from->group != 0 || from->partitions != 0);
+    uint32_t group = from->groups[i];
+    bool has_same_name =
+        strcmp(from->ns, to->ns) == 0 && from->partitions == to->partitions;
+    bool has_stayed = has_same_name && group != 0;
     bool is_further =
-        from->group == 0 && to->system_index != 0 && to->index >= to->system_index;
-    bool had_one_log = from->partitions == 0;
+        group == 0 && to->system_index != 0 && to->index >= to->system_index;
+    /* Older backups have 0 for a partition in any group. Its own name goes there again. */
+    bool may_compare = has_same_name || from->partitions == 0;
     return is_same_cluster(from->cluster_id, to->cluster_id) &&
-           (has_stayed || (had_one_log && (from->group == to->group || is_further)));
+           (has_stayed || (may_compare && (group == to->group || is_further)));
 }
 
-static bool rise_above(uint64_t before, const struct dbr_backup_origin *from,
+static bool rise_above(const struct dbr_backup_origin *from, uint32_t i,
                        const struct dbr_restore_place *to)
 {
+    uint64_t before = from->indexes[i];
     bool has_leapt = dbr_leap_is_made(before)
                          ? to->index >= dbr_recovery_index_at(from->time_ms)
                          : dbr_leap_is_made(to->index);
     return dbr_leap_numbers_rise(before, to->index) &&
-           (has_leapt || continues_log(from, to));
+           (has_leapt || continues_log(from, i, to));
 }
 
 bool dbr_restore_numbers_rise(const struct dbr_backup_origin *from,
                               const struct dbr_restore_place *to)
 {
     if (from->partitions == to->partitions) {
-        return rise_above(from->indexes[to->number], from, to);
+        return rise_above(from, to->number, to);
     }
     bool rise = true; /* its keys can come from any partition */
     for (uint32_t i = 0; rise && (i == 0 || i < from->partitions); i++) {
-        rise = rise_above(from->indexes[i], from, to);
+        rise = rise_above(from, i, to);
     }
     return rise;
 }
