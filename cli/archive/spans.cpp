@@ -121,25 +121,34 @@ Spans common_spans(const Spans &a, const Spans &b)
     return joined_spans(common);
 }
 
-Spans spans_with_partitions(const Timeline &timeline, const std::string &ns,
-                            const std::map<std::string, Spans> &of_databases)
+Spans spans_with_partitions(const std::string &ns,
+                            const std::map<std::string, Spans> &of_databases,
+                            const DatabasesAt &databases_at)
 {
-    Spans spans = of_databases.at(ns);
+    auto of = [&](const std::string &name) {
+        auto found = of_databases.find(name);
+        return found != of_databases.end() ? found->second : Spans();
+    };
+    auto first = of_databases.lower_bound(ns + "~");
     auto end = of_databases.lower_bound(ns + "~:");
-    for (auto at = of_databases.lower_bound(ns + "~"); at != end; ++at) {
-        Spans part = common_spans(at->second, of_databases.at(system_namespace));
-        if (!timeline.has_namespace(at->first) && timeline.has_namespace(ns)) {
-            // It was of an earlier namespace with this name.
-            int64_t erased = at->second.empty() ? 0 : at->second.back().until_ms;
-            for (const Span &later : of_databases.at(ns)) {
-                if (later.from_ms > erased) {
-                    part.push_back(later);
-                }
+    if (first == end) {
+        return of(ns);
+    }
+    Spans all;
+    for (const Span &own : common_spans(of(ns), of(system_namespace))) {
+        Spans spans{own};
+        for (auto at = first; at != end; ++at) {
+            spans = common_spans(spans, at->second);
+        }
+        if (spans.empty()) { // Some may be of another namespace with this name.
+            int64_t middle = own.from_ms + (own.until_ms - own.from_ms) / 2;
+            for (const std::string &name : databases_at(middle)) {
+                spans = name == ns ? Spans{own} : common_spans(spans, of(name));
             }
         }
-        spans = common_spans(spans, part);
+        all.insert(all.end(), spans.begin(), spans.end());
     }
-    return spans;
+    return all;
 }
 
 uint64_t first_change(const Row &row, uint64_t first)

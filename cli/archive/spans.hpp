@@ -5,6 +5,7 @@
 #include "archive/moment.hpp"
 #include "archive/store.hpp"
 
+#include <functional>
 #include <set>
 
 namespace cli::archive
@@ -142,10 +143,13 @@ class Timeline
     size_t n_rows_ = 0; // of tables_
 };
 
+// A namespace and then its partitions, as they were at a moment; none if that is unknown.
+using DatabasesAt = std::function<std::vector<std::string>(int64_t ms)>;
 // Those of a namespace, with all that its restore needs. `of_databases` has the spans of
 // each history.
-Spans spans_with_partitions(const Timeline &timeline, const std::string &ns,
-                            const std::map<std::string, Spans> &of_databases);
+Spans spans_with_partitions(const std::string &ns,
+                            const std::map<std::string, Spans> &of_databases,
+                            const DatabasesAt &databases_at);
 
 // The first index that can have a change, from `first` on and up to the object of `row`.
 // max_index: there is none.

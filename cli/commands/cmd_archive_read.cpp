@@ -63,12 +63,24 @@ class Reader
         if (timeline.early_ends(latest_ms, 0).empty()) {
             return;
         }
-        for (const auto &end : timeline.early_ends(latest_ms, idle_interval_ms())) {
+        std::optional<archive::SystemTables> tables = system_tables({});
+        int64_t interval_ms = tables ? tables->archive_interval_ms : 0;
+        for (const auto &end : timeline.early_ends(latest_ms, interval_ms)) {
             warn("the archive lacks " + end.name +
                  (end.time_ms != 0 ? ", so this log ends at " + moment_text(end.time_ms)
                                    : "") +
                  ", although the archiver has worked until " + moment_text(latest_ms) +
                  ": get the newer objects from a copy, or check `debros archive run`");
+        }
+    }
+    // Empty if the archive lacks them: the command itself may not need _system.
+    std::optional<archive::SystemTables> system_tables(archive::Moment at)
+    {
+        try {
+            archive::WorkFolder folder;
+            return archive::Extractor(timeline, folder, pace).system_tables(at);
+        } catch (const Failure &) {
+            return std::nullopt;
         }
     }
 
@@ -78,18 +90,6 @@ class Reader
     archive::Pace pace;
 
   private:
-    int64_t idle_interval_ms()
-    {
-        try {
-            archive::WorkFolder folder;
-            return archive::Extractor(timeline, folder, pace)
-                .system_tables({})
-                .archive_interval_ms;
-        } catch (const Failure &) {
-            return 0; // The command itself may not need _system.
-        }
-    }
-
     std::optional<Progress> bar_;
     std::string what_;
     uint64_t total_ = 0;
@@ -124,10 +124,21 @@ int64_t end_of_spans(const archive::Spans &spans)
     return spans.empty() ? 0 : spans.back().until_ms;
 }
 
-// `of` is empty for all namespaces.
-void require_complete(const archive::Timeline &timeline, const AllSpans &all,
-                      const std::string &of, int64_t until_ms)
+archive::Spans spans_of(Reader &reader, const AllSpans &all, const std::string &ns)
 {
+    return archive::spans_with_partitions(ns, all, [&](int64_t ms) {
+        std::optional<archive::SystemTables> tables = reader.system_tables(ms);
+        bool is_listed = tables && tables->scopes[ns].has_data;
+        return is_listed ? archive::databases_of(ns, tables->scopes[ns].partitions)
+                         : std::vector<std::string>();
+    });
+}
+
+// `of` is empty for all namespaces.
+void require_complete(Reader &reader, const AllSpans &all, const std::string &of,
+                      int64_t until_ms)
+{
+    const archive::Timeline &timeline = reader.timeline;
     std::string advice = "wait, or check `debros archive run`. An idle group is "
                          "confirmed only every " +
                          std::to_string(archive::idle_rounds) + " rounds" +
@@ -154,8 +165,7 @@ void require_complete(const archive::Timeline &timeline, const AllSpans &all,
         if (!timeline.has_namespace(of)) {
             advice = "use that moment if it was dropped, or wait if it has moved";
         }
-        require("the namespace " + of,
-                end_of_spans(archive::spans_with_partitions(timeline, of, all)));
+        require("the namespace " + of, end_of_spans(spans_of(reader, all, of)));
     }
 }
 
@@ -192,7 +202,7 @@ int status(const Args &args)
         if (ns.find('~') != std::string::npos || (!args.of.empty() && ns != args.of)) {
             continue;
         }
-        archive::Spans spans = archive::spans_with_partitions(timeline, ns, all);
+        archive::Spans spans = spans_of(reader, all, ns);
         for (const archive::Span &span : spans) {
             sheet.cells.insert(sheet.cells.end(),
                                {Value(ns), Value(moment_text(span.from_ms)),
@@ -210,7 +220,7 @@ int status(const Args &args)
     reader.warn_of_early_ends();
     reader.hide();
     if (until) {
-        require_complete(timeline, all, args.of, *until);
+        require_complete(reader, all, args.of, *until);
     } else if (!args.of.empty() && all.count(args.of) == 0) {
         throw Failure(exit_not_found, "the archive has no namespace " + args.of +
                                           ": leave out --of to list all");

@@ -114,6 +114,19 @@ class Run(FolderCase):
         self.assertEqual(self.value("shop", done.stderr.split("--at ")[1].split()[0]), 1)
         self.must("archive", "verify", *self.archive)
 
+    def test_status_offers_each_life_of_a_name_whatever_its_partitions(self) -> None:
+        counts = (0, 4, 2, 0, 8)
+        for life, count in enumerate(counts):
+            self.must("ns", "create", "lives", *(("--partitions", str(count)) if count else ()))
+            self.must("query", "-n", "lives", f"CREATE TABLE t AS SELECT {life} AS x")
+            for _ in range(2):
+                self.must("archive", "run", "--once", *self.archive)
+            self.must("ns", "drop", "lives", "--now", "--yes")
+        self.must("archive", "run", "--once", *self.archive)
+        status = run("archive", "status", *self.archive, "--of", "lives", "-o", "json")
+        moments = [span["from"] for span in json.loads(status.stdout)]
+        self.assertEqual([self.value("lives", one) for one in moments], [*range(len(counts))])
+
     def test_the_moment_before_a_drop_comes_back(self) -> None:
         places = {"near": (), "far": ("--group", "new"), "split": ("--partitions", "2")}
         for (place, how), flags in product(places.items(), ((), ("--now",))):
