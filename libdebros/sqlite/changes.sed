@@ -39,3 +39,7 @@ s/|((bAllowVtab==0) ? SQLITE_PREPARE_NO_VTAB : 0)/&|(strstr(zSql, "_segdir'") ||
 # With the flag 8, which SQLite does not use, a LIKE in a view of the statement calls debros_like():
 # db/rewrite/like.h. The expression is a copy here. Triggers have a Parse of their own.
 /^static int resolveExprStep(.*{/,/^}/s/^ *zId = pExpr->u.zToken;/if( (pParse->prepFlags \& 8) \&\& !pParse->pToplevel \&\& !(pNC->ncFlags \& NC_SelfRef) \&\& ExprHasProperty(pExpr, EP_FromDDL) \&\& sqlite3StrICmp(pExpr->u.zToken, "like")==0 ){ pExpr->u.zToken = "debros_like"; ExprClearProperty(pExpr, EP_FromDDL); } &/
+
+# INSERT ... SELECT * can copy a row that is older than a column. The preupdate hook then gets the
+# default of that column, as it does for an old row that changes: db/capture/table.c.
+/^SQLITE_API int sqlite3_preupdate_new(.*{/,/^}/s/^ *pMem = (sqlite3_value \*)columnNullValue();/Column *pNew = \&p->pTab->aCol[iIdx]; & if( pNew->iDflt \&\& !p->apDflt ) p->apDflt = sqlite3DbMallocZero(db, p->pTab->nCol*sizeof(pMem)); if( pNew->iDflt \&\& p->apDflt ){ sqlite3_value **pp = \&p->apDflt[iIdx]; if( !*pp ) rc = sqlite3ValueFromExpr(db, sqlite3ColumnExpr(p->pTab, pNew), ENC(db), pNew->affinity, pp); if( *pp ) pMem = *pp; }/

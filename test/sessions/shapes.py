@@ -74,6 +74,8 @@ class Shapes(Generator):
         return self.pick(
             f"ALTER TABLE odd ADD {column}",
             f"ALTER TABLE odd ADD {column}; UPDATE odd SET b = b",
+            f"ALTER TABLE odd ADD {column}; ALTER TABLE twin ADD {column}; DELETE FROM odd; "
+            "INSERT INTO odd SELECT * FROM twin",
             "ALTER TABLE odd ADD d ANY; ALTER TABLE odd RENAME d TO e; ALTER TABLE odd DROP e",
             "ALTER TABLE odd RENAME TO away; DELETE FROM away; ALTER TABLE away RENAME TO odd",
             f"DROP TABLE odd; CREATE TABLE odd{self.shape()}",

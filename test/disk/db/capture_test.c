@@ -248,19 +248,51 @@ static void triggers_damage_no_search_index(void **state)
     assert_string_equal(leading_rows(&f, "SELECT count(*) FROM w_segdir"), "2");
 }
 
+static void a_copied_old_row_has_the_default_too(void **state)
+{
+    (void)state;
+    leading_rows(&f, "CREATE TABLE old(k INTEGER PRIMARY KEY)");
+    leading_rows(&f, "INSERT INTO old VALUES (1)");
+    leading_rows(&f, "ALTER TABLE old ADD w TEXT DEFAULT 7");
+    leading_rows(&f, "INSERT INTO old VALUES (2, NULL)");
+    begin_with("CREATE TABLE t(k INTEGER PRIMARY KEY, w TEXT DEFAULT 7)");
+    const struct dbr_sql_reply *reply =
+        leading_exec(&f, "INSERT INTO t SELECT * FROM old");
+    if (sqlite3_libversion_number() < 3053000) { /* that of the system */
+        assert_int_equal(reply->reason, DEBROS_REASON_CANNOT_CAPTURE);
+        leading_rows(&f, "INSERT INTO t SELECT * FROM old WHERE 1");
+    }
+    expect(ROWS, ">{'k':1,'w':'7'} >{'k':2,'w':null}");
+}
+
+static void a_view_from_an_earlier_version_hinders_no_other_table(void **state)
+{
+    (void)state;
+    begin_with("CREATE TABLE t(a)");
+    leading_rows(&f, "CREATE TABLE other(a)");
+    leading_rows(&f, "CREATE VIEW v AS SELECT a FROM other");
+    leading_rows(&f, "INSERT INTO debros_captures(stream, name) VALUES ('s', 'v')");
+    fixture_reopen(&f);
+    leading_rows(&f, "ALTER TABLE other RENAME a TO b");
+    assert_int_equal(capture("s", "v", false)->status, 0);
+}
+
 static void some_tables_are_refused(void **state)
 {
     (void)state;
     static const char *const names[] = {"missing", "debros_stream_s", "debros_pending",
                                         "_debros_meta", "sqlite_schema"};
     static const char *const tables[] = {
-        "CREATE TABLE t(a, v AS (a), b)", "CREATE VIRTUAL TABLE t USING fts5(a)",
+        "CREATE TABLE t(a, v AS (a), b)",
+        "CREATE VIRTUAL TABLE t USING fts5(a)",
         "CREATE TABLE t(r REAL, k PRIMARY KEY) WITHOUT ROWID",
-        "CREATE TABLE t(a, a_base64)", "CREATE TABLE t(rowid, _rowid_, oid)"};
+        "CREATE TABLE t(a, a_base64)",
+        "CREATE TABLE t(rowid, _rowid_, oid)",
+        "CREATE VIEW t AS SELECT 1"};
     for (size_t i = 0; i < DBR_COUNT(tables); i++) {
         leading_rows(&f, tables[i]);
         assert_int_equal(capture("s", "t", true)->reason, DEBROS_REASON_CANNOT_CAPTURE);
-        leading_rows(&f, "DROP TABLE t");
+        leading_rows(&f, strstr(tables[i], "VIEW") ? "DROP VIEW t" : "DROP TABLE t");
     }
     begin_with("CREATE TABLE t(a, v AS (a))");
     for (size_t i = 0; i < DBR_COUNT(names); i++) {
@@ -284,6 +316,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(each_value_keeps_its_type),
         TEST(an_old_row_has_the_default_of_a_new_column),
+        TEST(a_copied_old_row_has_the_default_too),
+        TEST(a_view_from_an_earlier_version_hinders_no_other_table),
         TEST(the_largest_values_are_omitted),
         TEST(a_failed_statement_tells_what_stays),
         TEST(the_counters_do_not_show_the_messages),

@@ -38,7 +38,7 @@ struct dbr_capture {
 static void explain(char *why, size_t size, const struct dbr_captured *table)
 {
     (void)snprintf(why, size, DBR_STREAM_NO_CAPTURE "%.80s: %s", table->name,
-                   table->refusal);
+                   table->refusal != NULL ? table->refusal : DBR_CAPTURED_OLD_ROW);
     dbr_text_clean(why);
 }
 
@@ -84,6 +84,9 @@ static int note(struct dbr_db *db, const struct dbr_capture_entry *entry,
     c->last.at = c->events.size;
     dbr_buf_clear(&c->event);
     int rc = dbr_captured_encode(&c->event, entry->table, db, &change);
+    if (rc == SQLITE_MISMATCH) {
+        return refuse(c, entry->table);
+    }
     struct head head = {(uint32_t)(entry - c->list.entries), (uint32_t)c->event.len};
     rc = rc == SQLITE_OK ? note_bytes(&c->events, &head, sizeof(head)) : rc;
     return rc == SQLITE_OK ? note_bytes(&c->events, c->event.data, c->event.len) : rc;

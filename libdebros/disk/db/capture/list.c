@@ -15,8 +15,9 @@ static const char query[] =
     "EXISTS(SELECT 1 FROM main.sqlite_schema v CROSS JOIN main.sqlite_schema t WHERE "
     "v.type = 'table' AND v.rootpage = 0 AND t.type = 'trigger' AND "
     "instr(lower(t.tbl_name), lower(v.name) || '_') = 1) "
-    "FROM main.debros_captures c LEFT JOIN main.sqlite_schema s ON s.type = 'table' AND "
-    "c.name = s.name COLLATE NOCASE WHERE typeof(c.name) = 'text' AND c.stream NOTNULL "
+    "FROM main.debros_captures c LEFT JOIN main.sqlite_schema s ON "
+    "s.type IN ('table', 'view') AND c.name = s.name COLLATE NOCASE "
+    "WHERE typeof(c.name) = 'text' AND c.stream NOTNULL "
     "ORDER BY c.name COLLATE NOCASE, c.stream";
 
 void dbr_capture_list_finish(struct dbr_capture_list *list)
@@ -42,6 +43,11 @@ struct dbr_capture_entry *dbr_capture_list_find(const struct dbr_capture_list *l
                : bsearch(table, list->entries, list->n, sizeof(*list->entries), compare);
 }
 
+static bool is_view(const char *create)
+{
+    return sqlite3_strglob("CREATE VIEW *", create) == 0;
+}
+
 /* `rest` has the old entries behind the last name. A table that is as it was moves. */
 static int add_entry(struct dbr_capture_list *list, struct dbr_capture_list *rest,
                      struct dbr_db *db, const char *name, const char *create)
@@ -53,7 +59,9 @@ static int add_entry(struct dbr_capture_list *list, struct dbr_capture_list *res
     }
     rest->n -= (size_t)(old + 1 - rest->entries);
     rest->entries = old + 1;
-    entry->has_changed = strcmp(old->table->create, create) != 0;
+    /* Before 0.10.9, a view could take the name. ALTER TABLE may rewrite its text. */
+    entry->has_changed = strcmp(old->table->create, create) != 0 &&
+                         !(is_view(old->table->create) && is_view(create));
     if (entry->has_changed) { /* a dropped table keeps its spelling */
         name = create[0] == '\0' ? old->table->name : name;
         return dbr_captured_create(&entry->table, db, name, create);

@@ -93,7 +93,10 @@ static int read_column(struct dbr_captured *t, struct shape *shape, sqlite3_stmt
     }
     t->fields[i] = (struct dbr_row_field){.name = name, .is_key = key > 0};
     t->columns[i].is_real = has_real_affinity(type);
-    t->columns[i].has_default = sqlite3_column_type(row, INFO_DEFAULT) != SQLITE_NULL;
+    t->columns[i].has_default =
+        sqlite3_column_type(row, INFO_DEFAULT) != SQLITE_NULL &&
+        sqlite3_stricmp((const char *)sqlite3_column_text(row, INFO_DEFAULT), "NULL") !=
+            0;
     shape->name_bytes += strlen(name);
     shape->has_key = shape->has_key || key > 0;
     shape->has_real = shape->has_real || t->columns[i].is_real;
@@ -325,6 +328,17 @@ static int read_old(sqlite3_value **out, struct dbr_captured *t, struct dbr_db *
     return SQLITE_OK;
 }
 
+/* INSERT ... SELECT * can copy a row that is older than a column. Only our SQLite knows
+ * the default then. Others give the NULL that they share for all missing values. */
+static int read_new(sqlite3_value **out, const struct dbr_captured *t, struct dbr_db *db,
+                    int column)
+{
+    int rc = sqlite3_preupdate_new(db->sql, column, out);
+    bool is_unknown = rc == SQLITE_OK && t->columns[column].has_default &&
+                      *out == sqlite3_column_value(NULL, 0);
+    return is_unknown ? SQLITE_MISMATCH : rc;
+}
+
 static int read_side(struct dbr_captured *t, struct dbr_db *db, int side,
                      sqlite3_int64 rowid)
 {
@@ -332,7 +346,7 @@ static int read_side(struct dbr_captured *t, struct dbr_db *db, int side,
     for (int i = 0; rc == SQLITE_OK && i < (int)t->n_columns; i++) {
         sqlite3_value *value = NULL;
         rc = side == DBR_ROW_BEFORE ? read_old(&value, t, db, i, rowid)
-                                    : sqlite3_preupdate_new(db->sql, i, &value);
+                                    : read_new(&value, t, db, i);
         if (rc == SQLITE_OK) {
             rc =
                 read_value(&t->fields[i].cells[side].value, value, t->columns[i].is_real);

@@ -52,7 +52,10 @@ int dbr_captured_prepare(sqlite3_stmt **out, struct dbr_db *db, char *text);
 int dbr_captured_create(struct dbr_captured **out, struct dbr_db *db, const char *name,
                         const char *create);
 void dbr_captured_destroy(struct dbr_captured *table); /* NULL is allowed */
-/* In the hook: appends the event. */
+#define DBR_CAPTURED_OLD_ROW                                                             \
+    "this SQLite hides the default of a column that is newer than a copied row: add "    \
+    "WHERE 1 to the SELECT"
+/* In the hook: appends the event. SQLITE_MISMATCH: see DBR_CAPTURED_OLD_ROW. */
 int dbr_captured_encode(struct dbr_buf *out, struct dbr_captured *table,
                         struct dbr_db *db, const struct dbr_captured_change *change);
 int dbr_captured_has_rowid(bool *out, struct dbr_captured *table, struct dbr_db *db,
