@@ -8,7 +8,8 @@
  *   APPEND   stream, topic, [id], payload (TEXT or BLOB)
  *            1 and its seq; 0 and the seq of the message that has this id
  *   TAKE     stream, consumer, take, count. `take` is a random number of the caller
- *            how many messages, and the seq of the first
+ *            how many messages, and the seq of the first. 0 and another number than
+ *            0: it has only moved dead messages, and more are due
  *   ACK      receipt
  *   RETRY    receipt, in_ms
  *   CREATE   stream, [keep_ms], [max_messages]. 0 is no limit

@@ -212,10 +212,8 @@ static void deliver(struct consumer *c, int seq, const debros_value *row)
 {
     struct delivery *d = &c->of[seq];
     debros_bytes receipt = row[DBR_MESSAGE_RECEIPT].as.bytes;
-    if (d->fate == WAITING) {
-        d->gap = c->untold;
-        c->untold = 0;
-    }
+    d->gap += c->untold;
+    c->untold = 0;
     check_message(row, seq);
     assert_int_equal(row[DBR_MESSAGE_ATTEMPT].as.integer, ++d->attempt);
     assert_int_equal(row[DBR_MESSAGE_GAP].as.integer, d->gap);

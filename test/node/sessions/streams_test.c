@@ -193,6 +193,38 @@ static void a_take_waits_without_a_write_until_there_is_work(void **state)
     fixture_down(&f);
 }
 
+static struct sim_op *take_at_once(void)
+{
+    static const debros_streams call = {.stream = "s", .consumer = "c", .count = 1000};
+    struct sim_op *op = make(f.client, DBR_REQUEST_STREAM_TAKE);
+    op->request.streams = &call;
+    assert_int_equal(sim_test_run(&f.world, op, 10000), 0);
+    return op;
+}
+
+static void a_take_goes_on_behind_any_number_of_dead_messages(void **state)
+{
+    (void)state;
+    const debros_value consumer[] = {dbr_sql_text("s"), dbr_sql_text("c"),
+                                     [4] = dbr_sql_integer(1), dbr_sql_integer(5000)};
+    up(2, 0);
+    assert_int_equal(run_command(DBR_CMD_STREAM_CONSUMER, consumer, 6, 10000), 0);
+    assert_int_equal(
+        tenant_sql(&f, 0, DBR_REQUEST_EXEC, ns,
+                   "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 2100) "
+                   "INSERT INTO debros_stream_s(payload) SELECT i FROM n"),
+        0);
+    for (int i = 0; i < 3; i++) {
+        sim_op_free(take_at_once());
+    }
+    assert_int_equal(append(10000), 0);
+    pass(6000);
+    struct sim_op *op = take_at_once();
+    assert_non_null(op->request.sql);
+    (void)end_take(op, 2101, 1);
+    fixture_down(&f);
+}
+
 static void a_waiting_take_survives_the_leader(void **state)
 {
     (void)state;
@@ -347,6 +379,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_append_wakes_the_readers_of_all_nodes),
         cmocka_unit_test(a_take_waits_without_a_write_until_there_is_work),
+        cmocka_unit_test(a_take_goes_on_behind_any_number_of_dead_messages),
         cmocka_unit_test(a_waiting_take_survives_the_leader),
         cmocka_unit_test(a_reader_misses_nothing_while_members_fail),
         cmocka_unit_test(a_restore_wakes_the_readers_of_a_stream_that_it_drops),

@@ -126,8 +126,9 @@ static bool take_due(struct dbr_stream_work *w, struct take *t)
         "SELECT seq, (SELECT " SIZE " FROM main.debros_stream_$ WHERE seq = p.seq), "
         "attempt, gap FROM main.debros_pending p WHERE consumer = ?1 AND seq > ?2 AND "
         "due_ms <= ?3 ORDER BY seq";
-    static const char renew[] = "UPDATE main.debros_pending SET take = ?3, due_ms = ?4, "
-                                "attempt = attempt + 1 WHERE consumer = ?1 AND seq = ?2";
+    static const char renew[] =
+        "UPDATE main.debros_pending SET take = ?3, due_ms = ?4, attempt = attempt + 1, "
+        "gap = gap + ?5 WHERE consumer = ?1 AND seq = ?2";
     struct consumer *c = &t->consumer;
     int64_t seq = 0;
     while (dbr_stream_query(w, next, DBR_ARGS(c->id, DBR_INT(seq), DBR_INT(t->now_ms)))) {
@@ -143,8 +144,10 @@ static bool take_due(struct dbr_stream_work *w, struct take *t)
             c->gap += gap;
             move_to_dead(w, t, seq);
         } else {
-            (void)dbr_stream_write(
-                w, renew, DBR_ARGS(c->id, DBR_INT(seq), t->number, DBR_INT(t->due_ms)));
+            (void)dbr_stream_write(w, renew,
+                                   DBR_ARGS(c->id, DBR_INT(seq), t->number,
+                                            DBR_INT(t->due_ms), DBR_INT(c->gap)));
+            c->gap = 0;
         }
     }
     c->due_ms = find_due_time(w, c);
@@ -191,14 +194,16 @@ void dbr_stream_run_take(struct dbr_stream_work *w)
     const struct consumer *c = &t.consumer;
     t.now_ms = dbr_stream_now_ms(w);
     t.due_ms = t.now_ms + c->ack_wait_ms;
-    if (c->pending == 0 || c->due_ms > t.now_ms || take_due(w, &t)) {
+    bool has_all_due = c->pending == 0 || c->due_ms > t.now_ms || take_due(w, &t);
+    if (has_all_due) {
         take_new(w, &t);
     }
     (void)dbr_stream_write(w, save,
                            DBR_ARGS(c->id, DBR_INT(c->last), DBR_INT(c->pending),
                                     DBR_INT(c->due_ms), DBR_INT(c->gap)));
     w->out->rows_affected = t.taken.n;
-    w->out->last_insert_id = t.taken.first;
+    /* Without messages, it tells the caller to go on behind a full batch of dead ones. */
+    w->out->last_insert_id = t.taken.n > 0 || has_all_due ? t.taken.first : t.dead.first;
 }
 
 void dbr_stream_run_taken(struct dbr_stream_work *w)

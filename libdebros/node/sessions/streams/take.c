@@ -11,11 +11,12 @@ enum step { STEP_LOOK, STEP_WAIT, STEP_TAKE, STEP_FETCH };
 struct take {
     struct dbr_stream_steps steps;
     enum step step;
-    dbr_time until;  /* the end of the whole wait */
-    dbr_time due_at; /* the end of the next STEP_WAIT */
-    bool was_empty;  /* the last write has found nothing, and no wait has followed */
-    bool is_doubted; /* a look has not found the consumer, maybe at a deposed leader */
-    uint64_t number; /* random; its receipts have it */
+    dbr_time until;   /* the end of the whole wait */
+    dbr_time ends_at; /* that, and the timeout */
+    dbr_time due_at;  /* the end of the next STEP_WAIT */
+    bool was_empty;   /* the last write has found nothing, and no wait has followed */
+    bool is_doubted;  /* a look has not found the consumer, maybe at a deposed leader */
+    uint64_t number;  /* random; its receipts have it */
     uint64_t count;
     uint64_t first_seq;
 };
@@ -147,6 +148,13 @@ static bool advance(struct dbr_core *core, struct dbr_operation *op,
         take->count = (uint64_t)result->rows_affected;
         take->first_seq = (uint64_t)result->last_insert_id;
         begin(core, op, STEP_FETCH, now);
+    } else if (take->step == STEP_TAKE && result->last_insert_id != 0) {
+        if (now >= take->ends_at) {
+            dbr_sql_reply_fail(reply, DEBROS_ETIMEDOUT,
+                               "the time was used up for dead messages: take again");
+            return false;
+        }
+        begin(core, op, STEP_TAKE, now);
     } else {
         take->was_empty = take->step == STEP_TAKE;
         go_on(core, op, STEP_LOOK, now);
@@ -186,6 +194,7 @@ void dbr_stream_take_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     dbr_stream_steps_init(&take->steps, op, op->token,
                           op->deadline > now ? op->deadline - now : 0, answered);
     take->until = dbr_time_add(now, wait_ms);
+    take->ends_at = dbr_time_add(op->deadline, wait_ms);
     op->work = take;
     op->finish = finish;
     op->expire = end_pause;
