@@ -301,6 +301,8 @@ static void notice_drops(struct dbr_core *core, const struct dbr_access *old)
                     "dropped the namespace '%s'", was->name);
         }
         if (was->dropped != 0 && (ns == NULL || ns->dropped == 0)) {
+            /* Its roles have allowed messages until now. */
+            core->membership->listener->namespace_dropped(core, was->name);
             dbr_log(core->config.logger, DEBROS_LOG_INFO, MODULE,
                     ns != NULL && ns->created != 0 ? "the namespace '%s' is back"
                                                    : "erased the dropped namespace '%s'",

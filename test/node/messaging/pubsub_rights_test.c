@@ -183,6 +183,14 @@ static void a_dropped_namespace_has_no_recent_messages(void **state)
     assert_int_equal(run(f.client, REPLAY, "bank", "t"), 0);
     tenant_wait(&f, 2000);
     assert_int_equal(messages, 1);
+
+    assert_int_equal(run(1, PUBLISH, "shop", "later"), 0);
+    assert_int_equal(tenant_drop(&f, 0, "shop", DBR_DROP_ERASE), 0);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_CREATE, "shop"), 0);
+    tenant_wait(&f, 2000);
+    assert_int_equal(run(f.client, REPLAY, "shop", "later"), 0);
+    tenant_wait(&f, 2000);
+    assert_int_equal(messages, 1);
 }
 
 int main(void)
