@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "sample.h"
 #include "with_folder.h"
 
 #define DEADLINE 30 /* seconds: only a failure meets it */
@@ -189,6 +190,47 @@ static void the_thread_ends_when_the_node_stops(void **state)
     debros_node_destroy(node);
 }
 
+/* Runs inside other backups, until these have all places of the namespace. */
+static bool crowd_out(void *node, uint64_t bytes, uint64_t total)
+{
+    static int depth;
+    char text[512] = "";
+    (void)bytes;
+    (void)total;
+    if (depth < 2) {
+        char path[HARNESS_PATH];
+        const char *name = depth++ == 0 ? "a.db" : "b.db";
+        snprintf(path, sizeof(path), "%s", harness_path(&folder, name));
+        debros_backup backup = {.path = path, .progress = crowd_out, .data = node};
+        assert_int_equal(debros_backup_make(node, &backup, NULL), 0);
+    } else if (depth++ == 2) {
+        debros_ns set = {.ns = "default", .setting = "backup", .value = 3600000};
+        assert_int_equal(debros_ns_set(node, &set, NULL), 0);
+        assert_int_equal(debros_wait(node, &set.base), 0);
+        debros_release(node, &set.base);
+        time_t end = time(NULL) + DEADLINE;
+        while (strstr(text, "share") == NULL) {
+            assert_true(time(NULL) < end);
+            pause_a_moment();
+            (void)check_of(node, text);
+        }
+    }
+    return true;
+}
+
+static void a_backup_follows_soon_after_others_have_made_room(void **state)
+{
+    (void)state;
+    debros_node *node = harness_lead(&folder);
+    (void)crowd_out(node, 0, 0);
+    time_t end = time(NULL) + DEADLINE;
+    while (last_backup_of(node) == 0) {
+        assert_true(time(NULL) < end);
+        pause_a_moment();
+    }
+    debros_node_destroy(node);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -198,6 +240,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_last_backup_in_the_future_is_corrected, set_up,
                                         tear_down),
+        TEST_SOAK(cmocka_unit_test_setup_teardown(
+            a_backup_follows_soon_after_others_have_made_room, set_up, tear_down)),
         cmocka_unit_test_setup_teardown(the_thread_ends_when_the_node_stops, set_up,
                                         tear_down),
     };

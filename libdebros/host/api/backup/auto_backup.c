@@ -19,6 +19,7 @@
 #define MODULE "backup"
 /* Wait after a failed backup, unless the next one is due earlier. */
 #define RETRY_MS   300000U
+#define BUSY_MS    10000U /* all members want their copies at the same time */
 #define LOOK_MS    60000U /* longest sleep, because files may go and clocks may change */
 #define ROUNDS_MAX 10U    /* in that time, or in a shorter interval */
 #define RESTORE_MS 3600000U /* a restore that takes longer appears in the health */
@@ -33,6 +34,7 @@ struct ward {
     UT_hash_handle hh;
     struct dbr_backup_plan plan;
     struct dbr_retention record;
+    dbr_time busy_ms; /* its last pause after EBUSY */
     dbr_time look_at;
     uint64_t round;    /* the last one whose plans had it */
     bool knows_origin; /* since its plan has changed */
@@ -418,13 +420,17 @@ static void look_after(struct round *r, struct ward *w)
     w->trouble.state = DBR_BACKUPS_FINE;
     int err = back_up_if_due(&is_made, r, w, &why);
     if (err != 0) {
-        w->look_at = dbr_loop_now() +
-                     within_interval(&policy, r->cut_off != 0 ? LOOK_MS : RETRY_MS);
+        dbr_time pause_ms = r->cut_off != 0 ? LOOK_MS : RETRY_MS;
+        if (err == DEBROS_EBUSY) {
+            pause_ms = w->busy_ms = dbr_time_min(2 * w->busy_ms + BUSY_MS, pause_ms);
+        }
+        w->look_at = dbr_loop_now() + within_interval(&policy, pause_ms);
         if (dbr_backup_schedule_has(r->node, &w->plan)) { /* else it has gone meanwhile */
             w->trouble = trouble_of(DBR_BACKUPS_MISSING, r->ns, why.text);
         }
         return;
     }
+    w->busy_ms = 0;
     const struct dbr_kept_backup *unfinished = first_unfinished(&w->record);
     bool is_good = unfinished == NULL;
     w->is_stuck = !is_good && (w->is_stuck || unfinished->min_age_ms >=
