@@ -26,7 +26,7 @@ static bool continues_log(const struct dbr_backup_origin *from, uint32_t i,
     bool has_stayed = has_same_name && group != 0;
     bool is_further =
         group == 0 && to->system_index != 0 && to->index >= to->system_index;
-    /* Older backups have 0 for a partition in any group. Its own name goes there again. */
+    /* Older backups have 0 for each partition. Only its own name returns to its log. */
     bool may_compare = has_same_name || from->partitions == 0;
     return is_same_cluster(from->cluster_id, to->cluster_id) &&
            (has_stayed || (may_compare && (group == to->group || is_further)));
