@@ -139,15 +139,20 @@ void make_directory(const std::string &path)
 
 std::string read_bytes(std::istream &in, const std::string &name, size_t max)
 {
-    std::string bytes(max, '\0');
-    errno = 0; // libc++ gives no other sign for a file
-    in.read(bytes.data(), static_cast<std::streamsize>(max));
+    std::string bytes;
+    size_t size = 0;
+    do { // `max` can be far more than the file has
+        bytes.resize(std::min(max, std::max<size_t>(BUFSIZ, 2 * size)));
+        errno = 0; // libc++ gives no other sign for a file
+        in.read(bytes.data() + size, static_cast<std::streamsize>(bytes.size() - size));
+        size += static_cast<size_t>(in.gcount());
+    } while (in && size < max);
     bool has_error =
         &in == &std::cin ? std::ferror(stdin) != 0 : errno != 0 && errno != ENOTTY;
     if (!in && has_error) {
         throw_read_error(name);
     }
-    bytes.resize(static_cast<size_t>(in.gcount()));
+    bytes.resize(size);
     return bytes;
 }
 
