@@ -60,10 +60,17 @@ int look(const Args &args, Format format, const Migrator &migrator)
 
 void tell_baseline(const Migrator &migrator, std::int64_t baseline)
 {
+    std::int64_t last = 0;
     for (const auto &step : migrator.steps()) {
         if (step.state == MigrationState::pending && step.number <= baseline) {
             std::cerr << step.file->file << " does not run: --baseline only records it\n";
         }
+        last = step.number;
+    }
+    if (last < baseline) {
+        std::cerr << "debros: warning: the folder has no migration " << baseline
+                  << ". If you add files up to this number, give --baseline again: "
+                     "otherwise they run\n";
     }
 }
 

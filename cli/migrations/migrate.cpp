@@ -129,23 +129,23 @@ void Migrator::check_others() const
     }
 }
 
-// False: another operator has applied a file meanwhile.
-bool Migrator::apply_one(MigrationStep &step, const MigrationStep *before, bool runs)
+// One file that runs, or all that are only recorded: after a part of those, the next
+// command would run the rest. False: another operator has applied a file meanwhile.
+bool Migrator::apply_some(std::vector<MigrationStep> &steps, size_t first, size_t end,
+                          bool runs)
 {
-    const Migration &file = *step.file;
+    const Migration &file = *steps[first].file;
     auto script = keep_child_rows(without_keys(split_script(runs ? file.text : "")));
     std::vector<debros::Statement> statements;
     statements.emplace_back(create);
-    std::vector<debros::Value> params;
-    params.emplace_back(file.number);
-    params.emplace_back(file.name);
-    params.emplace_back(file.checksum);
-    if (before) {
-        params.emplace_back(before->number);
-    } else {
-        params.emplace_back();
+    for (size_t i = first; i < end; i++) {
+        const Migration &one = *steps[i].file;
+        std::vector<debros::Value> params{debros::Value(one.number),
+                                          debros::Value(one.name),
+                                          debros::Value(one.checksum)};
+        params.push_back(i == 0 ? debros::Value() : debros::Value(steps[i - 1].number));
+        statements.emplace_back(record, std::move(params));
     }
-    statements.emplace_back(record, std::move(params));
     for (const auto &statement : script) {
         statements.emplace_back(statement.sql);
     }
@@ -153,7 +153,9 @@ bool Migrator::apply_one(MigrationStep &step, const MigrationStep *before, bool 
     auto result = sql_.exec(std::move(statements)).timeout(patience_).wait();
     if (result) {
         const debros::Rows &last = result.value().back();
-        step.time = last.empty() ? "" : last[0][0].as<std::string>();
+        for (size_t i = first; i < end; i++) {
+            steps[i].time = last.empty() ? "" : last[0][0].as<std::string>();
+        }
         return true;
     }
     if (result.error().err() == DEBROS_ESQL &&
@@ -179,14 +181,17 @@ void Migrator::apply(std::int64_t baseline,
             throw Failure(exit_failed, "the table debros_migrations does not accept a "
                                        "new row: this command has not created it");
         }
-        for (is_ours = true; next < now.size() && is_ours; next++) {
-            is_ours = apply_one(now[next], next == 0 ? nullptr : &now[next - 1],
-                                now[next].number > baseline);
-            if (is_ours) {
+        for (is_ours = true; next < now.size() && is_ours;) {
+            size_t end = next + 1;
+            while (end < now.size() && now[end].number <= baseline) {
+                end++;
+            }
+            is_ours = apply_some(now, next, end, now[next].number > baseline);
+            for (; is_ours && next < end; next++) {
                 applied(now[next]);
             }
         }
-        expected = next;
+        expected = next + 1;
     }
 }
 

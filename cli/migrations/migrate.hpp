@@ -28,7 +28,8 @@ class Migrator
                const std::function<void(const MigrationStep &)> &applied);
 
   private:
-    bool apply_one(MigrationStep &step, const MigrationStep *before, bool runs);
+    bool apply_some(std::vector<MigrationStep> &steps, size_t first, size_t end,
+                    bool runs);
 
     debros::Sql sql_;
     std::string folder_;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <iostream>
 #include <map>
 
 namespace cli
@@ -164,6 +165,21 @@ bool is_about(const std::string &name)
            name.find('.') == name.npos;
 }
 
+// In the folder of one migration.
+bool is_forward_step(const std::string &file)
+{
+    return (is_program(file) || ends_with(file, ".sql")) &&
+           is_word(lower_case(file.substr(0, file.find('.'))),
+                   {"up", "migration", "deploy", "forward"});
+}
+
+// Whether "users_down" belongs to "users" or "users_up". "down" belongs to any file.
+bool has_same_subject(const std::string &back, const std::string &forward)
+{
+    size_t last = back.find_last_of("-_.");
+    return last == back.npos || forward.compare(0, last, back, 0, last) == 0;
+}
+
 class Finder
 {
   public:
@@ -246,8 +262,16 @@ class Finder
                 return;
             }
         }
-        if (!add_flyway_folder(name + "/")) {
-            others_.push_back(name + "/");
+        if (add_flyway_folder(name + "/")) {
+            return;
+        }
+        others_.push_back(name + "/");
+        for (const auto &file : names_in(folder_ + "/" + name)) {
+            if (number_length(name) > 0 && is_forward_step(file)) {
+                throw Failure(exit_usage, folder_ + "/" + name + "/" + file +
+                                              ": this migration would not run: write it "
+                                              "as SQL, in the file up.sql");
+            }
         }
     }
 
@@ -286,6 +310,14 @@ class Finder
                 exit_usage,
                 first.file.path + " and " + same[1].file.path +
                     " have the same number: change the number of the newer one");
+        }
+        for (const Candidate &other : same) {
+            if (other.way == Way::perhaps_back &&
+                !has_same_subject(other.file.name, first.file.name)) {
+                std::cerr << "debros: warning: " << other.file.path
+                          << " does not run, because it seems to undo " << first.file.path
+                          << ": if it does not, change its number\n";
+            }
         }
         return first;
     }

@@ -129,14 +129,17 @@ bool is_hash_line(const std::string &text, size_t at)
     return text[at] == '#' && (at == 0 || text[at - 1] == '\n');
 }
 
+bool has_mark(const std::vector<Comment> &comments, Direction way)
+{
+    return std::any_of(comments.begin(), comments.end(),
+                       [way](const Comment &one) { return one.way == way; });
+}
+
 // The marks of node-pg-migrate can also begin a sentence. Then only the first one counts,
 // and only in a file without other marks for its direction.
 void find_marks_in_words(std::vector<Comment> &comments)
 {
-    auto has = [&](Direction way) {
-        return std::any_of(comments.begin(), comments.end(),
-                           [way](const Comment &one) { return one.way == way; });
-    };
+    auto has = [&](Direction way) { return has_mark(comments, way); };
     bool is_of_other_tool = has(Direction::forward) || has(Direction::back);
     auto find = [&](const char *mark, Direction way, Direction plain) {
         for (Comment &one : comments) {
@@ -151,6 +154,22 @@ void find_marks_in_words(std::vector<Comment> &comments)
     };
     find("up migration", Direction::forward, Direction::plain_forward);
     find("down migration", Direction::back, Direction::plain_back);
+}
+
+bool is_plain(const Comment &comment)
+{
+    return comment.way == Direction::plain_forward ||
+           comment.way == Direction::plain_back;
+}
+
+// A tool that has its own two marks reads "-- up" and "-- down" as comments.
+void prefer_marks_of_tools(std::vector<Comment> &comments)
+{
+    if (has_mark(comments, Direction::forward) && has_mark(comments, Direction::back)) {
+        for (Comment &one : comments) {
+            one.way = is_plain(one) ? Direction::none : one.way;
+        }
+    }
 }
 
 // All comments, but not similar text in strings and quoted names.
@@ -172,6 +191,7 @@ std::vector<Comment> comments_of(const std::string &text)
         at = std::max(at + 1, end);
     }
     find_marks_in_words(comments);
+    prefer_marks_of_tools(comments);
     return comments;
 }
 
@@ -208,6 +228,13 @@ bool is_like_mark(const std::string &words)
            words.find("down") <= longest_tool;
 }
 
+bool ends_a_line(const std::string &text, const Comment &comment)
+{
+    size_t before = comment.begin == 0 ? text.npos
+                                       : text.find_last_not_of(" \t", comment.begin - 1);
+    return before != text.npos && text[before] != '\n' && text[before] != '\r';
+}
+
 // Two marks that are also used as ordinary comments count only together.
 std::string problem_of(const std::string &text, const std::vector<Comment> &comments)
 {
@@ -231,7 +258,9 @@ std::string problem_of(const std::string &text, const std::vector<Comment> &comm
              (first->way == Direction::plain_forward || is_like_mark(words)));
         bool lacks_up = comment.way == Direction::plain_back && !is_forward;
         bool may_be_mark = comment.end <= forward_end && begins(words, "down migration");
-        if ((lacks_up && first_piece(rest).size > 0) ||
+        bool may_be_remark = is_plain(comment) && comment.begin >= forward_end &&
+                             (back->way == Direction::back || ends_a_line(text, comment));
+        if (((lacks_up || may_be_remark) && first_piece(rest).size > 0) ||
             (may_be_mark &&
              first_piece(rest.substr(0, forward_end - comment.end)).size > 0) ||
             (is_suspect && speaks_of_back(words) && !taking_away(rest).empty())) {

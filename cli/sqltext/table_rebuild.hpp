@@ -7,8 +7,8 @@
 namespace cli
 {
 
-// Switches foreign keys off for each DROP TABLE whose name another table gets later. A
-// script that sets PRAGMA foreign_keys itself stays as it is.
+// Switches foreign keys off while a table goes away whose name and rows another one gets.
+// From its first PRAGMA foreign_keys on, the script decides itself.
 std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script);
 // Whether keep_child_rows() has added it.
 bool is_supplied(const ScriptStatement &statement);

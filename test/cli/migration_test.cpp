@@ -121,6 +121,7 @@ static void only_the_way_forward_runs(void **)
              "-- Up Migration\nA;\n-- Down Migration\n-- up migration made a\nB;",
              "-- +goose Up\nA;\n-- +goose Down\n-- Up migration made a\nB;",
              "A;\n-- Down migration is not possible",
+             "-- +goose Up\nC; -- down\nA;\n-- +goose Down\n-- up\nB;",
              "-- rambler up\nA;\n-- rambler down\nB;",
              "-----\n-- Up\n-----\nA;\n-----\n-- Down\n-----\nB;",
              "-- ==== UP ====\nA;\n-- ==== DOWN ====\nB;",
@@ -156,6 +157,8 @@ static void what_may_lead_back_is_refused(void **)
 {
     for (const char *text : {"CREATE TABLE a(b);\n-- Down\nDROP TABLE a;",
                              "CREATE TABLE a(b);\n-- @@ROLLBACK\nDROP TABLE a;",
+                             "C; -- up\nD; -- down\nA;",
+                             "A;\n-- //@UNDO\n-- up\nB;",
                              "-- Up\nA;\n-- Rollback\nDELETE FROM a;",
                              "-- migrate:up\nA;\n-- migrate: down\nDROP TABLE a;",
                              "-- +goose Up\nA;\n-- + goose Down\nDROP TABLE a;",
@@ -227,6 +230,7 @@ static void folders_of_other_tools_are_named(void **)
     } all[] = {
         {{{"20240101_users.js", ""}}, "20240101_users.js: this migration is not SQL"},
         {{{"001_a.sql", ""}, {"002_b.go", ""}}, "002_b.go: this migration is not SQL"},
+        {{{"1_a/up.sql", ""}, {"2_b/up.ts", ""}}, "2_b/up.ts: this migration would not"},
         {{{"ae10_users.py", ""}}, "holds ae10_users.py and no migration"},
         {{{"1_a.down.sql", ""}}, "holds 1_a.down.sql and no migration"},
         {{{"migrations/1_a.sql", ""}}, "holds migrations/ and no migration"},

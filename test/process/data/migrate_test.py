@@ -1,5 +1,6 @@
 """Numbered files of SQL, applied once each."""
 import os
+import sqlite3
 import subprocess
 import unittest
 
@@ -56,6 +57,48 @@ class Migrate(ClusterCase):
         self.write("4.sql", copy + "DELETE FROM customer;")
         self.assertEqual(self.states(), ["applied"])
         self.assertEqual(self.cell("SELECT count(*) FROM orders"), "0")
+
+    def test_each_form_of_a_rebuild_keeps_the_rows_that_sqlite_keeps(self):
+        table = "customer(id INTEGER PRIMARY KEY, name TEXT)"
+        copy = REBUILD.split("BEGIN;")[1].split("COMMIT;")[0]
+        forms = [
+            copy,
+            "CREATE TABLE tmp AS SELECT * FROM main.customer; DROP TABLE customer;"
+            f"CREATE TABLE IF NOT EXISTS {table}; INSERT INTO customer SELECT * FROM tmp;"
+            "DROP TABLE tmp;",
+            "PRAGMA legacy_alter_table=ON; ALTER TABLE main.customer RENAME TO old;"
+            f"CREATE TABLE {table}; INSERT INTO customer SELECT * FROM old; DROP TABLE old;",
+        ]
+        on, off = "PRAGMA foreign_keys=ON;", "PRAGMA foreign_keys=OFF;"
+        scripts = [FIRST] + [form + end for form in forms
+                             for end in ("", on, off + copy, off + copy + on + copy)]
+        judge = sqlite3.connect(":memory:", isolation_level=None)
+        self.addCleanup(judge.close)
+        for n, script in enumerate(scripts):
+            judge.executescript(f"BEGIN; {script} COMMIT; PRAGMA legacy_alter_table=OFF;")
+            self.write(f"{n + 1}.sql", script)
+            self.assertEqual(self.states(), ["applied"], script)
+            rows = "SELECT count(*) FROM orders JOIN customer ON id = customer"
+            self.assertEqual(int(self.cell(rows)), *judge.execute(rows).fetchone(), script)
+        self.write("98.sql", forms[2].replace("=ON", "=OFF"))  # SQLite leaves orphans
+        self.fails(self.migrate(), 1, "orders")
+        self.write("98.sql", f"DROP TABLE customer; CREATE TABLE {table};")  # no rebuild
+        self.assertEqual(self.states(), ["applied"])
+        self.assertEqual(self.cell("SELECT count(*) FROM orders"), "0")
+
+    def test_a_baseline_is_recorded_as_a_whole(self):
+        self.write("1.sql", "SELECT 1;")
+        self.states()
+        self.write("2.sql", "SELECT 1;")
+        self.write("3.sql", "SELECT 1;")
+        self.cluster.json(1, "query", "-n", self._testMethodName,
+                          "CREATE TRIGGER fails BEFORE INSERT ON debros_migrations "
+                          "WHEN NEW.number = 3 BEGIN SELECT RAISE(ABORT, 'cut'); END")
+        self.assertIn("cut", self.migrate("--baseline", "3").stderr)
+        self.assertEqual(self.states("--status"), ["applied", "pending", "pending"])
+        self.assertIn("no migration 4", self.migrate("--baseline", "4", "--dry-run").stderr)
+        self.write("3_thumbs_down.sql", "SELECT 1;")
+        self.assertIn("3_thumbs_down.sql does not run", self.migrate("--status").stderr)
 
     def test_tx_and_the_shell_keep_them_too(self):
         copy = REBUILD.split("BEGIN;")[1].split("COMMIT;")[0]
