@@ -168,7 +168,7 @@ bool is_about(const std::string &name)
 // In the folder of one migration.
 bool is_forward_step(const std::string &file)
 {
-    return (is_program(file) || ends_with(file, ".sql")) &&
+    return (is_program(file) || ends_with(file, ".sql")) && !ends_with(file, ".json") &&
            is_word(lower_case(file.substr(0, file.find('.'))),
                    {"up", "migration", "deploy", "forward"});
 }

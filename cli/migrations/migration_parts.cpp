@@ -258,9 +258,17 @@ std::string problem_of(const std::string &text, const std::vector<Comment> &comm
              (first->way == Direction::plain_forward || is_like_mark(words)));
         bool lacks_up = comment.way == Direction::plain_back && !is_forward;
         bool may_be_mark = comment.end <= forward_end && begins(words, "down migration");
-        bool may_be_remark = is_plain(comment) && comment.begin >= forward_end &&
-                             (back->way == Direction::back || ends_a_line(text, comment));
-        if (((lacks_up || may_be_remark) && first_piece(rest).size > 0) ||
+        bool turns = comment.way == Direction::plain_forward
+                         ? comment.begin > forward_end
+                         : is_plain(comment) && comment.begin == forward_end;
+        bool may_be_remark =
+            turns && (back->way == Direction::back || ends_a_line(text, comment));
+        bool is_early_down =
+            words == "down" && comment.end <= forward_end &&
+            !ends_a_line(text, comment) &&
+            !taking_away(rest.substr(0, forward_end - comment.end)).empty();
+        if (is_early_down ||
+            ((lacks_up || may_be_remark) && first_piece(rest).size > 0) ||
             (may_be_mark &&
              first_piece(rest.substr(0, forward_end - comment.end)).size > 0) ||
             (is_suspect && speaks_of_back(words) && !taking_away(rest).empty())) {

@@ -3,6 +3,7 @@
 #include "session/text.hpp"
 #include "sqltext/splitter.hpp"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -17,14 +18,15 @@ const std::string supplied = "/* rebuild */ PRAGMA foreign_keys";
 
 using Words = std::vector<std::string>;
 
-// In capitals, and without quotes and the schema "main".
+// In capitals, and without quotes and the schema "main". A quoted FROM keeps its quotes.
 Words words_of(std::string_view sql)
 {
     Words words;
     for (SqlToken t = next_token(sql); t.kind != SqlToken::end; t = next_token(sql)) {
         sql.remove_prefix(t.text.size());
         if (t.kind == SqlToken::name || t.kind == SqlToken::string) {
-            words.push_back(upper_case(t.text.substr(1, t.text.size() - 2)));
+            std::string word = upper_case(t.text.substr(1, t.text.size() - 2));
+            words.push_back(word == "FROM" ? "'FROM'" : word);
         } else if (t.kind == SqlToken::word) {
             words.push_back(upper_case(t.text));
         } else if (t.text == "." && !words.empty() && words.back() == "MAIN") {
@@ -37,7 +39,8 @@ Words words_of(std::string_view sql)
 // The names of the tables that a statement concerns in these ways.
 struct Step {
     std::string created, dropped, renamed, new_name;
-    Words copied;
+    std::string filled; // from other tables,
+    Words sources;      // which are among these words
 };
 
 Step step_of(std::string_view sql)
@@ -50,89 +53,102 @@ Step step_of(std::string_view sql)
     }
     Words words = words_of(sql);
     size_t n = words.size();
-    bool is_temp = n > 3 && (words[1] == "TEMP" || words[1] == "TEMPORARY");
-    if (!inserts && (n < 3 || words[is_temp ? 2 : 1] != "TABLE")) {
+    size_t kind = n > 3 && (words[1] == "TEMP" || words[1] == "TEMPORARY") ? 2 : 1;
+    std::string target;
+    if (inserts) {
+        auto into = std::find(words.begin(), words.end(), "INTO");
+        target = words.end() - into > 1 ? into[1] : "";
+    } else if (n < 3 || words[kind] != "TABLE") {
         return step;
-    }
-    if (verb == "DROP") {
+    } else if (verb == "DROP") {
         step.dropped = words.back();
-    } else if (verb == "CREATE" && !is_temp) {
-        step.created = words[n > 5 && words[2] == "IF" ? 5 : 2];
-    } else if (verb == "ALTER" && n == 6 && words[3] == "RENAME" && words[4] == "TO") {
+    } else if (verb == "CREATE") {
+        target = words[kind + (n > kind + 4 && words[kind + 1] == "IF" ? 4 : 1)];
+        step.created = target;
+    } else if (n == 6 && words[3] == "RENAME" && words[4] == "TO") {
         step.renamed = words[2];
         step.new_name = words[5];
     }
-    for (size_t i = 1; i < n; i++) {
-        if (words[i - 1] == "FROM") {
-            step.copied.push_back(words[i]);
-        }
+    auto from = std::find(words.begin(), words.end(), "FROM");
+    if (!target.empty() && from != words.end()) {
+        step.filled = target;
+        step.sources.assign(from + 1, words.end());
     }
     return step;
 }
 
-// Finds the statements that take the old table of a rebuild away. Each waits until
-// another table has its name.
+// A rebuild drops a table, perhaps under another name. Its first name goes to a renamed
+// table, or to a new one that gets copied rows. A new empty table is no rebuild.
 class Rebuilds
 {
   public:
     void add(size_t at, const Step &step)
     {
-        copied_.insert(step.copied.begin(), step.copied.end());
-        if (!step.created.empty()) {
-            give(step.created, false);
-        } else if (!step.renamed.empty()) {
-            give(step.new_name, true);
-            aside_[step.new_name] = {step.renamed, at, false};
-            left_[step.renamed] = step.new_name;
+        for (const std::string &name : step.sources) {
+            was_read_.insert(name);
+        }
+        if (!step.filled.empty()) {
+            (void)give(step.filled, &Old::is_refilled);
+        } else if (!step.renamed.empty() && !give(step.new_name, &Old::is_replaced)) {
+            aside_[step.new_name] = leave(step.renamed, at);
         } else if (!step.dropped.empty()) {
-            drop(at, step.dropped);
+            if (auto aside = aside_.extract(step.dropped)) {
+                Old &old = all_[aside.mapped()];
+                old.dropped_at = at;
+                old.was_read = old.was_read || was_read_.count(step.dropped) != 0;
+            }
+            size_t old = leave(step.dropped, at);
+            all_[old].dropped_at = at;
         }
     }
 
-    std::set<size_t> found;
-
-  private:
-    struct Aside {
-        std::string old_name;
-        size_t renamed_at;
-        bool is_replaced;
-    };
-    struct Drop {
-        size_t at;
-        bool was_copied;
-    };
-
-    // A DROP and a CREATE without a copy are no rebuild: they want an empty table.
-    void give(const std::string &name, bool is_filled)
+    // The children of a table follow its RENAME, so that needs the OFF too.
+    std::set<size_t> harmful_statements() const
     {
-        auto [first, end] = drops_.equal_range(name);
-        for (auto drop = first; drop != end; ++drop) {
-            if (is_filled || drop->second.was_copied) {
-                found.insert(drop->second.at);
+        std::set<size_t> found;
+        for (const Old &old : all_) {
+            if (old.dropped_at &&
+                (old.is_replaced || (old.is_refilled && old.was_read))) {
+                found.insert({old.left_at, *old.dropped_at});
             }
         }
-        drops_.erase(first, end);
-        if (auto left = left_.extract(name); left && aside_.count(left.mapped()) != 0) {
-            aside_[left.mapped()].is_replaced = true;
-        }
+        return found;
     }
 
-    // The children of a table follow its RENAME, unless foreign keys are off then too.
-    void drop(size_t at, const std::string &name)
+  private:
+    // A table that has lost its name.
+    struct Old {
+        size_t left_at = 0;
+        bool was_read = false;
+        bool is_replaced = false;
+        bool is_refilled = false;
+        std::optional<size_t> dropped_at = std::nullopt;
+    };
+
+    size_t leave(const std::string &name, size_t at)
     {
-        bool was_copied = copied_.erase(name) != 0;
-        drops_.insert({name, {at, was_copied}});
-        auto aside = aside_.extract(name);
-        if (aside && aside.mapped().is_replaced &&
-            (was_copied || copied_.count(aside.mapped().old_name) != 0)) {
-            found.insert({aside.mapped().renamed_at, at});
-        }
+        waiting_[name].push_back(all_.size());
+        all_.push_back({at, was_read_.erase(name) != 0});
+        return all_.size() - 1;
     }
 
-    std::set<std::string> copied_;
-    std::multimap<std::string, Drop> drops_;
-    std::map<std::string, Aside> aside_;      // by the new name
-    std::map<std::string, std::string> left_; // the new name, by the old one
+    // False: no table has lost this name.
+    bool give(const std::string &name, bool Old::*how)
+    {
+        auto waiting = waiting_.extract(name);
+        if (!waiting) {
+            return false;
+        }
+        for (size_t old : waiting.mapped()) {
+            all_[old].*how = true;
+        }
+        return true;
+    }
+
+    std::vector<Old> all_;
+    std::set<std::string> was_read_;
+    std::map<std::string, std::vector<size_t>> waiting_; // by the lost name
+    std::map<std::string, size_t> aside_;                // by the new name
 };
 
 // Whether it switches them on; empty for other statements.
@@ -166,6 +182,7 @@ std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script
     for (size_t i = 0; i < script.size(); i++) {
         rebuilds.add(i, step_of(script[i].sql));
     }
+    std::set<size_t> harmful = rebuilds.harmful_statements();
     std::vector<ScriptStatement> out;
     std::optional<bool> is_on; // by the script
     bool was_off = false;
@@ -176,7 +193,7 @@ std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script
         }
         // The script's own OFF lasts beyond its ON, unless we have read the setting.
         bool is_ours = !is_on || (*is_on && was_off && out.size() > i);
-        bool is_replaced = is_ours && rebuilds.found.count(i) != 0;
+        bool is_replaced = is_ours && harmful.count(i) != 0;
         size_t line = script[i].line;
         if (is_replaced) { // the leader takes ON only from one who has read the setting
             out.push_back({supplied, line});

@@ -122,6 +122,7 @@ static void only_the_way_forward_runs(void **)
              "-- +goose Up\nA;\n-- +goose Down\n-- Up migration made a\nB;",
              "A;\n-- Down migration is not possible",
              "-- +goose Up\nC; -- down\nA;\n-- +goose Down\n-- up\nB;",
+             "-- up\nA;\n-- down\nC; -- down\nB;",
              "-- rambler up\nA;\n-- rambler down\nB;",
              "-----\n-- Up\n-----\nA;\n-----\n-- Down\n-----\nB;",
              "-- ==== UP ====\nA;\n-- ==== DOWN ====\nB;",
@@ -157,6 +158,7 @@ static void what_may_lead_back_is_refused(void **)
 {
     for (const char *text : {"CREATE TABLE a(b);\n-- Down\nDROP TABLE a;",
                              "CREATE TABLE a(b);\n-- @@ROLLBACK\nDROP TABLE a;",
+                             "-- migrate:up\nA;\n-- down\nDROP TABLE a;\n-- migrate:down",
                              "C; -- up\nD; -- down\nA;",
                              "A;\n-- //@UNDO\n-- up\nB;",
                              "-- Up\nA;\n-- Rollback\nDELETE FROM a;",

@@ -63,9 +63,12 @@ class Migrate(ClusterCase):
         copy = REBUILD.split("BEGIN;")[1].split("COMMIT;")[0]
         forms = [
             copy,
-            "CREATE TABLE tmp AS SELECT * FROM main.customer; DROP TABLE customer;"
+            "CREATE TABLE tmp AS SELECT c.* FROM (SELECT 1), main.customer c;"
+            "DROP TABLE customer;"
             f"CREATE TABLE IF NOT EXISTS {table}; INSERT INTO customer SELECT * FROM tmp;"
             "DROP TABLE tmp;",
+            copy.replace("DROP TABLE customer;", "PRAGMA legacy_alter_table=ON;"
+                         "ALTER TABLE customer RENAME TO old; DROP TABLE old;"),
             "PRAGMA legacy_alter_table=ON; ALTER TABLE main.customer RENAME TO old;"
             f"CREATE TABLE {table}; INSERT INTO customer SELECT * FROM old; DROP TABLE old;",
         ]
@@ -80,9 +83,11 @@ class Migrate(ClusterCase):
             self.assertEqual(self.states(), ["applied"], script)
             rows = "SELECT count(*) FROM orders JOIN customer ON id = customer"
             self.assertEqual(int(self.cell(rows)), *judge.execute(rows).fetchone(), script)
-        self.write("98.sql", forms[2].replace("=ON", "=OFF"))  # SQLite leaves orphans
+        self.write("98.sql", forms[-1].replace("=ON", "=OFF"))  # SQLite leaves orphans
         self.fails(self.migrate(), 1, "orders")
-        self.write("98.sql", f"DROP TABLE customer; CREATE TABLE {table};")  # no rebuild
+        self.write("98.sql", "CREATE TABLE archive AS SELECT * FROM customer;"  # no rebuild
+                             f"DROP TABLE customer; CREATE TABLE {table};"
+                             "INSERT INTO customer VALUES (1, 'from');")
         self.assertEqual(self.states(), ["applied"])
         self.assertEqual(self.cell("SELECT count(*) FROM orders"), "0")
 
