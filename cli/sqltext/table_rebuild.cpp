@@ -88,8 +88,9 @@ class Rebuilds
             was_read_.insert(name);
         }
         if (!step.filled.empty()) {
-            (void)give(step.filled, &Old::is_refilled);
-        } else if (!step.renamed.empty() && !give(step.new_name, &Old::is_replaced)) {
+            give(step.filled, &Old::is_refilled);
+        } else if (!step.renamed.empty()) {
+            give(step.new_name, &Old::is_replaced);
             aside_[step.new_name] = leave(step.renamed, at);
         } else if (!step.dropped.empty()) {
             if (auto aside = aside_.extract(step.dropped)) {
@@ -132,17 +133,14 @@ class Rebuilds
         return all_.size() - 1;
     }
 
-    // False: no table has lost this name.
-    bool give(const std::string &name, bool Old::*how)
+    // Tells the tables that have lost this name how another one has got it.
+    void give(const std::string &name, bool Old::*how)
     {
-        auto waiting = waiting_.extract(name);
-        if (!waiting) {
-            return false;
+        if (auto waiting = waiting_.extract(name)) {
+            for (size_t old : waiting.mapped()) {
+                all_[old].*how = true;
+            }
         }
-        for (size_t old : waiting.mapped()) {
-            all_[old].*how = true;
-        }
-        return true;
     }
 
     std::vector<Old> all_;
@@ -193,14 +191,14 @@ std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script
         }
         // The script's own OFF lasts beyond its ON, unless we have read the setting.
         bool is_ours = !is_on || (*is_on && was_off && out.size() > i);
-        bool is_replaced = is_ours && harmful.count(i) != 0;
+        bool needs_off = is_ours && harmful.count(i) != 0;
         size_t line = script[i].line;
-        if (is_replaced) { // the leader takes ON only from one who has read the setting
+        if (needs_off) { // the leader takes ON only from one who has read the setting
             out.push_back({supplied, line});
             out.push_back({supplied + " = OFF", line});
         }
         out.push_back(std::move(script[i]));
-        if (is_replaced) {
+        if (needs_off) {
             out.push_back({supplied + " = ON", line});
         }
     }

@@ -72,6 +72,7 @@ class Migrate(ClusterCase):
             "PRAGMA legacy_alter_table=ON; ALTER TABLE main.customer RENAME TO old;"
             f"CREATE TABLE {table}; INSERT INTO customer SELECT * FROM old; DROP TABLE old;",
         ]
+        forms.append("DROP TABLE IF EXISTS old;" + forms[-1] * 2)  # the name was in use
         on, off = "PRAGMA foreign_keys=ON;", "PRAGMA foreign_keys=OFF;"
         scripts = [FIRST] + [form + end for form in forms
                              for end in ("", on, off + copy, off + copy + on + copy)]
@@ -83,7 +84,7 @@ class Migrate(ClusterCase):
             self.assertEqual(self.states(), ["applied"], script)
             rows = "SELECT count(*) FROM orders JOIN customer ON id = customer"
             self.assertEqual(int(self.cell(rows)), *judge.execute(rows).fetchone(), script)
-        self.write("98.sql", forms[-1].replace("=ON", "=OFF"))  # SQLite leaves orphans
+        self.write("98.sql", forms[-2].replace("=ON", "=OFF"))  # SQLite leaves orphans
         self.fails(self.migrate(), 1, "orders")
         self.write("98.sql", "CREATE TABLE archive AS SELECT * FROM customer;"  # no rebuild
                              f"DROP TABLE customer; CREATE TABLE {table};"
