@@ -47,13 +47,21 @@ void dbr_health_check_quorum(struct dbr_checks *v)
     }
 }
 
-/* Members outside the Raft group do not hear the leader; they ask any member. */
+/* Members outside the Raft group do not hear the leader, but of it (learner.h). */
+static dbr_time leader_known_at(const struct dbr_checks *v)
+{
+    if (v->has_place && v->raft.role != DBR_CONSENSUS_LEADER) {
+        return dbr_group_leader_heard_at(v->core->group);
+    }
+    dbr_time lost_at = v->core->learner->lost_at;
+    return v->has_place || lost_at == 0 ? v->now : lost_at;
+}
+
 void dbr_health_check_leader(struct dbr_checks *v)
 {
     uint64_t limit = v->election_ms * v->limits->contact_elections;
     uint64_t lost = v->election_ms * v->limits->contact_lost;
-    bool hears_none = v->raft.role == DBR_CONSENSUS_LEADER || !v->has_place;
-    uint64_t ms = hears_none ? 0 : v->now - dbr_group_leader_heard_at(v->core->group);
+    uint64_t ms = v->now - leader_known_at(v);
     dbr_checks_add(v, "leader_contact", "ms", ms, limit);
     if (ms > lost) {
         dbr_checks_judge(v, DEBROS_UNHEALTHY,
@@ -124,10 +132,6 @@ void dbr_health_check_peers(struct dbr_checks *v)
             v, DEBROS_UNHEALTHY,
             "no member of the cluster is connected: requests wait; missing: %s; %s",
             dbr_short_ids_text(&lost), DBR_TRUST_ADVICE);
-    } else if (connected == 0 && !v->has_place && core->learner->lost_at != 0 &&
-               core->learner->has_warned) {
-        dbr_checks_judge(v, DEBROS_UNHEALTHY,
-                         "no member names a leader: requests wait; " DBR_TRUST_ADVICE);
     } else if (lost.n > 0) {
         dbr_checks_judge(
             v, DEBROS_DEGRADED,

@@ -208,15 +208,21 @@ static void note_unlisted(struct dbr_core *core, dbr_time now)
     }
 }
 
+/* A standby is not among the voters anyway. So for it, the answer of a member that may
+ * only be slower to miss the same leader says nothing. */
 static void note_replaced(struct dbr_core *core)
 {
+    const struct dbr_learner *learner = core->learner;
     struct dbr_consensus_status status;
     dbr_group_raft_status(core->group, &status);
-    bool is_replaced = !dbr_peer_id_is_none(&core->learner->leader) &&
-                       core->learner->term >= status.term &&
-                       !dbr_group_knows_voter(core, &core->self) &&
-                       dbr_group_find(&status, core->server) != NULL;
-    dbr_group_set_replaced(core->group, is_replaced);
+    const struct dbr_server *place = dbr_group_find(&status, core->server);
+    bool is_replaced = !dbr_peer_id_is_none(&learner->leader) &&
+                       learner->term >= status.term &&
+                       !dbr_group_knows_voter(core, &core->self) && place != NULL;
+    if (!is_replaced || place->role == DBR_SERVER_VOTER || learner->term > status.term ||
+        dbr_group_knows_voter(core, &learner->host)) {
+        dbr_group_set_replaced(core->group, is_replaced);
+    }
 }
 
 /* A few tries in each term, because the better ones may be out of reach. */
@@ -264,7 +270,9 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
     /* Two removed members may take each other for voters, and their groups wait. */
     bool may_be_removed = core->access->has_groups && dbr_peer_id_is_none(&frame->leader);
     bool is_outside = !dbr_group_is_in_group(core->group);
-    if (is_outside && !dbr_peer_id_is_none(&frame->leader)) {
+    if (dbr_peer_id_is_none(&frame->leader)) {
+        note_lost(core, now);
+    } else if (is_outside) {
         learner->lost_at = 0;
     }
     if (is_outside && dbr_group_knows_voter(core, &learner->host) && !may_be_removed) {

@@ -98,8 +98,8 @@ static bool add_replica(debros_status *status, debros_replica_status *out,
     return out->leader != NULL;
 }
 
-/* Most members of a cluster with groups have no replica of group 0, and hear of its
- * leader from others. False: out of memory. */
+/* A member without a replica of group 0 hears of its leader from others. False: out of
+ * memory. */
 static bool view_groups(const struct dbr_core *core, struct dbr_arena *arena,
                         debros_status *status)
 {
@@ -113,7 +113,7 @@ static bool view_groups(const struct dbr_core *core, struct dbr_arena *arena,
          group != NULL && is_whole; group = dbr_groups_next(core, group)) {
         is_whole = add_replica(status, &all[status->n_replicas++], arena, group);
     }
-    if (status->groups > 0 && !dbr_group_is_in_group(core->group) &&
+    if (!dbr_group_is_in_group(core->group) && !dbr_group_is_unlisted(core) &&
         dbr_group_find_leader(core, &leader)) {
         status->leader = dbr_arena_strdup(arena, dbr_peer_id_text(&leader, text));
     }

@@ -1,3 +1,3 @@
 test_programs += {'health_tests': {
-  'files': ['health'],
+  'files': ['health', 'outages'],
   'dependencies': dep_sim, 'run': {'timeout': 120}}}

@@ -1,0 +1,155 @@
+/* What each member says while others are away, against the truth: whether a
+ * majority of the voters is left. */
+#include "sim/fixture.h"
+
+#include "frame/frame.h"
+#include "frame/request.h"
+#include "group/status.h"
+#include "sample.h"
+
+#define N_MEMBERS  7     /* three voters, two standbys and two learners */
+#define NOTICED_MS 30000 /* the connections to a member that hangs have ended */
+#define OUTAGE_MS  45000
+#define LOOK_MS    500
+
+static struct fixture f;
+
+enum part { LEADER, VOTER, STANDBY, LEARNER, N_PARTS };
+
+struct outage {
+    int n_away[N_PARTS];
+    bool hangs; /* false: they are killed */
+};
+
+static bool is_away[N_MEMBERS];
+
+static enum part part_of(int node)
+{
+    struct dbr_consensus_status status;
+    const struct dbr_group *group = f.world.nodes[node].core->group;
+    dbr_group_raft_status(group, &status);
+    const struct dbr_server *place = dbr_group_place(group, &status);
+    if (place == NULL) {
+        return LEARNER;
+    }
+    if (place->role != DBR_SERVER_VOTER) {
+        return STANDBY;
+    }
+    return status.role == DBR_CONSENSUS_LEADER ? LEADER : VOTER;
+}
+
+static bool is_unhealthy(int node)
+{
+    struct sim_op *op = fixture_ask(&f, node, DBR_REQUEST_HEALTH, "", 5000);
+    assert_int_equal(op->request.status, 0);
+    bool is = op->request.health->state == DEBROS_UNHEALTHY;
+    sim_op_free(op);
+    return is;
+}
+
+/* The rule of /readyz. */
+static bool names_a_leader(int node)
+{
+    struct sim_op *op = fixture_ask(&f, node, DBR_REQUEST_STATUS, "", 5000);
+    assert_int_equal(op->request.status, 0);
+    bool names = op->request.node_status->leader[0] != '\0';
+    sim_op_free(op);
+    return names;
+}
+
+static void expect(struct outage outage, int node, bool works)
+{
+    if (is_unhealthy(node) == works || names_a_leader(node) != works) {
+        fail_msg("%d leader, %d voters, %d standbys and %d learners %s: the cluster %s, "
+                 "but member %d is %s and names %s",
+                 outage.n_away[LEADER], outage.n_away[VOTER], outage.n_away[STANDBY],
+                 outage.n_away[LEARNER], outage.hangs ? "hang" : "are killed",
+                 works ? "works" : "is down", node,
+                 is_unhealthy(node) ? "unhealthy" : "not unhealthy",
+                 names_a_leader(node) ? "a leader" : "none");
+    }
+}
+
+static void begin(struct outage outage)
+{
+    for (int i = 0; i < N_MEMBERS; i++) {
+        is_away[i] = outage.n_away[part_of(i)]-- > 0;
+        if (is_away[i] && outage.hangs) {
+            f.world.nodes[i].paused_until = f.world.now + OUTAGE_MS + 1000;
+            f.world.nodes[i].not_before = f.world.nodes[i].paused_until;
+        } else if (is_away[i]) {
+            sim_crash_node(&f.world, i, false);
+        }
+    }
+}
+
+static void end(struct outage outage)
+{
+    for (int i = 0; i < N_MEMBERS; i++) {
+        if (is_away[i] && !outage.hangs) {
+            sim_start_node(&f.world, i);
+        }
+    }
+    sim_step_until(&f.world, f.world.now + NOTICED_MS);
+    for (int i = 0; i < N_MEMBERS; i++) {
+        expect(outage, i, true);
+    }
+}
+
+static void try_outage(struct outage outage)
+{
+    bool has_noticed[N_MEMBERS] = {false};
+    fixture_up(&f, N_MEMBERS);
+    sim_step_until(&f.world, f.world.now + 5000);
+    const dbr_time began = f.world.now;
+    const bool works = outage.n_away[LEADER] + outage.n_away[VOTER] <= 1;
+    begin(outage);
+    while (f.world.now + LOOK_MS < began + OUTAGE_MS) {
+        sim_step_until(&f.world, f.world.now + LOOK_MS);
+        for (int i = 0; i < N_MEMBERS; i++) {
+            if (is_away[i]) {
+                continue;
+            }
+            /* Without a majority, no member takes its alarm back. */
+            if (has_noticed[i] || f.world.now >= began + NOTICED_MS) {
+                expect(outage, i, works);
+            }
+            has_noticed[i] = !works && is_unhealthy(i) && !names_a_leader(i);
+        }
+    }
+    end(outage);
+    fixture_down(&f);
+}
+
+static void all_members_notice_that_all_voters_hang(void **state)
+{
+    (void)state;
+    try_outage((struct outage){{[LEADER] = 1, [VOTER] = 2}, true});
+}
+
+static void all_members_notice_that_the_leader_is_alone(void **state)
+{
+    (void)state;
+    try_outage((struct outage){{[VOTER] = 2}, false});
+}
+
+static void each_member_tells_whether_the_cluster_works(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2 * 3 * 3 * 2; i++) {
+        struct outage outage = {{i % 2, i / 2 % 3, i / 6 % 3, i / 18}, false};
+        try_outage(outage);
+        outage.hangs = true;
+        try_outage(outage);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(all_members_notice_that_all_voters_hang),
+        cmocka_unit_test(all_members_notice_that_the_leader_is_alone),
+        TEST_SOAK(cmocka_unit_test(each_member_tells_whether_the_cluster_works)),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
