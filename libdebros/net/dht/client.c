@@ -61,14 +61,24 @@ int dbr_dht_find_closest(struct dbr_dht *dht, uint64_t token, debros_bytes key,
     return 0;
 }
 
+/* Between peers the signature decides a tie, so that all keep the same value. But an
+ * application must not replace a value by chance. */
+static int put_here(struct dbr_dht *dht, debros_bytes key, debros_bytes envelope)
+{
+    struct dbr_dht_values *values = &dht->records.values;
+    const struct dbr_dht_value *held = dbr_dht_values_get(values, key, dht->now);
+    if (held != NULL && dbr_dht_envelope_is_tie(held->value, envelope)) {
+        return DEBROS_ECONFLICT;
+    }
+    return dbr_dht_verdict_error(
+        dbr_dht_values_put(values, key, envelope, true, dht->now, dbr_dht_wall(dht)));
+}
+
 int dbr_dht_put(struct dbr_dht *dht, uint64_t token, debros_bytes key,
                 debros_bytes envelope, dbr_time now)
 {
     int err = check(dht, token, key, DBR_DHT_RECORD_KEY_MAX, now);
-    err = err != 0 ? err
-                   : dbr_dht_verdict_error(
-                         dbr_dht_values_put(&dht->records.values, key, envelope, true,
-                                            now, dbr_dht_wall(dht)));
+    err = err != 0 ? err : put_here(dht, key, envelope);
     struct dbr_dht_op *op =
         err == 0 ? dbr_dht_op_create(dht, DBR_DHT_FOR_PUT, token, key) : NULL;
     if (op == NULL) {

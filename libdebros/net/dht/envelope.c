@@ -199,6 +199,15 @@ int dbr_dht_envelope_compare(const struct dbr_dht_envelope *a,
     return memcmp(a->signature, b->signature, sizeof(a->signature));
 }
 
+bool dbr_dht_envelope_is_tie(debros_bytes a, debros_bytes b)
+{
+    struct dbr_dht_envelope first;
+    struct dbr_dht_envelope second;
+    return dbr_dht_envelope_decode(&first, a) == 0 &&
+           dbr_dht_envelope_decode(&second, b) == 0 && first.version == second.version &&
+           !dbr_bytes_equal(a, b);
+}
+
 bool dbr_dht_envelope_is_expired(const struct dbr_dht_envelope *envelope,
                                  uint64_t wall_ms)
 {

@@ -95,6 +95,8 @@ const char *dbr_dht_verdict_words(enum dbr_dht_verdict verdict);
  * version or, with equal versions, the greater signature. 0: they are identical. */
 int dbr_dht_envelope_compare(const struct dbr_dht_envelope *a,
                              const struct dbr_dht_envelope *b);
+/* Whether these are two different envelopes with one version. */
+bool dbr_dht_envelope_is_tie(debros_bytes a, debros_bytes b);
 bool dbr_dht_envelope_is_expired(const struct dbr_dht_envelope *envelope,
                                  uint64_t wall_ms);
 

@@ -52,18 +52,22 @@ static bool is_better(struct dbr_dht_op *op, debros_bytes value)
     return true;
 }
 
-/* Checks a value that a peer has, against the best one so far. */
+/* Checks a value that a peer has, against the best one so far. The value of a put loses
+ * each tie. */
 static enum dbr_dht_verdict judge(struct dbr_dht *dht, const struct dbr_dht_op *op,
                                   const struct dbr_dht_message *message)
 {
     debros_bytes key = dbr_bytes(op->key.data, op->key.len);
+    debros_bytes best = dbr_bytes(op->value.data, op->value.len);
+    if (op->purpose == DBR_DHT_FOR_PUT && !op->is_beaten &&
+        dbr_dht_envelope_is_tie(best, message->record.value)) {
+        best = dbr_bytes(NULL, 0);
+    }
     struct dbr_dht_envelope envelope;
     enum dbr_dht_verdict verdict = DBR_DHT_VALUE_BAD_KEY;
     if (dbr_bytes_equal(message->record.key, key)) {
         verdict = dbr_dht_envelope_judge(&envelope, &dht->config.rules, key,
-                                         message->record.value,
-                                         dbr_bytes(op->value.data, op->value.len),
-                                         dbr_dht_wall(dht));
+                                         message->record.value, best, dbr_dht_wall(dht));
     }
     dht->counts.bad += !dbr_dht_verdict_is_good(verdict) &&
                        verdict != DBR_DHT_VALUE_OLDER && verdict != DBR_DHT_VALUE_EXPIRED;

@@ -152,17 +152,25 @@ static bool tell(struct dbr_dht *dht, const struct dbr_dht_op *op)
     return told;
 }
 
+/* The value that has beaten a put also replaces it on this node. */
+static void take_back(struct dbr_dht *dht, const struct dbr_dht_op *op)
+{
+    struct dbr_dht_values *values = &dht->records.values;
+    debros_bytes key = dbr_bytes(op->key.data, op->key.len);
+    debros_bytes winner = dbr_bytes(op->value.data, op->value.len);
+    const struct dbr_dht_value *held = dbr_dht_values_get(values, key, dht->now);
+    bool was_own = held != NULL && dbr_dht_envelope_is_tie(held->value, winner) &&
+                   dbr_dht_values_remove(values, key);
+    (void)dbr_dht_values_put(values, key, winner, was_own, dht->now, dbr_dht_wall(dht));
+}
+
 /* The lookup has ended: starts the next step. */
 static void look_is_over(struct dbr_dht *dht, struct dbr_dht_op *op)
 {
     DBR_FAILPOINT("dht.operation.look_is_over");
     op->stage = DBR_DHT_ENDED;
     if (op->is_beaten) {
-        /* The newer value also replaces the refused one on this node. */
-        (void)dbr_dht_values_put(&dht->records.values,
-                                 dbr_bytes(op->key.data, op->key.len),
-                                 dbr_bytes(op->value.data, op->value.len), false,
-                                 dht->now, dbr_dht_wall(dht));
+        take_back(dht, op);
     } else if (op->purpose == DBR_DHT_FOR_PUT || op->purpose == DBR_DHT_FOR_PROVIDE) {
         op->stage = DBR_DHT_STORING;
         dbr_dht_store(dht, op);

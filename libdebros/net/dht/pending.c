@@ -107,12 +107,14 @@ static void probe_is_over(struct dbr_dht *dht, const struct dbr_dht_pending *pen
 }
 
 /* Does not count if the peer has sent something since the request; then only the request
- * was lost. */
+ * was lost. Nor for a store: the peer has just answered the lookup, and it refuses a record
+ * by a reset. */
 static void blame(struct dbr_dht *dht, const struct dbr_dht_pending *pending)
 {
     const struct dbr_dht_entry *entry = dbr_dht_table_find(&dht->table, &pending->peer);
     dbr_time deaf = dbr_time_add(dht->heard, DEAF_MS);
-    if (entry != NULL && entry->seen <= pending->sent) {
+    if (entry != NULL && entry->seen <= pending->sent &&
+        pending->why != DBR_DHT_WHY_STORE) {
         dbr_dht_table_failed(&dht->table, &pending->peer, deaf < pending->sent);
         dbr_dht_doubt(dht, &pending->peer);
     }

@@ -30,6 +30,8 @@ int dbr_dht_part_create(struct dbr_core *core, dbr_time now)
         config.dht.table.per_group = 0;
         config.dht.table.per_group_bucket = 0;
         config.dht.query.per_group = 0;
+        /* A member stores for all of its clients, and a refused record waits long. */
+        config.dht.records.puts_per_s = 0;
     }
     return dbr_dht_link_create(&core->dht->link, &config, core->rng, now);
 }

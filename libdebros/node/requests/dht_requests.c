@@ -365,13 +365,12 @@ static int show_record(struct dbr_request *request, debros_bytes envelope)
     return record->key != NULL && record->writer != NULL ? 0 : DEBROS_ENOMEM;
 }
 
-/* A put or an announcement has ended. A node that is alone in the network cannot store it
- * elsewhere. */
+/* A put or an announcement has ended. */
 static void stored(struct dbr_core *core, struct dbr_operation *op,
                    const struct dbr_dht_event *event, dbr_time now)
 {
     struct dbr_request *request = op->request;
-    int err = is_alone(core) ? 0 : event->status;
+    int err = event->status;
     if (err == DEBROS_ECONFLICT) {
         conflict(core, op, event->data, now);
         return;

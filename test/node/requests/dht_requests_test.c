@@ -158,6 +158,80 @@ static void an_old_version_is_a_conflict_wherever_it_is_put(void **state)
     assert_int_equal(dht_status(&f, op), DEBROS_ECONFLICT);
 }
 
+static int put_version_5(int node, const char *name, const char *value)
+{
+    struct sim_op *op = dht_op(&f, node, DBR_REQUEST_DHT_PUT, name);
+    op->request.value = dbr_bytes_str(value);
+    op->request.version = 5;
+    return dht_status(&f, op);
+}
+
+/* Which of two signatures is greater is chance, so there are several keys. */
+static void the_same_version_is_a_conflict_wherever_it_is_put(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 24; i++) {
+        char id[DBR_PEER_ID_TEXT_SIZE];
+        char key[200];
+        int writer = i % 2 == 0 ? 1 : f.client;
+        snprintf(key, sizeof(key), "/debros/app/%s/tie%d",
+                 dbr_peer_id_text(&f.world.nodes[writer].id, id), i);
+        assert_int_equal(put_version_5(writer, key, "first"), 0);
+        if (i >= 12) { /* only other members have it */
+            struct sim_op *op = dht_op(&f, writer, DBR_REQUEST_DHT_REMOVE, key);
+            assert_int_equal(dht_status(&f, op), 0);
+        }
+        assert_int_equal(put_version_5(writer, key, "second"), DEBROS_ECONFLICT);
+        dht_holds(&f, writer, key, "first");
+        dht_holds(&f, 2, key, "first");
+        struct sim_op *op = dht_op(&f, writer, DBR_REQUEST_DHT_REMOVE, key);
+        assert_int_equal(dht_status(&f, op), 0);
+    }
+}
+
+/* Member 0 puts as many values at once as it may. */
+static void put_a_burst(int status, uint32_t stored)
+{
+    struct sim_op *ops[64];
+    char names[DBR_COUNT(ops)][16];
+    struct sim_node *writer = &f.world.nodes[0];
+    for (size_t i = 0; i < DBR_COUNT(ops); i++) {
+        snprintf(names[i], sizeof(names[i]), "burst %zu", i);
+        ops[i] = dht_op(&f, 0, DBR_REQUEST_DHT_PUT, names[i]);
+        ops[i]->request.deadline = f.world.now + 5000;
+        dbr_list_push_back(&writer->ops, &ops[i]->link);
+        sim_act(&f.world, 0);
+        dbr_core_request(writer->core, &ops[i]->request, f.world.now);
+    }
+    sim_drain(&f.world, 0);
+    for (int ms = 0; ms < 3000; ms++) {
+        sim_step_until(&f.world, f.world.now + 1);
+        assert_int_equal(dht_of(&f, 0)->table.n, 2);
+    }
+    for (size_t i = 0; i < DBR_COUNT(ops); i++) {
+        assert_true(ops[i]->done);
+        assert_int_equal(ops[i]->request.status, status);
+        assert_int_equal(ops[i]->request.stored, stored);
+        sim_op_free(ops[i]);
+    }
+}
+
+static void members_store_puts_as_fast_as_they_come(void **state)
+{
+    (void)state;
+    put_a_burst(0, 2);
+}
+
+static void peers_that_refuse_values_stay_in_the_table(void **state)
+{
+    (void)state;
+    fixture_down(&f);
+    dht_ops_up(&f, 3);
+    dht_of(&f, 1)->records.values.limits.per_writer = 0;
+    dht_of(&f, 2)->records.values.limits.per_writer = 0;
+    put_a_burst(DEBROS_EUNREACHABLE, 0);
+}
+
 static void nobody_writes_anothers_key(void **state)
 {
     (void)state;
@@ -294,6 +368,7 @@ static void a_client_has_a_share_of_its_member(void **state)
     char key[200];
     (void)state;
     const struct dbr_dht_values *values = &dbr_dht_records(dht_of(&f, 0))->values;
+    const size_t before = values->n;
     int refused = 0;
     for (unsigned i = 0; i < DBR_DHT_CLIENT_VALUES + 10; i++) {
         struct dbr_buf envelope = {0};
@@ -305,7 +380,7 @@ static void a_client_has_a_share_of_its_member(void **state)
         dbr_buf_finish(&envelope);
     }
     assert_true(refused >= 10);
-    assert_true(values->n <= DBR_DHT_CLIENT_VALUES + 20);
+    assert_true(values->n <= before + DBR_DHT_CLIENT_VALUES);
 }
 
 static void a_client_believes_no_forged_answer(void **state)
@@ -521,6 +596,8 @@ int main(void)
         cmocka_unit_test(a_client_signs_and_its_member_keeps),
         cmocka_unit_test(an_old_version_is_a_conflict),
         cmocka_unit_test(an_old_version_is_a_conflict_wherever_it_is_put),
+        cmocka_unit_test(the_same_version_is_a_conflict_wherever_it_is_put),
+        cmocka_unit_test(members_store_puts_as_fast_as_they_come),
         cmocka_unit_test(a_later_put_wins_whatever_the_clock_said),
         cmocka_unit_test(nobody_writes_anothers_key),
         cmocka_unit_test(a_value_is_removed_by_its_writer),
@@ -538,6 +615,7 @@ int main(void)
         cmocka_unit_test(a_lookup_can_be_canceled),
         cmocka_unit_test(a_lookup_meets_its_deadline),
         cmocka_unit_test(a_lookup_ends_with_its_node),
+        cmocka_unit_test(peers_that_refuse_values_stay_in_the_table),
         cmocka_unit_test(everybody_on_one_lan_keeps_a_value), /* the last: six nodes */
     };
     return cmocka_run_group_tests(tests, up, down);

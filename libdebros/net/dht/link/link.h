@@ -75,6 +75,7 @@ struct dbr_dht_link_peer {
     UT_hash_handle hh;
     struct dbr_peer_id id;
     struct dbr_list pending;
+    uint32_t n_sent; /* of these */
     enum dbr_dht_dial dial;
     struct dbr_list node; /* of the peers that wait for a connection attempt, or that are
                              being connected */
@@ -96,6 +97,7 @@ struct dbr_dht_link {
     struct dbr_list queued;
     struct dbr_list dialing;
     struct dbr_list lingering; /* the oldest first */
+    bool may_send_more;        /* to a peer whose requests had to wait */
     uint32_t n_dials;
     uint32_t wanted; /* connections that the node wants to keep, whoever opened them */
     size_t waiting;

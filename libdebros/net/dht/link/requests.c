@@ -4,6 +4,10 @@
 #include "base/alloc.h"
 #include "base/failpoint.h"
 
+/* Unanswered requests to one peer; more wait. A peer resets all above 64 streams, and as
+ * many as these can be answered but not yet closed. */
+#define SENT_MAX 24
+
 /* ---- Tables ---------------------------------------------------------------------- */
 
 static struct dbr_dht_link_request *find_pending(const struct dbr_dht_link *link,
@@ -53,6 +57,9 @@ static void free_pending(struct dbr_dht_link *link, struct dbr_dht_link_request 
 {
     if (pending->stream != NULL) {
         pending->stream->pending = NULL;
+    }
+    if (pending->sent && pending->peer->n_sent-- == SENT_MAX) {
+        link->may_send_more = true;
     }
     drop_data(link, pending);
     HASH_DEL(link->pending, pending);
@@ -169,12 +176,29 @@ static int send_request(struct dbr_dht_link *link, struct dbr_dht_link_request *
 void dbr_dht_link_request_send(struct dbr_dht_link *link,
                                struct dbr_dht_link_request *pending, dbr_time now)
 {
+    if (pending->peer->n_sent == SENT_MAX) {
+        return;
+    }
+    pending->peer->n_sent++;
     pending->sent = true;
     if (pending->is_ping) {
         dbr_swarm_ping(link->config.swarm, &pending->peer->id,
                        DBR_DHT_TOKEN | pending->request, now);
     } else if (send_request(link, pending, now) != 0) {
         dbr_dht_link_request_fail(link, pending, now);
+    }
+}
+
+static void send_more(struct dbr_dht_link *link, dbr_time now)
+{
+    struct dbr_dht_link_request *pending;
+    struct dbr_dht_link_request *tmp;
+    link->may_send_more = false;
+    HASH_ITER(hh, link->pending, pending, tmp)
+    {
+        if (!pending->sent && pending->peer->dial == DBR_DHT_NO_DIAL) {
+            dbr_dht_link_request_send(link, pending, now);
+        }
     }
 }
 
@@ -275,11 +299,14 @@ static dbr_time linger_deadline(const struct dbr_dht_link *link)
 
 dbr_time dbr_dht_link_requests_deadline(const struct dbr_dht_link *link)
 {
-    return dbr_time_min(link->idle_at, linger_deadline(link));
+    return link->may_send_more ? 0 : dbr_time_min(link->idle_at, linger_deadline(link));
 }
 
 void dbr_dht_link_requests_expire(struct dbr_dht_link *link, dbr_time now)
 {
+    if (link->may_send_more) {
+        send_more(link, now);
+    }
     while (linger_deadline(link) <= now) {
         reset_stream(
             link, DBR_LIST_ENTRY(link->lingering.next, struct dbr_dht_stream, node), now);

@@ -45,7 +45,8 @@ bool dbr_dht_may_dial(const struct dbr_dht_link *link, const struct dbr_peer_id 
 void dbr_dht_dial_queue(struct dbr_dht_link *link, struct dbr_dht_link_peer *peer,
                         const struct dbr_dht_event *event, dbr_time now);
 
-/* link/requests.c. send: there is a connection; fail: there will be none. */
+/* link/requests.c. send: there is a connection; the request may wait for its turn.
+ * fail: there will be none. */
 void dbr_dht_link_request_send(struct dbr_dht_link *link,
                                struct dbr_dht_link_request *pending, dbr_time now);
 void dbr_dht_link_request_fail(struct dbr_dht_link *link,
