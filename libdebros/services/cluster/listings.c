@@ -52,7 +52,8 @@ const char dbr_listing_origin[] =
 const char dbr_listing_grants[] =
     "WITH grants(key, value) AS (" ADMIN_KEYS " UNION ALL " LIVE_GRANTS IS_GRANT ") "
     "SELECT * FROM grants WHERE ?2 IS NULL OR " GRANT_PEER " = ?2 "
-    "OR instr(" AFTER_WORD(AFTER_WORD("value")) ", ?2 || ' ') = 1";
+    "OR instr(" AFTER_WORD(AFTER_WORD("value")) ", ?2 || ' ') = 1 "
+    "OR instr(value, " ADDED_BY("?2") ")";
 
 const char dbr_listing_dropped[] =
     "SELECT 'dropped:' || name || ':', time FROM " DROPPED_NAMESPACES " "

@@ -55,6 +55,7 @@
 #define EXPIRES           "instr(" ROLES ", '@')"
 #define GRANT_END         "CAST(substr(value, " EXPIRES " + 1) AS INTEGER)"
 #define GRANT_SINCE       "CAST(substr(value, instr(value, ' ') + 1) AS INTEGER)"
+#define ADDED_BY(peer)    "'(and a code of ' || " peer " || ')'"
 /* By one clock: enough for a refusal, but not for a deletion (expired.h). */
 #define HAS_EXPIRED       "(" EXPIRES " AND " GRANT_END " <= unixepoch('now'))"
 

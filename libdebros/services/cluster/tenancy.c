@@ -100,11 +100,14 @@ static const char bar_if_expired[] =
     "WHERE " CODE_SINCE " < " GRANT_END " OR rowid <= "
     "(SELECT last_code FROM barred WHERE barred.ns = ?1 AND peer = ?2)) "
     "FROM cluster WHERE key = " GRANT_KEY " AND " HAS_EXPIRED;
+/* A grant has one maker. So its note names those of codes that add a role. */
 static const char grant_by_code[] =
     "INSERT INTO cluster SELECT " GRANT_KEY ", ?3 || ' ' || unixepoch('now') || ' ' || "
     "made_by || ' access code' FROM codes WHERE public_key = ?4 AND NOT " GETS_NOTHING
     " ON CONFLICT(key) DO UPDATE SET value = "
-    "iif(" HAS_EXPIRED ", excluded.value, ?3 || ',' || value)";
+    "iif(" HAS_EXPIRED ", excluded.value, ?3 || ',' || value || "
+    "iif(value GLOB '* ', '', ' ') || " ADDED_BY("(SELECT made_by FROM codes "
+    "WHERE public_key = ?4)") ")";
 static const char delete_rights[] =
     "DELETE FROM cluster WHERE " IS_GRANT_IN("?1") " OR " IS_SETTING_IN("?1") " "
     "AND key NOT IN (" SETTING("erasing") ", " SETTING("partitions") ")";

@@ -167,6 +167,15 @@ class Revoke(TenantsCase):
                    DEBROS_IDENTITY=second.key)
         self.assertEqual(done.stdout, "4")
 
+    def test_the_maker_of_a_code_is_found_if_the_key_had_a_grant(self):
+        maker, user = self.tenant("admin"), self.tenant("reader")
+        code = maker.ok(f"ns code {self.ns} writer")
+        User(code, user.key).ok("kv put a b -n", self.ns)
+        self.operator.ok("ns revoke", self.ns, maker.peer)
+        [grant] = self.operator.json("ns grants", maker.peer)
+        self.assertEqual(grant["peer_id"], user.peer)
+        self.assertEqual(grant["note"], f"(and a code of {maker.peer})")
+
     def test_a_code_ends(self):
         admin = self.tenant("admin")
         late = self.operator.ok(f"ns code {self.ns} reader --ttl 1s")
