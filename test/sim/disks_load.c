@@ -218,7 +218,7 @@ static void end_call(struct disks *d, struct call *c)
     /* Stops and elections use up the attempts of a client, on good disks too. */
     bool is_worn_out = strstr(detail, "each time no answer came") != NULL &&
                        d->result.seen[SIM_SEEN_CRASH] > c->n_stops;
-    is_worn_out = is_worn_out || (strstr(detail, "two leaders were lost") != NULL &&
+    is_worn_out = is_worn_out || (strstr(detail, "two members were lost") != NULL &&
                                   d->w.ended_at[0] + HANGUP_MS >= c->sent_at);
     bool has_ended = !c->op->done || !sim_is_usable(&d->w, c->op->node) || is_worn_out;
     d->n_worn_out += is_worn_out;

@@ -70,7 +70,7 @@ static void no_third_leader_runs_it(void **state)
         up();
         struct sim_op *op = begin(f.client, WRITE);
         assert_int_equal(count_deaths(op, 9, away_ms), DBR_DEATHS_MAX);
-        assert_non_null(strstr(op->request.sql->detail, "two leaders"));
+        assert_non_null(strstr(op->request.sql->detail, "two members"));
         assert_int_equal(op->request.sql->reason, DEBROS_REASON_OUTCOME_UNKNOWN);
         assert_int_equal(applier_end(&f, op), DEBROS_ETIMEDOUT);
         pass(5000);

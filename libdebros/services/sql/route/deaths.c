@@ -107,7 +107,7 @@ bool dbr_deaths_refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     }
     dbr_sql_fail_for(sql, p, now, DEBROS_ETIMEDOUT,
                      p->is_query ? 0 : DEBROS_REASON_OUTCOME_UNKNOWN,
-                     "two leaders were lost during this request, so no third one runs "
+                     "two members were lost during this request, so no third one runs "
                      "it: read their logs before you send it again%s",
                      p->is_query ? "" : "; the write may have happened");
     return true;
