@@ -35,9 +35,9 @@ groups:
           summary: "{{ $labels.instance }} knows no leader."
           action: Run `debros health` on each voter.
 
-      # Each member tells the state of all groups, so these two count a cluster once.
+      # Each member tells each token the state of all groups. These two count a cluster once.
       - alert: DebrosGroupDown
-        expr: max by (job) (debros_groups{state="unhealthy"}) > 0
+        expr: max by (job) (debros_health_state{check="groups"} == 2)
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -45,7 +45,7 @@ groups:
           action: Run `debros health` and `debros group list`. Start the missing members.
 
       - alert: DebrosGroupDegraded
-        expr: max by (job) (debros_groups{state="degraded"}) > 0
+        expr: max by (job) (debros_health_state{check="groups"} == 1)
         for: 30m
         labels: {severity: warning}
         annotations:
@@ -66,6 +66,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The check {{ $labels.check }} of {{ $labels.instance }} is unhealthy."
+          action: Run `debros health` there. It names the reason.
+
+      # The checks that it leaves out have alerts of their own.
+      - alert: DebrosDegraded
+        expr: debros_health_state{check!~"archive|disk_free|groups|quorum"} == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The check {{ $labels.check }} of {{ $labels.instance }} stays degraded."
           action: Run `debros health` there. It names the reason.
 
       # Errors of the caller, such as wrong SQL or a missing key, do not count.

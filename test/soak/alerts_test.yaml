@@ -66,8 +66,8 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'debros_groups{job="debros", instance="a", state="unhealthy"}', values: '1x60'}
-      - {series: 'debros_groups{job="debros", instance="b", state="unhealthy"}', values: '1x60'}
+      - {series: 'debros_health_state{job="debros", instance="a", check="groups"}', values: '2x60'}
+      - {series: 'debros_health_state{job="debros", instance="b", check="groups"}', values: '2x60'}
     alert_rule_test:
       - {alertname: DebrosGroupDown, eval_time: 0m, exp_alerts: []}
       - alertname: DebrosGroupDown
@@ -80,8 +80,8 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'debros_groups{job="debros", instance="a", state="degraded"}', values: '1x60'}
-      - {series: 'debros_groups{job="debros", instance="b", state="degraded"}', values: '1x60'}
+      - {series: 'debros_health_state{job="debros", instance="a", check="groups"}', values: '1x60'}
+      - {series: 'debros_health_state{job="debros", instance="b", check="groups"}', values: '1x60'}
     alert_rule_test:
       - {alertname: DebrosGroupDegraded, eval_time: 0m, exp_alerts: []}
       - alertname: DebrosGroupDegraded
@@ -354,3 +354,18 @@ tests:
             exp_annotations:
               summary: "The consumer bad of s does not catch up."
               action: Start more workers, or drop the consumer. Until then, its stream grows.
+
+  - interval: 1m
+    input_series:
+      - {series: 'debros_health_state{job="debros", instance="bad", check="backup"}', values: '1x30'}
+      - {series: 'debros_health_state{job="debros", instance="good", check="backup"}', values: '0x30'}
+      - {series: 'debros_health_state{job="debros", instance="good", check="groups"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: DebrosDegraded, eval_time: 14m, exp_alerts: []}
+      - alertname: DebrosDegraded
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: debros, instance: bad, check: backup}
+            exp_annotations:
+              summary: "The check backup of bad stays degraded."
+              action: Run `debros health` there. It names the reason.
