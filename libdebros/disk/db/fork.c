@@ -49,6 +49,8 @@ void dbr_db_before_fork(void)
 {
     size_t first = 0;
     bool has_all = false;
+    /* SQLite starts under a lock that has no name. This waits until that is over. */
+    (void)sqlite3_initialize();
     for (int i = 0; !has_all && i < ATTEMPTS; i++) {
         has_all = take_all(&first);
     }

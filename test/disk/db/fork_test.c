@@ -93,11 +93,49 @@ static void it_waits_for_a_holder_that_sleeps(void **state)
     assert_false(was_held);
 }
 
+static sqlite3_pcache_methods2 cache;
+static atomic_bool is_starting;
+
+static int start_slowly(void *data)
+{
+    atomic_store(&is_starting, true);
+    (void)nanosleep(&(struct timespec){.tv_nsec = 100000000}, NULL);
+    atomic_store(&is_starting, false);
+    return cache.xInit(data);
+}
+
+static void *start_sqlite(void *data)
+{
+    (void)sqlite3_initialize();
+    return data;
+}
+
+static void it_waits_for_a_thread_that_starts_sqlite(void **state)
+{
+    (void)state;
+    pthread_t thread;
+    assert_int_equal(sqlite3_shutdown(), SQLITE_OK);
+    assert_int_equal(sqlite3_config(SQLITE_CONFIG_GETPCACHE2, &cache), SQLITE_OK);
+    sqlite3_pcache_methods2 slow = cache;
+    slow.xInit = start_slowly;
+    assert_int_equal(sqlite3_config(SQLITE_CONFIG_PCACHE2, &slow), SQLITE_OK);
+    assert_int_equal(pthread_create(&thread, NULL, start_sqlite, NULL), 0);
+    for (int i = 0; i < 10000 && !atomic_load(&is_starting); i++) {
+        (void)nanosleep(&(struct timespec){.tv_nsec = 100000}, NULL);
+    }
+    dbr_db_before_fork();
+    bool was_starting = atomic_load(&is_starting);
+    dbr_db_after_fork();
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_false(was_starting);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_child_finds_no_lock_taken),
         cmocka_unit_test(it_waits_for_a_holder_that_sleeps),
+        cmocka_unit_test(it_waits_for_a_thread_that_starts_sqlite),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
