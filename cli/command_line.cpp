@@ -26,21 +26,51 @@
 namespace
 {
 
-using AddCommands = void (*)(cli::Command);
-
-const AddCommands commands[] = {
-    cli::cmd_cluster::add_commands,    cli::cmd_members::add_commands,
-    cli::cmd_group::add_commands,      cli::cmd_node::add_commands,
-    cli::cmd_dev::add_commands,        cli::cmd_config::add_commands,
-    cli::cmd_sql::add_commands,        cli::cmd_load::add_commands,
-    cli::cmd_ns::add_commands,         cli::cmd_net::add_commands,
-    cli::cmd_dht::add_commands,        cli::cmd_kv::add_commands,
-    cli::cmd_pubsub::add_commands,     cli::cmd_seal::add_commands,
-    cli::cmd_identity::add_commands,   cli::cmd_backup::add_commands,
-    cli::cmd_archive::add_commands,
-    cli::cmd_schema::add_commands,     cli::cmd_migrate::add_commands,
-    cli::cmd_completion::add_commands, cli::cmd_stream::add_commands,
+struct CommandFile {
+    void (*add)(cli::Command);
+    std::string_view names; // of its commands, each between two spaces
 };
+
+const CommandFile command_files[] = {
+    {cli::cmd_cluster::add_commands, " init invite join "},
+    {cli::cmd_members::add_commands, " cluster "},
+    {cli::cmd_group::add_commands, " group "},
+    {cli::cmd_node::add_commands, " node "},
+    {cli::cmd_dev::add_commands, " dev "},
+    {cli::cmd_config::add_commands, " config "},
+    {cli::cmd_sql::add_commands, " sql query tx "},
+    {cli::cmd_load::add_commands, " load dump "},
+    {cli::cmd_ns::add_commands, " ns "},
+    {cli::cmd_net::add_commands,
+     " health requests metrics status peers connect ping identify "},
+    {cli::cmd_dht::add_commands, " dht disconnect "},
+    {cli::cmd_kv::add_commands, " kv "},
+    {cli::cmd_pubsub::add_commands, " pubsub "},
+    {cli::cmd_seal::add_commands, " seal "},
+    {cli::cmd_identity::add_commands, " identity "},
+    {cli::cmd_backup::add_commands, " backup restore "},
+    {cli::cmd_archive::add_commands, " archive "},
+    {cli::cmd_schema::add_commands, " schema "},
+    {cli::cmd_migrate::add_commands, " migrate "},
+    {cli::cmd_completion::add_commands, ""}, // it describes all the others
+    {cli::cmd_stream::add_commands, " stream "},
+};
+
+// Declaring all commands takes a third of the time of a short call. So if the first word
+// names one, only its file is asked.
+void add_commands(cli::Command app, const std::string &first_word)
+{
+    for (const auto &file : command_files) {
+        if (first_word.find(' ') == first_word.npos &&
+            file.names.find(' ' + first_word + ' ') != file.names.npos) {
+            file.add(app);
+            return;
+        }
+    }
+    for (const auto &file : command_files) {
+        file.add(app);
+    }
+}
 
 const char *const environment_help =
     "Environment\n"
@@ -197,9 +227,7 @@ int cli::run_command_line(int argc, char **argv)
     app.set_help_flag("-h,--help", "print this text");
     app.require_subcommand(1);
     app.footer(see_also); // commands inherit it
-    for (AddCommands add : commands) {
-        add(cli::Command(app, chosen));
-    }
+    add_commands(cli::Command(app, chosen), argc > 1 ? argv[1] : "");
     app.footer(environment_help);
     cli::Line line = cli::read_words(app, words_of(argc, argv));
     std::string wrong = unknown_text(line);
