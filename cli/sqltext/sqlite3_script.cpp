@@ -15,16 +15,6 @@ namespace cli
 namespace
 {
 
-std::string unquoted(std::string_view literal)
-{
-    std::string text;
-    for (size_t i = 1; i + 1 < literal.size(); i++) {
-        text += literal[i];
-        i += literal[i] == literal[0];
-    }
-    return text;
-}
-
 std::string hex_text(const std::string &text)
 {
     return "CAST(x'" + hex(text) + "' AS TEXT)";
@@ -133,7 +123,7 @@ class Translator
         bool opens = take_next().text == "(";
         SqlToken literal = take_next();
         if (opens && literal.kind == SqlToken::string && take_next().text == ")") {
-            if (auto text = unescaped(unquoted(literal.text))) {
+            if (auto text = unescaped(session::text_in_quotes(literal.text))) {
                 out_ += quoted_text(*text);
                 return true;
             }
@@ -178,7 +168,7 @@ std::vector<std::string> first_words(std::string_view sql, size_t count)
          token.kind != SqlToken::end && words.size() < count; token = next_token(sql)) {
         bool is_name = token.kind == SqlToken::name || token.kind == SqlToken::string;
         if (token.kind == SqlToken::word || is_name) {
-            words.push_back(upper_case(is_name ? unquoted(token.text) : token.text));
+            words.push_back(upper_case(is_name ? session::text_in_quotes(token.text) : token.text));
         }
         sql.remove_prefix(token.text.size());
     }
@@ -230,7 +220,7 @@ std::string script_literal(std::string literal)
     // The program sqlite3 removes the CR at the end of a line, also in a literal.
     bool is_script =
         valid_utf8(literal) == literal.size() && literal.find("\r\n") == literal.npos;
-    return is_script ? literal : hex_text(unquoted(literal));
+    return is_script ? literal : hex_text(session::text_in_quotes(literal));
 }
 
 std::string clustered_sql(std::string statement)

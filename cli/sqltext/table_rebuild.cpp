@@ -3,7 +3,6 @@
 #include "session/text.hpp"
 #include "sqltext/splitter.hpp"
 
-#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -16,31 +15,63 @@ namespace
 // Statements of a script begin with no comment but a mark.
 const std::string supplied = "/* rebuild */ PRAGMA foreign_keys";
 
-using Words = std::vector<std::string>;
-
-// In capitals, and without quotes and the schema "main". A quoted FROM keeps its quotes.
-Words words_of(std::string_view sql)
+// The words of a statement: in capitals, and without quotes and the schema "main".
+class Words
 {
-    Words words;
-    for (SqlToken t = next_token(sql); t.kind != SqlToken::end; t = next_token(sql)) {
-        sql.remove_prefix(t.text.size());
-        if (t.kind == SqlToken::name || t.kind == SqlToken::string) {
-            std::string word = upper_case(t.text.substr(1, t.text.size() - 2));
-            words.push_back(word == "FROM" ? "'FROM'" : word);
-        } else if (t.kind == SqlToken::word) {
-            words.push_back(upper_case(t.text));
-        } else if (t.text == "." && !words.empty() && words.back() == "MAIN") {
-            words.pop_back();
+  public:
+    explicit Words(std::string_view sql)
+    {
+        for (SqlToken t = next_token(sql); t.kind != SqlToken::end; t = next_token(sql)) {
+            sql.remove_prefix(t.text.size());
+            if (t.kind == SqlToken::name || t.kind == SqlToken::string) {
+                all_.push_back({upper_case(session::text_in_quotes(t.text)), true});
+            } else if (t.kind == SqlToken::word) {
+                all_.push_back({upper_case(t.text), false});
+            } else if (t.text == "." && name(size() - 1) == "MAIN") {
+                all_.pop_back();
+            }
         }
     }
-    return words;
-}
+
+    size_t size() const
+    {
+        return all_.size();
+    }
+
+    // Empty behind the last one.
+    std::string name(size_t i) const
+    {
+        return i < size() ? all_[i].text : "";
+    }
+
+    bool is(size_t i, std::string_view keyword) const
+    {
+        return i < size() && !all_[i].is_quoted && all_[i].text == keyword;
+    }
+
+    // size() if it is missing.
+    size_t find(std::string_view keyword) const
+    {
+        size_t i = 0;
+        while (i < size() && !is(i, keyword)) {
+            i++;
+        }
+        return i;
+    }
+
+  private:
+    struct Word {
+        std::string text;
+        bool is_quoted;
+    };
+    std::vector<Word> all_;
+};
 
 // The names of the tables that a statement concerns in these ways.
 struct Step {
     std::string created, dropped, renamed, new_name;
-    std::string filled; // from other tables,
-    Words sources;      // which are among these words
+    std::string filled;               // from other tables
+    std::vector<std::string> sources; // words; among them are the tables that it reads
 };
 
 Step step_of(std::string_view sql)
@@ -51,55 +82,49 @@ Step step_of(std::string_view sql)
     if (!inserts && verb != "CREATE" && verb != "DROP" && verb != "ALTER") {
         return step;
     }
-    Words words = words_of(sql);
-    size_t n = words.size();
-    size_t kind = n > 3 && (words[1] == "TEMP" || words[1] == "TEMPORARY") ? 2 : 1;
+    const Words words(sql);
+    size_t kind = words.is(1, "TEMP") || words.is(1, "TEMPORARY") ? 2 : 1;
+    bool makes_view = verb == "CREATE" && words.is(kind, "VIEW");
+    bool is_of_table = words.is(kind, "TABLE");
     std::string target;
     if (inserts) {
-        auto into = std::find(words.begin(), words.end(), "INTO");
-        target = words.end() - into > 1 ? into[1] : "";
-    } else if (n < 3 || words[kind] != "TABLE") {
-        return step;
-    } else if (verb == "DROP") {
-        step.dropped = words.back();
-    } else if (verb == "CREATE") {
-        target = words[kind + (n > kind + 4 && words[kind + 1] == "IF" ? 4 : 1)];
-        step.created = target;
-    } else if (n == 6 && words[3] == "RENAME" && words[4] == "TO") {
-        step.renamed = words[2];
-        step.new_name = words[5];
+        target = words.name(words.find("INTO") + 1);
+    } else if (verb == "DROP" && is_of_table) {
+        step.dropped = words.name(words.size() - 1);
+    } else if (verb == "CREATE" && is_of_table) {
+        target = step.created = words.name(kind + (words.is(kind + 1, "IF") ? 4 : 1));
+    } else if (verb == "ALTER" && words.is(3, "RENAME") && words.is(4, "TO")) {
+        step.renamed = words.name(2);
+        step.new_name = words.name(5);
     }
-    auto from = std::find(words.begin(), words.end(), "FROM");
-    if (!target.empty() && from != words.end()) {
-        step.filled = target;
-        step.sources.assign(from + 1, words.end());
+    if (!target.empty() || makes_view) { // a copy can read the table through the view
+        for (size_t i = words.find("FROM") + 1; i < words.size(); i++) {
+            step.sources.push_back(words.name(i));
+        }
     }
+    step.filled = step.sources.empty() ? "" : target;
     return step;
 }
 
-// A rebuild drops a table, perhaps under another name. Its first name goes to a renamed
-// table, or to a new one that gets copied rows. A new empty table is no rebuild.
+// A rebuild drops a table, perhaps under another name. A name that it had goes to a
+// renamed table, or to a new one that gets copied rows. A new empty table is no rebuild.
 class Rebuilds
 {
   public:
     void add(size_t at, const Step &step)
     {
         for (const std::string &name : step.sources) {
-            was_read_.insert(name);
+            all_[table_of(name)].was_read = true;
         }
         if (!step.filled.empty()) {
-            give(step.filled, &Old::is_refilled);
+            give(step.filled, &Table::is_refilled);
         } else if (!step.renamed.empty()) {
-            give(step.new_name, &Old::is_replaced);
-            aside_[step.new_name] = leave(step.renamed, at);
+            give(step.new_name, &Table::is_replaced);
+            size_t table = leave(step.renamed, at);
+            by_name_[step.new_name] = table;
         } else if (!step.dropped.empty()) {
-            if (auto aside = aside_.extract(step.dropped)) {
-                Old &old = all_[aside.mapped()];
-                old.dropped_at = at;
-                old.was_read = old.was_read || was_read_.count(step.dropped) != 0;
-            }
-            size_t old = leave(step.dropped, at);
-            all_[old].dropped_at = at;
+            size_t table = leave(step.dropped, at);
+            all_[table].is_dropped = true;
         }
     }
 
@@ -107,46 +132,55 @@ class Rebuilds
     std::set<size_t> harmful_statements() const
     {
         std::set<size_t> found;
-        for (const Old &old : all_) {
-            if (old.dropped_at &&
-                (old.is_replaced || (old.is_refilled && old.was_read))) {
-                found.insert({old.left_at, *old.dropped_at});
+        for (const Table &t : all_) {
+            if (t.is_dropped && (t.is_replaced || (t.is_refilled && t.was_read))) {
+                found.insert(t.left_at.begin(), t.left_at.end());
             }
         }
         return found;
     }
 
   private:
-    // A table that has lost its name.
-    struct Old {
-        size_t left_at = 0;
+    // One table, through all of its names.
+    struct Table {
+        std::vector<size_t> left_at; // the statements that have taken a name from it
         bool was_read = false;
+        bool is_dropped = false;
         bool is_replaced = false;
         bool is_refilled = false;
-        std::optional<size_t> dropped_at = std::nullopt;
     };
+
+    size_t table_of(const std::string &name)
+    {
+        auto [place, is_new] = by_name_.emplace(name, all_.size());
+        if (is_new) {
+            all_.emplace_back();
+        }
+        return place->second;
+    }
 
     size_t leave(const std::string &name, size_t at)
     {
-        waiting_[name].push_back(all_.size());
-        all_.push_back({at, was_read_.erase(name) != 0});
-        return all_.size() - 1;
+        size_t table = table_of(name);
+        by_name_.erase(name);
+        waiting_[name].push_back(table);
+        all_[table].left_at.push_back(at);
+        return table;
     }
 
     // Tells the tables that have lost this name how another one has got it.
-    void give(const std::string &name, bool Old::*how)
+    void give(const std::string &name, bool Table::*how)
     {
         if (auto waiting = waiting_.extract(name)) {
-            for (size_t old : waiting.mapped()) {
-                all_[old].*how = true;
+            for (size_t table : waiting.mapped()) {
+                all_[table].*how = true;
             }
         }
     }
 
-    std::vector<Old> all_;
-    std::set<std::string> was_read_;
+    std::vector<Table> all_;
+    std::map<std::string, size_t> by_name_;
     std::map<std::string, std::vector<size_t>> waiting_; // by the lost name
-    std::map<std::string, size_t> aside_;                // by the new name
 };
 
 // Whether it switches them on; empty for other statements.

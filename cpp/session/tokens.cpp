@@ -84,6 +84,16 @@ SqlToken unquoted(const SqlToken &token)
                : token;
 }
 
+std::string text_in_quotes(std::string_view token)
+{
+    std::string text;
+    for (size_t i = 1; i + 1 < token.size(); i++) {
+        text += token[i];
+        i += token[i] == token[0] && token[0] != '[';
+    }
+    return text;
+}
+
 bool is_keyword(const SqlToken &token, std::string_view capitals)
 {
     auto is_same = [](char c, char capital) {

@@ -34,6 +34,8 @@ SqlToken take_token(std::string_view &rest);
 
 // A name in quotes becomes a word. Other tokens stay.
 SqlToken unquoted(const SqlToken &token);
+// The text of a string, or of a name in quotes.
+std::string text_in_quotes(std::string_view token);
 bool is_keyword(const SqlToken &token, std::string_view capitals);
 // Keywords in capitals, or signs.
 bool is_one_of(const SqlToken &token, std::initializer_list<std::string_view> words);

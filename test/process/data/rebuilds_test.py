@@ -1,0 +1,140 @@
+"""Generated migrations that rebuild tables, against SQLite with its foreign keys off."""
+
+import random
+import re
+import sqlite3
+import unittest
+
+from harness import BRIEF, ClusterCase
+
+NAMES = ["item", "main", "to", "into", "from", "table", "if", "temp", "a b", 'q"t', "é"]
+PLAIN = {"item", "main", "temp", "é"}  # need no quotes
+
+
+class Migration:
+    """Three tables. Each refers to the one before it, and the first one to itself."""
+
+    def __init__(self, seed):
+        self.random = random.Random(seed)
+        self.tables = self.random.sample(NAMES, 3)
+        self.actions = [self.random.choice(["CASCADE", "SET NULL"]) for _ in self.tables]
+        self.overlaps = self.random.random() < 0.5  # the rebuilds of different tables
+
+    def name(self, name, schema=True):
+        pick = self.random.choice
+        name = pick([name, name.replace("t", "T")])
+        forms = ['"' + name.replace('"', '""') + '"', f"[{name}]", f"`{name}`"]
+        forms += [name] * 3 if name.lower() in PLAIN else []
+        return pick(["", "", "main.", '"main" . '] if schema else [""]) + pick(forms)
+
+    def create(self, i, name):
+        parent = self.name(self.tables[max(i - 1, 0)], schema=False)
+        return (
+            f"CREATE TABLE {self.random.choice(['', 'IF NOT EXISTS '])}{self.name(name)}"
+            f"(id INTEGER PRIMARY KEY, up REFERENCES {parent}(id) ON DELETE {self.actions[i]})"
+        )
+
+    def drop(self, name):
+        return f"DROP TABLE {self.random.choice(['', 'IF EXISTS '])}{self.name(name)}"
+
+    def rename(self, name, to):
+        return f"ALTER TABLE {self.name(name)} RENAME TO {self.name(to, schema=False)}"
+
+    def copy(self, source, target):
+        rows, into = self.name(source), f"INTO {self.name(target)}"
+        view = self.name(f"view of {source}")
+        return self.random.choice(
+            [
+                [f"INSERT {into} SELECT * FROM {rows}"],
+                [f"INSERT OR IGNORE {into}(id, up) SELECT s.* FROM (SELECT 1), {rows} s"],
+                [f"REPLACE {into} SELECT * /* FROM x; */ FROM (SELECT * FROM {rows})"],
+                [f"WITH w AS (SELECT * FROM {rows}) INSERT {into} SELECT * FROM w"],
+                [
+                    f"CREATE VIEW {view} AS SELECT * FROM {rows}",
+                    f"INSERT {into} SELECT * FROM {view}",
+                    f"DROP VIEW {view}",
+                ],
+            ]
+        )
+
+    def rebuild(self, i):
+        table, other = self.tables[i], f"other {i}"
+        first = self.random.choice([[], [f"DROP TABLE IF EXISTS {self.name(other)}"]])
+        new = [self.create(i, other), *self.copy(table, other)]
+        back = [self.create(i, table), *self.copy(other, table), self.drop(other)]
+        saved = f"CREATE TABLE {self.name(other)} AS SELECT * FROM {self.name(table)}"
+        aside = self.rename(table, f"old {i}")
+        return first + self.random.choice(
+            [
+                [*new, self.drop(table), self.rename(other, table)],
+                [*new, aside, self.rename(other, table), self.drop(f"old {i}")],
+                [*new, aside, self.drop(f"old {i}"), self.rename(other, table)],
+                [*new, self.drop(table), *back],
+                [saved, self.drop(table), *back],
+                [self.rename(table, other), *back],
+                [aside, self.rename(f"old {i}", other), *back],
+            ]
+        )
+
+    def start(self):
+        return [
+            statement
+            for i, table in enumerate(self.tables)
+            for statement in (
+                self.create(i, table),
+                f"INSERT INTO {self.name(table)} VALUES (1, NULL), (2, 1), (3, 2)",
+            )
+        ]
+
+    def statements(self):
+        queues = [
+            [one for _ in range(self.random.randint(i == 0, 2)) for one in self.rebuild(i)]
+            for i in range(3)
+        ]
+        script = ["PRAGMA legacy_alter_table = ON"]
+        while queues := [queue for queue in queues if queue]:
+            queue = self.random.choice(queues)
+            n = self.random.randint(1, 4) if self.overlaps else len(queue)
+            script += queue[:n]
+            del queue[:n]
+        return script
+
+    def contents(self):
+        return " UNION ALL ".join(
+            f"SELECT {i} AS t, id, up FROM {self.name(table)}"
+            for i, table in enumerate(self.tables)
+        )
+
+
+class Rebuilds(ClusterCase):
+    nodes = 1
+
+    def tx(self, ns, statements):
+        return self.cluster.run(1, "tx", "-", "-n", ns, stdin=";\n".join(statements))
+
+    def try_seed(self, seed):
+        migration, ns = Migration(seed), f"seed{seed}"
+        start, script = migration.start(), migration.statements()
+        judge = sqlite3.connect(":memory:", isolation_level=None)
+        self.addCleanup(judge.close)
+        judge.executescript(";".join(start + script))
+        self.assertEqual(judge.execute("PRAGMA foreign_key_check").fetchall(), [])
+        self.cluster.json(1, "ns", "create", ns)
+        text = "\n" + ";\n".join(start + script)
+        self.assertEqual(self.tx(ns, start).returncode, 0, text)
+        done = self.tx(ns, script)
+        # A child can be filled while its parent is away. Then all is undone.
+        if not (migration.overlaps and re.search("no such table|FOREIGN KEY", done.stderr)):
+            self.assertEqual(done.returncode, 0, done.stderr + text)
+        rows = self.cluster.json(1, "query", "-n", ns, migration.contents())
+        expected = judge.execute(migration.contents()).fetchall()
+        self.assertEqual([tuple(row.values()) for row in rows], expected, text)
+
+    def test_all_rows_stay(self):
+        for seed in range(12 if BRIEF else 200):
+            with self.subTest(seed):
+                self.try_seed(seed)
+
+
+if __name__ == "__main__":
+    unittest.main()
