@@ -47,7 +47,7 @@ foreach path : [
   'data/load', 'data/load_json', 'data/migrate', 'data/rebuilds', 'data/restore', 'data/retention', 'data/archive_run',
   'data/sqlite3', 'data/archive_restore', 'data/capture_memory',
   'access/admin_keys', 'access/revoke', 'access/roles', 'access/row_rules', 'access/seal',
-  'access/secrets',
+  'access/key_files', 'access/secrets',
   'network/addresses', 'network/advertise', 'network/dht', 'network/homes',
   'network/hundred', 'network/mdns', 'network/network', 'network/strangers',
   'groups/group_backup', 'groups/group_members', 'groups/groups', 'groups/move',

@@ -26,7 +26,7 @@ int dbr_user_file_read(void *out, size_t *len, size_t size, struct dbr_user_file
 void dbr_user_file_close(struct dbr_user_file *file);
 
 /* Writes a durable file that other users cannot read. Until it is whole, it has the name
- * `temporary`. EEXIST: the file at `path` stays. */
+ * `temporary`, which nobody else may use. EEXIST: the file at `path` stays. */
 int dbr_user_file_create(const char *path, const char *temporary, debros_bytes content);
 /* Lets all users read it whom its folder lets in. No error counts. */
 void dbr_user_file_publish(const char *path);

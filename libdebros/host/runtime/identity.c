@@ -10,9 +10,12 @@
 #include "files/denied.h"
 #include "files/local.h"
 #include "files/user_file.h"
+#include "multi/base58.h"
 #include "multi/multibase.h"
 #include "multi/peer_id.h"
 #include "runtime/key_source.h"
+
+#define MARK_SIZE 8 /* bytes of the public key, in the name of an unfinished file */
 
 static int fail(debros_detail *detail, const char *what, const char *path, int number)
 {
@@ -107,7 +110,10 @@ int dbr_identity_save(const struct dbr_keypair *keypair, const char *path,
                               "the name of the new key file is a secret: choose a name "
                               "such as app.key");
     }
-    if (snprintf(temporary, sizeof(temporary), "%s.new", path) >=
+    /* Other processes may create this file too, each with another key. */
+    char mark[2 * MARK_SIZE + 1];
+    dbr_hex_encode(mark, dbr_bytes(keypair->public_key, MARK_SIZE));
+    if (snprintf(temporary, sizeof(temporary), "%s.%s.new", path, mark) >=
         (int)sizeof(temporary)) {
         return dbr_detail_set(detail, DEBROS_EINVAL,
                               "the path of a key file is too long");

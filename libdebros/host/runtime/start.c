@@ -153,6 +153,23 @@ static int open_store(debros_node *node, debros_detail *detail)
     return 0;
 }
 
+/* It goes on, because the key of the folder may be the unused one. */
+static void warn_of_other_key(debros_node *node)
+{
+    char path[PATH_SIZE];
+    struct dbr_keypair own;
+    debros_detail ignored;
+    snprintf(path, sizeof(path), "%s/identity.key", node->config.c.data_dir);
+    if (dbr_identity_load(&own, path, &ignored) == 0 &&
+        memcmp(own.public_key, node->identity.public_key, sizeof(own.public_key)) != 0) {
+        dbr_log(&node->logger, DEBROS_LOG_WARN, MODULE,
+                "security.identity_file names another key than '%s': if init or join has "
+                "used that file, this node is no member now; remove the setting",
+                path);
+    }
+    dbr_keypair_wipe(&own);
+}
+
 /* Only init and join create a member's key. If it is missing, it was lost. */
 static int load_identity(debros_node *node, bool may_create, debros_detail *detail)
 {
@@ -402,6 +419,14 @@ static void bound_connect(debros_node *node, struct dbr_core_config *config)
 static int open_joiner(debros_node *node, debros_detail *detail)
 {
     struct dbr_core_config config = core_config(node, DBR_CORE_JOINER);
+    char path[PATH_SIZE];
+    snprintf(path, sizeof(path), "%s/%s", node->config.c.data_dir, OPERATOR_FILE);
+    if (dbr_user_file_find(path) == 0) { /* said before the token is used up */
+        return dbr_detail_set(detail, DEBROS_EEXISTS,
+                              "'%s' exists, and a join creates a new admin key there: "
+                              "move the file away",
+                              path);
+    }
     dbr_keypair_generate(&node->operator_key, &node->rng);
     config.operator_key = &node->operator_key;
     config.invite = node->config.c.invite;
@@ -495,6 +520,9 @@ int dbr_start_open(debros_node *node, debros_detail *detail)
     }
     if (err == 0) {
         err = load_identity(node, c->invite != NULL, detail);
+    }
+    if (err == 0 && c->invite == NULL) {
+        warn_of_other_key(node);
     }
     /* Do this before the join token is used up: otherwise a port that is in use would
      * waste it. */
