@@ -16,7 +16,7 @@ void add_flag(Command command, ConfigArgs &args, Key key)
     const Setting &row = setting(key);
     auto k = static_cast<std::size_t>(key);
     if (row.kind == Kind::flag) {
-        command.flag(row.flag, args.switches[k], row.flag_help);
+        command.flag(row.flag, args.switches[k], row.flag_help).given(args.has_switch[k]);
     } else {
         command.option(row.flag, args.flags[k], row.flag_help).type(row.flag_value);
     }
@@ -60,8 +60,9 @@ Configuration configuration_of(const ConfigArgs &args)
             config.set(static_cast<Key>(k), given, settings()[k].flag);
         } else if (!given.empty()) {
             config.set(static_cast<Key>(k), given.back(), settings()[k].flag);
-        } else if (args.switches[k]) {
-            config.set(static_cast<Key>(k), "true", settings()[k].flag);
+        } else if (args.has_switch[k]) {
+            config.set(static_cast<Key>(k), args.switches[k] ? "true" : "false",
+                       settings()[k].flag);
         }
     }
     return config;

@@ -13,7 +13,8 @@ struct ConfigArgs {
     std::vector<std::string> assigned; // the arguments of --set
     // The flags that were given, in the order of Key; empty where none was.
     std::array<std::vector<std::string>, key_count> flags;
-    std::array<bool, key_count> switches{}; // flags without a value
+    // Flags that need no value, and whether they were given: --open=false is one too.
+    std::array<bool, key_count> switches{}, has_switch{};
 };
 
 void add_folder_options(Command command, ConfigArgs &args); // --data-dir, --config

@@ -99,6 +99,12 @@ std::string library_error(const Setting &setting, const std::string &text)
     config.data_dir = "node";
     if (setting.kind == Kind::protocol) {
         config.kad_protocol = text;
+    } else if (&setting == &cli::setting(Key::node_name)) {
+        config.node_name = text;
+    } else if (&setting == &cli::setting(Key::zone)) {
+        config.zone = text;
+    } else if (setting.kind == Kind::text) {
+        return "";
     } else if (setting.kind == Kind::advertise) {
         config.advertise = {text};
     } else {
@@ -109,7 +115,7 @@ std::string library_error(const Setting &setting, const std::string &text)
         return "";
     } catch (const debros::Error &error) {
         std::string why = describe(error);
-        size_t at = why.rfind("': ");
+        size_t at = why.rfind(setting.kind == Kind::text ? "\": " : "': ");
         return in_quotes(text) + ": " + (at == why.npos ? why : why.substr(at + 3));
     }
 }
@@ -181,6 +187,7 @@ std::string value_error(const Setting &setting, const std::string &text)
     case Kind::advertise:
     case Kind::peers:
     case Kind::protocol:
+    case Kind::text:
         return library_error(setting, text);
     case Kind::path:
         return path_error(setting, text);

@@ -41,6 +41,8 @@ class Table(Case):
             value = row["words"][1] if "words" in row else samples.get(row["type"], address)
             if row["type"] in ("number", "bytes", "duration"):
                 value = str(row.get("min", 0))
+            if row["key"] in ("node.name", "node.zone"):
+                value = "eu-west"
             section, name = row["key"].split(".")
             sections.setdefault(section, {})[name] = value
             variables[f"DEBROS_{section}_{name}".upper()] = value
@@ -83,6 +85,16 @@ class Check(Case):
         path = self.file("nod: {}\n")
         done = run("node", "--config", path, "--check-config")
         self.fails(done, 2, f"debros: node: {path}:1: nod: unknown section: did you mean node?\n")
+
+    def test_check_refuses_the_names_that_a_start_refuses(self):
+        for key in ("zone", "name"):
+            path = self.file(f"node:\n  {key}: eu west\n")
+            done = run("node", "--config", path, "--check-config")
+            self.fails(done, 2, f"{path}:2: node.{key}: 'eu west': use up to 63 letters")
+
+    def test_a_switch_can_say_false(self):
+        shown = self.shown("--open=false", DEBROS_SECURITY_OPEN="true")
+        self.assertEqual(shown["security.open"], (False, "--open"))
 
     def test_check_touches_nothing(self):
         folder = os.path.join(self.folder, "untouched")
