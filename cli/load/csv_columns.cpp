@@ -266,8 +266,7 @@ debros::Value value_of(const CsvField &field, CsvType type, char mark)
         return field.text;
     }
     if (auto number = parse_number(field.text, mark)) {
-        auto integer = std::get_if<std::int64_t>(&number->variant());
-        return integer && type == CsvType::real ? static_cast<double>(*integer) : *number;
+        return *number; // a column of the type REAL converts an integer
     }
     if (auto truth = truth_of(field.text)) {
         return std::int64_t{*truth};

@@ -71,6 +71,17 @@ bool fits(const std::vector<Row> &rows, size_t first)
                        [&](const Row &row) { return row.size() == rows[first].size(); });
 }
 
+// Not if the values of a single column all end in this character, as statements do.
+bool is_table_below(const std::vector<Row> &rows)
+{
+    auto has_more_cells = [](const Row &row) {
+        return std::any_of(row.begin() + 1, row.end(),
+                           [](const CsvField &field) { return !field.text.empty(); });
+    };
+    return rows.size() > 2 && fits(rows, 1) &&
+           std::any_of(rows.begin() + 1, rows.end(), has_more_cells);
+}
+
 // For example "id, name, city".
 bool has_padding(const Row &header)
 {
@@ -91,7 +102,7 @@ char find_delimiter(const std::string &text, bool is_whole)
         auto rows = read_rows(text, is_whole, dialect);
         in_header += !rows.empty() && rows[0].size() > 1 ? std::string(1, candidate) : "";
         fitting += fits(rows, 0) ? std::string(1, candidate) : "";
-        below += rows.size() > 2 && fits(rows, 1) ? std::string(1, candidate) : "";
+        below += is_table_below(rows) ? std::string(1, candidate) : "";
     }
     if (in_header.empty()) { // there is one column, or a title above the header
         return below.size() == 1 ? below[0] : ',';

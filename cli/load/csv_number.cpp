@@ -134,7 +134,12 @@ class Parser
         char text[400];
         auto end =
             std::to_chars(text, text + sizeof text, real, std::chars_format::fixed);
-        return end.ec == std::errc() && plain_ == std::string(text, end.ptr);
+        std::string digits = plain_;
+        if (!has_exponent_) { // 1.50 is 1.5, and 2.0 is 2
+            digits.erase(digits.find_last_not_of('0') + 1);
+            digits.erase(digits.find_last_not_of('.') + 1);
+        }
+        return end.ec == std::errc() && digits == std::string(text, end.ptr);
     }
 
     std::string_view text_; // the text that was not read yet

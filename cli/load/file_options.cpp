@@ -4,8 +4,20 @@
 
 #include <strings.h>
 
+#include <algorithm>
+#include <cstring>
+
 namespace cli
 {
+
+bool is_number_column(const DeclaredColumn &column)
+{
+    static const char *const words[] = {"INT", "REAL", "FLOA", "DOUB",
+                                        "NUM", "DEC",  "BOOL"};
+    return std::any_of(std::begin(words), std::end(words), [&](const char *word) {
+        return ::strcasestr(column.type.c_str(), word) != nullptr;
+    });
+}
 
 const DeclaredColumn *find_column(const FileOptions &options, const std::string &name)
 {

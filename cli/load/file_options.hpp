@@ -13,6 +13,9 @@ struct DeclaredColumn {
     std::string default_sql; // "": it has no default
 };
 
+// Whether it is declared for numbers. A type such as DATE is not.
+bool is_number_column(const DeclaredColumn &column);
+
 struct FileOptions {
     std::string table;     // "": the name of the file
     std::string encoding;  // "": found from the file

@@ -286,6 +286,7 @@ const std::vector<JsonColumn> &JsonColumns::finish(const FileOptions &options,
     for (size_t i = 0; i < columns_.size(); i++) {
         const DeclaredColumn *declared = find_column(options, columns_[i].name);
         columns_[i].default_sql = declared ? declared->default_sql : "";
+        columns_[i].is_for_numbers = declared && is_number_column(*declared);
         columns_[i].type = !declared                   ? type_of(kinds[i])
                            : is_text_column(*declared) ? JsonType::text
                                                        : JsonType::any;
@@ -327,8 +328,10 @@ debros::Value JsonColumns::value_of(const Field &field, const JsonField &value) 
         return std::int64_t{value.text == "true"};
     }
     // `-o json` writes an infinity as a string.
+    bool is_among_numbers = columns_[field.column].is_for_numbers ||
+                            (!kinds.text && (kinds.integer || kinds.real));
     bool is_number =
-        value.kind == JsonField::number || (!kinds.text && (kinds.integer || kinds.real));
+        value.kind == JsonField::number || (is_among_numbers && is_infinity(value.text));
     auto number = is_number ? number_of(value.text) : std::nullopt;
     return number ? std::move(*number) : debros::Value(value.text);
 }

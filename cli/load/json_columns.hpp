@@ -21,7 +21,8 @@ enum class JsonType { any, integer, real, text, blob };
 struct JsonColumn {
     std::string name;
     JsonType type = JsonType::any;
-    std::string default_sql; // for the objects that lack the field; "": NULL
+    std::string default_sql;     // for the objects that lack the field; "": NULL
+    bool is_for_numbers = false; // it exists, and is declared so
 };
 
 // A value for each column; empty: the object lacks the field.

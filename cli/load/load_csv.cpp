@@ -33,19 +33,16 @@ bool is_empty(const CsvField &field)
 
 // SQLite derives the affinity of a column from words in its type name (datatype3.html,
 // 3.1). Columns of other types, such as DATE, keep the text as it is.
-CsvType declared_type(const std::string &declaration)
+CsvType declared_type(const DeclaredColumn &column)
 {
-    static const char *const numbers[] = {"INT", "REAL", "FLOA", "DOUB",
-                                          "NUM", "DEC",  "BOOL"};
-    bool is_number =
-        std::any_of(std::begin(numbers), std::end(numbers), [&](const char *word) {
-            return ::strcasestr(declaration.c_str(), word);
-        });
-    bool is_blob = ::strcasestr(declaration.c_str(), "BLOB") != nullptr;
-    return is_number             ? CsvType::number
-           : is_blob             ? CsvType::blob
-           : declaration.empty() ? CsvType::unknown
-                                 : CsvType::text;
+    if (is_number_column(column)) {
+        return CsvType::number;
+    }
+    if (::strcasestr(column.type.c_str(), "BLOB") != nullptr) {
+        return CsvType::blob;
+    }
+    bool takes_all = column.type.empty() || same_name(column.type, "ANY");
+    return takes_all ? CsvType::unknown : CsvType::text;
 }
 
 class CsvLoader
@@ -130,7 +127,7 @@ class CsvLoader
             }
             names_.push_back(name);
             columns_.emplace_back(name,
-                                  there ? declared_type(there->type) : CsvType::unknown);
+                                  there ? declared_type(*there) : CsvType::unknown);
         }
     }
 
@@ -251,8 +248,10 @@ class CsvLoader
         std::string columns, places;
         for (size_t i = 0; i < columns_.size(); i++) {
             if (!is_left_out(i)) {
+                // A table that exists converts the values itself.
+                bool is_new = options_.columns.empty();
                 columns += (columns.empty() ? "" : ", ") + quoted_name(columns_[i].name) +
-                           types[static_cast<size_t>(types_[i])];
+                           (is_new ? types[static_cast<size_t>(types_[i])] : "");
                 places += places.empty() ? "?" : ", ?";
             }
         }

@@ -82,6 +82,13 @@ class LoadJson(NamespaceCase):
         self.load("r.json", '[{"r":19.989999999999998436},\n{"r":-1e999},\n{"r":9.0e+999}]')
         self.assertEqual(self.rows("SELECT r FROM r"), [[19.99], ["-Infinity"], ["Infinity"]])
 
+    def test_an_infinity_returns_into_a_column_for_numbers(self):
+        self.ok("query", "CREATE TABLE bounds(low REAL, high REAL, word TEXT)")
+        self.load("bounds.json", '{"low": "-Infinity", "high": "Infinity", "word": "Infinity"}')
+        self.assertEqual(
+            self.rows("SELECT 5 BETWEEN low AND high, typeof(word) FROM bounds"), [[1, "text"]]
+        )
+
     def test_no_field_is_lost_for_its_name(self):
         self.load("t.json", '{"id": 1, "id": 2, "ID": 3, "": 4, "a\\"; --": 5, "rowid": 6}')
         self.assertEqual(

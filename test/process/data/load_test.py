@@ -67,6 +67,23 @@ class Load(ClusterCase):
         for rows in "1.250;1\n-;1", "2.5;1,5\n1.250;1", "2.5;1\n2,5;1\n1.250;1":
             self.refused("m.csv", f"kg;price\n{rows}\n", "'1.250'", "--decimal")
 
+    def test_columns_that_take_all_get_each_number_as_it_is(self) -> None:
+        self.load("t.sql", "CREATE TABLE plain(v); CREATE TABLE typed(v ANY) STRICT;")
+        for table in "plain", "typed":
+            self.load(f"{table}.csv", "v\n2\n1.5\n")
+            self.assertEqual(self.rows(f"SELECT quote(v) FROM {table}"), [["2"], ["1.5"]])
+
+    def test_one_column_keeps_the_character_that_ends_each_value(self) -> None:
+        for n, end in enumerate(";|\t"):
+            self.load(f"css{n}.csv", f"rule\ncolor: red{end}\nmargin: 0{end}\n")
+            self.assertEqual(self.rows(f"SELECT rule FROM css{n}"),
+                             [[f"color: red{end}"], [f"margin: 0{end}"]])
+
+    def test_a_long_real_can_end_in_zeros(self) -> None:
+        self.load("us.csv", "t\n1700000000123450.0\n1700000000123456.50\n2\n")
+        self.assertEqual(self.rows("SELECT typeof(t), t - 1700000000123000 FROM us"),
+                         [["real", 450], ["real", 456.5], ["real", -1700000000122998]])
+
     def test_stdin_begins_where_another_program_has_stopped(self) -> None:
         words = ["load", "-", "--table", "t", "-n", self.ns, "--node", self.cluster.dir(1)]
         with tempfile.TemporaryFile(buffering=0) as file:
