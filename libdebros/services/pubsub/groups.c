@@ -55,6 +55,23 @@ static void hand_over(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     dbr_pubsub_stream_reply(pubsub, link, &given, now);
 }
 
+/* The present receiver moves to the end of the list. A publisher has waited until one of
+ * them has room, so the full ones are passed. */
+static struct dbr_subscription *next_user(struct dbr_pattern *key, uint32_t n_users,
+                                          const struct dbr_pubsub_message *message)
+{
+    size_t size = message->payload.len + sizeof(struct dbr_event);
+    for (uint32_t i = 0;; i++) {
+        struct dbr_list *item = key->users.next;
+        struct dbr_subscription *user = DBR_LIST_ENTRY(item, struct dbr_subscription, node);
+        dbr_list_remove(item);
+        dbr_list_push_back(&key->users, item);
+        if (i == n_users || dbr_publish_has_room(user, 1, size)) {
+            return user;
+        }
+    }
+}
+
 /* Gives the message to one subscription of this node, or to a client; they take turns. */
 static void give_here(struct dbr_pubsub *pubsub, struct dbr_pattern *key,
                       const struct dbr_pubsub_message *message, debros_bytes frame,
@@ -76,21 +93,18 @@ static void give_here(struct dbr_pubsub *pubsub, struct dbr_pattern *key,
         hand_over(pubsub, pick(pubsub, DBR_PUBSUB_CLIENT, key, &turn), key, frame, now);
         return;
     }
-    item = key->users.next; /* the present receiver moves to the end of the list */
-    dbr_list_remove(item);
-    dbr_list_push_back(&key->users, item);
-    dbr_pubsub_event_push(pubsub, DBR_LIST_ENTRY(item, struct dbr_subscription, node),
+    dbr_pubsub_event_push(pubsub, next_user(key, n_users, message),
                           dbr_pubsub_event_make(pubsub, DEBROS_EVENT_MESSAGE, message));
 }
 
-static void spread(struct dbr_pubsub *pubsub, const struct dbr_pattern *key,
+static void spread(struct dbr_pubsub *pubsub, struct dbr_pattern *key,
                    const struct dbr_pubsub_message *message,
                    struct dbr_recent_message *post, dbr_time now)
 {
     struct dbr_pattern *own =
         dbr_patterns_find(&pubsub->interest, key->ns, key->pattern, key->group);
     uint32_t n = count(pubsub, DBR_PUBSUB_MEMBER, key);
-    uint32_t turn = (uint32_t)(pubsub->given++ % (n + (own != NULL)));
+    uint32_t turn = key->hub_turn++ % (n + (own != NULL));
     uint8_t room[DBR_RECENT_ROOM];
     debros_bytes frame = dbr_recent_frame(room, post);
     post->is_given = true;
@@ -121,7 +135,7 @@ void dbr_groups_spread(struct dbr_pubsub *pubsub,
                        const struct dbr_pubsub_message *message,
                        struct dbr_recent_message *post, dbr_time now)
 {
-    const struct dbr_pattern *key = NULL;
+    struct dbr_pattern *key = NULL;
     while ((key = dbr_patterns_match_group(&pubsub->interest, message->ns, message->topic,
                                            key)) != NULL) {
         spread(pubsub, key, message, post, now);

@@ -316,7 +316,6 @@ struct dbr_pubsub {
                             member may lack its last messages */
     uint64_t last_replay;
     uint64_t last_list;
-    uint64_t given; /* number of messages to queue groups; selects the next receiver */
     uint64_t n_inboxes;
     size_t n_syncing; /* number of requests that wait for peers to know a subscription */
     size_t n_over;    /* number of requests in state OVER */
@@ -627,6 +626,9 @@ int dbr_publish_pending(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *wa
                         const char *reply_to, dbr_time now);
 
 /* publish.c. Publishes messages that had to wait, as far as there is room. */
+/* False: it makes publishers wait, and `n` messages of `size` bytes do not fit. */
+bool dbr_publish_has_room(const struct dbr_subscription *subscription, size_t n,
+                          size_t size);
 void dbr_publish_unpark(struct dbr_pubsub *pubsub, dbr_time now);
 
 /* progress.c. look completes all requests that can be completed. */

@@ -6,7 +6,8 @@
 static const char out_of_memory[] =
     "out of memory; some of the messages may have been published";
 
-static bool has_room(const struct dbr_subscription *subscription, size_t n, size_t size)
+bool dbr_publish_has_room(const struct dbr_subscription *subscription, size_t n,
+                          size_t size)
 {
     const struct dbr_pubsub_wish *wish = &subscription->wish;
     return wish->block_events == 0 || subscription->n_out == 0 ||
@@ -14,26 +15,43 @@ static bool has_room(const struct dbr_subscription *subscription, size_t n, size
             subscription->size_out + size <= wish->block_size);
 }
 
-/* Whether all subscriptions that match one of the messages have room for all of them. */
+/* All of its subscriptions need room, but of a queue group only one. */
+static bool is_full(const struct dbr_pattern *pattern, size_t n, size_t size)
+{
+    bool has_full = false;
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    DBR_LIST_FOREACH(item, tmp, &pattern->users)
+    {
+        if (!dbr_publish_has_room(DBR_LIST_ENTRY(item, struct dbr_subscription, node), n,
+                                  size)) {
+            has_full = true;
+        } else if (pattern->group.len != 0) {
+            return false;
+        }
+    }
+    return has_full;
+}
+
+/* Whether each pattern that matches one of the messages has room for all of them. */
 static bool may_publish(const struct dbr_pubsub *pubsub, debros_bytes ns,
                         const debros_post *posts, size_t n, size_t size)
 {
+    const struct dbr_patterns *all = &pubsub->interest;
     for (size_t i = 0; i < n; i++) {
         struct dbr_pattern *pattern = NULL;
         if (i > 0 && posts[i].topic == posts[i - 1].topic) {
             continue;
         }
-        while ((pattern = dbr_patterns_match(&pubsub->interest, ns,
-                                             dbr_bytes_str(posts[i].topic), pattern)) !=
-               NULL) {
-            struct dbr_list *item;
-            struct dbr_list *tmp;
-            DBR_LIST_FOREACH(item, tmp, &pattern->users)
-            {
-                if (!has_room(DBR_LIST_ENTRY(item, struct dbr_subscription, node), n,
-                              size)) {
-                    return false;
-                }
+        debros_bytes topic = dbr_bytes_str(posts[i].topic);
+        while ((pattern = dbr_patterns_match(all, ns, topic, pattern)) != NULL) {
+            if (is_full(pattern, n, size)) {
+                return false;
+            }
+        }
+        while ((pattern = dbr_patterns_match_group(all, ns, topic, pattern)) != NULL) {
+            if (is_full(pattern, n, size)) {
+                return false;
             }
         }
     }

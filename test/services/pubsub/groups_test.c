@@ -61,6 +61,45 @@ static void the_others_go_on(void **state)
     mesh_down(&mesh);
 }
 
+static void each_group_has_turns_of_its_own(void **state)
+{
+    (void)state;
+    mesh_up(&mesh, 3, 0, NULL);
+    mesh_link_all(&mesh, 3);
+    for (int node = 1; node <= 2; node++) {
+        mesh.wish.group = "billing";
+        assert_int_equal(mesh_subscribe(&mesh, node, 1, "t"), 0);
+        mesh.wish.group = "mail";
+        assert_int_equal(mesh_subscribe(&mesh, node, 2, "t"), 0);
+    }
+    for (int i = 0; i < 10; i++) {
+        assert_int_equal(mesh_publish(&mesh, 0, "t", "x"), 0);
+    }
+    mesh_run(&mesh);
+    for (int node = 1; node <= 2; node++) {
+        assert_int_equal(count(node, '1'), 5);
+        assert_int_equal(count(node, '2'), 5);
+    }
+    mesh_down(&mesh);
+}
+
+static void publishers_wait_until_one_worker_has_room(void **state)
+{
+    (void)state;
+    mesh_up(&mesh, 1, 0, NULL);
+    mesh.wish =
+        (struct dbr_pubsub_wish){.group = "w", .block_events = 1, .block_size = 1u << 20};
+    assert_int_equal(mesh_subscribe(&mesh, 0, 1, "t"), 0);
+    assert_int_equal(mesh_subscribe(&mesh, 0, 2, "t"), 0);
+    assert_int_equal(mesh_publish(&mesh, 0, "t", "a"), 0);
+    assert_int_equal(mesh_publish(&mesh, 0, "t", "b"), 0);
+    assert_int_equal(mesh_publish(&mesh, 0, "t", "c"), DEBROS_EAGAIN);
+    mesh_assert_got(&mesh, 0, "1:t=a;2:t=b;");
+    dbr_pubsub_drained(mesh.nodes[0], 2, 1, 1000, mesh.now);
+    mesh_assert_got(&mesh, 0, "2:t=c;");
+    mesh_down(&mesh);
+}
+
 static void names_are_checked(void **state)
 {
     (void)state;
@@ -77,6 +116,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_of_a_group_gets_each_message),
         cmocka_unit_test(the_others_go_on),
+        cmocka_unit_test(each_group_has_turns_of_its_own),
+        cmocka_unit_test(publishers_wait_until_one_worker_has_room),
         cmocka_unit_test(names_are_checked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
