@@ -29,6 +29,11 @@ class Bucket
     // When it returns, the object is durable. Nobody sees a part of it. It replaces an
     // object of this name, so it can be repeated.
     virtual void put(const std::string &name, std::string_view bytes) = 0;
+    // Like put(), but an object of this name stays, if the bucket can do that in one step.
+    virtual void put_new(const std::string &name, std::string_view bytes)
+    {
+        put(name, bytes);
+    }
     // Empty: there is no such object. exit_limit: it has more than max_object_bytes.
     virtual std::optional<std::string> get(const std::string &name) = 0;
     // A missing object is no error.

@@ -148,6 +148,29 @@ class Folder final : public Bucket
         sync_name(root_ + name);
     }
 
+    // Only for the top folder.
+    void put_new(const std::string &name, std::string_view bytes) override
+    {
+        prepare_root();
+        std::string path = root_ + name;
+        OpenFile file;
+        std::string draft = create_draft(file);
+        int number = 0;
+        try {
+            write_durably(file.fd, bytes, path);
+            number = dbr_posix_rename_new(AT_FDCWD, draft.c_str(), path.c_str());
+        } catch (...) {
+            ::unlink(draft.c_str());
+            throw;
+        }
+        ::unlink(draft.c_str());
+        if (number != 0 && number != EEXIST) {
+            errno = number;
+            throw_errno("cannot write", path);
+        }
+        sync_name(path);
+    }
+
     std::optional<std::string> get(const std::string &name) override
     {
         std::string path = root_ + name;

@@ -129,6 +129,10 @@ Store Store::open_for(Bucket &bucket, const Key &key, const std::string &cluster
         throw Failure(exit_failed, "'" + cluster_id + "' is not the id of a cluster");
     }
     Store store(bucket, key);
+    if (store.cluster_id_.empty()) { // another cluster may begin here at this moment
+        bucket.put_new(header_name, header_text(cluster_id, key));
+        store = Store(bucket, key);
+    }
     if (!store.cluster_id_.empty() && store.cluster_id_ != cluster_id) {
         throw Failure(exit_conflict, "the archive is of the cluster " +
                                          store.cluster_id_ + ", but this one is " +

@@ -1,10 +1,12 @@
 // The folder, and the addresses of S3. test/process/data/s3_test.py has the requests.
 #include "archive/bucket.hpp"
 #include "archive/s3_signature.hpp"
+#include "archive/store.hpp"
 #include "files.hpp"
 
 #include <atomic>
 #include <filesystem>
+#include <future>
 #include <map>
 #include <thread>
 
@@ -46,6 +48,23 @@ static int exit_of(const std::function<void()> &call)
         return failure.code();
     }
     return 0;
+}
+
+static void of_two_clusters_that_begin_at_once_one_is_refused(void **)
+{
+    const cli::archive::Key key("key");
+    for (int round = 0; round < 20; round++) {
+        Place at;
+        auto begin = [&](char digit) {
+            auto own = open_bucket(at.root);
+            return exit_of([&] {
+                cli::archive::Store::open_for(*own, key, std::string(32, digit));
+            });
+        };
+        auto other = std::async(std::launch::async, begin, '1');
+        int first = begin('2');
+        assert_int_equal(first + other.get(), cli::exit_conflict);
+    }
 }
 
 static void a_folder_keeps_objects(void **)
@@ -215,6 +234,7 @@ int main()
         cmocka_unit_test(old_drafts_are_removed_and_none_is_listed),
         cmocka_unit_test(a_broken_folder_gives_errors),
         cmocka_unit_test(a_folder_that_is_gone_is_not_replaced),
+        cmocka_unit_test(of_two_clusters_that_begin_at_once_one_is_refused),
         cmocka_unit_test(threads_share_a_folder),
         cmocka_unit_test(a_mistyped_url_is_no_folder),
         cmocka_unit_test(addresses_of_s3),
