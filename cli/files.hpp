@@ -44,6 +44,7 @@ std::optional<std::string> read_stdin_line(size_t max);
 void write_file(const std::string &path, const std::string &text, mode_t mode = 0644);
 
 // Before a backup: throws Failure for a key or the data of a node. They may have no copy.
+// Also for stdout, a pipe or a device: the backup would take only its name.
 void refuse_to_replace_state(const std::string &path);
 
 // The process id in a file; 0: there is none, or it cannot be read.

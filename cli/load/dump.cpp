@@ -1,5 +1,6 @@
 #include "load/dump.hpp"
 
+#include "archive/work_folder.hpp"
 #include "byte_text.hpp"
 #include "files.hpp"
 #include "load/dumped_keys.hpp"
@@ -8,8 +9,7 @@
 #include "output/output.hpp"
 #include "sqltext/sqlite3_script.hpp"
 
-#include <cstdlib>
-#include <filesystem>
+#include <csignal>
 #include <functional>
 #include <utility>
 
@@ -63,30 +63,25 @@ void write_keys(Database &source, std::int64_t clock, const Write &write)
     }
 }
 
-// A folder that is deleted with its content.
-class TemporaryFolder
+// While it exists, a closed stdout is an exception. The program then ends with it.
+class LateSigpipe
 {
   public:
-    TemporaryFolder()
-        : path_((std::filesystem::temp_directory_path() / "debros-XXXXXX").string())
+    LateSigpipe()
     {
-        if (!::mkdtemp(path_.data())) {
-            throw_errno("make a folder", path_);
-        }
+        sigset_t one;
+        sigemptyset(&one);
+        sigaddset(&one, SIGPIPE);
+        pthread_sigmask(SIG_BLOCK, &one, &before_);
     }
-    TemporaryFolder(const TemporaryFolder &) = delete;
-    ~TemporaryFolder()
+    LateSigpipe(const LateSigpipe &) = delete;
+    ~LateSigpipe()
     {
-        std::error_code error;
-        std::filesystem::remove_all(path_, error);
-    }
-    const std::string &path() const
-    {
-        return path_;
+        pthread_sigmask(SIG_SETMASK, &before_, nullptr);
     }
 
   private:
-    std::string path_;
+    sigset_t before_{};
 };
 
 // The text of a view or an index can end inside a comment.
@@ -170,9 +165,10 @@ void write_database(Database &source, const Write &write)
 
 void dump_namespace(debros::Node &node, const std::string &ns, bool with_keys)
 {
-    TemporaryFolder folder;
+    LateSigpipe until_the_folder_is_gone;
+    archive::WorkFolder folder;
     debros::Backup backup;
-    backup.path = folder.path() + "/dump.db";
+    backup.path = folder.new_path();
     backup.ns = ns;
     node.backup(backup);
     dump_backup(backup.path, node.ns(ns).kv(), with_keys);

@@ -74,11 +74,10 @@ int dbr_atomic_file_open(struct dbr_atomic_file *out, struct dbr_fs *fs, const c
     dbr_path_format(out->name, "%s", name);
     for (unsigned i = 0; i < DBR_ATOMIC_FILE_WRITERS && err == DEBROS_EBUSY; i++) {
         name_temporary(out->temporary, name, i);
-        err = take(fs, &out->file, out->temporary, DBR_FS_CREATE);
-    }
-    err = err == 0 ? fs->ops->truncate(fs, out->file, 0) : err;
-    if (err != 0) {
-        dbr_atomic_file_abort(out);
+        /* Always a new file: what has this name may be a link to another one. */
+        dbr_atomic_file_clean(fs, out->temporary);
+        err = take(fs, &out->file, out->temporary, DBR_FS_CREATE | DBR_FS_EXCLUSIVE);
+        err = err == DEBROS_EEXISTS ? DEBROS_EBUSY : err;
     }
     return err;
 }
@@ -86,7 +85,7 @@ int dbr_atomic_file_open(struct dbr_atomic_file *out, struct dbr_fs *fs, const c
 void dbr_atomic_file_clean(struct dbr_fs *fs, const char *temporary)
 {
     struct dbr_file *file = NULL;
-    if (take(fs, &file, temporary, 0) == 0) {
+    if (fs->ops->exists(fs, temporary) && take(fs, &file, temporary, 0) == 0) {
         (void)fs->ops->remove(fs, temporary);
         fs->ops->close(fs, file);
     }
@@ -98,9 +97,7 @@ static void clean_others(struct dbr_fs *fs, const char *name)
     char temporary[DBR_PATH_MAX];
     for (unsigned i = 0; i < DBR_ATOMIC_FILE_WRITERS; i++) {
         name_temporary(temporary, name, i);
-        if (fs->ops->exists(fs, temporary)) {
-            dbr_atomic_file_clean(fs, temporary);
-        }
+        dbr_atomic_file_clean(fs, temporary);
     }
 }
 

@@ -1,6 +1,6 @@
 /* A file that appears under its name only when it is complete. Until then it has a
  * temporary name. A lock reserves each temporary name for one writer, and ends with the
- * writer's process. The next writer overwrites or removes what a crash has left. */
+ * writer's process. The next writer removes what a crash has left. */
 #ifndef DBR_FILES_ATOMIC_FILE_H
 #define DBR_FILES_ATOMIC_FILE_H
 

@@ -3,10 +3,14 @@
 import base64
 import json
 import os
+import pathlib
+import signal
 import subprocess
+import tempfile
 import time
 import unittest
 
+from harness import DEBROS, environment
 from namespace_case import NamespaceCase
 
 DAY_MS = 86_400_000
@@ -38,6 +42,33 @@ class Dump(NamespaceCase):
         self.assertEqual(self.pairs(ns), self.pairs())
         self.assertEqual(self.tables(ns), ["t"])
         self.assertEqual(self.rows("SELECT x FROM t", ns), [["a\r\nb"]])
+
+    def test_a_reader_that_leaves_early_leaves_no_copy(self):
+        self.ok("query", "CREATE TABLE t AS SELECT zeroblob(1000000)")
+        with tempfile.TemporaryDirectory() as folder:
+            words = [DEBROS, "dump", "-n", self.ns, "--node", self.cluster.dir(1)]
+            env = environment(TMPDIR=folder)
+            for number in signal.SIGPIPE, signal.SIGTERM:
+                with subprocess.Popen(words, stdout=subprocess.PIPE, env=env) as dump:
+                    dump.stdout.read(1)
+                    self.assertEqual(len(os.listdir(folder)), 1)
+                    dump.stdout.close() if number == signal.SIGPIPE else dump.terminate()
+                    self.assertEqual(dump.wait(120), -number)
+                self.assertEqual(os.listdir(folder), [])
+
+    def test_a_backup_is_a_file_of_its_own(self):
+        with tempfile.TemporaryDirectory() as folder:
+            pipe, other, copy = (pathlib.Path(folder, name) for name in ("p", "other", "c.db"))
+            os.mkfifo(pipe)
+            for path in "-", pipe:
+                words = ["backup", "--replace", "-n", self.ns, str(path)]
+                self.fails(self.cluster.run(1, *words), 2, "`debros dump`")
+            other.write_text("precious")
+            for link in os.symlink, os.link:
+                link(other, f"{copy}.unfinished")
+                self.ok("backup", "--replace", str(copy))
+                self.assertEqual(other.read_bytes(), b"precious")
+                self.assertEqual(sorted(os.listdir(folder)), ["c.db", "other", "p"])
 
     def test_load_brings_the_keys_back(self):
         self.fill()

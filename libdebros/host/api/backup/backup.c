@@ -67,6 +67,11 @@ static int open_target(const struct dbr_talk *t, struct dbr_atomic_file *to)
     if (!t->backup->replace && to->fs->ops->exists(to->fs, name)) {
         return file_failed(t, to, DEBROS_EEXISTS);
     }
+    if (dbr_user_file_is_pipe(t->backup->path)) {
+        return dbr_detail_set(t->detail, DEBROS_EINVAL,
+                              "\"%.200s\" is a pipe or a device: a backup needs a file",
+                              t->backup->path);
+    }
     err = dbr_journal_refuse(t->backup->path, t->detail);
     if (err != 0) {
         return err;
