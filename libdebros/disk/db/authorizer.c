@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "cached_settings.h"
 #include "db.h"
+#include "command/token.h"
 #include "command/types.h"
 
 static int refuse(struct dbr_db *db, const char *what, const char *why)
@@ -128,6 +129,32 @@ static bool may_be_slow(const char *function)
            is_one_of(function, names, DBR_COUNT(names));
 }
 
+static int refuse_caller(struct dbr_db *db)
+{
+    return refuse(db, DBR_DB_CALLER "() in a constraint",
+                  "a restore could not keep the rows; use a trigger");
+}
+
+int dbr_db_authorize_alter(struct dbr_db *db, const char *sql)
+{
+    size_t depth = 0; /* of parentheses, in a CHECK */
+    struct dbr_sql_token before = dbr_sql_token(sql);
+    while (before.type != DBR_TOKEN_END && !dbr_sql_token_is_sign(before, ';')) {
+        struct dbr_sql_token token = dbr_sql_token_exact(before.at + before.len);
+        if (dbr_sql_token_is_sign(token, '(')) {
+            if (depth > 0 && dbr_sql_token_names(before, "DEBROS_CALLER")) {
+                (void)refuse_caller(db);
+                return SQLITE_AUTH;
+            }
+            depth += depth > 0 || dbr_sql_token_is(before, "CHECK");
+        } else if (dbr_sql_token_is_sign(token, ')') && depth > 0) {
+            depth--;
+        }
+        before = token;
+    }
+    return SQLITE_OK;
+}
+
 static int check_function(struct dbr_db *db, const char *name, const char *trigger)
 {
     static const char *const names[] = {"load_extension", "fts3_tokenizer",
@@ -143,8 +170,7 @@ static int check_function(struct dbr_db *db, const char *name, const char *trigg
     }
     if (db->changes_schema && db->needs_admin && trigger == NULL &&
         strcasecmp(name, DBR_DB_CALLER) == 0) {
-        return refuse(db, DBR_DB_CALLER "() in a constraint",
-                      "a restore could not keep the rows; use a trigger");
+        return refuse_caller(db);
     }
     if (is_one_of(name, own, DBR_COUNT(own))) {
         return refuse(db, name, "it is the store's");

@@ -200,6 +200,14 @@ static void the_caller_travels_to_the_leader(void **state)
     assert_rows(0, 2);
     assert_int_equal(exec(0, "CREATE TABLE u(a CHECK(a = debros_caller()))"),
                      DEBROS_EACCES);
+    assert_int_equal(exec(0, "CREATE TABLE u(a)"), 0);
+    assert_int_equal(exec(0, "ALTER TABLE u ADD b CHECK((b) IS [Debros_Caller] ())"),
+                     DEBROS_EACCES);
+    assert_int_equal(exec(0, "ALTER TABLE u ADD CHECK(a = debros_caller())"),
+                     DEBROS_EACCES);
+    assert_int_equal(exec(0, "ALTER TABLE u ADD b CHECK(b <> 'debros_caller(') "
+                             "DEFAULT (debros_caller())"),
+                     0);
 }
 
 /* In both directions, at the leader and through a follower, in one batch and in two. */
