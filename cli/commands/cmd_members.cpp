@@ -104,6 +104,11 @@ int transfer(const Args &args)
     Session session(args);
     session.node().transfer_leadership(args.peer).get();
     debros::Status status = session.node().status().get();
+    if (status.role == DEBROS_ROLE_LEARNER) { // it hears of a new leader later
+        for (const debros::Member &member : session.node().members().get()) {
+            status.leader = member.role == DEBROS_ROLE_LEADER ? member.id : status.leader;
+        }
+    }
     Sheet record{{"leader"}, {debros::Value(status.leader)}};
     write_stdout(
         render_record(format, with_names(record, {status.leader}, session.node())));

@@ -31,6 +31,7 @@
  * not all read it at once, nor after each of many joins. */
 #define LOOK_MS 2000
 #define CHANGES_MAX 3
+#define RUMOR_MS    30000 /* after it, all connections to a leader that hangs have ended */
 #define WARN_MS     15000 /* of questions that have led to no leader */
 
 /* The time from which a member of the group asks; NEVER: it is the leader. */
@@ -92,7 +93,7 @@ static bool choose(struct dbr_core *core, struct dbr_peer_id *peer)
         unsigned worth = worth_as_host(core, &info.id);
         /* The best ones may be those that do not answer, or know nothing. */
         worth = core->learner->is_informed ? worth : worth > 0;
-        worth = dbr_group_is_in_group(core->group) ? 0 : worth;
+        worth = dbr_group_is_in_group(core->group) && !core->learner->needs_voter ? 0 : worth;
         if (info.cls != DBR_PEER_MEMBER || worth < best) {
             continue;
         }
@@ -208,21 +209,26 @@ static void note_unlisted(struct dbr_core *core, dbr_time now)
     }
 }
 
-/* A standby is not among the voters anyway. So for it, the answer of a member that may
- * only be slower to miss the same leader says nothing. */
-static void note_replaced(struct dbr_core *core)
+/* A standby is not among the voters anyway. And a member that is no voter may only be
+ * slower to miss the same leader. So a standby asks a voter before it believes that. */
+static void note_replaced(struct dbr_core *core, dbr_time now)
 {
-    const struct dbr_learner *learner = core->learner;
+    struct dbr_learner *learner = core->learner;
     struct dbr_consensus_status status;
     dbr_group_raft_status(core->group, &status);
     const struct dbr_server *place = dbr_group_find(&status, core->server);
     bool is_replaced = !dbr_peer_id_is_none(&learner->leader) &&
                        learner->term >= status.term &&
                        !dbr_group_knows_voter(core, &core->self) && place != NULL;
-    if (!is_replaced || place->role == DBR_SERVER_VOTER || learner->term > status.term ||
-        dbr_group_knows_voter(core, &learner->host)) {
-        dbr_group_set_replaced(core->group, is_replaced);
+    bool is_rumor = is_replaced && dbr_group_is_in_group(core->group) &&
+                    place->role != DBR_SERVER_VOTER && learner->term == status.term &&
+                    !dbr_group_knows_voter(core, &learner->host) &&
+                    now < dbr_time_add(learner->lost_at, RUMOR_MS);
+    if (is_rumor && !learner->needs_voter) {
+        learner->ask_at = now;
     }
+    learner->needs_voter = is_rumor;
+    dbr_group_set_replaced(core->group, is_replaced && !is_rumor);
 }
 
 /* A few tries in each term, because the better ones may be out of reach. */
@@ -264,7 +270,7 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
     learner->unlisted_at = 0;
     if (frame->term >= learner->term) {
         take_group(learner, frame);
-        note_replaced(core);
+        note_replaced(core, now);
         dbr_membership_keep(core, now);
     }
     /* Two removed members may take each other for voters, and their groups wait. */

@@ -30,6 +30,7 @@ struct dbr_learner {
     uint64_t term;
     dbr_time lost_at; /* since when it asks in vain; 0: it has a leader */
     bool has_warned;
+    bool needs_voter; /* to confirm that this standby has lost its place */
 };
 
 /* It has asked, and has not heard a leader in the group since. */

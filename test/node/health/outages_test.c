@@ -83,14 +83,14 @@ static void begin(struct outage outage)
     }
 }
 
-static void end(struct outage outage)
+static void end(struct outage outage, uint32_t ms)
 {
     for (int i = 0; i < N_MEMBERS; i++) {
         if (is_away[i] && !outage.hangs) {
             sim_start_node(&f.world, i);
         }
     }
-    sim_step_until(&f.world, f.world.now + NOTICED_MS);
+    sim_step_until(&f.world, f.world.now + ms);
     for (int i = 0; i < N_MEMBERS; i++) {
         expect(outage, i, true);
     }
@@ -117,7 +117,7 @@ static void try_outage(struct outage outage)
             has_noticed[i] = !works && is_unhealthy(i) && !names_a_leader(i);
         }
     }
-    end(outage);
+    end(outage, NOTICED_MS);
     fixture_down(&f);
 }
 
@@ -131,6 +131,21 @@ static void all_members_notice_that_the_leader_is_alone(void **state)
 {
     (void)state;
     try_outage((struct outage){{[VOTER] = 2}, false});
+}
+
+/* Its log does not say that another member has got its place. */
+static void a_standby_that_was_replaced_soon_works_again(void **state)
+{
+    (void)state;
+    const struct outage outage = {{[STANDBY] = 2}, false};
+    fixture_up(&f, N_MEMBERS);
+    for (int round = 0; round < 3; round++) {
+        sim_step_until(&f.world, f.world.now + 5000);
+        begin(outage);
+        sim_step_until(&f.world, f.world.now + OUTAGE_MS);
+        end(outage, 3500); /* before it would ask a second time without a reason */
+    }
+    fixture_down(&f);
 }
 
 static void each_member_tells_whether_the_cluster_works(void **state)
@@ -149,6 +164,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_members_notice_that_all_voters_hang),
         cmocka_unit_test(all_members_notice_that_the_leader_is_alone),
+        cmocka_unit_test(a_standby_that_was_replaced_soon_works_again),
         TEST_SOAK(cmocka_unit_test(each_member_tells_whether_the_cluster_works)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
