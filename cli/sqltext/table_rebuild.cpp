@@ -3,6 +3,8 @@
 #include "session/text.hpp"
 #include "sqltext/splitter.hpp"
 
+#include <algorithm>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -69,7 +71,7 @@ class Words
 
 // The names of the tables that a statement concerns in these ways.
 struct Step {
-    std::string created, dropped, renamed, new_name;
+    std::string created, dropped, renamed, new_name, view;
     std::string filled;               // from other tables
     std::vector<std::string> sources; // words; among them are the tables that it reads
 };
@@ -84,7 +86,7 @@ Step step_of(std::string_view sql)
     }
     const Words words(sql);
     size_t kind = words.is(1, "TEMP") || words.is(1, "TEMPORARY") ? 2 : 1;
-    bool makes_view = verb == "CREATE" && words.is(kind, "VIEW");
+    size_t created = kind + (words.is(kind + 1, "IF") ? 4 : 1);
     bool is_of_table = words.is(kind, "TABLE");
     std::string target;
     if (inserts) {
@@ -92,12 +94,14 @@ Step step_of(std::string_view sql)
     } else if (verb == "DROP" && is_of_table) {
         step.dropped = words.name(words.size() - 1);
     } else if (verb == "CREATE" && is_of_table) {
-        target = step.created = words.name(kind + (words.is(kind + 1, "IF") ? 4 : 1));
+        target = step.created = words.name(created);
+    } else if (verb == "CREATE" && words.is(kind, "VIEW")) {
+        step.view = words.name(created);
     } else if (verb == "ALTER" && words.is(3, "RENAME") && words.is(4, "TO")) {
         step.renamed = words.name(2);
         step.new_name = words.name(5);
     }
-    if (!target.empty() || makes_view) { // a copy can read the table through the view
+    if (!target.empty() || !step.view.empty()) {
         for (size_t i = words.find("FROM") + 1; i < words.size(); i++) {
             step.sources.push_back(words.name(i));
         }
@@ -113,13 +117,13 @@ class Rebuilds
   public:
     void add(size_t at, const Step &step)
     {
-        for (const std::string &name : step.sources) {
-            all_[table_of(name)].was_read = true;
-        }
-        if (!step.filled.empty()) {
-            give(step.filled, &Table::is_refilled);
+        if (!step.view.empty()) {
+            views_[step.view] = step.sources;
+        } else if (!step.filled.empty()) {
+            read(step.sources);
+            give(step.filled, &Table::refilled_from);
         } else if (!step.renamed.empty()) {
-            give(step.new_name, &Table::is_replaced);
+            give(step.new_name, &Table::replaced_from);
             size_t table = leave(step.renamed, at);
             by_name_[step.new_name] = table;
         } else if (!step.dropped.empty()) {
@@ -128,26 +132,33 @@ class Rebuilds
         }
     }
 
-    // The children of a table follow its RENAME, so that needs the OFF too.
+    // The children of a table follow its RENAME. So that needs the OFF too, from the name
+    // on that another table gets.
     std::set<size_t> harmful_statements() const
     {
         std::set<size_t> found;
         for (const Table &t : all_) {
-            if (t.is_dropped && (t.is_replaced || (t.is_refilled && t.was_read))) {
-                found.insert(t.left_at.begin(), t.left_at.end());
+            size_t from = std::min(t.replaced_from, t.was_read ? t.refilled_from : never);
+            for (size_t at : t.left_at) {
+                if (t.is_dropped && at >= from) {
+                    found.insert(at);
+                }
             }
         }
         return found;
     }
 
   private:
-    // One table, through all of its names.
+    static constexpr size_t never = SIZE_MAX;
+
+    // One table, through all of its names. The numbers are those of statements.
     struct Table {
-        std::vector<size_t> left_at; // the statements that have taken a name from it
+        std::vector<size_t> left_at; // each has taken a name from it
         bool was_read = false;
         bool is_dropped = false;
-        bool is_replaced = false;
-        bool is_refilled = false;
+        size_t replaced_from =
+            never; // the first of them whose name went to a renamed table
+        size_t refilled_from = never; // or to a new one
     };
 
     size_t table_of(const std::string &name)
@@ -159,28 +170,46 @@ class Rebuilds
         return place->second;
     }
 
+    // Also through the views that the script has created.
+    void read(std::vector<std::string> names)
+    {
+        std::set<std::string> seen;
+        while (!names.empty()) {
+            std::string name = std::move(names.back());
+            names.pop_back();
+            size_t table = table_of(name);
+            all_[table].was_read = true;
+            auto view = views_.find(name);
+            if (view != views_.end() && seen.insert(name).second) {
+                names.insert(names.end(), view->second.begin(), view->second.end());
+            }
+        }
+    }
+
     size_t leave(const std::string &name, size_t at)
     {
         size_t table = table_of(name);
         by_name_.erase(name);
-        waiting_[name].push_back(table);
+        waiting_[name].emplace_back(table, at);
         all_[table].left_at.push_back(at);
         return table;
     }
 
     // Tells the tables that have lost this name how another one has got it.
-    void give(const std::string &name, bool Table::*how)
+    void give(const std::string &name, size_t Table::*from)
     {
         if (auto waiting = waiting_.extract(name)) {
-            for (size_t table : waiting.mapped()) {
-                all_[table].*how = true;
+            for (auto [table, at] : waiting.mapped()) {
+                all_[table].*from = std::min(all_[table].*from, at);
             }
         }
     }
 
     std::vector<Table> all_;
     std::map<std::string, size_t> by_name_;
-    std::map<std::string, std::vector<size_t>> waiting_; // by the lost name
+    std::map<std::string, std::vector<std::string>> views_; // their sources
+    // By the lost name: each table, and the statement.
+    std::map<std::string, std::vector<std::pair<size_t, size_t>>> waiting_;
 };
 
 // Whether it switches them on; empty for other statements.

@@ -92,6 +92,21 @@ class Migrate(ClusterCase):
         self.assertEqual(self.states(), ["applied"])
         self.assertEqual(self.cell("SELECT count(*) FROM orders"), "0")
 
+    def test_children_follow_a_rename_before_a_rebuild(self):
+        copy = REBUILD.split("BEGIN;")[1].split("COMMIT;")[0].replace("customer", "client")
+        self.write("1.sql", FIRST)
+        self.write("2.sql", "PRAGMA legacy_alter_table=ON;"
+                            f"ALTER TABLE customer RENAME TO client; {copy}")
+        self.assertEqual(self.states(), ["applied"] * 2)
+        self.assertEqual(self.cell('SELECT "table" FROM pragma_foreign_key_list(\'orders\')'),
+                         "client")
+        self.assertEqual(self.cell("SELECT count(*) FROM orders"), "1")
+        self.write("3.sql", "CREATE VIEW unread AS SELECT * FROM client; DROP TABLE client;"
+                            "CREATE TABLE client(id INTEGER PRIMARY KEY);"
+                            "INSERT INTO client SELECT * FROM (SELECT 7);")  # no rebuild
+        self.assertEqual(self.states(), ["applied"])
+        self.assertEqual(self.cell("SELECT count(*) FROM orders"), "0")
+
     def test_a_baseline_is_recorded_as_a_whole(self):
         self.write("1.sql", "SELECT 1;")
         self.states()
