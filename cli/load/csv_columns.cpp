@@ -161,7 +161,7 @@ void CsvColumn::add(const CsvField &field, size_t line)
         return;
     }
     has_value = true;
-    if (declared == CsvType::text || declared == CsvType::blob) {
+    if (declared == CsvType::text || declared == CsvType::blob || declared == CsvType::any) {
         return;
     }
     truths += truth_of(field.text).has_value();
@@ -261,6 +261,10 @@ debros::Value value_of(const CsvField &field, CsvType type, char mark)
     }
     if (type == CsvType::blob) {
         return is_blob(field) ? parse_param(field.text) : debros::Value(field.text);
+    }
+    if (type == CsvType::any) { // a number, if `-o csv` writes it so
+        auto number = field.is_quoted ? std::nullopt : parse_number(field.text, '.');
+        return number && cell_text(*number) == field.text ? *number : debros::Value(field.text);
     }
     if (type == CsvType::text || type == CsvType::unknown) {
         return field.text;

@@ -20,7 +20,8 @@ enum class CsvType {
     real,
     text,
     number, // the column exists and is declared so; it also accepts text
-    blob    // the same
+    blob,   // the same
+    any     // the same; it converts nothing itself
 };
 
 class CsvColumn

@@ -41,8 +41,10 @@ CsvType declared_type(const DeclaredColumn &column)
     if (::strcasestr(column.type.c_str(), "BLOB") != nullptr) {
         return CsvType::blob;
     }
-    bool takes_all = column.type.empty() || same_name(column.type, "ANY");
-    return takes_all ? CsvType::unknown : CsvType::text;
+    if (same_name(column.type, "ANY")) {
+        return CsvType::any;
+    }
+    return column.type.empty() ? CsvType::unknown : CsvType::text;
 }
 
 class CsvLoader
@@ -244,7 +246,7 @@ class CsvLoader
 
     Database insert_rows()
     {
-        static const char *const types[] = {"", " INTEGER", " REAL", " TEXT", "", ""};
+        static const char *const types[] = {"", " INTEGER", " REAL", " TEXT", "", "", ""};
         std::string columns, places;
         for (size_t i = 0; i < columns_.size(); i++) {
             if (!is_left_out(i)) {

@@ -72,6 +72,9 @@ class Load(ClusterCase):
         for table in "plain", "typed":
             self.load(f"{table}.csv", "v\n2\n1.5\n")
             self.assertEqual(self.rows(f"SELECT quote(v) FROM {table}"), [["2"], ["1.5"]])
+        self.load("typed.csv", 'v\nNA\n"1,5"\n007\n1.10\n3\n')
+        self.assertEqual(self.rows("SELECT v FROM typed WHERE rowid > 2"),
+                         [["NA"], ["1,5"], ["007"], ["1.10"], [3]])
 
     def test_one_column_keeps_the_character_that_ends_each_value(self) -> None:
         for n, end in enumerate(";|\t"):
