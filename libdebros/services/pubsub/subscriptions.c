@@ -76,6 +76,7 @@ int dbr_pubsub_subscribe(struct dbr_pubsub *pubsub, uint64_t token, debros_feed 
     waiter->feed = feed;
     dbr_pubsub_pending_await(pubsub, waiter, now);
     dbr_pubsub_pending_look(pubsub, now);
+    dbr_publish_unpark(pubsub, now); /* a queue group may have room now */
     return 0;
 }
 

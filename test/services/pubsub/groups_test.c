@@ -97,6 +97,9 @@ static void publishers_wait_until_one_worker_has_room(void **state)
     mesh_assert_got(&mesh, 0, "1:t=a;2:t=b;");
     dbr_pubsub_drained(mesh.nodes[0], 2, 1, 1000, mesh.now);
     mesh_assert_got(&mesh, 0, "2:t=c;");
+    assert_int_equal(mesh_publish(&mesh, 0, "t", "d"), DEBROS_EAGAIN);
+    (void)mesh_subscribe(&mesh, 0, 3, "t");
+    mesh_assert_got(&mesh, 0, "3:t=d;");
     mesh_down(&mesh);
 }
 
