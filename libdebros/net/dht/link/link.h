@@ -64,6 +64,7 @@ struct dbr_dht_link_request {
     bool is_ping;
     bool one_way;
     bool sent;
+    bool awaits_dial;     /* its data counts as `waiting` */
     struct dbr_buf data;  /* the request, until it is sent */
     struct dbr_list node; /* of the requests to this peer */
 };

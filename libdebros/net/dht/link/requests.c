@@ -40,14 +40,13 @@ static struct dbr_dht_link_request *create_pending(struct dbr_dht_link *link,
         dbr_free(pending);
         return NULL;
     }
-    link->waiting += pending->data.len;
     dbr_list_push_back(&peer->pending, &pending->node);
     return pending;
 }
 
 static void drop_data(struct dbr_dht_link *link, struct dbr_dht_link_request *pending)
 {
-    link->waiting -= pending->data.len;
+    link->waiting -= pending->awaits_dial ? pending->data.len : 0;
     dbr_buf_finish(&pending->data);
     pending->data = (struct dbr_buf){0};
 }
@@ -217,10 +216,13 @@ void dbr_dht_link_request_begin(struct dbr_dht_link *link,
         dbr_dht_failed(link->dht, event->request, now);
     } else if (dbr_swarm_is_connected(link->config.swarm, &peer->id)) {
         dbr_dht_link_request_send(link, pending, now);
-    } else if (event->n_addrs == 0 || link->waiting > link->config.limits.waiting ||
+    } else if (event->n_addrs == 0 ||
+               link->waiting + pending->data.len > link->config.limits.waiting ||
                !dbr_dht_may_dial(link, &peer->id)) {
         dbr_dht_link_request_fail(link, pending, now);
     } else {
+        pending->awaits_dial = true;
+        link->waiting += pending->data.len;
         dbr_dht_dial_queue(link, peer, event, now);
     }
 }
