@@ -68,9 +68,9 @@ groups:
           summary: "The check {{ $labels.check }} of {{ $labels.instance }} is unhealthy."
           action: Run `debros health` there. It names the reason.
 
-      # The checks that it leaves out have alerts of their own.
+      # The checks that it leaves out have alerts of their own, or follow from your layout.
       - alert: DebrosDegraded
-        expr: debros_health_state{check!~"archive|disk_free|groups|quorum"} == 1
+        expr: debros_health_state{check!~"archive|disk_free|groups|quorum|relays|zones"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
