@@ -377,6 +377,11 @@ def manual() -> Iterator[Stage]:
             if "pip install " in script:
                 steps.append("scripts/setup python && python3 -m venv /venv")
                 script = f"source /venv/bin/activate\n{script}"
+            if "--find-links dist" in script:  # the stage `wheel` has those of a release
+                steps.append("/venv/bin/pip wheel --no-deps --wheel-dir dist .")
+            # It runs until Ctrl-C.
+            until_ready = r"timeout --foreground --preserve-status -s INT 30 \g<0>"
+            script = re.sub(r"(?m)^debros dev$", until_ready, script)
             runs = [f"{chroot} run bash -ec {shlex.quote(x)}" for x in [*steps, script]]
             needs = ["scripts/setup chroot", f"{chroot} create", *runs, f"{chroot} remove"]
             yield Stage(name, about, needs, [], limit_per_command=True)
