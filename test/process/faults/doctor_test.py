@@ -174,6 +174,8 @@ class Doctor(FolderCase):
     def test_root_leaves_the_files_to_their_owner(self) -> None:
         if os.geteuid() != 0:
             self.skipTest("it needs root")
+        if "FAKETIME" in os.environ:
+            self.skipTest("new files do not get the time of that clock")
         self.up(1)
         self.cluster.stop()
         home = Path(self.cluster.dir(1))
