@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <iostream>
 #include <memory>
+#include <thread>
 
 
 namespace cli::cmd_members
@@ -98,16 +99,33 @@ int members(const Args &args)
     return exit_done;
 }
 
+// A learner hears of a new leader a moment later, and asks the former one until then.
+// Empty: it has not heard of it in two seconds.
+std::string confirmed_leader(debros::Node &node)
+{
+    for (int i = 0; i < 20; i++) {
+        auto members = node.members().timeout(std::chrono::seconds(1)).wait();
+        for (size_t k = 0; members && k < members.value().size(); k++) {
+            if (members.value()[k].role == DEBROS_ROLE_LEADER) {
+                return members.value()[k].id;
+            }
+        }
+        if (!members && members.error().err() == DEBROS_ETIMEDOUT) {
+            break;
+        }
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+    return "";
+}
+
 int transfer(const Args &args)
 {
     Format format = parse_format(args.format);
     Session session(args);
     session.node().transfer_leadership(args.peer).get();
     debros::Status status = session.node().status().get();
-    if (status.role == DEBROS_ROLE_LEARNER) { // it hears of a new leader later
-        for (const debros::Member &member : session.node().members().get()) {
-            status.leader = member.role == DEBROS_ROLE_LEADER ? member.id : status.leader;
-        }
+    if (status.role == DEBROS_ROLE_LEARNER) {
+        status.leader = confirmed_leader(session.node());
     }
     Sheet record{{"leader"}, {debros::Value(status.leader)}};
     write_stdout(

@@ -6,6 +6,7 @@ import time
 import unittest
 
 import harness
+from nodes import eventually
 
 
 class Comes(harness.FolderCase):
@@ -69,6 +70,21 @@ class Comes(harness.FolderCase):
         self.assertIn("1", self.must("query", "--node", self.path("c"), "SELECT n FROM t"))
         self.join("e", "c")
         self.until("c", ["leader", "follower"])
+
+
+class Learner(harness.ClusterCase):
+    nodes = 6
+
+    def find_learner(self):
+        roles = {n: self.cluster.json(n, "status")["role"] for n in self.cluster.numbers()}
+        learners = [n for n, role in roles.items() if role == "learner"]
+        return learners[0] if len(learners) == 1 else None
+
+    def test_it_names_the_new_leader_after_a_transfer(self):
+        learner = eventually(self.find_learner)
+        before = eventually(lambda: self.cluster.json(learner, "status")["leader"])
+        done = self.cluster.json(learner, "cluster", "transfer")
+        self.assertNotEqual(done["leader"], before)
 
 
 if __name__ == "__main__":
