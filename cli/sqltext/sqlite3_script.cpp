@@ -168,7 +168,8 @@ std::vector<std::string> first_words(std::string_view sql, size_t count)
          token.kind != SqlToken::end && words.size() < count; token = next_token(sql)) {
         bool is_name = token.kind == SqlToken::name || token.kind == SqlToken::string;
         if (token.kind == SqlToken::word || is_name) {
-            words.push_back(upper_case(is_name ? session::text_in_quotes(token.text) : token.text));
+            words.push_back(
+                upper_case(is_name ? session::text_in_quotes(token.text) : token.text));
         }
         sql.remove_prefix(token.text.size());
     }

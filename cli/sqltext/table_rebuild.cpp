@@ -118,13 +118,16 @@ class Rebuilds
     void add(size_t at, const Step &step)
     {
         if (!step.view.empty()) {
-            views_[step.view] = step.sources;
+            View &view = views_[step.view] = {step.sources, {}};
+            for (const std::string &name : step.sources) {
+                view.tables.push_back(table_of(name));
+            }
         } else if (!step.filled.empty()) {
             read(step.sources);
-            give(step.filled, &Table::refilled_from);
+            give(step.filled, table_of(step.filled), &Table::refilled_from);
         } else if (!step.renamed.empty()) {
-            give(step.new_name, &Table::replaced_from);
             size_t table = leave(step.renamed, at);
+            give(step.new_name, table, &Table::replaced_from);
             by_name_[step.new_name] = table;
         } else if (!step.dropped.empty()) {
             size_t table = leave(step.dropped, at);
@@ -161,6 +164,12 @@ class Rebuilds
         size_t refilled_from = never; // or to a new one
     };
 
+    // It follows a renamed table, except with legacy_alter_table.
+    struct View {
+        std::vector<std::string> names;
+        std::vector<size_t> tables; // that had these names when it was created
+    };
+
     size_t table_of(const std::string &name)
     {
         auto [place, is_new] = by_name_.emplace(name, all_.size());
@@ -181,7 +190,11 @@ class Rebuilds
             all_[table].was_read = true;
             auto view = views_.find(name);
             if (view != views_.end() && seen.insert(name).second) {
-                names.insert(names.end(), view->second.begin(), view->second.end());
+                names.insert(names.end(), view->second.names.begin(),
+                             view->second.names.end());
+                for (size_t source : view->second.tables) {
+                    all_[source].was_read = true;
+                }
             }
         }
     }
@@ -196,18 +209,20 @@ class Rebuilds
     }
 
     // Tells the tables that have lost this name how another one has got it.
-    void give(const std::string &name, size_t Table::*from)
+    void give(const std::string &name, size_t taker, size_t Table::*from)
     {
         if (auto waiting = waiting_.extract(name)) {
             for (auto [table, at] : waiting.mapped()) {
-                all_[table].*from = std::min(all_[table].*from, at);
+                if (table != taker) {
+                    all_[table].*from = std::min(all_[table].*from, at);
+                }
             }
         }
     }
 
     std::vector<Table> all_;
     std::map<std::string, size_t> by_name_;
-    std::map<std::string, std::vector<std::string>> views_; // their sources
+    std::map<std::string, View> views_;
     // By the lost name: each table, and the statement.
     std::map<std::string, std::vector<std::pair<size_t, size_t>>> waiting_;
 };

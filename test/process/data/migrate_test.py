@@ -96,14 +96,21 @@ class Migrate(ClusterCase):
         copy = REBUILD.split("BEGIN;")[1].split("COMMIT;")[0].replace("customer", "client")
         self.write("1.sql", FIRST)
         self.write("2.sql", "PRAGMA legacy_alter_table=ON;"
+                            "ALTER TABLE customer RENAME TO x; ALTER TABLE x RENAME TO customer;"
                             f"ALTER TABLE customer RENAME TO client; {copy}")
         self.assertEqual(self.states(), ["applied"] * 2)
         self.assertEqual(self.cell('SELECT "table" FROM pragma_foreign_key_list(\'orders\')'),
                          "client")
         self.assertEqual(self.cell("SELECT count(*) FROM orders"), "1")
-        self.write("3.sql", "CREATE VIEW unread AS SELECT * FROM client; DROP TABLE client;"
-                            "CREATE TABLE client(id INTEGER PRIMARY KEY);"
-                            "INSERT INTO client SELECT * FROM (SELECT 7);")  # no rebuild
+        self.write("3.sql", "CREATE VIEW v AS SELECT id FROM client;"  # it follows too
+                            "ALTER TABLE client RENAME TO guest; CREATE TABLE b AS SELECT * FROM v;"
+                            "DROP VIEW v; DROP TABLE guest; CREATE TABLE guest(id PRIMARY KEY);"
+                            "INSERT INTO guest SELECT * FROM b;")
+        self.assertEqual(self.states(), ["applied"])
+        self.assertEqual(self.cell("SELECT count(*) FROM orders"), "1")
+        self.write("4.sql", "CREATE VIEW unread AS SELECT * FROM guest; DROP TABLE guest;"
+                            "CREATE TABLE guest(id INTEGER PRIMARY KEY);"
+                            "INSERT INTO guest SELECT * FROM (SELECT 7);")  # no rebuild
         self.assertEqual(self.states(), ["applied"])
         self.assertEqual(self.cell("SELECT count(*) FROM orders"), "0")
 
