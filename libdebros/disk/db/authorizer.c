@@ -135,26 +135,6 @@ static int refuse_caller(struct dbr_db *db)
                   "a restore could not keep the rows; use a trigger");
 }
 
-int dbr_db_authorize_alter(struct dbr_db *db, const char *sql)
-{
-    size_t depth = 0; /* of parentheses, in a CHECK */
-    struct dbr_sql_token before = dbr_sql_token(sql);
-    while (before.type != DBR_TOKEN_END && !dbr_sql_token_is_sign(before, ';')) {
-        struct dbr_sql_token token = dbr_sql_token_exact(before.at + before.len);
-        if (dbr_sql_token_is_sign(token, '(')) {
-            if (depth > 0 && dbr_sql_token_names(before, "DEBROS_CALLER")) {
-                (void)refuse_caller(db);
-                return SQLITE_AUTH;
-            }
-            depth += depth > 0 || dbr_sql_token_is(before, "CHECK");
-        } else if (dbr_sql_token_is_sign(token, ')') && depth > 0) {
-            depth--;
-        }
-        before = token;
-    }
-    return SQLITE_OK;
-}
-
 static int check_function(struct dbr_db *db, const char *name, const char *trigger)
 {
     static const char *const names[] = {"load_extension", "fts3_tokenizer",
@@ -178,6 +158,35 @@ static int check_function(struct dbr_db *db, const char *name, const char *trigg
     return is_one_of(name, names, DBR_COUNT(names))
                ? refuse(db, name, "it reaches outside the database")
                : SQLITE_OK;
+}
+
+static int check_call_in_constraint(struct dbr_db *db, struct dbr_sql_token token)
+{
+    char name[32];
+    size_t quote = token.type == DBR_TOKEN_QUOTED && token.len >= 2;
+    (void)snprintf(name, sizeof(name), "%.*s", (int)(token.len - 2 * quote),
+                   token.at + quote);
+    return strcasecmp(name, DBR_DB_CALLER) == 0 ? refuse_caller(db)
+                                                : check_function(db, name, NULL);
+}
+
+int dbr_db_authorize_alter(struct dbr_db *db, const char *sql)
+{
+    size_t depth = 0; /* of parentheses, in a CHECK */
+    struct dbr_sql_token before = dbr_sql_token(sql);
+    while (before.type != DBR_TOKEN_END) {
+        struct dbr_sql_token token = dbr_sql_token_after(before);
+        if (dbr_sql_token_is_sign(token, '(')) {
+            if (depth > 0 && check_call_in_constraint(db, before) != SQLITE_OK) {
+                return SQLITE_AUTH;
+            }
+            depth += depth > 0 || dbr_sql_token_is(before, "CHECK");
+        } else if (dbr_sql_token_is_sign(token, ')') && depth > 0) {
+            depth--;
+        }
+        before = token;
+    }
+    return SQLITE_OK;
 }
 
 bool dbr_db_allows_module(const char *name)

@@ -203,7 +203,9 @@ static void the_caller_travels_to_the_leader(void **state)
     assert_int_equal(exec(0, "CREATE TABLE u(a)"), 0);
     assert_int_equal(exec(0, "ALTER TABLE u ADD b CHECK((b) IS [Debros_Caller] ())"),
                      DEBROS_EACCES);
-    assert_int_equal(exec(0, "ALTER TABLE u ADD CHECK(a = debros_caller())"),
+    assert_int_equal(exec(0, "ALTER TABLE u ADD CHECK(a = debros_caller \v())"),
+                     DEBROS_EACCES);
+    assert_int_equal(exec(0, "ALTER TABLE u ADD b CHECK(b <> sqlite_log(1, 'x'))"),
                      DEBROS_EACCES);
     assert_int_equal(exec(0, "ALTER TABLE u ADD b CHECK(b <> 'debros_caller(') "
                              "DEFAULT (debros_caller())"),
