@@ -29,7 +29,7 @@ class Bucket
     // When it returns, the object is durable. Nobody sees a part of it. It replaces an
     // object of this name, so it can be repeated.
     virtual void put(const std::string &name, std::string_view bytes) = 0;
-    // Like put(), but an object of this name stays, if the bucket can do that in one step.
+    // Like put(), but an object of this name stays, if the bucket has such a step.
     virtual void put_new(const std::string &name, std::string_view bytes)
     {
         put(name, bytes);

@@ -158,7 +158,10 @@ class Folder final : public Bucket
         int number = 0;
         try {
             write_durably(file.fd, bytes, path);
-            number = dbr_posix_rename_new(AT_FDCWD, draft.c_str(), path.c_str());
+            // link() is one step also on NFS. Not all file systems have it.
+            if (::link(draft.c_str(), path.c_str()) != 0 && errno != EEXIST) {
+                number = dbr_posix_rename_new(AT_FDCWD, draft.c_str(), path.c_str());
+            }
         } catch (...) {
             ::unlink(draft.c_str());
             throw;
