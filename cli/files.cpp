@@ -104,9 +104,13 @@ void refuse_to_replace_state(const std::string &path)
     std::error_code error;
     char peer_id[64];
     debros_detail detail{};
-    if (path == "-" || path == "/dev/stdout" || std::filesystem::is_other(path, error)) {
+    bool is_stdout =
+        path == "-" || (std::filesystem::is_symlink(path, error) &&
+                        std::filesystem::equivalent(path, "/dev/stdout", error));
+    if (is_stdout || std::filesystem::is_other(path, error)) {
         throw UsageError("a backup needs a file, and '" + path +
-                         "' is none: use a name such as shop.db, or `debros dump` for a pipe");
+                         "' is none: use a name such as shop.db, or `debros dump` for a "
+                         "pipe");
     }
     if (std::filesystem::is_regular_file(path, error) &&
         debros_identity_read(path.c_str(), peer_id, &detail) == 0) {

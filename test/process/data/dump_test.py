@@ -63,6 +63,12 @@ class Dump(NamespaceCase):
             for path in "-", pipe:
                 words = ["backup", "--replace", "-n", self.ns, str(path)]
                 self.fails(self.cluster.run(1, *words), 2, "`debros dump`")
+            with tempfile.NamedTemporaryFile() as out:
+                copy.symlink_to("/dev/stdout")
+                words = [DEBROS, "backup", "--replace", copy, "--node", self.cluster.dir(1)]
+                done = subprocess.run(words, stdout=out, env=environment(), check=False)
+                self.assertEqual(done.returncode, 2)
+                copy.unlink()
             other.write_text("precious")
             for link in os.symlink, os.link:
                 link(other, f"{copy}.unfinished")
