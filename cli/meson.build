@@ -64,7 +64,7 @@ cli_groups = {
     'commands/cmd_requests.cpp', 'commands/cmd_seal.cpp', 'commands/cmd_sql.cpp', 'commands/cmd_verify.cpp', 'commands/cmd_watch.cpp'],
   'restore': ['archive/extract.cpp', 'archive/fetch.cpp', 'archive/image.cpp', 'archive/moment.cpp', 'archive/replay.cpp',
     'archive/restore_all.cpp', 'archive/spans.cpp', 'archive/system_tables.cpp', 'archive/verify.cpp',
-    'archive/drops.cpp', 'archive/work_folder.cpp', 'commands/cmd_archive_read.cpp'],
+    'archive/drops.cpp', 'commands/cmd_archive_read.cpp'],
   'load': ['load/csv_columns.cpp', 'load/csv_dialect.cpp', 'load/csv_number.cpp', 'load/csv_reader.cpp',
     'load/dump.cpp', 'load/dumped_keys.cpp', 'load/json_columns.cpp',
     'load/json_reader.cpp', 'load/kv_files.cpp', 'load/kv_lines.cpp', 'load/load.cpp', 'load/load_csv.cpp',
@@ -82,7 +82,8 @@ cli_groups = {
     'output/output_table.cpp', 'output/progress.cpp', 'output/terminal.cpp'],
   'process': ['process/descendants.cpp', 'process/dev_cluster.cpp', 'process/dev_http.cpp',
     'process/job_watch.cpp', 'process/last_ports.cpp', 'process/node_http.cpp',
-    'process/process.cpp', 'process/signals.cpp', 'process/supervisor.cpp'] +
+    'process/process.cpp', 'process/signals.cpp', 'process/supervisor.cpp',
+    'process/work_folder.cpp'] +
     (os == 'darwin' ? [] : ['process/process_table_linux.cpp']),
   'sqltext': ['sqltext/script_file.cpp', 'sqltext/script_keeper.cpp',
     'sqltext/splitter.cpp', 'sqltext/sqlite3_script.cpp',

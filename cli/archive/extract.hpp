@@ -2,7 +2,7 @@
 #pragma once
 #include "archive/replay.hpp"
 #include "archive/system_tables.hpp"
-#include "archive/work_folder.hpp"
+#include "process/work_folder.hpp"
 
 namespace cli::archive
 {

@@ -77,7 +77,7 @@ class Reader
     std::optional<archive::SystemTables> system_tables(archive::Moment at)
     {
         try {
-            archive::WorkFolder folder;
+            WorkFolder folder;
             return archive::Extractor(timeline, folder, pace).system_tables(at);
         } catch (const Failure &) {
             return std::nullopt;
@@ -176,7 +176,7 @@ int status(const Args &args)
     if (!args.of.empty()) {
         check_name(args.of);
     }
-    archive::remove_work_folders_on_signal();
+    remove_work_folders_on_signal();
     Reader reader(args);
     archive::Timeline &timeline = reader.timeline;
     AllSpans all;
@@ -233,7 +233,7 @@ int status(const Args &args)
 int verify(const Args &args)
 {
     Format format = parse_format(args.format);
-    archive::remove_work_folders_on_signal();
+    remove_work_folders_on_signal();
     Reader reader(args);
     archive::Verdict verdict = archive::verify(reader.timeline, reader.pace);
     reader.warn_of_early_ends();
@@ -279,9 +279,9 @@ int extract(const Args &args)
     if (debros_detail why{}; dbr_journal_refuse(args.file.c_str(), &why) != 0) {
         throw Failure(exit_conflict, why.text);
     }
-    archive::remove_work_folders_on_signal();
+    remove_work_folders_on_signal();
     Reader reader(args);
-    archive::WorkFolder folder(args.file + ".unfinished-");
+    WorkFolder folder(args.file + ".unfinished-");
     archive::Extracted file =
         archive::Extractor(reader.timeline, folder, reader.pace).extract(args.of, at);
     archive::publish_file(file.path, args.file, args.replace);
@@ -377,7 +377,7 @@ int restore(const Args &args,
     Format format = parse_format(args.format);
     check_restore(args);
     archive::Moment at = moment_of(args);
-    archive::remove_work_folders_on_signal();
+    remove_work_folders_on_signal();
     Session session(args);
     Reader reader(args);
     int64_t noted_ms =
@@ -411,7 +411,7 @@ int restore(const Args &args,
         archive::restore_all(session.node(), reader.timeline, reader.pace,
                              {args.at, at, send, warn});
     } else {
-        archive::WorkFolder folder;
+        WorkFolder folder;
         archive::Extracted file =
             archive::Extractor(reader.timeline, folder, reader.pace).extract(args.of, at);
         prepare(session.node(), file.path);

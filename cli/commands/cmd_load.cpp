@@ -1,6 +1,6 @@
 // load, dump: copy a file of any size into a namespace, and write a namespace as an SQL
 // script.
-#include "archive/work_folder.hpp"
+#include "process/work_folder.hpp"
 #include "commands/commands.hpp"
 #include "deadline.hpp"
 #include "errors.hpp"
@@ -63,7 +63,7 @@ int load_file(const Args &args)
 
 int dump(const Args &args)
 {
-    archive::remove_work_folders_on_signal();
+    remove_work_folders_on_signal();
     Session session(args);
     dump_namespace(session.node(), args.ns, !args.no_keys);
     return exit_done;

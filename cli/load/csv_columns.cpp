@@ -161,7 +161,8 @@ void CsvColumn::add(const CsvField &field, size_t line)
         return;
     }
     has_value = true;
-    if (declared == CsvType::text || declared == CsvType::blob || declared == CsvType::any) {
+    if (declared == CsvType::text || declared == CsvType::blob ||
+        declared == CsvType::any) {
         return;
     }
     truths += truth_of(field.text).has_value();
@@ -264,7 +265,8 @@ debros::Value value_of(const CsvField &field, CsvType type, char mark)
     }
     if (type == CsvType::any) { // a number, if `-o csv` writes it so
         auto number = field.is_quoted ? std::nullopt : parse_number(field.text, '.');
-        return number && cell_text(*number) == field.text ? *number : debros::Value(field.text);
+        bool is_plain = number && cell_text(*number) == field.text;
+        return is_plain ? *number : debros::Value(field.text);
     }
     if (type == CsvType::text || type == CsvType::unknown) {
         return field.text;

@@ -1,6 +1,6 @@
 #include "load/dump.hpp"
 
-#include "archive/work_folder.hpp"
+#include "process/work_folder.hpp"
 #include "byte_text.hpp"
 #include "files.hpp"
 #include "load/dumped_keys.hpp"
@@ -166,7 +166,7 @@ void write_database(Database &source, const Write &write)
 void dump_namespace(debros::Node &node, const std::string &ns, bool with_keys)
 {
     LateSigpipe until_the_folder_is_gone;
-    archive::WorkFolder folder;
+    WorkFolder folder;
     debros::Backup backup;
     backup.path = folder.new_path();
     backup.ns = ns;

@@ -105,7 +105,7 @@ struct Made {
         return all;
     }
 
-    WorkFolder folder;
+    cli::WorkFolder folder;
     std::string path = folder.new_path();
     std::unique_ptr<Bucket> bucket = open_bucket(path);
     Store store =
@@ -239,7 +239,7 @@ static void later_objects_show_a_lost_end(void **)
 
 static void an_unknown_setting_is_kept(void **)
 {
-    WorkFolder folder;
+    cli::WorkFolder folder;
     std::string path = folder.new_path();
     std::string sql =
         "CREATE TABLE namespaces(name, created); CREATE TABLE cluster(key, value);";

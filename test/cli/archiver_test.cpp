@@ -2,7 +2,7 @@
 // ARCHIVER_SEEDS=1000 tries more histories.
 #include "archive/client_source.hpp"
 #include "archive/replay.hpp"
-#include "archive/work_folder.hpp"
+#include "process/work_folder.hpp"
 #include "archive_model.hpp"
 
 #include <cstdio>
@@ -33,7 +33,7 @@ struct World {
     int64_t skew_ms = 0;            // of the archiver
     bool lacks_lost_writes = false; // The log may not have them, before go_back().
     bool has_late_objects = false;  // They can bring the first of these writes.
-    WorkFolder folder;
+    cli::WorkFolder folder;
 
     World()
     {

@@ -103,7 +103,8 @@ static std::string value(const char *text, CsvType type, bool is_quoted)
 
 static void values_have_the_type_of_their_column(void **)
 {
-    assert_true(cli::value_of({"7", true}, CsvType::real, '.').is<double>());
+    // The column converts it, if it has the type REAL.
+    assert_true(cli::value_of({"7", true}, CsvType::real, '.').is<std::int64_t>());
     assert_string_equal(value("7", CsvType::integer, true).c_str(), "7");
     assert_string_equal(value("12.50", CsvType::text).c_str(), "12.50");
     assert_string_equal(value("12.50", CsvType::number).c_str(), "12.5");

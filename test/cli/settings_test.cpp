@@ -60,6 +60,8 @@ Values samples_of(const Setting &setting)
                 {"debug", text_of(DEBROS_LOG_DEBUG)}};
     case Kind::word:
         return {{setting.words.back(), setting.words.back()}};
+    case Kind::text:
+        return {{"eu-west", "eu-west"}};
     case Kind::peers:
         text += "/p2p/12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN";
         return {{text, text}};

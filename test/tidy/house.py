@@ -146,7 +146,7 @@ NO_CIRCLES = [NODE, ['gossip'], ['pubsub'], ['sql'], ['staging'],
 
 # They take no handle, or never one of the old SQLite (vfs/old_sqlite.h).
 OWN_SQLITE_CALLS = (r'backup_\w+|config|errstr|free|libversion\w*|malloc(64)?|memory_used|'
-                    r'mutex_\w+|open|preupdate_\w+|randomness|'
+                    r'initialize|mutex_\w+|open|preupdate_\w+|randomness|'
                     r'set_clientdata|sleep|\w+printf|str\w+|vfs_\w+')
 ON_SQLITE = ['vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'store']
 

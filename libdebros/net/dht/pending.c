@@ -107,8 +107,8 @@ static void probe_is_over(struct dbr_dht *dht, const struct dbr_dht_pending *pen
 }
 
 /* Does not count if the peer has sent something since the request; then only the request
- * was lost. Nor for a store: the peer has just answered the lookup, and it refuses a record
- * by a reset. */
+ * was lost. Nor for a store: the peer has just answered the lookup, and it refuses a
+ * record by a reset. */
 static void blame(struct dbr_dht *dht, const struct dbr_dht_pending *pending)
 {
     const struct dbr_dht_entry *entry = dbr_dht_table_find(&dht->table, &pending->peer);

@@ -108,7 +108,7 @@ static void answer_hello(struct dbr_core *core, uint64_t stream, uint64_t id,
         reply.n_listed = list_members(core, &status, cls, listed, names);
         reply.term = status.term;
         if (dbr_peer_id_parse(&reply.leader, leader, strlen(leader)) != 0) {
-            /* Else members outside the group could confirm a lost leader to each other. */
+            /* Else two learners could confirm a lost leader to each other. */
             if (dbr_swarm_is_connected(core->swarm, &core->learner->leader)) {
                 reply.leader = core->learner->leader;
             }

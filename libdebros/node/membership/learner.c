@@ -31,7 +31,7 @@
  * not all read it at once, nor after each of many joins. */
 #define LOOK_MS 2000
 #define CHANGES_MAX 3
-#define RUMOR_MS    30000 /* after it, all connections to a leader that hangs have ended */
+#define RUMOR_MS    30000 /* until all connections to a leader that hangs have ended */
 #define WARN_MS     15000 /* of questions that have led to no leader */
 
 /* The time from which a member of the group asks; NEVER: it is the leader. */
@@ -87,13 +87,14 @@ static bool has_better_host(const struct dbr_core *core)
 static bool choose(struct dbr_core *core, struct dbr_peer_id *peer)
 {
     struct dbr_peer_info info;
+    bool takes_any = dbr_group_is_in_group(core->group) && !core->learner->needs_voter;
     unsigned best = 0;
     uint32_t n = 0;
     for (size_t i = 0; dbr_swarm_peer_at(core->swarm, i, &info) && info.connected; i++) {
         unsigned worth = worth_as_host(core, &info.id);
         /* The best ones may be those that do not answer, or know nothing. */
         worth = core->learner->is_informed ? worth : worth > 0;
-        worth = dbr_group_is_in_group(core->group) && !core->learner->needs_voter ? 0 : worth;
+        worth = takes_any ? 0 : worth;
         if (info.cls != DBR_PEER_MEMBER || worth < best) {
             continue;
         }

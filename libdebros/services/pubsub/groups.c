@@ -63,10 +63,11 @@ static struct dbr_subscription *next_user(struct dbr_pattern *key, uint32_t n_us
     size_t size = message->payload.len + sizeof(struct dbr_event);
     for (uint32_t i = 0;; i++) {
         struct dbr_list *item = key->users.next;
-        struct dbr_subscription *user = DBR_LIST_ENTRY(item, struct dbr_subscription, node);
+        struct dbr_subscription *user =
+            DBR_LIST_ENTRY(item, struct dbr_subscription, node);
         dbr_list_remove(item);
         dbr_list_push_back(&key->users, item);
-        if (i == n_users || dbr_publish_has_room(user, 1, size)) {
+        if (i == n_users || dbr_subscription_has_room(user, 1, size)) {
             return user;
         }
     }

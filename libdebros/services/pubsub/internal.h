@@ -212,6 +212,16 @@ struct dbr_subscription {
     size_t size_out;
 };
 
+/* False: it makes publishers wait, and `n` messages of `size` bytes do not fit. */
+static inline bool dbr_subscription_has_room(const struct dbr_subscription *subscription,
+                                             size_t n, size_t size)
+{
+    const struct dbr_pubsub_wish *wish = &subscription->wish;
+    return wish->block_events == 0 || subscription->n_out == 0 ||
+           (subscription->n_out + n <= wish->block_events &&
+            subscription->size_out + size <= wish->block_size);
+}
+
 enum dbr_pubsub_pending_kind {
     DBR_PUBSUB_SUBSCRIBED, /* the application subscribes */
     DBR_PUBSUB_PUBLISHED,
@@ -626,9 +636,6 @@ int dbr_publish_pending(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *wa
                         const char *reply_to, dbr_time now);
 
 /* publish.c. Publishes messages that had to wait, as far as there is room. */
-/* False: it makes publishers wait, and `n` messages of `size` bytes do not fit. */
-bool dbr_publish_has_room(const struct dbr_subscription *subscription, size_t n,
-                          size_t size);
 void dbr_publish_unpark(struct dbr_pubsub *pubsub, dbr_time now);
 
 /* progress.c. look completes all requests that can be completed. */

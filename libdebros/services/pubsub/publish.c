@@ -6,15 +6,6 @@
 static const char out_of_memory[] =
     "out of memory; some of the messages may have been published";
 
-bool dbr_publish_has_room(const struct dbr_subscription *subscription, size_t n,
-                          size_t size)
-{
-    const struct dbr_pubsub_wish *wish = &subscription->wish;
-    return wish->block_events == 0 || subscription->n_out == 0 ||
-           (subscription->n_out + n <= wish->block_events &&
-            subscription->size_out + size <= wish->block_size);
-}
-
 /* All of its subscriptions need room, but of a queue group only one. */
 static bool is_full(const struct dbr_pattern *pattern, size_t n, size_t size)
 {
@@ -23,8 +14,9 @@ static bool is_full(const struct dbr_pattern *pattern, size_t n, size_t size)
     struct dbr_list *tmp;
     DBR_LIST_FOREACH(item, tmp, &pattern->users)
     {
-        if (!dbr_publish_has_room(DBR_LIST_ENTRY(item, struct dbr_subscription, node), n,
-                                  size)) {
+        const struct dbr_subscription *user =
+            DBR_LIST_ENTRY(item, struct dbr_subscription, node);
+        if (!dbr_subscription_has_room(user, n, size)) {
             has_full = true;
         } else if (pattern->group.len != 0) {
             return false;

@@ -40,7 +40,8 @@ class KeyFiles(ClusterCase):
     def test_a_join_beside_an_admin_key_does_not_use_up_the_token(self):
         key = self.new_key("operator.key")
         token = self.cluster.run(1, "invite").stdout.strip()
-        self.fails(run("join", token, "--data-dir", str(self.keys)), 6, str(key), "move the file")
+        done = run("join", token, "--data-dir", str(self.keys))
+        self.fails(done, 6, str(key), "move the file")
         self.assertEqual(len(self.cluster.json(1, "cluster", "members")), 1)
         self.assertEqual(len(self.cluster.json(1, "invite", "--list")), 1)
 

@@ -1,9 +1,9 @@
-// Where decrypted databases are while the program works on them.
+// Where copies of databases are while the program works on them.
 #pragma once
 #include <cstdint>
 #include <string>
 
-namespace cli::archive
+namespace cli
 {
 
 // A new folder that only this user can open. It goes with all its files.
@@ -27,4 +27,4 @@ class WorkFolder
 // folders. Call it once, before the first thread.
 void remove_work_folders_on_signal();
 
-} // namespace cli::archive
+} // namespace cli

@@ -1,4 +1,4 @@
-#include "archive/work_folder.hpp"
+#include "process/work_folder.hpp"
 
 #include "files.hpp"
 #include "options.hpp"
@@ -14,7 +14,7 @@
 #include <dirent.h>
 #include <unistd.h>
 
-namespace cli::archive
+namespace cli
 {
 namespace
 {
@@ -118,4 +118,4 @@ void remove_work_folders_on_signal()
     }).detach();
 }
 
-} // namespace cli::archive
+} // namespace cli
