@@ -85,6 +85,15 @@ static size_t list_members(const struct dbr_core *core,
 static const uint32_t on_the_wire[] = {
     [DBR_PEER_TENANT] = 1, [DBR_PEER_CLIENT] = 1, [DBR_PEER_MEMBER] = 2};
 
+/* Whether it passes on the leader that another member has named. Members must not confirm
+ * a lost leader to each other. One of the group would hear the leader of its own term. */
+static bool trusts_named_leader(const struct dbr_core *core,
+                                const struct dbr_consensus_status *status)
+{
+    return dbr_swarm_is_connected(core->swarm, &core->learner->leader) &&
+           (!dbr_group_is_in_group(core->group) || core->learner->term > status->term);
+}
+
 static void answer_hello(struct dbr_core *core, uint64_t stream, uint64_t id,
                          enum dbr_peer_class cls, dbr_time now)
 {
@@ -108,8 +117,7 @@ static void answer_hello(struct dbr_core *core, uint64_t stream, uint64_t id,
         reply.n_listed = list_members(core, &status, cls, listed, names);
         reply.term = status.term;
         if (dbr_peer_id_parse(&reply.leader, leader, strlen(leader)) != 0) {
-            /* Else two learners could confirm a lost leader to each other. */
-            if (dbr_swarm_is_connected(core->swarm, &core->learner->leader)) {
+            if (trusts_named_leader(core, &status)) {
                 reply.leader = core->learner->leader;
             }
             reply.term =

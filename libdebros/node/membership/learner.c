@@ -274,16 +274,15 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
         note_replaced(core, now);
         dbr_membership_keep(core, now);
     }
-    /* Two removed members may take each other for voters, and their groups wait. */
-    bool may_be_removed = core->access->has_groups && dbr_peer_id_is_none(&frame->leader);
     bool is_outside = !dbr_group_is_in_group(core->group);
-    if (dbr_peer_id_is_none(&frame->leader)) {
-        note_lost(core, now);
+    if (is_outside && dbr_peer_id_is_none(&frame->leader)) {
+        /* Its host may be cut off, or be removed like itself. */
+        learner->ask_at = dbr_time_min(learner->ask_at, dbr_time_add(now, ASK_MS));
     } else if (is_outside) {
         learner->lost_at = 0;
-    }
-    if (is_outside && dbr_group_knows_voter(core, &learner->host) && !may_be_removed) {
-        plan_change_of_host(core, now);
+        if (dbr_group_knows_voter(core, &learner->host)) {
+            plan_change_of_host(core, now);
+        }
     }
     uint64_t look = LOOK_MS + dbr_rng_below(core->rng, LOOK_MS);
     core->membership->look_at =

@@ -133,6 +133,12 @@ static void all_members_notice_that_the_leader_is_alone(void **state)
     try_outage((struct outage){{[VOTER] = 2}, false});
 }
 
+static void the_last_voter_does_not_repeat_what_a_learner_believes(void **state)
+{
+    (void)state;
+    try_outage((struct outage){{[LEADER] = 1, [VOTER] = 1}, true});
+}
+
 /* Its log does not say that another member has got its place. */
 static void a_standby_that_was_replaced_soon_works_again(void **state)
 {
@@ -164,6 +170,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_members_notice_that_all_voters_hang),
         cmocka_unit_test(all_members_notice_that_the_leader_is_alone),
+        cmocka_unit_test(the_last_voter_does_not_repeat_what_a_learner_believes),
         cmocka_unit_test(a_standby_that_was_replaced_soon_works_again),
         TEST_SOAK(cmocka_unit_test(each_member_tells_whether_the_cluster_works)),
     };
