@@ -153,7 +153,7 @@ static int open_store(debros_node *node, debros_detail *detail)
     return 0;
 }
 
-/* It goes on, because the key of the folder may be the unused one. */
+/* Only a warning: the folder can have an identity.key that the member never used. */
 static void warn_of_other_key(debros_node *node)
 {
     char path[PATH_SIZE];

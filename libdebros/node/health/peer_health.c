@@ -47,7 +47,7 @@ void dbr_health_check_quorum(struct dbr_checks *v)
     }
 }
 
-/* Members outside the Raft group do not hear the leader, but of it (learner.h). */
+/* A member outside the Raft group asks other members for the leader (learner.h). */
 static dbr_time leader_known_at(const struct dbr_checks *v)
 {
     if (v->has_place && v->raft.role != DBR_CONSENSUS_LEADER) {

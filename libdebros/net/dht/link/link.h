@@ -76,7 +76,7 @@ struct dbr_dht_link_peer {
     UT_hash_handle hh;
     struct dbr_peer_id id;
     struct dbr_list pending;
-    uint32_t n_sent; /* of these */
+    uint32_t n_sent; /* pending requests that were sent */
     enum dbr_dht_dial dial;
     struct dbr_list node; /* of the peers that wait for a connection attempt, or that are
                              being connected */

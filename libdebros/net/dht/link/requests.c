@@ -4,8 +4,8 @@
 #include "base/alloc.h"
 #include "base/failpoint.h"
 
-/* Unanswered requests to one peer; more wait. A peer resets all above 64 streams, and as
- * many as these can be answered but not yet closed. */
+/* The most unanswered requests to one peer; others wait. Answered streams close a moment
+ * later, so twice as many can be open. A peer accepts 64. */
 #define SENT_MAX 24
 
 /* ---- Tables ---------------------------------------------------------------------- */
