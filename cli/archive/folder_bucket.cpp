@@ -125,6 +125,18 @@ static void write_durably(int fd, std::string_view bytes, const std::string &pat
     }
 }
 
+// A file at `path` stays. link() is one step also on NFS. Not all file systems have it.
+static void publish_new(const std::string &draft, const std::string &path)
+{
+    if (::link(draft.c_str(), path.c_str()) != 0 && errno != EEXIST) {
+        errno = dbr_posix_rename_new(AT_FDCWD, draft.c_str(), path.c_str());
+        if (errno != 0 && errno != EEXIST) {
+            throw_errno("cannot write", path);
+        }
+    }
+    ::unlink(draft.c_str());
+}
+
 class Folder final : public Bucket
 {
   public:
@@ -135,43 +147,16 @@ class Folder final : public Bucket
 
     void put(const std::string &name, std::string_view bytes) override
     {
-        prepare_root();
-        OpenFile file;
-        std::string draft = create_draft(file);
-        try {
-            write_durably(file.fd, bytes, root_ + name);
-            publish(draft, root_ + name);
-        } catch (...) {
-            ::unlink(draft.c_str());
-            throw;
-        }
-        sync_name(root_ + name);
+        write(root_ + name, bytes,
+              [&](const std::string &draft, const std::string &path) {
+                  publish(draft, path);
+              });
     }
 
     // Only for the top folder.
     void put_new(const std::string &name, std::string_view bytes) override
     {
-        prepare_root();
-        std::string path = root_ + name;
-        OpenFile file;
-        std::string draft = create_draft(file);
-        int number = 0;
-        try {
-            write_durably(file.fd, bytes, path);
-            // link() is one step also on NFS. Not all file systems have it.
-            if (::link(draft.c_str(), path.c_str()) != 0 && errno != EEXIST) {
-                number = dbr_posix_rename_new(AT_FDCWD, draft.c_str(), path.c_str());
-            }
-        } catch (...) {
-            ::unlink(draft.c_str());
-            throw;
-        }
-        ::unlink(draft.c_str());
-        if (number != 0 && number != EEXIST) {
-            errno = number;
-            throw_errno("cannot write", path);
-        }
-        sync_name(path);
+        write(root_ + name, bytes, publish_new);
     }
 
     std::optional<std::string> get(const std::string &name) override
@@ -225,6 +210,22 @@ class Folder final : public Bucket
     }
 
   private:
+    template <typename Publish>
+    void write(const std::string &path, std::string_view bytes, Publish publish_draft)
+    {
+        prepare_root();
+        OpenFile file;
+        std::string draft = create_draft(file);
+        try {
+            write_durably(file.fd, bytes, path);
+            publish_draft(draft, path);
+        } catch (...) {
+            ::unlink(draft.c_str());
+            throw;
+        }
+        sync_name(path);
+    }
+
     // False: `found` wants no more.
     bool list_below(const std::string &prefix, const std::string &start_after, int depth,
                     const Found &found)

@@ -80,7 +80,8 @@ static bool is_transient(long status, const std::string &code)
            status == 429 || status / 100 == 2 ||
            is_among(code, {"RequestTimeout", "SlowDown", "Throttling", "InternalError",
                            "OperationAborted", "IncompleteBody", "BadDigest",
-                           "XAmzContentSHA256Mismatch", "TemporaryRedirect"});
+                           "XAmzContentSHA256Mismatch", "TemporaryRedirect",
+                           "ConditionalRequestConflict"});
 }
 
 static std::pair<int, std::string> advise(const Answer &answer, const std::string &code,

@@ -14,6 +14,7 @@
 namespace cli::archive::s3
 {
 
+constexpr long precondition_failed = 412;
 constexpr int max_attempts = 6;
 constexpr std::chrono::microseconds first_pause{100'000};
 constexpr std::chrono::seconds max_retry_time{45};
@@ -34,6 +35,20 @@ class Client final : public Bucket
         if (!call("write", name, {"PUT", at_.object_url(name), bytes})) {
             fail(exit_failed, "write", name, at_.server + " answers NoSuchKey");
         }
+    }
+
+    void put_new(const std::string &name, std::string_view bytes) override
+    {
+        try {
+            if (call("write", name, {"PUT", at_.object_url(name), bytes, false, true})) {
+                return;
+            }
+        } catch (const Failure &failure) {
+            if (failure.code() != exit_failed) {
+                throw;
+            }
+        }
+        put(name, bytes); // Some servers refuse the condition.
     }
 
     std::optional<std::string> get(const std::string &name) override
@@ -152,6 +167,8 @@ class Client final : public Bucket
         if (answer.status / 100 == 2 &&
             (request.reads_object || !is_late_error(answer.body))) {
             body = std::move(answer.body);
+        } else if (request.keeps_object && answer.status == precondition_failed) {
+            body.emplace();
         } else if (Refusal refusal = explain(answer, at_); refusal.code != "NoSuchKey") {
             throw Failure(refusal.exit, refusal.text);
         }

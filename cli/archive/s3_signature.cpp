@@ -62,6 +62,9 @@ Headers signed_headers(const Request &request, const Location &at, std::time_t n
         headers["content-md5"] = cli::base64(digest_of(*request.body, DBR_DIGEST_MD5));
         headers["content-type"] = "application/octet-stream";
     }
+    if (request.keeps_object) {
+        headers["if-none-match"] = "*";
+    }
 
     std::string canonical = request.method + ('\n' + url.substr(path, query - path)) +
                             '\n' + url.substr(std::min(query + 1, url.size())) + '\n';

@@ -15,6 +15,7 @@ struct Request {
     std::string url; // in the canonical form, as Location makes it
     std::optional<std::string_view> body;
     bool reads_object = false; // so the answer can have any bytes
+    bool keeps_object = false; // a PUT that replaces nothing
 };
 
 using Headers = std::map<std::string, std::string>; // by their names in lower case

@@ -73,7 +73,8 @@ static void a_folder_keeps_objects(void **)
     assert_false(at.bucket->get("a").has_value());
     assert_string_equal(at.listed("").c_str(), "");
     assert_false(cli::exists(at.root));
-    at.bucket->put("a", "");
+    at.bucket->put_new("a", "");
+    at.bucket->put_new("a", "later");
     at.bucket->put("log/0/b", "old");
     at.bucket->put("log/0/b", "newer");
     assert_true(at.bucket->get("log/0/b") == "newer");

@@ -100,6 +100,29 @@ class S3(FolderCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("late/archive", self.server.objects)
 
+    def test_the_first_of_two_clusters_keeps_the_url(self) -> None:
+        other = f"{self.folder}/other"
+        run("init", "--data-dir", other)
+        node = Process("node", "--data-dir", other, "--listen", "/ip4/127.0.0.1/tcp/0")
+        self.addCleanup(node.kill)
+        node.wait_ready()
+        objects, header = self.server.objects, self.server.objects[f"{PREFIX}/archive"]
+
+        def come_first(request: Request) -> None:
+            objects["race/archive"] = header
+            request.refuse(409, "ConditionalRequestConflict")
+
+        self.server.faults = {"PUT": [come_first]}
+        done = self.archive("run", "s3://bucket/race", "--once", "--node", other)
+        self.fails(done, 6, "take a new URL")
+        self.assertEqual([objects[x] for x in objects if x.startswith("race/")], [header])
+
+    def test_a_server_may_refuse_a_conditional_write(self) -> None:
+        self.server.faults = {"PUT": [refusal(501, "NotImplemented")]}
+        done = self.archive("run", "s3://bucket/plain", "--once", "--node", self.data)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("plain/archive", self.server.objects)
+
     def test_a_wrong_setting_is_named(self) -> None:
         for name in self.server.variables:
             done = self.archive("status", URL, **{name: "wrong"})

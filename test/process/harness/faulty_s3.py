@@ -98,8 +98,11 @@ class Request(http.server.BaseHTTPRequestHandler):
         if self.command == "PUT":
             digest = base64.b64decode(self.headers["Content-MD5"])
             assert digest == hashlib.md5(self.body).digest()
-            objects[key] = self.body
-            self.answer(200)
+            if self.headers["If-None-Match"] == "*" and key in objects:
+                self.refuse(412, "PreconditionFailed")
+            else:
+                objects[key] = self.body
+                self.answer(200)
         elif self.command == "DELETE":
             objects.pop(key, None)
             self.answer(204)
