@@ -134,6 +134,7 @@ test('one at a time has a lock', async () => {
   assert.equal(first.left, 0);
   await other.close();
   assert.equal(second.left, 0);
+  assert.deepEqual([first.signal.aborted, second.signal.aborted], [false, true]);
   await second.release();
   assert.equal(await db.kv.get('one'), undefined);
   await assert.rejects(db.kv.lock('one', { ttl: 1 }), /held for 1 ms/);

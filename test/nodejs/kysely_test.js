@@ -3,9 +3,9 @@ const assert = require('node:assert/strict');
 const { test } = require('node:test');
 const { banks, moneyOf, need, times } = require('./project');
 
-const { ConflictError, retryOnConflict } = need('debros');
+const { ConflictError, StateError, retryOnConflict } = need('debros');
 const { DebrosDialect } = need('debros/kysely');
-const { Kysely, SqliteDialect, sql } = need('kysely');
+const { CompiledQuery, Kysely, SqliteDialect, sql } = need('kysely');
 const { Migrator } = need('kysely/migration');
 
 const bank = banks();
@@ -31,6 +31,24 @@ test('libraries see a dialect of SQLite, and a failed connection in each query',
   const dialect = new DebrosDialect({ database: Promise.reject(new RangeError()) });
   assert(dialect instanceof SqliteDialect);
   await assert.rejects(new Kysely({ dialect }).selectFrom('a').selectAll().execute(), RangeError);
+});
+
+test('statements that arrive during a rollback do not commit', async () => {
+  const database = await bank();
+  const driver = new DebrosDialect({ database }).createDriver();
+  for (const wrong of ['wrong', 'INSERT OR ROLLBACK INTO account(id) VALUES (1)']) {
+    const connection = await driver.acquireConnection();
+    const run = (text) => connection.executeQuery(CompiledQuery.raw(text));
+    await driver.beginTransaction(connection, {});
+    await assert.rejects(run(wrong));
+    const ended = driver.rollbackTransaction(connection);
+    for (let i = 0; i < 5; i++) { // as in Kysely 0.28, which does not queue the rollback
+      await assert.rejects(run('DELETE FROM account'), StateError);
+    }
+    await ended;
+    assert.equal((await run('SELECT * FROM account')).rows.length, 2);
+    await driver.releaseConnection(connection);
+  }
 });
 
 test('an unknown column is an error', async () => {

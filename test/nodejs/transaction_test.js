@@ -46,6 +46,23 @@ test('an exception, a rollback and an abort write nothing', async () => {
   assert.deepEqual(await moneyOf(db), [100, 0]);
 });
 
+test('a function ends with the calls that it has not waited for', async () => {
+  const db = await bank();
+  const add = (from, id) => from.exec('UPDATE account SET money = money + 1 WHERE id = ?', [id]);
+  await db.transaction((tx) => [1, 2].forEach(async (id) => {
+    await add(tx, id);
+    await add(tx, id);
+  }));
+  assert.deepEqual(await moneyOf(db), [102, 2]);
+  await db.transaction(async (tx) => {
+    const [money] = await moneyOf(tx);
+    await add(tx, 2);
+    await (money === 102 && add(db, 1));
+    tx.commit().catch(() => {});
+  });
+  assert.deepEqual(await moneyOf(db), [103, 3]);
+});
+
 test('concurrent functions lose no update', async () => {
   const db = await bank();
   const seen = await times(8, () => db.transaction(async (tx) => {

@@ -248,6 +248,15 @@ class Async(unittest.IsolatedAsyncioTestCase):
             with self.assertRaises(asyncio.CancelledError):
                 await task
 
+    async def test_a_lock_is_lost_with_its_connection(self) -> None:
+        async with self.connect() as db:
+            with self.assertRaises(debros.LockLostError):
+                async with db.kv.lock("async-closed") as lock:
+                    closing = asyncio.ensure_future(db.close())
+                    await asyncio.sleep(60)
+            self.assertTrue(lock.lost)
+            await closing
+
     async def test_a_lock_is_held_while_the_loop_stands_still(self):
         async with self.connect() as db, db.kv.lock("still", ttl=2.0) as lock:
             time.sleep(2.3)

@@ -394,6 +394,8 @@ class Blocking(unittest.TestCase):
         self.assertEqual(lock.left, 0)
         self.assertIsNone(node.kv.get("gone"))
         lock.release()
+        self.assertTrue(lock.lost)
+        self.assertRaises(debros.LockLostError, lock.__exit__, None, None, None)
 
     def test_ctrl_c_ends_waiting_for_a_lock(self):
         with node.kv.lock("busy"), self.connect() as db:

@@ -1,9 +1,12 @@
 """Interactive transactions: blocking, with asyncio, and in debros.dbapi."""
 import asyncio
 import concurrent.futures
+import contextlib
 import subprocess
 import sys
+import time
 import unittest
+from collections.abc import Awaitable
 
 import debros
 import package_test
@@ -144,6 +147,61 @@ class Asyncio(Tables, unittest.IsolatedAsyncioTestCase):
                 await tx.execute(ADD)
         self.assertFalse(tx.is_open)
         self.assert_stored(0)
+
+    async def test_a_canceled_write_is_never_committed(self) -> None:
+        async def cancel(call: Awaitable[object], turns: int) -> bool:
+            """The answer is on its way, in the library, in the future or in the task."""
+            async def wait() -> None:
+                await call
+            task = asyncio.create_task(wait())
+            await asyncio.sleep(0)
+            if turns >= 0:
+                time.sleep(0.05)
+            for _ in range(turns):
+                await asyncio.sleep(0)
+            task.cancel()
+            await asyncio.wait([task])
+            return task.cancelled()
+
+        expected = 0
+        for turns in range(-1, 5):
+            with contextlib.suppress(debros.StateError):
+                async with self.db.begin() as tx:
+                    is_canceled = await cancel(tx.execute(ADD), turns)
+                expected += not is_canceled
+            self.assert_stored(expected)
+        self.assertGreater(expected, 0)
+
+    async def test_it_goes_on_at_once_after_a_write_that_was_stopped(self) -> None:
+        endless = "WITH RECURSIVE r(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM r) "
+        for start in "UPDATE counter SET n =", "SELECT":
+            async with self.db.begin() as tx:
+                with self.assertRaises(TimeoutError):
+                    async with asyncio.timeout(0.05):
+                        await tx.execute(f"{start} ({endless}SELECT max(i) FROM r)")
+                await tx.execute(ADD)
+        self.assert_stored(2)
+
+    async def test_a_canceled_begin_leaves_no_transaction(self) -> None:
+        asyncio.get_running_loop().set_debug(False)
+        for _ in range(4200):  # more than a connection can have
+            task = asyncio.create_task(self.db.begin().open())
+            await asyncio.sleep(0)
+            time.sleep(0.0001)
+            task.cancel()
+            await asyncio.wait([task])
+        async with self.db.begin() as tx:
+            await tx.execute(ADD)
+        self.assert_stored(1)
+
+    async def test_a_function_runs_again_if_its_forgotten_commit_fails(self) -> None:
+        async def work(tx: debros.AsyncTx) -> None:
+            await tx.execute(SET, ((n := await tx.fetch_value(READ)) + 10,))
+            if n == 0:
+                self.other.execute(ADD)
+            tx.commit()
+        await self.db.transaction(work)
+        self.assert_stored(11)
 
     async def test_a_function_runs_again_only_until_its_own_commit(self) -> None:
         async def work(tx: debros.AsyncTx) -> None:

@@ -59,6 +59,7 @@ class Link {
   #lastSubscription = 0;
   #closing = null;
   #isStopping = false; // close() has ended its wait
+  whenStopping = new Set(); // functions that are called then, before the locks are released
 
   constructor(config) {
     this.#mostUnderWay = Math.ceil((config.maxPending || MAX_PENDING) / 2);
@@ -241,6 +242,7 @@ class Link {
       });
     }
     this.#isStopping = true;
+    this.whenStopping.forEach((tell) => tell());
     for (const request of [...this.#firstQueue, ...this.#queue]) {
       this.#dequeue(request);
       request.reject(new classes.CanceledError('the connection was closed', 'ECANCELED'));

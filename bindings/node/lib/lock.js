@@ -12,12 +12,17 @@ class Lock {
   #lost = new AbortController();
   #timer;
   #released;
+  #end = () => {
+    this.#stopLooking();
+    this.#lose();
+  };
 
   constructor(link, lock, number) {
     this.#link = link;
     this.#lock = lock;
     this.#number = number;
     this.#timer = setInterval(() => this.#look(), PAUSE).unref();
+    link.whenStopping.add(this.#end);
   }
 
   static async take(link, ns, name, { ttl = 10_000, ttlMs = ttl, wait = -1, ...options } = {}) {
@@ -56,7 +61,7 @@ class Lock {
   }
 
   async #letGo() {
-    clearInterval(this.#timer);
+    this.#stopLooking();
     if (this.#link.isStopping) {
       await this.#link.close(); // this releases the lock
       return;
@@ -68,12 +73,14 @@ class Lock {
   }
 
   #look() {
-    if (this.#link.isStopping) {
-      clearInterval(this.#timer);
-    } else if (this.#link.ask('lockIsLost', this.#lock)) {
-      clearInterval(this.#timer);
-      this.#lose();
+    if (this.#link.isStopping || this.#link.ask('lockIsLost', this.#lock)) {
+      this.#end();
     }
+  }
+
+  #stopLooking() {
+    clearInterval(this.#timer);
+    this.#link.whenStopping.delete(this.#end);
   }
 
   #lose() {

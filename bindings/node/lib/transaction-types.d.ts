@@ -33,6 +33,7 @@ export interface TransactionOptions extends StatementOptions {
 export interface RetryOptions {
   /** How often the function runs at most; default 50. */
   attempts?: number;
+  /** No attempt begins after it. In retryOnConflict(), the running one goes on. */
   signal?: AbortSignal;
 }
 

@@ -1,6 +1,7 @@
 'use strict';
 // An interactive transaction: see docs/use/transactions.md.
 
+const { setImmediate: nextTurn } = require('node:timers/promises');
 const { classes, mayRunAgain } = require('./errors');
 const { flagOfReadLevel } = require('./levels');
 const { copyOf } = require('./link');
@@ -31,6 +32,7 @@ class Transaction {
   #entry; // see scope.js
   #defaults; // the options of each call
   #last; // a promise for the end of the last call; undefined: no call is running
+  #committing; // a commit that has no answer yet
   #isOpen = true;
   #hasConflict = false;
   #mode;
@@ -70,9 +72,11 @@ class Transaction {
       tx = await Transaction.begin(link, ns, options, attempt);
       try {
         const result = await work(tx);
-        if (tx.#isOpen) {
-          await tx.commit();
+        while (tx.#isOpen && tx.#last) { // calls without `await`, and those that follow them
+          await tx.#last;
+          await nextTurn();
         }
+        await (tx.#isOpen ? tx.commit() : tx.#committing);
         return result;
       } finally {
         await tx.rollback();
@@ -139,11 +143,13 @@ class Transaction {
     this.#isOpen = false;
     scope.end(this.#entry);
     try {
-      return toResult(await this.#call('txCommit', [], options));
+      this.#committing = this.#call('txCommit', [], options);
+      return toResult(await this.#committing);
     } catch (error) {
       await this.#release(); // an aborted signal keeps the commit from the library
       throw error;
     } finally {
+      this.#committing = undefined;
       this.#link.endWork();
     }
   }

@@ -207,7 +207,7 @@ class AsyncLock:
         held, guard = self._holders.leave()
         is_canceled = guard is not None and guard.end()
         try:
-            was_held = await self._let_go(held)
+            was_held = await self._let_go(held) and not (held and held.is_lost())
         except asyncio.CancelledError:
             if not is_canceled:
                 raise

@@ -16,10 +16,17 @@ from ._errors import ConflictError, Error, StateError
 from ._kept import rows_to_send
 from ._reply import Reply
 from ._retry import AsyncRetry, Mode, finished, is_repeatable, mode_of_attempt
-from ._sql import Params, in_order, may_insert
+from ._sql import Params, first_words, in_order, may_insert
 from ._values import Description, Row, Rows
 
 T = TypeVar("T")
+
+
+def _watched(reply: Any, on_missed: Callable[[Any], None]) -> Any:
+    """A blocking connection returns the result in place of a reply."""
+    if hasattr(reply, "when_missed"):
+        reply.when_missed(on_missed)
+    return reply
 
 
 class AsyncTx:
@@ -41,6 +48,7 @@ class AsyncTx:
         self._running: asyncio.Future[Any] | None = None
         self._commit: asyncio.Future[int] | None = None  # the last one, with asyncio
         self._is_final = False  # another commit may have succeeded
+        self._has_missed = False  # a canceled write has run
 
     @property
     def is_open(self) -> bool:
@@ -51,9 +59,9 @@ class AsyncTx:
         """Begins the transaction without a block. End it with commit() or rollback()."""
         if self.is_open:
             raise StateError("the transaction is already open: use SAVEPOINT to nest one")
-        self._id = await self._native.tx_begin(
-            self._name, self._read_only, self._mode, self._level
-        )
+        begun = self._native.tx_begin(self._name, self._read_only, self._mode, self._level)
+        self._id = await _watched(begun, self._release)
+        self._running, self._has_missed = None, False
         return self
 
     def _open_id(self) -> int:
@@ -67,9 +75,25 @@ class AsyncTx:
         """A second call fails here, and not in a future that nobody may read."""
         if self._running is not None and not self._running.done():
             raise StateError("another call of this transaction is running: `await` each call")
-        result = call(self._open_id(), *args)
+        tx = self._open_id()
+        if self._has_missed:
+            raise StateError(
+                "a write was canceled after it had run, so the transaction cannot go on: "
+                "run it again"
+            )
+        result = call(tx, *args)
         self._running = result if isinstance(result, asyncio.Future) else None
         return result
+
+    def _run(self, call: Callable[..., Any], sql: str, *args: Any) -> Any:
+        """The caller of a canceled statement believes that it has no effect."""
+        tx = self._id
+
+        def note(result: object) -> None:
+            is_read = isinstance(result, Description) or first_words(sql, 1) == ("SELECT",)
+            self._has_missed = self._has_missed or (tx == self._id and not is_read)
+
+        return _watched(self._start(call, sql, *args), note)
 
     def execute(
         self,
@@ -90,14 +114,14 @@ class AsyncTx:
         """
         wants_id = lastrowid and may_insert(sql)
         values = in_order(sql, params)
-        return self._start(self._native.tx_execute, sql, values, wants_id, for_update, timeout)
+        return self._run(self._native.tx_execute, sql, values, wants_id, for_update, timeout)
 
     def executemany(
         self, sql: str, rows: Iterable[Params], *, timeout: float = 0.0
     ) -> Reply[list[Rows]]:
         """Runs one statement for each of `rows`, until one fails. `lastrowid` is always 0."""
         values = rows_to_send(sql, rows)
-        return self._start(self._native.tx_execute_many, sql, values, timeout)
+        return self._run(self._native.tx_execute_many, sql, values, timeout)
 
     def append(
         self, stream: str, payload: Data, *, topic: str = "", id: str = ""
@@ -115,7 +139,7 @@ class AsyncTx:
 
     def describe(self, sql: str) -> Reply[Description]:
         """Describes a statement with the schema that the transaction sees."""
-        return self._start(self._native.tx_describe, sql)
+        return self._run(self._native.tx_describe, sql)
 
     async def fetch_one(
         self, sql: str, params: Params = (), *, for_update: bool = False
@@ -159,7 +183,7 @@ class AsyncTx:
         return result
 
     def _release(self, tx: int) -> None:
-        """A refused or canceled commit may not reach the library, which keeps the lease."""
+        """After a refused or canceled call, the library may keep the transaction."""
         with contextlib.suppress(Error):
             ended = self._native.tx_rollback(tx)
             if isinstance(ended, asyncio.Future):
@@ -194,6 +218,8 @@ class AsyncTx:
                 await self.rollback()
         elif self.is_open:
             await self.commit()
+        elif self._commit is not None and not self._commit.done():
+            await self._commit  # the block has forgotten to wait for it
 
 
 async def repeat(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Coroutine
+from collections.abc import Callable, Coroutine
 from types import TracebackType
 from typing import Any, TypeVar
 from weakref import ReferenceType
@@ -14,16 +14,41 @@ T = TypeVar("T")
 class FutureReply(asyncio.Future[T]):
     """A future that a task can run like a coroutine."""
 
-    __slots__ = ("_connection", "_steps")
+    __slots__ = ("_connection", "_message", "_on_missed", "_steps")
     _connection: ReferenceType[Any]
+    _message: Any
+    _on_missed: Callable[[T], None] | None
     _steps: Any
 
     def cancel(self, msg: Any | None = None) -> bool:
         """Cancels it like a future."""
         connection = self._connection()
-        if connection is not None and not self.done():
-            connection.cancel(self)
+        is_watched = getattr(self, "_on_missed", None) is not None
+        if not self.done():
+            if connection is not None and connection.cancel(self) and is_watched:
+                self._message = msg
+                return True
+        elif is_watched and not self.cancelled() and self.exception() is None:
+            self.end_canceled(self.result())  # its task has not woken up yet
         return super().cancel(msg)
+
+    def when_missed(self, function: Callable[[T], None]) -> None:
+        """Gives `function` a result that a cancellation has hidden from the caller.
+
+        The future is then canceled only when the library has ended the call, like a task.
+        """
+        self._on_missed = function
+        self.add_done_callback(FutureReply._end_watch)
+
+    def _end_watch(self) -> None:
+        self._on_missed = None
+
+    def end_canceled(self, result: T | None) -> None:
+        """Called when a canceled call has ended, with its result if it had no error."""
+        function, self._on_missed = getattr(self, "_on_missed", None), None
+        super().cancel(getattr(self, "_message", None))
+        if function is not None and result is not None:
+            function(result)
 
     def send(self, value: None, /) -> Any:
         """Starts or continues to wait; called by tasks."""

@@ -82,7 +82,13 @@ double Lock::left() const
 
 bool Lock::is_lost() const
 {
-    return lock_ ? lock_->is_lost() : !was_held_;
+    return lock_ ? lock_->is_lost() : is_taken_away_ || !was_held_;
+}
+
+void Lock::take_away()
+{
+    is_taken_away_ = true;
+    release();
 }
 
 bool Lock::release()

@@ -27,6 +27,8 @@ class Lock
     bool is_lost() const;
     // False: it was lost before. Harmless twice.
     bool release();
+    // Releases it for a connection that closes. Its holder has lost it.
+    void take_away();
 
   private:
     std::shared_ptr<Connection> connection_;
@@ -34,6 +36,7 @@ class Lock
     std::unique_ptr<debros::Lock> lock_;
     std::uint64_t number_ = 0;
     bool was_held_ = true; // until release()
+    bool is_taken_away_ = false;
 };
 
 // A namespace as a file, and back. `go_on` is told bytes and of how many; False ends it.

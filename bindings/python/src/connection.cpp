@@ -229,19 +229,27 @@ void Connection::start(PyObject *key, const Call &call)
     auto found = replies_.find(key); // an error at once has settled it
     if (found != replies_.end()) {
         found->second.canceler = std::move(canceler);
+        found->second.is_started = true;
     }
 }
 
 void Connection::settle(PyObject *key, Task &task)
 {
     n_flying_--;
+    auto future = py::reinterpret_borrow<py::object>(key);
     py::object reply = take_reply(key);
+    py::object value = py::none();
     try { // also when nobody waits: what is made may have to be closed
-        set_result(reply, task.value());
+        value = task.value();
+        set_result(reply, value);
     } catch (const debros::Error &error) {
         set_error(reply, to_python(error));
     } catch (py::error_already_set &error) {
         set_error(reply, error.value());
+    }
+    if (!reply) {
+        static const py::handle name = PyUnicode_InternFromString("end_canceled");
+        call(future, name, value);
     }
 }
 
@@ -279,19 +287,22 @@ void Connection::start_waiting()
     }
 }
 
-void Connection::cancel(py::handle reply)
+bool Connection::cancel(py::handle reply)
 {
     auto found = replies_.find(reply.ptr());
-    if (found != replies_.end() && !is_forked()) {
-        found->second.is_canceled = true;
-        found->second.canceler.cancel();
+    if (found == replies_.end() || is_forked()) {
+        return false;
     }
+    bool is_started = found->second.is_started;
+    found->second.is_canceled = true;
+    found->second.canceler.cancel();
+    return is_started;
 }
 
 void Connection::release_locks()
 {
     while (!locks_.empty()) {
-        (*locks_.begin())->release();
+        (*locks_.begin())->take_away();
     }
 }
 

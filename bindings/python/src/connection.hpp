@@ -81,8 +81,9 @@ class Connection
 
     // Async: completes futures for what has arrived.
     void dispatch();
-    // Async: nobody waits for this future any more.
-    void cancel(py::handle reply);
+    // Async: nobody waits for this future any more. True: the library has the call. At
+    // its end, the future's end_canceled() gets the result, or None after an error.
+    bool cancel(py::handle reply);
     void close();
 
     // Those that are held: they are let go of before the connection ends.
@@ -117,6 +118,7 @@ class Connection
 
     struct Reply {
         debros::Canceler canceler{};
+        bool is_started = false;
         bool is_canceled = false;
     };
 

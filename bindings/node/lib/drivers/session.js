@@ -40,6 +40,7 @@ class Session {
   #last; // a promise for the end of the last call; undefined: no call is running
   #hasBegun = false; // by begin()
   #failure; // it has ended that transaction, whose other statements must not commit one by one
+  #isRollingBack = false;
   #isReleased = false;
 
   constructor(shared) {
@@ -79,7 +80,10 @@ class Session {
     this.#hasBegun = false;
   }
 
+  /** Kysely 0.28 still sends the statements that have waited. They must not commit one by one. */
   async rollback() {
+    const hadBegun = this.#hasBegun;
+    this.#isRollingBack ||= hadBegun;
     while (this.#last) {
       await this.#last;
     }
@@ -87,6 +91,10 @@ class Session {
     this.#failure = undefined;
     this.#machine?.rollBack();
     await this.#takeTx()?.rollback();
+    if (hadBegun) {
+      await nextTurn();
+      this.#isRollingBack = false;
+    }
   }
 
   /** A transaction that raw SQL has begun stays open, for the next users of the connection. */
@@ -111,7 +119,7 @@ class Session {
   }
 
   async #submit(start, statements, options) {
-    if (this.#isReleased) {
+    if (this.#isReleased || this.#isRollingBack) {
       throw new classes.StateError('the transaction has ended: begin a new one', 'ESTATE');
     }
     if (!this.#machine && this.#shared.isSettling) {
