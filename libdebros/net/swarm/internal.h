@@ -27,7 +27,8 @@
 #define DBR_SWARM_MODULE          "swarm"
 #define DBR_SWARM_PROTOCOL_ID_MAX 80 /* short enough that all of them fit into an identify
                                         answer */
-#define DBR_SWARM_LISTEN_MAX      20
+#define DBR_SWARM_LISTEN_MAX      20 /* that identify tells */
+#define DBR_SWARM_OWN_MAX         64
 #define DBR_SWARM_LOST_MAX        32
 
 /* A completed request that could not be reported, because there was no memory. */
@@ -53,8 +54,9 @@ struct dbr_swarm {
     struct dbr_rng *rng;
     dbr_time now; /* the latest time that was passed in */
     const uint64_t *now_us;
-    struct dbr_multiaddr listen[DBR_SWARM_LISTEN_MAX];
+    struct dbr_multiaddr listen[DBR_SWARM_OWN_MAX];
     size_t n_listen;
+    size_t n_seen; /* the first of them: see dbr_identify_server_seen() */
     struct dbr_multiaddr advertised[DBR_SWARM_LISTEN_MAX]; /* they replace all other
                                                               addresses */
     size_t n_advertised;

@@ -55,6 +55,9 @@ void dbr_swarm_set_class(struct dbr_swarm *swarm, const struct dbr_peer_id *id,
     bool is_new = peer->cls == DBR_PEER_STRANGER && cls != DBR_PEER_STRANGER;
     bool was_member = peer->cls == DBR_PEER_MEMBER;
     peer->cls = cls;
+    if (!was_member) {
+        dbr_identify_server_seen(swarm, peer);
+    }
     if (lowered && was_member) {
         dbr_relay_expel(swarm, peer);
     }

@@ -49,7 +49,7 @@ static bool limits_are_good(const struct dbr_swarm_limits *limits)
            limits->conns_per_net > 0 && limits->conns_per_peer > 0 &&
            limits->conns_per_known > 0 && limits->accept_burst > 0 &&
            limits->handshakes_per_s > 0 && limits->handshakes_per_s <= 1000000 &&
-           limits->addrs_per_peer > 0 && limits->addrs_per_peer <= DBR_ADDRS_MAX &&
+           limits->addrs_per_peer > 0 && limits->addrs_per_peer <= DBR_ADDRS_LEARNED &&
            limits->streams_per_protocol > 0 && limits->push_burst > 0 &&
            limits->stall_ms > 0 && limits->memory > 0 && limits->redial_min_ms > 0 &&
            limits->redial_max_ms >= limits->redial_min_ms;

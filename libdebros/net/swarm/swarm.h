@@ -237,7 +237,7 @@ bool dbr_swarm_is_offered(const struct dbr_swarm *swarm, uint32_t protocol);
  * number. */
 size_t dbr_swarm_offered(const struct dbr_swarm *swarm, const char **out);
 /* Sets the addresses of `peer` from the configuration or the cluster, the best first; at
- * most limits.addrs_per_peer. They do not expire. */
+ * most twice limits.addrs_per_peer. They do not expire. */
 void dbr_swarm_give_addrs(struct dbr_swarm *swarm, const struct dbr_peer_id *peer,
                           const struct dbr_multiaddr *addrs, size_t n, dbr_time now);
 /* An address of `peer` from another source. It is used for one dial within some minutes,
@@ -402,7 +402,8 @@ bool dbr_swarm_peer_at(const struct dbr_swarm *swarm, size_t i,
                        struct dbr_peer_info *info);
 bool dbr_swarm_peer_info(const struct dbr_swarm *swarm, const struct dbr_peer_id *peer,
                          struct dbr_peer_info *info);
-/* The addresses that others are told, without /p2p. At most `n`. Returns their number. */
+/* The addresses that others are told, without /p2p. At most `n`. Returns their number.
+ * If they are too many for a peer, those at which members see this node come first. */
 size_t dbr_swarm_own_addrs(const struct dbr_swarm *swarm, struct dbr_multiaddr *out,
                            size_t n);
 /* The first function returns addresses to dial, the best first. The second one returns

@@ -43,11 +43,12 @@ static void what_is_worth_least_and_oldest_gives_way(void **state)
     assert_null(get(&addrs, 1));
     assert_int_equal(add(&addrs, 5, 3, DBR_ADDR_IDENTIFIED, 10), DBR_ADDRS_ADDED);
     assert_int_equal(add(&addrs, 6, 3, DBR_ADDR_GIVEN, 10), DBR_ADDRS_ADDED);
+    assert_int_equal(add(&addrs, 8, 3, DBR_ADDR_IDENTIFIED, 10), DBR_ADDRS_ADDED);
     assert_null(get(&addrs, 3));
     assert_null(get(&addrs, 4));
     assert_int_equal(add(&addrs, 7, 3, DBR_ADDR_HINT, 10), DBR_ADDRS_FULL);
     assert_int_equal(dbr_addrs_source(&addrs), DBR_ADDR_GIVEN);
-    assert_best(&addrs, DBR_ADDR_HINT, 0, 3, (unsigned[]){6, 2, 5});
+    assert_best(&addrs, DBR_ADDR_HINT, 0, 4, (unsigned[]){6, 2, 8, 5});
     /* A weaker source removes nothing; a stronger one improves the address. */
     assert_int_equal(add(&addrs, 2, 3, DBR_ADDR_HINT, 99), DBR_ADDRS_ADDED);
     assert_int_equal(get(&addrs, 2)->source, DBR_ADDR_SIGNED);
@@ -57,6 +58,24 @@ static void what_is_worth_least_and_oldest_gives_way(void **state)
     assert_int_equal(get(&addrs, 5)->until, 99);
     dbr_addrs_finish(&addrs);
     assert_int_equal(addrs.n, 0);
+}
+
+static void given_addresses_leave_room_for_others(void **state)
+{
+    (void)state;
+    struct dbr_addrs addrs = {0};
+    for (unsigned port = 1; port <= 16; port++) {
+        add(&addrs, port, 8, DBR_ADDR_GIVEN, DBR_TIME_NEVER);
+    }
+    for (unsigned port = 17; port <= 40; port++) {
+        assert_int_equal(add(&addrs, port, 8, DBR_ADDR_HINT, 10), DBR_ADDRS_ADDED);
+    }
+    assert_non_null(get(&addrs, 1));
+    for (unsigned port = 41; port <= 80; port++) {
+        add(&addrs, port, 8, DBR_ADDR_GIVEN, DBR_TIME_NEVER);
+        assert_int_equal(addrs.n, DBR_ADDRS_MAX);
+    }
+    dbr_addrs_finish(&addrs);
 }
 
 static void where_it_works_is_dialed_first(void **state)
@@ -108,6 +127,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_worth_least_and_oldest_gives_way),
+        cmocka_unit_test(given_addresses_leave_room_for_others),
         cmocka_unit_test(where_it_works_is_dialed_first),
         cmocka_unit_test(a_new_list_replaces_the_old_but_for_where_it_was_found),
     };

@@ -140,8 +140,8 @@ static void ten_thousand_addresses_are_eight(void **state)
         int err = i < 2 ? dbr_peer_store_add(&store, &id, sources[i], addrs, N, false, 0)
                         : dbr_peer_store_add_record(&store, &record, false, 0);
         assert_int_equal(err, 0);
-        assert_int_equal(store_find(&store, i)->addrs.n, DBR_ADDRS_MAX);
-        assert_int_equal(store.stats.excess, N - DBR_ADDRS_MAX);
+        assert_int_equal(store_find(&store, i)->addrs.n, DBR_ADDRS_LEARNED);
+        assert_int_equal(store.stats.excess, N - DBR_ADDRS_LEARNED);
         assert_int_equal(store.stats.fit[DBR_ADDR_FILTER_PASS], config.limits.addrs_read);
         assert_memory_equal(store_dial(&store, i, 0), A " " B " " C, 3 * sizeof(A) - 1);
     }
@@ -336,7 +336,7 @@ static void assert_balanced(const struct dbr_peer_store *store)
         pinned += is_pinned ? 1 : 0;
         hinted += !is_pinned && source == DBR_ADDR_HINT ? 1 : 0;
         assert_true(is_pinned || peer->addrs.n > 0);
-        assert_true(peer->addrs.n <= store->config.limits.addrs);
+        assert_true(peer->addrs.n <= 3 * store->config.limits.addrs);
         assert_int_equal(is_pinned, dbr_list_is_empty(&peer->in_order));
     }
     assert_int_equal(n, store->n);

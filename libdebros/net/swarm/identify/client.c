@@ -138,6 +138,7 @@ static void believe(struct dbr_swarm *swarm, struct dbr_conn *conn,
     }
     dbr_peer_set_info(peer, &exchange->info);
     peer->info_order = conn->order;
+    dbr_identify_server_seen(swarm, peer);
     dbr_peer_store_write_identified(swarm, conn);
     dbr_pending_event_push(&swarm->pending_events, &peer->identified);
     dbr_identify_server_identified(swarm, conn);

@@ -88,14 +88,14 @@ void dbr_identify_server_moved(struct dbr_swarm *swarm)
 }
 
 static void add_addr(struct dbr_swarm *swarm, struct dbr_multiaddr *list, size_t *n,
-                     const struct dbr_multiaddr *addr)
+                     size_t max, const struct dbr_multiaddr *addr)
 {
     struct dbr_multiaddr plain = *addr;
     struct dbr_endpoint endpoint;
     dbr_multiaddr_cut_peer(&plain);
     bool is_wildcard = dbr_multiaddr_endpoint(&plain, &endpoint) &&
                        dbr_endpoint_is_wildcard(&endpoint);
-    if (!is_wildcard && *n < DBR_SWARM_LISTEN_MAX && find_addr(list, *n, &plain) == *n) {
+    if (!is_wildcard && *n < max && find_addr(list, *n, &plain) == *n) {
         list[(*n)++] = plain;
         dbr_identify_server_moved(swarm);
     }
@@ -103,12 +103,16 @@ static void add_addr(struct dbr_swarm *swarm, struct dbr_multiaddr *list, size_t
 
 void dbr_swarm_listening(struct dbr_swarm *swarm, const struct dbr_multiaddr *addr)
 {
-    add_addr(swarm, swarm->listen, &swarm->n_listen, addr);
+    add_addr(swarm, swarm->listen, &swarm->n_listen, DBR_COUNT(swarm->listen), addr);
+    for (const struct dbr_peer *p = swarm->peers.table; p != NULL; p = p->hh.next) {
+        dbr_identify_server_seen(swarm, p);
+    }
 }
 
 void dbr_swarm_advertise(struct dbr_swarm *swarm, const struct dbr_multiaddr *addr)
 {
-    add_addr(swarm, swarm->advertised, &swarm->n_advertised, addr);
+    add_addr(swarm, swarm->advertised, &swarm->n_advertised,
+             DBR_COUNT(swarm->advertised), addr);
 }
 
 void dbr_swarm_not_listening(struct dbr_swarm *swarm, const struct dbr_multiaddr *addr)
@@ -118,8 +122,33 @@ void dbr_swarm_not_listening(struct dbr_swarm *swarm, const struct dbr_multiaddr
     size_t i = find_addr(swarm->listen, swarm->n_listen, &plain);
     if (i < swarm->n_listen) {
         swarm->n_listen--;
+        swarm->n_seen -= i < swarm->n_seen;
         memmove(&swarm->listen[i], &swarm->listen[i + 1],
                 (swarm->n_listen - i) * sizeof(swarm->listen[0]));
+        dbr_identify_server_moved(swarm);
+    }
+}
+
+void dbr_identify_server_seen(struct dbr_swarm *swarm, const struct dbr_peer *peer)
+{
+    struct dbr_endpoint seen;
+    size_t n_before = swarm->n_seen;
+    if (swarm->n_listen <= DBR_ADDRS_LEARNED || peer->cls != DBR_PEER_MEMBER ||
+        !dbr_multiaddr_endpoint(&peer->info.observed, &seen)) {
+        return;
+    }
+    for (size_t i = n_before; i < swarm->n_listen; i++) {
+        struct dbr_multiaddr addr = swarm->listen[i];
+        struct dbr_endpoint own;
+        bool has_ip = dbr_multiaddr_endpoint(&addr, &own);
+        own.port = seen.port; /* that of a dial can be temporary */
+        if (has_ip && dbr_endpoint_same_place(&own, &seen)) {
+            struct dbr_multiaddr *place = &swarm->listen[swarm->n_seen];
+            memmove(place + 1, place, (i - swarm->n_seen++) * sizeof(addr));
+            *place = addr;
+        }
+    }
+    if (swarm->n_seen > n_before) {
         dbr_identify_server_moved(swarm);
     }
 }

@@ -51,7 +51,11 @@ void dbr_addrs_remove(struct dbr_addrs *addrs, struct dbr_addr *addr)
 static bool make_room(struct dbr_addrs *addrs, size_t max, enum dbr_addr_source source)
 {
     size_t worst = 0;
-    if (addrs->n < max) {
+    size_t n_given = source == DBR_ADDR_GIVEN;
+    for (size_t i = 0; i < addrs->n; i++) {
+        n_given += addrs->items[i]->source == DBR_ADDR_GIVEN;
+    }
+    if (addrs->n < max + n_given && addrs->n < max + DBR_ADDRS_GIVEN(max)) {
         return true;
     }
     for (size_t i = 1; i < addrs->n; i++) {
@@ -81,7 +85,7 @@ enum dbr_addrs_added dbr_addrs_add(struct dbr_addrs *addrs, size_t max,
                                    const struct dbr_multiaddr *addr,
                                    enum dbr_addr_source source, dbr_time until)
 {
-    dbr_assert(max > 0 && max <= DBR_ADDRS_MAX);
+    dbr_assert(max > 0 && max <= DBR_ADDRS_LEARNED);
     struct dbr_addr *item = dbr_addrs_find(addrs, addr);
     if (item != NULL) {
         if (source >= item->source) {

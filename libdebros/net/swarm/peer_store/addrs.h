@@ -9,7 +9,10 @@
 #include "base/clock.h"
 #include "multi/multiaddr.h"
 
-#define DBR_ADDRS_MAX 8u
+#define DBR_ADDRS_LEARNED 8u /* the default of `max` below, and its limit */
+/* Twice as many given ones come on top: those of the cluster and of the configuration. */
+#define DBR_ADDRS_GIVEN(max) (2 * (size_t)(max))
+#define DBR_ADDRS_MAX        (DBR_ADDRS_LEARNED + DBR_ADDRS_GIVEN(DBR_ADDRS_LEARNED))
 
 /* In the order of their value, the best last. */
 enum dbr_addr_source {
@@ -44,7 +47,8 @@ enum dbr_addrs_added {
 };
 
 void dbr_addrs_finish(struct dbr_addrs *addrs);
-/* Keeps at most `max` addresses: the oldest one with the worst source is replaced. */
+/* Keeps at most `max` addresses beside the given ones, so a peer that has moved can be
+ * found. The oldest one with the worst source is replaced. */
 enum dbr_addrs_added dbr_addrs_add(struct dbr_addrs *addrs, size_t max,
                                    const struct dbr_multiaddr *addr,
                                    enum dbr_addr_source source, dbr_time until);

@@ -9,7 +9,7 @@ void dbr_peer_store_limits_default(struct dbr_peer_store_limits *limits)
 {
     *limits = (struct dbr_peer_store_limits){.peers = 8192,
                                              .hinted = 2048,
-                                             .addrs = DBR_ADDRS_MAX,
+                                             .addrs = DBR_ADDRS_LEARNED,
                                              .addrs_read = 64,
                                              .hint_ms = 600000,
                                              .identified_ms = 24u * 3600 * 1000,
@@ -22,7 +22,7 @@ void dbr_peer_store_init(struct dbr_peer_store *store,
 {
     const struct dbr_peer_store_limits *limits = &config->limits;
     dbr_assert(limits->peers > 0 && limits->hinted > 0 && limits->addrs > 0 &&
-               limits->addrs <= DBR_ADDRS_MAX && limits->sweep_ms > 0);
+               limits->addrs <= DBR_ADDRS_LEARNED && limits->sweep_ms > 0);
     *store = (struct dbr_peer_store){.config = *config};
     dbr_list_init(&store->hinted);
     dbr_list_init(&store->known);
@@ -219,7 +219,7 @@ bool dbr_peer_store_accepts(struct dbr_peer_store *store, const struct dbr_peer_
 
 /* The usable addresses, without duplicates, up to the limit for a peer. */
 struct gathered {
-    struct dbr_multiaddr addrs[DBR_ADDRS_MAX];
+    struct dbr_multiaddr addrs[DBR_ADDRS_GIVEN(DBR_ADDRS_LEARNED)];
     size_t n;
 };
 
@@ -239,6 +239,8 @@ static void gather_addrs(struct dbr_peer_store *store, struct gathered *g,
 {
     size_t most = store->config.limits.addrs_read;
     size_t read = n < most ? n : most;
+    size_t max = store->config.limits.addrs;
+    max = source == DBR_ADDR_GIVEN ? DBR_ADDRS_GIVEN(max) : max;
     g->n = 0;
     store->stats.excess += n - read;
     for (size_t i = 0; i < read; i++) {
@@ -247,7 +249,7 @@ static void gather_addrs(struct dbr_peer_store *store, struct gathered *g,
             is_among(g, &addr)) {
             continue;
         }
-        if (g->n < store->config.limits.addrs) {
+        if (g->n < max) {
             g->addrs[g->n++] = addr;
             continue;
         }

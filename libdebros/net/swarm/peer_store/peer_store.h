@@ -22,7 +22,7 @@
 struct dbr_peer_store_limits {
     uint32_t peers;         /* default 8,192 */
     uint32_t hinted;        /* peers that are known only from hints; default 2,048 */
-    uint32_t addrs;         /* addresses of a peer; default 8, at most DBR_ADDRS_MAX */
+    uint32_t addrs;         /* of a peer, beside given ones; default and at most 8 */
     uint32_t addrs_read;    /* how many addresses of one list are read; default 64 */
     uint32_t hint_ms;       /* how long a hint is kept; default 10 minutes */
     uint32_t identified_ms; /* after the last connection with the peer; default 24 h */
