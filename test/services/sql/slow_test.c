@@ -89,6 +89,23 @@ static void a_new_namespace_does_not_inherit_slow_requests(void **state)
     assert_int_equal(activity_count(&f, leader, DBR_REQUEST_ACTIVITY_SLOW, ""), 1);
 }
 
+static void nor_open_transactions(void **state)
+{
+    (void)state;
+    tx_begin(&f, leader, 7, 0);
+    assert_true(tx_run(&f, leader, 7, "INSERT INTO t VALUES(1)") >= 0);
+    uint64_t id =
+        activity_only(&f, leader, DBR_ACTIVITY_IDLE, "INSERT INTO t VALUES(?)").id;
+    tenant_become(&f, "shop", "admin");
+    assert_int_equal(activity_count(&f, f.client, DBR_REQUEST_ACTIVITY_LIST, ""), 1);
+    assert_int_equal(tenant_drop(&f, leader, "shop", DBR_DROP_ERASE), 0);
+    assert_int_equal(fixture_status(&f, leader, DBR_REQUEST_NS_CREATE, "shop"), 0);
+    tenant_become(&f, "shop", "admin");
+    assert_int_equal(activity_count(&f, f.client, DBR_REQUEST_ACTIVITY_LIST, ""), 0);
+    assert_int_equal(activity_cancel(&f, f.client, id), DEBROS_ENOTFOUND);
+    assert_int_equal(activity_count(&f, leader, DBR_REQUEST_ACTIVITY_LIST, ""), 1);
+}
+
 static void a_tenant_does_not_hide_the_refusals_of_others(void **state)
 {
     (void)state;
@@ -148,6 +165,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_last_slow_requests_are_kept, up, down),
         cmocka_unit_test_setup_teardown(a_new_namespace_does_not_inherit_slow_requests,
                                         up, down),
+        cmocka_unit_test_setup_teardown(nor_open_transactions, up, down),
         cmocka_unit_test_setup_teardown(a_tenant_does_not_hide_the_refusals_of_others, up,
                                         down),
         cmocka_unit_test_setup_teardown(health_names_a_long_statement_to_who_may_see_it,

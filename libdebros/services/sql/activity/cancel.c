@@ -222,7 +222,9 @@ static struct found search(const struct dbr_sql *sql, const struct dbr_cancel *c
     const struct dbr_lease *lease = find_lease(sql, cancel->id);
     if (lease != NULL) {
         take(&found, &lease->holder.peer, lease->ns, DBR_ACTIVITY_TRANSACTION);
-    } else if (session != NULL) {
+    } else if (session != NULL &&
+               !dbr_describe_is_hidden(sql, &cancel->by, &session->caller, session->ns,
+                                       session->created)) {
         take(&found, &session->caller, session->ns, session->kind);
     }
     for (const struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {

@@ -198,3 +198,18 @@ bool dbr_describe_may_see(const struct dbr_sql *sql, const struct dbr_caller *vi
             (dbr_access_rights(access, &viewer->peer, dbr_bytes_str(ns)) &
              DBR_RIGHT_ADMIN) != 0);
 }
+
+uint64_t dbr_describe_created(const struct dbr_sql *sql, const char *ns)
+{
+    const struct dbr_access_namespace *found =
+        dbr_access_namespace(sql->config.access, dbr_bytes_str(ns));
+    return found != NULL ? found->created : 0;
+}
+
+bool dbr_describe_is_hidden(const struct dbr_sql *sql, const struct dbr_caller *viewer,
+                            const struct dbr_peer_id *caller, const char *ns,
+                            uint64_t created)
+{
+    return created != dbr_describe_created(sql, ns) &&
+           !dbr_describe_may_see(sql, viewer, caller, DBR_ALL_NAMESPACES);
+}

@@ -31,5 +31,12 @@ void dbr_describe_sql(struct dbr_redacted *out, const struct dbr_pending *p);
 /* Whether `viewer` may see and cancel what `caller` does in `ns`. */
 bool dbr_describe_may_see(const struct dbr_sql *sql, const struct dbr_caller *viewer,
                           const struct dbr_peer_id *caller, const char *ns);
+/* Tells apart the namespaces that have had this name. */
+uint64_t dbr_describe_created(const struct dbr_sql *sql, const char *ns);
+/* An earlier namespace with this name had other admins. So to see what `caller` has begun
+ * there, `viewer` needs the role for all namespaces. */
+bool dbr_describe_is_hidden(const struct dbr_sql *sql, const struct dbr_caller *viewer,
+                            const struct dbr_peer_id *caller, const char *ns,
+                            uint64_t created);
 
 #endif

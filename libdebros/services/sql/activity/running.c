@@ -32,7 +32,9 @@ static void add_sessions(struct dbr_activities *list, const struct dbr_sql *sql,
                          const struct dbr_activity_filter *filter, dbr_time now)
 {
     for (const struct dbr_session *s = sql->sessions.table; s != NULL; s = s->hh.next) {
-        if (passes(sql, filter, &s->caller, s->ns)) {
+        if (passes(sql, filter, &s->caller, s->ns) &&
+            !dbr_describe_is_hidden(sql, &filter->viewer, &s->caller, s->ns,
+                                    s->created)) {
             list->items[list->n++] = (struct dbr_activity){.id = s->id,
                                                            .member = sql->config.self,
                                                            .caller = s->caller,
@@ -124,11 +126,9 @@ static void add_slow(struct dbr_activities *list, const struct dbr_sql *sql,
 {
     for (size_t i = 0; i < DBR_SLOW_MAX && i < sql->slow.n; i++) {
         const struct dbr_activity *a = &sql->slow.ring[i].activity;
-        /* Of an earlier namespace, it takes the role for all namespaces. */
         if (passes(sql, filter, &a->caller, a->ns) &&
-            (dbr_slow_is_of_namespace(sql, &sql->slow.ring[i]) ||
-             dbr_describe_may_see(sql, &filter->viewer, &a->caller,
-                                  DBR_ALL_NAMESPACES))) {
+            !dbr_describe_is_hidden(sql, &filter->viewer, &a->caller, a->ns,
+                                    sql->slow.ring[i].created)) {
             list->items[list->n++] = *a;
         }
     }

@@ -137,6 +137,7 @@ static struct dbr_session *add(struct dbr_sql *sql, const struct dbr_pending *p,
     session->caller = p->transaction.caller.peer;
     session->began_at = p->account.began_at;
     (void)snprintf(session->ns, sizeof(session->ns), "%s", p->transaction.ns);
+    session->created = dbr_describe_created(sql, session->ns);
     dbr_list_init(&session->link);
     HASH_ADD(hh, sessions->table, id, sizeof(session->id), session);
     if (!dbr_hash_added(session)) {

@@ -20,6 +20,7 @@ struct dbr_session {
     uint64_t number; /* the seed of the transaction, or the number of the cursor */
     struct dbr_peer_id caller;
     char ns[DBR_SQL_MAX_NAME + 1];
+    uint64_t created; /* of that namespace */
     uint64_t stream; /* of its last call; 0: not its own connection */
     uint64_t owner;  /* of its slot: see owners.h; 0: none */
     bool has_written;

@@ -158,19 +158,6 @@ static uint64_t count_rows(const struct dbr_pending *p, const struct dbr_sql_rep
     return rows;
 }
 
-static uint64_t created_of(const struct dbr_sql *sql, const char *name)
-{
-    const struct dbr_access_namespace *ns =
-        dbr_access_namespace(sql->config.access, dbr_bytes_str(name));
-    return ns != NULL ? ns->created : 0;
-}
-
-bool dbr_slow_is_of_namespace(const struct dbr_sql *sql,
-                              const struct dbr_slow_request *slow)
-{
-    return slow->created == created_of(sql, slow->ns);
-}
-
 static void keep_slow(struct dbr_sql *sql, const struct dbr_pending *p,
                       const struct dbr_sql_reply *reply, dbr_time now)
 {
@@ -184,7 +171,7 @@ static void keep_slow(struct dbr_sql *sql, const struct dbr_pending *p,
         slow->ring != NULL ? &slow->ring[slow->n++ % DBR_SLOW_MAX] : &spare;
     struct dbr_activity *a = &kept->activity;
     describe(kept, sql, p, now);
-    kept->created = created_of(sql, kept->ns);
+    kept->created = dbr_describe_created(sql, kept->ns);
     a->state = DBR_ACTIVITY_ENDED;
     a->ended_ms = *sql->config.wall_ms;
     a->status = outcome_of(p, reply).status;

@@ -32,9 +32,6 @@ void dbr_slow_begin(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 /* `p` ends with `reply`, which may be NULL. It also tells sessions.h. */
 void dbr_slow_end(struct dbr_sql *sql, const struct dbr_pending *p,
                   const struct dbr_sql_reply *reply, dbr_time now);
-/* False: it was in an earlier namespace with this name, whose admins were others. */
-bool dbr_slow_is_of_namespace(const struct dbr_sql *sql,
-                              const struct dbr_slow_request *slow);
 /* Logs those that have become slow and have not ended, each one once. */
 void dbr_slow_look(struct dbr_sql *sql, dbr_time now);
 
