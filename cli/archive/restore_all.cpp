@@ -457,6 +457,10 @@ void ClusterRestore::fill(const Extracted &file)
     journal_.put("ns/" + ns, "begun");
     if (!is_there) {
         create(ns, scope);
+    } else if (uint64_t n = node_.count_partitions(ns); n != scope.partitions) {
+        how_.warn(ns + " had " + std::to_string(scope.partitions) +
+                  " partitions, but it exists here with " + std::to_string(n) +
+                  " and keeps them. For the old number, erase it before a restore");
     }
     if (scope.settings.count("max_size") != 0) { // It can be above the members' limit.
         node_.set_namespace(ns, "max_size", largest_max_size).get();

@@ -105,6 +105,8 @@ static std::optional<std::string> typed_line(const std::string &prompt)
     return text;
 }
 
+constexpr int max_history = 1000;
+
 LineReader::LineReader(const std::string &encoding, Complete complete)
     : is_terminal_(::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0),
       decoder_(is_terminal_ ? "UTF-8" : encoding)
@@ -118,7 +120,7 @@ LineReader::LineReader(const std::string &encoding, Complete complete)
         rl_completer_word_break_characters =
             const_cast<char *>(" \t\n\"'`();,=<>+-*/|[].");
         using_history();
-        stifle_history(1000);
+        stifle_history(max_history);
         history_ = history_file();
         read_history(history_.c_str());
     }
@@ -128,6 +130,11 @@ LineReader::~LineReader()
 {
     if (!history_.empty()) {
         ::umask(077); // statements may contain passwords
+        clear_history(); // other shells may have written the file meanwhile
+        read_history(history_.c_str());
+        for (const std::string &line : added_) {
+            add_history(line.c_str());
+        }
         write_history(history_.c_str());
     }
 }
@@ -138,6 +145,10 @@ void LineReader::remember(const std::string &statement)
         std::string line = statement;
         std::replace(line.begin(), line.end(), '\n', ' ');
         add_history(line.c_str());
+        added_.push_back(std::move(line));
+        if (added_.size() > max_history) {
+            added_.pop_front();
+        }
     }
 }
 

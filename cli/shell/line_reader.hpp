@@ -2,6 +2,7 @@
 #pragma once
 #include "encoding.hpp"
 
+#include <deque>
 #include <functional>
 #include <optional>
 #include <string>
@@ -49,6 +50,7 @@ class LineReader
     size_t at_ = 0;
     bool has_ended_ = false;
     std::string history_; // file of the history; "": none
+    std::deque<std::string> added_; // to the history, by this shell
 };
 
 } // namespace cli

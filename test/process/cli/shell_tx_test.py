@@ -2,6 +2,7 @@
 import csv
 import json
 import os
+import pathlib
 import pty
 import select
 import subprocess
@@ -59,6 +60,17 @@ class ShellTransactions(ClusterCase):
         self.say("ROLLBACK TO a;\nSELECT 'sum ' || sum(n) FROM t;", "sum 3")
         self.assertEqual(self.committed(), ["1"])
         self.say("ROLLBACK;\nSELECT 'sum ' || sum(n) FROM t;", "sum 1")
+
+    def test_two_shells_keep_their_history(self) -> None:
+        shells = []
+        for n in 41, 42:
+            shells.append((self.start(True), self.input))
+            self.say(f"SELECT 'is ' || {n};", f"is {n}")
+        for process, keys in shells:
+            os.write(keys, b".quit\n")
+            self.assertEqual(process.wait(60), 0)
+        (file,) = pathlib.Path(self.cluster.folder).rglob("sql_history")
+        self.assertRegex(file.read_text(), r"(?s)41;.*42;")
 
     def test_begin_takes_the_lease_at_the_first_write(self):
         self.start(True)
