@@ -101,7 +101,9 @@ static bool has_instruction(void)
     return has_feature(bit_SSE4_2);
 }
 
-__attribute__((target(CRC))) static uint64_t add_word(uint64_t sum, const uint8_t *p)
+/* The thread sanitizer would spend half of the time of all tests on these reads. */
+__attribute__((target(CRC), no_sanitize("thread"))) static uint64_t
+add_word(uint64_t sum, const uint8_t *p)
 {
     uint64_t word;
     memcpy(&word, p, sizeof(word));
