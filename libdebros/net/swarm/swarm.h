@@ -403,7 +403,7 @@ bool dbr_swarm_peer_at(const struct dbr_swarm *swarm, size_t i,
 bool dbr_swarm_peer_info(const struct dbr_swarm *swarm, const struct dbr_peer_id *peer,
                          struct dbr_peer_info *info);
 /* The addresses that others are told, without /p2p. At most `n`. Returns their number.
- * If they are too many for a peer, those at which members see this node come first. */
+ * Those at which members see this node come first. */
 size_t dbr_swarm_own_addrs(const struct dbr_swarm *swarm, struct dbr_multiaddr *out,
                            size_t n);
 /* The first function returns addresses to dial, the best first. The second one returns

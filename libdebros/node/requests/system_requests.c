@@ -130,6 +130,13 @@ static void fill_invite(const struct dbr_core *core, const struct dbr_operation 
         dbr_advertised_addrs(core, invite->members, DBR_INVITE_MAX_MEMBERS / 2);
     add_others(core, invite, false);
     add_others(core, invite, true);
+    /* The first member does not know yet which of its addresses others can reach. */
+    struct dbr_multiaddr own[DBR_INVITE_MAX_MEMBERS];
+    size_t n = dbr_advertised_addrs(core, own, DBR_COUNT(own));
+    for (size_t i = DBR_INVITE_MAX_MEMBERS / 2;
+         i < n && invite->n_members < DBR_INVITE_MAX_MEMBERS; i++) {
+        invite->members[invite->n_members++] = own[i];
+    }
 }
 
 static void invite_done(struct dbr_core *core, struct dbr_operation *op, dbr_time now)

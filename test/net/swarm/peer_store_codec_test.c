@@ -65,6 +65,25 @@ static void fill(void)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+static void of_too_many_the_address_that_works_survives(void **state)
+{
+    (void)state;
+    struct dbr_multiaddr bridges[DBR_ADDRS_LEARNED];
+    struct dbr_peer_record record = {
+        .peer = id_of(1), .seq = 1, .addrs = bridges, .n_addrs = DBR_COUNT(bridges)};
+    for (size_t i = 0; i < DBR_COUNT(bridges); i++) {
+        struct dbr_endpoint bridge = {.ip = {1, 2, (uint8_t)i, 1}, .port = 1};
+        dbr_multiaddr_from_endpoint(&bridges[i], &bridge);
+    }
+    assert_int_equal(dbr_peer_store_add_record(&store, &record, false, 0), 0);
+    store_add(&store, 1, DBR_ADDR_GIVEN, A, 0);
+    store_connected(&store, 1, A, 0);
+    encode(0);
+    restart(0, WALL);
+    assert_int_equal(store_find(&store, 1)->addrs.n, DBR_ADDRS_LEARNED);
+    assert_memory_equal(store_dial(&store, 1, 0), A " ", sizeof(A));
+}
+
 static void what_we_know_ourselves_survives(void **state)
 {
     (void)state;
@@ -175,6 +194,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(what_we_know_ourselves_survives),
+        TEST(of_too_many_the_address_that_works_survives),
         TEST(what_is_over_or_unfit_by_now_is_skipped),
         TEST(damage_is_seen_and_nothing_taken),
         TEST(an_empty_peer_store_is_a_peer_store),

@@ -47,6 +47,11 @@ static void of_too_many_the_table_has_the_one_in_use(void **state)
         dbr_members_find(&f.world.nodes[0].core->membership->members, &node->id);
     assert_int_equal(member->n_addrs, DBR_MEMBER_ADDRS);
     assert_true(dbr_multiaddr_equal(&member->addrs[0], &node->addr));
+    /* The address goes, and comes back after all others. */
+    dbr_core_not_listening(node->core, &real, f.world.now);
+    dbr_core_listening(node->core, &real, f.world.now);
+    assert_int_equal(dbr_advertised_addrs(node->core, &real, 1), 1);
+    assert_true(dbr_multiaddr_equal(&real, &node->addr));
     fixture_down(&f);
 }
 

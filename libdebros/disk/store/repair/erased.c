@@ -96,10 +96,12 @@ static int set_aside(struct dbr_fs *fs, const char *name, const char *suffix,
     err = err == 0 ? fs->ops->rename(fs, from, to) : err;
     err = err == 0 ? fs->ops->sync_dir(fs, DBR_KEPT_FOLDER) : err;
     return err == 0 ? 0
-                    : dbr_detail_set(detail, err, "%s/%s: cannot be moved to %s: %s. Check that "
-                                     DBR_KEPT_FOLDER " is a folder that the node can "
-                                     "write to",
-                                     fs->root, from, to, debros_strerror(err));
+                    : dbr_detail_set(
+                          detail, err,
+                          "%s/%s: cannot be moved to %s: %s. Check that " DBR_KEPT_FOLDER
+                          " is a folder that the node can "
+                          "write to",
+                          fs->root, from, to, debros_strerror(err));
 }
 
 static int make_blank(struct dbr_store *store, struct dbr_namespace *ns,

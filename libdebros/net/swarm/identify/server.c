@@ -132,23 +132,24 @@ void dbr_swarm_not_listening(struct dbr_swarm *swarm, const struct dbr_multiaddr
 void dbr_identify_server_seen(struct dbr_swarm *swarm, const struct dbr_peer *peer)
 {
     struct dbr_endpoint seen;
-    size_t n_before = swarm->n_seen;
-    if (swarm->n_listen <= DBR_ADDRS_LEARNED || peer->cls != DBR_PEER_MEMBER ||
+    bool has_moved = false;
+    if (peer->cls != DBR_PEER_MEMBER ||
         !dbr_multiaddr_endpoint(&peer->info.observed, &seen)) {
         return;
     }
-    for (size_t i = n_before; i < swarm->n_listen; i++) {
+    for (size_t i = swarm->n_seen; i < swarm->n_listen; i++) {
         struct dbr_multiaddr addr = swarm->listen[i];
         struct dbr_endpoint own;
         bool has_ip = dbr_multiaddr_endpoint(&addr, &own);
         own.port = seen.port; /* that of a dial can be temporary */
         if (has_ip && dbr_endpoint_same_place(&own, &seen)) {
             struct dbr_multiaddr *place = &swarm->listen[swarm->n_seen];
+            has_moved = has_moved || i > swarm->n_seen;
             memmove(place + 1, place, (i - swarm->n_seen++) * sizeof(addr));
             *place = addr;
         }
     }
-    if (swarm->n_seen > n_before) {
+    if (has_moved) {
         dbr_identify_server_moved(swarm);
     }
 }
@@ -197,10 +198,13 @@ static void own(struct own_addrs *list, const struct dbr_multiaddr *addr, bool l
     }
 }
 
-/* The listen addresses, then the addresses that other peers have seen. */
+/* The listen addresses, then those at a router that other peers have seen. Of too many,
+ * the unused ones come last. */
 static void own_all(const struct dbr_swarm *swarm, struct own_addrs *list, bool loopback)
 {
-    for (size_t i = 0; i < swarm->n_listen; i++) {
+    size_t n_first =
+        swarm->n_listen < DBR_ADDRS_LEARNED ? swarm->n_listen : swarm->n_seen;
+    for (size_t i = 0; i < n_first; i++) {
         own(list, &swarm->listen[i], loopback);
     }
     for (size_t i = 0; i < swarm->observed.n; i++) {
@@ -208,6 +212,9 @@ static void own_all(const struct dbr_swarm *swarm, struct own_addrs *list, bool 
         if (dbr_observed_is_confirmed(seen)) {
             own(list, &seen->addr, loopback);
         }
+    }
+    for (size_t i = n_first; i < swarm->n_listen; i++) {
+        own(list, &swarm->listen[i], loopback);
     }
 }
 

@@ -34,8 +34,8 @@ void dbr_identify_server_finish(struct dbr_identify_server *identify_server);
 void dbr_identify_server_changed(struct dbr_swarm *swarm);
 /* The addresses of this node have changed. */
 void dbr_identify_server_moved(struct dbr_swarm *swarm);
-/* A machine with many bridges has more addresses than others keep. If `peer` is a member,
- * the address at which it sees this node goes before the unused ones. */
+/* Tables, tokens and files have room for only the first addresses of a node. If `peer` is
+ * a member, the address at which it sees this node goes before the unused ones. */
 void dbr_identify_server_seen(struct dbr_swarm *swarm, const struct dbr_peer *peer);
 /* Answers on an accepted identify stream. */
 void dbr_identify_server_answer(struct dbr_swarm *swarm, struct dbr_stream *stream);

@@ -10,7 +10,6 @@
 #define MAGIC        "DBBOOK01"
 #define MAGIC_SIZE   8u
 #define CRC_SIZE     4u
-#define ADDRS_MAX    12 /* so many fit into DBR_STORED_PEER_MAX */
 #define UNPACKED_MAX (64u * 1024)
 
 /* ---- Encoding -------------------------------------------------------------- */
@@ -48,8 +47,8 @@ static void encode_peer(struct dbr_buf *out, const struct dbr_peer_store *store,
                         uint64_t wall_ms)
 {
     DbrPb__StoredPeer message = DBR_PB__STORED_PEER__INIT;
-    DbrPb__StoredAddr items[ADDRS_MAX];
-    DbrPb__StoredAddr *list[ADDRS_MAX];
+    DbrPb__StoredAddr items[DBR_ADDRS_LEARNED];
+    DbrPb__StoredAddr *list[DBR_ADDRS_LEARNED];
     message.id = dbr_proto_bytes(dbr_bytes(peer->id.bytes, peer->id.len));
     message.seq = peer->seq;
     message.seen_ms = peer->seen_ms;
@@ -57,9 +56,17 @@ static void encode_peer(struct dbr_buf *out, const struct dbr_peer_store *store,
     message.successes = peer->successes;
     message.failures = peer->failures;
     message.addrs = list;
-    for (size_t i = 0; i < peer->addrs.n && message.n_addrs < ADDRS_MAX; i++) {
+    /* With given ones, they can be more than a start reads. Those that work stay. */
+    size_t n_working = 0; /* and not written yet */
+    for (size_t i = 0; i < peer->addrs.n; i++) {
+        n_working += peer->addrs.items[i]->worked;
+    }
+    for (size_t i = 0; i < peer->addrs.n && message.n_addrs < DBR_COUNT(items); i++) {
+        const struct dbr_addr *addr = peer->addrs.items[i];
         DbrPb__StoredAddr *item = &items[message.n_addrs];
-        if (fill_addr(item, store, peer, peer->addrs.items[i], now, wall_ms)) {
+        n_working -= addr->worked;
+        if ((addr->worked || message.n_addrs + n_working < DBR_COUNT(items)) &&
+            fill_addr(item, store, peer, addr, now, wall_ms)) {
             list[message.n_addrs++] = item;
         }
     }

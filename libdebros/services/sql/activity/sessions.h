@@ -21,8 +21,8 @@ struct dbr_session {
     struct dbr_peer_id caller;
     char ns[DBR_SQL_MAX_NAME + 1];
     uint64_t created; /* of that namespace */
-    uint64_t stream; /* of its last call; 0: not its own connection */
-    uint64_t owner;  /* of its slot: see owners.h; 0: none */
+    uint64_t stream;  /* of its last call; 0: not its own connection */
+    uint64_t owner;   /* of its slot: see owners.h; 0: none */
     bool has_written;
     dbr_time began_at;
     dbr_time used_at;
