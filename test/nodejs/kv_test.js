@@ -132,6 +132,7 @@ test('one at a time has a lock', async () => {
   const second = await waiting;
   assert(second.number > first.number);
   assert.equal(first.left, 0);
+  second.signal.addEventListener('abort', () => second.release());
   await other.close();
   assert.equal(second.left, 0);
   assert.deepEqual([first.signal.aborted, second.signal.aborted], [false, true]);

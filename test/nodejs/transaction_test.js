@@ -60,6 +60,9 @@ test('a function ends with the calls that it has not waited for', async () => {
     await (money === 102 && add(db, 1));
     tx.commit().catch(() => {});
   });
+  await assert.rejects(db.transaction((tx) => {
+    (async () => { for (;;) await add(tx, 2); })().catch(() => {});
+  }), /do not end/);
   assert.deepEqual(await moneyOf(db), [103, 3]);
 });
 

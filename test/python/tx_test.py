@@ -199,9 +199,28 @@ class Asyncio(Tables, unittest.IsolatedAsyncioTestCase):
             await tx.execute(SET, ((n := await tx.fetch_value(READ)) + 10,))
             if n == 0:
                 self.other.execute(ADD)
-            tx.commit()
-        await self.db.transaction(work)
-        self.assert_stored(11)
+            await asyncio.wait([tx.commit()], timeout=patience)
+        for patience in 0, 20:
+            self.other.execute(SET, (0,))
+            await self.db.transaction(work)
+            self.assert_stored(11)
+
+    async def test_only_a_missed_write_ends_it(self) -> None:
+        async def miss(call: asyncio.Future[object]) -> None:
+            while not call.done():
+                await asyncio.sleep(0.001)
+            task = asyncio.create_task(call)
+            task.cancel()
+            await asyncio.wait([task])
+
+        with self.assertRaisesRegex(debros.StateError, "canceled write"):
+            async with self.db.begin() as tx:
+                await miss(tx.executemany(NOTE, [("a",), ("b",), ("a",)]))
+        async with self.db.begin() as tx:
+            await miss(tx.execute("WITH a AS (SELECT 1) SELECT * FROM a"))
+            await miss(tx.describe(ADD))
+            await tx.execute(ADD)
+        self.assert_stored(1)
 
     async def test_a_function_runs_again_only_until_its_own_commit(self) -> None:
         async def work(tx: debros.AsyncTx) -> None:

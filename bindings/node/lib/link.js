@@ -241,6 +241,7 @@ class Link {
         this.#whenIdle = () => resolve(clearTimeout(timer));
       });
     }
+    await null; // A listener may call close(), which must find #closing.
     this.#isStopping = true;
     this.whenStopping.forEach((tell) => tell());
     for (const request of [...this.#firstQueue, ...this.#queue]) {

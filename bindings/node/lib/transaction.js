@@ -12,6 +12,8 @@ const { resultReader, toObjects, toResult, toTable } = require('./rows');
 const scope = require('./scope');
 const { ackStatement, appendStatement } = require('./streams');
 
+const MAX_LATE_ROUNDS = 1000;
+
 const ignore = () => {};
 
 // For the drivers. A bundler may give them another copy of this file.
@@ -72,9 +74,8 @@ class Transaction {
       tx = await Transaction.begin(link, ns, options, attempt);
       try {
         const result = await work(tx);
-        while (tx.#isOpen && tx.#last) { // calls without `await`, and those that follow them
-          await tx.#last;
-          await nextTurn();
+        if (tx.#last) {
+          await tx.#finishCalls();
         }
         await (tx.#isOpen ? tx.commit() : tx.#committing);
         return result;
@@ -165,6 +166,18 @@ class Transaction {
 
   [Symbol.asyncDispose]() {
     return this.rollback();
+  }
+
+  /** Waits for calls without `await`, and for those that follow them. */
+  async #finishCalls() {
+    for (let round = 0; this.#isOpen && this.#last; round++) {
+      if (round === MAX_LATE_ROUNDS) {
+        throw new classes.StateError('the function of the transaction has returned, but its '
+          + 'calls do not end: `await` each call', 'ESTATE');
+      }
+      await this.#last;
+      await nextTurn();
+    }
   }
 
   /** An error does not matter: without a commit, the transaction has no effect. */

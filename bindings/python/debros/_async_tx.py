@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 from collections.abc import Awaitable, Callable, Iterable
 from types import TracebackType
 from typing import Any, Self, TypeVar
@@ -12,11 +13,12 @@ from typing import Any, Self, TypeVar
 from . import _native
 from ._async_kv import Data
 from ._async_streams import Receipt, receipt_of
-from ._errors import ConflictError, Error, StateError
+from ._errors import ConflictError, Error, SqlError, StateError
 from ._kept import rows_to_send
+from ._large import is_query
 from ._reply import Reply
 from ._retry import AsyncRetry, Mode, finished, is_repeatable, mode_of_attempt
-from ._sql import Params, first_words, in_order, may_insert
+from ._sql import Params, in_order, may_insert
 from ._values import Description, Row, Rows
 
 T = TypeVar("T")
@@ -27,6 +29,11 @@ def _watched(reply: Any, on_missed: Callable[[Any], None]) -> Any:
     if hasattr(reply, "when_missed"):
         reply.when_missed(on_missed)
     return reply
+
+
+def _is_unread(reply: asyncio.Future[Any]) -> bool:
+    """Whether it still runs, or has an error that asyncio would log as never retrieved."""
+    return not reply.done() or getattr(reply, "_log_traceback", False)
 
 
 class AsyncTx:
@@ -60,7 +67,7 @@ class AsyncTx:
         if self.is_open:
             raise StateError("the transaction is already open: use SAVEPOINT to nest one")
         begun = self._native.tx_begin(self._name, self._read_only, self._mode, self._level)
-        self._id = await _watched(begun, self._release)
+        self._id = await _watched(begun, self._release_missed)
         self._running, self._has_missed = None, False
         return self
 
@@ -78,8 +85,7 @@ class AsyncTx:
         tx = self._open_id()
         if self._has_missed:
             raise StateError(
-                "a write was canceled after it had run, so the transaction cannot go on: "
-                "run it again"
+                "a canceled write may have run, so the transaction cannot go on: run it again"
             )
         result = call(tx, *args)
         self._running = result if isinstance(result, asyncio.Future) else None
@@ -87,13 +93,23 @@ class AsyncTx:
 
     def _run(self, call: Callable[..., Any], sql: str, *args: Any) -> Any:
         """The caller of a canceled statement believes that it has no effect."""
-        tx = self._id
+        note = functools.partial(self._note_missed, self._id, sql)
+        try:
+            return _watched(self._start(call, sql, *args), note)
+        except BaseException as error:
+            if not isinstance(error, Exception):  # Ctrl-C or gevent.Timeout: nobody knows
+                note(None)
+            raise
 
-        def note(result: object) -> None:
-            is_read = isinstance(result, Description) or first_words(sql, 1) == ("SELECT",)
-            self._has_missed = self._has_missed or (tx == self._id and not is_read)
+    def _note_missed(self, tx: int | None, sql: str, outcome: object) -> None:
+        """After an SqlError, earlier rows of the call can stay."""
+        has_run = isinstance(outcome, SqlError) or not isinstance(outcome, Error | Description)
+        if has_run and tx == self._id and not is_query(sql):
+            self._has_missed = True
 
-        return _watched(self._start(call, sql, *args), note)
+    def _release_missed(self, begun: object) -> None:
+        if isinstance(begun, int):
+            self._release(begun)
 
     def execute(
         self,
@@ -201,7 +217,7 @@ class AsyncTx:
         """Ends the transaction without any effect. It does nothing after the end."""
         if self._running is not None:
             self._running.cancel()
-        ending, self._id = self._id, None
+        ending, self._id, self._running = self._id, None, None
         return self._native.tx_rollback(ending or 0)  # no transaction has the id 0
 
     async def __aenter__(self) -> Self:
@@ -218,7 +234,7 @@ class AsyncTx:
                 await self.rollback()
         elif self.is_open:
             await self.commit()
-        elif self._commit is not None and not self._commit.done():
+        elif self._commit is not None and _is_unread(self._commit):
             await self._commit  # the block has forgotten to wait for it
 
 

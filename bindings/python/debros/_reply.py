@@ -14,10 +14,11 @@ T = TypeVar("T")
 class FutureReply(asyncio.Future[T]):
     """A future that a task can run like a coroutine."""
 
-    __slots__ = ("_connection", "_message", "_on_missed", "_steps")
+    __slots__ = ("_connection", "_is_seen", "_message", "_on_missed", "_steps")
     _connection: ReferenceType[Any]
+    _is_seen: bool  # its task has had the turn to take the outcome
     _message: Any
-    _on_missed: Callable[[T], None] | None
+    _on_missed: Callable[[object], None] | None
     _steps: Any
 
     def cancel(self, msg: Any | None = None) -> bool:
@@ -28,27 +29,27 @@ class FutureReply(asyncio.Future[T]):
             if connection is not None and connection.cancel(self) and is_watched:
                 self._message = msg
                 return True
-        elif is_watched and not self.cancelled() and self.exception() is None:
-            self.end_canceled(self.result())  # its task has not woken up yet
+        elif is_watched and not self._is_seen and not self.cancelled():
+            self.end_canceled(self.exception() or self.result())
         return super().cancel(msg)
 
-    def when_missed(self, function: Callable[[T], None]) -> None:
-        """Gives `function` a result that a cancellation has hidden from the caller.
+    def when_missed(self, function: Callable[[object], None]) -> None:
+        """Gives `function` a result or error that a cancellation has hidden from the caller.
 
         The future is then canceled only when the library has ended the call, like a task.
         """
-        self._on_missed = function
-        self.add_done_callback(FutureReply._end_watch)
+        self._on_missed, self._is_seen = function, False
+        self.add_done_callback(FutureReply._note_seen)
 
-    def _end_watch(self) -> None:
-        self._on_missed = None
+    def _note_seen(self) -> None:
+        self._is_seen = True
 
-    def end_canceled(self, result: T | None) -> None:
-        """Called when a canceled call has ended, with its result if it had no error."""
+    def end_canceled(self, outcome: object) -> None:
+        """Called with the result or the error when a canceled call has ended."""
         function, self._on_missed = getattr(self, "_on_missed", None), None
         super().cancel(getattr(self, "_message", None))
-        if function is not None and result is not None:
-            function(result)
+        if function is not None:
+            function(outcome)
 
     def send(self, value: None, /) -> Any:
         """Starts or continues to wait; called by tasks."""
@@ -59,6 +60,7 @@ class FutureReply(asyncio.Future[T]):
     def throw(self, kind: Any, value: Any = None, trace: TracebackType | None = None, /) -> Any:
         """Ends the wait with an exception; called by tasks that are canceled."""
         if not hasattr(self, "_steps"):  # the task was canceled before it began
+            self._is_seen = False
             self.cancel()
             self._steps = self.__await__()
         return self._steps.throw(kind if value is None else value)

@@ -238,18 +238,20 @@ void Connection::settle(PyObject *key, Task &task)
     n_flying_--;
     auto future = py::reinterpret_borrow<py::object>(key);
     py::object reply = take_reply(key);
-    py::object value = py::none();
+    py::object outcome;
     try { // also when nobody waits: what is made may have to be closed
-        value = task.value();
-        set_result(reply, value);
+        outcome = task.value();
+        set_result(reply, outcome);
     } catch (const debros::Error &error) {
-        set_error(reply, to_python(error));
+        outcome = to_python(error);
+        set_error(reply, outcome);
     } catch (py::error_already_set &error) {
-        set_error(reply, error.value());
+        outcome = error.value();
+        set_error(reply, outcome);
     }
     if (!reply) {
         static const py::handle name = PyUnicode_InternFromString("end_canceled");
-        call(future, name, value);
+        call(future, name, outcome);
     }
 }
 

@@ -82,7 +82,7 @@ class Connection
     // Async: completes futures for what has arrived.
     void dispatch();
     // Async: nobody waits for this future any more. True: the library has the call. At
-    // its end, the future's end_canceled() gets the result, or None after an error.
+    // its end, the future's end_canceled() gets the result or the error.
     bool cancel(py::handle reply);
     void close();
 
