@@ -357,6 +357,17 @@ class Restore(FolderCase):
         self.compare_clusters(new)
         self.assertNotIn("restore --all", run("health", *new).stdout)
 
+    def test_all_tells_that_default_has_other_partitions(self) -> None:
+        old, bucket = self.start("divided"), self.root / "divided-archive"
+        must("ns", "drop", *old, "default", "--now", "--yes")
+        must("ns", "create", *old, "default", "--partitions", 2)
+        must("kv", "put", *old, "k", "v")
+        must("archive", "run", bucket, *self.key, *old, "--once")
+        new = self.start("whole", "--for-restore")
+        done = run("restore", *new, "--from", bucket, *self.key, "--all")
+        self.assertIn("default had 2 partitions, but it exists here with 0", done.stderr)
+        self.assertEqual(self.keys(new, "default"), {"k": "v"})
+
     def test_all_gives_no_erased_data_to_a_new_owner(self) -> None:
         must("ns", "create", *self.old, "erased")
         self.addCleanup(must, "ns", "drop", *self.old, "erased", "--now", "--yes")
