@@ -310,11 +310,15 @@ class Shell
     // Forgets the statements that have not run. A transaction goes on.
     void note_error()
     {
+        bool has_begun = kept_.awaits_commit();
         Texts kept = kept_.all();
         unsent_.clear();
         has_failed_ = !std::exchange(is_refusing_, false);
-        if (kept.size() == 1 && kept[0]->kind == session::Kind::begin) {
-            sql_.run_each(kept);
+        auto begin = std::find_if(kept.rbegin(), kept.rend(), [](const auto &text) {
+            return text->kind == session::Kind::begin;
+        });
+        if (has_begun && begin != kept.rend()) {
+            sql_.run_each({*begin});
         }
     }
 

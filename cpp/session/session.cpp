@@ -335,6 +335,7 @@ Step Session::end_savepoint(const Text &text)
     add_release(step);
     step.before.push_back(savepoint_sql("ROLLBACK TO", place));
     step.n_savepoints_ = n_left;
+    step.undoes_ = true;
     return step;
 }
 
@@ -461,12 +462,13 @@ Step Session::after_inside(const Step &step, const Reply &reply)
     if ((step.flags & DEBROS_TX_DESCRIBE) == 0) {
         note_changes(step, reply);
     }
-    if (!reply.error || reply.is_open) {
+    // Programs expect that ROLLBACK TO works. If it fails, they would commit its rows.
+    if (!reply.error || (reply.is_open && !step.undoes_)) {
         return {};
     }
     // After OR ROLLBACK, a program expects that the transaction has ended. After a
     // conflict it does not, and its next statements must not commit one by one.
-    if (reply.error.code == DEBROS_ESQL) {
+    if (reply.error.code == DEBROS_ESQL && !reply.is_open) {
         return roll_back();
     }
     tx_.abort = reply.error;

@@ -110,6 +110,7 @@ class Step
     std::vector<std::string> rewritten_; // by text; missing or empty: it is unchanged
     bool is_begin_ = false;              // if it fails, there is no transaction
     bool is_together_ = false;
+    bool undoes_ = false;   // a ROLLBACK TO
     bool releases_ = false; // `before` begins with the RELEASE that has waited
     std::optional<bool> keeps_child_rows_; // at the end of a script
     // What the leader has after `before`. Of a script: the settings at its end.

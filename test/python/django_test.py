@@ -16,7 +16,8 @@ from debros.django import is_conflict, run_transaction
 from django.conf import settings
 from django.core import signals
 from django.core.exceptions import ImproperlyConfigured
-from django.db import IntegrityError, OperationalError, connection, models, transaction
+from django.db import DatabaseError, IntegrityError, OperationalError
+from django.db import connection, models, transaction
 from django.db.backends.sqlite3 import _functions
 from django.db.models import F, Func, Value, functions
 from kept_test import reused
@@ -123,6 +124,27 @@ class Backend(unittest.TestCase):
         self.assertTrue(is_conflict(caught.exception))
         run_transaction(self.rival)
         self.assertEqual(self.stock(), 15)
+
+    def test_a_block_that_was_rolled_back_raises(self) -> None:
+        def work(then: object = None) -> None:
+            with transaction.atomic():
+                Product.objects.update(stock=7)
+                with contextlib.suppress(DatabaseError), transaction.atomic():
+                    Product.objects.update(stock=8)
+                    (open_one,) = package_test.node.requests("test_default")
+                    package_test.node.cancel_request(open_one.id)
+                    Product.objects.update(stock=9)
+                if callable(then):
+                    then()
+
+        self.assertRaisesRegex(DatabaseError, "rolled back", work)
+        try:
+            raise KeyError
+        except KeyError:
+            self.assertRaisesRegex(DatabaseError, "rolled back", work)
+        self.assertRaises(ZeroDivisionError, work, lambda: 1 / 0)
+        work(lambda: transaction.set_rollback(True))
+        self.assertEqual(self.stock(), 3)
 
     def test_a_committed_block_never_runs_again(self):
         def work():

@@ -43,6 +43,21 @@ class Counter(unittest.TestCase):
         return [run(sql) is not None and has_lease(self.other) for sql in statements]
 
 
+class Savepoints(Counter):
+    def test_rows_of_a_failed_rollback_are_not_committed(self) -> None:
+        package_test.node.set_namespace(self.other.name, max_pause=0.1)
+        ours = self.connect(request_timeout=2)
+        for sql in "BEGIN", "SAVEPOINT a", ADD:
+            ours.execute(sql)
+        with self.other.begin(mode="immediate") as rival:
+            rival.execute(READ)
+            package_test.node.set_namespace(self.other.name, max_pause=300)
+            rival.execute(READ)
+            self.assertRaisesRegex(dbapi.Error, "locked", ours.execute, "ROLLBACK TO a")
+        self.assertRaisesRegex(dbapi.Error, "rolled back", ours.commit)
+        self.assertEqual(self.other.fetch_value(READ), 0)
+
+
 class Native(Counter):
     def setUp(self):
         super().setUp()

@@ -111,6 +111,13 @@ class ShellTransactions(ClusterCase):
         self.say("COMMIT;\nSELECT 'sum ' || sum(n) FROM t;", "sum 3")
         self.assertEqual(self.committed(), ["1", "2"])
 
+    def test_a_transaction_goes_on_after_a_wrong_file(self) -> None:
+        file = pathlib.Path(self.cluster.folder, "wrong.sql")
+        file.write_text("INSERT INTO t VALUES (2);\n.import x.csv t\n")
+        self.start(True)
+        self.say(f"BEGIN;\n.read {file}\nDELETE FROM t;", "affected")
+        self.say("ROLLBACK;\nSELECT 'sum ' || total(n) FROM t;", "sum 1.0")
+
     def test_nothing_is_written_after_a_conflict(self):
         self.start(True)
         self.say("BEGIN;\nSELECT 'sum ' || sum(n) FROM t;", "sum 1")

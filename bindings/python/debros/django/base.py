@@ -15,7 +15,7 @@ from typing import Any, Self
 
 from django.core import signals
 from django.core.exceptions import ImproperlyConfigured
-from django.db import transaction
+from django.db import Error, transaction
 from django.db.backends.base.client import BaseDatabaseClient
 from django.db.backends.base.creation import BaseDatabaseCreation
 from django.db.backends.ddl_references import Statement
@@ -293,6 +293,8 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
     _is_strict = False  # whether the schema editor runs SQL of its own
     _is_for_update = False  # whether the compiler has seen select_for_update()
     _mode_of_next_block: Mode | None = None  # it replaces transaction_mode once
+    _hidden_error: Error | None = None  # why the outermost block will roll back
+    _handled: BaseException | None = None  # by an `except` around that block
     _process = 0  # that has opened the connection
     _version: tuple[int, ...] = ()
 
@@ -401,10 +403,34 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
 
     def _start_transaction_under_autocommit(self) -> None:
         mode, self._mode_of_next_block = self._mode_of_next_block or self._mode_of_block(), None
-        self.rollback_exc = None
+        self.rollback_exc = self._hidden_error = None
+        self._handled = sys.exception()
         if not self.connection.in_transaction:
             self.connection._prepare(Attempt(mode))
         self.cursor().execute("BEGIN IMMEDIATE" if mode == "immediate" else "BEGIN")
+
+    def _savepoint_rollback(self, sid: str) -> None:
+        try:
+            super()._savepoint_rollback(sid)
+        except Error as error:
+            self._hidden_error = error
+            raise
+
+    def set_rollback(self, rollback: bool) -> None:
+        self._hidden_error = None if rollback else self._hidden_error
+        super().set_rollback(rollback)
+
+    def set_autocommit(self, autocommit: bool, *args: Any, **options: Any) -> None:
+        """The last step of the outermost block.
+
+        If an inner block could not roll back, Django rolls back everything and raises nothing.
+        """
+        super().set_autocommit(autocommit, *args, **options)
+        if autocommit:
+            error, handled = self._hidden_error, self._handled
+            self._hidden_error = self._handled = None
+            if error is not None and sys.exception() is handled:
+                raise error
 
     def _rollback(self) -> None:
         if self.connection is not None and self.connection.in_transaction:
