@@ -13,6 +13,8 @@ import re
 import signal
 import socket
 import sqlite3
+import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -357,6 +359,17 @@ class Blocking(unittest.TestCase):
             with db.kv.lock("broken", wait=5):
                 db.kv.put("broken", "another")
             self.assertEqual(db.kv.get("broken"), b"another")
+
+    def test_a_lock_is_lost_at_once_after_a_suspension(self) -> None:
+        program = ("import debros, os, signal, sys\n"
+                   "lock = debros.connect(sys.argv[1]).kv.lock('stopped', ttl=0.5).__enter__()\n"
+                   "os.kill(os.getpid(), signal.SIGSTOP)\n"
+                   "os._exit(7 * lock.lost)")
+        with subprocess.Popen([sys.executable, "-c", program, folder]) as child:
+            os.waitpid(child.pid, os.WUNTRACED)
+            time.sleep(0.6)
+            child.send_signal(signal.SIGCONT)
+            self.assertEqual(child.wait(60), 7)
 
     def test_lists_of_any_size(self):
         with self.connect() as db:

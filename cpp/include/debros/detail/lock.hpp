@@ -107,6 +107,8 @@ class Lock
             return true;
         }
         std::lock_guard<std::mutex> guard(mutex_);
+        // The thread may still wait for an answer, as after a suspension.
+        is_lost_ = is_lost_ || (!is_over_ && Clock::now() >= until_);
         return is_lost_;
     }
     // `callback` runs once if the lock is lost before its release, on a thread of the
@@ -299,7 +301,7 @@ class Lock
     std::optional<Subscription> changes_;
     Clock::time_point until_{};
     std::function<void()> on_lost_;
-    bool is_lost_ = false;
+    mutable bool is_lost_ = false;
     bool is_over_ = false;
     std::thread thread_;
 };
