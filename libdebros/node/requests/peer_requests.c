@@ -115,6 +115,8 @@ void dbr_peer_request_connected(struct dbr_core *core, struct dbr_operation *op,
     }
     switch (request->type) {
     case DBR_REQUEST_PING:
+        request->text =
+            dbr_arena_strdup(&request->arena, dbr_peer_id_text(&event->peer, id));
         dbr_swarm_ping(core->swarm, &event->peer, op->token, now);
         break;
     case DBR_REQUEST_IDENTIFY:

@@ -143,6 +143,26 @@ static void a_punched_hole_does_not_replace_the_relay(void **state)
     fixture_down(&f);
 }
 
+static void the_only_relay_is_not_removed(void **state)
+{
+    (void)state;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    fixture_up(&f, 4);
+    for (int i = 1; i < 4; i++) {
+        hide(i);
+    }
+    run(MARK_MS + DBR_REACH_BETTER_MS);
+    for (int at = 0; at < 2; at++) {
+        dbr_peer_id_text(&f.world.nodes[at].id, id);
+        assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_TRANSFER, id), 0);
+        dbr_peer_id_text(&f.world.nodes[0].id, id);
+        assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_REMOVE, id), DEBROS_ESTATE);
+    }
+    dbr_peer_id_text(&f.world.nodes[3].id, id);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_REMOVE, id), 0);
+    fixture_down(&f);
+}
+
 static void public_members_end_as_the_voters_also_from_learners(void **state)
 {
     (void)state;
@@ -192,6 +212,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_public_member_and_two_homes),
         cmocka_unit_test(a_punched_hole_does_not_replace_the_relay),
+        cmocka_unit_test(the_only_relay_is_not_removed),
         cmocka_unit_test(public_members_end_as_the_voters_also_from_learners),
         cmocka_unit_test(a_cut_leaves_no_mark_behind),
     };

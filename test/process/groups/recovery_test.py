@@ -2,10 +2,11 @@
 import glob
 import json
 import os
+import socket
 import tempfile
 from typing import Any
 
-from harness import FolderCase, run, soak
+from harness import FolderCase, Process, run, soak
 from nodes import Nodes, eventually, main
 
 
@@ -41,6 +42,21 @@ class Recovery(FolderCase):
     def versions_rise(self, n: int) -> None:
         put = eventually(self.cluster.json, n, "kv", "put", "k", "new", "-n", "shop")
         self.assertGreater(put["version"], self.version)
+
+    def test_a_silent_address_does_not_hide_a_member(self) -> None:
+        self.up(3)
+        self.cluster.kill(2)
+        real = self.cluster.read(2, "peer.info").split("/p2p/")[0]
+        with socket.create_server(("127.0.0.1", 0)) as mute:
+            silent = f"/ip4/127.0.0.1/tcp/{mute.getsockname()[1]}"
+            node = Process("node", "--data-dir", self.cluster.dir(2),
+                           "--advertise", silent, "--advertise", real)
+            self.addCleanup(node.kill)
+            node.wait_ready()
+            eventually(lambda: silent in self.cluster.read(1, "members.info"))
+            self.cluster.query(1, "CREATE TABLE later(id)")
+            self.cluster.stop()
+            self.fails(self.recover(1), 6, f"the member at {real}/p2p/")
 
     def test_the_other_members_keep_their_groups(self) -> None:
         self.up(3)

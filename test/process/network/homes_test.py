@@ -146,6 +146,13 @@ class TwoHomes(HomesCase):
         self.works(2, 3)
         self.assertEqual(messages.finish(), 0)
 
+    def test_recover_cannot_ask_homes(self) -> None:
+        cluster = self.build([PUBLIC, *KEEPS])
+        eventually(lambda: cluster.ok(1, "cluster members", "-ojson").count('relay": true') == 2)
+        cluster.processes[1].stop()
+        words = ("cluster", "recover", "--data-dir", cluster.dir(1))
+        self.fails(run(*words, inside=cluster.network.inside(1)), 6, "through a relay")
+
     def test_one_router_answers_with_a_reset(self) -> None:
         """Without latency, a dial can come too early. Then the next round succeeds."""
         cluster = self.build([PUBLIC, Router("a", resets=True), Router("b")])

@@ -63,13 +63,15 @@ int dbr_recover_addresses_complete(struct dbr_buf *lines,
         }
         add(lines, addrs, n, id);
         add(lines, from->file->members, from->file->n_members, id);
+        bool is_relayed = has_text(from->relayed, id);
         if (last.servers[i].role == DBR_SERVER_VOTER && !lines->failed &&
-            !has_text(lines, id)) {
+            (is_relayed || !has_text(lines, id))) {
             err = dbr_detail_set(detail, DEBROS_ECONFLICT,
-                                 "the voter %s may run and have more writes, and this "
-                                 "folder has no address to ask it: make sure that it is "
-                                 "off, and add --lose-data",
-                                 id);
+                                 "the voter %s may run and have more writes, and %s: "
+                                 "make sure that it is off, and add --lose-data",
+                                 id,
+                                 is_relayed ? "only a member can ask it, through a relay"
+                                            : "this folder has no address to ask it");
         }
     }
     dbr_configuration_finish(&last);

@@ -12,9 +12,10 @@ struct dbr_address_sources {
     const struct dbr_log_state *log;
     const struct dbr_cluster_file *file;
     debros_bytes removed; /* the addresses of removed members, the latest first */
+    const struct dbr_buf *relayed; /* those of members that need a relay */
 };
 
-/* Adds lines to those of the table. ECONFLICT: a voter is left without any. */
+/* Adds lines to those of the table. ECONFLICT: a voter cannot be asked. */
 int dbr_recover_addresses_complete(struct dbr_buf *lines,
                                    const struct dbr_address_sources *from,
                                    debros_detail *detail);

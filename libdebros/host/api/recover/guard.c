@@ -7,6 +7,7 @@
 #include "cluster/recovery/guard.h"
 #include "multi/multiaddr.h"
 
+#define P2P        "/p2p/"
 #define PING_MS    2000
 #define PINGS_OPEN 16
 #define CONNECT_MS 3000
@@ -33,10 +34,12 @@ static int start_client(debros_node **out, debros_config *config, debros_detail 
     return err == 0 ? 0 : cannot_ask(err, detail);
 }
 
-/* Takes some of the lines. */
+/* Takes some of the lines. A client would try the addresses of one peer id in turn, and a
+ * silent one would use up the time. So it dials them without the id. */
 static int ping_some(debros_node *client, const char **lines, debros_detail *detail)
 {
     char addrs[PINGS_OPEN][DBR_MULTIADDR_TEXT_SIZE];
+    const char *ids[PINGS_OPEN];
     debros_net pings[PINGS_OPEN];
     size_t n = 0;
     int err = 0;
@@ -45,7 +48,10 @@ static int ping_some(debros_node *client, const char **lines, debros_detail *det
         (void)snprintf(addrs[n], sizeof(addrs[n]), "%.*s", (int)len, *lines);
         *lines += len + ((*lines)[len] != '\0');
         pings[n] = (debros_net){.base.timeout = PING_MS, .target = addrs[n]};
+        char *id = strstr(addrs[n], P2P);
         if (addrs[n][0] == '/') {
+            ids[n] = id != NULL ? id + strlen(P2P) : "";
+            *(id != NULL ? id : strchr(addrs[n], '\0')) = '\0';
             err = debros_ping(client, &pings[n], NULL);
             err = err == 0 ? 0 : cannot_ask(err, detail);
             n += err == 0;
@@ -53,14 +59,18 @@ static int ping_some(debros_node *client, const char **lines, debros_detail *det
     }
     for (size_t i = 0; i < n; i++) {
         int status = debros_wait(client, &pings[i].base);
-        if (status == DEBROS_ENOMEM && err == 0) {
-            err = cannot_ask(status, detail);
-        } else if (status == 0) {
+        /* The handshake is enough: a second connection may replace that of the ping. */
+        const char *peer = pings[i].text;
+        bool is_unknown = status == DEBROS_ENOMEM || (status == 0 && peer == NULL);
+        if (is_unknown && err == 0) {
+            err = cannot_ask(DEBROS_ENOMEM, detail);
+        } else if (peer != NULL && strstr(peer, ids[i]) != NULL) {
             err = dbr_detail_set(detail, DEBROS_ECONFLICT,
-                                 "the member at %s answers, and may have more writes: "
+                                 "the member at %s" P2P
+                                 "%s answers, and may have more writes: "
                                  "`debros cluster doctor` says what to do. --lose-data "
                                  "recovers anyway, without the data of that member",
-                                 addrs[i]);
+                                 addrs[i], peer);
         }
         debros_release(client, &pings[i].base);
     }

@@ -11,6 +11,7 @@
 #include "api/recover/guard.h"
 #include "base/check.h"
 #include "base/detail.h"
+#include "cluster/members/members.h"
 #include "cluster/recovery/leap.h"
 #include "crypto/system.h"
 #include "driver/loop.h"
@@ -34,6 +35,7 @@ struct folder {
     struct dbr_recovered_groups groups;
     struct dbr_cluster_file file;
     struct dbr_buf addresses; /* debros_recovery has no room for all */
+    struct dbr_buf relayed;   /* those of members that need a relay */
     int64_t leap_ms;
 };
 
@@ -83,6 +85,9 @@ static int read_members(struct folder *f, debros_recovery *out, debros_detail *d
         add_lines(out, lines);
         dbr_buf_add(&f->addresses, lines.data, lines.len);
         dbr_buf_u8(&f->addresses, '\n');
+        if (dbr_member_reach_read(lines) != DBR_REACH_DIRECT) {
+            dbr_buf_add(&f->relayed, lines.data, lines.len);
+        }
     }
     dbr_query_job_destroy(job);
     return err;
@@ -124,7 +129,7 @@ static int complete_addresses(struct folder *f, debros_detail *detail)
         .sql = "SELECT ifnull(group_concat(addrs, char(10)), '') "
                "FROM (SELECT addrs FROM removals ORDER BY rowid DESC)"};
     struct dbr_address_sources from = {
-        .folder = f->fs->root, .log = dbr_log_state(f->log), .file = &f->file};
+        .folder = f->fs->root, .log = dbr_log_state(f->log), .file = &f->file, .relayed = &f->relayed};
     struct dbr_query_job *job =
         dbr_query_job_create(1, DBR_SQL_SYSTEM_NAMESPACE, &statement);
     if (job == NULL) {
@@ -151,7 +156,7 @@ static int guard(struct folder *f, const debros_recovery *recovery, debros_detai
         return err;
     }
     dbr_buf_u8(&f->addresses, 0);
-    return f->addresses.failed
+    return f->addresses.failed || f->relayed.failed
                ? dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory")
                : f->config->guard(f->config, recovery, (const char *)f->addresses.data,
                                   detail);
@@ -240,6 +245,7 @@ int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recove
         err = dbr_log_leap_mark(f.fs, false, detail);
     }
     dbr_buf_finish(&f.addresses);
+    dbr_buf_finish(&f.relayed);
     dbr_recovered_groups_finish(&f.groups);
     dbr_storage_close(&f.log, &f.store, &f.peer_cache);
     return err;

@@ -12,6 +12,7 @@
 #include "frame/operations.h"
 #include "group/status.h"
 #include "group/voters.h"
+#include "health/relay_health.h"
 #include "membership/membership.h"
 #include "requests/peer_requests.h"
 
@@ -144,6 +145,14 @@ static int check_cancel(const struct dbr_core *core, const struct dbr_peer_id *p
                      "machine join again with an empty folder");
 }
 
+/* Without it, nobody could join or cancel the removal. */
+static bool is_only_relay(const struct dbr_core *core, const struct dbr_peer_id *peer)
+{
+    struct dbr_relay_health relays = dbr_relay_health(core);
+    return relays.n_relayed >= 2 && relays.n_direct == 1 &&
+           dbr_peer_id_equal(&relays.direct, peer);
+}
+
 static bool can_tell(const struct dbr_core *core, uint64_t n_members)
 {
     const struct dbr_members *members = &core->membership->members;
@@ -175,6 +184,11 @@ int dbr_removal_check(struct dbr_core *core, const struct dbr_request *question,
     }
     if (dbr_voters_is_silent(core->group, &peer, now)) {
         return 0; /* no group has its vote now, and it may be stolen */
+    }
+    if (!is_forced && is_only_relay(core, &peer)) {
+        return dbr_detail_set(why, DEBROS_ESTATE,
+                              "other members reach each other only through this one: "
+                              "first let a member join that all can dial");
     }
     switch (dbr_voters_need_of(core->group, &core->membership->members, &peer, is_forced,
                                now)) {

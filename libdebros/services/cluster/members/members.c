@@ -120,6 +120,18 @@ static void take_mark(struct dbr_member_marks *marks, debros_bytes line)
     read_name(marks->zone, ZONE_MARK, line);
 }
 
+enum dbr_reach dbr_member_reach_read(debros_bytes lines)
+{
+    struct dbr_member_marks marks = {0};
+    for (size_t at = 0, end = 0; end <= lines.len; end++) {
+        if (end == lines.len || lines.data[end] == '\n') {
+            take_mark(&marks, dbr_bytes(lines.data + at, end - at));
+            at = end + 1;
+        }
+    }
+    return marks.reach;
+}
+
 /* Each line has a multiaddr, the URL or a mark. It skips others. Returns 0 or ENOMEM. */
 static int take_addrs(struct dbr_member *member, debros_bytes lines)
 {

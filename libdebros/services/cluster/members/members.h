@@ -67,5 +67,7 @@ const struct dbr_member *dbr_members_find(const struct dbr_members *members,
 bool dbr_member_wants_other_voters(const struct dbr_member *member, uint32_t voters);
 /* Adds the lines for the table. */
 void dbr_member_marks_write(struct dbr_buf *out, struct dbr_member_marks marks);
+/* The mark among the lines of a row. */
+enum dbr_reach dbr_member_reach_read(debros_bytes lines);
 
 #endif
