@@ -1,6 +1,7 @@
 """Which transactions take the lease on the writer, and when: native, and in debros.dbapi."""
 
 import asyncio
+import concurrent.futures
 import contextvars
 import itertools
 import sqlite3
@@ -15,6 +16,7 @@ from package_test import setUpModule  # noqa: F401  the same node
 
 READ = "SELECT n FROM counter"
 ADD = "UPDATE counter SET n = n + 1"
+ENDLESS = f"{ADD} + (WITH r AS (SELECT 1 UNION ALL SELECT 1 FROM r) SELECT count(*) FROM r)"
 numbers = itertools.count()
 
 
@@ -44,16 +46,21 @@ class Counter(unittest.TestCase):
 
 
 class Savepoints(Counter):
+    def running_writes(self):
+        return [x for x in package_test.node.requests(self.other.name) if x.state == "running"]
+
     def test_rows_of_a_failed_rollback_are_not_committed(self) -> None:
         package_test.node.set_namespace(self.other.name, max_pause=0.1)
         ours = self.connect(request_timeout=2)
         for sql in "BEGIN", "SAVEPOINT a", ADD:
             ours.execute(sql)
-        with self.other.begin(mode="immediate") as rival:
-            rival.execute(READ)
-            package_test.node.set_namespace(self.other.name, max_pause=300)
-            rival.execute(READ)
-            self.assertRaisesRegex(dbapi.Error, "locked", ours.execute, "ROLLBACK TO a")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            rival = pool.submit(self.other.execute, ENDLESS, timeout=60)
+            while not (running := self.running_writes()):
+                self.assertFalse(rival.done())
+                time.sleep(0.01)
+            self.assertRaises(dbapi.Error, ours.execute, "ROLLBACK TO a")
+            package_test.node.cancel_request(running[0].id)
         self.assertRaisesRegex(dbapi.Error, "rolled back", ours.commit)
         self.assertEqual(self.other.fetch_value(READ), 0)
 

@@ -362,9 +362,9 @@ class Blocking(unittest.TestCase):
 
     def test_a_lock_is_lost_at_once_after_a_suspension(self) -> None:
         program = ("import debros, os, signal, sys\n"
-                   "lock = debros.connect(sys.argv[1]).kv.lock('stopped', ttl=0.5).__enter__()\n"
-                   "os.kill(os.getpid(), signal.SIGSTOP)\n"
-                   "os._exit(7 * lock.lost)")
+                   "with debros.connect(sys.argv[1]) as db, db.kv.lock('s', ttl=0.5) as lock:\n"
+                   "    os.kill(os.getpid(), signal.SIGSTOP)\n"
+                   "    os._exit(7 * lock.lost)")
         with subprocess.Popen([sys.executable, "-c", program, folder]) as child:
             os.waitpid(child.pid, os.WUNTRACED)
             time.sleep(0.6)

@@ -148,7 +148,8 @@ class TwoHomes(HomesCase):
 
     def test_recover_cannot_ask_homes(self) -> None:
         cluster = self.build([PUBLIC, *KEEPS])
-        eventually(lambda: cluster.ok(1, "cluster members", "-ojson").count('relay": true') == 2)
+        relayed = 'relay": true'
+        eventually(lambda: cluster.ok(1, "cluster members", "-ojson").count(relayed) == 2)
         cluster.processes[1].stop()
         words = ("cluster", "recover", "--data-dir", cluster.dir(1))
         self.fails(run(*words, inside=cluster.network.inside(1)), 6, "through a relay")

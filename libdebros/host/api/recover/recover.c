@@ -128,8 +128,10 @@ static int complete_addresses(struct folder *f, debros_detail *detail)
     const debros_statement statement = {
         .sql = "SELECT ifnull(group_concat(addrs, char(10)), '') "
                "FROM (SELECT addrs FROM removals ORDER BY rowid DESC)"};
-    struct dbr_address_sources from = {
-        .folder = f->fs->root, .log = dbr_log_state(f->log), .file = &f->file, .relayed = &f->relayed};
+    struct dbr_address_sources from = {.folder = f->fs->root,
+                                       .log = dbr_log_state(f->log),
+                                       .file = &f->file,
+                                       .relayed = &f->relayed};
     struct dbr_query_job *job =
         dbr_query_job_create(1, DBR_SQL_SYSTEM_NAMESPACE, &statement);
     if (job == NULL) {
