@@ -123,6 +123,27 @@ static void sql_drops_nothing_that_a_stream_needs(void **state)
     assert_rows("SELECT topic FROM debros_stream_s WHERE seq = 3", "invoice");
 }
 
+static void replace_deletes_no_message(void **state)
+{
+    (void)state;
+    must(SETUP "\nCREATE TRIGGER g AFTER INSERT ON invoice BEGIN " INSERT
+               "(payload) VALUES ('one'); END");
+    fails("create unique index own on DEBROS_STREAM_S(payload)\n"
+          "REPLACE INTO debros_stream_s(payload) VALUES ('one')",
+          DEBROS_EACCES);
+    must("CREATE UNIQUE INDEX own ON debros_stream_s(payload)");
+    for (int round = 0; round < 2; round++) {
+        fails("REPLACE INTO debros_stream_s(payload) VALUES (3), ('two')", DEBROS_EACCES);
+        fails("UPDATE OR REPLACE debros_stream_s SET payload = ''", DEBROS_EACCES);
+        fails("INSERT OR REPLACE INTO invoice VALUES (1)", DEBROS_EACCES);
+        must("@stream.capture s invoice 1");
+    }
+    must("INSERT OR IGNORE INTO debros_stream_s(payload) VALUES ('one'), (3)");
+    assert_rows(MESSAGES " ORDER BY seq", "1|one;2|two;3|3");
+    must("@stream.create s - 2\nREPLACE INTO debros_stream_s(payload) VALUES (4)");
+    assert_rows(MESSAGES, "3|3;4|4");
+}
+
 static void only_a_capture_that_exists_can_end(void **state)
 {
     (void)state;
@@ -361,6 +382,7 @@ int main(void)
         TEST(a_table_of_a_user_keeps_its_name),
         TEST(sql_only_appends_with_the_next_number),
         TEST(sql_drops_nothing_that_a_stream_needs),
+        TEST(replace_deletes_no_message),
         TEST(only_a_capture_that_exists_can_end),
         TEST(sql_has_the_topics_and_ids_of_the_calls),
         TEST(retention_writes_to_no_table_of_a_user),

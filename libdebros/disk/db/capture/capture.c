@@ -102,6 +102,16 @@ static void row_will_change(void *data, sqlite3 *sql, int op, const char *schema
     if (!c->is_running || c->rc != SQLITE_OK || strcmp(schema, "main") != 0) {
         return;
     }
+    /* Neither the authorizer nor a trigger sees what REPLACE deletes. */
+    if (op == SQLITE_DELETE && !db->changes_schema &&
+        dbr_streams_has_messages(db, table)) {
+        (void)snprintf(db->refusal, sizeof(db->refusal),
+                       "REPLACE would delete a message of %.77s: use OR IGNORE, or drop "
+                       "its UNIQUE index",
+                       table);
+        c->rc = SQLITE_AUTH;
+        return;
+    }
     const struct dbr_capture_entry *entry = dbr_capture_list_find(&c->list, table);
     if (entry != NULL && entry->table->create[0] != '\0') {
         c->rc = note(db, entry, (struct dbr_captured_change){op, {old_rowid, new_rowid}});
@@ -128,7 +138,7 @@ int dbr_capture_load(struct dbr_db *db)
     struct dbr_capture_list first = {0};
     struct dbr_capture_list *list = db->capture != NULL ? &db->capture->list : &first;
     int rc = dbr_capture_list_renew(list, db);
-    if (list->n == 0) {
+    if (list->n == 0 && !(DBR_HAS_PREUPDATE_HOOK && db->streams.has_unique_index)) {
         dbr_capture_close(db);
     } else if (db->capture == NULL) {
         db->capture = dbr_calloc(1, sizeof(*db->capture));

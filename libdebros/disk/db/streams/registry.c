@@ -46,13 +46,16 @@ static int add_table(struct dbr_streams *streams, const char *name, bool has_tri
 static int read_tables(struct dbr_db *db)
 {
     static const char sql[] =
-        "SELECT tbl_name, max(type = 'trigger') FROM main.sqlite_schema "
-        "WHERE " DBR_STREAMS_IS_MARKED " GROUP BY 1 ORDER BY 1";
+        "SELECT tbl_name, max(type = 'trigger'), tbl_name IN (SELECT tbl_name FROM "
+        "main.sqlite_schema WHERE sql GLOB 'CREATE UNIQUE *' AND "
+        "name <> replace(tbl_name, '" DBR_STREAM_TABLE "', '" DBR_STREAM_INDEX "')) "
+        "FROM main.sqlite_schema WHERE " DBR_STREAMS_IS_MARKED " GROUP BY 1 ORDER BY 1";
     sqlite3_stmt *stmt = NULL;
     bool was_trusted = db->trusted;
     db->trusted = true;
     int rc = sqlite3_prepare_v2(db->sql, sql, -1, &stmt, NULL);
     while (rc == SQLITE_OK && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
+        db->streams.has_unique_index |= sqlite3_column_int(stmt, 2) != 0;
         rc = add_table(&db->streams, (const char *)sqlite3_column_text(stmt, 0),
                        sqlite3_column_int(stmt, 1) != 0);
     }
@@ -92,7 +95,7 @@ int dbr_streams_load(struct dbr_db *db)
 
 void dbr_streams_forget(struct dbr_streams *streams)
 {
-    streams->is_known = streams->exist = false;
+    streams->is_known = streams->exist = streams->has_unique_index = false;
     dbr_buf_finish(&streams->tables);
     memset(streams->quick_steps, 0, sizeof(streams->quick_steps));
     if (streams->cache != NULL) {
@@ -117,6 +120,12 @@ bool dbr_streams_own(const struct dbr_db *db, const char *table)
     return find(&db->streams, table) != NULL;
 }
 
+bool dbr_streams_has_messages(const struct dbr_db *db, const char *table)
+{
+    const struct dbr_stream_table *ours = find(&db->streams, table);
+    return ours != NULL && ours->is_live;
+}
+
 bool dbr_stream_is_live(const struct dbr_db *db, const char *stream)
 {
     struct dbr_stream_table wanted = {.name = DBR_STREAM_TABLE};
@@ -125,8 +134,7 @@ bool dbr_stream_is_live(const struct dbr_db *db, const char *stream)
         return false;
     }
     memcpy(wanted.name + PREFIX_LEN, stream, len + 1);
-    const struct dbr_stream_table *table = find(&db->streams, wanted.name);
-    return table != NULL && table->is_live;
+    return dbr_streams_has_messages(db, wanted.name);
 }
 
 const char *dbr_streams_next(const struct dbr_db *db, size_t *at)

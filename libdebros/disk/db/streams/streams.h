@@ -18,6 +18,7 @@ struct dbr_streams {
     bool is_known;
     bool exist;                                /* the common tables do */
     bool is_restoring;                         /* so SQL may drop them */
+    bool has_unique_index;                     /* of an admin, so REPLACE can delete */
     struct dbr_buf tables;                     /* struct dbr_stream_table, by name */
     struct dbr_cache *cache;                   /* our statements; NULL: none has run */
     uint32_t quick_steps[DBR_STREAM_COMMANDS]; /* see dbr_quick_steps() */
@@ -41,6 +42,8 @@ void dbr_streams_close(struct dbr_streams *streams);
 /* For the authorizer. SQLITE_OK, or SQLITE_DENY with a refusal. */
 int dbr_streams_authorize(struct dbr_db *db, int action, const char *a, const char *b,
                           const char *schema, const char *inner);
+/* Whether `table` has the messages of a live stream. */
+bool dbr_streams_has_messages(const struct dbr_db *db, const char *table);
 /* For the update hook: a table of main has got a row. */
 void dbr_streams_see_insert(struct dbr_db *db, const char *table);
 void dbr_streams_begin_transaction(struct dbr_streams *streams);
