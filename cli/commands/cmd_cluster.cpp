@@ -186,7 +186,9 @@ void add_invite(Command app, const std::shared_ptr<Args> &args)
         .type("TIME")
         .warn_if_empty();
     top.flag("--list", args->list, "the same as `invite list`");
-    top.option("--cancel", args->cancel, "the same as `invite cancel ID`").type("ID");
+    top.option("--cancel", args->cancel, "the same as `invite cancel ID`")
+        .type("ID")
+        .warn_if_empty();
     add_client_options(top, *args);
     top.run(invite, args);
 

@@ -135,7 +135,7 @@ std::vector<ScriptStatement> read_script(const std::string &file,
     script.erase(std::remove_if(script.begin(), script.end(),
                                 [](const auto &s) { return s.sql.empty(); }),
                  script.end());
-    return keep_child_rows(std::move(script));
+    return script;
 }
 
 int tx(const Args &args)
@@ -143,10 +143,11 @@ int tx(const Args &args)
     Format format = parse_format(args.format);
     std::vector<debros::Statement> statements;
     auto script = read_script(args.file, args.encoding);
+    Session session(args);
+    script = keep_child_rows(std::move(script), session.sql(args.ns));
     for (const auto &statement : script) {
         statements.emplace_back(statement.sql);
     }
-    Session session(args);
     auto result = session.sql(args.ns).exec(std::move(statements)).wait();
     if (!result) {
         const auto &error = result.error();

@@ -135,7 +135,8 @@ bool Migrator::apply_some(std::vector<MigrationStep> &steps, size_t first, size_
                           bool runs)
 {
     const Migration &file = *steps[first].file;
-    auto script = keep_child_rows(without_keys(split_script(runs ? file.text : "")));
+    auto script =
+        keep_child_rows(without_keys(split_script(runs ? file.text : "")), sql_);
     std::vector<debros::Statement> statements;
     statements.emplace_back(create);
     for (size_t i = first; i < end; i++) {

@@ -16,6 +16,7 @@ namespace
 
 // Statements of a script begin with no comment but a mark.
 const std::string supplied = "/* rebuild */ PRAGMA foreign_keys";
+constexpr char all_views[] = "SELECT sql FROM sqlite_schema WHERE type = 'view'";
 
 // The words of a statement: in capitals, and without quotes and the schema "main".
 class Words
@@ -179,7 +180,7 @@ class Rebuilds
         return place->second;
     }
 
-    // Also through the views that the script has created.
+    // Also through views.
     void read(std::vector<std::string> names)
     {
         std::set<std::string> seen;
@@ -252,9 +253,18 @@ bool is_supplied(const ScriptStatement &statement)
     return statement.sql.rfind(supplied, 0) == 0;
 }
 
-std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script)
+std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script,
+                                             const debros::Sql &db)
 {
+    // A single DROP must work also if nobody can read the schema.
+    auto drops = [](const auto &one) { return first_keyword(one.sql) == "DROP"; };
+    if (script.size() < 2 || std::none_of(script.begin(), script.end(), drops)) {
+        return script;
+    }
     Rebuilds rebuilds;
+    for (const auto &row : db.query(all_views).get()) {
+        rebuilds.add(0, step_of(row[0].as<std::string>()));
+    }
     for (size_t i = 0; i < script.size(); i++) {
         rebuilds.add(i, step_of(script[i].sql));
     }

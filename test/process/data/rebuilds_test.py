@@ -34,6 +34,9 @@ class Migration:
             f"(id INTEGER PRIMARY KEY, up REFERENCES {parent}(id) ON DELETE {self.actions[i]})"
         )
 
+    def view(self, name, source):
+        return f"CREATE VIEW {self.name(name)} AS SELECT * FROM {self.name(source)}"
+
     def drop(self, name):
         return f"DROP TABLE {self.random.choice(['', 'IF EXISTS '])}{self.name(name)}"
 
@@ -43,6 +46,8 @@ class Migration:
     def copy(self, source, target):
         rows, into = self.name(source), f"INTO {self.name(target)}"
         view = self.name(f"view of {source}")
+        if source in self.tables and self.random.random() < 0.4:
+            rows = self.name(f"outer {source}")
         return self.random.choice(
             [
                 [f"INSERT {into} SELECT * FROM {rows}"],
@@ -83,6 +88,8 @@ class Migration:
             for statement in (
                 self.create(i, table),
                 f"INSERT INTO {self.name(table)} VALUES (1, NULL), (2, 1), (3, 2)",
+                self.view(f"outer {table}", f"inner {table}"),
+                self.view(f"inner {table}", table),
             )
         ]
 
