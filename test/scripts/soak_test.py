@@ -77,6 +77,21 @@ class Parts(ProjectCase):
         self.assertCountEqual(said.split(), "abdefgh")
         self.call(*command, "--part=4/3", code=2)
 
+    def test_only_tests_with_a_long_form_are_long(self) -> None:
+        commands = {"a": ["all", "a"], "b": ["all", "b"], "c": ["one", "x"], "d": ["d_test.py"]}
+        programs = {"all": ["a_test.c", "b_test.c"], "one": ["a_test.c"]}
+        for name in ("a_test.c", "b_test.c", "d_test.py"):
+            self.write(name, "" if name == "b_test.c" else "_".join(["DEBROS", "LONG"]))
+        tests = [{"name": name, "suite": [], "cmd": cmd} for name, cmd in commands.items()]
+        targets = [
+            {"filename": [name], "target_sources": [{"sources": files}, {}]}
+            for name, files in programs.items()
+        ]
+        self.write("meson-info/intro-tests.json", json.dumps(tests))
+        self.write("meson-info/intro-targets.json", json.dumps(targets))
+        command = (sys.executable, f"{ROOT}/scripts/test-targets.py", ".", "--long")
+        self.assertCountEqual(self.call(*command, "--part=1/1").split(), "acd")
+
     def test_each_fuzz_target_and_each_update_is_in_a_stage(self) -> None:
         said = self.call(f"{ROOT}/scripts/soak", "list", "fuzz", "update")
         targets = " ".join(re.findall(r"soak/fuzz 60 (.*)", said)).split()

@@ -58,7 +58,7 @@ def simulated(name: str, about: str, runs: list[str], per_stage: int) -> list[St
 def suites() -> Iterator[Stage]:
     for name, run, n, about in (
         ("whole", "whole", 10, "every test, without samples"),
-        ("long", "long", 12, "the long forms: more rounds, bytes, rows and nodes"),
+        ("long", "long", 4, "the long forms: more rounds, bytes, rows and nodes"),
         ("future", "future", 10, "every test, with the clock two years ahead"),
         ("system-sqlite", "system-sqlite", 3, "the tests with the SQLite of the system"),
         ("portable", "portable", 3, "the tests without the fast paths of Linux"),

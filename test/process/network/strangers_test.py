@@ -1,6 +1,6 @@
 """Strangers in a row, and strangers who talk garbage: a node neither grows nor falters.
 
-DEBROS_CONNECTIONS and DEBROS_GARBAGE_SECONDS make it longer: scripts/soak does.
+DEBROS_LONG and DEBROS_GARBAGE_SECONDS make it longer: scripts/soak does.
 """
 import os
 import random
@@ -16,7 +16,7 @@ from memory import SANITIZED, Samples, growth, sockets
 from nodes import NodesCase, eventually, main
 
 PEER = os.environ.get("DEBROS_PEER", "peer")
-CONNECTIONS = int(os.environ.get("DEBROS_CONNECTIONS", "1000"))
+CONNECTIONS = 10000 if os.environ.get("DEBROS_LONG") else 1000
 SECONDS = int(os.environ.get("DEBROS_GARBAGE_SECONDS", "3" if BRIEF else "20"))
 FIRST_SEED = int(os.environ.get("DEBROS_FIRST_SEED", "0"))
 MAX_GROWTH = 2 << 20  # bytes, from the second quarter to the last
