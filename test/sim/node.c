@@ -127,6 +127,9 @@ void sim_store_config(struct dbr_store_config *out, struct sim_world *w, int i)
     config.bulk_step = 64 * 1024;
     config.bulk_sync = 8 * 1024;
     config.n_readers = 1;
+    if (w->config.request_horizon != 0) {
+        config.request_horizon = w->config.request_horizon;
+    }
     /* With 0 the applier makes the checkpoints, as it does on a disk with little room. */
     static const int checkpoint_pages[] = {DBR_STORE_CHECKPOINT_PAGES, 64, 16, 4, 0};
     config.checkpoint_pages =

@@ -93,6 +93,7 @@ struct sim_config {
     bool bare;     /* libraft without the repairs */
     int n_public;  /* the other members are behind routers; 0: nobody is */
     uint32_t mesh; /* dbr_discovery_limits.mesh; 0: default */
+    uint64_t request_horizon;   /* of the stores; 0: default */
     uint64_t max_database_size; /* 0: none */
     uint64_t max_retained_log;  /* 0: by the seed */
     uint64_t disk_reserve;      /* 0: by the size of the disk */

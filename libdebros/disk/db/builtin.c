@@ -39,16 +39,19 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
     [DBR_BUILTIN_REQUEST_FIND] =
         "SELECT seq, count, idx, outcomes FROM _debros_requests"
         " WHERE client = ?1 AND seq <= ?2 ORDER BY seq DESC LIMIT 8",
-    [DBR_BUILTIN_REQUEST_ADD] = "INSERT OR REPLACE INTO _debros_requests(client, seq, "
-                                "count, idx, outcomes) VALUES(?1, ?2, ?3, ?4, ?5)",
+    [DBR_BUILTIN_REQUEST_ADD] =
+        "INSERT OR REPLACE INTO _debros_requests(client, seq, count, idx, outcomes, id)"
+        " VALUES(?1, ?2, ?3, ?4, ?5, ?6)",
     [DBR_BUILTIN_REQUEST_GROW] =
         "UPDATE _debros_requests SET count = ?2, idx = ?3, outcomes = ?4 WHERE id = ?1",
     [DBR_BUILTIN_REQUEST_NEWEST] =
         "SELECT id, client, seq, count, idx, outcomes FROM _debros_requests"
         " ORDER BY id DESC LIMIT 1",
+    [DBR_BUILTIN_REQUEST_OLDEST] =
+        "SELECT id, idx FROM _debros_requests ORDER BY id LIMIT 1",
     [DBR_BUILTIN_REQUEST_PRUNE] =
-        "DELETE FROM _debros_requests WHERE id IN"
-        " (SELECT id FROM _debros_requests ORDER BY id LIMIT ?1) AND idx < ?2",
+        "DELETE FROM _debros_requests WHERE idx < ?2 AND id <= (SELECT max(id) - ?3 FROM"
+        " (SELECT id, idx FROM _debros_requests ORDER BY id LIMIT ?1) WHERE idx < ?2)",
     [DBR_BUILTIN_ANSWER_CONFIRM] =
         "DELETE FROM _debros_answers WHERE client = ?1 AND seq < ?2",
     [DBR_BUILTIN_ANSWER_ADD] =

@@ -86,7 +86,7 @@ struct dbr_sql_transaction {
     /* On the way to the leader, and never in the log: */
     struct dbr_sql_key alias; /* the key that another try may have; seq 0: unknown */
     uint64_t confirmed;       /* the client has the answers to all its writes below it */
-    uint64_t age_ms;          /* in a frame with is_repeated: since its first try */
+    uint64_t age_ms;          /* since its first try; 0: this is the first, or unknown */
     bool for_user;            /* somebody waits for it who can be told to try later */
     bool is_repeated;         /* it was sent before: there may be copies of it */
     bool knows_groups;        /* its member waits for the copies of a change of _system */

@@ -93,7 +93,7 @@ struct dbr_pending_write {
     bool is_put_off;     /* turns.c's */
     bool is_successor;   /* it came while a copy of it ran */
     bool has_successor;
-    dbr_time first_try_at; /* see horizon.h */
+    int64_t first_try_at; /* see horizon.h; below 0: before this machine has started */
     uint32_t room_runs;  /* that have found no room, */
     uint32_t room_waits; /* and those of them that have hoped for a checkpoint */
     const char *refusal; /* for room: its next run only notes that; see abandon.h */

@@ -71,11 +71,80 @@ static void a_younger_one_gets_its_answer(void **state)
     assert_int_equal(repeat_after(79000, true), 0);
 }
 
+enum { SHORT_HORIZON = 12 };
+
+/* Two members take turns, so each write has its own row among the requests. In a quiet
+ * namespace, only the first two and the last two entries are its own. */
+static void write_others(uint64_t n, bool is_quiet)
+{
+    for (uint64_t i = 0; i < n; i++) {
+        const char *sql = "INSERT INTO once VALUES(0)";
+        bool is_own = !is_quiet || i < 2 || i + 2 >= n;
+        struct sim_op *op = sim_test_op(&f.world, (int)(i % 2), DBR_REQUEST_EXEC);
+        op->request.ns = is_own ? op->request.ns : "other";
+        op->statements[0].sql = is_own ? sql : "CREATE TABLE IF NOT EXISTS t(n)";
+        sim_test_run(&f.world, op, 10000);
+        assert_int_equal(applier_end(&f, op), 0);
+    }
+}
+
+static void restart_members(void)
+{
+    for (int i = 0; i < f.client; i++) {
+        sim_crash_node(&f.world, i, false);
+    }
+    for (int i = 0; i < f.client; i++) {
+        sim_start_node(&f.world, i);
+    }
+}
+
+/* The write or its answer is lost, `n` others follow, and all members restart. */
+static void repeat_after_restart(uint64_t n, bool arrives, bool is_quiet)
+{
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC, "DELETE FROM once"),
+                     0);
+    pass(1500);
+    block_answers(f.client, true);
+    for (int i = 0; i < f.client; i++) {
+        f.world.blocked[f.client][i] = !arrives;
+    }
+    struct sim_op *op = applier_begin(&f, f.client, "INSERT INTO once VALUES(1)", 60000);
+    sim_drain(&f.world, f.client);
+    pass(300);
+    write_others(n, is_quiet);
+    const char *count = "SELECT count(*) FROM once WHERE n = 1";
+    restart_members();
+    assert_int_equal(fixture_number(&f, 0, count), arrives);
+    memset(f.world.blocked, 0, sizeof(f.world.blocked));
+    sim_node_links_die(&f.world, f.client);
+    int status = applier_end(&f, op);
+    assert_true(status == 0 || (status == DEBROS_ETIMEDOUT && n >= SHORT_HORIZON - 3));
+    assert_int_equal(fixture_number(&f, 0, count), arrives || status == 0);
+}
+
+static void a_restarted_leader_runs_no_write_twice(void **state)
+{
+    (void)state;
+    fixture_up_as(&f,
+                  (struct sim_config){.n_nodes = 3, .request_horizon = SHORT_HORIZON});
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_EXEC, "CREATE TABLE once(n)"), 0);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_CREATE, "other"), 0);
+    /* Its three dead connections would use up the default. */
+    dbr_group_sql(f.world.nodes[f.client].core->group)->config.limits.attempts = 20;
+    for (int n = SHORT_HORIZON + 6; n >= 0; n -= 3) {
+        for (int form = 0; form < 4; form++) {
+            repeat_after_restart((uint64_t)n, form % 2 == 0, form < 2);
+        }
+    }
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_write_that_may_be_forgotten_does_not_run_again),
         cmocka_unit_test(a_younger_one_gets_its_answer),
+        cmocka_unit_test(a_restarted_leader_runs_no_write_twice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

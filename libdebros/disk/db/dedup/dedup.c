@@ -13,6 +13,9 @@
 #define FORMAT      3
 #define PRUNE_COUNT 3 /* old rows forgotten with each new one */
 
+#define SLACK_MS 1000 /* for the way of a request, and the clocks of two leaders */
+#define LAST_MS  (INT64_MAX / 2 / DBR_DEDUP_IDS_PER_MS)
+
 static const char schema[] =
     "BEGIN IMMEDIATE;"
     "CREATE TABLE IF NOT EXISTS _debros_meta(id INTEGER PRIMARY KEY, format INTEGER NOT "
@@ -429,6 +432,24 @@ int dbr_dedup_find_alias(struct dbr_db *db, const struct dbr_sql_transaction *t,
     return rc;
 }
 
+int dbr_dedup_may_have_forgotten(struct dbr_db *db, uint64_t oldest, int64_t now_ms,
+                                 uint64_t age_ms)
+{
+    sqlite3_stmt *stmt = NULL;
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_REQUEST_OLDEST, &stmt);
+    rc = rc == SQLITE_OK ? dbr_builtin_step(db, stmt) : rc;
+    if (rc == SQLITE_ROW) {
+        int64_t since_ms = sqlite3_column_int64(stmt, 0) / DBR_DEDUP_IDS_PER_MS;
+        bool has_pruned = (uint64_t)sqlite3_column_int64(stmt, 1) < oldest;
+        /* A clock that was far ahead must not refuse writes for ever. */
+        bool is_recent = since_ms - SLACK_MS <= now_ms &&
+                         since_ms + SLACK_MS + (int64_t)age_ms >= now_ms;
+        rc = has_pruned && is_recent ? SQLITE_ROW : SQLITE_DONE;
+    }
+    (void)sqlite3_reset(stmt);
+    return rc;
+}
+
 /* Whether `key` goes on the run that waits. */
 static bool follows(const struct dbr_dedup *dedup, const struct dbr_sql_key *key,
                     uint64_t index)
@@ -461,6 +482,7 @@ int dbr_dedup_add(struct dbr_db *db, const struct dbr_sql_key *key,
     note_number(client, (int64_t)key->seq);
     dedup->index = request->index;
     dedup->oldest = oldest;
+    dedup->time_ms = request->time_ms < LAST_MS ? request->time_ms : 0;
     dedup->count++;
     encode(&dedup->outcomes, request);
     return dedup->outcomes.failed ? SQLITE_NOMEM : SQLITE_OK;
@@ -473,8 +495,10 @@ static int prune(struct dbr_db *db, uint64_t oldest)
     sqlite3_stmt *stmt = NULL;
     int rc = dbr_builtin_get(db, DBR_BUILTIN_REQUEST_PRUNE, &stmt);
     if (rc == SQLITE_OK) {
-        (void)sqlite3_bind_int64(stmt, 1, PRUNE_COUNT);
+        int n_kept = db->dedup->time_ms != 0;
+        (void)sqlite3_bind_int(stmt, 1, PRUNE_COUNT + n_kept);
         (void)sqlite3_bind_int64(stmt, 2, (sqlite3_int64)oldest);
+        (void)sqlite3_bind_int(stmt, 3, n_kept);
         rc = dbr_builtin_step(db, stmt);
         (void)sqlite3_reset(stmt);
     }

@@ -7,7 +7,10 @@
  * A client numbers its requests 1, 2, 3, ..., and an entry mostly holds many that follow
  * each other: they share a row, a run. The newest row grows while it is small and the
  * same client goes on. So the rows cost little beside the statements that they
- * remember. */
+ * remember.
+ *
+ * The id of a row tells when the leader has begun it, and one row that is too old stays.
+ * So each leader knows since when the file has forgotten nothing. */
 #ifndef DBR_DB_DEDUP_DEDUP_H
 #define DBR_DB_DEDUP_DEDUP_H
 
@@ -49,6 +52,7 @@ struct dbr_dedup_record {
     size_t failed;
     debros_bytes detail;
     debros_bytes results; /* of each statement: rows affected, last id; le64 each */
+    int64_t time_ms;      /* to add it: the leader's Unix time; 0: each replica adds it */
 };
 
 /* The highest number of a client that the file knows, so that most requests are known to
@@ -75,6 +79,7 @@ struct dbr_dedup {
     uint32_t count; /* 0: nothing waits */
     uint64_t index;
     uint64_t oldest;
+    int64_t time_ms;
     struct dbr_buf outcomes;
 };
 void dbr_dedup_destroy(struct dbr_dedup *dedup); /* NULL allowed */
@@ -88,6 +93,10 @@ int dbr_dedup_find(struct dbr_db *db, const struct dbr_sql_key *key, uint64_t mi
  * other role. It gives no record, because a tenant chooses its alias freely. */
 int dbr_dedup_find_alias(struct dbr_db *db, const struct dbr_sql_transaction *t,
                          uint64_t min, uint64_t max);
+/* SQLITE_ROW: a request of the last `age_ms` may have been below `oldest`, and is
+ * forgotten. SQLITE_DONE: none was, or the rows have no right times. */
+int dbr_dedup_may_have_forgotten(struct dbr_db *db, uint64_t oldest, int64_t now_ms,
+                                 uint64_t age_ms);
 /* Remembers; in the file with the next flush. Requests of indexes below `oldest` may be
  * forgotten. SQLite's code. */
 int dbr_dedup_add(struct dbr_db *db, const struct dbr_sql_key *key,

@@ -108,6 +108,11 @@ int dbr_dedup_row_add(struct dbr_db *db)
     (void)sqlite3_bind_int64(stmt, 4, (sqlite3_int64)row->index);
     (void)sqlite3_bind_blob64(stmt, 5, row->outcomes.data, row->outcomes.len,
                               SQLITE_STATIC);
+    if (dedup->time_ms > row->id / DBR_DEDUP_IDS_PER_MS) {
+        (void)sqlite3_bind_int64(stmt, 6, dedup->time_ms * DBR_DEDUP_IDS_PER_MS);
+    } else {
+        (void)sqlite3_bind_null(stmt, 6); /* the next id */
+    }
     rc = step_row(db, stmt, rc);
     row->id = sqlite3_last_insert_rowid(db->sql);
     row->may_grow = row->outcomes.len <= DBR_DEDUP_MAX_GROWN;

@@ -8,6 +8,7 @@
 #include "command/types.h"
 
 #define DBR_DEDUP_MAX_GROWN 1024u /* bytes of a row that others may join */
+#define DBR_DEDUP_IDS_PER_MS 64
 
 struct dbr_db;
 struct dbr_dedup;

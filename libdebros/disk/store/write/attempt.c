@@ -268,8 +268,10 @@ int dbr_attempt_remember(struct dbr_apply *a, const struct dbr_apply_item *item,
                          struct dbr_namespace *ns, const struct dbr_dedup_record *record)
 {
     dbr_assert(ns->begun && record->index == item->index);
+    struct dbr_dedup_record dated = *record;
+    dated.time_ms = a->proposes != 0 ? item->time_ms : 0;
     int rc =
-        dbr_dedup_add(ns->db, &item->transaction->key, record, oldest_kept(a, item, ns));
+        dbr_dedup_add(ns->db, &item->transaction->key, &dated, oldest_kept(a, item, ns));
     return rc == SQLITE_OK ? 0 : dbr_apply_storage_error(a, ns, rc);
 }
 

@@ -8,19 +8,47 @@
 #include "store/write/attempt.h"
 #include "store/write/tx_trial.h"
 
-static int answer_alias(struct dbr_apply *a, const struct dbr_apply_item *item,
-                        const struct dbr_namespace *ns)
+static int answer_doubt(struct dbr_apply *a, const struct dbr_apply_item *item,
+                        const struct dbr_namespace *ns, const char *doubt)
 {
     struct dbr_sql_reply *reply = NULL;
     int err = dbr_apply_add_outcome(a, item, ns->begun ? ns : NULL, &reply);
     if (err == 0) {
         (void)dbr_sql_reply_fail(reply, DEBROS_ETIMEDOUT,
-                                 "the role of this key has changed between two tries of "
-                                 "the write, so it may have happened: check that before "
-                                 "you send it again");
+                                 "%s between two tries of the write, so it may have "
+                                 "happened: check that before you send it again",
+                                 doubt);
         reply->reason = DEBROS_REASON_OUTCOME_UNKNOWN;
     }
     return err;
+}
+
+struct earlier_try {
+    struct dbr_dedup_record record;
+    sqlite3_stmt *stmt; /* has the bytes of the record: reset it */
+    const char *doubt;  /* why there is no record; or NULL */
+};
+
+/* SQLITE_ROW: the write must not run. SQLITE_DONE: it is new. */
+static int find_earlier_try(struct earlier_try *out, const struct dbr_apply *a,
+                            const struct dbr_apply_item *item, struct dbr_db *db,
+                            uint64_t max)
+{
+    const struct dbr_sql_transaction *t = item->transaction;
+    bool has_age = a->proposes != 0 && t->age_ms != 0;
+    uint64_t oldest = dbr_attempt_oldest(a, item);
+    uint64_t min = has_age ? 0 : oldest;
+    int rc = dbr_dedup_find(db, &t->key, min, max, &out->record, &out->stmt);
+    if (rc == SQLITE_DONE) {
+        (void)sqlite3_reset(out->stmt);
+        out->doubt = "the role of this key has changed";
+        rc = dbr_dedup_find_alias(db, t, min, max);
+    }
+    if (rc == SQLITE_DONE && has_age) {
+        out->doubt = "too many other writes came";
+        rc = dbr_dedup_may_have_forgotten(db, oldest, item->time_ms, t->age_ms);
+    }
+    return rc;
 }
 
 /* Answers with what `ns` remembers of indexes up to `max`. *known is false when that is
@@ -29,25 +57,18 @@ static int recall(struct dbr_apply *a, const struct dbr_apply_item *item,
                   struct dbr_namespace *ns, uint64_t max, bool *known)
 {
     DBR_FAILPOINT("store.transaction.recall");
-    struct dbr_dedup_record request = {0};
-    sqlite3_stmt *stmt = NULL;
+    struct earlier_try found = {0};
     int err = 0;
-    uint64_t min = dbr_attempt_oldest(a, item);
-    int rc = dbr_dedup_find(ns->db, &item->transaction->key, min, max, &request, &stmt);
-    bool is_own = rc != SQLITE_DONE;
-    if (!is_own) {
-        (void)sqlite3_reset(stmt);
-        rc = dbr_dedup_find_alias(ns->db, item->transaction, min, max);
-    }
+    int rc = find_earlier_try(&found, a, item, ns->db, max);
     *known = rc == SQLITE_ROW;
     if (*known && item->wanted) {
-        err =
-            is_own ? dbr_apply_recall(a, item, ns, &request) : answer_alias(a, item, ns);
+        err = found.doubt != NULL ? answer_doubt(a, item, ns, found.doubt)
+                                  : dbr_apply_recall(a, item, ns, &found.record);
     }
     if (rc != SQLITE_ROW && rc != SQLITE_DONE) {
         err = dbr_apply_storage_error(a, ns, rc);
     }
-    (void)sqlite3_reset(stmt);
+    (void)sqlite3_reset(found.stmt);
     return err;
 }
 
@@ -158,13 +179,10 @@ static bool is_quick(const struct dbr_apply *a, const struct dbr_apply_item *ite
 static bool is_new(const struct dbr_apply *a, const struct dbr_apply_item *item,
                    struct dbr_namespace *ns, uint64_t max)
 {
-    struct dbr_dedup_record request = {0};
-    sqlite3_stmt *stmt = NULL;
-    uint64_t min = dbr_attempt_oldest(a, item);
-    int rc = dbr_dedup_find(ns->db, &item->transaction->key, min, max, &request, &stmt);
-    (void)sqlite3_reset(stmt);
-    return rc == SQLITE_DONE &&
-           dbr_dedup_find_alias(ns->db, item->transaction, min, max) == SQLITE_DONE;
+    struct earlier_try found = {0};
+    int rc = find_earlier_try(&found, a, item, ns->db, max);
+    (void)sqlite3_reset(found.stmt);
+    return rc == SQLITE_DONE;
 }
 
 bool dbr_apply_is_new_item(const struct dbr_apply *a, const struct dbr_apply_item *item,

@@ -330,7 +330,8 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     p->origin.stream = stream;
     p->origin.remote_id = frame->id;
     p->origin.hops = frame->hops;
-    p->write.first_try_at = now - dbr_time_min(frame->transaction.age_ms, now);
+    p->write.first_try_at =
+        (int64_t)now - (int64_t)dbr_time_min(frame->transaction.age_ms, UINT32_MAX);
     p->origin.takes_notices = frame->takes_notices;
     dbr_deaths_hear(sql, p, frame, now);
     p->route.epoch = is_query ? frame->query.route_epoch : frame->transaction.route_epoch;

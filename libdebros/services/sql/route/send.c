@@ -57,8 +57,8 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream, struct dbr_pendin
         t.group = sql->config.group;
         t.route_epoch = p->route.epoch;
         t.is_repeated = t.is_repeated || p->attempts > 0;
-        p->write.first_try_at = t.is_repeated ? p->write.first_try_at : now;
-        t.age_ms = now - p->write.first_try_at;
+        p->write.first_try_at = t.is_repeated ? p->write.first_try_at : (int64_t)now;
+        t.age_ms = now - (uint64_t)p->write.first_try_at;
         dbr_sql_frame_exec(&frame, p->id, left, p->origin.hops + 1, &t);
     }
     add_losses(&frame, sql, p, now);

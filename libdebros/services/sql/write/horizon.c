@@ -30,9 +30,11 @@ void dbr_horizon_note_applied(struct dbr_sql *sql, uint64_t applied, dbr_time no
 bool dbr_horizon_refuses(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     if (p->attempts == 0 && !p->transaction.is_repeated) {
-        p->write.first_try_at = now;
+        p->write.first_try_at = (int64_t)now;
     }
-    if (p->write.first_try_at >= sql->replica->horizon.marks[0] ||
+    p->transaction.age_ms = now - (uint64_t)p->write.first_try_at;
+    dbr_time mark = sql->replica->horizon.marks[0];
+    if (mark == 0 || p->write.first_try_at >= (int64_t)mark ||
         dbr_sql_tx_step(p) == DBR_TX_TRY) {
         return false;
     }
@@ -40,6 +42,6 @@ bool dbr_horizon_refuses(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
                      "the write was first sent %" PRIu64 " ms ago, and too many others "
                      "came since to tell whether it has happened: check that before you "
                      "send it again",
-                     now - p->write.first_try_at);
+                     p->transaction.age_ms);
     return true;
 }

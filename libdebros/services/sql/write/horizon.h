@@ -2,7 +2,8 @@
  * later would run again. So a repeated write tells the age of its first try, and each
  * replica notes when it has applied its entries. A write that is too old does not run.
  *
- * Entries from before the start of the replica, or in a snapshot, do not count. */
+ * This needs no wall clock, but misses entries from before the start of the replica, or
+ * in a snapshot. For those, the database checks the age too: db/dedup/dedup.h. */
 #ifndef DBR_SQL_WRITE_HORIZON_H
 #define DBR_SQL_WRITE_HORIZON_H
 
