@@ -144,7 +144,18 @@ class Backend(unittest.TestCase):
             self.assertRaisesRegex(DatabaseError, "rolled back", work)
         self.assertRaises(ZeroDivisionError, work, lambda: 1 / 0)
         work(lambda: transaction.set_rollback(True))
+        work(connection.close)
+        transaction.set_autocommit(False)
+        work()
+        transaction.rollback()
+        transaction.set_autocommit(True)
         self.assertEqual(self.stock(), 3)
+
+    def test_a_block_that_commits_raises_no_earlier_error(self) -> None:
+        with transaction.atomic():
+            Product.objects.update(stock=7)
+            self.assertRaises(DatabaseError, transaction.savepoint_rollback, "unknown")
+        self.assertEqual(self.stock(), 7)
 
     def test_a_committed_block_never_runs_again(self):
         def work():

@@ -343,6 +343,7 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
             stack.pop_all()
         self._process, self._version = os.getpid(), ()
         self._is_migrating = False
+        self._hidden_error = None
         return connection
 
     def ensure_connection(self) -> None:
@@ -413,8 +414,13 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
         try:
             super()._savepoint_rollback(sid)
         except Error as error:
-            self._hidden_error = error
+            if self.in_atomic_block and self.commit_on_exit:
+                self._hidden_error = error
             raise
+
+    def _commit(self) -> None:
+        self._hidden_error = None
+        super()._commit()
 
     def set_rollback(self, rollback: bool) -> None:
         self._hidden_error = None if rollback else self._hidden_error
