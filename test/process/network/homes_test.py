@@ -150,9 +150,11 @@ class TwoHomes(HomesCase):
         cluster = self.build([PUBLIC, *KEEPS])
         relayed = 'relay": true'
         eventually(lambda: cluster.ok(1, "cluster members", "-ojson").count(relayed) == 2)
-        cluster.processes[1].stop()
-        words = ("cluster", "recover", "--data-dir", cluster.dir(1))
-        self.fails(run(*words, inside=cluster.network.inside(1)), 6, "through a relay")
+        cluster.query(2, "SELECT 1")
+        for n, reason in ((2, "answers"), (1, "through a relay")):
+            cluster.processes[n].stop()
+            words = ("cluster", "recover", "--data-dir", cluster.dir(n))
+            self.fails(run(*words, inside=cluster.network.inside(n)), 6, reason)
 
     def test_one_router_answers_with_a_reset(self) -> None:
         """Without latency, a dial can come too early. Then the next round succeeds."""

@@ -56,7 +56,7 @@ int dbr_recover_addresses_complete(struct dbr_buf *lines,
                                        DBR_FOLDER_MEMBERS_FILE);
     add(lines, addrs, n, "");
     n = dbr_folder_address_decode(addrs, DBR_COUNT(addrs), from->removed);
-    for (size_t i = 0; i < last.n && err == 0; i++) {
+    for (size_t i = 0; i < last.n; i++) {
         const char *id = last.servers[i].address;
         if (strcmp(id, self) == 0) {
             continue;
@@ -68,7 +68,7 @@ int dbr_recover_addresses_complete(struct dbr_buf *lines,
             (is_relayed || !has_text(lines, id))) {
             err = dbr_detail_set(detail, DEBROS_ECONFLICT,
                                  "the voter %s may run and have more writes, and %s: "
-                                 "make sure that it is off, and add --lose-data",
+                                 "make sure that all others are off, and add --lose-data",
                                  id,
                                  is_relayed ? "only a member can ask it, through a relay"
                                             : "this folder has no address to ask it");

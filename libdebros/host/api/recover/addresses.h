@@ -15,7 +15,7 @@ struct dbr_address_sources {
     const struct dbr_buf *relayed; /* those of members that need a relay */
 };
 
-/* Adds lines to those of the table. ECONFLICT: a voter cannot be asked. */
+/* Adds lines to those of the table, also with ECONFLICT: a voter cannot be asked. */
 int dbr_recover_addresses_complete(struct dbr_buf *lines,
                                    const struct dbr_address_sources *from,
                                    debros_detail *detail);

@@ -154,14 +154,17 @@ static int guard(struct folder *f, const debros_recovery *recovery, debros_detai
         return 0;
     }
     int err = recovery->group == 0 ? complete_addresses(f, detail) : 0;
-    if (err != 0) {
+    if (err != 0 && err != DEBROS_ECONFLICT) {
         return err;
     }
     dbr_buf_u8(&f->addresses, 0);
-    return f->addresses.failed || f->relayed.failed
-               ? dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory")
-               : f->config->guard(f->config, recovery, (const char *)f->addresses.data,
-                                  detail);
+    if (f->addresses.failed || f->relayed.failed) {
+        return dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory");
+    }
+    /* The operator must hear of a member that answers, before one that cannot. */
+    int refusal =
+        f->config->guard(f->config, recovery, (const char *)f->addresses.data, detail);
+    return refusal != 0 ? refusal : err;
 }
 
 /* ---- The new beginning ----------------------------------------------------------- */
