@@ -72,7 +72,7 @@ class Words
 
 // The names of the tables that a statement concerns in these ways.
 struct Step {
-    std::string created, dropped, renamed, new_name, view;
+    std::string created, dropped, renamed, new_name, view, dropped_view;
     std::string filled;               // from other tables
     std::vector<std::string> sources; // words; among them are the tables that it reads
 };
@@ -94,6 +94,8 @@ Step step_of(std::string_view sql)
         target = words.name(words.find("INTO") + 1);
     } else if (verb == "DROP" && is_of_table) {
         step.dropped = words.name(words.size() - 1);
+    } else if (verb == "DROP" && words.is(kind, "VIEW")) {
+        step.dropped_view = words.name(words.size() - 1);
     } else if (verb == "CREATE" && is_of_table) {
         target = step.created = words.name(created);
     } else if (verb == "CREATE" && words.is(kind, "VIEW")) {
@@ -123,6 +125,8 @@ class Rebuilds
             for (const std::string &name : step.sources) {
                 view.tables.push_back(table_of(name));
             }
+        } else if (!step.dropped_view.empty()) {
+            views_.erase(step.dropped_view);
         } else if (!step.filled.empty()) {
             read(step.sources);
             give(step.filled, table_of(step.filled), &Table::refilled_from);

@@ -138,6 +138,12 @@ static void replace_deletes_no_message(void **state)
         fails("INSERT OR REPLACE INTO invoice VALUES (1)", DEBROS_EACCES);
         must("@stream.capture s invoice 1");
     }
+    must("CREATE TABLE p(id PRIMARY KEY)\nCREATE TABLE c(p REFERENCES p ON DELETE "
+         "CASCADE)\n"
+         "INSERT INTO p VALUES (1)\nINSERT INTO c VALUES (1)\n"
+         "CREATE TRIGGER h AFTER DELETE ON c BEGIN "
+         "REPLACE INTO debros_stream_s(payload) VALUES ('one'); END");
+    fails("DROP TABLE p", DEBROS_EACCES);
     must("INSERT OR IGNORE INTO debros_stream_s(payload) VALUES ('one'), (3)");
     assert_rows(MESSAGES " ORDER BY seq", "1|one;2|two;3|3");
     must("@stream.create s - 2\nREPLACE INTO debros_stream_s(payload) VALUES (4)");

@@ -137,6 +137,19 @@ class Rebuilds(ClusterCase):
         expected = judge.execute(migration.contents()).fetchall()
         self.assertEqual([tuple(row.values()) for row in rows], expected, text)
 
+    def test_a_dropped_view_copies_no_rows(self):
+        parent = "CREATE TABLE p(id PRIMARY KEY)"
+        for script in (
+            f"{parent}; CREATE TABLE c(p REFERENCES p ON DELETE CASCADE);"
+            "INSERT INTO p VALUES (1); INSERT INTO c VALUES (1);"
+            "CREATE VIEW v AS SELECT * FROM p",
+            "DROP VIEW v; CREATE TABLE v AS SELECT 5;"
+            f"DROP TABLE p; {parent}; INSERT INTO p SELECT * FROM v",
+        ):
+            done = self.tx("default", [script])
+            self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.cluster.json(1, "query", "SELECT * FROM c"), [])
+
     def test_all_rows_stay(self):
         for seed in range(12 if BRIEF else 200):
             with self.subTest(seed):

@@ -103,8 +103,8 @@ static void row_will_change(void *data, sqlite3 *sql, int op, const char *schema
         return;
     }
     /* Neither the authorizer nor a trigger sees what REPLACE deletes. */
-    if (op == SQLITE_DELETE && !db->changes_schema &&
-        dbr_streams_has_messages(db, table)) {
+    bool may_drop = db->changes_schema && db->streams.is_restoring;
+    if (op == SQLITE_DELETE && !may_drop && dbr_streams_has_messages(db, table)) {
         (void)snprintf(db->refusal, sizeof(db->refusal),
                        "REPLACE would delete a message of %.77s: use OR IGNORE, or drop "
                        "its UNIQUE index",

@@ -266,6 +266,10 @@ static void step(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
                                      : dbr_lane_own(lane) == NULL) {
         close_lane(sql, lane, now);
     } else if (lane->state == DBR_LANE_WAITING) {
+        struct dbr_sql_transaction *t = lane->job->write.batch.entry.transactions;
+        if (t->age_ms != 0) { /* it counts back from the time of the head */
+            t->age_ms = now - (uint64_t)dbr_lane_own(lane)->write.first_try_at;
+        }
         renew_head(sql, lane->job, now);
         set_state(lane, DBR_LANE_HOLDING);
         submit(sql, lane, DBR_APPLY_HOLD);
