@@ -132,6 +132,9 @@ class DiskFull(NodesCase):
         self.cluster.query(1, "CREATE TABLE IF NOT EXISTS ballast(b)")
         load = self.load(at=[other for other in self.cluster.numbers() if other != n])
         self.fill(n)
+        # While the leader believes that the disk is only nearly full, it refuses writes.
+        eventually(lambda: self.full_by_doctor() == 1)
+        eventually(lambda: not self.is_refused(n % self.nodes + 1))
         for _ in range(20):
             done = self.cluster.run(n % self.nodes + 1, "query", "--timeout", "20s",
                                     "INSERT INTO ballast VALUES (randomblob(200000))")
