@@ -309,6 +309,9 @@ static void all_lives(enum kind kind, int thinning)
     int n = 0;
     if (test_is_brief()) {
         thinning = kind == RAFT_MEMORY ? 6 : 2;
+    } else if (all && kind == SQLITE_MEMORY) { /* its 18,000 would take hours */
+        all = false;
+        thinning *= 10;
     }
     while (one_life(kind, n)) {
         runs++;
