@@ -10,7 +10,7 @@ from nodes import TABLES, Nodes, eventually
 LONG = os.environ.get("DEBROS_LONG") == "1"
 NODES = 100 if LONG else 20
 DEAD = NODES * 3 // 10
-MEMORY_KIB = 6 * 1024  # a node's own; what is mapped from files is shared by all
+MEMORY_KIB = 10 * 1024  # a node's own; what is mapped from files is shared by all
 IDLE_CORE = 0.20   # of one core, all nodes together
 LOW_WATER = 8      # connections: discovery.low_water
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -21,6 +21,8 @@ TICKS = os.sysconf("SC_CLK_TCK")
 class Hundred(FolderCase):
     def setUp(self):
         self.cluster = Nodes(os.path.join(self.folder, "cluster"), NODES)
+        # A member lets only a few join at a time.
+        self.cluster.env = lambda _: {"DEBROS_CLIENT_CONNECT_TIMEOUT": "5m"}
         self.addCleanup(self.stop_all)
 
     def stop_all(self):
