@@ -11,8 +11,9 @@ struct dbr_sql_reply;
 struct dbr_swarm_event;
 struct dbr_operation;
 
+#define DBR_JOINS_MAX 8 /* parallel joins */
+
 enum {
-    DBR_JOINS_MAX = 8,     /* parallel joins */
     DBR_JOINS_BURST = 128, /* joins without a pause; then one in each ... */
     DBR_JOINS_EVERY_MS = 500
 };
