@@ -16,6 +16,7 @@ sys.path.insert(0, str(HERE.parent / "process/harness"))
 import calendar_date  # noqa: E402
 import harness  # noqa: E402
 import make  # noqa: E402
+import namespaces  # noqa: E402
 from nodes import eventually  # noqa: E402
 
 MINUTE = 60
@@ -365,4 +366,5 @@ class Cluster091(Cluster09):
 
 
 if __name__ == "__main__":
+    namespaces.enter(is_optional=True)  # another run has the same addresses and keys
     unittest.main()

@@ -27,8 +27,8 @@ def skip(why):
     sys.exit(SKIPPED)
 
 
-def enter():
-    """Returns inside of the namespaces, or never."""
+def enter(is_optional=False):
+    """Returns inside of the namespaces. Without the rights, only if they are optional."""
     if INSIDE in os.environ:
         ip("link", "set", "lo", "up")
         return
@@ -42,7 +42,8 @@ def enter():
         if done.returncode == 0:
             os.execvpe(way[0], [*way, sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})
         said += done.stderr.strip().splitlines()[-1:]
-    skip("no rights for network namespaces: " + "; ".join(said))
+    if not is_optional:
+        skip("no rights for network namespaces: " + "; ".join(said))
 
 
 def ip(*words, inside=()):
