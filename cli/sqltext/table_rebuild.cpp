@@ -16,7 +16,12 @@ namespace
 
 // Statements of a script begin with no comment but a mark.
 const std::string supplied = "/* rebuild */ PRAGMA foreign_keys";
-constexpr char all_views[] = "SELECT sql FROM sqlite_schema WHERE type = 'view'";
+constexpr char tables_and_views[] = "SELECT name, iif(type = 'view', sql, '') FROM "
+                                    "sqlite_schema WHERE type IN ('table', 'view')";
+constexpr char all_parents[] =
+    "SELECT DISTINCT k.\"table\" FROM sqlite_schema s CROSS JOIN "
+    "pragma_foreign_key_list(s.name) k WHERE s.type = 'table' AND s.sql LIKE "
+    "'%references%'";
 
 // The words of a statement: in capitals, and without quotes and the schema "main".
 class Words
@@ -24,12 +29,21 @@ class Words
   public:
     explicit Words(std::string_view sql)
     {
+        std::vector<bool> in_from{false}; // for each open parenthesis
         for (SqlToken t = next_token(sql); t.kind != SqlToken::end; t = next_token(sql)) {
             sql.remove_prefix(t.text.size());
+            if (t.text == "(") {
+                in_from.push_back(in_from.back());
+            } else if (t.text == ")" && in_from.size() > 1) {
+                in_from.pop_back();
+            } else if (session::is_one_of(t, {"FROM", "SELECT", "VALUES", "WHERE"})) {
+                in_from.back() = session::is_keyword(t, "FROM");
+            }
             if (t.kind == SqlToken::name || t.kind == SqlToken::string) {
-                all_.push_back({upper_case(session::text_in_quotes(t.text)), true});
+                all_.push_back(
+                    {upper_case(session::text_in_quotes(t.text)), true, in_from.back()});
             } else if (t.kind == SqlToken::word) {
-                all_.push_back({upper_case(t.text), false});
+                all_.push_back({upper_case(t.text), false, in_from.back()});
             } else if (t.text == "." && name(size() - 1) == "MAIN") {
                 all_.pop_back();
             }
@@ -62,10 +76,23 @@ class Words
         return i;
     }
 
+    // Those of all FROM clauses, with that keyword.
+    std::vector<std::string> sources() const
+    {
+        std::vector<std::string> found;
+        for (const Word &word : all_) {
+            if (word.is_in_from) {
+                found.push_back(word.text);
+            }
+        }
+        return found;
+    }
+
   private:
     struct Word {
         std::string text;
         bool is_quoted;
+        bool is_in_from;
     };
     std::vector<Word> all_;
 };
@@ -105,9 +132,7 @@ Step step_of(std::string_view sql)
         step.new_name = words.name(5);
     }
     if (!target.empty() || !step.view.empty()) {
-        for (size_t i = words.find("FROM") + 1; i < words.size(); i++) {
-            step.sources.push_back(words.name(i));
-        }
+        step.sources = words.sources();
     }
     step.filled = step.sources.empty() ? "" : target;
     return step;
@@ -115,11 +140,28 @@ Step step_of(std::string_view sql)
 
 // A rebuild drops a table, perhaps under another name. A name that it had goes to a
 // renamed table, or to a new one that gets copied rows. A new empty table is no rebuild.
+// A parent can also go on under the name of its copy.
 class Rebuilds
 {
   public:
+    // An earlier script may have copied the rows of any table into it.
+    void add_old_table(const std::string &name)
+    {
+        size_t table = table_of(upper_case(name));
+        all_[table].has_old_rows = true;
+    }
+
+    void add_parent(const std::string &name)
+    {
+        size_t table = table_of(upper_case(name));
+        all_[table].is_parent = true;
+    }
+
     void add(size_t at, const Step &step)
     {
+        if (auto waiting = waiting_.find(step.created); waiting != waiting_.end()) {
+            all_[waiting->second.back().first].is_created_again = true;
+        }
         if (!step.view.empty()) {
             View &view = views_[step.view] = {step.sources, {}};
             for (const std::string &name : step.sources) {
@@ -128,8 +170,10 @@ class Rebuilds
         } else if (!step.dropped_view.empty()) {
             views_.erase(step.dropped_view);
         } else if (!step.filled.empty()) {
-            read(step.sources);
-            give(step.filled, table_of(step.filled), &Table::refilled_from);
+            bool are_old = read(step.sources);
+            size_t table = table_of(step.filled);
+            all_[table].has_old_rows |= are_old;
+            give(step.filled, table, &Table::refilled_from);
         } else if (!step.renamed.empty()) {
             size_t table = leave(step.renamed, at);
             give(step.new_name, table, &Table::replaced_from);
@@ -146,7 +190,11 @@ class Rebuilds
     {
         std::set<size_t> found;
         for (const Table &t : all_) {
-            size_t from = std::min(t.replaced_from, t.was_read ? t.refilled_from : never);
+            bool has_copy = t.was_read || (t.heir && all_[*t.heir].has_old_rows);
+            size_t from = std::min(t.replaced_from, has_copy ? t.refilled_from : never);
+            if (t.is_parent && t.was_read && t.is_dropped && !t.is_created_again) {
+                from = std::min(from, t.left_at.back());
+            }
             for (size_t at : t.left_at) {
                 if (t.is_dropped && at >= from) {
                     found.insert(at);
@@ -162,8 +210,12 @@ class Rebuilds
     // One table, through all of its names. The numbers are those of statements.
     struct Table {
         std::vector<size_t> left_at; // each has taken a name from it
+        std::optional<size_t> heir;  // the last table that has got one of its names
+        bool has_old_rows = false;   // from before the script
         bool was_read = false;
+        bool is_parent = false; // before the script
         bool is_dropped = false;
+        bool is_created_again = false;
         size_t replaced_from =
             never; // the first of them whose name went to a renamed table
         size_t refilled_from = never; // or to a new one
@@ -184,24 +236,29 @@ class Rebuilds
         return place->second;
     }
 
-    // Also through views.
-    void read(std::vector<std::string> names)
+    // Also through views. Returns whether some rows are old.
+    bool read(std::vector<std::string> names)
     {
+        bool are_old = false;
+        auto read_table = [&](size_t table) {
+            all_[table].was_read = true;
+            are_old = are_old || all_[table].has_old_rows;
+        };
         std::set<std::string> seen;
         while (!names.empty()) {
             std::string name = std::move(names.back());
             names.pop_back();
-            size_t table = table_of(name);
-            all_[table].was_read = true;
+            read_table(table_of(name));
             auto view = views_.find(name);
             if (view != views_.end() && seen.insert(name).second) {
                 names.insert(names.end(), view->second.names.begin(),
                              view->second.names.end());
                 for (size_t source : view->second.tables) {
-                    all_[source].was_read = true;
+                    read_table(source);
                 }
             }
         }
+        return are_old;
     }
 
     size_t leave(const std::string &name, size_t at)
@@ -220,6 +277,7 @@ class Rebuilds
             for (auto [table, at] : waiting.mapped()) {
                 if (table != taker) {
                     all_[table].*from = std::min(all_[table].*from, at);
+                    all_[table].heir = taker;
                 }
             }
         }
@@ -266,8 +324,15 @@ std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script
         return script;
     }
     Rebuilds rebuilds;
-    for (const auto &row : db.query(all_views).get()) {
-        rebuilds.add(0, step_of(row[0].as<std::string>()));
+    for (const auto &row : db.query(tables_and_views).get()) {
+        if (auto view = row[1].as<std::string>(); view.empty()) {
+            rebuilds.add_old_table(row[0].as<std::string>());
+        } else {
+            rebuilds.add(0, step_of(view));
+        }
+    }
+    for (const auto &row : db.query(all_parents).get()) {
+        rebuilds.add_parent(row[0].as<std::string>());
     }
     for (size_t i = 0; i < script.size(); i++) {
         rebuilds.add(i, step_of(script[i].sql));

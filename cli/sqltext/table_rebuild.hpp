@@ -11,7 +11,7 @@ namespace cli
 
 // Switches foreign keys off while a table goes away whose name and rows another one gets.
 // From its first PRAGMA foreign_keys on, the script decides itself. The rows can come
-// through a view of `db`.
+// from a table or view of `db`.
 std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script,
                                              const debros::Sql &db);
 // Whether keep_child_rows() has added it.

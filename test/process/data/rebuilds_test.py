@@ -4,6 +4,7 @@ import random
 import re
 import sqlite3
 import unittest
+from itertools import takewhile
 
 from harness import BRIEF, ClusterCase
 
@@ -106,6 +107,14 @@ class Migration:
             del queue[:n]
         return script
 
+    def files(self):
+        """The first one can have all that comes before a table loses its name."""
+        start, (setting, *script) = self.start(), self.statements()
+        copies = takewhile(lambda sql: not sql.startswith(("DROP TABLE", "ALTER")), script)
+        n = len(list(copies))
+        cut = self.random.choice([0, n, self.random.randint(0, n)])
+        return start + script[:cut], [setting, *script[cut:]]
+
     def contents(self):
         return " UNION ALL ".join(
             f"SELECT {i} AS t, id, up FROM {self.name(table)}"
@@ -121,7 +130,7 @@ class Rebuilds(ClusterCase):
 
     def try_seed(self, seed):
         migration, ns = Migration(seed), f"seed{seed}"
-        start, script = migration.start(), migration.statements()
+        start, script = migration.files()
         judge = sqlite3.connect(":memory:", isolation_level=None)
         self.addCleanup(judge.close)
         judge.executescript(";".join(start + script))
@@ -149,6 +158,45 @@ class Rebuilds(ClusterCase):
             done = self.tx("default", [script])
             self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(self.cluster.json(1, "query", "SELECT * FROM c"), [])
+
+    def test_the_copy_can_be_older_than_the_file(self):
+        self.cluster.json(1, "ns", "create", "older")
+        parent = "CREATE TABLE p(id PRIMARY KEY)"
+        refill = f"DROP TABLE p; {parent}; INSERT INTO p SELECT * FROM"
+        for script in (
+            f"{parent}; CREATE TABLE c(p REFERENCES p ON DELETE CASCADE);"
+            "INSERT INTO p VALUES (1); INSERT INTO c VALUES (1);"
+            "CREATE TABLE b AS SELECT * FROM p; CREATE VIEW v AS SELECT * FROM b",
+            f"{refill} b",
+            f"{refill} v",
+            f"CREATE TABLE second AS SELECT * FROM b; {refill} second",
+            f"{refill} (SELECT 7); INSERT INTO p SELECT * FROM b",
+            f"ALTER TABLE b RENAME TO third; {refill} third",
+        ):
+            done = self.tx("older", [script])
+            self.assertEqual(done.returncode, 0, done.stderr)
+            rows = self.cluster.json(1, "query", "-n", "older", "SELECT * FROM c")
+            self.assertEqual(rows, [{"p": 1}], script)
+
+    def test_a_move_keeps_children_and_a_reset_does_not(self):
+        parent = "CREATE TABLE p(id PRIMARY KEY)"
+        move = "CREATE TABLE q(id PRIMARY KEY); INSERT INTO q SELECT * FROM p; DROP TABLE p"
+        follow = (
+            "CREATE TABLE d(p REFERENCES q); INSERT INTO d SELECT * FROM c;"
+            "DROP TABLE c; ALTER TABLE d RENAME TO c"
+        )
+        for ns, script, code, n_rows in (
+            ("left", move, 1, 1),
+            ("moved", f"{move}; {follow}", 0, 1),
+            ("saved", f"{move}; {parent}", 0, 0),
+            ("new", f"DROP TABLE p; {parent}; INSERT INTO p SELECT * FROM (VALUES('c'))", 0, 0),
+        ):
+            self.cluster.json(1, "ns", "create", ns)
+            self.tx(ns, [parent, "CREATE TABLE c(p REFERENCES p ON DELETE CASCADE)"])
+            self.tx(ns, ["INSERT INTO p VALUES (1)", "INSERT INTO c VALUES (1)"])
+            done = self.tx(ns, [script])
+            rows = self.cluster.json(1, "query", "-n", ns, "SELECT * FROM c")
+            self.assertEqual((done.returncode, len(rows)), (code, n_rows), ns + done.stderr)
 
     def test_all_rows_stay(self):
         for seed in range(12 if BRIEF else 200):
