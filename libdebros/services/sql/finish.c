@@ -33,12 +33,14 @@ static void let_go(struct dbr_sql *sql, struct dbr_pending *p,
     }
 }
 
-/* For a write in group 0. Its log remembers an unknown namespace, but a late copy of the
- * write could find the namespace in another group. */
-static void note_groups(const struct dbr_pending *p, struct dbr_sql_reply *reply)
+/* For a write in group 0. Its log remembers an unknown namespace. But another copy of the
+ * write can have run before a drop, or find the namespace in another group. */
+static void doubt_absence(const struct dbr_sql *sql, const struct dbr_pending *p,
+                          struct dbr_sql_reply *reply)
 {
-    reply->has_groups = p->transaction.ns[0] == '_';
+    bool changes_rows = p->transaction.ns[0] != '_' && dbr_sql_tx_step(p) != DBR_TX_TRY;
     if (reply->reason == DEBROS_REASON_NO_SUCH_NAMESPACE &&
+        (changes_rows || dbr_sql_has_groups(sql)) &&
         (p->transaction.is_repeated || p->attempts > 1)) {
         dbr_sql_reply_fail(reply, reply->status,
                            "%s; it was sent before, so the write may have happened",
@@ -134,9 +136,11 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
         dbr_pending_destroy(p);
         return;
     }
-    if (reply != NULL && !p->is_query && sql->config.group == 0 &&
-        dbr_sql_has_groups(sql)) {
-        note_groups(p, reply);
+    if (reply != NULL && !p->is_query && sql->config.group == 0) {
+        doubt_absence(sql, p, reply);
+        if (dbr_sql_has_groups(sql)) {
+            reply->has_groups = p->transaction.ns[0] == '_';
+        }
     }
     if (p->origin.is_local) {
         if (reply != NULL && dbr_sql_is_client(sql) &&

@@ -2,6 +2,7 @@
 
 #include "applier.h"
 #include "group/group.h"
+#include "sim/transactions.h"
 #include "sql/replica.h"
 
 static struct fixture f;
@@ -69,6 +70,38 @@ static void a_younger_one_gets_its_answer(void **state)
 {
     (void)state;
     assert_int_equal(repeat_after(79000, true), 0);
+}
+
+/* An undrop would show the write. */
+static void a_repeat_after_a_drop_has_no_certain_outcome(void **state)
+{
+    (void)state;
+    const char *sql = "CREATE TABLE once(n)";
+    for (int form = 0; form < 4; form++) {
+        fixture_up(&f, 3);
+        pass(5000);
+        int leader = fixture_leader(&f);
+        int node = form % 2 == 0 ? f.client : (leader + 1) % 3;
+        bool is_repeated = form < 2;
+        assert_int_equal(fixture_status(&f, node, DBR_REQUEST_NS_CREATE, "shop"), 0);
+        struct sim_op *op = sim_test_op(&f.world, node, DBR_REQUEST_EXEC);
+        op->request.ns = is_repeated ? "shop" : "unknown";
+        op->statements[0].sql = sql;
+        block_answers(node, is_repeated);
+        (void)tx_submit(&f, op, 60000);
+        sim_drain(&f.world, node);
+        pass(300);
+        assert_int_equal(fixture_status(&f, leader, DBR_REQUEST_NS_DROP, "shop"), 0);
+        sim_node_links_die(&f.world, node);
+        block_answers(node, false);
+        pass(30000);
+        assert_true(op->done);
+        assert_int_equal(op->request.sql->reason, is_repeated
+                                                      ? DEBROS_REASON_OUTCOME_UNKNOWN
+                                                      : DEBROS_REASON_NO_SUCH_NAMESPACE);
+        assert_int_equal(applier_end(&f, op), DEBROS_ENOTFOUND);
+        fixture_down(&f);
+    }
 }
 
 enum { SHORT_HORIZON = 12 };
@@ -144,6 +177,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_write_that_may_be_forgotten_does_not_run_again),
         cmocka_unit_test(a_younger_one_gets_its_answer),
+        cmocka_unit_test(a_repeat_after_a_drop_has_no_certain_outcome),
         cmocka_unit_test(a_restarted_leader_runs_no_write_twice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
