@@ -56,6 +56,20 @@ class Seals(unittest.IsolatedAsyncioTestCase):
         self.client.namespace('back').restore(file)
         self.assertEqual(self.client.namespace('back').sealed('own').kv.get('k'), b'v')
 
+    async def test_a_backup_of_partitions_has_a_first_seal_that_came_meanwhile(self):
+        file = self.enterContext(tempfile.TemporaryDirectory()) + '/young.db'
+        self.client.create_namespace('young', partitions=2, group=0)
+        self.client.create_namespace('again')
+        young = self.client.namespace('young')
+
+        def create(*_):
+            if young.kv.get('k') is None:
+                young.sealed('own').create()
+                young.sealed('own').kv.put('k', 'v')
+        young.backup(file, progress=create)
+        self.client.namespace('again').restore(file)
+        self.assertEqual(self.client.namespace('again').sealed('own').kv.get('k'), b'v')
+
     async def test_readers_change(self):
         both = [self.node.peer_id, self.client.peer_id]
         self.assertEqual((await self.cards.remove(both[1])).readers, both[:1])

@@ -26,10 +26,6 @@ static const char add_row[] =
     "main." DBR_BACKUP_PARTITIONS "), log_index, time_ms, %lld, %s FROM "
     "part._debros_backup";
 
-#define HAS_SEALS(schema)                                                                \
-    "SELECT count(*) FROM " schema                                                       \
-    ".sqlite_schema WHERE name = 'debros_seals' AND type = 'table'"
-
 static const char renew_seals[] =
     "REPLACE INTO main.debros_seals SELECT * FROM part.debros_seals "
     "EXCEPT SELECT * FROM main.debros_seals";
@@ -87,7 +83,7 @@ int dbr_backup_keys_open(struct dbr_backup_keys **out, const char *path,
     int rc = sqlite3_open_v2(dbr_user_file_for_sqlite(room, path), &keys->sql, flags,
                              DBR_USER_FILE_VFS_NO_LOCKS);
     rc = rc == SQLITE_OK ? sqlite3_exec(keys->sql, begin, NULL, NULL, NULL) : rc;
-    rc = rc == SQLITE_OK ? ask(keys, &keys->has_seals, HAS_SEALS("main")) : rc;
+    rc = rc == SQLITE_OK ? ask(keys, &keys->has_seals, DBR_BACKUP_HAS_SEALS("main")) : rc;
     int err = outcome(keys, rc, detail);
     if (err != 0) {
         dbr_backup_keys_close(keys);
@@ -142,7 +138,7 @@ int dbr_backup_keys_renew_seals(struct dbr_backup_keys *keys, const char *path,
     bool has_table = false;
     int rc = sqlite3_db_config(keys->sql, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, (int *)NULL);
     rc = rc == SQLITE_OK ? attach(keys, path) : rc;
-    rc = rc == SQLITE_OK ? ask(keys, &has_table, HAS_SEALS("part")) : rc;
+    rc = rc == SQLITE_OK ? ask(keys, &has_table, DBR_BACKUP_HAS_SEALS("part")) : rc;
     if (rc == SQLITE_OK && has_table) {
         rc = sqlite3_exec(keys->sql, renew_seals, NULL, NULL, NULL);
     }

@@ -13,6 +13,10 @@
 
 #define DBR_BACKUP_PARTITIONS "_debros_backup_partitions" /* a row for each one */
 
+#define DBR_BACKUP_HAS_SEALS(schema)                                                     \
+    "SELECT count(*) FROM " schema                                                       \
+    ".sqlite_schema WHERE name = 'debros_seals' AND type = 'table'"
+
 struct dbr_backup_keys;
 
 /* `path` is the backup of the namespace itself. The caller keeps others from both files,

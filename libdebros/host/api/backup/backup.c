@@ -258,7 +258,23 @@ static int add_partitions(const struct dbr_talk *parent, struct merge *m)
     return err;
 }
 
-static int download_with_partitions(const struct dbr_talk *t, struct dbr_atomic_file *to)
+/* Whether the namespace has got its first seal after the copy of its tables. */
+static int find_first_seal(bool *is_new, const struct dbr_talk *parent,
+                           const struct merge *m)
+{
+    struct dbr_talk t = *parent;
+    uint64_t count[2] = {0};
+    t.partitions = 0;
+    int err = dbr_backup_keys_have_seals(m->keys)
+                  ? 0
+                  : dbr_talk_ask_two(&t, "SELECT (" DBR_BACKUP_HAS_SEALS("main") "), 0",
+                                     NULL, 0, count);
+    *is_new = count[0] != 0;
+    return err;
+}
+
+static int download_with_partitions(bool *lacks_seals, const struct dbr_talk *t,
+                                    struct dbr_atomic_file *to)
 {
     struct merge m = {.to = to, .detail = t->detail};
     int err = download(t, to, false);
@@ -268,6 +284,7 @@ static int download_with_partitions(const struct dbr_talk *t, struct dbr_atomic_
     }
     err = err == 0 ? dbr_thread_call(open_keys, &m, t->detail) : err;
     err = err == 0 ? add_partitions(t, &m) : err;
+    err = err == 0 ? find_first_seal(lacks_seals, t, &m) : err;
     if (err == 0) { /* else SQLite may have it open, and Windows would not remove it */
         dbr_atomic_file_abort(&m.part);
     }
@@ -290,11 +307,19 @@ static int fill(struct dbr_talk *t, struct dbr_atomic_file *to)
 {
     int err = download(t, to, true);
     /* Members refuse a backup that would lack the keys of partitions. */
-    if (err != 0 && t->progress->missed_partitions != 0) {
-        t->partitions = t->progress->missed_partitions;
-        err = download_with_partitions(t, to);
+    if (err == 0 || t->progress->missed_partitions == 0) {
+        return err;
     }
-    return err;
+    t->partitions = t->progress->missed_partitions;
+    for (size_t i = 0; i < TRIES; i++) {
+        bool lacks_seals = false;
+        err = download_with_partitions(&lacks_seals, t, to);
+        if (err != 0 || !lacks_seals) {
+            return err;
+        }
+    }
+    return dbr_detail_set(t->detail, DEBROS_EBUSY,
+                          "the table debros_seals came during each copy: try again");
 }
 
 int dbr_backup_fill(struct dbr_atomic_file *to, debros_node *node, debros_backup *backup,
