@@ -49,6 +49,7 @@ VARIES = [
     (r"^(version) [0-9a-f]{24}$", r"\1 NUMBER"),
     # The machine of the test, and what depends on random ids or on the moment of a checkpoint.
     (r"^(loop_lag|disk_flush|disk_free) healthy [\d.]+ \w+", r"\1 healthy VALUE"),
+    (r"^(disk_free healthy VALUE >=) [\d.]+ \w+", r"\1 LIMIT"),
     (r"^(health) (healthy|degraded)$", r"\1 WORKS"),
     (r"^(sqlite_version) 3[\d.]+$", r"\1 VERSION"),
     (r"^(database_size) [\d.]+ \w+$", r"\1 SIZE"),

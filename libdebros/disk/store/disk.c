@@ -47,8 +47,11 @@ static struct dbr_fs_space space_of(struct dbr_fs *fs)
     return space;
 }
 
-uint64_t dbr_disk_reserve(uint64_t total)
+uint64_t dbr_disk_reserve(uint64_t given, uint64_t total)
 {
+    if (given != 0) {
+        return given;
+    }
     uint64_t least = at_most(DBR_DISK_RESERVE_MIN, total / 8 + 1);
     return total / 20 > least ? at_most(total / 20, DBR_DISK_RESERVE_MAX) : least;
 }
@@ -62,8 +65,7 @@ size_t dbr_disk_segment_size(struct dbr_fs *fs, size_t wanted)
 static uint64_t reserve_of(const struct dbr_store_config *config,
                            struct dbr_fs_space space)
 {
-    uint64_t given = config->disk_reserve;
-    return given != 0 ? given : dbr_disk_reserve(space.total);
+    return dbr_disk_reserve(config->disk_reserve, space.total);
 }
 
 size_t dbr_disk_log_bytes(const struct dbr_store_config *config, uint64_t max_retained)

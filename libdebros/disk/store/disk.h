@@ -23,8 +23,8 @@ struct dbr_namespace;
 struct dbr_store;
 struct dbr_store_config;
 
-/* The reserve of a disk of `total` bytes, unless the operator has set one. */
-uint64_t dbr_disk_reserve(uint64_t total);
+/* The reserve of a disk of `total` bytes. `given` is the setting; 0: none. */
+uint64_t dbr_disk_reserve(uint64_t given, uint64_t total);
 /* The log needs about three segments, so a small disk gets smaller ones than `wanted`. */
 size_t dbr_disk_segment_size(struct dbr_fs *fs, size_t wanted);
 /* A longer log needs fewer checkpoints. So a disk with much room gets more than

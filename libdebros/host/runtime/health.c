@@ -5,6 +5,7 @@
 #include "requests/metrics/metrics.h"
 #include "runtime/metrics.h"
 #include "runtime/node.h"
+#include "store/disk.h"
 
 void dbr_gauges_init(struct dbr_gauges *gauges)
 {
@@ -111,6 +112,8 @@ void dbr_health_measure(debros_node *node)
     struct dbr_fs_space space;
     bool is_known = node->fs != NULL && node->fs->ops->space(node->fs, &space) == 0;
     host.disk_free = is_known ? space.free : UINT64_MAX;
+    host.disk_reserve =
+        is_known ? dbr_disk_reserve(node->config.c.disk_reserve, space.total) : 0;
     dbr_mutex_lock(&node->completion.lock);
     host.pending = (uint32_t)node->completion.pending;
     dbr_mutex_unlock(&node->completion.lock);

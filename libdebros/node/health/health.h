@@ -16,7 +16,7 @@ struct dbr_health_limits {
                                    a leader its term; default 50 */
     uint32_t flush_us;          /* p99; default 500,000, the goal of a write */
     uint32_t flush_stuck_us;    /* a running flush; default 5 s */
-    uint64_t disk_free;         /* bytes; default 256 MiB, 16 segments of the log */
+    uint64_t disk_free;         /* bytes beside the reserve; default 256 MiB */
     uint32_t contact_elections; /* election timeouts without a leader; default 1 */
     uint32_t contact_lost;      /* election timeouts without a leader, for unhealthy;
                                    default 3 */

@@ -56,11 +56,14 @@ static bool lacks_room(const struct dbr_checks *v)
 void dbr_health_check_disk(struct dbr_checks *v)
 {
     const struct dbr_host *host = v->host;
-    dbr_checks_add_floor(v, "disk_free", "bytes", host->disk_free, v->limits->disk_free);
-    if (host->disk_free < v->limits->disk_free) {
+    uint64_t least = host->disk_reserve + v->limits->disk_free;
+    dbr_checks_add_floor(v, "disk_free", "bytes", host->disk_free, least);
+    if (host->disk_free < least) {
         dbr_checks_judge(v, DEBROS_DEGRADED,
-                         "only %" PRIu64 " MiB are free in '%s': make room",
-                         host->disk_free >> 20, host->folder);
+                         "only %" PRIu64
+                         " MiB are free in '%s', and writes must leave %" PRIu64
+                         " MiB: make room",
+                         host->disk_free >> 20, host->folder, host->disk_reserve >> 20);
     }
     uint64_t waits = host->log_waits_ms > host->apply_waits_ms ? host->log_waits_ms
                                                                : host->apply_waits_ms;

@@ -15,10 +15,10 @@ static struct dbr_disk measure(void)
 static void the_reserve_follows_the_size_of_the_disk(void **state)
 {
     (void)state;
-    assert_int_equal(dbr_disk_reserve(64 * MIB), 8 * MIB + 1);
-    assert_int_equal(dbr_disk_reserve(300 * MIB), 32 * MIB);
-    assert_int_equal(dbr_disk_reserve(2000 * MIB), 100 * MIB);
-    assert_int_equal(dbr_disk_reserve(1000000 * MIB), 1024 * MIB);
+    assert_int_equal(dbr_disk_reserve(0, 64 * MIB), 8 * MIB + 1);
+    assert_int_equal(dbr_disk_reserve(0, 300 * MIB), 32 * MIB);
+    assert_int_equal(dbr_disk_reserve(0, 2000 * MIB), 100 * MIB);
+    assert_int_equal(dbr_disk_reserve(0, 1000000 * MIB), 1024 * MIB);
 }
 
 static void the_log_follows_the_room_of_the_disk(void **state)

@@ -149,6 +149,29 @@ static int64_t last_backup_of(debros_node *node)
     return last;
 }
 
+static void a_backup_leaves_the_reserve_alone(void **state)
+{
+    (void)state;
+    char text[512];
+    char name[HARNESS_PATH];
+    debros_node *node = harness_lead(&folder);
+    assert_int_equal(harness_exec(node, "CREATE TABLE t AS SELECT 7 AS a"), 0);
+    debros_node_destroy(node);
+    debros_config config = harness_config(&folder);
+    config.backup_interval = 1000;
+    config.disk_reserve = UINT64_C(16) << 40U;
+    node = harness_create(&config);
+    assert_int_equal(harness_start(node), 0);
+    time_t end = time(NULL) + DEADLINE;
+    while (check_of(node, text).state != DEBROS_DEGRADED) {
+        assert_true(time(NULL) < end);
+        pause_a_moment();
+    }
+    assert_non_null(strstr(text, "would leave less than"));
+    debros_node_destroy(node);
+    assert_int_equal(count("Z.db", name), 0);
+}
+
 static void a_last_backup_in_the_future_is_corrected(void **state)
 {
     (void)state;
@@ -237,6 +260,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_backup_spares_other_files_and_is_restored,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_failure_is_told_and_harms_nobody, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_backup_leaves_the_reserve_alone, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_last_backup_in_the_future_is_corrected, set_up,
                                         tear_down),

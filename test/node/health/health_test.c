@@ -302,6 +302,11 @@ static void each_measure_has_its_limit(void **state)
     host = calm;
     host.disk_free = (256u << 20) - 1;
     expect(&host, "disk_free", DEBROS_DEGRADED, host.disk_free, "only 255 MiB");
+    host.disk_reserve = 1u << 30;
+    host.disk_free += host.disk_reserve;
+    expect(&host, "disk_free", DEBROS_DEGRADED, host.disk_free, "must leave 1024 MiB");
+    host.disk_free++;
+    expect(&host, "disk_free", DEBROS_HEALTHY, host.disk_free, "");
     host = calm;
     host.log_waits_ms = 700;
     host.log_short_of = DEBROS_ENOSPC;

@@ -15,6 +15,7 @@
 #include "os/thread.h"
 #include "runtime/node.h"
 #include "runtime/storage.h"
+#include "store/disk.h"
 
 #define MODULE "backup"
 /* Wait after a failed backup, unless the next one is due earlier. */
@@ -240,11 +241,25 @@ static bool has_room(struct dbr_fs *fs, uint64_t bytes)
     return fs->ops->space(fs, &space) != 0 || space.free >= KEEP_FREE + bytes;
 }
 
+/* Writes would stop. A backup_dir with another size, or with room, is on another disk. */
+static bool nears_reserve(const struct round *r, uint64_t bytes)
+{
+    struct dbr_fs_space data;
+    struct dbr_fs_space backups;
+    if (r->folder.data_dir->ops->space(r->folder.data_dir, &data) != 0 ||
+        r->folder.fs->ops->space(r->folder.fs, &backups) != 0) {
+        return false;
+    }
+    uint64_t least =
+        dbr_disk_reserve(r->node->config.c.disk_reserve, data.total) + KEEP_FREE + bytes;
+    return data.total == backups.total && data.free < least && backups.free < least;
+}
+
 static bool may_go_on(void *data, uint64_t bytes, uint64_t total)
 {
     struct round *r = data;
     dbr_backup_schedule_progress(r->node, r->ns);
-    if (!has_room(r->folder.fs, total - bytes)) {
+    if (!has_room(r->folder.fs, total - bytes) || nears_reserve(r, total - bytes)) {
         r->lacks = r->folder.fs->root;
     } else if (!has_room(r->folder.data_dir, 0)) {
         r->lacks = r->folder.data_dir->root;
@@ -289,7 +304,7 @@ static int make_copy(struct copy *out, struct round *r, uint64_t wall_ms,
     if (r->lacks != NULL) {
         return dbr_detail_set(
             why, DEBROS_ENOSPC,
-            "a backup would leave less than %llu MiB free in '%s': make "
+            "a backup would leave less than %llu MiB for writes in '%s': make "
             "room, or choose another backup_dir",
             KEEP_FREE >> 20, r->lacks);
     }
