@@ -34,6 +34,20 @@ bool breaks_constraint(const Error &error)
     return error.code == DEBROS_ESQL && (error.reason & 0xFF) == sqlite_constraint;
 }
 
+// Only a write takes the settings along. `unsent` are those that the member lacks.
+Error refusal_of_read(const Text &text, unsigned unsent)
+{
+    for (unsigned i = 0; i < std::size(setting_names); i++) {
+        if ((text.reads_settings & unsent & 1U << i) != 0) {
+            return sql_error(
+                std::string("the table pragma_") + setting_names[i] +
+                " is not allowed after a change of its setting: use PRAGMA " +
+                setting_names[i]);
+        }
+    }
+    return {};
+}
+
 void add_settings(Step &step, unsigned from, unsigned to)
 {
     for (unsigned i = 0; i < std::size(setting_names); i++) {
@@ -365,6 +379,9 @@ Step Session::run_alone(std::vector<SharedText> texts, Form form) const
     }
     const Text &first = *step.texts[0];
     if (step.texts.size() == 1 && !first.writes) {
+        if (Error error = refusal_of_read(first, state_.settings ^ default_settings)) {
+            return refuse(std::move(error));
+        }
         step.action = options_.only_reads ? Action::query : Action::run;
         step.level = options_.read_level;
         return step;
@@ -439,6 +456,13 @@ Step Session::run_inside(std::vector<SharedText> texts, unsigned flags)
         }
         add_settings(step, tx_.sent_settings, step.settings_);
         add_savepoints(step);
+    } else {
+        for (const SharedText &text : step.texts) {
+            if (Error error =
+                    refusal_of_read(*text, settings_for({}) ^ tx_.sent_settings)) {
+                return refuse(std::move(error));
+            }
+        }
     }
     tx_.changes_schema |= step.changes_schema;
     return step;

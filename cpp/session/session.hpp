@@ -44,11 +44,6 @@ struct Options {
     debros_level read_level = DEBROS_LINEARIZABLE;
 };
 
-constexpr unsigned bit_of(Setting setting)
-{
-    return 1U << static_cast<unsigned>(setting);
-}
-
 constexpr unsigned default_settings = bit_of(Setting::foreign_keys);
 
 // What lasts from one transaction to the next.

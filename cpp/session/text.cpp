@@ -290,6 +290,15 @@ void read_call(Text &text, const SqlToken &token, std::string_view behind)
     }
 }
 
+void read_setting_table(Text &text, const SqlToken &token)
+{
+    constexpr std::string_view prefix = "PRAGMA_";
+    if (is_keyword({token.kind, token.text.substr(0, prefix.size())}, prefix)) {
+        auto setting = setting_of(upper_case(token.text.substr(prefix.size())));
+        text.reads_settings |= setting ? bit_of(*setting) : 0;
+    }
+}
+
 void read_parameters(Text &text, std::string_view sql)
 {
     while (!sql.empty() && text.n_parameters < too_many_parameters) {
@@ -300,6 +309,7 @@ void read_parameters(Text &text, std::string_view sql)
             SqlToken token = next_token(sql);
             n = token.text.size();
             read_call(text, unquoted(token), sql.substr(n));
+            read_setting_table(text, unquoted(token));
         }
         sql.remove_prefix(n);
     }

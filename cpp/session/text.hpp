@@ -32,6 +32,11 @@ enum class Setting {
     case_sensitive_like
 };
 
+constexpr unsigned bit_of(Setting setting)
+{
+    return 1U << static_cast<unsigned>(setting);
+}
+
 struct Text {
     std::string sql;
     // 0, 1, or 2 for more. The other members describe the first statement.
@@ -50,7 +55,8 @@ struct Text {
     bool drops_table = false;
     // It calls last_insert_rowid(), changes() or total_changes().
     bool reads_counters = false;
-    bool reads_id = false; // the first of them
+    bool reads_id = false;       // the first of them
+    unsigned reads_settings = 0; // by tables such as pragma_foreign_keys; see bit_of()
     std::size_t n_parameters = 0;
     // The place of each name, from 0. A name has its first character: ":id", "?2".
     std::unordered_map<std::string, std::size_t> places;

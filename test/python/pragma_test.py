@@ -130,6 +130,23 @@ class Others(unittest.TestCase):
                 tx.rollback()
                 self.assertEqual(ours, of_sqlite(script, f"PRAGMA {name}"))
 
+    def test_the_table_of_a_setting_gives_no_wrong_value(self):
+        for name, default in (("foreign_keys", 1), ("legacy_alter_table", 0)):
+            with contextlib.closing(dbapi.connect(package_test.folder, autocommit=True)) as db:
+                ask = f'SELECT * FROM "Pragma_{name}"'
+                self.assertEqual(db.execute(ask).fetchone()[0], default)
+                for sql in (f"PRAGMA {name} = {1 - default}", "BEGIN"):
+                    db.execute(sql)
+                    with self.assertRaisesRegex(dbapi.Error, f"use PRAGMA {name}"):
+                        db.execute(ask)
+                db.execute("CREATE TABLE undone(a)")
+                self.assertEqual(db.execute(ask).fetchone()[0], 1 - default)
+                for sql in ("ROLLBACK", f"PRAGMA {name} = {default}", "BEGIN",
+                            f"PRAGMA {name} = {1 - default}", "CREATE TABLE undone(a)"):
+                    db.execute(sql)
+                self.assertEqual(db.execute(ask).fetchone()[0], 1 - default)
+                db.execute("ROLLBACK")
+
 
 if __name__ == "__main__":
     unittest.main()
