@@ -169,6 +169,9 @@ int dbr_orphans_find(struct dbr_db *db, char *words, int size)
                 table == NULL ? SQLITE_NOMEM : check_table(db, check, table, words, size);
         }
     }
+    if (rc == SQLITE_ERROR) {
+        (void)snprintf(words, (size_t)size, "%.200s", sqlite3_errmsg(db->sql));
+    }
     (void)sqlite3_finalize(check);
     (void)sqlite3_finalize(keys);
     return rc == SQLITE_DONE || rc == SQLITE_ROW ? SQLITE_OK : rc;

@@ -34,7 +34,7 @@ void dbr_orphans_see_write(struct dbr_orphans *orphans, const char *table);
 void dbr_orphans_see_alter(struct dbr_orphans *orphans, const char *table);
 /* After each statement. */
 void dbr_orphans_note(struct dbr_orphans *orphans, const char *sql);
-/* Writes a message about the first orphan to `words`, if there is one. SQLite's code. */
+/* SQLite's code. `words` gets a message about the first orphan, or about SQLITE_ERROR. */
 int dbr_orphans_find(struct dbr_db *db, char *words, int size);
 
 /* The table of DROP TABLE, or the new name of RENAME TO. */

@@ -444,7 +444,6 @@ int dbr_script_check(struct dbr_db *db, int *reason, char *words, int size)
     rc = dbr_orphans_find(db, words, size);
     *reason = SQLITE_CONSTRAINT_FOREIGNKEY;
     if (rc == SQLITE_ERROR) { /* foreign key mismatch */
-        (void)snprintf(words, (size_t)size, "%.200s", sqlite3_errmsg(db->sql));
         *reason = rc;
         rc = SQLITE_OK;
     }

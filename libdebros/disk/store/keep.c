@@ -24,7 +24,7 @@ static int copy(struct dbr_store *store, const struct dbr_namespace *ns, const c
     }
     dbr_copy_finish(&copy);
     dbr_db_close(pin);
-    return rc == SQLITE_DONE ? 0 : DEBROS_EIO;
+    return rc == SQLITE_DONE ? 0 : rc == SQLITE_FULL ? DEBROS_ENOSPC : DEBROS_EIO;
 }
 
 /* An old WAL must never meet a new database. */
@@ -44,7 +44,8 @@ static void tell(struct dbr_store *store, const char *name, int err)
             name,
             err == 0               ? "what it was is in"
             : err == DEBROS_ELIMIT ? "it is too large for a copy of what it was:"
-                                   : "there was no room for a copy of what it was:",
+            : err == DEBROS_ENOSPC ? "there was no room for a copy of what it was:"
+                                   : "a copy of what it was cannot be written to",
             store->fs->root, name);
     (void)dbr_vfs_error(store->vfs, true);
 }
@@ -121,6 +122,12 @@ int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
     dbr_namespace_path(path, ns->name);
     dbr_background_cancel(store);                 /* of the stand-in too */
     int err = move_files(store, ns->name, false); /* the image is not here yet */
+    if (err != 0) {
+        return dbr_detail_set(detail, err,
+                              "%s/%s: cannot be moved: %s. Check that " DBR_KEPT_FOLDER
+                              " is a folder that the node can write to",
+                              fs->root, path, debros_strerror(err));
+    }
     for (size_t i = 0; err == 0 && i < DBR_COUNT(suffixes); i++) {
         dbr_path_format(path, DBR_DB_FOLDER "/%s%s", ns->name, suffixes[i]);
         err = fs->ops->exists(fs, path) ? fs->ops->remove(fs, path) : 0;

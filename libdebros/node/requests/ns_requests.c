@@ -131,8 +131,9 @@ static bool is_in_range(struct dbr_core *core, struct dbr_operation *op, uint64_
 {
     const struct dbr_request *r = op->request;
     return r->number == 0 || (r->number >= min && r->number <= max) ||
-           invalid(core, op, now, "%s cannot be %" PRIu64 ": use %s, or 0 for none",
-                   r->subject, r->number, range);
+           invalid(core, op, now,
+                   "%s cannot be %" PRIu64 ": use %s, or 0 for the default", r->subject,
+                   r->number, range);
 }
 
 static bool has_setting(struct dbr_core *core, struct dbr_operation *op,
