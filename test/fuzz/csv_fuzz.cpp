@@ -56,9 +56,12 @@ static void check_column(const Rows &rows, size_t at, char delimiter)
         debros::Value value =
             cli::value_of(at < row.size() ? row[at] : cli::CsvField(), type, mark);
         bool is_integer = value.is<std::int64_t>(), is_real = value.is<double>();
+        constexpr std::int64_t exact = std::int64_t{1} << 53U; // SQLite makes it a REAL
+        bool is_exact = is_integer && value.as<std::int64_t>() >= -exact &&
+                        value.as<std::int64_t>() <= exact;
         check(value.is<std::nullptr_t>() ||
                   (type == cli::CsvType::integer && is_integer) ||
-                  (type == cli::CsvType::real && is_real) ||
+                  (type == cli::CsvType::real && (is_real || is_exact)) ||
                   (type == cli::CsvType::text && !is_integer && !is_real),
               "a value of another type than its column");
     }
