@@ -34,6 +34,8 @@ def enter(is_optional=False):
         return
     for program in ("unshare", "ip"):
         if not shutil.which(program):
+            if is_optional:
+                return
             sys.exit(f"{program} is not installed: run scripts/setup test")
     said = []
     for way in WAYS:
