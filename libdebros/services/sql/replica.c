@@ -134,7 +134,7 @@ void dbr_sql_access_changed(struct dbr_sql *sql, dbr_time now)
         }
     }
     dbr_lanes_access_changed(sql, now);
-    dbr_siblings_unpark(sql);
+    dbr_siblings_access_changed(sql);
 }
 
 /* ---- Out --------------------------------------------------------------------------- */

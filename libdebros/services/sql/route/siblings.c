@@ -210,7 +210,7 @@ struct dbr_sql *dbr_siblings_choose(struct dbr_router *router, uint32_t group,
     return chosen;
 }
 
-void dbr_siblings_unpark(struct dbr_sql *sql)
+static void unpark(struct dbr_sql *sql)
 {
     for (struct dbr_list *i = sql->waiting.next; i != &sql->waiting; i = i->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
@@ -220,13 +220,22 @@ void dbr_siblings_unpark(struct dbr_sql *sql)
     }
 }
 
+void dbr_siblings_access_changed(struct dbr_sql *sql)
+{
+    unpark(sql);
+    /* Then dbr_siblings_group_of() asks the copies of the groups. */
+    if (sql->config.group != 0 && !sql->router->config.access->is_current) {
+        dbr_siblings_wake(dbr_siblings_first(sql->router));
+    }
+}
+
 void dbr_router_hold(struct dbr_router *router, bool holds)
 {
     router->holds = holds;
     DBR_FOREACH_SIBLING(sql, router)
     {
         if (sql->config.group != 0) {
-            dbr_siblings_unpark(sql);
+            unpark(sql);
         }
         dbr_siblings_wake(sql);
     }
@@ -248,7 +257,7 @@ void dbr_siblings_answered(struct dbr_router *router, uint64_t id,
         reply->results->n_rows == 1 && reply->results->cells->type == DEBROS_INTEGER) {
         lookup->below = id;
         lookup->changed = (uint64_t)reply->results->cells->as.integer;
-        dbr_siblings_unpark(sql);
+        unpark(sql);
         dbr_siblings_wake(sql);
     }
 }

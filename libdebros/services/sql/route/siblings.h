@@ -63,7 +63,7 @@ struct dbr_sql *dbr_siblings_choose(struct dbr_router *router, uint32_t group,
 /* Group 0 has answered the question `id`. `reply` can be NULL. */
 void dbr_siblings_answered(struct dbr_router *router, uint64_t id,
                            const struct dbr_sql_reply *reply);
-/* The parked requests are looked at again. */
-void dbr_siblings_unpark(struct dbr_sql *sql);
+/* The requests that wait for these tables are looked at again. */
+void dbr_siblings_access_changed(struct dbr_sql *sql);
 
 #endif
