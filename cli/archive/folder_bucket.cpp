@@ -6,9 +6,11 @@ extern "C" {
 #include "files/calls_posix.h" // it knows how each system makes a file durable
 }
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <ctime>
 #include <mutex>
 #include <set>
@@ -265,6 +267,14 @@ class Folder final : public Bucket
         }
     }
 
+    // The later one of its writer and of the file system: their clocks can differ.
+    std::time_t time_of(const std::string &draft) const
+    {
+        const char *digits = draft.c_str() + std::string_view(draft_prefix).size();
+        return std::max<std::time_t>(std::strtoll(digits, nullptr, 10),
+                                     status_of(root_ + draft).st_mtime);
+    }
+
     // Also removes the drafts of killed writers. If one is alive, its put() fails.
     void prepare_root()
     {
@@ -285,8 +295,7 @@ class Folder final : public Bucket
         }
         swept_at_ = now;
         for (const std::string &name : read_batch(root_, draft_prefix)) {
-            if (name.rfind(draft_prefix, 0) == 0 &&
-                status_of(root_ + name).st_mtime < now - draft_life_s) {
+            if (name.rfind(draft_prefix, 0) == 0 && time_of(name) < now - draft_life_s) {
                 ::unlink((root_ + name).c_str());
             }
         }

@@ -103,12 +103,14 @@ static void old_drafts_are_removed_and_none_is_listed(void **)
     Place at;
     cli::make_directory(at.root);
     const utimbuf old{1, 1};
-    for (const char *name : {"/.draft-old", "/other"}) {
+    const std::string young = "/.draft-" + std::to_string(std::time(nullptr)) + "-1-0";
+    for (const char *name : {"/.draft-old", "/other", young.c_str()}) {
         cli::write_file(at.root + name, "x");
         ::utime((at.root + name).c_str(), &old);
     }
     at.bucket->put("a", "x");
     assert_false(cli::exists(at.root + "/.draft-old"));
+    assert_true(cli::exists(at.root + young));
     cli::write_file(at.root + "/.draft-new", "x");
     assert_string_equal(at.listed("").c_str(), "a=1 other=1 ");
 }
