@@ -18,8 +18,8 @@ namespace
 const std::string supplied = "/* rebuild */ PRAGMA foreign_keys";
 constexpr char tables_and_views[] = "SELECT name, iif(type = 'view', sql, '') FROM "
                                     "sqlite_schema WHERE type IN ('table', 'view')";
-constexpr char all_parents[] =
-    "SELECT DISTINCT k.\"table\" FROM sqlite_schema s CROSS JOIN "
+constexpr char all_references[] =
+    "SELECT DISTINCT s.name, k.\"table\" FROM sqlite_schema s CROSS JOIN "
     "pragma_foreign_key_list(s.name) k WHERE s.type = 'table' AND s.sql LIKE "
     "'%references%'";
 
@@ -100,6 +100,9 @@ class Words
 // The names of the tables that a statement concerns in these ways.
 struct Step {
     std::string created, dropped, renamed, new_name, view, dropped_view;
+    std::string altered; // it gets a column, or loses one
+    bool drops_column = false;
+    std::vector<std::string> parents; // new ones, of `created` or `altered`
     std::string filled;               // from other tables
     std::vector<std::string> sources; // words; among them are the tables that it reads
 };
@@ -130,6 +133,14 @@ Step step_of(std::string_view sql)
     } else if (verb == "ALTER" && words.is(3, "RENAME") && words.is(4, "TO")) {
         step.renamed = words.name(2);
         step.new_name = words.name(5);
+    } else if (verb == "ALTER") {
+        step.altered = words.name(2);
+        step.drops_column = words.is(3, "DROP");
+    }
+    for (size_t i = 0; is_of_table && i < words.size(); i++) {
+        if (words.is(i, "REFERENCES")) {
+            step.parents.push_back(words.name(i + 1));
+        }
     }
     if (!target.empty() || !step.view.empty()) {
         step.sources = words.sources();
@@ -140,7 +151,7 @@ Step step_of(std::string_view sql)
 
 // A rebuild drops a table, perhaps under another name. A name that it had goes to a
 // renamed table, or to a new one that gets copied rows. A new empty table is no rebuild.
-// A parent can also go on under the name of its copy.
+// A parent can also go on under the name of its copy, or a child without its parent.
 class Rebuilds
 {
   public:
@@ -151,10 +162,11 @@ class Rebuilds
         all_[table].has_old_rows = true;
     }
 
-    void add_parent(const std::string &name)
+    void add_reference(const std::string &child, const std::string &parent)
     {
-        size_t table = table_of(upper_case(name));
-        all_[table].is_parent = true;
+        size_t from = table_of(upper_case(child));
+        size_t to = table_of(upper_case(parent));
+        all_[to].children.insert(from);
     }
 
     void add(size_t at, const Step &step)
@@ -162,7 +174,13 @@ class Rebuilds
         if (auto waiting = waiting_.find(step.created); waiting != waiting_.end()) {
             all_[waiting->second.back().first].is_created_again = true;
         }
-        if (!step.view.empty()) {
+        for (const std::string &parent : step.parents) {
+            add_reference(step.created.empty() ? step.altered : step.created, parent);
+        }
+        if (step.drops_column) {
+            size_t table = table_of(step.altered);
+            all_[table].lost_column_at = at;
+        } else if (!step.view.empty()) {
             View &view = views_[step.view] = {step.sources, {}};
             for (const std::string &name : step.sources) {
                 view.tables.push_back(table_of(name));
@@ -190,10 +208,10 @@ class Rebuilds
     {
         std::set<size_t> found;
         for (const Table &t : all_) {
-            bool has_copy = t.was_read || (t.heir && all_[*t.heir].has_old_rows);
-            size_t from = std::min(t.replaced_from, has_copy ? t.refilled_from : never);
-            if (t.is_parent && t.was_read && t.is_dropped && !t.is_created_again) {
-                from = std::min(from, t.left_at.back());
+            size_t from = rebuilt_from(t);
+            bool moves = !t.children.empty() && t.was_read && !t.is_created_again;
+            if (from == never && t.is_dropped && (moves || is_outlived(t))) {
+                from = t.left_at.back();
             }
             for (size_t at : t.left_at) {
                 if (t.is_dropped && at >= from) {
@@ -213,7 +231,8 @@ class Rebuilds
         std::optional<size_t> heir;  // the last table that has got one of its names
         bool has_old_rows = false;   // from before the script
         bool was_read = false;
-        bool is_parent = false; // before the script
+        std::set<size_t> children;
+        size_t lost_column_at = 0;
         bool is_dropped = false;
         bool is_created_again = false;
         size_t replaced_from =
@@ -226,6 +245,37 @@ class Rebuilds
         std::vector<std::string> names;
         std::vector<size_t> tables; // that had these names when it was created
     };
+
+    size_t rebuilt_from(const Table &t) const
+    {
+        bool has_copy = t.was_read || (t.heir && all_[*t.heir].has_old_rows);
+        return std::min(t.replaced_from, has_copy ? t.refilled_from : never);
+    }
+
+    // Whether its DROP would reach a table that keeps its rows, and can lose its foreign
+    // key later in the script.
+    bool is_outlived(const Table &parent) const
+    {
+        size_t at = parent.left_at.back();
+        std::vector<size_t> open(parent.children.begin(), parent.children.end());
+        std::set<size_t> seen;
+        while (!open.empty()) {
+            const Table &t = all_[open.back()];
+            bool is_new = seen.insert(open.back()).second;
+            open.pop_back();
+            if (!is_new || (t.is_dropped && t.left_at.back() <= at)) {
+                continue;
+            }
+            if (t.is_dropped ? t.was_read || rebuilt_from(t) != never
+                             : t.lost_column_at > at && !parent.is_created_again) {
+                return true;
+            }
+            if (t.is_dropped) { // otherwise its rows must go with their parents
+                open.insert(open.end(), t.children.begin(), t.children.end());
+            }
+        }
+        return false;
+    }
 
     size_t table_of(const std::string &name)
     {
@@ -278,6 +328,8 @@ class Rebuilds
                 if (table != taker) {
                     all_[table].*from = std::min(all_[table].*from, at);
                     all_[table].heir = taker;
+                    all_[taker].children.insert(all_[table].children.begin(),
+                                                all_[table].children.end());
                 }
             }
         }
@@ -331,8 +383,8 @@ std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script
             rebuilds.add(0, step_of(view));
         }
     }
-    for (const auto &row : db.query(all_parents).get()) {
-        rebuilds.add_parent(row[0].as<std::string>());
+    for (const auto &row : db.query(all_references).get()) {
+        rebuilds.add_reference(row[0].as<std::string>(), row[1].as<std::string>());
     }
     for (size_t i = 0; i < script.size(); i++) {
         rebuilds.add(i, step_of(script[i].sql));

@@ -9,9 +9,9 @@
 namespace cli
 {
 
-// Switches foreign keys off while a table goes away whose name and rows another one gets.
-// From its first PRAGMA foreign_keys on, the script decides itself. The rows can come
-// from a table or view of `db`.
+// Switches foreign keys off while a table goes away whose name and rows another one gets,
+// or whose child the script changes later. From its first PRAGMA foreign_keys on, the
+// script decides itself. The rows can come from a table or view of `db`.
 std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script,
                                              const debros::Sql &db);
 // Whether keep_child_rows() has added it.

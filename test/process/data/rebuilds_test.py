@@ -122,6 +122,34 @@ class Migration:
         )
 
 
+def removal(seed):
+    """Two files that end the first tables of a chain, and the tables that must stay whole."""
+    pick = random.Random(seed)
+    start = []
+    for i in range(4):
+        action = pick.choice(["CASCADE", "CASCADE", "SET NULL"])
+        parent = f"REFERENCES t{i - 1} ON DELETE {action}" if i else ""
+        start += [
+            f"CREATE TABLE t{i}(id PRIMARY KEY, up {parent})",
+            f"INSERT INTO t{i} VALUES (1, 1)",
+        ]
+    n = pick.randint(1, 3)
+    create, drop = "CREATE TABLE {}(id PRIMARY KEY, up)".format, f"DROP TABLE t{n}"
+    copy = [create("b"), f"INSERT INTO b SELECT * FROM t{n}"]
+    script = pick.choice(
+        [
+            [*copy, drop, f"ALTER TABLE b RENAME TO t{n}"],
+            [*copy, drop, create(f"t{n}"), f"INSERT INTO t{n} SELECT * FROM b"],
+            [f"ALTER TABLE t{n} DROP COLUMN up"],
+        ]
+    )
+    for i in range(n):
+        script.insert(pick.randint(0, len(script)), f"DROP TABLE t{i}")
+    n_early = len(list(takewhile(lambda sql: not sql.startswith("DROP"), script)))
+    cut = pick.choice([1, len(start), len(start) + n_early])
+    return (start + script)[:cut], (start + script)[cut:], [f"t{i}" for i in range(n, 4)]
+
+
 class Rebuilds(ClusterCase):
     nodes = 1
 
@@ -188,6 +216,7 @@ class Rebuilds(ClusterCase):
         for ns, script, code, n_rows in (
             ("left", move, 1, 1),
             ("moved", f"{move}; {follow}", 0, 1),
+            ("reused", f"{move}; {parent}; {follow}", 0, 1),
             ("saved", f"{move}; {parent}", 0, 0),
             ("new", f"DROP TABLE p; {parent}; INSERT INTO p SELECT * FROM (VALUES('c'))", 0, 0),
         ):
@@ -197,6 +226,22 @@ class Rebuilds(ClusterCase):
             done = self.tx(ns, [script])
             rows = self.cluster.json(1, "query", "-n", ns, "SELECT * FROM c")
             self.assertEqual((done.returncode, len(rows)), (code, n_rows), ns + done.stderr)
+
+    def test_a_child_outlives_its_parent(self):
+        for seed in range(12 if BRIEF else 200):
+            (*files, tables), ns = removal(seed), f"removal{seed}"
+            judge = sqlite3.connect(":memory:", isolation_level=None)
+            self.addCleanup(judge.close)
+            self.cluster.json(1, "ns", "create", ns)
+            with self.subTest(seed, files=files):
+                for file in files:
+                    judge.executescript(";".join(file))
+                    done = self.tx(ns, file)
+                    self.assertEqual(done.returncode, 0, done.stderr)
+                for sql in (f"SELECT * FROM {table}" for table in tables):
+                    rows = self.cluster.json(1, "query", "-n", ns, sql)
+                    found = [tuple(row.values()) for row in rows]
+                    self.assertEqual(found, judge.execute(sql).fetchall())
 
     def test_all_rows_stay(self):
         for seed in range(12 if BRIEF else 200):
