@@ -78,6 +78,21 @@ void dbr_group_raft_status(const struct dbr_group *group,
     dbr_consensus_status(group->consensus, out);
 }
 
+/* Also after the next checkpoint. The leader asks only voters. */
+static bool is_at_reserve(const struct dbr_group *group)
+{
+    enum { SMALL_WRITE = 65536 }; /* bytes of the disk */
+    const struct dbr_disk *disk = &group->disk.measured;
+    uint64_t free = disk->free + disk->temporary + disk->excess_log + disk->excess_wal;
+    if (disk->reserve == 0 || free >= disk->owed + disk->reserve + SMALL_WRITE) {
+        return false;
+    }
+    struct dbr_consensus_status raft;
+    dbr_group_raft_status(group, &raft);
+    const struct dbr_server *self = dbr_group_find(&raft, raft.id);
+    return self != NULL && self->role == DBR_SERVER_VOTER;
+}
+
 void dbr_group_replica_status(const struct dbr_group *group,
                               struct dbr_replica_status *out)
 {
@@ -95,6 +110,7 @@ void dbr_group_replica_status(const struct dbr_group *group,
                                        .has_no_source = group->repair.has_no_source,
                                        .unreadable = &applier->unreadable,
                                        .disk = &group->disk.measured,
+                                       .is_at_reserve = is_at_reserve(group),
                                        .has_bad_disk =
                                            dbr_slow_disk_is_bad(group->consensus)};
     dbr_transfer_progress(group->transfer, &out->snapshot);

@@ -30,7 +30,8 @@ struct dbr_replica_status {
     const char *advice; /* what a person must do about the damage; "": nothing */
     const struct dbr_unreadable_schemas *unreadable;
     const struct dbr_disk *disk;
-    bool has_bad_disk; /* see consensus/slow_disk.h */
+    bool has_bad_disk;  /* see consensus/slow_disk.h */
+    bool is_at_reserve; /* a voter whose disk has no room for a small write */
     struct dbr_transfer_progress snapshot;
 };
 

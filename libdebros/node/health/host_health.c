@@ -7,8 +7,7 @@
 #include "frame/frame.h"
 #include "sql/activity/running.h"
 
-#define SMALL_WRITE 65536                     /* bytes of the disk */
-#define JOURNAL     "restore_is_not_finished" /* the namespace of `restore --all` */
+#define JOURNAL "restore_is_not_finished" /* the namespace of `restore --all` */
 
 void dbr_health_check_loop(struct dbr_checks *v)
 {
@@ -43,16 +42,6 @@ void dbr_health_check_flush(struct dbr_checks *v)
     }
 }
 
-/* Also after the next checkpoint. The leader asks only voters. */
-static bool lacks_room(const struct dbr_checks *v)
-{
-    const struct dbr_disk *disk = v->replica.disk;
-    uint64_t free = disk->free + disk->temporary + disk->excess_log + disk->excess_wal;
-    const struct dbr_server *self = dbr_group_find(&v->raft, v->raft.id);
-    return self != NULL && self->role == DBR_SERVER_VOTER &&
-           free < disk->owed + disk->reserve + SMALL_WRITE;
-}
-
 void dbr_health_check_disk(struct dbr_checks *v)
 {
     const struct dbr_host *host = v->host;
@@ -83,7 +72,7 @@ void dbr_health_check_disk(struct dbr_checks *v)
                          "the databases in '%s' could not be written for %" PRIu64
                          " ms: %s",
                          host->folder, host->apply_waits_ms, host->apply_detail);
-    } else if (lacks_room(v)) {
+    } else if (v->replica.is_at_reserve) {
         dbr_checks_judge(
             v, DEBROS_UNHEALTHY,
             "no space left in '%s' beside the reserve of %" PRIu64

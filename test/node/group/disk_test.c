@@ -196,6 +196,30 @@ static void a_second_handover_goes_to_another_voter(void **state)
     fixture_down(&f);
 }
 
+static void the_survey_shows_each_disk_that_stops_writes(void **state)
+{
+    (void)state;
+    static const uint64_t eighths[] = {3, 7, 60};
+    for (size_t k = 0; k < 3 * DBR_COUNT(eighths); k++) {
+        begin();
+        leave_eighths((int)(k % 3), eighths[k / 3]);
+        groups_pass(&f, 3000);
+        int status = fixture_status(&f, leader, DBR_REQUEST_EXEC,
+                                    "INSERT INTO big VALUES(zeroblob(9000))");
+        assert_int_equal(status, eighths[k / 3] < 8 ? DEBROS_ENOSPC : 0);
+        struct sim_op *op = fixture_ask(&f, leader, DBR_REQUEST_SURVEY, NULL, 10000);
+        assert_int_equal(op->request.status, 0);
+        const debros_survey_group *group = op->request.census->groups;
+        int n_full = 0;
+        for (size_t i = 0; i < group->n_replicas; i++) {
+            n_full += group->replicas[i].is_full;
+        }
+        assert_int_equal(n_full, status != 0);
+        sim_op_free(op);
+        fixture_down(&f);
+    }
+}
+
 static void the_reserve_is_for_deletions(void **state)
 {
     (void)state;
@@ -231,6 +255,7 @@ int main(void)
         cmocka_unit_test(a_leader_with_a_nearly_full_disk_hands_over_each_group),
         cmocka_unit_test(a_leader_stays_if_another_one_could_not_write_either),
         cmocka_unit_test(a_second_handover_goes_to_another_voter),
+        cmocka_unit_test(the_survey_shows_each_disk_that_stops_writes),
         cmocka_unit_test(the_reserve_is_for_deletions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

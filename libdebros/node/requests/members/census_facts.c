@@ -91,7 +91,8 @@ static void report_log(debros_survey_group *out, struct facts *f,
         .role = dbr_group_survey_role(&raft, raft.id),
         .term = raft.last_term,
         .index = raft.last_index,
-        .is_full = dbr_group_server_status(group, raft.id).is_full,
+        .is_full =
+            status.is_at_reserve || dbr_group_server_status(group, raft.id).is_full,
         .is_damaged = status.damage->n_pages > 0 || status.damage->n_differing > 0 ||
                       (raft.n_divergences > 0 && !dbr_group_leads(group))};
     for (size_t i = 0; i < raft.n_servers; i++) {
