@@ -152,8 +152,9 @@ groups:
           summary: "{{ $labels.instance }} has found damaged data on its disk."
           action: Run `debros cluster verify`. Replace the disk if it happens again.
 
+      # Writes stop at the reserve. A member before 0.10.12 does not tell it.
       - alert: DebrosDiskFillsUp
-        expr: predict_linear(debros_disk_free_bytes[1h], 4 * 3600) < 0
+        expr: predict_linear(debros_disk_free_bytes[1h], 4 * 3600) < (debros_disk_reserve_bytes or 0 * debros_disk_free_bytes)
         for: 30m
         labels: {severity: warning}
         annotations:

@@ -271,6 +271,9 @@ tests:
     input_series:
       - {series: 'debros_disk_free_bytes{job="debros", instance="bad"}', values: '2000-10x60'}
       - {series: 'debros_disk_free_bytes{job="debros", instance="good"}', values: '2000-1x60'}
+      - {series: 'debros_disk_reserve_bytes{job="debros", instance="good"}', values: '1000x60'}
+      - {series: 'debros_disk_free_bytes{job="debros", instance="near"}', values: '2000-1x60'}
+      - {series: 'debros_disk_reserve_bytes{job="debros", instance="near"}', values: '1900x60'}
     alert_rule_test:
       - {alertname: DebrosDiskFillsUp, eval_time: 29m, exp_alerts: []}
       - alertname: DebrosDiskFillsUp
@@ -279,6 +282,10 @@ tests:
           - exp_labels: {severity: warning, job: debros, instance: bad}
             exp_annotations:
               summary: "At the rate of the last hour, the disk of bad is full in four hours."
+              action: Make room on the disk, or make it larger.
+          - exp_labels: {severity: warning, job: debros, instance: near}
+            exp_annotations:
+              summary: "At the rate of the last hour, the disk of near is full in four hours."
               action: Make room on the disk, or make it larger.
 
   - interval: 1m

@@ -162,6 +162,7 @@ static void sizes_follow_the_data(void **state)
     assert_int_equal(value("debros_archived_until_timestamp_seconds"), 1234);
     set("*", "archived_until", 0);
     assert_true(value("debros_disk_free_bytes") > 0);
+    assert_in_range(value("debros_disk_reserve_bytes"), 1 << 20, 1 << 30);
 }
 
 static void a_tenant_learns_nothing_of_other_namespaces(void **state)

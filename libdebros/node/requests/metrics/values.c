@@ -79,6 +79,7 @@ void dbr_metrics_values_collect(struct dbr_metrics_values *out,
     out->archived_until = archived_until != 0 ? archived_until : UINT64_MAX;
     out->core = core;
     out->disk_free = host->disk_free;
+    out->disk_reserve = host->disk_reserve;
     if (host->metrics != NULL) {
         out->host = *host->metrics;
     }

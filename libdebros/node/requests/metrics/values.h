@@ -40,6 +40,7 @@ struct dbr_metrics_values {
     uint64_t voters;
     uint64_t voters_reachable;
     uint64_t disk_free;
+    uint64_t disk_reserve;
     uint64_t wal_size;
     uint64_t archived_until;
     uint64_t damaged_pages;
