@@ -112,6 +112,9 @@ Step step_of(std::string_view sql)
     Step step;
     std::string verb = first_keyword(sql);
     bool inserts = verb == "INSERT" || verb == "REPLACE" || verb == "WITH";
+    if (verb == "UPDATE") {
+        step.sources = Words(sql).sources();
+    }
     if (!inserts && verb != "CREATE" && verb != "DROP" && verb != "ALTER") {
         return step;
     }
@@ -172,7 +175,8 @@ class Rebuilds
     void add(size_t at, const Step &step)
     {
         if (auto waiting = waiting_.find(step.created); waiting != waiting_.end()) {
-            all_[waiting->second.back().first].is_created_again = true;
+            size_t table = table_of(step.created);
+            all_[waiting->second.back().first].created_again = table;
         }
         for (const std::string &parent : step.parents) {
             add_reference(step.created.empty() ? step.altered : step.created, parent);
@@ -188,7 +192,7 @@ class Rebuilds
         } else if (!step.dropped_view.empty()) {
             views_.erase(step.dropped_view);
         } else if (!step.filled.empty()) {
-            bool are_old = read(step.sources);
+            bool are_old = read(step.sources, at);
             size_t table = table_of(step.filled);
             all_[table].has_old_rows |= are_old;
             give(step.filled, table, &Table::refilled_from);
@@ -199,6 +203,8 @@ class Rebuilds
         } else if (!step.dropped.empty()) {
             size_t table = leave(step.dropped, at);
             all_[table].is_dropped = true;
+        } else {
+            read(step.sources, at);
         }
     }
 
@@ -209,7 +215,7 @@ class Rebuilds
         std::set<size_t> found;
         for (const Table &t : all_) {
             size_t from = rebuilt_from(t);
-            bool moves = !t.children.empty() && t.was_read && !t.is_created_again;
+            bool moves = !t.children.empty() && t.read_at && !t.created_again;
             if (from == never && t.is_dropped && (moves || is_outlived(t))) {
                 from = t.left_at.back();
             }
@@ -227,14 +233,14 @@ class Rebuilds
 
     // One table, through all of its names. The numbers are those of statements.
     struct Table {
-        std::vector<size_t> left_at; // each has taken a name from it
-        std::optional<size_t> heir;  // the last table that has got one of its names
-        bool has_old_rows = false;   // from before the script
-        bool was_read = false;
+        std::vector<size_t> left_at;   // each has taken a name from it
+        std::optional<size_t> heir;    // the last table that has got one of its names
+        bool has_old_rows = false;     // from before the script
+        std::optional<size_t> read_at; // the last time
         std::set<size_t> children;
         size_t lost_column_at = 0;
         bool is_dropped = false;
-        bool is_created_again = false;
+        std::optional<size_t> created_again; // the new table with its name
         size_t replaced_from =
             never; // the first of them whose name went to a renamed table
         size_t refilled_from = never; // or to a new one
@@ -248,12 +254,28 @@ class Rebuilds
 
     size_t rebuilt_from(const Table &t) const
     {
-        bool has_copy = t.was_read || (t.heir && all_[*t.heir].has_old_rows);
+        bool has_copy = t.read_at || (t.heir && all_[*t.heir].has_old_rows);
         return std::min(t.replaced_from, has_copy ? t.refilled_from : never);
     }
 
-    // Whether its DROP would reach a table that keeps its rows, and can lose its foreign
-    // key later in the script.
+    // Whether the script uses them after the DROP of the parent. A new empty parent is a
+    // reset, for each child that may still refer to it.
+    bool needs_rows(const Table &child, const Table &parent) const
+    {
+        size_t at = parent.left_at.back();
+        if (!child.is_dropped) {
+            return !parent.created_again &&
+                   (child.lost_column_at > at || child.read_at > at);
+        }
+        if (parent.created_again && child.heir &&
+            (parent.children.count(*child.heir) != 0 ||
+             all_[*parent.created_again].children.count(*child.heir) != 0)) {
+            return false;
+        }
+        return child.read_at || rebuilt_from(child) != never;
+    }
+
+    // Whether its DROP would delete rows that the script needs.
     bool is_outlived(const Table &parent) const
     {
         size_t at = parent.left_at.back();
@@ -266,8 +288,7 @@ class Rebuilds
             if (!is_new || (t.is_dropped && t.left_at.back() <= at)) {
                 continue;
             }
-            if (t.is_dropped ? t.was_read || rebuilt_from(t) != never
-                             : t.lost_column_at > at && !parent.is_created_again) {
+            if (needs_rows(t, parent)) {
                 return true;
             }
             if (t.is_dropped) { // otherwise its rows must go with their parents
@@ -287,11 +308,11 @@ class Rebuilds
     }
 
     // Also through views. Returns whether some rows are old.
-    bool read(std::vector<std::string> names)
+    bool read(std::vector<std::string> names, size_t at)
     {
         bool are_old = false;
         auto read_table = [&](size_t table) {
-            all_[table].was_read = true;
+            all_[table].read_at = at;
             are_old = are_old || all_[table].has_old_rows;
         };
         std::set<std::string> seen;

@@ -213,10 +213,14 @@ class Rebuilds(ClusterCase):
             "CREATE TABLE d(p REFERENCES q); INSERT INTO d SELECT * FROM c;"
             "DROP TABLE c; ALTER TABLE d RENAME TO c"
         )
+        stay = follow.replace("REFERENCES q", "REFERENCES p")
         for ns, script, code, n_rows in (
             ("left", move, 1, 1),
             ("moved", f"{move}; {follow}", 0, 1),
             ("reused", f"{move}; {parent}; {follow}", 0, 1),
+            ("reset", f"DROP TABLE p; {parent}; {stay}", 0, 0),
+            ("aside", "DROP TABLE p; CREATE TABLE d AS SELECT * FROM c", 1, 1),
+            ("read", "DROP TABLE p; UPDATE c SET rowid = (SELECT max(rowid) FROM c)", 1, 1),
             ("saved", f"{move}; {parent}", 0, 0),
             ("new", f"DROP TABLE p; {parent}; INSERT INTO p SELECT * FROM (VALUES('c'))", 0, 0),
         ):
