@@ -81,10 +81,12 @@ void dbr_group_raft_status(const struct dbr_group *group,
 /* Also after the next checkpoint. The leader asks only voters. */
 static bool is_at_reserve(const struct dbr_group *group)
 {
-    enum { SMALL_WRITE = 65536 }; /* bytes of the disk */
+    enum { SMALL_WRITE = 65536 }; /* bytes of the disk, in the share of each replica */
+    const struct dbr_group_commons *commons = group->config.commons;
     const struct dbr_disk *disk = &group->disk.measured;
     uint64_t free = disk->free + disk->temporary + disk->excess_log + disk->excess_wal;
-    if (disk->reserve == 0 || free >= disk->owed + disk->reserve + SMALL_WRITE) {
+    uint64_t needed = commons->owed + (uint64_t)commons->n_replicas * SMALL_WRITE;
+    if (disk->reserve == 0 || free >= disk->reserve + needed) {
         return false;
     }
     struct dbr_consensus_status raft;

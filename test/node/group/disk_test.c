@@ -199,10 +199,17 @@ static void a_second_handover_goes_to_another_voter(void **state)
 static void the_survey_shows_each_disk_that_stops_writes(void **state)
 {
     (void)state;
-    static const uint64_t eighths[] = {3, 7, 60};
+    static const uint64_t eighths[] = {3, 7, 12};
     for (size_t k = 0; k < 3 * DBR_COUNT(eighths); k++) {
         begin();
-        leave_eighths((int)(k % 3), eighths[k / 3]);
+        int small = (int)(k % 3);
+        for (uint32_t id = 1; id <= 2 * (k % 3); id++) {
+            assert_int_equal(groups_create(&f, small, id, id, false), 0);
+            groups_pass(&f, 200);
+            sim_replica_store(&f.world, small, id)->config.log_bytes = 4 * MIB;
+        }
+        groups_pass(&f, 3000);
+        leave_eighths(small, eighths[k / 3]);
         groups_pass(&f, 3000);
         int status = fixture_status(&f, leader, DBR_REQUEST_EXEC,
                                     "INSERT INTO big VALUES(zeroblob(9000))");
