@@ -85,7 +85,8 @@ static void what_refers_to_nothing_is_named_and_undone(void **state)
     assert_reply(script("PRAGMA foreign_keys=OFF", "DROP TABLE customer",
                         "CREATE TABLE customer(id)"),
                  DEBROS_ESQL,
-                 "statement 3: foreign key mismatch - \"orders\" referencing \"customer\"");
+                 "statement 3: foreign key mismatch - "
+                 "\"orders\" referencing \"customer\"");
     assert_string_equal(rows("SELECT count(*) FROM customer"), "2");
     assert_string_equal(rows("SELECT count(*) FROM orders"), "3");
 }
