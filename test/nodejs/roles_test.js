@@ -91,8 +91,11 @@ test('ttlMs means milliseconds where ttl means seconds', async () => {
     (options) => db.httpToken('shop', 'reader', options).then(debros.httpTokenPeer).then(grantOf),
     (options) => db.accessCode('shop', 'reader', options).then(() => db.accessCodes()),
     (options) => db.invite(options).then(() => db.invites()),
-    (options) => db.dht.put('ms', 'x', options),
   ];
+  // The caller dates a value, and a preloaded calendar does not reach the addon (RTLD_DEEPBIND).
+  if (!process.env.FAKETIME) {
+    calls.push((options) => db.dht.put('ms', 'x', options));
+  }
   for (const call of calls) {
     for (const ttlMs of [999, -1000, NaN, 2 ** 32 * 1000]) {
       await assert.rejects(call({ ttlMs }), RangeError);

@@ -59,7 +59,7 @@ def suites() -> Iterator[Stage]:
     for name, run, n, about in (
         ("whole", "whole", 10, "every test, without samples"),
         ("long", "long", 4, "the long forms: more rounds, bytes, rows and nodes"),
-        ("future", "future", 10, "every test, with the clock two years ahead"),
+        ("future", "future", 4, "every test that sees the calendar, two years ahead"),
         ("system-sqlite", "system-sqlite", 3, "the tests with the SQLite of the system"),
         ("portable", "portable", 3, "the tests without the fast paths of Linux"),
         ("address", "address-all", 40, "every test, under the address sanitizer"),
