@@ -1,6 +1,7 @@
 """What an operator hears if `cluster recover` cannot let the numbers rise."""
 
 import tempfile
+from datetime import datetime, timedelta
 from pathlib import Path
 
 from harness import FolderCase, run
@@ -55,10 +56,15 @@ class HardRecovery(FolderCase):
         for day in ("2024-12-30", "2090-01-03"):
             said = self.recover("--dry-run", inside=(*env, "faketime", day))
             self.assertIn("2025 to 2089", said)
-        for shift in ("-1d", "+1d", "+30d"):
-            said = self.recover("--dry-run", inside=(*env, "faketime", "-f", shift))
-            self.assertEqual("the last write was at" in said, shift != "+1d", said)
-        said = self.recover(inside=(*env, "faketime", "-f", "+800d"))
+
+        def after(days: int) -> tuple[str, ...]:
+            """From the date of this test, which can itself be a false one."""
+            return (*env, "faketime", f"{datetime.now() + timedelta(days):%F %T}")
+
+        for days in (-1, 1, 30):
+            said = self.recover("--dry-run", inside=after(days))
+            self.assertEqual("the last write was at" in said, days != 1, said)
+        said = self.recover(inside=after(800))
         self.assertIn("the last write was at", said)
 
 
