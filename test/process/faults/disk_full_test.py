@@ -116,9 +116,11 @@ class DiskFull(NodesCase):
         self.assertTrue(self.refuses("UPDATE big SET b = randomblob(900)"))
         for command in (["query", "DELETE FROM big WHERE rowid % 50 = 0"],
                         ["ns", "drop", "other", "--yes"], ["query", "DROP TABLE big"],
-                        ["query", "VACUUM"], ["query", "CREATE TABLE big(b)"]):
+                        ["query", "VACUUM"]):
             done = self.cluster.run(3, *command)
             self.assertEqual(done.returncode, 0, (command, done.stderr))
+        # The room comes back some seconds after VACUUM.
+        eventually(lambda: not self.refuses("CREATE TABLE big(b)"))
         eventually(lambda: not self.refuses(insert.format(4000)))
         self.cluster.query(1, "DROP TABLE big")
 
