@@ -96,6 +96,39 @@ for (const tool of ['debros', 'Knex', 'Kysely']) {
   });
 }
 
+for (const tool of Object.keys(TOOLS)) {
+  test(`${tool}: retryOnConflict() does not store an earlier transaction twice`, async () => {
+    const db = await bank();
+    const transaction = TOOLS[tool](db);
+    const pay = 'UPDATE account SET money = money - 1 WHERE id = 1';
+    const directly = (work) => work();
+    const run = (text) => () => transaction((tx) => tx.run(text));
+    const rolledBack = () => assert.rejects(
+      transaction((tx) => tx.run(pay).then(() => tx.run('wrong'))));
+    for (const [first, aroundSecond, paid, fails] of [
+      [run(pay), directly, 1, true],
+      [run(`WITH x AS (SELECT 1) ${pay}`), directly, 1, true],
+      [() => retryOnConflict(run(pay)), directly, 1, true],
+      [run(pay), (work) => retryOnConflict(work, { attempts: 1 }), 1, true],
+      [run(pay), retryOnConflict, 1, false],
+      [run(`WITH x AS (SELECT 1) ${READ}`), directly, 0, false],
+      [rolledBack, directly, 0, false],
+    ]) {
+      const [before] = await moneyOf(db);
+      let runs = 0;
+      const second = () => transaction(async (tx) => {
+        await tx.run(READ);
+        await (runs++ === 0 && db.exec(`${WRITE} WHERE id = 2`));
+        await tx.run(`${WRITE} WHERE id = 2`);
+      }, tool === 'debros' ? { attempts: 1 } : undefined);
+      const both = retryOnConflict(() => first().then(() => aroundSecond(second)));
+      const error = await both.then(() => undefined, (thrown) => thrown.cause ?? thrown);
+      assert.equal(before - (await moneyOf(db))[0], paid);
+      assert.equal(error?.code, fails ? 'ECONFLICT' : undefined);
+    }
+  });
+}
+
 for (const tool of DRIVERS) {
   test(`${tool}: transactions that read and then write need no retry`, async () => {
     const db = await bank();

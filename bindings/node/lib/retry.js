@@ -42,9 +42,31 @@ async function retry(work, { attempts = ATTEMPTS, signal } = {}, isRepeatable) {
   }
 }
 
+/** One for each retryOnConflict() around the caller. */
+function openScopes() {
+  const scope = running.getStore();
+  return scope ? [...scope.outer, scope].filter(({ attempt }) => attempt > 0) : [];
+}
+
+/**
+ * For a transaction that begins now. If its function has already stored another one, its conflict
+ * must not repeat the function.
+ */
+function joinAttempts() {
+  const scopes = openScopes();
+  const withWrites = scopes.filter(({ hasStored }) => hasStored);
+  return {
+    noteStored: () => scopes.forEach((scope) => { scope.hasStored = true; }),
+    noteConflict: () => withWrites.forEach((scope) => { scope.isFinal = true; }),
+  };
+}
+
 function retryOnConflict(work, options) {
+  const outer = openScopes();
+  let last;
   return retry((attempt) => {
-    const scope = { attempt };
+    const scope = { attempt, outer, hasStored: false, isFinal: false };
+    last = scope;
     return running.run(scope, async () => {
       try {
         return await work();
@@ -52,10 +74,10 @@ function retryOnConflict(work, options) {
         scope.attempt = 0; // for timers and callbacks that `work` has left behind
       }
     });
-  }, options, isConflict);
+  }, options, (error) => !last.isFinal && isConflict(error));
 }
 
 /** The attempt of the retryOnConflict() around the caller; 0: there is none. */
 const currentAttempt = () => running.getStore()?.attempt ?? 0;
 
-module.exports = { currentAttempt, retry, retryOnConflict };
+module.exports = { currentAttempt, joinAttempts, retry, retryOnConflict };

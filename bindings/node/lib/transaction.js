@@ -7,7 +7,7 @@ const { flagOfReadLevel } = require('./levels');
 const { copyOf } = require('./link');
 const { checkMode, flagOf, modeOfAttempt } = require('./modes');
 const { flatten } = require('./params');
-const { currentAttempt, retry } = require('./retry');
+const { currentAttempt, joinAttempts, retry } = require('./retry');
 const { resultReader, toObjects, toResult, toTable } = require('./rows');
 const scope = require('./scope');
 const { ackStatement, appendStatement } = require('./streams');
@@ -21,6 +21,10 @@ const COMMIT_RESULT = Symbol.for('debros.commitResult');
 const GOES_ON = Symbol.for('debros.goesOn');
 
 const SELECT = /^\s*(\/\*\w+\*\/\s*)?select\b/i;
+const WRITE = /\b(insert|update|delete|replace|create|alter|drop)\b/i;
+
+/** It is better to say yes too often. */
+const mayWrite = (sql) => !SELECT.test(sql) && WRITE.test(sql);
 
 /** Whether a call can take the lease. It is better to say yes too often. */
 function mayTakeLease(mode, texts, forUpdate) {
@@ -37,6 +41,8 @@ class Transaction {
   #committing; // a commit that has no answer yet
   #isOpen = true;
   #hasConflict = false;
+  #mayHaveWritten = false;
+  #attempts = joinAttempts();
   #mode;
   #mayHoldLease = false; // then others wait for its calls
 
@@ -145,7 +151,11 @@ class Transaction {
     scope.end(this.#entry);
     try {
       this.#committing = this.#call('txCommit', [], options);
-      return toResult(await this.#committing);
+      const result = toResult(await this.#committing);
+      if (this.#mayHaveWritten) {
+        this.#attempts.noteStored();
+      }
+      return result;
     } catch (error) {
       await this.#release(); // an aborted signal keeps the commit from the library
       throw error;
@@ -190,7 +200,9 @@ class Transaction {
     const insertId = options?.insertId ?? this.#defaults.insertId ?? true;
     const forUpdate = Boolean(options?.forUpdate);
     const flat = flatten(statements);
-    const takesLease = mayTakeLease(this.#mode, flat.filter((_, i) => i % 2 === 0), forUpdate);
+    const texts = flat.filter((_, i) => i % 2 === 0);
+    const takesLease = mayTakeLease(this.#mode, texts, forUpdate);
+    this.#mayHaveWritten ||= texts.some(mayWrite);
     if (takesLease || this.#mayHoldLease) {
       scope.use(this.#entry);
     }
@@ -217,7 +229,10 @@ class Transaction {
       return await this.#request(method, kept,
         { signal, timeout, txEntry: this.#entry, onCounters: options?.onCounters });
     } catch (error) {
-      this.#hasConflict ||= mayRunAgain(error);
+      if (mayRunAgain(error)) {
+        this.#hasConflict = true;
+        this.#attempts.noteConflict();
+      }
       throw error;
     } finally {
       this.#mayHoldLease ||= takesLease;
