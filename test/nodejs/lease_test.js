@@ -97,37 +97,59 @@ for (const tool of ['debros', 'Knex', 'Kysely']) {
 }
 
 for (const tool of Object.keys(TOOLS)) {
-  test(`${tool}: retryOnConflict() does not store an earlier transaction twice`, async () => {
+  test(`${tool}: after a write, a transaction in retryOnConflict() takes the lease`, async () => {
     const db = await bank();
     const transaction = TOOLS[tool](db);
-    const pay = 'UPDATE account SET money = money - 1 WHERE id = 1';
-    const directly = (work) => work();
-    const run = (text) => () => transaction((tx) => tx.run(text));
-    const rolledBack = () => assert.rejects(
-      transaction((tx) => tx.run(pay).then(() => tx.run('wrong'))));
-    for (const [first, aroundSecond, paid, fails] of [
-      [run(pay), directly, 1, true],
-      [run(`WITH x AS (SELECT 1) ${pay}`), directly, 1, true],
-      [() => retryOnConflict(run(pay)), directly, 1, true],
-      [run(pay), (work) => retryOnConflict(work, { attempts: 1 }), 1, true],
-      [run(pay), retryOnConflict, 1, false],
-      [run(`WITH x AS (SELECT 1) ${READ}`), directly, 0, false],
-      [rolledBack, directly, 0, false],
+    const run = (text) => transaction((tx) => tx.run(text));
+    for (const [first, expected] of [
+      [() => run(WRITE), 'read'],
+      [() => run(`WITH x AS (SELECT 1) ${WRITE}`), 'read'],
+      [() => run('PRAGMA user_version = 1'), 'read'],
+      [() => retryOnConflict(() => run(WRITE)), 'read'],
+      [() => db.transaction([READ, WRITE]), 'read'],
+      [() => db.exec(WRITE), 'read'],
+      [() => db.run(WRITE), 'read'],
+      [() => db.run(READ), 'never'],
+      [() => run(`WITH x AS (SELECT 1) ${READ}`), 'never'],
+      [() => db.transaction((tx) => tx.run("VALUES ('drop')"), { readOnly: true }), 'never'],
+      [() => assert.rejects(transaction((tx) => tx.run(WRITE).then(() => tx.run('x')))), 'never'],
     ]) {
-      const [before] = await moneyOf(db);
+      const step = await retryOnConflict(() => first().then(() => leasedAt(db, transaction)));
+      assert.equal(step, expected, String(first));
+    }
+  });
+
+  test(`${tool}: a conflict does not store an earlier transaction twice`, async () => {
+    const db = await bank();
+    const transaction = TOOLS[tool](db);
+    const pay = (attempts) => retryOnConflict(async () => {
+      await transaction((tx) => tx.run('UPDATE account SET money = money - 1 WHERE id = 1'));
       let runs = 0;
-      const second = () => transaction(async (tx) => {
+      await retryOnConflict(() => transaction(async (tx) => {
         await tx.run(READ);
         await (runs++ === 0 && db.exec(`${WRITE} WHERE id = 2`));
         await tx.run(`${WRITE} WHERE id = 2`);
-      }, tool === 'debros' ? { attempts: 1 } : undefined);
-      const both = retryOnConflict(() => first().then(() => aroundSecond(second)));
-      const error = await both.then(() => undefined, (thrown) => thrown.cause ?? thrown);
-      assert.equal(before - (await moneyOf(db))[0], paid);
-      assert.equal(error?.code, fails ? 'ECONFLICT' : undefined);
-    }
+      }, tool === 'debros' ? { attempts: 1 } : undefined), { attempts });
+    }, { attempts: 2 });
+    await assert.rejects(pay(1), (error) => (error.cause ?? error).code === 'ECONFLICT');
+    assert.deepEqual(await moneyOf(db), [99, 1]);
+    await pay(2);
+    assert.deepEqual(await moneyOf(db), [98, 3]);
   });
 }
+
+test("a write that waits for another caller's PRAGMA stays in its retryOnConflict()", async () => {
+  const db = await bank();
+  const orm = drizzle(db);
+  const [, step] = await Promise.all([
+    orm.run(drizzleSql`PRAGMA foreign_keys = ON`).execute(),
+    retryOnConflict(async () => {
+      await orm.transaction((tx) => tx.run(drizzleSql.raw(WRITE)));
+      return leasedAt(db, TOOLS.debros(db));
+    }),
+  ]);
+  assert.equal(step, 'read');
+});
 
 for (const tool of DRIVERS) {
   test(`${tool}: transactions that read and then write need no retry`, async () => {

@@ -7,6 +7,17 @@ const MODES = { 'optimistic': 0, 'deferred': 4, 'immediate': 8, 'read committed'
 
 const FIRST_ATTEMPT_WITH_LEASE = 3;
 
+const SELECT = /^\s*(\/\*\w+\*\/\s*)?select\b/i;
+const WRITE = /\b(insert|update|delete|replace|create|alter|drop|user_version|application_id)\b/i;
+
+// For these two, it is better to say yes too often.
+const mayWrite = (sql) => !SELECT.test(sql) && WRITE.test(sql);
+
+function mayTakeLease(mode, texts, forUpdate) {
+  return forUpdate || mode === 'immediate'
+    || (mode !== 'optimistic' && !texts.every((sql) => SELECT.test(sql)));
+}
+
 function checkMode(mode) {
   if (mode !== undefined && !Object.hasOwn(MODES, mode)) {
     throw new TypeError(`there is no mode '${mode}'; there are: ${Object.keys(MODES).join(', ')}`);
@@ -25,4 +36,6 @@ const flagOf = (mode, readOnly) => (readOnly ? READ_ONLY : MODES[mode]);
 const optionsOfFlag = (flag) =>
   ({ readOnly: flag === READ_ONLY, mode: Object.keys(MODES).find((one) => MODES[one] === flag) });
 
-module.exports = { checkMode, flagOf, modeOfAttempt, optionsOfFlag };
+module.exports = {
+  FIRST_ATTEMPT_WITH_LEASE, checkMode, flagOf, mayTakeLease, mayWrite, modeOfAttempt, optionsOfFlag,
+};

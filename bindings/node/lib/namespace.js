@@ -5,7 +5,8 @@ const { Kv } = require('./kv');
 const { levelOf } = require('./levels');
 const { copyOf } = require('./link');
 const { checkOptions } = require('./options');
-const { byPosition, flatten } = require('./params');
+const { byPosition, flatten, textsOf } = require('./params');
+const { noteAutocommit } = require('./retry');
 const { resultReader, toObjects, toResult, toTable } = require('./rows');
 const { stream } = require('./stream');
 const { Streams } = require('./streams');
@@ -41,6 +42,7 @@ class Namespace {
 
   /** Runs a statement that writes, in a transaction of its own. */
   async exec(sql, params = [], options) {
+    noteAutocommit([sql]);
     return this.#link.request('exec', [this.#name, [sql, byPosition(sql, params)]], options,
       (results) => toResult(results[0]));
   }
@@ -54,7 +56,9 @@ class Namespace {
       return Transaction.around(this.#link, this.#name, work, options);
     }
     checkOptions('transaction() with statements', { readOnly: options?.readOnly || undefined });
-    return this.#link.request('exec', [this.#name, flatten(work)], options,
+    const flat = flatten(work);
+    noteAutocommit(textsOf(flat));
+    return this.#link.request('exec', [this.#name, flat], options,
       (results) => results.map(resultReader(options)));
   }
 
@@ -65,6 +69,7 @@ class Namespace {
 
   /** Runs a statement that reads or writes. The library finds out which. */
   async run(sql, params = [], options = {}) {
+    noteAutocommit([sql]);
     return this.#link.request('run', this.#toArgs(sql, params, options), options,
       resultReader(options));
   }

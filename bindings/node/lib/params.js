@@ -41,4 +41,7 @@ function flatten(statements) {
   });
 }
 
-module.exports = { byPosition, flatten };
+/** Of what flatten() returns. */
+const textsOf = (flat) => flat.filter((_, i) => i % 2 === 0);
+
+module.exports = { byPosition, flatten, textsOf };

@@ -4,6 +4,7 @@
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { mayRunAgain } = require('./errors');
+const { FIRST_ATTEMPT_WITH_LEASE, mayWrite } = require('./modes');
 
 const ATTEMPTS = 50;
 const MAX_PAUSE_MS = 256;
@@ -48,36 +49,53 @@ function openScopes() {
   return scope ? [...scope.outer, scope].filter(({ attempt }) => attempt > 0) : [];
 }
 
-/**
- * For a transaction that begins now. If its function has already stored another one, its conflict
- * must not repeat the function.
- */
-function joinAttempts() {
-  const scopes = openScopes();
-  const withWrites = scopes.filter(({ hasStored }) => hasStored);
-  return {
-    noteStored: () => scopes.forEach((scope) => { scope.hasStored = true; }),
-    noteConflict: () => withWrites.forEach((scope) => { scope.isFinal = true; }),
-  };
+/** What a transaction tells the functions that begin it, so that they store nothing twice. */
+class Callers {
+  #scopes = openScopes();
+  #withEarlierWrites = this.#scopes.filter(({ hasStored }) => hasStored);
+  #hasWrites = false;
+
+  noteRun(texts) {
+    this.#hasWrites ||= this.#scopes.length > 0 && texts.some(mayWrite);
+  }
+
+  noteCommit() {
+    this.#scopes.forEach((scope) => { scope.hasStored ||= this.#hasWrites; });
+  }
+
+  noteConflict() {
+    this.#withEarlierWrites.forEach((scope) => { scope.isFinal = true; });
+  }
+}
+
+/** For statements that commit by themselves. */
+function noteAutocommit(texts) {
+  openScopes().forEach((scope) => { scope.hasStored ||= texts.some(mayWrite); });
 }
 
 function retryOnConflict(work, options) {
-  const outer = openScopes();
   let last;
   return retry((attempt) => {
-    const scope = { attempt, outer, hasStored: false, isFinal: false };
+    const scope = { attempt, outer: openScopes(), hasStored: false, isFinal: false };
     last = scope;
     return running.run(scope, async () => {
       try {
         return await work();
       } finally {
         scope.attempt = 0; // for timers and callbacks that `work` has left behind
+        scope.outer = [];
       }
     });
   }, options, (error) => !last.isFinal && isConflict(error));
 }
 
-/** The attempt of the retryOnConflict() around the caller; 0: there is none. */
-const currentAttempt = () => running.getStore()?.attempt ?? 0;
+/**
+ * The attempt of the retryOnConflict() around the caller; 0: there is none. After a write it
+ * counts as one with the lease, because a conflict cannot repeat it.
+ */
+function currentAttempt() {
+  const { attempt = 0, hasStored } = running.getStore() ?? {};
+  return attempt > 0 && hasStored ? FIRST_ATTEMPT_WITH_LEASE : attempt;
+}
 
-module.exports = { currentAttempt, joinAttempts, retry, retryOnConflict };
+module.exports = { Callers, currentAttempt, noteAutocommit, retry, retryOnConflict };

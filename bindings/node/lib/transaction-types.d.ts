@@ -70,7 +70,7 @@ export class Transaction {
 /**
  * Calls `work` again, after a random pause, while it fails with a ConflictError or with an error
  * whose `cause` is one. Use it around a transaction of Drizzle, Kysely, Knex or Prisma: it is
- * then optimistic, and takes the lease only from the third attempt. If a transaction begins after
- * `work` has committed the writes of another one, its conflict is thrown.
+ * then optimistic, and takes the lease only from the third attempt. After `work` has stored an SQL
+ * write, its next transactions take the lease at once, and their conflicts are thrown.
  */
 export function retryOnConflict<T>(work: () => T | PromiseLike<T>, options?: RetryOptions): Promise<T>;

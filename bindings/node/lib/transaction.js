@@ -5,9 +5,9 @@ const { setImmediate: nextTurn } = require('node:timers/promises');
 const { classes, mayRunAgain } = require('./errors');
 const { flagOfReadLevel } = require('./levels');
 const { copyOf } = require('./link');
-const { checkMode, flagOf, modeOfAttempt } = require('./modes');
-const { flatten } = require('./params');
-const { currentAttempt, joinAttempts, retry } = require('./retry');
+const { checkMode, flagOf, mayTakeLease, modeOfAttempt } = require('./modes');
+const { flatten, textsOf } = require('./params');
+const { Callers, currentAttempt, retry } = require('./retry');
 const { resultReader, toObjects, toResult, toTable } = require('./rows');
 const scope = require('./scope');
 const { ackStatement, appendStatement } = require('./streams');
@@ -20,18 +20,6 @@ const ignore = () => {};
 const COMMIT_RESULT = Symbol.for('debros.commitResult');
 const GOES_ON = Symbol.for('debros.goesOn');
 
-const SELECT = /^\s*(\/\*\w+\*\/\s*)?select\b/i;
-const WRITE = /\b(insert|update|delete|replace|create|alter|drop)\b/i;
-
-/** It is better to say yes too often. */
-const mayWrite = (sql) => !SELECT.test(sql) && WRITE.test(sql);
-
-/** Whether a call can take the lease. It is better to say yes too often. */
-function mayTakeLease(mode, texts, forUpdate) {
-  return forUpdate || mode === 'immediate'
-    || (mode !== 'optimistic' && !texts.every((sql) => SELECT.test(sql)));
-}
-
 class Transaction {
   #link;
   #id;
@@ -41,8 +29,7 @@ class Transaction {
   #committing; // a commit that has no answer yet
   #isOpen = true;
   #hasConflict = false;
-  #mayHaveWritten = false;
-  #attempts = joinAttempts();
+  #callers = new Callers();
   #mode;
   #mayHoldLease = false; // then others wait for its calls
 
@@ -64,7 +51,7 @@ class Transaction {
     link.beginWork();
     try {
       entry.id = await link.request('txBegin', [ns, flags], { timeout });
-      return new Transaction(link, entry, mode, { signal, timeout, insertId });
+      return new Transaction(link, entry, mode, { signal, timeout, insertId, readOnly });
     } catch (error) {
       link.endWork();
       throw error;
@@ -152,9 +139,7 @@ class Transaction {
     try {
       this.#committing = this.#call('txCommit', [], options);
       const result = toResult(await this.#committing);
-      if (this.#mayHaveWritten) {
-        this.#attempts.noteStored();
-      }
+      this.#callers.noteCommit();
       return result;
     } catch (error) {
       await this.#release(); // an aborted signal keeps the commit from the library
@@ -200,9 +185,11 @@ class Transaction {
     const insertId = options?.insertId ?? this.#defaults.insertId ?? true;
     const forUpdate = Boolean(options?.forUpdate);
     const flat = flatten(statements);
-    const texts = flat.filter((_, i) => i % 2 === 0);
+    const texts = textsOf(flat);
+    if (!this.#defaults.readOnly) {
+      this.#callers.noteRun(texts);
+    }
     const takesLease = mayTakeLease(this.#mode, texts, forUpdate);
-    this.#mayHaveWritten ||= texts.some(mayWrite);
     if (takesLease || this.#mayHoldLease) {
       scope.use(this.#entry);
     }
@@ -231,7 +218,7 @@ class Transaction {
     } catch (error) {
       if (mayRunAgain(error)) {
         this.#hasConflict = true;
-        this.#attempts.noteConflict();
+        this.#callers.noteConflict();
       }
       throw error;
     } finally {

@@ -3,6 +3,7 @@
 // Here they run at the same time. Each has a session of cpp/session/, which starts with the
 // settings and counters of the connection, and gives its changes back at its end.
 
+const { AsyncResource } = require('node:async_hooks');
 const { setImmediate: nextTurn } = require('node:timers/promises');
 const { classes, makeError, statusOf } = require('../errors');
 const { copyOf } = require('../link');
@@ -278,7 +279,8 @@ class SharedConnection {
   }
 
   later(work) {
-    return new Promise((resolve) => { this.#waiting.add(() => resolve(work())); });
+    const inOwnContext = AsyncResource.bind(work);
+    return new Promise((resolve) => { this.#waiting.add(() => resolve(inOwnContext())); });
   }
 
   /** The caller owns the database, so it stays open. */
