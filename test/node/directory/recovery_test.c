@@ -100,6 +100,9 @@ static void a_write_that_waits_for_the_successor_happens_once(void **state)
 {
     (void)state;
     int leader = sim_group_leader(w, 1);
+    for (other = 6; groups_at(&f, other, 1) != NULL;) {
+        other--; /* group 0 does not need its vote */
+    }
     assert_int_equal(shop_exec(other, INSERT), 0);
     for (int i = 0; i < 3; i++) {
         if (holders[i] != leader) {
@@ -110,13 +113,21 @@ static void a_write_that_waits_for_the_successor_happens_once(void **state)
     op->statements[0].sql = INSERT;
     (void)begin(op, 60000);
     groups_pass(&f, 300); /* it is in the log of the leader */
+    struct sim_op *later = tenant_op(&f, leader, DBR_REQUEST_EXEC, "shop");
+    later->statements[0].sql = INSERT;
+    assert_int_equal(sim_test_run(w, later, 200), DEBROS_ETIMEDOUT);
+    sim_op_free(later);
     sim_turn_off(w, leader);
+    w->nodes[other].paused_until = w->nodes[other].not_before = w->now + 20000;
     recover(leader, 1, false);
-    groups_pass(&f, 15000);
+    /* Each new row of requests prunes older ones, but leaves the last of them. */
+    (void)insert_index(leader);
+    assert_false(op->done);
+    groups_pass(&f, 35000);
     assert_true(op->done);
     assert_int_equal(op->request.status, 0);
     sim_op_free(op);
-    assert_int_equal(shop_rows(other, DEBROS_LINEARIZABLE), 2);
+    assert_int_equal(shop_rows(other, DEBROS_LINEARIZABLE), 4);
 }
 
 static void a_group_with_a_majority_stays_as_it_is(void **state)
