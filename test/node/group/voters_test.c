@@ -109,6 +109,38 @@ static void a_standby_without_room_for_its_snapshot_takes_no_vote(void **state)
     fixture_down(&f);
 }
 
+/* It has missed the loss of its place. So it asks for votes, and is not silent. */
+static void who_returns_gets_no_vote_before_it_tells_its_room(void **state)
+{
+    (void)state;
+    fixture_up(&f, 4);
+    run(5000);
+    struct sim_node *away = &f.world.nodes[2];
+    uint64_t server = away->core->server;
+    lose(2);
+    run(40000);
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    dbr_peer_id_text(&f.world.nodes[1].id, id);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_REMOVE, id), 0);
+    run(5000);
+    assert_int_equal(count(DBR_SERVER_VOTER), 2);
+    sim_disk_set_size(away->disk, sim_disk_used(away->disk) + 100000);
+    sim_start_node(&f.world, 2);
+    int standby_ms = 0;
+    for (int ms = 0; ms < 15000; ms++) {
+        struct dbr_consensus_status status;
+        /* The leader's first entries reach it late. */
+        f.world.blocked[0][2] = standby_ms > 0 && standby_ms < 2000;
+        run(1);
+        dbr_group_raft_status(leader()->group, &status);
+        const struct dbr_server *place = dbr_group_find(&status, server);
+        assert_true(place == NULL || place->role != DBR_SERVER_VOTER);
+        standby_ms += place != NULL;
+    }
+    assert_true(standby_ms > 5000);
+    fixture_down(&f);
+}
+
 static void a_short_absence_costs_no_place(void **state)
 {
     (void)state;
@@ -224,6 +256,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(standbys_take_the_votes_of_the_lost),
         cmocka_unit_test(a_standby_without_room_for_its_snapshot_takes_no_vote),
+        cmocka_unit_test(who_returns_gets_no_vote_before_it_tells_its_room),
         cmocka_unit_test(a_short_absence_costs_no_place),
         cmocka_unit_test(who_returns_is_told),
         cmocka_unit_test(half_of_the_other_voters_may_fail_at_once),
