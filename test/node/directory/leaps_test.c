@@ -161,12 +161,15 @@ static void a_replica_that_is_behind_is_no_reason_to_list_again(void **state)
     assert_watch_goes_on(leader, "shop", 0);
 }
 
-static void replace_watched(bool is_longer)
+/* An answer tells the watch the group of its position. */
+static void replace_watched(bool is_longer, bool has_answer)
 {
     assert_int_equal(create_in(0, "cart", 0), 0);
     uint64_t last = put(0, "cart", 30);
     watch_after(f.client, "cart", last);
-    assert_watch_goes_on(0, "cart", 0);
+    if (has_answer) {
+        assert_watch_goes_on(0, "cart", 0);
+    }
     w->group[f.client] = 1;
     groups_pass(&f, 3000);
     assert_int_equal(tenant_drop(&f, 0, "cart", DBR_DROP_ERASE), 0);
@@ -181,13 +184,19 @@ static void replace_watched(bool is_longer)
 static void a_watch_whose_namespace_returns_in_a_shorter_log_lists_again(void **state)
 {
     (void)state;
-    replace_watched(false);
+    replace_watched(false, true);
 }
 
 static void also_in_a_longer_log(void **state)
 {
     (void)state;
-    replace_watched(true);
+    replace_watched(true, true);
+}
+
+static void also_before_its_first_answer(void **state)
+{
+    (void)state;
+    replace_watched(false, false);
 }
 
 int main(void)
@@ -201,6 +210,7 @@ int main(void)
         SHOP_TEST(a_replica_that_is_behind_is_no_reason_to_list_again),
         SHOP_TEST(a_watch_whose_namespace_returns_in_a_shorter_log_lists_again),
         SHOP_TEST(also_in_a_longer_log),
+        SHOP_TEST(also_before_its_first_answer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
