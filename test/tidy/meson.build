@@ -15,7 +15,8 @@ test('ratios_test', find_program('ratios_test.py'), env: tidy_env, suite: 'tidy'
 test('records_test', find_program('records_test.py'), env: tidy_env, suite: 'tidy')
 # The linters, on the files that are newer than version 0.7.0. clang-tidy reads generated headers.
 foreach linter : ['clang-format', 'clang-tidy', 'ruff', 'shellcheck']
-  test(linter, find_program('lint.py'), env: tidy_env, suite: 'tidy', timeout: 120,
+  test(linter, find_program('lint.py'), env: tidy_env, suite: 'tidy',
+    timeout: linter == 'clang-tidy' ? 400 : 120,
     args: [linter, meson.project_source_root(), meson.project_build_root()],
     priority: linter == 'clang-tidy' ? 2 : 0, # it takes longest
     depends: linter == 'clang-tidy' ? layers : [])
