@@ -38,6 +38,7 @@ static const char *start_command(pid_t *pid, const char *command)
     }
     close(fds[1]);
     FILE *out = fdopen(fds[0], "r"); /* stays open: a node may print more */
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Stream) */
     dbr_assert(out != NULL && fgets(line, sizeof(line), out) != NULL);
     line[strcspn(line, "\n")] = '\0';
     return line;

@@ -59,7 +59,7 @@ static int begin(struct exam *e, struct dbr_pages *pages)
 /* A damaged page keeps its expected checksum. Without one, its own is the best guess. */
 static int read_checksum(struct exam *e, uint32_t page, bool replaces, uint32_t *checksum)
 {
-    uint8_t data[DBR_PAGE_SIZE];
+    uint8_t data[DBR_PAGE_SIZE] = {0};
     uint32_t expected = *checksum;
     int err = replaces ? dbr_checksums_set(e->checksums, page, 0) : 0;
     err = err == 0 ? dbr_checks_read(e->checks, e->wal->database->file, page, data) : err;

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/check.h"
 #include "base/exhaustion.h"
 #include "pages/page_sum.h"
 #include "vfs/checksums.h"
@@ -35,6 +36,7 @@ void dbr_whole_file_close(struct dbr_whole_file *f)
 /* The last sync of the first `n_pages` may have failed: see dbr_fs_write_again(). */
 static int write_window_again(struct dbr_whole_file *f, uint32_t n_pages)
 {
+    dbr_assert(f->n_window > 0);
     uint32_t first = n_pages == 0 ? 0 : (n_pages - 1) / f->n_window * f->n_window;
     return dbr_fs_write_again(f->fs, f->file, bytes_of(first), bytes_of(n_pages));
 }

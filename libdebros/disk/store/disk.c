@@ -111,6 +111,7 @@ static void count_databases(struct dbr_disk *disk, const struct dbr_store *store
             disk->temporary = 0;
             continue;
         }
+        dbr_assert(ns->db != NULL); /* only a hold takes it away */
         struct dbr_pages *pages = dbr_pages_of(ns->db);
         if (dbr_wal_has_dirty(&pages->wal) || ns->db->wal_pages > 0) {
             disk->owed +=

@@ -51,8 +51,8 @@ bool dbr_backup_trailer_decode(struct dbr_backup_trailer *out, debros_bytes page
     debros_bytes digest = dbr_reader_bytes(&r, sizeof(out->digest));
     debros_bytes signer = dbr_reader_bytes(&r, sizeof(out->signer));
     debros_bytes signature = dbr_reader_bytes(&r, DBR_SIGNATURE_SIZE);
-    if (r.bad || memcmp(magic.data, MAGIC, sizeof(MAGIC)) != 0 || out->size == 0 ||
-        out->size > LARGEST || out->size % DBR_PAGE_SIZE != 0) {
+    if (r.bad || !dbr_bytes_equal(magic, dbr_bytes(MAGIC, sizeof(MAGIC))) ||
+        out->size == 0 || out->size > LARGEST || out->size % DBR_PAGE_SIZE != 0) {
         return false;
     }
     memcpy(out->digest, digest.data, digest.len);
