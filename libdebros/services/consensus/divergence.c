@@ -42,10 +42,20 @@ static uint64_t find_difference(struct dbr_consensus *c,
     return 0;
 }
 
+/* An append that ends before a known difference, as a heartbeat can, does not end it. */
+static uint64_t difference_with(struct dbr_consensus *c, const struct dbr_message *m)
+{
+    uint64_t found = find_difference(c, &m->append);
+    uint64_t known =
+        c->divergences.term == m->term ? dbr_divergence_with(c, m->server) : 0;
+    bool ends_before = m->append.prev_index + m->append.n_entries < known;
+    return found == 0 && ends_before ? known : found;
+}
+
 /* The answer promises nothing, and is in the leader's term so that it is heard. */
 bool dbr_divergence_take(struct dbr_consensus *c, const struct dbr_message *append)
 {
-    uint64_t index = c->config.bare ? 0 : find_difference(c, &append->append);
+    uint64_t index = c->config.bare ? 0 : difference_with(c, append);
     const struct dbr_message answer = {.type = DBR_MESSAGE_APPEND_RESULT,
                                        .server = append->server,
                                        .address = append->address,

@@ -53,6 +53,8 @@ static void another_entry_of_the_same_term_is_noticed(void **state)
     follow(&rig);
     recv(&rig, 1, 1, "yours");
     expect_difference(&rig);
+    assert_int_equal(rig_append(&rig, 2, 1, 1, 1, 1, 1, 0), 0); /* ends before it */
+    expect_difference(&rig);
     /* Nor does it take that leader's snapshot in the place of its own state. */
     assert_int_equal(rig_install(&rig, 2, 1, 50, 1), 0);
     assert_int_equal(rig_count(&rig, DBR_CONSENSUS_FETCH), 0);
