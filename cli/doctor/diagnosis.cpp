@@ -65,7 +65,8 @@ class Examination
             is_unclear_ = true;
             add("foreign", member.is_listed
                                ? " runs, but does not know the asked member. If "
-                                 "it was recovered, run this command there"
+                                 "it was recovered, run this command there. If it runs "
+                                 "from an old image, stop it: it counts as lost"
                                : " runs, and has not joined the recovered cluster");
         } else if (!is_up(member) && !member.is_listed) {
             add("gone", " is no member any more, and its replicas are not replaced yet: "

@@ -7,6 +7,7 @@
 #include "cluster/members/member_list.h"
 #include "cluster/message.h"
 #include "cluster/members/obstacles.h"
+#include "cluster/members/stamp.h"
 #include "fuzz.h"
 
 #define ARENA_CAP (16u << 20)
@@ -77,6 +78,12 @@ static void check_clock(debros_bytes bytes)
     dbr_buf_finish(&out);
 }
 
+static void check_stamp(debros_bytes bytes)
+{
+    const struct dbr_keypair key = {.secret_key = {1}};
+    dbr_assert(dbr_stamp_decode(bytes, &key, dbr_bytes_str("cluster")) == 0);
+}
+
 static void check_obstacles(debros_bytes bytes)
 {
     struct dbr_arena arena;
@@ -99,6 +106,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     check_members(dbr_bytes(data, size));
     check_clock(dbr_bytes(data, size));
+    check_stamp(dbr_bytes(data, size));
     check_obstacles(dbr_bytes(data, size));
     check_invite(data, size);
     check_frame(dbr_bytes(data, size));

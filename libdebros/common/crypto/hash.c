@@ -22,6 +22,11 @@ void dbr_hmac_sha256(uint8_t out[DBR_SHA256_SIZE], debros_bytes data,
     crypto_auth_hmacsha256(out, data.data, data.len, key);
 }
 
+bool dbr_hmac_equal(const uint8_t a[DBR_SHA256_SIZE], const uint8_t b[DBR_SHA256_SIZE])
+{
+    return sodium_memcmp(a, b, DBR_SHA256_SIZE) == 0;
+}
+
 void dbr_hkdf2(uint8_t out1[DBR_SHA256_SIZE], uint8_t out2[DBR_SHA256_SIZE],
                const uint8_t chaining_key[DBR_SHA256_SIZE], debros_bytes input)
 {

@@ -3,6 +3,7 @@
 #ifndef DBR_CRYPTO_HASH_H
 #define DBR_CRYPTO_HASH_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -15,6 +16,8 @@ void dbr_sha256(uint8_t out[DBR_SHA256_SIZE], debros_bytes data);
 void dbr_sha256_two(uint8_t out[DBR_SHA256_SIZE], debros_bytes a, debros_bytes b);
 void dbr_hmac_sha256(uint8_t out[DBR_SHA256_SIZE], debros_bytes data,
                      const uint8_t key[DBR_SHA256_SIZE]);
+/* In constant time. */
+bool dbr_hmac_equal(const uint8_t a[DBR_SHA256_SIZE], const uint8_t b[DBR_SHA256_SIZE]);
 /* HKDF with two outputs (Noise, section 4.3). An output can be the chaining key
  * itself. */
 void dbr_hkdf2(uint8_t out1[DBR_SHA256_SIZE], uint8_t out2[DBR_SHA256_SIZE],

@@ -34,6 +34,7 @@
 #include "health/health.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
+#include "membership/old_image.h"
 #include "membership/other_clusters.h"
 #include "membership/tenants.h"
 #include "membership/wall_clocks.h"
@@ -174,6 +175,7 @@ struct node {
     struct dbr_tenants tenants;
     struct dbr_ns_sweep sweep;
     struct dbr_wall_clocks clocks;
+    struct dbr_old_image old_image;
     struct dbr_membership membership;
     struct dbr_advertised_addrs advertised;
     struct dbr_discovery discovery;
@@ -211,6 +213,7 @@ static struct dbr_core *allocate(void)
     core->tenants = &node->tenants;
     core->sweep = &node->sweep;
     core->clocks = &node->clocks;
+    core->old_image = &node->old_image;
     core->membership = &node->membership;
     core->advertised = &node->advertised;
     core->discovery = &node->discovery;

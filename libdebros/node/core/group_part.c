@@ -22,6 +22,7 @@
 #include "membership/group_view.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
+#include "membership/old_image.h"
 #include "membership/tenants.h"
 #include "messaging/pubsub_rights.h"
 #include "requests/members/cluster_requests.h"
@@ -321,6 +322,7 @@ static void rare_event(struct dbr_core *core, const struct dbr_group *group,
                               event->sql->n_addrs, now);
         break;
     case DBR_GROUP_CHANGED:
+        dbr_old_image_look(core, now);
         if (core->membership->removed_voters.n > 0) { /* one may have handed over */
             dbr_membership_keep(core, now);
         }

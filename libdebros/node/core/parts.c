@@ -30,6 +30,7 @@
 #include "membership/clients.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
+#include "membership/old_image.h"
 #include "membership/other_clusters.h"
 #include "membership/tenants.h"
 #include "membership/wall_clocks.h"
@@ -134,6 +135,12 @@ static const struct dbr_part parts[DBR_PARTS] = {
                          .deadline = dbr_wall_clocks_deadline,
                          .expire = dbr_wall_clocks_expire,
                          .wakes_exactly = true},
+    [DBR_PART_OLD_IMAGE] = {.name = "old image",
+                            .nodes = MEMBERS,
+                            .create = dbr_old_image_create,
+                            .deadline = dbr_old_image_deadline,
+                            .expire = dbr_old_image_expire,
+                            .wakes_exactly = true},
     [DBR_PART_TENANTS] = {.name = "tenants",
                           .nodes = MEMBERS,
                           .create = dbr_tenants_create,
@@ -416,6 +423,11 @@ static const struct {
                             .protocol = {"/debros/clock/1.0.0", DBR_PEER_MEMBER,
                                          DBR_CLOCKS_MESSAGE_MAX,
                                          16 * (size_t)DBR_CLOCKS_MESSAGE_MAX}},
+    [DBR_PROTOCOL_STAMP] = {.nodes = MEMBERS,
+                            .stream = dbr_old_image_stream,
+                            .wakes_exactly = true,
+                            .protocol = {"/debros/stamp/1.0.0", DBR_PEER_STRANGER,
+                                         DBR_STAMP_MAX, 8 * (size_t)DBR_STAMP_MAX}},
     [DBR_PROTOCOL_RPC] = {.nodes = MEMBERS,
                           .stream = dbr_rpc_stream,
                           .wakes_exactly = true,

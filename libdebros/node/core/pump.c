@@ -21,6 +21,7 @@
 #include "membership/advertised.h"
 #include "membership/clients.h"
 #include "membership/event_log.h"
+#include "membership/old_image.h"
 #include "membership/other_clusters.h"
 #include "membership/tenants.h"
 #include "membership/wall_clocks.h"
@@ -147,6 +148,7 @@ static void peer_event(struct dbr_core *core, const struct dbr_swarm_event *even
         break;
     case DBR_SWARM_IDENTIFIED:
         dbr_peer_request_identified(core, &event->peer, now);
+        dbr_old_image_identified(core, &event->peer, now);
         dbr_clients_identified(core, &event->peer, now);
         dbr_pubsub_link_identified(core, &event->peer, now);
         break;

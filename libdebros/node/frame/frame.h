@@ -71,6 +71,7 @@ struct dbr_core {
     struct dbr_other_clusters *others;
     struct dbr_health *health;
     struct dbr_wall_clocks *clocks;
+    struct dbr_old_image *old_image;
 
     struct dbr_directory_state *directory;
 

@@ -26,6 +26,7 @@ enum {
     DBR_PROTOCOL_TABLES, /* only in a cluster with groups */
     DBR_PROTOCOL_RPC,    /* only if the program accepts calls */
     DBR_PROTOCOL_CLOCK,
+    DBR_PROTOCOL_STAMP,
     DBR_PROTOCOLS
 };
 

@@ -33,8 +33,9 @@ struct dbr_group_commons {
     uint32_t n_unreadable;            /* those with a schema that SQLite cannot read */
     uint32_t n_senders;               /* of snapshots: they share the rate */
     dbr_time archive_read_at;         /* that rate allows its next pages then */
-    /* The node sets these, and wakes the groups if `is_removed` changes. */
-    bool is_removed; /* from the cluster: only a replica that leads still serves */
+    /* The node sets these, and wakes the groups if a flag changes. */
+    bool is_removed;   /* from the cluster: only a replica that leads still serves */
+    bool is_old_image; /* no replica leads: see membership/old_image.h */
     /* The highest feature levels in a cluster with groups: see feature_level.c. */
     uint32_t level_of_members;
     uint32_t level_of_cluster;

@@ -136,6 +136,9 @@ bool dbr_raft_part_step(struct dbr_group *group, struct dbr_group_event *out,
                         dbr_time now)
 {
     struct dbr_consensus_event event;
+    if (group->config.commons->is_old_image) {
+        dbr_consensus_retire(group->consensus, now);
+    }
     if (!dbr_consensus_poll(group->consensus, &event)) {
         return false;
     }

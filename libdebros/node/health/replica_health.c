@@ -6,9 +6,11 @@
 #include "base/check.h"
 #include "cluster/members/duplicate_identity.h"
 #include "frame/frame.h"
+#include "frame/group_table.h"
 #include "frame/groups.h"
 #include "group/quorum.h"
 #include "membership/advertised.h"
+#include "membership/old_image.h"
 #include "sql/sql.h"
 #include "sql/write/stuck.h"
 
@@ -182,6 +184,7 @@ void dbr_health_check_copies(struct dbr_checks *v)
                          duplicates = {.text = ""};
     char id[DBR_PEER_ID_TEXT_SIZE];
     struct dbr_peer_id twice[DBR_CONSENSUS_SERVERS_MAX];
+    bool is_old_image = v->core->groups->commons.is_old_image;
     size_t n = dbr_group_duplicates(v->group, twice, DBR_COUNT(twice), v->now);
     for (size_t i = 0; i < raft->n_divergences; i++) {
         const struct dbr_server *s = dbr_group_find(raft, raft->divergences[i].server);
@@ -191,7 +194,7 @@ void dbr_health_check_copies(struct dbr_checks *v)
         dbr_short_ids_add(v, &duplicates, dbr_peer_id_text(&twice[i], id));
     }
     dbr_checks_add(v, "copies", "members",
-                   others.n + duplicates.n + (raft->lost_index != 0) +
+                   others.n + duplicates.n + (raft->lost_index != 0) + is_old_image +
                        dbr_duplicate_is_listed(&v->core->advertised->duplicate, v->now),
                    0);
     judge_duplicates(v, &duplicates);
@@ -210,6 +213,10 @@ void dbr_health_check_copies(struct dbr_checks *v)
             ": one side was restored to an older state; compare their rows, and let "
             "the wrong side join again with new folders, and keep the old ones",
             self.text, dbr_short_ids_text(&others), raft->divergences[0].index);
+    }
+    if (is_old_image) {
+        dbr_checks_judge(v, DEBROS_UNHEALTHY, DBR_OLD_IMAGE_TEXT,
+                         dbr_peer_id_text(&v->core->old_image->proven_by, id));
     }
 }
 

@@ -22,6 +22,7 @@
 #include "membership/group_view.h"
 #include "membership/hubs.h"
 #include "membership/learner.h"
+#include "membership/old_image.h"
 #include "membership/other_clusters.h"
 #include "membership/tenants.h"
 #include "sql/router.h"
@@ -222,6 +223,7 @@ void dbr_membership_keep(struct dbr_core *core, dbr_time now)
     struct dbr_group_peers group_peers;
     dbr_group_raft_status(core->group, &status);
     dbr_removed_voters_look(core, NULL);
+    dbr_old_image_look(core, now);
     dbr_group_peers_list(&group_peers, core);
     size_t n_hubs = dbr_hubs_is_leaf(core, &core->self) ? 0 : dbr_hubs_count(core);
     keep_servers(core, &status, now);

@@ -10,6 +10,7 @@ membership_sources = files(
   'joins.c',
   'learner.c',
   'membership.c',
+  'old_image.c',
   'other_clusters.c',
   'reach.c',
   'removed_voters.c',

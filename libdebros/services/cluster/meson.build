@@ -28,6 +28,7 @@ cluster_sources = files(
   'members/names.c',
   'members/obstacles.c',
   'members/removals.c',
+  'members/stamp.c',
   'members/voters.c',
   'moves/mover.c',
   'moves/ns_move.c',

@@ -294,6 +294,15 @@ int dbr_consensus_transfer(struct dbr_consensus *c, uint64_t id, dbr_time now)
     return rv;
 }
 
+void dbr_consensus_retire(struct dbr_consensus *c, dbr_time now)
+{
+    c->lost_log.is_retired = true;
+    if (c->view.role == DBR_CONSENSUS_LEADER && begin_turn(c, now)) {
+        dbr_step_raise_term(c);
+        dbr_consensus_settle(c);
+    }
+}
+
 /* ---- Out -------------------------------------------------------------------- */
 
 bool dbr_consensus_poll(struct dbr_consensus *c, struct dbr_consensus_event *event)

@@ -224,6 +224,8 @@ int dbr_consensus_assign(struct dbr_consensus *c, uint64_t id, enum dbr_server_r
 int dbr_consensus_remove(struct dbr_consensus *c, uint64_t id, dbr_time now);
 /* Hands leadership to `id`, 0: to the best voter. TRANSFERRED follows. */
 int dbr_consensus_transfer(struct dbr_consensus *c, uint64_t id, dbr_time now);
+/* Steps down, and starts no election of its own any more, also as a sole voter. */
+void dbr_consensus_retire(struct dbr_consensus *c, dbr_time now);
 
 /* ---- Out ------------------------------------------------------------------ */
 
@@ -294,6 +296,7 @@ struct dbr_consensus_status {
     uint64_t fresh_index;
     const struct dbr_server *servers; /* the newest configuration */
     size_t n_servers;
+    uint64_t configuration_index; /* of its entry */
     bool changing; /* a configuration change is under way */
     const struct dbr_divergence *divergences; /* with the leader; a leader's: with all */
     size_t n_divergences;

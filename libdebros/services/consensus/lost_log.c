@@ -58,7 +58,7 @@ void dbr_lost_log_start(const struct dbr_consensus *c)
 
 bool dbr_lost_log_may_stand(const struct dbr_consensus *c)
 {
-    return c->lost_log.index == 0 && !is_behind_databases(c);
+    return c->lost_log.index == 0 && !c->lost_log.is_retired && !is_behind_databases(c);
 }
 
 bool dbr_lost_log_denies(const struct dbr_consensus *c, const struct dbr_message *vote)

@@ -34,6 +34,7 @@ struct dbr_lost_log {
     uint64_t index;       /* of the entry; 0: none is lost */
     uint64_t term;        /* 0: the leader has it only in its snapshot */
     uint64_t leader_term; /* of the append that has named it */
+    bool is_retired;      /* see dbr_consensus_retire() */
     /* Of the leader: */
     uint64_t resigned_term; /* that it has entered as a follower, to stand again */
     dbr_time again_at;

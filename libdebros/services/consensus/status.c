@@ -49,6 +49,7 @@ void dbr_consensus_status(const struct dbr_consensus *c, struct dbr_consensus_st
         .fresh_index = c->reads.fresh_index,
         .servers = members->servers,
         .n_servers = members->n,
+        .configuration_index = dbr_history_newest_index(&c->members),
         .changing = is_changing(c),
         .divergences = divergences->items,
         .n_divergences = divergences->n,
