@@ -225,6 +225,8 @@ static void a_member_that_stops_hands_over_all_its_groups(void **state)
     (void)state;
     groups_up(&f, 1);
     groups_up(&f, 2);
+    f.world.config.is_shipped = true; /* no hiccups */
+    groups_pass(&f, 200);
     uint64_t life = f.world.nodes[0].incarnation;
     dbr_time begin = f.world.now;
     dbr_core_stop(core_of(0), f.world.now);

@@ -86,6 +86,7 @@ static void a_refusal_passes_a_follower_before_the_deadline(void **state)
     set->request.subject = "max_snapshots";
     set->request.number = 1;
     assert_int_equal(tenant_run(&f, set), 0);
+    f.world.config.is_shipped = true; /* a hiccup can outlast the deadline */
     open_snapshot(f.client, 1);
     tx_begin(&f, follower, 2, 0);
     tx_fails(&f, tx_submit(&f, tx_op(&f, follower, 2, GET), 2000), DEBROS_EBUSY,
