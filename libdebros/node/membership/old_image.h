@@ -18,8 +18,7 @@
 #define DBR_OLD_IMAGE_TEXT                                                               \
     "the folder of this node is an old copy: %s has proven that the cluster went on "    \
     "after it, so this node leads no more; stop it, keep the folder, and replace it "    \
-    "like "                                                                              \
-    "a lost member: run `debros cluster doctor` on a newer one"
+    "like a lost member: run `debros cluster doctor` on a newer one"
 
 struct dbr_core;
 struct dbr_swarm_event;
