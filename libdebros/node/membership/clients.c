@@ -120,8 +120,9 @@ static void answer_hello(struct dbr_core *core, uint64_t stream, uint64_t id,
             if (trusts_named_leader(core, &status)) {
                 reply.leader = core->learner->leader;
             }
-            reply.term =
-                core->learner->term > status.term ? core->learner->term : status.term;
+            if (core->learner->term > status.term || dbr_group_is_replaced(core->group)) {
+                reply.term = core->learner->term;
+            }
         }
     } else if (status.leader_address[0] == '\0' &&
                !dbr_swarm_is_connected(core->swarm, &core->learner->leader)) {

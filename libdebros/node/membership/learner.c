@@ -211,7 +211,9 @@ static void note_unlisted(struct dbr_core *core, dbr_time now)
 }
 
 /* A standby is not among the voters anyway. And a member that is no voter may only be
- * slower to miss the same leader. So a standby asks a voter before it believes that. */
+ * slower to miss the same leader. So a standby asks a voter before it believes that.
+ *
+ * The term of the log counts. Its own can be that of an election without a winner. */
 static void note_replaced(struct dbr_core *core, dbr_time now)
 {
     struct dbr_learner *learner = core->learner;
@@ -219,10 +221,10 @@ static void note_replaced(struct dbr_core *core, dbr_time now)
     dbr_group_raft_status(core->group, &status);
     const struct dbr_server *place = dbr_group_find(&status, core->server);
     bool is_replaced = !dbr_peer_id_is_none(&learner->leader) &&
-                       learner->term >= status.term &&
+                       learner->term >= status.last_term &&
                        !dbr_group_knows_voter(core, &core->self) && place != NULL;
     bool is_rumor = is_replaced && dbr_group_is_in_group(core->group) &&
-                    place->role != DBR_SERVER_VOTER && learner->term == status.term &&
+                    place->role != DBR_SERVER_VOTER && learner->term <= status.term &&
                     !dbr_group_knows_voter(core, &learner->host) &&
                     now < dbr_time_add(learner->lost_at, RUMOR_MS);
     if (is_rumor && !learner->needs_voter) {

@@ -1,7 +1,9 @@
 #include "fixture.h"
 
+#include "consensus/internal.h"
 #include "frame/frame.h"
 #include "frame/request.h"
+#include "group/internal.h"
 #include "group/status.h"
 #include "membership/learner.h"
 
@@ -41,10 +43,36 @@ static void a_learner_follows_the_group(void **state)
     fixture_down(&f);
 }
 
+/* It has stood for election in vain, and no leader will hear of that term. */
+static void a_server_with_a_higher_term_learns_that_it_has_no_place(void **state)
+{
+    (void)state;
+    for (int node = 1; node < 6; node++) {
+        fixture_up(&f, 6);
+        struct dbr_group *group = core_of(node)->group;
+        struct dbr_consensus_status leader;
+        f.world.group[node] = 1;
+        for (int s = 0; dbr_group_is_in_group(group); s++) {
+            assert_true(s < 120);
+            sim_step_until(&f.world, f.world.now + 1000);
+            dbr_group_raft_status(core_of(0)->group, &leader);
+            if (f.world.group[node] == 1 && !dbr_group_find(&leader, group->server)) {
+                dbr_step_raise_term(group->consensus);
+                dbr_consensus_settle(group->consensus);
+                dbr_group_members_changed(group, f.world.now);
+                sim_drain(&f.world, node);
+                f.world.group[node] = 0;
+            }
+        }
+        fixture_down(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_learner_follows_the_group),
+        cmocka_unit_test(a_server_with_a_higher_term_learns_that_it_has_no_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
