@@ -342,7 +342,7 @@ static bool run(uint64_t seed, bool verbose)
     disks_check_end(d);
     bool is_good = disks_is_good(d);
     if (!is_good) {
-        printf("seed %llu: %s; after%s\n", (unsigned long long)seed, d->result.why,
+        printf("seed %llu failed: %s; after%s\n", (unsigned long long)seed, d->result.why,
                d->story);
     }
     counts.worn_out += d->n_worn_out;
