@@ -184,8 +184,11 @@ void dbr_learner_expire(struct dbr_core *core, dbr_time now)
 
 static void take_group(struct dbr_learner *learner, const struct dbr_cluster_frame *frame)
 {
-    learner->n_changes = frame->term == learner->term ? learner->n_changes : 0;
-    learner->term = frame->term;
+    /* A term without a leader may never get one, while the earlier leader goes on. */
+    if (frame->term != learner->term && !dbr_peer_id_is_none(&frame->leader)) {
+        learner->n_changes = 0;
+        learner->term = frame->term;
+    }
     learner->leader = frame->leader;
     learner->n_voters = 0;
     for (size_t i = 0; i < frame->n_listed; i++) {

@@ -1,11 +1,14 @@
 #include "fixture.h"
 
+#include "cluster/message.h"
 #include "consensus/internal.h"
 #include "frame/frame.h"
 #include "frame/request.h"
+#include "frame/wake.h"
 #include "group/internal.h"
 #include "group/status.h"
 #include "membership/learner.h"
+#include "swarm/swarm.h"
 
 static struct fixture f;
 
@@ -68,11 +71,33 @@ static void a_server_with_a_higher_term_learns_that_it_has_no_place(void **state
     }
 }
 
+static void a_term_without_a_leader_does_not_hide_the_real_one(void **state)
+{
+    (void)state;
+    fixture_up(&f, 6);
+    sim_step_until(&f.world, f.world.now + 5000);
+    int node = find_learner();
+    struct dbr_core *core = core_of(node);
+    const struct dbr_swarm_event event = {.stream = core->learner->stream,
+                                          .peer = core->learner->host};
+    const struct dbr_cluster_frame reply = {.kind = DBR_CLUSTER_HELLO_REPLY,
+                                            .cluster_id = dbr_core_cluster(core),
+                                            .cls = 2,
+                                            .term = core->learner->term + 1};
+    assert_true(dbr_learner_recv(core, &event, &reply, f.world.now));
+    dbr_wake_all(core);
+    sim_drain(&f.world, node);
+    sim_step_until(&f.world, f.world.now + 10000);
+    assert_false(dbr_peer_id_is_none(&core->learner->leader));
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_learner_follows_the_group),
         cmocka_unit_test(a_server_with_a_higher_term_learns_that_it_has_no_place),
+        cmocka_unit_test(a_term_without_a_leader_does_not_hide_the_real_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
