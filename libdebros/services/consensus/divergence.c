@@ -42,14 +42,16 @@ static uint64_t find_difference(struct dbr_consensus *c,
     return 0;
 }
 
-/* An append that ends before a known difference, as a heartbeat can, does not end it. */
+/* Only an append that can be compared there ends a known difference. A heartbeat can be
+ * before it, or beyond this log, and a snapshot must not replace this side. */
 static uint64_t difference_with(struct dbr_consensus *c, const struct dbr_message *m)
 {
     uint64_t found = find_difference(c, &m->append);
     uint64_t known =
         c->divergences.term == m->term ? dbr_divergence_with(c, m->server) : 0;
     bool ends_before = m->append.prev_index + m->append.n_entries < known;
-    return found == 0 && ends_before ? known : found;
+    bool is_beyond = m->append.prev_index > dbr_entries_last(&c->entries);
+    return found == 0 && (ends_before || is_beyond) ? known : found;
 }
 
 /* The answer promises nothing, and is in the leader's term so that it is heard. */

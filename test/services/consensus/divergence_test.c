@@ -55,6 +55,8 @@ static void another_entry_of_the_same_term_is_noticed(void **state)
     expect_difference(&rig);
     assert_int_equal(rig_append(&rig, 2, 1, 1, 1, 1, 1, 0), 0); /* ends before it */
     expect_difference(&rig);
+    assert_int_equal(rig_append(&rig, 2, 1, 50, 1, 50, 1, 0), 0); /* from its snapshot */
+    expect_difference(&rig);
     /* Nor does it take that leader's snapshot in the place of its own state. */
     assert_int_equal(rig_install(&rig, 2, 1, 50, 1), 0);
     assert_int_equal(rig_count(&rig, DBR_CONSENSUS_FETCH), 0);
