@@ -278,7 +278,8 @@ static void pass_reader(debros_tx reader, enum loss loss)
 static void a_reader_keeps_its_state_without_the_lease(void **state)
 {
     (void)state;
-    for (enum loss loss = PAUSE; loss <= GUEST; loss++) {
+    for (int round = 0; round < 18; round++) { /* the snapshot races with the write */
+        enum loss loss = (enum loss)(round % (GUEST + 1));
         run("UPDATE a SET n = 0");
         tenant_wait(&f, 50);
         hang_followers();
