@@ -18,8 +18,8 @@ static void choose(const uint8_t *data, size_t size)
     dbr_vote_encode(slot, &vote);
     size_t at = (size_t)(vote.seq % 2) * DBR_VOTE_BLOCK;
     dbr_assert(!empty && damaged <= 1 && at + sizeof(slot) <= size);
-    dbr_assert(memcmp(data + at, slot, vote.size != 0 ? sizeof(slot) : DBR_VOTE_BASE) ==
-               0);
+    size_t n_later = vote.size == 0 ? 0 : 1U + (vote.differs != 0);
+    dbr_assert(memcmp(data + at, slot, DBR_VOTE_BASE + 12 * n_later) == 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -159,6 +159,13 @@ def histories(seeds: int) -> Iterator[Stage]:
             for at, n in slices(1, count, size)
         ]
         yield from family(name, f"simulated histories of {name}", needs, parts)
+    run = f"DEBROS_SEEDS={min(seeds // 200 + 20, 1000)} build/test"
+    yield Stage(
+        "images",
+        "simulated members go back to older images",
+        ["scripts/setup build", f"{BUILD} test/group_tests test/membership_tests"],
+        in_parallel([f"{run}/group_tests divergence", f"{run}/membership_tests old_image"]),
+    )
 
 
 def faults(garbage: int) -> Iterator[Stage]:

@@ -100,6 +100,8 @@ static size_t op_size(const struct dbr_log_op *op)
     case DBR_LOG_SNAPSHOT:
     case DBR_LOG_INSTALL:
         return dbr_record_size(36 + op->configuration.len);
+    case DBR_LOG_DIFFERS:
+        return 0;
     default:
         return dbr_record_size(8);
     }
@@ -151,6 +153,8 @@ static void encode_op(struct encoder *e, const struct dbr_log_op *op)
         encode_record(
             e, op->type == DBR_LOG_SNAPSHOT ? DBR_RECORD_SNAPSHOT : DBR_RECORD_INSTALL,
             dbr_bytes(NULL, 0));
+        break;
+    case DBR_LOG_DIFFERS: /* only in log/vote, where older versions ignore it */
         break;
     }
 }
@@ -343,7 +347,8 @@ static int write_batch(struct dbr_log *log, const struct dbr_log_op *ops, size_t
                                     .vote = head.vote,
                                     .segment = target.number,
                                     .offset = target.offset + log->batch.len,
-                                    .size = target.size});
+                                    .size = target.size,
+                                    .differs = log->votes.last.differs});
     }
     if (err != 0) {
         if (is_new_segment) {
@@ -365,14 +370,18 @@ int dbr_log_write(struct dbr_log *log, const struct dbr_log_op *ops,
         return report_failure(log, DEBROS_EIO, detail);
     }
     size_t size = 0;
+    struct dbr_vote slot = log->votes.last;
     for (const struct dbr_log_op *op = ops; op != NULL; op = op->next) {
         size += op_size(op);
+        slot.differs = op->type == DBR_LOG_DIFFERS ? op->value : slot.differs;
     }
-    if (size == 0) {
+    int err =
+        slot.differs != log->votes.last.differs ? dbr_log_vote_write(log, &slot) : 0;
+    if (err == 0 && size == 0) {
         return 0;
     }
     dbr_assert(size < SEGMENT_MAX / 2);
-    int err = write_batch(log, ops, size);
+    err = err == 0 ? write_batch(log, ops, size) : err;
     if (err != 0) {
         return report_failure(log, err, detail);
     }

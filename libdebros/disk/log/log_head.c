@@ -137,6 +137,8 @@ void dbr_log_head_apply(struct dbr_log_head *head, const struct dbr_log_op *op)
         head->keep_from = op->index + 1;
         head->next = op->index + 1;
         break;
+    case DBR_LOG_DIFFERS:
+        break;
     default:
         dbr_unreachable();
     }

@@ -452,6 +452,7 @@ static int recover(struct dbr_log *log, debros_detail *detail)
     found->state = (struct dbr_log_state){
         .term = head->term,
         .vote = head->vote,
+        .differs = log->votes.last.differs,
         .snapshot_index = head->snapshot_index,
         .snapshot_term = head->snapshot_term,
         .configuration_index = head->configuration_index,

@@ -35,7 +35,8 @@ static struct dbr_vote vote_now(const struct dbr_log *log)
         .vote = log->head.vote,
         .segment = log->n_segments == 0 ? 0 : log->segments[log->n_segments - 1].number,
         .offset = log->offset,
-        .size = log->size};
+        .size = log->size,
+        .differs = log->votes.last.differs};
 }
 
 int dbr_log_vote_settle(struct dbr_log *log)
@@ -117,6 +118,23 @@ int dbr_log_vote_open(struct dbr_log *log, bool is_new, debros_detail *detail)
                               VOTE_PATH, debros_strerror(err));
     }
     return choose_slot(log, is_new, detail);
+}
+
+int dbr_log_differs(struct dbr_fs *fs, const char *folder, bool *differs)
+{
+    char path[DBR_PATH_MAX];
+    struct dbr_buf file = {0};
+    struct dbr_vote vote = {0};
+    size_t damaged = 0;
+    bool empty = false;
+    dbr_path_format(path, "%s/" VOTE_PATH, folder);
+    int err = dbr_fs_read_file(fs, path, &file, 1U << 20U);
+    if (err == 0 && file.len > 0) {
+        (void)dbr_vote_choose(&vote, dbr_bytes(file.data, file.len), &damaged, &empty);
+    }
+    dbr_buf_finish(&file);
+    *differs = vote.differs != 0;
+    return err == DEBROS_ENOTFOUND ? 0 : err;
 }
 
 int dbr_log_vote_check(const struct dbr_log *log, debros_detail *detail)

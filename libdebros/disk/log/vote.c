@@ -16,6 +16,22 @@ static uint8_t *put_le(uint8_t *out, uint64_t value, size_t len)
     return out + len;
 }
 
+static uint8_t *put_later_field(uint8_t *out, uint64_t value, uint32_t *crc)
+{
+    uint8_t *end = put_le(out, value, 8);
+    *crc = dbr_crc32c(*crc, out, 8);
+    return put_le(end, *crc, 4);
+}
+
+/* 0: an older version has written the slot. */
+static uint64_t read_later_field(struct dbr_reader *r, uint32_t *crc)
+{
+    uint8_t field[12];
+    uint64_t value = dbr_reader_le64(r);
+    (void)put_later_field(field, value, crc);
+    return dbr_reader_le32(r) == *crc ? value : 0;
+}
+
 void dbr_vote_encode(uint8_t out[DBR_VOTE_SLOT], const struct dbr_vote *vote)
 {
     memcpy(out, MAGIC, 8);
@@ -26,8 +42,8 @@ void dbr_vote_encode(uint8_t out[DBR_VOTE_SLOT], const struct dbr_vote *vote)
     at = put_le(at, vote->offset, 8);
     uint32_t crc = dbr_crc32c(0, out, BODY);
     at = put_le(at, crc, 4);
-    at = put_le(at, vote->size, 8);
-    (void)put_le(at, dbr_crc32c(crc, out + DBR_VOTE_BASE, 8), 4);
+    at = put_later_field(at, vote->size, &crc);
+    (void)put_later_field(at, vote->differs, &crc);
 }
 
 static bool is_empty(debros_bytes slot)
@@ -53,10 +69,9 @@ static bool decode(struct dbr_vote *out, debros_bytes slot, uint64_t parity)
     out->segment = dbr_reader_le64(&r);
     out->offset = dbr_reader_le64(&r);
     uint32_t crc = dbr_reader_le32(&r);
-    out->size = dbr_reader_le64(&r);
-    if (dbr_reader_le32(&r) != dbr_crc32c(crc, slot.data + DBR_VOTE_BASE, 8)) {
-        out->size = 0;
-    }
+    uint32_t continued = crc;
+    out->size = read_later_field(&r, &continued);
+    out->differs = read_later_field(&r, &continued);
     return crc == dbr_crc32c(0, slot.data, BODY) && out->seq > 0 &&
            out->seq % 2 == parity;
 }

@@ -3,8 +3,9 @@
  *
  *   "DBVOTE01" | le64 seq | le64 term | le64 vote | le64 segment | le64 offset |
  *   le32 CRC-32C of everything before | le64 size | le32 that CRC, continued with `size`
+ *   | le64 differs | le32 the last CRC, continued with `differs`
  *
- * Versions before 0.10.6 neither write nor read the last two fields.
+ * Versions before 0.10.6 do not know `size`, and those before 0.10.15 not `differs`.
  *
  * A term and a vote are records of the log, so that they share its sync with the appends
  * around them. The log's end is the one place where a lost write looks like one that a
@@ -20,7 +21,7 @@
 #include "base/bytes.h"
 
 #define DBR_VOTE_BLOCK 4096u /* more than a disk writes at once */
-#define DBR_VOTE_SLOT  64U   /* bytes in use */
+#define DBR_VOTE_SLOT  76U   /* bytes in use */
 #define DBR_VOTE_BASE  52U   /* of these, each version knows */
 #define DBR_VOTE_FILE  (2 * DBR_VOTE_BLOCK)
 
@@ -32,6 +33,7 @@ struct dbr_vote {
         segment; /* everything before `offset` in this segment was durable; 0: none */
     uint64_t offset;
     uint64_t size; /* of the segment's file; 0: not known */
+    uint64_t differs; /* see dbr_log_state */
 };
 
 void dbr_vote_encode(uint8_t out[DBR_VOTE_SLOT], const struct dbr_vote *vote);

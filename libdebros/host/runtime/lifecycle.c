@@ -275,7 +275,7 @@ static uint32_t readable_places(const debros_node *node)
 {
     return node->phase != DBR_PHASE_RUNNING
                ? 0
-               : node->workers.readable | dbr_core_has_replica(node->core);
+               : node->workers.readable | dbr_core_has_true_replica(node->core);
 }
 
 static dbr_time work(debros_node *node, dbr_time now)

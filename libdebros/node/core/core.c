@@ -262,9 +262,10 @@ const struct dbr_access *dbr_core_access(const struct dbr_core *core)
     return core->access;
 }
 
-bool dbr_core_has_replica(const struct dbr_core *core)
+bool dbr_core_has_true_replica(const struct dbr_core *core)
 {
-    return core->group != NULL && dbr_sql_has_replica(dbr_group_sql_view(core->group));
+    return core->group != NULL &&
+           dbr_sql_has_true_replica(dbr_group_sql_view(core->group));
 }
 
 void dbr_core_full(struct dbr_core *core, struct dbr_full *full)

@@ -131,8 +131,9 @@ bool dbr_core_poll(struct dbr_core *core, struct dbr_effect *effect, dbr_time no
 bool dbr_core_take_effect(struct dbr_core *core, struct dbr_effect *effect);
 /* The number of reads and writes, of all callers, that wait for their answer here. */
 size_t dbr_core_sql_pending(const struct dbr_core *core);
-/* False: the databases in the store are left over from an earlier time as a replica. */
-bool dbr_core_has_replica(const struct dbr_core *core);
+/* False: the databases in the store are left over from an earlier time as a replica, or
+ * follow another log. */
+bool dbr_core_has_true_replica(const struct dbr_core *core);
 /* Valid until the next call. */
 const struct dbr_access *dbr_core_access(const struct dbr_core *core);
 /* The same. */

@@ -53,6 +53,7 @@ void dbr_consensus_settle(struct dbr_consensus *c)
         dbr_snapshot_settle(c);
         dbr_stop_settle(c);
         dbr_lost_log_settle(c);
+        dbr_divergence_settle(c);
     } else {
         dbr_requests_settle(c); /* who waits is answered */
         dbr_reads_settle(c);

@@ -329,6 +329,9 @@ struct dbr_consensus_progress {
 void dbr_consensus_progress(const struct dbr_consensus *c,
                             struct dbr_consensus_progress *out);
 
+/* Whether this log differs from a leader's. Then an index of that one means nothing
+ * here. */
+bool dbr_consensus_differs(const struct dbr_consensus *c);
 /* When this server leads: the last index that `id` is known to hold; else 0. */
 uint64_t dbr_consensus_match_index(const struct dbr_consensus *c, uint64_t id);
 /* This server's own. That of another one is known to a leader while it answers, and does

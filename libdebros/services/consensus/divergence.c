@@ -4,71 +4,7 @@
 
 #include "consensus/internal.h"
 
-/* What the databases hold was committed, also when libraft has yet to hear of it. */
-bool dbr_divergence_contradicts(const struct dbr_consensus *c, uint64_t index,
-                                uint64_t term)
-{
-    uint64_t committed =
-        c->view.commit > c->config.committed ? c->view.commit : c->config.committed;
-    uint64_t own = index <= committed ? dbr_consensus_term_of(c, index) : 0;
-    return own != 0 && own != term;
-}
-
-/* Is there another entry at `index`, which should be this one? `sum` 0: not known. */
-static bool is_other(struct dbr_consensus *c, uint64_t index, uint64_t term, uint32_t sum)
-{
-    if (dbr_divergence_contradicts(c, index, term)) {
-        return true;
-    }
-    uint32_t own = sum != 0 ? dbr_entries_sum(&c->entries, index) : 0;
-    return own != 0 && own != sum && dbr_consensus_term_of(c, index) == term;
-}
-
-/* The first index at which the append contradicts our log; 0: it does not. What has come
- * before may come again. */
-static uint64_t find_difference(struct dbr_consensus *c,
-                                const struct dbr_message_append *a)
-{
-    uint64_t last = dbr_entries_last(&c->entries);
-    if (is_other(c, a->prev_index, a->prev_term, a->prev_sum)) {
-        return a->prev_index;
-    }
-    for (size_t i = 0; i < a->n_entries && a->prev_index + 1 + i <= last; i++) {
-        const struct dbr_log_entry *entry = &a->entries[i];
-        if (is_other(c, a->prev_index + 1 + i, entry->term, dbr_entry_sum(entry))) {
-            return a->prev_index + 1 + i;
-        }
-    }
-    return 0;
-}
-
-/* Only an append that can be compared there ends a known difference. A heartbeat can be
- * before it, or beyond this log, and a snapshot must not replace this side. */
-static uint64_t difference_with(struct dbr_consensus *c, const struct dbr_message *m)
-{
-    uint64_t found = find_difference(c, &m->append);
-    uint64_t known =
-        c->divergences.term == m->term ? dbr_divergence_with(c, m->server) : 0;
-    bool ends_before = m->append.prev_index + m->append.n_entries < known;
-    bool is_beyond = m->append.prev_index > dbr_entries_last(&c->entries);
-    return found == 0 && (ends_before || is_beyond) ? known : found;
-}
-
-/* The answer promises nothing, and is in the leader's term so that it is heard. */
-bool dbr_divergence_take(struct dbr_consensus *c, const struct dbr_message *append)
-{
-    uint64_t index = c->config.bare ? 0 : difference_with(c, append);
-    const struct dbr_message answer = {.type = DBR_MESSAGE_APPEND_RESULT,
-                                       .server = append->server,
-                                       .address = append->address,
-                                       .term = append->term,
-                                       .append_result = {.differs = index}};
-    if (index != 0) {
-        dbr_divergence_note(c, append, index);
-        dbr_post(c, &answer);
-    }
-    return index != 0;
-}
+/* ---- The list for the operator ---------------------------------------------- */
 
 static void tell_difference(const struct dbr_consensus *c, uint64_t id, uint64_t index)
 {
@@ -78,8 +14,7 @@ static void tell_difference(const struct dbr_consensus *c, uint64_t id, uint64_t
             "the logs of this node, %s, and of %s differ at entry %" PRIu64
             ": one of them went back to an older state, or lost data; they exchange "
             "nothing more",
-            c->address, server != NULL ? server->address : "a server without a place",
-            index);
+            c->address, server != NULL ? server->address : "another server", index);
 }
 
 /* The place of server `id` in the list, or its end. */
@@ -92,8 +27,9 @@ static size_t place_of(const struct dbr_divergences *d, uint64_t id)
     return i;
 }
 
-void dbr_divergence_note(struct dbr_consensus *c, const struct dbr_message *message,
-                         uint64_t index)
+/* The log of the sender differs from ours at `index`, or (0) does not. */
+static void note(struct dbr_consensus *c, const struct dbr_message *message,
+                 uint64_t index)
 {
     struct dbr_divergences *d = &c->divergences;
     if (d->term != message->term) {
@@ -109,9 +45,151 @@ void dbr_divergence_note(struct dbr_consensus *c, const struct dbr_message *mess
     }
 }
 
-uint64_t dbr_divergence_with(const struct dbr_consensus *c, uint64_t id)
+/* ---- Comparing -------------------------------------------------------------- */
+
+/* What the databases hold was committed, also when libraft has yet to hear of it. */
+static uint64_t committed_index(const struct dbr_consensus *c)
+{
+    return c->view.commit > c->config.committed ? c->view.commit : c->config.committed;
+}
+
+/* Terms never fall along a log. So they also tell of entries that this one lacks. */
+bool dbr_divergence_contradicts(const struct dbr_consensus *c, uint64_t index,
+                                uint64_t term)
+{
+    if (index > committed_index(c)) {
+        return term != 0 && term < dbr_consensus_term_of(c, committed_index(c));
+    }
+    uint64_t own = dbr_consensus_term_of(c, index);
+    return own != 0 ? own != term : index < c->snapshot.index && term > c->snapshot.term;
+}
+
+struct comparison {
+    uint64_t differs; /* the logs differ at this entry, or before it; 0: not known */
+    uint64_t same;    /* the last entry that both have, by its sum; 0: not known */
+};
+
+/* With an entry of the leader. `sum` 0: not known. */
+static void compare_entry(struct dbr_consensus *c, struct dbr_position at, uint32_t sum,
+                          struct comparison *result)
+{
+    if (dbr_divergence_contradicts(c, at.index, at.term)) {
+        result->differs = at.index < committed_index(c) ? at.index : committed_index(c);
+        return;
+    }
+    uint32_t own = sum != 0 ? dbr_entries_sum(&c->entries, at.index) : 0;
+    if (own == 0 || dbr_consensus_term_of(c, at.index) != at.term) {
+        return;
+    }
+    if (own == sum) {
+        result->same = at.index;
+    } else {
+        result->differs = at.index;
+    }
+}
+
+/* What has come before may come again. */
+static struct comparison compare(struct dbr_consensus *c,
+                                 const struct dbr_message_append *a)
+{
+    struct comparison result = {0};
+    struct dbr_position at = {a->prev_index, a->prev_term};
+    uint64_t last = dbr_entries_last(&c->entries);
+    compare_entry(c, at, a->prev_sum, &result);
+    for (size_t i = 0; i < a->n_entries && at.index < last && result.differs == 0; i++) {
+        at = (struct dbr_position){at.index + 1, a->entries[i].term};
+        compare_entry(c, at, dbr_entry_sum(&a->entries[i]), &result);
+    }
+    return result;
+}
+
+/* ---- The follower ----------------------------------------------------------- */
+
+static void store(struct dbr_consensus *c, uint64_t index)
+{
+    c->divergences.own.index = index;
+    dbr_writes_number(c, DBR_LOG_DIFFERS, index);
+}
+
+bool dbr_consensus_differs(const struct dbr_consensus *c)
+{
+    return c->divergences.own.index != 0;
+}
+
+void dbr_divergence_start(struct dbr_consensus *c, uint64_t index)
+{
+    c->divergences.own.index = index;
+    if (index != 0) {
+        tell_difference(c, 0, index);
+    }
+}
+
+/* The answer promises nothing, and is in the leader's term so that it is heard. It leads
+ * the leader back to an entry that can be compared. */
+static void refuse(struct dbr_consensus *c, const struct dbr_message *m, uint64_t index,
+                   bool is_compared)
+{
+    uint64_t prev = m->append.prev_index;
+    uint64_t last = dbr_entries_last(&c->entries);
+    struct dbr_message answer = {.type = DBR_MESSAGE_APPEND_RESULT,
+                                 .server = m->server,
+                                 .address = m->address,
+                                 .term = m->term,
+                                 .append_result = {.differs = index}};
+    if (!is_compared && prev > committed_index(c) &&
+        dbr_consensus_term_of(c, prev) != m->append.prev_term) {
+        answer.append_result.rejected = prev;
+        answer.append_result.last_index = last < prev ? last : prev - 1;
+    }
+    dbr_post(c, &answer);
+}
+
+uint64_t dbr_divergence_with(const struct dbr_consensus *c, const struct dbr_message *m)
 {
     const struct dbr_divergences *d = &c->divergences;
-    size_t i = place_of(d, id);
-    return i < d->n ? d->items[i].index : 0;
+    size_t i = place_of(d, m->server);
+    return d->own.index == 0 && d->term == m->term && i < d->n ? d->items[i].index
+                                                               : d->own.index;
+}
+
+bool dbr_divergence_take(struct dbr_consensus *c, const struct dbr_message *append)
+{
+    if (c->config.bare) {
+        return false;
+    }
+    const struct comparison found = compare(c, &append->append);
+    uint64_t index = dbr_divergence_with(c, append);
+    if (found.same >= index) {
+        index = found.differs;
+    }
+    if (index != c->divergences.own.index && !dbr_repair_is_ready(c)) {
+        store(c, index);
+    }
+    note(c, append, index);
+    if (index != 0) {
+        refuse(c, append, index, found.differs != 0);
+    }
+    return index != 0;
+}
+
+void dbr_divergence_settle(struct dbr_consensus *c)
+{
+    if (dbr_consensus_differs(c) && dbr_repair_is_ready(c)) {
+        store(c, 0);
+        note(c, &(struct dbr_message){.term = c->view.term}, 0);
+    }
+}
+
+/* ---- The leader ------------------------------------------------------------- */
+
+bool dbr_divergence_take_result(struct dbr_consensus *c, const struct dbr_message *result)
+{
+    const struct dbr_message_result *a = &result->append_result;
+    uint64_t last = dbr_entries_last(&c->entries);
+    bool is_ahead = !c->config.bare && a->rejected == 0 && a->last_index > last;
+    note(c, result, is_ahead ? last + 1 : a->differs);
+    if (is_ahead) {
+        (void)dbr_lost_log_resign(c);
+    }
+    return is_ahead;
 }

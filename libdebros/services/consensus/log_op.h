@@ -37,8 +37,9 @@ enum dbr_log_op_type {
     DBR_LOG_SNAPSHOT, /* state up to `index` is durable in the databases: entries below
                        * `keep_from` may go. With a `descriptor`, the state is that of a
                        * leader's snapshot: note it first, as for INSTALL */
-    DBR_LOG_INSTALL   /* the leader's snapshot, whose files are here: note `descriptor`
+    DBR_LOG_INSTALL,  /* the leader's snapshot, whose files are here: note `descriptor`
                          durably, then the log is empty and begins at `index` + 1 */
+    DBR_LOG_DIFFERS   /* differs = value */
 };
 
 struct dbr_log_op {
@@ -46,7 +47,7 @@ struct dbr_log_op {
     uint32_t group;          /* the raft group that it belongs to */
     uint64_t seq;            /* 1, 2, 3, ... in queue order */
     enum dbr_log_op_type type;
-    uint64_t value; /* TERM, VOTE */
+    uint64_t value; /* TERM, VOTE, DIFFERS */
     uint64_t index; /* APPEND, TRUNCATE, SNAPSHOT, INSTALL */
     /* APPEND */
     struct dbr_log_entry *entries;
@@ -94,6 +95,7 @@ static inline void dbr_log_read_finish(struct dbr_log_read *read)
 struct dbr_log_state {
     uint64_t term;
     uint64_t vote;
+    uint64_t differs;        /* from a leader's log, see divergence.h; 0: not */
     uint64_t snapshot_index; /* 0: none */
     uint64_t snapshot_term;
     uint64_t configuration_index; /* of the snapshot */

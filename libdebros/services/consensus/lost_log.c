@@ -95,11 +95,11 @@ void dbr_lost_log_settle(struct dbr_consensus *c)
 
 /* ---- The leader ------------------------------------------------------------- */
 
-void dbr_lost_log_heard(struct dbr_consensus *c, const struct dbr_message *result)
+bool dbr_lost_log_resign(struct dbr_consensus *c)
 {
     struct dbr_lost_log *lost = &c->lost_log;
     if (c->now < lost->again_at || c->requests.transferee != 0) {
-        return; /* the next result reports it again */
+        return false;
     }
     bool repeats = lost->pause_ms != 0 &&
                    c->now < dbr_time_add(lost->again_at, DBR_LOST_LOG_PAUSE_MAX_MS);
@@ -107,13 +107,21 @@ void dbr_lost_log_heard(struct dbr_consensus *c, const struct dbr_message *resul
     lost->pause_ms =
         pause_ms < DBR_LOST_LOG_PAUSE_MAX_MS ? pause_ms : DBR_LOST_LOG_PAUSE_MAX_MS;
     lost->again_at = dbr_time_add(c->now, lost->pause_ms);
+    dbr_step_raise_term(c);
+    lost->resigned_term = c->view.term;
+    return true;
+}
+
+void dbr_lost_log_heard(struct dbr_consensus *c, const struct dbr_message *result)
+{
+    if (!dbr_lost_log_resign(c)) {
+        return; /* the next result reports it again */
+    }
     dbr_log(c->config.logger, DEBROS_LOG_WARN, "raft",
             "the member %s has lost entry %" PRIu64 ", which it had acknowledged: its "
             "folder went back to an older state; it catches up in a new term; do not "
             "start a member from an old image, and check its disk",
             result->address, result->append_result.lost);
-    dbr_step_raise_term(c);
-    lost->resigned_term = c->view.term;
 }
 
 /* In a later turn, so that all which waited for the old term has ended. */

@@ -53,6 +53,8 @@ bool dbr_lost_log_denies(const struct dbr_consensus *c, const struct dbr_message
 /* After each turn: the entry may be back. */
 void dbr_lost_log_settle(struct dbr_consensus *c);
 
+/* The leader ends its term, and stands for a new one. False: not now. */
+bool dbr_lost_log_resign(struct dbr_consensus *c);
 /* The leader has got a result of its term that reports a loss. */
 void dbr_lost_log_heard(struct dbr_consensus *c, const struct dbr_message *result);
 void dbr_lost_log_tick(struct dbr_consensus *c);

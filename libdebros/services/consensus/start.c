@@ -128,6 +128,7 @@ static int start_machine(struct dbr_consensus *c, const struct dbr_log_state *st
         return rv;
     }
     dbr_lost_log_start(c);
+    dbr_divergence_start(c, state->differs);
     uint64_t term = dbr_repair_first_term(c, state->term);
     uint64_t vote = term == state->term ? state->vote : 0;
     if (term != state->term) {

@@ -29,6 +29,7 @@ void dbr_consensus_status(const struct dbr_consensus *c, struct dbr_consensus_st
     const struct dbr_step_view *v = &c->view;
     const struct dbr_configuration *members = dbr_history_newest(&c->members);
     const struct dbr_divergences *divergences = &c->divergences;
+    bool is_only_stored = divergences->n == 0 && divergences->own.index != 0;
     *out = (struct dbr_consensus_status){
         .role = c->failed != 0 ? DBR_CONSENSUS_UNAVAILABLE : v->role,
         .ready = c->failed == 0 && dbr_repair_is_ready(c) && c->requests.transferee == 0,
@@ -51,8 +52,8 @@ void dbr_consensus_status(const struct dbr_consensus *c, struct dbr_consensus_st
         .n_servers = members->n,
         .configuration_index = dbr_history_newest_index(&c->members),
         .changing = is_changing(c),
-        .divergences = divergences->items,
-        .n_divergences = divergences->n,
+        .divergences = is_only_stored ? &divergences->own : divergences->items,
+        .n_divergences = is_only_stored ? 1 : divergences->n,
         .lost_index = c->lost_log.index,
         .read_rounds = c->reads.n_probed,
         .lease_reads = c->reads.n_leased};

@@ -217,8 +217,13 @@ static void write_entries(struct dbr_consensus *c, const struct raft_update *upd
 {
     struct dbr_step *s = c->step;
     const struct raft_entry *batch = update->entries.batch;
-    struct dbr_log_entry barrier = {.term = batch[0].term, .type = DBR_ENTRY_BARRIER};
-    bool is_own = batch == &s->raft.barrier; /* of a new leader */
+    bool is_own = s->raft.state == RAFT_LEADER && batch[0].type == RAFT_BARRIER;
+    uint32_t sum = is_own ? dbr_entries_sum(&c->entries, update->entries.index - 1) : 0;
+    const uint8_t data[] = {(uint8_t)sum, (uint8_t)(sum >> 8U), (uint8_t)(sum >> 16U),
+                            (uint8_t)(sum >> 24U)}; /* see divergence.h */
+    const struct dbr_log_entry barrier = {batch[0].term, DBR_ENTRY_BARRIER,
+                                          dbr_bytes(data, sizeof(data))};
+    dbr_assert(!is_own || update->entries.n == 1);
     dbr_writes_append(c, update->entries.index,
                       is_own ? &barrier : s->given + (batch - s->entries),
                       update->entries.n);

@@ -142,6 +142,12 @@ bool dbr_sql_has_replica(const struct dbr_sql *sql)
     return sql->has_replica;
 }
 
+bool dbr_sql_has_true_replica(const struct dbr_sql *sql)
+{
+    const struct dbr_consensus *consensus = sql->config.consensus;
+    return sql->has_replica && (consensus == NULL || !dbr_consensus_differs(consensus));
+}
+
 /* ---- Out --------------------------------------------------------------------------- */
 
 /* Whoever holds the databases decides what AUTO means; others send it on. */
@@ -161,8 +167,10 @@ static bool may_stay(const struct dbr_sql *sql, const struct dbr_pending *p,
          (p->fault == DBR_DAMAGED_PASSED || sql->replica->damaged.lacks_system))) {
         return false;
     }
+    bool serves =
+        p->read.min_index != 0 ? dbr_sql_has_true_replica(sql) : sql->has_replica;
     /* Our own look at our own file is always possible. */
-    return (sql->has_replica && !(has_groups && dbr_reroute_needs_leader(sql, p))) ||
+    return (serves && !(has_groups && dbr_reroute_needs_leader(sql, p))) ||
            (p->origin.is_local && p->internal);
 }
 

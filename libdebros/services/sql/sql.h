@@ -85,6 +85,8 @@ void dbr_sql_hurry_lost(struct dbr_sql *sql, dbr_time now);
  * member before 0.7 would make it a request of its own. */
 void dbr_sql_set_route_keeps_caller(struct dbr_sql *sql, bool keeps_caller);
 bool dbr_sql_has_replica(const struct dbr_sql *sql);
+/* And its log is that of the leader, so it can answer a read with a `min_index`. */
+bool dbr_sql_has_true_replica(const struct dbr_sql *sql);
 /* None, unless the route is ROUTE_PEER. */
 const struct dbr_peer_id *dbr_sql_route_peer(const struct dbr_sql *sql);
 /* Closes the streams of dbr_router_query_at(), unless a request waits on one of them. */

@@ -101,14 +101,16 @@ static void a_slot_of_an_older_version_has_no_size(void **state)
 {
     (void)state;
     uint8_t older[DBR_VOTE_SLOT];
-    dbr_vote_encode(file, &(struct dbr_vote){.seq = 2, .segment = 1, .size = 9000});
+    dbr_vote_encode(file, &(struct dbr_vote){.seq = 2, .size = 9000, .differs = 7});
     assert_int_equal(choose(), 0);
     assert_int_equal(vote.size, 9000);
+    assert_int_equal(vote.differs, 7);
     dbr_vote_encode(older, &(struct dbr_vote){.seq = 4, .segment = 2});
     memcpy(file, older, DBR_VOTE_BASE);
     assert_int_equal(choose(), 0);
     assert_int_equal(vote.segment, 2);
     assert_int_equal(vote.size, 0);
+    assert_int_equal(vote.differs, 0);
 }
 
 int main(void)

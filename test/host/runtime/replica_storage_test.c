@@ -11,6 +11,7 @@
 static struct sim_disk *disk;
 static struct dbr_replica_storage storage;
 static uint64_t found_term;
+static struct dbr_log_op *second_op; /* of a creation */
 
 static int run(enum dbr_replica_job_type type)
 {
@@ -20,6 +21,7 @@ static int run(enum dbr_replica_job_type type)
     dbr_store_config_default(&config);
     config.fs = sim_disk_fs(disk);
     config.segment_size = 4096;
+    term.next = second_op;
     job->first = &term;
     dbr_replica_storage_run(&storage, job, &config);
     int status = job->status;
@@ -189,6 +191,27 @@ static void a_fork_outlives_its_replica(void **state)
     }
 }
 
+static void a_replica_whose_log_differs_is_kept(void **state)
+{
+    static struct dbr_log_op differs = {.type = DBR_LOG_DIFFERS, .value = 5};
+    int status = DEBROS_EIO;
+    uint64_t made = 0;
+    (void)state;
+    for (uint64_t seed = 0; status != 0; seed++) {
+        assert_true(seed < 1000);
+        disk = sim_disk_create(seed);
+        second_op = &differs;
+        assert_int_equal(run(DBR_REPLICA_CREATE), 0);
+        second_op = NULL;
+        sim_disk_crash_after(disk, seed / 2);
+        status = run(DBR_REPLICA_DELETE);
+        (void)restart(&made);
+        assert_int_equal(run(DBR_REPLICA_DELETE), 0);
+        assert_true(has("forked/7-41/log/vote") && !has(PATH));
+        sim_disk_destroy(disk);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -197,6 +220,7 @@ int main(void)
         cmocka_unit_test(a_deleted_replica_stays_away_after_a_power_failure),
         cmocka_unit_test(a_number_stays_used_without_the_folder_groups),
         cmocka_unit_test(a_fork_outlives_its_replica),
+        cmocka_unit_test(a_replica_whose_log_differs_is_kept),
         cmocka_unit_test(a_shortage_at_any_step_only_delays_the_creation),
         cmocka_unit_test(files_that_are_missing_never_start_an_empty_replica),
     };

@@ -2,6 +2,7 @@
 #include "membership/old_image.h"
 
 #include "groups.h"
+#include "seeds.h"
 
 #define FOUND_MS 15000 /* the longest pause between two dials, and a connection */
 
@@ -156,13 +157,7 @@ static void run_seed(uint64_t seed)
 static void an_image_of_a_sole_voter_leads_no_more(void **state)
 {
     (void)state;
-    const char *seeds = getenv("DEBROS_SEEDS");
-    uint64_t n = seeds != NULL ? strtoull(seeds, NULL, 10) : 12;
-    const char *first = getenv("DEBROS_FIRST_SEED");
-    for (uint64_t seed = first != NULL ? strtoull(first, NULL, 10) : 1; n-- > 0; seed++) {
-        print_message("seed %d\n", (int)seed);
-        run_seed(seed);
-    }
+    seeds_run(run_seed, 12);
 }
 
 static void an_image_leads_if_the_others_are_stopped(void **state)

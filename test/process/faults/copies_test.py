@@ -60,6 +60,9 @@ class Copies(FolderCase):
         cluster.query(2, "INSERT INTO load(n) VALUES (12)")
         self.assertEqual(self.rows(cluster, leader), [10, 11, 12])
         self.assertEqual(self.rows(cluster, 1), [0, 1, 2, 3, 4])
+        cluster.stop()
+        cluster.launch(1)
+        eventually(is_named)  # without the others
 
     def test_a_member_without_log_and_databases_does_not_start(self):
         folder = os.path.join(self.folder, "emptied")

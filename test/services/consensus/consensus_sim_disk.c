@@ -100,6 +100,9 @@ void sim_disk_apply(struct sim *s, struct node *node, const struct dbr_log_op *o
     case DBR_LOG_INSTALL:
         disk_snapshot(s, node, op);
         break;
+    case DBR_LOG_DIFFERS:
+        sim_fail(s, "a log is said to differ");
+        break;
     }
 }
 

@@ -56,7 +56,9 @@ static void another_entry_of_the_same_term_is_noticed(void **state)
     assert_int_equal(rig_append(&rig, 2, 1, 1, 1, 1, 1, 0), 0); /* ends before it */
     expect_difference(&rig);
     assert_int_equal(rig_append(&rig, 2, 1, 50, 1, 50, 1, 0), 0); /* from its snapshot */
-    expect_difference(&rig);
+    assert_int_equal(rig_last_result(&rig).append_result.differs, 2);
+    assert_int_equal(rig_last_result(&rig).append_result.rejected, 50); /* it goes back */
+    assert_int_equal(rig_last_result(&rig).append_result.last_index, 2);
     /* Nor does it take that leader's snapshot in the place of its own state. */
     assert_int_equal(rig_install(&rig, 2, 1, 50, 1), 0);
     assert_int_equal(rig_count(&rig, DBR_CONSENSUS_FETCH), 0);
@@ -121,6 +123,81 @@ static void the_leader_hears_of_it(void **state)
     rig_finish(&rig);
 }
 
+static void a_stored_difference_holds_against_each_leader(void **state)
+{
+    (void)state;
+    struct rig rig;
+    rig_init(&rig, 3, 0);
+    rig_entry(&rig, 1, "mine");
+    rig.state.differs = 2;
+    assert_int_equal(rig_start(&rig), 0);
+    assert_int_equal(rig_status(&rig).n_divergences, 1);
+    assert_int_equal(rig_install(&rig, 3, 7, 50, 7), 0);
+    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_FETCH), 0);
+    assert_int_equal(rig_append(&rig, 2, 7, 2, 1, 3, 7, 1), 0); /* without a sum */
+    expect_difference(&rig);
+    rig_lead(&rig);
+    assert_int_equal(rig.c->divergences.own.index, 0);
+    assert_int_equal(rig_status(&rig).n_divergences, 0);
+    rig_finish(&rig);
+}
+
+static void a_snapshot_that_is_being_fetched_is_dropped(void **state)
+{
+    (void)state;
+    struct rig rig;
+    follow(&rig);
+    rig.slow_fetch = true;
+    assert_int_equal(rig_install(&rig, 2, 1, 50, 1), 0);
+    recv(&rig, 1, 1, "yours");
+    dbr_consensus_fetched(rig.c, 0, rig.c->inbox.install->message.install.descriptor,
+                          rig.now);
+    rig_drain(&rig);
+    expect_difference(&rig);
+    rig_finish(&rig);
+}
+
+static void a_later_entry_of_an_older_term_is_noticed(void **state)
+{
+    (void)state;
+    struct rig rig;
+    rig_init(&rig, 3, 0);
+    rig_entry(&rig, 3, "mine");
+    rig.state.term = 3;
+    rig.config.committed = 2;
+    assert_int_equal(rig_start(&rig), 0);
+    assert_int_equal(rig_append(&rig, 2, 4, 50, 2, 50, 4, 0), 0);
+    expect_difference(&rig);
+    rig_finish(&rig);
+}
+
+static void a_leader_takes_no_snapshot_of_the_other_side(void **state)
+{
+    (void)state;
+    struct rig rig;
+    rig_begin_leading(&rig, 3, 0);
+    recv(&rig, 9, 8, "yours");
+    assert_int_equal(rig_install(&rig, 2, 9, 50, 9), 0);
+    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_FETCH), 0);
+    rig_finish(&rig);
+}
+
+static void barriers_behind_different_entries_differ(void **state)
+{
+    (void)state;
+    uint32_t sums[2];
+    for (int i = 0; i < 2; i++) {
+        struct rig rig;
+        rig_init(&rig, 3, 0);
+        rig_entry(&rig, 1, i == 0 ? "mine" : "yours");
+        assert_int_equal(rig_start(&rig), 0);
+        rig_lead(&rig);
+        sums[i] = dbr_entries_sum(&rig.c->entries, 3);
+        rig_finish(&rig);
+    }
+    assert_int_not_equal(sums[0], sums[1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -129,6 +206,11 @@ int main(void)
         cmocka_unit_test(another_entry_that_comes_again_is_noticed),
         cmocka_unit_test(an_older_member_sends_no_sum),
         cmocka_unit_test(the_leader_hears_of_it),
+        cmocka_unit_test(a_stored_difference_holds_against_each_leader),
+        cmocka_unit_test(a_snapshot_that_is_being_fetched_is_dropped),
+        cmocka_unit_test(a_later_entry_of_an_older_term_is_noticed),
+        cmocka_unit_test(a_leader_takes_no_snapshot_of_the_other_side),
+        cmocka_unit_test(barriers_behind_different_entries_differ),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,6 +11,7 @@
 #include "base/detail.h"
 #include "command/damage.h"
 #include "files/subfolder.h"
+#include "log/log.h"
 
 #define PARTIAL   ".partial"
 #define STOPPED   ".stopped"
@@ -413,17 +414,20 @@ int dbr_replica_folder_stop(struct dbr_fs *fs, const char *path)
     return set_mark(fs, path, STOPPED);
 }
 
-/* Only a person deletes these: store/repair/fork.h. */
+/* Only a person deletes these: store/repair/fork.h. If the log differs from that of the
+ * group, the whole replica is a fork. */
 static int keep_forks(struct dbr_fs *fs, const char *path)
 {
     char from[DBR_PATH_MAX];
     char to[DBR_PATH_MAX];
-    dbr_path_format(from, "%s/" DBR_FORKED_FOLDER, path);
+    bool differs = false;
+    int err = dbr_log_differs(fs, path, &differs);
+    dbr_path_format(from, "%s%s", path, differs ? "" : "/" DBR_FORKED_FOLDER);
     dbr_path_format(to, DBR_FORKED_FOLDER "%s", strrchr(path, '/'));
-    if (!fs->ops->exists(fs, from) || fs->ops->remove_dir(fs, from) == 0) {
-        return 0;
+    if (err != 0 || !fs->ops->exists(fs, from) || fs->ops->remove_dir(fs, from) == 0) {
+        return err;
     }
-    int err = fs->ops->mkdir(fs, DBR_FORKED_FOLDER);
+    err = fs->ops->mkdir(fs, DBR_FORKED_FOLDER);
     err = err != 0 ? err : fs->ops->sync_dir(fs, ".");
     err = err != 0 ? err : fs->ops->rename(fs, from, to);
     return err != 0 ? err : fs->ops->sync_dir(fs, DBR_FORKED_FOLDER);

@@ -121,7 +121,9 @@ int dbr_log_leap(struct dbr_log *log, struct dbr_store *store,
                            .detail = detail,
                            .first_new = append->index,
                            .gap = newest_index(log, store) + 1 - append->index};
-    const struct dbr_log_op leap = {.type = DBR_LOG_SNAPSHOT,
+    struct dbr_log_op is_right = {.type = DBR_LOG_DIFFERS, .value = 0};
+    const struct dbr_log_op leap = {.next = &is_right,
+                                    .type = DBR_LOG_SNAPSHOT,
                                     .index = index,
                                     .term = ops->value,
                                     .keep_from = index + 1,

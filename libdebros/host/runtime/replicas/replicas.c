@@ -82,7 +82,8 @@ void dbr_host_replicas_look(debros_node *node)
             replica->store != NULL && !atomic_load(&replica->is_closing)
                 ? dbr_groups_find(node->core, atomic_load(&replica->group))
                 : NULL;
-        bool serves = group != NULL && dbr_sql_has_replica(dbr_group_sql_view(group)) &&
+        bool serves = group != NULL &&
+                      dbr_sql_has_true_replica(dbr_group_sql_view(group)) &&
                       !dbr_moving_is_behind(dbr_group_sql_view(group));
         readable |= serves ? 1U << i : 0;
     }

@@ -15,8 +15,7 @@ void dbr_writes_tell(struct dbr_consensus *c, struct dbr_log_item *item)
     }
 }
 
-static void write_number(struct dbr_consensus *c, enum dbr_log_op_type type,
-                         uint64_t value)
+void dbr_writes_number(struct dbr_consensus *c, enum dbr_log_op_type type, uint64_t value)
 {
     struct dbr_log_item *item = dbr_log_queue_add(&c->log, type);
     if (item != NULL) {
@@ -29,12 +28,12 @@ void dbr_writes_promise(struct dbr_consensus *c, uint64_t term, uint64_t vote)
 {
     DBR_FAILPOINT("consensus.writes.promise");
     if (term != c->promised.term) {
-        write_number(c, DBR_LOG_TERM, term);
+        dbr_writes_number(c, DBR_LOG_TERM, term);
         c->promised.vote = 0;
     }
     if (vote != c->promised.vote) {
         DBR_FAILPOINT("consensus.writes.vote");
-        write_number(c, DBR_LOG_VOTE, vote);
+        dbr_writes_number(c, DBR_LOG_VOTE, vote);
     }
     c->promised = (struct dbr_promise){term, vote};
 }

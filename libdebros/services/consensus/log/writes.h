@@ -7,10 +7,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "consensus/log_op.h"
+
 struct dbr_consensus;
-struct dbr_log_entry;
 struct dbr_log_item;
 
+/* An op that has only a value. */
+void dbr_writes_number(struct dbr_consensus *c, enum dbr_log_op_type type,
+                       uint64_t value);
 /* The term and the vote in it, of which one at least is new. */
 void dbr_writes_promise(struct dbr_consensus *c, uint64_t term, uint64_t vote);
 /* The log has these entries from `index` on, and no others. */

@@ -152,7 +152,6 @@ static void deliver_append(struct dbr_consensus *c, const struct dbr_message *ap
     if (dbr_divergence_take(c, m)) {
         return;
     }
-    dbr_divergence_note(c, m, 0);
     dbr_lost_log_check(c, m);
     bool stops = dbr_stop_cut(c, &taken);
     dbr_repair_append(c, m);
@@ -192,7 +191,9 @@ bool dbr_inbox_deliver_kept(struct dbr_consensus *c)
         return false;
     }
     const struct dbr_message *m = &install->message;
-    if (c->inbox.told && m->term >= c->view.term && dbr_refetch_takes(c, &m->install)) {
+    bool differs = dbr_divergence_with(c, m) != 0; /* found while it was fetched */
+    if (!differs && c->inbox.told && m->term >= c->view.term &&
+        dbr_refetch_takes(c, &m->install)) {
         if (!dbr_refetch_write(c, &m->install)) {
             return false;
         }
@@ -204,7 +205,7 @@ bool dbr_inbox_deliver_kept(struct dbr_consensus *c)
     }
     c->inbox.install = NULL;
     c->inbox.told = c->inbox.fetched = false;
-    if (!dbr_repair_refuses(c, m)) {
+    if (!differs && !dbr_repair_refuses(c, m)) {
         deliver_install(c, m);
     }
     if (c->inbox.is_expected && !c->view.installing) {
@@ -236,8 +237,8 @@ static void deliver_result(struct dbr_consensus *c, const struct dbr_message *m)
         f->takes_pulses = m->append_result.takes_pulses;
         f->spoke_at = c->now;
     }
-    if (is_ours) {
-        dbr_divergence_note(c, m, m->append_result.differs);
+    if (is_ours && dbr_divergence_take_result(c, m)) {
+        return;
     }
     if (!dbr_repair_is_late(c, m)) {
         dbr_replication_result(c, m);
@@ -265,7 +266,7 @@ static void dispatch(struct dbr_consensus *c, struct dbr_message *m)
         break;
     case DBR_MESSAGE_INSTALL:
         /* Where the logs differ it would replace our state. */
-        if (dbr_divergence_with(c, m->server) == 0) {
+        if (dbr_divergence_with(c, m) == 0) {
             keep_install(c, m);
         }
         break;

@@ -1,0 +1,20 @@
+/* The seeds of a test: DEBROS_FIRST_SEED and DEBROS_SEEDS choose other ones. */
+#ifndef DBR_TEST_SIM_SEEDS_H
+#define DBR_TEST_SIM_SEEDS_H
+
+#include <stdlib.h>
+
+#include "test.h"
+
+static inline void seeds_run(void (*run)(uint64_t seed), uint64_t usual_count)
+{
+    const char *seeds = getenv("DEBROS_SEEDS");
+    const char *first = getenv("DEBROS_FIRST_SEED");
+    uint64_t n = seeds != NULL ? strtoull(seeds, NULL, 10) : usual_count;
+    for (uint64_t seed = first != NULL ? strtoull(first, NULL, 10) : 1; n-- > 0; seed++) {
+        print_message("seed %d\n", (int)seed);
+        run(seed);
+    }
+}
+
+#endif
