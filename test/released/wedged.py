@@ -295,7 +295,14 @@ class Wedged(unittest.TestCase):
         cluster.start(3)
         eventually(cluster.says, FULL, 3)
         self.update(signal.SIGTERM)
-        eventually(cluster.says, r"the snapshot waits: .* needs at least \d+ bytes more", 3)
+
+        def asks_for_room():
+            waits = r"the snapshot waits: .* needs at least \d+ bytes more"
+            logs = "\n".join(cluster.said(n)[-3000:] for n in cluster.numbers())
+            self.assertTrue(cluster.says(waits, 3), logs)
+            return True
+
+        eventually(asks_for_room)
         return cluster
 
     @long
