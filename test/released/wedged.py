@@ -16,6 +16,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 sys.dont_write_bytecode = True
@@ -290,8 +291,16 @@ class Wedged(unittest.TestCase):
     def wedge_by_a_snapshot(self):
         cluster = self.begin([200, 200, 80], table_mib=40)
         cluster.processes[3].stop()
-        for _ in range(20):
+        beyond = cluster.status(1)["commit_index"] + 30
+
+        def write_until_the_logs_are_cut():
+            """0.7 often puts off a checkpoint. A leader with its log sends no snapshot."""
             self.must(UPDATE + " WHERE rowid <= 2000")
+            cuts = (re.findall(r"durable up to entry (\d+)", cluster.said(n)) for n in (1, 2))
+            time.sleep(0.3)  # else the logs fill the disks meanwhile
+            return all(cut and int(cut[-1]) > beyond for cut in cuts)
+
+        eventually(write_until_the_logs_are_cut)
         cluster.start(3)
         eventually(cluster.says, FULL, 3)
         self.update(signal.SIGTERM)
