@@ -9,7 +9,7 @@
 static void choose(const uint8_t *data, size_t size)
 {
     struct dbr_vote vote;
-    uint8_t slot[DBR_VOTE_SLOT];
+    uint8_t slot[DBR_VOTE_BLOCK];
     size_t damaged = 0;
     bool empty = false;
     if (dbr_vote_choose(&vote, dbr_bytes(data, size), &damaged, &empty) != 0) {
@@ -17,7 +17,7 @@ static void choose(const uint8_t *data, size_t size)
     }
     dbr_vote_encode(slot, &vote);
     size_t at = (size_t)(vote.seq % 2) * DBR_VOTE_BLOCK;
-    dbr_assert(!empty && damaged <= 1 && at + sizeof(slot) <= size);
+    dbr_assert(!empty && damaged <= 1 && at + DBR_VOTE_SLOT <= size);
     size_t n_later = vote.size == 0 ? 0 : 1U + (vote.differs != 0);
     dbr_assert(memcmp(data + at, slot, DBR_VOTE_BASE + 12 * n_later) == 0);
 }

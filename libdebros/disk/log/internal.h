@@ -38,6 +38,7 @@ struct dbr_log_spare {
 struct dbr_log_votes {
     struct dbr_file *file; /* NULL: not open */
     struct dbr_vote last;  /* its newest slot */
+    uint8_t terms[DBR_LOG_TERMS_SIZE_MAX]; /* of `last` */
 };
 
 /* Entries and the memory they borrow from, as found at open. */
@@ -48,7 +49,7 @@ struct dbr_log_found {
     size_t cap_entries;
     uint64_t first;             /* index of entries[0] */
     uint64_t skipped;           /* entries before it that the segments have too */
-    struct dbr_arena changes;   /* the data of configurations */
+    struct dbr_arena changes;   /* the data of configurations and barriers */
     struct dbr_log_read newest; /* and that of the last entries */
 };
 
@@ -106,6 +107,8 @@ int dbr_log_vote_open(struct dbr_log *log, bool is_new, debros_detail *detail);
 int dbr_log_vote_check(const struct dbr_log *log, debros_detail *detail);
 /* Writes the next slot, durably; `seq` is its own. */
 int dbr_log_vote_write(struct dbr_log *log, const struct dbr_vote *vote);
+/* The same before a batch, if its operations change what only log/vote has. */
+int dbr_log_vote_prepare(struct dbr_log *log, const struct dbr_log_op *ops);
 /* The same for where the log stands, when the newest slot says something else. */
 int dbr_log_vote_settle(struct dbr_log *log);
 

@@ -348,7 +348,8 @@ static int write_batch(struct dbr_log *log, const struct dbr_log_op *ops, size_t
                                     .segment = target.number,
                                     .offset = target.offset + log->batch.len,
                                     .size = target.size,
-                                    .differs = log->votes.last.differs});
+                                    .differs = log->votes.last.differs,
+                                    .terms = log->votes.last.terms});
     }
     if (err != 0) {
         if (is_new_segment) {
@@ -370,13 +371,10 @@ int dbr_log_write(struct dbr_log *log, const struct dbr_log_op *ops,
         return report_failure(log, DEBROS_EIO, detail);
     }
     size_t size = 0;
-    struct dbr_vote slot = log->votes.last;
     for (const struct dbr_log_op *op = ops; op != NULL; op = op->next) {
         size += op_size(op);
-        slot.differs = op->type == DBR_LOG_DIFFERS ? op->value : slot.differs;
     }
-    int err =
-        slot.differs != log->votes.last.differs ? dbr_log_vote_write(log, &slot) : 0;
+    int err = dbr_log_vote_prepare(log, ops);
     if (err == 0 && size == 0) {
         return 0;
     }

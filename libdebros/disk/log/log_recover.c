@@ -141,11 +141,14 @@ static int replay_entry(struct replay *replay, const struct dbr_record *record)
         return DEBROS_EIO;
     }
     struct dbr_log *log = replay->log;
-    bool is_change = entry.type == DBR_ENTRY_CHANGE && entry.data.len > 0;
+    size_t n = log->found.n_entries;
+    bool begins_term = entry.type == DBR_ENTRY_BARRIER &&
+                       (n == 0 || log->found.entries[n - 1].term != entry.term);
+    bool is_kept = (entry.type == DBR_ENTRY_CHANGE || begins_term) && entry.data.len > 0;
     entry.data.data =
-        is_change ? dbr_arena_memdup(&log->found.changes, entry.data.data, entry.data.len)
-                  : NULL;
-    if ((is_change && entry.data.data == NULL) ||
+        is_kept ? dbr_arena_memdup(&log->found.changes, entry.data.data, entry.data.len)
+                : NULL;
+    if ((is_kept && entry.data.data == NULL) ||
         dbr_log_runs_reserve(&log->runs, 1) != 0) {
         return DEBROS_ENOMEM;
     }
@@ -446,7 +449,9 @@ static int recover(struct dbr_log *log, debros_detail *detail)
     struct dbr_log_found *found = &log->found;
     const void *configuration = dbr_arena_memdup(
         &found->changes, head->configuration.data, head->configuration.len);
-    if (configuration == NULL) {
+    debros_bytes terms = log->votes.last.terms;
+    terms.data = dbr_arena_memdup(&found->changes, terms.data, terms.len);
+    if (configuration == NULL || terms.data == NULL) {
         return dbr_detail_set(detail, DEBROS_ENOMEM, "log: out of memory");
     }
     found->state = (struct dbr_log_state){
@@ -457,6 +462,7 @@ static int recover(struct dbr_log *log, debros_detail *detail)
         .snapshot_term = head->snapshot_term,
         .configuration_index = head->configuration_index,
         .configuration = dbr_bytes(configuration, head->configuration.len),
+        .terms = terms,
         .first_index = head->next - found->n_entries,
         .entries = found->entries,
         .n_entries = found->n_entries};

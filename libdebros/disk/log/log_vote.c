@@ -1,7 +1,9 @@
 /* The file log/vote: made with the log, written when term or vote have changed, when a
  * segment begins and at a clean end. */
 #include <inttypes.h>
+#include <string.h>
 
+#include "base/check.h"
 #include "base/detail.h"
 #include "base/failpoint.h"
 #include "internal.h"
@@ -10,11 +12,21 @@
 
 static int write_slot(struct dbr_log *log, const struct dbr_vote *vote)
 {
-    uint8_t slot[DBR_VOTE_SLOT];
+    uint8_t slot[DBR_VOTE_BLOCK];
     dbr_vote_encode(slot, vote);
-    int err = log->fs->ops->write(log->fs, log->votes.file, slot, sizeof(slot),
+    int err = log->fs->ops->write(log->fs, log->votes.file, slot,
+                                  DBR_VOTE_SLOT + vote->terms.len,
                                   vote->seq % 2 * DBR_VOTE_BLOCK);
     return err == 0 ? log->fs->ops->sync(log->fs, log->votes.file) : err;
+}
+
+static void set_last(struct dbr_log_votes *votes, const struct dbr_vote *vote)
+{
+    if (vote->terms.len > 0 && vote->terms.data != votes->terms) {
+        memcpy(votes->terms, vote->terms.data, vote->terms.len);
+    }
+    votes->last = *vote;
+    votes->last.terms.data = votes->terms;
 }
 
 int dbr_log_vote_write(struct dbr_log *log, const struct dbr_vote *vote)
@@ -23,8 +35,28 @@ int dbr_log_vote_write(struct dbr_log *log, const struct dbr_vote *vote)
     struct dbr_vote next = *vote;
     next.seq = log->votes.last.seq + 1;
     int err = write_slot(log, &next);
-    log->votes.last = err == 0 ? next : log->votes.last;
+    if (err == 0) {
+        set_last(&log->votes, &next);
+    }
     return err;
+}
+
+int dbr_log_vote_prepare(struct dbr_log *log, const struct dbr_log_op *ops)
+{
+    const struct dbr_vote *last = &log->votes.last;
+    struct dbr_vote next = *last;
+    bool has_new_terms = false;
+    for (const struct dbr_log_op *op = ops; op != NULL; op = op->next) {
+        if (op->type == DBR_LOG_DIFFERS) {
+            next.differs = op->value;
+        } else if (op->type == DBR_LOG_SNAPSHOT || op->type == DBR_LOG_INSTALL) {
+            dbr_assert(op->terms.len <= DBR_LOG_TERMS_SIZE_MAX);
+            next.terms = op->terms;
+            has_new_terms = !dbr_bytes_equal(op->terms, last->terms);
+        }
+    }
+    return has_new_terms || next.differs != last->differs ? dbr_log_vote_write(log, &next)
+                                                          : 0;
 }
 
 /* Where the log ends now. */
@@ -36,7 +68,8 @@ static struct dbr_vote vote_now(const struct dbr_log *log)
         .segment = log->n_segments == 0 ? 0 : log->segments[log->n_segments - 1].number,
         .offset = log->offset,
         .size = log->size,
-        .differs = log->votes.last.differs};
+        .differs = log->votes.last.differs,
+        .terms = log->votes.last.terms};
 }
 
 int dbr_log_vote_settle(struct dbr_log *log)
@@ -73,6 +106,7 @@ static int cannot_be_written(const struct dbr_log *log, int err, debros_detail *
 static int choose_slot(struct dbr_log *log, bool is_new, debros_detail *detail)
 {
     uint8_t bytes[DBR_VOTE_FILE] = {0};
+    struct dbr_vote vote;
     size_t damaged = 0;
     bool empty = false;
     int64_t got = log->fs->ops->read(log->fs, log->votes.file, bytes, sizeof(bytes), 0);
@@ -80,8 +114,7 @@ static int choose_slot(struct dbr_log *log, bool is_new, debros_detail *detail)
         return dbr_detail_set(detail, (int)got, "%s/%s: cannot be read: %s",
                               log->fs->root, VOTE_PATH, debros_strerror((int)got));
     }
-    int err = dbr_vote_choose(&log->votes.last, dbr_bytes(bytes, sizeof(bytes)), &damaged,
-                              &empty);
+    int err = dbr_vote_choose(&vote, dbr_bytes(bytes, sizeof(bytes)), &damaged, &empty);
     if (err != 0 && empty && is_new) {
         err = make_file(log); /* the power went before it had content */
         return err == 0 ? 0 : cannot_be_written(log, err, detail);
@@ -97,6 +130,7 @@ static int choose_slot(struct dbr_log *log, bool is_new, debros_detail *detail)
         dbr_log(log->logger, DEBROS_LOG_WARN, "store",
                 "%s: one of two slots is damaged, the other one is used", VOTE_PATH);
     }
+    set_last(&log->votes, &vote);
     err = write_slot(log, &log->votes.last); /* its flush may have failed: log_settle.c */
     return err == 0 ? 0 : cannot_be_written(log, err, detail);
 }

@@ -3,10 +3,13 @@
 #include <string.h>
 
 #include "base/reader.h"
+#include "consensus/log_op.h"
 #include "crypto/hash.h"
 
 #define MAGIC "DBVOTE01"
 #define BODY  (DBR_VOTE_BASE - 4)
+
+_Static_assert(DBR_VOTE_SLOT + DBR_LOG_TERMS_SIZE_MAX <= DBR_VOTE_BLOCK, "the terms fit");
 
 static uint8_t *put_le(uint8_t *out, uint64_t value, size_t len)
 {
@@ -32,7 +35,18 @@ static uint64_t read_later_field(struct dbr_reader *r, uint32_t *crc)
     return dbr_reader_le32(r) == *crc ? value : 0;
 }
 
-void dbr_vote_encode(uint8_t out[DBR_VOTE_SLOT], const struct dbr_vote *vote)
+/* Their data is NULL if they are damaged. */
+static debros_bytes read_terms(struct dbr_reader *r)
+{
+    uint32_t len = dbr_reader_le32(r);
+    uint32_t crc = dbr_reader_le32(r);
+    debros_bytes terms = dbr_reader_bytes(r, len);
+    bool is_whole = !r->bad && len <= DBR_LOG_TERMS_SIZE_MAX &&
+                    crc == dbr_crc32c(0, terms.data, terms.len);
+    return is_whole ? terms : dbr_bytes(NULL, 0);
+}
+
+void dbr_vote_encode(uint8_t *out, const struct dbr_vote *vote)
 {
     memcpy(out, MAGIC, 8);
     uint8_t *at = put_le(out + 8, vote->seq, 8);
@@ -43,7 +57,12 @@ void dbr_vote_encode(uint8_t out[DBR_VOTE_SLOT], const struct dbr_vote *vote)
     uint32_t crc = dbr_crc32c(0, out, BODY);
     at = put_le(at, crc, 4);
     at = put_later_field(at, vote->size, &crc);
-    (void)put_later_field(at, vote->differs, &crc);
+    at = put_later_field(at, vote->differs, &crc);
+    at = put_le(at, vote->terms.len, 4);
+    at = put_le(at, dbr_crc32c(0, vote->terms.data, vote->terms.len), 4);
+    if (vote->terms.len > 0) {
+        memcpy(at, vote->terms.data, vote->terms.len);
+    }
 }
 
 static bool is_empty(debros_bytes slot)
@@ -62,7 +81,7 @@ static bool decode(struct dbr_vote *out, debros_bytes slot, uint64_t parity)
     if (slot.len < DBR_VOTE_SLOT || memcmp(slot.data, MAGIC, 8) != 0) {
         return false;
     }
-    dbr_reader_init(&r, dbr_bytes(slot.data + 8, DBR_VOTE_SLOT - 8));
+    dbr_reader_init(&r, dbr_bytes(slot.data + 8, slot.len - 8));
     out->seq = dbr_reader_le64(&r);
     out->term = dbr_reader_le64(&r);
     out->vote = dbr_reader_le64(&r);
@@ -72,8 +91,18 @@ static bool decode(struct dbr_vote *out, debros_bytes slot, uint64_t parity)
     uint32_t continued = crc;
     out->size = read_later_field(&r, &continued);
     out->differs = read_later_field(&r, &continued);
+    out->terms = read_terms(&r);
     return crc == dbr_crc32c(0, slot.data, BODY) && out->seq > 0 &&
            out->seq % 2 == parity;
+}
+
+static struct dbr_vote newer_of(const struct dbr_vote *a, const struct dbr_vote *b)
+{
+    struct dbr_vote newer = a->seq > b->seq ? *a : *b;
+    if (newer.terms.data == NULL) {
+        newer.terms = a->seq > b->seq ? b->terms : a->terms;
+    }
+    return newer;
 }
 
 int dbr_vote_choose(struct dbr_vote *out, debros_bytes file, size_t *damaged, bool *empty)
@@ -87,7 +116,7 @@ int dbr_vote_choose(struct dbr_vote *out, debros_bytes file, size_t *damaged, bo
         size_t len = file.len - from < DBR_VOTE_BLOCK ? file.len - from : DBR_VOTE_BLOCK;
         debros_bytes slot = dbr_bytes(file.data + from, len);
         if (decode(&vote, slot, i)) {
-            *out = !found || vote.seq > out->seq ? vote : *out;
+            *out = found ? newer_of(&vote, out) : vote;
             found = true;
         } else if (!is_empty(slot)) {
             (*damaged)++;

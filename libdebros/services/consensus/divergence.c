@@ -88,6 +88,29 @@ static void compare_entry(struct dbr_consensus *c, struct dbr_position at, uint3
     }
 }
 
+/* The first entry of `term` here, if another leader has had that term too; else 0. */
+static uint64_t compare_term(const struct dbr_consensus *c, uint64_t term, uint32_t id)
+{
+    const struct dbr_term own = dbr_terms_find(dbr_consensus_terms(c), term);
+    return own.id != 0 && id != 0 && own.id != id ? own.first : 0;
+}
+
+/* An entry that the snapshot should have, and cannot have; 0: none is known. */
+static uint64_t compare_snapshot(const struct dbr_consensus *c, debros_bytes terms)
+{
+    for (size_t i = 0; i < dbr_terms_count(terms); i++) {
+        const struct dbr_term theirs = dbr_terms_at(terms, i);
+        uint64_t first = compare_term(c, theirs.term, theirs.id);
+        if (first != 0) {
+            return first;
+        }
+    }
+    bool is_in_log = committed_index(c) <= dbr_entries_last(&c->entries);
+    uint64_t index = is_in_log ? committed_index(c) : c->view.commit;
+    uint64_t term = dbr_consensus_term_of(c, index);
+    return term != 0 && dbr_terms_exclude(terms, index, term) ? index : 0;
+}
+
 /* What has come before may come again. */
 static struct comparison compare(struct dbr_consensus *c,
                                  const struct dbr_message_append *a)
@@ -99,6 +122,9 @@ static struct comparison compare(struct dbr_consensus *c,
     for (size_t i = 0; i < a->n_entries && at.index < last && result.differs == 0; i++) {
         at = (struct dbr_position){at.index + 1, a->entries[i].term};
         compare_entry(c, at, dbr_entry_sum(&a->entries[i]), &result);
+    }
+    if (result.differs == 0) {
+        result.differs = compare_term(c, a->prev_term, a->prev_term_id);
     }
     return result;
 }
@@ -144,12 +170,21 @@ static void refuse(struct dbr_consensus *c, const struct dbr_message *m, uint64_
     dbr_post(c, &answer);
 }
 
-uint64_t dbr_divergence_with(const struct dbr_consensus *c, const struct dbr_message *m)
+/* Where the log of the sender is known to differ; 0: nowhere. */
+static uint64_t known_index(const struct dbr_consensus *c, const struct dbr_message *m)
 {
     const struct dbr_divergences *d = &c->divergences;
     size_t i = place_of(d, m->server);
     return d->own.index == 0 && d->term == m->term && i < d->n ? d->items[i].index
                                                                : d->own.index;
+}
+
+static void remember(struct dbr_consensus *c, const struct dbr_message *m, uint64_t index)
+{
+    if (index != c->divergences.own.index && !dbr_repair_is_ready(c)) {
+        store(c, index);
+    }
+    note(c, m, index);
 }
 
 bool dbr_divergence_take(struct dbr_consensus *c, const struct dbr_message *append)
@@ -158,16 +193,26 @@ bool dbr_divergence_take(struct dbr_consensus *c, const struct dbr_message *appe
         return false;
     }
     const struct comparison found = compare(c, &append->append);
-    uint64_t index = dbr_divergence_with(c, append);
+    uint64_t index = known_index(c, append);
     if (found.same >= index) {
         index = found.differs;
     }
-    if (index != c->divergences.own.index && !dbr_repair_is_ready(c)) {
-        store(c, index);
-    }
-    note(c, append, index);
+    remember(c, append, index);
     if (index != 0) {
         refuse(c, append, index, found.differs != 0);
+    }
+    return index != 0;
+}
+
+bool dbr_divergence_take_install(struct dbr_consensus *c, const struct dbr_message *m)
+{
+    if (known_index(c, m) != 0) {
+        return true;
+    }
+    bool is_compared = !c->config.bare && m->term >= c->view.term;
+    uint64_t index = is_compared ? compare_snapshot(c, m->install.terms) : 0;
+    if (index != 0) {
+        remember(c, m, index);
     }
     return index != 0;
 }

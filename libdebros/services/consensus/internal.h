@@ -17,6 +17,7 @@
 #include "consensus/log/entries.h"
 #include "consensus/log/old_entries.h"
 #include "consensus/log/queue.h"
+#include "consensus/log/terms.h"
 #include "consensus/log/writes.h"
 #include "consensus/lost_log.h"
 #include "consensus/messages/inbox.h"
@@ -85,6 +86,7 @@ struct dbr_consensus {
     struct dbr_entries entries;
     struct dbr_position snapshot;
     struct dbr_history members; /* its configurations */
+    struct dbr_buf terms;       /* log/terms.h */
     struct dbr_promise promised;
     struct dbr_log_queue log;
     struct dbr_log_bytes log_bytes;
@@ -160,6 +162,11 @@ static inline uint64_t dbr_consensus_term_of(const struct dbr_consensus *c,
     return index != 0 && index == c->snapshot.index
                ? c->snapshot.term
                : dbr_old_entries_term(&c->old, index);
+}
+
+static inline debros_bytes dbr_consensus_terms(const struct dbr_consensus *c)
+{
+    return dbr_bytes(c->terms.data, c->terms.len);
 }
 
 /* The oldest entry of the log, or the next one if it has none. */

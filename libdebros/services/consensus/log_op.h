@@ -29,6 +29,10 @@ static inline bool dbr_log_entry_has_data(const struct dbr_log_entry *entry)
     return entry->data.data != NULL || entry->data.len == 0;
 }
 
+/* Bytes of the records of log/terms.h. */
+#define DBR_LOG_TERM_SIZE      ((size_t)28)
+#define DBR_LOG_TERMS_SIZE_MAX (128 * DBR_LOG_TERM_SIZE)
+
 enum dbr_log_op_type {
     DBR_LOG_TERM,     /* term = value, vote = 0 */
     DBR_LOG_VOTE,     /* vote = value */
@@ -58,6 +62,7 @@ struct dbr_log_op {
     uint64_t configuration_index;
     debros_bytes configuration; /* libraft's encoding */
     debros_bytes descriptor;    /* empty for a SNAPSHOT of the own databases */
+    debros_bytes terms;         /* up to `index`; they replace the stored ones */
 };
 
 /* Durable entries that are not in memory. */
@@ -91,7 +96,8 @@ static inline void dbr_log_read_finish(struct dbr_log_read *read)
 }
 
 /* What the log held when it was opened: handed to dbr_consensus_create(). The newest
- * entries have their data, and so have all configurations. */
+ * entries have their data, and so have all configurations and the first barrier of each
+ * term. */
 struct dbr_log_state {
     uint64_t term;
     uint64_t vote;
@@ -100,6 +106,7 @@ struct dbr_log_state {
     uint64_t snapshot_term;
     uint64_t configuration_index; /* of the snapshot */
     debros_bytes configuration;
+    debros_bytes terms;   /* after a crash, of a later snapshot */
     uint64_t first_index; /* of entries[0] */
     const struct dbr_log_entry *entries;
     size_t n_entries;

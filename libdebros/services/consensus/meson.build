@@ -27,6 +27,7 @@ consensus_sources = files(
   'log/queue.c',
   'log/retention.c',
   'log/state.c',
+  'log/terms.c',
   'log/writes.c',
   'messages/inbox.c',
   'messages/message.c',

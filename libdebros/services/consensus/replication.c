@@ -62,12 +62,14 @@ static void post(struct dbr_consensus *c, struct dbr_follower *f,
 {
     struct dbr_replication *r = &f->replication;
     uint64_t match = dbr_step_match_index(c, f->id);
+    uint64_t prev_term = dbr_consensus_term_of(c, r->sent);
     const struct dbr_message m = {
         .type = DBR_MESSAGE_APPEND,
         .server = f->id,
         .term = c->view.term,
         .append = {.prev_index = r->sent,
-                   .prev_term = dbr_consensus_term_of(c, r->sent),
+                   .prev_term = prev_term,
+                   .prev_term_id = dbr_terms_find(dbr_consensus_terms(c), prev_term).id,
                    .commit = c->view.commit,
                    .entries = entries,
                    .n_entries = n,

@@ -54,18 +54,12 @@ static void write_snapshot(struct dbr_consensus *c, uint64_t index, uint64_t kee
         dbr_consensus_fail(c, DEBROS_ENOMEM);
         return;
     }
-    dbr_buf_add(&item->descriptor, descriptor.data, descriptor.len);
-    if (item->descriptor.failed) {
-        dbr_consensus_fail(c, DEBROS_ENOMEM);
-    }
     c->snapshots.writing = true;
-    item->op.descriptor = dbr_bytes(item->descriptor.data, item->descriptor.len);
     item->op.index = index;
     item->op.term = dbr_consensus_term_of(c, index);
     item->op.keep_from = keep_from;
     item->op.configuration_index = at->index;
-    item->op.configuration = dbr_bytes(item->configuration.data, item->configuration.len);
-    dbr_writes_tell(c, item);
+    dbr_writes_snapshot(c, item, descriptor);
 }
 
 static void write_new(struct dbr_consensus *c, debros_bytes descriptor)
@@ -260,6 +254,7 @@ static void post_install(struct dbr_consensus *c, uint64_t to, uint64_t index,
                                              .configuration_index = at->index,
                                              .configuration = at->configuration,
                                              .descriptor = descriptor};
+    m.install.terms = dbr_terms_up_to(dbr_consensus_terms(c), index);
     dbr_post(c, &m);
 }
 

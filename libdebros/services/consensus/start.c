@@ -79,6 +79,22 @@ static bool load_entry(struct dbr_consensus *c, uint64_t index,
     return block != NULL;
 }
 
+static int load_terms(struct dbr_consensus *c, const struct dbr_log_state *state)
+{
+    debros_bytes stored = dbr_terms_up_to(state->terms, state->snapshot_index);
+    uint64_t before = state->snapshot_term;
+    if (dbr_terms_ok(stored, state->snapshot_index, state->snapshot_term)) {
+        dbr_buf_add(&c->terms, stored.data, stored.len);
+    }
+    for (size_t i = 0; i < state->n_entries; i++) {
+        if (state->first_index + i > state->snapshot_index) {
+            dbr_terms_note(&c->terms, state->first_index + i, &state->entries[i], before);
+            before = state->entries[i].term;
+        }
+    }
+    return c->terms.failed ? DEBROS_ENOMEM : 0;
+}
+
 /* The log as the disk holds it. */
 static int load_log(struct dbr_consensus *c, const struct dbr_log_state *state)
 {
@@ -101,7 +117,7 @@ static int load_log(struct dbr_consensus *c, const struct dbr_log_state *state)
             rv = load_change(c, index, entry->data);
         }
     }
-    return rv;
+    return rv != 0 ? rv : load_terms(c, state);
 }
 
 static void set_up(struct dbr_consensus *c, const struct dbr_consensus_config *config,
@@ -183,6 +199,7 @@ void dbr_consensus_destroy(struct dbr_consensus *c)
     dbr_old_entries_finish(&c->old);
     dbr_entries_finish(&c->entries);
     dbr_history_finish(&c->members);
+    dbr_buf_finish(&c->terms);
     dbr_inbox_finish(&c->inbox);
     dbr_reads_finish(c);
     dbr_outbox_finish(&c->outbox);

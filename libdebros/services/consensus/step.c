@@ -218,11 +218,9 @@ static void write_entries(struct dbr_consensus *c, const struct raft_update *upd
     struct dbr_step *s = c->step;
     const struct raft_entry *batch = update->entries.batch;
     bool is_own = s->raft.state == RAFT_LEADER && batch[0].type == RAFT_BARRIER;
-    uint32_t sum = is_own ? dbr_entries_sum(&c->entries, update->entries.index - 1) : 0;
-    const uint8_t data[] = {(uint8_t)sum, (uint8_t)(sum >> 8U), (uint8_t)(sum >> 16U),
-                            (uint8_t)(sum >> 24U)}; /* see divergence.h */
+    uint32_t id = is_own ? (uint32_t)dbr_rng_u64(c->rng) : 0; /* see log/terms.h */
     const struct dbr_log_entry barrier = {batch[0].term, DBR_ENTRY_BARRIER,
-                                          dbr_bytes(data, sizeof(data))};
+                                          dbr_bytes(&id, DBR_TERM_ID_SIZE)};
     dbr_assert(!is_own || update->entries.n == 1);
     dbr_writes_append(c, update->entries.index,
                       is_own ? &barrier : s->given + (batch - s->entries),

@@ -164,6 +164,42 @@ static void a_full_disk_at_the_slot_delays_the_batch(void **state)
     sim_disk_destroy(disk);
 }
 
+static void expect_terms(struct sim_disk *disk, debros_bytes terms)
+{
+    struct dbr_log *log = NULL;
+    assert_int_equal(try_open(disk, &log, NULL), 0);
+    assert_true(dbr_bytes_equal(dbr_log_state(log)->terms, terms));
+    dbr_log_close(log);
+}
+
+static void the_terms_stay_if_those_of_one_slot_are_torn(void **state)
+{
+    (void)state;
+    uint8_t terms[DBR_LOG_TERMS_SIZE_MAX];
+    struct sim_disk *disk = make();
+    struct dbr_log *log = NULL;
+    size_t len = 0;
+    memset(terms, 7, sizeof(terms));
+    const struct dbr_log_op op = {.type = DBR_LOG_INSTALL,
+                                  .index = 9,
+                                  .term = 3,
+                                  .terms = dbr_bytes(terms, sizeof(terms))};
+    assert_int_equal(try_open(disk, &log, NULL), 0);
+    assert_int_equal(dbr_log_write(log, &op, NULL), 0);
+    uint64_t seq = newest(disk).seq;
+    assert_int_equal(dbr_log_write(log, &op, NULL), 0);
+    assert_int_equal(newest(disk).seq, seq); /* only a change costs a flush */
+    write_number(log, DBR_LOG_TERM, 4);
+    dbr_log_close(log);
+    for (size_t block = 0; block < 2; block++) {
+        struct sim_disk *copy = sim_disk_clone(disk, 1);
+        memset(sim_disk_data(copy, PATH, &len) + block * DBR_VOTE_BLOCK + 512, 0, 512);
+        expect_terms(copy, op.terms);
+        sim_disk_destroy(copy);
+    }
+    sim_disk_destroy(disk);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -173,6 +209,7 @@ int main(void)
         cmocka_unit_test(both_damaged_is_an_error_and_never_a_reset),
         cmocka_unit_test(a_vote_that_vanishes_from_the_log_is_an_error),
         cmocka_unit_test(a_full_disk_at_the_slot_delays_the_batch),
+        cmocka_unit_test(the_terms_stay_if_those_of_one_slot_are_torn),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -118,11 +118,20 @@ static void swap_disks(struct sim_disk *disks[2])
     }
 }
 
-/* Logs without a common entry can only be compared by their terms. If these fit, the
- * shorter one looks like that of any member that is behind. */
-static bool looks_behind(struct dbr_consensus_status a, struct dbr_consensus_status b)
+/* Not if member 0 has led meanwhile. These images lack their votes for it, so they use
+ * its term again, and the logs differ once more. */
+static void return_to_right_images(struct sim_disk *disks[2], int n_lost)
 {
-    return a.last_index < b.first_index && a.last_term <= b.last_term;
+    swap_disks(disks);
+    n_lost += insert(below(3), "INSERT INTO u VALUES('lost')");
+    sim_start_node(w, 0);
+    groups_pass(&f, 8000);
+    n_lost += insert(1, "INSERT INTO u VALUES('lost')");
+    groups_pass(&f, 2000);
+    for (int i = 0; i < 3; i++) {
+        expect_rows(i, n_lost, 0);
+        assert_true(has_state(i, DEBROS_HEALTHY));
+    }
 }
 
 static void run_seed(uint64_t seed)
@@ -141,12 +150,12 @@ static void run_seed(uint64_t seed)
     }
     int n_lost = insert(1 + below(8) + 100 * below(2), "INSERT INTO u VALUES('lost')");
     groups_pass(&f, 2000);
-    const struct dbr_consensus_status single = status_of(0);
+    uint64_t last_term = status_of(0).last_term;
     swap_disks(disks);
     int n_new = insert(1 + below(8), "INSERT INTO u VALUES('new')");
-    while (looks_behind(status_of(1), single) && status_of(1).term < single.term) {
-        restart(wait_for_leader());
-        wait_for_leader();
+    for (int i = below(4); i > 0; i--) {
+        n_new += insert(100 * below(2), "INSERT INTO u VALUES('new')");
+        restart(1 + below(2));
     }
     sim_start_node(w, 0);
     for (int round = 0; round < 4; round++) {
@@ -157,15 +166,8 @@ static void run_seed(uint64_t seed)
         n_new += insert(below(100), "INSERT INTO u VALUES('new')");
         restart(below(3));
     }
-    swap_disks(disks); /* the operator has found the right images */
-    n_lost += insert(below(3), "INSERT INTO u VALUES('lost')");
-    sim_start_node(w, 0);
-    groups_pass(&f, 8000);
-    n_lost += insert(1, "INSERT INTO u VALUES('lost')");
-    groups_pass(&f, 2000);
-    for (int i = 0; i < 3; i++) {
-        expect_rows(i, n_lost, 0);
-        assert_true(has_state(i, DEBROS_HEALTHY));
+    if (status_of(0).last_term == last_term) {
+        return_to_right_images(disks, n_lost);
     }
     sim_disk_destroy(disks[0]);
     sim_disk_destroy(disks[1]);
@@ -175,7 +177,7 @@ static void run_seed(uint64_t seed)
 static void both_sides_keep_their_rows(void **state)
 {
     (void)state;
-    seeds_run(run_seed, 8);
+    seeds_run(run_seed, 11);
 }
 
 int main(void)

@@ -56,6 +56,7 @@ static void disk_snapshot(struct sim *s, struct node *node, const struct dbr_log
     d->snapshot_term = op->term;
     d->configuration_index = op->configuration_index;
     sim_copy(&d->configuration, op->configuration);
+    sim_copy(&d->terms, op->terms);
     if (op->type == DBR_LOG_INSTALL) {
         sim_copy(&d->image, op->descriptor);
         d->image_index = op->index;
@@ -206,6 +207,7 @@ void sim_disk_finish(struct disk *d)
     }
     dbr_free(d->entries);
     dbr_buf_finish(&d->configuration);
+    dbr_buf_finish(&d->terms);
     dbr_buf_finish(&d->image);
 }
 

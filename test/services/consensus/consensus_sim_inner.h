@@ -33,6 +33,7 @@ struct disk {
     size_t n, cap;
     uint64_t snapshot_index, snapshot_term, configuration_index;
     struct dbr_buf configuration;
+    struct dbr_buf terms;
     struct dbr_buf image; /* of the last INSTALL */
     uint64_t image_index;
 };

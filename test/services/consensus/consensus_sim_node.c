@@ -449,7 +449,7 @@ static void load_state(const struct disk *d, struct dbr_log_state *state,
         const struct entry *e = &d->entries[k];
         (*entries)[k] = (struct dbr_log_entry){e->term, e->type,
                                                dbr_bytes(e->data.data, e->data.len)};
-        if (k + TRAILING < d->n && e->type != DBR_ENTRY_CHANGE) {
+        if (k + TRAILING < d->n && e->type == DBR_ENTRY_COMMAND) {
             (*entries)[k].data.data = NULL;
         }
     }
@@ -460,6 +460,7 @@ static void load_state(const struct disk *d, struct dbr_log_state *state,
         .snapshot_term = d->snapshot_term,
         .configuration_index = d->configuration_index,
         .configuration = dbr_bytes(d->configuration.data, d->configuration.len),
+        .terms = dbr_bytes(d->terms.data, d->terms.len),
         .first_index = d->first,
         .entries = *entries,
         .n_entries = d->n};

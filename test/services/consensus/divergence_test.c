@@ -182,20 +182,74 @@ static void a_leader_takes_no_snapshot_of_the_other_side(void **state)
     rig_finish(&rig);
 }
 
-static void barriers_behind_different_entries_differ(void **state)
+/* Entry 2 begins term 3, whose id is "mine". */
+static void follow_term(struct rig *rig)
+{
+    rig_init(rig, 3, 0);
+    rig_entry(rig, 3, "mine");
+    rig->entries[1].type = DBR_ENTRY_BARRIER;
+    rig->state.term = 3;
+    rig->config.committed = 2;
+    assert_int_equal(rig_start(rig), 0);
+}
+
+static void another_id_of_a_term_is_noticed_without_sums(void **state)
 {
     (void)state;
-    uint32_t sums[2];
-    for (int i = 0; i < 2; i++) {
-        struct rig rig;
-        rig_init(&rig, 3, 0);
-        rig_entry(&rig, 1, i == 0 ? "mine" : "yours");
-        assert_int_equal(rig_start(&rig), 0);
-        rig_lead(&rig);
-        sums[i] = dbr_entries_sum(&rig.c->entries, 3);
-        rig_finish(&rig);
-    }
-    assert_int_not_equal(sums[0], sums[1]);
+    struct rig rig;
+    follow_term(&rig);
+    const struct dbr_message m = {
+        .type = DBR_MESSAGE_APPEND,
+        .term = 5,
+        .append = {.prev_index = 2, .prev_term = 3, .prev_term_id = 1}};
+    assert_int_equal(rig_recv(&rig, 2, &m), 0);
+    expect_difference(&rig);
+    rig_finish(&rig);
+}
+
+/* With the snapshot of a log in which `term` follows term 1. */
+static bool takes_snapshot(uint64_t first, uint64_t term, const char *id)
+{
+    struct rig rig;
+    struct dbr_buf terms = {0};
+    const struct dbr_log_entry barrier = {term, DBR_ENTRY_BARRIER, dbr_bytes_str(id)};
+    follow_term(&rig);
+    dbr_terms_note(&terms, first, &barrier, 1);
+    rig.terms = test_view(terms);
+    assert_int_equal(rig_install(&rig, 2, 9, 50, 9), 0);
+    bool takes = rig_status(&rig).last_index == 50;
+    assert_int_equal(dbr_consensus_differs(rig.c), !takes);
+    assert_int_equal(dbr_bytes_equal(dbr_consensus_terms(rig.c), rig.terms), takes);
+    dbr_buf_finish(&terms);
+    rig_finish(&rig);
+    return takes;
+}
+
+static void a_snapshot_is_compared_by_its_terms(void **state)
+{
+    (void)state;
+    assert_true(takes_snapshot(2, 3, "mine"));
+    assert_true(takes_snapshot(2, 3, ""));
+    assert_false(takes_snapshot(2, 3, "your"));
+    assert_false(takes_snapshot(2, 4, ""));
+    assert_false(takes_snapshot(40, 9, ""));
+}
+
+static void the_terms_of_a_snapshot_that_a_crash_has_lost_do_not_count(void **state)
+{
+    (void)state;
+    struct rig rig;
+    struct dbr_buf terms = {0};
+    dbr_terms_note(&terms, 5, &(struct dbr_log_entry){.term = 2}, 1);
+    dbr_terms_note(&terms, 11, &(struct dbr_log_entry){.term = 3}, 2);
+    rig_init(&rig, 3, 0);
+    rig_snapshot(&rig, 10, 2);
+    rig.state.terms = test_view(terms);
+    assert_int_equal(rig_start(&rig), 0);
+    assert_int_equal(dbr_terms_find(dbr_consensus_terms(rig.c), 2).first, 5);
+    assert_int_equal(dbr_terms_find(dbr_consensus_terms(rig.c), 3).first, 0);
+    dbr_buf_finish(&terms);
+    rig_finish(&rig);
 }
 
 int main(void)
@@ -210,7 +264,9 @@ int main(void)
         cmocka_unit_test(a_snapshot_that_is_being_fetched_is_dropped),
         cmocka_unit_test(a_later_entry_of_an_older_term_is_noticed),
         cmocka_unit_test(a_leader_takes_no_snapshot_of_the_other_side),
-        cmocka_unit_test(barriers_behind_different_entries_differ),
+        cmocka_unit_test(another_id_of_a_term_is_noticed_without_sums),
+        cmocka_unit_test(a_snapshot_is_compared_by_its_terms),
+        cmocka_unit_test(the_terms_of_a_snapshot_that_a_crash_has_lost_do_not_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,7 +13,7 @@ test_programs += {'consensus_tests': {'files': ['absence', 'backlog', 'configura
                 'lag', 'log_bytes', 'log_queue', 'log_state', 'lost_log', 'message', 'old_entries', 'outbox', 'post', 'read_lease', 'reads', 'repair_append',
                 'repair_commit', 'repair_election', 'repair_refuse', 'replication', 'requests', 'retention',
                 'slow_disk', 'snapshot', 'start', 'status',
-                'step', 'stop', 'writes'],
+                'step', 'stop', 'terms', 'writes'],
   'dependencies': [dep_consensus_test, dep_fault,
                    declare_dependency(link_with: lib_consensus_sim)],
   'run': {'env': {'LSAN_OPTIONS': 'suppressions=' + lsan_supp}}}}

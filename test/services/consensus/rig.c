@@ -308,6 +308,7 @@ int rig_install(struct rig *rig, uint64_t from, uint64_t term, uint64_t index,
     struct dbr_message m = {.type = DBR_MESSAGE_INSTALL, .term = term};
     m.install = (struct dbr_message_install){.last_index = index,
                                              .last_term = index_term,
+                                             .terms = rig->terms,
                                              .configuration_index = 1,
                                              .descriptor = dbr_bytes("image", 5)};
     assert_int_equal(

@@ -28,6 +28,7 @@ struct rig {
     struct dbr_buf configuration; /* entry 1 */
     struct dbr_log_entry entries[RIG_LOG_MAX];
     struct dbr_log_state state;
+    debros_bytes terms; /* for rig_install() */
     struct rig_event *events;
     size_t n_events;
     uint64_t last_seq; /* of the ops seen */

@@ -71,6 +71,7 @@ void dbr_log_item_free(struct dbr_log_item *item)
         dbr_entries_release(item->block);
         dbr_buf_finish(&item->configuration);
         dbr_buf_finish(&item->descriptor);
+        dbr_buf_finish(&item->terms);
         dbr_free(item);
     }
 }

@@ -18,6 +18,7 @@ struct dbr_log_item {
     struct dbr_entries_block *block; /* what op.entries points to */
     struct dbr_buf configuration;    /* and op.configuration */
     struct dbr_buf descriptor;       /* and op.descriptor */
+    struct dbr_buf terms;            /* and op.terms */
 };
 
 struct dbr_log_queue {

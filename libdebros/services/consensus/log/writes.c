@@ -49,6 +49,7 @@ static void truncate(struct dbr_consensus *c, uint64_t index)
     dbr_writes_tell(c, item);
     dbr_log_queue_cut(&c->log, index);
     dbr_history_cut(&c->members, index);
+    c->terms.len = dbr_terms_up_to(dbr_consensus_terms(c), index - 1).len;
     dbr_entries_cut(&c->entries, index);
 }
 
@@ -66,6 +67,19 @@ static void note_changes(struct dbr_consensus *c, uint64_t index,
         if (rv != 0) {
             dbr_consensus_fail(c, rv);
         }
+    }
+}
+
+static void note_terms(struct dbr_consensus *c, uint64_t index,
+                       const struct dbr_log_entry *entries, size_t n)
+{
+    uint64_t before = dbr_consensus_term_of(c, index - 1);
+    for (size_t i = 0; i < n; i++) {
+        dbr_terms_note(&c->terms, index + i, &entries[i], before);
+        before = entries[i].term;
+    }
+    if (c->terms.failed) {
+        dbr_consensus_fail(c, DEBROS_ENOMEM);
     }
 }
 
@@ -95,6 +109,22 @@ void dbr_writes_append(struct dbr_consensus *c, uint64_t index,
     item->op.entries = block->entries;
     item->op.n_entries = n;
     note_changes(c, index, entries, n);
+    note_terms(c, index, entries, n);
+    dbr_writes_tell(c, item);
+}
+
+void dbr_writes_snapshot(struct dbr_consensus *c, struct dbr_log_item *item,
+                         debros_bytes descriptor)
+{
+    debros_bytes terms = dbr_terms_up_to(dbr_consensus_terms(c), item->op.index);
+    dbr_buf_add(&item->descriptor, descriptor.data, descriptor.len);
+    dbr_buf_add(&item->terms, terms.data, terms.len);
+    if (item->descriptor.failed || item->terms.failed || c->terms.failed) {
+        dbr_consensus_fail(c, DEBROS_ENOMEM);
+    }
+    item->op.configuration = dbr_bytes(item->configuration.data, item->configuration.len);
+    item->op.descriptor = dbr_bytes(item->descriptor.data, item->descriptor.len);
+    item->op.terms = dbr_bytes(item->terms.data, item->terms.len);
     dbr_writes_tell(c, item);
 }
 
@@ -111,16 +141,12 @@ void dbr_writes_install(struct dbr_consensus *c)
     item->op.term = a->last_term;
     item->op.keep_from = a->last_index + 1;
     item->op.configuration_index = a->configuration_index;
-    item->op.configuration = dbr_bytes(item->configuration.data, item->configuration.len);
-    dbr_buf_add(&item->descriptor, a->descriptor.data, a->descriptor.len);
-    if (item->descriptor.failed) {
-        dbr_consensus_fail(c, DEBROS_ENOMEM);
-    }
-    item->op.descriptor = dbr_bytes(item->descriptor.data, item->descriptor.len);
+    dbr_buf_clear(&c->terms);
+    dbr_buf_add(&c->terms, a->terms.data, a->terms.len);
     dbr_log_queue_cut(&c->log, 1);
     dbr_old_entries_drop(&c->old, UINT64_MAX);
     dbr_entries_reset(&c->entries, a->last_index + 1);
-    dbr_writes_tell(c, item);
+    dbr_writes_snapshot(c, item, a->descriptor);
 }
 
 /* libraft hears of the entries once, however many ops have become durable together. */

@@ -24,6 +24,9 @@ void dbr_writes_append(struct dbr_consensus *c, uint64_t index,
 void dbr_writes_install(struct dbr_consensus *c);
 /* Gives an op that is complete to the disk; NULL: memory was short. */
 void dbr_writes_tell(struct dbr_consensus *c, struct dbr_log_item *item);
+/* The same for a SNAPSHOT or INSTALL that has its numbers and its configuration. */
+void dbr_writes_snapshot(struct dbr_consensus *c, struct dbr_log_item *item,
+                         debros_bytes descriptor);
 /* Every op up to `seq` is durable. */
 void dbr_writes_done(struct dbr_consensus *c, uint64_t seq);
 

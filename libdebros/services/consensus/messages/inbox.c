@@ -62,6 +62,7 @@ static void keep_install(struct dbr_consensus *c, struct dbr_message *m)
     }
     new->message = *m;
     m->install.configuration = (struct dbr_configuration){0};
+    m->install.terms = dbr_bytes(NULL, 0);
     dbr_configuration_address_copy(new->address, m->address);
     new->message.address = new->address;
     new->message.install.descriptor =
@@ -191,7 +192,7 @@ bool dbr_inbox_deliver_kept(struct dbr_consensus *c)
         return false;
     }
     const struct dbr_message *m = &install->message;
-    bool differs = dbr_divergence_with(c, m) != 0; /* found while it was fetched */
+    bool differs = dbr_divergence_take_install(c, m); /* more may be known by now */
     if (!differs && c->inbox.told && m->term >= c->view.term &&
         dbr_refetch_takes(c, &m->install)) {
         if (!dbr_refetch_write(c, &m->install)) {
@@ -265,8 +266,7 @@ static void dispatch(struct dbr_consensus *c, struct dbr_message *m)
         deliver_append(c, m);
         break;
     case DBR_MESSAGE_INSTALL:
-        /* Where the logs differ it would replace our state. */
-        if (dbr_divergence_with(c, m) == 0) {
+        if (!dbr_divergence_take_install(c, m)) {
             keep_install(c, m);
         }
         break;

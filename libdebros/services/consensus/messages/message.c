@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/proto.h"
 #include "base/reader.h"
+#include "consensus/log/terms.h"
 #include "raft_message.pb-c.h"
 
 /* protobuf-c's bookkeeping comes on top of the three arrays of an append. */
@@ -42,6 +43,7 @@ static int encode_append(struct dbr_buf *out, DbrPb__RaftMessage *header,
     body.prev_term = a->prev_term;
     body.commit = a->commit;
     body.prev_sum = a->prev_sum;
+    body.prev_term_id = a->prev_term_id;
     body.lagging = a->lagging;
     body.is_unsure = a->is_unsure;
     body.faults = a->faults;
@@ -70,6 +72,7 @@ static int encode_install(struct dbr_buf *out, DbrPb__RaftMessage *header,
         body.last_index = a->last_index;
         body.last_term = a->last_term;
         body.configuration_index = a->configuration_index;
+        body.terms = dbr_proto_bytes(a->terms);
         body.configuration =
             dbr_proto_bytes(dbr_bytes(configuration.data, configuration.len));
         header->body_case = DBR_PB__RAFT_MESSAGE__BODY_INSTALL;
@@ -262,6 +265,7 @@ static int decode_append(struct dbr_message *m, const DbrPb__RaftAppend *b,
                                             .prev_term = b->prev_term,
                                             .commit = b->commit,
                                             .prev_sum = b->prev_sum,
+                                            .prev_term_id = b->prev_term_id,
                                             .lagging = b->lagging,
                                             .is_unsure = b->is_unsure,
                                             .faults = b->faults,
@@ -278,7 +282,8 @@ static int decode_install(struct dbr_message *m, const DbrPb__RaftInstall *b,
     m->type = DBR_MESSAGE_INSTALL;
     if (b->last_index == 0 || !position_ok(b->last_index, b->last_term, m->term) ||
         b->configuration_index == 0 || b->configuration_index > b->last_index ||
-        payload.len > limits->max_descriptor) {
+        payload.len > limits->max_descriptor ||
+        !dbr_terms_ok(dbr_proto_view(b->terms), b->last_index, b->last_term)) {
         return DEBROS_EPROTO;
     }
     m->install =
@@ -286,6 +291,10 @@ static int decode_install(struct dbr_message *m, const DbrPb__RaftInstall *b,
                                      .last_term = b->last_term,
                                      .configuration_index = b->configuration_index,
                                      .descriptor = payload};
+    m->install.terms = dbr_bytes(dbr_memdup(b->terms.data, b->terms.len), b->terms.len);
+    if (m->install.terms.data == NULL) {
+        return DEBROS_ENOMEM;
+    }
     return dbr_configuration_decode(&m->install.configuration,
                                     dbr_proto_view(b->configuration));
 }
@@ -421,6 +430,7 @@ void dbr_message_finish(struct dbr_message *message)
         dbr_free((void *)message->append.entries);
     } else if (message->type == DBR_MESSAGE_INSTALL) {
         dbr_configuration_finish(&message->install.configuration);
+        dbr_free((void *)message->install.terms.data);
     }
     memset(message, 0, sizeof(*message));
 }

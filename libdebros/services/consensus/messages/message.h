@@ -44,6 +44,7 @@ struct dbr_message {
             uint64_t keep_from; /* see retention.h */
             uint64_t match_index; /* see lost_log.h; 0: none */
             uint64_t match_term;  /* 0: not known */
+            uint32_t prev_term_id; /* see terms.h; 0: not known */
         } append;
         struct dbr_message_result {
             uint64_t rejected; /* index, 0: accepted */
@@ -73,6 +74,7 @@ struct dbr_message {
             uint64_t configuration_index;
             struct dbr_configuration configuration;
             debros_bytes descriptor;
+            debros_bytes terms; /* see terms.h */
         } install;
         struct {
             uint64_t last_index;
