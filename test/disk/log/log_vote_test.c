@@ -164,6 +164,21 @@ static void a_full_disk_at_the_slot_delays_the_batch(void **state)
     sim_disk_destroy(disk);
 }
 
+static void a_difference_stays_through_a_term_and_a_restart(void **state)
+{
+    (void)state;
+    struct sim_disk *disk = make();
+    struct dbr_log *log = NULL;
+    assert_int_equal(try_open(disk, &log, NULL), 0);
+    write_number(log, DBR_LOG_DIFFERS, 7);
+    write_number(log, DBR_LOG_TERM, 4);
+    dbr_log_close(log);
+    assert_int_equal(try_open(disk, &log, NULL), 0);
+    assert_int_equal(dbr_log_state(log)->differs, 7);
+    dbr_log_close(log);
+    sim_disk_destroy(disk);
+}
+
 static void expect_terms(struct sim_disk *disk, debros_bytes terms)
 {
     struct dbr_log *log = NULL;
@@ -209,6 +224,7 @@ int main(void)
         cmocka_unit_test(both_damaged_is_an_error_and_never_a_reset),
         cmocka_unit_test(a_vote_that_vanishes_from_the_log_is_an_error),
         cmocka_unit_test(a_full_disk_at_the_slot_delays_the_batch),
+        cmocka_unit_test(a_difference_stays_through_a_term_and_a_restart),
         cmocka_unit_test(the_terms_stay_if_those_of_one_slot_are_torn),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -123,6 +123,19 @@ static void the_leader_hears_of_it(void **state)
     rig_finish(&rig);
 }
 
+/* An image with the memory of a leader goes on in its term, and with its id. */
+static void a_leader_resigns_if_a_follower_has_more_than_it(void **state)
+{
+    (void)state;
+    struct rig rig;
+    rig_begin_leading(&rig, 3, 0);
+    const struct dbr_consensus_status before = rig_status(&rig);
+    assert_int_equal(rig_result(&rig, 3, before.term, 0, before.last_index + 1), 0);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_FOLLOWER);
+    assert_true(rig_status(&rig).term > before.term);
+    rig_finish(&rig);
+}
+
 static void a_stored_difference_holds_against_each_leader(void **state)
 {
     (void)state;
@@ -260,6 +273,7 @@ int main(void)
         cmocka_unit_test(another_entry_that_comes_again_is_noticed),
         cmocka_unit_test(an_older_member_sends_no_sum),
         cmocka_unit_test(the_leader_hears_of_it),
+        cmocka_unit_test(a_leader_resigns_if_a_follower_has_more_than_it),
         cmocka_unit_test(a_stored_difference_holds_against_each_leader),
         cmocka_unit_test(a_snapshot_that_is_being_fetched_is_dropped),
         cmocka_unit_test(a_later_entry_of_an_older_term_is_noticed),
