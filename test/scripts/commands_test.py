@@ -34,6 +34,20 @@ class Build(ProjectCase):
         self.call("meson", "configure", "build", "-Dwerror=false")
         self.assertIn("werror is true", self.call(*strict))
 
+    def test_a_setup_that_was_killed_begins_again(self) -> None:
+        # Meson writes coredata.dat, build.ninja, build.dat and cmd_line.txt, in this order.
+        build = self.root / "build"
+        for has_ninja in (False, True):
+            (build / "configured-state").unlink()
+            (build / "meson-private/cmd_line.txt").unlink()
+            if has_ninja:
+                (build / "meson-private/build.dat").write_bytes(b"")
+            else:
+                (build / "meson-private/build.dat").unlink()
+                (build / "build.ninja").unlink()
+            said = self.call("scripts/build", "build", "-Dwerror=true")
+            self.assertIn("werror is true", said)
+
     def test_a_suite_comes_and_goes_with_its_package(self) -> None:
         check = (sys.executable, "scripts/test-suites.py", "build")
         self.assertIn("lacks these suites: extra.", self.call(*check, code=1))
