@@ -29,7 +29,7 @@ class Idle(FolderCase):
 
     def must(self, *words: object) -> str:
         done = self.cluster.run(1, *words, "-t", "100s")
-        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout.strip()
 
     def push_out(self) -> None:
@@ -46,6 +46,8 @@ class Idle(FolderCase):
             self.cluster.launch(n, "--invite", token)
             self.cluster.processes[n].wait_ready()
         eventually(self.cluster.has_voters)
+        for n in (2, 3):  # a new voter has the entries, but may not have applied them
+            self.cluster.wait_applied(n, self.cluster.status(1)["applied_index"])
         self.must("cluster", "verify")
         self.must("backup", "-n", "keys", os.path.join(self.folder, "keys.db"))
         for n in self.cluster.numbers():
