@@ -22,6 +22,22 @@ static void choose(const uint8_t *data, size_t size)
     dbr_assert(memcmp(data + at, slot, DBR_VOTE_BASE + 12 * n_later) == 0);
 }
 
+static void put_le32(uint8_t *out, uint32_t value)
+{
+    for (size_t byte = 0; byte < 4; byte++) {
+        out[byte] = (uint8_t)(value >> (8 * byte));
+    }
+}
+
+static void mend_checksums(uint8_t *slot)
+{
+    uint8_t *terms = slot + DBR_VOTE_SLOT;
+    uint32_t len = (terms[-8] + 256U * terms[-7]) % (DBR_VOTE_BLOCK - DBR_VOTE_SLOT + 1);
+    put_le32(slot + DBR_VOTE_BASE - 4, dbr_crc32c(0, slot, DBR_VOTE_BASE - 4));
+    put_le32(terms - 8, len);
+    put_le32(terms - 4, dbr_crc32c(0, terms, len));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static uint8_t file[2 * DBR_VOTE_BLOCK];
@@ -29,11 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     memset(file, 0, sizeof(file));
     memcpy(file, data, size < sizeof(file) ? size : sizeof(file));
     for (size_t i = 0; i < 2; i++) {
-        uint8_t *slot = file + i * DBR_VOTE_BLOCK;
-        uint32_t crc = dbr_crc32c(0, slot, DBR_VOTE_BASE - 4);
-        for (size_t byte = 0; byte < 4; byte++) {
-            slot[DBR_VOTE_BASE - 4 + byte] = (uint8_t)(crc >> (8 * byte));
-        }
+        mend_checksums(file + i * DBR_VOTE_BLOCK);
     }
     choose(file, sizeof(file));
     return 0;
