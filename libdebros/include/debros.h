@@ -72,7 +72,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.10.16"
+#define DEBROS_VERSION "0.10.17"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);
@@ -592,6 +592,7 @@ DEBROS_API int debros_node_check(debros_node *node, debros_detail *detail);
  *   - debros_node_check() also says whether this member knows a role of the key. If not:
  *     EACCES with DEBROS_REASON_UNKNOWN_KEY. It asks no other node, so it can miss a
  *     change of the last moment; debros_whoami() does ask the leader.
+ *   - While this member is behind its leader, a key that it would refuse can get EBUSY.
  *   - Calls that need the private key get EACCES: those with a seal, debros_dht_put(),
  *     and a publish on a raw topic. So do debros_ping(), debros_identify(),
  *     debros_start(), debros_stop() and this function.

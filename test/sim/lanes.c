@@ -8,6 +8,7 @@
 #include "core/jobs.h"
 #include "frame/frame.h"
 #include "group/status.h"
+#include "membership/membership.h"
 #include "runtime/replicas/folders.h"
 #include "world.h"
 
@@ -515,6 +516,18 @@ static void look_at_role(struct sim_world *w, int i)
     node->term = status.term;
 }
 
+/* An older table lacks valid keys, and has removed ones. */
+static void look_at_members(struct sim_world *w, int i)
+{
+    struct sim_node *node = &w->nodes[i];
+    uint64_t index = node->phase == SIM_MEMBER ? node->core->membership->index : 0;
+    if (index < node->members_index) {
+        sim_fail(w, "node %d: its table of members went back from entry %llu to %llu", i,
+                 (unsigned long long)node->members_index, (unsigned long long)index);
+    }
+    node->members_index = index;
+}
+
 /* The client has turned to another member. */
 static void look_at_route(struct sim_world *w, struct sim_node *node)
 {
@@ -553,6 +566,7 @@ void sim_drain(struct sim_world *w, int i)
     }
     if (node->incarnation == incarnation && node->core != NULL && !died(w, i)) {
         look_at_role(w, i);
+        look_at_members(w, i);
         sim_replicas_look(w, i);
         look_at_route(w, node);
         start_log(w, i);

@@ -34,6 +34,7 @@ static void end_node(struct sim_world *w, int i)
 {
     struct sim_node *node = &w->nodes[i];
     node->incarnation++;
+    node->members_index = 0;
     w->ended_at[0] = w->ended_at[1];
     w->ended_at[1] = w->now;
     sim_node_links_die(w, i);

@@ -331,6 +331,7 @@ struct sim_node {
     uint64_t led_term, term; /* as last seen */
     bool leads;
     size_t n_voters;
+    uint64_t members_index;   /* of its table, as last seen in this life */
     struct dbr_peer_id route; /* CLIENT: the member that serves it */
 };
 

@@ -11,13 +11,15 @@
 #include "frame/wake.h"
 #include "group/group.h"
 #include "group/status.h"
+#include "membership/group_view.h"
 #include "membership/membership.h"
+#include "membership/tenants.h"
 #include "messaging/pubsub_link.h"
 #include "sessions/tx/transaction.h"
 #include "sql/activity/request_log.h"
 #include "sql/router.h"
 
-#define PATIENCE_MS 2000 /* then the present table decides */
+#define PATIENCE_MS 2000 /* for a newer table */
 /* Between two questions of a member without a replica: each one fetches all grants. */
 #define FETCH_MS 250
 
@@ -33,6 +35,7 @@ enum rule {
 enum table {
     TABLE_UNCONFIRMED,
     TABLE_CONFIRMED, /* it has all changes from before the request */
+    TABLE_BEHIND,    /* it has not reached the leader's in time */
     TABLE_NO_LEADER  /* nobody could confirm that */
 };
 
@@ -161,6 +164,11 @@ static void enter(struct dbr_core *core, struct dbr_operation *op, enum table ta
     const struct dbr_access_key *key = dbr_access_key(core->access, &request->as);
     debros_detail why;
     int err = check(core, request, &why);
+    if (err == DEBROS_EACCES && table == TABLE_BEHIND) {
+        err = dbr_detail_set(&why, DEBROS_EBUSY,
+                             "this member is behind its leader, and may lack the newest "
+                             "roles: try again, or use another member");
+    }
     bool needs_newer = request->type == DBR_REQUEST_WHOAMI
                            ? table != TABLE_CONFIRMED
                            : err != 0 && table == TABLE_UNCONFIRMED;
@@ -212,14 +220,10 @@ static void ask(struct dbr_core *core, dbr_time now)
     }
 }
 
-/* The applier of a replica delivers each new table with its entry. */
 static bool has_caught_up(const struct dbr_core *core)
 {
     const struct dbr_handles *handles = core->handles;
-    return handles->is_answered && core->access->is_current &&
-           (core->access->index >= handles->index ||
-            (dbr_group_has_replica(core->group) &&
-             dbr_group_applied(core->group) >= handles->index));
+    return handles->is_answered && dbr_tenants_has_entry(core, handles->index);
 }
 
 void dbr_handles_answered(struct dbr_core *core, uint64_t token,
@@ -270,7 +274,10 @@ void dbr_handles_expire(struct dbr_core *core, dbr_time now)
     }
     if (core->handles->until == 0) {
         ask(core, now);
+    } else if (has_caught_up(core)) {
+        release(core, TABLE_CONFIRMED, now);
     } else {
-        release(core, has_caught_up(core) ? TABLE_CONFIRMED : TABLE_NO_LEADER, now);
+        release(core, dbr_group_reaches_leader(core) ? TABLE_BEHIND : TABLE_NO_LEADER,
+                now);
     }
 }

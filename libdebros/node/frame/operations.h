@@ -110,6 +110,8 @@ struct dbr_operation {
     uint64_t began_us;
     uint8_t seed[32];          /* INVITE */
     uint64_t expires;          /* INVITE */
+    bool asks_leader;          /* HELLO */
+    uint64_t listed_at;        /* HELLO: the leader has the key at this entry; or 0 */
     size_t needs_grant;        /* JOIN: this statement fails if the pool has no room */
     struct dbr_call_share share; /* REQUEST of a tenant */
     struct dbr_list held;        /* HELD; or in a list of requests/rpc.c */

@@ -19,6 +19,7 @@
 #include "membership/group_view.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
+#include "membership/tenants.h"
 #include "sql/router.h"
 #include "swarm/swarm.h"
 
@@ -236,11 +237,19 @@ static void answer(struct dbr_core *core, struct dbr_operation *op, dbr_time now
     dbr_operation_destroy(core, op);
 }
 
-/* A member that has not read the table yet refuses nobody, because other members know
- * more. */
+/* A refusal ends a client, so a member that may be behind its leader says nothing. The
+ * peer hears of the next table, or asks again. A listed key can have expired. */
+static bool may_refuse(const struct dbr_core *core, const struct dbr_operation *op)
+{
+    bool knows_best = op->listed_at != 0
+                          ? dbr_tenants_has_entry(core, op->listed_at)
+                          : !op->asks_leader || !dbr_group_reaches_leader(core);
+    return knows_best && !dbr_access_admits(core->access, &op->peer);
+}
+
 static void answer_late(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
-    if (core->membership->is_known) {
+    if (core->membership->is_known && may_refuse(core, op)) {
         answer(core, op, now);
     } else {
         dbr_operation_destroy(core, op);
@@ -279,6 +288,7 @@ void dbr_clients_checked(struct dbr_core *core, struct dbr_operation *op,
     if (reply->results[0].n_rows == 0) {
         answer(core, op, now);
     } else {
+        op->listed_at = reply->index;
         core->membership->look_at = now; /* our copy of the table is old; the next reading
                                             answers */
     }
@@ -308,7 +318,8 @@ void dbr_clients_recv_hello(struct dbr_core *core, const struct dbr_swarm_event 
     op->stream = event->stream;
     op->id = hello->id;
     op->peer = event->peer;
-    if (may_check(core)) {
+    op->asks_leader = may_check(core);
+    if (op->asks_leader) {
         check(core, op, now);
     }
 }

@@ -16,8 +16,8 @@ struct dbr_operation;
 
 #define DBR_CLIENTS_MORE                                                                 \
     1024u /* streams that get updates, beyond one for each connection */
-/* The longest time for which an unknown peer waits for the answer to its hello: it may be
- * listed in log entries that this member does not have yet. */
+/* How long the hello of an unknown peer is kept: it may be listed in log entries that
+ * this member does not have yet. */
 #define DBR_HELLO_PATIENCE_MS 3000u
 #define DBR_HELLO_CHECKS_MAX                                                             \
     64u /* unknown peers about which the leader is asked at the                          \

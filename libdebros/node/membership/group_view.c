@@ -38,3 +38,10 @@ bool dbr_group_find_leader(const struct dbr_core *core, struct dbr_peer_id *peer
     }
     return !dbr_peer_id_is_none(peer) && dbr_swarm_is_connected(core->swarm, peer);
 }
+
+bool dbr_group_reaches_leader(const struct dbr_core *core)
+{
+    struct dbr_peer_id leader;
+    return !dbr_group_is_unlisted(core) &&
+           (dbr_group_leads(core->group) || dbr_group_find_leader(core, &leader));
+}

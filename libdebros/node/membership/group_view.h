@@ -12,6 +12,8 @@ bool dbr_group_knows_voter(const struct dbr_core *core, const struct dbr_peer_id
 /* The leader of group 0, also for a member of it. False: it is not known, or not
  * connected. */
 bool dbr_group_find_leader(const struct dbr_core *core, struct dbr_peer_id *peer);
+/* This member leads group 0, or is connected with its leader. It was not removed. */
+bool dbr_group_reaches_leader(const struct dbr_core *core);
 #define DBR_MEMBER_IS_REMOVED "this member was removed from the cluster: use another one"
 
 /* Whether this node was removed. (A new member is known to all others within seconds.) */

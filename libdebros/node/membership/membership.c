@@ -135,6 +135,7 @@ static void look(struct dbr_core *core, dbr_time now)
     struct dbr_operation *op =
         dbr_operation_create(core, DBR_OPERATION_MEMBERS, DBR_TIME_NEVER);
     bool is_local = has_tables(core);
+    core->membership->reads_replica = is_local;
     /* A replica gets each later access table from its applier. */
     core->membership->reads_access = !is_local || !core->access->is_current;
     struct dbr_sql_read read = {.ns = DBR_SQL_SYSTEM_NAMESPACE,
@@ -251,7 +252,7 @@ static void take_members(struct dbr_core *core, const debros_result *rows, uint6
         core->membership->members = old;
         return;
     }
-    /* A new replica replays tables that are older than the one that it has fetched. */
+    /* A cluster that was restored from older copies has an older table. */
     dbr_removed_voters_look(core, index >= core->membership->index ? &old : NULL);
     if (index >= core->membership->index) {
         dbr_introductions_note_removals(core, &old);
@@ -307,20 +308,39 @@ void dbr_membership_take(struct dbr_core *core, const debros_result *rows, uint6
     take_members(core, rows, index, now);
 }
 
+/* A new replica replays tables that are older than the one that it has fetched. They lack
+ * valid keys, and have removed ones. So a table must be of this entry, or a later one. */
+static uint64_t least_index(const struct dbr_membership *m)
+{
+    return m->reads_replica && m->index > m->fed_index ? m->index : m->fed_index;
+}
+
+/* That entry may have no command. Then no database of this member has its index. */
+static bool is_new_enough(const struct dbr_core *core, uint64_t index, uint64_t least)
+{
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(core->group, &status);
+    bool has_all = status.given_index >= least && index >= status.last_command;
+    return index >= least || (core->membership->reads_replica && has_all);
+}
+
 void dbr_membership_loaded(struct dbr_core *core, const struct dbr_sql_reply *reply,
                            dbr_time now)
 {
     bool changed_meanwhile = core->membership->look_at != DBR_TIME_NEVER;
+    uint64_t least = least_index(core->membership);
     core->membership->is_looking = false;
     if (reply == NULL || reply->status != 0 || reply->n_results != 1 ||
-        reply->index < core->membership->fed_index) {
-        core->membership->look_at = dbr_time_add(now, RETRY_MS);
+        !is_new_enough(core, reply->index, least)) {
+        core->membership->look_at =
+            dbr_time_min(core->membership->look_at, dbr_time_add(now, RETRY_MS));
         return;
     }
+    uint64_t index = reply->index > least ? reply->index : least;
     if (core->membership->reads_access) {
-        dbr_membership_take(core, reply->results, reply->index, now);
+        dbr_membership_take(core, reply->results, index, now);
     } else {
-        take_members(core, reply->results, reply->index, now);
+        take_members(core, reply->results, index, now);
     }
     if (!changed_meanwhile && !core->access->is_current) {
         core->membership->look_at = dbr_time_add(now, RETRY_MS);

@@ -34,6 +34,7 @@ struct dbr_membership {
     struct dbr_introductions introductions;
     bool is_known;
     bool is_looking;
+    bool reads_replica; /* in its own replica, and not at the leader */
     bool reads_access; /* that query reads the access table too */
     /* The leader of group 0 sends the tables and their changes. Then `look_at` is for
      * directory/tables_follower.h. */

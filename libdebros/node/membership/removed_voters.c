@@ -46,7 +46,7 @@ static bool is_as_new(const struct dbr_core *core,
     uint64_t read = core->membership->index;
     uint64_t applied = dbr_group_applied(core->group);
     bool is_applied = applied >= index ||
-                      (status->commit_index >= index && applied >= status->last_command);
+                      (status->given_index >= index && applied >= status->last_command);
     return read >= index || (is_applied && read >= core->access->index);
 }
 

@@ -77,12 +77,9 @@ void dbr_pubsub_rights_refresh(void *user, dbr_time now)
     }
 }
 
-/* The applier of a replica delivers each new table with its entry. */
 static bool has_caught_up(const struct dbr_core *core)
 {
-    uint64_t index = core->pubsub->rights.index;
-    return core->access->is_current &&
-           (core->access->index >= index || dbr_group_applied(core->group) >= index);
+    return dbr_tenants_has_entry(core, core->pubsub->rights.index);
 }
 
 void dbr_pubsub_rights_answered(struct dbr_core *core, uint64_t token,

@@ -290,6 +290,7 @@ struct dbr_consensus_status {
     uint64_t stored_index; /* the last one that is durable here */
     uint64_t snapshot_index;
     uint64_t last_command; /* index of the newest one that the databases were given */
+    uint64_t given_index;  /* no command is between that one and this entry */
     /* Databases that hold command `fresh_index` hold all that the leader had committed
      * when it sent what came here at `fresh_at`; 0: never yet, or this server leads. */
     dbr_time fresh_at;

@@ -46,6 +46,7 @@ void dbr_consensus_status(const struct dbr_consensus *c, struct dbr_consensus_st
         .last_term = dbr_consensus_term_of(c, dbr_entries_last(&c->entries)),
         .snapshot_index = c->snapshot.index,
         .last_command = c->last_command,
+        .given_index = c->applied,
         .fresh_at = c->reads.fresh_at,
         .fresh_index = c->reads.fresh_index,
         .servers = members->servers,

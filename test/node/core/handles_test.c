@@ -362,6 +362,19 @@ static void a_new_role_works_at_once_and_in_order(void **state)
     }
 }
 
+static void a_member_that_is_behind_refuses_no_new_key(void **state)
+{
+    (void)state;
+    tenant_wait(&f, 500);
+    f.world.nodes[at[FOLLOWER]].apply_running = true; /* its next job waits */
+    new_key();
+    grant("shop", "writer", 0);
+    assert_int_equal(run(at[FOLLOWER], DBR_REQUEST_EXEC, "shop", WRITE), DEBROS_EBUSY);
+    assert_int_equal(reason, 0);
+    sim_apply_done(&f.world, at[FOLLOWER]);
+    assert_int_equal(run(at[FOLLOWER], DBR_REQUEST_EXEC, "shop", WRITE), 0);
+}
+
 /* The gateway relies on it. */
 static void after_whoami_the_member_knows_all_grants(void **state)
 {
@@ -625,6 +638,7 @@ int main(void)
         TEST(a_description_in_a_transaction_needs_the_role),
         TEST(sql_sees_the_key),
         TEST(a_new_role_works_at_once_and_in_order),
+        TEST(a_member_that_is_behind_refuses_no_new_key),
         TEST(after_whoami_the_member_knows_all_grants),
         TEST(all_ends_with_the_role),
         TEST(no_commit_after_a_revocation_that_the_member_does_not_know),

@@ -46,8 +46,7 @@ class Idle(FolderCase):
             self.cluster.launch(n, "--invite", token)
             self.cluster.processes[n].wait_ready()
         eventually(self.cluster.has_voters)
-        for n in (2, 3):  # a new voter has the entries, but may not have applied them
-            self.cluster.wait_applied(n, self.cluster.status(1)["applied_index"])
+        self.cluster.settle()  # a new voter has the entries, but may not have applied them
         self.must("cluster", "verify")
         self.must("backup", "-n", "keys", os.path.join(self.folder, "keys.db"))
         for n in self.cluster.numbers():
