@@ -104,6 +104,7 @@ struct dbr_pending_write {
 struct dbr_pending_read {
     bool is_lookup; /* reroute.c's own: nobody waits for the answer */
     bool was_stale; /* when it began to wait for `min_index` */
+    bool had_min_index; /* when its query began */
     enum debros_level level;
     uint32_t freshness_ms;
     uint64_t min_index;

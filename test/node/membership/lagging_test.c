@@ -1,4 +1,5 @@
-/* A member whose replica is behind judges no key by its old tables. */
+/* A member whose replica is behind judges no key by its old tables. An entry without a
+ * command does not put it behind. */
 #include "client/client.h"
 #include "cluster/message.h"
 #include "frame/frame.h"
@@ -153,6 +154,29 @@ static void an_idle_replica_reaches_a_fetched_table(void **state)
     assert_true(core->membership->look_at == DBR_TIME_NEVER);
 }
 
+/* A replica that has started from a snapshot gives such an index to its readers. */
+static void a_read_waits_for_no_entry_without_a_command(void **state)
+{
+    struct dbr_consensus_status status;
+    (void)state;
+    fixture_up(&f, 3);
+    tenant_wait(&f, 2000);
+    for (int i = 0; i < 9; i++) {
+        struct sim_op *op = tenant_op(&f, i % 4, DBR_REQUEST_QUERY, "default");
+        dbr_group_raft_status(w->nodes[0].core->group, &status);
+        assert_true(i == 0 || status.commit_index > status.last_command);
+        op->statements[0].sql = "SELECT 1";
+        op->request.level = i == 0  ? DEBROS_STRONG /* it writes a barrier */
+                            : i < 5 ? DEBROS_NONE
+                                    : DEBROS_LINEARIZABLE;
+        op->request.min_index = i == 0 ? 0 : status.commit_index;
+        assert_int_equal(sim_test_run(w, op, 2000), 0);
+        assert_true(op->request.sql->index >= op->request.min_index);
+        sim_op_free(op);
+        tenant_wait(&f, 500);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +186,7 @@ int main(void)
         cmocka_unit_test_teardown(an_expired_key_is_refused, down),
         cmocka_unit_test_teardown(a_key_behind_a_crowd_of_strangers_is_refused_too, down),
         cmocka_unit_test_teardown(an_idle_replica_reaches_a_fetched_table, down),
+        cmocka_unit_test_teardown(a_read_waits_for_no_entry_without_a_command, down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,12 +15,24 @@
 
 #define SWEEP_MS (DBR_ROWS_KEEP_MS / 2)
 
+/* The databases see only commands. But the index of an earlier read can be that of any
+ * entry, if its replica has started from a snapshot. */
+static bool has_applied(const struct dbr_sql *sql, uint64_t index)
+{
+    struct dbr_consensus_status status;
+    if (index <= sql->replica->applied || sql->config.consensus == NULL) {
+        return index <= sql->replica->applied;
+    }
+    dbr_consensus_status(sql->config.consensus, &status);
+    return index <= status.given_index && status.last_command <= sql->replica->applied;
+}
+
 static bool waits_for(const struct dbr_sql *sql, const struct dbr_pending *p,
                       uint64_t index)
 {
-    return index > sql->replica->applied && (p->read.min_index <= sql->replica->applied ||
-                                             !sql->config.access->has_partitions ||
-                                             !dbr_partition_check_is_astray(sql, p));
+    return !has_applied(sql, index) && (p->read.min_index <= sql->replica->applied ||
+                                        !sql->config.access->has_partitions ||
+                                        !dbr_partition_check_is_astray(sql, p));
 }
 
 static bool is_fresh_for(const struct dbr_sql *sql, const struct dbr_pending *p,
@@ -321,6 +333,7 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
         true);
     p->sent = true;
     p->read.job = job;
+    p->read.had_min_index = has_applied(sql, p->read.min_index);
     dbr_sql_set_busy(sql, p, DBR_PENDING_QUERYING);
     dbr_sql_reads_push(sql->reads, job);
 }
@@ -387,8 +400,7 @@ void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time
         job->reply = NULL;
         p->read.job = NULL;
         /* The index of a namespace that moves stands still, and this one is applied. */
-        if (reply != NULL && reply->status == 0 &&
-            p->read.min_index <= sql->replica->applied) {
+        if (reply != NULL && reply->status == 0 && p->read.had_min_index) {
             reply->index = at_least(reply->index, p->read.min_index);
         }
         dbr_sql_finish(sql, p, reply, now);
