@@ -499,6 +499,9 @@ static void look_at_role(struct sim_world *w, int i)
         return;
     }
     dbr_group_raft_status(node->core->group, &status);
+    if (status.commit_index > w->committed) {
+        w->committed = status.commit_index;
+    }
     if (status.role == DBR_CONSENSUS_LEADER) {
         leads(w, i, status.term);
     } else if (node->leads) {

@@ -322,6 +322,10 @@ static void read_done(struct sim_world *w, struct sim_op *op)
     r->hash = sim_hash(SIM_HASH_START, cells[1].as.bytes.data, cells[1].as.bytes.len);
     r->index = op->request.sql->index;
     check_floor(w, op);
+    if (r->index > w->committed) {
+        sim_fail(w, "read %lld is at %llu, which is not committed", (long long)op->id,
+                 (unsigned long long)r->index);
+    }
     if (is_exact(r->level)) {
         raise_floor(w, last_command(w, r->index));
     }

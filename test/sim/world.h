@@ -373,6 +373,7 @@ struct sim_world {
     size_t n_entries;
     struct sim_run *runs;
     size_t n_runs, cap_runs;
+    uint64_t committed;   /* the highest commit index that a member has had */
     uint64_t floor;       /* newest index that was acknowledged */
     struct sim_ack *acks; /* when it rose */
     size_t n_acks, cap_acks;

@@ -13,7 +13,6 @@
 #include "group/status.h"
 #include "membership/group_view.h"
 #include "membership/membership.h"
-#include "membership/tenants.h"
 #include "messaging/pubsub_link.h"
 #include "sessions/tx/transaction.h"
 #include "sql/activity/request_log.h"
@@ -223,7 +222,7 @@ static void ask(struct dbr_core *core, dbr_time now)
 static bool has_caught_up(const struct dbr_core *core)
 {
     const struct dbr_handles *handles = core->handles;
-    return handles->is_answered && dbr_tenants_has_entry(core, handles->index);
+    return handles->is_answered && dbr_group_has_roles_of(core, handles->index);
 }
 
 void dbr_handles_answered(struct dbr_core *core, uint64_t token,

@@ -133,6 +133,7 @@ static void route_member(struct dbr_group *group, dbr_time now)
                                    status.leader != 0 || gateway_keeps_caller(group));
     dbr_sql_set_fresh(group->sql, status.fresh_at, status.fresh_index);
     dbr_sql_set_route(group->sql, route, peer, now);
+    dbr_sql_set_given(group->sql, status.last_command, status.given_index, now);
 }
 
 void dbr_sql_part_route(struct dbr_group *group, dbr_time now)

@@ -19,7 +19,6 @@
 #include "membership/group_view.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
-#include "membership/tenants.h"
 #include "sql/router.h"
 #include "swarm/swarm.h"
 
@@ -242,7 +241,7 @@ static void answer(struct dbr_core *core, struct dbr_operation *op, dbr_time now
 static bool may_refuse(const struct dbr_core *core, const struct dbr_operation *op)
 {
     bool knows_best = op->listed_at != 0
-                          ? dbr_tenants_has_entry(core, op->listed_at)
+                          ? dbr_group_has_roles_of(core, op->listed_at)
                           : !op->asks_leader || !dbr_group_reaches_leader(core);
     return knows_best && !dbr_access_admits(core->access, &op->peer);
 }

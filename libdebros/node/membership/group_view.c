@@ -1,5 +1,6 @@
 #include "membership/group_view.h"
 
+#include "access/access.h"
 #include "frame/frame.h"
 #include "frame/group_table.h"
 #include "group/status.h"
@@ -44,4 +45,12 @@ bool dbr_group_reaches_leader(const struct dbr_core *core)
     struct dbr_peer_id leader;
     return !dbr_group_is_unlisted(core) &&
            (dbr_group_leads(core->group) || dbr_group_find_leader(core, &leader));
+}
+
+/* The applier of a replica delivers each new table with its entry. */
+bool dbr_group_has_roles_of(const struct dbr_core *core, uint64_t index)
+{
+    bool is_applied =
+        dbr_group_has_replica(core->group) && dbr_group_applied(core->group) >= index;
+    return core->access->is_current && (core->access->index >= index || is_applied);
 }

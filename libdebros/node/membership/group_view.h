@@ -14,6 +14,8 @@ bool dbr_group_knows_voter(const struct dbr_core *core, const struct dbr_peer_id
 bool dbr_group_find_leader(const struct dbr_core *core, struct dbr_peer_id *peer);
 /* This member leads group 0, or is connected with its leader. It was not removed. */
 bool dbr_group_reaches_leader(const struct dbr_core *core);
+/* Whether the access table has all changes up to this entry, which a leader has named. */
+bool dbr_group_has_roles_of(const struct dbr_core *core, uint64_t index);
 #define DBR_MEMBER_IS_REMOVED "this member was removed from the cluster: use another one"
 
 /* Whether this node was removed. (A new member is known to all others within seconds.) */

@@ -358,14 +358,6 @@ static void take_patch(struct dbr_core *core, struct dbr_access *patch, dbr_time
     }
 }
 
-/* The applier of a replica delivers each new table with its entry. */
-bool dbr_tenants_has_entry(const struct dbr_core *core, uint64_t index)
-{
-    bool is_applied =
-        dbr_group_has_replica(core->group) && dbr_group_applied(core->group) >= index;
-    return core->access->is_current && (core->access->index >= index || is_applied);
-}
-
 void dbr_tenants_take(struct dbr_core *core, struct dbr_access *table, uint64_t index,
                       dbr_time now)
 {

@@ -25,8 +25,6 @@ struct dbr_tenants {
  * ignored. NULL: it could not be read, and requests wait for the next one. */
 void dbr_tenants_take(struct dbr_core *core, struct dbr_access *table, uint64_t index,
                       dbr_time now);
-/* Whether the table has all changes up to the log entry `index`. */
-bool dbr_tenants_has_entry(const struct dbr_core *core, uint64_t index);
 /* A peer has connected or left. The swarm knows a tenant only while it is connected,
  * because there can be more tenants than it has room for. */
 void dbr_tenants_classify(struct dbr_core *core, const struct dbr_peer_id *peer,

@@ -5,6 +5,7 @@
 #include "frame/wake.h"
 #include "group/group.h"
 #include "group/status.h"
+#include "membership/group_view.h"
 #include "membership/membership.h"
 #include "membership/tenants.h"
 #include "messaging/pubsub_link.h"
@@ -79,7 +80,7 @@ void dbr_pubsub_rights_refresh(void *user, dbr_time now)
 
 static bool has_caught_up(const struct dbr_core *core)
 {
-    return dbr_tenants_has_entry(core, core->pubsub->rights.index);
+    return dbr_group_has_roles_of(core, core->pubsub->rights.index);
 }
 
 void dbr_pubsub_rights_answered(struct dbr_core *core, uint64_t token,

@@ -126,6 +126,9 @@ void dbr_sql_abort(struct dbr_sql *sql, int status, dbr_time now);
 /* Whether local reads are possible: this node holds the databases; and whether it votes.
  */
 void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes);
+/* The committed log has no command after `last_command`, up to the entry `index`. */
+void dbr_sql_set_given(struct dbr_sql *sql, uint64_t last_command, uint64_t index,
+                       dbr_time now);
 /* The databases, once they hold `index`, are as the leader's were at `at` or later. */
 void dbr_sql_set_fresh(struct dbr_sql *sql, dbr_time at, uint64_t index);
 /* The databases are as the leader's were at this time, or later; 0: not known. */

@@ -173,7 +173,6 @@ static void a_read_waits_for_no_entry_without_a_command(void **state)
         assert_int_equal(sim_test_run(w, op, 2000), 0);
         assert_true(op->request.sql->index >= op->request.min_index);
         sim_op_free(op);
-        tenant_wait(&f, 500);
     }
 }
 

@@ -238,6 +238,29 @@ static void a_stopped_job_does_not_answer_the_next_run(void **state)
     HASH_CLEAR(hh, table.namespaces);
 }
 
+static void a_read_of_a_barrier_waits_for_it_and_the_commands_before(void **state)
+{
+    struct dbr_sql_event event;
+    struct dbr_sql_read read = {.ns = "default",
+                                .statement.sql = "SELECT 1",
+                                .level = DEBROS_NONE,
+                                .caller = member};
+    (void)state;
+    become_replica(true);
+    dbr_sql_applied(sql, NULL, 5, 0);
+    for (read.min_index = 7; read.min_index <= 8; read.min_index++) {
+        dbr_router_query(router, read.min_index, &read, false, 100, 0);
+        dbr_sql_flush(sql, 0);
+    }
+    dbr_sql_set_given(sql, 6, 7, 0);
+    assert_false(dbr_sql_poll(sql, &event));
+    dbr_sql_applied(sql, NULL, 6, 0);
+    expect_job(7);
+    assert_false(dbr_sql_poll(sql, &event));
+    dbr_sql_set_given(sql, 6, 8, 0);
+    expect_job(8);
+}
+
 static void freshness_counts_after_a_wait_for_an_index(void **state)
 {
     (void)state;
@@ -293,6 +316,8 @@ static void auto_is_none_without_a_vote_and_weak_with_one(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            a_read_of_a_barrier_waits_for_it_and_the_commands_before, up, down),
         cmocka_unit_test_setup_teardown(a_request_waits_for_a_route_until_its_deadline,
                                         up, down),
         cmocka_unit_test_setup_teardown(a_namespace_cannot_fill_the_table, up, down),

@@ -19,12 +19,9 @@
  * entry, if its replica has started from a snapshot. */
 static bool has_applied(const struct dbr_sql *sql, uint64_t index)
 {
-    struct dbr_consensus_status status;
-    if (index <= sql->replica->applied || sql->config.consensus == NULL) {
-        return index <= sql->replica->applied;
-    }
-    dbr_consensus_status(sql->config.consensus, &status);
-    return index <= status.given_index && status.last_command <= sql->replica->applied;
+    uint64_t applied = sql->replica->applied;
+    return index <= applied ||
+           (index <= sql->reads->given_index && sql->reads->last_command <= applied);
 }
 
 static bool waits_for(const struct dbr_sql *sql, const struct dbr_pending *p,
@@ -72,6 +69,17 @@ void dbr_sql_catch_up(struct dbr_sql *sql, dbr_time now)
         } else {
             dbr_sql_start_query(sql, p, now);
         }
+    }
+}
+
+void dbr_sql_set_given(struct dbr_sql *sql, uint64_t last_command, uint64_t index,
+                       dbr_time now)
+{
+    bool had_it = has_applied(sql, index);
+    sql->reads->last_command = last_command;
+    sql->reads->given_index = index;
+    if (!had_it && has_applied(sql, index)) {
+        dbr_sql_catch_up(sql, now);
     }
 }
 
