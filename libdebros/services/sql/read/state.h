@@ -17,7 +17,7 @@ struct dbr_sql_reads {
     dbr_time next_fresh_at;
     uint64_t next_fresh_index; /* which they hold then */
     uint64_t last_command;     /* see dbr_sql_set_given() */
-    uint64_t given_index;
+    uint64_t given_index;      /* the same */
     uint64_t own_asked;        /* the last entry for which reads.c has asked the leader */
     dbr_time own_until;        /* no later than that of any read; NEVER: none has one */
     dbr_time sweep_at;         /* for results that nobody reads; NEVER: none */
