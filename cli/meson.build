@@ -87,7 +87,7 @@ cli_groups = {
     (os == 'darwin' ? [] : ['process/process_table_linux.cpp']),
   'sqltext': ['sqltext/script_file.cpp', 'sqltext/script_keeper.cpp',
     'sqltext/splitter.cpp', 'sqltext/sqlite3_script.cpp',
-    'sqltext/table_rebuild.cpp'],
+    'sqltext/table_rebuild.cpp', 'sqltext/table_step.cpp'],
 }
 # Each of these units is compiled as one file: scripts/join-sources says why.
 cli_units = {}

@@ -93,6 +93,9 @@ int migrate(const Args &args)
     try {
         migrator.apply(args.baseline, [&done](const MigrationStep &step) {
             add_row(done, step, state_name(MigrationState::applied));
+            for (const std::string &warning : step.warnings) {
+                std::cerr << "debros: warning: " << warning << "\n";
+            }
         });
     } catch (const Failure &) {
         if (done.rows() > 0) {

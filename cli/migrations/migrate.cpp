@@ -2,6 +2,7 @@
 
 #include "errors.hpp"
 #include "load/dumped_keys.hpp"
+#include "sqlite.hpp"
 #include "sqltext/splitter.hpp"
 #include "sqltext/table_rebuild.hpp"
 
@@ -80,23 +81,48 @@ std::string error_text(const debros::Error &error)
                : text;
 }
 
-Failure explained(const debros::Error &error, const Migration &file,
-                  const std::vector<ScriptStatement> &script)
+// `steps` has one for each script.
+Failure explained(const debros::Error &error, const MigrationStep *steps,
+                  const std::vector<Script> &scripts)
 {
-    size_t first = record_place + 1;
-    bool is_one =
-        error.statement() >= first && error.statement() < first + script.size();
-    std::string text =
-        file.file +
-        (is_one ? ", line " + std::to_string(script[error.statement() - first].line)
-                : "") +
-        ": " + error_text(error);
+    std::string place = steps[0].file->file;
+    size_t first = record_place + scripts.size();
+    for (size_t i = 0; i < scripts.size(); first += scripts[i++].size()) {
+        if (error.statement() >= first && error.statement() < first + scripts[i].size()) {
+            place = steps[i].file->file + ", line " +
+                    std::to_string(scripts[i][error.statement() - first].line);
+        }
+    }
+    std::string text = place + ": " + error_text(error);
+    bool are_joined = scripts.size() > 1 && !scripts[0].empty();
+    if (are_joined) {
+        text += "; migrations " + std::to_string(steps[0].number) + " to " +
+                std::to_string(steps[scripts.size() - 1].number) +
+                " are one transaction, so that a DROP TABLE deletes no child rows";
+    }
     if (error.err() == DEBROS_ELIMIT) {
-        text += "; split it into several files";
+        text += are_joined ? "; move their other work to later files"
+                           : "; split it into several files";
     } else if (error.err() == DEBROS_ETIMEDOUT || error.err() == DEBROS_ECANCELED) {
         text += "; it may have been applied: check with --status";
     }
     return Failure(exit_code(error.err()), text);
+}
+
+// If the question fails, there may be rows.
+void add_warning(MigrationStep &step, const JoinedScripts::Action &drop,
+                 const debros::Sql &sql)
+{
+    const auto &[child, column, action] = drop.reference;
+    auto rows = sql.query("SELECT 1 FROM " + quoted_name(child) + " WHERE " +
+                          quoted_name(column) + " IS NOT NULL LIMIT 1")
+                    .wait();
+    if (!rows || !rows.value().empty()) {
+        step.warnings.insert(step.file->file + ", line " + std::to_string(drop.line) +
+                             ": DROP TABLE has run ON DELETE " + action +
+                             " on the rows of " + excerpt(child) +
+                             ". If you need them as they were, take them from a backup");
+    }
 }
 
 } // namespace
@@ -129,14 +155,28 @@ void Migrator::check_others() const
     }
 }
 
-// One file that runs, or all that are only recorded: after a part of those, the next
-// command would run the rest. False: another operator has applied a file meanwhile.
-bool Migrator::apply_some(std::vector<MigrationStep> &steps, size_t first, size_t end,
-                          bool runs)
+// One for each file of the next transaction. That takes all files that are only recorded:
+// after a part of those, the next command would run the rest.
+JoinedScripts Migrator::next_scripts(const std::vector<MigrationStep> &steps,
+                                     size_t first, std::int64_t baseline) const
+{
+    size_t end = first;
+    while (end < steps.size() && steps[end].number <= baseline) {
+        end++;
+    }
+    auto script_at = [&](size_t i) {
+        return without_keys(split_script(steps[i].file->text));
+    };
+    return end > first ? JoinedScripts{std::vector<Script>(end - first), {}}
+                       : keep_child_rows({script_at, steps.size()}, first, sql_);
+}
+
+// False: another operator has applied a file meanwhile.
+bool Migrator::apply_some(std::vector<MigrationStep> &steps, size_t first,
+                          const std::vector<Script> &scripts)
 {
     const Migration &file = *steps[first].file;
-    auto script =
-        keep_child_rows(without_keys(split_script(runs ? file.text : "")), sql_);
+    size_t end = first + scripts.size();
     std::vector<debros::Statement> statements;
     statements.emplace_back(create);
     for (size_t i = first; i < end; i++) {
@@ -147,8 +187,10 @@ bool Migrator::apply_some(std::vector<MigrationStep> &steps, size_t first, size_
         params.push_back(i == 0 ? debros::Value() : debros::Value(steps[i - 1].number));
         statements.emplace_back(record, std::move(params));
     }
-    for (const auto &statement : script) {
-        statements.emplace_back(statement.sql);
+    for (const Script &script : scripts) {
+        for (const auto &statement : script) {
+            statements.emplace_back(statement.sql);
+        }
     }
     statements.emplace_back(time_of, std::vector<debros::Value>{file.number});
     auto result = sql_.exec(std::move(statements)).timeout(patience_).wait();
@@ -163,7 +205,7 @@ bool Migrator::apply_some(std::vector<MigrationStep> &steps, size_t first, size_
         result.error().statement() == record_place) {
         return false;
     }
-    throw explained(result.error(), file, script);
+    throw explained(result.error(), &steps[first], scripts);
 }
 
 void Migrator::apply(std::int64_t baseline,
@@ -183,11 +225,12 @@ void Migrator::apply(std::int64_t baseline,
                                        "new row: this command has not created it");
         }
         for (is_ours = true; next < now.size() && is_ours;) {
-            size_t end = next + 1;
-            while (end < now.size() && now[end].number <= baseline) {
-                end++;
+            auto [scripts, actions] = next_scripts(now, next, baseline);
+            for (const auto &action : actions) {
+                add_warning(now[action.script], action, sql_);
             }
-            is_ours = apply_some(now, next, end, now[next].number > baseline);
+            size_t end = next + scripts.size();
+            is_ours = apply_some(now, next, scripts);
             for (; is_ours && next < end; next++) {
                 applied(now[next]);
             }

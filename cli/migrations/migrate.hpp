@@ -1,6 +1,7 @@
-// Applies numbered SQL files to a namespace, each once and as one transaction.
+// Applies numbered SQL files to a namespace, each once, and wholly or not at all.
 #pragma once
 #include "migrations/migration.hpp"
+#include "sqltext/table_rebuild.hpp"
 
 #include <debros/debros.hpp>
 
@@ -23,13 +24,15 @@ class Migrator
     void check_others() const;
     // Applies the pending files in order; `applied` is called for each. Files up to
     // `baseline` are only added to the history and do not run. Throws Failure; the files
-    // before the failed one stay applied.
+    // before the failed transaction stay applied.
     void apply(std::int64_t baseline,
                const std::function<void(const MigrationStep &)> &applied);
 
   private:
-    bool apply_some(std::vector<MigrationStep> &steps, size_t first, size_t end,
-                    bool runs);
+    JoinedScripts next_scripts(const std::vector<MigrationStep> &steps, size_t first,
+                               std::int64_t baseline) const;
+    bool apply_some(std::vector<MigrationStep> &steps, size_t first,
+                    const std::vector<Script> &scripts);
 
     debros::Sql sql_;
     std::string folder_;

@@ -1,6 +1,7 @@
 // Numbered SQL files, compared with the history in a database.
 #pragma once
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,7 @@ struct MigrationStep {
     MigrationState state;
     std::string time; // when it was applied; may be ""
     const Migration *file = nullptr; // nullptr: the file is missing
+    std::set<std::string> warnings{}; // about what it has just done
 };
 
 // The files of a folder, sorted by number. Throws Failure when they have no clear order,

@@ -21,6 +21,7 @@ struct ScriptStatement {
     std::string sql;
     size_t line; // where it begins, from 1
 };
+using Script = std::vector<ScriptStatement>;
 // Returns the same statements as split_statements().
 std::vector<ScriptStatement> split_script(std::string_view sql);
 

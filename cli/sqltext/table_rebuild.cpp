@@ -2,9 +2,11 @@
 
 #include "session/text.hpp"
 #include "sqltext/splitter.hpp"
+#include "sqltext/table_step.hpp"
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
@@ -14,142 +16,30 @@ namespace cli
 namespace
 {
 
+constexpr size_t sight = 16; // scripts before and behind a rebuild
 // Statements of a script begin with no comment but a mark.
 const std::string supplied = "/* rebuild */ PRAGMA foreign_keys";
 constexpr char tables_and_views[] = "SELECT name, iif(type = 'view', sql, '') FROM "
                                     "sqlite_schema WHERE type IN ('table', 'view')";
 constexpr char all_references[] =
-    "SELECT DISTINCT s.name, k.\"table\" FROM sqlite_schema s CROSS JOIN "
+    "SELECT s.name, k.\"table\", k.\"from\", k.on_delete FROM sqlite_schema s CROSS JOIN "
     "pragma_foreign_key_list(s.name) k WHERE s.type = 'table' AND s.sql LIKE "
     "'%references%'";
 
-// The words of a statement: in capitals, and without quotes and the schema "main".
-class Words
+template <typename Range, typename Test> bool any_of(const Range &range, Test test)
 {
-  public:
-    explicit Words(std::string_view sql)
-    {
-        std::vector<bool> in_from{false}; // for each open parenthesis
-        for (SqlToken t = next_token(sql); t.kind != SqlToken::end; t = next_token(sql)) {
-            sql.remove_prefix(t.text.size());
-            if (t.text == "(") {
-                in_from.push_back(in_from.back());
-            } else if (t.text == ")" && in_from.size() > 1) {
-                in_from.pop_back();
-            } else if (session::is_one_of(t, {"FROM", "SELECT", "VALUES", "WHERE"})) {
-                in_from.back() = session::is_keyword(t, "FROM");
-            }
-            if (t.kind == SqlToken::name || t.kind == SqlToken::string) {
-                all_.push_back(
-                    {upper_case(session::text_in_quotes(t.text)), true, in_from.back()});
-            } else if (t.kind == SqlToken::word) {
-                all_.push_back({upper_case(t.text), false, in_from.back()});
-            } else if (t.text == "." && name(size() - 1) == "MAIN") {
-                all_.pop_back();
-            }
-        }
-    }
+    return std::any_of(range.begin(), range.end(), test);
+}
 
-    size_t size() const
-    {
-        return all_.size();
-    }
-
-    // Empty behind the last one.
-    std::string name(size_t i) const
-    {
-        return i < size() ? all_[i].text : "";
-    }
-
-    bool is(size_t i, std::string_view keyword) const
-    {
-        return i < size() && !all_[i].is_quoted && all_[i].text == keyword;
-    }
-
-    // size() if it is missing.
-    size_t find(std::string_view keyword) const
-    {
-        size_t i = 0;
-        while (i < size() && !is(i, keyword)) {
-            i++;
-        }
-        return i;
-    }
-
-    // Those of all FROM clauses, with that keyword.
-    std::vector<std::string> sources() const
-    {
-        std::vector<std::string> found;
-        for (const Word &word : all_) {
-            if (word.is_in_from) {
-                found.push_back(word.text);
-            }
-        }
-        return found;
-    }
-
-  private:
-    struct Word {
-        std::string text;
-        bool is_quoted;
-        bool is_in_from;
-    };
-    std::vector<Word> all_;
-};
-
-// The names of the tables that a statement concerns in these ways.
-struct Step {
-    std::string created, dropped, renamed, new_name, view, dropped_view;
-    std::string altered; // it gets a column, or loses one
-    bool drops_column = false;
-    std::vector<std::string> parents; // new ones, of `created` or `altered`
-    std::string filled;               // from other tables
-    std::vector<std::string> sources; // words; among them are the tables that it reads
-};
-
-Step step_of(std::string_view sql)
+// Whether it switches them on; empty for other statements.
+std::optional<bool> foreign_keys_after(std::string_view statement)
 {
-    Step step;
-    std::string verb = first_keyword(sql);
-    bool inserts = verb == "INSERT" || verb == "REPLACE" || verb == "WITH";
-    if (verb == "UPDATE") {
-        step.sources = Words(sql).sources();
+    if (first_keyword(statement) != "PRAGMA") {
+        return std::nullopt;
     }
-    if (!inserts && verb != "CREATE" && verb != "DROP" && verb != "ALTER") {
-        return step;
-    }
-    const Words words(sql);
-    size_t kind = words.is(1, "TEMP") || words.is(1, "TEMPORARY") ? 2 : 1;
-    size_t created = kind + (words.is(kind + 1, "IF") ? 4 : 1);
-    bool is_of_table = words.is(kind, "TABLE");
-    std::string target;
-    if (inserts) {
-        target = words.name(words.find("INTO") + 1);
-    } else if (verb == "DROP" && is_of_table) {
-        step.dropped = words.name(words.size() - 1);
-    } else if (verb == "DROP" && words.is(kind, "VIEW")) {
-        step.dropped_view = words.name(words.size() - 1);
-    } else if (verb == "CREATE" && is_of_table) {
-        target = step.created = words.name(created);
-    } else if (verb == "CREATE" && words.is(kind, "VIEW")) {
-        step.view = words.name(created);
-    } else if (verb == "ALTER" && words.is(3, "RENAME") && words.is(4, "TO")) {
-        step.renamed = words.name(2);
-        step.new_name = words.name(5);
-    } else if (verb == "ALTER") {
-        step.altered = words.name(2);
-        step.drops_column = words.is(3, "DROP");
-    }
-    for (size_t i = 0; is_of_table && i < words.size(); i++) {
-        if (words.is(i, "REFERENCES")) {
-            step.parents.push_back(words.name(i + 1));
-        }
-    }
-    if (!target.empty() || !step.view.empty()) {
-        step.sources = words.sources();
-    }
-    step.filled = step.sources.empty() ? "" : target;
-    return step;
+    session::SharedText text = session::parse(statement);
+    return text->switches_foreign_keys(text->is_on) ? std::optional(text->is_on)
+                                                    : std::nullopt;
 }
 
 // A rebuild drops a table, perhaps under another name. A name that it had goes to a
@@ -163,6 +53,33 @@ class Rebuilds
     {
         size_t table = table_of(upper_case(name));
         all_[table].has_old_rows = true;
+        old_names_[upper_case(name)] = table;
+    }
+
+    void add_old_reference(const std::string &parent, Reference reference)
+    {
+        add_reference(reference.child, parent);
+        size_t child = by_name_.at(upper_case(reference.child));
+        all_[by_name_.at(upper_case(parent))].old_children.emplace(child,
+                                                                   std::move(reference));
+    }
+
+    // The copies of old tables that the scripts `before` have left.
+    void add_old_copies(const Rebuilds &before)
+    {
+        std::map<size_t, size_t> ours;
+        for (const auto &[name, table] : old_names_) {
+            if (auto found = before.by_name_.find(name); found != before.by_name_.end()) {
+                ours[found->second] = table;
+            }
+        }
+        for (auto [theirs, table] : ours) {
+            for (size_t copy : before.copies_of(theirs)) {
+                if (auto found = ours.find(copy); found != ours.end()) {
+                    all_[table].copies.insert(found->second);
+                }
+            }
+        }
     }
 
     void add_reference(const std::string &child, const std::string &parent)
@@ -172,7 +89,18 @@ class Rebuilds
         all_[to].children.insert(from);
     }
 
-    void add(size_t at, const Step &step)
+    // Its statements get the next numbers.
+    void add(const Script &script)
+    {
+        std::optional<bool> is_on; // by its first PRAGMA
+        for (const ScriptStatement &one : script) {
+            is_on = is_on ? is_on : foreign_keys_after(one.sql);
+            add(is_on_.size(), table_step_of(one.sql));
+            is_on_.push_back(is_on);
+        }
+    }
+
+    void add(size_t at, const TableStep &step)
     {
         if (auto waiting = waiting_.find(step.created); waiting != waiting_.end()) {
             size_t table = table_of(step.created);
@@ -180,6 +108,10 @@ class Rebuilds
         }
         for (const std::string &parent : step.parents) {
             add_reference(step.created.empty() ? step.altered : step.created, parent);
+        }
+        if (!step.inserted.empty()) {
+            size_t table = table_of(step.inserted);
+            all_[table].inserted_at = at;
         }
         if (step.drops_column) {
             size_t table = table_of(step.altered);
@@ -192,12 +124,16 @@ class Rebuilds
         } else if (!step.dropped_view.empty()) {
             views_.erase(step.dropped_view);
         } else if (!step.filled.empty()) {
-            bool are_old = read(step.sources, at);
             size_t table = table_of(step.filled);
-            all_[table].has_old_rows |= are_old;
+            read(step.sources, at, table);
             give(step.filled, table, &Table::refilled_from);
         } else if (!step.renamed.empty()) {
-            size_t table = leave(step.renamed, at);
+            size_t table = table_of(step.renamed);
+            if (waiting_.count(step.new_name) != 0 && is_only_a_copy(table)) {
+                by_name_.erase(step.renamed); // the next copy with this name is no heir
+            } else {
+                leave(step.renamed, at);
+            }
             give(step.new_name, table, &Table::replaced_from);
             by_name_[step.new_name] = table;
         } else if (!step.dropped.empty()) {
@@ -214,18 +150,78 @@ class Rebuilds
     {
         std::set<size_t> found;
         for (const Table &t : all_) {
-            size_t from = rebuilt_from(t);
-            bool moves = !t.children.empty() && t.read_at && !t.created_again;
-            if (from == never && t.is_dropped && (moves || is_outlived(t))) {
-                from = t.left_at.back();
+            found.insert(
+                std::lower_bound(t.left_at.begin(), t.left_at.end(), harmful_from(t)),
+                t.left_at.end());
+        }
+        return found;
+    }
+
+    // Those whose ON DELETE action a DROP runs on a table that stays, if its script has
+    // not asked for that. Each has the number of the DROP.
+    std::multimap<size_t, Reference> actions() const
+    {
+        std::multimap<size_t, Reference> found;
+        for (const Table &t : all_) {
+            if (!t.is_dropped || harmful_from(t) != never ||
+                is_on_[t.left_at.back()].has_value()) {
+                continue;
             }
-            for (size_t at : t.left_at) {
-                if (t.is_dropped && at >= from) {
-                    found.insert(at);
+            for (const auto &[child, reference] : t.old_children) {
+                if (reference.action != "NO ACTION" && !all_[child].is_dropped) {
+                    found.emplace(t.left_at.back(), reference);
                 }
             }
         }
         return found;
+    }
+
+    // The parents whose rebuild a later script may finish. If the rows of a child were
+    // saved, the scripts expect that the DROP deletes them.
+    std::vector<size_t> unfinished() const
+    {
+        std::vector<size_t> found;
+        for (size_t i = 0; i < all_.size(); i++) {
+            const Table &t = all_[i];
+            auto is_saved = [&](size_t child) {
+                return any_of(copies_of(child), [&](size_t copy) {
+                    return !all_[copy].is_dropped && t.children.count(copy) == 0;
+                });
+            };
+            if (!t.left_at.empty() && !(t.is_dropped && t.heir) &&
+                any_of(t.children,
+                       [&](size_t child) { return !all_[child].is_dropped; }) &&
+                !any_of(emptied_by(i), is_saved)) {
+                found.push_back(i);
+            }
+        }
+        return found;
+    }
+
+    // A script can rely on the actions of an earlier DROP. So a rebuild by several
+    // scripts needs more evidence: the name has gone to a copy of this very table.
+    bool is_replaced_by_copy(size_t table) const
+    {
+        const Table &t = all_[table];
+        if (!t.is_dropped || !t.heir || is_on_[t.left_at.back()] == true) {
+            return false;
+        }
+        // Its RENAME was meant, and it was rebuilt under the new name.
+        bool has_moved =
+            t.first_heir != *t.heir && copies_of(t.first_heir).count(*t.heir) == 0;
+        auto stays = [&](size_t child) {
+            return child != table && !is_gone_before(child, table);
+        };
+        return !has_moved && any_of(t.children, stays) &&
+               copies_of(table).count(*t.heir) != 0;
+    }
+
+    // Whether the scripts may put back what its DROP deletes.
+    bool refills_child(size_t table) const
+    {
+        return any_of(emptied_by(table), [&](size_t child) {
+            return all_[child].inserted_at > all_[table].left_at.back();
+        });
     }
 
   private:
@@ -238,6 +234,10 @@ class Rebuilds
         bool has_old_rows = false;     // from before the script
         std::optional<size_t> read_at; // the last time
         std::set<size_t> children;
+        std::multimap<size_t, Reference> old_children;
+        std::set<size_t> copies; // they were filled from it
+        size_t inserted_at = 0;  // the last time
+        size_t first_heir = 0;
         size_t lost_column_at = 0;
         bool is_dropped = false;
         std::optional<size_t> created_again; // the new table with its name
@@ -256,6 +256,53 @@ class Rebuilds
     {
         bool has_copy = t.read_at || (t.heir && all_[*t.heir].has_old_rows);
         return std::min(t.replaced_from, has_copy ? t.refilled_from : never);
+    }
+
+    bool is_only_a_copy(size_t table) const
+    {
+        const Table &t = all_[table];
+        return t.left_at.empty() && t.children.size() == t.children.count(table);
+    }
+
+    size_t harmful_from(const Table &t) const
+    {
+        if (!t.is_dropped) {
+            return never;
+        }
+        size_t from = rebuilt_from(t);
+        bool moves = !t.children.empty() && t.read_at && !t.created_again;
+        return from == never && (moves || is_outlived(t)) ? t.left_at.back() : from;
+    }
+
+    // Also the copies of its copies.
+    std::set<size_t> copies_of(size_t table) const
+    {
+        std::set<size_t> found;
+        for (std::vector<size_t> open{table}; !open.empty();) {
+            const Table &t = all_[open.back()];
+            open.pop_back();
+            std::copy_if(t.copies.begin(), t.copies.end(), std::back_inserter(open),
+                         [&](size_t copy) { return found.insert(copy).second; });
+        }
+        return found;
+    }
+
+    std::set<size_t> emptied_by(size_t table) const
+    {
+        std::set<size_t> found;
+        for (const auto &[child, reference] : all_[table].old_children) {
+            if (reference.action == "CASCADE" && child != table &&
+                !is_gone_before(child, table)) {
+                found.insert(child);
+            }
+        }
+        return found;
+    }
+
+    bool is_gone_before(size_t child, size_t parent) const
+    {
+        return all_[child].is_dropped &&
+               all_[child].left_at.back() < all_[parent].left_at.back();
     }
 
     // Whether the script uses them after the DROP of the parent. A new empty parent is a
@@ -307,13 +354,15 @@ class Rebuilds
         return place->second;
     }
 
-    // Also through views. Returns whether some rows are old.
-    bool read(std::vector<std::string> names, size_t at)
+    // Also through views.
+    void read(std::vector<std::string> names, size_t at, std::optional<size_t> into = {})
     {
-        bool are_old = false;
         auto read_table = [&](size_t table) {
             all_[table].read_at = at;
-            are_old = are_old || all_[table].has_old_rows;
+            if (into) {
+                all_[*into].has_old_rows |= all_[table].has_old_rows;
+                all_[table].copies.insert(*into);
+            }
         };
         std::set<std::string> seen;
         while (!names.empty()) {
@@ -329,7 +378,6 @@ class Rebuilds
                 }
             }
         }
-        return are_old;
     }
 
     size_t leave(const std::string &name, size_t at)
@@ -348,6 +396,9 @@ class Rebuilds
             for (auto [table, at] : waiting.mapped()) {
                 if (table != taker) {
                     all_[table].*from = std::min(all_[table].*from, at);
+                    if (!all_[table].heir) {
+                        all_[table].first_heir = taker;
+                    }
                     all_[table].heir = taker;
                     all_[taker].children.insert(all_[table].children.begin(),
                                                 all_[table].children.end());
@@ -356,6 +407,8 @@ class Rebuilds
         }
     }
 
+    std::vector<std::optional<bool>> is_on_; // at each statement, by its own script
+    std::map<std::string, size_t> old_names_;
     std::vector<Table> all_;
     std::map<std::string, size_t> by_name_;
     std::map<std::string, View> views_;
@@ -363,55 +416,68 @@ class Rebuilds
     std::map<std::string, std::vector<std::pair<size_t, size_t>>> waiting_;
 };
 
-// Whether it switches them on; empty for other statements.
-std::optional<bool> foreign_keys_after(std::string_view statement)
+bool takes_a_name(const Script &script)
 {
-    if (first_keyword(statement) != "PRAGMA") {
-        return std::nullopt;
-    }
-    session::SharedText text = session::parse(statement);
-    return text->switches_foreign_keys(text->is_on) ? std::optional(text->is_on)
-                                                    : std::nullopt;
+    return any_of(script, [](const auto &one) {
+        std::string verb = first_keyword(one.sql);
+        auto step =
+            verb == "DROP" || verb == "ALTER" ? table_step_of(one.sql) : TableStep();
+        return !step.dropped.empty() || !step.renamed.empty();
+    });
 }
 
-} // namespace
-
-bool begins_rebuild(std::string_view statement)
+Rebuilds read_schema(const debros::Sql &db)
 {
-    std::string name =
-        first_keyword(statement) == "CREATE" ? step_of(statement).created : "";
-    return name.rfind("__NEW_", 0) == 0 || name.rfind("_ALEMBIC_TMP_", 0) == 0;
-}
-
-bool is_supplied(const ScriptStatement &statement)
-{
-    return statement.sql.rfind(supplied, 0) == 0;
-}
-
-std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script,
-                                             const debros::Sql &db)
-{
-    // A single DROP must work also if nobody can read the schema.
-    auto drops = [](const auto &one) { return first_keyword(one.sql) == "DROP"; };
-    if (script.size() < 2 || std::none_of(script.begin(), script.end(), drops)) {
-        return script;
-    }
     Rebuilds rebuilds;
     for (const auto &row : db.query(tables_and_views).get()) {
         if (auto view = row[1].as<std::string>(); view.empty()) {
             rebuilds.add_old_table(row[0].as<std::string>());
         } else {
-            rebuilds.add(0, step_of(view));
+            rebuilds.add(0, table_step_of(view));
         }
     }
     for (const auto &row : db.query(all_references).get()) {
-        rebuilds.add_reference(row[0].as<std::string>(), row[1].as<std::string>());
+        rebuilds.add_old_reference(row[1].as<std::string>(),
+                                   {row[0].as<std::string>(), row[2].as<std::string>(),
+                                    row[3].as<std::string>()});
     }
-    for (size_t i = 0; i < script.size(); i++) {
-        rebuilds.add(i, step_of(script[i].sql));
+    return rebuilds;
+}
+
+// The first script that is no part of the rebuild which `next` may begin.
+size_t end_of_rebuild(const Scripts &all, size_t next, const Rebuilds &schema)
+{
+    size_t end = next + 1;
+    Rebuilds ahead = schema;
+    ahead.add(all.at(next));
+    if (end == all.size || ahead.unfinished().empty()) {
+        return end;
     }
-    std::set<size_t> harmful = rebuilds.harmful_statements();
-    std::vector<ScriptStatement> out;
+    Rebuilds before = schema;
+    for (size_t i = next - std::min(next, sight); i < next; i++) {
+        before.add(all.at(i));
+    }
+    ahead.add_old_copies(before);
+    std::vector<size_t> unfinished = ahead.unfinished();
+    std::vector<size_t> finished;
+    for (size_t i = end; i < std::min(all.size, end + sight); i++) {
+        ahead.add(all.at(i));
+        size_t n = finished.size();
+        std::copy_if(unfinished.begin(), unfinished.end(), std::back_inserter(finished),
+                     [&](size_t table) { return ahead.is_replaced_by_copy(table); });
+        if (finished.size() > n) {
+            unfinished = ahead.unfinished();
+            end = i + 1;
+        }
+    }
+    auto is_refilled = [&](size_t table) { return ahead.refills_child(table); };
+    return any_of(finished, is_refilled) ? next + 1 : end;
+}
+
+// `first` is the number that its first statement has in `harmful`.
+Script protect(Script script, size_t first, const std::set<size_t> &harmful)
+{
+    Script out;
     std::optional<bool> is_on; // by the script
     bool was_off = false;
     for (size_t i = 0; i < script.size(); i++) {
@@ -421,7 +487,7 @@ std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script
         }
         // The script's own OFF lasts beyond its ON, unless we have read the setting.
         bool is_ours = !is_on || (*is_on && was_off && out.size() > i);
-        bool needs_off = is_ours && harmful.count(i) != 0;
+        bool needs_off = is_ours && harmful.count(first + i) != 0;
         size_t line = script[i].line;
         if (needs_off) { // the leader takes ON only from one who has read the setting
             out.push_back({supplied, line});
@@ -430,6 +496,83 @@ std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script
         out.push_back(std::move(script[i]));
         if (needs_off) {
             out.push_back({supplied + " = ON", line});
+        }
+    }
+    return out;
+}
+
+// For the next script of its transaction. The COMMIT ends defer_foreign_keys, and lets
+// the leader take the ON.
+void end_settings(Script &script)
+{
+    size_t line = script.empty() ? 1 : script.back().line;
+    bool sets_like = any_of(script, [](const auto &one) {
+        return first_keyword(one.sql) == "PRAGMA" &&
+               session::parse(one.sql)->setting == session::Setting::case_sensitive_like;
+    });
+    if (sets_like) { // an old leader refuses this PRAGMA
+        script.push_back({"PRAGMA case_sensitive_like = OFF", line});
+    }
+    for (const char *sql : {"BEGIN", "COMMIT", "PRAGMA foreign_keys = ON",
+                            "PRAGMA legacy_alter_table = OFF"}) {
+        script.push_back({sql, line});
+    }
+}
+
+} // namespace
+
+bool begins_rebuild(std::string_view statement)
+{
+    std::string name =
+        first_keyword(statement) == "CREATE" ? table_step_of(statement).created : "";
+    return name.rfind("__NEW_", 0) == 0 || name.rfind("_ALEMBIC_TMP_", 0) == 0;
+}
+
+bool is_supplied(const ScriptStatement &statement)
+{
+    return statement.sql.rfind(supplied, 0) == 0;
+}
+
+Script keep_child_rows(Script script, const debros::Sql &db)
+{
+    // A single DROP must work also if nobody can read the schema.
+    auto drops = [](const auto &one) { return first_keyword(one.sql) == "DROP"; };
+    if (script.size() < 2 || std::none_of(script.begin(), script.end(), drops)) {
+        return script;
+    }
+    Rebuilds rebuilds = read_schema(db);
+    rebuilds.add(script);
+    return protect(std::move(script), 0, rebuilds.harmful_statements());
+}
+
+JoinedScripts keep_child_rows(const Scripts &all, size_t next, const debros::Sql &db)
+{
+    JoinedScripts out;
+    std::vector<Script> &scripts = out.scripts;
+    scripts.push_back(all.at(next));
+    if (!takes_a_name(scripts[0])) {
+        return out;
+    }
+    Rebuilds rebuilds = read_schema(db);
+    for (size_t i = next + 1, end = end_of_rebuild(all, next, rebuilds); i < end; i++) {
+        scripts.push_back(all.at(i));
+    }
+    for (const Script &script : scripts) {
+        rebuilds.add(script);
+    }
+    const std::set<size_t> harmful = rebuilds.harmful_statements();
+    const std::multimap<size_t, Reference> actions = rebuilds.actions();
+    auto action = actions.begin();
+    for (size_t i = 0, first = 0; i < scripts.size(); i++) {
+        size_t end = first + scripts[i].size();
+        for (; action != actions.end() && action->first < end; ++action) {
+            out.actions.push_back(
+                {next + i, scripts[i][action->first - first].line, action->second});
+        }
+        scripts[i] = protect(std::move(scripts[i]), first, harmful);
+        first = end;
+        if (i + 1 < scripts.size()) {
+            end_settings(scripts[i]);
         }
     }
     return out;

@@ -6,16 +6,39 @@
 
 #include <debros/debros.hpp>
 
+#include <functional>
+
 namespace cli
 {
 
 // Switches foreign keys off while a table goes away whose name and rows another one gets,
 // or whose child the script changes later. From its first PRAGMA foreign_keys on, the
 // script decides itself. The rows can come from a table or view of `db`.
-std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script,
-                                             const debros::Sql &db);
-// Whether keep_child_rows() has added it.
+Script keep_child_rows(Script script, const debros::Sql &db);
+// Whether that has added it.
 bool is_supplied(const ScriptStatement &statement);
+
+struct Scripts {
+    std::function<Script(size_t)> at;
+    size_t size;
+};
+
+struct Reference {
+    std::string child, column;
+    std::string action; // ON DELETE
+};
+
+struct JoinedScripts {
+    struct Action {
+        size_t script, line; // of the DROP
+        Reference reference;
+    };
+    std::vector<Script> scripts; // for one transaction
+    std::vector<Action> actions; // they run, and no PRAGMA has asked for them
+};
+
+// The same for the script `next`, with the later ones that finish its rebuild.
+JoinedScripts keep_child_rows(const Scripts &all, size_t next, const debros::Sql &db);
 
 // For a shell, which cannot look ahead: whether it creates the copy, with a name of
 // drizzle-kit or Alembic.

@@ -5,6 +5,7 @@ import re
 import sqlite3
 import unittest
 from itertools import takewhile
+from pathlib import Path
 
 from harness import BRIEF, ClusterCase
 
@@ -150,6 +151,16 @@ def removal(seed):
     return (start + script)[:cut], (start + script)[cut:], [f"t{i}" for i in range(n, 4)]
 
 
+def as_files(statements, seed):
+    """Up to 12 files that end at any statement."""
+    pick, n = random.Random(seed), len(statements)
+    ends = sorted(pick.sample(range(1, n), pick.randint(1, min(n - 1, 11))))
+    return [
+        pick.choice(["{}", "{}", "BEGIN; {}; COMMIT"]).format(";\n".join(statements[at:end]))
+        for at, end in zip([0, *ends], [*ends, n], strict=True)
+    ]
+
+
 class Rebuilds(ClusterCase):
     nodes = 1
 
@@ -251,6 +262,126 @@ class Rebuilds(ClusterCase):
         for seed in range(12 if BRIEF else 200):
             with self.subTest(seed):
                 self.try_seed(seed)
+
+
+class AcrossFiles(ClusterCase):
+    nodes = 1
+    PARENT = "CREATE TABLE p(id PRIMARY KEY); INSERT INTO p VALUES (1)"
+    COPY = "CREATE TABLE q(id PRIMARY KEY); INSERT INTO q SELECT * FROM p"
+    START = f"""{PARENT};
+        CREATE TABLE c(p REFERENCES p ON DELETE CASCADE, x); INSERT INTO c VALUES (1, 2)"""
+    RENAME = "ALTER TABLE q RENAME TO p"
+
+    def migrate(self, ns, *files):
+        folder = Path(self.cluster.folder, ns)
+        folder.mkdir()
+        for number, text in enumerate(files, 1):
+            (folder / f"{number}_step.sql").write_text(text, encoding="utf-8")
+        self.cluster.json(1, "ns", "create", ns)
+        return self.cluster.run(1, "migrate", "-n", ns, str(folder))
+
+    def rows(self, ns, sql):
+        return [tuple(row.values()) for row in self.cluster.json(1, "query", "-n", ns, sql)]
+
+    def compare(self, ns, files, query="SELECT * FROM c", foreign_keys=False):
+        judge = sqlite3.connect(":memory:", isolation_level=None)
+        self.addCleanup(judge.close)
+        judge.execute(f"PRAGMA foreign_keys = {foreign_keys}")
+        judge.executescript(";".join(files))
+        with self.subTest(ns, files=files):
+            done = self.migrate(ns, *files)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual("has run ON DELETE" in done.stderr, foreign_keys, done.stderr)
+            self.assertEqual(self.rows(ns, query), judge.execute(query).fetchall())
+            self.assertEqual(len(self.rows(ns, "SELECT * FROM debros_migrations")), len(files))
+
+    def test_all_rows_stay(self):
+        for seed in range(6 if BRIEF else 60):
+            migration = Migration(seed)
+            migration.overlaps = False
+            start, (setting, *script) = migration.start(), migration.statements()
+            files = [";".join(start), *(f"{setting}; {one}" for one in as_files(script, seed))]
+            self.compare(f"seed{seed}", files, migration.contents())
+
+    def test_other_statements_can_stand_between(self):
+        off = "PRAGMA foreign_keys = OFF; {}; PRAGMA foreign_keys = ON".format
+        for ns, *files in (
+            ("column", "DROP TABLE p", "ALTER TABLE c DROP x"),
+            ("off", off("DROP TABLE p")),
+            ("far", "DROP TABLE p", *[""] * 15),
+        ):
+            self.compare(ns, [self.START, self.COPY, *files, self.RENAME])
+        aside = off(f"{self.COPY}; ALTER TABLE p RENAME TO o; {self.RENAME}")
+        done = self.migrate("aside", self.START, aside, "DROP TABLE o")
+        self.assertIn("FOREIGN KEY", done.stderr)
+        self.assertEqual(self.rows("aside", "SELECT p FROM c"), [(1,)])
+
+    def test_files_can_rely_on_the_actions(self):
+        drop, again = "DROP TABLE p", "CREATE TABLE p(id PRIMARY KEY)"
+        copied = f"{self.START}; {self.COPY}"
+        saved = f"{copied}; CREATE TABLE b AS SELECT * FROM c"
+        older = f"{self.START}; CREATE TABLE q(id PRIMARY KEY); INSERT INTO q VALUES (7)"
+        freed = "CREATE TABLE d AS SELECT * FROM c; DROP TABLE c; ALTER TABLE d RENAME TO c"
+        for ns, *files in (
+            ("back", saved, drop, self.RENAME, "INSERT INTO c SELECT * FROM b"),
+            ("saved", saved, drop, self.RENAME),
+            ("new", copied, drop, again, "INSERT INTO p SELECT * FROM (SELECT 1)"),
+            ("seeded", copied, drop, self.RENAME, "INSERT INTO c VALUES (1, 2)"),
+            ("nulls", self.START.replace("CASCADE", "SET NULL"), drop, freed),
+            ("filled", older, f"{drop}; {again}", "INSERT INTO p SELECT * FROM q"),
+            ("replaced", older, drop, self.RENAME),
+            ("narrow", self.START, drop, "ALTER TABLE c DROP x", again),
+            ("counted", self.START, drop, "CREATE TABLE n AS SELECT count(*) FROM c", again),
+        ):
+            self.compare(ns, files, foreign_keys=True)
+
+    def test_children_follow_a_rename_that_is_meant(self):
+        moved = """PRAGMA legacy_alter_table = ON; ALTER TABLE p RENAME TO u;
+            CREATE TABLE p(id PRIMARY KEY); INSERT INTO p SELECT id + 10 FROM u"""
+        rebuild = """CREATE TABLE q({1}); INSERT INTO q SELECT * FROM {0};
+            DROP TABLE {0}; ALTER TABLE q RENAME TO {0}""".format
+        for ns, *files in (
+            ("kept", rebuild("u", "id PRIMARY KEY")),
+            ("freed", "INSERT INTO c VALUES (1, 3)", rebuild("c", "p, x"), "DROP TABLE u"),
+        ):
+            self.compare(ns, [self.START, moved, *files])
+
+    def test_no_warning_without_lost_rows(self):
+        for ns, *files in (
+            ("empty", "DELETE FROM c", "DROP TABLE p"),
+            ("both", "DROP TABLE p; DROP TABLE c"),
+            ("asked", "PRAGMA foreign_keys = ON; DROP TABLE p"),
+        ):
+            done = self.migrate(ns, self.START, *files)
+            self.assertEqual((done.returncode, done.stderr), (0, ""))
+
+    def test_a_failed_file_undoes_the_drop(self):
+        files = self.START, self.COPY, "DROP TABLE p", "SELECT 1;\nSELECT x", self.RENAME
+        self.assertIn("4_step.sql, line 2:", self.migrate("failed", *files).stderr)
+        self.assertEqual(self.rows("failed", "SELECT id, p FROM p, c"), [(1, 1)])
+        self.assertEqual(self.rows("failed", "SELECT count(*) FROM debros_migrations"), [(2,)])
+
+    def test_settings_end_with_their_file(self):
+        settings = "PRAGMA foreign_keys = OFF; PRAGMA case_sensitive_like = ON"
+        last = f"""{self.RENAME};
+            CREATE TABLE seen AS SELECT count(*), 'a' LIKE 'A' FROM c; DELETE FROM p"""
+        done = self.migrate("ended", self.START, self.COPY, "DROP TABLE p", settings, last)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.rows("ended", "SELECT * FROM seen"), [(1, 1)])
+        self.assertEqual(self.rows("ended", "SELECT * FROM c"), [])
+
+    def test_other_files_commit_alone(self):
+        rebuild = f"{self.COPY}; DROP TABLE p; {self.RENAME}"
+        for ns, second, third, n_rows in (
+            ("reset", f"DROP TABLE p; {self.PARENT}", rebuild, 0),
+            ("whole", rebuild, rebuild, 1),
+            ("meant", f"PRAGMA foreign_keys = ON; {self.COPY}; DROP TABLE p", self.RENAME, 0),
+            ("gone", "DROP TABLE p", "DROP TABLE c", 0),
+        ):
+            done = self.migrate(ns, self.START, second, f"{third}; SELECT x")
+            self.assertIn("3_step.sql", done.stderr, ns)
+            counts = "SELECT count(*), (SELECT count(*) FROM c) FROM debros_migrations"
+            self.assertEqual(self.rows(ns, counts), [(2, n_rows)], ns)
 
 
 if __name__ == "__main__":
