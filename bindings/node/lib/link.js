@@ -6,6 +6,7 @@ const { offAbort, onAbort } = require('./abort');
 const { isArrayBuffer, isDate } = require('node:util').types;
 const native = require('./native');
 const { classes, makeError, fromNative } = require('./errors');
+const { noteRequest } = require('./retry');
 const { NO_SCOPE, scopeAnswered, scopeOf } = require('./scope');
 const { makeWaker } = require('./waker');
 
@@ -106,6 +107,7 @@ class Link {
    * cancels the request; a write may still be applied.
    */
   async request(method, args, options, read, queue = this.#queue) {
+    noteRequest(method);
     try {
       return await this.#send(method, args, options, read, queue);
     } catch (error) {

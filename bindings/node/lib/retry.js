@@ -9,6 +9,9 @@ const { FIRST_ATTEMPT_WITH_LEASE, mayWrite } = require('./modes');
 const ATTEMPTS = 50;
 const MAX_PAUSE_MS = 256;
 const MAX_CAUSES = 8; // a chain of causes can be a circle
+// The requests on keys and messages that have another effect when they are repeated.
+const WRITES = new Set(['kvCreate', 'kvCas', 'kvAdd', 'kvTake', 'kvCommit', 'streamAppend',
+  'streamTake', 'streamAck', 'streamRetry', 'publish']);
 
 // Query builders begin the transaction, and have no argument for the number of the attempt.
 const running = new AsyncLocalStorage();
@@ -73,6 +76,12 @@ function noteAutocommit(texts) {
   openScopes().forEach((scope) => { scope.hasStored ||= texts.some(mayWrite); });
 }
 
+function noteRequest(method) {
+  if (WRITES.has(method)) {
+    openScopes().forEach((scope) => { scope.hasStored = true; });
+  }
+}
+
 function retryOnConflict(work, options) {
   let last;
   return retry((attempt) => {
@@ -98,4 +107,4 @@ function currentAttempt() {
   return attempt > 0 && hasStored ? FIRST_ATTEMPT_WITH_LEASE : attempt;
 }
 
-module.exports = { Callers, currentAttempt, noteAutocommit, retry, retryOnConflict };
+module.exports = { Callers, currentAttempt, noteAutocommit, noteRequest, retry, retryOnConflict };
