@@ -119,9 +119,8 @@ void add_warning(MigrationStep &step, const JoinedScripts::Action &drop,
                     .wait();
     if (!rows || !rows.value().empty()) {
         step.warnings.insert(step.file->file + ", line " + std::to_string(drop.line) +
-                             ": DROP TABLE has run ON DELETE " + action +
-                             " on the rows of " + excerpt(child) +
-                             ". If you need them as they were, take them from a backup");
+                             ": DROP TABLE runs ON DELETE " + action + " of " +
+                             excerpt(child) + ", which had rows: check that table");
     }
 }
 
@@ -132,6 +131,7 @@ Migrator::Migrator(debros::Sql sql, std::string folder,
     : sql_(std::move(sql)), folder_(std::move(folder)), patience_(patience),
       files_(read_migrations(folder_, encoding))
 {
+    order_by_dates(files_, history_of(sql_));
 }
 
 std::vector<MigrationStep> Migrator::steps() const

@@ -7,7 +7,9 @@
 #include "migrations/migration_parts.hpp"
 #include "sqltext/script_file.hpp"
 
+#include <algorithm>
 #include <cstdio>
+#include <set>
 
 namespace cli
 {
@@ -51,7 +53,47 @@ Migration read_one(const MigrationFile &found, const std::string &encoding)
     return file;
 }
 
+const std::int64_t first_time = 19700101000000, last_time = 21000101000000;
+
+// As YYYYMMDDhhmmss; 0: its number and its name do not begin with a date.
+std::int64_t time_in_name(const Migration &file)
+{
+    std::string time = std::to_string(file.number);
+    if (time.size() != 4 && time.size() != 8) {
+        return 0;
+    }
+    for (char c : file.name.substr(0, file.name.find_first_not_of("0123456789-_.T "))) {
+        time.append(c >= '0' && c <= '9' ? 1 : 0, c);
+    }
+    bool has_day = time.size() >= 8;
+    time.resize(14, '0');
+    return has_day && std::stoll(time) < last_time ? std::stoll(time) : 0;
+}
+
 } // namespace
+
+void order_by_dates(std::vector<Migration> &files,
+                    const std::vector<AppliedMigration> &history)
+{
+    std::set<std::int64_t> times, applied;
+    for (const Migration &file : files) {
+        if (file.number >= first_time) {
+            times.insert(file.number);
+        }
+    }
+    for (const AppliedMigration &done : history) {
+        applied.insert(done.number);
+    }
+    for (Migration &file : files) {
+        std::int64_t time = time_in_name(file);
+        if (!times.empty() && time > *times.begin() && applied.count(file.number) == 0 &&
+            times.insert(time).second) {
+            file.number = time;
+        }
+    }
+    std::sort(files.begin(), files.end(),
+              [](const auto &a, const auto &b) { return a.number < b.number; });
+}
 
 // 64-bit FNV-1a: it detects accidental changes, not forged ones.
 std::string migration_checksum(const std::string &text)

@@ -113,9 +113,10 @@ class Rebuilds
             size_t table = table_of(step.inserted);
             all_[table].inserted_at = at;
         }
-        if (step.drops_column) {
+        if (!step.dropped_column.empty()) {
             size_t table = table_of(step.altered);
             all_[table].lost_column_at = at;
+            all_[table].lost_columns.insert(step.dropped_column);
         } else if (!step.view.empty()) {
             View &view = views_[step.view] = {step.sources, {}};
             for (const std::string &name : step.sources) {
@@ -168,7 +169,14 @@ class Rebuilds
                 continue;
             }
             for (const auto &[child, reference] : t.old_children) {
-                if (reference.action != "NO ACTION" && !all_[child].is_dropped) {
+                const Table &c = all_[child];
+                bool refers =
+                    c.is_dropped
+                        ? c.heir && t.children.count(*c.heir) != 0 &&
+                              !all_[*c.heir].is_dropped
+                        : c.lost_columns.count(upper_case(reference.column)) == 0;
+                if (refers && reference.action != "NO ACTION" &&
+                    reference.action != "RESTRICT") {
                     found.emplace(t.left_at.back(), reference);
                 }
             }
@@ -238,6 +246,7 @@ class Rebuilds
         std::set<size_t> copies; // they were filled from it
         size_t inserted_at = 0;  // the last time
         size_t first_heir = 0;
+        std::set<std::string> lost_columns;
         size_t lost_column_at = 0;
         bool is_dropped = false;
         std::optional<size_t> created_again; // the new table with its name

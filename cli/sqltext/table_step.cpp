@@ -114,7 +114,7 @@ TableStep table_step_of(std::string_view sql)
         step.new_name = words.name(5);
     } else if (verb == "ALTER") {
         step.altered = words.name(2);
-        step.drops_column = words.is(3, "DROP");
+        step.dropped_column = words.is(3, "DROP") ? words.name(words.size() - 1) : "";
     }
     for (size_t i = 0; is_of_table && i < words.size(); i++) {
         if (words.is(i, "REFERENCES")) {

@@ -11,7 +11,7 @@ namespace cli
 struct TableStep {
     std::string created, dropped, renamed, new_name, view, dropped_view;
     std::string altered; // it gets a column, or loses one
-    bool drops_column = false;
+    std::string dropped_column;
     std::string inserted;             // it gets rows
     std::vector<std::string> parents; // new ones, of `created` or `altered`
     std::string filled;               // from other tables

@@ -223,6 +223,22 @@ class Migrate(ClusterCase):
         self.fails(self.migrate(), 6, "migration 2, b, was applied")
         self.assertEqual(self.cell("SELECT count(*) FROM pragma_table_info('b')"), "1")
 
+    def test_dates_in_other_forms_keep_their_order(self):
+        self.write("2018-01-14-171611_a.sql", "CREATE TABLE a(x)")
+        self.write("2019-03-13_170000_b.sql", "ALTER TABLE a RENAME TO b")
+        self.write("2020_01_02_c.sql", "ALTER TABLE b RENAME TO c")
+        self.write("20210102_0930_d.sql", "ALTER TABLE c RENAME TO d")
+        self.write("20210102100000_e.sql", "ALTER TABLE d RENAME TO e")
+        self.assertEqual(self.states(), ["applied"] * 5)
+        self.assertEqual(self.states(), [])
+
+    def test_a_date_that_was_recorded_as_its_year_stays_so(self):
+        self.write("2024-03-13_170000_b.sql", "CREATE TABLE b(x)")
+        self.assertEqual(self.states(), ["applied"])
+        self.write("2018-01-14-171611_a.sql", "CREATE TABLE a(x)")
+        self.assertEqual(self.states(), ["applied"])
+        self.assertEqual(self.cell("SELECT min(number) FROM debros_migrations"), "2024")
+
     def test_two_operators_at_once(self):
         for n in range(1, 21):
             self.write(f"{n}.sql", f"CREATE TABLE t{n}(a); INSERT INTO t{n} VALUES ({n});")

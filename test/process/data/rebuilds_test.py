@@ -291,7 +291,7 @@ class AcrossFiles(ClusterCase):
         with self.subTest(ns, files=files):
             done = self.migrate(ns, *files)
             self.assertEqual(done.returncode, 0, done.stderr)
-            self.assertEqual("has run ON DELETE" in done.stderr, foreign_keys, done.stderr)
+            self.assertEqual("runs ON DELETE" in done.stderr, foreign_keys, done.stderr)
             self.assertEqual(self.rows(ns, query), judge.execute(query).fetchall())
             self.assertEqual(len(self.rows(ns, "SELECT * FROM debros_migrations")), len(files))
 
@@ -322,6 +322,7 @@ class AcrossFiles(ClusterCase):
         saved = f"{copied}; CREATE TABLE b AS SELECT * FROM c"
         older = f"{self.START}; CREATE TABLE q(id PRIMARY KEY); INSERT INTO q VALUES (7)"
         freed = "CREATE TABLE d AS SELECT * FROM c; DROP TABLE c; ALTER TABLE d RENAME TO c"
+        bound = freed.replace(" AS", "(p REFERENCES p ON DELETE CASCADE, x); INSERT INTO d")
         for ns, *files in (
             ("back", saved, drop, self.RENAME, "INSERT INTO c SELECT * FROM b"),
             ("saved", saved, drop, self.RENAME),
@@ -330,6 +331,7 @@ class AcrossFiles(ClusterCase):
             ("nulls", self.START.replace("CASCADE", "SET NULL"), drop, freed),
             ("filled", older, f"{drop}; {again}", "INSERT INTO p SELECT * FROM q"),
             ("replaced", older, drop, self.RENAME),
+            ("heir", self.START, f"{bound}; {drop}; {again}"),
             ("narrow", self.START, drop, "ALTER TABLE c DROP x", again),
             ("counted", self.START, drop, "CREATE TABLE n AS SELECT count(*) FROM c", again),
         ):
@@ -350,6 +352,7 @@ class AcrossFiles(ClusterCase):
         for ns, *files in (
             ("empty", "DELETE FROM c", "DROP TABLE p"),
             ("both", "DROP TABLE p; DROP TABLE c"),
+            ("unbound", "ALTER TABLE c DROP COLUMN p; DROP TABLE p"),
             ("asked", "PRAGMA foreign_keys = ON; DROP TABLE p"),
         ):
             done = self.migrate(ns, self.START, *files)
