@@ -85,7 +85,7 @@ cli_groups = {
     'process/process.cpp', 'process/signals.cpp', 'process/supervisor.cpp',
     'process/work_folder.cpp'] +
     (os == 'darwin' ? [] : ['process/process_table_linux.cpp']),
-  'sqltext': ['sqltext/script_file.cpp', 'sqltext/script_keeper.cpp',
+  'sqltext': ['sqltext/rebuilds.cpp', 'sqltext/script_file.cpp', 'sqltext/script_keeper.cpp',
     'sqltext/splitter.cpp', 'sqltext/sqlite3_script.cpp',
     'sqltext/table_rebuild.cpp', 'sqltext/table_step.cpp'],
 }

@@ -79,7 +79,8 @@ int migrate(const Args &args)
     Format format = parse_format(args.format);
     auto time = long_write_timeout(args);
     Session session(args);
-    Migrator migrator(session.sql(args.ns), args.folder, time, args.encoding);
+    Migrator migrator(session.sql(args.ns), args.folder, time, args.encoding,
+                      args.baseline);
     if (args.baseline >= 0) {
         tell_baseline(migrator, args.baseline);
     }
@@ -91,10 +92,11 @@ int migrate(const Args &args)
     }
     Sheet done = empty_sheet();
     try {
-        migrator.apply(args.baseline, [&done](const MigrationStep &step) {
+        migrator.apply([&done](const MigrationStep &step) {
             add_row(done, step, state_name(MigrationState::applied));
             for (const std::string &warning : step.warnings) {
-                std::cerr << "debros: warning: " << warning << "\n";
+                std::cerr << "debros: warning: " << step.file->file << ", " << warning
+                          << "\n";
             }
         });
     } catch (const Failure &) {

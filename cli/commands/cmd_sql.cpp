@@ -144,7 +144,8 @@ int tx(const Args &args)
     std::vector<debros::Statement> statements;
     auto script = read_script(args.file, args.encoding);
     Session session(args);
-    script = keep_child_rows(std::move(script), session.sql(args.ns));
+    auto [scripts, warnings] = keep_child_rows(std::move(script), session.sql(args.ns));
+    script = std::move(scripts[0]);
     for (const auto &statement : script) {
         statements.emplace_back(statement.sql);
     }
@@ -159,6 +160,9 @@ int tx(const Args &args)
                       : error.reason() == DEBROS_REASON_TRANSACTION_TOO_LARGE
                           ? too_long(args.file)
                           : describe(error));
+    }
+    for (const std::string &warning : warnings[0]) {
+        std::cerr << "debros: warning: " << args.file << ", " << warning << "\n";
     }
     std::vector<debros::Rows> all = std::move(result).value();
     std::vector<debros::Rows> results;

@@ -2,7 +2,7 @@
 
 #include "errors.hpp"
 #include "load/dumped_keys.hpp"
-#include "sqlite.hpp"
+#include "session/text.hpp"
 #include "sqltext/splitter.hpp"
 #include "sqltext/table_rebuild.hpp"
 
@@ -86,14 +86,20 @@ Failure explained(const debros::Error &error, const MigrationStep *steps,
                   const std::vector<Script> &scripts)
 {
     std::string place = steps[0].file->file;
+    std::string why = error_text(error);
     size_t first = record_place + scripts.size();
     for (size_t i = 0; i < scripts.size(); first += scripts[i++].size()) {
         if (error.statement() >= first && error.statement() < first + scripts[i].size()) {
-            place = steps[i].file->file + ", line " +
-                    std::to_string(scripts[i][error.statement() - first].line);
+            const ScriptStatement &failed = scripts[i][error.statement() - first];
+            place = steps[i].file->file + ", line " + std::to_string(failed.line);
+            if (error.err() == DEBROS_EACCES &&
+                session::parse(failed.sql)->creates_temp) {
+                why = "TEMP is not allowed in a migration: create an ordinary table or "
+                      "view, and drop it at the end of the file";
+            }
         }
     }
-    std::string text = place + ": " + error_text(error);
+    std::string text = place + ": " + why;
     bool are_joined = scripts.size() > 1 && !scripts[0].empty();
     if (are_joined) {
         text += "; migrations " + std::to_string(steps[0].number) + " to " +
@@ -109,29 +115,15 @@ Failure explained(const debros::Error &error, const MigrationStep *steps,
     return Failure(exit_code(error.err()), text);
 }
 
-// If the question fails, there may be rows.
-void add_warning(MigrationStep &step, const JoinedScripts::Action &drop,
-                 const debros::Sql &sql)
-{
-    const auto &[child, column, action] = drop.reference;
-    auto rows = sql.query("SELECT 1 FROM " + quoted_name(child) + " WHERE " +
-                          quoted_name(column) + " IS NOT NULL LIMIT 1")
-                    .wait();
-    if (!rows || !rows.value().empty()) {
-        step.warnings.insert(step.file->file + ", line " + std::to_string(drop.line) +
-                             ": DROP TABLE runs ON DELETE " + action + " of " +
-                             excerpt(child) + ", which had rows: check that table");
-    }
-}
-
 } // namespace
 
 Migrator::Migrator(debros::Sql sql, std::string folder,
-                   std::chrono::milliseconds patience, const std::string &encoding)
+                   std::chrono::milliseconds patience, const std::string &encoding,
+                   std::int64_t baseline)
     : sql_(std::move(sql)), folder_(std::move(folder)), patience_(patience),
-      files_(read_migrations(folder_, encoding))
+      baseline_(baseline), files_(read_migrations(folder_, encoding))
 {
-    order_by_dates(files_, history_of(sql_));
+    order_by_dates(files_, history_of(sql_), baseline);
 }
 
 std::vector<MigrationStep> Migrator::steps() const
@@ -158,10 +150,10 @@ void Migrator::check_others() const
 // One for each file of the next transaction. That takes all files that are only recorded:
 // after a part of those, the next command would run the rest.
 JoinedScripts Migrator::next_scripts(const std::vector<MigrationStep> &steps,
-                                     size_t first, std::int64_t baseline) const
+                                     size_t first) const
 {
     size_t end = first;
-    while (end < steps.size() && steps[end].number <= baseline) {
+    while (end < steps.size() && steps[end].number <= baseline_) {
         end++;
     }
     auto script_at = [&](size_t i) {
@@ -208,14 +200,13 @@ bool Migrator::apply_some(std::vector<MigrationStep> &steps, size_t first,
     throw explained(result.error(), &steps[first], scripts);
 }
 
-void Migrator::apply(std::int64_t baseline,
-                     const std::function<void(const MigrationStep &)> &applied)
+void Migrator::apply(const std::function<void(const MigrationStep &)> &applied)
 {
     // number of applied files, which is higher when another operator was faster
     size_t expected = 0;
     for (bool is_ours = false; !is_ours;) {
         auto now = steps();
-        check_history(now, folder_, baseline);
+        check_history(now, folder_, baseline_);
         size_t next = 0;
         while (next < now.size() && now[next].state == MigrationState::applied) {
             next++;
@@ -225,13 +216,11 @@ void Migrator::apply(std::int64_t baseline,
                                        "new row: this command has not created it");
         }
         for (is_ours = true; next < now.size() && is_ours;) {
-            auto [scripts, actions] = next_scripts(now, next, baseline);
-            for (const auto &action : actions) {
-                add_warning(now[action.script], action, sql_);
-            }
+            auto [scripts, warnings] = next_scripts(now, next);
             size_t end = next + scripts.size();
             is_ours = apply_some(now, next, scripts);
             for (; is_ours && next < end; next++) {
+                now[next].warnings = warnings[next];
                 applied(now[next]);
             }
         }

@@ -73,7 +73,7 @@ std::int64_t time_in_name(const Migration &file)
 } // namespace
 
 void order_by_dates(std::vector<Migration> &files,
-                    const std::vector<AppliedMigration> &history)
+                    const std::vector<AppliedMigration> &history, std::int64_t baseline)
 {
     std::set<std::int64_t> times, applied;
     for (const Migration &file : files) {
@@ -86,7 +86,11 @@ void order_by_dates(std::vector<Migration> &files,
     }
     for (Migration &file : files) {
         std::int64_t time = time_in_name(file);
-        if (!times.empty() && time > *times.begin() && applied.count(file.number) == 0 &&
+        // After a run that has used its time, the same command must find it again.
+        bool is_covered =
+            file.number <= baseline && baseline < first_time && applied.count(time) == 0;
+        bool stays = is_covered || applied.count(file.number) != 0;
+        if (!times.empty() && time > *times.begin() && !stays &&
             times.insert(time).second) {
             file.number = time;
         }

@@ -7,34 +7,29 @@
 #include <debros/debros.hpp>
 
 #include <functional>
+#include <map>
+#include <set>
 
 namespace cli
 {
 
+struct JoinedScripts {
+    std::vector<Script> scripts; // for one transaction
+    // A DROP will run the action of a child with rows, and no PRAGMA has asked for that.
+    // By the number of the script; each begins with its line.
+    std::map<size_t, std::set<std::string>> warnings;
+};
+
 // Switches foreign keys off while a table goes away whose name and rows another one gets,
 // or whose child the script changes later. From its first PRAGMA foreign_keys on, the
 // script decides itself. The rows can come from a table or view of `db`.
-Script keep_child_rows(Script script, const debros::Sql &db);
+JoinedScripts keep_child_rows(Script script, const debros::Sql &db);
 // Whether that has added it.
 bool is_supplied(const ScriptStatement &statement);
 
 struct Scripts {
     std::function<Script(size_t)> at;
     size_t size;
-};
-
-struct Reference {
-    std::string child, column;
-    std::string action; // ON DELETE
-};
-
-struct JoinedScripts {
-    struct Action {
-        size_t script, line; // of the DROP
-        Reference reference;
-    };
-    std::vector<Script> scripts; // for one transaction
-    std::vector<Action> actions; // they run, and no PRAGMA has asked for them
 };
 
 // The same for the script `next`, with the later ones that finish its rebuild.

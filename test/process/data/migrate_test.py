@@ -239,6 +239,24 @@ class Migrate(ClusterCase):
         self.assertEqual(self.states(), ["applied"])
         self.assertEqual(self.cell("SELECT min(number) FROM debros_migrations"), "2024")
 
+    def test_a_baseline_can_be_the_short_number_of_a_date(self):
+        self.write("20200101000000_a.sql", "CREATE TABLE a(x)")
+        self.write("20210102_b.sql", "CREATE TABLE b(x)")
+        self.assertEqual(self.states("--baseline", "20210102"), ["applied"] * 2)
+        self.assertEqual(self.cell("SELECT count(*) FROM pragma_table_info('b')"), "0")
+        self.assertEqual(self.states(), [])
+
+    def test_a_short_baseline_finds_a_recorded_time(self):
+        self.write("20200101000000_a.sql", "CREATE TABLE a(x)")
+        self.write("20210102_b.sql", "CREATE TABLE b(x)")
+        self.assertEqual(self.states(), ["applied"] * 2)
+        self.assertEqual(self.states("--baseline", "20210102"), [])
+
+    def test_a_temporary_table_gets_advice_for_a_file(self):
+        for sql in "CREATE TEMP TABLE t(a)", "CREATE VIEW temp.v AS SELECT 1":
+            self.write("1_a.sql", "SELECT 1;\n" + sql)
+            self.assertIn("line 2: TEMP is not allowed in a migration", self.migrate().stderr)
+
     def test_two_operators_at_once(self):
         for n in range(1, 21):
             self.write(f"{n}.sql", f"CREATE TABLE t{n}(a); INSERT INTO t{n} VALUES ({n});")

@@ -358,6 +358,21 @@ class AcrossFiles(ClusterCase):
             done = self.migrate(ns, self.START, *files)
             self.assertEqual((done.returncode, done.stderr), (0, ""))
 
+    def test_tx_warns_as_migrate_does(self):
+        file = Path(self.cluster.folder, "tx.sql")
+        for ns, script, n_rows, warns in (
+            ("tx_alone", "DROP TABLE p", 0, True),
+            ("tx_reset", f"DROP TABLE p; {self.PARENT}", 0, True),
+            ("tx_asked", "PRAGMA foreign_keys = ON; DROP TABLE p", 0, False),
+            ("tx_whole", f"{self.COPY}; DROP TABLE p; {self.RENAME}", 1, False),
+        ):
+            self.migrate(ns, self.START)
+            file.write_text(script, encoding="utf-8")
+            done = self.cluster.run(1, "tx", "-n", ns, str(file))
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual("tx.sql, line 1: DROP TABLE runs" in done.stderr, warns, ns)
+            self.assertEqual(len(self.rows(ns, "SELECT * FROM c")), n_rows, ns)
+
     def test_a_failed_file_undoes_the_drop(self):
         files = self.START, self.COPY, "DROP TABLE p", "SELECT 1;\nSELECT x", self.RENAME
         self.assertIn("4_step.sql, line 2:", self.migrate("failed", *files).stderr)
