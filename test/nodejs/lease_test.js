@@ -141,6 +141,54 @@ for (const tool of Object.keys(TOOLS)) {
     await pay(2);
     assert.deepEqual(await moneyOf(db), [98, 3]);
   });
+
+  test(`${tool}: transactions in Promise.all() are stored once`, async () => {
+    for (const n of [2, 3, 30]) {
+      const db = await bank();
+      const transaction = TOOLS[tool](db);
+      const add = () => transaction(async (tx) => {
+        const [{ money }] = await tx.run(READ);
+        await tx.run(`UPDATE account SET money = ${money + 1} WHERE id = 2`);
+      }, tool === 'debros' ? { attempts: 1 } : undefined);
+      await retryOnConflict(() => Promise.all(Array.from({ length: n }, add)));
+      assert.deepEqual(await moneyOf(db), [100, n]);
+    }
+  });
+}
+
+// A payment begins before or after a transaction with a conflict, and ends at each moment.
+for (const [isFirst, ends, expected] of [
+  [true, 'before', 'ECONFLICT'],
+  [true, 'after', 'ECONFLICT'],
+  [false, 'after', 'ECONFLICT'],
+  [false, 'by a rollback', 'repeated'],
+  [false, 'behind the retry', 'repeated'],
+]) {
+  test(`a payment that begins ${isFirst ? 'first' : 'second'} and ends ${ends}`, async () => {
+    const [db, other] = [await bank(), await bank()];
+    let payment, ending;
+    const outcome = await retryOnConflict(async () => {
+      if (payment) {
+        return other.exec(WRITE).then(() => 'repeated');
+      }
+      payment = isFirst && await other.begin();
+      const tx = await db.begin();
+      payment ||= await other.begin();
+      await Promise.all([payment.run(WRITE), tx.run(READ)]);
+      await db.exec(WRITE);
+      await (ends === 'before' && payment.commit());
+      return tx.run(WRITE).then(() => tx.commit()).finally(async () => {
+        await tx.rollback();
+        ending = ends === 'after' ? payment.commit()
+          : ends === 'by a rollback' && payment.rollback();
+      });
+    }).catch((error) => error.code);
+    await ending;
+    if (ends === 'behind the retry') {
+      await assert.rejects(payment.commit(), { code: 'ESTATE' });
+    }
+    assert.deepEqual([outcome, await moneyOf(other)], [expected, [101, 1]]);
+  });
 }
 
 test("a write that waits for another caller's PRAGMA stays in its retryOnConflict()", async () => {
