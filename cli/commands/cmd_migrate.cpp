@@ -79,8 +79,7 @@ int migrate(const Args &args)
     Format format = parse_format(args.format);
     auto time = long_write_timeout(args);
     Session session(args);
-    Migrator migrator(session.sql(args.ns), args.folder, time, args.encoding,
-                      args.baseline);
+    Migrator migrator(session.sql(args.ns), args.folder, time, args.encoding);
     if (args.baseline >= 0) {
         tell_baseline(migrator, args.baseline);
     }
@@ -92,7 +91,7 @@ int migrate(const Args &args)
     }
     Sheet done = empty_sheet();
     try {
-        migrator.apply([&done](const MigrationStep &step) {
+        migrator.apply(args.baseline, [&done](const MigrationStep &step) {
             add_row(done, step, state_name(MigrationState::applied));
             for (const std::string &warning : step.warnings) {
                 std::cerr << "debros: warning: " << step.file->file << ", " << warning

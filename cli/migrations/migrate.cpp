@@ -118,12 +118,11 @@ Failure explained(const debros::Error &error, const MigrationStep *steps,
 } // namespace
 
 Migrator::Migrator(debros::Sql sql, std::string folder,
-                   std::chrono::milliseconds patience, const std::string &encoding,
-                   std::int64_t baseline)
+                   std::chrono::milliseconds patience, const std::string &encoding)
     : sql_(std::move(sql)), folder_(std::move(folder)), patience_(patience),
-      baseline_(baseline), files_(read_migrations(folder_, encoding))
+      files_(read_migrations(folder_, encoding))
 {
-    order_by_dates(files_, history_of(sql_), baseline);
+    order_by_dates(files_, history_of(sql_));
 }
 
 std::vector<MigrationStep> Migrator::steps() const
@@ -150,10 +149,10 @@ void Migrator::check_others() const
 // One for each file of the next transaction. That takes all files that are only recorded:
 // after a part of those, the next command would run the rest.
 JoinedScripts Migrator::next_scripts(const std::vector<MigrationStep> &steps,
-                                     size_t first) const
+                                     size_t first, std::int64_t baseline) const
 {
     size_t end = first;
-    while (end < steps.size() && steps[end].number <= baseline_) {
+    while (end < steps.size() && steps[end].number <= baseline) {
         end++;
     }
     auto script_at = [&](size_t i) {
@@ -200,13 +199,14 @@ bool Migrator::apply_some(std::vector<MigrationStep> &steps, size_t first,
     throw explained(result.error(), &steps[first], scripts);
 }
 
-void Migrator::apply(const std::function<void(const MigrationStep &)> &applied)
+void Migrator::apply(std::int64_t baseline,
+                     const std::function<void(const MigrationStep &)> &applied)
 {
     // number of applied files, which is higher when another operator was faster
     size_t expected = 0;
     for (bool is_ours = false; !is_ours;) {
         auto now = steps();
-        check_history(now, folder_, baseline_);
+        check_history(now, folder_, baseline);
         size_t next = 0;
         while (next < now.size() && now[next].state == MigrationState::applied) {
             next++;
@@ -216,7 +216,7 @@ void Migrator::apply(const std::function<void(const MigrationStep &)> &applied)
                                        "new row: this command has not created it");
         }
         for (is_ours = true; next < now.size() && is_ours;) {
-            auto [scripts, warnings] = next_scripts(now, next);
+            auto [scripts, warnings] = next_scripts(now, next, baseline);
             size_t end = next + scripts.size();
             is_ours = apply_some(now, next, scripts);
             for (; is_ours && next < end; next++) {

@@ -70,10 +70,31 @@ std::int64_t time_in_name(const Migration &file)
     return has_day && std::stoll(time) < last_time ? std::stoll(time) : 0;
 }
 
+// The year or day of a file is lower than all times, so the applied ones would run again.
+void check_baseline(const std::vector<MigrationStep> &steps, std::int64_t baseline)
+{
+    const MigrationStep *meant = nullptr;
+    for (const MigrationStep &step : steps) {
+        bool is_time = step.number >= first_time && step.number < last_time;
+        bool is_pending = step.state == MigrationState::pending;
+        if (step.number == baseline || (is_time && !is_pending)) {
+            return;
+        }
+        std::int64_t day = step.number / 1000000;
+        meant = is_time && (day == baseline || day / 10000 == baseline) ? &step : meant;
+    }
+    if (meant != nullptr) {
+        throw Failure(exit_usage, "--baseline " + std::to_string(baseline) +
+                                      " is only a part of a time: give the whole number, "
+                                      "such as " + std::to_string(meant->number) +
+                                      " for " + meant->file->file);
+    }
+}
+
 } // namespace
 
 void order_by_dates(std::vector<Migration> &files,
-                    const std::vector<AppliedMigration> &history, std::int64_t baseline)
+                    const std::vector<AppliedMigration> &history)
 {
     std::set<std::int64_t> times, applied;
     for (const Migration &file : files) {
@@ -86,11 +107,7 @@ void order_by_dates(std::vector<Migration> &files,
     }
     for (Migration &file : files) {
         std::int64_t time = time_in_name(file);
-        // After a run that has used its time, the same command must find it again.
-        bool is_covered =
-            file.number <= baseline && baseline < first_time && applied.count(time) == 0;
-        bool stays = is_covered || applied.count(file.number) != 0;
-        if (!times.empty() && time > *times.begin() && !stays &&
+        if (!times.empty() && time > *times.begin() && applied.count(file.number) == 0 &&
             times.insert(time).second) {
             file.number = time;
         }
@@ -173,6 +190,7 @@ compare_migrations(const std::vector<Migration> &files,
 void check_history(const std::vector<MigrationStep> &steps, const std::string &folder,
                    std::int64_t baseline)
 {
+    check_baseline(steps, baseline);
     for (const auto &step : steps) {
         std::string text;
         if (step.state == MigrationState::pending && step.number > baseline &&

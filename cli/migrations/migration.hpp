@@ -43,10 +43,9 @@ std::vector<Migration> read_migrations(const std::string &folder,
                                        const std::string &encoding = "");
 
 // The number of 2024-03-13_170000 is 2024, so it would run before 20180114171611. Such a
-// file gets its whole time as its number, unless the history has the short one, or a
-// short `baseline` covers it.
+// file gets its whole time as its number, unless the history has the short one.
 void order_by_dates(std::vector<Migration> &files,
-                    const std::vector<AppliedMigration> &history, std::int64_t baseline);
+                    const std::vector<AppliedMigration> &history);
 
 // Does not depend on the kind of line ends, nor on empty lines at the end.
 std::string migration_checksum(const std::string &text);

@@ -1,6 +1,6 @@
 #include "sqltext/table_rebuild.hpp"
 
-#include "errors.hpp"
+#include "encoding.hpp"
 #include "session/text.hpp"
 #include "sqlite.hpp"
 #include "sqltext/rebuilds.hpp"

@@ -29,46 +29,32 @@ class Transaction {
   #committing; // a commit that has no answer yet
   #isOpen = true;
   #hasConflict = false;
-  #callers;
+  #callers = new Callers();
   #mode;
   #mayHoldLease = false; // then others wait for its calls
 
-  constructor(link, entry, mode, callers, defaults) {
+  constructor(link, entry, mode, defaults) {
     this.#link = link;
     this.#id = entry.id;
     this.#entry = entry;
     this.#mode = mode;
-    this.#callers = callers;
     this.#defaults = defaults;
   }
 
   static async begin(link, ns, options = {}, attempt = 1) {
     const { readOnly, signal, timeout, insertId } = options;
-    const wanted = checkMode(options.mode);
-    const level = flagOfReadLevel(options.readLevel);
-    const modeNow = () =>
-      (readOnly ? 'optimistic' : modeOfAttempt(wanted, Math.max(attempt, currentAttempt())));
-    const open = (mode) =>
-      link.request('txBegin', [ns, flagOf(mode, readOnly) | level], { timeout });
+    const chosen = modeOfAttempt(checkMode(options.mode), Math.max(attempt, currentAttempt()));
+    const mode = readOnly ? 'optimistic' : chosen;
+    const flags = flagOf(mode, readOnly) | flagOfReadLevel(options.readLevel);
     signal?.throwIfAborted();
     const entry = scope.claim(ns);
     link.beginWork();
-    const callers = new Callers(readOnly);
     try {
-      let mode = modeNow();
-      entry.id = await open(mode);
-      if (mode !== 'immediate' && modeNow() === 'immediate') { // another write has begun beside it
-        await link.request('txRollback', [entry.id]).catch(ignore);
-        mode = 'immediate';
-        entry.id = await open(mode);
-      }
-      return new Transaction(link, entry, mode, callers, { signal, timeout, insertId });
+      entry.id = await link.request('txBegin', [ns, flags], { timeout });
+      return new Transaction(link, entry, mode, { signal, timeout, insertId, readOnly });
     } catch (error) {
-      callers.noteEnd();
       link.endWork();
       throw error;
-    } finally {
-      callers.noteBegin();
     }
   }
 
@@ -151,15 +137,15 @@ class Transaction {
     this.#isOpen = false;
     scope.end(this.#entry);
     try {
-      this.#callers.beginCommit();
       this.#committing = this.#call('txCommit', [], options);
-      return toResult(await this.#committing);
+      const result = toResult(await this.#committing);
+      this.#callers.noteCommit();
+      return result;
     } catch (error) {
       await this.#release(); // an aborted signal keeps the commit from the library
       throw error;
     } finally {
       this.#committing = undefined;
-      this.#callers.noteEnd();
       this.#link.endWork();
     }
   }
@@ -169,7 +155,6 @@ class Transaction {
       this.#isOpen = false;
       scope.end(this.#entry);
       await this.#release();
-      this.#callers.noteEnd();
       this.#link.endWork();
     }
   }
@@ -201,7 +186,9 @@ class Transaction {
     const forUpdate = Boolean(options?.forUpdate);
     const flat = flatten(statements);
     const texts = textsOf(flat);
-    this.#callers.noteRun(texts);
+    if (!this.#defaults.readOnly) {
+      this.#callers.noteRun(texts);
+    }
     const takesLease = mayTakeLease(this.#mode, texts, forUpdate);
     if (takesLease || this.#mayHoldLease) {
       scope.use(this.#entry);

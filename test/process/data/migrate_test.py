@@ -239,12 +239,15 @@ class Migrate(ClusterCase):
         self.assertEqual(self.states(), ["applied"])
         self.assertEqual(self.cell("SELECT min(number) FROM debros_migrations"), "2024")
 
-    def test_a_baseline_can_be_the_short_number_of_a_date(self):
+    def test_a_baseline_that_is_a_part_of_a_time_runs_nothing(self):
         self.write("20200101000000_a.sql", "CREATE TABLE a(x)")
         self.write("20210102_b.sql", "CREATE TABLE b(x)")
-        self.assertEqual(self.states("--baseline", "20210102"), ["applied"] * 2)
-        self.assertEqual(self.cell("SELECT count(*) FROM pragma_table_info('b')"), "0")
-        self.assertEqual(self.states(), [])
+        self.fails(self.migrate("--baseline", "20200101"), 2, "20200101000000 for")
+        for part in "2021", "20210102":
+            self.fails(self.migrate("--baseline", part), 2, "20210102000000 for")
+        self.assertEqual(self.states("--baseline", "20210102000000"), ["applied"] * 2)
+        tables = "SELECT count(*) FROM sqlite_schema WHERE name IN ('a', 'b')"
+        self.assertEqual(self.cell(tables), "0")
 
     def test_a_short_baseline_finds_a_recorded_time(self):
         self.write("20200101000000_a.sql", "CREATE TABLE a(x)")
