@@ -142,19 +142,62 @@ for (const tool of Object.keys(TOOLS)) {
     assert.deepEqual(await moneyOf(db), [98, 3]);
   });
 
-  test(`${tool}: transactions in Promise.all() are stored once`, async () => {
-    for (const n of [2, 3, 30]) {
+  test(`${tool}: no transaction in Promise.all() is stored twice`, async () => {
+    for (let round = 0; round < 12; round++) {
       const db = await bank();
+      await db.exec('CREATE TABLE done(task)');
       const transaction = TOOLS[tool](db);
-      const add = () => transaction(async (tx) => {
-        const [{ money }] = await tx.run(READ);
-        await tx.run(`UPDATE account SET money = ${money + 1} WHERE id = 2`);
-      }, tool === 'debros' ? { attempts: 1 } : undefined);
-      await retryOnConflict(() => Promise.all(Array.from({ length: n }, add)));
-      assert.deepEqual(await moneyOf(db), [100, n]);
+      const tasks = [];
+      // The tasks begin and end after different numbers of reads.
+      const pause = (reads) => reads > 0 && db.query(READ).then(() => pause(reads - 1));
+      const add = (task) => transaction(async (tx) => {
+        await tx.run(READ);
+        await pause(task === 0 ? 10 * (round % 3) : 0);
+        await tx.run(WRITE);
+        await tx.run(`INSERT INTO done VALUES (${task})`);
+      });
+      const n = round < 9 ? 2 : 20;
+      const isDone = await retryOnConflict(() => {
+        tasks.push(...Array.from({ length: n }, async (_, task) => {
+          await pause(task === 0 ? 0 : round % 4);
+          await add(task);
+        }));
+        return Promise.all(tasks.slice(-n));
+      }).then(() => true, (error) => assert.equal((error.cause ?? error).code, 'ECONFLICT'));
+      await Promise.allSettled(tasks);
+      const { all, different } = await db.queryOne(
+        'SELECT count(*) AS "all", count(DISTINCT task) AS different FROM done');
+      assert.deepEqual([all, different], isDone ? [n, n] : [all, all], `round ${round}`);
     }
   });
 }
+
+test('a conflict that was run again does not forbid a later retry', async () => {
+  const db = await bank();
+  const add = (meanwhile) => async (tx) => {
+    await tx.run(READ);
+    await meanwhile?.();
+    await tx.run(WRITE);
+  };
+  const orm = TOOLS.Knex(db);
+  for (const inner of [() => db.transaction(add()), () => retryOnConflict(() => orm(add()))]) {
+    let runs = 0;
+    await retryOnConflict(() => orm(add(() => runs++ === 0 && Promise.all([inner(), inner()]))));
+  }
+  assert.deepEqual(await moneyOf(db), [106, 6]);
+});
+
+test('a write during the wait for a retry is not repeated', async () => {
+  const db = await bank();
+  let late;
+  await assert.rejects(retryOnConflict(async () => {
+    const open = await db.begin();
+    late = open.run(READ).then(() => db.exec(WRITE)).then(() => open.rollback());
+    throw new ConflictError('again', 'ECONFLICT');
+  }, { attempts: 2 }), ConflictError);
+  await late;
+  assert.deepEqual(await moneyOf(db), [101, 1]);
+});
 
 // A payment begins before or after a transaction with a conflict, and ends at each moment.
 for (const [isFirst, ends, expected] of [

@@ -6,6 +6,7 @@ const { performance } = require('node:perf_hooks');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { classes, mayRunAgain } = require('./errors');
 const { FIRST_ATTEMPT_WITH_LEASE, mayWrite } = require('./modes');
+const { entries } = require('./scope');
 
 const ATTEMPTS = 50;
 const MAX_PAUSE_MS = 256;
@@ -55,76 +56,87 @@ function openScopes() {
   return scope ? [...scope.outer, scope].filter(({ attempt }) => attempt > 0) : [];
 }
 
-/**
- * One attempt of a retryOnConflict(). Only the writes inside a transaction with a conflict may run
- * again: they were requested after it had begun, and have ended before the function.
- */
+/** When and where the caller asks for a write. */
+const originNow = () => ({ at: ++events, entries: entries() });
+
+/** One attempt of a retryOnConflict(). */
 class Scope {
   outer = openScopes();
   transactions = new Set(); // the Callers of those that can still store
-  beginning = 0; // so many of them have not begun yet
-  commits = 0;
-  needsLease = false; // a conflict could not repeat the function
-  #firstWrite = Infinity;
-  #lastConflict = 0;
+  conflicts = new Set(); // and of those with a conflict that nobody has run again
+  writes = 0;
 
   constructor(attempt) {
     this.attempt = attempt;
   }
 
-  noteWrite(requestedAt) {
-    this.needsLease = true;
-    this.#firstWrite = Math.min(this.#firstWrite, requestedAt);
+  noteWrite(origin) {
+    this.writes++;
+    [...this.transactions, ...this.conflicts].forEach((one) => one.noteOtherWrite(this, origin));
   }
 
-  noteConflict(begunAt) {
-    this.#lastConflict = Math.max(this.#lastConflict, begunAt);
-  }
-
-  /** False: a retry would store something twice. Promise.all() fails before its other tasks end. */
+  /** False: it would store something twice. Promise.all() fails while its other tasks go on. */
   async prepareRetry() {
     const end = performance.now() + MAX_WAIT_MS;
-    const before = this.commits;
+    const before = this.writes;
+    const isFinal = () =>
+      this.writes > before || [...this.conflicts].some((one) => one.hasWriteBeside(this));
     do {
       await sleep(1); // a pool may begin the next one
-    } while (this.transactions.size > 0 && performance.now() < end);
-    const open = [...this.transactions];
-    if (this.#firstWrite < this.#lastConflict || this.commits > before
-      || open.some((one) => one.isStoring)) {
+    } while (!isFinal() && this.transactions.size > 0 && performance.now() < end);
+    if (isFinal() || [...this.transactions].some((one) => one.isStoring)) {
       return false;
     }
-    open.forEach((one) => one.abandon());
+    this.transactions.forEach((one) => one.abandon());
+    this.conflicts.forEach((one) => one.noteRetry());
     return true;
   }
 }
 
-/** What a transaction tells the functions that begin it, so that they store nothing twice. */
+/**
+ * What a transaction tells the functions that begin it, so that they store nothing twice. Only
+ * the writes that its own code makes may run again after its conflict.
+ */
 class Callers {
   isStoring = false;
   #scopes = openScopes();
-  #requestedAt = ++events;
-  #begunAt;
-  #isReadOnly;
+  #withOtherWrites = new Set(this.#scopes.filter(({ writes }) => writes > 0));
+  #origin = originNow();
+  #begunAt = Infinity;
+  #conflictAt;
+  #entry; // see scope.js; undefined: its code has no context, and only the time can tell
   #hasWrites = false;
   #isAbandoned = false;
 
   constructor(isReadOnly) {
-    this.#isReadOnly = isReadOnly;
-    for (const scope of isReadOnly ? [] : this.#scopes) {
-      scope.transactions.add(this);
-      scope.beginning++;
-      scope.needsLease ||= scope.beginning > 1;
+    if (!isReadOnly) {
+      this.#scopes.forEach((scope) => scope.transactions.add(this));
     }
   }
 
-  /** Also if that has failed. */
   noteBegin() {
     this.#begunAt = ++events;
-    this.#scopes.forEach((scope) => { scope.beginning -= this.#isReadOnly ? 0 : 1; });
   }
 
-  noteRun(texts) {
-    this.#hasWrites ||= !this.#isReadOnly && this.#scopes.length > 0 && texts.some(mayWrite);
+  noteRun(texts, entry) {
+    if (this.#scopes.length > 0) {
+      this.#hasWrites ||= texts.some(mayWrite);
+      const hasContext = this.#origin.entries.includes(entry) && entries().includes(entry);
+      this.#entry = hasContext ? entry : undefined;
+    }
+  }
+
+  noteOtherWrite(scope, origin) {
+    // A write that begins after the conflict can be of the code that handles it.
+    const isBeside = this.#conflictAt ? origin.at < this.#conflictAt
+      : origin.at < this.#begunAt || (this.#entry && !origin.entries.includes(this.#entry));
+    if (isBeside) {
+      this.#withOtherWrites.add(scope);
+    }
+  }
+
+  hasWriteBeside(scope) {
+    return this.#withOtherWrites.has(scope);
   }
 
   abandon() {
@@ -141,8 +153,14 @@ class Callers {
 
   noteConflict() {
     this.isStoring = false;
-    this.#scopes.forEach((scope) => scope.noteConflict(this.#begunAt));
+    this.#hasWrites = false;
+    this.#conflictAt ??= ++events;
+    this.#scopes.forEach((scope) => scope.conflicts.add(this));
     this.noteEnd();
+  }
+
+  noteRetry() {
+    this.#scopes.forEach((scope) => scope.conflicts.delete(this));
   }
 
   /** A commit that has failed without a conflict may have stored. */
@@ -150,8 +168,7 @@ class Callers {
     for (const scope of this.#scopes) {
       scope.transactions.delete(this);
       if (this.isStoring) {
-        scope.commits++;
-        scope.noteWrite(this.#requestedAt);
+        scope.noteWrite(this.#origin);
       }
     }
   }
@@ -161,13 +178,13 @@ class Callers {
 function noteAutocommit(texts) {
   const scopes = openScopes();
   if (scopes.length > 0 && texts.some(mayWrite)) {
-    scopes.forEach((scope) => scope.noteWrite(++events));
+    scopes.forEach((scope) => scope.noteWrite(originNow()));
   }
 }
 
 function noteRequest(method) {
   if (WRITES.has(method)) {
-    openScopes().forEach((scope) => scope.noteWrite(++events));
+    openScopes().forEach((scope) => scope.noteWrite(originNow()));
   }
 }
 
@@ -190,10 +207,13 @@ function retryOnConflict(work, options) {
   }, options, () => isRepeatable);
 }
 
-/** The attempt of the retryOnConflict() around the caller; 0: there is none. */
+/**
+ * The attempt of the retryOnConflict() around the caller; 0: there is none. After a write it
+ * counts as one with the lease, because a conflict cannot repeat it.
+ */
 function currentAttempt() {
-  const { attempt = 0, needsLease } = running.getStore() ?? {};
-  return attempt > 0 && needsLease ? FIRST_ATTEMPT_WITH_LEASE : attempt;
+  const { attempt = 0, writes } = running.getStore() ?? {};
+  return attempt > 0 && writes > 0 ? FIRST_ATTEMPT_WITH_LEASE : attempt;
 }
 
 module.exports = { Callers, currentAttempt, noteAutocommit, noteRequest, retry, retryOnConflict };

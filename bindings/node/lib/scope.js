@@ -101,5 +101,6 @@ const scopeAnswered = ({ resumes }) => resumes.forEach(markTurn);
 const NO_SCOPE = toScope(0, []);
 
 module.exports = {
-  NO_SCOPE, answered, aroundTransaction, beforeTransaction, claim, end, scopeAnswered, scopeOf, use,
+  NO_SCOPE, answered, aroundTransaction, beforeTransaction, claim, end, entries, scopeAnswered,
+  scopeOf, use,
 };

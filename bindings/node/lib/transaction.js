@@ -29,15 +29,16 @@ class Transaction {
   #committing; // a commit that has no answer yet
   #isOpen = true;
   #hasConflict = false;
-  #callers = new Callers();
+  #callers;
   #mode;
   #mayHoldLease = false; // then others wait for its calls
 
-  constructor(link, entry, mode, defaults) {
+  constructor(link, entry, mode, callers, defaults) {
     this.#link = link;
     this.#id = entry.id;
     this.#entry = entry;
     this.#mode = mode;
+    this.#callers = callers;
     this.#defaults = defaults;
   }
 
@@ -48,11 +49,14 @@ class Transaction {
     const flags = flagOf(mode, readOnly) | flagOfReadLevel(options.readLevel);
     signal?.throwIfAborted();
     const entry = scope.claim(ns);
+    const callers = new Callers(readOnly);
     link.beginWork();
     try {
       entry.id = await link.request('txBegin', [ns, flags], { timeout });
-      return new Transaction(link, entry, mode, { signal, timeout, insertId, readOnly });
+      callers.noteBegin();
+      return new Transaction(link, entry, mode, callers, { signal, timeout, insertId, readOnly });
     } catch (error) {
+      callers.noteEnd();
       link.endWork();
       throw error;
     }
@@ -63,6 +67,7 @@ class Transaction {
     let tx;
     link.beginWork(); // also for the pauses between attempts
     const once = async (attempt) => {
+      tx?.#callers.noteRetry();
       tx = undefined;
       tx = await Transaction.begin(link, ns, options, attempt);
       try {
@@ -137,15 +142,15 @@ class Transaction {
     this.#isOpen = false;
     scope.end(this.#entry);
     try {
+      this.#callers.beginCommit();
       this.#committing = this.#call('txCommit', [], options);
-      const result = toResult(await this.#committing);
-      this.#callers.noteCommit();
-      return result;
+      return toResult(await this.#committing);
     } catch (error) {
       await this.#release(); // an aborted signal keeps the commit from the library
       throw error;
     } finally {
       this.#committing = undefined;
+      this.#callers.noteEnd();
       this.#link.endWork();
     }
   }
@@ -155,6 +160,7 @@ class Transaction {
       this.#isOpen = false;
       scope.end(this.#entry);
       await this.#release();
+      this.#callers.noteEnd();
       this.#link.endWork();
     }
   }
@@ -187,7 +193,7 @@ class Transaction {
     const flat = flatten(statements);
     const texts = textsOf(flat);
     if (!this.#defaults.readOnly) {
-      this.#callers.noteRun(texts);
+      this.#callers.noteRun(texts, this.#entry);
     }
     const takesLease = mayTakeLease(this.#mode, texts, forUpdate);
     if (takesLease || this.#mayHoldLease) {
