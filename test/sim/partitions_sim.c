@@ -355,10 +355,23 @@ static bool is_done(struct sim_trial *t)
     return k->watcher.is_on && k->n_lists > 0 && !lacks_move(t) && !k->is_moving;
 }
 
+/* A new list hides lost events. After the faults there is none. */
+static void delete_last(struct sim_trial *t)
+{
+    struct sim_call *call = call_of(t, DBR_REQUEST_EXEC);
+    if (call != NULL) {
+        keys_clear(call->op, "c/", COUNTERS / 2);
+        sim_trial_send(t, call, check_status);
+    }
+}
+
 static void check(struct sim_trial *t)
 {
     struct keys *k = t->data;
-    for (int i = 0; i < 1000; i++) { /* a leg may pause for five seconds */
+    for (int i = 0; i < 1600; i++) { /* a leg may pause for five seconds */
+        if (i == 600) {
+            delete_last(t);
+        }
         watch(t);
         if (k->watcher.must_list || k->lister.is_on) {
             list(t);
