@@ -112,16 +112,14 @@ void dbr_keep_and_remove(struct dbr_store *store, struct dbr_namespace *ns)
     }
 }
 
-int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
-                       debros_detail *detail)
+int dbr_keep_files(struct dbr_store *store, const char *name, debros_detail *detail)
 {
     static const char *const suffixes[] = {".db", ".db-wal", ".staged", ".checksums",
                                            ".missed"};
     struct dbr_fs *fs = store->fs;
     char path[DBR_PATH_MAX];
-    dbr_namespace_path(path, ns->name);
-    dbr_background_cancel(store);                 /* of the stand-in too */
-    int err = move_files(store, ns->name, false); /* the image is not here yet */
+    dbr_namespace_path(path, name);
+    int err = move_files(store, name, false); /* the image is not here yet */
     if (err != 0) {
         return dbr_detail_set(detail, err,
                               "%s/%s: cannot be moved: %s. Check that " DBR_KEPT_FOLDER
@@ -129,11 +127,19 @@ int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
                               fs->root, path, debros_strerror(err));
     }
     for (size_t i = 0; err == 0 && i < DBR_COUNT(suffixes); i++) {
-        dbr_path_format(path, DBR_DB_FOLDER "/%s%s", ns->name, suffixes[i]);
+        dbr_path_format(path, DBR_DB_FOLDER "/%s%s", name, suffixes[i]);
         err = fs->ops->exists(fs, path) ? fs->ops->remove(fs, path) : 0;
     }
     err = err == 0 ? fs->ops->sync_dir(fs, DBR_DB_FOLDER) : err;
-    return err == 0 ? dbr_namespace_open_files(store, ns, true, detail)
+    return err == 0 ? 0
                     : dbr_detail_set(detail, err, "%s/%s: cannot be removed: %s",
                                      fs->root, path, debros_strerror(err));
+}
+
+int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
+                       debros_detail *detail)
+{
+    dbr_background_cancel(store); /* of the stand-in too */
+    int err = dbr_keep_files(store, ns->name, detail);
+    return err == 0 ? dbr_namespace_open_files(store, ns, true, detail) : err;
 }

@@ -17,6 +17,7 @@
 #include "store/internal.h"
 #include "store/write/hold.h"
 #include "store/write/proposed.h"
+#include "store/write/replicate.h"
 #include "store/write/shadow_list.h"
 #include "vfs/frozen.h"
 #include "vfs/leftovers.h"
@@ -368,6 +369,14 @@ static bool is_damaged(struct dbr_store *store, const struct dbr_namespace *ns,
              (o->db == NULL || sqlite3_errcode(o->db->sql) == SQLITE_CORRUPT)));
 }
 
+/* A start finds all files. So a new namespace can have only the blank one of an earlier
+ * attempt. With a foreign index, it would skip its entries. */
+static bool is_foreign(const struct dbr_store *store, const struct opened *o,
+                       uint64_t created)
+{
+    return store->ready && (o->is_paged || (created != 0 && o->applied > created));
+}
+
 static int open_files(struct dbr_store *store, struct dbr_namespace *ns, bool creates,
                       uint64_t applied, debros_detail *detail)
 {
@@ -385,9 +394,14 @@ static int open_files(struct dbr_store *store, struct dbr_namespace *ns, bool cr
     }
     bool is_new = ns->checks.is_trusted;
     err = open_applier(store, ns, DBR_DATES_FIRST_SET, &o, &why);
-    if (is_new && dbr_fault_met(err) == ns) { /* other files get other sectors */
+    bool moves = err == 0 && creates && is_foreign(store, &o, applied);
+    if (moves || (is_new && dbr_fault_met(err) == ns)) { /* new files get other sectors */
         dbr_db_close(o.db);
         o = (struct opened){.applied = applied};
+        err = moves ? dbr_keep_files(store, ns->name, detail) : 0;
+        if (err != 0) {
+            return err;
+        }
         remove_files(store->fs, path);
         (void)dbr_vfs_error(store->vfs, true);
         dbr_checks_set_met(NULL);

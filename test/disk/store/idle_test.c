@@ -219,6 +219,42 @@ static void a_file_that_changes_while_it_is_closed_never_serves(void **state)
     sim_disk_destroy(good);
 }
 
+/* The log does not have its entry. The database is idle or open. */
+static void a_newer_file_of_another_namespace_is_no_repair(void **state)
+{
+    (void)state;
+    struct sim_disk *good = sim_disk_clone(f.disk, 1);
+    for (int i = 0; i <= START; i++) {
+        staging_open_on(&f, good, 1);
+        if (i == START) {
+            write_to("a", ADD);
+            write_to("b", "CREATE TABLE later(x)");
+            assert_true(dbr_idle_close(f.store, find("b")));
+            checkpoint();
+            assert_false(find("a")->is_idle);
+        }
+        spoil(ALL_OTHER, f.disk, NULL);
+        assert_found(i == START ? SCRUB : i);
+    }
+    sim_disk_destroy(good);
+}
+
+static void a_new_namespace_does_not_take_a_foreign_file(void **state)
+{
+    struct look look;
+    char text[64];
+    (void)state;
+    put_file(f.disk, "db/a.db", "db/new.db");
+    write_to("_system", "INSERT INTO namespaces VALUES('new', debros_index())");
+    write_to("new", "CREATE TABLE t AS SELECT 7 AS n");
+    checkpoint();
+    fixture_crash(&f);
+    assert_string_equal(fixture_rows(&f, "new", READ), "7");
+    look_open(&look, f.disk, "differed/new.db");
+    assert_string_equal(look_ask(&look, READ, text), "0");
+    look_close(&look, f.disk, "differed/new.db");
+}
+
 /* The files of another cluster fit each other, and have the same index. */
 static void a_note_of_another_history_proves_nothing(void **state)
 {
@@ -485,6 +521,8 @@ int main(void)
         TEST(unused_databases_close_without_a_flush_of_the_applier),
         TEST(a_start_needs_no_notes_and_opens_no_database_that_has_one),
         TEST(a_file_that_changes_while_it_is_closed_never_serves),
+        TEST(a_newer_file_of_another_namespace_is_no_repair),
+        TEST(a_new_namespace_does_not_take_a_foreign_file),
         TEST(a_note_of_another_history_proves_nothing),
         TEST(lost_databases_share_one_stand_in),
         TEST_THREAD_SOAK(TEST(no_failure_of_a_close_loses_a_durable_write)),

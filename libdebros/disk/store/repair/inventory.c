@@ -134,6 +134,10 @@ static bool is_committed(const struct dbr_store *store, const struct dbr_namespa
     if (ns->applied <= store->durable) { /* unless it is old, the checkpoint has it */
         return ns->logged.index == 0 || (!ns->is_paged && !ns->logged.has_sum);
     }
+    /* It is opened again, and has got no change while it was closed. */
+    if (ns->differs && ns->applied > ns->fault.committed.index) {
+        return !ns->is_paged && !ns->logged.has_sum;
+    }
     /* A snapshot can be ahead of the log. Then only the first pages can tell. */
     return ns->checks.n_damaged == 0 || !ns->is_paged || dbr_namespace_has_sum(ns) ||
            (store->logged_at_open == 0 && store->durable == 0);
