@@ -77,6 +77,7 @@ struct disks {
     struct disks_member members[DISKS_NODES];
     struct disks_load *load;
     bool spares_logs;
+    bool mixes_files;    /* each fault is the database of another namespace or group */
     bool may_refuse;     /* no good majority runs */
     bool writes_large;   /* most writes are staged */
     int resting;         /* this namespace gets no requests; or DISKS_SPACES */

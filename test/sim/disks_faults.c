@@ -320,6 +320,11 @@ void disks_strike(struct disks_member *m)
 {
     char path[DBR_PATH_MAX];
     bool has_hit = false;
+    for (int i = 0; m->run->mixes_files && i < TRIES * TRIES && pick_file(path, m); i++) {
+        if (disks_kind_of(path) == KIND_DATABASE && change_database(m, path)) {
+            return;
+        }
+    }
     for (int i = 0; i < TRIES && !has_hit && pick_file(path, m); i++) {
         enum disks_fault fault =
             (enum disks_fault)disks_pick(m->run, FAULTS + 3) % FAULTS;

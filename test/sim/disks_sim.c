@@ -8,6 +8,9 @@
  * From the seed 100000 on, the member with a bad log meets only one that is behind.
  * Together they are a majority, and must not elect a leader that lacks writes.
  *
+ * From 200000 on, one member gets foreign databases instead. There are two groups, so
+ * such a file can name an entry that the log does not have.
+ *
  *   disks_sim FIRST_SEED COUNT [verbose] */
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,6 +31,7 @@
 #define STARTS      3    /* an operator tries so often */
 #define MANY_SEEDS  200  /* they meet each fault */
 #define NEEDED_FROM 100000
+#define MIXED_FROM  200000
 #define ELECTION_MS 5000
 
 enum scene { PLAIN, STAGING, RECEIVING, MOVING, SENDING, EACH, SCENES };
@@ -190,7 +194,9 @@ static void play_round(struct disks *d, int bad, int n_bad, int round)
 {
     /* A good member is absent only before the first fault. */
     enum scene scene = (enum scene)disks_pick(d, round == 0 ? SENDING + 1 : SENDING);
-    if (scene == MOVING && n_bad > 1) {
+    if (d->mixes_files && round == 0) {
+        scene = MOVING;
+    } else if (scene == MOVING && n_bad > 1) {
         scene = PLAIN; /* they could be the majority of the new group */
     }
     sim_trace(&d->w, "FAULTS in scene %d", (int)scene);
@@ -323,11 +329,12 @@ static bool run(uint64_t seed, bool verbose)
 {
     struct disks *d = calloc(1, sizeof(*d));
     dbr_rng_seed(&d->rng, seed);
-    bool hits_each = disks_pick(d, 8) == 0;
+    d->mixes_files = seed >= MIXED_FROM;
+    bool hits_each = disks_pick(d, 8) == 0 && !d->mixes_files;
     struct sim_config config = {.seed = seed, .verbose = verbose};
-    bool is_needed = seed >= NEEDED_FROM;
+    bool is_needed = seed >= NEEDED_FROM && !d->mixes_files;
     config.n_nodes = config.voters =
-        !hits_each && !is_needed && disks_pick(d, 5) == 0 ? 5 : 3;
+        !hits_each && seed < NEEDED_FROM && disks_pick(d, 5) == 0 ? 5 : 3;
     config.stage_pages = disks_pick(d, 4) > 0 ? STAGE_PAGES : 0;
     config.is_shipped = is_needed && disks_pick(d, 3) > 0; /* pages stay in memory */
     config.scrub_ms = DISKS_SCRUB_MS;

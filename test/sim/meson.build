@@ -55,6 +55,7 @@ test('sim-disks-needed', disks_sim, suite: ['sim', 'once'], timeout: 300, args: 
 foreach first : ['1', '501', '1001', '1501', '100000']
   test('sim-disks-from-' + first, disks_sim, suite: ['sim', 'soak'], timeout: 1800, args: [first, seeds['500']])
 endforeach
+test('sim-disks-mixed', disks_sim, suite: ['sim', 'soak'], timeout: 1800, args: ['200000', seeds['500']])
 
 # Namespaces in several groups. `groups_sim --nodes N --first S --verbose 1` replays one run.
 groups_sim = executable('groups_sim', 'groups_sim.c', dependencies: dep_sim)
