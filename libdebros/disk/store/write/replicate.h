@@ -35,8 +35,6 @@ int dbr_replicate_check(const struct dbr_store *store, struct dbr_apply_job *job
 void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns);
 /* A snapshot replaces it: dbr_namespace_remove(), and its files move there. */
 void dbr_keep_and_remove(struct dbr_store *store, struct dbr_namespace *ns);
-/* Moves the files of a database that is not open there. */
-int dbr_keep_files(struct dbr_store *store, const char *name, debros_detail *detail);
 /* An image replaces one that is closed: its files move there, and it gets empty ones. */
 int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
                        debros_detail *detail);
