@@ -267,15 +267,6 @@ int dbr_checkpoint_from_sums(struct dbr_checkpoint *out, struct dbr_buf *content
     return content->failed ? DEBROS_ENOMEM : dbr_is_exhaustion(err) ? err : 0;
 }
 
-static const char *name_at(const struct dbr_store *store, uint64_t index)
-{
-    const struct dbr_namespace *ns = store->namespaces;
-    while (ns->applied != index && ns->hh.next != NULL) {
-        ns = ns->hh.next;
-    }
-    return ns->name;
-}
-
 /* A snapshot can bring databases that are ahead of its index. Then log/ knows that. */
 int dbr_checkpoint_check_log(struct dbr_store *store, debros_detail *detail)
 {
@@ -293,9 +284,7 @@ int dbr_checkpoint_check_log(struct dbr_store *store, debros_detail *detail)
     return is_old ? dbr_detail_set(detail, DEBROS_EIO,
                                    "%s/log is older than the databases, which have entry "
                                    "%llu: restore this node from the others (a new "
-                                   "folder, then join). If db/%s.db is foreign, "
-                                   "move it and its WAL away instead",
-                                   store->fs->root, (unsigned long long)newest,
-                                   name_at(store, newest))
+                                   "folder, then join)",
+                                   store->fs->root, (unsigned long long)newest)
                   : 0;
 }
