@@ -288,6 +288,33 @@ class Wedged(unittest.TestCase):
             eventually(has_caught_up, n, index)
         self.comes_back()
 
+    def lose_a_database(self, commit):
+        """After a snapshot, these versions have no checkpoint that lists the databases."""
+        cluster = self.begin([300] * 3, table_mib=2, commit=commit)
+
+        def write_until_the_log_is_cut():
+            self.must(f"UPDATE t SET b = randomblob(990) WHERE length('{'x' * 120000}')")
+            return cluster.says("durable up to entry", 1)
+
+        self.assertTrue(any(write_until_the_log_is_cut() for _ in range(2000)))
+        cluster.end(signal.SIGTERM)
+        for file in "default.db", "checkpoint":
+            os.unlink(os.path.join(cluster.dir(1), "db", file))
+        self.update(signal.SIGTERM)
+        for n in cluster.numbers():
+            eventually(self.has_all_writes, n)
+        eventually(lambda: cluster.run(1, "cluster", "verify").returncode == 0)
+        self.assertEqual(cluster.cell(1, "SELECT count(*) FROM t", "--level", "none"), 2048)
+        self.assertTrue(cluster.says("db/default.db is missing", 1))
+
+    @long
+    def test_a_database_of_0_4_is_missing(self):
+        self.lose_a_database(V04)
+
+    @long
+    def test_a_database_of_0_7_is_missing(self):
+        self.lose_a_database(V07)
+
     def wedge_by_a_snapshot(self):
         cluster = self.begin([200, 200, 80], table_mib=40)
         cluster.processes[3].stop()

@@ -332,6 +332,12 @@ uint64_t dbr_namespaces_newest(const struct dbr_store *store); /* the highest */
 
 /* ---- registry.c ------------------------------------------------------------------ */
 
+/* Calls `each` for the namespaces that _system lists and the log cannot create again,
+ * until it fails. Damage of _system only ends the list. */
+int dbr_namespaces_list_durable(struct dbr_store *store,
+                                int (*each)(struct dbr_store *store, const char *name,
+                                            debros_detail *detail),
+                                debros_detail *detail);
 /* Reads `created` of all anew, from the applier's view of _system. */
 int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail);
 /* The same for committed entries. If it meets damage, _system differs. */

@@ -3,6 +3,7 @@
 
 #include "access/journal.h"
 #include "base/detail.h"
+#include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "db/run.h"
 #include "pages/pages.h"
@@ -50,6 +51,49 @@ int dbr_namespaces_add_journal(struct dbr_store *store)
 
 /* ---- The rows ---- */
 
+static int select_own(struct dbr_db *db, sqlite3_stmt **stmt)
+{
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_OWN_NAMESPACES, stmt);
+    /* Without the table `cluster` there is no other group. */
+    return rc == SQLITE_ERROR ? dbr_builtin_get(db, DBR_BUILTIN_NAMESPACES, stmt) : rc;
+}
+
+static bool is_valid(const char *name, int64_t created)
+{
+    return name != NULL && dbr_namespace_name_ok(name) && created >= 1 &&
+           strcmp(name, DBR_SQL_SYSTEM_NAMESPACE) != 0;
+}
+
+int dbr_namespaces_list_durable(struct dbr_store *store,
+                                int (*each)(struct dbr_store *store, const char *name,
+                                            debros_detail *detail),
+                                debros_detail *detail)
+{
+    struct dbr_db *db = dbr_namespace_find(store, DBR_SQL_SYSTEM_NAMESPACE)->db;
+    sqlite3_stmt *stmt = NULL;
+    int err = 0;
+    int rc = select_own(db, &stmt);
+    while (rc == SQLITE_OK && err == 0 &&
+           (rc = dbr_builtin_step(db, stmt)) == SQLITE_ROW) {
+        const char *name = (const char *)sqlite3_column_text(stmt, 0);
+        int64_t created = sqlite3_column_int64(stmt, 1);
+        rc = name != NULL ? SQLITE_OK : sqlite3_errcode(db->sql);
+        if (is_valid(name, created) && (uint64_t)created <= store->durable) {
+            err = each(store, name, detail);
+        }
+    }
+    (void)sqlite3_reset(stmt);
+    if (err != 0 || rc == SQLITE_DONE) {
+        return err;
+    }
+    err = dbr_run_trouble(rc, dbr_vfs_error(store->vfs, true));
+    dbr_checks_set_met(NULL);
+    return dbr_is_exhaustion(err)
+               ? dbr_detail_set(detail, err, "%s: the cluster's tables: %s",
+                                DBR_SQL_SYSTEM_NAMESPACE, dbr_exhaustion_text(err))
+               : 0;
+}
+
 static void note_change(struct dbr_store *store, struct dbr_namespace *ns)
 {
     store->idle.is_summary_old = store->idle.is_summary_old || ns->is_idle;
@@ -63,8 +107,7 @@ static int reload_row(struct dbr_store *store, sqlite3_stmt *stmt, debros_detail
     struct dbr_namespace *ns = NULL;
     const char *name = (const char *)sqlite3_column_text(stmt, 0);
     int64_t created = sqlite3_column_int64(stmt, 1);
-    if (name == NULL || !dbr_namespace_name_ok(name) || created < 1 ||
-        strcmp(name, DBR_SQL_SYSTEM_NAMESPACE) == 0) {
+    if (!is_valid(name, created)) {
         return 0;
     }
     if (dbr_namespace_find(store, name) == NULL) {
@@ -276,10 +319,7 @@ static int reload_all(struct dbr_store *store, int *err, debros_detail *detail)
     if (store->system->fault.is_closed) {
         return SQLITE_DONE;
     }
-    int rc = dbr_builtin_get(store->system->db, DBR_BUILTIN_OWN_NAMESPACES, &stmt);
-    if (rc == SQLITE_ERROR) { /* without the table `cluster` there is no other group */
-        rc = dbr_builtin_get(store->system->db, DBR_BUILTIN_NAMESPACES, &stmt);
-    }
+    int rc = select_own(store->system->db, &stmt);
     if (rc == SQLITE_ERROR) {
         return SQLITE_DONE; /* the table does not exist yet */
     }

@@ -408,6 +408,32 @@ static void without_checkpoints_the_sums_tell(void **state)
     }
 }
 
+/* A blank file does not end the fault. The right file can come back. */
+static void without_sums_the_registry_tells_a_missing_file(void **state)
+{
+    (void)state;
+    struct dbr_fs *fs = bad.config.fs;
+    fixture_open(&bad);
+    assert_int_equal(cut_log(), 0);
+    fixture_close(&bad);
+    sim_disk_revive(bad.disk);
+    assert_int_equal(fs->ops->remove(fs, "db/checkpoint"), 0);
+    assert_int_equal(fs->ops->remove(fs, "log/checkpoint"), 0);
+    assert_int_equal(fs->ops->remove(fs, "db/sums"), 0);
+    assert_int_equal(fs->ops->rename(fs, DATABASE, "away"), 0);
+    fixture_open(&bad);
+    assert_int_equal(fixture_damage(&bad)->n_differing, 1);
+    struct dbr_namespace *ns = dbr_namespace_find(bad.store, "default");
+    assert_int_equal(dbr_namespace_open_files(bad.store, ns, true, NULL), 0);
+    fixture_reopen(&bad);
+    assert_int_equal(fixture_damage(&bad)->n_differing, 1);
+    fixture_close(&bad);
+    sim_disk_revive(bad.disk);
+    assert_int_equal(fs->ops->rename(fs, "away", DATABASE), 0);
+    fixture_open(&bad);
+    assert_false(read_fails());
+}
+
 /* The first try meets a full disk, at each operation in turn. */
 static void entries_that_were_left_out_outlive_the_log(void **state)
 {
@@ -516,6 +542,7 @@ int main(void)
         TEST(a_wal_that_is_removed_in_use_loses_nothing),
         TEST(a_new_file_with_its_checksums_is_not_served),
         TEST(without_checkpoints_the_sums_tell),
+        TEST(without_sums_the_registry_tells_a_missing_file),
         TEST(entries_that_were_left_out_outlive_the_log),
         TEST(a_power_cut_in_a_checkpoint_is_no_damage),
         TEST(a_shortage_at_the_start_is_no_damage),

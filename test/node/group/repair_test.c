@@ -497,7 +497,8 @@ static bool take_forked(int node, debros_bytes right)
     return false;
 }
 
-/* Without the checkpoints and db/sums it cannot know that its file is wrong. */
+/* Without the checkpoints and db/sums it cannot know that its file is old. It fetches a
+ * missing one. */
 static void a_wrong_leader_destroys_no_right_copy(void **state)
 {
     (void)state;
@@ -532,8 +533,9 @@ static void a_wrong_leader_destroys_no_right_copy(void **state)
         for (int i = 1; i < 3; i++) {
             stop(i);
             start_all(3000);
-            assert_true(group_at(i)->repair.damage.has_fork);
-            assert_true(take_forked(i, dbr_bytes(right.data, right.len)));
+            assert_int_equal(group_at(i)->repair.damage.has_fork, has_old);
+            assert_true(has_old ? take_forked(i, dbr_bytes(right.data, right.len))
+                                : update(i, "a") == 0);
             pass(10000);
             assert_false(group_at(i)->repair.damage.has_fork);
         }

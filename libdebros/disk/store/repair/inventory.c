@@ -20,6 +20,7 @@
 #include "store/staging/stages.h"
 
 #define LAST_ENTRIES 16U /* before the snapshot of the log, for is_outdated() */
+#define ANY_ENTRY    1U  /* the index of a lost database whose last change is unknown */
 
 /* What the databases must hold. */
 struct inventory {
@@ -132,7 +133,7 @@ static bool is_committed(const struct dbr_store *store, const struct dbr_namespa
         return !ns->is_paged && !ns->logged.has_sum; /* that entry has created it */
     }
     if (ns->applied <= store->durable) { /* unless it is old, the checkpoint has it */
-        return ns->logged.index == 0 || (!ns->is_paged && !ns->logged.has_sum);
+        return ns->logged.index <= ANY_ENTRY || (!ns->is_paged && !ns->logged.has_sum);
     }
     /* It is opened again, and has got no change while it was closed. */
     if (ns->differs && ns->applied > ns->fault.committed.index) {
@@ -264,16 +265,35 @@ static int take_folder(struct dbr_store *store, debros_detail *detail)
     return all.err;
 }
 
+/* The next checkpoint must refuse the blank file that a repair begins with. */
+static int require(struct dbr_store *store, const char *name, debros_detail *detail)
+{
+    if (dbr_namespace_find(store, name) != NULL) {
+        return 0;
+    }
+    int err = find_index(store, name, true, detail);
+    struct dbr_namespace *ns = dbr_namespace_find(store, name);
+    if (err == 0 && ns->fault.is_closed && ns->checks.checksums.n_pages == 0) {
+        dbr_fault_miss(ns, (struct dbr_committed){.index = ANY_ENTRY});
+    }
+    return err;
+}
+
 static int open_all(struct dbr_store *store, const struct inventory *inv,
                     debros_detail *detail)
 {
     struct dbr_checkpoint_item item;
-    /* A log that does not begin with entry 1 cannot make the databases again. */
-    int err = inv->status != 0 && store->durable != 0
+    /* A log that does not begin with entry 1 cannot make the databases again. Without a
+     * checkpoint, only _system knows all of them. */
+    bool lacks_checkpoint = inv->status != 0 && store->durable != 0;
+    int err = lacks_checkpoint
                   ? dbr_namespace_require(store, DBR_SQL_SYSTEM_NAMESPACE, detail)
                   : 0;
     for (struct cursor at = {inv->checkpoint, 0}; err == 0 && next(inv, &at, &item);) {
         err = find_index(store, item.name, true, detail);
+    }
+    if (err == 0 && lacks_checkpoint) {
+        err = dbr_namespaces_list_durable(store, require, detail);
     }
     return err == 0 ? take_folder(store, detail) : err;
 }
