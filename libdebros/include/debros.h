@@ -72,7 +72,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.10.19"
+#define DEBROS_VERSION "0.10.20"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);

@@ -35,7 +35,7 @@ process_otherwise = {
 # these are not allowed.
 foreach path : [
   'faults/abandon', 'faults/client', 'faults/cluster', 'faults/copies', 'faults/read_lease',
-  'faults/disk_full', 'faults/doctor', 'faults/failover', 'faults/full',
+  'faults/disk_full', 'faults/doctor', 'faults/failover', 'faults/foreign_files', 'faults/full',
   'faults/hard_recovery', 'faults/health', 'faults/kill', 'faults/lost_system',
   'faults/numbers', 'faults/partition', 'faults/power_loss', 'faults/ranges',
   'faults/snapshot', 'faults/staging', 'faults/stop', 'faults/stuck', 'faults/verify',

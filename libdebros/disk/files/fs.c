@@ -91,6 +91,20 @@ int dbr_fs_read_written(struct dbr_fs *fs, const char *path, struct dbr_buf *out
     return err != 0 ? err : got < 0 ? (int)got : 0;
 }
 
+int dbr_fs_set_aside(struct dbr_fs *fs, const char *from, const char *folder,
+                     const char *name)
+{
+    char to[DBR_PATH_MAX];
+    if (!fs->ops->exists(fs, from)) {
+        return 0;
+    }
+    dbr_path_format(to, "%s/%s", folder, name);
+    int err = fs->ops->mkdir(fs, folder);
+    err = err == 0 ? fs->ops->sync_dir(fs, ".") : err;
+    err = err == 0 ? fs->ops->rename(fs, from, to) : err;
+    return err == 0 ? fs->ops->sync_dir(fs, folder) : err;
+}
+
 int dbr_fs_size_of(struct dbr_fs *fs, const char *path, uint64_t *out)
 {
     struct dbr_file *file = NULL;

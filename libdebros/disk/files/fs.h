@@ -108,6 +108,11 @@ int dbr_fs_read_file(struct dbr_fs *fs, const char *path, struct dbr_buf *out,
  * memory. For files that are much longer than the data written to them. */
 int dbr_fs_read_written(struct dbr_fs *fs, const char *path, struct dbr_buf *out);
 
+/* Moves a file or folder to `folder`/`name`, and makes that name durable. The folder lies
+ * in the root, and is made if it is missing. Nothing happens if `from` is missing. */
+int dbr_fs_set_aside(struct dbr_fs *fs, const char *from, const char *folder,
+                     const char *name);
+
 /* A file that is missing has 0 bytes. */
 int dbr_fs_size_of(struct dbr_fs *fs, const char *path, uint64_t *out);
 

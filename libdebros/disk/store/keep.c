@@ -27,9 +27,21 @@ static int copy(struct dbr_store *store, const struct dbr_namespace *ns, const c
     return rc == SQLITE_DONE ? 0 : rc == SQLITE_FULL ? DEBROS_ENOSPC : DEBROS_EIO;
 }
 
+static int sync_file(struct dbr_fs *fs, const char *path)
+{
+    struct dbr_file *file = NULL;
+    int err = fs->ops->open(fs, &file, path, 0);
+    if (err == 0) {
+        err = fs->ops->sync(fs, file);
+        fs->ops->close(fs, file);
+    }
+    return err;
+}
+
 void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns)
 {
     char path[DBR_PATH_MAX];
+    char name[DBR_PATH_MAX];
     struct dbr_fs *fs = store->fs;
     uint32_t n_pages = 0;
     (void)dbr_pages_count(dbr_pages_of(ns->db), DBR_PAGES_COMMITTED, &n_pages);
@@ -38,9 +50,12 @@ void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns)
         dbr_keep_tell(store, ns->name, DEBROS_ELIMIT);
         return;
     }
-    dbr_path_format(path, DBR_KEPT_FOLDER "/%s.db", ns->name);
+    dbr_path_format(path, DBR_KEPT_FOLDER "/%s.db.tmp", ns->name);
+    dbr_path_format(name, "%s.db", ns->name);
     int err = dbr_keep_make_place(fs, ns->name);
     err = err == 0 ? copy(store, ns, path) : err;
+    err = err == 0 ? sync_file(fs, path) : err;
+    err = err == 0 ? dbr_fs_set_aside(fs, path, DBR_KEPT_FOLDER, name) : err;
     if (err != 0) {
         (void)fs->ops->remove(fs, path);
     }

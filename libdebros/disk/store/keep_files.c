@@ -1,16 +1,29 @@
 #include "store/keep_files.h"
 
+#include <string.h>
+
 #include "base/detail.h"
+#include "base/exhaustion.h"
+#include "command/damage.h"
 #include "store/internal.h"
 #include "store/write/replicate.h"
+#include "vfs/page.h"
 
-/* An old WAL must never meet a new database. */
+#define PARTIAL     ".db.partial"
+#define MAX_STEM    (DBR_SQL_MAX_NAME + sizeof("-18446744073709551615"))
+#define MAX_FOREIGN 1000U /* files of one namespace */
+
+/* A database must never meet the WAL of another one, or lack its own. */
 int dbr_keep_make_place(struct dbr_fs *fs, const char *name)
 {
+    static const char *const suffixes[] = {".db", PARTIAL, ".db-wal"};
     char path[DBR_PATH_MAX];
-    dbr_path_format(path, DBR_KEPT_FOLDER "/%s.db-wal", name);
     int err = fs->ops->mkdir(fs, DBR_KEPT_FOLDER);
-    return err == 0 && fs->ops->exists(fs, path) ? fs->ops->remove(fs, path) : err;
+    for (size_t i = 0; err == 0 && i < DBR_COUNT(suffixes); i++) {
+        dbr_path_format(path, DBR_KEPT_FOLDER "/%s%s", name, suffixes[i]);
+        err = fs->ops->exists(fs, path) ? fs->ops->remove(fs, path) : 0;
+    }
+    return err == 0 ? fs->ops->sync_dir(fs, DBR_KEPT_FOLDER) : err;
 }
 
 void dbr_keep_tell(struct dbr_store *store, const char *name, int err)
@@ -27,13 +40,26 @@ void dbr_keep_tell(struct dbr_store *store, const char *name, int err)
     (void)dbr_vfs_error(store->vfs, true);
 }
 
-static int move(struct dbr_fs *fs, const char *name, const char *suffix)
+static int move(struct dbr_fs *fs, const char *name, const char *suffix,
+                const char *new_suffix)
 {
     char from[DBR_PATH_MAX];
     char to[DBR_PATH_MAX];
     dbr_path_format(from, DBR_DB_FOLDER "/%s%s", name, suffix);
-    dbr_path_format(to, DBR_KEPT_FOLDER "/%s%s", name, suffix);
-    return fs->ops->exists(fs, from) ? fs->ops->rename(fs, from, to) : 0;
+    dbr_path_format(to, "%s%s", name, new_suffix);
+    return dbr_fs_set_aside(fs, from, DBR_KEPT_FOLDER, to);
+}
+
+static int explain(struct dbr_fs *fs, const char *name, int err, debros_detail *detail)
+{
+    if (err == 0) {
+        return 0;
+    }
+    return dbr_detail_set(detail, err,
+                          "%s/" DBR_DB_FOLDER "/%s.db: cannot be moved: %s. Check "
+                          "that " DBR_KEPT_FOLDER
+                          " is a folder that the node can write to",
+                          fs->root, name, debros_strerror(err));
 }
 
 static bool has_file(struct dbr_fs *fs, const char *name)
@@ -44,15 +70,85 @@ static bool has_file(struct dbr_fs *fs, const char *name)
     return dbr_fs_size_of(fs, path, &size) != 0 || size > 0;
 }
 
+/* ---- A database with its WAL ---- */
+
+/* The database gets its name last. So a later attempt knows whose WAL it finds. */
+int dbr_keep_as(struct dbr_fs *fs, const char *name, const char *folder, const char *stem)
+{
+    char from[DBR_PATH_MAX];
+    char partial[DBR_PATH_MAX];
+    char to[DBR_PATH_MAX];
+    dbr_namespace_path(from, name);
+    dbr_path_format(to, "%s" PARTIAL, stem);
+    dbr_path_format(partial, "%s/%s", folder, to);
+    int err = dbr_fs_set_aside(fs, from, folder, to);
+    if (err != 0 || !fs->ops->exists(fs, partial)) {
+        return err;
+    }
+    dbr_path_format(from, DBR_DB_FOLDER "/%s.db-wal", name);
+    dbr_path_format(to, "%s.db-wal", stem);
+    err = dbr_fs_set_aside(fs, from, folder, to);
+    dbr_path_format(to, "%s.db", stem);
+    return err == 0 ? dbr_fs_set_aside(fs, partial, folder, to) : err;
+}
+
+struct recovery {
+    struct dbr_fs *fs;
+    const char *folder;
+};
+
+static void recover_file(void *data, const char *file)
+{
+    const struct recovery *r = data;
+    char stem[DBR_PATH_MAX];
+    char name[DBR_PATH_MAX];
+    char path[DBR_PATH_MAX];
+    size_t len = strcspn(file, ".");
+    if (len == 0 || len > MAX_STEM || strcmp(file + len, PARTIAL) != 0) {
+        return;
+    }
+    dbr_path_format(stem, "%.*s", (int)len, file);
+    dbr_path_format(name, "%s", stem);
+    char *index = strrchr(name, '-');
+    if (index != NULL && strcmp(r->folder, DBR_FORKED_FOLDER) == 0) {
+        *index = '\0';
+    }
+    dbr_namespace_path(path, name);
+    if (!r->fs->ops->exists(r->fs, path)) {
+        (void)dbr_keep_as(r->fs, name, r->folder, stem);
+        return;
+    }
+    /* From now on, a WAL in db/ is that of the new database. */
+    dbr_path_format(path, "%s/%s", r->folder, file);
+    dbr_path_format(name, "%s.db.without-wal", stem);
+    (void)dbr_fs_set_aside(r->fs, path, r->folder, name);
+}
+
+void dbr_keep_recover(struct dbr_fs *fs)
+{
+    struct recovery all[] = {{fs, DBR_FORKED_FOLDER}, {fs, DBR_KEPT_FOLDER}};
+    for (size_t i = 0; i < DBR_COUNT(all); i++) {
+        if (fs->ops->exists(fs, all[i].folder)) {
+            (void)fs->ops->list(fs, all[i].folder, recover_file, &all[i]);
+        }
+    }
+}
+
 int dbr_keep_move(struct dbr_store *store, const char *name, bool needs_room)
 {
-    if (!has_file(store->fs, name)) {
+    struct dbr_fs *fs = store->fs;
+    char partial[DBR_PATH_MAX];
+    char path[DBR_PATH_MAX];
+    int err = 0;
+    dbr_namespace_path(path, name);
+    dbr_path_format(partial, DBR_KEPT_FOLDER "/%s" PARTIAL, name);
+    if (has_file(fs, name)) {
+        err = needs_room ? DEBROS_ENOSPC : dbr_keep_make_place(fs, name);
+    } else if (fs->ops->exists(fs, path) || !fs->ops->exists(fs, partial)) {
         return 0;
     }
-    int err = needs_room ? DEBROS_ENOSPC : dbr_keep_make_place(store->fs, name);
-    err = err == 0 ? move(store->fs, name, ".db") : err;
-    err = err == 0 ? move(store->fs, name, ".db-wal") : err;
-    err = err == 0 ? move(store->fs, name, ".missed") : err;
+    err = err == 0 ? dbr_keep_as(fs, name, DBR_KEPT_FOLDER, name) : err;
+    err = err == 0 ? move(fs, name, ".missed", ".missed") : err;
     dbr_keep_tell(store, name, err);
     return err;
 }
@@ -66,10 +162,7 @@ int dbr_keep_files(struct dbr_store *store, const char *name, debros_detail *det
     dbr_namespace_path(path, name);
     int err = dbr_keep_move(store, name, false); /* the image is not here yet */
     if (err != 0) {
-        return dbr_detail_set(detail, err,
-                              "%s/%s: cannot be moved: %s. Check that " DBR_KEPT_FOLDER
-                              " is a folder that the node can write to",
-                              fs->root, path, debros_strerror(err));
+        return explain(fs, name, err, detail);
     }
     for (size_t i = 0; err == 0 && i < DBR_COUNT(suffixes); i++) {
         dbr_path_format(path, DBR_DB_FOLDER "/%s%s", name, suffixes[i]);
@@ -79,4 +172,83 @@ int dbr_keep_files(struct dbr_store *store, const char *name, debros_detail *det
     return err == 0 ? 0
                     : dbr_detail_set(detail, err, "%s/%s: cannot be removed: %s",
                                      fs->root, path, debros_strerror(err));
+}
+
+/* NAME.db in that folder may have the last rows of the namespace. */
+int dbr_keep_erased(struct dbr_fs *fs, const char *name, debros_detail *detail)
+{
+    int err = move(fs, name, ".db-wal", ".db.erased-wal");
+    err = err == 0 ? move(fs, name, ".db", ".db.erased") : err;
+    return explain(fs, name, err, detail);
+}
+
+/* ---- Files that no member has written ---- */
+
+/* Only for a shortage. SQLite meets the other errors again, and knows what to do. */
+static int is_foreign(struct dbr_fs *fs, const char *path, bool *out)
+{
+    uint8_t first[DBR_PAGE_SIZE] = {0};
+    struct dbr_file *file = NULL;
+    int64_t got = fs->ops->open(fs, &file, path, DBR_FS_READONLY);
+    if (got == 0) {
+        got = dbr_fs_read(fs, file, first, sizeof(first), 0);
+        fs->ops->close(fs, file);
+    }
+    *out = got > 0 && dbr_page_is_foreign(first, (size_t)got);
+    return got < 0 && dbr_is_exhaustion((int)got) ? (int)got : 0;
+}
+
+static bool is_taken(struct dbr_fs *fs, const char *name, const char *suffix)
+{
+    char path[DBR_PATH_MAX];
+    dbr_path_format(path, DBR_KEPT_FOLDER "/%s%s", name, suffix);
+    return fs->ops->exists(fs, path);
+}
+
+/* It can be the only copy, so it replaces nothing. The WAL can also be that of the right
+ * database, so SQLite must not pair the names. */
+static int move_foreign(struct dbr_store *store, const char *name)
+{
+    struct dbr_fs *fs = store->fs;
+    char db[DBR_PATH_MAX];
+    char wal[DBR_PATH_MAX];
+    dbr_path_format(wal, DBR_DB_FOLDER "/%s.db-wal", name);
+    bool has_wal = fs->ops->exists(fs, wal);
+    int err = DEBROS_ELIMIT;
+    for (unsigned n = 1; n <= MAX_FOREIGN && err != 0; n++) {
+        dbr_path_format(db, ".db.foreign-%u", n);
+        dbr_path_format(wal, ".db-wal.foreign-%u", n);
+        err = is_taken(fs, name, db) || (has_wal && is_taken(fs, name, wal)) ? err : 0;
+    }
+    err = err == 0 ? move(fs, name, ".db-wal", wal) : err;
+    err = err == 0 ? move(fs, name, ".db", db) : err;
+    if (err != 0) {
+        return err;
+    }
+    dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
+            "%s/" DBR_DB_FOLDER "/%s.db is a backup or the file of another program, and "
+            "was moved to " DBR_KEPT_FOLDER
+            "/%s%s. Load such files with `debros restore`",
+            fs->root, name, name, db);
+    if (is_taken(fs, name, wal)) {
+        dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
+                "if you have copied its WAL too, first rename %s%s to %s%s-wal: it has "
+                "the last rows",
+                name, wal, name, db);
+    }
+    return fs->ops->sync_dir(fs, DBR_DB_FOLDER);
+}
+
+int dbr_keep_foreign(struct dbr_store *store, const char *name, debros_detail *detail)
+{
+    struct dbr_fs *fs = store->fs;
+    char path[DBR_PATH_MAX];
+    bool moves = false;
+    dbr_namespace_path(path, name);
+    int err = is_foreign(fs, path, &moves);
+    if (err != 0) {
+        return dbr_detail_set(detail, err, "%s: cannot be opened: %s", path,
+                              dbr_exhaustion_text(err));
+    }
+    return moves ? explain(fs, name, move_foreign(store, name), detail) : 0;
 }

@@ -1,4 +1,5 @@
-/* Moves the files of a database that is not open to DBR_KEPT_FOLDER. */
+/* Moves the files of a database that is not open out of db/, to DBR_KEPT_FOLDER by
+ * default. */
 #ifndef DBR_STORE_KEEP_FILES_H
 #define DBR_STORE_KEEP_FILES_H
 
@@ -9,9 +10,20 @@ struct dbr_store;
 int dbr_keep_make_place(struct dbr_fs *fs, const char *name);
 /* Logs where the old database is, or why it was not kept. */
 void dbr_keep_tell(struct dbr_store *store, const char *name, int err);
+/* Moves the database and its WAL to `folder`/`stem`.db. Call it again after an error. */
+int dbr_keep_as(struct dbr_fs *fs, const char *name, const char *folder,
+                const char *stem);
+/* Ends the moves that a crash has cut off, before anything changes db/. After an error,
+ * the name of the copy says that it is partial. */
+void dbr_keep_recover(struct dbr_fs *fs);
 /* With `needs_room`, nothing moves: ENOSPC. */
 int dbr_keep_move(struct dbr_store *store, const char *name, bool needs_room);
 /* Moves them, and then removes its other files. */
 int dbr_keep_files(struct dbr_store *store, const char *name, debros_detail *detail);
+/* Moves what a move or an erasure has left: repair/erased.h. */
+int dbr_keep_erased(struct dbr_fs *fs, const char *name, debros_detail *detail);
+/* Moves the file only if it is a backup, or if another program has made it. Call it
+ * before SQLite opens the file, because that writes to it. */
+int dbr_keep_foreign(struct dbr_store *store, const char *name, debros_detail *detail);
 
 #endif

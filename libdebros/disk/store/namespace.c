@@ -383,7 +383,11 @@ static int open_files(struct dbr_store *store, struct dbr_namespace *ns, bool cr
     const char *path = ns->checks.checksums.database;
     struct opened o = {.applied = applied};
     debros_detail why = {.text = ""};
-    int err = dbr_checks_load(&ns->checks);
+    int err = dbr_keep_foreign(store, ns->name, detail);
+    if (err != 0) {
+        return err;
+    }
+    err = dbr_checks_load(&ns->checks);
     if (err != 0) {
         return dbr_detail_set(detail, dbr_is_exhaustion(err) ? err : DEBROS_EIO,
                               "%s: cannot be opened: %s", path, dbr_exhaustion_text(err));

@@ -12,6 +12,7 @@
 #include "snapshot/send_pages.h"
 #include "store/catch_up.h"
 #include "store/idle/notes.h"
+#include "store/keep_files.h"
 #include "store/write/light.h"
 #include "store/write/long_write.h"
 #include "store/write/proposed.h"
@@ -152,6 +153,7 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
         store->logged_at_open =
             state->n_entries > 0 ? state->first_index + state->n_entries - 1 : 0;
         dbr_checks_set_met(NULL);
+        dbr_keep_recover(store->fs);
         err = dbr_snapshot_install_recover(store->snapshots, store->durable, detail);
     }
     if (err == 0) {

@@ -6,7 +6,14 @@
 
 #define BODY (DBR_PAGE_SIZE - DBR_PAGE_RESERVED)
 
+/* SQLite's file format, "The Database Header". */
+#define HEADER_SIZE   100
+#define READER        19
+#define RESERVED_SIZE 20
+#define WITHOUT_WAL   1
+
 static const uint8_t magic[4] = {'D', 'B', 'P', '1'};
+static const char first[] = "SQLite format 3";
 
 uint32_t dbr_page_checksum(const uint8_t page[DBR_PAGE_SIZE], uint32_t number)
 {
@@ -55,9 +62,20 @@ void dbr_page_unguard(uint8_t *data, size_t len)
 {
     /* No other page begins so: the first bytes of each are its kind, or a page's number
      * that only a database of 5 TB has. */
-    static const char first[] = "SQLite format 3";
     if (len > DBR_PAGE_WRITER && memcmp(data, first, sizeof(first)) == 0 &&
         data[DBR_PAGE_WRITER] == DBR_PAGE_GUARDED) {
         data[DBR_PAGE_WRITER] = DBR_PAGE_OPEN;
     }
+}
+
+bool dbr_page_is_foreign(const uint8_t *data, size_t len)
+{
+    if (len < HEADER_SIZE || memcmp(data, first, sizeof(first)) != 0) {
+        return false;
+    }
+    bool is_sealed =
+        len >= DBR_PAGE_SIZE &&
+        memcmp(data + DBR_PAGE_SIZE - sizeof(magic), magic, sizeof(magic)) == 0;
+    return (data[DBR_PAGE_WRITER] == WITHOUT_WAL && data[READER] == WITHOUT_WAL) ||
+           (data[RESERVED_SIZE] != DBR_PAGE_RESERVED && !is_sealed);
 }

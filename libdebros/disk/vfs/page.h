@@ -39,4 +39,8 @@ void dbr_page_guard(uint8_t page[DBR_PAGE_SIZE], uint32_t number);
 /* Of what was read at any place of a database or its WAL. */
 void dbr_page_unguard(uint8_t *data, size_t len);
 
+/* Whether these first bytes of a file are those of a backup or of any other database that
+ * no member uses. One damaged byte of a member's file is not enough for that. */
+bool dbr_page_is_foreign(const uint8_t *data, size_t len);
+
 #endif

@@ -255,6 +255,29 @@ static void a_new_namespace_does_not_take_a_foreign_file(void **state)
     look_close(&look, f.disk, "differed/new.db");
 }
 
+static void a_backup_in_the_place_of_an_idle_database_stays_unchanged(void **state)
+{
+    size_t len = 0;
+    size_t kept_len = 0;
+    (void)state;
+    struct sim_disk *good = sim_disk_clone(f.disk, 1);
+    struct sim_disk *other = sim_disk_clone(f.disk, 1);
+    uint8_t *backup = sim_disk_data(other, "db/a.db", &len);
+    backup[18] = backup[19] = 1;
+    dbr_page_seal(backup, 1);
+    for (int i = 0; i < FINDERS; i++) {
+        staging_open_on(&f, good, 1);
+        put_file(other, "db/a.db", "db/a.db");
+        assert_found(i);
+        const uint8_t *kept = sim_disk_data(f.disk, "differed/a.db.foreign-1", &kept_len);
+        assert_non_null(kept);
+        assert_int_equal(kept_len, len);
+        assert_memory_equal(kept, backup, len);
+    }
+    sim_disk_destroy(other);
+    sim_disk_destroy(good);
+}
+
 /* The files of another cluster fit each other, and have the same index. */
 static void a_note_of_another_history_proves_nothing(void **state)
 {
@@ -523,6 +546,7 @@ int main(void)
         TEST(a_file_that_changes_while_it_is_closed_never_serves),
         TEST(a_newer_file_of_another_namespace_is_no_repair),
         TEST(a_new_namespace_does_not_take_a_foreign_file),
+        TEST(a_backup_in_the_place_of_an_idle_database_stays_unchanged),
         TEST(a_note_of_another_history_proves_nothing),
         TEST(lost_databases_share_one_stand_in),
         TEST_THREAD_SOAK(TEST(no_failure_of_a_close_loses_a_durable_write)),

@@ -2,6 +2,7 @@
 #include "lib/look.h"
 #include "store/write/replicate.h"
 #include "store/internal.h"
+#include "store/keep_files.h"
 
 #define KEPT DBR_KEPT_FOLDER "/default.db"
 
@@ -65,12 +66,106 @@ static void without_room_there_is_none(void **state)
     fixture_finish(&f);
 }
 
+static void a_power_failure_leaves_the_whole_copy_or_none(void **state)
+{
+    (void)state;
+    bool has_ended = false;
+    for (uint64_t step = 0; !has_ended; step++) {
+        struct fixture f;
+        assert_true(step < 100);
+        leading_open(&f);
+        fixture_must(&f, "default", "INSERT INTO t(b) VALUES('one')");
+        sim_disk_crash_after(f.disk, step);
+        keep(&f);
+        has_ended = f.config.fs->ops->sync_dir(f.config.fs, "log") == 0;
+        fixture_crash(&f);
+        if (has_ended || f.config.fs->ops->exists(f.config.fs, KEPT)) {
+            assert_kept(&f, "one");
+        }
+        fixture_finish(&f);
+    }
+}
+
+static void put(struct fixture *f, const char *path, const char *text)
+{
+    assert_int_equal(dbr_fs_write_file(f->config.fs, path, dbr_bytes_str(text)), 0);
+}
+
+static void assert_has(struct fixture *f, const char *path, const char *text)
+{
+    size_t len = 0;
+    const uint8_t *data = sim_disk_data(f->disk, path, &len);
+    assert_int_equal(len, strlen(text));
+    assert_memory_equal(data, text, len);
+}
+
+static void a_move_that_fails_at_any_step_goes_on_with_its_wal(void **state)
+{
+    (void)state;
+    int status = DEBROS_EIO;
+    for (uint64_t step = 0; status != 0; step++) {
+        struct fixture f;
+        assert_true(step < 100);
+        leading_open(&f);
+        put(&f, "differed/x.db", "older");
+        put(&f, "differed/x.db-wal", "older WAL");
+        put(&f, "db/x.db", "rows");
+        put(&f, "db/x.db-wal", "last rows");
+        sim_disk_fail_after(f.disk, step, DEBROS_ENOSPC);
+        status = dbr_keep_files(f.store, "x", NULL);
+        sim_disk_fail_after(f.disk, UINT64_MAX, 0);
+        assert_int_equal(status == 0 ? 0 : dbr_keep_files(f.store, "x", NULL), 0);
+        if (status == 0) { /* after a failed flush of a folder, nothing is durable */
+            fixture_crash(&f);
+        }
+        assert_has(&f, "differed/x.db", "rows");
+        assert_has(&f, "differed/x.db-wal", "last rows");
+        fixture_finish(&f);
+    }
+}
+
+static void a_start_ends_the_move_of_a_fork(void **state)
+{
+    (void)state;
+    int status = DEBROS_EIO;
+    for (uint64_t step = 2; status != 0; step++) { /* from the first rename on */
+        struct fixture f;
+        assert_true(step < 100);
+        leading_open(&f);
+        put(&f, "db/x-1.db", "rows");
+        put(&f, "db/x-1.db-wal", "last rows");
+        sim_disk_fail_after(f.disk, step, DEBROS_EIO);
+        status = dbr_keep_as(f.config.fs, "x-1", "forked", "x-1-7");
+        sim_disk_fail_after(f.disk, UINT64_MAX, 0);
+        fixture_reopen(&f);
+        assert_has(&f, "forked/x-1-7.db", "rows");
+        assert_has(&f, "forked/x-1-7.db-wal", "last rows");
+        fixture_finish(&f);
+    }
+}
+
+static void an_old_move_does_not_take_the_wal_of_a_new_database(void **state)
+{
+    (void)state;
+    struct fixture f;
+    leading_open(&f);
+    put(&f, KEPT ".partial", "rows");
+    fixture_reopen(&f);
+    assert_has(&f, KEPT ".without-wal", "rows");
+    assert_false(f.config.fs->ops->exists(f.config.fs, KEPT ".partial"));
+    fixture_finish(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_sqlite_reads_the_copy),
         cmocka_unit_test(a_newer_copy_takes_the_place_of_the_older),
         cmocka_unit_test(without_room_there_is_none),
+        cmocka_unit_test(a_power_failure_leaves_the_whole_copy_or_none),
+        cmocka_unit_test(a_start_ends_the_move_of_a_fork),
+        cmocka_unit_test(an_old_move_does_not_take_the_wal_of_a_new_database),
+        cmocka_unit_test(a_move_that_fails_at_any_step_goes_on_with_its_wal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

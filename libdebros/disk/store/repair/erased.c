@@ -3,12 +3,12 @@
 #include <string.h>
 
 #include "access/store_queries.h"
-#include "base/detail.h"
 #include "pages/pages.h"
 #include "pages/proposals.h"
 #include "store/checkpoint/checkpoint.h"
 #include "store/checkpoint/write_back.h"
 #include "store/internal.h"
+#include "store/keep_files.h"
 #include "store/repair/missed.h"
 #include "store/repair/quarantine.h"
 #include "store/write/replicate.h"
@@ -80,30 +80,6 @@ bool dbr_erased_is_due(struct dbr_store *store, const struct dbr_namespace *ns)
 
 /* ---- The new file ---- */
 
-/* NAME.db in that folder may have the last rows of the namespace. */
-static int set_aside(struct dbr_fs *fs, const char *name, const char *suffix,
-                     debros_detail *detail)
-{
-    char from[DBR_PATH_MAX];
-    char to[DBR_PATH_MAX];
-    dbr_path_format(from, DBR_DB_FOLDER "/%s.db%s", name, suffix);
-    dbr_path_format(to, DBR_KEPT_FOLDER "/%s.db.erased%s", name, suffix);
-    if (!fs->ops->exists(fs, from)) {
-        return 0;
-    }
-    int err = fs->ops->mkdir(fs, DBR_KEPT_FOLDER);
-    err = err == 0 ? fs->ops->sync_dir(fs, ".") : err;
-    err = err == 0 ? fs->ops->rename(fs, from, to) : err;
-    err = err == 0 ? fs->ops->sync_dir(fs, DBR_KEPT_FOLDER) : err;
-    return err == 0 ? 0
-                    : dbr_detail_set(
-                          detail, err,
-                          "%s/%s: cannot be moved to %s: %s. Check that " DBR_KEPT_FOLDER
-                          " is a folder that the node can "
-                          "write to",
-                          fs->root, from, to, debros_strerror(err));
-}
-
 static int make_blank(struct dbr_store *store, struct dbr_namespace *ns,
                       debros_detail *detail)
 {
@@ -118,8 +94,7 @@ static int make_blank(struct dbr_store *store, struct dbr_namespace *ns,
     int err = dbr_quarantine(store, ns, detail);
     /* After a power failure, _system must not list the name again. */
     err = err == 0 ? dbr_store_sync(store, detail) : err;
-    err = err == 0 ? set_aside(store->fs, ns->name, "-wal", detail) : err;
-    err = err == 0 ? set_aside(store->fs, ns->name, "", detail) : err;
+    err = err == 0 ? dbr_keep_erased(store->fs, ns->name, detail) : err;
     return err == 0 ? dbr_keep_and_empty(store, ns, detail) : err;
 }
 

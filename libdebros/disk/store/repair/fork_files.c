@@ -4,27 +4,16 @@
 #include "base/detail.h"
 #include "store/checkpoint/write_back.h"
 #include "store/internal.h"
+#include "store/keep_files.h"
 #include "store/repair/fork.h"
 #include "store/repair/quarantine.h"
-
-static int move(struct dbr_fs *fs, const struct dbr_namespace *ns, const char *suffix)
-{
-    char from[DBR_PATH_MAX];
-    char to[DBR_PATH_MAX];
-    dbr_path_format(from, DBR_DB_FOLDER "/%s%s", ns->name, suffix);
-    dbr_path_format(to, DBR_FORKED_FOLDER "/%s-%" PRIu64 "%s", ns->name,
-                    ns->fault.forked_at, suffix);
-    return fs->ops->exists(fs, from) ? fs->ops->rename(fs, from, to) : 0;
-}
 
 static int move_files(struct dbr_fs *fs, const struct dbr_namespace *ns,
                       debros_detail *detail)
 {
-    int err = fs->ops->mkdir(fs, DBR_FORKED_FOLDER);
-    err = err == 0 ? fs->ops->sync_dir(fs, ".") : err;
-    err = err == 0 ? move(fs, ns, ".db") : err;
-    err = err == 0 ? move(fs, ns, ".db-wal") : err;
-    err = err == 0 ? fs->ops->sync_dir(fs, DBR_FORKED_FOLDER) : err;
+    char stem[DBR_PATH_MAX];
+    dbr_path_format(stem, "%s-%" PRIu64, ns->name, ns->fault.forked_at);
+    int err = dbr_keep_as(fs, ns->name, DBR_FORKED_FOLDER, stem);
     err = err == 0 ? fs->ops->sync_dir(fs, DBR_DB_FOLDER) : err;
     return err == 0
                ? 0

@@ -419,18 +419,13 @@ int dbr_replica_folder_stop(struct dbr_fs *fs, const char *path)
 static int keep_forks(struct dbr_fs *fs, const char *path)
 {
     char from[DBR_PATH_MAX];
-    char to[DBR_PATH_MAX];
     bool differs = false;
     int err = dbr_log_differs(fs, path, &differs);
     dbr_path_format(from, "%s%s", path, differs ? "" : "/" DBR_FORKED_FOLDER);
-    dbr_path_format(to, DBR_FORKED_FOLDER "%s", strrchr(path, '/'));
     if (err != 0 || !fs->ops->exists(fs, from) || fs->ops->remove_dir(fs, from) == 0) {
         return err;
     }
-    err = fs->ops->mkdir(fs, DBR_FORKED_FOLDER);
-    err = err != 0 ? err : fs->ops->sync_dir(fs, ".");
-    err = err != 0 ? err : fs->ops->rename(fs, from, to);
-    return err != 0 ? err : fs->ops->sync_dir(fs, DBR_FORKED_FOLDER);
+    return dbr_fs_set_aside(fs, from, DBR_FORKED_FOLDER, strrchr(path, '/') + 1);
 }
 
 int dbr_replica_folder_delete(struct dbr_fs *fs, const char *path)

@@ -1,0 +1,105 @@
+"""A person copies an SQLite file into db/. No member serves it, and no member changes it."""
+
+import sqlite3
+import unittest
+from contextlib import closing
+from pathlib import Path
+
+from harness import run
+from nodes import NodesCase, eventually
+
+SETTINGS = {"plain": "", "wal": "PRAGMA journal_mode = WAL", "small": "PRAGMA page_size = 512"}
+TABLES = "SELECT '+' || ifnull(group_concat(name), '') FROM sqlite_schema WHERE name GLOB 't_*'"
+
+
+class Case(NodesCase):
+    def ok(self, *words):
+        done = run(*words, "--node", self.cluster.dir(1))
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def tables(self, name):
+        done = self.cluster.run(self.nodes, "query", "-n", name, "--level", "none", TABLES)
+        return done.stdout.split()[-1] if done.returncode == 0 else done.stderr
+
+    def make_files(self):
+        self.folder = Path(self.cluster.dir(self.nodes))
+        self.put_files = {}
+        place = self.folder.parent / self.id()
+        place.mkdir()
+        for kind, setting in SETTINGS.items():
+            with closing(sqlite3.connect(place / kind)) as db:
+                db.executescript(setting + "; CREATE TABLE t_foreign(a)")
+        self.ok("query", "CREATE TABLE IF NOT EXISTS t_foreign(a)")
+        self.ok("backup", str(place / "backup"))
+        return {kind: (place / kind).read_bytes() for kind in (*SETTINGS, "backup")}
+
+    def put(self, name, content, number=1):
+        (self.folder / f"db/{name}.db").write_bytes(content)
+        self.put_files[self.folder / f"differed/{name}.db.foreign-{number}"] = content
+
+    def assert_all_are_kept(self):
+        for path, content in self.put_files.items():
+            self.assertTrue(path.read_bytes() == content, path)
+
+
+class Alone(Case):
+    nodes = 1
+
+    def test_a_new_namespace_is_empty(self):
+        files = self.make_files()
+        for number in 1, 2:
+            self.cluster.processes[1].stop()
+            for kind, content in files.items():
+                self.put("stopped-" + kind, content, number)
+            self.cluster.start(1)
+        for kind, content in files.items():
+            self.put("running-" + kind, content)
+        for name in (f"{when}-{kind}" for when in ("stopped", "running") for kind in files):
+            self.ok("ns", "create", name)
+            self.ok("query", "-n", name, "CREATE TABLE t_own(a)")
+            self.assertEqual(self.tables(name), "+t_own", name)
+        self.assert_all_are_kept()
+
+    def test_the_steps_of_the_manual_load_the_file(self):
+        files = self.make_files()
+        self.ok("ns", "create", "shop")
+        self.ok("query", "-n", "shop", "CREATE TABLE t_own(a)")
+        self.cluster.processes[1].stop()
+        source = self.folder.parent / "open.db"
+        source.write_bytes(files["wal"])
+        with closing(sqlite3.connect(source)) as db:
+            db.execute("CREATE TABLE t_last(a)")
+            self.put("shop", source.read_bytes())
+            (self.folder / "db/shop.db-wal").write_bytes(Path(f"{source}-wal").read_bytes())
+        self.cluster.start(1)
+        self.assertNotIn("t_foreign", self.tables("shop"))
+        self.assertIn("debros restore", self.cluster.said(1))
+        self.assertIn("shop.db-wal.foreign-1 to shop.db.foreign-1-wal", self.cluster.said(1))
+        kept = self.folder / "differed"
+        (kept / "shop.db-wal.foreign-1").rename(kept / "shop.db.foreign-1-wal")
+        self.ok("restore", "-n", "loaded", str(kept / "shop.db.foreign-1"))
+        self.assertEqual(self.tables("loaded"), "+t_foreign,t_last")
+
+
+class Three(Case):
+    def test_a_member_fetches_the_right_database(self):
+        files = self.make_files()
+        for kind in files:
+            self.ok("ns", "create", "empty-" + kind)
+            self.ok("ns", "create", "used-" + kind)
+            self.ok("query", "-n", "used-" + kind, "CREATE TABLE t_own(a)")
+        self.cluster.settle()
+        self.cluster.processes[3].stop()
+        for kind, content in files.items():
+            self.put("empty-" + kind, content)
+            self.put("used-" + kind, content)
+        self.cluster.start(3)
+        eventually(lambda: self.cluster.run(1, "cluster", "verify").returncode == 0)
+        for kind in files:
+            self.assertEqual(self.tables("empty-" + kind), "+")
+            self.assertEqual(self.tables("used-" + kind), "+t_own")
+        self.assert_all_are_kept()
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
