@@ -304,6 +304,8 @@ static void dialed(struct sim_world *w, struct sim_link *link)
     sim_drain(w, link->node[0]);
 }
 
+#define MAX_RECEIVED (1U << 20U) /* between two drains, as in host/runtime/effects.h */
+
 /* TCP keeps no borders: what has been written apart may arrive as one, and in pieces. */
 static void deliver(struct sim_world *w, struct sim_node *node, struct sim_link *link,
                     int side)
@@ -317,16 +319,17 @@ static void deliver(struct sim_world *w, struct sim_node *node, struct sim_link 
     }
     size_t cut = style == 2 ? dbr_rng_below(&w->net_rng, bytes.len + 1) : 0;
     uint64_t conn = link->conn[side];
-    if (cut > 0) {
+    for (size_t at = 0; at < bytes.len && node->core != NULL;) {
+        size_t limit = at - at % MAX_RECEIVED + MAX_RECEIVED;
+        size_t end = at < cut ? cut : bytes.len;
+        end = end < limit ? end : limit;
         sim_short(w);
-        dbr_core_recv(node->core, conn, dbr_bytes(bytes.data, cut), w->now);
+        dbr_core_recv(node->core, conn, dbr_bytes(bytes.data + at, end - at), w->now);
         sim_enough(w);
-    }
-    if (cut < bytes.len) {
-        sim_short(w);
-        dbr_core_recv(node->core, conn, dbr_bytes(bytes.data + cut, bytes.len - cut),
-                      w->now);
-        sim_enough(w);
+        at = end;
+        if (at == limit) {
+            sim_drain(w, link->node[side]);
+        }
     }
     dbr_buf_finish(&bytes);
 }
