@@ -191,7 +191,10 @@ class Judge
             work();
         } catch (const BrokenRoute &broken) {
             n_broken_++;
-            require(bucket_.has_harmed(broken.name), what + broken.what());
+            // A leader whose clock is slow offers expired moments again.
+            bool has_expired = kind_ == SIM_ARCHIVE_CLOCKS && broken.is_missing &&
+                               at_ms < now_ms_ - settings_.keep_ms - settings_.grace_ms;
+            require(has_expired || bucket_.has_harmed(broken.name), what + broken.what());
         } catch (const std::exception &error) {
             require(false, what + error.what());
         }
