@@ -1,5 +1,6 @@
 /* Runs the queries of cluster/invariants.h on a replica. */
 #include "cluster/invariants.h"
+#include "store/write/proposed.h"
 #include "world.h"
 
 /* NULL: it has no row, or the disk has failed. */
@@ -43,10 +44,24 @@ static void check(struct sim_world *w, int i, struct dbr_store *store,
     dbr_query_job_destroy(job);
 }
 
+/* A start takes the index of each file for committed. */
+static void check_files(struct sim_world *w, int i, const struct dbr_store *store)
+{
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
+        if (!ns->is_paged && store->proposed != NULL &&
+            ns->applied >= store->proposed->index) {
+            sim_fail(w, "node %d: %s has an entry that is only proposed", i, ns->name);
+        }
+    }
+}
+
 void sim_check_invariants(struct sim_world *w, int i, struct dbr_store *store,
                           const struct dbr_apply_job *applied)
 {
     const struct sim_node *node = &w->nodes[i];
+    if (applied->status == 0 && !node->has_bad_disk) {
+        check_files(w, i, store);
+    }
     /* A read must not find damage for the node. */
     if (!applied->system_changed || applied->status != 0 || node->is_doomed ||
         node->has_bad_disk) {

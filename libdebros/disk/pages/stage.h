@@ -30,8 +30,10 @@ struct dbr_stage *dbr_stage_of(const struct dbr_pages *pages);
 int dbr_stage_create(struct dbr_stage **out, struct dbr_pages *pages);
 /* At a start: reads and checks the prepared stage of the database. *out is NULL if there
  * is none, or its pages are gone; then this removes what is left of it. If its base is
- * `applied`, its record stays as db/NAME.dropped. */
-int dbr_stage_recover(struct dbr_stage **out, struct dbr_pages *pages, uint64_t applied);
+ * `applied`, its record stays as db/NAME.dropped. A database of up to `n_blank` pages can
+ * also be older than the base of an image. */
+int dbr_stage_recover(struct dbr_stage **out, struct dbr_pages *pages, uint64_t applied,
+                      uint32_t n_blank);
 /* Commits a prepared stage together with `set`, which may be NULL, and syncs. The
  * database then has `n_pages`, and readers see it. The caller sets its sum (page_sum.h).
  * The time does not grow with the stage. 0: the stage is destroyed. After a shortage,

@@ -271,15 +271,23 @@ static void cut_leftovers(struct dbr_pages *pages)
     }
 }
 
-int dbr_stage_recover(struct dbr_stage **out, struct dbr_pages *pages, uint64_t applied)
+/* A blank file without an index waits for a repair. */
+static bool follows(const struct dbr_staged *staged, uint64_t applied, uint32_t n_blank)
+{
+    bool is_first = staged->is_image && staged->n_before <= n_blank && applied != 0;
+    return is_first ? applied <= staged->base : applied == staged->base;
+}
+
+int dbr_stage_recover(struct dbr_stage **out, struct dbr_pages *pages, uint64_t applied,
+                      uint32_t n_blank)
 {
     const char *path = pages->wal.database->path;
     struct dbr_stage_record record;
     struct dbr_stage *stage = NULL;
     *out = NULL;
     int err = dbr_stage_record_read(&record, fs_of(pages), path);
-    bool is_next =
-        err == 0 && record.staged.id.term != 0 && record.staged.base == applied;
+    bool is_next = err == 0 && record.staged.id.term != 0 &&
+                   follows(&record.staged, applied, n_blank);
     err = err == 0 ? dbr_stage_create(&stage, pages) : err;
     err = err == 0 ? find_pages(stage, &record) : err;
     if (err == 0) {

@@ -311,6 +311,8 @@ bool dbr_namespace_reads_with_old_sqlite(const struct dbr_store *store,
                                          const struct dbr_namespace *ns);
 /* Closes its connections and forgets it. It is not held, and no query runs. */
 void dbr_namespace_remove(struct dbr_store *store, struct dbr_namespace *ns);
+/* The same, with its files. */
+void dbr_namespace_delete(struct dbr_store *store, struct dbr_namespace *ns);
 /* Closes all connections and forgets all namespaces. */
 void dbr_namespaces_close(struct dbr_store *store);
 /* The databases are as files say: nobody has noted how their keys came there. */

@@ -209,6 +209,15 @@ void dbr_namespace_remove(struct dbr_store *store, struct dbr_namespace *ns)
     dbr_mutex_unlock(&store->opening);
 }
 
+void dbr_namespace_delete(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    char path[DBR_PATH_MAX];
+    dbr_namespace_path(path, ns->name);
+    dbr_namespace_remove(store, ns);
+    remove_files(store->fs, path);
+    (void)store->fs->ops->sync_dir(store->fs, DBR_DB_FOLDER);
+}
+
 /* Pages count for the limit of staging when they leave SQLite's cache. Without memory
  * they only count later. */
 void dbr_namespace_limit_cache(const struct dbr_namespace *ns, struct dbr_db *db,

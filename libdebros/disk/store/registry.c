@@ -101,6 +101,17 @@ static void note_change(struct dbr_store *store, struct dbr_namespace *ns)
     dbr_list_push_back(&store->unpublished, &ns->unpublished);
 }
 
+/* Of a new file: entries up to its creation are not for it. But a file names only
+ * committed entries, and a leader also sees the rows that it has just proposed. */
+static uint64_t first_index(const struct dbr_store *store, uint64_t created)
+{
+    const struct dbr_namespace *system = store->system;
+    if (created <= system->applied || created > system->proposed_at) {
+        return created;
+    }
+    return system->applied > 0 ? system->applied : 1;
+}
+
 static int reload_row(struct dbr_store *store, sqlite3_stmt *stmt, debros_detail *detail)
 {
     DBR_FAILPOINT("store.namespace.reload_row");
@@ -113,8 +124,8 @@ static int reload_row(struct dbr_store *store, sqlite3_stmt *stmt, debros_detail
     if (dbr_namespace_find(store, name) == NULL) {
         (void)dbr_idle_make_room(store);
     }
-    /* Entries up to its creation are not for it. */
-    int err = dbr_namespace_open(store, name, (uint64_t)created, &ns, detail);
+    int err = dbr_namespace_open(store, name, first_index(store, (uint64_t)created), &ns,
+                                 detail);
     if (err == 0 && ns->created != (uint64_t)created) {
         ns->created = (uint64_t)created;
         note_change(store, ns);

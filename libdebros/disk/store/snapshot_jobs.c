@@ -278,8 +278,8 @@ static int list_for_archive(struct dbr_store *store, struct dbr_buf *out)
             item.index = atomic_load(&store->applied);
         } else if (ns->hold != NULL) {
             item.sum = ns->hold->has_sum ? ns->hold->sum : 0;
-        } else if (!dbr_namespace_sum(ns, &item.sum)) {
-            item.sum = 0;
+        } else if (!ns->is_paged || !dbr_namespace_sum(ns, &item.sum)) {
+            item.sum = 0; /* before its first write, each replica has other bytes */
         }
         dbr_archive_add_database(out, &item);
     }

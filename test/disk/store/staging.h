@@ -99,10 +99,8 @@ static inline void staging_checkpoint(struct fixture *f)
 }
 
 /* HOLD and LONG. */
-static inline struct dbr_apply_job *
-staging_run_list(struct fixture *f, const debros_statement *list, size_t count)
+static inline void staging_hold_and_run(struct fixture *f, struct dbr_apply_job *job)
 {
-    struct dbr_apply_job *job = staging_job(f, DBR_APPLY_HOLD, list, count);
     job->write.lane = STAGING_LANE;
     if (staging_apply(f, job, DBR_APPLY_HOLD) == DEBROS_EBUSY) {
         staging_checkpoint(f);
@@ -113,6 +111,13 @@ staging_run_list(struct fixture *f, const debros_statement *list, size_t count)
         job->write.staged.id = (struct dbr_stage_id){.term = 1, .number = f->seq};
         dbr_store_write_long(f->store, job);
     }
+}
+
+static inline struct dbr_apply_job *
+staging_run_list(struct fixture *f, const debros_statement *list, size_t count)
+{
+    struct dbr_apply_job *job = staging_job(f, DBR_APPLY_HOLD, list, count);
+    staging_hold_and_run(f, job);
     return job;
 }
 

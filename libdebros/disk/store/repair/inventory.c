@@ -208,6 +208,19 @@ static bool has_many_open(const struct dbr_store *store)
            store->idle.n_open > dbr_idle_max_newcomers(store);
 }
 
+/* Up to 0.10.19, a leader gave a new file the index of an entry that was only proposed.
+ * Such a file has no table, and a committed creation makes it again. */
+static bool is_of_lost_creation(const struct dbr_store *store,
+                                const struct dbr_namespace *ns)
+{
+    bool is_blank = false;
+    return is_new(ns) && !ns->is_paged && ns->checks.n_damaged == 0 &&
+           ns->applied > store->logged_at_open && ns->applied > store->durable &&
+           ns->applied > store->system->applied &&
+           dbr_namespace_is_blank(ns, DBR_PAGES_COMMITTED, &is_blank) == SQLITE_OK &&
+           is_blank;
+}
+
 /* The log is read once for all databases, and needs their indexes. If there are many, a
  * database is closed again until it is examined. */
 static int find_index(struct dbr_store *store, const char *name, bool must_exist,
@@ -220,6 +233,10 @@ static int find_index(struct dbr_store *store, const char *name, bool must_exist
     int err = must_exist ? dbr_namespace_require(store, name, detail)
                          : dbr_namespace_open(store, name, 0, &ns, detail);
     ns = dbr_namespace_find(store, name);
+    if (err == 0 && !must_exist && is_of_lost_creation(store, ns)) {
+        dbr_namespace_delete(store, ns);
+        return 0;
+    }
     if (err == 0 && has_many_open(store) && strcmp(name, DBR_SQL_SYSTEM_NAMESPACE) != 0 &&
         is_new(ns)) {
         (void)dbr_namespace_put_to_sleep(store, ns);

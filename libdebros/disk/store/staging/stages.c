@@ -34,7 +34,7 @@ int dbr_stages_recover_one(struct dbr_store *store, struct dbr_namespace *ns,
 {
     struct dbr_pages *pages = dbr_pages_of(ns->db);
     struct dbr_stage *stage = NULL;
-    int err = dbr_stage_recover(&stage, pages, ns->applied);
+    int err = dbr_stage_recover(&stage, pages, ns->applied, DBR_STORE_BLANK_PAGES);
     if (dbr_stage_record_is_lost(store->fs, pages->wal.database->path)) {
         ns->lost = DBR_LOST_PAGES;
     }

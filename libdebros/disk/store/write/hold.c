@@ -27,7 +27,6 @@ struct dbr_hold *dbr_hold_create(struct dbr_namespace *ns, uint64_t lane)
         return NULL;
     }
     hold->lane = lane;
-    hold->base = ns->applied;
     hold->lender = ns;
     hold->newest_ms = ns->db->kv.newest_ms;
     hold->missing_bytes =

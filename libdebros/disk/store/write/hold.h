@@ -28,7 +28,7 @@ struct dbr_hold {
     struct dbr_store *store;
     struct dbr_namespace *lender;
     bool may_stage;
-    uint64_t base; /* `applied` of the namespace */
+    uint64_t base; /* `applied` of the namespace, or `created` of a blank one */
     /* What the applier needs to know meanwhile. */
     uint64_t newest_ms;     /* of struct dbr_kv */
     uint64_t missing_bytes; /* that its files will take for what is committed */

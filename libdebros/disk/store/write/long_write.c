@@ -73,10 +73,17 @@ int dbr_long_write_hold(struct dbr_apply *a)
         dbr_stages_drop(a->store, ns);
     }
     err = may_stage ? dbr_stages_shorten_wal(a->store, ns, &a->job->detail) : 0;
+    bool is_blank = false;
+    if (err == 0 && ns->applied < ns->created &&
+        dbr_namespace_is_blank(ns, DBR_PAGES_COMMITTED, &is_blank) != SQLITE_OK) {
+        return DEBROS_EAGAIN;
+    }
     struct dbr_hold *hold = err == 0 ? dbr_hold_create(ns, a->job->write.lane) : NULL;
     if (hold == NULL) {
         return err == DEBROS_EBUSY ? err : DEBROS_EAGAIN;
     }
+    /* The blank files of the replicas have any index up to that of the creation. */
+    hold->base = is_blank ? ns->created : ns->applied;
     hold->may_stage = may_stage;
     dbr_vfs_set_time(a->store->vfs, item.time_ms);
     err = a->job->write.is_trial ? dbr_tx_prepare(a, &item, ns, &hold->must_replay)
