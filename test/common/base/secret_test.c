@@ -55,6 +55,28 @@ static void a_secret_is_hidden_in_every_form(void **state)
     assert_shown("file '\x08\x01\x12\x40\xf3z\x91 k\xee\x07pq", "file '(not shown)");
 }
 
+/* Messages cut names, and 1 of 500 such random texts has too few digits. */
+static void no_chance_shows_a_secret_that_has_lost_its_first_letters(void **state)
+{
+    static const char *const starts[] = {DBR_KEY_PREFIX "CAESQ", DBR_CODE_PREFIX "ChB",
+                                         DBR_INVITE_PREFIX "ChB"};
+    static const char letters[] =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    uint32_t random = 1;
+    (void)state;
+    for (size_t i = 0; i < 9000; i++) {
+        char text[65] = "";
+        size_t lost = 1 + i / 3 % strlen(i % 3 == 0 ? DBR_KEY_PREFIX : "debros");
+        for (int at = snprintf(text, sizeof(text), "%s", starts[i % 3] + lost); at < 64;
+             at++) {
+            random = random * 1664525U + 1013904223U;
+            text[at] = letters[random >> 26U];
+        }
+        debros_hide_secrets(text);
+        assert_string_equal(text, "(not shown)");
+    }
+}
+
 static void an_http_token_is_hidden_in_every_form(void **state)
 {
     (void)state;
@@ -117,6 +139,7 @@ int main(void)
         cmocka_unit_test(white_space_is_ignored),
         cmocka_unit_test(a_secret_is_hidden_in_every_form),
         cmocka_unit_test(an_http_token_is_hidden_in_every_form),
+        cmocka_unit_test(no_chance_shows_a_secret_that_has_lost_its_first_letters),
         cmocka_unit_test(other_texts_stay),
         cmocka_unit_test(a_detail_has_no_secret),
     };

@@ -177,6 +177,28 @@ static bool is_random(const struct word *word)
            word->digits >= 2 && 4 * word->initials <= 3 * word->upper;
 }
 
+/* Whether a long word begins with the rest of a prefix. Then chance must not decide. */
+static bool has_cut_prefix(const struct word *word)
+{
+    static const struct {
+        const char *text;
+        size_t max_lost;
+    } starts[] = {{DBR_INVITE_PREFIX, sizeof("debros") - 1},
+                  {DBR_CODE_PREFIX, sizeof("debros") - 1},
+                  {KEY_START, sizeof(DBR_KEY_PREFIX) - 1}};
+    if (word->len < NAMELESS_MIN || word->upper < 2 || word->has_peer_id) {
+        return false;
+    }
+    for (size_t i = 0; i < DBR_COUNT(starts); i++) {
+        for (size_t lost = 1; lost <= starts[i].max_lost; lost++) {
+            if (behind(word->end - word->len, starts[i].text + lost) != NULL) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Finds the first secret: at least HIDDEN_LEN bytes, without the prefix. Returns its
  * start, or NULL. */
 static const char *find(const char **end, const char *text)
@@ -190,7 +212,7 @@ static const char *find(const char **end, const char *text)
                 return nameless;
             }
             word = read_word(at);
-            nameless = is_random(&word) ? at : NULL;
+            nameless = is_random(&word) || has_cut_prefix(&word) ? at : NULL;
         }
         const char *body = behind_a_prefix(at);
         *end = at;
