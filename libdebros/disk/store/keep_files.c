@@ -159,7 +159,6 @@ int dbr_keep_files(struct dbr_store *store, const char *name, debros_detail *det
                                            ".missed"};
     struct dbr_fs *fs = store->fs;
     char path[DBR_PATH_MAX];
-    dbr_namespace_path(path, name);
     int err = dbr_keep_move(store, name, false); /* the image is not here yet */
     if (err != 0) {
         return explain(fs, name, err, detail);
@@ -184,7 +183,7 @@ int dbr_keep_erased(struct dbr_fs *fs, const char *name, debros_detail *detail)
 
 /* ---- Files that no member has written ---- */
 
-/* Only for a shortage. SQLite meets the other errors again, and knows what to do. */
+/* It fails only if memory or file handles run out. SQLite meets other errors again. */
 static int is_foreign(struct dbr_fs *fs, const char *path, bool *out)
 {
     uint8_t first[DBR_PAGE_SIZE] = {0};

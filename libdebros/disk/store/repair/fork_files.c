@@ -13,7 +13,10 @@ static int move_files(struct dbr_fs *fs, const struct dbr_namespace *ns,
 {
     char stem[DBR_PATH_MAX];
     dbr_path_format(stem, "%s-%" PRIu64, ns->name, ns->fault.forked_at);
-    int err = dbr_keep_as(fs, ns->name, DBR_FORKED_FOLDER, stem);
+    int err = fs->ops->mkdir(fs, DBR_FORKED_FOLDER);
+    err = err == 0 ? dbr_keep_as(fs, ns->name, DBR_FORKED_FOLDER, stem) : err;
+    /* An earlier attempt may have ended in its last flush. */
+    err = err == 0 ? fs->ops->sync_dir(fs, DBR_FORKED_FOLDER) : err;
     err = err == 0 ? fs->ops->sync_dir(fs, DBR_DB_FOLDER) : err;
     return err == 0
                ? 0
