@@ -13,6 +13,7 @@
 #include "frame/stats.h"
 #include "membership/membership.h"
 #include "sample.h"
+#include "swarm/identify/server.h"
 
 #define MEMBERS    9
 #define GROUP_PEER 5
@@ -448,7 +449,7 @@ static void group_0_waits_for_the_programs_of_all_replicas(void **state)
     (void)state;
     dbr_swarm_set_agent(core_at(GROUP_PEER)->swarm, "debros/0.8.0", f.world.now);
     sim_drain(&f.world, GROUP_PEER);
-    groups_pass(&f, 600);
+    groups_pass(&f, DBR_IDENTIFY_PUSH_DELAY_MS + 600);
     set_level_of_group_0(DBR_FEATURE_GRANT_TTL);
     groups_pass(&f, 3000);
     assert_int_equal(core_at(0)->access->feature_level, DBR_FEATURE_GRANT_TTL);
