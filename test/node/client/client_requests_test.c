@@ -36,6 +36,7 @@ static int ask_the_deaf(enum dbr_request_type type)
     op->request.key = "key";
     sim_test_run(&f.world, op, 60000); /* the deaf one is among those asked */
     int status = op->request.status;
+    assert_int_equal(op->request.reason, status != 0 ? DEBROS_REASON_OUTCOME_UNKNOWN : 0);
     sim_op_free(op);
     assert_false(dbr_peer_id_equal(&client->route, &f.world.nodes[deaf].id));
     f.world.group[deaf] = 0;
