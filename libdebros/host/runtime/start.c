@@ -184,7 +184,7 @@ static int load_identity(debros_node *node, bool may_create, debros_detail *deta
         err = dbr_identity_load_or_create(&node->identity, path, &node->rng, detail);
     } else {
         err = dbr_identity_load(&node->identity, path, detail);
-        if (err == DEBROS_ENOTFOUND) {
+        if (err == DEBROS_ENOTFOUND && !node->config.c.client) {
             err = dbr_detail_set(detail, DEBROS_ESTATE,
                                  "key file '%s' is missing: this folder cannot be a "
                                  "member without it; restore the file from a copy",
@@ -465,6 +465,21 @@ static int read_folders(struct dbr_core_config *out, struct dbr_multiaddr *addrs
     return 0;
 }
 
+/* A join moves the admin key of a folder away, and then creates a new one. A client that
+ * starts in between must not take its place. */
+static bool names_admin_key(const debros_node *node)
+{
+    char lock[PATH_SIZE];
+    const char *path = node->config.identity_path;
+    size_t len = node->has_key_file ? strlen(path) : 0;
+    size_t at = len - strlen(OPERATOR_FILE);
+    if (len < strlen(OPERATOR_FILE) || strcmp(path + at, OPERATOR_FILE) != 0) {
+        return false;
+    }
+    (void)snprintf(lock, sizeof(lock), "%.*s" DBR_FS_LOCK_FILE, (int)at, path);
+    return node->config.c.invite == NULL && dbr_user_file_find(lock) == 0;
+}
+
 static int open_client(debros_node *node, debros_detail *detail)
 {
     struct dbr_multiaddr bootstrap[2 * DBR_CONFIG_MAX_BOOTSTRAP + DBR_FOLDER_MAX_ADDRS];
@@ -473,7 +488,7 @@ static int open_client(debros_node *node, debros_detail *detail)
         err = dbr_fs_local_create(&node->fs, node->config.c.data_dir, detail);
     }
     if (err == 0) {
-        err = load_identity(node, true, detail);
+        err = load_identity(node, !names_admin_key(node), detail);
     }
     if (err != 0) {
         return err;

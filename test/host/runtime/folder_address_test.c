@@ -76,6 +76,21 @@ static int use_folder(const struct harness_folder *folder,
     return err;
 }
 
+static void a_client_does_not_create_the_admin_key_of_a_folder(void **state)
+{
+    struct harness_pair pair;
+    const char *addr = NULL;
+    (void)state;
+    harness_pair_make(&pair);
+    (void)harness_client(pair.node, &addr);
+    put(&pair.folder, DBR_FOLDER_OWN_FILE, addr);
+    assert_int_equal(use_folder(&pair.folder, &pair), 0);
+    assert_int_equal(remove(harness_path(&pair.folder, "operator.key")), 0);
+    assert_int_equal(use_folder(&pair.folder, &pair), DEBROS_ENOTFOUND);
+    assert_int_not_equal(remove(harness_path(&pair.folder, "operator.key")), 0);
+    harness_pair_end(&pair);
+}
+
 static void a_client_takes_a_folder_for_an_address(void **state)
 {
     struct harness_pair pair;
@@ -109,6 +124,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_oldest_other_members_are_listed),
         cmocka_unit_test(an_editor_may_have_written_the_file),
+        cmocka_unit_test(a_client_does_not_create_the_admin_key_of_a_folder),
         cmocka_unit_test(a_client_takes_a_folder_for_an_address),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
