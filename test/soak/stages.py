@@ -216,6 +216,10 @@ def applications() -> Iterator[Stage]:
     yield Stage("capture", about, [*ALL, f"{BUILD} {addon}"], checks)
     about = "workers and readers of streams, through kills, pauses and moves"
     yield Stage("stream-faults", about, ALL, [f"{start} test/soak/stream_faults.py"])
+    about = "namespaces come, go and move, while members lose their power"
+    disk = 'DEBROS_POWER_LOSS="$PWD/build/test/process/power_loss.so"'
+    checks = [f"{disk} {start} test/soak/namespace_faults.py --first {i}" for i in range(6)]
+    yield Stage("namespace-faults", about, ALL, checks)
     python = f"{PACKAGE} DEBROS_PANDAS=1 .deps/check/bin/python test/python"
     programs = ["try_dialect_suite", "try_tools", "dbapi_test", "package_test"]
     checks = [f"{python}/{name}.py" for name in programs]

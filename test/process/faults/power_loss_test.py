@@ -97,6 +97,21 @@ class TheDisk(FolderCase):
         self.disk.lose_power()
         self.holds(b="a", c="c")
 
+    def test_a_folder_is_removed(self):
+        self.killed("""
+            import contextlib
+            d = os.open(".", R)
+            os.mkdir("e")
+            os.close(os.open("e/f", C))
+            os.fsync(d)
+            with contextlib.suppress(IsADirectoryError):
+                os.unlink("e")
+            os.unlink("e/f")
+            os.rmdir("e", dir_fd=d)
+            """)
+        self.disk.lose_power()
+        self.holds()
+
     def test_durable_at_the_kill_only_by_sync(self):
         """A sync of one file says nothing about another; a later write is not in it."""
         self.killed("""

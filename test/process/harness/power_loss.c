@@ -15,6 +15,7 @@
  * neither does the library. */
 #define _GNU_SOURCE
 #undef _FILE_OFFSET_BITS /* it would rename what is defined here */
+#include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -62,6 +63,7 @@ struct head {
 static struct {
     int (*openat)(int, const char *, int, ...);
     int (*close)(int);
+    int (*closedir)(DIR *);
     ssize_t (*write)(int, const void *, size_t);
     ssize_t (*pwrite)(int, const void *, size_t, off_t);
     int (*ftruncate)(int, off_t);
@@ -104,6 +106,7 @@ static void find_all(void)
 {
     *(void **)&real.openat = find("openat");
     *(void **)&real.close = find("close");
+    *(void **)&real.closedir = find("closedir");
     *(void **)&real.write = find("write");
     *(void **)&real.pwrite = find("pwrite");
     *(void **)&real.ftruncate = find("ftruncate");
@@ -330,14 +333,25 @@ int open(const char *path, int flags, ...)
 int open64(const char *path, int flags, ...) __attribute__((alias("open")));
 int openat64(int dir, const char *path, int flags, ...) __attribute__((alias("openat")));
 
-int close(int fd)
+static void unwatch(int fd)
 {
     if (is_watched(fd)) {
         pthread_mutex_lock(&self.lock);
         self.watched[fd] = false;
         pthread_mutex_unlock(&self.lock);
     }
+}
+
+int close(int fd)
+{
+    unwatch(fd);
     return real.close(fd);
+}
+
+int closedir(DIR *dir)
+{
+    unwatch(dirfd(dir));
+    return real.closedir(dir);
 }
 
 ssize_t pwrite(int fd, const void *data, size_t len, off_t offset)
@@ -486,10 +500,13 @@ int unlinkat(int dir, const char *path, int flags)
         return real.unlinkat(dir, path, flags);
     }
     pthread_mutex_lock(&self.lock);
-    uint64_t ino = ino_of(full);
-    if (ino != 0 && (flags & AT_REMOVEDIR) == 0) {
-        keep(full, ino);
-        note((struct head){.kind = REMOVE, .ino = ino}, full, NULL, NULL);
+    struct stat st;
+    if (lstat(full, &st) == 0 && !S_ISDIR(st.st_mode)) {
+        keep(full, st.st_ino);
+        note((struct head){.kind = REMOVE, .ino = st.st_ino}, full, NULL, NULL);
+    } else if ((flags & AT_REMOVEDIR) != 0) {
+        /* The removal of a folder is never undone, so no file returns into it. */
+        note((struct head){.kind = SYNC_DIR}, full, NULL, NULL);
     }
     int err = real.unlinkat(AT_FDCWD, full, flags);
     pthread_mutex_unlock(&self.lock);

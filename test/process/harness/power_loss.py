@@ -29,6 +29,8 @@ class Change(NamedTuple):
 
 def read_journal(path):
     """Its changes; one that was cut off by the kill was not made."""
+    if not os.path.exists(path):
+        return
     with open(path, "rb") as file:
         raw = file.read()
     at = 0
