@@ -5,6 +5,8 @@
 
 #include "base/hash.h"
 #include "command/codec.h"
+#include "store/internal.h"
+#include "store/write/proposed.h"
 #include "world.h"
 
 /* State machine safety: all nodes apply the same entry at an index. */
@@ -35,7 +37,28 @@ void sim_history_committed(struct sim_world *w, int node,
     }
 }
 
-void sim_history_ran(struct sim_world *w, const struct dbr_apply_job *job)
+/* Request `i` has not run, because the database may have forgotten a copy of it. Another
+ * copy in the same entry can have another outcome. */
+static bool is_doubted(const struct dbr_store *store, const struct dbr_apply_job *job,
+                       size_t i)
+{
+    const struct dbr_apply_request *all = job->write.requests;
+    const struct dbr_proposed *p = store->proposed;
+    size_t n_before = 0;
+    for (size_t k = 0; k < i; k++) {
+        n_before += dbr_sql_key_equal(&all[k].key, &all[i].key);
+    }
+    while (p != NULL && p->index != job->write.batch.index) {
+        p = p->next;
+    }
+    const struct dbr_apply_outcome *o = p != NULL ? p->outcomes : NULL;
+    while (o != NULL && (!dbr_sql_key_equal(&o->key, &all[i].key) || n_before-- > 0)) {
+        o = o->next;
+    }
+    return o != NULL && o->reply->reason == DEBROS_REASON_OUTCOME_UNKNOWN;
+}
+
+void sim_history_ran(struct sim_world *w, int node, const struct dbr_apply_job *job)
 {
     const struct dbr_apply_batch *batch = &job->write.batch;
     const struct dbr_sql_entry *entry = &batch->entry;
@@ -59,7 +82,9 @@ void sim_history_ran(struct sim_world *w, const struct dbr_apply_job *job)
     }
     for (size_t i = 0; i < job->write.n_requests; i++) {
         const struct dbr_apply_request *request = &job->write.requests[i];
-        bool is_left_out = request->is_put_off || atomic_load(&request->is_abandoned);
+        bool is_left_out =
+            request->is_put_off || atomic_load(&request->is_abandoned) ||
+            (w->config.request_horizon != 0 && is_doubted(w->nodes[node].store, job, i));
         uint8_t fate = is_left_out                ? SIM_RUN_ABANDONED
                        : request->refusal != NULL ? SIM_RUN_REFUSED
                                                   : SIM_RUN_DONE;

@@ -162,7 +162,7 @@ void sim_apply_done(struct sim_world *w, int i)
     sim_trace(w, "n%d apply type %d from %llu: applied %llu, %s", i, (int)job->type,
               (unsigned long long)first, (unsigned long long)job->report.applied,
               debros_err_name(job->status));
-    sim_history_ran(w, job);
+    sim_history_ran(w, i, job);
     sim_commit_records_applied(w, i, job);
     if (job->report.is_partial) {
         sim_seen(w, SIM_SEEN_PARTS);

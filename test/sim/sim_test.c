@@ -4,6 +4,7 @@
  *   sim_test --nodes N --seed SEED [--verbose] [--only 3,7]    replays one
  *       --nemesis NAME  --work NAME     one kind of faults, one kind of load
  *       --public N                      only the first N members can be dialed
+ *       --horizon N                     a write is forgotten after N entries
  *       --poor                          and now and then no memory
  *       --quic                          all addresses are those of QUIC
  *       --lease                         the read lease, with clocks that drift
@@ -62,6 +63,11 @@ static void set_replay(const struct sim_config *c)
     if (c->n_public > 0) {
         size_t len = strlen(replay);
         snprintf(replay + len, sizeof(replay) - len, " --public %d", c->n_public);
+    }
+    if (c->request_horizon > 0) {
+        size_t len = strlen(replay);
+        (void)snprintf(replay + len, sizeof(replay) - len, " --horizon %llu",
+                       (unsigned long long)c->request_horizon);
     }
 }
 
@@ -145,7 +151,8 @@ static bool run_seed(const struct options *o, const struct sim_config *base,
     config.seed = seed;
     config.skip = o->only != NULL ? o->skip : NULL;
     config.n_late = late(&config);
-    config.is_old = seed % 5 == 1;
+    /* At the level of 0.4, only sql/write/horizon.h refuses, by the real horizon. */
+    config.is_old = seed % 5 == 1 && config.request_horizon == 0;
     config.stage_pages = seed % 7 < 3 ? 3 : 0;
     set_replay(&config);
     sim_run(&config, result);
@@ -387,6 +394,8 @@ static bool parse_value(struct options *o, const char *flag, const char *value)
         return number == 3 || number == 5 || number == 7;
     } else if (strcmp(flag, "--public") == 0) {
         o->config.n_public = (int)number;
+    } else if (strcmp(flag, "--horizon") == 0) {
+        o->config.request_horizon = number;
     } else if (strcmp(flag, "--first") == 0) {
         o->first = number;
     } else if (strcmp(flag, "--count") == 0) {

@@ -563,7 +563,7 @@ uint64_t sim_hash(uint64_t hash, const void *data, size_t len);
 void sim_history_committed(struct sim_world *w, int node,
                            const struct dbr_apply_entry *entries);
 /* A leader has run the job's entry, and proposes the pages that it has changed. */
-void sim_history_ran(struct sim_world *w, const struct dbr_apply_job *job);
+void sim_history_ran(struct sim_world *w, int node, const struct dbr_apply_job *job);
 /* At the end: every answer is what the log, run by the model, says. */
 void sim_history_check(struct sim_world *w);
 void sim_history_finish(struct sim_world *w);

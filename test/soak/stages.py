@@ -103,6 +103,10 @@ def whole_nodes(seeds: int) -> Iterator[Stage]:
     for program in ("ns_move_sim", "placement_sim"):
         runs += seed_runs(f"{program} --lease 1 --nodes 4", seeds // 1000 + 1, 30)
     yield from simulated("read-lease", "the read lease, with clocks that drift", runs, 6)
+    runs = []
+    for kind in ("pause", "isolate", "halves", "one-way", "crash", "cut"):
+        runs += seed_runs(f"sim_test --horizon 10 --nemesis {kind}", seeds // 500 + 1, 400)
+    yield from simulated("late-copies", "databases that soon forget a write", runs, 6)
     runs = ["room_sim --nodes 1 --count 4", "room_sim --nodes 3 --count 4"]
     for nodes in (1, 3, 5):
         runs += seed_runs(f"room_sim --nodes {nodes}", seeds // 1000 + 5, 120)

@@ -52,6 +52,17 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
     [DBR_BUILTIN_REQUEST_PRUNE] =
         "DELETE FROM _debros_requests WHERE idx < ?2 AND id <= (SELECT max(id) - ?3 FROM"
         " (SELECT id, idx FROM _debros_requests ORDER BY id LIMIT ?1) WHERE idx < ?2)",
+    [DBR_BUILTIN_FENCE_GET] = "SELECT * FROM _debros_meta WHERE id = ?1",
+    [DBR_BUILTIN_FENCE_SET] = "REPLACE INTO _debros_meta VALUES(?1, ?2, ?3)",
+    [DBR_BUILTIN_FENCE_PRUNE] =
+        "DELETE FROM _debros_meta WHERE id = (SELECT id FROM (SELECT id, min(applied),"
+        " count(*) AS n FROM _debros_meta WHERE id BETWEEN ?1 AND ?2 AND id <> ?3)"
+        " WHERE n >= ?4)",
+    [DBR_BUILTIN_FENCES_TO_KEEP] =
+        "SELECT * FROM _debros_meta WHERE id >= ?1 UNION ALL SELECT * FROM (SELECT"
+        " client, max(next), max(idx) FROM (SELECT client, seq + count AS next, idx"
+        " FROM _debros_requests ORDER BY id DESC LIMIT ?2) GROUP BY client"
+        " ORDER BY 3 DESC LIMIT ?3) ORDER BY 3 DESC",
     [DBR_BUILTIN_ANSWER_CONFIRM] =
         "DELETE FROM _debros_answers WHERE client = ?1 AND seq < ?2",
     [DBR_BUILTIN_ANSWER_ADD] =

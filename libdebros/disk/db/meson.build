@@ -47,6 +47,7 @@ lib_db = static_library('dbr_db', files(
   'capture/list.c',
   'capture/table.c',
   'dedup/dedup.c',
+  'dedup/fences.c',
   'dedup/row.c',
   'dedup/saved_answers.c',
   'functions/counters.c',

@@ -83,6 +83,14 @@ int dbr_erase_run(struct dbr_apply *a, struct dbr_namespace *ns)
     ns->db->proposes = a->proposes;
     ns->is_stale = true; /* no statement of a user may run with the settings of reset() */
     /* An emptied database has lost its count, and must not meet that of the others. */
-    int rc = reset(ns->db, ns->fault.is_erased ? FAR_STEP + a->proposes % FAR_STEP : 1);
-    return rc == SQLITE_OK ? dbr_apply_begin(a, ns) : dbr_apply_storage_error(a, ns, rc);
+    uint64_t step = ns->fault.is_erased ? FAR_STEP + a->proposes % FAR_STEP : 1;
+    struct dbr_fences fences;
+    int rc = dbr_fences_save(&fences, ns->db);
+    if (rc == SQLITE_CORRUPT && ns->checks.n_damaged == 0) {
+        rc = SQLITE_OK; /* no repair mends that, and give_up() does not see it */
+    }
+    rc = rc == SQLITE_OK ? reset(ns->db, step) : rc;
+    err = rc == SQLITE_OK ? dbr_apply_begin(a, ns) : 0;
+    rc = rc == SQLITE_OK && err == 0 ? dbr_fences_restore(ns->db, &fences) : rc;
+    return rc == SQLITE_OK ? err : dbr_apply_storage_error(a, ns, rc);
 }

@@ -246,6 +246,7 @@ static int find_client(struct dbr_db *db, const uint8_t *id,
     }
     memcpy(client->client, id, DBR_SQL_CLIENT_SIZE);
     int rc = load_client(db, client);
+    rc = rc == SQLITE_OK ? dbr_fence_load(&client->fence, db, id) : rc;
     if (rc != SQLITE_OK) {
         dbr_free(client);
         return rc;
@@ -448,6 +449,28 @@ int dbr_dedup_may_have_forgotten(struct dbr_db *db, uint64_t oldest, int64_t now
     }
     (void)sqlite3_reset(stmt);
     return rc;
+}
+
+int dbr_dedup_is_fenced(struct dbr_db *db, const struct dbr_sql_key *key,
+                        uint64_t oldest)
+{
+    struct dbr_dedup_client *client = NULL;
+    int rc = find_client(db, key->client, &client);
+    if (rc != SQLITE_OK) {
+        return rc;
+    }
+    const struct dbr_dedup_client *alias = client->alias != NULL ? client->alias : client;
+    bool stops = key->seq < dbr_fence_height(&client->fence, oldest) ||
+                 key->seq < dbr_fence_height(&alias->fence, oldest);
+    return stops ? SQLITE_ROW : SQLITE_DONE;
+}
+
+int dbr_dedup_raise_fence(struct dbr_db *db, const struct dbr_sql_transaction *t,
+                          uint64_t index, uint64_t oldest)
+{
+    struct dbr_dedup_client *client = NULL;
+    int rc = find_client(db, t->key.client, &client);
+    return rc == SQLITE_OK ? dbr_fence_raise(&client->fence, db, t, index, oldest) : rc;
 }
 
 /* Whether `key` goes on the run that waits. */

@@ -17,6 +17,7 @@
 #include "base/buf.h"
 #include "base/hash.h"
 #include "db/db.h"
+#include "db/dedup/fences.h"
 #include "db/dedup/row.h"
 #include "command/types.h"
 
@@ -62,6 +63,7 @@ struct dbr_dedup_client {
     uint8_t client[DBR_SQL_CLIENT_SIZE];
     bool any;
     int64_t last;
+    struct dbr_fence fence;
     const struct dbr_dedup_client *alias; /* NULL: not known yet; itself: none */
 };
 
@@ -97,6 +99,11 @@ int dbr_dedup_find_alias(struct dbr_db *db, const struct dbr_sql_transaction *t,
  * forgotten. SQLITE_DONE: none was, or the rows have no right times. */
 int dbr_dedup_may_have_forgotten(struct dbr_db *db, uint64_t oldest, int64_t now_ms,
                                  uint64_t age_ms);
+/* SQLITE_ROW: the fence of its client stops `key`. See fences.h for these two. */
+int dbr_dedup_is_fenced(struct dbr_db *db, const struct dbr_sql_key *key,
+                        uint64_t oldest);
+int dbr_dedup_raise_fence(struct dbr_db *db, const struct dbr_sql_transaction *t,
+                          uint64_t index, uint64_t oldest);
 /* Remembers; in the file with the next flush. Requests of indexes below `oldest` may be
  * forgotten. SQLite's code. */
 int dbr_dedup_add(struct dbr_db *db, const struct dbr_sql_key *key,

@@ -264,6 +264,17 @@ static uint64_t oldest_kept(const struct dbr_apply *a, const struct dbr_apply_it
     return ns != a->store->system ? last : horizon_before(a->store, last);
 }
 
+int dbr_attempt_raise_fence(struct dbr_apply *a, const struct dbr_apply_item *item,
+                            struct dbr_namespace *ns, uint64_t index)
+{
+    const struct dbr_sql_transaction *t = item->transaction;
+    if (a->proposes == 0 || (!t->is_repeated && t->age_ms == 0)) {
+        return 0;
+    }
+    int rc = dbr_dedup_raise_fence(ns->db, t, index, dbr_attempt_oldest(a, item));
+    return rc == SQLITE_OK ? 0 : dbr_apply_storage_error(a, ns, rc);
+}
+
 int dbr_attempt_remember(struct dbr_apply *a, const struct dbr_apply_item *item,
                          struct dbr_namespace *ns, const struct dbr_dedup_record *record)
 {
@@ -272,7 +283,8 @@ int dbr_attempt_remember(struct dbr_apply *a, const struct dbr_apply_item *item,
     dated.time_ms = a->proposes != 0 ? item->time_ms : 0;
     int rc =
         dbr_dedup_add(ns->db, &item->transaction->key, &dated, oldest_kept(a, item, ns));
-    return rc == SQLITE_OK ? 0 : dbr_apply_storage_error(a, ns, rc);
+    return rc == SQLITE_OK ? dbr_attempt_raise_fence(a, item, ns, item->index)
+                           : dbr_apply_storage_error(a, ns, rc);
 }
 
 /* Undoes what a failed attempt has done. If that needs a whole rollback, its neighbours

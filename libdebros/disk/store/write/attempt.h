@@ -29,5 +29,8 @@ uint64_t dbr_attempt_oldest(const struct dbr_apply *a, const struct dbr_apply_it
 /* Notes in `ns` what became of the request, so that it never runs twice. */
 int dbr_attempt_remember(struct dbr_apply *a, const struct dbr_apply_item *item,
                          struct dbr_namespace *ns, const struct dbr_dedup_record *record);
+/* The write has run at `index`. If it has copies, none of them may run later. */
+int dbr_attempt_raise_fence(struct dbr_apply *a, const struct dbr_apply_item *item,
+                            struct dbr_namespace *ns, uint64_t index);
 
 #endif

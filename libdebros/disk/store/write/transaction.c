@@ -48,6 +48,12 @@ static int find_earlier_try(struct earlier_try *out, const struct dbr_apply *a,
         out->doubt = "too many other writes came";
         rc = dbr_dedup_may_have_forgotten(db, oldest, item->time_ms, t->age_ms);
     }
+    /* With a lower `max`, the write is for another database. ERASE may run twice. */
+    if (rc == SQLITE_DONE && a->proposes != 0 && max == item->index &&
+        !dbr_command_is(t->statements, DBR_CMD_ERASE)) {
+        out->doubt = "an erasure or too many other writes came";
+        rc = dbr_dedup_is_fenced(db, &t->key, oldest);
+    }
     return rc;
 }
 
@@ -69,6 +75,9 @@ static int recall(struct dbr_apply *a, const struct dbr_apply_item *item,
         err = dbr_apply_storage_error(a, ns, rc);
     }
     (void)sqlite3_reset(found.stmt);
+    if (err == 0 && *known && found.doubt == NULL && ns->begun) {
+        err = dbr_attempt_raise_fence(a, item, ns, found.record.index);
+    }
     return err;
 }
 

@@ -95,6 +95,10 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         }
         return;
     }
+    if (!p->is_query && !p->origin.is_local && p->origin.stream == 0) {
+        dbr_sql_finish(sql, p, NULL, now); /* its sender has left this copy */
+        return;
+    }
     if (!dbr_sql_has_attempts(sql, p)) {
         give_up(sql, p, now);
         return;

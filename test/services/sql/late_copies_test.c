@@ -1,0 +1,151 @@
+/* A copy of a write is stuck, and another one gets the answer. Then the database forgets
+ * the write, and the stuck copy goes on. It must not run. */
+#include "directory/shop.h"
+
+enum { HORIZON = 20, WRITES = 3 };
+enum delay { STUCK_LINE, LONELY_MEMBER, N_DELAYS };
+enum loss { MANY_WRITES, MANY_REPEATS, ERASURE, N_LOSSES };
+
+static void create_shop(int node, uint32_t group)
+{
+    assert_int_equal(group != 0 ? create_in(node, "shop", DEBROS_NEW_GROUP)
+                                : fixture_status(&f, node, DBR_REQUEST_NS_CREATE, "shop"),
+                     0);
+    assert_int_equal(shop_exec(node, "CREATE TABLE t(id)"), 0);
+}
+
+static void up(uint32_t group, uint64_t horizon)
+{
+    fixture_up_as(&f, (struct sim_config){.n_nodes = 3, .request_horizon = horizon});
+    groups_pass(&f, 2000);
+    create_shop(f.client, group);
+    for (int i = 0; i < 6; i++) { /* the client finds the leader */
+        groups_pass(&f, 500);
+        assert_int_equal(shop_exec(f.client, "DELETE FROM t"), 0);
+    }
+}
+
+static struct sim_op *begin_insert(void)
+{
+    struct sim_op *op = tenant_op(&f, f.client, DBR_REQUEST_EXEC, "shop");
+    op->statements[0].sql = INSERT;
+    return begin(op, 60000);
+}
+
+static void expect(struct sim_op *op, int status, int reason)
+{
+    while (!op->done) { /* it has a deadline */
+        groups_pass(&f, 50);
+    }
+    assert_int_equal(op->request.status, status);
+    assert_int_equal(op->request.sql->reason, reason);
+    sim_op_free(op);
+}
+
+static void block_answers(bool is_blocked)
+{
+    for (int i = 0; i < f.client; i++) {
+        f.world.blocked[i][f.client] = is_blocked;
+    }
+}
+
+static void erase(int node)
+{
+    assert_int_equal(tenant_drop(&f, node, "shop", DBR_DROP_ERASE), 0);
+    create_shop(node, 0); /* the name stays in its group */
+}
+
+/* Members take turns, so each write has its own row among the requests. */
+static void write_many(int stuck, bool with_repeats)
+{
+    for (int i = 0; i < 3 * HORIZON; i++) {
+        assert_int_equal(shop_exec((stuck + 1 + i % 2) % 3, "UPDATE t SET id = 2"), 0);
+    }
+    if (with_repeats) { /* the fence of the client is young again */
+        struct sim_op *op = tenant_op(&f, f.client, DBR_REQUEST_EXEC, "shop");
+        op->statements[0].sql = "UPDATE t SET id = 3";
+        block_answers(true);
+        (void)begin(op, 60000);
+        groups_pass(&f, 5500);
+        block_answers(false);
+        expect(op, 0, 0);
+    }
+}
+
+/* Returns the rows that are too many. */
+static int64_t play(uint32_t group, enum delay delay, enum loss loss)
+{
+    struct sim_op *ops[WRITES];
+    up(group, loss == ERASURE ? 0 : HORIZON);
+    int stuck = groups_leader(&f, group);
+    int other = (stuck + 1) % 3;
+    dbr_time end = f.world.now + 20000; /* before the copy or its connection ends */
+    f.world.blocked[f.client][stuck] = delay == STUCK_LINE;
+    for (int i = 0; i < f.client && delay == LONELY_MEMBER; i++) {
+        f.world.blocked[i][stuck] = f.world.blocked[stuck][i] = true;
+    }
+    for (int i = 0; i < WRITES; i++) {
+        ops[i] = begin_insert();
+    }
+    for (int i = 0; i < WRITES; i++) {
+        expect(ops[i], 0, 0);
+    }
+    assert_int_equal(shop_rows(other, DEBROS_LINEARIZABLE), WRITES);
+    if (loss == ERASURE) {
+        erase(other);
+    } else {
+        write_many(stuck, loss == MANY_REPEATS);
+    }
+    assert_true(f.world.now < end);
+    memset(f.world.blocked, 0, sizeof(f.world.blocked));
+    sim_step_until(&f.world, end + 2000);
+    assert_int_equal(shop_exec(f.client, INSERT), 0);
+    int64_t n =
+        shop_rows(other, DEBROS_LINEARIZABLE) - (loss == ERASURE ? 1 : WRITES + 1);
+    fixture_down(&f);
+    return n;
+}
+
+static void a_late_copy_does_not_run(void **state)
+{
+    (void)state;
+    int n_wrong = 0;
+    for (int form = 0; form < 2 * N_DELAYS * N_LOSSES; form++) {
+        int group = form % 2;
+        int delay = form / 2 % N_DELAYS;
+        int loss = form / 2 / N_DELAYS;
+        if (play((uint32_t)group, (enum delay)delay, (enum loss)loss) != 0) {
+            print_error("group %d, delay %d, loss %d: it ran twice\n", group, delay,
+                        loss);
+            n_wrong++;
+        }
+    }
+    assert_int_equal(n_wrong, 0);
+}
+
+static void a_write_whose_answer_is_lost_does_not_outlive_an_erasure(void **state)
+{
+    (void)state;
+    up(0, 0);
+    block_answers(true);
+    struct sim_op *op = begin_insert();
+    groups_pass(&f, 300);
+    assert_int_equal(shop_rows(0, DEBROS_LINEARIZABLE), 1);
+    write_many(0, false);
+    erase(0);
+    erase(0);
+    groups_pass(&f, 5500); /* the client sends it again */
+    block_answers(false);
+    expect(op, DEBROS_ETIMEDOUT, DEBROS_REASON_OUTCOME_UNKNOWN);
+    assert_int_equal(shop_rows(0, DEBROS_LINEARIZABLE), 0);
+    fixture_down(&f);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_late_copy_does_not_run),
+        cmocka_unit_test(a_write_whose_answer_is_lost_does_not_outlive_an_erasure),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
