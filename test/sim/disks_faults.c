@@ -233,6 +233,8 @@ static bool change_file(struct disks_member *m, enum disks_fault fault, const ch
     } else if (dbr_bytes_equal(now, wrong)) {
         return false;
     } else {
+        m->had_other_database |=
+            disks_kind_of(path) == KIND_DATABASE && wrong.len > now.len;
         sim_disk_put(disk_of(m), path, wrong);
     }
     note_hit(m, fault, path, wrong.len);
