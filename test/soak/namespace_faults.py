@@ -8,6 +8,7 @@ need a repair. A seed gives the choices, but not their timing. DEBROS_KEEP=1 kee
 """
 
 import argparse
+import math
 import os
 import random
 import shutil
@@ -38,6 +39,10 @@ UNAVAILABLE = {"EBUSY", "ENOTLEADER", "EQUORUM", "ETIMEDOUT", "EUNREACHABLE"}
 ROWS = "SELECT n FROM t ORDER BY n"
 
 
+class InDoubtError(Exception):
+    """A paused member may have begun the change, and can finish it until its timeout."""
+
+
 class Owner:
     """One name through many lives. Each write is a new number, as a row and as a key."""
 
@@ -52,6 +57,7 @@ class Owner:
         self.numbers: list[int] = []
         self.saved: list[int] | None = None
         self.steps = 0
+        self.pause_end = 0.0
 
     def note(self, text: str) -> None:
         with self.story.open("a") as file:
@@ -59,7 +65,7 @@ class Owner:
 
     def insist(self, call: Callable[[], T], *repeated: type[debros.Error]) -> T | None:
         """The errors `repeated` are right only after an attempt with an unknown outcome."""
-        end = time.monotonic() + PATIENCE
+        began = time.monotonic()
         allowed: tuple[type[debros.Error], ...] = ()
         while True:
             try:
@@ -68,10 +74,12 @@ class Owner:
                 self.note(f"{error.code} {error.reason}: {error}")
                 if isinstance(error, allowed) or error.reason == debros.Reason.RESULT_LOST:
                     return None
-                if error.code not in UNAVAILABLE or time.monotonic() > end:
+                if error.code not in UNAVAILABLE or time.monotonic() > began + PATIENCE:
                     raise
                 if error.code == "ETIMEDOUT" or error.reason == debros.Reason.OUTCOME_UNKNOWN:
                     allowed = repeated
+                if allowed and self.pause_end > began:
+                    raise InDoubtError from error
                 time.sleep(0.05)
 
     def create(self) -> None:
@@ -156,7 +164,11 @@ class Owner:
         }
         action = self.dice.choice(choices[self.state])
         self.note(action.__name__)
-        action()
+        try:
+            action()
+        except InDoubtError:
+            self.name = f"{self.file.stem}-{self.steps}"
+            self.ns, self.state = self.db.namespace(self.name), "erased"
         self.steps += 1
 
 
@@ -245,9 +257,13 @@ class Trial:
 
     def pause_one(self) -> None:
         n = self.dice.choice(self.all)
+        for owner in self.owners:
+            owner.pause_end = math.inf
         self.nodes.signal(signal.SIGSTOP, n)
         self.go_on()
         self.nodes.signal(signal.SIGCONT, n)
+        for owner in self.owners:
+            owner.pause_end = time.monotonic()
 
     def hand_over(self) -> None:
         with suppress(debros.Error):

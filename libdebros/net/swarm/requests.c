@@ -174,6 +174,22 @@ void dbr_swarm_ping(struct dbr_swarm *swarm, const struct dbr_peer_id *id, uint6
     dbr_ping_request(swarm, dbr_conn_of(peer), request);
 }
 
+void dbr_swarm_ping_stream(struct dbr_swarm *swarm, uint64_t stream, uint64_t token,
+                           dbr_time now)
+{
+    const struct dbr_stream *found = NULL;
+    HASH_FIND(hh, swarm->streams, &stream, sizeof(stream), found);
+    struct dbr_conn *conn = found != NULL ? found->conn : NULL;
+    dbr_swarm_set_now(swarm, now);
+    struct dbr_swarm_request *request = create_waiter(swarm, DBR_SWARM_PING_DONE, token);
+    if (request != NULL && conn != NULL && conn->state == DBR_CONN_SECURED) {
+        dbr_ping_request(swarm, conn, request);
+    } else if (request != NULL) {
+        dbr_swarm_request_done(swarm, request, DEBROS_EUNREACHABLE,
+                               "the stream has ended");
+    }
+}
+
 int dbr_swarm_open(struct dbr_swarm *swarm, uint64_t *out, const struct dbr_peer_id *id,
                    uint32_t protocol, dbr_time now)
 {

@@ -262,6 +262,9 @@ void dbr_swarm_disconnect(struct dbr_swarm *swarm, const struct dbr_peer_id *pee
 /* Measures the round-trip time to a connected peer; PING_DONE with `token`. */
 void dbr_swarm_ping(struct dbr_swarm *swarm, const struct dbr_peer_id *peer,
                     uint64_t token, dbr_time now);
+/* The same on the connection of `stream`: several programs can have one key. */
+void dbr_swarm_ping_stream(struct dbr_swarm *swarm, uint64_t stream, uint64_t token,
+                           dbr_time now);
 
 /* The peer does not answer on `stream`. False: its connection has received something
  * within `silent_ms`. Otherwise the swarm dials a second connection. If that works while

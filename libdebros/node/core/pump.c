@@ -5,6 +5,7 @@
 #include "client/client.h"
 #include "core/group_part.h"
 #include "core/parts.h"
+#include "core/remote_requests.h"
 #include "dht/link/link.h"
 #include "dht/message.h"
 #include "directory/forwarders.h"
@@ -16,6 +17,7 @@
 #include "frame/groups.h"
 #include "frame/operations.h"
 #include "frame/request.h"
+#include "frame/request_kind.h"
 #include "frame/wake.h"
 #include "group/group.h"
 #include "membership/advertised.h"
@@ -157,7 +159,9 @@ static void peer_event(struct dbr_core *core, const struct dbr_swarm_event *even
         break;
     case DBR_SWARM_PING_DONE:
         op = dbr_operation_find(core, event->token);
-        if (op != NULL) {
+        if (op != NULL && op->row->writes) {
+            dbr_remote_requests_pinged(core, op, event->status, now);
+        } else if (op != NULL) {
             dbr_peer_request_pinged(core, op, event, now);
         }
         break;

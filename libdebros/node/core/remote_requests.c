@@ -135,10 +135,34 @@ static void authorize(struct dbr_core *core, struct dbr_operation *op, dbr_time 
     }
 }
 
+void dbr_remote_requests_pinged(struct dbr_core *core, struct dbr_operation *op,
+                                int status, dbr_time now)
+{
+    /* EPROTO is an answer too: the client does not know pings. */
+    bool has_answered = status == 0 || status == DEBROS_EPROTO;
+    if (has_answered && op->stream != DBR_OPERATION_NO_LISTENER && now < op->deadline) {
+        authorize(core, op, now);
+    } else {
+        dbr_operation_done(core, op, DEBROS_EUNREACHABLE,
+                           "nothing was changed, because the member could not ping the "
+                           "client in time: try again",
+                           now);
+    }
+}
+
+/* A change may have waited for hours, on a line or while this process was stopped. Its
+ * client has then left, and asked another member. A late drop would erase the namespace
+ * that has the name by now. So the client must show that it is still there. */
 void dbr_remote_requests_admit(struct dbr_core *core, struct dbr_operation *op,
                                dbr_time now)
 {
-    if (op->caller.kind != DBR_CALLER_TENANT || take_share(core, op, now)) {
+    if (op->caller.kind == DBR_CALLER_TENANT && !take_share(core, op, now)) {
+        return;
+    }
+    if (op->row->writes && op->stream != 0) {
+        op->state = DBR_OPERATION_RUNNING;
+        dbr_swarm_ping_stream(core->swarm, op->stream, op->token, now);
+    } else {
         authorize(core, op, now);
     }
 }

@@ -15,5 +15,8 @@ void dbr_remote_requests_recv(struct dbr_core *core, const struct dbr_swarm_even
 /* Runs a request if its caller has the right and a share. `op` has its row. */
 void dbr_remote_requests_admit(struct dbr_core *core, struct dbr_operation *op,
                                dbr_time now);
+/* The answer to the ping that comes before a change. */
+void dbr_remote_requests_pinged(struct dbr_core *core, struct dbr_operation *op,
+                                int status, dbr_time now);
 
 #endif

@@ -141,11 +141,34 @@ static void a_write_whose_answer_is_lost_does_not_outlive_an_erasure(void **stat
     fixture_down(&f);
 }
 
+/* The client gives up, and its caller asks again. */
+static void a_drop_that_its_client_has_left_does_not_run(void **state)
+{
+    (void)state;
+    for (int is_paused = 0; is_paused < 2; is_paused++) {
+        up(0, 0);
+        int stuck = groups_leader(&f, 0);
+        dbr_time end = f.world.now + 15000;
+        f.world.nodes[stuck].paused_until = is_paused ? end : 0;
+        f.world.blocked[f.client][stuck] = !is_paused;
+        assert_int_equal(tenant_drop(&f, f.client, "shop", DBR_DROP_ERASE),
+                         DEBROS_EUNREACHABLE);
+        erase(f.client);
+        assert_int_equal(shop_exec(f.client, INSERT), 0);
+        assert_true(f.world.now < end);
+        f.world.blocked[f.client][stuck] = false;
+        sim_step_until(&f.world, end + 3000);
+        assert_int_equal(shop_rows(f.client, DEBROS_LINEARIZABLE), 1);
+        fixture_down(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_late_copy_does_not_run),
         cmocka_unit_test(a_write_whose_answer_is_lost_does_not_outlive_an_erasure),
+        cmocka_unit_test(a_drop_that_its_client_has_left_does_not_run),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
