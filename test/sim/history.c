@@ -82,9 +82,8 @@ void sim_history_ran(struct sim_world *w, int node, const struct dbr_apply_job *
     }
     for (size_t i = 0; i < job->write.n_requests; i++) {
         const struct dbr_apply_request *request = &job->write.requests[i];
-        bool is_left_out =
-            request->is_put_off || atomic_load(&request->is_abandoned) ||
-            (w->config.request_horizon != 0 && is_doubted(w->nodes[node].store, job, i));
+        bool is_left_out = request->is_put_off || atomic_load(&request->is_abandoned) ||
+                           is_doubted(w->nodes[node].store, job, i);
         uint8_t fate = is_left_out                ? SIM_RUN_ABANDONED
                        : request->refusal != NULL ? SIM_RUN_REFUSED
                                                   : SIM_RUN_DONE;

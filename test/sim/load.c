@@ -270,6 +270,11 @@ static void set_outcome(struct sim_world *w, struct sim_op *op)
 
 static void write_done(struct sim_world *w, struct sim_op *op)
 {
+    const struct dbr_sql_reply *reply = op->request.sql;
+    if (w->config.request_horizon == 0 && reply != NULL && reply->status != 0 &&
+        strstr(reply->detail, "other writes came between two tries") != NULL) {
+        sim_fail(w, "a write that its caller waits for was taken for a late copy");
+    }
     set_outcome(w, op);
     if (record_of(w, op)->outcome == SIM_ACKED) {
         write_acked(w, op);
