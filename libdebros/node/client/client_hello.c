@@ -78,6 +78,14 @@ void dbr_client_recv_hello(struct dbr_core *core, struct dbr_contact *contact,
                         "%s belongs to another cluster", peer);
         return;
     }
+    /* After a crash, a member has old tables until there is a leader. */
+    if (frame->cls == DBR_PEER_STRANGER && frame->unsure_index != 0 &&
+        core->client->is_ready && contact->state == DBR_CONTACT_GREETING) {
+        dbr_client_drop(core, contact, DEBROS_EUNREACHABLE, 0, now,
+                        "%s has no leader, and does not know the key of this client",
+                        peer);
+        return;
+    }
     if (frame->cls == DBR_PEER_STRANGER) {
         /* A result that is being read has the rest on this member. */
         dbr_result_cursors_end(core, &contact->peer, DEBROS_EACCES, dbr_client_refusal);

@@ -37,6 +37,15 @@ static bool is_listed(const struct dbr_core *core, const struct dbr_peer_id *pee
     return dbr_members_find(&core->membership->members, peer) != NULL;
 }
 
+/* The directory can have a member before the table of members is read again. */
+static bool has_place_as_removed(const struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_membership *m = core->membership;
+    bool is_behind =
+        m->index < core->directory->index && (m->is_looking || m->look_at <= now);
+    return !is_behind && dbr_directory_has_peer(&core->directory->table, 0, &core->self);
+}
+
 static void hand_over(struct dbr_group *group, dbr_time now)
 {
     uint64_t best = dbr_quorum_next_leader(group, now);
@@ -50,9 +59,8 @@ void dbr_group_limits_look(struct dbr_core *core, dbr_time now)
     struct dbr_group_commons *commons = &core->groups->commons;
     commons->level_of_members = level_of_members(core);
     bool was_removed = commons->is_removed;
-    commons->is_removed =
-        core->membership->is_known && !is_listed(core, &core->self) &&
-        (was_removed || dbr_directory_has_peer(&core->directory->table, 0, &core->self));
+    commons->is_removed = core->membership->is_known && !is_listed(core, &core->self) &&
+                          (was_removed || has_place_as_removed(core, now));
     if (commons->is_removed != was_removed) {
         dbr_event_log_unlisted(core);
         dbr_clients_changed(core, now);

@@ -243,7 +243,8 @@ static bool may_refuse(const struct dbr_core *core, const struct dbr_operation *
     bool knows_best = op->listed_at != 0
                           ? dbr_group_has_roles_of(core, op->listed_at)
                           : !op->asks_leader || !dbr_group_reaches_leader(core);
-    return knows_best && !dbr_access_admits(core->access, &op->peer);
+    bool learns_soon = dbr_group_is_replaying(core) && dbr_group_reaches_leader(core);
+    return knows_best && !learns_soon && !dbr_access_admits(core->access, &op->peer);
 }
 
 static void answer_late(struct dbr_core *core, struct dbr_operation *op, dbr_time now)

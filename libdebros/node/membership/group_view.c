@@ -5,6 +5,7 @@
 #include "frame/group_table.h"
 #include "group/status.h"
 #include "membership/learner.h"
+#include "membership/membership.h"
 #include "membership/removed_voters.h"
 #include "swarm/swarm.h"
 
@@ -53,4 +54,14 @@ bool dbr_group_has_roles_of(const struct dbr_core *core, uint64_t index)
     bool is_applied =
         dbr_group_has_replica(core->group) && dbr_group_applied(core->group) >= index;
     return core->access->is_current && (core->access->index >= index || is_applied);
+}
+
+bool dbr_group_is_replaying(const struct dbr_core *core)
+{
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(core->group, &status);
+    uint64_t end = core->membership->start_index;
+    end = end < status.last_index ? end : status.last_index;
+    return dbr_group_has_replica(core->group) &&
+           !dbr_members_are_as_new(core, &status, end);
 }

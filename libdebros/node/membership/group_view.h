@@ -16,6 +16,9 @@ bool dbr_group_find_leader(const struct dbr_core *core, struct dbr_peer_id *peer
 bool dbr_group_reaches_leader(const struct dbr_core *core);
 /* Whether the access table has all changes up to this entry, which a leader has named. */
 bool dbr_group_has_roles_of(const struct dbr_core *core, uint64_t index);
+/* Its tables may be older than before its crash, and lack the roles of running clients.
+ * Only a leader can tell it which entries of its log to apply again. */
+bool dbr_group_is_replaying(const struct dbr_core *core);
 #define DBR_MEMBER_IS_REMOVED "this member was removed from the cluster: use another one"
 
 /* Whether this node was removed. (A new member is known to all others within seconds.) */

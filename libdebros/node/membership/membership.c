@@ -115,6 +115,7 @@ void dbr_membership_start(struct dbr_core *core, dbr_time now)
     }
     dbr_discovery_start(core, now);
     core->learner->ask_at = now;
+    core->membership->start_index = status.last_index;
     core->membership->look_at = dbr_time_add(now, first_delay(core));
     struct dbr_effect effect = {.type = DBR_CORE_READY};
     dbr_core_effect(core, &effect);

@@ -30,6 +30,7 @@ struct dbr_membership {
     bool has_removed; /* a live assignment in it is that of a removed member */
     struct dbr_members members;
     uint64_t index; /* of group 0, which `members` has */
+    uint64_t start_index; /* the last one of its log, at the start */
     struct dbr_removed_voters removed_voters;
     struct dbr_introductions introductions;
     bool is_known;

@@ -39,9 +39,8 @@ void dbr_removed_voters_look(struct dbr_core *core, const struct dbr_members *ol
     core->membership->removed_voters = all;
 }
 
-/* Whether the table has all changes up to the entry `index`. */
-static bool is_as_new(const struct dbr_core *core,
-                      const struct dbr_consensus_status *status, uint64_t index)
+bool dbr_members_are_as_new(const struct dbr_core *core,
+                            const struct dbr_consensus_status *status, uint64_t index)
 {
     uint64_t read = core->membership->index;
     uint64_t applied = dbr_group_applied(core->group);
@@ -59,5 +58,5 @@ bool dbr_removed_voters_has(const struct dbr_core *core, const struct dbr_peer_i
     }
     dbr_group_raft_status(core->group, &status);
     return status.leader != dbr_server_id(peer) &&
-           is_as_new(core, &status, server->index);
+           dbr_members_are_as_new(core, &status, server->index);
 }

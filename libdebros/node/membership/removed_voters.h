@@ -19,7 +19,12 @@ struct dbr_removed_voters {
     size_t n;
 };
 
+struct dbr_consensus_status;
 struct dbr_members;
+
+/* Whether the table has all changes up to the entry `index`. */
+bool dbr_members_are_as_new(const struct dbr_core *core,
+                            const struct dbr_consensus_status *status, uint64_t index);
 
 /* After a change of the servers or the table. `old`: the table before, or NULL. */
 void dbr_removed_voters_look(struct dbr_core *core, const struct dbr_members *old);

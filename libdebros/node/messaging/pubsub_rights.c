@@ -80,7 +80,8 @@ void dbr_pubsub_rights_refresh(void *user, dbr_time now)
 
 static bool has_caught_up(const struct dbr_core *core)
 {
-    return dbr_group_has_roles_of(core, core->pubsub->rights.index);
+    return dbr_group_has_roles_of(core, core->pubsub->rights.index) &&
+           !dbr_group_is_replaying(core);
 }
 
 void dbr_pubsub_rights_answered(struct dbr_core *core, uint64_t token,
@@ -111,6 +112,10 @@ bool dbr_pubsub_rights_pump(struct dbr_core *core, dbr_time now)
     if (rights->until == DBR_TIME_NEVER ||
         (now < rights->until && (rights->token != 0 || !has_caught_up(core)))) {
         return false;
+    }
+    if (dbr_group_is_replaying(core)) { /* a refusal would end a subscription for ever */
+        dbr_pubsub_rights_refresh(core, now);
+        return true;
     }
     rights->until = DBR_TIME_NEVER;
     dbr_pubsub_refreshed(core->pubsub->machine, now);

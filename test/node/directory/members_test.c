@@ -5,6 +5,7 @@
 
 #include "shop.h"
 
+#include "directory/group_limits.h"
 #include "directory/placer.h"
 #include "directory/tables_state.h"
 #include "discovery/discovery.h"
@@ -483,6 +484,23 @@ static void a_program_below_the_level_of_the_cluster_gets_no_replica(void **stat
     core->access->feature_level--;
 }
 
+/* As after a crash, when its own join is applied again. */
+static void a_member_with_an_older_table_is_not_removed(void **state)
+{
+    (void)state;
+    struct dbr_core *core = core_at(GROUP_PEER);
+    const struct dbr_membership right = *core->membership;
+    core->membership->members = (struct dbr_members){0};
+    core->membership->index = core->directory->index - 1;
+    core->membership->is_looking = true;
+    dbr_group_limits_look(core, f.world.now);
+    assert_false(core->groups->commons.is_removed);
+    core->membership->index++;
+    dbr_group_limits_look(core, f.world.now);
+    assert_true(core->groups->commons.is_removed);
+    *core->membership = right;
+}
+
 #define MEMBERS_TEST(name) cmocka_unit_test_setup_teardown(name, up, shop_down)
 
 int main(void)
@@ -493,6 +511,7 @@ int main(void)
         TEST_SOAK(MEMBERS_TEST(a_forwarder_dials_and_lets_go)),
         TEST_SOAK(
             MEMBERS_TEST(a_member_that_reaches_no_replica_asks_the_leader_of_group_0)),
+        MEMBERS_TEST(a_member_with_an_older_table_is_not_removed),
         MEMBERS_TEST(a_change_costs_a_member_only_its_rows),
         TEST_SOAK(MEMBERS_TEST(members_restart_while_group_0_is_lost)),
         MEMBERS_TEST(a_member_without_tables_serves_its_group_and_asks_a_group_peer),

@@ -1,6 +1,7 @@
 /* Who is told of changes. */
-#include "fixture.h"
+#include "sim/tenant.h"
 
+#include "client/client.h"
 #include "cluster/message.h"
 #include "frame/frame.h"
 #include "group/status.h"
@@ -54,9 +55,28 @@ static void the_streams_that_are_told_grow_with_the_connections(void **state)
     fixture_down(&f);
 }
 
+/* The grant is only in the logs, and the members start one after the other. */
+static void a_member_with_old_tables_does_not_end_a_client(void **state)
+{
+    (void)state;
+    assert_int_equal(tenant_up(&f), 0);
+    tenant_become(&f, "shop", "writer");
+    for (int i = 0; i < f.client; i++) {
+        sim_crash_node(&f.world, i, false);
+    }
+    sim_start_node(&f.world, 1);
+    tenant_wait(&f, 15000);
+    assert_false(dbr_access_admits(core_of(1)->access, &f.world.nodes[f.client].id));
+    assert_false(core_of(f.client)->client->is_refused);
+    sim_start_node(&f.world, 2);
+    assert_int_equal(tenant_sql(&f, f.client, DBR_REQUEST_QUERY, "shop", "SELECT 1"), 0);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_member_with_old_tables_does_not_end_a_client),
         cmocka_unit_test(a_learner_hears_of_changes),
         cmocka_unit_test(the_streams_that_are_told_grow_with_the_connections),
     };

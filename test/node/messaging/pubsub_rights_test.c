@@ -193,6 +193,31 @@ static void a_dropped_namespace_has_no_recent_messages(void **state)
     assert_int_equal(messages, 1);
 }
 
+/* The key is in the files, and its second role only in the logs. */
+static void old_tables_after_a_crash_end_no_subscription(void **state)
+{
+    (void)state;
+    tenant_become(&f, "shop", "reader");
+    sim_close_node(&f.world, 1);
+    sim_start_node(&f.world, 1);
+    tenant_wait(&f, 3000);
+    assert_int_equal(tenant_grant(&f, 0, "bank", "reader"), 0);
+    assert_int_equal(run(f.client, SUBSCRIBE, "bank", "t"), 0);
+    tenant_wait(&f, 300);
+    for (int i = 0; i < f.client; i++) {
+        sim_crash_node(&f.world, i, false);
+    }
+    sim_start_node(&f.world, 1);
+    tenant_wait(&f, 20000);
+    sim_start_node(&f.world, 2);
+    tenant_wait(&f, 10000);
+    assert_int_equal(closed, 0);
+    assert_int_equal(run(1, PUBLISH, "bank", "t"), 0);
+    tenant_wait(&f, 300);
+    assert_int_equal(messages, 1);
+    assert_int_equal(run(f.client, SUBSCRIBE, "missing", "t"), DEBROS_EACCES);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -204,6 +229,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_change_of_roles_reaches_every_member, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_dropped_namespace_has_no_recent_messages,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(old_tables_after_a_crash_end_no_subscription,
                                         set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
