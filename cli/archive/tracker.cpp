@@ -182,8 +182,15 @@ void Tracker::take_part(const dbr_replay_part &part)
     if (std::string_view(part.ns) == "_system") {
         take_system_change(part.number);
     }
+    bool erases = part.is_image && part.sum_replaced == 0 && !part.is_gap;
     auto at = rows.find(part.ns);
     if (at == rows.end()) {
+        // It can have lived between two listings, and have got a set there.
+        if (part.is_first && erases) {
+            int64_t time_ms = std::max<int64_t>(head_ms, 1);
+            marks.push_back({part.ns, 0, part.number, time_ms, 0, Mark::left});
+            has_news = true;
+        }
         return;
     }
     auto &[ns, row] = *at;
@@ -191,7 +198,7 @@ void Tracker::take_part(const dbr_replay_part &part)
     if (part.is_first) {
         settle(ns, row, part.number - 1);
         uint64_t before = part.is_image ? part.sum_replaced : part.sum_before;
-        if (part.is_image && before == 0 && !part.is_gap) { // It erases the database.
+        if (erases) {
             leave(ns, row, part.number);
             if (row.until_ms != 0) {
                 rows.erase(at);

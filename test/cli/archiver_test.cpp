@@ -788,6 +788,33 @@ struct Storm : World {
             at->second = true;
         }
     }
+    // A namespace can come and go between two rounds, and still get a set.
+    void run_short_lives(uint64_t seed)
+    {
+        state = seed;
+        settings.keep_ms = 30 * day_ms;
+        for (int i = 0; i < 600; i++) {
+            step(writers[0]);
+            if (cluster.databases.count("shop") == 0) {
+                if (below(4) == 0) {
+                    cluster.create("shop");
+                }
+            } else if (below(4) == 0) {
+                cluster.erase("shop");
+            } else if (below(4) == 0) {
+                cluster.write("shop");
+            }
+            cluster.now_ms += below(4) == 0 ? hour_ms : 0;
+        }
+        restart();
+        pass(2);
+        check_offers();
+        Timeline timeline(store);
+        History history = list_history(bucket, "shop");
+        for (const Route &route : timeline.routes(history)) { // as `verify` does
+            replay(timeline, plan_of(history, route, {}), folder.new_path(), Pace{0});
+        }
+    }
     void run(uint64_t seed)
     {
         state = seed;
@@ -939,6 +966,11 @@ static void each_offered_moment_is_right_in_a_storm(void **)
     run_storms(&Storm::run, 2);
 }
 
+static void no_route_leads_through_an_erasure(void **)
+{
+    run_storms(&Storm::run_short_lives, 20);
+}
+
 static void no_set_joins_the_log_of_another_history(void **)
 {
     run_storms(&Storm::run_with_old_folders, 20);
@@ -1030,6 +1062,7 @@ int main()
         cmocka_unit_test(a_set_with_a_wrong_sum_becomes_a_base),
         cmocka_unit_test(each_lost_object_is_made_up_for),
         cmocka_unit_test(a_stale_mark_ends_no_idle_log),
+        cmocka_unit_test(no_route_leads_through_an_erasure),
         cmocka_unit_test(a_mark_without_its_round_leads_into_no_group),
         cmocka_unit_test(a_new_leader_with_other_blank_pages_stops_no_idle_group),
         cmocka_unit_test(a_restart_that_needs_pages_sets_no_note_back),
