@@ -155,12 +155,42 @@ static void a_follower_tells_of_a_namespace_that_was_replaced(void **state)
     fixture_down(&f);
 }
 
+/* A young cluster has all in its logs. So it has a leader before it has databases. */
+static void a_watch_waits_for_the_databases_of_a_new_leader(void **state)
+{
+    (void)state;
+    struct sim_op *ops[3];
+    fixture_up(&f, 3);
+    for (int round = 0; round < 6; round++) {
+        for (int i = 0; i < 3; i++) {
+            sim_crash_node(&f.world, i, true);
+        }
+        for (int i = 0; i < 3; i++) {
+            sim_start_node(&f.world, i);
+            ops[i] = question(i, dbr_moment_after(1), 100);
+            ops[i]->request.deadline = f.world.now + 9000;
+            dbr_list_push_back(&f.world.nodes[i].ops, &ops[i]->link);
+            dbr_core_request(f.world.nodes[i].core, &ops[i]->request, f.world.now);
+            sim_drain(&f.world, i);
+        }
+        for (int i = 0; i < 3; i++) {
+            while (!ops[i]->done) { /* it has a deadline */
+                tenant_wait(&f, 10);
+            }
+            assert_int_equal(ops[i]->request.status, 0);
+            sim_op_free(ops[i]);
+        }
+    }
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_waits_in_vain_is_told_how_far_it_is),
         cmocka_unit_test(what_is_forgotten_is_said),
         cmocka_unit_test(nonsense_is_refused),
+        cmocka_unit_test(a_watch_waits_for_the_databases_of_a_new_leader),
         cmocka_unit_test(a_follower_tells_of_a_namespace_that_was_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -306,6 +306,11 @@ static bool may_have_moved(const struct dbr_sql *sql, const struct dbr_pending *
 
 void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
+    /* A leader that had applied nothing yet has taken it for a read. */
+    if (dbr_sql_is_watch(p)) {
+        dbr_sql_wait(sql, p, now + (sql->config.limits.retry_ms / 10));
+        return;
+    }
     if (!dbr_sql_authorize(sql, p, now)) {
         return;
     }
