@@ -57,11 +57,53 @@ static void a_very_long_timeout_is_cut_to_ten_minutes(void **state)
     fixture_down(&f);
 }
 
+static bool waits_for_sql(const struct dbr_core *core)
+{
+    const struct dbr_operation *op = core->operations->table;
+    while (op != NULL && (op->stream == 0 || op->state != DBR_OPERATION_IN_SQL)) {
+        op = op->hh.next;
+    }
+    return op != NULL;
+}
+
+/* The client asks another member, or says that the outcome is unknown. */
+static void a_member_that_stops_cancels_no_call(void **state)
+{
+    (void)state;
+    for (int writes = 0; writes < 2; writes++) {
+        fixture_up(&f, 3);
+        sim_step_until(&f.world, f.world.now + 3000);
+        struct sim_node *client = &f.world.nodes[f.client];
+        struct dbr_core *core = f.world.nodes[0].core;
+        struct sim_op *op = sim_test_op(
+            &f.world, f.client, writes ? DBR_REQUEST_NS_CREATE : DBR_REQUEST_NS_LIST);
+        op->request.target = "shop";
+        op->request.deadline = f.world.now + 20000;
+        dbr_list_push_back(&client->ops, &op->link);
+        dbr_core_request(client->core, &op->request, f.world.now);
+        sim_drain(&f.world, f.client);
+        while (!waits_for_sql(core)) {
+            assert_true(sim_step(&f.world, op->request.deadline) && !op->done);
+        }
+        dbr_core_abort(core, DEBROS_ECANCELED);
+        dbr_core_stop(core, f.world.now);
+        sim_drain(&f.world, 0);
+        while (!op->done) {
+            assert_true(sim_step(&f.world, op->request.deadline));
+        }
+        assert_int_equal(op->request.status, writes ? DEBROS_EUNREACHABLE : 0);
+        assert_int_equal(op->request.reason, writes ? DEBROS_REASON_OUTCOME_UNKNOWN : 0);
+        sim_op_free(op);
+        fixture_down(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(strangers_and_unknown_calls_start_nothing),
         cmocka_unit_test(a_very_long_timeout_is_cut_to_ten_minutes),
+        cmocka_unit_test(a_member_that_stops_cancels_no_call),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
