@@ -72,7 +72,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.10.21"
+#define DEBROS_VERSION "0.10.22"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);

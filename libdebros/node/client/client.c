@@ -161,6 +161,7 @@ bool dbr_client_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
     if (contact == NULL) {
         return false;
     }
+    core->client->seen = frame->seen != 0 ? frame->seen : core->client->seen;
     switch (frame->kind) {
     case DBR_CLUSTER_HELLO_REPLY:
         dbr_client_recv_hello(core, contact, frame, now);

@@ -78,6 +78,11 @@ void dbr_client_recv_hello(struct dbr_core *core, struct dbr_contact *contact,
                         "%s belongs to another cluster", peer);
         return;
     }
+    if (frame->is_removed && core->client->is_ready) {
+        dbr_client_drop(core, contact, DEBROS_EUNREACHABLE, 0, now,
+                        "%s was removed from the cluster", peer);
+        return;
+    }
     /* After a crash, a member has old tables until there is a leader. */
     if (frame->cls == DBR_PEER_STRANGER && frame->unsure_index != 0 &&
         core->client->is_ready && contact->state == DBR_CONTACT_GREETING) {

@@ -60,6 +60,7 @@ int dbr_client_request_send(struct dbr_core *core, struct dbr_operation *op,
     struct dbr_cluster_frame frame = {
         .id = op->token,
         .kind = DBR_CLUSTER_REQUEST,
+        .seen = op->seen,
         .call = (uint32_t)request->type,
         .target = request->target,
         .ttl_s = request->ttl_s,
@@ -81,6 +82,7 @@ static void send_call(struct dbr_core *core, struct dbr_operation *op, dbr_time 
     const struct dbr_contact *contact = dbr_contacts_find(core->contacts, &core->route);
     op->peer = core->route;
     op->sends++;
+    dbr_operation_see(op, core->client->seen);
     int err =
         dbr_client_request_send(core, op, contact != NULL ? contact->stream : 0, now);
     if (err == DEBROS_ENOTFOUND || err == DEBROS_EUNREACHABLE) {
@@ -155,8 +157,9 @@ void dbr_client_recv_reply(struct dbr_core *core, struct dbr_operation *op,
         dbr_operation_done(core, op, err, malformed, now);
         return;
     }
-    if (frame.result.status == DEBROS_ECONFLICT && op->row->resolve_conflict != NULL &&
-        op->row->resolve_conflict(core, request, frame.result.payload)) {
+    if ((frame.send_again && op->row->needs_seen) ||
+        (frame.result.status == DEBROS_ECONFLICT && op->row->resolve_conflict != NULL &&
+         op->row->resolve_conflict(core, request, frame.result.payload))) {
         dbr_client_forward(core, op, now);
         return;
     }

@@ -9,12 +9,14 @@
 #include "base/reader.h"
 #include "cluster/listings.h"
 #include "cluster/message.h"
+#include "cluster/tenancy.h"
 #include "core/request_kinds.h"
 #include "core/requests.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
 #include "frame/request.h"
 #include "frame/stats.h"
+#include "frame/wake.h"
 #include "membership/tenants.h"
 #include "swarm/swarm.h"
 
@@ -62,7 +64,7 @@ static void run_with(struct dbr_core *core, struct dbr_operation *op, uint32_t r
     if (err != 0) {
         op->request->reason = debros_detail_reason(&why);
         dbr_operation_done(core, op, err, why.text, now);
-    } else if (op->row->writes &&
+    } else if (op->row->writes && op->share.turn == NULL &&
                !dbr_calls_take_turn(&core->operations->calls, &op->share)) {
         op->state = DBR_OPERATION_RUNNING;
         op->then = dbr_request_run;
@@ -151,8 +153,35 @@ void dbr_remote_requests_pinged(struct dbr_core *core, struct dbr_operation *op,
 }
 
 /* A change may have waited for hours, on a line or while this process was stopped. Its
- * client has then left, and asked another member. A late drop would erase the namespace
- * that has the name by now. So the client must show that it is still there. */
+ * client has then left, and asked another member. So it must show that it is there. */
+static void ping_client(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    op->state = DBR_OPERATION_RUNNING;
+    dbr_swarm_ping_stream(core->swarm, op->stream, op->token, now);
+}
+
+bool dbr_remote_requests_repeat(struct dbr_core *core, struct dbr_operation *op,
+                                const struct dbr_sql_reply *reply, dbr_time now)
+{
+    if (dbr_operation_refusal(op, reply) != &dbr_tenancy_unseen ||
+        reply->index <= op->seen || op->stream == DBR_OPERATION_NO_LISTENER) {
+        return false;
+    }
+    dbr_wake_all(core);
+    dbr_operation_see(op, reply->index);
+    op->then = NULL;
+    op->state = DBR_OPERATION_RUNNING;
+    dbr_operation_set_deadline(core, op, op->deadline);
+    if (op->caller_sends_again) {
+        dbr_operation_send_back(core, op, now);
+    } else if (op->stream != 0) {
+        ping_client(core, op, now);
+    } else {
+        dbr_request_run(core, op, now);
+    }
+    return true;
+}
+
 void dbr_remote_requests_admit(struct dbr_core *core, struct dbr_operation *op,
                                dbr_time now)
 {
@@ -160,8 +189,7 @@ void dbr_remote_requests_admit(struct dbr_core *core, struct dbr_operation *op,
         return;
     }
     if (op->row->writes && op->stream != 0) {
-        op->state = DBR_OPERATION_RUNNING;
-        dbr_swarm_ping_stream(core->swarm, op->stream, op->token, now);
+        ping_client(core, op, now);
     } else {
         authorize(core, op, now);
     }
@@ -208,6 +236,8 @@ void dbr_remote_requests_recv(struct dbr_core *core, const struct dbr_swarm_even
     op->caller = dbr_tenants_caller(core, &event->peer, cls);
     op->stream = event->stream;
     op->id = frame->id;
+    op->caller_sends_again = frame->seen != 0 && frame->seen < INT64_MAX;
+    dbr_operation_see(op, op->caller_sends_again ? frame->seen : core->access->index);
     dbr_core_stats_begin(core, op, now);
     dbr_remote_requests_admit(core, op, now);
 }

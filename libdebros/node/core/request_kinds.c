@@ -36,7 +36,8 @@
     .is_remote = true, .write_arguments = dbr_ns_request_write_arguments,                \
     .read_arguments = dbr_ns_request_read_arguments
 #define NS_CHANGE                                                                        \
-    NS_CALL, .writes = true, .needs = DBR_RIGHT_ADMIN, .is_for_namespace = true
+    NS_CALL, .writes = true, .needs = DBR_RIGHT_ADMIN, .is_for_namespace = true,         \
+             .needs_seen = true
 #define COPIED .is_copied = true
 #define NS_QUERY                                                                         \
     NS_CALL, .may_repeat = true, .write_result = dbr_ns_request_write_rows,              \
@@ -151,7 +152,8 @@ static const struct dbr_request_kind kinds[] = {
     [DBR_REQUEST_NS_SET]        = {.run = dbr_ns_request_set, NS_CHANGE, COPIED},
     [DBR_REQUEST_NS_DROP]       = {.run = dbr_ns_request_drop, NS_CHANGE, COPIED},
     [DBR_REQUEST_NS_UNDROP]     = {.run = dbr_ns_request_undrop, NS_CALL, COPIED,
-                                   .writes = true, .needs = DBR_RIGHT_ADMIN},
+                                   .writes = true, .needs = DBR_RIGHT_ADMIN,
+                                   .needs_seen = true},
     [DBR_REQUEST_NS_SHOW]       = {.run = dbr_ns_request_show, NS_QUERY,
                                    .needs = DBR_RIGHT_READ, .is_for_namespace = true,
                                    .reads = true},

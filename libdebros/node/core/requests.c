@@ -42,6 +42,9 @@ static void run_here(struct dbr_core *core, struct dbr_operation *op, dbr_time n
         op->request->reason = dbr_exhaustion_reason(err);
         dbr_operation_done(core, op, err, why, now);
     } else {
+        if (kind->needs_seen && op->seen == 0) {
+            dbr_operation_see(op, core->access->index);
+        }
         kind->run(core, op, now);
     }
 }

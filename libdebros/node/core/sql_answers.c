@@ -1,6 +1,7 @@
 #include "core/sql_answers.h"
 
 #include "core/handles.h"
+#include "core/remote_requests.h"
 #include "directory/sync.h"
 #include "frame/operations.h"
 #include "frame/request_kind.h"
@@ -86,7 +87,8 @@ void dbr_sql_answer_take(struct dbr_core *core, const struct dbr_sql_event *even
 {
     struct dbr_operation *op = dbr_operation_find(core, event->token);
     struct dbr_sql_reply *reply = event->reply;
-    if (op == NULL) {
+    if (op == NULL || (reply != NULL && reply->status != 0 &&
+                       dbr_remote_requests_repeat(core, op, reply, now))) {
         dbr_sql_reply_destroy(reply);
     } else if (reply == NULL || !reply->has_groups ||
                !dbr_sync_begin(core, op, reply, deliver, now)) {

@@ -401,6 +401,18 @@ void dbr_contact_ready(struct dbr_contact *contact)
     contact->why[0] = '\0';
 }
 
+void dbr_contacts_forget_refusals(struct dbr_contacts *contacts)
+{
+    for (size_t i = 0; i < contacts->n; i++) {
+        struct dbr_contact *contact = &contacts->items[i];
+        if (contact->status == DEBROS_EACCES) {
+            contact->status = 0;
+            contact->reason = 0;
+            contact->why[0] = '\0';
+        }
+    }
+}
+
 int dbr_contacts_hopeless(const struct dbr_contacts *contacts)
 {
     bool is_refused = false;

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "access/access.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/hash.h"
@@ -127,10 +128,24 @@ void dbr_operation_refuse(struct dbr_core *core, uint64_t stream, uint64_t id, i
     dbr_cluster_frame_send(core->swarm, stream, &reply, now);
 }
 
+void dbr_operation_send_back(struct dbr_core *core, struct dbr_operation *op,
+                             dbr_time now)
+{
+    struct dbr_cluster_frame reply = {.id = op->id,
+                                      .kind = DBR_CLUSTER_RESPONSE,
+                                      .seen = op->seen,
+                                      .send_again = true,
+                                      .result.status = dbr_tenancy_unseen.status};
+    dbr_cluster_frame_send(core->swarm, op->stream, &reply, now);
+    free_called(op->request);
+    dbr_operation_destroy(core, op);
+}
+
 static void answer(struct dbr_core *core, const struct dbr_operation *op, dbr_time now)
 {
     const struct dbr_request *request = op->request;
-    struct dbr_cluster_frame reply = {.id = op->id, .kind = DBR_CLUSTER_RESPONSE};
+    struct dbr_cluster_frame reply = {
+        .id = op->id, .kind = DBR_CLUSTER_RESPONSE, .seen = core->access->index};
     reply.result = (struct dbr_remote_result){.status = request->status,
                                               .reason = request->reason,
                                               .detail = request->detail,
@@ -205,28 +220,55 @@ void dbr_operation_sql_done(struct dbr_core *core, struct dbr_operation *op, dbr
 
 /* ---- Commands -------------------------------------------------------------------- */
 
+/* A change takes `seen` of the one before it. If that is refused and sent again, this one
+ * is too, so they keep their order. */
+void dbr_operation_see(struct dbr_operation *op, uint64_t index)
+{
+    if (!op->row->needs_seen) {
+        return;
+    }
+    const struct dbr_operation *before = op->caller_sends_again ? NULL : op->hh.prev;
+    while (before != NULL &&
+           (before->seen == 0 || before->stream != op->stream ||
+            strcmp(before->request->target, op->request->target) != 0 ||
+            !dbr_peer_id_equal(&before->caller.peer, &op->caller.peer))) {
+        before = before->hh.prev;
+    }
+    op->seen = before != NULL ? before->seen : index;
+}
+
 void dbr_operation_commands(struct dbr_commands *out, const struct dbr_operation *op,
                             const char *ns)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
     dbr_commands_init(out, &op->request->arena);
     dbr_tenancy_need_admin(out, ns, dbr_peer_id_text(&op->caller.peer, id));
+    if (op->row->needs_seen) {
+        dbr_tenancy_need_seen(out, op->request->target, op->seen);
+    }
+}
+
+const struct dbr_refusal *dbr_operation_refusal(const struct dbr_operation *op,
+                                                const struct dbr_sql_reply *reply)
+{
+    bool is_refused = reply->status == DEBROS_ECONFLICT &&
+                      op->kind == DBR_OPERATION_REQUEST &&
+                      op->request->refusals != NULL && reply->failed >= 1 &&
+                      reply->failed <= DBR_COMMANDS_MAX;
+    return is_refused ? op->request->refusals[reply->failed - 1] : NULL;
 }
 
 void dbr_operation_explain(struct dbr_core *core, const struct dbr_operation *op,
                            struct dbr_sql_reply *reply, dbr_time now)
 {
-    if (reply->status != DEBROS_ECONFLICT || op->request->refusals == NULL ||
-        reply->failed < 1 || reply->failed > DBR_COMMANDS_MAX) {
+    const struct dbr_refusal *refusal = dbr_operation_refusal(op, reply);
+    if (refusal == NULL) {
         return;
     }
-    const struct dbr_refusal *refusal = op->request->refusals[reply->failed - 1];
-    if (refusal != NULL) {
-        dbr_sql_reply_fail(reply, refusal->status, "%.64s%s%s",
-                           op->row->is_for_namespace ? op->request->target : "",
-                           op->row->is_for_namespace ? ": " : "", refusal->text);
-        reply->reason = refusal->reason;
-    }
+    dbr_sql_reply_fail(reply, refusal->status, "%.64s%s%s",
+                       op->row->is_for_namespace ? op->request->target : "",
+                       op->row->is_for_namespace ? ": " : "", refusal->text);
+    reply->reason = refusal->reason;
     if (reply->reason == DEBROS_REASON_QUOTA) {
         bool is_code = op->request->type == DBR_REQUEST_NS_CODE;
         dbr_pool_refused(is_code ? &core->operations->codes : &core->operations->grants,

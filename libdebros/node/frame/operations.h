@@ -15,6 +15,7 @@
 struct dbr_core;
 struct dbr_commands;
 struct dbr_dht_event;
+struct dbr_refusal;
 struct dbr_request;
 struct dbr_request_kind;
 struct dbr_sql_reply;
@@ -119,6 +120,8 @@ struct dbr_operation {
     uint32_t partitions;         /* REQUEST: see requests/partitions/partitions.h */
     uint32_t missing_partitions; /* the same */
     uint32_t reroutes;           /* the same */
+    uint64_t seen;             /* for dbr_tenancy_need_seen() */
+    bool caller_sends_again;   /* `seen` is that of the caller */
     uint32_t sends;            /* how often a client has sent it */
     uint64_t leader_stream;    /* the stream to the leader, or to the member of a
                                   SURVEY, that will answer; 0: none */
@@ -152,6 +155,9 @@ void dbr_operation_done(struct dbr_core *core, struct dbr_operation *op, int sta
  * tried. */
 void dbr_operation_sql_done(struct dbr_core *core, struct dbr_operation *op,
                             dbr_time now);
+/* Ends a REQUEST that has changed nothing. Its client repeats it, if it still waits. */
+void dbr_operation_send_back(struct dbr_core *core, struct dbr_operation *op,
+                             dbr_time now);
 /* Refuses a request of a peer for which there is no operation. */
 void dbr_operation_refuse(struct dbr_core *core, uint64_t stream, uint64_t id, int status,
                           const char *detail, dbr_time now);
@@ -167,10 +173,15 @@ void dbr_operation_query(struct dbr_core *core, struct dbr_operation *op, const 
 /* Takes the reply, and calls op->then. */
 void dbr_operation_resume(struct dbr_core *core, struct dbr_operation *op,
                           struct dbr_sql_reply *reply, dbr_time now);
+/* Sets op->seen before each try, if its kind needs that. */
+void dbr_operation_see(struct dbr_operation *op, uint64_t index);
 /* Begins the commands of a REQUEST, in its arena. The first one checks that the caller is
  * still an admin of `ns`. Also a member: a removed one can lead for a moment. */
 void dbr_operation_commands(struct dbr_commands *out, const struct dbr_operation *op,
                             const char *ns);
+/* Of the command that has failed; or NULL. */
+const struct dbr_refusal *dbr_operation_refusal(const struct dbr_operation *op,
+                                                const struct dbr_sql_reply *reply);
 /* If one of those commands has failed with a refusal, the reply gets its status and text.
  */
 void dbr_operation_explain(struct dbr_core *core, const struct dbr_operation *op,

@@ -30,6 +30,8 @@ struct dbr_request_kind {
     bool may_repeat;
     /* It needs a log entry: it is refused while the disk of this node is full. */
     bool writes;
+    /* It changes the namespace `target`, but not a later one with that name. */
+    bool needs_seen;
     /* It asks a database. A removed member refuses it, as it refuses writes. */
     bool reads;
     /* Other groups copy what it changes, and its answer waits for them: see

@@ -110,12 +110,14 @@ static void answer_hello(struct dbr_core *core, uint64_t stream, uint64_t id,
         /* It can do nothing for a client. But a member may know nobody else. */
         cls = cls == DBR_PEER_MEMBER ? cls : DBR_PEER_STRANGER;
         reply.cls = on_the_wire[DBR_PEER_STRANGER];
+        reply.is_removed = true;
     }
     reply.members_index = cls == DBR_PEER_MEMBER ? core->membership->index : 0;
     if (cls != DBR_PEER_STRANGER) {
         const char *leader = status.leader_address;
         reply.n_listed = list_members(core, &status, cls, listed, names);
         reply.term = status.term;
+        reply.seen = core->access->index;
         if (dbr_peer_id_parse(&reply.leader, leader, strlen(leader)) != 0) {
             if (trusts_named_leader(core, &status)) {
                 reply.leader = core->learner->leader;

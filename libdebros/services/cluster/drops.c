@@ -44,6 +44,8 @@ void dbr_drops_end(struct dbr_commands *c, const char *ns)
     debros_value name = dbr_sql_text(ns);
     dbr_commands_add(c, NULL, create_drops, NULL, 0);
     dbr_commands_add(c, NULL, "DELETE FROM drops WHERE name = ?1", &name, 1);
+    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = " KEY_CREATED("?1"), &name,
+                     1);
 }
 
 void dbr_drops_count(struct dbr_commands *c, uint64_t agreed_s, uint64_t run,

@@ -281,6 +281,7 @@ static void fill_listed(DbrPb__HelloReply *pb, struct dbr_arena *arena,
     pb->leader = dbr_proto_bytes(dbr_bytes(frame->leader.bytes, frame->leader.len));
     pb->term = frame->term;
     pb->unsure_index = frame->unsure_index;
+    pb->is_removed = frame->is_removed;
     pb->members_index = frame->members_index;
     pb->members = dbr_arena_calloc(arena, frame->n_listed + 1, sizeof(*pb->members));
     for (size_t i = 0; pb->members != NULL && i < frame->n_listed; i++) {
@@ -357,6 +358,8 @@ void dbr_cluster_frame_encode(struct dbr_buf *out, const struct dbr_cluster_fram
     struct dbr_arena arena;
     dbr_arena_init(&arena, ENCODE_ARENA_MAX);
     pb.id = frame->id;
+    pb.seen = frame->seen;
+    pb.send_again = frame->send_again;
     switch (frame->kind) {
     case DBR_CLUSTER_HELLO:
     case DBR_CLUSTER_HELLO_REPLY:

@@ -105,6 +105,7 @@ static int take_hello_reply(struct dbr_cluster_frame *out, struct dbr_arena *are
     out->cls = pb->peer_class;
     out->term = pb->term;
     out->unsure_index = pb->unsure_index;
+    out->is_removed = pb->is_removed != 0;
     out->members_index = pb->members_index;
     int err = pb->leader.len == 0 ? 0 : take_peer_id(&out->leader, pb->leader);
     if (err == 0) {
@@ -417,6 +418,8 @@ int dbr_cluster_frame_decode(struct dbr_cluster_frame *out, struct dbr_arena *ar
         return DEBROS_EPROTO;
     }
     out->id = pb->id;
+    out->seen = pb->seen;
+    out->send_again = pb->send_again != 0;
     switch (pb->body_case) {
     case DBR_PB__CLUSTER_FRAME__BODY_HELLO:
         return take_hello(out, pb->hello);

@@ -57,6 +57,8 @@ struct dbr_listed_member {
 struct dbr_cluster_frame {
     uint64_t id;
     enum dbr_cluster_frame_kind kind;
+    uint64_t seen; /* see cluster.proto for these two */
+    bool send_again;
     debros_bytes cluster_id;   /* 16 bytes or none: HELLO, HELLO_REPLY, JOIN_REPLY */
     uint32_t cls;              /* HELLO_REPLY: 0 unknown, 1 client, 2 member */
     struct dbr_peer_id leader; /* HELLO_REPLY; may be empty */
@@ -65,6 +67,7 @@ struct dbr_cluster_frame {
     size_t n_listed;
     uint64_t members_index; /* HELLO_REPLY to a member: of the table with `listed` */
     uint64_t unsure_index;  /* and to a stranger: see cluster.proto */
+    bool is_removed;
     debros_bytes invite_key; /* JOIN: 32 bytes */
     debros_bytes signature;
     debros_bytes operator_key; /* 32 bytes or none */

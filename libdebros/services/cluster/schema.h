@@ -71,6 +71,8 @@
     SCHEMA_ROWS("ns:*", NS_IN("key") " AS ns, " SCHEMA_TAIL(SCHEMA_REST("ns:")) \
                         " AS setting, value")
 #define DROPPED_NAMESPACES SETTINGS("dropped", "time")
+/* What `created` of a dropped namespace was. */
+#define KEY_CREATED(ns) "'created:' || " ns
 /* Its name stays taken. */
 #define IS_DROPPED(ns) \
     "EXISTS(SELECT 1 FROM cluster AS r WHERE r.key IN (" KEY_SETTING(ns, "dropped") ", " \

@@ -114,6 +114,13 @@ static const char delete_rights[] =
 static const char free_name[] =
     "DELETE FROM cluster WHERE key IN (" SETTING("erasing") ", " SETTING("partitions")
     ") AND (SELECT value FROM cluster WHERE key = " SETTING("erasing") ") <= ?2";
+/* An index that is still to come belongs to another log, and must not bar for ever. */
+static const char require_seen[] =
+    REQUIRE "coalesce((SELECT created FROM namespaces WHERE name = ?1), "
+    VALUE_OF(KEY_CREATED("?1")) ", 0) NOT BETWEEN ?2 + 1 AND debros_index()";
+static const char keep_created[] =
+    "REPLACE INTO cluster SELECT " KEY_CREATED("?1") ", created FROM namespaces "
+    "WHERE name = ?1";
 /* clang-format on */
 
 /* A trigger, so that it also stops the statement that an old member sends. */
@@ -181,6 +188,16 @@ void dbr_tenancy_need_admin(struct dbr_commands *c, const char *ns, const char *
         "this request needs the role admin, and this key has just lost it"};
     debros_value params[] = {dbr_sql_text(ns), dbr_sql_text(peer)};
     dbr_commands_add(c, &revoked, REQUIRE IS_ADMIN("?1", "?2"), params, 2);
+}
+
+const struct dbr_refusal dbr_tenancy_unseen = {
+    DEBROS_EBUSY, 0,
+    "nothing was changed, because the namespace is newer than the request: try again"};
+
+void dbr_tenancy_need_seen(struct dbr_commands *c, const char *ns, uint64_t seen)
+{
+    debros_value params[] = {dbr_sql_text(ns), dbr_sql_integer(seen)};
+    dbr_commands_add(c, &dbr_tenancy_unseen, require_seen, params, DBR_COUNT(params));
 }
 
 /* ---- Roles ------------------------------------------------------------------------- */
@@ -396,6 +413,7 @@ void dbr_tenancy_drop(struct dbr_commands *c, const char *ns)
 {
     debros_value name = dbr_sql_text(ns);
     need_namespace(c, &name);
+    dbr_commands_add(c, NULL, keep_created, &name, 1);
     unlist(c, &name);
     dbr_commands_add(
         c, NULL, "INSERT INTO cluster VALUES(" SETTING("dropped") ", unixepoch('now'))",

@@ -21,6 +21,10 @@ struct dbr_code {
 
 /* Fails unless `peer` is an admin of `ns`. */
 void dbr_tenancy_need_admin(struct dbr_commands *c, const char *ns, const char *peer);
+/* Fails with dbr_tenancy_unseen if `ns` was created or undropped after the index `seen`.
+ * So a change that was stuck does not hit the next namespace with that name. */
+void dbr_tenancy_need_seen(struct dbr_commands *c, const char *ns, uint64_t seen);
+extern const struct dbr_refusal dbr_tenancy_unseen;
 
 /* A `ttl_s` of 0: the grant does not expire. */
 void dbr_tenancy_grant(struct dbr_commands *c, const char *ns, const char *peer,
