@@ -283,8 +283,10 @@ class Turnover(Trial):
         eventually(self.removes, other, peer, "--wait")
 
     def move(self) -> None:
-        with suppress(debros.Error):  # it goes on after the timeout
+        try:
             self.clients[0].move_namespaces(self.dice.choice(("keys", "bank")), timeout=0.5)
+        except debros.Error as error:  # it goes on after the timeout
+            assert error.code in {*UNAVAILABLE, "ELIMIT"}, error
         self.mishap()
 
     def faults(self) -> list[Callable[[], None]]:
@@ -306,7 +308,8 @@ def play(stack: ExitStack, seed: int, faults: int) -> None:
         Owner(trial, "owner"),
     ]
     trial.run(users, faults)
-    assert turns, "nobody has held the lock"
+    with trial.clients[0].namespace("keys").kv.lock("turn", wait=PATIENCE) as last:
+        assert last.number > max(turns)[0], f"the lock {last.number} follows {max(turns)}"
 
 
 if __name__ == "__main__":

@@ -119,7 +119,7 @@ void dbr_client_failed(struct dbr_core *core, struct dbr_contact *contact, int s
     dbr_contact_failed(contact, status, why, core->config.retry_delay_ms, core->rng, now);
     contact->reason = reason;
     if (was_ready && status != DEBROS_EACCES) {
-        dbr_contacts_forget_refusals(core->contacts); /* it knew the key until now */
+        dbr_contacts_forget_refusals(core->contacts, now); /* it knew the key until now */
     }
     dbr_client_requests_take_back(core, &contact->peer, now);
     if (was_ready) {

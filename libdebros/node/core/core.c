@@ -327,7 +327,8 @@ void dbr_core_abort(struct dbr_core *core, int status)
     struct dbr_operation *tmp;
     /* `status` is not for clients. They turn to others when the connection ends. */
     for (op = core->operations->table; op != NULL; op = op->hh.next) {
-        if (op->kind == DBR_OPERATION_REQUEST && op->stream != 0) {
+        if ((op->kind == DBR_OPERATION_REQUEST || op->kind == DBR_OPERATION_JOIN) &&
+            op->stream != 0) {
             op->stream = DBR_OPERATION_NO_LISTENER;
         }
     }

@@ -401,7 +401,7 @@ void dbr_contact_ready(struct dbr_contact *contact)
     contact->why[0] = '\0';
 }
 
-void dbr_contacts_forget_refusals(struct dbr_contacts *contacts)
+void dbr_contacts_forget_refusals(struct dbr_contacts *contacts, dbr_time now)
 {
     for (size_t i = 0; i < contacts->n; i++) {
         struct dbr_contact *contact = &contacts->items[i];
@@ -409,6 +409,7 @@ void dbr_contacts_forget_refusals(struct dbr_contacts *contacts)
             contact->status = 0;
             contact->reason = 0;
             contact->why[0] = '\0';
+            contact->until = contact->state == DBR_CONTACT_IDLE ? now : contact->until;
         }
     }
 }

@@ -124,7 +124,7 @@ void dbr_contact_failed(struct dbr_contact *contact, int status, const char *why
 /* It can serve requests: deletes the errors. */
 void dbr_contact_ready(struct dbr_contact *contact);
 /* Those that have refused the key of this client count as not tried. */
-void dbr_contacts_forget_refusals(struct dbr_contacts *contacts);
+void dbr_contacts_forget_refusals(struct dbr_contacts *contacts, dbr_time now);
 /* All contacts have failed, with errors that another attempt cannot change; or one has
  * refused the key of this client, and the others cannot be reached. Returns the status;
  * 0: it makes sense to continue. */

@@ -221,7 +221,7 @@ void dbr_operation_sql_done(struct dbr_core *core, struct dbr_operation *op, dbr
 /* ---- Commands -------------------------------------------------------------------- */
 
 /* A change takes `seen` of the one before it. If that is refused and sent again, this one
- * is too, so they keep their order. */
+ * is too, so they keep their order. If only this one was refused, it goes on alone. */
 void dbr_operation_see(struct dbr_operation *op, uint64_t index)
 {
     if (!op->row->needs_seen) {
@@ -234,7 +234,7 @@ void dbr_operation_see(struct dbr_operation *op, uint64_t index)
             !dbr_peer_id_equal(&before->caller.peer, &op->caller.peer))) {
         before = before->hh.prev;
     }
-    op->seen = before != NULL ? before->seen : index;
+    op->seen = before != NULL && before->seen > op->seen ? before->seen : index;
 }
 
 void dbr_operation_commands(struct dbr_commands *out, const struct dbr_operation *op,

@@ -268,6 +268,21 @@ static void a_caller_that_waits_changes_a_namespace_that_is_new_to_it(void **sta
     fixture_down(&f);
 }
 
+static void a_stuck_change_does_not_delay_the_next_one(void **state)
+{
+    (void)state;
+    up(0, 0);
+    int leader = groups_leader(&f, 0);
+    f.world.blocked[f.client][(leader + 1) % 3] = true;
+    struct sim_op *stuck = begin_at((leader + 1) % 3, change_op(f.client, GRANT), 3000);
+    erase(leader);
+    assert_int_equal(tenant_run(&f, change_op(f.client, READ_ONLY)), 0);
+    assert_false(stuck->done);
+    groups_pass(&f, 3000);
+    sim_op_free(stuck);
+    fixture_down(&f);
+}
+
 /* The first changes are older than their namespace, so they are sent twice. */
 static void changes_of_a_new_namespace_keep_their_order(void **state)
 {
@@ -305,6 +320,7 @@ int main(void)
         cmocka_unit_test(a_late_change_spares_the_next_namespace_of_that_name),
         cmocka_unit_test(a_caller_that_waits_changes_a_namespace_that_is_new_to_it),
         cmocka_unit_test(changes_of_a_new_namespace_keep_their_order),
+        cmocka_unit_test(a_stuck_change_does_not_delay_the_next_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
