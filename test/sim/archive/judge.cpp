@@ -184,6 +184,20 @@ class Judge
         }
     }
 
+    // Without its mark, an erased namespace seems to live on, until its sets expire.
+    bool has_expired_unmarked(const BrokenRoute &broken, int64_t at_ms) const
+    {
+        auto object = parse_set_object(broken.name);
+        auto ends_it = [&](const std::string &name) {
+            auto mark = parse_mark(name);
+            return object && mark && mark->kind == Mark::left &&
+                   mark->ns == object->set.ns && mark->time_ms >= object->set.time_ms &&
+                   mark->time_ms < std::min(at_ms, now_ms_ - settings_.keep_ms);
+        };
+        return broken.is_missing &&
+               std::any_of(bucket_.harmed.begin(), bucket_.harmed.end(), ends_it);
+    }
+
     void attempt(const std::string &ns, int64_t at_ms, const std::function<void()> &work)
     {
         std::string what = ns + " at " + to_string(at_ms) + ": ";
@@ -194,7 +208,9 @@ class Judge
             // A leader whose clock is slow offers expired moments again.
             bool has_expired = kind_ == SIM_ARCHIVE_CLOCKS && broken.is_missing &&
                                at_ms < now_ms_ - settings_.keep_ms - settings_.grace_ms;
-            require(has_expired || bucket_.has_harmed(broken.name), what + broken.what());
+            require(has_expired || has_expired_unmarked(broken, at_ms) ||
+                        bucket_.has_harmed(broken.name),
+                    what + broken.what());
         } catch (const std::exception &error) {
             require(false, what + error.what());
         }
