@@ -1,7 +1,8 @@
 /* Asks the access table at the moment when a request runs: the leader for a write, and
  * the answering replica for a read. The table changes together with the databases, so it
  * is exactly as new as the data. A member that only passes a request on does not ask: its
- * table can be behind, and it would refuse a role that was just granted. */
+ * table can be behind, and it would refuse a role that was just granted. For the same
+ * reason, a follower leaves the refusal of a read to its leader. */
 #include "access/partitions.h"
 #include "base/detail.h"
 #include "command/bound_key.h"
@@ -133,6 +134,20 @@ static bool is_always_allowed(const struct dbr_pending *p)
     return p->transaction.caller.kind == DBR_CALLER_MEMBER &&
            (p->is_query || p->internal || p->write.is_expiry ||
             dbr_sql_members_command(p) != NULL);
+}
+
+bool dbr_sql_needs_newer_roles(struct dbr_sql *sql, struct dbr_pending *p)
+{
+    debros_detail unused;
+    const struct dbr_access *access = sql->config.access;
+    if (is_always_allowed(p) || !access->is_current || check(access, p, &unused) == 0) {
+        return false;
+    }
+    if (sql->route == DBR_SQL_ROUTE_SELF) {
+        return !dbr_sql_has_caught_up(sql);
+    }
+    /* A refusal would end a watch for ever, so it waits for a leader. */
+    return sql->route == DBR_SQL_ROUTE_PEER || dbr_sql_is_watch(p);
 }
 
 static bool has_role(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)

@@ -175,13 +175,13 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
  */
 static dbr_time ends_at(const struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    if (p->deadline != DBR_TIME_NEVER || sql->route != DBR_SQL_ROUTE_NONE) {
+    if (!dbr_sql_is_stranded(sql, p)) {
         return p->deadline;
     }
     if (p->route.gives_up_at == 0) {
         p->route.gives_up_at = dbr_time_add(now, sql->config.limits.no_leader_ms);
     }
-    return p->route.gives_up_at;
+    return dbr_time_min(p->route.gives_up_at, p->deadline);
 }
 
 void dbr_sql_expire(struct dbr_sql *sql, dbr_time now)

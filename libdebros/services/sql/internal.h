@@ -127,6 +127,8 @@ struct dbr_pending *dbr_sql_admit_read(struct dbr_sql *sql,
                                        dbr_time deadline);
 /* `p` is new, or the route has just been lost. */
 void dbr_sql_note_deadline(struct dbr_sql *sql, struct dbr_pending *p);
+/* Its caller has set no deadline, and there is no leader to wait for. */
+bool dbr_sql_is_stranded(const struct dbr_sql *sql, const struct dbr_pending *p);
 /* Back to the queue's end (or, not sent yet, where it was), not before `retry_at`. */
 void dbr_sql_wait(struct dbr_sql *sql, struct dbr_pending *p, dbr_time retry_at);
 /* Empties `list`, of dbr_pending.batch. Its requests wait before all others, in order. */
@@ -242,6 +244,8 @@ struct dbr_caller dbr_sql_take_caller(struct dbr_sql *sql, struct dbr_sql_frame 
 bool dbr_sql_authorize(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 /* True: its caller lacks the role, and `p` has ended. */
 bool dbr_sql_refuse_caller(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
+/* Whether this replica would refuse the query `p`, and the leader may know better. */
+bool dbr_sql_needs_newer_roles(struct dbr_sql *sql, struct dbr_pending *p);
 /* Whether its namespace exists, and its caller may write there. It tells nobody. */
 bool dbr_sql_may_write(const struct dbr_sql *sql, const struct dbr_pending *p);
 /* For the reply to a write that was sent before: it may have been allowed then. */

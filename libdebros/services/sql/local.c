@@ -79,6 +79,7 @@ static void make_local(struct dbr_sql *sql, struct dbr_pending *p, uint64_t toke
     p->transaction.caller = *caller;
     p->transaction.alias = p->transaction.key; /* it has this key in each role */
     if (p->is_query || caller->kind == DBR_CALLER_TENANT) {
+        p->route.is_capped = p->deadline == DBR_TIME_NEVER;
         p->deadline = dbr_time_min(p->deadline, now + DBR_SQL_MAX_TIMEOUT_MS);
         dbr_sql_note_deadline(sql, p);
     }

@@ -65,6 +65,7 @@ struct dbr_pending_route {
     uint32_t redirects;
     uint32_t n_quota;     /* attempts that a peer has refused with DEBROS_REASON_QUOTA */
     dbr_time gives_up_at; /* without a deadline and a route; 0: not known yet */
+    bool is_capped;       /* its deadline is ours: its caller has set none */
 
     /* FORWARDED */
     uint64_t upstream; /* our stream to the peer that has it */

@@ -7,9 +7,16 @@
  * for the calls of tenants about _system (frame/calls.h), and one for the cluster. */
 #define TABLE_FACTOR 5u
 
+bool dbr_sql_is_stranded(const struct dbr_sql *sql, const struct dbr_pending *p)
+{
+    return sql->route == DBR_SQL_ROUTE_NONE &&
+           (p->deadline == DBR_TIME_NEVER ||
+            (p->route.is_capped && p->state != DBR_PENDING_QUERYING));
+}
+
 void dbr_sql_note_deadline(struct dbr_sql *sql, struct dbr_pending *p)
 {
-    bool is_stranded = p->deadline == DBR_TIME_NEVER && sql->route == DBR_SQL_ROUTE_NONE;
+    bool is_stranded = dbr_sql_is_stranded(sql, p);
     p->route.gives_up_at = 0;
     sql->next_deadline = is_stranded ? 0 : dbr_time_min(sql->next_deadline, p->deadline);
 }

@@ -198,14 +198,16 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
             continue;
         }
         settle_auto(sql, p);
-        bool stays = may_stay(sql, p, has_groups);
+        bool stays = may_stay(sql, p, has_groups) &&
+                     (p->read.level == DEBROS_NONE || dbr_sql_is_watch(p)) &&
+                     !dbr_sql_needs_newer_roles(sql, p);
         if (p->route.only.len > 0) {
             dbr_sql_ask_directly(sql, p, now);
         } else if (p->transaction.lease == DBR_LEASE_ANNOUNCED) {
             dbr_lease_announced(sql, p, now);
         } else if (stays && dbr_sql_is_watch(p)) {
             dbr_sql_watch(sql, p, now);
-        } else if (stays && p->read.level == DEBROS_NONE) {
+        } else if (stays) {
             dbr_sql_read_here(sql, p, now);
         } else if (p->write.is_expiry && sql->route != DBR_SQL_ROUTE_SELF) {
             dbr_sql_finish(sql, p, NULL, now); /* the next leader has its own clock */

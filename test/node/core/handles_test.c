@@ -375,6 +375,42 @@ static void a_member_that_is_behind_refuses_no_new_key(void **state)
     assert_int_equal(run(at[FOLLOWER], DBR_REQUEST_EXEC, "shop", WRITE), 0);
 }
 
+static int read_locally(enum dbr_request_type type)
+{
+    struct sim_op *op = make(at[FOLLOWER], type, "shop", MANY_ROWS);
+    op->request.level = DEBROS_NONE;
+    return finish(op);
+}
+
+static void a_replica_that_is_behind_refuses_no_new_role(void **state)
+{
+    (void)state;
+    new_key();
+    grant("default", "reader", 0);
+    tenant_wait(&f, 500);
+    assert_int_equal(read_locally(DBR_REQUEST_QUERY), DEBROS_EACCES);
+    f.world.nodes[at[FOLLOWER]].apply_running = true;
+    grant("shop", "reader", 0);
+    assert_int_equal(run(at[FOLLOWER], DBR_REQUEST_WATCH, "shop", ""), 0);
+    uint64_t watch = last_id;
+    tenant_wait(&f, 500);
+    assert_int_equal(closed[watch], 0);
+    assert_int_equal(read_locally(DBR_REQUEST_QUERY), 0);
+    assert_int_equal(read_locally(DBR_REQUEST_STREAM), 0);
+    tenant_wait(&f, 500);
+    assert_int_equal(closed[last_id], 0);
+
+    for (int i = 0; i < f.client; i++) {
+        if (i != at[FOLLOWER]) {
+            sim_crash_node(&f.world, i, false);
+        }
+    }
+    assert_int_equal(read_locally(DBR_REQUEST_QUERY), DEBROS_EACCES);
+    tenant_wait(&f, 60000);
+    assert_int_equal(closed[watch], 0);
+    sim_apply_done(&f.world, at[FOLLOWER]);
+}
+
 /* The gateway relies on it. */
 static void after_whoami_the_member_knows_all_grants(void **state)
 {
@@ -639,6 +675,7 @@ int main(void)
         TEST(sql_sees_the_key),
         TEST(a_new_role_works_at_once_and_in_order),
         TEST(a_member_that_is_behind_refuses_no_new_key),
+        TEST(a_replica_that_is_behind_refuses_no_new_role),
         TEST(after_whoami_the_member_knows_all_grants),
         TEST(all_ends_with_the_role),
         TEST(no_commit_after_a_revocation_that_the_member_does_not_know),

@@ -1,5 +1,6 @@
 #include "applier.h"
 #include "base/deadline.h"
+#include "sim/tenant.h"
 
 static struct fixture f;
 
@@ -76,11 +77,14 @@ static void a_long_timeout_never_becomes_a_short_one_or_none(void **state)
     }
 }
 
-static struct sim_op *begin_without_deadline(int node)
+/* A member acts for the key of the client. */
+static struct sim_op *begin_without_deadline(int node, enum dbr_request_type type)
 {
-    struct sim_op *op = sim_test_op(&f.world, node, DBR_REQUEST_EXEC);
-    op->statements[0].sql = "INSERT INTO t(id) VALUES(1)";
+    struct sim_op *op = sim_test_op(&f.world, node, type);
+    op->statements[0].sql =
+        type == DBR_REQUEST_EXEC ? "INSERT INTO t(id) VALUES(1)" : "SELECT 1";
     op->request.deadline = DBR_TIME_NEVER;
+    op->request.as = node != f.client ? f.world.nodes[f.client].id : op->request.as;
     dbr_list_push_back(&f.world.nodes[node].ops, &op->link);
     dbr_core_request(f.world.nodes[node].core, &op->request, f.world.now);
     return op;
@@ -93,7 +97,7 @@ static void without_a_deadline_a_write_waits_for_its_leader(void **state)
     sim_step_until(&f.world, f.world.now + 1000);
     struct sim_op *first = applier_begin(&f, 0, "INSERT INTO t(id) VALUES(2)", 1000000);
     struct dbr_apply_job *job = applier_take_job(&f, 0);
-    struct sim_op *op = begin_without_deadline(f.client);
+    struct sim_op *op = begin_without_deadline(f.client, DBR_REQUEST_EXEC);
     sim_drain(&f.world, f.client);
     sim_step_until(&f.world, f.world.now + 700000);
     assert_false(op->done);
@@ -114,11 +118,37 @@ static void without_a_leader_it_ends_in_the_usual_time(void **state)
         for (int i = 1; i <= stopped; i++) {
             sim_crash_node(&f.world, (leader + i) % 3, false);
         }
-        struct sim_op *op = begin_without_deadline(f.client);
+        struct sim_op *op = begin_without_deadline(f.client, DBR_REQUEST_EXEC);
         sim_drain(&f.world, f.client);
         sim_step_until(&f.world, f.world.now + 25000);
         assert_false(op->done);
         assert_int_not_equal(applier_end(&f, op), 0);
+        fixture_down(&f);
+    }
+}
+
+/* Members give them a deadline of their own. Of six, the last one has no replica. */
+static void that_also_holds_for_reads_and_for_tenants(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        int members = i < 2 ? 3 : 6;
+        enum dbr_request_type type = i % 2 == 0 ? DBR_REQUEST_EXEC : DBR_REQUEST_QUERY;
+        fixture_up(&f, members);
+        tenant_become(&f, "default", "writer");
+        tenant_wait(&f, 5000);
+        sim_crash_node(&f.world, 0, false);
+        sim_crash_node(&f.world, 1, false);
+        struct sim_op *of_client = begin_without_deadline(f.client, type);
+        sim_drain(&f.world, f.client);
+        struct sim_op *of_member = begin_without_deadline(members - 1, type);
+        sim_drain(&f.world, members - 1);
+        tenant_wait(&f, 25000);
+        assert_false(of_client->done || of_member->done);
+        tenant_wait(&f, 60000);
+        assert_true(of_client->done && of_member->done);
+        assert_int_not_equal(applier_end(&f, of_client), 0);
+        assert_int_not_equal(applier_end(&f, of_member), 0);
         fixture_down(&f);
     }
 }
@@ -132,6 +162,7 @@ int main(void)
         cmocka_unit_test(a_long_timeout_never_becomes_a_short_one_or_none),
         cmocka_unit_test(without_a_deadline_a_write_waits_for_its_leader),
         cmocka_unit_test(without_a_leader_it_ends_in_the_usual_time),
+        cmocka_unit_test(that_also_holds_for_reads_and_for_tenants),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

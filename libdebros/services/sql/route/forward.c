@@ -289,6 +289,18 @@ static bool is_for_members(const struct dbr_sql_frame *frame, debros_detail *why
     return command != NULL;
 }
 
+static dbr_time deadline_of(const struct dbr_sql_frame *frame,
+                            const struct dbr_caller *caller, dbr_time now)
+{
+    uint32_t timeout = frame->timeout_ms != 0 ? frame->timeout_ms : DEFAULT_TIMEOUT_MS;
+    if (timeout > DBR_SQL_MAX_TIMEOUT_MS &&
+        (frame->kind == DBR_SQL_FRAME_QUERY || caller->kind == DBR_CALLER_TENANT)) {
+        timeout = DBR_SQL_MAX_TIMEOUT_MS;
+    }
+    return timeout == DEBROS_NO_DEADLINE ? DBR_TIME_NEVER
+                                         : dbr_time_to_answer(now, timeout);
+}
+
 static void recv_request(struct dbr_sql *sql, uint64_t stream,
                          const struct dbr_caller *from, struct dbr_sql_frame *frame,
                          dbr_time now)
@@ -311,13 +323,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     if (!is_query && sql->writes != NULL && answer_again(sql, stream, frame, now)) {
         return;
     }
-    uint32_t timeout = frame->timeout_ms != 0 ? frame->timeout_ms : DEFAULT_TIMEOUT_MS;
-    if (timeout > DBR_SQL_MAX_TIMEOUT_MS &&
-        (is_query || caller.kind == DBR_CALLER_TENANT)) {
-        timeout = DBR_SQL_MAX_TIMEOUT_MS;
-    }
-    dbr_time deadline =
-        timeout == DEBROS_NO_DEADLINE ? DBR_TIME_NEVER : dbr_time_to_answer(now, timeout);
+    dbr_time deadline = deadline_of(frame, &caller, now);
     struct dbr_pending *p = is_query ? dbr_sql_admit_read(sql, &frame->query, deadline)
                                      : dbr_sql_admit(sql, &frame->transaction, deadline);
     if (p == NULL) {
@@ -327,6 +333,9 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
         answer_failure(sql, stream, frame->id, DEBROS_EBUSY, full, now);
         return;
     }
+    p->route.is_capped =
+        frame->timeout_ms == DEBROS_NO_DEADLINE && deadline != DBR_TIME_NEVER;
+    dbr_sql_note_deadline(sql, p);
     p->internal = ns[0] == '_';
     p->route.is_routed = true;
     /* Members of earlier versions do not say for whom a command is. */

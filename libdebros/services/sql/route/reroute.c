@@ -32,6 +32,7 @@ static void hand_over(struct dbr_pending *to, struct dbr_pending *from)
     to->read.freshness_ms = from->read.freshness_ms;
     to->read.min_index = from->read.min_index;
     to->read.min_copied = from->read.min_copied;
+    to->route.is_capped = from->route.is_capped;
     to->route.only = from->route.only;
     to->route.epoch = from->route.epoch;
     if (!dbr_list_is_empty(&from->write.own)) {
@@ -65,6 +66,7 @@ static void move(struct dbr_sql *sql, struct dbr_pending *p, uint32_t group, dbr
     const struct dbr_sql_frame frame = {.hops = p->origin.hops,
                                         .query.owner = p->account.owner};
     hand_over(copy, p);
+    dbr_sql_note_deadline(to, copy);
     copy->route.is_homeless = group == 0;
     dbr_sql_finish(sql, p, NULL, now);
     dbr_siblings_wake(to);

@@ -31,7 +31,8 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream, struct dbr_pendin
                          dbr_time now)
 {
     struct dbr_buf frame = {0};
-    uint32_t left = dbr_deadline_left(p->deadline, now);
+    uint32_t left =
+        p->route.is_capped ? DEBROS_NO_DEADLINE : dbr_deadline_left(p->deadline, now);
     struct dbr_sql_transaction t = p->transaction;
     if (p->origin.is_local && t.caller.kind == DBR_CALLER_MEMBER) {
         t.caller = (struct dbr_caller){0}; /* the connection names it */
