@@ -90,12 +90,26 @@ void compress_file()
     std::filesystem::rename(name + ".gz", name);
 }
 
+// The gateway has accepted the token. A member that was removed refuses each key.
+Session connect_job(const std::string &address, const std::string &key)
+{
+    try {
+        return {{address, key, ""}, ClientSettings()};
+    } catch (const Failure &failure) {
+        if (failure.code() != exit_refused) {
+            throw;
+        }
+    }
+    throw Refusal(DEBROS_EUNREACHABLE,
+                  "this member no longer accepts the token: try another member");
+}
+
 class HttpJob
 {
   public:
     HttpJob(const std::vector<std::string> &args, const std::string &key, JobWatch &watch)
         : ns_(args[2]), words_(args.begin() + 4, args.end()), watch_(watch),
-          session_({args[1], key, ""}, ClientSettings())
+          session_(connect_job(args[1], key))
     {
     }
 
@@ -155,7 +169,7 @@ class HttpJob
         LoadOptions options{false, !has(job::no_keys), no_deadline, source.asked()};
         options.replace = has(job::replace);
         options.may_be_empty = !options.replace;
-        watch_.set_gentle(true);
+        watch_.begin_writes();
         Loaded loaded = load(session_.node(), ns_, database, options);
         return source.is_database() ? "" : std::to_string(loaded.rows);
     }

@@ -2,13 +2,14 @@
 
 #include "deadline.hpp"
 #include "errors.hpp"
+#include "gateway/http/refusal.hpp"
 #include "load/load_keys.hpp"
 #include "load/load_schema.hpp"
 #include "load/load_streams.hpp"
 #include "output/output.hpp"
 #include "output/progress.hpp"
-#include "sqltext/splitter.hpp"
 #include "process/signals.hpp"
+#include "sqltext/splitter.hpp"
 
 #include <algorithm>
 #include <map>
@@ -276,6 +277,10 @@ class Loader
         try {
             return target_.exec(std::move(statements)).timeout(options_.timeout).get();
         } catch (const debros::Error &error) {
+            if (gateway::may_be_applied({error.err(), error.reason(), ""})) {
+                may_be_loaded_ = true;
+                throw;
+            }
             may_be_loaded_ = exit_code(error.err()) == exit_unavailable &&
                              error.err() != DEBROS_ENOSPC;
             std::string text = describe(error);

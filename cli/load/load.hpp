@@ -30,7 +30,8 @@ struct LoadOptions {
     bool may_be_empty = false; // a source without tables is no error
 };
 
-// After an error nothing is left behind. Throws Failure and debros::Error.
+// After an error it undoes its work, except for writes with an unknown outcome. Throws
+// Failure and debros::Error.
 Loaded load(debros::Node &node, const std::string &ns, Database &source,
             const LoadOptions &options);
 

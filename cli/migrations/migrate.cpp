@@ -1,6 +1,7 @@
 #include "migrations/migrate.hpp"
 
 #include "errors.hpp"
+#include "gateway/http/refusal.hpp"
 #include "load/dumped_keys.hpp"
 #include "session/text.hpp"
 #include "sqltext/splitter.hpp"
@@ -106,11 +107,11 @@ Failure explained(const debros::Error &error, const MigrationStep *steps,
                 std::to_string(steps[scripts.size() - 1].number) +
                 " are one transaction, so that a DROP TABLE deletes no child rows";
     }
-    if (error.err() == DEBROS_ELIMIT) {
+    if (gateway::may_be_applied({error.err(), error.reason(), ""})) {
+        text += "; it may have been applied: check with --status";
+    } else if (error.err() == DEBROS_ELIMIT) {
         text += are_joined ? "; move their other work to later files"
                            : "; split it into several files";
-    } else if (error.err() == DEBROS_ETIMEDOUT || error.err() == DEBROS_ECANCELED) {
-        text += "; it may have been applied: check with --status";
     }
     return Failure(exit_code(error.err()), text);
 }

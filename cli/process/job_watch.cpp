@@ -48,7 +48,8 @@ JobWatch::~JobWatch()
 void JobWatch::answer(const gateway::Error &outcome)
 {
     std::lock_guard<std::mutex> held(lock_);
-    const gateway::Error &told = outcome && cause_ ? cause_ : outcome;
+    bool is_in_doubt = writes_ && gateway::may_be_applied(outcome);
+    const gateway::Error &told = outcome && cause_ && !is_in_doubt ? cause_ : outcome;
     std::string line = std::to_string(told.code) + " " + std::to_string(told.reason) +
                        " " + told.message;
     if (!has_answered_) {
@@ -112,7 +113,8 @@ void JobWatch::watch()
 // The gateway has made this process the leader of a group, to which gzip belongs too.
 void JobWatch::end_now(const gateway::Error &cause)
 {
-    answer(cause);
+    int reason = writes_ ? DEBROS_REASON_OUTCOME_UNKNOWN : cause.reason;
+    answer({cause.code, reason, cause.message});
     ::kill(-::getpid(), SIGKILL);
     ::_exit(1);
 }

@@ -30,7 +30,12 @@ class JobWatch
     {
         is_gentle_ = is_gentle;
     }
-    // Writes the answer. For an error, a limit that was reached is the better cause.
+    // From now on, a sudden end has an unknown outcome.
+    void begin_writes()
+    {
+        writes_ = is_gentle_ = true;
+    }
+    // Writes the answer. For a refusal, a limit that was reached is the better cause.
     void answer(const gateway::Error &outcome);
 
   private:
@@ -42,6 +47,7 @@ class JobWatch
     std::uint64_t keep_free_;
     std::atomic<std::uint64_t> file_size_{0};
     std::atomic<bool> is_gentle_{false};
+    std::atomic<bool> writes_{false};
     std::atomic<bool> has_ended_{false};
     std::mutex lock_; // for the next two
     gateway::Error cause_;

@@ -24,7 +24,7 @@ void ask(Exchange &exchange, int (*submit)(debros_node *, Req *, void (*)(Req *,
                        [&exchange, reply, input = std::move(input)](const Req &result,
                                                                     const Error &error) {
                            if (error) {
-                               throw Refusal(error);
+                               throw failure_of(exchange.method(), error);
                            }
                            Answer answer;
                            answer.status = reply.status;

@@ -128,7 +128,7 @@ Answer answer_with_code(const Exchange & /*exchange*/, const Refusal &refusal)
     if (dynamic_cast<const Expired *>(&refusal) != nullptr) {
         return answer_of(refusal, "STREAM_EXPIRED");
     }
-    if (error.reason == DEBROS_REASON_OUTCOME_UNKNOWN) {
+    if (refusal.status() == 504) {
         return answer_of(refusal, "OUTCOME_UNKNOWN");
     }
     return answer_of(refusal, error.code == DEBROS_EINVAL ? "PROTOCOL_ERROR"

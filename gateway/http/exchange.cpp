@@ -62,7 +62,8 @@ void Exchange::guard(const std::function<void()> &work)
     } catch (const Refusal &refusal) {
         refuse(refusal);
     } catch (const std::bad_alloc &) {
-        refuse(Refusal(DEBROS_ENOMEM, "the node has no memory for this request"));
+        refuse(failure_of(method_,
+                          {DEBROS_ENOMEM, 0, "the node has no memory for this request"}));
     } catch (const std::exception &exception) {
         context_.log(DEBROS_LOG_ERROR, exception.what());
         refuse(Refusal(DEBROS_EINTERNAL, exception.what()));

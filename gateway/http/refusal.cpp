@@ -44,6 +44,12 @@ Refusal::Refusal(int code, std::string message, unsigned status)
 {
 }
 
+Refusal failure_of(std::string_view method, const Error &error)
+{
+    bool writes = method != "GET" && method != "HEAD";
+    return Refusal(error, writes && may_be_applied(error) ? 504 : 0);
+}
+
 std::string in_quotes(std::string_view text)
 {
     const std::size_t max_shown = 100;

@@ -20,6 +20,15 @@ struct Error {
     }
 };
 
+// For the error of a write. The reason alone does not tell: it can name the cause, such
+// as NO_MAJORITY.
+inline bool may_be_applied(const Error &error)
+{
+    return error.reason == DEBROS_REASON_OUTCOME_UNKNOWN ||
+           error.reason == DEBROS_REASON_RESULT_LOST || error.code == DEBROS_ETIMEDOUT ||
+           error.code == DEBROS_ECANCELED || error.code == DEBROS_ENOMEM;
+}
+
 // 400 for EINVAL, 404 for ENOTFOUND, and so on.
 unsigned http_status(const Error &error);
 
@@ -49,6 +58,9 @@ class Refusal : public std::exception
     Error error_;
     unsigned status_;
 };
+
+// For the call that does the work of a request: 504 if it may have changed something.
+Refusal failure_of(std::string_view method, const Error &error);
 
 // A value of the user for a message: in quotes, short, and without secrets.
 std::string in_quotes(std::string_view text);

@@ -88,7 +88,7 @@ void add_etag(Answer &answer, const std::string &tag)
 void reply_written(Exchange &exchange, const debros_kv &result, const Error &error)
 {
     if (error) {
-        throw Refusal(error);
+        throw failure_of(exchange.method(), error);
     }
     Answer answer;
     answer.status = 204;

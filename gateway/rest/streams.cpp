@@ -113,7 +113,7 @@ void settle(Exchange &exchange, bool is_retry)
         is_retry ? debros_stream_retry : debros_stream_ack, req,
         [&exchange, body](const debros_streams &, const Error &error) {
             if (error) {
-                throw Refusal(error);
+                throw failure_of(exchange.method(), error);
             }
             Answer answer;
             answer.status = 204;
@@ -134,7 +134,7 @@ void append_message(Exchange &exchange)
         debros_stream_append, req,
         [&exchange, post](const debros_streams &done, const Error &error) {
             if (error) {
-                throw Refusal(error);
+                throw failure_of(exchange.method(), error);
             }
             std::string body;
             JsonWriter json(body);

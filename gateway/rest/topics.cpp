@@ -109,7 +109,7 @@ void publish(Exchange &exchange)
         debros_publish, req,
         [&exchange, post](const debros_pubsub &done, const Error &error) {
             if (error) {
-                throw Refusal(error);
+                throw failure_of(exchange.method(), error);
             }
             std::string body;
             JsonWriter json(body);

@@ -20,13 +20,6 @@ constexpr std::size_t first_group = 8;
 // Groups grow only while they are faster, because a group has the timeout of one write.
 constexpr double quick_group_s = 0.25;
 
-bool may_be_applied(const Error &error)
-{
-    return error.reason == DEBROS_REASON_OUTCOME_UNKNOWN ||
-           error.code == DEBROS_ETIMEDOUT || error.code == DEBROS_ECANCELED ||
-           error.code == DEBROS_ENOMEM;
-}
-
 // The statement has failed for a reason of its own, and has changed nothing.
 bool is_own_error(const Error &error)
 {
@@ -54,7 +47,7 @@ Error in_rqlite_words(Error error, bool writes)
     } else if (error.reason == DEBROS_REASON_STALE_READ) {
         error.message = "stale read";
     } else if (error.reason == DEBROS_REASON_OUTCOME_UNKNOWN ||
-               (writes && may_be_applied(error))) {
+               (writes && may_be_applied(error) && !can_go_on(error))) {
         error.reason = DEBROS_REASON_OUTCOME_UNKNOWN;
         error.message = (error.code == DEBROS_ETIMEDOUT ? "execute timeout, " : "") +
                         ("outcome unknown: " + error.message);

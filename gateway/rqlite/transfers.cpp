@@ -144,7 +144,7 @@ bool Transfers::start(Place place)
 void Transfers::end(Place place, const Error &outcome)
 {
     place->exchange->guard([&] {
-        outcome ? place->exchange->refuse(Refusal(outcome))
+        outcome ? place->exchange->refuse(failure_of(place->exchange->method(), outcome))
                 : place->done(outcome.message);
     });
     jobs_.erase(place);

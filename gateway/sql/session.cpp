@@ -1,5 +1,6 @@
 #include "gateway/sql/session.hpp"
 
+#include "gateway/sql/errors.hpp"
 #include "gateway/sql/snapshot_read.hpp"
 
 #include <algorithm>
@@ -64,6 +65,21 @@ Outcome description_of_own(const Text &text)
     static const debros_result of_read[] = {{}, {}, {names, names, reads, 2, 1, 0, 0}};
     static const debros_result of_write[] = {{}, {}, {names, names, writes, 2, 1, 0, 0}};
     return {{}, text.begin == Begin::immediate ? of_write : of_read, 3, 0, 0};
+}
+
+bool commits(const Step &step)
+{
+    auto writes = [](const SharedText &text) { return text->writes; };
+    return step.action == Action::tx_commit ||
+           ((step.action == Action::exec || step.action == Action::run) &&
+            std::any_of(step.texts.begin(), step.texts.end(), writes));
+}
+
+// A cancel, a lost result and an error of SQLite tell by their reasons what has happened.
+bool hides_outcome(const Error &error)
+{
+    return may_be_applied(error) && error.code != DEBROS_ECANCELED &&
+           error.reason != DEBROS_REASON_RESULT_LOST && sqlite_code(error) == 0;
 }
 
 // Nobody waits for it, and it can outlive the gateway.
@@ -233,6 +249,9 @@ void Session::take(Exchange &exchange, const debros_sql &sent, Error error,
     }
     roll_back_for(next);
     if (error) {
+        if (commits(step) && hides_outcome(error)) {
+            error.reason = DEBROS_REASON_OUTCOME_UNKNOWN;
+        }
         done({std::move(error), nullptr, 0, next.failed});
     } else if (step.texts.empty()) {
         done({{}, &no_rows, 1, 0, step.action == Action::tx_commit ? sent.index : 0});

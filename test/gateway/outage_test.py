@@ -3,9 +3,12 @@
 
 import json
 import os
+import signal
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from http import HTTPStatus
 
+import hrana
 from console_test import node
 from harness import NodeCase, debros, run, until
 
@@ -43,6 +46,56 @@ class Outage(NodeCase):
         until(lambda: tells("/admin/members") and tells("/admin/groups"))
         cluster = json.dumps({"url": last.url, "token": token})
         node("test/gateway/console/outage_test.mjs", DEBROS_CLUSTER=cluster)
+
+    def test_a_write_that_was_sent_has_an_unknown_outcome(self) -> None:
+        leader, folder = self.single(), os.path.join(self.folder, "follower")
+        token = leader.token("*")
+        debros("join", debros("invite", "--node", leader.dir), "--data-dir", folder)
+        follower = self.single({"database.request_timeout": "5s"}, folder)
+        until(lambda: follower.request("PUT", "/kv/k", "v", token=token).status == 204)
+        first, second, third, fourth = (
+            hrana.Stream(follower.url, "default", token) for _ in range(4)
+        )
+        insert = "INSERT INTO t VALUES (1)"
+        first.run("CREATE TABLE t(n)", "BEGIN", insert)
+
+        def rest(*request) -> str:
+            answer = follower.request(*request, token=token)
+            return f"{answer.status} {answer.json['error']}"
+
+        def sql(stream, request) -> str:
+            [result] = stream.try_send(request).json["results"]
+            errors = result.get("response", {}).get("result", {}).get("step_errors", [])
+            return next(filter(None, [result.get("error"), *errors]))["code"]
+
+        def load_waits() -> bool:
+            first.run(insert)  # it keeps the lease
+            return "foreign_keys" in leader.request("GET", "/admin/requests", token=token).text
+
+        cases = [
+            ("504 ETIMEDOUT", rest, "POST", "/db/load", "CREATE VIEW v AS SELECT 1;"),
+            ("504 ETIMEDOUT", rest, "PUT", "/kv/k", "v"),
+            ("504 ETIMEDOUT", rest, "DELETE", "/kv/k", None, {"If-Match": "*"}),
+            ("504 ETIMEDOUT", rest, "POST", "/streams/s", "m"),
+            ("504 ETIMEDOUT", rest, "POST", "/admin/tokens", {"ns": "*", "roles": "reader"}),
+            ("503 ETIMEDOUT", rest, "GET", "/admin/namespaces"),
+            ("OUTCOME_UNKNOWN", sql, first, hrana.execute("COMMIT")),
+            ("OUTCOME_UNKNOWN", sql, second, hrana.execute("CREATE TABLE u(n)")),
+            ("OUTCOME_UNKNOWN", sql, third, hrana.transaction(insert)),
+            ("ETIMEDOUT", sql, fourth, hrana.execute("BEGIN IMMEDIATE")),
+        ]
+        with ThreadPoolExecutor(len(cases)) as pool:
+            answers = [pool.submit(*cases[0][1:])]
+            until(load_waits)
+            leader.process.process.send_signal(signal.SIGSTOP)
+            os.waitpid(leader.process.process.pid, os.WUNTRACED)
+            answers += [pool.submit(*case[1:]) for case in cases[1:]]
+            until(lambda: follower.request("GET", "/readyz").status == 503)
+            leader.process.kill()
+        self.assertEqual(answers[0].result(), cases[0][0])
+        for case, answer in zip(cases, answers, strict=True):
+            with self.subTest(case):  # on a busy machine, it may not have been sent
+                self.assertIn(answer.result(), (case[0], "503 EQUORUM", "EQUORUM"))
 
     def test_a_removed_member_refuses_and_keeps_its_name(self) -> None:
         nodes = [self.single({"node.name": "db1"})]
