@@ -224,9 +224,10 @@ def applications() -> Iterator[Stage]:
     disk = 'DEBROS_POWER_LOSS="$PWD/build/test/process/power_loss.so"'
     checks = [f"{disk} {start} test/soak/namespace_faults.py --first {i}" for i in range(6)]
     yield Stage("namespace-faults", about, ALL, checks)
-    about = "locks, watches, transactions and roles, while members join, leave and fail"
-    program = f"{disk} {start} test/soak/member_faults.py --faults 8"
-    yield Stage("member-faults", about, ALL, [f"{program} --first {i}" for i in range(6)])
+    for name, used in (("member", "locks, watches, transactions and roles"), ("http", "HTTP")):
+        about = f"{used}, while members join, leave and fail"
+        program = f"{disk} {start} test/soak/{name}_faults.py --faults 8"
+        yield Stage(f"{name}-faults", about, ALL, [f"{program} --first {i}" for i in range(6)])
     python = f"{PACKAGE} DEBROS_PANDAS=1 .deps/check/bin/python test/python"
     programs = ["try_dialect_suite", "try_tools", "dbapi_test", "package_test"]
     checks = [f"{python}/{name}.py" for name in programs]

@@ -113,6 +113,7 @@ class Disk:
         elif change.kind == MKDIR and os.path.lexists(change.first):
             shutil.rmtree(change.first)
         elif change.kind == REMOVE and not os.path.lexists(change.first):
+            os.makedirs(parent(change), exist_ok=True)  # the journal has no rmdir()
             os.link(self._link(change.ino), change.first)
         elif change.kind == RENAME and os.path.lexists(change.second) \
                 and os.stat(change.second).st_ino == change.ino:
