@@ -42,7 +42,8 @@
  *       them, if the leader does not change and has room. Otherwise some are sent again,
  *       and can be applied after later ones. Each write is applied once. If the order
  *       matters, use one transaction, or wait for each result. Writes of keys, and those
- *       of a debros_tx_scope, also pass SQL that waits for a lease.
+ *       of a debros_tx_scope, also pass SQL that waits for a lease. Drops, grants and
+ *       settings keep their order only within one namespace.
  *   Can the program call fork()?  Yes. A running node stays with the parent. In the
  *       child, calls with this node return ESTATE, and debros_node_destroy() does
  *       nothing. The child does not keep its port or its folder, and can create its own
@@ -72,7 +73,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.10.22"
+#define DEBROS_VERSION "0.10.23"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);
