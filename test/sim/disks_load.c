@@ -18,7 +18,8 @@
 /* Some rows have overflow pages. */
 #define BODY(n) "printf('%0*d', iif(id % 16 = 5, 5000, 1200), " n ")"
 
-const char *const disks_spaces[DISKS_SPACES] = {"default", "a", "b"};
+/* The files of a received snapshot begin like the last name. */
+const char *const disks_spaces[DISKS_SPACES] = {"default", "a", "in-b"};
 
 enum action { UPDATE, INSERT, DELETE, PUT, REMOVE, VACUUM, SELECT, GET };
 

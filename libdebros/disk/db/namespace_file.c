@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "access/partitions.h"
+#include "base/check.h"
 #include "command/types.h"
 
 bool dbr_namespace_name_ok(const char *name)
@@ -21,4 +22,31 @@ bool dbr_namespace_name_ok(const char *name)
 void dbr_namespace_path(char out[DBR_PATH_MAX], const char *name)
 {
     dbr_path_format(out, DBR_DB_FOLDER "/%s.db", name);
+}
+
+const char *dbr_namespace_of_file(char name[DBR_PATH_MAX], const char *file)
+{
+    size_t len = strcspn(file, ".");
+    if (len == 0 || len > DBR_SQL_MAX_NAME) {
+        return NULL;
+    }
+    dbr_path_format(name, "%.*s", (int)len, file);
+    return dbr_namespace_name_ok(name) ? file + len : NULL;
+}
+
+bool dbr_namespace_file_is_own(const char *file)
+{
+    static const char *const endings[] = {
+        "",           ".db",     ".db-wal",  ".db-shm", ".db-journal",
+        ".checksums", ".staged", ".dropped", ".missed", ".lost"};
+    char name[DBR_PATH_MAX];
+    const char *ending = dbr_namespace_of_file(name, file);
+    for (size_t i = 0; ending != NULL && i < DBR_COUNT(endings); i++) {
+        size_t len = strlen(endings[i]);
+        if (strncmp(ending, endings[i], len) == 0 &&
+            (ending[len] == '\0' || strcmp(ending + len, ".tmp") == 0)) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -91,11 +91,24 @@ int dbr_fs_read_written(struct dbr_fs *fs, const char *path, struct dbr_buf *out
     return err != 0 ? err : got < 0 ? (int)got : 0;
 }
 
+bool dbr_fs_is_missing(struct dbr_fs *fs, const char *path)
+{
+    struct dbr_file *file = NULL;
+    if (fs->ops->exists(fs, path)) {
+        return false;
+    }
+    int err = fs->ops->open(fs, &file, path, DBR_FS_READONLY);
+    if (err == 0) {
+        fs->ops->close(fs, file);
+    }
+    return err != 0 && err != DEBROS_EIO;
+}
+
 int dbr_fs_set_aside(struct dbr_fs *fs, const char *from, const char *folder,
                      const char *name)
 {
     char to[DBR_PATH_MAX];
-    if (!fs->ops->exists(fs, from)) {
+    if (dbr_fs_is_missing(fs, from)) {
         return 0;
     }
     dbr_path_format(to, "%s/%s", folder, name);

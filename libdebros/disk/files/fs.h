@@ -112,6 +112,8 @@ int dbr_fs_read_written(struct dbr_fs *fs, const char *path, struct dbr_buf *out
  * in the root, and is made if it is missing. Nothing happens if `from` is missing. */
 int dbr_fs_set_aside(struct dbr_fs *fs, const char *from, const char *folder,
                      const char *name);
+/* exists() is also false after a read error. Ask this before a file can be deleted. */
+bool dbr_fs_is_missing(struct dbr_fs *fs, const char *path);
 
 /* A file that is missing has 0 bytes. */
 int dbr_fs_size_of(struct dbr_fs *fs, const char *path, uint64_t *out);

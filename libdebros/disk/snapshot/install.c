@@ -121,13 +121,9 @@ bool dbr_snapshot_install_keeps(const struct dbr_snapshot_store *store,
 /* NAME.db, and its WAL and its stage. */
 static bool is_kept(const struct clear *clear, const char *name)
 {
-    char ns[DBR_DESCRIPTOR_NAME_MAX + 1];
-    const char *dot = strchr(name, '.');
-    if (dot == NULL || (size_t)(dot - name) >= sizeof(ns)) {
-        return false;
-    }
-    (void)snprintf(ns, sizeof(ns), "%.*s", (int)(dot - name), name);
-    return keeps(clear->fs, clear->d, ns);
+    char ns[DBR_PATH_MAX];
+    const char *ending = dbr_namespace_of_file(ns, name);
+    return ending != NULL && *ending != '\0' && keeps(clear->fs, clear->d, ns);
 }
 
 /* What is received; and a database whose received file is gone has moved in already. */
@@ -151,7 +147,7 @@ static bool is_new(const struct clear *clear, const char *name)
     return false;
 }
 
-/* The store makes none here. This also sees lost+found, which only root can list. */
+/* The store makes none here. This also sees one that it cannot list. */
 static bool is_folder(struct dbr_fs *fs, const char *name)
 {
     char path[DBR_PATH_MAX];
@@ -163,7 +159,7 @@ static void remove_file(void *data, const char *name)
 {
     struct clear *clear = data;
     char path[DBR_PATH_MAX];
-    if (clear->err == 0 && strlen(name) < DBR_PATH_MAX - 8 && !is_new(clear, name)) {
+    if (clear->err == 0 && dbr_namespace_file_is_own(name) && !is_new(clear, name)) {
         dbr_path_format(path, DBR_DB_FOLDER "/%s", name);
         int err = clear->fs->ops->remove(clear->fs, path);
         clear->err =

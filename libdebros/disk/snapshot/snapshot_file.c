@@ -94,18 +94,32 @@ bool dbr_snapshot_file_is_in(const char *name, const uint8_t *id)
 struct sweep {
     struct dbr_fs *fs;
     const char *folder;
-    const char *prefix;
+    bool is_for_received;
     bool (*wants)(void *data, const char *name);
     void *data;
     int err;
 };
+
+/* A namespace can have such a name too, but only that has a database. */
+static bool is_received(struct dbr_fs *fs, const char *file)
+{
+    char name[DBR_PATH_MAX];
+    char database[DBR_PATH_MAX];
+    if (strncmp(file, "in-", 3) != 0 ||
+        strspn(file + 3, "0123456789abcdef") != ID_TEXT - 1 ||
+        dbr_namespace_of_file(name, file) == NULL) {
+        return false;
+    }
+    dbr_namespace_path(database, name);
+    return strstr(file, ".db") == NULL && dbr_fs_is_missing(fs, database);
+}
 
 static void sweep_one(void *data, const char *name)
 {
     struct sweep *sweep = data;
     char path[DBR_PATH_MAX];
     if (sweep->err != 0 || strlen(name) >= DBR_PATH_MAX - 16 ||
-        strncmp(name, sweep->prefix, strlen(sweep->prefix)) != 0 ||
+        (sweep->is_for_received && !is_received(sweep->fs, name)) ||
         !sweep->wants(sweep->data, name)) {
         return;
     }
@@ -124,14 +138,15 @@ static int sweep_folder(struct sweep *sweep, const char *folder)
 int dbr_snapshot_file_sweep(struct dbr_fs *fs,
                             bool (*wants)(void *data, const char *name), void *data)
 {
-    struct sweep sweep = {.fs = fs, .prefix = "", .wants = wants, .data = data};
+    struct sweep sweep = {.fs = fs, .wants = wants, .data = data};
     return sweep_folder(&sweep, DBR_IMAGE_FOLDER);
 }
 
 int dbr_snapshot_file_sweep_in(struct dbr_fs *fs,
                                bool (*wants)(void *data, const char *name), void *data)
 {
-    struct sweep sweep = {.fs = fs, .prefix = "in-", .wants = wants, .data = data};
+    struct sweep sweep = {
+        .fs = fs, .is_for_received = true, .wants = wants, .data = data};
     int err = sweep_folder(&sweep, DBR_DB_FOLDER);
     return err == 0 ? sweep_folder(&sweep, DBR_IMAGE_FOLDER) : err;
 }

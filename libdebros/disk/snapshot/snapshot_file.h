@@ -35,8 +35,8 @@ int dbr_snapshot_file_read(struct dbr_fs *fs, const char *path,
                            struct dbr_descriptor *out, debros_detail *detail);
 /* Is the name that of a file of the snapshot `id`? */
 bool dbr_snapshot_file_is_in(const char *name, const uint8_t *id);
-/* Removes what `wants` answers true for, of the names in image/ or of those in both
- * folders that begin with "in-". */
+/* Removes what `wants` answers true for, of the names in image/ or of the received files
+ * in both folders. */
 int dbr_snapshot_file_sweep(struct dbr_fs *fs,
                             bool (*wants)(void *data, const char *name), void *data);
 int dbr_snapshot_file_sweep_in(struct dbr_fs *fs,

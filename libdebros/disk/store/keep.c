@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "base/detail.h"
 #include "db/backup/copy.h"
 #include "files/path.h"
 #include "pages/pages.h"
@@ -52,9 +53,10 @@ void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns)
     }
     dbr_path_format(path, DBR_KEPT_FOLDER "/%s.db.tmp", ns->name);
     dbr_path_format(name, "%s.db", ns->name);
-    int err = dbr_keep_make_place(fs, ns->name);
+    int err = fs->ops->mkdir(fs, DBR_KEPT_FOLDER);
     err = err == 0 ? copy(store, ns, path) : err;
     err = err == 0 ? sync_file(fs, path) : err;
+    err = err == 0 ? dbr_keep_make_place(fs, ns->name) : err;
     err = err == 0 ? dbr_fs_set_aside(fs, path, DBR_KEPT_FOLDER, name) : err;
     if (err != 0) {
         (void)fs->ops->remove(fs, path);
@@ -80,4 +82,31 @@ int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
     dbr_background_cancel(store); /* of the stand-in too */
     int err = dbr_keep_files(store, ns->name, detail);
     return err == 0 ? dbr_namespace_open_files(store, ns, true, detail) : err;
+}
+
+struct search {
+    struct dbr_store *store;
+    debros_detail *detail;
+    int err;
+};
+
+static void keep_if_foreign(void *data, const char *file)
+{
+    struct search *s = data;
+    char name[DBR_PATH_MAX];
+    const char *ending = dbr_namespace_of_file(name, file);
+    if (s->err == 0 && ending != NULL && strcmp(ending, ".db") == 0 &&
+        dbr_namespace_find(s->store, name) == NULL) {
+        s->err = dbr_keep_foreign(s->store, name, s->detail);
+    }
+}
+
+int dbr_keep_all_foreign(struct dbr_store *store, debros_detail *detail)
+{
+    struct search s = {.store = store, .detail = detail};
+    int err = store->fs->ops->list(store->fs, DBR_DB_FOLDER, keep_if_foreign, &s);
+    return err == 0
+               ? s.err
+               : dbr_detail_set(detail, err, "%s/%s: cannot be listed: %s",
+                                store->fs->root, DBR_DB_FOLDER, debros_strerror(err));
 }

@@ -82,7 +82,7 @@ int dbr_keep_as(struct dbr_fs *fs, const char *name, const char *folder, const c
     dbr_path_format(to, "%s" PARTIAL, stem);
     dbr_path_format(partial, "%s/%s", folder, to);
     int err = dbr_fs_set_aside(fs, from, folder, to);
-    if (err != 0 || !fs->ops->exists(fs, partial)) {
+    if (err != 0 || dbr_fs_is_missing(fs, partial)) {
         return err;
     }
     dbr_path_format(from, DBR_DB_FOLDER "/%s.db-wal", name);

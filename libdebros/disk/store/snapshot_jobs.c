@@ -20,6 +20,7 @@
 #include "store/checkpoint/checkpoint.h"
 #include "store/write/hold.h"
 #include "store/idle/notes.h"
+#include "store/keep_files.h"
 #include "store/write/proposed.h"
 #include "store/checkpoint/write_back.h"
 #include "vfs/wal_dirty.h"
@@ -344,7 +345,8 @@ static int swap_files(struct dbr_store *store, uint64_t *index, debros_detail *d
     }
     dbr_catch_up_close(store, &d);
     dbr_descriptor_finish(&d);
-    return dbr_snapshot_install_swap(store->snapshots, index, detail);
+    err = dbr_keep_all_foreign(store, detail);
+    return err == 0 ? dbr_snapshot_install_swap(store->snapshots, index, detail) : err;
 }
 
 static int open_again(struct dbr_store *store, debros_detail *detail)

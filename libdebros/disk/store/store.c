@@ -154,6 +154,11 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
             state->n_entries > 0 ? state->first_index + state->n_entries - 1 : 0;
         dbr_checks_set_met(NULL);
         dbr_keep_recover(store->fs);
+        bool swaps = dbr_snapshot_install_has_begun(store->snapshots) ||
+                     dbr_snapshot_install_is_noted(store->snapshots, store->durable);
+        err = swaps ? dbr_keep_all_foreign(store, detail) : 0;
+    }
+    if (err == 0) {
         err = dbr_snapshot_install_recover(store->snapshots, store->durable, detail);
     }
     if (err == 0) {

@@ -66,12 +66,12 @@ static const struct dbr_fs_ops *usual_ops;
 
 static int remove_no_folder(struct dbr_fs *fs, const char *path)
 {
-    return strcmp(path, "db/lost+found") == 0 ? DEBROS_EIO : usual_ops->remove(fs, path);
+    return strcmp(path, "db/backups") == 0 ? DEBROS_EIO : usual_ops->remove(fs, path);
 }
 
 static bool exists_as_folder(struct dbr_fs *fs, const char *path)
 {
-    return strcmp(path, "db/lost+found/") == 0 || usual_ops->exists(fs, path);
+    return strcmp(path, "db/backups/") == 0 || usual_ops->exists(fs, path);
 }
 
 static void a_foreign_folder_does_not_stop_the_swap(void **state)
@@ -81,7 +81,7 @@ static void a_foreign_folder_does_not_stop_the_swap(void **state)
     struct source s;
     source_init(&s);
     init_behind(&f);
-    sim_disk_put(f.disk, "db/lost+found", dbr_bytes_str("x"));
+    sim_disk_put(f.disk, "db/backups", dbr_bytes_str("x"));
     usual_ops = f.config.fs->ops;
     struct dbr_fs_ops ops = *usual_ops;
     ops.remove = remove_no_folder;
@@ -92,6 +92,51 @@ static void a_foreign_folder_does_not_stop_the_swap(void **state)
     assert_new(&f);
     fixture_finish(&f);
     source_finish(&s);
+}
+
+static void swap_beside_foreign_files(bool is_at_start)
+{
+    static const char backup[100] = "SQLite format 3\0\x10\0\1\1";
+    static const char *const files[][2] = {
+        {"db/default.db.old", "db/default.db.old"},
+        {"db/gone.db-wal.bak", "db/gone.db-wal.bak"},
+        {"db/gone.sql.gz", "db/gone.sql.gz"},
+        {"db/gone.2.db", "db/gone.2.db"},
+        {"db/default (copy).db", "db/default (copy).db"},
+        {"db/in-use.txt", "db/in-use.txt"},
+        {"db/.keep", "db/.keep"},
+        {"db/copy.db", "differed/copy.db.foreign-1"},
+        {"db/extra.db", "differed/extra.db.foreign-1"}};
+    struct fixture f;
+    struct source s;
+    source_init(&s);
+    init_behind(&f);
+    for (size_t i = 0; i < DBR_COUNT(files); i++) {
+        assert_int_equal(dbr_fs_write_file(f.config.fs, files[i][0],
+                                           dbr_bytes(backup, sizeof(backup))),
+                         0);
+    }
+    assert_int_equal(install(&f, &s), 0);
+    if (is_at_start) {
+        fixture_crash(&f);
+    } else {
+        assert_int_equal(fixture_job(&f, DBR_APPLY_RESTORE, s.index), 0);
+    }
+    assert_new(&f);
+    for (size_t i = 0; i < DBR_COUNT(files); i++) {
+        if (!f.config.fs->ops->exists(f.config.fs, files[i][1])) {
+            fail_msg("%s is lost", files[i][0]);
+        }
+    }
+    fixture_finish(&f);
+    source_finish(&s);
+}
+
+static void the_swap_deletes_no_file_of_a_person(void **state)
+{
+    (void)state;
+    swap_beside_foreign_files(false);
+    swap_beside_foreign_files(true);
 }
 
 static void a_received_snapshot_takes_the_place(void **state)
@@ -314,6 +359,7 @@ int main(void)
         cmocka_unit_test(nothing_passes_a_swap_that_failed),
         cmocka_unit_test(a_swap_needs_no_room),
         cmocka_unit_test(a_foreign_folder_does_not_stop_the_swap),
+        cmocka_unit_test(the_swap_deletes_no_file_of_a_person),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

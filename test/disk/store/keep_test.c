@@ -66,6 +66,22 @@ static void without_room_there_is_none(void **state)
     fixture_finish(&f);
 }
 
+static void without_room_the_older_copy_stays(void **state)
+{
+    (void)state;
+    struct fixture f;
+    leading_open(&f);
+    fixture_must(&f, "default", "INSERT INTO t(b) VALUES('one')");
+    keep(&f);
+    fixture_must(&f, "default", "INSERT INTO t(b) VALUES('two')");
+    sim_disk_set_full(f.disk, true);
+    keep(&f);
+    sim_disk_set_full(f.disk, false);
+    assert_true(f.config.fs->ops->exists(f.config.fs, KEPT));
+    assert_kept(&f, "one");
+    fixture_finish(&f);
+}
+
 static void a_power_failure_leaves_the_whole_copy_or_none(void **state)
 {
     (void)state;
@@ -124,6 +140,36 @@ static void a_move_that_fails_at_any_step_goes_on_with_its_wal(void **state)
     }
 }
 
+static const struct dbr_fs_ops *usual_ops;
+static int good_looks;
+
+static bool exists_but_once(struct dbr_fs *fs, const char *path)
+{
+    return good_looks-- != 0 && usual_ops->exists(fs, path);
+}
+
+static void a_failed_look_at_a_file_loses_none(void **state)
+{
+    (void)state;
+    for (int step = 0; step == 0 || good_looks < 0; step++) {
+        struct fixture f;
+        assert_true(step < 100);
+        leading_open(&f);
+        put(&f, "db/x.db", "rows");
+        put(&f, "db/x.db-wal", "last rows");
+        usual_ops = f.config.fs->ops;
+        struct dbr_fs_ops ops = *usual_ops;
+        ops.exists = exists_but_once;
+        f.config.fs->ops = &ops;
+        good_looks = step;
+        assert_int_equal(dbr_keep_files(f.store, "x", NULL), 0);
+        f.config.fs->ops = usual_ops;
+        assert_has(&f, "differed/x.db", "rows");
+        assert_has(&f, "differed/x.db-wal", "last rows");
+        fixture_finish(&f);
+    }
+}
+
 static void a_start_ends_the_move_of_a_fork(void **state)
 {
     (void)state;
@@ -162,7 +208,9 @@ int main(void)
         cmocka_unit_test(any_sqlite_reads_the_copy),
         cmocka_unit_test(a_newer_copy_takes_the_place_of_the_older),
         cmocka_unit_test(without_room_there_is_none),
+        cmocka_unit_test(without_room_the_older_copy_stays),
         cmocka_unit_test(a_power_failure_leaves_the_whole_copy_or_none),
+        cmocka_unit_test(a_failed_look_at_a_file_loses_none),
         cmocka_unit_test(a_start_ends_the_move_of_a_fork),
         cmocka_unit_test(an_old_move_does_not_take_the_wal_of_a_new_database),
         cmocka_unit_test(a_move_that_fails_at_any_step_goes_on_with_its_wal),

@@ -253,14 +253,9 @@ struct listing {
 static void take_file(void *data, const char *file)
 {
     struct listing *all = data;
-    char name[DBR_SQL_MAX_NAME + 1];
-    size_t len = strlen(file);
-    if (all->err != 0 || len < 4 || len - 3 > DBR_SQL_MAX_NAME ||
-        strcmp(file + len - 3, ".db") != 0) {
-        return;
-    }
-    (void)snprintf(name, sizeof(name), "%.*s", (int)(len - 3), file);
-    if (dbr_namespace_name_ok(name)) {
+    char name[DBR_PATH_MAX];
+    const char *ending = dbr_namespace_of_file(name, file);
+    if (all->err == 0 && ending != NULL && strcmp(ending, ".db") == 0) {
         all->err = find_index(all->store, name, false, all->detail);
     }
 }

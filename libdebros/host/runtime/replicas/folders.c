@@ -422,7 +422,7 @@ static int keep_forks(struct dbr_fs *fs, const char *path)
     bool differs = false;
     int err = dbr_log_differs(fs, path, &differs);
     dbr_path_format(from, "%s%s", path, differs ? "" : "/" DBR_FORKED_FOLDER);
-    if (err != 0 || !fs->ops->exists(fs, from) || fs->ops->remove_dir(fs, from) == 0) {
+    if (err != 0 || dbr_fs_is_missing(fs, from) || fs->ops->remove_dir(fs, from) == 0) {
         return err;
     }
     return dbr_fs_set_aside(fs, from, DBR_FORKED_FOLDER, strrchr(path, '/') + 1);
