@@ -90,6 +90,26 @@ class FileTests(RqliteCase):
         self.results("/db/load?replace&no_keys", binary)
         self.await_no_files()
 
+    def test_sealed_values_outlive_a_load_that_replaces(self) -> None:
+        self.execute("CREATE TABLE a(x)")
+        files = [self.call("/db/backup").body]
+        self.debros("seal", "create", "-n", self.ns, "s")
+        files += [self.call("/db/backup" + form).body for form in ("", "?fmt=sql")]
+        self.debros("seal", "rotate", "-n", self.ns, "s")
+        self.debros("kv", "put", "-n", self.ns, "--seal", "s", "color", "red")
+        for file in files:
+            self.results("/db/load?replace", file)
+            found = self.debros("kv", "get", "-n", self.ns, "--seal", "s", "color")
+            self.assertIn("red", found)
+        newer = self.call("/db/backup").body
+        self.use_new_namespace()
+        self.debros("seal", "create", "-n", self.ns, "own")
+        self.debros("kv", "put", "-n", self.ns, "--seal", "own", "shade", "dark")
+        for file in files[1], newer:
+            self.results("/db/load?replace", file)
+        self.assertIn("red", self.debros("kv", "get", "-n", self.ns, "--seal", "s", "color"))
+        self.assertIn("dark", self.debros("kv", "get", "-n", self.ns, "--seal", "own", "shade"))
+
     def test_false_means_false_in_a_load(self) -> None:
         self.execute("CREATE TABLE a(x)")
         self.results("/db/load?replace=False", b"CREATE TABLE b(x);")

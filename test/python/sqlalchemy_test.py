@@ -196,6 +196,7 @@ class Blocking(Bank, unittest.TestCase):
 
     def test_ways_to_name_the_cluster(self):
         self.other.kv.put("keys", "have a hidden table")
+        self.other.sealed("seals_too").create()  # Alembic would drop it
         address = package_test.node.addresses[0]
         url = (f"debros://?node={address}&node={address}&namespace={self.other.name}"
                f"&identity={package_test.folder}/operator.key&request_timeout=20.5&mdns=false")

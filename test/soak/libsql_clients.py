@@ -175,11 +175,12 @@ class Clients(harness.GatewayCase):
         for command in commands:
             self.drizzle_kit(command)
         self.db.run("INSERT INTO a VALUES (1)", "INSERT INTO b VALUES (1)")
-        self.db.run("INSERT INTO c VALUES (1, 1, 1)")
+        self.db.run("INSERT INTO c VALUES (1, 1, 1)", "CREATE TABLE debros_seals(name)")
         self.write("schema.js", DRIZZLE_SCHEMA.replace("REBUILT", "true"))
         for command in commands:
             self.drizzle_kit(command)
         self.assertEqual(self.db.rows("SELECT * FROM c"), [(1, 1, 1)])
+        self.assertEqual(self.db.rows("SELECT * FROM debros_seals"), [])
         n_changed = self.db.value("SELECT count(*) FROM sqlite_master WHERE sql LIKE '%CHECK%'")
         self.assertEqual(n_changed, 2)
 

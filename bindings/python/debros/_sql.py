@@ -58,6 +58,11 @@ def first_words(sql: str, count: int) -> tuple[str, ...]:
     return _words[sql][:count]
 
 
+def is_library_table(name: str) -> bool:
+    """Lists of tables hide these: a tool drops each table that its models do not have."""
+    return name.startswith("_debros_") or name == "debros_seals"
+
+
 def in_backticks(name: str) -> str:
     """Changes the quotes of a "name". SQLite never takes an unknown `name` for a text."""
     return "`" + name[1:-1].replace('""', '"').replace("`", "``") + "`"

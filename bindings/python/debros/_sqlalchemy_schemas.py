@@ -14,7 +14,7 @@ from typing import Any
 from sqlalchemy.dialects.sqlite.base import SQLiteCompiler, SQLiteDDLCompiler, SQLiteDialect
 from sqlalchemy.sql.compiler import DDLCompiler
 
-from ._sql import first_words, in_backticks
+from ._sql import first_words, in_backticks, is_library_table
 from ._text_cache import TextCache
 
 _NAME = r"""(?:"[^"]*")+|(?:`[^`]*`)+|\[[^]]*]|[\w$]+"""
@@ -119,7 +119,7 @@ def _of_schema(method: Callable[..., Any]) -> Any:
     def names(self: SchemaDialect, connection: Any, schema: Any = None, **options: Any) -> Any:
         wanted = schema if schema in self.schemas else None
         stored = method(self, connection, None if wanted else schema, **options)
-        pairs = (self._split(name) for name in stored if not name.startswith("_debros_"))
+        pairs = (self._split(name) for name in stored if not is_library_table(name))
         return [name for its_schema, name in pairs if its_schema == wanted]
 
     return names

@@ -192,7 +192,8 @@ class Adapter extends SqliteAdapter {
 
 class Introspector extends SqliteIntrospector {
   async getTables(options) {
-    return (await super.getTables(options)).filter(({ name }) => !name.startsWith('_debros_'));
+    return (await super.getTables(options))
+      .filter(({ name }) => !name.startsWith('_debros_') && name !== 'debros_seals');
   }
 }
 

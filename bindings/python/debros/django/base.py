@@ -27,7 +27,7 @@ from .. import _open, dbapi
 from .._kept import kept_row
 from .._retry import Attempt, Mode
 from .._secret import is_code, is_key, path_or_text
-from .._sql import Params, with_strict_names
+from .._sql import Params, is_library_table, with_strict_names
 from .._sqlite3_hooks import adapted
 from .._text_cache import TextCache
 from .._values import Rows
@@ -150,7 +150,7 @@ class DatabaseFeatures(sqlite.DatabaseFeatures):
 class DatabaseIntrospection(sqlite.DatabaseIntrospection):
     def get_table_list(self, cursor: Any) -> list[Any]:
         tables = super().get_table_list(cursor)
-        return [table for table in tables if not table.name.startswith("_debros_")]
+        return [table for table in tables if not is_library_table(table.name)]
 
 
 def _writes_own_sql(method: Callable[..., None]) -> Callable[..., None]:
