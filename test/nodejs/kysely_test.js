@@ -1,5 +1,6 @@
 'use strict';
 const assert = require('node:assert/strict');
+const { dirname, join } = require('node:path');
 const { test } = require('node:test');
 const { banks, moneyOf, need, times } = require('./project');
 
@@ -16,7 +17,8 @@ async function open(options) {
 }
 
 test('results, streams and introspection', async () => {
-  const [db] = await open();
+  const [db, raw] = await open();
+  await raw.sealed('hidden').create();
   const [inserted] = await db.insertInto('account').values({ money: 5 }).execute();
   assert.deepEqual({ ...inserted }, { insertId: 3n, numInsertedOrUpdatedRows: 1n });
   assert.deepEqual(await db.deleteFrom('account').where('id', '=', 3).returning('money').execute(),
@@ -49,6 +51,19 @@ test('statements that arrive during a rollback do not commit', async () => {
     assert.equal((await run('SELECT * FROM account')).rows.length, 2);
     await driver.releaseConnection(connection);
   }
+});
+
+test('a commit without an answer does not count as rolled back', async () => {
+  const { SharedConnection } = need(join(dirname(need.resolve('debros/knex')), 'session'));
+  await new SharedConnection(await bank()).withSession(async (session) => {
+    await session.begin({});
+    await session.run('DELETE FROM account');
+    const stop = new AbortController();
+    const commit = session.commit({ signal: stop.signal });
+    stop.abort();
+    await assert.rejects(commit);
+    await assert.rejects(session.run('SELECT 1'), /the transaction has ended/);
+  });
 });
 
 test('an unknown column is an error', async () => {

@@ -187,6 +187,24 @@ test('a conflict that was run again does not forbid a later retry', async () => 
   assert.deepEqual(await moneyOf(db), [106, 6]);
 });
 
+test('a task of a repeated attempt does not try again by itself', async () => {
+  const db = await bank();
+  let first, runs = 0, goOn;
+  const held = new Promise((resolve) => { goOn = resolve; });
+  const pay = () => retryOnConflict(async () => {
+    if (runs++ === 0) {
+      await held;
+      throw new ConflictError('of the task', 'ECONFLICT');
+    }
+    await db.exec(WRITE);
+  });
+  await retryOnConflict(() => (first ? pay()
+    : Promise.all([first = pay(), Promise.reject(new ConflictError('again', 'ECONFLICT'))])));
+  goOn();
+  await assert.rejects(first, ConflictError);
+  assert.deepEqual(await moneyOf(db), [101, 1]);
+});
+
 test('a write during the wait for a retry is not repeated', async () => {
   const db = await bank();
   let late;

@@ -36,6 +36,7 @@ async function retry(work, { attempts = ATTEMPTS, signal } = {}, isRepeatable) {
   if (!Number.isInteger(attempts) || attempts < 1) {
     throw new RangeError(`attempts must be a whole number from 1, not ${attempts}`);
   }
+  const scopes = openScopes();
   for (let attempt = 1; ; attempt++) {
     signal?.throwIfAborted();
     try {
@@ -44,9 +45,12 @@ async function retry(work, { attempts = ATTEMPTS, signal } = {}, isRepeatable) {
       if (attempt === attempts || !isRepeatable(error)) {
         throw error;
       }
+      // The time is random, so that two transactions do not meet again.
+      await sleep(Math.random() * Math.min(2 ** attempt, MAX_PAUSE_MS));
+      if (scopes.some((scope) => scope.isRepeated)) { // that has begun this work again
+        throw error;
+      }
     }
-    // The time is random, so that two transactions do not meet again.
-    await sleep(Math.random() * Math.min(2 ** attempt, MAX_PAUSE_MS));
   }
 }
 
@@ -65,6 +69,7 @@ class Scope {
   transactions = new Set(); // the Callers of those that can still store
   conflicts = new Set(); // and of those with a conflict that nobody has run again
   writes = 0;
+  isRepeated = false;
 
   constructor(attempt) {
     this.attempt = attempt;
@@ -89,6 +94,7 @@ class Scope {
     }
     this.transactions.forEach((one) => one.abandon());
     this.conflicts.forEach((one) => one.noteRetry());
+    this.isRepeated = true;
     return true;
   }
 }

@@ -34,6 +34,13 @@ function renumber(error, nBefore) {
   return error;
 }
 
+/** A commit that has failed in another way may have stored. */
+function afterFailure({ code, message }) {
+  return ['ESQL', 'ECONFLICT', 'EBUSY'].includes(code)
+    ? `the transaction was rolled back, run it again: ${message}`
+    : `the transaction has ended: ${message}`;
+}
+
 class Session {
   #shared;
   #machine; // from the first call on
@@ -147,7 +154,7 @@ class Session {
       return await this.#start(start, statements, options);
     } catch (error) {
       if (this.#hasBegun && !this.#machine.inTransaction()) {
-        this.#failure ??= [statusOf(error), error.message, error.reason];
+        this.#failure ??= [statusOf(error), afterFailure(error), 0, error.reason];
       }
       throw this.#shared.adapt(error);
     } finally {
@@ -160,8 +167,7 @@ class Session {
 
   #start(start, statements, options) {
     if (this.#failure) {
-      const [status, why, reason] = this.#failure;
-      throw makeError(status, `the transaction was rolled back, run it again: ${why}`, 0, reason);
+      throw makeError(...this.#failure);
     }
     const isFirst = !this.#machine;
     if (isFirst) {
