@@ -245,10 +245,13 @@ static bool copy_all(struct dbr_config *out)
     out->identity_path = c->identity_path;
     if (out->identity_path == NULL && c->data_dir != NULL) {
         out->identity_path = dbr_config_path(&out->arena, c->data_dir, "identity.key");
-        out->whole_folder = absolute(&out->arena, c->data_dir);
     }
     if (c->backup_dir == NULL && c->data_dir != NULL) {
         c->backup_dir = dbr_config_path(&out->arena, c->data_dir, "backups");
+    }
+    if (c->data_dir != NULL && c->backup_dir != NULL) {
+        out->whole_folder = absolute(&out->arena, c->data_dir);
+        out->whole_backups = absolute(&out->arena, c->backup_dir);
     }
     return c->data_dir == NULL || (out->identity_path != NULL && c->backup_dir != NULL);
 }

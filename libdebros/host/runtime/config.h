@@ -16,7 +16,8 @@
 struct dbr_config {
     debros_config c;           /* its strings are in `arena` */
     const char *identity_path; /* NULL: the key is only in memory */
-    const char *whole_folder;  /* data_dir as an absolute path, if the key is in it */
+    const char *whole_folder;  /* data_dir as an absolute path; NULL: not known */
+    const char *whole_backups; /* the same for backup_dir */
     struct dbr_endpoint listen[DBR_CONFIG_MAX_LISTEN];
     struct dbr_multiaddr bootstrap[DBR_CONFIG_MAX_BOOTSTRAP];
     bool is_folder[DBR_CONFIG_MAX_BOOTSTRAP]; /* of a node, in the place of an address */

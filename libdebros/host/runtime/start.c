@@ -243,7 +243,7 @@ static struct dbr_core_config core_config(debros_node *node, enum dbr_core_mode 
         .max_pending = c->max_pending,
         .dht_protocol = c->kad_protocol,
         .http_url = c->http_url,
-        .data_dir = node->config.whole_folder,
+        .data_dir = c->identity_path == NULL ? node->config.whole_folder : NULL,
         .name = c->node_name,
         .zone = c->zone,
         .mdns = c->mdns,

@@ -2,6 +2,7 @@
 #include <dirent.h>
 #include <stdio.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "sample.h"
 #include "with_folder.h"
@@ -254,10 +255,37 @@ static void a_backup_follows_soon_after_others_have_made_room(void **state)
     debros_node_destroy(node);
 }
 
+static void backups_do_not_follow_the_working_directory(void **state)
+{
+    (void)state;
+    char name[HARNESS_PATH];
+    char before[4096];
+    debros_node_destroy(harness_lead(&folder));
+    harness_mkdir(&folder, "other");
+    debros_config config = harness_config(&folder);
+    config.backup_interval = 3600000;
+    config.backup_dir = "backups";
+    assert_non_null(getcwd(before, sizeof(before)));
+    assert_int_equal(chdir(config.data_dir), 0);
+    debros_node *node = harness_create(&config);
+    assert_int_equal(chdir("other"), 0);
+    assert_int_equal(harness_start(node), 0);
+    time_t end = time(NULL) + DEADLINE;
+    while (count("Z.db", name) == 0 && time(NULL) < end) {
+        pause_a_moment();
+    }
+    int n = count("Z.db", name);
+    debros_node_destroy(node);
+    assert_int_equal(chdir(before), 0);
+    assert_true(n > 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_backup_spares_other_files_and_is_restored,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(backups_do_not_follow_the_working_directory,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_failure_is_told_and_harms_nobody, set_up,
                                         tear_down),

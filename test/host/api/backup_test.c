@@ -199,6 +199,18 @@ static void who_stops_it_leaves_nothing(void **state)
     assert_false(exists(path) || exists(unfinished));
 }
 
+static void a_backup_replaces_no_key(void **state)
+{
+    (void)state;
+    debros_detail detail = {{0}};
+    char id[64];
+    name("app.key");
+    assert_int_equal(debros_identity_new(path, id, &detail), 0);
+    debros_backup backup = {.path = path, .replace = true};
+    assert_int_equal(debros_backup_make(pair.client, &backup, &detail), DEBROS_EEXISTS);
+    assert_int_equal(debros_identity_read(path, id, &detail), 0);
+}
+
 struct holder {
     debros_sql write;
     int calls;
@@ -268,6 +280,7 @@ int main(void)
         cmocka_unit_test(a_namespace_moves_by_a_file),
         cmocka_unit_test(a_restore_overwrites_no_key),
         cmocka_unit_test(who_stops_it_leaves_nothing),
+        cmocka_unit_test(a_backup_replaces_no_key),
         cmocka_unit_test(a_restore_can_be_stopped_while_it_waits),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);

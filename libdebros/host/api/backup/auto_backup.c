@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "cluster/listings.h"
 #include "db/backup/unfinished.h"
+#include "files/user_file.h"
 #include "os/thread.h"
 #include "runtime/node.h"
 #include "runtime/storage.h"
@@ -561,10 +562,23 @@ static void look_for_forgotten(struct keeper *k, struct round *r)
     }
 }
 
+/* The program can change its working directory. Until then, the given path counts: the
+ * whole one can be too long for a backup. */
+static const char *place_of(const char *given, const char *whole)
+{
+    char now[DBR_USER_PATH_MAX];
+    return whole == NULL ||
+                   (dbr_user_file_absolute(now, given) == 0 && strcmp(now, whole) == 0)
+               ? given
+               : whole;
+}
+
 /* Makes the backups that are due. Returns the time of the next round. */
 static dbr_time make_round(struct keeper *k)
 {
-    const debros_config *c = &k->node->config.c;
+    const struct dbr_config *config = &k->node->config;
+    const char *data_dir = place_of(config->c.data_dir, config->whole_folder);
+    const char *backup_dir = place_of(config->c.backup_dir, config->whole_backups);
     uint64_t shortest = dbr_backup_schedule_interval(k->node);
     uint64_t pause = shortest != 0 ? dbr_time_min(shortest, LOOK_MS) : LOOK_MS;
     struct round r = {
@@ -572,9 +586,9 @@ static dbr_time make_round(struct keeper *k)
     struct dbr_backup_plan plan = {.ns = ""};
     debros_detail why = {.text = ""};
     dbr_backup_schedule_progress(k->node, "all namespaces");
-    if (dbr_storage_check_place(c->data_dir, c->backup_dir, &why) != 0 ||
-        dbr_fs_local_create(&r.folder.fs, c->backup_dir, &why) != 0 ||
-        dbr_fs_local_create(&r.folder.data_dir, c->data_dir, &why) != 0) {
+    if (dbr_storage_check_place(data_dir, backup_dir, &why) != 0 ||
+        dbr_fs_local_create(&r.folder.fs, backup_dir, &why) != 0 ||
+        dbr_fs_local_create(&r.folder.data_dir, data_dir, &why) != 0) {
         fail(&r, "all namespaces", why.text);
     } else {
         if (k->clean_at <= dbr_loop_now()) {

@@ -76,6 +76,13 @@ static int open_target(const struct dbr_talk *t, struct dbr_atomic_file *to)
     if (err != 0) {
         return err;
     }
+    char peer_id[64];
+    if (to->fs->ops->exists(to->fs, name) &&
+        debros_identity_read(t->backup->path, peer_id, NULL) == 0) {
+        return dbr_detail_set(t->detail, DEBROS_EEXISTS,
+                              "%s is a key, which is never replaced: use another name",
+                              name);
+    }
     err = dbr_atomic_file_open(to, to->fs, name);
     return err == 0 ? 0 : file_failed(t, to, err);
 }
