@@ -17,6 +17,10 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+extern "C" {
+#include "files/calls_posix.h"
+}
+
 namespace cli::cmd_recover
 {
 namespace
@@ -58,23 +62,58 @@ class FolderLock
     int fd_;
 };
 
+void flush_path(const std::filesystem::path &path)
+{
+    int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    int number = fd < 0 ? errno : dbr_posix_sync(fd);
+    if (fd >= 0) {
+        close(fd);
+    }
+    if (number != 0) {
+        throw std::system_error(number, std::generic_category());
+    }
+}
+
+// The copy is on the disk before the original changes. A failed one gives its room back.
+void copy_durably(const std::string &from, const std::string &to)
+{
+    namespace fs = std::filesystem;
+    bool is_ours = false;
+    try {
+        is_ours = fs::create_directory(to, from);
+        fs::copy(from, to, fs::copy_options::recursive);
+        for (const auto &entry : fs::recursive_directory_iterator(to)) {
+            flush_path(entry);
+        }
+        flush_path(to);
+        if (int number = dbr_posix_sync_parent(AT_FDCWD, to.c_str())) {
+            throw std::system_error(number, std::generic_category());
+        }
+    } catch (const std::system_error &error) {
+        if (std::error_code ignored; is_ours) {
+            fs::remove_all(to, ignored);
+        }
+        throw Failure(exit_failed,
+                      "the copy " + to + " cannot be created: " + error.code().message());
+    }
+}
+
 // Copies the folder to DIR.before-recover, or the same with a number.
 std::string copy_folder(std::string folder)
 {
     while (folder.size() > 1 && folder.back() == '/') {
         folder.pop_back();
     }
+    auto name = std::filesystem::path(folder).filename();
+    if (name == "." || name == "..") { // the copy would be inside it
+        folder = std::filesystem::canonical(folder).string();
+    }
     FolderLock lock(folder);
     std::string copy = folder + ".before-recover";
     for (int n = 2; exists(copy); n++) {
         copy = folder + ".before-recover-" + std::to_string(n);
     }
-    std::error_code error;
-    std::filesystem::copy(folder, copy, std::filesystem::copy_options::recursive, error);
-    if (error) {
-        throw Failure(exit_failed,
-                      "the copy " + copy + " cannot be created: " + error.message());
-    }
+    copy_durably(folder, copy);
     return copy;
 }
 

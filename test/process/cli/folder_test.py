@@ -40,8 +40,9 @@ class Folder(ClusterCase):
             done = cluster.run(1, *about_it, "--timeout", "300ms")
             self.assertEqual(done.returncode, 5, done.stdout)
 
-        done = run("cluster", "recover", "--data-dir", cluster.dir(1), "--force")
+        done = run("cluster", "recover", "--data-dir", cluster.dir(1) + "/.", "--force")
         self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertTrue(os.path.exists(cluster.dir(1) + ".before-recover/log/vote"))
         self.assertFalse(os.path.exists(path))
 
 
