@@ -184,7 +184,12 @@ uint32_t Extractor::count_partitions(const Plan &parent)
         bool has_ended = !parent.at && parent.route.ending == Route::left;
         Scope scope =
             system_tables(has_ended ? parent.route.until_ms : parent.at).scopes[ns];
-        if (!scope.has_data && scope.partitions == 0) {
+        auto is_listed = [&] { return scope.has_data || scope.partitions != 0; };
+        if (!is_listed()) { // Its group learns of a drop later. The count never changes.
+            int64_t first = std::max(parent.route.set.time_ms, timeline_.horizon_ms());
+            scope = system_tables(first).scopes[ns];
+        }
+        if (!is_listed()) {
             throw Failure(exit_not_found, "the archived _system does not list " + ns +
                                               " at this moment: use another one");
         }
@@ -199,11 +204,54 @@ uint32_t Extractor::count_partitions(const Plan &parent)
     }
 }
 
+// The groups of a namespace learn of its drop at different times. A restore needs a
+// moment before the first of them, and the earlier life can have had other partitions.
+Moment Extractor::earlier_end_of(const Plans &plans)
+{
+    const std::string &ns = plans.front().route.set.ns;
+    Bucket &bucket = timeline_.store().bucket();
+    Moment end;
+    for (const Plan &one : plans) {
+        end = std::max(end, one.earlier_end);
+    }
+    if (!end || !plans.front().earlier_end) {
+        return end;
+    }
+    Route parent;
+    for (const Route &route : timeline_.routes(list_history(bucket, ns))) {
+        parent = route.set.time_ms <= end && route.set.time_ms >= parent.set.time_ms
+                     ? route
+                     : parent;
+    }
+    if (parent.ending != Route::left) { // Only the group of a partition has begun again.
+        return end;
+    }
+    int64_t first = std::max(parent.set.time_ms, timeline_.horizon_ms());
+    end = std::min(*end, parent.until_ms);
+    for (uint32_t i = 0;; i++) {
+        History history = list_history(bucket, partition_name(ns, i));
+        if (history.sets.empty()) {
+            break;
+        }
+        Moment last; // of its ends while the parent lived
+        for (const Route &route : timeline_.routes(history)) {
+            if (route.ending == Route::left && route.until_ms >= first &&
+                route.set.time_ms <= parent.until_ms) {
+                last = std::max(last, Moment(route.until_ms));
+            }
+        }
+        end = std::min(*end, last.value_or(*end));
+    }
+    return end;
+}
+
 void Extractor::extract_all(const std::vector<Plans> &all,
                             const std::function<void(const Extracted &)> &use)
 {
     std::vector<Rebuild> rebuilds;
+    std::map<std::string, Moment> earlier_ends;
     for (const Plans &plans : all) {
+        earlier_ends[plans.front().route.set.ns] = earlier_end_of(plans);
         for (const Plan &one : plans) {
             rebuilds.push_back({one, folder_.new_path()});
         }
@@ -226,7 +274,7 @@ void Extractor::extract_all(const std::vector<Plans> &all,
             !one.plan.at &&
             (route.ending == Route::gap ||
              (route.ending == Route::left && timeline_.has_namespace(route.set.ns)));
-        made.earlier_end = std::max(made.earlier_end, one.plan.earlier_end);
+        made.earlier_end = earlier_ends[made.ns];
         made.error = made.error ? made.error : one.error;
         if (!made.error) {
             make_backup(one, is_parent && is_last);

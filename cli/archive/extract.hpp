@@ -19,7 +19,7 @@ struct Extracted {
     int64_t time_ms = 0;               // with partitions, the earliest
     bool is_before_gap = false;        // The newest changes are not in the archive.
     std::optional<BrokenRoute> error;  // Then there is no file.
-    Moment earlier_end = std::nullopt; // the latest of its plans
+    Moment earlier_end = std::nullopt; // a restore can use it
 };
 
 class Extractor
@@ -41,6 +41,7 @@ class Extractor
 
   private:
     uint32_t count_partitions(const Plan &parent);
+    Moment earlier_end_of(const Plans &plans);
 
     Timeline &timeline_;
     WorkFolder &folder_;

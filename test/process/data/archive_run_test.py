@@ -118,14 +118,22 @@ class Run(FolderCase):
         counts = (0, 4, 2, 0, 8)
         for life, count in enumerate(counts):
             self.must("ns", "create", "lives", *(("--partitions", str(count)) if count else ()))
+            if life in (2, 3):
+                self.must("ns", "move", "lives")
             self.must("query", "-n", "lives", f"CREATE TABLE t AS SELECT {life} AS x")
             for _ in range(2):
                 self.must("archive", "run", "--once", *self.archive)
+            if life > 0:
+                said = run("archive", "extract", *self.archive, f"{self.folder}/life{life}.db",
+                           "--of", "lives").stderr
+                advised = said.split("--at ")[1].split()[0]
+                self.assertEqual(self.value("lives", advised), life - 1)
             self.must("ns", "drop", "lives", "--now", "--yes")
         self.must("archive", "run", "--once", *self.archive)
         status = run("archive", "status", *self.archive, "--of", "lives", "-o", "json")
-        moments = [span["from"] for span in json.loads(status.stdout)]
-        self.assertEqual([self.value("lives", one) for one in moments], [*range(len(counts))])
+        for end in "from", "until":
+            values = [self.value("lives", span[end]) for span in json.loads(status.stdout)]
+            self.assertEqual(values, [*range(len(counts))])
 
     def test_the_moment_before_a_drop_comes_back(self) -> None:
         places = {"near": (), "far": ("--group", "new"), "split": ("--partitions", "2")}
