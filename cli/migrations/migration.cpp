@@ -70,9 +70,15 @@ std::int64_t time_in_name(const Migration &file)
     return has_day && std::stoll(time) < last_time ? std::stoll(time) : 0;
 }
 
-// The year or day of a file is lower than all times, so the applied ones would run again.
+// The beginning of a time is lower than all times, so the applied files would run again.
 void check_baseline(const std::vector<MigrationStep> &steps, std::int64_t baseline)
 {
+    std::string digits = std::to_string(baseline);
+    if (baseline < 1000 || digits.size() >= 14) {
+        return;
+    }
+    digits.resize(14, '9');
+    std::int64_t until = std::stoll(digits);
     const MigrationStep *meant = nullptr;
     for (const MigrationStep &step : steps) {
         bool is_time = step.number >= first_time && step.number < last_time;
@@ -80,8 +86,7 @@ void check_baseline(const std::vector<MigrationStep> &steps, std::int64_t baseli
         if (step.number == baseline || (is_time && !is_pending)) {
             return;
         }
-        std::int64_t day = step.number / 1000000;
-        meant = is_time && (day == baseline || day / 10000 == baseline) ? &step : meant;
+        meant = is_time && step.number <= until && until < last_time ? &step : meant;
     }
     if (meant != nullptr) {
         throw Failure(exit_usage, "--baseline " + std::to_string(baseline) +

@@ -177,7 +177,9 @@ bool is_forward_step(const std::string &file)
 bool has_same_subject(const std::string &back, const std::string &forward)
 {
     size_t last = back.find_last_of("-_.");
-    return last == back.npos || forward.compare(0, last, back, 0, last) == 0;
+    return last == back.npos ||
+           (forward.compare(0, last, back, 0, last) == 0 &&
+            (forward.size() == last || forward.find_first_of("-_.", last) == last));
 }
 
 class Finder

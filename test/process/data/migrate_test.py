@@ -127,6 +127,9 @@ class Migrate(ClusterCase):
         self.assertIn("no migration 4", self.migrate("--baseline", "4", "--dry-run").stderr)
         self.write("3_thumbs_down.sql", "SELECT 1;")
         self.assertIn("3_thumbs_down.sql does not run", self.migrate("--status").stderr)
+        self.write("4_countries.sql", "SELECT 1;")
+        self.write("4_count_down.sql", "SELECT 1;")
+        self.assertIn("4_count_down.sql does not run", self.migrate("--status").stderr)
 
     def test_tx_and_the_shell_keep_them_too(self):
         copy = REBUILD.split("BEGIN;")[1].split("COMMIT;")[0]
@@ -243,11 +246,16 @@ class Migrate(ClusterCase):
         self.write("20200101000000_a.sql", "CREATE TABLE a(x)")
         self.write("20210102_b.sql", "CREATE TABLE b(x)")
         self.fails(self.migrate("--baseline", "20200101"), 2, "20200101000000 for")
-        for part in "2021", "20210102":
+        for part in "2021", "2022", "202101", "20210102", "20210103", "2021010200000":
             self.fails(self.migrate("--baseline", part), 2, "20210102000000 for")
         self.assertEqual(self.states("--baseline", "20210102000000"), ["applied"] * 2)
         tables = "SELECT count(*) FROM sqlite_schema WHERE name IN ('a', 'b')"
         self.assertEqual(self.cell(tables), "0")
+
+    def test_a_day_before_all_files_is_a_baseline(self):
+        self.write("20200101000000_a.sql", "CREATE TABLE a(x)")
+        self.assertEqual(self.states("--baseline", "20191231"), ["applied"])
+        self.assertEqual(self.cell("SELECT count(*) FROM a"), "0")
 
     def test_a_short_baseline_finds_a_recorded_time(self):
         self.write("20200101000000_a.sql", "CREATE TABLE a(x)")
