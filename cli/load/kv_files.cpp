@@ -3,6 +3,7 @@
 #include "byte_text.hpp"
 #include "errors.hpp"
 #include "files.hpp"
+#include "gateway/http/refusal.hpp"
 #include "lines.hpp"
 #include "load/kv_lines.hpp"
 #include "output/output.hpp"
@@ -87,13 +88,22 @@ class Input
     std::uint64_t size_ = 0;
 };
 
+bool may_be_written(const debros::Error &error)
+{
+    return gateway::may_be_applied({error.err(), error.reason(), ""});
+}
+
 [[noreturn]] void stop_import(const std::string &what, int code, const KvWriter &writer)
 {
     std::uint64_t written = writer.written();
     std::size_t later = writer.strays().size();
+    std::string unsure = writer.unsure() == 0 ? ""
+                                              : "; " + std::to_string(writer.unsure()) +
+                                                    " more may be written";
     throw Failure(code, what + "; " + plural(written, "key") + " of the lines before " +
                             (written == 1 ? "is" : "are") + " written" +
-                            (later > 0 ? ", and " + plural(later, "later key") : ""));
+                            (later > 0 ? ", and " + plural(later, "later key") : "") +
+                            unsure);
 }
 
 // It is no error: `kv get` prints a version beside the value.
@@ -159,6 +169,7 @@ void KvWriter::flush()
         has_partitions_ =
             !done && done.error().reason() == DEBROS_REASON_SEVERAL_PARTITIONS;
         if (!done && !has_partitions_) {
+            unsure_ += may_be_written(done.error()) ? ops_.size() : 0;
             throw done.error();
         }
         written_ += done ? ops_.size() : 0;
@@ -199,6 +210,7 @@ std::size_t KvWriter::write_apart(std::size_t begin)
         if (!*done && !failure && done->error().reason() == DEBROS_REASON_QUOTA) {
             done.emplace(kv_.commit({ops_[begin + i]}).wait());
         }
+        unsure_ += !*done && may_be_written(done->error()) ? 1 : 0;
         if (*done && failure) {
             strays_.push_back(ops_[begin + i].key);
         } else if (*done) {

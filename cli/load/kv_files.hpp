@@ -51,6 +51,11 @@ class KvWriter
     {
         return strays_;
     }
+    // After an error: so many writes have no answer, and may be done too.
+    std::size_t unsure() const
+    {
+        return unsure_;
+    }
 
   private:
     std::size_t write_apart(std::size_t begin);
@@ -61,6 +66,7 @@ class KvWriter
     std::size_t bytes_ = 0;
     std::uint64_t written_ = 0;
     std::vector<std::string> strays_;
+    std::size_t unsure_ = 0;
     bool has_partitions_ = false;
 };
 

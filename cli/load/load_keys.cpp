@@ -154,6 +154,10 @@ std::uint64_t KeyLoader::copy()
 
 void KeyLoader::undo()
 {
+    if (writer_.unsure() > 0) { // somebody else may have made these
+        std::cerr << "debros: warning: " << plural(writer_.unsure(), "key")
+                  << " of the file may be written: the same load accepts them again\n";
+    }
     KvWriter remover(node_, target_);
     try {
         Cursor cursor = read_keys(source_);

@@ -151,7 +151,8 @@ std::vector<std::string> append_statements(const LoadTable &table)
         columns += std::string(columns.empty() ? "" : ", ") + source.columns[i];
     }
     return {"INSERT INTO " + quoted_name(source.name) + "(" + columns + ") SELECT " +
-                columns + " FROM " + staging + " ORDER BY rowid",
+                columns + " FROM " + staging + " ORDER BY " +
+                (source.has_rowid ? source.columns[0] : "rowid"),
             "DROP TABLE " + staging};
 }
 

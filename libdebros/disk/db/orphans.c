@@ -142,12 +142,15 @@ int dbr_orphans_find(struct dbr_db *db, char *words, int size)
     static const char all_keys[] =
         "SELECT s.name, k.\"table\", s.rowid FROM sqlite_schema s CROSS JOIN "
         "pragma_foreign_key_list(s.name) k WHERE s.type = 'table' AND "
-        "s.sql LIKE '%references%' AND s.name NOT GLOB '_load_*' ORDER BY s.name";
+        "s.sql LIKE '%references%' AND s.name NOT GLOB ?1 ORDER BY s.name";
     sqlite3_stmt *keys = NULL;
     sqlite3_stmt *check = NULL;
     sqlite3_int64 checked = 0;
     db->trusted = true;
     int rc = sqlite3_prepare_v2(db->sql, all_keys, -1, &keys, NULL);
+    if (rc == SQLITE_OK) {
+        rc = sqlite3_bind_text(keys, 1, dbr_script_loading_names(db), -1, SQLITE_STATIC);
+    }
     if (rc == SQLITE_OK) {
         rc = sqlite3_prepare_v2(
             db->sql, "SELECT \"rowid\", parent FROM pragma_foreign_key_check(?1)", -1,

@@ -13,7 +13,7 @@
 #include "command/types.h"
 
 #define SAVEPOINT "debros_begin" /* BEGIN of a script */
-#define LOADING   "INSERT INTO \"_load_"
+#define LOADING   "INSERT INTO \""
 
 static bool is_one_of(const char *name, const char *const *names, size_t count)
 {
@@ -231,9 +231,16 @@ int dbr_script_savepoint(struct dbr_db *db, const char *word, const char *name)
     return SQLITE_OK;
 }
 
+const char *dbr_script_loading_names(const struct dbr_db *db)
+{
+    return db->proposes == 0 ? "_load_*" /* as old entries have run */
+                             : "_load_[a-z][a-z][a-z][a-z][a-z][a-z][a-z][a-z]_[0-9]*";
+}
+
 void dbr_script_alter(struct dbr_db *db, const char *table)
 {
-    if (db->script.is_known && strncmp(table, "_load_", 6) == 0) {
+    if (db->script.is_known &&
+        sqlite3_strglob(dbr_script_loading_names(db), table) == 0) {
         db->script.orphans.are_possible = db->script.orphans.are_anywhere = true;
     }
     dbr_orphans_see_alter(&db->script.orphans, table);
@@ -252,10 +259,13 @@ bool dbr_script_is_alone(const struct dbr_sql_transaction *transaction)
 }
 
 /* Rows that go to tables of debros load, and nowhere else. */
-static bool is_loading(const struct dbr_sql_transaction *transaction)
+static bool is_loading(const struct dbr_db *db,
+                       const struct dbr_sql_transaction *transaction)
 {
     for (size_t i = 0; i < transaction->n_statements; i++) {
-        if (strncmp(transaction->statements[i].sql, LOADING, sizeof(LOADING) - 1) != 0) {
+        const char *sql = transaction->statements[i].sql;
+        if (strncmp(sql, LOADING, strlen(LOADING)) != 0 ||
+            sqlite3_strglob(dbr_script_loading_names(db), sql + strlen(LOADING)) != 0) {
             return false;
         }
     }
@@ -294,7 +304,7 @@ void dbr_script_begin(struct dbr_db *db, const struct dbr_sql_transaction *trans
     db->script = (struct dbr_script){.is_known = is_known,
                                      .is_one = is_known && transaction->n_statements > 1,
                                      .is_loading = is_known && !db->is_restricted &&
-                                                   is_loading(transaction)};
+                                                   is_loading(db, transaction)};
     db->script.is_step = is_step_of_rebuild(transaction);
     db->script.orphans.are_anywhere = db->proposes == 0; /* as old entries have run */
 }

@@ -3,7 +3,7 @@
  * all statements of a request are one transaction, BEGIN and COMMIT are a savepoint in
  * it, and a setting holds for that transaction.
  *
- * Tables whose names begin with _load_ hold rows for others that are not there yet: their
+ * Tables such as _load_qwertzui_1 hold rows for others that are not there yet: their
  * foreign keys count once they have their own names. */
 #ifndef DBR_DB_SCRIPT_H
 #define DBR_DB_SCRIPT_H
@@ -69,6 +69,8 @@ struct dbr_script {
 int dbr_script_pragma(struct dbr_db *db, const char *name, const char *value);
 int dbr_script_transaction(struct dbr_db *db, const char *word);
 int dbr_script_savepoint(struct dbr_db *db, const char *word, const char *name);
+/* The names of the tables of a load, for GLOB. */
+const char *dbr_script_loading_names(const struct dbr_db *db);
 /* Rows that were loaded get their own table's name: nobody has looked yet. */
 void dbr_script_alter(struct dbr_db *db, const char *table);
 /* Whether the PRAGMA changes the file, or turns a check off. */

@@ -1,6 +1,7 @@
 """Keys and values as people use them: the program against three nodes."""
 import json
 import os
+import signal
 import subprocess
 import unittest
 
@@ -128,6 +129,24 @@ class Kv(ClusterCase):
         run("ns", "create", "--node", self.cluster.dir(1), "copy")
         self.kv("import", "-", "-n", "copy", stdin=exported)
         self.assertEqual(self.kv("export", "-n", "copy").stdout, exported)
+
+    @soak
+    def test_an_import_counts_the_keys_without_an_answer(self):
+        line = '{"key":"unsure","value":"1"}\n'
+        node = ("--node", self.cluster.dir(1))
+        with subprocess.Popen([DEBROS, "kv", "import", "-", "--timeout", "10s", *node],
+                              env=environment(), stdin=subprocess.PIPE, stderr=subprocess.PIPE,
+                              text=True) as importer:
+            importer.stdin.write(line * 50_000)
+            importer.stdin.flush()
+            eventually(lambda: run("kv", "get", "unsure", *node).returncode == 0)
+            for pid in map(self.cluster.pid, self.cluster.numbers()):
+                os.kill(pid, signal.SIGSTOP)
+                self.addCleanup(os.kill, pid, signal.SIGCONT)
+            try:
+                self.assertIn("more may be written", importer.communicate(timeout=60)[1])
+            finally:
+                importer.kill()
 
 
 if __name__ == "__main__":

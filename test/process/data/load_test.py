@@ -76,6 +76,18 @@ class Load(ClusterCase):
         self.assertEqual(self.rows("SELECT v FROM typed WHERE rowid > 2"),
                          [["NA"], ["1,5"], ["007"], ["1.10"], [3]])
 
+    def test_a_column_named_rowid_does_not_sort_the_rows(self) -> None:
+        self.load("t.sql", "CREATE TABLE t(id INTEGER PRIMARY KEY, rowid, v);")
+        self.load("t.csv", "rowid,v\n9,first\n1,second\n")
+        self.assertEqual(self.rows("SELECT v FROM t ORDER BY id"), [["first"], ["second"]])
+
+    def test_a_table_named_like_those_of_a_load_has_its_keys(self) -> None:
+        self.load("t.sql", "CREATE TABLE p(a UNIQUE); CREATE TABLE _load_log(a REFERENCES p(a));")
+        orphan = 'INSERT INTO "_load_log" VALUES (2);'
+        for script in orphan, "PRAGMA foreign_keys = OFF;" + orphan:
+            done = self.cluster.run(1, "tx", "-", "-n", self.ns, stdin=script)
+            self.assertIn("FOREIGN KEY", done.stderr)
+
     def test_one_column_keeps_the_character_that_ends_each_value(self) -> None:
         for n, end in enumerate(";|\t"):
             self.load(f"css{n}.csv", f"rule\ncolor: red{end}\nmargin: 0{end}\n")
