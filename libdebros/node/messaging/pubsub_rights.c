@@ -12,7 +12,9 @@
 #include "sql/activity/request_log.h"
 #include "sql/router.h"
 
-#define PATIENCE_MS 2000 /* then the present table decides */
+/* After these waits, the present table decides: later frames of the client wait too. */
+#define PATIENCE_MS 2000  /* for the leader */
+#define BEHIND_MS   10000 /* for the entries that it has named */
 
 int dbr_pubsub_rights_check(void *user, const struct dbr_peer_id *client,
                             enum dbr_pubsub_action action, debros_bytes ns,
@@ -93,6 +95,9 @@ void dbr_pubsub_rights_answered(struct dbr_core *core, uint64_t token,
     }
     rights->token = 0;
     rights->index = reply != NULL && reply->status == 0 ? reply->index : 0;
+    if (rights->index != 0 && rights->until != DBR_TIME_NEVER) {
+        rights->until = dbr_time_add(now, BEHIND_MS);
+    }
     if (!has_caught_up(core) && !dbr_group_has_replica(core->group)) {
         core->membership->look_at = now;
     }

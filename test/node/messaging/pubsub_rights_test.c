@@ -172,6 +172,29 @@ static void a_change_of_roles_reaches_every_member(void **state)
     }
 }
 
+static void a_member_that_is_behind_refuses_no_new_role(void **state)
+{
+    (void)state;
+    int leader = fixture_leader(&f);
+    int slow = (leader + 1) % f.client;
+    use_member(slow);
+    tenant_become(&f, "shop", "reader");
+    f.world.nodes[slow].apply_running = true;
+    assert_int_equal(tenant_grant(&f, leader, "bank", "reader"), 0);
+    struct sim_op *op = tenant_op(&f, f.client, DBR_REQUEST_SUBSCRIBE, "bank");
+    op->request.feed = ++last_feed;
+    op->request.deadline = f.world.now + 30000;
+    dbr_list_push_back(&f.world.nodes[f.client].ops, &op->link);
+    dbr_core_request(f.world.nodes[f.client].core, &op->request, f.world.now);
+    sim_drain(&f.world, f.client);
+    tenant_wait(&f, 8000);
+    sim_apply_done(&f.world, slow);
+    tenant_wait(&f, 3000);
+    assert_true(op->done);
+    assert_int_equal(op->request.status, 0);
+    sim_op_free(op);
+}
+
 static void a_dropped_namespace_has_no_recent_messages(void **state)
 {
     (void)state;
@@ -231,6 +254,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_dropped_namespace_has_no_recent_messages,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(old_tables_after_a_crash_end_no_subscription,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_member_that_is_behind_refuses_no_new_role,
                                         set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
