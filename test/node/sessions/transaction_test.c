@@ -380,6 +380,25 @@ static void weak_reads_of_a_deposed_leader_lead_to_no_write(void **state)
     fixture_down(&f);
 }
 
+static void a_statement_without_a_majority_has_no_effect(void **state)
+{
+    (void)state;
+    fixture_up(&f, 3);
+    tenant_wait(&f, 2000);
+    int node = (fixture_leader(&f) + 1) % 3;
+    assert_int_equal(call_at(node, 1, 0, ""), 0);
+    assert_int_equal(call_at(node, 1, 0, "INSERT INTO t(id) VALUES(2)"), 0);
+    cut_off(node, true);
+    struct sim_op *op = sim_test_op(&f.world, node, DBR_REQUEST_TX_RUN);
+    op->request.tx = 1;
+    op->statements[0].sql = "INSERT INTO t(id) VALUES(1)";
+    assert_int_equal(sim_test_run(&f.world, op, 25000), DEBROS_ETIMEDOUT);
+    assert_int_equal(op->request.reason, DEBROS_REASON_NO_MAJORITY);
+    assert_non_null(strstr(op->request.detail, "has no effect"));
+    sim_op_free(op);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -389,6 +408,7 @@ int main(void)
         cmocka_unit_test(roles_count_in_each_call_and_at_commit),
         cmocka_unit_test(weak_reads_of_a_deposed_leader_lead_to_no_write),
         cmocka_unit_test(a_long_statement_does_not_end_the_transaction_of_an_admin),
+        cmocka_unit_test(a_statement_without_a_majority_has_no_effect),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

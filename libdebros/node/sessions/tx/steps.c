@@ -485,6 +485,12 @@ static void take_error(struct dbr_transaction *tx, struct dbr_sql_reply *reply)
             reply, reply->status,
             "%s: the statement has no effect, and the transaction is still open",
             debros_strerror(reply->status));
+    } else if (reply->reason == DEBROS_REASON_NO_MAJORITY &&
+               reply->status == DEBROS_ETIMEDOUT) {
+        dbr_sql_reply_fail(reply, reply->status,
+                           "most voters cannot be reached: the statement has no effect, "
+                           "and the transaction is still open");
+        reply->reason = DEBROS_REASON_NO_MAJORITY;
     } else if (reply->reason == DEBROS_REASON_OLD_VERSION) {
         dbr_sql_reply_fail(reply, DEBROS_ESTATE, DBR_TX_TOO_EARLY);
         reply->reason = DEBROS_REASON_OLD_VERSION;

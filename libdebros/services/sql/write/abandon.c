@@ -209,5 +209,6 @@ bool dbr_abandon_is_new(const struct dbr_sql *sql, const struct dbr_pending *p)
 void dbr_abandon_orphan(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     p->deadline = dbr_time_min(p->deadline, dbr_time_add(now, DBR_ABANDON_ORPHAN_MS));
+    p->route.is_capped = false;
     sql->next_deadline = dbr_time_min(sql->next_deadline, p->deadline);
 }
