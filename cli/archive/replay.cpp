@@ -98,6 +98,7 @@ class Walk
     bool is_taken(const LogName &object, const std::vector<LogName> &names) const;
     LogName last_object();
     void consult(const LogName &object);
+    bool skip_through(const LogName &object);
     void skip_to_horizon();
     int64_t time_after(int64_t change_ms) const;
 
@@ -228,33 +229,48 @@ void Walk::consult(const LogName &object)
     }
 }
 
-// After a later gap or set, that table does not know the first change. But retention can
-// delete the entries before it at any time.
+// False: by its table, the entries up to its end can have a change.
+bool Walk::skip_through(const LogName &object)
+{
+    try {
+        if (std::optional<Row> row = timeline_.row(object, ns())) {
+            uint64_t first = std::min(first_change(*row, leg_.first), object.last + 1);
+            next_ = std::max(next_, first);
+        }
+        return next_ > object.last;
+    } catch (const BadObject &bad) {
+        return bad.is_missing; // A later table may show that nobody needs it.
+    }
+}
+
+// After a later gap, set or move, that table does not know the first change. But
+// retention can delete the entries before it at any time, by any table up to the horizon.
 void Walk::skip_to_horizon()
 {
     auto is_offered = [&](int64_t time_ms) { return time_ms >= timeline_.horizon_ms(); };
-    std::optional<LogName> before;
+    std::vector<LogName> old;
     for (const LogRun &run : timeline_.logs().at(leg_.group).runs) {
-        if (!is_offered(run.max_ms)) {
-            before = run.back;
-            continue;
+        if (run.back.last >= next_) {
+            auto names = timeline_.objects(run);
+            for (auto at = names->begin(); at != names->end() && !is_offered(at->time_ms);
+                 ++at) {
+                if (at->last >= next_) {
+                    old.push_back(*at);
+                }
+            }
         }
-        auto names = timeline_.objects(run);
-        for (auto at = names->begin(); at != names->end() && !is_offered(at->time_ms);
-             ++at) {
-            before = *at;
+        if (is_offered(run.max_ms)) {
+            break;
         }
-        break;
     }
-    if (!before || before->last < next_) {
-        return;
-    }
-    try {
-        if (std::optional<Row> row = timeline_.row(*before, ns())) {
-            next_ = std::clamp(first_change(*row, leg_.first), next_, before->last + 1);
+    // The newest one first, and then by halves.
+    for (size_t low = 0, high = old.size(); low < high;) {
+        size_t i = high == old.size() ? high - 1 : (low + high) / 2;
+        if (skip_through(old[i])) {
+            low = i + 1;
+        } else {
+            high = i;
         }
-    } catch (const BadObject &) {
-        return; // The entries themselves may be there.
     }
 }
 
