@@ -67,9 +67,10 @@ void sim_check_wakeups(struct sim_world *w, int i)
     }
     check_swarm(w, i);
     (void)dbr_parts_deadline(core);
-    if (!core->is_fatal) { /* a group that has failed routes nothing */
-        dbr_group_part_route(core);
+    if (core->is_fatal) {
+        return; /* the node stops, and a group that has failed tells nothing more */
     }
+    dbr_group_part_route(core);
     if (wakeups->schedule.n_ready > 0) {
         sim_fail(w, "node %d: nobody told the group its new route", i);
     }
