@@ -248,14 +248,19 @@ bool Walk::skip_through(const LogName &object)
 void Walk::skip_to_horizon()
 {
     auto is_offered = [&](int64_t time_ms) { return time_ms >= timeline_.horizon_ms(); };
-    std::vector<LogName> old;
+    std::optional<LogName> before;
+    std::vector<LogName> old; // without those that can be of another history
     for (const LogRun &run : timeline_.logs().at(leg_.group).runs) {
         if (run.back.last >= next_) {
             auto names = timeline_.objects(run);
             for (auto at = names->begin(); at != names->end() && !is_offered(at->time_ms);
                  ++at) {
-                if (at->last >= next_) {
-                    old.push_back(*at);
+                before = *at;
+            }
+            for (const auto &[object, first, last] : pieces_of(*names, at())) {
+                if (first == object.first && last == object.last && last >= next_ &&
+                    !is_offered(object.time_ms)) {
+                    old.push_back(object);
                 }
             }
         }
@@ -263,9 +268,11 @@ void Walk::skip_to_horizon()
             break;
         }
     }
-    // The newest one first, and then by halves.
+    if (!before || before->last < next_ || skip_through(*before)) {
+        return;
+    }
     for (size_t low = 0, high = old.size(); low < high;) {
-        size_t i = high == old.size() ? high - 1 : (low + high) / 2;
+        size_t i = (low + high) / 2;
         if (skip_through(old[i])) {
             low = i + 1;
         } else {

@@ -215,6 +215,34 @@ static void retention_breaks_no_running_restore(void **)
     assert_int_equal(replay(timeline, plan, m.folder.new_path()).index, 51);
 }
 
+static void a_restore_skips_by_the_last_table_that_knows_its_set(void **)
+{
+    Made m;
+    m.horizon_ms = 55;
+    std::string oldest = m.round(11, 11, 20, 0);
+    m.round(12, 12, 30, 0);
+    m.round(13, 13, 40, 13, {change(13, 35, "ab")});
+    m.row.set = 13; // which is lost
+    m.round(14, 14, 50, 13);
+    m.round(15, 15, 60, 13);
+    Timeline timeline(m.store);
+    Plan plan = timeline.plan(list_history(*m.bucket, "n"), 60);
+    m.bucket->remove(oldest);
+    std::string file = m.folder.new_path();
+    replay(timeline, plan, file);
+    assert_string_equal(cli::read_some(file, 1).c_str(), "b");
+}
+
+static void the_table_of_another_history_skips_nothing(void **)
+{
+    Made m;
+    m.horizon_ms = 55;
+    m.round(11, 12, 20, 0);
+    m.round(11, 13, 30, 11, {change(11, 25, "ab")});
+    m.round(14, 14, 60, 11);
+    assert_string_equal(m.states({60}).c_str(), "b");
+}
+
 static void later_objects_show_a_lost_end(void **)
 {
     Made m;
@@ -286,6 +314,8 @@ int main()
         cmocka_unit_test(a_hole_is_no_end),
         cmocka_unit_test(an_idle_namespace_needs_no_old_log),
         cmocka_unit_test(retention_breaks_no_running_restore),
+        cmocka_unit_test(a_restore_skips_by_the_last_table_that_knows_its_set),
+        cmocka_unit_test(the_table_of_another_history_skips_nothing),
         cmocka_unit_test(later_objects_show_a_lost_end),
         cmocka_unit_test(an_unknown_setting_is_kept),
         cmocka_unit_test(objects_and_errors_keep_their_order),
