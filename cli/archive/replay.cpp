@@ -243,21 +243,33 @@ bool Walk::skip_through(const LogName &object)
     }
 }
 
-// After a later gap, set or move, that table does not know the first change. But
+// After a later gap, set or move, the last table does not know the first change. But
 // retention can delete the entries before it at any time, by any table up to the horizon.
 void Walk::skip_to_horizon()
 {
     auto is_offered = [&](int64_t time_ms) { return time_ms >= timeline_.horizon_ms(); };
     std::optional<LogName> before;
+    const std::vector<LogRun> &runs = timeline_.logs().at(leg_.group).runs;
+    for (const LogRun &run : runs) {
+        if (!is_offered(run.max_ms)) {
+            before = run.back;
+            continue;
+        }
+        auto names = timeline_.objects(run);
+        for (auto at = names->begin(); at != names->end() && !is_offered(at->time_ms);
+             ++at) {
+            before = *at;
+        }
+        break;
+    }
+    if (!before || before->last < next_ || skip_through(*before)) {
+        return;
+    }
     std::vector<LogName> old; // without those that can be of another history
-    for (const LogRun &run : timeline_.logs().at(leg_.group).runs) {
+    for (const LogRun &run : runs) {
         if (run.back.last >= next_) {
-            auto names = timeline_.objects(run);
-            for (auto at = names->begin(); at != names->end() && !is_offered(at->time_ms);
-                 ++at) {
-                before = *at;
-            }
-            for (const auto &[object, first, last] : pieces_of(*names, at())) {
+            for (const auto &[object, first, last] :
+                 pieces_of(*timeline_.objects(run), at())) {
                 if (first == object.first && last == object.last && last >= next_ &&
                     !is_offered(object.time_ms)) {
                     old.push_back(object);
@@ -267,9 +279,6 @@ void Walk::skip_to_horizon()
         if (is_offered(run.max_ms)) {
             break;
         }
-    }
-    if (!before || before->last < next_ || skip_through(*before)) {
-        return;
     }
     for (size_t low = 0, high = old.size(); low < high;) {
         size_t i = (low + high) / 2;

@@ -100,7 +100,7 @@ struct sweep {
     int err;
 };
 
-/* A namespace can have such a name too, but only that has a database. */
+/* A namespace can have the same name, but then NAME.db exists. */
 static bool is_received(struct dbr_fs *fs, const char *file)
 {
     char name[DBR_PATH_MAX];

@@ -1,6 +1,5 @@
 #include <string.h>
 
-#include "base/detail.h"
 #include "db/backup/copy.h"
 #include "files/path.h"
 #include "pages/pages.h"
@@ -82,31 +81,4 @@ int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
     dbr_background_cancel(store); /* of the stand-in too */
     int err = dbr_keep_files(store, ns->name, detail);
     return err == 0 ? dbr_namespace_open_files(store, ns, true, detail) : err;
-}
-
-struct search {
-    struct dbr_store *store;
-    debros_detail *detail;
-    int err;
-};
-
-static void keep_if_foreign(void *data, const char *file)
-{
-    struct search *s = data;
-    char name[DBR_PATH_MAX];
-    const char *ending = dbr_namespace_of_file(name, file);
-    if (s->err == 0 && ending != NULL && strcmp(ending, ".db") == 0 &&
-        dbr_namespace_find(s->store, name) == NULL) {
-        s->err = dbr_keep_foreign(s->store, name, s->detail);
-    }
-}
-
-int dbr_keep_all_foreign(struct dbr_store *store, debros_detail *detail)
-{
-    struct search s = {.store = store, .detail = detail};
-    int err = store->fs->ops->list(store->fs, DBR_DB_FOLDER, keep_if_foreign, &s);
-    return err == 0
-               ? s.err
-               : dbr_detail_set(detail, err, "%s/%s: cannot be listed: %s",
-                                store->fs->root, DBR_DB_FOLDER, debros_strerror(err));
 }

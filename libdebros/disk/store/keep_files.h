@@ -25,7 +25,5 @@ int dbr_keep_erased(struct dbr_fs *fs, const char *name, debros_detail *detail);
 /* Moves the file only if it is a backup, or if another program has made it. Call it
  * before SQLite opens the file, because that writes to it. */
 int dbr_keep_foreign(struct dbr_store *store, const char *name, debros_detail *detail);
-/* keep.c: the same for all files that the store does not use, before a swap. */
-int dbr_keep_all_foreign(struct dbr_store *store, debros_detail *detail);
 
 #endif

@@ -20,7 +20,6 @@
 #include "store/checkpoint/checkpoint.h"
 #include "store/write/hold.h"
 #include "store/idle/notes.h"
-#include "store/keep_files.h"
 #include "store/write/proposed.h"
 #include "store/checkpoint/write_back.h"
 #include "vfs/wal_dirty.h"
@@ -345,7 +344,7 @@ static int swap_files(struct dbr_store *store, uint64_t *index, debros_detail *d
     }
     dbr_catch_up_close(store, &d);
     dbr_descriptor_finish(&d);
-    err = dbr_keep_all_foreign(store, detail);
+    err = dbr_inventory_keep_foreign(store, detail);
     return err == 0 ? dbr_snapshot_install_swap(store->snapshots, index, detail) : err;
 }
 

@@ -156,7 +156,7 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
         dbr_keep_recover(store->fs);
         bool swaps = dbr_snapshot_install_has_begun(store->snapshots) ||
                      dbr_snapshot_install_is_noted(store->snapshots, store->durable);
-        err = swaps ? dbr_keep_all_foreign(store, detail) : 0;
+        err = swaps ? dbr_inventory_keep_foreign(store, detail) : 0;
     }
     if (err == 0) {
         err = dbr_snapshot_install_recover(store->snapshots, store->durable, detail);

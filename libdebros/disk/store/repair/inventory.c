@@ -17,6 +17,7 @@
 #include "store/history.h"
 #include "store/idle/notes.h"
 #include "store/internal.h"
+#include "store/keep_files.h"
 #include "store/staging/stages.h"
 
 #define LAST_ENTRIES 16U /* before the snapshot of the log, for is_outdated() */
@@ -244,7 +245,10 @@ static int find_index(struct dbr_store *store, const char *name, bool must_exist
     return err;
 }
 
+typedef int visitor(struct dbr_store *store, const char *name, debros_detail *detail);
+
 struct listing {
+    visitor *visit;
     struct dbr_store *store;
     debros_detail *detail;
     int err;
@@ -256,25 +260,47 @@ static void take_file(void *data, const char *file)
     char name[DBR_PATH_MAX];
     const char *ending = dbr_namespace_of_file(name, file);
     if (all->err == 0 && ending != NULL && strcmp(ending, ".db") == 0) {
-        all->err = find_index(all->store, name, false, all->detail);
+        all->err = all->visit(all->store, name, all->detail);
     }
+}
+
+static int visit_databases(struct dbr_store *store, visitor *visit, debros_detail *detail)
+{
+    struct listing all = {.visit = visit, .store = store, .detail = detail};
+    int err = store->fs->ops->list(store->fs, DBR_DB_FOLDER, take_file, &all);
+    if (err != 0) {
+        return dbr_detail_set(detail, err, "%s/%s: cannot be listed: %s", store->fs->root,
+                              DBR_DB_FOLDER, debros_strerror(err));
+    }
+    return all.err;
+}
+
+static int keep_if_foreign(struct dbr_store *store, const char *name,
+                           debros_detail *detail)
+{
+    return dbr_namespace_find(store, name) == NULL ? dbr_keep_foreign(store, name, detail)
+                                                   : 0;
+}
+
+int dbr_inventory_keep_foreign(struct dbr_store *store, debros_detail *detail)
+{
+    return visit_databases(store, keep_if_foreign, detail);
+}
+
+static int take_database(struct dbr_store *store, const char *name, debros_detail *detail)
+{
+    return find_index(store, name, false, detail);
 }
 
 static int take_folder(struct dbr_store *store, debros_detail *detail)
 {
-    struct listing all = {.store = store, .detail = detail};
     int err =
         dbr_namespace_open(store, DBR_SQL_SYSTEM_NAMESPACE, 0, &store->system, detail);
     if (err != 0) {
         return err;
     }
     store->last_unknown = store->system->applied;
-    err = store->fs->ops->list(store->fs, DBR_DB_FOLDER, take_file, &all);
-    if (err != 0) {
-        return dbr_detail_set(detail, err, "%s/%s: cannot be listed: %s", store->fs->root,
-                              DBR_DB_FOLDER, debros_strerror(err));
-    }
-    return all.err;
+    return visit_databases(store, take_database, detail);
 }
 
 /* The next checkpoint must refuse the blank file that a repair begins with. */
