@@ -18,6 +18,7 @@ struct Edge {
     uint64_t last = max_index;
     uint64_t oldest = max_index; // the first index of its log
     Table rows;
+    std::set<const Row *> anchored; // the rows with a good set before the cut
     uint64_t keep_from = max_index;
 
     void keep(uint64_t index)
@@ -100,6 +101,7 @@ class Retention
         }
         list_histories(bucket_, [this](const History &history) { trim(history); });
         for (auto &[group, edge] : edges_) {
+            keep_log_of_unseen(edge);
             trim_log(group, edge);
         }
     }
@@ -331,17 +333,27 @@ class Retention
         });
     }
 
-    static void keep_log(const Lineage &lineage)
+    // What a replay needs after the set with this index.
+    static void keep_log(Edge &edge, const Row &row, uint64_t index)
     {
-        const Row &row = *lineage.row;
-        uint64_t index = lineage.anchor->name.index;
         if (index < row.from || index != row.set) {
-            lineage.edge->keep(index + 1);
+            edge.keep(index + 1);
         } else if (row.changed > index) {
-            lineage.edge->keep(std::max(row.dirty, index + 1));
+            edge.keep(std::max(row.dirty, index + 1));
         }
         if (row.partial > index) {
-            lineage.edge->keep(row.partial);
+            edge.keep(row.partial);
+        }
+    }
+
+    // A set that the listing lacks can come back, as with a disk that was not mounted.
+    static void keep_log_of_unseen(Edge &edge)
+    {
+        for (const auto &[ns, row] : edge.rows) {
+            // After a move, the first replay begins with a set of the old group.
+            if ((row.set != 0 || row.has_sum) && edge.anchored.count(&row) == 0) {
+                keep_log(edge, row, row.set != 0 ? row.set : row.from);
+            }
         }
     }
 
@@ -372,7 +384,8 @@ class Retention
                 }
             }
             if (!lineage.has_ended()) {
-                keep_log(lineage);
+                keep_log(*lineage.edge, *lineage.row, lineage.anchor->name.index);
+                lineage.edge->anchored.insert(lineage.row);
             }
         }
     }

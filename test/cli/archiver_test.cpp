@@ -2,6 +2,7 @@
 // ARCHIVER_SEEDS=1000 tries more histories.
 #include "archive/client_source.hpp"
 #include "archive/replay.hpp"
+#include "archive/retention.hpp"
 #include "process/work_folder.hpp"
 #include "archive_model.hpp"
 
@@ -1040,6 +1041,31 @@ static void a_group_without_rounds_holds_up_no_set_of_another(void **)
     assert_true(w.spans("shop").back().until_ms > w.cluster.now_ms - hour_ms);
 }
 
+static void the_log_stays_while_its_sets_are_not_listed(void **)
+{
+    World w;
+    w.settings.set_ms = w.settings.keep_ms = 5 * day_ms;
+    for (int day = 0; day < 9; day++) { // The oldest moment still needs the first set.
+        w.restart();
+        w.pass(24, "shop");
+    }
+    decltype(w.bucket.objects) away;
+    for (auto at = w.bucket.objects.begin(); at != w.bucket.objects.end();) {
+        auto one = at++;
+        if (one->first.rfind("pages/", 0) == 0) {
+            away.insert(w.bucket.objects.extract(one));
+        }
+    }
+    Retained retained;
+    ClusterNow cluster;
+    cluster.time_ms = w.cluster.now_ms;
+    cluster.groups = {0};
+    retain(retained, w.store, w.settings, cluster);
+    w.bucket.objects.merge(away);
+    w.check_now("shop");
+    w.check_offers();
+}
+
 int main()
 {
     const CMUnitTest tests[] = {
@@ -1082,6 +1108,7 @@ int main()
         cmocka_unit_test(a_request_for_a_view_can_outlast_its_history),
         cmocka_unit_test(a_read_behind_the_last_page_asks_the_leader),
         cmocka_unit_test(a_group_without_rounds_holds_up_no_set_of_another),
+        cmocka_unit_test(the_log_stays_while_its_sets_are_not_listed),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }
