@@ -137,6 +137,10 @@ int dbr_user_file_absolute(char out[DBR_USER_PATH_MAX], const char *path)
 /* NOLINTNEXTLINE(readability-non-const-parameter): Windows writes to it. */
 const char *dbr_user_file_for_sqlite(char room[DBR_USER_PATH_MAX], const char *path)
 {
-    (void)room;
-    return path;
+    /* SQLite would read "file:x.db" as a URI, and ":memory:" as no file. */
+    bool is_special = path[0] == ':' || strncmp(path, "file:", strlen("file:")) == 0;
+    return is_special &&
+                   snprintf(room, DBR_USER_PATH_MAX, "./%s", path) < DBR_USER_PATH_MAX
+               ? room
+               : path;
 }

@@ -67,6 +67,19 @@ class Restore(NamespaceCase):
             self.assertEqual(int(free.split()[1]) > 10, ns != "tenant", ns)
             self.assertEqual(self.ok("kv", "get", "a", "--raw", *caller, ns=ns).stdout, "b")
 
+    def test_a_path_is_no_uri(self):
+        self.file("x.db", self.backup("CREATE TABLE t AS SELECT 'wrong' a").read_bytes())
+        right = self.backup("UPDATE t SET a = 'right'").read_bytes()
+        for i, name in enumerate(("file:x.db", ":memory:")):
+            inside = ("env", "-C", Path(self.file(name, right)).parent)
+            for command in "restore", "load":
+                ns = f"uri-{command}-{i}"
+                self.cluster.json(1, "ns", "create", ns)
+                node = self.cluster.dir(1)
+                done = run(command, name, "-n", ns, "--node", node, inside=inside)
+                self.assertEqual(done.returncode, 0, done.stderr)
+                self.assertEqual(self.rows("SELECT a FROM t", ns), [["right"]])
+
     def test_a_damaged_backup_is_refused(self):
         older = self.backup("CREATE TABLE t AS SELECT 'EUR 1000' AS amount").read_bytes()
         newer = self.backup("UPDATE t SET amount = 'EUR 2000'").read_bytes()
