@@ -332,10 +332,13 @@ struct look {
 static bool is_left_over(void *data, const char *name)
 {
     struct look *look = data;
-    if (strncmp(name, "in-", 3) == 0 || strcmp(name, "swap") == 0) {
+    if (strncmp(name, "in-", 3) == 0 || strncmp(name, "swap", 4) == 0) {
         return strstr(name, ".tmp") != NULL;
     }
-    return strcmp(name, look->wanted) != 0;
+    bool is_own =
+        (strncmp(name, "out-", 4) == 0 && strspn(name + 4, "0123456789") > 0) ||
+        (strspn(name, "0123456789abcdef") == 16 && strncmp(name + 16, ".img", 4) == 0);
+    return is_own && strcmp(name, look->wanted) != 0;
 }
 
 int dbr_snapshot_install_recover(struct dbr_snapshot_store *store,

@@ -105,6 +105,8 @@ static void swap_beside_foreign_files(bool is_at_start)
         {"db/default (copy).db", "db/default (copy).db"},
         {"db/in-use.txt", "db/in-use.txt"},
         {"db/.keep", "db/.keep"},
+        {"image/disk.img", "image/disk.img"},
+        {"image/out-of-date", "image/out-of-date"},
         {"db/copy.db", "differed/copy.db.foreign-1"},
         {"db/extra.db", "differed/extra.db.foreign-1"}};
     struct fixture f;
