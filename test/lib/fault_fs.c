@@ -257,9 +257,9 @@ static int fault_hold(struct dbr_fs *fs, struct dbr_file *file,
     return err != 0 ? err : real(fs)->ops->hold(real(fs), file->real, holder);
 }
 
-static int fault_space(struct dbr_fs *fs, struct dbr_fs_space *out)
+static int fault_space(struct dbr_fs *fs, const char *folder, struct dbr_fs_space *out)
 {
-    return real(fs)->ops->space(real(fs), out);
+    return real(fs)->ops->space(real(fs), folder, out);
 }
 
 static const struct dbr_fs_ops ops = {

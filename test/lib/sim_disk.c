@@ -558,8 +558,9 @@ static bool fits(struct sim_disk *disk, const struct dbr_file *file, uint64_t le
     return used <= disk->size;
 }
 
-static int sim_space(struct dbr_fs *fs, struct dbr_fs_space *out)
+static int sim_space(struct dbr_fs *fs, const char *folder, struct dbr_fs_space *out)
 {
+    (void)folder;
     struct sim_disk *disk = disk_of(fs);
     pthread_mutex_lock(&disk->mutex);
     uint64_t total = disk->size != 0 ? disk->size : (uint64_t)1 << 40;

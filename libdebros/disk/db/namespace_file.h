@@ -4,9 +4,8 @@
 
 #include <stdbool.h>
 
+#include "files/fs.h"
 #include "files/path.h"
-
-#define DBR_DB_FOLDER "db"
 
 /* [a-z0-9_][a-z0-9_-]{0,62} */
 bool dbr_namespace_name_ok(const char *name);

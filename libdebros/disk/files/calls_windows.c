@@ -52,6 +52,8 @@ int dbr_windows_outcome(BOOL is_done)
     case ERROR_LOCK_VIOLATION:
     case ERROR_USER_MAPPED_FILE:
         return EBUSY;
+    case ERROR_NOT_SAME_DEVICE:
+        return EXDEV;
     case ERROR_DISK_FULL:
     case ERROR_HANDLE_DISK_FULL:
     case ERROR_DISK_QUOTA_EXCEEDED:

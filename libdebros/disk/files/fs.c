@@ -18,6 +18,19 @@ int64_t dbr_fs_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t 
     return got == DEBROS_EIO ? fs->ops->read(fs, file, out, len, offset) : got;
 }
 
+int dbr_fs_room(struct dbr_fs *fs, struct dbr_fs_space *out)
+{
+    struct dbr_fs_space rest;
+    if (fs->ops->space(fs, DBR_DB_FOLDER, out) != 0 || out->total == 0) {
+        return fs->ops->space(fs, ".", out);
+    }
+    if (out->is_elsewhere && fs->ops->space(fs, ".", &rest) == 0 && rest.total != 0 &&
+        rest.free < out->free) {
+        *out = rest;
+    }
+    return 0;
+}
+
 /* Writes and syncs the temporary file. */
 static int write_temporary(struct dbr_fs *fs, const char *path, debros_bytes content)
 {
@@ -102,20 +115,6 @@ bool dbr_fs_is_missing(struct dbr_fs *fs, const char *path)
         fs->ops->close(fs, file);
     }
     return err != 0 && err != DEBROS_EIO;
-}
-
-int dbr_fs_set_aside(struct dbr_fs *fs, const char *from, const char *folder,
-                     const char *name)
-{
-    char to[DBR_PATH_MAX];
-    if (dbr_fs_is_missing(fs, from)) {
-        return 0;
-    }
-    dbr_path_format(to, "%s/%s", folder, name);
-    int err = fs->ops->mkdir(fs, folder);
-    err = err == 0 ? fs->ops->sync_dir(fs, ".") : err;
-    err = err == 0 ? fs->ops->rename(fs, from, to) : err;
-    return err == 0 ? fs->ops->sync_dir(fs, folder) : err;
 }
 
 int dbr_fs_size_of(struct dbr_fs *fs, const char *path, uint64_t *out)

@@ -13,7 +13,9 @@
 
 #include "debros.h"
 
-#define DBR_FS_LOCK_FILE "lock" /* in the data folder */
+/* In the data folder. */
+#define DBR_FS_LOCK_FILE "lock"
+#define DBR_DB_FOLDER    "db"
 
 struct dbr_fs;
 struct dbr_file; /* each implementation defines it */
@@ -27,10 +29,11 @@ enum dbr_fs_flags {
 
 #define DBR_FS_HOLDER 64 /* bytes of a text like "process 4711 (sqlite3)" */
 
-/* Bytes of the file system that has the data folder. */
+/* Bytes of a file system. */
 struct dbr_fs_space {
     uint64_t free; /* that this user may still write */
     uint64_t total;
+    bool is_elsewhere; /* it is not that of the data folder */
 };
 
 struct dbr_fs_ops {
@@ -49,6 +52,7 @@ struct dbr_fs_ops {
     int (*size)(struct dbr_fs *fs, struct dbr_file *file, uint64_t *out);
     int (*remove)(struct dbr_fs *fs, const char *path); /* ENOTFOUND: there was no such
                                                            file */
+    /* ESTATE: `to` is on another disk. */
     int (*rename)(struct dbr_fs *fs, const char *from, const char *to);
     /* EEXISTS when `to` exists; nothing is changed then. */
     int (*rename_new)(struct dbr_fs *fs, const char *from, const char *to);
@@ -69,7 +73,8 @@ struct dbr_fs_ops {
      * that SQLite uses. EBUSY: `holder` says which process has it open, if that is
      * known. */
     int (*hold)(struct dbr_fs *fs, struct dbr_file *file, char holder[DBR_FS_HOLDER]);
-    int (*space)(struct dbr_fs *fs, struct dbr_fs_space *out);
+    /* For a folder that is missing, that of the data folder. */
+    int (*space)(struct dbr_fs *fs, const char *folder, struct dbr_fs_space *out);
 };
 
 struct dbr_fs {
@@ -91,6 +96,10 @@ size_t dbr_fs_local_max_files(void);
 int64_t dbr_fs_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t len,
                     uint64_t offset);
 
+/* ops->space() for a store. Its budget assumes one disk. If db/ is on another one, the
+ * disk with fewer free bytes counts. */
+int dbr_fs_room(struct dbr_fs *fs, struct dbr_fs_space *out);
+
 /* ---- Whole files: fs.c ------------------------------------------------------------- */
 
 /* Small files that are replaced as a whole and are durable when the function returns
@@ -108,6 +117,9 @@ int dbr_fs_read_file(struct dbr_fs *fs, const char *path, struct dbr_buf *out,
  * memory. For files that are much longer than the data written to them. */
 int dbr_fs_read_written(struct dbr_fs *fs, const char *path, struct dbr_buf *out);
 
+/* move.c: ops->rename(). A file also goes to another disk, as a copy that is durable
+ * before `from` is removed. So a crash can leave both. */
+int dbr_fs_move(struct dbr_fs *fs, const char *from, const char *to);
 /* Moves a file or folder to `folder`/`name`, and makes that name durable. The folder lies
  * in the root, and is made if it is missing. Nothing happens if `from` is missing. */
 int dbr_fs_set_aside(struct dbr_fs *fs, const char *from, const char *folder,

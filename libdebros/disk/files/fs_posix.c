@@ -19,6 +19,7 @@
 
 struct posix_fs {
     struct dbr_local_fs local;
+    dev_t device;
     int root_fd;
     int lock_fd; /* -1: not locked */
 };
@@ -278,14 +279,30 @@ static int posix_hold(struct dbr_fs *fs, struct dbr_file *file,
     return file->is_held ? 0 : DEBROS_EBUSY;
 }
 
-static int posix_space(struct dbr_fs *fs, struct dbr_fs_space *out)
+static bool is_elsewhere(struct dbr_fs *fs, const char *folder)
+{
+    struct stat st;
+    return fstatat(self(fs)->root_fd, folder, &st, 0) == 0 &&
+           st.st_dev != self(fs)->device;
+}
+
+/* A folder on one disk needs no further descriptor for this. */
+static int posix_space(struct dbr_fs *fs, const char *folder, struct dbr_fs_space *out)
 {
     struct statvfs st;
-    if (fstatvfs(self(fs)->root_fd, &st) != 0) {
-        return dbr_local_error(errno);
+    bool opens = is_elsewhere(fs, folder);
+    int fd = opens ? open_folder(fs, folder) : self(fs)->root_fd;
+    bool is_known = fd >= 0 && fstatvfs(fd, &st) == 0;
+    int number = errno;
+    if (opens && fd >= 0) {
+        (void)close(fd);
+    }
+    if (!is_known) {
+        return dbr_local_error(number);
     }
     *out = (struct dbr_fs_space){.free = (uint64_t)st.f_bavail * st.f_frsize,
-                                 .total = (uint64_t)st.f_blocks * st.f_frsize};
+                                 .total = (uint64_t)st.f_blocks * st.f_frsize,
+                                 .is_elsewhere = opens};
     return 0;
 }
 
@@ -332,6 +349,8 @@ int dbr_fs_local_create(struct dbr_fs **out, const char *root, debros_detail *de
     }
     *fs = (struct posix_fs){
         .local.fs = {.ops = &posix_ops, .root = copy}, .root_fd = fd, .lock_fd = -1};
+    struct stat st;
+    fs->device = fstat(fd, &st) == 0 ? st.st_dev : 0;
     dbr_clofork_set(fd);
     *out = &fs->local.fs;
     return 0;

@@ -406,17 +406,28 @@ static int windows_lock(struct dbr_fs *fs)
     return 0;
 }
 
-static int windows_space(struct dbr_fs *fs, struct dbr_fs_space *out)
+static int space_at(const wchar_t *path, struct dbr_fs_space *out)
 {
-    wchar_t folder[DBR_USER_PATH_MAX];
+    wchar_t folder[DBR_USER_PATH_MAX + 1];
     ULARGE_INTEGER available;
     ULARGE_INTEGER total;
-    size_t len = wcslen(wcscpy(folder, self(fs)->root));
+    size_t len = wcslen(wcscpy(folder, path));
     (void)wcscat(folder, folder[len - 1] == L'\\' ? L"" : L"\\"); /* a share needs it */
     if (!GetDiskFreeSpaceExW(folder, &available, &total, NULL)) {
         return outcome(FALSE);
     }
     *out = (struct dbr_fs_space){.free = available.QuadPart, .total = total.QuadPart};
+    return 0;
+}
+
+/* Only a junction or a link leads to another volume. */
+static int windows_space(struct dbr_fs *fs, const char *folder, struct dbr_fs_space *out)
+{
+    wchar_t full[DBR_USER_PATH_MAX];
+    if (locate(full, fs, folder) != 0 || space_at(full, out) != 0) {
+        return space_at(self(fs)->root, out);
+    }
+    out->is_elsewhere = (GetFileAttributesW(full) & FILE_ATTRIBUTE_REPARSE_POINT) != 0;
     return 0;
 }
 

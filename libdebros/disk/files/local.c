@@ -23,6 +23,8 @@ int dbr_local_error(int number)
         return DEBROS_ENOTFOUND;
     case EEXIST:
         return DEBROS_EEXISTS;
+    case EXDEV:
+        return DEBROS_ESTATE;
     case ENOMEM:
         return DEBROS_ENOMEM;
     case EMFILE:

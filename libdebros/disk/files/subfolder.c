@@ -129,9 +129,10 @@ static int sub_hold(struct dbr_fs *fs, struct dbr_file *file, char holder[DBR_FS
     return parent(fs)->ops->hold(parent(fs), file, holder);
 }
 
-static int sub_space(struct dbr_fs *fs, struct dbr_fs_space *out)
+static int sub_space(struct dbr_fs *fs, const char *folder, struct dbr_fs_space *out)
 {
-    return parent(fs)->ops->space(parent(fs), out);
+    char full[FULL_MAX];
+    return parent(fs)->ops->space(parent(fs), inside(fs, full, folder), out);
 }
 
 static int sub_lock(struct dbr_fs *fs)

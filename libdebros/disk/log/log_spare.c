@@ -88,7 +88,8 @@ static uint64_t size_for(struct dbr_log *log, size_t needed)
 {
     struct dbr_fs_space space;
     uint64_t size = log->segment_size;
-    if (atomic_load(&log->is_short) && log->fs->ops->space(log->fs, &space) == 0) {
+    if (atomic_load(&log->is_short) &&
+        log->fs->ops->space(log->fs, DBR_LOG_FOLDER, &space) == 0) {
         uint64_t more = space.free > needed ? (space.free - needed) / 4 : 0;
         more = more < DBR_LOG_LEAN ? more : DBR_LOG_LEAN;
         uint64_t lean = whole_blocks(needed + more);

@@ -51,7 +51,7 @@ int dbr_snapshot_inbox_lack_room(struct dbr_snapshot_store *store, uint64_t rest
                                  struct dbr_bulk_job *job)
 {
     struct dbr_fs_space space;
-    job->free = store->fs->ops->space(store->fs, &space) == 0 ? space.free : 0;
+    job->free = dbr_fs_room(store->fs, &space) == 0 ? space.free : 0;
     job->missing = dbr_vfs_missing(store->config.vfs, rest) + INSTALL_ROOM;
     return dbr_detail_set(&job->detail, DEBROS_ENOSPC,
                           "no space left in '%s': it needs at least %" PRIu64

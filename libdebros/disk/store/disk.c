@@ -40,7 +40,7 @@ static uint64_t less(uint64_t bytes, uint64_t taken)
 static struct dbr_fs_space space_of(struct dbr_fs *fs)
 {
     struct dbr_fs_space space;
-    if (fs->ops->space(fs, &space) != 0 || space.total == 0) {
+    if (dbr_fs_room(fs, &space) != 0 || space.total == 0) {
         return (struct dbr_fs_space){.free = UNKNOWN_BYTES, .total = UNKNOWN_BYTES};
     }
     space.free = at_most(space.free, UNKNOWN_BYTES);

@@ -10,7 +10,7 @@ uint64_t dbr_vfs_missing(struct dbr_vfs *vfs, uint64_t bytes)
 {
     struct dbr_fs_space space;
     uint64_t need = bytes + atomic_load(&vfs->kept_free);
-    bool is_known = vfs->fs->ops->space(vfs->fs, &space) == 0 && space.total != 0;
+    bool is_known = dbr_fs_room(vfs->fs, &space) == 0 && space.total != 0;
     return is_known && space.free < need ? need - space.free : 0;
 }
 

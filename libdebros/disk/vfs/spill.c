@@ -120,6 +120,6 @@ bool dbr_spill_leaves_room(struct dbr_vfs *vfs, uint64_t total, uint64_t unwritt
     if (kept == 0 || total <= atomic_load(&vfs->small_spill)) {
         return true;
     }
-    bool is_known = vfs->fs->ops->space(vfs->fs, &space) == 0 && space.total != 0;
+    bool is_known = dbr_fs_room(vfs->fs, &space) == 0 && space.total != 0;
     return !is_known || space.free >= kept + unwritten + total;
 }

@@ -85,7 +85,7 @@ static bool has_room(struct dbr_wal *wal)
     struct dbr_fs *fs = wal->file->side->vfs->fs;
     struct dbr_fs_space space;
     uint64_t owed = dbr_wal_owed_bytes(wal);
-    return owed == 0 || fs->ops->space(fs, &space) != 0 || space.total == 0 ||
+    return owed == 0 || dbr_fs_room(fs, &space) != 0 || space.total == 0 ||
            owed <= space.free;
 }
 

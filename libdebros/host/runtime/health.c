@@ -3,9 +3,9 @@
 #include "base/detail.h"
 #include "base/exhaustion.h"
 #include "requests/metrics/metrics.h"
+#include "runtime/disks.h"
 #include "runtime/metrics.h"
 #include "runtime/node.h"
-#include "store/disk.h"
 
 void dbr_gauges_init(struct dbr_gauges *gauges)
 {
@@ -95,6 +95,25 @@ static void read_gauges(struct dbr_gauges *gauges, struct dbr_host *host,
     host->apply_detail = apply_detail->text;
 }
 
+/* `host` gets the disk that is nearest to its reserve. */
+static void measure_disks(debros_node *node, struct dbr_host *host)
+{
+    struct dbr_data_disk disks[DBR_DATA_DISKS_MAX];
+    size_t n = node->fs == NULL
+                   ? 0
+                   : dbr_data_disks(disks, node->fs, node->config.c.disk_reserve);
+    host->disk_free = UINT64_MAX;
+    for (size_t i = 0; i < n; i++) {
+        const struct dbr_data_disk *disk = &disks[i];
+        if (i == 0 ||
+            disk->space.free + host->disk_reserve < host->disk_free + disk->reserve) {
+            host->disk_free = disk->space.free;
+            host->disk_reserve = disk->reserve;
+            host->disk_part = disk->part;
+        }
+    }
+}
+
 void dbr_health_measure(debros_node *node)
 {
     struct dbr_host host = {.folder = node->fs != NULL ? node->fs->root : "",
@@ -109,11 +128,7 @@ void dbr_health_measure(debros_node *node)
         read_gauges(dbr_workers_at(node, i)->gauges, &host, &apply_detail, now);
     }
     dbr_backup_schedule_measure(&node->backup_schedule, &host, &backup_detail, now);
-    struct dbr_fs_space space;
-    bool is_known = node->fs != NULL && node->fs->ops->space(node->fs, &space) == 0;
-    host.disk_free = is_known ? space.free : UINT64_MAX;
-    host.disk_reserve =
-        is_known ? dbr_disk_reserve(node->config.c.disk_reserve, space.total) : 0;
+    measure_disks(node, &host);
     dbr_mutex_lock(&node->completion.lock);
     host.pending = (uint32_t)node->completion.pending;
     dbr_mutex_unlock(&node->completion.lock);

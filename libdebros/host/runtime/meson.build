@@ -7,6 +7,7 @@ runtime_sources = files(
   'folder_address.c',
   'fork.c',
   'handle.c',
+  'disks.c',
   'health.c',
   'identity.c',
   'key_source.c',

@@ -11,6 +11,7 @@ struct dbr_host {
     uint64_t flush_running_us; /* the flush that is running; 0: none */
     uint64_t disk_free;        /* free bytes for the node; UINT64_MAX: unknown */
     uint64_t disk_reserve;     /* of these, writes cannot use so many */
+    const char *disk_part;     /* static; the subfolder on that disk, or "" or NULL */
     uint64_t log_waits_ms;     /* the log waits for a resource; 0: it does not */
     int log_short_of;          /* DEBROS_E* */
     uint64_t apply_waits_ms;   /* the databases cannot be written; 0: they can */

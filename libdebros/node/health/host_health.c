@@ -48,11 +48,13 @@ void dbr_health_check_disk(struct dbr_checks *v)
     uint64_t least = host->disk_reserve + v->limits->disk_free;
     dbr_checks_add_floor(v, "disk_free", "bytes", host->disk_free, least);
     if (host->disk_free < least) {
+        const char *part = host->disk_part != NULL ? host->disk_part : "";
         dbr_checks_judge(v, DEBROS_DEGRADED,
                          "only %" PRIu64
-                         " MiB are free in '%s', and writes must leave %" PRIu64
+                         " MiB are free in '%s%s%s', and writes must leave %" PRIu64
                          " MiB: make room",
-                         host->disk_free >> 20, host->folder, host->disk_reserve >> 20);
+                         host->disk_free >> 20, host->folder, *part != '\0' ? "/" : "",
+                         part, host->disk_reserve >> 20);
     }
     uint64_t waits = host->log_waits_ms > host->apply_waits_ms ? host->log_waits_ms
                                                                : host->apply_waits_ms;

@@ -76,7 +76,7 @@ static void one_lock_for_each_folder(void **state)
     assert_memory_equal(owner.data, pid, owner.len);
     dbr_buf_finish(&owner);
     struct dbr_fs_space space;
-    assert_int_equal(first->ops->space(first, &space), 0);
+    assert_int_equal(first->ops->space(first, "missing", &space), 0);
     assert_true(space.free > 0 && space.free <= space.total);
     dbr_fs_local_destroy(first);
     assert_int_equal(second->ops->lock(second), 0);

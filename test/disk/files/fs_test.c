@@ -144,6 +144,60 @@ static void a_failed_flush_is_made_good_by_writing_again(void **state)
     }
 }
 
+static const struct dbr_fs_ops *one_disk;
+
+static int rename_in_folder(struct dbr_fs *fs, const char *from, const char *to)
+{
+    return from[0] != to[0] ? DEBROS_ESTATE : one_disk->rename(fs, from, to);
+}
+
+static bool has_whole(struct sim_disk *disk, const char *path, debros_bytes whole)
+{
+    size_t len = 0;
+    const uint8_t *data = sim_disk_data(disk, path, &len);
+    assert_true(data == NULL || dbr_bytes_equal(dbr_bytes(data, len), whole));
+    return data != NULL;
+}
+
+/* Each step fails, or loses the power. */
+static void a_move_to_another_disk_loses_nothing(void **state)
+{
+    static uint8_t bytes[(1U << 20U) + 5];
+    debros_bytes whole = dbr_bytes(bytes, sizeof(bytes));
+    int err = DEBROS_EIO;
+    (void)state;
+    for (size_t i = 0; i < sizeof(bytes); i++) {
+        bytes[i] = (uint8_t)(i % 251);
+    }
+    for (uint64_t seed = 0; err != 0; seed++) {
+        assert_true(seed < 1000);
+        struct sim_disk *disk = sim_disk_create(seed);
+        struct dbr_fs *fs = sim_disk_fs(disk);
+        assert_int_equal(fs->ops->mkdir(fs, "a"), 0);
+        assert_int_equal(fs->ops->mkdir(fs, "b"), 0);
+        assert_int_equal(dbr_fs_write_file(fs, "a/x", whole), 0);
+        one_disk = fs->ops;
+        struct dbr_fs_ops ops = *one_disk;
+        ops.rename = rename_in_folder;
+        fs->ops = &ops;
+        sim_disk_set_size(disk, 2 * sizeof(bytes) + 20000);
+        assert_int_equal(dbr_fs_move(fs, "a/x", "b/x"), DEBROS_ENOSPC);
+        sim_disk_set_size(disk, 0);
+        if (seed % 8 == 7) {
+            sim_disk_fail_after(disk, seed / 8, DEBROS_EIO);
+        } else {
+            sim_disk_crash_after(disk, seed / 8);
+        }
+        err = dbr_fs_move(fs, "a/x", "b/x");
+        sim_disk_crash(disk);
+        sim_disk_revive(disk);
+        bool has_old = has_whole(disk, "a/x", whole);
+        assert_true(has_whole(disk, "b/x", whole) || has_old);
+        assert_false(err == 0 && has_old);
+        sim_disk_destroy(disk);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -153,6 +207,7 @@ int main(void)
         cmocka_unit_test(reading_appends_up_to_a_limit),
         cmocka_unit_test(what_was_never_written_takes_no_memory),
         cmocka_unit_test(a_failed_flush_is_made_good_by_writing_again),
+        cmocka_unit_test(a_move_to_another_disk_loses_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

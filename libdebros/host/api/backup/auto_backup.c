@@ -16,7 +16,7 @@
 #include "os/thread.h"
 #include "runtime/node.h"
 #include "runtime/storage.h"
-#include "store/disk.h"
+#include "runtime/disks.h"
 
 #define MODULE "backup"
 /* Wait after a failed backup, unless the next one is due earlier. */
@@ -239,21 +239,26 @@ static void note_backup(const struct round *r, uint64_t wall_ms)
 static bool has_room(struct dbr_fs *fs, uint64_t bytes)
 {
     struct dbr_fs_space space;
-    return fs->ops->space(fs, &space) != 0 || space.free >= KEEP_FREE + bytes;
+    return fs->ops->space(fs, ".", &space) != 0 || space.free >= KEEP_FREE + bytes;
 }
 
 /* Writes would stop. A backup_dir with another size, or with room, is on another disk. */
 static bool nears_reserve(const struct round *r, uint64_t bytes)
 {
-    struct dbr_fs_space data;
+    struct dbr_data_disk disks[DBR_DATA_DISKS_MAX];
     struct dbr_fs_space backups;
-    if (r->folder.data_dir->ops->space(r->folder.data_dir, &data) != 0 ||
-        r->folder.fs->ops->space(r->folder.fs, &backups) != 0) {
+    if (r->folder.fs->ops->space(r->folder.fs, ".", &backups) != 0) {
         return false;
     }
-    uint64_t least =
-        dbr_disk_reserve(r->node->config.c.disk_reserve, data.total) + KEEP_FREE + bytes;
-    return data.total == backups.total && data.free < least && backups.free < least;
+    size_t n = dbr_data_disks(disks, r->folder.data_dir, r->node->config.c.disk_reserve);
+    for (size_t i = 0; i < n; i++) {
+        const struct dbr_fs_space *data = &disks[i].space;
+        uint64_t least = disks[i].reserve + KEEP_FREE + bytes;
+        if (data->total == backups.total && data->free < least && backups.free < least) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool may_go_on(void *data, uint64_t bytes, uint64_t total)

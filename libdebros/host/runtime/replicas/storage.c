@@ -41,7 +41,7 @@ static int open_log(struct work *w)
                     : dbr_folder_open_log(&w->storage->log, &w->config, &w->job->detail);
 }
 
-/* The files are durable, and on the same disk. */
+/* The files are durable. */
 static int take_seed(struct work *w)
 {
     const struct dbr_replica_seed *seed = &w->job->seed;
@@ -59,7 +59,7 @@ static int take_seed(struct work *w)
         dbr_path_format(from, "%s/%s", source, file);
         dbr_path_format(to, "%s/" DBR_DB_FOLDER "/%.*s.db", w->path, (int)name.len,
                         (const char *)name.data);
-        err = w->data_dir->ops->rename(w->data_dir, seed->group != 0 ? from : file, to);
+        err = dbr_fs_move(w->data_dir, seed->group != 0 ? from : file, to);
     }
     /* Each start compares the files with this one. It also syncs the new names. */
     struct dbr_buf checkpoint = {0};

@@ -403,7 +403,7 @@ static const struct row rows[] = {
     {GAUGE("debros_wal_size_bytes"), .at = AT(wal_size), .needs_all = true,
      .help = "Size of the WAL files of all databases."},
     {GAUGE("debros_disk_free_bytes"), .at = AT(disk_free),
-     .help = "Free space on the disk of the data folder."},
+     .help = "Free space on the fullest disk of the data folder."},
     {GAUGE("debros_disk_reserve_bytes"), .at = AT(disk_reserve),
      .help = "Free space that ordinary writes must leave."},
     {HISTOGRAM("debros_log_flush_duration_seconds"), .at = AT(host.log_flush),

@@ -1,0 +1,105 @@
+"""Parts of a data folder are on other disks: small ones, in a mount namespace of the test."""
+
+import shutil
+import sqlite3
+import subprocess
+from contextlib import closing
+from pathlib import Path
+
+import namespaces
+from nodes import NodesCase, eventually, main
+
+ROWS = (
+    "INSERT INTO big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT {}) "
+    "SELECT randomblob(900) FROM n"
+)
+
+
+class Case(NodesCase):
+    nodes = 1
+
+    def must(self, *words):
+        done = self.cluster.run(1, *words, "--timeout", "60s")
+        self.assertEqual(done.returncode, 0, (words, done.stderr))
+        return done.stdout
+
+    def put_on_disk(self, part, mib):
+        """The last node gets a link to it."""
+        path, disk = Path(self.cluster.dir(self.nodes), part), Path(self.folder, part)
+        self.cluster.processes[self.nodes].stop()
+        disk.mkdir()
+        mount = ["mount", "-t", "tmpfs", "-o", f"size={mib}m", "tmpfs", disk]
+        subprocess.run(mount, check=True, timeout=60)
+        self.addClassCleanup(subprocess.run, ["umount", "-l", disk], check=True, timeout=60)
+        self.addClassCleanup(self.cluster.stop)
+        path.mkdir(exist_ok=True)
+        path.symlink_to(shutil.move(path, disk))
+        self.cluster.start(self.nodes)
+        return path
+
+    def assert_health_names(self, path):
+        def names():
+            done = self.cluster.run(1, "health")
+            return f"MiB are free in '{path}'" in done.stdout + done.stderr
+
+        eventually(names)
+
+    def assert_writes_stop_in_time(self, name):
+        insert = ROWS.format(2000)
+        for _ in range(100):
+            done = self.cluster.run(1, "query", "-n", name, "--timeout", "60s", insert)
+            if done.returncode != 0:
+                break
+        self.assertRegex(done.stderr, r"the disk of the member \w+ has no room")
+        self.must("query", "-n", name, "DROP TABLE big")
+
+
+class Databases(Case):
+    def test_their_disk_is_measured(self):
+        path = self.put_on_disk("db", 64)
+        self.must("query", "CREATE TABLE big(b)")
+        self.assert_writes_stop_in_time("default")
+        self.assert_health_names(path)
+
+
+class Groups(Case):
+    def test_a_namespace_moves_there_and_their_disk_is_measured(self):
+        path = self.put_on_disk("groups", 64)
+        self.must("ns", "create", "shop", "--group", "0")
+        self.must("query", "-n", "shop", "CREATE TABLE big AS SELECT 'moved' b")
+        self.must("ns", "move", "shop")
+        self.assertIn("moved", self.must("query", "-n", "shop", "SELECT b FROM big"))
+        self.assert_writes_stop_in_time("shop")
+        self.assert_health_names(path)
+
+
+class Log(Case):
+    def test_a_write_can_be_larger_than_its_disk(self):
+        path = self.put_on_disk("log", 64)
+        self.must("query", "CREATE TABLE big(b)")
+        self.must("query", ROWS.format(70000))
+        self.assert_health_names(path)
+
+
+class Repair(Case):
+    nodes = 3
+
+    def test_files_move_to_differed(self):
+        self.must("query", "CREATE TABLE t AS SELECT 'right' a")
+        path = self.put_on_disk("db", 512)
+        self.cluster.settle()
+        self.cluster.processes[3].stop()
+        (path / "default.db").unlink()
+        with closing(sqlite3.connect(path / "default.db")) as db:
+            db.execute("CREATE TABLE t AS SELECT randomblob(3000000) a")
+        content = (path / "default.db").read_bytes()
+        (path.parent / "image/photos").mkdir()
+        self.cluster.start(3)
+        read = (3, "query", "--level", "none", "SELECT a FROM t")
+        eventually(lambda: "right" in self.cluster.run(*read).stdout)
+        self.assertTrue((path.parent / "differed/default.db.foreign-1").read_bytes() == content)
+
+
+if __name__ == "__main__":
+    namespaces.enter()
+    main()
