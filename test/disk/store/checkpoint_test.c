@@ -42,7 +42,8 @@ static void it_says_where_each_database_is(void **state)
     fixture_finish(&f);
 }
 
-/* As the founder of a group has it: databases, and a log that begins behind them. */
+/* As the founder of a group has it: databases, an empty checkpoint, and a log that
+ * begins behind them. */
 static void a_first_start_notes_what_the_log_cannot_give(void **state)
 {
     (void)state;
@@ -53,6 +54,10 @@ static void a_first_start_notes_what_the_log_cannot_give(void **state)
                                         .term = 1,
                                         .keep_from = f.index + 1};
     assert_int_equal(dbr_log_write(f.log, &snapshot, NULL), 0);
+    struct dbr_buf empty;
+    dbr_checkpoint_encode(&empty, NULL);
+    assert_int_equal(dbr_checkpoint_write(f.config.fs, &empty, NULL), 0);
+    dbr_buf_finish(&empty);
     fixture_reopen(&f);
     fixture_close(&f);
     sim_disk_revive(f.disk);

@@ -91,6 +91,25 @@ static void the_commit_record_of_a_wrong_leader_destroys_no_right_copy(void **st
     assert_true(staging_size(&follower, path) > (size_t)50 * DBR_PAGE_SIZE);
 }
 
+static void the_image_of_a_wrong_leader_destroys_no_right_copy(void **state)
+{
+    (void)state;
+    char path[DBR_PATH_MAX];
+    follower.seq = leader.seq + 100;
+    (void)leading_write(&follower, NULL, "DELETE FROM t WHERE a = 2");
+    (void)leading_write(&leader, NULL, "DELETE FROM t WHERE a = 3");
+    leader.config.stage_pages = 1000; /* the image goes through the log */
+    fixture_reopen(&leader);
+    dbr_path_format(path, "forked/default-%u.db", (unsigned)leader.index + 1);
+    const debros_statement image = {.sql = DBR_COMMAND(DBR_CMD_IMAGE)};
+    struct dbr_sql_transaction t = fixture_transaction(&leader, "default", &image, 1);
+    struct dbr_apply_job *job = leading_run_entry(
+        &leader, fixture_entry_by(DBR_FEATURE_KNOWN, leader.index + 1, &t, 1));
+    assert_int_equal(leading_commit(&follower, job), 0);
+    dbr_apply_job_destroy(job);
+    assert_true(staging_size(&follower, path) > (size_t)50 * DBR_PAGE_SIZE);
+}
+
 static void commit_both(struct dbr_apply_job *job)
 {
     assert_int_equal(leading_commit(&leader, job), 0);
@@ -850,6 +869,7 @@ int main(void)
         BOTH_WAYS(an_open_transaction_keeps_its_stage_between_lanes),
         ONCE(a_checkpoint_from_before_does_not_harm_the_pages),
         ONCE(the_commit_record_of_a_wrong_leader_destroys_no_right_copy),
+        ONCE(the_image_of_a_wrong_leader_destroys_no_right_copy),
         ONCE(a_reader_never_sees_a_part_of_a_change),
     };
 #ifdef __SANITIZE_THREAD__
