@@ -160,35 +160,6 @@ static int check_function(struct dbr_db *db, const char *name, const char *trigg
                : SQLITE_OK;
 }
 
-static int check_call_in_constraint(struct dbr_db *db, struct dbr_sql_token token)
-{
-    char name[32];
-    size_t quote = token.type == DBR_TOKEN_QUOTED && token.len >= 2;
-    (void)snprintf(name, sizeof(name), "%.*s", (int)(token.len - 2 * quote),
-                   token.at + quote);
-    return strcasecmp(name, DBR_DB_CALLER) == 0 ? refuse_caller(db)
-                                                : check_function(db, name, NULL);
-}
-
-int dbr_db_authorize_alter(struct dbr_db *db, const char *sql)
-{
-    size_t depth = 0; /* of parentheses, in a CHECK */
-    struct dbr_sql_token before = dbr_sql_token(sql);
-    while (before.type != DBR_TOKEN_END) {
-        struct dbr_sql_token token = dbr_sql_token_after(before);
-        if (dbr_sql_token_is_sign(token, '(')) {
-            if (depth > 0 && check_call_in_constraint(db, before) != SQLITE_OK) {
-                return SQLITE_AUTH;
-            }
-            depth += depth > 0 || dbr_sql_token_is(before, "CHECK");
-        } else if (dbr_sql_token_is_sign(token, ')') && depth > 0) {
-            depth--;
-        }
-        before = token;
-    }
-    return SQLITE_OK;
-}
-
 bool dbr_db_allows_module(const char *name)
 {
     static const char *const names[] = {"fts5",  "fts4",      "fts3",   "fts5vocab",
@@ -357,4 +328,111 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
         return SQLITE_DENY;
     }
     return check_action(db, action, a, b, schema, inner);
+}
+
+/* ---- What SQLite does not ask in ALTER TABLE --------------------------------------- */
+
+static int check_call_in_constraint(struct dbr_db *db, struct dbr_sql_token token)
+{
+    char name[32];
+    size_t quote = token.type == DBR_TOKEN_QUOTED && token.len >= 2;
+    (void)snprintf(name, sizeof(name), "%.*s", (int)(token.len - 2 * quote),
+                   token.at + quote);
+    return strcasecmp(name, DBR_DB_CALLER) == 0 ? refuse_caller(db)
+                                                : check_function(db, name, NULL);
+}
+
+static int check_expressions(struct dbr_db *db, const char *sql)
+{
+    size_t depth = 0; /* of parentheses, in a CHECK or a generated column */
+    struct dbr_sql_token before = dbr_sql_token(sql);
+    while (before.type != DBR_TOKEN_END) {
+        struct dbr_sql_token token = dbr_sql_token_after(before);
+        if (dbr_sql_token_is_sign(token, '(')) {
+            if (depth > 0 && check_call_in_constraint(db, before) != SQLITE_OK) {
+                return SQLITE_AUTH;
+            }
+            depth += depth > 0 || dbr_sql_token_is(before, "CHECK") ||
+                     dbr_sql_token_is(before, "AS");
+        } else if (dbr_sql_token_is_sign(token, ')') && depth > 0) {
+            depth--;
+        }
+        before = token;
+    }
+    return SQLITE_OK;
+}
+
+static struct dbr_sql_token next(struct dbr_sql_token token)
+{
+    return dbr_sql_token_exact(dbr_sql_token_after(token).at);
+}
+
+/* Without its quotes. For sqlite3_free(); NULL: out of memory. */
+static char *name_of(struct dbr_sql_token token)
+{
+    size_t quote = token.type == DBR_TOKEN_QUOTED;
+    size_t n = 0;
+    char *name = sqlite3_malloc64(token.len + 1);
+    if (name != NULL) {
+        for (size_t i = quote; i + quote < token.len; i++) {
+            name[n++] = token.at[i];
+            i += quote && *token.at != '[' && token.at[i] == *token.at;
+        }
+        name[n] = '\0';
+    }
+    return name;
+}
+
+/* A virtual table gives its name to its shadow tables, and FTS also to a hidden column.
+ * With two equal columns, nobody could open, rename or drop it. */
+static int check_virtual_name(struct dbr_db *db, const char *table, const char *name)
+{
+    static const char has_column[] = /* NULL: it is not virtual */
+        "SELECT max(c.hidden = 1) AND max(c.name = ?2 COLLATE NOCASE) FROM "
+        "main.sqlite_schema s CROSS JOIN temp.pragma_table_xinfo(s.name, 'main') c WHERE "
+        "s.type = 'table' AND s.rootpage = 0 AND s.name = ?1 COLLATE NOCASE AND "
+        "s.name <> ?2 COLLATE NOCASE";
+    char shadow[64];
+    sqlite3_stmt *stmt = NULL;
+    int rc = sqlite3_prepare_v2(db->sql, has_column, -1, &stmt, NULL);
+    rc = rc == SQLITE_OK ? sqlite3_bind_text(stmt, 1, table, -1, SQLITE_STATIC) : rc;
+    rc = rc == SQLITE_OK ? sqlite3_bind_text(stmt, 2, name, -1, SQLITE_STATIC) : rc;
+    rc = rc == SQLITE_OK ? sqlite3_step(stmt) : rc;
+    if (rc == SQLITE_ROW && sqlite3_column_type(stmt, 0) != SQLITE_NULL) {
+        (void)snprintf(shadow, sizeof(shadow), "%.60s_*", name);
+        int answer = sqlite3_column_int(stmt, 0) == 0
+                         ? check_names(db, shadow, NULL)
+                         : refuse(db, "the name of a column for its full-text table",
+                                  "rename it to another one");
+        rc = answer == SQLITE_OK ? rc : SQLITE_AUTH;
+    }
+    (void)sqlite3_finalize(stmt);
+    return rc == SQLITE_ROW ? SQLITE_OK : rc;
+}
+
+/* A restore creates the table, so CREATE must accept its new name. */
+static int check_rename(struct dbr_db *db, struct dbr_sql_token from,
+                        struct dbr_sql_token to)
+{
+    char *table = name_of(from);
+    char *name = name_of(to);
+    int rc = table == NULL || name == NULL ? SQLITE_NOMEM
+             : check_names(db, name, NULL) != SQLITE_OK
+                 ? SQLITE_AUTH
+                 : check_virtual_name(db, table, name);
+    sqlite3_free(table);
+    sqlite3_free(name);
+    return rc;
+}
+
+int dbr_db_authorize_alter(struct dbr_db *db, const char *sql)
+{
+    struct dbr_sql_token table = next(next(dbr_sql_token(sql)));
+    if (dbr_sql_token_is_sign(next(table), '.')) {
+        table = next(next(table));
+    }
+    struct dbr_sql_token verb = next(table);
+    return dbr_sql_token_is(verb, "RENAME") && dbr_sql_token_is(next(verb), "TO")
+               ? check_rename(db, table, next(next(verb)))
+               : check_expressions(db, sql);
 }

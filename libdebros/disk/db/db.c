@@ -428,7 +428,8 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
     const char *sql = db->kv.is_named ? dbr_kv_statement(db, text) : text;
     int rc = dbr_usage_allows_text(db, sql) ? dbr_dates_read_text(db, sql)
                                             : SQLITE_INTERRUPT;
-    if (rc == SQLITE_OK && db->is_alter && db->proposes != 0 && !db->trusted) {
+    if (rc == SQLITE_OK && db->proposes != 0 && !db->trusted &&
+        dbr_sql_token_is(dbr_sql_token(sql), "ALTER")) { /* also behind a BOM */
         rc = dbr_db_authorize_alter(db, sql);
     }
     rc = rc == SQLITE_OK ? dbr_db_tell_planner(db) : rc;

@@ -248,7 +248,7 @@ void dbr_db_begin_transaction(struct dbr_db *db, uint64_t seed, uint64_t index);
 /* authorizer.c, functions.c */
 int dbr_db_authorize(void *data, int action, const char *a, const char *b,
                      const char *schema, const char *inner);
-/* SQLite does not ask about the functions of a CHECK that ALTER TABLE adds. */
+/* SQLite does not ask about the functions that ALTER TABLE adds, or a new name. */
 int dbr_db_authorize_alter(struct dbr_db *db, const char *sql);
 /* Notes that the statement needs an admin. SQLITE_DENY: `refusal` names the role. */
 int dbr_db_need_admin(struct dbr_db *db, const char *what);

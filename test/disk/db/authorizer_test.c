@@ -1,5 +1,6 @@
-#include "store/fixture.h"
+#include "store/leading.h"
 
+#include <sqlite3.h>
 #include <stdlib.h>
 
 struct refusal {
@@ -199,6 +200,47 @@ static void altering_and_indexing_work(void **state)
     fixture_finish(&f);
 }
 
+/* A restore creates each table under its last name. */
+static void a_rename_takes_the_names_that_create_takes(void **state)
+{
+    (void)state;
+    static const char *const kinds[] = {
+        "CREATE TABLE %s(a, b AS (a), \"c'd\")",
+        "CREATE VIRTUAL TABLE %s USING fts5(a, b, \"c'd\")",
+        "CREATE VIRTUAL TABLE %s USING fts4(a, b, \"c'd\")",
+        "CREATE VIRTUAL TABLE %s USING rtree(a, b, \"c'd\")"};
+    static const char *const names[] = {
+        "u",        "[B]",    "'c''d'",   "rank",     "docid",     "_debros",
+        "bytecode", "DbStat", "pragma_x", "`pragma`", "_debros_x", "'dbstat''s'"};
+    struct fixture f;
+    char sql[128];
+    char drop[64];
+    leading_open_newest(&f);
+    for (size_t i = 0; i < DBR_COUNT(kinds) * DBR_COUNT(names); i++) {
+        const char *kind = kinds[i / DBR_COUNT(names)];
+        const char *name = names[i % DBR_COUNT(names)];
+        sqlite3_snprintf(sizeof(drop), drop, "DROP TABLE %s", name);
+        sqlite3_snprintf(sizeof(sql), sql, kind, name);
+        bool is_valid = leading_exec(&f, sql)->status == 0;
+        if (is_valid) {
+            (void)leading_rows(&f, drop);
+        }
+        (void)leading_rows(&f, sqlite3_snprintf(sizeof(sql), sql, kind, "[t's]"));
+        sqlite3_snprintf(sizeof(sql), sql,
+                         "\ufeffALTER TABLE main.'T''s' RENAME/**/TO %s;", name);
+        if ((leading_exec(&f, sql)->status == 0) != is_valid) {
+            fail_msg("%s; %s", kind, sql);
+        }
+        (void)leading_rows(&f, is_valid ? drop : "DROP TABLE [t's]");
+    }
+    (void)leading_rows(&f, "CREATE TABLE t(a, rename)");
+    (void)leading_rows(&f, "ALTER TABLE t RENAME COLUMN rename TO bytecode");
+    assert_int_equal(
+        leading_exec(&f, "ALTER TABLE t ADD g AS (sqlite_log(1, a))")->status,
+        DEBROS_EACCES);
+    fixture_finish(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -209,6 +251,7 @@ int main(void)
         cmocka_unit_test(looking_at_the_schema_is_allowed),
         cmocka_unit_test(full_text_search_works),
         cmocka_unit_test(altering_and_indexing_work),
+        cmocka_unit_test(a_rename_takes_the_names_that_create_takes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
