@@ -30,7 +30,9 @@
     "SELECT (page_count - freelist_count) * page_size, (SELECT count(*) FROM "           \
     "sqlite_schema WHERE type = 'table' AND name NOT GLOB '_debros_*' AND name NOT "     \
     "GLOB 'sqlite_*' AND NOT " DBR_STREAMS_IS_MARKED "), "
-#define PAGES   " FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
+/* With `temp.`, no table of the user can take their place. */
+#define PAGES                                                                            \
+    " FROM temp.pragma_page_count, temp.pragma_freelist_count, temp.pragma_page_size"
 #define KEYS_8  "?, ?, ?, ?, ?, ?, ?, ?"
 #define KEYS_32 KEYS_8 ", " KEYS_8 ", " KEYS_8 ", " KEYS_8
 #define KEYS    KEYS_32 ", " KEYS_32 ", " KEYS_32 ", " KEYS_32

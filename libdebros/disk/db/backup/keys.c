@@ -116,7 +116,7 @@ int dbr_backup_keys_add(struct dbr_backup_keys *keys, const char *path,
     }
     if (rc == SQLITE_OK) {
         rc = ask(keys, &has_group,
-                 "SELECT count(*) FROM pragma_table_info('_debros_backup', 'part') "
+                 "SELECT count(*) FROM temp.pragma_table_info('_debros_backup', 'part') "
                  "WHERE name = 'raft_group'");
     }
     if (rc == SQLITE_OK) {
@@ -150,7 +150,7 @@ int dbr_backup_keys_end(struct dbr_backup_keys *keys, debros_detail *detail)
 {
     bool is_whole = false;
     int rc = ask(keys, &is_whole,
-                 "SELECT (SELECT min(quick_check = 'ok') FROM pragma_quick_check("
+                 "SELECT (SELECT min(quick_check = 'ok') FROM temp.pragma_quick_check("
                  "'_debros_kv')) AND (SELECT count(*) FROM _debros_kv) = (SELECT "
                  "sum(keys) FROM " DBR_BACKUP_PARTITIONS ")");
     if (rc == SQLITE_OK && !is_whole) {

@@ -18,14 +18,14 @@
 
 /* The namespace has nothing that the new pages would take away. */
 static const char is_waiting[] =
-    "SELECT (SELECT user_version FROM pragma_user_version) = 0 AND "
-    "(SELECT application_id FROM pragma_application_id) = 0 AND count(*) = 1 AND "
+    "SELECT (SELECT user_version FROM temp.pragma_user_version) = 0 AND "
+    "(SELECT application_id FROM temp.pragma_application_id) = 0 AND count(*) = 1 AND "
     "max(name) = '" DBR_SCRIPT_RESTORING "' FROM main.sqlite_schema WHERE NOT " OURS
     " AND name NOT GLOB 'sqlite_*'";
 
 static const char has_our_format[] =
     "SELECT page_size = 4096 AND auto_vacuum = 0 AND encoding = 'UTF-8' FROM "
-    "pragma_page_size, pragma_auto_vacuum, pragma_encoding";
+    "temp.pragma_page_size, temp.pragma_auto_vacuum, temp.pragma_encoding";
 
 /* Keys that are deleted later must not stay in the free pages. */
 static const char clear[] =
@@ -195,8 +195,8 @@ static void change_file(struct work *w, const struct dbr_restore *from)
     copy_our_tables(w);
     run(w, "COMMIT");
     uint64_t n_used = number(w, w->file,
-                             "SELECT page_count - freelist_count FROM pragma_page_count, "
-                             "pragma_freelist_count");
+                             "SELECT page_count - freelist_count FROM "
+                             "temp.pragma_page_count, temp.pragma_freelist_count");
     require(w, from->max_size == 0 || n_used * DBR_PAGE_SIZE < from->max_size);
     /* Free pages do not count for the limit, but they take room. */
     uint64_t n_free = number(w, w->file, "PRAGMA freelist_count");
