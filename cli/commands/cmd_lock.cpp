@@ -119,7 +119,8 @@ void add_commands(Command kv)
     command
         .option("--wait", args->patience,
                 "stop waiting for the lock after this time (default: never)")
-        .type("TIME");
+        .type("TIME")
+        .warn_if_empty();
     add_client_options(command, *args);
     add_namespace_option(command, *args);
     command.run(lock, args);

@@ -31,10 +31,10 @@ constexpr std::size_t batch_ops = 128; // in one transaction
 // much less than the limit of 16 MiB for a transaction
 constexpr std::size_t batch_bytes = 2u << 20;
 
-using Parse = debros::KvOp (*)(const std::string &);
+using Parse = std::function<debros::KvOp(const std::string &)>;
 using Take = std::function<void(debros::KvOp)>;
 
-void read_ops(Lines &lines, Parse parse, const Take &take)
+void read_ops(Lines &lines, const Parse &parse, const Take &take)
 {
     for (std::string line; lines.next(line);) {
         debros::KvOp op;
@@ -283,11 +283,19 @@ int commit_file(const SealOptions &options, const std::string &file)
     Input source(file);
     Lines lines(source.stream(), kv_line_max);
     std::vector<debros::KvOp> ops;
-    read_ops(lines, parse_kv_op, [&](debros::KvOp op) {
-        if (const char *field = ignored_field(op)) {
-            std::cerr << "debros: warning: operation " << ops.size() + 1
-                      << " ignores its " << field << "\n";
+    auto warn = [&](const char *start, const char *text) {
+        if (text != nullptr) {
+            std::cerr << "debros: warning: operation " << ops.size() + 1 << start << text
+                      << "\n";
         }
+    };
+    auto parse = [&](const std::string &line) {
+        debros::KvOp op = parse_kv_op(line);
+        warn(" ignores its ", ignored_field(op));
+        warn(" ", risky_default(op, line));
+        return op;
+    };
+    read_ops(lines, parse, [&](debros::KvOp op) {
         if (ops.size() >= batch_ops) {
             throw Failure(exit_limit, "a transaction has at most 128 operations");
         }

@@ -182,6 +182,28 @@ debros::KvOp parse_kv_op(const std::string &line)
     return op;
 }
 
+const char *risky_default(const debros::KvOp &op, const std::string &line)
+{
+    auto has = [&](const char *name) {
+        return json_object_get(parse(line).get(), name) != nullptr;
+    };
+    switch (op.type) {
+    case DEBROS_KV_PUT:
+    case DEBROS_KV_CREATE:
+    case DEBROS_KV_CAS:
+        return op.value.empty() && !has("value") && !has("value_base64")
+                   ? "has no value, so it stores an empty one"
+                   : nullptr;
+    case DEBROS_KV_DELETE:
+    case DEBROS_KV_TOUCH:
+        return op.version.empty() && has("version")
+                   ? "has an empty version, so it has no condition"
+                   : nullptr;
+    default:
+        return nullptr;
+    }
+}
+
 std::string parse_version(const std::string &text)
 {
     static const std::string digits = "0123456789abcdef";

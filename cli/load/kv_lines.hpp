@@ -22,6 +22,8 @@ std::string kv_line(const debros::Pair &pair); // including the line end
 debros::KvOp parse_kv_line(const std::string &line);
 // Reads any operation.
 debros::KvOp parse_kv_op(const std::string &line);
+// What `op` does because its line lacks something, as after an unset variable; or null.
+const char *risky_default(const debros::KvOp &op, const std::string &line);
 
 // In the form that hex() writes. Throws UsageError.
 std::string parse_version(const std::string &text);

@@ -54,7 +54,16 @@ class Kv(ClusterCase):
         self.assertIn("use delta", done.stderr)
         done = self.kv("commit", "-", stdin='{"op":"check","key":"none","value":"me"}')
         self.assertIn("ignores its value", done.stderr)
+        for fields, warning in (('"put"', "no value"), ('"put","value":""', "^$"),
+                                ('"delete","version":""', "no condition"), ('"delete"', "^$")):
+            done = self.kv("commit", "-", stdin=f'{{"key":"kept","op":{fields}}}')
+            self.assertRegex(done.stderr, warning)
         self.assertIn("--ttl is empty", self.kv("put", "kept", "1", "--ttl", "").stderr)
+
+    def test_no_table_hides_the_count_of_keys(self):
+        self.kv("put", "counted", "1")
+        self.cluster.json(1, "query", "CREATE TABLE pragma_page_size(page_size)")
+        self.assertGreater(self.cluster.json(1, "ns", "show", "default")["keys"], 0)
 
     def test_a_pipe_is_imported_up_to_its_wrong_line(self):
         self.kv("import", "-", stdin='{"key":"piped","value":"1"}\nbad\n', code=2)
