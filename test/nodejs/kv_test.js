@@ -257,7 +257,7 @@ test('an option that a write does not read gives one warning', async (t) => {
     await db.kv.put('warn', '1', { version });
     await db.kv.put('warn', '1', 5000);
     await db.kv.add('warn', 1, { ttlMs: 5 });
-    await db.kv.commit([{ type: 'touch', key: 'warn', ttl_ms: 5 }]);
+    await db.kv.commit([{ type: 'touch', key: 'warn', ttl: 0, ttl_ms: 5 }]);
     await db.kv.clear('warn', { limit: 1 });
     await db.transaction(['CREATE TABLE IF NOT EXISTS warn(a)'], { readOnly: true });
   }

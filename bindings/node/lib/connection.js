@@ -10,6 +10,7 @@ const { Reason } = require('./errors');
 const { pathOrText } = require('./identity');
 const { Link } = require('./link');
 const { Namespace } = require('./namespace');
+const { checkOptions } = require('./options');
 const { findCluster } = require('./target');
 const { ttlSeconds } = require('./ttl');
 const { verify } = require('./verify');
@@ -69,7 +70,9 @@ class Connection extends Namespace {
     return new Namespace(this.#link, name);
   }
 
-  async createNamespace(name, { group, partitions = 0, ...options } = {}) {
+  async createNamespace(name, options = {}) {
+    checkOptions('createNamespace()', options, ['group', 'partitions']);
+    const { group, partitions = 0 } = options;
     if (group === undefined && partitions === 0) {
       await this.#link.request('createNamespace', [name], options);
     } else {
@@ -102,14 +105,18 @@ class Connection extends Namespace {
     return this.#link.request('droppedNamespaces', [], options);
   }
 
-  async grant(namespace, roles, peer, { note = '', ttl, ttlMs, ...options } = {}) {
+  async grant(namespace, roles, peer, options = {}) {
+    checkOptions('grant()', options, ['note', 'ttl', 'ttlMs']);
+    const { note = '', ttl, ttlMs } = options;
     const seconds = ttlSeconds(ttlMs, ttl);
     return seconds === undefined
       ? this.#link.request('grant', [namespace, roles, peer, note], options)
       : this.#link.request('grantFor', [namespace, roles, peer, seconds, note], options);
   }
 
-  grants({ peer = '', ...options } = {}) {
+  grants(options = {}) {
+    checkOptions('grants()', options, ['peer']);
+    const { peer = '' } = options;
     return this.#link.request('grants', [peer], options);
   }
 
@@ -117,12 +124,16 @@ class Connection extends Namespace {
     return this.#link.request('revoke', [namespace, peer], options);
   }
 
-  async accessCode(namespace, roles, { uses = 1, ttl = 0, ttlMs, ...options } = {}) {
+  async accessCode(namespace, roles, options = {}) {
+    checkOptions('accessCode()', options, ['uses', 'ttl', 'ttlMs']);
+    const { uses = 1, ttl = 0, ttlMs } = options;
     const seconds = ttlSeconds(ttlMs, ttl);
     return this.#link.request('accessCode', [namespace, roles, uses, seconds], options);
   }
 
-  async httpToken(namespace, roles, { note = '', ttl = 0, ttlMs, ...options } = {}) {
+  async httpToken(namespace, roles, options = {}) {
+    checkOptions('httpToken()', options, ['note', 'ttl', 'ttlMs']);
+    const { note = '', ttl = 0, ttlMs } = options;
     const seconds = ttlSeconds(ttlMs, ttl);
     return this.#link.request('httpToken', [namespace, roles, note, seconds], options);
   }
@@ -131,11 +142,15 @@ class Connection extends Namespace {
     return this.#link.request('accessCodes', [namespace], options);
   }
 
-  requests({ namespace = '', ...options } = {}) {
+  requests(options = {}) {
+    checkOptions('requests()', options, ['namespace']);
+    const { namespace = '' } = options;
     return this.#link.request('requests', [namespace, false], options);
   }
 
-  slowRequests({ namespace = '', ...options } = {}) {
+  slowRequests(options = {}) {
+    checkOptions('slowRequests()', options, ['namespace']);
+    const { namespace = '' } = options;
     return this.#link.request('requests', [namespace, true], options);
   }
 
@@ -168,7 +183,9 @@ class Connection extends Namespace {
     }
   }
 
-  dropNamespace(name, { now = false, ...options } = {}) {
+  dropNamespace(name, options = {}) {
+    checkOptions('dropNamespace()', options, ['now']);
+    const { now = false } = options;
     return this.#link.request('dropNamespace', [name, now], options);
   }
 
@@ -177,13 +194,14 @@ class Connection extends Namespace {
   }
 
   async copyNamespace(name, newName, options) {
+    const { signal, timeout, progress, group } = options ?? {};
     const folder = await fs.mkdtemp(path.join(os.tmpdir(), 'debros-'));
     const file = path.join(folder, 'copy.db');
     try {
-      await this.ns(name).backup(file, options);
+      await this.ns(name).backup(file, { signal, progress });
       const partitions = await this.#countPartitions(name, options);
-      await this.createNamespace(newName, { ...options, partitions });
-      return await this.ns(newName).restore(file, options);
+      await this.createNamespace(newName, { signal, timeout, group, partitions });
+      return await this.ns(newName).restore(file, { signal, progress });
     } finally {
       await fs.rm(folder, { recursive: true, force: true });
     }
@@ -212,7 +230,9 @@ class Connection extends Namespace {
     return this.#link.request('metrics', [], options);
   }
 
-  peers({ service = '', ...options } = {}) {
+  peers(options = {}) {
+    checkOptions('peers()', options, ['service']);
+    const { service = '' } = options;
     return this.#link.request('peers', [service], options);
   }
 
@@ -254,6 +274,7 @@ class Connection extends Namespace {
 
   /** Removes the member with this peer id from the cluster. */
   removeMember(peer, options) {
+    checkOptions('removeMember()', options, ['force']);
     const call = options?.force ? 'forceRemoveMember' : 'removeMember';
     return this.#link.request(call, [peer], options);
   }
@@ -267,6 +288,7 @@ class Connection extends Namespace {
   }
 
   endGroup(group, options) {
+    checkOptions('endGroup()', options, ['forgetNames']);
     return this.#link.request('endGroup', [group, Boolean(options?.forgetNames)], options);
   }
 
@@ -276,7 +298,9 @@ class Connection extends Namespace {
   }
 
   /** A join token for one new node. */
-  async invite({ ttl = 3600, ttlMs, ...options } = {}) {
+  async invite(options = {}) {
+    checkOptions('invite()', options, ['ttl', 'ttlMs']);
+    const { ttl = 3600, ttlMs } = options;
     return this.#link.request('invite', [ttlSeconds(ttlMs, ttl)], options);
   }
 

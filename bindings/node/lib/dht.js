@@ -1,6 +1,7 @@
 'use strict';
 // The distributed hash table: small signed values, and providers of keys.
 
+const { checkOptions } = require('./options');
 const { ttlSeconds } = require('./ttl');
 
 class Dht {
@@ -11,12 +12,16 @@ class Dht {
   }
 
   /** Signs and stores a value. `key` is a name, or a full key that belongs to this node. */
-  async put(key, value, { ttl = 0, ttlMs, version = 0, ...options } = {}) {
+  async put(key, value, options = {}) {
+    checkOptions('dht.put()', options, ['ttl', 'ttlMs', 'version']);
+    const { ttl = 0, ttlMs, version = 0 } = options;
     return this.#link.request('dhtPut', [key, value, ttlSeconds(ttlMs, ttl), version], options);
   }
 
   /** Returns the newest value, or the first one that `want` peers have returned. */
-  get(key, { want = 0, ...options } = {}) {
+  get(key, options = {}) {
+    checkOptions('dht.get()', options, ['want']);
+    const { want = 0 } = options;
     return this.#link.request('dhtGet', [key, want], options);
   }
 
@@ -35,7 +40,9 @@ class Dht {
   }
 
   /** Finds all providers, or `want` of them. */
-  providers(key, { want = 0, ...options } = {}) {
+  providers(key, options = {}) {
+    checkOptions('dht.providers()', options, ['want']);
+    const { want = 0 } = options;
     return this.#link.request('dhtProviders', [key, want], options);
   }
 

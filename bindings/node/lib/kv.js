@@ -6,7 +6,7 @@ const { classes, makeError, Reason } = require('./errors');
 const { levelOf } = require('./levels');
 const { copyOf } = require('./link');
 const { Lock } = require('./lock');
-const { checkOptions, versionBytes } = require('./options');
+const { checkOptions, versionBytes, warn } = require('./options');
 const { Subscription } = require('./subscription');
 const { withTtlMs } = require('./ttl');
 
@@ -59,6 +59,12 @@ function toStep(operation) {
       + Object.keys(OPERATIONS).join(', '));
   }
   checkOptions(`the operation ${type}`, operation, ['type', 'key', ...FIELDS[type]]);
+  if (FIELDS[type].includes('value') && operation.value === undefined) {
+    warn(`the operation ${type} has no value, so it stores an empty one: write value: ''`);
+  }
+  if (type === 'touch' && (operation.ttlMs ?? operation.ttl) === undefined) {
+    warn('the operation touch has no ttlMs, so the key never expires: write ttlMs: 0');
+  }
   const bytes = versionBytes(FIELDS[type].includes('version') ? version : '');
   return [OPERATIONS[type], key, value, bytes, ttlMs, delta];
 }
@@ -124,8 +130,9 @@ class Kv {
   }
 
   /** Sets another time to live, from now on; 0: the key never expires. */
-  async touch(key, ttlMs, { version = '', ...options } = {}) {
-    checkOptions('kv.touch()', options);
+  async touch(key, ttlMs, options = {}) {
+    checkOptions('kv.touch()', options, ['version']);
+    const { version = '' } = options;
     const args = [this.#ns, key, ttlMs, versionBytes(version)];
     return this.#link.request('kvTouch', args, options);
   }
@@ -168,6 +175,10 @@ class Kv {
 
   /** Takes a lock, which has only one holder at a time in the whole cluster. */
   lock(name, options) {
+    checkOptions('kv.lock()', options, ['wait', ...TTL_OPTIONS]);
+    if (options?.timeout !== undefined) {
+      warn("kv.lock() ignores 'timeout': use 'wait'");
+    }
     const ns = Array.isArray(this.#ns) ? this.#ns[0] : this.#ns;
     return Lock.take(this.#link, ns, name, options);
   }
@@ -179,19 +190,22 @@ class Kv {
 
   /** Lists the entries whose keys begin with `prefix`, in the order of their bytes. */
   list(prefix = '', options = {}) {
+    checkOptions('kv.list()', options, ['values', 'binaryKeys', 'limit']);
     return this.#list(copyOf(prefix), options);
   }
 
   async* #list(prefix, {
     values = true, binaryKeys = false, limit, ...options
   }) {
-    checkOptions('kv.list()', options);
     const toKey = binaryKeys ? (bytes) => bytes : keyText;
     let after = '';
     let more = true;
     let left = limit ?? Infinity;
     if (Number.isNaN(Number(left))) {
       throw new RangeError(`limit must be a number of keys, not ${left}`);
+    }
+    if (left < 0 || left === '') {
+      warn('kv.list() gives no keys for a negative or empty limit: leave it out to get all');
     }
     let size = PAGE;
     while (more && left > 0) {
@@ -214,7 +228,9 @@ class Kv {
    * Reports changes of the keys that begin with `prefix`, from now on. With `after`, the version of
    * an entry or a change, it begins there.
    */
-  watch(prefix = '', { binaryKeys = false, ...options } = {}) {
+  watch(prefix = '', options = {}) {
+    checkOptions('kv.watch()', options, ['binaryKeys', 'exact', 'after']);
+    const { binaryKeys = false } = options;
     const toKey = binaryKeys ? (bytes) => bytes : keyText;
     return Subscription.watch(this.#link, this.#ns, prefix, options, (type, pair) => {
       if (type === REFUSED) {

@@ -4,7 +4,7 @@
 const { Kv } = require('./kv');
 const { levelOf } = require('./levels');
 const { copyOf } = require('./link');
-const { checkOptions } = require('./options');
+const { checkOptions, checkStatementOptions } = require('./options');
 const { byPosition, flatten, textsOf } = require('./params');
 const { noteAutocommit } = require('./retry');
 const { resultReader, toObjects, toResult, toTable } = require('./rows');
@@ -12,6 +12,20 @@ const { stream } = require('./stream');
 const { Streams } = require('./streams');
 const { Subscription } = require('./subscription');
 const { Transaction } = require('./transaction');
+
+const TX_OPTIONS = ['readOnly', 'mode', 'readLevel', 'insertId', 'attempts'];
+
+function pathText(path) {
+  const text = String(path);
+  if (path === undefined || path === null || path.toString === Object.prototype.toString) {
+    throw new TypeError(`the path is ${text}: give the name of a file`);
+  }
+  return text;
+}
+
+/** Of a plain object, a Map or Headers. */
+const entriesOf = (headers) =>
+  (headers.get && headers[Symbol.iterator] ? [...headers] : Object.entries(headers));
 
 class Namespace {
   #link;
@@ -53,6 +67,7 @@ class Namespace {
    */
   async transaction(work, options) {
     if (typeof work === 'function') {
+      checkOptions('transaction()', options, TX_OPTIONS);
       return Transaction.around(this.#link, this.#name, work, options);
     }
     checkOptions('transaction() with statements', { readOnly: options?.readOnly || undefined });
@@ -64,6 +79,7 @@ class Namespace {
 
   /** Begins an interactive transaction. The caller commits it or rolls it back. */
   begin(options) {
+    checkOptions('begin()', options, TX_OPTIONS);
     return Transaction.begin(this.#link, this.#name, options);
   }
 
@@ -104,6 +120,7 @@ class Namespace {
   }
 
   #toArgs(sql, params, options) {
+    checkStatementOptions(options);
     return [
       this.#name, [sql, byPosition(sql, params)], levelOf(options), options.freshness ?? 0,
     ];
@@ -113,14 +130,18 @@ class Namespace {
    * Writes one state of the database and the keys to a SQLite file. `progress` is called with the
    * bytes done and the total.
    */
-  async backup(path, { replace = false, progress, ...options } = {}) {
-    const args = [this.#name, String(path), replace];
+  async backup(path, options = {}) {
+    checkOptions('backup()', options, ['replace', 'progress']);
+    const { replace = false, progress } = options;
+    const args = [this.#name, pathText(path), replace];
     return this.#link.apart('backup', args, options, progress);
   }
 
   /** Writes the content of a SQLite file to this namespace, which is created if necessary. */
-  async restore(path, { progress, ...options } = {}) {
-    const args = [this.#name, String(path)];
+  async restore(path, options = {}) {
+    checkOptions('restore()', options, ['progress']);
+    const { progress } = options;
+    const args = [this.#name, pathText(path)];
     return this.#link.apart('restore', args, options, progress);
   }
 
@@ -135,14 +156,16 @@ class Namespace {
   }
 
   /** Publishes a message to all subscribers of the topic. */
-  publish(topic, payload, { headers, ...options } = {}) {
+  publish(topic, payload, options = {}) {
+    checkOptions('publish()', options, ['headers']);
+    const { headers } = options;
     return this.publishAll([{ topic, payload, headers }], options);
   }
 
   /** Publishes all messages in order, or none. */
   publishAll(messages, options) {
     const posts = messages.map(({ topic, payload, headers = {} }) => [
-      topic, payload, ...Object.entries(headers).flat(),
+      topic, payload, ...entriesOf(headers).flat(),
     ]);
     return this.#link.request('publish', [this.#scope, posts], options);
   }
@@ -183,11 +206,15 @@ class Sealed extends Namespace {
     return this.#request('open', [value, place], options);
   }
 
-  create(peers = [], { owner = false, ...options } = {}) {
+  create(peers = [], options = {}) {
+    checkOptions('create() of a seal', options, ['owner']);
+    const { owner = false } = options;
     return this.#request('sealCreate', [peers, owner], options);
   }
 
-  add(peers, { owner = false, ...options } = {}) {
+  add(peers, options = {}) {
+    checkOptions('add() of a seal', options, ['owner']);
+    const { owner = false } = options;
     return this.#request('sealAdd', [peers, owner], options);
   }
 

@@ -4,17 +4,28 @@
 const MOST_WARNINGS = 100;
 const warned = new Set();
 
+// The drivers pass one object to each kind of statement. The last two are their own.
+const STATEMENT_OPTIONS = [
+  'level', 'freshness', 'arrays', 'insertId', 'forUpdate', 'onCounters', 'streams',
+];
+
 /**
- * It is no error: a program may pass one object to several calls.
- * @param {string} call
- * @param {string} what
+ * Each text appears once. It is no error, because released programs may rely on the call.
+ * @param {string} text
  */
-function warnIgnored(call, what) {
-  const text = `${call} ignores ${what}: see index.d.ts for what it takes`;
+function warn(text) {
   if (warned.size < MOST_WARNINGS && !warned.has(text)) {
     warned.add(text);
     process.emitWarning(text, { code: 'DEBROS_IGNORED_OPTION' });
   }
+}
+
+/**
+ * @param {string} call
+ * @param {string} what
+ */
+function warnIgnored(call, what) {
+  warn(`${call} ignores ${what}: see index.d.ts for what it takes`);
 }
 
 /**
@@ -24,8 +35,9 @@ function warnIgnored(call, what) {
  * @param {readonly string[]} [known] beside `signal` and `timeout`
  */
 function checkOptions(call, options, known) {
-  if (options !== undefined && typeof options !== 'object') {
-    warnIgnored(call, `a ${typeof options} in the place of its options`);
+  const kind = options instanceof Date ? 'Date' : typeof options;
+  if (kind !== 'undefined' && kind !== 'object') {
+    warnIgnored(call, `a ${kind} in the place of its options`);
     return;
   }
   for (const name in options) {
@@ -35,6 +47,9 @@ function checkOptions(call, options, known) {
     }
   }
 }
+
+/** @param {unknown} options */
+const checkStatementOptions = (options) => checkOptions('a statement', options, STATEMENT_OPTIONS);
 
 /**
  * Buffer.from() would give no bytes for another text, and these mean no condition.
@@ -49,4 +64,4 @@ function versionBytes(version) {
   return bytes;
 }
 
-module.exports = { checkOptions, versionBytes };
+module.exports = { checkOptions, checkStatementOptions, versionBytes, warn };

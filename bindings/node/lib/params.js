@@ -2,6 +2,7 @@
 // Puts named parameters in SQLite's order: that in which the names first occur in the statement.
 
 const { classes } = require('./errors');
+const { warn } = require('./options');
 
 // Not names: strings, quoted identifiers, comments, and identifiers that contain a $.
 const NAME = new RegExp([
@@ -36,7 +37,10 @@ function byPosition(sql, params, where = '') {
 /** Converts statements to the list of the compiled part: text, parameters, text, ... */
 function flatten(statements) {
   return statements.flatMap((one, i) => {
-    const [sql, params = []] = typeof one === 'string' ? [one] : one;
+    const [sql, params = [], more] = typeof one === 'string' ? [one] : one;
+    if (more !== undefined) {
+      warn('a statement ignores all after its parameters: write [sql, params] for each row');
+    }
     return [sql, byPosition(sql, params, statements.length > 1 ? `statement ${i + 1}: ` : '')];
   });
 }

@@ -15,6 +15,9 @@ function flatPost(post) {
   if (!('payload' in Object(post))) {
     throw new TypeError('a message has no payload: write it as { payload, topic, id }');
   }
+  if (!('seq' in post)) { // a message of a stream can be appended as it is
+    checkOptions('this append', post, ['payload', 'topic', 'id']);
+  }
   const { payload, topic = '', id = '' } = post;
   return [payload, topic, id];
 }
@@ -27,9 +30,14 @@ function receiptOf(message) {
   return receipt;
 }
 
-function appendStatement(stream, payload, { topic, id } = {}) {
+function postOf(payload, options) {
+  checkOptions('this append', options, ['topic', 'id']);
+  return { payload, topic: options.topic, id: options.id };
+}
+
+function appendStatement(stream, payload, options = {}) {
   try {
-    return native.appendStatement(stream, flatPost({ payload, topic, id }));
+    return native.appendStatement(stream, flatPost(postOf(payload, options)));
   } catch (error) {
     throw fromNative(error);
   }
@@ -95,8 +103,9 @@ class Streams {
     return this.#link.request(method, [this.#ns, ...args], options);
   }
 
-  append(stream, payload, { topic, id, ...options } = {}) {
-    return this.appendMany(stream, [{ payload, topic, id }], options);
+  append(stream, payload, options = {}) {
+    const { signal, timeout } = options;
+    return this.appendMany(stream, [postOf(payload, options)], { signal, timeout });
   }
 
   async appendMany(stream, posts, options) {
@@ -108,22 +117,28 @@ class Streams {
     return appendStatement(stream, payload, options);
   }
 
-  async read(stream, { after, follow, ...options } = {}) {
+  async read(stream, options = {}) {
+    checkOptions('streams.read()', options, ['after', 'follow']);
+    const { after, follow, signal } = options;
     const { feed, start } =
       await this.#request('streamRead', [stream, String(after ?? ''), Boolean(follow)], options);
-    return new StreamReader(new PulledFeed(this.#link, feed, options.signal, follow), start);
+    return new StreamReader(new PulledFeed(this.#link, feed, signal, follow), start);
   }
 
-  take(stream, consumer, { count = 1, wait = 0, ...options } = {}) {
+  take(stream, consumer, options = {}) {
+    checkOptions('streams.take()', options, ['count', 'wait']);
+    const { count = 1, wait = 0 } = options;
     const args = [this.#ns, stream, consumer, count, wait];
     return this.#link[wait > 0 ? 'wait' : 'request']('streamTake', args, options);
   }
 
   async* consume(stream, consumer, options) {
+    checkOptions('streams.consume()', options, ['count']);
+    const { count, signal, timeout } = options ?? {};
     while (!this.#link.isClosing) {
       let taken;
       try {
-        taken = await this.take(stream, consumer, { ...options, wait: Infinity });
+        taken = await this.take(stream, consumer, { count, signal, timeout, wait: Infinity });
       } catch (error) {
         if (this.#link.isClosing) {
           return;
@@ -131,7 +146,7 @@ class Streams {
         throw error;
       }
       for (const [i, message] of taken.messages.entries()) {
-        options?.signal?.throwIfAborted();
+        signal?.throwIfAborted();
         yield Object.assign(message, { missed: i === 0 ? taken.gap : 0 });
       }
     }
@@ -145,11 +160,15 @@ class Streams {
     return ackStatement(message);
   }
 
-  async retry(messages, { delay = 0, ...options } = {}) {
+  async retry(messages, options = {}) {
+    checkOptions('streams.retry()', options, ['delay']);
+    const { delay = 0 } = options;
     return this.#request('streamRetry', [listOf(messages).map(receiptOf), delay], options);
   }
 
-  create(stream, { keep, maxMessages, ...options } = {}) {
+  create(stream, options = {}) {
+    checkOptions('streams.create()', options, ['keep', 'maxMessages']);
+    const { keep, maxMessages } = options;
     return this.#request('streamCreate', [stream, keep, maxMessages], options);
   }
 
@@ -157,7 +176,10 @@ class Streams {
     return this.#request('streamDrop', [stream], options);
   }
 
-  createConsumer(stream, consumer, { onlyNew, ackWait, attempts, maxPending, ...options } = {}) {
+  createConsumer(stream, consumer, options = {}) {
+    checkOptions('streams.createConsumer()', options,
+      ['onlyNew', 'ackWait', 'attempts', 'maxPending']);
+    const { onlyNew, ackWait, attempts, maxPending } = options;
     return this.#request('consumerCreate',
       [stream, consumer, Boolean(onlyNew), ackWait, attempts, maxPending], options);
   }
@@ -174,7 +196,9 @@ class Streams {
     return this.#request('streamCapture', [stream, listOf(tables), false], options);
   }
 
-  trim(stream, { keep, ...options } = {}) {
+  trim(stream, options = {}) {
+    checkOptions('streams.trim()', options, ['keep']);
+    const { keep } = options;
     return this.#request('streamTrim', [stream, keep], options);
   }
 

@@ -4,7 +4,7 @@
 const native = require('./native');
 const { offAbort, onAbort } = require('./abort');
 const { classes, makeError } = require('./errors');
-const { versionBytes } = require('./options');
+const { checkOptions, versionBytes } = require('./options');
 const { EventQueue } = require('./queue');
 
 // debros_event_type, debros_overflow, and a status
@@ -32,13 +32,17 @@ class Subscription {
 
   constructor(link, queueEvents, overflow, read) {
     this.#link = link;
-    this.#queue = new EventQueue(queueEvents);
+    this.#queue = new EventQueue(queueEvents || QUEUE_EVENTS);
     this.#overflow = overflow;
     this.#read = read;
   }
 
   /** A subscription to messages. It completes when all connected members know it. */
   static async open(link, ns, pattern, options = {}) {
+    checkOptions('subscribe()', options, [
+      'last', 'since', 'group', 'presence', 'member', 'meta', 'queueEvents', 'queueBytes',
+      'overflow',
+    ]);
     const { signal, timeout, overflow = 'oldest', queueEvents = QUEUE_EVENTS, ...more } = options;
     if (!Object.hasOwn(OVERFLOWS, overflow)) {
       throw new TypeError(`overflow is 'oldest', 'newest' or 'close', not '${overflow}'`);

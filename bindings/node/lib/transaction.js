@@ -6,6 +6,7 @@ const { classes, mayRunAgain } = require('./errors');
 const { flagOfReadLevel } = require('./levels');
 const { copyOf } = require('./link');
 const { checkMode, flagOf, mayTakeLease, modeOfAttempt } = require('./modes');
+const { checkStatementOptions } = require('./options');
 const { flatten, textsOf } = require('./params');
 const { Callers, currentAttempt, retry } = require('./retry');
 const { resultReader, toObjects, toResult, toTable } = require('./rows');
@@ -13,6 +14,7 @@ const scope = require('./scope');
 const { ackStatement, appendStatement } = require('./streams');
 
 const MAX_LATE_ROUNDS = 1000;
+const NO_ID = false; // for insertId
 
 const ignore = () => {};
 
@@ -100,7 +102,7 @@ class Transaction {
   }
 
   async query(sql, params, options) {
-    return toObjects((await this.#run([[sql, params]], { ...options, insertId: false }))[0]);
+    return toObjects((await this.#run([[sql, params]], options, NO_ID))[0]);
   }
 
   async queryOne(sql, params, options) {
@@ -112,15 +114,16 @@ class Transaction {
   }
 
   async table(sql, params, options) {
-    return toTable((await this.#run([[sql, params]], { ...options, insertId: false }))[0]);
+    return toTable((await this.#run([[sql, params]], options, NO_ID))[0]);
   }
 
   async append(stream, payload, options) {
-    await this.#run([appendStatement(stream, payload, options)], { ...options, insertId: false });
+    const { signal, timeout } = options ?? {};
+    await this.#run([appendStatement(stream, payload, options)], { signal, timeout }, NO_ID);
   }
 
   async ack(message, options) {
-    await this.#run([ackStatement(message)], { ...options, insertId: false });
+    await this.#run([ackStatement(message)], options, NO_ID);
   }
 
   async describe(sql, options) {
@@ -186,9 +189,9 @@ class Transaction {
     return this.#request('txRollback', []).catch(ignore);
   }
 
-  #run(statements, options) {
+  #run(statements, options, insertId = options?.insertId ?? this.#defaults.insertId ?? true) {
+    checkStatementOptions(options);
     this.#checkOpen();
-    const insertId = options?.insertId ?? this.#defaults.insertId ?? true;
     const forUpdate = Boolean(options?.forUpdate);
     const flat = flatten(statements);
     const texts = textsOf(flat);
