@@ -6,6 +6,7 @@ import contextlib
 import datetime
 import decimal
 import enum
+import fractions
 import os
 import pathlib
 import pickle
@@ -189,6 +190,22 @@ class Blocking(unittest.TestCase):
             db.publish_all([])
         with debros.dbapi.connect(folder) as connection:
             self.assertEqual(connection.executemany("DELETE FROM nowhere", []).rowcount, 0)
+
+    def test_no_argument_becomes_another_one(self):
+        with self.connect() as db:
+            for delta in (decimal.Decimal("9.99"), fractions.Fraction(1, 2), 0.5):
+                self.assertRaises(TypeError, db.kv.add, "cents", delta)
+                with self.assertRaises(TypeError), db.kv.transaction() as tx:
+                    tx.add("cents", delta)
+            self.assertEqual(db.kv.add("cents", decimal.Decimal("9.00")), 9)
+            self.assertRaises(ValueError, db.kv.list, limit=float("nan"))
+            message = {"topic": "t", "payload": "x"}
+            for wrong in (message, {"t", "x"}, "tx"):
+                self.assertRaises(TypeError, db.publish_all, [wrong])
+            db.publish_all([["t", "x"]])
+            self.assertRaises(TypeError, db.streams.append_many, "s", message)
+            with self.assertWarnsRegex(UserWarning, "any order"):
+                db.execute("SELECT ?, ?", {"a", "b"})
 
     def test_an_error_names_the_parameter(self):
         with self.connect() as db, db.begin() as tx:

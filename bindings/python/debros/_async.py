@@ -18,7 +18,7 @@ from ._async_streams import AsyncStreams, Receipt, receipt_of
 from ._async_tx import AsyncTx, repeat
 from ._async_verify import AsyncVerify
 from ._errors import CanceledError, StateError
-from ._kept import kept_data, kept_row, kept_rows, rows_to_send
+from ._kept import kept_data, kept_message, kept_row, kept_rows, rows_to_send
 from ._reply import Reply
 from ._retry import ATTEMPTS, Mode
 from ._sql import Params, in_order
@@ -239,8 +239,7 @@ class AsyncNamespace:
 
     def publish_all(self, messages: Iterable[tuple[str, Data]]) -> Reply[Reached]:
         """Publishes up to 1,024 messages in order. Each is a pair of topic and payload."""
-        posts = [(topic, kept_data(payload), None) for topic, payload in messages]
-        return self._native.publish(self._scope, posts)
+        return self._native.publish(self._scope, [*map(kept_message, messages)])
 
     def ask(self, topic: str, payload: Data, *, timeout: float = 0.0) -> Reply[Message]:
         """Sends a request and returns the first reply, which is sent to its `reply_to`."""

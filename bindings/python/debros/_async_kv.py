@@ -26,6 +26,13 @@ _PAGE = 1000  # keys that list() reads at once
 _LOST = "the lock was lost while it was held: others may have had it"
 
 
+def _whole(delta: int) -> int:
+    """The compiled part refuses a float, but would cut a Decimal or a Fraction."""
+    if type(delta) is not int and hasattr(delta, "__int__") and int(delta) != delta:
+        raise TypeError(f"delta is {delta!r}: use a whole number, such as cents")
+    return delta
+
+
 class AsyncKv:
     """The key-value store of one namespace: `db.kv`. A str is converted to UTF-8."""
 
@@ -72,7 +79,7 @@ class AsyncKv:
 
     def add(self, key: Data, delta: int = 1) -> Reply[int]:
         """Adds to an integer in decimal digits. Returns the sum."""
-        return self._native.kv_add(self._scope, key, delta)
+        return self._native.kv_add(self._scope, key, _whole(delta))
 
     def transaction(self) -> AsyncKvTransaction:
         """A block whose changes are one transaction. It is sent at the end of the block."""
@@ -117,7 +124,7 @@ class AsyncKv:
         Returns at most `limit` entries; 0: all. Up to 1,000 at a time are from one consistent
         state.
         """
-        if limit < 0:
+        if not limit >= 0:
             raise ValueError(f"limit is {limit}: use a number of entries, or 0 for all")
         return self._list(kept_data(prefix), values, limit)
 
@@ -252,7 +259,7 @@ class AsyncKvTransaction:
 
     def add(self, key: Data, delta: int = 1) -> None:
         """Adds to a number."""
-        self._keep(("add", key, b"", b"", 0.0, delta))
+        self._keep(("add", key, b"", b"", 0.0, _whole(delta)))
 
     def touch(self, key: Data, ttl: float, *, version: bytes = b"") -> None:
         """Sets another time to live."""

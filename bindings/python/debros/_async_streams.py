@@ -6,7 +6,7 @@ from __future__ import annotations
 import builtins
 import collections
 import logging
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from typing import Self
 
 from . import _native
@@ -58,6 +58,8 @@ class AsyncStreams:
         """Appends up to 1,000 messages in order, or none."""
         if isinstance(posts, str | StreamPost):
             raise TypeError("posts is one message: put it into a list, or use append()")
+        if isinstance(posts, Mapping) and "payload" in posts:
+            raise TypeError("posts is one message as a dict: write [StreamPost(**posts)]")
         return self._native.stream_append(self._ns, stream, [*map(_kept_post, posts)])
 
     def read(

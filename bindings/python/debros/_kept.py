@@ -5,7 +5,7 @@ A wrong argument stays as it is. The compiled part refuses it, and says where it
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, TypeVar
 
 from ._sql import PLAIN, Params, _Named, adapt, in_order
@@ -25,6 +25,14 @@ def kept_data(data: T) -> T | bytes:
     except (TypeError, ValueError):
         return data
     return view.tobytes() if view.ndim > 0 and view.c_contiguous else data
+
+
+def kept_message(message: tuple[str, T]) -> tuple[str, T | bytes, None]:
+    """A dict would give its two keys, and a text its two letters."""
+    if type(message) is not tuple and isinstance(message, (str, Mapping, set, frozenset)):
+        raise TypeError(f"a message is a {type(message).__name__}: write (topic, payload)")
+    topic, payload = message
+    return topic, kept_data(payload), None
 
 
 def _kept_value(value: Any) -> Any:

@@ -8,6 +8,7 @@ import operator
 import os
 import re
 import sys
+import warnings
 from collections.abc import Mapping, Sequence
 from datetime import date, datetime, time
 from decimal import Decimal
@@ -98,8 +99,12 @@ def in_order(sql: str, params: Params, row: int = 0) -> Sequence[Any]:
 
     `row` counts from 1 if there are several.
     """
-    if type(params) in (tuple, list) or not isinstance(params, Mapping):
+    if type(params) in (tuple, list):
         return params  # type: ignore[return-value]
+    if not isinstance(params, Mapping):
+        if isinstance(params, (set, frozenset)) and len(params) > 1:  # IN (?, ?) still works
+            warnings.warn("a set binds its parameters in any order: use a tuple", stacklevel=3)
+        return params
     names = _names[sql]
     for name in names:
         if name[1:] not in params:
