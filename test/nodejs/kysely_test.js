@@ -55,13 +55,17 @@ test('statements that arrive during a rollback do not commit', async () => {
 
 test('a commit without an answer does not count as rolled back', async () => {
   const { SharedConnection } = need(join(dirname(need.resolve('debros/knex')), 'session'));
-  await new SharedConnection(await bank()).withSession(async (session) => {
+  const database = await bank();
+  await new SharedConnection(database).withSession(async (session) => {
     await session.begin({});
     await session.run('DELETE FROM account');
+    const holder = await database.begin({ mode: 'immediate' }); // the commit waits for its lease
+    await holder.query('SELECT * FROM account');
     const stop = new AbortController();
     const commit = session.commit({ signal: stop.signal });
     stop.abort();
-    await assert.rejects(commit);
+    await assert.rejects(commit, { name: 'AbortError' });
+    await holder.rollback();
     await assert.rejects(session.run('SELECT 1'), /the transaction has ended/);
   });
 });
