@@ -34,6 +34,7 @@ struct shop {
     struct worker workers[WORKERS];
     int n_stale, n_billed;
     int64_t fastest_ms; /* the most that a clock has been ahead */
+    bool may_be_late;
 };
 
 static void fill(struct sim_op *op, const char *script)
@@ -253,8 +254,9 @@ static void on_move(struct sim_trial *t, const struct sim_call *call, int status
     ((struct shop *)t->data)->is_moving = false;
 }
 
-/* Without a majority of right clocks, a message can return minutes late. So after the
- * faults, all clocks go to the latest time that one has shown. */
+/* A leader uses its own clock after its start, and without a majority of right ones. A
+ * message can then return minutes late. So after the faults, all clocks go to the latest
+ * time that one has shown. */
 static void skip_wait_for_clocks(struct sim_trial *t)
 {
     struct shop *s = t->data;
@@ -264,8 +266,11 @@ static void skip_wait_for_clocks(struct sim_trial *t)
         int64_t ms = t->w.nodes[i].clock_ms;
         s->fastest_ms = ms > s->fastest_ms ? ms : s->fastest_ms;
         n_wrong += ms != 0;
+        if (2 * n_wrong >= n_members || (ms > 0 && t->w.nodes[i].core == NULL)) {
+            s->may_be_late = true;
+        }
     }
-    for (int i = 0; t->is_healed && 2 * n_wrong >= n_members && i < n_members; i++) {
+    for (int i = 0; t->is_healed && s->may_be_late && i < n_members; i++) {
         t->w.nodes[i].clock_ms = s->fastest_ms;
     }
 }
