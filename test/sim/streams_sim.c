@@ -33,8 +33,6 @@ struct shop {
     int64_t read;           /* the reader has all up to it */
     struct worker workers[WORKERS];
     int n_stale, n_billed;
-    int64_t fastest_ms; /* the most that a clock has been ahead */
-    bool may_be_late;
 };
 
 static void fill(struct sim_op *op, const char *script)
@@ -254,31 +252,9 @@ static void on_move(struct sim_trial *t, const struct sim_call *call, int status
     ((struct shop *)t->data)->is_moving = false;
 }
 
-/* A leader uses its own clock after its start, and without a majority of right ones. A
- * message can then return minutes late. So after the faults, all clocks go to the latest
- * time that one has shown. */
-static void skip_wait_for_clocks(struct sim_trial *t)
-{
-    struct shop *s = t->data;
-    int n_members = t->w.config.n_nodes;
-    int n_wrong = 0;
-    for (int i = 0; i < n_members; i++) {
-        int64_t ms = t->w.nodes[i].clock_ms;
-        s->fastest_ms = ms > s->fastest_ms ? ms : s->fastest_ms;
-        n_wrong += ms != 0;
-        if (2 * n_wrong >= n_members || (ms > 0 && t->w.nodes[i].core == NULL)) {
-            s->may_be_late = true;
-        }
-    }
-    for (int i = 0; t->is_healed && s->may_be_late && i < n_members; i++) {
-        t->w.nodes[i].clock_ms = s->fastest_ms;
-    }
-}
-
 static void tick(struct sim_trial *t)
 {
     struct shop *s = t->data;
-    skip_wait_for_clocks(t);
     if (t->n_ready > 0 && !s->is_busy && sim_trial_pick(t, 10) == 0) {
         set_up_or_read(t);
     }

@@ -374,10 +374,81 @@ static void a_stream_does_what_the_model_does(void **state)
                           seen.duplicates && seen.spared));
 }
 
+/* ---- Clocks that fall -------------------------------------------------------------- */
+
+#define WAITERS     6
+#define ACK_WAIT_MS 30000
+#define SLACK_MS    10000 /* as in the manual */
+
+/* Its times are true ones, which the database never sees. */
+struct waiter {
+    int64_t since_ms, wait_ms, latest_ms;
+    int take;
+};
+
+static void begin_wait(struct waiter *w, int64_t true_ms, int64_t wait_ms)
+{
+    *w = (struct waiter){true_ms, wait_ms, true_ms + wait_ms, w->take};
+}
+
+static void take_waiters(struct waiter *all, int64_t true_ms, int number)
+{
+    must(TEXT("@stream.take s c %d %d", number, WAITERS));
+    const debros_result *rows = ask(TEXT("@stream.taken s c %d %d 1", number, WAITERS));
+    for (size_t i = 0; i < rows->n_rows; i++) {
+        struct waiter *w = &all[rows->cells[i * DBR_TAKEN_COLUMNS].as.integer - 1];
+        assert_true(true_ms >= w->since_ms + w->wait_ms);
+        w->take = number;
+        begin_wait(w, true_ms, ACK_WAIT_MS);
+    }
+}
+
+static void a_fall_of_the_clock_at_most_begins_a_wait_again(void **state)
+{
+    (void)state;
+    struct waiter all[WAITERS] = {0};
+    int64_t true_ms = 0;
+    clock_ms = FIXTURE_TIME;
+    seed = test_first_seed();
+    dbr_rng_seed(&m.rng, seed);
+    must(TEXT("@stream.create s 0 -\n@consumer s c 0 %d 0 -", ACK_WAIT_MS));
+    for (int i = 0; i < WAITERS; i++) {
+        must("@stream.append s t - x");
+    }
+    for (int i = 0; i < 5000; i++) {
+        int passed_ms = pick(1 + pick(3000));
+        int fall_ms = i > 0 && pick(10) == 0 ? 2000 << pick(1 + pick(20)) : 0;
+        true_ms += passed_ms;
+        clock_ms += passed_ms - fall_ms;
+        for (struct waiter *w = all; fall_ms > 0 && w < all + WAITERS; w++) {
+            w->latest_ms = true_ms + w->wait_ms + SLACK_MS;
+        }
+        if (i > 0 && pick(fall_ms > 0 ? 2 : 6) == 0) {
+            int k = pick(WAITERS);
+            char receipt[DBR_RECEIPT_SIZE];
+            struct dbr_receipt r = {.consumer = 1, .seq = k + 1, .take = all[k].take};
+            (void)dbr_receipt_write(receipt, r);
+            begin_wait(&all[k], true_ms, pick(4 * ACK_WAIT_MS));
+            must(TEXT("@stream.retry %s %d", receipt, (int)all[k].wait_ms));
+        }
+        if (ask("@stream.look s c")->cells->as.integer == 0) {
+            take_waiters(all, true_ms, i);
+        }
+        int64_t sleep_ms = ask("@stream.look s c")->cells->as.integer;
+        for (const struct waiter *w = all; w < all + WAITERS; w++) {
+            assert_true(sleep_ms > 0 && true_ms + sleep_ms <= w->latest_ms);
+        }
+    }
+    must("@stream.drop s c");
+    assert_rows("SELECT count(*) FROM debros_streams", "1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_stream_does_what_the_model_does),
+        cmocka_unit_test_setup_teardown(a_fall_of_the_clock_at_most_begins_a_wait_again,
+                                        up, down),
     };
     int n_failed = cmocka_run_group_tests(tests, NULL, NULL);
     if (n_failed != 0) {

@@ -36,7 +36,10 @@ static int64_t delete_consumers(struct dbr_stream_work *w, debros_value name)
     " FROM main.debros_consumers WHERE stream = ?1 AND name = ifnull(?2, name)"
     static const char pending[] =
         "DELETE FROM main.debros_pending WHERE consumer IN (SELECT id" CONSUMERS ")";
+    static const char clocks[] = "DELETE FROM main.debros_streams WHERE name IN "
+                                 "(SELECT " DBR_STREAM_CLOCK "id" CONSUMERS ")";
     const debros_value args[] = {dbr_sql_text(w->stream), name};
+    (void)dbr_stream_write(w, clocks, args, DBR_COUNT(args));
     (void)dbr_stream_write(w, pending, args, DBR_COUNT(args));
     return dbr_stream_write(w, "DELETE" CONSUMERS, args, DBR_COUNT(args));
 }

@@ -56,6 +56,10 @@
  * not renew the row, so compare the number. */
 #define DBR_STREAM_TRIMMED "'$:trimmed'"
 
+/* Nor is a row with this name and the id of a consumer. Its keep_ms is about the time at
+ * which due times were last set. A leader before 0.10.27 ignores the row. */
+#define DBR_STREAM_CLOCK "'clock:' || "
+
 /* With some indexes, db/functions/dates.c would refuse the argument 'now'. */
 #define DBR_STREAM_NOW "CAST((julianday() - 2440587.5) * 86400000 + 0.5 AS INTEGER)"
 
