@@ -388,7 +388,7 @@ struct waiter {
 
 static void begin_wait(struct waiter *w, int64_t true_ms, int64_t wait_ms)
 {
-    *w = (struct waiter){true_ms, wait_ms, true_ms + wait_ms, w->take};
+    *w = (struct waiter){true_ms, wait_ms, true_ms + 2 * wait_ms + SLACK_MS, w->take};
 }
 
 static void take_waiters(struct waiter *all, int64_t true_ms, int number)
@@ -403,7 +403,7 @@ static void take_waiters(struct waiter *all, int64_t true_ms, int number)
     }
 }
 
-static void a_fall_of_the_clock_at_most_begins_a_wait_again(void **state)
+static void after_a_fall_no_wait_is_short_or_endless(void **state)
 {
     (void)state;
     struct waiter all[WAITERS] = {0};
@@ -421,7 +421,7 @@ static void a_fall_of_the_clock_at_most_begins_a_wait_again(void **state)
         true_ms += passed_ms;
         clock_ms += passed_ms - fall_ms;
         for (struct waiter *w = all; fall_ms > 0 && w < all + WAITERS; w++) {
-            w->latest_ms = true_ms + w->wait_ms + SLACK_MS;
+            w->latest_ms = true_ms + 2 * (w->wait_ms + SLACK_MS);
         }
         if (i > 0 && pick(fall_ms > 0 ? 2 : 6) == 0) {
             int k = pick(WAITERS);
@@ -443,12 +443,30 @@ static void a_fall_of_the_clock_at_most_begins_a_wait_again(void **state)
     assert_rows("SELECT count(*) FROM debros_streams", "1");
 }
 
+/* A machine without a battery starts in 1970. */
+static void a_clock_that_returns_leaves_a_delay(void **state)
+{
+    (void)state;
+    static const int64_t falls_ms[] = {3000, 7000, 12000, 600000, FIXTURE_TIME};
+    for (size_t i = 0; i < DBR_COUNT(falls_ms); i++) {
+        clock_ms = FIXTURE_TIME;
+        must("@stream.create s 0 -\n@consumer s c 0 - 0 -\n@stream.append s t - x\n"
+             "@stream.take s c 7 1\n@stream.retry 1-1-7 60000");
+        for (int ms = 0; ms <= 60000; ms += 1000) {
+            clock_ms = FIXTURE_TIME + ms - (ms < 20000 ? falls_ms[i] : 0);
+            assert_int_equal(must("@stream.take s c 8 1")->rows_affected, ms == 60000);
+        }
+        must("@stream.drop s -");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_stream_does_what_the_model_does),
-        cmocka_unit_test_setup_teardown(a_fall_of_the_clock_at_most_begins_a_wait_again,
-                                        up, down),
+        cmocka_unit_test_setup_teardown(after_a_fall_no_wait_is_short_or_endless, up,
+                                        down),
+        cmocka_unit_test_setup_teardown(a_clock_that_returns_leaves_a_delay, up, down),
     };
     int n_failed = cmocka_run_group_tests(tests, NULL, NULL);
     if (n_failed != 0) {

@@ -55,38 +55,52 @@ static int64_t find_due_time(struct dbr_stream_work *w, const struct consumer *c
  * for it, and leaders whose clocks agree move no due time. */
 #define TOLERANCE_MS DBR_CLOCKS_AGREE_MS
 
-static int64_t read_noted_time(struct dbr_stream_work *w, debros_value consumer)
+/* Its row: see tables.h. */
+struct noted_time {
+    int64_t time_ms;
+    int64_t fallen_ms;
+};
+
+static struct noted_time read_noted_time(struct dbr_stream_work *w, debros_value consumer)
 {
-    static const char sql[] =
-        "SELECT keep_ms FROM main.debros_streams WHERE name = " DBR_STREAM_CLOCK "?1";
+    static const char sql[] = "SELECT keep_ms, max_messages FROM main.debros_streams "
+                              "WHERE name = " DBR_STREAM_CLOCK "?1";
     (void)dbr_stream_query(w, sql, &consumer, 1);
-    return dbr_stream_number(w, 0);
+    return (struct noted_time){dbr_stream_number(w, 0), dbr_stream_number(w, 1)};
 }
 
-/* How far the clock has certainly fallen since due times were last set. */
-static int64_t fall_of(int64_t noted_ms, int64_t now_ms)
+/* Due times fall with the clock, or messages would wait for years after one wrong date.
+ * They rise again if the clock returns. A pause that is as long looks the same. */
+static int64_t shift_of(struct noted_time noted, int64_t now_ms)
 {
-    return noted_ms - TOLERANCE_MS > now_ms ? noted_ms - TOLERANCE_MS - now_ms : 0;
+    int64_t passed_ms = now_ms - noted.time_ms;
+    if (passed_ms < -TOLERANCE_MS) {
+        return passed_ms + TOLERANCE_MS;
+    }
+    return passed_ms > TOLERANCE_MS && passed_ms >= noted.fallen_ms ? noted.fallen_ms : 0;
 }
 
-/* Due times fall with the clock. Else messages would wait for years after one wrong date.
- * Call it before due times are set. Returns how far they fell. */
+/* Call it whenever due times are set. Returns what it has added to the pending ones. */
 static int64_t follow_clock(struct dbr_stream_work *w, debros_value consumer,
                             int64_t now_ms)
 {
     static const char note[] =
-        "REPLACE INTO main.debros_streams VALUES(" DBR_STREAM_CLOCK "?1, ?2, 0)";
-    static const char move[] = "UPDATE main.debros_pending "
-                               "SET due_ms = max(due_ms - ?2, 0) WHERE consumer = ?1";
-    int64_t noted_ms = read_noted_time(w, consumer);
-    int64_t fall_ms = fall_of(noted_ms, now_ms);
-    if (fall_ms > 0) {
-        (void)dbr_stream_write(w, move, DBR_ARGS(consumer, DBR_INT(fall_ms)));
-        (void)dbr_stream_write(w, note, DBR_ARGS(consumer, DBR_INT(noted_ms - fall_ms)));
-    } else if (now_ms > noted_ms + TOLERANCE_MS) {
-        (void)dbr_stream_write(w, note, DBR_ARGS(consumer, DBR_INT(now_ms)));
+        "REPLACE INTO main.debros_streams VALUES(" DBR_STREAM_CLOCK "?1, ?2, ?3)";
+    static const char shift[] =
+        "UPDATE main.debros_pending SET due_ms = due_ms + ?2 WHERE consumer = ?1";
+    struct noted_time noted = read_noted_time(w, consumer);
+    if (dbr_clocks_distance(noted.time_ms, now_ms) <= TOLERANCE_MS) {
+        return 0;
     }
-    return fall_ms;
+    int64_t shift_ms = shift_of(noted, now_ms);
+    noted.time_ms = shift_ms < 0 ? noted.time_ms + shift_ms : now_ms;
+    noted.fallen_ms -= shift_ms;
+    (void)dbr_stream_write(
+        w, note, DBR_ARGS(consumer, DBR_INT(noted.time_ms), DBR_INT(noted.fallen_ms)));
+    if (shift_ms != 0) {
+        (void)dbr_stream_write(w, shift, DBR_ARGS(consumer, DBR_INT(shift_ms)));
+    }
+    return shift_ms;
 }
 
 /* ---- Take -------------------------------------------------------------------------- */
@@ -234,7 +248,9 @@ void dbr_stream_run_take(struct dbr_stream_work *w)
                      .dead.max = DBR_STREAM_BATCH_MAX};
     struct consumer *c = &t.consumer;
     t.now_ms = dbr_stream_now_ms(w);
-    c->due_ms -= follow_clock(w, c->id, t.now_ms);
+    if (follow_clock(w, c->id, t.now_ms) != 0) {
+        c->due_ms = 0;
+    }
     t.due_ms = t.now_ms + c->ack_wait_ms;
     bool has_all_due = c->pending == 0 || c->due_ms > t.now_ms || take_due(w, &t);
     if (has_all_due) {
@@ -277,7 +293,7 @@ void dbr_stream_run_look(struct dbr_stream_work *w)
         int64_t now_ms = dbr_stream_now_ms(w);
         int64_t due_ms = c.due_ms > now_ms ? c.due_ms : find_due_time(w, &c);
         bool needs_take =
-            due_ms <= now_ms || fall_of(read_noted_time(w, c.id), now_ms) > 0;
+            due_ms <= now_ms || shift_of(read_noted_time(w, c.id), now_ms) < 0;
         wait_ms = DBR_INT(needs_take ? 0 : due_ms - now_ms);
     }
     if (dbr_stream_query(w, "SELECT ?1 AS wait_ms", &wait_ms, 1)) {
@@ -301,21 +317,17 @@ static debros_bytes text_of(struct dbr_stream_work *w, int column)
     return dbr_bytes(text, (size_t)sqlite3_column_bytes(w->stmt, column));
 }
 
-static struct dbr_receipt read_receipt(struct dbr_stream_work *w, debros_bytes text)
+/* Runs `sql` on the pending row of the receipt, with `more` as ?4 if it is there. Returns
+ * the consumer. */
+static debros_value use_receipt(struct dbr_stream_work *w, const char *sql,
+                                debros_bytes text, const int64_t *more)
 {
     struct dbr_receipt r = {0};
+    char shown[DBR_RECEIPT_SIZE];
     if (!dbr_receipt_read(&r, text)) {
         dbr_stream_fail(w, DEBROS_ECONFLICT, DEBROS_REASON_STALE_RECEIPT,
                         DBR_RECEIPT_MALFORMED);
     }
-    return r;
-}
-
-/* Runs `sql` on the pending row of the receipt, with `more` as ?4 if it is there. */
-static void use_receipt(struct dbr_stream_work *w, const char *sql, struct dbr_receipt r,
-                        const int64_t *more)
-{
-    char shown[DBR_RECEIPT_SIZE];
     const debros_value args[] = {DBR_INT(r.consumer), DBR_INT(r.seq), DBR_INT(r.take),
                                  DBR_INT(more != NULL ? *more : 0)};
     if (!dbr_streams_exist(w->db) ||
@@ -327,6 +339,7 @@ static void use_receipt(struct dbr_stream_work *w, const char *sql, struct dbr_r
                         "Nothing has changed: go on with the next message",
                         shown);
     }
+    return args[0];
 }
 
 static void wake_takers(struct dbr_stream_work *w, debros_value consumer)
@@ -341,9 +354,8 @@ static void wake_takers(struct dbr_stream_work *w, debros_value consumer)
 
 static void ack(struct dbr_stream_work *w, debros_bytes receipt)
 {
-    struct dbr_receipt r = read_receipt(w, receipt);
-    debros_value id = DBR_INT(r.consumer);
-    use_receipt(w, "DELETE FROM main.debros_pending" OF_RECEIPT, r, NULL);
+    debros_value id =
+        use_receipt(w, "DELETE FROM main.debros_pending" OF_RECEIPT, receipt, NULL);
     if (dbr_stream_write(w, COUNT_DOWN " AND pending <> max_pending", &id, 1) == 0) {
         (void)dbr_stream_write(w, COUNT_DOWN, &id, 1);
         wake_takers(w, id); /* a place has become free */
@@ -372,14 +384,15 @@ void dbr_stream_run_retry(struct dbr_stream_work *w)
 {
     static const char move[] = "UPDATE main.debros_pending SET due_ms = ?4" OF_RECEIPT;
     static const char note[] =
-        "UPDATE main.debros_consumers SET due_ms = min(due_ms - ?3, ?2) WHERE id = ?1";
-    struct dbr_receipt r = read_receipt(w, w->params[0].as.bytes);
-    debros_value id = DBR_INT(r.consumer);
+        "UPDATE main.debros_consumers SET due_ms = min(due_ms, ?2) WHERE id = ?1";
     int64_t now_ms = dbr_stream_now_ms(w);
     int64_t due_ms = now_ms + w->params[1].as.integer;
-    int64_t fall_ms = dbr_streams_exist(w->db) ? follow_clock(w, id, now_ms) : 0;
-    use_receipt(w, move, r, &due_ms);
-    w->out->rows_affected =
-        dbr_stream_write(w, note, DBR_ARGS(id, DBR_INT(due_ms), DBR_INT(fall_ms)));
+    /* The receipt comes first, so that a stale one writes nothing. */
+    debros_value id = use_receipt(w, move, w->params[0].as.bytes, &due_ms);
+    if (follow_clock(w, id, now_ms) != 0) {
+        (void)use_receipt(w, move, w->params[0].as.bytes, &due_ms);
+        due_ms = 0; /* any other one can be due */
+    }
+    w->out->rows_affected = dbr_stream_write(w, note, DBR_ARGS(id, DBR_INT(due_ms)));
     wake_takers(w, id);
 }

@@ -57,7 +57,8 @@
 #define DBR_STREAM_TRIMMED "'$:trimmed'"
 
 /* Nor is a row with this name and the id of a consumer. Its keep_ms is about the time at
- * which due times were last set. A leader before 0.10.27 ignores the row. */
+ * which due times were last set. max_messages is how far they have fallen with the clock.
+ * A leader before 0.10.27 ignores the row. */
 #define DBR_STREAM_CLOCK "'clock:' || "
 
 /* With some indexes, db/functions/dates.c would refuse the argument 'now'. */
