@@ -449,9 +449,12 @@ static void a_clock_that_returns_leaves_a_delay(void **state)
     (void)state;
     static const int64_t falls_ms[] = {3000, 7000, 12000, 600000, FIXTURE_TIME};
     for (size_t i = 0; i < DBR_COUNT(falls_ms); i++) {
-        clock_ms = FIXTURE_TIME;
+        clock_ms = 2 * FIXTURE_TIME; /* an earlier fall must not matter */
         must("@stream.create s 0 -\n@consumer s c 0 - 0 -\n@stream.append s t - x\n"
-             "@stream.take s c 7 1\n@stream.retry 1-1-7 60000");
+             "@stream.take s c 5 1");
+        clock_ms = FIXTURE_TIME;
+        must("@stream.take s c 6 1\n@stream.ack 1-1-5\n@stream.append s t - x\n"
+             "@stream.take s c 7 1\n@stream.retry 1-2-7 60000");
         for (int ms = 0; ms <= 60000; ms += 1000) {
             clock_ms = FIXTURE_TIME + ms - (ms < 20000 ? falls_ms[i] : 0);
             assert_int_equal(must("@stream.take s c 8 1")->rows_affected, ms == 60000);

@@ -82,15 +82,19 @@ static int64_t shift_of(struct noted_time noted, int64_t now_ms)
 
 /* Call it whenever due times are set. Returns what it has added to the pending ones. */
 static int64_t follow_clock(struct dbr_stream_work *w, debros_value consumer,
-                            int64_t now_ms)
+                            int64_t now_ms, bool has_pending)
 {
     static const char note[] =
         "REPLACE INTO main.debros_streams VALUES(" DBR_STREAM_CLOCK "?1, ?2, ?3)";
     static const char shift[] =
         "UPDATE main.debros_pending SET due_ms = due_ms + ?2 WHERE consumer = ?1";
     struct noted_time noted = read_noted_time(w, consumer);
-    if (dbr_clocks_distance(noted.time_ms, now_ms) <= TOLERANCE_MS) {
+    if (dbr_clocks_distance(noted.time_ms, now_ms) <= TOLERANCE_MS &&
+        (has_pending || noted.fallen_ms == 0)) {
         return 0;
+    }
+    if (!has_pending) { /* a fall ends with its messages */
+        noted = (struct noted_time){.time_ms = now_ms};
     }
     int64_t shift_ms = shift_of(noted, now_ms);
     noted.time_ms = shift_ms < 0 ? noted.time_ms + shift_ms : now_ms;
@@ -248,7 +252,7 @@ void dbr_stream_run_take(struct dbr_stream_work *w)
                      .dead.max = DBR_STREAM_BATCH_MAX};
     struct consumer *c = &t.consumer;
     t.now_ms = dbr_stream_now_ms(w);
-    if (follow_clock(w, c->id, t.now_ms) != 0) {
+    if (follow_clock(w, c->id, t.now_ms, c->pending > 0) != 0) {
         c->due_ms = 0;
     }
     t.due_ms = t.now_ms + c->ack_wait_ms;
@@ -389,7 +393,7 @@ void dbr_stream_run_retry(struct dbr_stream_work *w)
     int64_t due_ms = now_ms + w->params[1].as.integer;
     /* The receipt comes first, so that a stale one writes nothing. */
     debros_value id = use_receipt(w, move, w->params[0].as.bytes, &due_ms);
-    if (follow_clock(w, id, now_ms) != 0) {
+    if (follow_clock(w, id, now_ms, true) != 0) {
         (void)use_receipt(w, move, w->params[0].as.bytes, &due_ms);
         due_ms = 0; /* any other one can be due */
     }
