@@ -1,7 +1,7 @@
 /* Take, acknowledge and retry. A consumer is a number and its pending rows. */
 #include <stdio.h>
+#include <stdlib.h>
 
-#include "cluster/clocks.h"
 #include "db/streams/work.h"
 
 #define SIZE    "length(CAST(payload AS BLOB))"
@@ -53,7 +53,7 @@ static int64_t find_due_time(struct dbr_stream_work *w, const struct consumer *c
 
 /* A consumer's noted time may differ so much from the clock. So most takes write no page
  * for it, and leaders whose clocks agree move no due time. */
-#define TOLERANCE_MS DBR_CLOCKS_AGREE_MS
+#define TOLERANCE_MS 5000
 
 /* Its row: see tables.h. */
 struct noted_time {
@@ -89,7 +89,7 @@ static int64_t follow_clock(struct dbr_stream_work *w, debros_value consumer,
     static const char shift[] =
         "UPDATE main.debros_pending SET due_ms = due_ms + ?2 WHERE consumer = ?1";
     struct noted_time noted = read_noted_time(w, consumer);
-    if (dbr_clocks_distance(noted.time_ms, now_ms) <= TOLERANCE_MS &&
+    if (llabs(now_ms - noted.time_ms) <= TOLERANCE_MS &&
         (has_pending || noted.fallen_ms == 0)) {
         return 0;
     }
