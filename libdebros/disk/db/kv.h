@@ -29,7 +29,7 @@ struct dbr_kv {
     uint64_t used_ms;        /* the newest that the present batch counts by */
     uint32_t given;          /* 1 + the version that the statement has given, without the
                                 entry's index; 0: none. Remembered as its last id */
-    /* As committed. */
+    /* As this connection has committed them. */
     uint64_t newest_ms; /* the newest that anything was counted by */
     uint64_t due_ms;    /* when the first key ends; 0: none does */
 };

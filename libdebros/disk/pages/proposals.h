@@ -16,6 +16,7 @@ struct dbr_pages;
 struct dbr_proposal {
     struct dbr_proposal *below; /* of an entry before; NULL: the oldest */
     uint64_t index;             /* of the entry */
+    uint64_t clock_ms;          /* of its keys after it; the store sets it */
     uint32_t n_pages;           /* of the database after it */
     bool has_sum;
     uint64_t sum; /* of the database after it: page_sum.h */

@@ -71,6 +71,9 @@ struct dbr_namespace {
     /* replication by pages */
     bool is_stale;        /* `db` knows another state than the one below it: see
                              dbr_namespace_renew() */
+    /* The clock of its keys, as committed. That of `db` can be of a lost write, and other
+     * leaders count on without it: with that one, this node would end locks early. */
+    uint64_t clock_ms;
     uint64_t proposed_at; /* the newest entry that may have a proposal for it */
     uint64_t image_at;    /* the entry that has all of its pages */
     uint64_t erased_at;   /* the newest proposal that has erased it */

@@ -304,6 +304,7 @@ static void use(struct dbr_store *store, struct dbr_namespace *ns, const struct 
 {
     close_connections(store, ns);
     ns->db = o->db;
+    ns->clock_ms = ns->db->kv.newest_ms;
     store->n_stood_in += o->is_stand_in;
     dbr_idle_count_open(store, !o->is_stand_in);
     dbr_idle_touch(store, ns);
@@ -529,6 +530,10 @@ int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
     dbr_db_close(ns->db);
     ns->db = o.db;
     ns->is_paged = o.is_paged;
+    const struct dbr_pages *pages = dbr_pages_of(ns->db);
+    if (!dbr_proposals_exist(pages) && dbr_proposals_commit_record_index(pages) == 0) {
+        ns->clock_ms = ns->db->kv.newest_ms; /* a snapshot or a repair can change it */
+    }
     return 0;
 }
 

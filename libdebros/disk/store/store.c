@@ -239,10 +239,9 @@ struct dbr_expiry dbr_store_expiry(struct dbr_store *store)
     for (const struct dbr_namespace *ns = store->open; ns != NULL;
          ns = ns->next_open) {
         bool is_held = ns->hold != NULL; /* its keys expire afterwards */
-        uint64_t newest_ms = is_held ? ns->hold->newest_ms : ns->db->kv.newest_ms;
         uint64_t due_ms = is_held || ns->moving != 0 ? 0 : ns->db->kv.due_ms;
-        if (newest_ms > expiry.clock_ms) {
-            expiry.clock_ms = newest_ms;
+        if (ns->clock_ms > expiry.clock_ms) {
+            expiry.clock_ms = ns->clock_ms;
         }
         bool is_stuck = ns->differs || (ns->checks.n_damaged > 0 &&
                                         ns->checks.n_repaired < ns->expires_after);

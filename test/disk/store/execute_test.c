@@ -448,6 +448,37 @@ static void a_lost_write_leaves_neither_its_size_nor_its_deadlines(void **state)
     fixture_finish(&f);
 }
 
+/* The next leader counts on from the committed clock. If this node leads after it, a
+ * later clock would end the locks of that leader early. */
+static void a_lost_write_does_not_advance_the_clock(void **state)
+{
+    (void)state;
+    const debros_value pair[] = {dbr_sql_blob("k", 1), dbr_sql_blob("v", 1),
+                                 dbr_sql_integer(9000)};
+    const debros_statement put = {DBR_COMMAND(DBR_CMD_KV_PUT_TTL), pair, 3};
+    struct dbr_apply_job *jobs[3];
+    for (size_t n_committed = 0; n_committed <= DBR_COUNT(jobs); n_committed++) {
+        struct fixture f;
+        leading_open(&f);
+        for (size_t i = 0; i < DBR_COUNT(jobs); i++, f.index++) {
+            struct dbr_sql_transaction t = fixture_transaction(&f, "default", &put, 1);
+            jobs[i] = leading_run_entry(&f, fixture_entry(f.index + 1, &t, 1));
+            assert_int_equal(jobs[i]->status, 0);
+        }
+        f.index -= DBR_COUNT(jobs);
+        for (size_t i = 0; i < DBR_COUNT(jobs); i++) {
+            assert_int_equal(i < n_committed ? leading_commit(&f, jobs[i]) : 0, 0);
+            dbr_apply_job_destroy(jobs[i]);
+        }
+        struct dbr_apply_entry *other = fixture_entry(f.index + 1, NULL, 0);
+        other->term = 2;
+        assert_int_equal(fixture_apply(&f, other), 0);
+        assert_int_equal(f.job->report.expiry.clock_ms,
+                         n_committed == 0 ? 0 : f.index * FIXTURE_CLOCK);
+        fixture_finish(&f);
+    }
+}
+
 static void a_write_in_the_place_of_a_refused_image_is_small(void **state)
 {
     (void)state;
@@ -484,6 +515,7 @@ int main(void)
         cmocka_unit_test(a_refused_write_does_not_fill_its_namespace),
         cmocka_unit_test(a_write_in_the_place_of_a_refused_image_is_small),
         cmocka_unit_test(a_lost_write_leaves_neither_its_size_nor_its_deadlines),
+        cmocka_unit_test(a_lost_write_does_not_advance_the_clock),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -457,6 +457,64 @@ static void the_databases_of_a_change_share_its_end(void **state)
     }
 }
 
+struct write {
+    const char *ns;
+    const char *sql;
+};
+
+static struct dbr_apply_job *run_in_term(struct fixture *f, uint64_t term, uint64_t index,
+                                         const struct write *write)
+{
+    f->seq = 1000 * term + index; /* no request of another leader has its key */
+    struct dbr_apply_entry *entry = fixture_statement(f, index, write->ns, write->sql);
+    entry->term = term;
+    struct dbr_apply_job *job = leading_run_entry(f, entry);
+    assert_string_equal(job->detail.text, "");
+    assert_false(job->write.has_more);
+    return job;
+}
+
+static void write_in_term(struct fixture *leader, struct fixture *follower, uint64_t term,
+                          const struct write *write)
+{
+    static const char rows[] = "SELECT count(*), total(b) FROM t";
+    struct dbr_apply_job *job = run_in_term(leader, term, leader->index + 1, write);
+    assert_int_equal(leading_commit(leader, job), 0);
+    assert_reply(leader->job->outcomes->reply, 0, "");
+    assert_int_equal(leading_commit(follower, job), 0);
+    assert_string_equal(follower->job->report.differs, "");
+    dbr_apply_job_destroy(job);
+    const char *look =
+        strcmp(write->ns, "_system") == 0 ? "SELECT * FROM namespaces" : rows;
+    assert_string_equal(fixture_rows(follower, write->ns, look),
+                        fixture_rows(leader, write->ns, look));
+}
+
+/* The barriers of strong reads are in no job. So the lost write of a leader that was cut
+ * off can have a higher index than the writes of the next leaders. */
+static void an_old_leader_takes_entries_before_its_lost_one(void **state)
+{
+    static const struct write writes[] = {
+        {"default", insert},
+        {"default", DBR_COMMAND(DBR_CMD_IMAGE)},
+        {"_system", "INSERT OR IGNORE INTO namespaces VALUES('new', debros_index())"},
+        {"new", "CREATE TABLE t AS SELECT random() AS b"},
+        {"new", insert}};
+    (void)state;
+    for (size_t i = 0; i < 3 * 3 * 4; i++) {
+        size_t n_barriers = i / 9 * (i / 9);
+        struct two two;
+        open_two(&two, 1 << 20);
+        dbr_apply_job_destroy(run_in_term(
+            &two.leader, 1, two.leader.index + 1 + n_barriers, &writes[i % 3]));
+        write_in_term(&two.follower, &two.leader, 2, &writes[i / 3 % 3]);
+        for (size_t k = 0; k < DBR_COUNT(writes); k++) {
+            write_in_term(&two.leader, &two.follower, 3, &writes[k]);
+        }
+        finish_two(&two);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -464,6 +522,7 @@ int main(void)
         cmocka_unit_test(a_large_change_follows_a_new_schema),
         cmocka_unit_test(readers_see_a_change_when_it_is_whole),
         cmocka_unit_test(a_change_without_an_end_is_forgotten),
+        cmocka_unit_test(an_old_leader_takes_entries_before_its_lost_one),
         cmocka_unit_test(a_database_that_differs_waits_for_all_pages),
         cmocka_unit_test(a_difference_outlives_a_restart),
         cmocka_unit_test(a_full_disk_only_delays),

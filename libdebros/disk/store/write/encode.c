@@ -67,6 +67,7 @@ static int fill(struct dbr_encoding *e, struct dbr_sql_pages_writer *w,
     int rc = SQLITE_OK;
     dbr_assert(entry->len < part_size);
     if (!e->is_begun) {
+        dbr_proposals_find(dbr_pages_of(ns->db), index)->clock_ms = ns->db->kv.newest_ms;
         rc = dbr_page_encoder_begin(&e->pages, dbr_pages_of(ns->db), index,
                                     ns->image_at == index);
         if (dbr_level_has_value_places(e->feature_level)) {

@@ -28,7 +28,6 @@ struct dbr_hold *dbr_hold_create(struct dbr_namespace *ns, uint64_t lane)
     }
     hold->lane = lane;
     hold->lender = ns;
-    hold->newest_ms = ns->db->kv.newest_ms;
     hold->missing_bytes =
         dbr_pages_missing_bytes(pages) + dbr_wal_owed_bytes(&pages->wal);
     hold->has_sum = dbr_page_sum_get(pages, &hold->sum);

@@ -30,7 +30,6 @@ struct dbr_hold {
     bool may_stage;
     uint64_t base; /* `applied` of the namespace, or `created` of a blank one */
     /* What the applier needs to know meanwhile. */
-    uint64_t newest_ms;     /* of struct dbr_kv */
     uint64_t missing_bytes; /* that its files will take for what is committed */
     bool has_sum;
     uint64_t sum;

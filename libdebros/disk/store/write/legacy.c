@@ -104,6 +104,7 @@ static int begun(struct dbr_apply *a, struct dbr_namespace *ns)
 static void committed(struct dbr_apply *a, struct dbr_namespace *ns)
 {
     ns->applied = ns->reached;
+    ns->clock_ms = ns->db->kv.newest_ms;
     if (ns->db->lost_changes && ns->reached > a->store->changes_from) {
         a->store->changes_from = ns->reached;
     }

@@ -26,6 +26,7 @@ void dbr_proposed_undo(struct dbr_store *store, uint64_t from)
         }
         ns->proposed_at = from - 1;
         ns->image_at = ns->image_at < from ? ns->image_at : 0;
+        ns->erased_at = ns->erased_at < from ? ns->erased_at : 0;
         if (dbr_proposals_drop(dbr_pages_of(ns->db), from)) {
             dbr_namespace_note_undone(ns);
             if (ns == store->system) {
@@ -115,6 +116,7 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
             dbr_ranges_note_stage(&ns->ranges, dbr_stage_of(pages));
         }
         bool is_commit_record = dbr_proposals_commit_record_index(pages) != 0;
+        uint64_t clock_ms = proposal->clock_ms;
         dbr_stage_list_before_commit(a->store, ns);
         int rc = dbr_proposals_commit(pages, p->index);
         if (rc != SQLITE_OK) {
@@ -124,6 +126,7 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
             dbr_stage_list_after_commit(a->store, ns);
         }
         ns->applied = ns->reached = p->index;
+        ns->clock_ms = clock_ms;
         dbr_fault_note_state(ns, true);
         if (is_commit_record) {
             dbr_sums_save_stamped(a->store, ns);
@@ -164,8 +167,10 @@ int dbr_proposed_commit(struct dbr_apply *a, const struct dbr_apply_entry *entry
     if (p == NULL) {
         return 0;
     }
-    if (entry->index < p->index) {
-        *done = true; /* an attempt before got so far */
+    /* An attempt before got so far, or it is the rest of a change that was cut. But a
+     * later leader can have replaced the barriers before the proposal. */
+    if (entry->index < p->index && entry->term <= p->term) {
+        *done = true;
         return 0;
     }
     if (entry->term != p->term || entry->index - p->index >= p->n_parts) {

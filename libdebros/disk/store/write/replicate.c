@@ -140,7 +140,7 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
         (void)dbr_pages_used(dbr_pages_of(ns->db), &ns->size); /* or with the next one */
     }
     ns->db->kv.due_ms = in->due_ms;
-    ns->db->kv.newest_ms = in->clock_ms;
+    ns->clock_ms = ns->db->kv.newest_ms = in->clock_ms;
     dbr_changes_join(&a->job->changes, &in->changes);
     if (ns == a->store->system) {
         a->job->system_changed = true;
