@@ -5,6 +5,7 @@
 #include "frame/request.h"
 #include "group/group.h"
 #include "group/internal.h"
+#include "sim/tenant.h"
 #include "sql/internal.h"
 #include "sql/write/state.h"
 
@@ -211,6 +212,43 @@ static void a_node_that_is_cut_off_says_how_old_its_state_is(void **state)
     fixture_down(&f);
 }
 
+/* The row that begins a move relies on the same wait. */
+static void no_write_passes_a_revocation_after_a_failed_handover(void **state)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    (void)state;
+    assert_int_equal(tenant_up(&f), 0);
+    tenant_become(&f, "shop", "writer");
+    int leader = fixture_leader(&f);
+    struct sim_node *node = &f.world.nodes[leader];
+    for (int i = 1; i < 3; i++) {
+        f.world.nodes[(leader + i) % 3].disk_hangs_until = f.world.now + 1500;
+    }
+    struct sim_op *op = tenant_op(&f, leader, DBR_REQUEST_NS_REVOKE, "shop");
+    op->request.subject = dbr_peer_id_text(&f.world.nodes[f.client].id, id);
+    op->request.deadline = f.world.now + 200; /* nobody repeats it */
+    dbr_list_push_back(&node->ops, &op->link);
+    dbr_core_request(node->core, &op->request, f.world.now);
+    sim_drain(&f.world, leader);
+    tenant_wait(&f, 300);
+    assert_true(op->done);
+    sim_op_free(op);
+    uint64_t term = node->term;
+    assert_int_equal(dbr_consensus_transfer(node->core->group->consensus, 0, f.world.now),
+                     0);
+    sim_drain(&f.world, leader);
+    assert_int_equal(
+        tenant_sql(&f, f.client, DBR_REQUEST_EXEC, "shop", "INSERT INTO t VALUES(1)"),
+        DEBROS_EACCES);
+    assert_int_equal(node->term, term);
+    op = tenant_op(&f, leader, DBR_REQUEST_QUERY, "shop");
+    op->statements[0].sql = "SELECT * FROM t";
+    assert_int_equal(sim_test_run(&f.world, op, 5000), 0);
+    assert_int_equal(op->request.sql->results[0].n_rows, 0);
+    sim_op_free(op);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -222,6 +260,7 @@ int main(void)
         cmocka_unit_test(a_follower_does_not_lead_around_the_leaders_refusal),
         cmocka_unit_test(a_leader_at_the_limit_refuses_namespaces_only),
         cmocka_unit_test(a_leader_without_room_refuses_or_hands_over),
+        cmocka_unit_test(no_write_passes_a_revocation_after_a_failed_handover),
         cmocka_unit_test(a_transaction_too_large_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -109,6 +109,15 @@ dbr_time dbr_sql_log_deadline(const struct dbr_sql *sql)
     return at;
 }
 
+/* A handover can fail, and then this node runs batches again in the same term. They must
+ * still wait for a change of _system in this one. */
+static bool leads_term_of(const struct dbr_sql *sql, const struct dbr_sql_batch *batch)
+{
+    struct dbr_consensus_status status;
+    dbr_consensus_status(sql->config.consensus, &status);
+    return status.role == DBR_CONSENSUS_LEADER && status.term == batch->term;
+}
+
 void dbr_sql_expire_log(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_list *item;
@@ -116,7 +125,12 @@ void dbr_sql_expire_log(struct dbr_sql *sql, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &sql->writes->entries)
     {
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);
-        if (!batch->committed && batch->leave_at <= now) {
+        if (batch->committed || batch->leave_at > now) {
+            continue;
+        }
+        if (!batch->is_trial && leads_term_of(sql, batch)) {
+            batch->leave_at = dbr_time_add(now, COMMIT_MS);
+        } else {
             dbr_sql_batch_retry(sql, batch, now);
         }
     }
