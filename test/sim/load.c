@@ -53,6 +53,9 @@ static void fill_read(struct sim_world *w, struct sim_op *op)
     struct dbr_request *r = &op->request;
     r->type = DBR_REQUEST_QUERY;
     r->level = w->faults ? levels[dbr_rng_below(&w->load_rng, 8)] : DEBROS_LINEARIZABLE;
+    if (w->config.is_calm && dbr_rng_below(&w->load_rng, 4) != 0) {
+        r->level = DEBROS_STRONG; /* only its barrier changes the log */
+    }
     op->statements[0].sql =
         "SELECT (SELECT count(*) FROM t), (SELECT group_concat(k || '=' || v, ';') "
         "FROM (SELECT k, v FROM s ORDER BY k))";
@@ -481,6 +484,14 @@ int sim_test_run(struct sim_world *w, struct sim_op *op, uint32_t timeout_ms)
     return op->done ? op->request.status : DEBROS_EINTERNAL;
 }
 
+/* Under a steady load, each fault meets a write that is under way. In a calm run the load
+ * follows the fault, so any request can be the first one that a leader cannot commit. */
+static bool rests(const struct sim_world *w)
+{
+    const struct sim_fault *last = &w->result->faults[w->result->n_faults];
+    return w->config.is_calm && w->faults && w->now > last->at + DEPOSED_MS;
+}
+
 void sim_load(struct sim_world *w)
 {
     if (w->stop_load) {
@@ -488,9 +499,12 @@ void sim_load(struct sim_world *w)
     }
     int node = (int)dbr_rng_below(&w->load_rng, (uint64_t)w->n_nodes);
     uint32_t timeout_ms = 2000 + (uint32_t)dbr_rng_below(&w->load_rng, 4000);
-    int kind = dbr_rng_below(&w->load_rng, 16) < 6 ? SIM_OP_COUNT : SIM_OP_WRITE;
+    uint64_t reads = w->config.is_calm ? 10 : 6;
+    int kind = dbr_rng_below(&w->load_rng, 16) < reads ? SIM_OP_COUNT : SIM_OP_WRITE;
     uint64_t cancel = dbr_rng_below(&w->load_rng, 32);
-    sim_submit(w, node, kind, timeout_ms);
+    if (!rests(w)) {
+        sim_submit(w, node, kind, timeout_ms);
+    }
     if (cancel == 0) {
         sim_push(w, (struct sim_event){.at = w->now + dbr_rng_below(&w->load_rng, 20),
                                        .type = SIM_CANCEL,

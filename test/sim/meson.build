@@ -11,6 +11,8 @@ test('sim-voters', sim_test, suite: ['sim', 'large'], timeout: 300,
   args: ['--voters', '5', '--nodes', '6', '--first', '1', '--count', '1'])
 test('sim-late-copies', sim_test, suite: ['sim', 'large'], timeout: 300,
   args: ['--nodes', '3', '--horizon', '10', '--nemesis', 'isolate', '--count', '8'])
+test('sim-calm', sim_test, suite: ['sim', 'large'], timeout: 300,
+  args: ['--calm', '--nodes', '3', '--nemesis', 'isolate', '--first', '27', '--count', '2'])
 test('sim-read-lease', sim_test, suite: ['sim', 'large'], timeout: 300,
   args: ['--lease', '--nodes', '3', '--first', '1', '--count', '2'])
 # A batch of 140 seeds must have met every rare event (seen.h).

@@ -400,7 +400,7 @@ void sim_nemesis(struct sim_world *w, size_t number)
         return;
     }
     dbr_rng_seed(&w->nemesis_rng, w->config.seed * SIM_FAULTS_MAX + number);
-    dbr_time pause = 50 + pick(w, 900);
+    dbr_time pause = (w->config.is_calm ? 3000 : 50) + pick(w, 900);
     enum sim_nemesis kind = choose(w);
     w->result->n_faults = (int)number;
     w->result->faults[number] = (struct sim_fault){.at = w->now, .kind = kind};

@@ -8,6 +8,7 @@
  *       --poor                          and now and then no memory
  *       --quic                          all addresses are those of QUIC
  *       --lease                         the read lease, with clocks that drift
+ *       --calm                          each fault meets an idle cluster
  *       --slow                          each node sends 1 Mbit/s
  *   sim_test --matrix --first SEED --count COUNT    every kind of faults with every load
  *       --diagonal                      only with one load each, which takes turns
@@ -49,12 +50,12 @@ static void set_replay(const struct sim_config *c)
 {
     snprintf(replay, sizeof(replay),
              "build/test/sim/sim_test --nodes %d --voters %d --fault-ms %u --nemesis %s "
-             "--work %s%s%s%s%s%s%s --seed %llu",
+             "--work %s%s%s%s%s%s%s%s --seed %llu",
              c->n_nodes, c->voters != 0 ? c->voters : 3, c->fault_ms,
              sim_nemesis_names[c->nemesis],
              c->workload < SIM_WORK_COUNT ? sim_workload_names[c->workload] : "any",
              c->poor ? " --poor" : "", c->quic ? " --quic" : "",
-             c->read_lease ? " --lease" : "",
+             c->read_lease ? " --lease" : "", c->is_calm ? " --calm" : "",
              c->line.kbit != 0 ? " --slow" : "",
              c->failpoint == NULL                ? ""
              : strchr(c->failpoint, ',') == NULL ? " --points "
@@ -217,7 +218,7 @@ static int run_seeds(const struct options *o)
     printf("%llu seeds of %d nodes, faults %s: %llu failed\n",
            (unsigned long long)sum.runs, o->config.n_nodes,
            sim_nemesis_names[o->config.nemesis], (unsigned long long)sum.failed);
-    bool all = o->config.nemesis == SIM_NEMESIS_MIXED && !o->stop;
+    bool all = o->config.nemesis == SIM_NEMESIS_MIXED && !o->stop && !o->config.is_calm;
     bool had_memory = o->config.poor && sum.seen[SIM_SEEN_POOR] == 0;
     return sum.failed != 0 || had_memory || (all && is_blind(&sum));
 }
@@ -371,6 +372,7 @@ static bool parse_flag(struct options *o, const char *flag)
                : strcmp(flag, "--poor") == 0     ? &o->config.poor
                : strcmp(flag, "--quic") == 0     ? &o->config.quic
                : strcmp(flag, "--lease") == 0    ? &o->config.read_lease
+               : strcmp(flag, "--calm") == 0     ? &o->config.is_calm
                : strcmp(flag, "--bare") == 0     ? &o->bare
                : strcmp(flag, "--matrix") == 0   ? &o->matrix
                : strcmp(flag, "--diagonal") == 0 ? &o->diagonal

@@ -103,6 +103,7 @@ struct sim_config {
     const char *agent;          /* of an older program, which begins the cluster */
     struct sim_line line;
     bool read_lease;            /* with clocks that drift */
+    bool is_calm;               /* each fault meets an idle cluster */
     bool has_true_clocks;       /* no fault changes a wall clock */
     bool quic;                  /* all addresses are those of QUIC */
     bool mdns;                  /* nodes ask the local network, which a test has to be */

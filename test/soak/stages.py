@@ -107,6 +107,11 @@ def whole_nodes(seeds: int) -> Iterator[Stage]:
     for kind in ("pause", "isolate", "halves", "one-way", "crash", "cut"):
         runs += seed_runs(f"sim_test --horizon 10 --nemesis {kind}", seeds // 500 + 1, 400)
     yield from simulated("late-copies", "databases that soon forget a write", runs, 6)
+    runs = []
+    for kind in ("isolate", "mixed", "halves", "one-way"):
+        calm = f"sim_test --calm --nodes 3 --nemesis {kind}"
+        runs += seed_runs(calm, seeds // 300 + 1, 400)
+    yield from simulated("calm", "each fault meets an idle cluster", runs, 4)
     runs = ["room_sim --nodes 1 --count 4", "room_sim --nodes 3 --count 4"]
     for nodes in (1, 3, 5):
         runs += seed_runs(f"room_sim --nodes {nodes}", seeds // 1000 + 5, 120)
