@@ -234,7 +234,8 @@ uint32_t dbr_store_feature_level(const struct dbr_store *store)
 
 struct dbr_expiry dbr_store_expiry(struct dbr_store *store)
 {
-    struct dbr_expiry expiry = {.clock_ms = store->idle.newest_ms};
+    const struct dbr_namespace *newest = dbr_idle_summary(store)->newest;
+    struct dbr_expiry expiry = {.clock_ms = newest != NULL ? newest->idle.newest_ms : 0};
     const struct dbr_namespace *first = NULL;
     for (const struct dbr_namespace *ns = store->open; ns != NULL;
          ns = ns->next_open) {

@@ -537,10 +537,38 @@ static void readers_and_the_applier_close_each_others_databases(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+/* A leader counts on from it. If one member knew a later one, locks would end early. */
+static void the_clock_of_keys_is_the_same_after_a_start(void **state)
+{
+    (void)state;
+    const debros_value pair[] = {dbr_sql_blob("k", 1), dbr_sql_blob("v", 1),
+                                 dbr_sql_integer(900000)};
+    const debros_statement put = {DBR_COMMAND(DBR_CMD_KV_PUT_TTL), pair, 3};
+    uint64_t clocks[2];
+    for (size_t i = 0; i < DBR_COUNT(clocks); i++) {
+        assert_reply(fixture_exec_list(&f, names[i], &put, 1), 0, "");
+        write_to(names[i], ADD);
+        clocks[i] = f.job->report.expiry.clock_ms;
+    }
+    assert_in_range(clocks[0], 1, clocks[1] - 1);
+    write_to("_system", "CREATE TABLE IF NOT EXISTS cluster(key, value)");
+    write_to("_system", "INSERT INTO cluster VALUES('ns:b:erasing', 1)");
+    for (size_t i = 0; i < DBR_COUNT(clocks); i++) {
+        checkpoint();
+        assert_true(find(names[i])->is_idle || dbr_idle_close(f.store, find(names[i])));
+    }
+    assert_int_equal(dbr_store_expiry(f.store).clock_ms, clocks[1]);
+    write_to("b", DBR_COMMAND(DBR_CMD_ERASE));
+    assert_int_equal(f.job->report.expiry.clock_ms, clocks[0]);
+    fixture_reopen(&f);
+    assert_int_equal(dbr_store_expiry(f.store).clock_ms, clocks[0]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_checkpoint_goes_on_while_its_databases_close),
+        TEST(the_clock_of_keys_is_the_same_after_a_start),
         TEST(unused_databases_close_without_a_flush_of_the_applier),
         TEST(a_start_needs_no_notes_and_opens_no_database_that_has_one),
         TEST(a_file_that_changes_while_it_is_closed_never_serves),

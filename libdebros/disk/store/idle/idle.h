@@ -55,6 +55,7 @@ struct dbr_idle_state {
 /* The idle namespaces that each job tells of. NULL: there is no such one. */
 struct dbr_idle_summary {
     const struct dbr_namespace *first_due;
+    const struct dbr_namespace *newest; /* by the clock of its keys */
     const struct dbr_namespace *unpaged;
     const struct dbr_namespace *unreadable;
     uint32_t n_unreadable;
@@ -72,8 +73,7 @@ struct dbr_idle {
     uint32_t n_places;
     /* Of the idle ones. */
     uint64_t bytes;
-    uint64_t largest;   /* bytes; this and the next one are maxima over time */
-    uint64_t newest_ms; /* of struct dbr_kv */
+    uint64_t largest; /* bytes; the maximum over time */
     struct dbr_idle_summary summary;
     bool is_summary_old;
 };

@@ -58,6 +58,9 @@ static bool is_full(const struct dbr_store *store, const struct dbr_namespace *n
 static void sum_up(struct dbr_store *store, struct dbr_namespace *ns)
 {
     struct dbr_idle_summary *all = &store->idle.summary;
+    if (ns->idle.newest_ms > (all->newest != NULL ? all->newest->idle.newest_ms : 0)) {
+        all->newest = ns;
+    }
     if (!ns->visible) {
         return;
     }
@@ -83,9 +86,6 @@ void dbr_idle_add(struct dbr_store *store, struct dbr_namespace *ns)
     ns->size = ns->idle.used;
     idle->bytes += bytes;
     idle->largest = bytes > idle->largest ? bytes : idle->largest;
-    if (ns->idle.newest_ms > idle->newest_ms) {
-        idle->newest_ms = ns->idle.newest_ms;
-    }
     if (!idle->is_summary_old) {
         sum_up(store, ns);
     }
@@ -96,7 +96,7 @@ void dbr_idle_remove(struct dbr_store *store, const struct dbr_namespace *ns)
     struct dbr_idle *idle = &store->idle;
     idle->bytes -= (uint64_t)ns->idle.n_pages * DBR_PAGE_SIZE;
     idle->is_summary_old = idle->is_summary_old || ns == idle->summary.first_due ||
-                           ns == idle->summary.unpaged ||
+                           ns == idle->summary.newest || ns == idle->summary.unpaged ||
                            ns->idle.unreadable[0] != '\0' || is_full(store, ns);
 }
 

@@ -119,6 +119,7 @@ void dbr_apply_use_item(const struct dbr_apply *a, const struct dbr_apply_item *
 static int commit_one(struct dbr_apply *a, struct dbr_namespace *ns)
 {
     DBR_FAILPOINT("store.apply.commit_one");
+    const struct dbr_kv before = ns->db->kv;
     int rc = dbr_dedup_flush(ns->db);
     if (rc == SQLITE_OK) {
         rc = dbr_kv_commit(ns->db);
@@ -134,6 +135,8 @@ static int commit_one(struct dbr_apply *a, struct dbr_namespace *ns)
         rc = dbr_builtin_run(ns->db, DBR_BUILTIN_COMMIT);
     }
     if (rc != SQLITE_OK) {
+        ns->db->kv.newest_ms = before.newest_ms;
+        ns->db->kv.due_ms = before.due_ms;
         return dbr_apply_storage_error(a, ns, rc);
     }
     ns->begun = false;
