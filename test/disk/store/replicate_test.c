@@ -457,6 +457,32 @@ static void the_databases_of_a_change_share_its_end(void **state)
     }
 }
 
+/* A failed handover cuts it, and its leader forgets it while parts are on their way. The
+ * store can then have no proposal, and a checkpoint can end between two parts. */
+static void the_rest_of_a_cut_change_does_no_harm(void **state)
+{
+    (void)state;
+    struct two two;
+    open_two(&two, 4096);
+    struct dbr_apply_job *job = leading_run(&two.leader, LEADING_LARGE);
+    assert_true(job->write.has_more);
+    struct dbr_apply_entry *first = leading_parts(job, two.leader.index + 1);
+    struct dbr_apply_entry *rest = first->next;
+    assert_non_null(rest);
+    first->next = NULL;
+    assert_int_equal(fixture_apply(&two.leader, first), 0);
+    assert_int_equal(leading_commit(&two.follower, job), 0);
+    dbr_apply_job_destroy(job);
+    fixture_reopen(&two.leader);
+    assert_int_equal(fixture_apply(&two.leader, rest), 0);
+    assert_string_equal(two.leader.job->report.differs, "");
+    two.leader.index = two.follower.index;
+    leading_write(&two.leader, &two.follower, insert);
+    assert_string_equal(fixture_rows(&two.follower, "default", count), "2");
+    assert_same_rows(&two);
+    finish_two(&two);
+}
+
 struct write {
     const char *ns;
     const char *sql;
@@ -522,6 +548,7 @@ int main(void)
         cmocka_unit_test(a_large_change_follows_a_new_schema),
         cmocka_unit_test(readers_see_a_change_when_it_is_whole),
         cmocka_unit_test(a_change_without_an_end_is_forgotten),
+        cmocka_unit_test(the_rest_of_a_cut_change_does_no_harm),
         cmocka_unit_test(an_old_leader_takes_entries_before_its_lost_one),
         cmocka_unit_test(a_database_that_differs_waits_for_all_pages),
         cmocka_unit_test(a_difference_outlives_a_restart),

@@ -409,6 +409,9 @@ int dbr_replicate_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry
     if (entry->index < store->overtaken_at) {
         return 0; /* the job comes again, and the first parts are forgotten */
     }
+    if (decoded->has_more && number < entry->index && store->partial != number) {
+        return 0; /* its leader has cut this change; else its last part tells the gap */
+    }
     if (store->partial != 0 && store->partial != number) {
         if (number > store->partial) {
             store->overtaken_at = entry->index;
