@@ -79,7 +79,8 @@ class Trial:
         self.folder = Path(tempfile.mkdtemp(prefix="debros-test-"))
         print(f"seed {seed} in {self.folder}", flush=True)
         if "DEBROS_KEEP" not in os.environ:
-            stack.callback(shutil.rmtree, self.folder)
+            # A failure may never come again, so its logs stay.
+            stack.push(lambda failure, *_: None if failure else shutil.rmtree(self.folder))
         self.dice = random.Random(seed)
         self.nodes = Nodes(str(self.folder), members, env=self.variables)
         self.all = list(self.nodes.numbers())
