@@ -83,13 +83,22 @@ static int write_dirty(struct dbr_store *store, debros_detail *detail)
     return err;
 }
 
+/* After a start, files can be ahead of the snapshot's index. Its receiver then gets the
+ * entries in between, also those for a database that is erased by now. */
+static bool may_get_entries(const struct dbr_store *store, const struct dbr_namespace *ns,
+                            uint64_t index)
+{
+    return ns->applied != 0 && (ns->applied > index || store->system->applied > index);
+}
+
 /* By name: _system, the namespaces that it lists, and other files with content. They can
  * be listed again, after a drop or a move, and then each replica needs them. */
 static int list_sources(struct dbr_store *store, struct dbr_snapshot_source *list,
-                        size_t *count, debros_detail *detail)
+                        size_t *count, uint64_t index, debros_detail *detail)
 {
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
-        bool is_left_out = !dbr_namespace_exists(store, ns) && ns->hold == NULL;
+        bool is_left_out = !dbr_namespace_exists(store, ns) && ns->hold == NULL &&
+                           !may_get_entries(store, ns, index);
         int rc = describe(&list[*count], ns);
         if (rc == SQLITE_OK && is_left_out) {
             rc = dbr_namespace_is_blank(ns, DBR_PAGES_COMMITTED, &is_left_out);
@@ -179,7 +188,7 @@ void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
     uint64_t applied = atomic_load(&store->applied);
     uint64_t index = job->snapshot.index > applied ? job->snapshot.index : applied;
     (void)dbr_vfs_error(store->vfs, true);
-    job->status = list_sources(store, sources, &count, &job->detail);
+    job->status = list_sources(store, sources, &count, index, &job->detail);
     if (job->status == 0 && by_ranges) {
         job->status = write_dirty(store, &job->detail);
     }

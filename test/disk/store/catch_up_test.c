@@ -197,15 +197,54 @@ static void close_default(struct fixture *f)
     assert_true(dbr_idle_close(f->store, dbr_namespace_find(f->store, "default")));
 }
 
+static void erase(void)
+{
+    fixture_must(&leader, "_system", "DELETE FROM namespaces WHERE name = 'default'");
+    fixture_must(&leader, "_system",
+                 "INSERT INTO cluster VALUES('ns:default:erasing', 1)");
+    leading_write(&leader, NULL, DBR_COMMAND(DBR_CMD_ERASE));
+}
+
+/* After a start, the files can be ahead of the index that a snapshot gets. */
+static void entries_before_an_erasure_follow_a_snapshot(void **state)
+{
+    (void)state;
+    fixture_must(&leader, "_system",
+                 "INSERT INTO namespaces VALUES('quiet', debros_index())");
+    uint64_t oldest = leader.index;
+    struct dbr_apply_job *change = leading_run(&leader, CHANGE_SOME);
+    assert_int_equal(leading_commit(&leader, change), 0);
+    erase();
+    fixture_reopen(&leader);
+    leader.index = oldest;
+    freeze();
+    assert_int_equal(begin(), DEBROS_EAGAIN); /* all pages are new: no stage */
+    assert_int_equal(receive(), 0);
+    install();
+    assert_int_equal(leading_commit(&follower, change), 0);
+    assert_string_equal(follower.job->report.differs, "");
+    dbr_apply_job_destroy(change);
+}
+
+static void an_erasure_is_sent_again_after_a_snapshot(void **state)
+{
+    (void)state;
+    erase();
+    freeze();
+    assert_int_equal(receive(), 0);
+    install();
+    leader.seq--;
+    leading_write(&leader, &follower, DBR_COMMAND(DBR_CMD_ERASE));
+    assert_true(leader.job->outcomes->reply->is_recalled);
+    assert_string_equal(follower.job->report.differs, "");
+}
+
 /* The leader keeps its erased file. The follower makes a new one. */
 static void create_again_after_a_snapshot(void)
 {
     static const char create[] =
         "INSERT INTO namespaces VALUES('default', debros_index())";
-    fixture_must(&leader, "_system", "DELETE FROM namespaces");
-    fixture_must(&leader, "_system",
-                 "INSERT INTO cluster VALUES('ns:default:erasing', 1)");
-    leading_write(&leader, NULL, DBR_COMMAND(DBR_CMD_ERASE));
+    erase();
     freeze();
     assert_int_equal(receive(), 0);
     install();
@@ -820,6 +859,8 @@ int main(void)
         TEST(a_stage_stays_for_a_commit_record_that_came_after_the_start),
         TEST(the_notes_of_a_commit_record_survive_the_process),
         TEST(a_full_disk_ends_only_a_view_that_takes_room),
+        TEST(entries_before_an_erasure_follow_a_snapshot),
+        TEST(an_erasure_is_sent_again_after_a_snapshot),
         TEST(an_erased_name_is_used_again),
         TEST(no_reader_keeps_the_schema_of_an_erased_namespace),
         TEST(the_power_fails_at_each_step),

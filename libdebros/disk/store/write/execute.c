@@ -189,12 +189,14 @@ static bool owes_image(struct dbr_namespace *ns)
            dbr_proposals_commit_record_index(pages) == 0;
 }
 
-/* A snapshot leaves out an erased database. So when its name is created again, some
- * replicas have the erased file and others a new one. SQLite's code. */
+/* A snapshot leaves out an erased database. So until the first write after a new
+ * creation, some replicas have the erased file and others a new one. SQLite's code. */
 static int begins_blank(const struct dbr_apply *a, const struct dbr_namespace *ns,
                         bool *out)
 {
-    *out = ns->applied < ns->created &&
+    bool is_erased = /* and no proposal still needs `image_at` */
+        ns->created == 0 && ns != a->store->system && ns->image_at <= ns->applied;
+    *out = (is_erased || ns->applied < ns->created) &&
            dbr_proposals_commit_record_index(dbr_pages_of(ns->db)) == 0;
     return *out ? dbr_namespace_is_blank(ns, a->proposes, out) : SQLITE_OK;
 }
