@@ -184,6 +184,8 @@ bool dbr_sql_take_watch(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
 
 /* reads.c */
 void dbr_sql_start_reads(struct dbr_sql *sql, dbr_time now);
+/* This node leads no more: the reads that need its log go to the next leader. */
+void dbr_sql_reads_leave(struct dbr_sql *sql, dbr_time now);
 /* What the databases here hold, if that is fresh enough. */
 void dbr_sql_read_here(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);

@@ -317,6 +317,38 @@ static void a_holder_that_returns_too_late_hears_of_the_leader_change(void **sta
     assert_int_equal(at_once(tx_start(&f, other, 0, ADD)), 0);
 }
 
+/* The next leader has a shorter log, and nobody writes. */
+static void a_first_read_does_not_wait_for_lost_writes(void **state)
+{
+    (void)state;
+    int third = 3 - leader - other;
+    f.world.nodes[other].disk_hangs_until = f.world.now + 1000;
+    f.world.nodes[third].disk_hangs_until = f.world.now + 1000;
+    for (int i = 0; i < 4; i++) { /* each one adds a barrier */
+        struct sim_op *op = tenant_op(&f, leader, DBR_REQUEST_QUERY, "shop");
+        op->statements[0].sql = GET;
+        op->request.level = DEBROS_STRONG;
+        assert_int_equal(tx_finish(&f, tx_submit(&f, op, 50)), DEBROS_ETIMEDOUT);
+    }
+    assert_int_equal(tx_finish(&f, tx_submit(&f, tx_op(&f, leader, 0, ADD), 50)),
+                     DEBROS_ETIMEDOUT);
+    tx_begin(&f, leader, 1, DEBROS_TX_IMMEDIATE);
+    /* With a PRAGMA it needs a snapshot, and cannot run as a trial. */
+    struct sim_op *read = tx_start(&f, leader, 1, GET ", pragma_user_version");
+    tenant_wait(&f, 100);
+    assert_false(read->done);
+    f.world.group[leader] = 1;
+    sim_crash_node(&f.world, other, false);
+    sim_crash_node(&f.world, third, false);
+    sim_start_node(&f.world, other);
+    sim_start_node(&f.world, third);
+    tenant_wait(&f, 5000);
+    f.world.group[leader] = 0;
+    assert_int_equal(tx_finish(&f, read), 0);
+    assert_int_equal(tx_run(&f, leader, 1, ADD), 0);
+    assert_int_equal(tx_commit(&f, leader, 1), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
 
 int main(void)
@@ -335,6 +367,7 @@ int main(void)
         TEST(a_reader_neither_gets_the_lease_nor_waits_for_it),
         TEST(the_holder_goes_first_at_the_next_leader),
         TEST(a_holder_that_returns_too_late_hears_of_the_leader_change),
+        TEST(a_first_read_does_not_wait_for_lost_writes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

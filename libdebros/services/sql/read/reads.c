@@ -294,6 +294,25 @@ void dbr_sql_read_ready(struct dbr_sql *sql, uint64_t token, int status, uint64_
     dbr_sql_catch_up(sql, now);
 }
 
+void dbr_sql_reads_leave(struct dbr_sql *sql, dbr_time now)
+{
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    DBR_LIST_FOREACH(item, tmp, &sql->reads->batches)
+    {
+        dbr_sql_batch_retry(sql, DBR_LIST_ENTRY(item, struct dbr_sql_batch, link), now);
+    }
+    /* That entry may be lost, and the log of an idle group never reaches its index. */
+    for (struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
+        if (p->is_query && p->read.after > sql->replica->applied) {
+            p->read.after = 0;
+            if (p->state == DBR_PENDING_CATCHING) {
+                dbr_sql_wait(sql, p, now);
+            }
+        }
+    }
+}
+
 /* The index may be of the group to which the namespace has moved. Only a leader knows. */
 static bool may_have_moved(const struct dbr_sql *sql, const struct dbr_pending *p)
 {

@@ -3,7 +3,6 @@
 #include "base/failpoint.h"
 #include "sql/batch.h"
 #include "sql/internal.h"
-#include "sql/read/state.h"
 #include "sql/replica.h"
 #include "sql/route/moving.h"
 #include "sql/write/batch_size.h"
@@ -90,10 +89,7 @@ void dbr_sql_leave_log(struct dbr_sql *sql, dbr_time now)
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);
         batch->leave_at = dbr_time_add(now, COMMIT_MS);
     }
-    DBR_LIST_FOREACH(item, tmp, &sql->reads->batches)
-    {
-        dbr_sql_batch_retry(sql, DBR_LIST_ENTRY(item, struct dbr_sql_batch, link), now);
-    }
+    dbr_sql_reads_leave(sql, now);
 }
 
 dbr_time dbr_sql_log_deadline(const struct dbr_sql *sql)
