@@ -37,6 +37,14 @@ void sim_history_committed(struct sim_world *w, int node,
     }
 }
 
+uint64_t sim_last_command(const struct sim_world *w, uint64_t index)
+{
+    while (index > 0 && (index >= w->n_entries || w->entries[index].data.len == 0)) {
+        index--;
+    }
+    return index;
+}
+
 /* Request `i` has not run, because the database may have forgotten a copy of it. Another
  * copy in the same entry can have another outcome. */
 static bool is_doubted(const struct dbr_store *store, const struct dbr_apply_job *job,

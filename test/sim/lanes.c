@@ -524,7 +524,7 @@ static void look_at_members(struct sim_world *w, int i)
 {
     struct sim_node *node = &w->nodes[i];
     uint64_t index = node->phase == SIM_MEMBER ? node->core->membership->index : 0;
-    if (index < node->members_index) {
+    if (index < node->members_index && index < sim_last_command(w, node->members_index)) {
         sim_fail(w, "node %d: its table of members went back from entry %llu to %llu", i,
                  (unsigned long long)node->members_index, (unsigned long long)index);
     }

@@ -305,16 +305,6 @@ static void note_read(struct sim_world *w, const struct sim_op *op)
     }
 }
 
-/* After a start, the index of a replica can be that of a barrier. It has the same rows
- * as the command before. */
-static uint64_t last_command(const struct sim_world *w, uint64_t index)
-{
-    while (index > 0 && (index >= w->n_entries || w->entries[index].data.len == 0)) {
-        index--;
-    }
-    return index;
-}
-
 static void read_done(struct sim_world *w, struct sim_op *op)
 {
     struct sim_record *r = record_of(w, op);
@@ -335,7 +325,7 @@ static void read_done(struct sim_world *w, struct sim_op *op)
                  (unsigned long long)r->index);
     }
     if (is_exact(r->level)) {
-        raise_floor(w, last_command(w, r->index));
+        raise_floor(w, sim_last_command(w, r->index));
     }
     note_read(w, op);
 }

@@ -563,6 +563,9 @@ uint64_t sim_hash(uint64_t hash, const void *data, size_t len);
 /* history.c */
 void sim_history_committed(struct sim_world *w, int node,
                            const struct dbr_apply_entry *entries);
+/* After a start, the index of a replica can be that of a barrier. It has the same rows
+ * as the command before. */
+uint64_t sim_last_command(const struct sim_world *w, uint64_t index);
 /* A leader has run the job's entry, and proposes the pages that it has changed. */
 void sim_history_ran(struct sim_world *w, int node, const struct dbr_apply_job *job);
 /* At the end: every answer is what the log, run by the model, says. */
