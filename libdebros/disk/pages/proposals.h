@@ -18,6 +18,7 @@ struct dbr_proposal {
     uint64_t index;             /* of the entry */
     uint64_t clock_ms;          /* of its keys after it; the store sets it */
     uint32_t n_pages;           /* of the database after it */
+    bool is_image;              /* its entry has all pages; the store sets it */
     bool has_sum;
     uint64_t sum; /* of the database after it: page_sum.h */
     struct dbr_page_set pages;

@@ -75,7 +75,7 @@ struct dbr_namespace {
      * leaders count on without it: with that one, this node would end locks early. */
     uint64_t clock_ms;
     uint64_t proposed_at; /* the newest entry that may have a proposal for it */
-    uint64_t image_at;    /* the entry that has all of its pages */
+    uint64_t image_at;    /* the newest entry that has all of its pages */
     uint64_t erased_at;   /* the newest proposal that has erased it */
     bool is_paged;        /* all replicas hold the same pages */
     atomic_bool differs;  /* this one does not; changed under the store's lock */

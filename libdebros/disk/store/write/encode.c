@@ -67,9 +67,11 @@ static int fill(struct dbr_encoding *e, struct dbr_sql_pages_writer *w,
     int rc = SQLITE_OK;
     dbr_assert(entry->len < part_size);
     if (!e->is_begun) {
-        dbr_proposals_find(dbr_pages_of(ns->db), index)->clock_ms = ns->db->kv.newest_ms;
+        struct dbr_proposal *proposal = dbr_proposals_find(dbr_pages_of(ns->db), index);
+        proposal->clock_ms = ns->db->kv.newest_ms;
+        proposal->is_image = ns->image_at == index;
         rc = dbr_page_encoder_begin(&e->pages, dbr_pages_of(ns->db), index,
-                                    ns->image_at == index);
+                                    proposal->is_image);
         if (dbr_level_has_value_places(e->feature_level)) {
             dbr_value_places_find(&e->proposed->changes, ns->name, dbr_pages_of(ns->db),
                                   index);
@@ -153,7 +155,7 @@ static void add_last_parts(struct dbr_store *store, struct dbr_buf *entry)
         const struct dbr_proposal *p = dbr_proposals_find(dbr_pages_of(ns->db), index);
         const struct dbr_sql_pages pages = {.ns = ns->name,
                                             .is_last = true,
-                                            .is_image = ns->image_at == index,
+                                            .is_image = p->is_image,
                                             .number = index,
                                             .n_pages = p->n_pages,
                                             .sum_after = p->sum,

@@ -194,8 +194,7 @@ static bool owes_image(struct dbr_namespace *ns)
 static int begins_blank(const struct dbr_apply *a, const struct dbr_namespace *ns,
                         bool *out)
 {
-    bool is_erased = /* and no proposal still needs `image_at` */
-        ns->created == 0 && ns != a->store->system && ns->image_at <= ns->applied;
+    bool is_erased = ns->created == 0 && ns != a->store->system;
     *out = (is_erased || ns->applied < ns->created) &&
            dbr_proposals_commit_record_index(dbr_pages_of(ns->db)) == 0;
     return *out ? dbr_namespace_is_blank(ns, a->proposes, out) : SQLITE_OK;

@@ -106,7 +106,8 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
              dbr_pages_must_write_dirty(pages, &proposal->pages, proposal->n_pages))) {
             return DBR_APPLY_LATER;
         }
-        int err = ns->image_at == p->index ? dbr_apply_sync_system(a, ns) : 0;
+        bool is_image = proposal->is_image;
+        int err = is_image ? dbr_apply_sync_system(a, ns) : 0;
         if (err != 0) {
             return err;
         }
@@ -131,8 +132,8 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
         if (is_commit_record) {
             dbr_sums_save_stamped(a->store, ns);
         }
-        ns->is_replaced = ns->is_replaced || ns->image_at == p->index;
-        ns->generation += ns->image_at == p->index;
+        ns->is_replaced = ns->is_replaced || is_image;
+        ns->generation += is_image;
         if (ns->fault.is_erased) {
             dbr_fault_end(a->store, ns);
         }
