@@ -78,6 +78,7 @@ struct disks {
     struct disks_load *load;
     bool spares_logs;
     bool mixes_files;    /* each fault is the database of another namespace or group */
+    bool keys_expire;    /* those of one namespace, long after the run */
     bool may_refuse;     /* no good majority runs */
     bool writes_large;   /* most writes are staged */
     int resting;         /* this namespace gets no requests; or DISKS_SPACES */

@@ -15,6 +15,7 @@
 #define TICK_MS    10
 #define HANGUP_MS  300 /* so long a request can go to a member that has ended */
 #define REQUEST_MS 30000
+#define TTL_MS     3600000
 /* Some rows have overflow pages. */
 #define BODY(n) "printf('%0*d', iif(id % 16 = 5, 5000, 1200), " n ")"
 
@@ -103,6 +104,11 @@ static void send_write(struct disks *d, struct call *c)
 {
     c->op = sim_ns_op(&d->w, pick_node(d), DBR_REQUEST_EXEC, disks_spaces[c->space]);
     c->op->statements[0] = statement_of(c, d->load->spaces[c->space].sent);
+    if (c->action == PUT && d->keys_expire && c->space == 0) {
+        c->op->params[5] = dbr_sql_integer(TTL_MS);
+        c->op->statements[0] =
+            (debros_statement){DBR_COMMAND(DBR_CMD_KV_PUT_TTL), c->op->params + 3, 3};
+    }
     c->op->statements[1] = (debros_statement){
         "UPDATE version SET n = iif(n = ?1 - 1, ?1, NULL)", c->op->params + 2, 1};
     c->op->request.n_statements = c->action == VACUUM ? 1 : 2;

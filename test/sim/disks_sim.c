@@ -11,6 +11,9 @@
  * From 200000 on, one member gets foreign databases instead. There are two groups, so
  * such a file can name an entry that the log does not have.
  *
+ * From 300000 on, the faults are those of the first seeds, and the keys of one namespace
+ * have a time to live. A leader may have lost that database, and its clock with it.
+ *
  *   disks_sim FIRST_SEED COUNT [verbose] */
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,6 +35,7 @@
 #define MANY_SEEDS  200  /* they meet each fault */
 #define NEEDED_FROM 100000
 #define MIXED_FROM  200000
+#define EXPIRE_FROM 300000
 #define ELECTION_MS 5000
 
 enum scene { PLAIN, STAGING, RECEIVING, MOVING, SENDING, EACH, SCENES };
@@ -329,10 +333,11 @@ static bool run(uint64_t seed, bool verbose)
 {
     struct disks *d = calloc(1, sizeof(*d));
     dbr_rng_seed(&d->rng, seed);
-    d->mixes_files = seed >= MIXED_FROM;
+    d->keys_expire = seed >= EXPIRE_FROM;
+    d->mixes_files = seed >= MIXED_FROM && !d->keys_expire;
     bool hits_each = disks_pick(d, 8) == 0 && !d->mixes_files;
     struct sim_config config = {.seed = seed, .verbose = verbose};
-    bool is_needed = seed >= NEEDED_FROM && !d->mixes_files;
+    bool is_needed = seed >= NEEDED_FROM && seed < MIXED_FROM;
     config.n_nodes = config.voters =
         !hits_each && seed < NEEDED_FROM && disks_pick(d, 5) == 0 ? 5 : 3;
     config.stage_pages = disks_pick(d, 4) > 0 ? STAGE_PAGES : 0;

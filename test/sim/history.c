@@ -9,6 +9,36 @@
 #include "store/write/proposed.h"
 #include "world.h"
 
+/* Of several runs the last one was proposed. NULL: the entry is a later part, or has
+ * statements. */
+static const struct sim_run *find_run(const struct sim_world *w, uint64_t index,
+                                      uint64_t term)
+{
+    size_t i = w->n_runs;
+    while (i > 0 && (w->runs[i - 1].index != index || w->runs[i - 1].term != term)) {
+        i--;
+    }
+    return i > 0 ? &w->runs[i - 1] : NULL;
+}
+
+/* The clock of keys may stand or fall. But if it runs faster than the true time, keys and
+ * locks end early. Each leader adds 1. */
+static void check_key_clock(struct sim_world *w, const struct dbr_apply_entry *entry)
+{
+    const struct sim_run *run = find_run(w, entry->index, entry->term);
+    const struct sim_key_clock last = w->key_clock;
+    if (run == NULL || run->clock.ms == 0) {
+        return;
+    }
+    if (last.ms != 0 && run->clock.ms + last.at > last.ms + run->clock.at + 1) {
+        sim_fail(w, "entry %llu moves the clock of keys by %llu ms, after %llu true ones",
+                 (unsigned long long)entry->index,
+                 (unsigned long long)(run->clock.ms - last.ms),
+                 (unsigned long long)(run->clock.at - last.at));
+    }
+    w->key_clock = run->clock;
+}
+
 /* State machine safety: all nodes apply the same entry at an index. */
 static void committed(struct sim_world *w, int node, const struct dbr_apply_entry *entry)
 {
@@ -22,6 +52,7 @@ static void committed(struct sim_world *w, int node, const struct dbr_apply_entr
     if (known->data.len == 0) {
         known->term = entry->term;
         dbr_buf_add(&known->data, entry->data.data, entry->data.len);
+        check_key_clock(w, entry);
     } else if (known->term != entry->term || known->data.len != entry->data.len ||
                memcmp(known->data.data, entry->data.data, entry->data.len) != 0) {
         sim_fail(w, "node %d applies another entry %llu than the others", node,
@@ -82,7 +113,9 @@ void sim_history_ran(struct sim_world *w, int node, const struct dbr_apply_job *
         sim_seen(w, SIM_SEEN_RUN_AGAIN);
     }
     struct sim_run *run = &w->runs[w->n_runs++];
-    *run = (struct sim_run){.index = batch->index, .term = job->write.term};
+    *run = (struct sim_run){.index = batch->index,
+                            .term = job->write.term,
+                            .clock = {entry->clock_ms, w->nodes[node].gathered_at}};
     dbr_sql_entry_head(&run->data, entry->feature_level, entry->time_ms, entry->seed);
     dbr_sql_entry_clock(&run->data, entry->clock_ms);
     for (size_t i = 0; i < entry->n_transactions; i++) {
@@ -102,17 +135,13 @@ void sim_history_ran(struct sim_world *w, int node, const struct dbr_apply_job *
     }
 }
 
-/* The transactions whose pages the entry has: of several runs the last one was proposed.
- */
+/* The transactions whose pages the entry has. */
 static int decode_run(const struct sim_world *w, uint64_t index, uint64_t term,
                       struct dbr_sql_entry *entry, struct dbr_arena *arena)
 {
-    size_t i = w->n_runs;
-    while (i > 0 && (w->runs[i - 1].index != index || w->runs[i - 1].term != term)) {
-        i--;
-    }
     const struct sim_run none = {0};
-    const struct sim_run *run = i > 0 ? &w->runs[i - 1] : &none;
+    const struct sim_run *run = find_run(w, index, term);
+    run = run != NULL ? run : &none;
     int err =
         dbr_sql_entry_decode(entry, arena, dbr_bytes(run->data.data, run->data.len));
     if (err != 0) {

@@ -318,6 +318,8 @@ static void queue_apply(struct sim_world *w, int i, struct dbr_apply_job *job)
     struct sim_node *node = &w->nodes[i];
     if (job->type == DBR_APPLY_ENTRIES) {
         sim_history_committed(w, i, job->entries);
+    } else if (job->type == DBR_APPLY_EXECUTE) {
+        node->gathered_at = w->now;
     }
     job->next = NULL;
     *node->apply_tail = job;

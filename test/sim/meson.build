@@ -56,7 +56,8 @@ disks_sim = executable('disks_sim', 'disks_sim.c', 'disks_end.c', 'disks_faults.
   dependencies: dep_sim)
 test('sim-disks', disks_sim, suite: 'sim', timeout: 300, args: ['1', few == '1' ? '4' : '8'])
 test('sim-disks-needed', disks_sim, suite: ['sim', 'once'], timeout: 300, args: ['100028', '3'])
-foreach first : ['1', '501', '1001', '1501', '100000']
+test('sim-disks-clock', disks_sim, suite: ['sim', 'once'], timeout: 300, args: ['300074', '1'])
+foreach first : ['1', '501', '1001', '1501', '100000', '300000']
   test('sim-disks-from-' + first, disks_sim, suite: ['sim', 'soak'], timeout: 1800, args: [first, seeds['500']])
 endforeach
 test('sim-disks-mixed', disks_sim, suite: ['sim', 'soak'], timeout: 1800, args: ['200000', seeds['500']])

@@ -254,11 +254,18 @@ struct sim_entry {
     struct dbr_buf data;
 };
 
+/* The clock by which keys expire, as a leader has named it in an entry. */
+struct sim_key_clock {
+    uint64_t ms;
+    dbr_time at;
+};
+
 /* Transactions that a leader has run before it proposed their entry. */
 struct sim_run {
     uint64_t index;
     uint64_t term;
     struct dbr_buf data;
+    struct sim_key_clock clock;
     struct dbr_buf fates; /* a byte for each transaction: */
 };
 enum { SIM_RUN_DONE, SIM_RUN_ABANDONED, SIM_RUN_REFUSED /* only its key counts */ };
@@ -310,6 +317,7 @@ struct sim_node {
     struct dbr_log_op *log_batch;            /* at the disk */
     struct dbr_apply_job *apply_head, **apply_tail;
     bool apply_running;
+    dbr_time gathered_at; /* its last batch of writes */
     size_t n_writers; /* threads that have a long write */
     struct dbr_bulk_job *bulk_head, **bulk_tail;
     bool bulk_running;
@@ -374,6 +382,7 @@ struct sim_world {
     size_t n_entries;
     struct sim_run *runs;
     size_t n_runs, cap_runs;
+    struct sim_key_clock key_clock; /* of the last committed entry that has one */
     uint64_t committed;   /* the highest commit index that a member has had */
     uint64_t floor;       /* newest index that was acknowledged */
     struct sim_ack *acks; /* when it rose */

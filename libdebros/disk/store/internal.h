@@ -18,6 +18,7 @@
 #include "pages/ranges.h"
 #include "slots.h"
 #include "store.h"
+#include "store/clock.h"
 #include "store/repair/fault.h"
 #include "store/idle/idle.h"
 #include "store/checkpoint/background.h"
@@ -126,7 +127,6 @@ struct dbr_namespace {
 struct dbr_encoding {
     struct dbr_proposed *proposed; /* NULL: there is none */
     int64_t time_ms;
-    uint64_t clock_ms;
     uint32_t feature_level;
     struct dbr_namespace *ns; /* whose pages come next, or go on; NULL: that was all */
     bool is_begun;            /* a part of them is out */
@@ -200,6 +200,10 @@ struct dbr_store {
     bool is_in_old_entry;              /* the applier replays one of such a level */
     /* the indexes that the log of a successor has skipped */
     uint64_t gap_from, gap_to;
+    struct dbr_logged_clock {
+        uint64_t index;
+        uint64_t ms;
+    } logged_clock;                 /* clock.h */
     _Atomic int64_t clock_ahead_ms; /* of config.now_ms: the cluster's clock, about */
     uint64_t n_repaired;            /* databases, and pages of those that were closed */
     char bad_index[DBR_BAD_INDEX];  /* on the current time, from before DBR_FEATURE_DATES;
@@ -238,10 +242,6 @@ static inline size_t dbr_store_connections(const struct dbr_store *store)
 {
     return store->config.n_readers + store->config.n_local;
 }
-
-/* The cluster's clock, for readers: as an entry says, and counted on from there. */
-void dbr_store_set_clock(struct dbr_store *store, uint64_t clock_ms); /* 0: unknown */
-uint64_t dbr_store_clock(const struct dbr_store *store);
 
 /* Whether `ns`, which is not held, has a stage. Then it has no checkpoint. */
 static inline bool dbr_namespace_is_staged(const struct dbr_namespace *ns)

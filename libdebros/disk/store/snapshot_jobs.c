@@ -379,6 +379,7 @@ void dbr_snapshot_job_install(struct dbr_store *store, struct dbr_apply_job *job
     (void)dbr_vfs_error(store->vfs, true);
     dbr_proposed_drop(store, 1);
     store->partial = 0;
+    store->logged_clock = (struct dbr_logged_clock){0}; /* it may have fallen since */
     store->durable = index;
     dbr_store_forget_journal(store);
     dbr_quarantine_begin(store);

@@ -182,6 +182,7 @@ int dbr_store_start(struct dbr_store *store, debros_detail *detail)
     store->applied_at_open = applied > snapshot ? applied : snapshot;
     store->committed_at_open = dbr_namespaces_newest(store);
     atomic_store(&store->applied, store->applied_at_open);
+    dbr_store_find_clock(store);
     int err =
         dbr_snapshot_install_forget_old(store->snapshots, store->applied_at_open, detail);
     if (err == 0) {
@@ -235,7 +236,8 @@ uint32_t dbr_store_feature_level(const struct dbr_store *store)
 struct dbr_expiry dbr_store_expiry(struct dbr_store *store)
 {
     const struct dbr_namespace *newest = dbr_idle_summary(store)->newest;
-    struct dbr_expiry expiry = {.clock_ms = newest != NULL ? newest->idle.newest_ms : 0};
+    struct dbr_expiry expiry = {.clock_ms = newest != NULL ? newest->idle.newest_ms : 0,
+                                .logged_ms = store->logged_clock.ms};
     const struct dbr_namespace *first = NULL;
     for (const struct dbr_namespace *ns = store->open; ns != NULL;
          ns = ns->next_open) {
@@ -244,6 +246,8 @@ struct dbr_expiry dbr_store_expiry(struct dbr_store *store)
         if (ns->clock_ms > expiry.clock_ms) {
             expiry.clock_ms = ns->clock_ms;
         }
+        expiry.lacks_clock = expiry.lacks_clock || ns->differs ||
+                             (!is_held && dbr_db_is_unreadable(ns->db));
         bool is_stuck = ns->differs || (ns->checks.n_damaged > 0 &&
                                         ns->checks.n_repaired < ns->expires_after);
         if (ns->visible && !is_stuck && due_ms != 0 &&
@@ -255,6 +259,7 @@ struct dbr_expiry dbr_store_expiry(struct dbr_store *store)
         expiry.due_ms = first->db->kv.due_ms;
         memcpy(expiry.ns, first->name, sizeof(expiry.ns));
     }
+    expiry.lacks_clock = expiry.lacks_clock || dbr_idle_summary(store)->n_unreadable > 0;
     first = dbr_idle_summary(store)->first_due;
     if (first != NULL && (expiry.due_ms == 0 || first->idle.due_ms < expiry.due_ms)) {
         expiry.due_ms = first->idle.due_ms;

@@ -22,6 +22,8 @@ struct dbr_unreadable_schemas {
  * (sql/write/expiry.c). */
 struct dbr_expiry {
     uint64_t clock_ms;             /* the newest that any of them was counted by */
+    bool lacks_clock;              /* one of them cannot tell its own */
+    uint64_t logged_ms;            /* of the last entry with a clock; 0: none is known */
     uint64_t due_ms;               /* when the first one ends; 0: none does */
     char ns[DBR_SQL_MAX_NAME + 1]; /* where that one is */
 };

@@ -239,6 +239,73 @@ static void an_erasure_is_sent_again_after_a_snapshot(void **state)
     assert_string_equal(follower.job->report.differs, "");
 }
 
+/* The follower's snapshot has left out the database. */
+static void an_erasure_is_sent_twice_before_it_commits(void **state)
+{
+    struct dbr_apply_job *jobs[2];
+    (void)state;
+    erase();
+    freeze();
+    assert_int_equal(receive(), 0);
+    install();
+    for (size_t i = 0; i < DBR_COUNT(jobs); i++, leader.index++) {
+        leader.seq--;
+        jobs[i] = leading_run(&leader, DBR_COMMAND(DBR_CMD_ERASE));
+    }
+    leader.index -= DBR_COUNT(jobs);
+    for (size_t i = 0; i < DBR_COUNT(jobs); i++) {
+        assert_int_equal(leading_commit(&leader, jobs[i]), 0);
+        assert_int_equal(leading_commit(&follower, jobs[i]), 0);
+        assert_string_equal(follower.job->report.differs, "");
+        dbr_apply_job_destroy(jobs[i]);
+        if (i == 0) { /* another member gets its snapshot only now */
+            freeze();
+            assert_int_equal(receive(), 0);
+            install();
+        }
+    }
+}
+
+/* The snapshot leaves the follower's database as it is, and open. */
+static void no_earlier_clock_outlasts_a_snapshot(void **state)
+{
+    const debros_value pair[] = {dbr_sql_blob("k", 1), dbr_sql_blob("v", 1),
+                                 dbr_sql_integer(9000)};
+    const debros_statement put = {DBR_COMMAND(DBR_CMD_KV_PUT_TTL), pair, 3};
+    (void)state;
+    struct dbr_sql_transaction t = fixture_transaction(&follower, "default", &put, 1);
+    t.key.seq = leader.seq + 100;
+    struct dbr_apply_job *lost =
+        leading_run_entry(&follower, fixture_entry(follower.index + 1, &t, 1));
+    assert_int_not_equal(lost->report.expiry.due_ms, 0);
+    dbr_apply_job_destroy(lost);
+    fixture_must(&leader, "_system", "INSERT INTO cluster VALUES('other', 1)");
+    freeze();
+    assert_int_equal(receive(), 0);
+    install();
+    assert_int_equal(follower.job->report.expiry.clock_ms, 0);
+    assert_int_equal(follower.job->report.expiry.logged_ms, 0);
+}
+
+/* Readers notice by it that the schema may be another one. */
+static void each_of_two_proposed_images_begins_a_generation(void **state)
+{
+    struct dbr_apply_job *jobs[2];
+    const struct dbr_namespace *ns = dbr_namespace_find(leader.store, "default");
+    (void)state;
+    for (size_t i = 0; i < DBR_COUNT(jobs); i++, leader.index++) {
+        jobs[i] = leading_run(&leader, DBR_COMMAND(DBR_CMD_IMAGE));
+        assert_null(jobs[i]->write.parts->next);
+    }
+    leader.index -= DBR_COUNT(jobs);
+    for (size_t i = 0; i < DBR_COUNT(jobs); i++) {
+        uint64_t generation = ns->generation;
+        assert_int_equal(leading_commit(&leader, jobs[i]), 0);
+        assert_int_equal(ns->generation, generation + 1);
+        dbr_apply_job_destroy(jobs[i]);
+    }
+}
+
 /* The leader keeps its erased file. The follower makes a new one. */
 static void create_again_after_a_snapshot(void)
 {
@@ -861,6 +928,9 @@ int main(void)
         TEST(a_full_disk_ends_only_a_view_that_takes_room),
         TEST(entries_before_an_erasure_follow_a_snapshot),
         TEST(an_erasure_is_sent_again_after_a_snapshot),
+        TEST(an_erasure_is_sent_twice_before_it_commits),
+        TEST(each_of_two_proposed_images_begins_a_generation),
+        TEST(no_earlier_clock_outlasts_a_snapshot),
         TEST(an_erased_name_is_used_again),
         TEST(no_reader_keeps_the_schema_of_an_erased_namespace),
         TEST(the_power_fails_at_each_step),

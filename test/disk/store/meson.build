@@ -8,7 +8,7 @@ exhaustive = {'suite': ['store', 'exhaustive'], 'timeout': 600}
 # For the thread sanitizer.
 threads = {'suite': ['store', 'threads']}
 test_programs += {'store_tests': {
-  'files': ['apply', 'apply_outcomes', 'background', 'backup', 'bit_rot', 'catch_up', 'checkpoint', 'crash', 'cursor', 'deferred',
+  'files': ['apply', 'apply_outcomes', 'background', 'backup', 'bit_rot', 'catch_up', 'checkpoint', 'clock', 'crash', 'cursor', 'deferred',
             'disk', 'encode', 'erase', 'execute', 'flush', 'idle', 'journal', 'keep', 'light', 'long_write', 'namespace',
             'query', 'repair', 'replicate', 'reserve', 'restore', 'shrink', 'slots', 'stages',
             'store', 'sums', 'transaction', 'vacuum',

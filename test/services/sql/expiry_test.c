@@ -4,6 +4,7 @@
 #include "frame/frame.h"
 #include "frame/request.h"
 #include "group/group.h"
+#include "groups_cluster.h"
 #include "sql/internal.h"
 #include "sql/sql.h"
 #include "sql/write/state.h"
@@ -115,6 +116,59 @@ static void it_ends_after_a_restart(void **state)
     fixture_down(&f);
 }
 
+/* The next leader knows no delays. It begins at the clock of the write instead. */
+static void a_slow_write_keeps_its_time_at_the_next_leader(void **state)
+{
+    (void)state;
+    fixture_up(&f, 1);
+    f.world.nodes[0].disk_hangs_until = f.world.now + 5000;
+    assert_int_equal(put_for(0, 'a', 10000), 0);
+    dbr_time end = f.world.now + 10000;
+    assert_int_equal(run(0, "DELETE FROM t", NULL, 0), 0);
+    sim_crash_node(&f.world, 0, false);
+    sim_start_node(&f.world, 0);
+    wait_ms((uint32_t)(end - f.world.now) - 100);
+    assert_true(is_there(0, 'a'));
+    fixture_down(&f);
+}
+
+static int in_other(enum dbr_request_type type, const debros_statement *statement)
+{
+    struct sim_op *op = sim_ns_op(&f.world, 0, type, "other");
+    op->request.number = type == DBR_REQUEST_NS_DROP ? DBR_DROP_ERASE : 0;
+    op->statements[0] = statement != NULL ? *statement : (debros_statement){0};
+    int status = sim_test_run(&f.world, op, 20000);
+    sim_op_free(op);
+    return status;
+}
+
+/* Only the erased database had a recent clock, and the leader ends before it saves. */
+static void an_erasure_adds_a_minute_at_most(void **state)
+{
+    const debros_value params[] = {dbr_sql_blob("b", 1), dbr_sql_blob("v", 1),
+                                   dbr_sql_integer(9000000)};
+    const debros_statement put = {DBR_COMMAND(DBR_CMD_KV_PUT_TTL), params, 3};
+    (void)state;
+    fixture_up(&f, 1);
+    assert_int_equal(in_other(DBR_REQUEST_NS_CREATE, NULL), 0);
+    assert_int_equal(put_for(0, 'a', 200000), 0);
+    for (int i = 0; i < 4; i++) {
+        wait_ms(45000);
+        assert_int_equal(in_other(DBR_REQUEST_EXEC, &put), 0);
+    }
+    dbr_group_sql(f.world.nodes[0].core->group)->writes->clock.retry_at = DBR_TIME_NEVER;
+    assert_int_equal(in_other(DBR_REQUEST_NS_DROP, NULL), 0);
+    wait_ms(3000);
+    assert_in_range(dbr_store_expiry(f.world.nodes[0].store).clock_ms, 1, 45000);
+    sim_crash_node(&f.world, 0, false);
+    sim_start_node(&f.world, 0);
+    wait_ms(10000);
+    assert_true(is_there(0, 'a'));
+    wait_ms(75000);
+    assert_false(is_there(0, 'a'));
+    fixture_down(&f);
+}
+
 static void many_end_at_once(void **state)
 {
     (void)state;
@@ -150,6 +204,8 @@ int main(void)
         cmocka_unit_test(a_lost_leader_takes_no_time_from_it),
         cmocka_unit_test(the_delay_of_a_slow_write_is_for_its_own_key),
         cmocka_unit_test(it_ends_after_a_restart),
+        cmocka_unit_test(a_slow_write_keeps_its_time_at_the_next_leader),
+        cmocka_unit_test(an_erasure_adds_a_minute_at_most),
         cmocka_unit_test(many_end_at_once),
         cmocka_unit_test(an_old_cluster_says_why_not),
     };

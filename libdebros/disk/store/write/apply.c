@@ -14,6 +14,7 @@
 static int apply_decoded(struct dbr_apply *a, const struct dbr_apply_entry *entry,
                          const struct dbr_sql_entry *decoded)
 {
+    dbr_store_note_clock(a->store, entry->index, decoded->clock_ms);
     if (decoded->n_transactions > 0) {
         return dbr_legacy_replay(a, entry, decoded);
     }

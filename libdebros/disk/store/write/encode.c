@@ -38,7 +38,6 @@ int dbr_encode_begin(struct dbr_apply *a, struct dbr_proposed *proposed,
     struct dbr_encoding *e = &a->store->encoding;
     *e = (struct dbr_encoding){.proposed = proposed,
                                .time_ms = entry->time_ms,
-                               .clock_ms = entry->clock_ms,
                                .feature_level = entry->feature_level};
     e->ns = find_changed(e, a->store->open);
     return dbr_encode_run(a);
@@ -176,7 +175,7 @@ static int add_part(struct dbr_apply *a, struct dbr_apply_part *part)
     struct dbr_encoding *e = &a->store->encoding;
     int err = 0;
     dbr_sql_entry_head(&part->data, e->feature_level, e->time_ms, 0);
-    dbr_sql_entry_clock(&part->data, e->clock_ms);
+    dbr_sql_entry_clock(&part->data, e->proposed->clock_ms);
     if (e->ns == NULL && e->ends_together) {
         add_last_parts(a->store, &part->data);
     }

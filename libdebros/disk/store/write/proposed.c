@@ -70,6 +70,7 @@ struct dbr_proposed *dbr_proposed_add(struct dbr_apply *a)
     *end = p;
     p->index = a->proposes;
     p->term = a->job->write.term;
+    p->clock_ms = a->job->write.batch.entry.clock_ms;
     p->system_ran = a->system_ran;
     p->lost_changes = a->lost_changes;
     p->outcomes = a->job->outcomes;
@@ -179,6 +180,7 @@ int dbr_proposed_commit(struct dbr_apply *a, const struct dbr_apply_entry *entry
         return 0;
     }
     *done = true;
+    dbr_store_note_clock(store, entry->index, p->clock_ms);
     if (!p->is_whole || entry->index - p->index + 1 < p->n_parts) {
         store->partial = p->index;
         return 0;

@@ -12,6 +12,7 @@ struct dbr_proposed {
     struct dbr_proposed *next; /* of a later entry */
     uint64_t index;            /* of the first part */
     uint64_t term;
+    uint64_t clock_ms;
     uint64_t n_parts; /* that were handed out */
     bool is_whole;    /* there are no more */
     bool system_ran;

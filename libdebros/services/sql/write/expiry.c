@@ -38,6 +38,16 @@ bool dbr_sql_has_caught_up(struct dbr_sql *sql)
     return sql->replica->applied >= clock->ready_index;
 }
 
+/* The log tells what the databases cannot. A damaged one can have any clock up to that of
+ * the last entry: after a start below it, the next leader would jump. And an erased one
+ * may have had the last save. */
+static uint64_t known_clock(const struct dbr_expiry *expiry)
+{
+    uint64_t age_ms = expiry->lacks_clock ? 0 : SAVE_MS;
+    return expiry->logged_ms > expiry->clock_ms + age_ms ? expiry->logged_ms - age_ms
+                                                         : expiry->clock_ms;
+}
+
 uint64_t dbr_sql_clock(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_sql_clock *clock = &sql->writes->clock;
@@ -57,10 +67,8 @@ uint64_t dbr_sql_clock(struct dbr_sql *sql, dbr_time now)
     }
     const struct dbr_access *access = sql->config.access;
     uint64_t first_ms = access != NULL ? access->clock_ms : 0;
-    clock->base_ms =
-        (first_ms > sql->writes->expiry.clock_ms ? first_ms
-                                                 : sql->writes->expiry.clock_ms) +
-        1;
+    uint64_t known_ms = known_clock(&sql->writes->expiry);
+    clock->base_ms = (first_ms > known_ms ? first_ms : known_ms) + 1;
     if (first_ms != 0 && !access->is_open) {
         return clock->base_ms; /* the target of a move: nobody can renew its keys yet */
     }
