@@ -299,8 +299,10 @@ static int check_action(struct dbr_db *db, int action, const char *a, const char
         return SQLITE_OK;
     case SQLITE_ALTER_TABLE:
         dbr_script_alter(db, b);
-        db->changes_schema = true;
-        return check_names(db, a, b);
+        __attribute__((fallthrough));
+    case SQLITE_DROP_TABLE:
+        dbr_keyrings_see(db, action == SQLITE_DROP_TABLE ? a : b);
+        __attribute__((fallthrough));
     default:
         /* CREATE, DROP */
         db->changes_schema = true;

@@ -327,6 +327,7 @@ void dbr_db_close(struct dbr_db *db)
     dbr_capture_close(db);
     dbr_stale_finish(&db->stale);
     dbr_streams_close(&db->streams);
+    dbr_keyrings_forget(&db->keyrings);
     dbr_dedup_destroy(db->dedup);
     for (size_t i = 0; i < DBR_COUNT(db->internal); i++) {
         (void)sqlite3_finalize(db->internal[i]);
@@ -347,7 +348,7 @@ void dbr_db_clear_cache(struct dbr_db *db)
 {
     db->kv.table = DBR_KV_UNKNOWN;
     db->dates_known = false; /* whoever calls this has changed the schema, or undone it */
-    db->stale.is_known = db->knows_captures = false;
+    db->stale.is_known = db->knows_captures = db->keyrings.is_at_risk = false;
     dbr_streams_forget(&db->streams);
     dbr_cache_clear(&db->cache);
 }

@@ -12,6 +12,7 @@
 #include "db/functions/counters.h"
 #include "db/functions/dates.h"
 #include "builtin.h"
+#include "keyrings.h"
 #include "kv.h"
 #include "multi/peer_id.h"
 #include "quiet.h"
@@ -91,6 +92,7 @@ struct dbr_db {
     bool has_like_mark;  /* the user's statement: command/like_mark.h */
     bool trusts_schema;  /* triggers and views may use full text search */
     struct dbr_script script;
+    struct dbr_keyrings keyrings;
     char refusal[192]; /* "" or why the last statement was denied */
     struct dbr_unreadable unreadable;
     int64_t build; /* build.h */

@@ -11,6 +11,7 @@ lib_db = static_library('dbr_db', files(
   'description.c',
   'foreign_keys.c',
   'fork.c',
+  'keyrings.c',
   'kv.c',
   'namespace_file.c',
   'orphans.c',

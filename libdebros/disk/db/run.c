@@ -414,6 +414,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
         return db->kv.is_named ? 0 : run_word(out, db, vfs);
     }
     int rc = dbr_old_replicas_before(db, statement->sql);
+    rc = rc == SQLITE_OK ? dbr_keyrings_note(db) : rc;
     rc = rc == SQLITE_OK ? dbr_capture_begin(db, stmt) : rc;
     rc = rc == SQLITE_OK ? dbr_counters_before(db, statement->sql) : rc;
     int64_t before = sqlite3_total_changes64(db->sql);

@@ -305,6 +305,7 @@ void dbr_script_begin(struct dbr_db *db, const struct dbr_sql_transaction *trans
                                      .is_one = is_known && transaction->n_statements > 1,
                                      .is_loading = is_known && !db->is_restricted &&
                                                    is_loading(db, transaction)};
+    dbr_keyrings_forget(&db->keyrings);
     db->script.is_step = is_step_of_rebuild(transaction);
     db->script.orphans.are_anywhere = db->proposes == 0; /* as old entries have run */
 }
@@ -317,6 +318,7 @@ void dbr_script_end(struct dbr_db *db)
     db->script.is_one = db->script.is_loading = db->script.has_temp = false;
     db->script.is_case_sensitive = false;
     db->script.keys = DBR_KEYS_ON;
+    dbr_keyrings_forget(&db->keyrings);
 }
 
 static int go_back(struct dbr_db *db)
@@ -441,13 +443,18 @@ int dbr_script_check(struct dbr_db *db, int *reason, char *words, int size)
                        "BEGIN without COMMIT: the end of the script is missing");
         return SQLITE_OK;
     }
+    int rc = dbr_keyrings_check(db, words, size);
+    if (rc != SQLITE_OK || words[0] != '\0') {
+        *reason = SQLITE_CONSTRAINT;
+        return rc;
+    }
     const struct dbr_orphans *orphans = &db->script.orphans;
     bool has_changes = orphans->n_changed > 0 && !db->script.is_step;
     if (!orphans->are_possible || !(has_changes || orphans->are_anywhere)) {
         return SQLITE_OK;
     }
-    int rc = sqlite3_table_column_metadata(db->sql, "main", DBR_SCRIPT_RESTORING, NULL,
-                                           NULL, NULL, NULL, NULL, NULL);
+    rc = sqlite3_table_column_metadata(db->sql, "main", DBR_SCRIPT_RESTORING, NULL, NULL,
+                                       NULL, NULL, NULL, NULL);
     if (rc != SQLITE_ERROR) { /* the table is there, or nobody knows */
         return rc;
     }

@@ -13,6 +13,39 @@ static void a_seal_is_created_once_and_changed_by_owners(void **state)
     assert_int_equal(put(node, seal, "a", dbr_bytes_str("1")), 0);
 }
 
+static int drop_in_transaction(unsigned flags)
+{
+    debros_tx tx = 0;
+    const debros_statement texts[] = {{.sql = "DROP TABLE debros_seals"},
+                                      {.sql = "CREATE TABLE other(a)"}};
+    debros_sql req = {0};
+    assert_int_equal(
+        outcome(node, &req.base, debros_tx_begin(node, &tx, flags, &req, NULL)), 0);
+    for (size_t i = 0; i < 2; i++) {
+        req = (debros_sql){.statements = &texts[i], .n_statements = 1};
+        assert_int_equal(outcome(node, &req.base, debros_tx_run(node, tx, 0, &req, NULL)),
+                         0);
+    }
+    req = (debros_sql){0};
+    return outcome(node, &req.base, debros_tx_commit(node, tx, &req, NULL));
+}
+
+static void seals_go_only_on_purpose(void **state)
+{
+    (void)state;
+    create_seal("kept");
+    assert_int_equal(put(node, seal, "b", dbr_bytes_str("2")), 0);
+    assert_int_equal(harness_exec(node, "DROP TABLE debros_seals"), DEBROS_ESQL);
+    assert_int_equal(drop_in_transaction(0), DEBROS_ESQL);
+    assert_int_equal(drop_in_transaction(DEBROS_TX_IMMEDIATE), DEBROS_ESQL);
+    assert_text(get(client, seal, "b", 0), "2");
+    /* The steps of the manual, by an admin that is not the creator. */
+    assert_int_equal(harness_exec(client, "DROP TRIGGER debros_seals_delete"), 0);
+    assert_int_equal(harness_exec(client, "DELETE FROM debros_seals"), 0);
+    assert_int_equal(harness_exec(client, "DROP TABLE debros_seals"), 0);
+    create_seal("next");
+}
+
 static void concurrent_changes_of_two_owners_all_count(void **state)
 {
     (void)state;
@@ -45,6 +78,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_seal_is_created_once_and_changed_by_owners),
+        cmocka_unit_test(seals_go_only_on_purpose),
         cmocka_unit_test(concurrent_changes_of_two_owners_all_count),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);

@@ -12,7 +12,8 @@
 #define REFUSE " BEGIN SELECT RAISE(ABORT, 'only an owner can change a seal'); END"
 
 /* Signatures protect the content of a keyring. The triggers keep other writers from
- * destroying it. With a rowid, INSERT OR REPLACE could delete any row. */
+ * destroying it, and db/keyrings.h does so for DROP and ALTER. With a rowid, INSERT OR
+ * REPLACE could delete any row. */
 static const char *const schema[] = {
     "CREATE TABLE IF NOT EXISTS debros_seals(creator TEXT NOT NULL, name TEXT NOT NULL, "
     "owners TEXT NOT NULL, keyring BLOB NOT NULL, PRIMARY KEY(creator, name)) "
