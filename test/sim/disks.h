@@ -62,6 +62,7 @@ struct disks_member {
      * other one, or if the log has lost its note of the snapshot that brought it. */
     bool may_doubt_log;
     bool had_other_database;
+    bool has_copy;  /* of disks_copy_aside() */
     bool is_needed; /* for a while, no other running member has its newest entries */
     int n_ends;
     struct {
@@ -107,6 +108,8 @@ void disks_strike(struct disks_member *m);
 void disks_strike_log(struct disks_member *m, bool has_crashed);
 /* One of the next reads or writes of such a file goes wrong. */
 void disks_set_trap(struct disks_member *m, enum disks_kind kind);
+/* A person copies a database of this member to db/old.db. */
+void disks_copy_aside(struct disks *d, int node);
 /* `page` counts from 0. */
 void disks_damage_page(struct disks_member *m, const char *path, size_t page);
 /* Of all runs. False: some fault has never hit. */

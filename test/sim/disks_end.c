@@ -200,6 +200,17 @@ static void start_again(struct disks *d, int node)
     sim_close_node(&d->w, node);
 }
 
+static void find_copy(struct disks *d, int node)
+{
+    const char *path = NULL;
+    for (size_t i = 0; (path = sim_disk_path(d->w.nodes[node].disk, i)) != NULL; i++) {
+        if (strstr(path, "/old.db") != NULL) {
+            return;
+        }
+    }
+    sim_fail(&d->w, "n%d has deleted the copy of a person", node);
+}
+
 void disks_check_end(struct disks *d)
 {
     disks_load_drain(d);
@@ -213,6 +224,9 @@ void disks_check_end(struct disks *d)
     for (int i = 0; i < d->w.config.n_nodes && disks_is_good(d); i++) {
         if (d->w.nodes[i].has_bad_disk) {
             start_again(d, i);
+        }
+        if (d->members[i].has_copy) {
+            find_copy(d, i);
         }
     }
 }

@@ -200,6 +200,23 @@ static bool change_database(struct disks_member *m, const char *path)
     return true;
 }
 
+void disks_copy_aside(struct disks *d, int node)
+{
+    static const char *const endings[] = {".db", ".db-wal"};
+    struct sim_disk *disk = d->w.nodes[node].disk;
+    char from[DBR_PATH_MAX];
+    char to[DBR_PATH_MAX];
+    for (size_t i = 0; i < DBR_COUNT(endings); i++) {
+        dbr_path_format(from, "db/%s%s", disks_spaces[0], endings[i]);
+        dbr_path_format(to, "db/old%s", endings[i]);
+        if (content_of(disk, from).len > 0) {
+            sim_disk_put(disk, to, content_of(disk, from));
+            d->members[node].has_copy = true;
+        }
+    }
+    (void)sim_disk_fs(disk)->ops->sync_dir(sim_disk_fs(disk), "db");
+}
+
 /* Anywhere, between two pages, or where an earlier write has ended. */
 static size_t pick_cut(struct disks_member *m, const char *path, size_t len)
 {

@@ -139,6 +139,12 @@ static void be_absent(struct disks *d, int node)
 {
     stop_member(d, node, CLEAN + disks_pick(d, 3));
     disks_pass(d, ABSENT_MS, true);
+    if (d->w.config.seed % 2 == 0) { /* then only the snapshot sees the copy */
+        start_all(d);
+    }
+    if (!d->w.nodes[node].has_bad_disk) {
+        disks_copy_aside(d, node);
+    }
     start_all(d);
 }
 

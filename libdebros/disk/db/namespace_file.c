@@ -34,19 +34,27 @@ const char *dbr_namespace_of_file(char name[DBR_PATH_MAX], const char *file)
     return dbr_namespace_name_ok(name) ? file + len : NULL;
 }
 
-bool dbr_namespace_file_is_own(const char *file)
+/* Also while it is being written. */
+static bool is_one_of(const char *text, const char *const *words, size_t n)
 {
-    static const char *const endings[] = {
-        "",           ".db",     ".db-wal",  ".db-shm", ".db-journal",
-        ".checksums", ".staged", ".dropped", ".missed", ".lost"};
-    char name[DBR_PATH_MAX];
-    const char *ending = dbr_namespace_of_file(name, file);
-    for (size_t i = 0; ending != NULL && i < DBR_COUNT(endings); i++) {
-        size_t len = strlen(endings[i]);
-        if (strncmp(ending, endings[i], len) == 0 &&
-            (ending[len] == '\0' || strcmp(ending + len, ".tmp") == 0)) {
+    for (size_t i = 0; i < n; i++) {
+        size_t len = strlen(words[i]);
+        if (strncmp(text, words[i], len) == 0 &&
+            (text[len] == '\0' || strcmp(text + len, ".tmp") == 0)) {
             return true;
         }
     }
     return false;
+}
+
+bool dbr_namespace_file_is_own(const char *file)
+{
+    static const char *const names[] = {"checkpoint", "sums", "sums-stamped", "idle"};
+    static const char *const endings[] = {".db",         ".db-wal",    ".db-shm",
+                                          ".db-journal", ".checksums", ".staged",
+                                          ".dropped",    ".missed",    ".lost"};
+    char name[DBR_PATH_MAX];
+    const char *ending = dbr_namespace_of_file(name, file);
+    return ending != NULL && (is_one_of(file, names, DBR_COUNT(names)) ||
+                              is_one_of(ending, endings, DBR_COUNT(endings)));
 }

@@ -13,7 +13,7 @@ void dbr_namespace_path(char out[DBR_PATH_MAX], const char *name);
 /* For a file NAME.ENDING in that folder: the ending with its dot, or "". NULL: no
  * namespace can have that name. */
 const char *dbr_namespace_of_file(char name[DBR_PATH_MAX], const char *file);
-/* False: the store gives no file in that folder this name. */
+/* Whether the store gives a file in that folder this name. Not for received files. */
 bool dbr_namespace_file_is_own(const char *file);
 
 #endif

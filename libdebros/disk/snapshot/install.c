@@ -101,50 +101,44 @@ int dbr_snapshot_install_note(struct dbr_snapshot_store *store, uint64_t index,
 struct clear {
     struct dbr_fs *fs;
     const struct dbr_descriptor *d;
+    bool spares_checksums;
     int err;
 };
 
-static bool keeps(struct dbr_fs *fs, const struct dbr_descriptor *d, const char *ns)
+/* A database without a received file stays, or has moved in already. */
+static bool is_in_place(struct dbr_fs *fs, const struct dbr_descriptor *d, const char *ns)
 {
     char path[DBR_PATH_MAX];
     size_t file = dbr_descriptor_find(d, ns);
     dbr_snapshot_file_in_file_path(path, d->id, file);
-    return d->by_ranges && file < d->n_files && !fs->ops->exists(fs, path);
+    return file < d->n_files && !fs->ops->exists(fs, path);
+}
+
+bool dbr_snapshot_install_is_in_place(const struct dbr_snapshot_store *store,
+                                      const struct dbr_descriptor *d, const char *ns)
+{
+    return is_in_place(store->fs, d, ns);
 }
 
 bool dbr_snapshot_install_keeps(const struct dbr_snapshot_store *store,
                                 const struct dbr_descriptor *d, const char *ns)
 {
-    return keeps(store->fs, d, ns);
+    return d->by_ranges && is_in_place(store->fs, d, ns);
 }
 
-/* NAME.db, and its WAL and its stage. */
-static bool is_kept(const struct clear *clear, const char *name)
+/* A database that stays keeps its WAL and its stage too. */
+static bool must_go(const struct clear *clear, const char *name)
 {
     char ns[DBR_PATH_MAX];
     const char *ending = dbr_namespace_of_file(ns, name);
-    return ending != NULL && *ending != '\0' && keeps(clear->fs, clear->d, ns);
-}
-
-/* What is received; and a database whose received file is gone has moved in already. */
-static bool is_new(const struct clear *clear, const char *name)
-{
-    if (dbr_snapshot_file_is_in(name, clear->d->id)) {
-        return true;
+    if (ending == NULL || dbr_snapshot_file_is_in(name, clear->d->id) ||
+        (clear->spares_checksums && strcmp(ending, ".checksums") == 0)) {
+        return false;
     }
-    if (clear->d->by_ranges) {
-        return is_kept(clear, name);
-    }
-    for (size_t i = 0; i < clear->d->n_files; i++) {
-        const char *own = clear->d->files[i].name;
-        size_t len = strlen(own);
-        if (strncmp(name, own, len) == 0 && strcmp(name + len, ".db") == 0) {
-            char path[DBR_PATH_MAX];
-            dbr_snapshot_file_in_file_path(path, clear->d->id, i);
-            return !clear->fs->ops->exists(clear->fs, path);
-        }
-    }
-    return false;
+    bool may_stay = clear->d->by_ranges ? *ending != '\0' : strcmp(ending, ".db") == 0;
+    return (dbr_namespace_file_is_own(name) ||
+            dbr_snapshot_file_is_received(clear->fs, name)) &&
+           !(may_stay && is_in_place(clear->fs, clear->d, ns));
 }
 
 /* The store makes none here. This also sees one that it cannot list. */
@@ -159,7 +153,7 @@ static void remove_file(void *data, const char *name)
 {
     struct clear *clear = data;
     char path[DBR_PATH_MAX];
-    if (clear->err == 0 && dbr_namespace_file_is_own(name) && !is_new(clear, name)) {
+    if (clear->err == 0 && must_go(clear, name)) {
         dbr_path_format(path, DBR_DB_FOLDER "/%s", name);
         int err = clear->fs->ops->remove(clear->fs, path);
         clear->err =
@@ -233,17 +227,23 @@ static int forget_checkpoint(struct dbr_fs *fs)
     return err == 0 || err == DEBROS_ENOTFOUND ? fs->ops->sync_dir(fs, folder) : err;
 }
 
-/* Only kept databases are open. Removals are durable before the first new file: an old
- * WAL must never meet a new database. */
-static int move_all(struct dbr_fs *fs, struct dbr_descriptor *d)
+static int remove_old(struct dbr_fs *fs, const struct dbr_descriptor *d,
+                      bool spares_checksums)
 {
-    struct clear clear = {.fs = fs, .d = d};
+    struct clear clear = {.fs = fs, .d = d, .spares_checksums = spares_checksums};
     int err = fs->ops->list(fs, DBR_DB_FOLDER, remove_file, &clear);
     err = err == 0 ? clear.err : err;
+    return err == 0 ? fs->ops->sync_dir(fs, DBR_DB_FOLDER) : err;
+}
+
+/* Only kept databases are open. Removals are durable before the first new file: an old
+ * WAL must never meet a new database. The checksums go last, because a database without
+ * them counts as a person's copy. */
+static int move_all(struct dbr_fs *fs, struct dbr_descriptor *d)
+{
+    int err = remove_old(fs, d, true);
+    err = err == 0 ? remove_old(fs, d, false) : err;
     err = err == 0 ? forget_checkpoint(fs) : err;
-    if (err == 0) {
-        err = fs->ops->sync_dir(fs, DBR_DB_FOLDER);
-    }
     for (size_t i = 0; err == 0 && i < d->n_files; i++) {
         err = move_in(fs, d, i);
     }
@@ -256,7 +256,17 @@ static int move_all(struct dbr_fs *fs, struct dbr_descriptor *d)
 int dbr_snapshot_install_read(struct dbr_snapshot_store *store,
                               struct dbr_descriptor *out, debros_detail *detail)
 {
-    return dbr_install_note_read(store->fs, out, detail);
+    return dbr_install_note_read(store->fs, DBR_SWAP_PATH, out, detail);
+}
+
+int dbr_snapshot_install_read_next(struct dbr_snapshot_store *store, uint64_t index,
+                                   struct dbr_descriptor *out, debros_detail *detail)
+{
+    char path[DBR_PATH_MAX];
+    dbr_snapshot_file_noted_path(path, index);
+    return dbr_snapshot_install_has_begun(store)
+               ? dbr_snapshot_install_read(store, out, detail)
+               : dbr_install_note_read(store->fs, path, out, detail);
 }
 
 int dbr_snapshot_install_done(struct dbr_snapshot_store *store, struct dbr_descriptor *d,
@@ -272,7 +282,7 @@ int dbr_snapshot_install_swap(struct dbr_snapshot_store *store, uint64_t *index,
                               debros_detail *detail)
 {
     struct dbr_descriptor d;
-    int err = dbr_install_note_read(store->fs, &d, detail);
+    int err = dbr_snapshot_install_read(store, &d, detail);
     if (err == 0) {
         err = move_all(store->fs, &d);
         *index = d.index;

@@ -30,6 +30,12 @@ int dbr_snapshot_install_begin(struct dbr_snapshot_store *store, uint64_t index,
 /* The snapshot whose swap has begun. */
 int dbr_snapshot_install_read(struct dbr_snapshot_store *store,
                               struct dbr_descriptor *out, debros_detail *detail);
+/* The same, or else the one that is noted for `index`. */
+int dbr_snapshot_install_read_next(struct dbr_snapshot_store *store, uint64_t index,
+                                   struct dbr_descriptor *out, debros_detail *detail);
+/* False: the swap removes the database that has this name now. */
+bool dbr_snapshot_install_is_in_place(const struct dbr_snapshot_store *store,
+                                      const struct dbr_descriptor *d, const char *ns);
 /* Whether the swap leaves the files of this namespace alone. */
 bool dbr_snapshot_install_keeps(const struct dbr_snapshot_store *store,
                                 const struct dbr_descriptor *d, const char *ns);

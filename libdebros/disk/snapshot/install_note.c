@@ -81,12 +81,14 @@ int dbr_install_note_sweep(struct dbr_fs *fs, const char *path)
     return err == 0 ? sweep.err : err;
 }
 
-int dbr_install_note_read(struct dbr_fs *fs, struct dbr_descriptor *out,
+int dbr_install_note_read(struct dbr_fs *fs, const char *path, struct dbr_descriptor *out,
                           debros_detail *detail)
 {
+    char name[DBR_PATH_MAX];
     struct dbr_buf copy = {0};
     struct dbr_reader r;
-    int err = dbr_fs_read_file(fs, SWAP_COPY, &copy, DBR_DESCRIPTOR_MAX + CRC_SIZE);
+    int err =
+        dbr_fs_read_file(fs, copy_of(name, path), &copy, DBR_DESCRIPTOR_MAX + CRC_SIZE);
     dbr_reader_init(&r, dbr_bytes(copy.data, copy.len));
     debros_bytes bytes =
         dbr_reader_bytes(&r, copy.len > CRC_SIZE ? copy.len - CRC_SIZE : 0);
@@ -94,7 +96,7 @@ int dbr_install_note_read(struct dbr_fs *fs, struct dbr_descriptor *out,
                    dbr_reader_le32(&r) == dbr_crc32c(0, bytes.data, bytes.len) &&
                    dbr_snapshot_file_decode(out, bytes) == 0;
     dbr_buf_finish(&copy);
-    return is_good ? 0 : dbr_snapshot_file_read(fs, DBR_SWAP_PATH, out, detail);
+    return is_good ? 0 : dbr_snapshot_file_read(fs, path, out, detail);
 }
 
 int dbr_install_note_remove(struct dbr_fs *fs)

@@ -14,9 +14,9 @@ int dbr_install_note_begin(struct dbr_fs *fs, const char *path);
 /* Removes the copies of all other notes whose swap has not begun. */
 int dbr_install_note_sweep(struct dbr_fs *fs, const char *path);
 
-/* Of the swap. */
-int dbr_install_note_read(struct dbr_fs *fs, struct dbr_descriptor *out,
+int dbr_install_note_read(struct dbr_fs *fs, const char *path, struct dbr_descriptor *out,
                           debros_detail *detail);
+/* That of the swap. */
 int dbr_install_note_remove(struct dbr_fs *fs);
 
 #endif

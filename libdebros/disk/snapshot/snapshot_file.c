@@ -101,7 +101,7 @@ struct sweep {
 };
 
 /* A namespace can have the same name, but then NAME.db exists. */
-static bool is_received(struct dbr_fs *fs, const char *file)
+bool dbr_snapshot_file_is_received(struct dbr_fs *fs, const char *file)
 {
     char name[DBR_PATH_MAX];
     char database[DBR_PATH_MAX];
@@ -119,7 +119,7 @@ static void sweep_one(void *data, const char *name)
     struct sweep *sweep = data;
     char path[DBR_PATH_MAX];
     if (sweep->err != 0 || strlen(name) >= DBR_PATH_MAX - 16 ||
-        (sweep->is_for_received && !is_received(sweep->fs, name)) ||
+        (sweep->is_for_received && !dbr_snapshot_file_is_received(sweep->fs, name)) ||
         !sweep->wants(sweep->data, name)) {
         return;
     }

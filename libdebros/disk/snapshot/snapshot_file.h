@@ -35,6 +35,8 @@ int dbr_snapshot_file_read(struct dbr_fs *fs, const char *path,
                            struct dbr_descriptor *out, debros_detail *detail);
 /* Is the name that of a file of the snapshot `id`? */
 bool dbr_snapshot_file_is_in(const char *name, const uint8_t *id);
+/* Whether this file in db/ was received for any snapshot. */
+bool dbr_snapshot_file_is_received(struct dbr_fs *fs, const char *file);
 /* Removes what `wants` answers true for, of the names in image/ or of the received files
  * in both folders. */
 int dbr_snapshot_file_sweep(struct dbr_fs *fs,

@@ -12,6 +12,7 @@
 #include "store/checkpoint/sums.h"
 #include "store/checkpoint/write_back.h"
 #include "store/internal.h"
+#include "store/keep_files.h"
 #include "store/repair/quarantine.h"
 #include "store/staging/stages.h"
 #include "store/write/hold.h"
@@ -178,6 +179,7 @@ static int prepare_all(struct dbr_store *store, debros_bytes descriptor,
     }
     err = check_sums(store, &targets->descriptor, detail);
     err = err == 0 ? write_bases(store, detail) : err;
+    dbr_keep_mark_own(store);
     store->expects_snapshot = true;
     for (size_t i = 0; err == 0 && i < targets->descriptor.n_files; i++) {
         err = prepare_file(store, i, detail);

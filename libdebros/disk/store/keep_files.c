@@ -206,7 +206,7 @@ static bool is_taken(struct dbr_fs *fs, const char *name, const char *suffix)
 
 /* It can be the only copy, so it replaces nothing. The WAL can also be that of the right
  * database, so SQLite must not pair the names. */
-static int move_foreign(struct dbr_store *store, const char *name)
+static int move_foreign(struct dbr_store *store, const char *name, const char *what)
 {
     struct dbr_fs *fs = store->fs;
     char db[DBR_PATH_MAX];
@@ -225,10 +225,9 @@ static int move_foreign(struct dbr_store *store, const char *name)
         return err;
     }
     dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
-            "%s/" DBR_DB_FOLDER "/%s.db is a backup or the file of another program, and "
-            "was moved to " DBR_KEPT_FOLDER
+            "%s/" DBR_DB_FOLDER "/%s.db is %s, and was moved to " DBR_KEPT_FOLDER
             "/%s%s. Load such files with `debros restore`",
-            fs->root, name, name, db);
+            fs->root, name, what, name, db);
     if (is_taken(fs, name, wal)) {
         dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
                 "if you have copied its WAL too, first rename %s%s to %s%s-wal: it has "
@@ -249,5 +248,57 @@ int dbr_keep_foreign(struct dbr_store *store, const char *name, debros_detail *d
         return dbr_detail_set(detail, err, "%s: cannot be opened: %s", path,
                               dbr_exhaustion_text(err));
     }
-    return moves ? explain(fs, name, move_foreign(store, name), detail) : 0;
+    err =
+        moves ? move_foreign(store, name, "a backup or the file of another program") : 0;
+    return explain(fs, name, err, detail);
+}
+
+/* ---- Copies that a person has made ---- */
+
+static void checksums_path(char out[DBR_PATH_MAX], const char *name)
+{
+    char database[DBR_PATH_MAX];
+    dbr_namespace_path(database, name);
+    dbr_checksums_path(out, database);
+}
+
+void dbr_keep_mark_own(struct dbr_store *store)
+{
+    struct dbr_fs *fs = store->fs;
+    char path[DBR_PATH_MAX];
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+        struct dbr_file *file = NULL;
+        checksums_path(path, ns->name);
+        if (!fs->ops->exists(fs, path) &&
+            fs->ops->open(fs, &file, path, DBR_FS_CREATE) == 0) {
+            fs->ops->close(fs, file);
+        }
+    }
+    (void)fs->ops->sync_dir(fs, DBR_DB_FOLDER);
+}
+
+bool dbr_keep_is_copy(struct dbr_fs *fs, const char *name)
+{
+    char path[DBR_PATH_MAX];
+    uint64_t size = 0;
+    uint64_t wal_size = 0;
+    checksums_path(path, name);
+    if (fs->ops->exists(fs, path) || strcmp(name, DBR_SQL_SYSTEM_NAMESPACE) == 0) {
+        return false;
+    }
+    dbr_namespace_path(path, name);
+    int err = dbr_fs_size_of(fs, path, &size);
+    dbr_path_format(path, DBR_DB_FOLDER "/%s.db-wal", name);
+    err = err == 0 ? dbr_fs_size_of(fs, path, &wal_size) : err;
+    return err != 0 || size + wal_size > (uint64_t)DBR_STORE_BLANK_PAGES * DBR_PAGE_SIZE;
+}
+
+int dbr_keep_copy(struct dbr_store *store, const char *name, debros_detail *detail)
+{
+    struct dbr_fs *fs = store->fs;
+    char path[DBR_PATH_MAX];
+    checksums_path(path, name);
+    (void)fs->ops->remove(fs, path); /* the next copy must not find them */
+    return explain(fs, name, move_foreign(store, name, "not a database of this member"),
+                   detail);
 }

@@ -66,12 +66,12 @@ static const struct dbr_fs_ops *usual_ops;
 
 static int remove_no_folder(struct dbr_fs *fs, const char *path)
 {
-    return strcmp(path, "db/backups") == 0 ? DEBROS_EIO : usual_ops->remove(fs, path);
+    return strcmp(path, "db/backups.db") == 0 ? DEBROS_EIO : usual_ops->remove(fs, path);
 }
 
 static bool exists_as_folder(struct dbr_fs *fs, const char *path)
 {
-    return strcmp(path, "db/backups/") == 0 || usual_ops->exists(fs, path);
+    return strcmp(path, "db/backups.db/") == 0 || usual_ops->exists(fs, path);
 }
 
 static void a_foreign_folder_does_not_stop_the_swap(void **state)
@@ -81,7 +81,7 @@ static void a_foreign_folder_does_not_stop_the_swap(void **state)
     struct source s;
     source_init(&s);
     init_behind(&f);
-    sim_disk_put(f.disk, "db/backups", dbr_bytes_str("x"));
+    sim_disk_put(f.disk, "db/backups.db", dbr_bytes_str("x"));
     usual_ops = f.config.fs->ops;
     struct dbr_fs_ops ops = *usual_ops;
     ops.remove = remove_no_folder;
@@ -104,6 +104,7 @@ static void swap_beside_foreign_files(bool is_at_start)
         {"db/gone.2.db", "db/gone.2.db"},
         {"db/default (copy).db", "db/default (copy).db"},
         {"db/in-use.txt", "db/in-use.txt"},
+        {"db/old", "db/old"},
         {"db/.keep", "db/.keep"},
         {"image/disk.img", "image/disk.img"},
         {"image/out-of-date", "image/out-of-date"},

@@ -896,6 +896,101 @@ static void the_power_fails_at_each_step(void **state)
     (void)state;
 }
 
+/* ---- The copy of a person ---- */
+
+#define KEPT_COPY "differed/old.db.foreign-1"
+
+static void copy_file(const char *from, const char *to)
+{
+    struct dbr_buf content = {0};
+    if (dbr_fs_read_file(follower.config.fs, from, &content, 1U << 20U) == 0) {
+        assert_int_equal(dbr_fs_write_file(follower.config.fs, to, test_view(content)),
+                         0);
+    }
+    dbr_buf_finish(&content);
+}
+
+static void assert_only_the_copy_is_kept(void)
+{
+    const char *path = NULL;
+    assert_true(staging_size(&follower, KEPT_COPY) > (size_t)N_FILLED * DBR_PAGE_SIZE);
+    for (size_t i = 0; (path = sim_disk_path(follower.disk, i)) != NULL; i++) {
+        bool is_left = strstr(path, "gone.") != NULL || strstr(path, "db/old.") != NULL;
+        /* A power failure in a move can leave both names, and so a second copy. */
+        bool is_copy = strstr(path, "/old.db.foreign-") != NULL;
+        if (is_left || (strstr(path, "differed/") != NULL && !is_copy)) {
+            fail_msg("%s is there", path);
+        }
+    }
+}
+
+/* The group has erased them. They are too new for a checkpoint here. A listing has the
+ * checksums of the second one before its database. */
+static void create_gone(void)
+{
+    static const char secret[] = "CREATE TABLE secret AS SELECT zeroblob(30000) AS a";
+    sim_disk_put(follower.disk, "db/also-gone.checksums", dbr_bytes_str(""));
+    fixture_must(&follower, "_system",
+                 "INSERT INTO namespaces VALUES('gone', debros_index()), "
+                 "('also-gone', debros_index())");
+    fixture_must(&follower, "gone", secret);
+    fixture_must(&follower, "also-gone", secret);
+    while (leader.index <= follower.index) {
+        leading_write(&leader, NULL, "INSERT INTO t(b) VALUES(1)");
+    }
+}
+
+static void a_plain_copy_outlives_a_power_failure_at_each_step(void **state)
+{
+    bool is_done = false;
+    for (uint64_t n = 0; !is_done; n++) {
+        checkpoint(&follower);
+        create_gone();
+        freeze();
+        assert_int_equal(receive(), 0);
+        copy_file(STAGING_DB, "db/old.db");
+        assert_int_equal(log_install(), 0);
+        sim_disk_crash_after(follower.disk, n);
+        is_done = fixture_job(&follower, DBR_APPLY_RESTORE, snapshot) == 0;
+        fixture_crash(&follower);
+        assert_int_equal(hash_of(&follower), hash_of(&leader));
+        assert_only_the_copy_is_kept();
+        assert_int_equal(finish_both(state) + open_both(state), 0);
+    }
+}
+
+/* A start must not take it for a database of its own, which a snapshot would delete. */
+static void a_plain_copy_outlives_a_start_and_a_snapshot(void **state)
+{
+    struct look look;
+    char text[64];
+    for (int has_checksums = 0; has_checksums <= 1; has_checksums++) {
+        checkpoint(&follower);
+        struct dbr_log_op cut = {.type = DBR_LOG_SNAPSHOT,
+                                 .index = follower.index,
+                                 .term = 1,
+                                 .keep_from = follower.index + 1};
+        assert_int_equal(dbr_log_write(follower.log, &cut, NULL), 0);
+        fixture_reopen(&follower);
+        copy_file(STAGING_DB, "db/old.db");
+        if (has_checksums) {
+            copy_file("db/default.checksums", "db/old.checksums");
+        }
+        fixture_reopen(&follower);
+        create_gone();
+        fixture_reopen(&follower);
+        freeze();
+        assert_int_equal(receive(), 0);
+        install();
+        assert_only_the_copy_is_kept();
+        look_open(&look, follower.disk, KEPT_COPY);
+        assert_string_equal(look_ask(&look, "SELECT count(*) FROM t", text), "150");
+        look_close(&look, follower.disk, KEPT_COPY);
+        assert_caught_up();
+        assert_int_equal(finish_both(state) + open_both(state), 0);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_both, finish_both)
@@ -934,6 +1029,8 @@ int main(void)
         TEST(an_erased_name_is_used_again),
         TEST(no_reader_keeps_the_schema_of_an_erased_namespace),
         TEST(the_power_fails_at_each_step),
+        TEST(a_plain_copy_outlives_a_power_failure_at_each_step),
+        TEST(a_plain_copy_outlives_a_start_and_a_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

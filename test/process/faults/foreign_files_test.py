@@ -80,6 +80,17 @@ class Alone(Case):
         self.ok("restore", "-n", "loaded", str(kept / "shop.db.foreign-1"))
         self.assertEqual(self.tables("loaded"), "+t_foreign,t_last")
 
+    def test_a_plain_copy_moves_away_and_can_be_restored(self):
+        self.ok("ns", "create", "copied")
+        self.ok("query", "-n", "copied", "CREATE TABLE t_own(a)")
+        folder = Path(self.cluster.dir(1))
+        self.cluster.processes[1].stop()
+        (folder / "db/old.db").write_bytes((folder / "db/copied.db").read_bytes())
+        self.cluster.start(1)
+        self.assertIn("old.db is not a database of this member", self.cluster.said(1))
+        self.ok("restore", "-n", "old", str(folder / "differed/old.db.foreign-1"))
+        self.assertEqual(self.tables("old"), "+t_own")
+
 
 class Three(Case):
     def test_a_member_fetches_the_right_database(self):

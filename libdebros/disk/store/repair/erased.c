@@ -17,7 +17,7 @@
 
 /* ---- The proof ---- */
 
-static bool is_unused(struct dbr_store *store, const char *name)
+static bool ask_system(struct dbr_store *store, const char *name)
 {
     debros_detail unused;
     sqlite3_stmt *stmt = NULL;
@@ -32,6 +32,14 @@ static bool is_unused(struct dbr_store *store, const char *name)
     rc = rc == SQLITE_OK ? dbr_builtin_step(db, stmt) : rc;
     (void)sqlite3_finalize(stmt);
     return rc == SQLITE_ROW;
+}
+
+bool dbr_erased_is_unused(struct dbr_store *store, const char *name)
+{
+    bool is_unused = !dbr_namespace_has_fault(store->system) && ask_system(store, name);
+    (void)dbr_vfs_error(store->vfs, true);
+    dbr_checks_set_met(NULL);
+    return is_unused;
 }
 
 /* After a start, each file can be at another entry. */
@@ -72,7 +80,7 @@ bool dbr_erased_is_due(struct dbr_store *store, const struct dbr_namespace *ns)
         dbr_namespace_is_staged(ns) || !can_system_tell(store, ns)) {
         return false;
     }
-    bool is_due = is_small(store->fs, ns) && is_unused(store, ns->name);
+    bool is_due = is_small(store->fs, ns) && ask_system(store, ns->name);
     (void)dbr_vfs_error(store->vfs, true);
     dbr_checks_set_met(NULL);
     return is_due;

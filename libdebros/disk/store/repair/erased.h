@@ -10,6 +10,8 @@ struct dbr_apply;
 struct dbr_namespace;
 struct dbr_store;
 
+/* Whether _system has no row that can bring this database back to the group. */
+bool dbr_erased_is_unused(struct dbr_store *store, const char *name);
 /* Whether `ns` has a fault, files without room for a table, and no row in a current
  * _system that can bring it back to this group. It is not held, and has no proposals. */
 bool dbr_erased_is_due(struct dbr_store *store, const struct dbr_namespace *ns);

@@ -18,6 +18,7 @@
 #include "store/idle/notes.h"
 #include "store/internal.h"
 #include "store/keep_files.h"
+#include "store/repair/erased.h"
 #include "store/staging/stages.h"
 
 #define LAST_ENTRIES 16U /* before the snapshot of the log, for is_outdated() */
@@ -28,6 +29,7 @@ struct inventory {
     struct dbr_buf content;
     struct dbr_checkpoint checkpoint;
     int status;                     /* of dbr_checkpoint_read() */
+    bool names_all;                 /* the checkpoint has each database of its time */
     struct dbr_descriptor snapshot; /* if it has files, it counts instead */
 };
 
@@ -44,6 +46,7 @@ static int read_inventory(struct inventory *inv, struct dbr_store *store,
         return dbr_snapshot_install_read(store->snapshots, &inv->snapshot, detail);
     }
     inv->status = dbr_checkpoint_read(&inv->checkpoint, &inv->content, store->fs);
+    inv->names_all = inv->status == 0 && inv->checkpoint.n_left > 0;
     if (inv->status == DEBROS_ENOTFOUND && store->durable != 0) {
         int err = dbr_checkpoint_from_sums(&inv->checkpoint, &inv->content, store);
         inv->status = err != 0 ? err : inv->status;
@@ -222,34 +225,54 @@ static bool is_of_lost_creation(const struct dbr_store *store,
            is_blank;
 }
 
+/* For a file that the checkpoint does not name: its last entry was not one of this name.
+ * _system must agree, because the checkpoint can be an old one. */
+static bool is_copy(struct dbr_store *store, const struct inventory *inv,
+                    struct dbr_namespace *ns)
+{
+    bool is_blank = true;
+    if (!is_new(ns) || ns->checks.n_damaged > 0 ||
+        dbr_namespace_is_blank(ns, DBR_PAGES_COMMITTED, &is_blank) != SQLITE_OK ||
+        is_blank) {
+        return false;
+    }
+    bool is_other = ns->applied <= store->durable
+                        ? inv->names_all
+                        : ns->is_paged && dbr_log_has(store->log, ns->applied) &&
+                              learn_from_log(store, ns) == 0 &&
+                              ns->logged.index != ns->applied;
+    return is_other && dbr_erased_is_unused(store, ns->name);
+}
+
 /* The log is read once for all databases, and needs their indexes. If there are many, a
  * database is closed again until it is examined. */
-static int find_index(struct dbr_store *store, const char *name, bool must_exist,
-                      debros_detail *detail)
+static void close_if_many(struct dbr_store *store, struct dbr_namespace *ns)
 {
-    struct dbr_namespace *ns = dbr_namespace_find(store, name);
-    if (ns != NULL) {
-        return 0;
-    }
-    int err = must_exist ? dbr_namespace_require(store, name, detail)
-                         : dbr_namespace_open(store, name, 0, &ns, detail);
-    ns = dbr_namespace_find(store, name);
-    if (err == 0 && !must_exist && is_of_lost_creation(store, ns)) {
-        dbr_namespace_delete(store, ns);
-        return 0;
-    }
-    if (err == 0 && has_many_open(store) && strcmp(name, DBR_SQL_SYSTEM_NAMESPACE) != 0 &&
-        is_new(ns)) {
+    if (is_new(ns) && has_many_open(store) &&
+        strcmp(ns->name, DBR_SQL_SYSTEM_NAMESPACE) != 0) {
         (void)dbr_namespace_put_to_sleep(store, ns);
+    }
+}
+
+static int find_index(struct dbr_store *store, const char *name, debros_detail *detail)
+{
+    if (dbr_namespace_find(store, name) != NULL) {
+        return 0;
+    }
+    int err = dbr_namespace_require(store, name, detail);
+    if (err == 0) {
+        close_if_many(store, dbr_namespace_find(store, name));
     }
     return err;
 }
 
-typedef int visitor(struct dbr_store *store, const char *name, debros_detail *detail);
+typedef int visitor(struct dbr_store *store, const struct inventory *inv,
+                    const char *name, debros_detail *detail);
 
 struct listing {
     visitor *visit;
     struct dbr_store *store;
+    const struct inventory *inv;
     debros_detail *detail;
     int err;
 };
@@ -259,14 +282,17 @@ static void take_file(void *data, const char *file)
     struct listing *all = data;
     char name[DBR_PATH_MAX];
     const char *ending = dbr_namespace_of_file(name, file);
-    if (all->err == 0 && ending != NULL && strcmp(ending, ".db") == 0) {
-        all->err = all->visit(all->store, name, all->detail);
+    if (all->err == 0 && ending != NULL && strcmp(ending, ".db") == 0 &&
+        dbr_namespace_find(all->store, name) == NULL) {
+        all->err = all->visit(all->store, all->inv, name, all->detail);
     }
 }
 
-static int visit_databases(struct dbr_store *store, visitor *visit, debros_detail *detail)
+/* Those that the store does not have. */
+static int visit_databases(struct dbr_store *store, const struct inventory *inv,
+                           visitor *visit, debros_detail *detail)
 {
-    struct listing all = {.visit = visit, .store = store, .detail = detail};
+    struct listing all = {.visit = visit, .store = store, .inv = inv, .detail = detail};
     int err = store->fs->ops->list(store->fs, DBR_DB_FOLDER, take_file, &all);
     if (err != 0) {
         return dbr_detail_set(detail, err, "%s/%s: cannot be listed: %s", store->fs->root,
@@ -275,24 +301,49 @@ static int visit_databases(struct dbr_store *store, visitor *visit, debros_detai
     return all.err;
 }
 
-static int keep_if_foreign(struct dbr_store *store, const char *name,
-                           debros_detail *detail)
+static int keep_if_foreign(struct dbr_store *store, const struct inventory *inv,
+                           const char *name, debros_detail *detail)
 {
-    return dbr_namespace_find(store, name) == NULL ? dbr_keep_foreign(store, name, detail)
-                                                   : 0;
+    int err = dbr_keep_foreign(store, name, detail);
+    return err == 0 && dbr_keep_is_copy(store->fs, name) &&
+                   !dbr_snapshot_install_is_in_place(store->snapshots, &inv->snapshot,
+                                                     name)
+               ? dbr_keep_copy(store, name, detail)
+               : err;
 }
 
 int dbr_inventory_keep_foreign(struct dbr_store *store, debros_detail *detail)
 {
-    return visit_databases(store, keep_if_foreign, detail);
+    struct inventory inv = {0};
+    int err = dbr_snapshot_install_read_next(store->snapshots, store->durable,
+                                             &inv.snapshot, detail);
+    err = err == 0 ? visit_databases(store, &inv, keep_if_foreign, detail) : err;
+    finish(&inv);
+    return err;
 }
 
-static int take_database(struct dbr_store *store, const char *name, debros_detail *detail)
+/* A copy that stayed would get checksums, and the next snapshot would delete it. */
+static int take_database(struct dbr_store *store, const struct inventory *inv,
+                         const char *name, debros_detail *detail)
 {
-    return find_index(store, name, false, detail);
+    struct dbr_namespace *ns = NULL;
+    int err = dbr_namespace_open(store, name, 0, &ns, detail);
+    if (err != 0) {
+        return err;
+    }
+    if (is_of_lost_creation(store, ns)) {
+        dbr_namespace_delete(store, ns);
+    } else if (is_copy(store, inv, ns)) {
+        dbr_namespace_remove(store, ns);
+        err = dbr_keep_copy(store, name, detail);
+    } else {
+        close_if_many(store, ns);
+    }
+    return err;
 }
 
-static int take_folder(struct dbr_store *store, debros_detail *detail)
+static int take_folder(struct dbr_store *store, const struct inventory *inv,
+                       debros_detail *detail)
 {
     int err =
         dbr_namespace_open(store, DBR_SQL_SYSTEM_NAMESPACE, 0, &store->system, detail);
@@ -300,7 +351,7 @@ static int take_folder(struct dbr_store *store, debros_detail *detail)
         return err;
     }
     store->last_unknown = store->system->applied;
-    return visit_databases(store, take_database, detail);
+    return visit_databases(store, inv, take_database, detail);
 }
 
 /* The next checkpoint must refuse the blank file that a repair begins with. */
@@ -309,7 +360,7 @@ static int require(struct dbr_store *store, const char *name, debros_detail *det
     if (dbr_namespace_find(store, name) != NULL) {
         return 0;
     }
-    int err = find_index(store, name, true, detail);
+    int err = find_index(store, name, detail);
     struct dbr_namespace *ns = dbr_namespace_find(store, name);
     if (err == 0 && ns->fault.is_closed && ns->checks.checksums.n_pages == 0) {
         dbr_fault_miss(ns, (struct dbr_committed){.index = ANY_ENTRY});
@@ -328,12 +379,12 @@ static int open_all(struct dbr_store *store, const struct inventory *inv,
                   ? dbr_namespace_require(store, DBR_SQL_SYSTEM_NAMESPACE, detail)
                   : 0;
     for (struct cursor at = {inv->checkpoint, 0}; err == 0 && next(inv, &at, &item);) {
-        err = find_index(store, item.name, true, detail);
+        err = find_index(store, item.name, detail);
     }
     if (err == 0 && lacks_checkpoint) {
         err = dbr_namespaces_list_durable(store, require, detail);
     }
-    return err == 0 ? take_folder(store, detail) : err;
+    return err == 0 ? take_folder(store, inv, detail) : err;
 }
 
 static void drop_note_before(struct dbr_store *store, const char *name, uint64_t index)

@@ -15,7 +15,7 @@ int dbr_inventory_open(struct dbr_store *store, bool is_start, debros_detail *de
 /* The same for one that is closed. If it is still wrong, it stays closed. */
 int dbr_inventory_open_again(struct dbr_store *store, struct dbr_namespace *ns,
                              debros_detail *detail);
-/* Before a swap: dbr_keep_foreign() for each database that the store does not use. */
+/* Before a swap: moves away the foreign files and the copies that it would delete. */
 int dbr_inventory_keep_foreign(struct dbr_store *store, debros_detail *detail);
 
 #endif
