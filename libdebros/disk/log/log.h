@@ -30,8 +30,9 @@ int dbr_log_write(struct dbr_log *log, const struct dbr_log_op *ops,
 /* Before the first write: gives back the end of the last segment, which is empty. */
 int dbr_log_cut_unused(struct dbr_log *log, debros_detail *detail);
 /* Whether the closed log in `folder` differs from that of a leader: see dbr_log_state.
- * Not if its log/vote is missing, or has no valid slot. */
-int dbr_log_differs(struct dbr_fs *fs, const char *folder, bool *differs);
+ * It is unknown if log/vote is missing, or if a slot that could say so is damaged. */
+enum dbr_log_history { DBR_HISTORY_SAME, DBR_HISTORY_DIFFERS, DBR_HISTORY_UNKNOWN };
+int dbr_log_history(struct dbr_fs *fs, const char *folder, enum dbr_log_history *out);
 
 /* Any thread: */
 

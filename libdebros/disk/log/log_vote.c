@@ -154,7 +154,7 @@ int dbr_log_vote_open(struct dbr_log *log, bool is_new, debros_detail *detail)
     return choose_slot(log, is_new, detail);
 }
 
-int dbr_log_differs(struct dbr_fs *fs, const char *folder, bool *differs)
+int dbr_log_history(struct dbr_fs *fs, const char *folder, enum dbr_log_history *out)
 {
     char path[DBR_PATH_MAX];
     struct dbr_buf file = {0};
@@ -167,7 +167,9 @@ int dbr_log_differs(struct dbr_fs *fs, const char *folder, bool *differs)
         (void)dbr_vote_choose(&vote, dbr_bytes(file.data, file.len), &damaged, &empty);
     }
     dbr_buf_finish(&file);
-    *differs = vote.differs != 0;
+    *out = vote.differs != 0              ? DBR_HISTORY_DIFFERS
+           : vote.seq == 0 || damaged > 0 ? DBR_HISTORY_UNKNOWN
+                                          : DBR_HISTORY_SAME;
     return err == DEBROS_ENOTFOUND ? 0 : err;
 }
 

@@ -2,6 +2,7 @@
 #include "runtime/replicas/storage.h"
 
 #include "base/bytes.h"
+#include "log/vote.h"
 #include "runtime/replicas/folders.h"
 #include "sim_disk.h"
 #include "test.h"
@@ -212,6 +213,82 @@ static void a_replica_whose_log_differs_is_kept(void **state)
     }
 }
 
+enum harm { REMOVED, EMPTIED, BOTH_SLOTS, NEWEST_SLOT, HARMS };
+
+static void harm_vote(enum harm harm)
+{
+    struct dbr_fs *fs = sim_disk_fs(disk);
+    size_t len = 0;
+    uint8_t *vote = sim_disk_data(disk, PATH "/log/vote", &len);
+    if (harm == REMOVED) {
+        assert_int_equal(fs->ops->remove(fs, PATH "/log/vote"), 0);
+        assert_int_equal(fs->ops->sync_dir(fs, PATH "/log"), 0);
+        return;
+    }
+    uint8_t bytes[DBR_VOTE_FILE];
+    assert_int_equal(len, sizeof(bytes));
+    memcpy(bytes, vote, len);
+    if (harm == NEWEST_SLOT) { /* the other one is from before the finding */
+        dbr_vote_encode(bytes, &(struct dbr_vote){.seq = 2, .term = 3});
+    } else {
+        bytes[0] ^= 1;
+    }
+    bytes[DBR_VOTE_BLOCK] ^= 1;
+    sim_disk_put(disk, PATH "/log/vote", dbr_bytes(bytes, harm == EMPTIED ? 0 : len));
+}
+
+/* Health advises to restore what is in forked/. So only the proven fork goes there. */
+static void a_replica_that_cannot_tell_whether_it_differs_is_kept(void **state)
+{
+    static struct dbr_log_op differs = {.type = DBR_LOG_DIFFERS, .value = 5};
+    int status = DEBROS_EIO;
+    uint64_t made = 0;
+    (void)state;
+    for (uint64_t seed = 0; status != 0 || seed % HARMS != 0; seed++) {
+        assert_true(seed < 1000);
+        bool has_fork = seed / HARMS % 2 == 0;
+        disk = sim_disk_create(seed);
+        struct dbr_fs *fs = sim_disk_fs(disk);
+        second_op = &differs;
+        assert_int_equal(run(DBR_REPLICA_CREATE), 0);
+        second_op = NULL;
+        harm_vote((enum harm)(seed % HARMS));
+        if (has_fork) {
+            assert_int_equal(fs->ops->mkdir(fs, PATH "/forked"), 0);
+            assert_int_equal(fs->ops->sync_dir(fs, PATH), 0);
+            assert_int_equal(dbr_fs_write_file(fs, PATH "/forked/a", dbr_bytes_str("a")),
+                             0);
+        }
+        sim_disk_crash_after(disk, seed / HARMS / 2);
+        status = run(DBR_REPLICA_DELETE);
+        (void)restart(&made);
+        assert_int_equal(run(DBR_REPLICA_DELETE), 0);
+        assert_int_equal(restart(&made), DBR_REPLICA_NONE);
+        assert_true(has(PATH ".damaged/db/_system.db") && !has(PATH));
+        assert_int_equal(has(has_fork ? "forked/7-41/a" : "forked"), has_fork);
+        sim_disk_destroy(disk);
+    }
+}
+
+/* A creation or a deletion that was cut off leaves a folder without log/vote too. */
+static void a_partial_folder_is_not_kept(void **state)
+{
+    int status = DEBROS_EIO;
+    uint64_t made = 0;
+    (void)state;
+    for (uint64_t step = 0; status != 0; step++) {
+        assert_true(step < 1000);
+        disk = sim_disk_create(step);
+        sim_disk_crash_after(disk, step);
+        status = run(DBR_REPLICA_CREATE);
+        status = status == 0 ? run(DBR_REPLICA_DELETE) : status;
+        (void)restart(&made);
+        assert_int_equal(run(DBR_REPLICA_DELETE), 0);
+        assert_false(has(PATH) || has(PATH ".damaged") || has("forked"));
+        sim_disk_destroy(disk);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -221,6 +298,8 @@ int main(void)
         cmocka_unit_test(a_number_stays_used_without_the_folder_groups),
         cmocka_unit_test(a_fork_outlives_its_replica),
         cmocka_unit_test(a_replica_whose_log_differs_is_kept),
+        cmocka_unit_test(a_replica_that_cannot_tell_whether_it_differs_is_kept),
+        cmocka_unit_test(a_partial_folder_is_not_kept),
         cmocka_unit_test(a_shortage_at_any_step_only_delays_the_creation),
         cmocka_unit_test(files_that_are_missing_never_start_an_empty_replica),
     };

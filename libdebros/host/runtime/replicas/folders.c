@@ -416,21 +416,35 @@ int dbr_replica_folder_stop(struct dbr_fs *fs, const char *path)
 
 /* Only a person deletes these: store/repair/fork.h. If the log differs from that of the
  * group, the whole replica is a fork. */
-static int keep_forks(struct dbr_fs *fs, const char *path)
+static int keep_forks(struct dbr_fs *fs, const char *path, bool differs)
 {
     char from[DBR_PATH_MAX];
-    bool differs = false;
-    int err = dbr_log_differs(fs, path, &differs);
     dbr_path_format(from, "%s%s", path, differs ? "" : "/" DBR_FORKED_FOLDER);
-    if (err != 0 || dbr_fs_is_missing(fs, from) || fs->ops->remove_dir(fs, from) == 0) {
-        return err;
+    if (dbr_fs_is_missing(fs, from) || fs->ops->remove_dir(fs, from) == 0) {
+        return 0;
     }
     return dbr_fs_set_aside(fs, from, DBR_FORKED_FOLDER, strrchr(path, '/') + 1);
 }
 
+/* It may be a fork, but most are only stale. So it does not go to forked/, whose data
+ * the health check advises to restore. A partial folder needs no log/vote. */
+static int keep_damaged(struct dbr_fs *fs, const char *path)
+{
+    char name[DBR_PATH_MAX];
+    dbr_path_format(name, "%s" PARTIAL, path);
+    if (fs->ops->exists(fs, name)) {
+        return 0;
+    }
+    dbr_path_format(name, "%s" DBR_REPLICA_DAMAGED, strrchr(path, '/') + 1);
+    return dbr_fs_set_aside(fs, path, DBR_GROUPS_FOLDER, name);
+}
+
 int dbr_replica_folder_delete(struct dbr_fs *fs, const char *path)
 {
-    int err = keep_forks(fs, path);
+    enum dbr_log_history history = DBR_HISTORY_UNKNOWN;
+    int err = dbr_log_history(fs, path, &history);
+    err = err != 0 ? err : keep_forks(fs, path, history == DBR_HISTORY_DIFFERS);
+    err = err == 0 && history == DBR_HISTORY_UNKNOWN ? keep_damaged(fs, path) : err;
     err = err != 0 ? err : set_mark(fs, path, PARTIAL);
     err = err != 0 ? err : dbr_fs_remove_tree(fs, path);
     err = err != 0 ? err : clear_mark(fs, path, STOPPED);

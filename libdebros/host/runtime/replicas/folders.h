@@ -23,6 +23,8 @@
 
 #define DBR_GROUPS_FOLDER "groups"
 #define DBR_MADE_FILE     DBR_GROUPS_FOLDER "/made"
+/* The ending of an ended replica whose log/vote cannot tell whether it is a fork. */
+#define DBR_REPLICA_DAMAGED ".damaged"
 
 struct dbr_replica_folders {
     struct dbr_replica_info *items; /* by number: STARTING, STOPPED or DELETING */

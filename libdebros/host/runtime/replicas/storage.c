@@ -183,6 +183,21 @@ static int start(struct work *w)
     return err;
 }
 
+static int delete_folder(const struct work *w)
+{
+    char kept[DBR_PATH_MAX];
+    int err = dbr_replica_folder_delete(w->data_dir, w->path);
+    dbr_path_format(kept, "%s" DBR_REPLICA_DAMAGED, w->path);
+    if (err == 0 && w->data_dir->ops->exists(w->data_dir, kept)) {
+        dbr_log(w->config.logger, DEBROS_LOG_WARN, "store",
+                "the ended replica stays as %s/%s: its log/vote is damaged (check the "
+                "disk). Delete this folder, unless members have gone back to older "
+                "copies of their folders",
+                w->data_dir->root, kept);
+    }
+    return explain(w, err, "deleted");
+}
+
 void dbr_replica_storage_run(struct dbr_replica_storage *storage,
                              struct dbr_replica_job *job,
                              const struct dbr_store_config *config)
@@ -200,5 +215,5 @@ void dbr_replica_storage_run(struct dbr_replica_storage *storage,
     job->status =
         job->type == DBR_REPLICA_STOP
             ? explain(&w, dbr_replica_folder_stop(w.data_dir, w.path), "stopped")
-            : explain(&w, dbr_replica_folder_delete(w.data_dir, w.path), "deleted");
+            : delete_folder(&w);
 }
