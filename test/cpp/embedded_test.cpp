@@ -259,6 +259,87 @@ void a_time_that_has_passed_ends_the_call(void ** /*state*/)
     assert_int_equal(debros::detail::to_timeout(-1ms), UINT32_MAX);
 }
 
+template <typename T> int status_of(debros::Operation<T> operation)
+{
+    debros::Result<T> result = std::move(operation).wait();
+    return result ? 0 : result.error().err();
+}
+
+void a_negative_freshness_is_refused(void ** /*state*/)
+{
+    using debros::Level;
+    using Time = std::chrono::milliseconds;
+    Node node = start(new_cluster("fresh"));
+    debros::Sql sql = node.sql();
+    debros::Statement read("SELECT 1");
+    for (Level level : {Level::none, Level::automatic}) {
+        for (Time time : {Time{-1}, Time{-(1LL << 32)}, Time::min(), Time::max()}) {
+            int status = time.count() < 0 ? DEBROS_EINVAL : 0;
+            assert_int_equal(status_of(sql.query(read, level, time)), status);
+            assert_int_equal(status_of(sql.run(read, level, time)), status);
+            assert_int_equal(status_of(sql.stream(read, level, time)), status);
+            assert_int_equal(status_of(sql.schema(level, time)), status);
+            assert_int_equal(status_of(sql.describe(read.sql, level, time)), status);
+        }
+    }
+    assert_true(throws<debros::Error>(
+        [&] { sql.query(read, Level::none, Time{-5}).get(); }, "freshness is -5 ms"));
+    debros::Statement write("CREATE TABLE t(a)");
+    assert_int_equal(status_of(sql.run(write, Level::none, Time{-1})), 0);
+}
+
+void a_negative_time_does_not_wrap(void ** /*state*/)
+{
+    Node node = start(new_cluster("negative"));
+    debros::Streams streams = node.streams();
+    streams.create("s").get();
+    streams.create_consumer("s", "c").get();
+    streams.append("s", "").get();
+    std::string receipt = streams.take("s", "c").get().messages.at(0).receipt;
+    for (std::int64_t count : {-1LL, -(1LL << 32), 5000 - (1LL << 32)}) {
+        std::chrono::milliseconds time{count};
+        std::chrono::seconds ttl{count};
+        debros::SubscribeOptions replay;
+        replay.since = time;
+        for (int status : {
+                 status_of(node.pubsub().subscribe("t", replay)),
+                 status_of(node.ns("default").kv().put("k", "", time)),
+                 status_of(streams.create("s", {time})),
+                 status_of(streams.trim("s", time)),
+                 status_of(streams.create_consumer("s", "c", {false, time})),
+                 status_of(streams.retry(receipt, time)),
+                 status_of(node.invite(ttl)),
+                 status_of(node.dht().put("k", "", ttl)),
+                 status_of(node.access_code("default", "reader", 1, ttl)),
+                 status_of(node.http_token("default", "reader", "", ttl)),
+             }) {
+            assert_true(status == DEBROS_EINVAL || status == DEBROS_ELIMIT);
+        }
+    }
+}
+
+void a_negative_setting_does_not_wrap(void ** /*state*/)
+{
+    using Time = std::chrono::milliseconds;
+    const debros::Config valid = new_cluster("settings");
+    int n_times = 0;
+    debros::detail::for_each_setting([&](const char *name, auto member, auto... /*out*/) {
+        if constexpr (std::is_same_v<decltype(member), Time debros::Config::*>) {
+            for (Time time : {Time{-2}, Time{1000 - (1LL << 32)}, Time::min()}) {
+                debros::Config config = valid;
+                config.*member = time;
+                assert_true(throws<debros::Error>([&] { debros::check(config); }, name));
+            }
+            n_times++;
+        }
+    });
+    assert_true(n_times > 0);
+    debros::Config patient = valid;
+    patient.request_timeout = Time{-1};
+    assert_int_equal(debros::detail::ConfigView(patient, nullptr).get()->request_timeout,
+                     UINT32_MAX);
+}
+
 void an_end_that_was_not_started_still_happens(void ** /*state*/)
 {
     Node node = start(new_cluster("unstarted"));
@@ -366,6 +447,9 @@ int main()
         cmocka_unit_test(an_assigned_node_ends_before_its_log),
         cmocka_unit_test(a_text_is_not_cut_at_a_nul),
         cmocka_unit_test(a_time_that_has_passed_ends_the_call),
+        cmocka_unit_test(a_negative_freshness_is_refused),
+        cmocka_unit_test(a_negative_time_does_not_wrap),
+        cmocka_unit_test(a_negative_setting_does_not_wrap),
         cmocka_unit_test(an_end_that_was_not_started_still_happens),
         cmocka_unit_test(a_full_node_takes_the_end_of_a_transaction),
         cmocka_unit_test(a_lock_has_nothing_to_do_with_callbacks),

@@ -264,10 +264,8 @@ class Node
     // Creates a join token that can be used once. 0 seconds: it is valid for an hour.
     Operation<std::string> invite(std::chrono::seconds ttl = std::chrono::seconds{0})
     {
-        bool fits = ttl.count() >= 0 && ttl.count() <= UINT32_MAX;
-        return net<std::string, detail::read_text>(
-            debros_invite, "",
-            fits ? static_cast<std::uint32_t>(ttl.count()) : UINT32_MAX);
+        return net<std::string, detail::read_text>(debros_invite, "",
+                                                   detail::to_ttl_s(ttl));
     }
     // The join tokens that can still be used.
     Operation<std::vector<Token>> invites()

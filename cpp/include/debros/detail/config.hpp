@@ -259,7 +259,8 @@ class ConfigView
     explicit ConfigView(const Config &from, const Log *log)
     {
         debros_config_default(&config_);
-        for_each_setting([&](const char *, auto member, auto... out) {
+        for_each_setting([&](const char *name, auto member, auto... out) {
+            name_ = name;
             this->put(from.*member, config_.*out...);
         });
         config_.inline_callbacks = from.inline_callbacks;
@@ -287,10 +288,10 @@ class ConfigView
     {
         out = level;
     }
-    static void put(std::chrono::milliseconds time, debros_msec &out)
+    void put(std::chrono::milliseconds time, debros_msec &out) const
     {
         if (time.count() != 0) {
-            out = detail::to_msec(time);
+            out = detail::to_msec_or_longest(time, name_);
         }
     }
     // A setting for which 0 is a value has a signed type.
@@ -321,6 +322,7 @@ class ConfigView
     }
 
     debros_config config_{};
+    const char *name_ = ""; // of the setting that put() has
     std::list<std::vector<const char *>> lists_;
 };
 

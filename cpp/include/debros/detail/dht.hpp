@@ -83,7 +83,7 @@ class Dht
     {
         return run<Stored, detail::read_stored>(
             debros_dht_put,
-            {std::move(key), std::move(value), to_u32(ttl.count()), version});
+            {std::move(key), std::move(value), detail::to_ttl_s(ttl), version});
     }
     // `want`: the search ends when so many peers have returned the same value; 0: it
     // returns the newest value of all peers that are asked.
@@ -120,11 +120,6 @@ class Dht
   private:
     using Submit = int (*)(debros_node *, debros_dht *, debros_dht_cb);
 
-    // A value out of range stays out of range, so that the library refuses it.
-    static std::uint32_t to_u32(std::int64_t n)
-    {
-        return n < 0 || n > UINT32_MAX ? UINT32_MAX : static_cast<std::uint32_t>(n);
-    }
     template <typename T, T (*Read)(const debros_dht &)>
     Operation<T> run(Submit submit, detail::DhtInputs inputs)
     {

@@ -170,7 +170,7 @@ class Lock
     void take(Time patience, const std::function<bool()> &go_on)
     {
         const Time longest{1000};
-        auto end = Clock::now() + patience;
+        auto began = Clock::now(); // a sum with `patience` could overflow
         std::string watched;
         std::optional<Subscription> changes;
         for (;;) {
@@ -182,8 +182,9 @@ class Lock
                 }
                 continue; // that took too long
             }
-            Time left = end - Clock::now();
-            if (patience.count() >= 0 && left.count() <= 0) {
+            Time waited = Clock::now() - began;
+            Time left = patience.count() < 0 ? longest : patience - waited;
+            if (left.count() <= 0) {
                 throw Error(DEBROS_ETIMEDOUT, "others hold the lock " + keys_.name());
             }
             if (!keys_.blocker().empty() && keys_.blocker() != watched) {
@@ -191,8 +192,7 @@ class Lock
                 changes = kv_.watch(watched, WatchOptions{true, ""}).get();
                 continue; // it may have changed before
             }
-            wait(changes, patience.count() >= 0 ? std::min(left, longest) : longest,
-                 go_on);
+            wait(changes, std::min(left, longest), go_on);
         }
     }
     // Waits for a change, or until `time` has passed.

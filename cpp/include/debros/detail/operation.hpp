@@ -11,6 +11,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <utility>
 #if defined(__cpp_impl_coroutine)
 #include <coroutine>
@@ -116,8 +117,8 @@ class Call : public Canceler::Target
     // Without a callback, a thread waits for the result.
     int submit(bool has_callback)
     {
-        if (has_nul_) {
-            base().detail = nul_refusal;
+        if (!refusal_.empty()) {
+            base().detail = refusal_.c_str();
             return DEBROS_EINVAL;
         }
         return send(has_callback);
@@ -176,13 +177,13 @@ class Call : public Canceler::Target
     {
     }
 
-    // The refusal of c_text() arrives like each other error of the call.
+    // A refusal of c_text() or to_msec() arrives like each other error of the call.
     template <typename Inputs, typename Req> void fill(Inputs &inputs, Req &req)
     {
         try {
             inputs.fill(req);
-        } catch (const Error &) {
-            has_nul_ = true;
+        } catch (const Error &error) {
+            refusal_ = error.detail();
         }
     }
 
@@ -214,7 +215,7 @@ class Call : public Canceler::Target
     virtual std::size_t failed() const noexcept = 0;
 
     debros_node *node_;
-    bool has_nul_ = false;
+    std::string refusal_; // why an argument is wrong
     std::atomic<bool> has_conflict_{false};
     std::unique_ptr<Completion> done_;
     std::mutex mutex_; // for self_, which is not empty while the request is running

@@ -208,8 +208,7 @@ struct PubsubInputs {
         req.queue_events = options.queue_events;
         req.queue_bytes = options.queue_bytes;
         req.last = options.last;
-        req.since_ms = static_cast<std::uint32_t>(
-            std::min<std::int64_t>(options.since.count(), UINT32_MAX));
+        req.since_ms = to_msec(options.since, "since");
         req.group = options.group.empty() ? nullptr : c_text(options.group);
         req.presence = options.presence;
         req.member = options.member.empty() ? nullptr : c_text(options.member);

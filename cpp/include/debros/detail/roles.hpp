@@ -41,8 +41,6 @@ struct NsInputs {
 
     void fill(debros_ns &req) const
     {
-        // A time that is out of range stays so, and the library refuses it.
-        bool fits = ttl.count() >= 0 && ttl.count() <= UINT32_MAX;
         req.ns = c_text(ns);
         req.roles = c_text(roles);
         req.peer = c_text(peer);
@@ -51,7 +49,7 @@ struct NsInputs {
         req.value = value;
         req.text = c_text(zone);
         req.uses = uses;
-        req.ttl_s = fits ? static_cast<std::uint32_t>(ttl.count()) : UINT32_MAX;
+        req.ttl_s = to_ttl_s(ttl);
         req.now = now;
         req.group = group;
         req.to_peer = c_text(to_peer);

@@ -53,7 +53,7 @@ struct SqlInputs {
     std::string ns;
     std::vector<Statement> statements;
     Level level;
-    debros_msec freshness = 0;
+    std::chrono::milliseconds freshness{0};
     Array<debros_value> values{};
     Array<debros_statement> views{};
 
@@ -73,7 +73,7 @@ struct SqlInputs {
             value += statement.params.size();
         }
         req.level = static_cast<debros_level>(level);
-        req.freshness = freshness;
+        req.freshness = to_msec(freshness, "freshness");
     }
 };
 
@@ -147,7 +147,7 @@ class Sql
     }
     // Runs a statement that does not write. `freshness`, for Level::none and automatic:
     // the call fails with ESTATE when the data of the answering node is older; 0: any
-    // age.
+    // age. A negative one gets EINVAL.
     Operation<Rows> query(Statement statement, Level level = Level::linearizable,
                           std::chrono::milliseconds freshness = {}) const
     {
@@ -164,6 +164,9 @@ class Sql
     Operation<Rows> run(Statement statement, Level level = Level::linearizable,
                         std::chrono::milliseconds freshness = {}) const
     {
+        if (freshness.count() < 0 && debros_sql_is_write(statement.sql.c_str())) {
+            freshness = {};
+        }
         return call<Rows, detail::read_rows>(debros_sql_run, {std::move(statement)},
                                              level, freshness);
     }
@@ -211,8 +214,7 @@ class Sql
                       Level level = Level::linearizable,
                       std::chrono::milliseconds freshness = {}) const
     {
-        detail::SqlInputs inputs{ns_, std::move(statements), level,
-                                 detail::to_msec(freshness)};
+        detail::SqlInputs inputs{ns_, std::move(statements), level, freshness};
         return {detail::make_call(node_, submit, std::move(inputs)),
                 detail::answer<T, debros_sql, Read>};
     }

@@ -138,7 +138,7 @@ struct StreamInputs {
     std::string ns;
     Statement statement;
     Level level;
-    debros_msec freshness;
+    std::chrono::milliseconds freshness;
     Array<debros_value> values{};
     debros_statement view{};
 
@@ -148,7 +148,7 @@ struct StreamInputs {
         req.ns = c_text(ns);
         req.statement = &view;
         req.level = static_cast<debros_level>(level);
-        req.freshness = freshness;
+        req.freshness = to_msec(freshness, "freshness");
         req.event_data = node; // no callback receives it
     }
 };
@@ -163,8 +163,7 @@ inline Stream read_stream(const debros_stream &req)
 inline Operation<Stream> Sql::stream(Statement statement, Level level,
                                      std::chrono::milliseconds freshness) const
 {
-    detail::StreamInputs inputs{node_, ns_, std::move(statement), level,
-                                detail::to_msec(freshness)};
+    detail::StreamInputs inputs{node_, ns_, std::move(statement), level, freshness};
     return {detail::make_call(node_, debros_sql_stream, std::move(inputs)),
             detail::answer<Stream, debros_stream, detail::read_stream>};
 }
