@@ -1,7 +1,6 @@
 // What connect() and Node() are told: the fields of debros::Config by their names.
 #include "convert.hpp"
 
-#include <cmath>
 #include <limits>
 
 namespace binding
@@ -73,7 +72,7 @@ void read(std::chrono::milliseconds &out, const char *name, py::handle value)
     if (!(seconds > 0) || seconds > UINT32_MAX / 1000) {
         refuse(name, value, "a number of seconds, more than 0");
     }
-    out = std::chrono::milliseconds(static_cast<std::int64_t>(std::ceil(seconds * 1000)));
+    out = time_from(name, seconds);
 }
 
 } // namespace

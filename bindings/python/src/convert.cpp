@@ -1,6 +1,7 @@
 #include "convert.hpp"
 
 #include <array>
+#include <cmath>
 #include <type_traits>
 #include <utility>
 
@@ -262,6 +263,21 @@ debros::Level level_from(const std::string &name)
     }
     throw debros::Error(DEBROS_EINVAL, "there is no level '" + name +
                                            "': linearizable, none, weak, strong, auto");
+}
+
+std::chrono::milliseconds time_from(const char *name, double seconds)
+{
+    constexpr double longest = 1e15; // its milliseconds fit into 63 bits
+    if (!(seconds >= 0)) {
+        throw debros::Error(DEBROS_EINVAL,
+                            std::string(name) + " is " +
+                                std::string(py::repr(py::float_(seconds))) +
+                                ": use 0 or more seconds");
+    }
+    if (seconds > longest) {
+        return std::chrono::milliseconds::max();
+    }
+    return std::chrono::milliseconds(static_cast<std::int64_t>(std::ceil(seconds * 1e3)));
 }
 
 debros::Value value_from(py::handle object)

@@ -3,6 +3,7 @@
 #include <debros/debros.hpp>
 #include <pybind11/pybind11.h>
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,6 +32,9 @@ debros::Statement statement_from(const std::string &sql, py::handle params,
 // One for each of `rows`.
 std::vector<debros::Statement> statements_from(const std::string &sql, py::handle rows);
 debros::Level level_from(const std::string &name);
+// Seconds, rounded up: 0 often means the default, or no limit. A time that is too long
+// becomes the longest one. Throws Error for a negative time and for NaN.
+std::chrono::milliseconds time_from(const char *name, double seconds);
 debros::Config config_from(const py::dict &settings);
 
 // ---- To Python ------------------------------------------------------------------------

@@ -11,7 +11,7 @@
 #include "streams.hpp"
 #include "tx.hpp"
 
-#include <cmath>
+#include <algorithm>
 
 namespace binding
 {
@@ -23,14 +23,17 @@ using Shared = std::shared_ptr<Connection>;
 // The lambdas below are handed over as pointers (+): pybind11's templates are then made
 // once for each signature, and not for each call.
 
-template <typename Time> Time time_from(double seconds)
+// 0: it lasts.
+std::chrono::milliseconds ttl_from(double seconds)
 {
-    // Out of range stays so: the library refuses it.
-    double most = UINT32_MAX;
-    auto time =
-        std::chrono::duration<double>(seconds >= 0 && seconds <= most ? seconds : most);
-    // A short time must not become 0, which means the default or no limit.
-    return std::max(std::chrono::duration_cast<Time>(time), Time(seconds > 0 ? 1 : 0));
+    return time_from("ttl", seconds);
+}
+
+// Rounds down, but not to 0, which means the default.
+std::chrono::seconds whole_ttl_from(double seconds)
+{
+    return std::max(std::chrono::floor<std::chrono::seconds>(ttl_from(seconds)),
+                    std::chrono::seconds(seconds > 0 ? 1 : 0));
 }
 
 debros::Post post_from(py::handle topic, py::handle payload, py::handle headers)
@@ -50,16 +53,19 @@ void bind_sql(py::class_<Connection, Shared> &c)
         "execute", +[](Connection &self, const std::string &ns, const std::string &sql,
                        py::handle params, const std::string &level, double freshness,
                        double timeout) {
+            if (freshness != 0 && debros_sql_is_write(sql.c_str())) {
+                freshness = 0; // a write ignores it, whatever it is
+            }
             auto operation = self.node()->ns(ns).sql().run(
                 statement_from(sql, params), level_from(level),
-                time_from<std::chrono::milliseconds>(freshness));
+                time_from("freshness", freshness));
             return self.run(std::move(operation).timeout(timeout_from(timeout)));
         });
     c.def(
         "stream", +[](const Shared &self, const std::string &ns, const std::string &sql,
                       py::handle params, const std::string &level, double freshness) {
             return stream(self, ns, statement_from(sql, params), level_from(level),
-                          time_from<std::chrono::milliseconds>(freshness));
+                          time_from("freshness", freshness));
         });
     c.def(
         "schema", +[](Connection &self, const std::string &ns) {
@@ -107,15 +113,6 @@ py::object value_of(Found &&found)
 py::object version_of(debros::Result<std::string> &&version)
 {
     return to_bytes(version.value());
-}
-
-// 0: it lasts. What is less than a millisecond is one.
-std::chrono::milliseconds ttl_from(double seconds)
-{
-    if (!(seconds >= 0 && seconds < 1e12)) {
-        throw debros::Error(DEBROS_EINVAL, "a time to live is a number of seconds");
-    }
-    return std::chrono::milliseconds(static_cast<std::int64_t>(std::ceil(seconds * 1e3)));
 }
 
 // (type, key, value, version, ttl, delta)
@@ -283,8 +280,10 @@ void bind_pubsub(py::class_<Connection, Shared> &c)
                    py::handle payload, double timeout) {
             auto asked =
                 in_scope<debros::Pubsub>(self, scope).ask(topic, bytes_from(payload));
-            return self.run(
-                std::move(asked).timeout(time_from<std::chrono::milliseconds>(timeout)));
+            // -1 is no limit, as in C++.
+            auto time = timeout == -1 ? std::chrono::milliseconds{-1}
+                                      : time_from("timeout", timeout);
+            return self.run(std::move(asked).timeout(time));
         });
     c.def(
         "topics", +[](Connection &self, py::handle scope) {
@@ -301,7 +300,7 @@ void bind_pubsub(py::class_<Connection, Shared> &c)
             options.queue_events = queue_events;
             options.queue_bytes = queue_bytes;
             options.last = last;
-            options.since = time_from<std::chrono::milliseconds>(since);
+            options.since = time_from("since", since);
             options.group = group;
             options.presence = presence;
             options.member = member;
@@ -351,7 +350,7 @@ void bind_network(py::class_<Connection, Shared> &c)
         +[](Connection &self) { return self.run(self.node()->namespaces()); });
     c.def(
         "invite", +[](Connection &self, double ttl) {
-            return self.run(self.node()->invite(time_from<std::chrono::seconds>(ttl)));
+            return self.run(self.node()->invite(whole_ttl_from(ttl)));
         });
 }
 
@@ -400,7 +399,7 @@ void bind_dht(py::class_<Connection, Shared> &c)
         "dht_put", +[](Connection &self, Text key, py::handle value, double ttl,
                        std::uint64_t version) {
             return self.run(self.node()->dht().put(
-                key, bytes_from(value), time_from<std::chrono::seconds>(ttl), version));
+                key, bytes_from(value), whole_ttl_from(ttl), version));
         });
     c.def(
         "dht_get", +[](Connection &self, Text key, std::uint32_t want) {
@@ -435,8 +434,8 @@ void bind_life(py::class_<Connection, Shared> &c)
     c.def(
         "start", +[](Connection &self, double timeout) {
             auto started = self.node()->start();
-            return self.run_long(std::move(started).timeout(
-                time_from<std::chrono::milliseconds>(timeout)));
+            return self.run_long(
+                std::move(started).timeout(time_from("timeout", timeout)));
         });
     c.def(
         "stop", +[](Connection &self) { return self.run_long(self.node()->stop()); });
@@ -462,7 +461,7 @@ void bind_blocking(py::module_ &m, py::class_<Connection, Shared> &c)
             using Time = std::chrono::milliseconds;
             return std::make_shared<Lock>(self, ns, bytes_from(name), ttl_from(ttl),
                                           patience < 0 ? Time{-1}
-                                                       : time_from<Time>(patience),
+                                                       : time_from("wait", patience),
                                           std::move(go_on));
         });
     c.def(

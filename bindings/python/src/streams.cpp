@@ -2,7 +2,6 @@
 
 #include "stream.hpp"
 
-#include <cmath>
 #include <limits>
 
 namespace binding
@@ -25,15 +24,7 @@ std::optional<std::chrono::milliseconds> stream_time(const char *name, py::handl
     if (PyErr_Occurred() != nullptr) {
         throw py::error_already_set();
     }
-    if (!(seconds >= 0)) {
-        throw debros::Error(DEBROS_EINVAL, std::string(name) + " is " +
-                                               std::string(py::repr(given)) +
-                                               ": use 0 or more seconds");
-    }
-    if (seconds > 1e15) {
-        return debros::StreamSettings::forever;
-    }
-    return std::chrono::milliseconds(static_cast<std::int64_t>(std::ceil(seconds * 1e3)));
+    return time_from(name, seconds);
 }
 
 template <typename N> std::optional<N> stream_number(const char *name, py::handle given)

@@ -3,7 +3,6 @@
 #include "scope.hpp"
 
 #include <algorithm>
-#include <cmath>
 
 namespace binding
 {
@@ -108,12 +107,8 @@ debros::TxMode tx_mode_from(const std::string &name)
 
 std::chrono::milliseconds timeout_from(double seconds)
 {
-    const double no_deadline = DEBROS_NO_DEADLINE;
-    if (!(seconds >= 0)) {
-        throw debros::Error(DEBROS_EINVAL, "a timeout is a number of seconds, 0 or more");
-    }
-    return std::chrono::milliseconds(
-        static_cast<std::int64_t>(std::min(std::ceil(seconds * 1e3), no_deadline)));
+    return std::min(time_from("timeout", seconds),
+                    std::chrono::milliseconds(DEBROS_NO_DEADLINE));
 }
 
 void bind_transactions(py::class_<Connection, std::shared_ptr<Connection>> &c)
