@@ -8,7 +8,7 @@ node_run = find_program('run')
 node_env = {'DEBROS': debros.full_path(), 'DEBROS_WHOLE': debros_whole.full_path(),
   'DEBROS_NATIVE': node_addon.full_path(), 'MALLOC_PERTURB_': '0'}
 # --test-timeout limits a whole file, and scripts/test does not multiply it for a busy machine.
-foreach name : ['sql', 'transaction', 'lease', 'drizzle', 'kysely', 'knex', 'prisma', 'migration', 'kv', 'options', 'topics', 'streams', 'roles', 'seal', 'secrets', 'life', 'embedded', 'docs', 'package', 'style', 'coverage']
+foreach name : ['sql', 'transaction', 'lease', 'drizzle', 'kysely', 'knex', 'prisma', 'migration', 'kv', 'options', 'arguments', 'topics', 'streams', 'roles', 'seal', 'secrets', 'life', 'embedded', 'docs', 'package', 'style', 'coverage']
   test('node-' + name, node_run, args: ['--test', '--test-timeout=240000', files(name + '_test.js')],
     suite: 'node', timeout: 60, depends: [node_addon, name == 'package' ? debros_whole : debros], env: node_env)
 endforeach

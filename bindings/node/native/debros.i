@@ -47,9 +47,18 @@ dbr_library_pin(&swig_module);
 %typemap(in) const std::string & (std::string text) { text = js::to_text($input); $1 = &text; }
 %typemap(freearg) const std::string & "";
 %typemap(in) js::Bytes { $1.all = js::to_bytes($input); }
+/* A string is a name, unless its parameter is listed here. */
+%typemap(in) const std::string &sql (std::string text),
+             const std::string &note (std::string text),
+             const std::string &message (std::string text) {
+    text = js::to_text($input, js::Use::content);
+    $1 = &text;
+}
+%typemap(in) js::Bytes value, js::Bytes payload { $1.all = js::to_bytes($input, js::Use::content); }
 %typemap(in) js::Scope { $1 = js::to_scope($input); }
 %typemap(in) std::vector<std::string> peers { $1 = js::to_texts($input); }
 %typemap(in) std::vector<std::string> names { $1 = js::to_texts($input); }
+%typemap(in) int { $1 = js::to_int($input); }
 %typemap(in) std::uint32_t { $1 = (std::uint32_t)js::to_uint64($input, UINT32_MAX); }
 %typemap(in) std::uint64_t { $1 = js::to_uint64($input, UINT64_MAX); }
 %typemap(in) std::int64_t { $1 = js::to_int64($input); }
@@ -79,7 +88,7 @@ dbr_library_pin(&swig_module);
     $1 = &texts;
 }
 %typemap(in) const std::string &meta (std::string bytes) {
-    bytes = js::to_bytes($input);
+    bytes = js::to_bytes($input, js::Use::content);
     $1 = &bytes;
 }
 %typemap(in) debros_log_level { $1 = (debros_log_level)js::to_uint64($input, DEBROS_LOG_DEBUG); }

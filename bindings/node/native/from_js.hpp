@@ -5,6 +5,7 @@
 #include <napi.h>
 
 #include <chrono>
+#include <climits>
 #include <cmath>
 #include <cstdint>
 #include <string>
@@ -16,13 +17,29 @@
 namespace js
 {
 
+// UTF-8 cannot hold a lone surrogate. In content it becomes U+FFFD, as in node:sqlite.
+// A name is whatever identifies something. It is refused, or two names would become one.
+enum class Use { name, content };
+
+inline std::string to_utf8(const Napi::Value &value, Use use)
+{
+    std::string text = value.As<Napi::String>().Utf8Value();
+    if (use == Use::name && text.find("\xEF\xBF\xBD") != text.npos &&
+        !value.StrictEquals(Napi::String::New(value.Env(), text))) {
+        throw Napi::TypeError::New(value.Env(),
+                                   "a key or a name without a lone surrogate is wanted: "
+                                   "do not cut a character, or use toWellFormed()");
+    }
+    return text;
+}
+
 // UTF-8 without a NUL, because the library reads it as a C string.
-inline std::string to_text(const Napi::Value &value)
+inline std::string to_text(const Napi::Value &value, Use use = Use::name)
 {
     if (!value.IsString()) {
         throw Napi::TypeError::New(value.Env(), "a string is wanted");
     }
-    std::string text = value.As<Napi::String>().Utf8Value();
+    std::string text = to_utf8(value, use);
     if (text.find('\0') != text.npos) {
         throw Napi::TypeError::New(value.Env(), "a string without a NUL is wanted");
     }
@@ -50,10 +67,10 @@ inline bool is_binary(const Napi::Value &value)
 }
 
 // Bytes; a string is converted to UTF-8.
-inline std::string to_bytes(const Napi::Value &value)
+inline std::string to_bytes(const Napi::Value &value, Use use = Use::name)
 {
     if (value.IsString()) {
-        return value.As<Napi::String>().Utf8Value();
+        return to_utf8(value, use);
     }
     if (!is_binary(value)) {
         throw Napi::TypeError::New(value.Env(), "a string or a Buffer is wanted");
@@ -105,7 +122,22 @@ inline std::int64_t to_int64(const Napi::Value &value)
     return number;
 }
 
-inline std::vector<std::string> to_texts(const Napi::Value &value)
+// It cuts off a fraction, unless that leaves 0, which turns a setting off.
+inline int to_int(const Napi::Value &value)
+{
+    if (!value.IsNumber()) {
+        throw Napi::TypeError::New(value.Env(), "a number is wanted");
+    }
+    double given = value.As<Napi::Number>().DoubleValue();
+    if (!(given >= INT_MIN && given <= INT_MAX) || (given != 0 && std::fabs(given) < 1)) {
+        throw Napi::RangeError::New(value.Env(),
+                                    "a whole number of 32 bits is wanted, not " +
+                                        value.ToString().Utf8Value());
+    }
+    return static_cast<int>(given);
+}
+
+inline std::vector<std::string> to_texts(const Napi::Value &value, Use use = Use::name)
 {
     std::vector<std::string> texts;
     if (!value.IsArray()) {
@@ -113,7 +145,7 @@ inline std::vector<std::string> to_texts(const Napi::Value &value)
     }
     auto array = value.As<Napi::Array>();
     for (std::uint32_t i = 0; i < array.Length(); i++) {
-        texts.push_back(to_text(array[i]));
+        texts.push_back(to_text(array[i], use));
     }
     return texts;
 }
@@ -184,7 +216,7 @@ inline debros::Value to_sql(const Napi::Value &value)
     case napi_number:
         return number_to_sql(value);
     case napi_string:
-        return value.As<Napi::String>().Utf8Value();
+        return to_utf8(value, Use::content);
     case napi_bigint: {
         bool fits = false;
         std::int64_t number = value.As<Napi::BigInt>().Int64Value(&fits);
@@ -241,8 +273,9 @@ inline std::vector<debros::Value> to_params(const Napi::Value &given)
     } catch (const Napi::Error &error) {
         auto at = static_cast<std::uint32_t>(values.size());
         Napi::Value names = params.Get("names");
-        std::string name = names.IsArray() ? to_text(names.As<Napi::Array>().Get(at))
-                                           : std::to_string(at + 1);
+        std::string name = names.IsArray()
+                               ? to_text(names.As<Napi::Array>().Get(at), Use::content)
+                               : std::to_string(at + 1);
         rethrow(error, "parameter " + name + " ");
     }
     return values;
@@ -256,7 +289,7 @@ inline std::vector<debros::Statement> to_statements(const Napi::Value &value)
     std::uint32_t length = array.Length();
     try {
         for (std::uint32_t i = 0; i + 1 < length; i += 2) {
-            debros::Statement statement(to_text(array[i]));
+            debros::Statement statement(to_text(array[i], Use::content));
             statement.params = to_params(array[i + 1]);
             statements.push_back(std::move(statement));
         }
@@ -274,9 +307,10 @@ inline std::vector<debros::Post> to_posts(const Napi::Value &value)
     auto array = value.As<Napi::Array>();
     for (std::uint32_t i = 0; i < array.Length(); i++) {
         auto given = Napi::Value(array[i]).As<Napi::Array>();
-        debros::Post post{to_text(given[0u]), to_bytes(given[1u])};
+        debros::Post post{to_text(given[0u]), to_bytes(given[1u], Use::content)};
         for (std::uint32_t h = 2; h + 1 < given.Length(); h += 2) {
-            post.headers.push_back({to_text(given[h]), to_bytes(given[h + 1])});
+            post.headers.push_back(
+                {to_text(given[h]), to_bytes(given[h + 1], Use::content)});
         }
         posts.push_back(std::move(post));
     }
@@ -287,7 +321,7 @@ inline std::vector<debros::Post> to_posts(const Napi::Value &value)
 inline debros::StreamPost to_stream_post(const Napi::Value &value)
 {
     auto given = value.As<Napi::Array>();
-    return {to_bytes(given[0u]), to_text(given[1u]), to_text(given[2u])};
+    return {to_bytes(given[0u], Use::content), to_text(given[1u]), to_text(given[2u])};
 }
 
 inline std::vector<debros::StreamPost> to_stream_posts(const Napi::Value &value)
@@ -338,7 +372,7 @@ inline std::vector<debros::KvOp> to_kv_ops(const Napi::Value &value)
         debros::KvOp op;
         op.type = static_cast<debros_kv_type>(to_uint64(given[0u], DEBROS_KV_CHECK));
         op.key = to_bytes(given[1u]);
-        op.value = to_bytes(given[2u]);
+        op.value = to_bytes(given[2u], Use::content);
         op.version = to_bytes(given[3u]);
         op.ttl = to_ms(given[4u]);
         op.delta = to_int64(given[5u]);

@@ -75,7 +75,7 @@ class Session
     {
         std::vector<session::SharedText> texts;
         bool has_begin = false;
-        for (const std::string &sql : js::to_texts(all)) {
+        for (const std::string &sql : js::to_texts(all, js::Use::content)) {
             texts.push_back(session::parse(sql));
             has_begin |= texts.back()->kind == session::Kind::begin;
         }
