@@ -39,9 +39,10 @@ std::optional<double> take_duration_part(std::string_view &text)
     return std::nullopt;
 }
 
-debros_msec duration_option(const Target &target, const char *name)
+debros_msec duration_option(const Target &target, const char *name,
+                            debros_msec if_negative = 0)
 {
-    auto duration = read_duration(target.parameter(name).value_or("0"));
+    auto duration = read_duration(target.parameter(name).value_or("0"), if_negative);
     if (!duration) {
         throw Refusal(DEBROS_EINVAL,
                       std::string(name) +
@@ -87,7 +88,8 @@ Options read_options(const Target &target)
     options.level = level_option(target);
     options.timeout = duration_option(target, "timeout");
     options.db_timeout = duration_option(target, "db_timeout");
-    debros_msec freshness = duration_option(target, "freshness");
+    // In rqlite, each follower is too old for a negative one. 0 would accept any age.
+    debros_msec freshness = duration_option(target, "freshness", 1);
     if (options.level == DEBROS_NONE || options.level == DEBROS_AUTO) {
         options.freshness = freshness;
     }
@@ -102,7 +104,7 @@ Options read_options(const Target &target)
     return options;
 }
 
-std::optional<debros_msec> read_duration(std::string_view text)
+std::optional<debros_msec> read_duration(std::string_view text, debros_msec if_negative)
 {
     bool is_negative = text.substr(0, 1) == "-";
     if (is_negative || text.substr(0, 1) == "+") {
@@ -121,7 +123,7 @@ std::optional<debros_msec> read_duration(std::string_view text)
     } while (!text.empty());
     constexpr double longest = DEBROS_NO_DEADLINE - 1;
     double ms = std::min(std::ceil(std::round(nanoseconds) / 1e6), longest);
-    return is_negative ? 0 : static_cast<debros_msec>(ms);
+    return is_negative && ms > 0 ? if_negative : static_cast<debros_msec>(ms);
 }
 
 } // namespace gateway::rqlite

@@ -29,7 +29,8 @@ struct Options {
 // Throws Refusal (400).
 Options read_options(const Target &target);
 
-// A duration of Go, such as "1h2m" or "1.5s", rounded up. A negative one is 0.
-std::optional<debros_msec> read_duration(std::string_view text);
+// A duration of Go, such as "1h2m" or "1.5s", rounded up.
+std::optional<debros_msec> read_duration(std::string_view text,
+                                         debros_msec if_negative = 0);
 
 } // namespace gateway::rqlite

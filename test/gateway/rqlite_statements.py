@@ -278,6 +278,8 @@ class ClusterTests(RqliteCase):
         read = "/db/query?level=none&q=SELECT+*+FROM+t"
         self.assertEqual(self.errors(read), [None])
         self.assertEqual(self.errors(read + "&freshness=10ms"), ["stale read"])
+        self.assertEqual(self.errors(read + "&freshness=-1s"), ["stale read"])
+        self.assertEqual(self.errors(read + "&freshness=-0s"), [None])
 
     def test_z_the_leader_is_killed(self) -> None:
         self.execute("CREATE TABLE t(writer, n)")
