@@ -151,7 +151,8 @@ test('no declared number wraps', async () => {
   }
 });
 
-test('no setting wraps, or becomes 0', () => {
+test('no setting wraps, or becomes 0', (t) => {
+  const warnings = t.mock.method(process, 'emitWarning', () => {}).mock;
   const settings = fieldsIn(declared('lib/settings')).filter(({ type }) => type === 'number');
   assert(settings.length > 20);
   const wrong = [];
@@ -159,7 +160,9 @@ test('no setting wraps, or becomes 0', () => {
     for (const value of [NaN, Infinity, 2 ** 32, 2 ** 32 + 1, -(2 ** 32), 0.5, -0.5]) {
       try {
         const kept = Number(makeConfig({ [name]: value })[name]);
-        if (kept === 0 || !(Math.abs(kept - value) < 1)) {
+        const isIgnored = kept === -1 && (value <= -1 || warnings.calls.some(
+          ({ arguments: [text] }) => text.includes(`'${name}'`) && text.endsWith(` ${value}`)));
+        if (!isIgnored && (kept === 0 || !(Math.abs(kept - value) < 1))) {
           wrong.push(`${name}: ${value} is ${kept}`);
         }
       } catch (error) {
@@ -168,7 +171,7 @@ test('no setting wraps, or becomes 0', () => {
     }
   }
   assert.deepEqual(wrong, []);
-  for (const [value, kept] of [[-1, -1], [0, 0], [2.5, 2]]) {
+  for (const [value, kept] of [[-1, -1], [0, 0], [2.5, 2], [Infinity, -1]]) {
     assert.equal(makeConfig({ retryAttempts: value }).retryAttempts, kept);
   }
 });

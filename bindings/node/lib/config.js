@@ -2,6 +2,7 @@
 // Converts JavaScript options to the Config of debros.hpp, which has the same names.
 
 const native = require('./native');
+const { warn } = require('./options');
 
 const LOG_LEVELS = ['error', 'warn', 'info', 'debug'];
 const NOT_FOR_US = ['constructor', 'callbackThread', 'inlineCallbacks', 'onlyDispatch'];
@@ -50,6 +51,9 @@ function makeConfig({ log, ...options }, fixed) {
       config[name] = name === 'logLevel' ? levelNumber(value) : value;
     } catch (error) {
       throw new TypeError(`option '${name}': ${error.message}`, { cause: error });
+    }
+    if (typeof value === 'number' && !(value <= -1) && config[name] === -1) {
+      warn(`option '${name}' is ignored: a whole number is wanted, not ${value}`);
     }
   }
   return config;

@@ -122,19 +122,16 @@ inline std::int64_t to_int64(const Napi::Value &value)
     return number;
 }
 
-// It cuts off a fraction, unless that leaves 0, which turns a setting off.
+// For settings that 0 turns off, so no other number may become 0. One that does not fit
+// becomes -1, the default: released programs start with such values.
 inline int to_int(const Napi::Value &value)
 {
     if (!value.IsNumber()) {
         throw Napi::TypeError::New(value.Env(), "a number is wanted");
     }
     double given = value.As<Napi::Number>().DoubleValue();
-    if (!(given >= INT_MIN && given <= INT_MAX) || (given != 0 && std::fabs(given) < 1)) {
-        throw Napi::RangeError::New(value.Env(),
-                                    "a whole number of 32 bits is wanted, not " +
-                                        value.ToString().Utf8Value());
-    }
-    return static_cast<int>(given);
+    bool fits = given == 0 || (std::fabs(given) >= 1 && std::fabs(given) <= INT_MAX);
+    return fits ? static_cast<int>(given) : -1;
 }
 
 inline std::vector<std::string> to_texts(const Napi::Value &value, Use use = Use::name)
