@@ -55,8 +55,10 @@ int dbr_log_vote_prepare(struct dbr_log *log, const struct dbr_log_op *ops)
             has_new_terms = !dbr_bytes_equal(op->terms, last->terms);
         }
     }
-    return has_new_terms || next.differs != last->differs ? dbr_log_vote_write(log, &next)
-                                                          : 0;
+    /* The log has no record of a difference, so a lost slot must not take it along. */
+    bool needs_both = next.differs != last->differs;
+    int err = has_new_terms || needs_both ? dbr_log_vote_write(log, &next) : 0;
+    return err == 0 && needs_both ? dbr_log_vote_write(log, &next) : err;
 }
 
 /* Where the log ends now. */

@@ -9,6 +9,8 @@
 #define MAGIC "DBVOTE01"
 #define BODY  (DBR_VOTE_BASE - 4)
 
+#define UNKNOWN UINT64_MAX /* `differs` of one slot */
+
 _Static_assert(DBR_VOTE_SLOT + DBR_LOG_TERMS_SIZE_MAX <= DBR_VOTE_BLOCK, "the terms fit");
 
 static uint8_t *put_le(uint8_t *out, uint64_t value, size_t len)
@@ -26,13 +28,13 @@ static uint8_t *put_later_field(uint8_t *out, uint64_t value, uint32_t *crc)
     return put_le(end, *crc, 4);
 }
 
-/* 0: an older version has written the slot. */
-static uint64_t read_later_field(struct dbr_reader *r, uint32_t *crc)
+/* `lacking`: an older version has written the slot, or the field is damaged. */
+static uint64_t read_later_field(struct dbr_reader *r, uint32_t *crc, uint64_t lacking)
 {
     uint8_t field[12];
     uint64_t value = dbr_reader_le64(r);
     (void)put_later_field(field, value, crc);
-    return dbr_reader_le32(r) == *crc ? value : 0;
+    return dbr_reader_le32(r) == *crc ? value : lacking;
 }
 
 /* Their data is NULL if they are damaged. */
@@ -89,8 +91,8 @@ static bool decode(struct dbr_vote *out, debros_bytes slot, uint64_t parity)
     out->offset = dbr_reader_le64(&r);
     uint32_t crc = dbr_reader_le32(&r);
     uint32_t continued = crc;
-    out->size = read_later_field(&r, &continued);
-    out->differs = read_later_field(&r, &continued);
+    out->size = read_later_field(&r, &continued, 0);
+    out->differs = read_later_field(&r, &continued, UNKNOWN);
     out->terms = read_terms(&r);
     return crc == dbr_crc32c(0, slot.data, BODY) && out->seq > 0 &&
            out->seq % 2 == parity;
@@ -99,8 +101,12 @@ static bool decode(struct dbr_vote *out, debros_bytes slot, uint64_t parity)
 static struct dbr_vote newer_of(const struct dbr_vote *a, const struct dbr_vote *b)
 {
     struct dbr_vote newer = a->seq > b->seq ? *a : *b;
+    const struct dbr_vote *older = a->seq > b->seq ? b : a;
     if (newer.terms.data == NULL) {
-        newer.terms = a->seq > b->seq ? b->terms : a->terms;
+        newer.terms = older->terms;
+    }
+    if (newer.differs == UNKNOWN) {
+        newer.differs = older->differs;
     }
     return newer;
 }
@@ -121,6 +127,9 @@ int dbr_vote_choose(struct dbr_vote *out, debros_bytes file, size_t *damaged, bo
         } else if (!is_empty(slot)) {
             (*damaged)++;
         }
+    }
+    if (found && out->differs == UNKNOWN) {
+        out->differs = 0;
     }
     return found ? 0 : DEBROS_EIO;
 }

@@ -8,7 +8,7 @@
  *
  * Versions before 0.10.6 do not know `size`, those before 0.10.15 not `differs`, and
  * those before 0.10.16 not the terms. These can span sectors. If they are torn, those of
- * the other slot count.
+ * the other slot count. So does its `differs`, whose changes go to both slots.
  *
  * A term and a vote are records of the log, so that they share its sync with the appends
  * around them. The log's end is the one place where a lost write looks like one that a

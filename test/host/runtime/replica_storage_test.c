@@ -270,6 +270,33 @@ static void a_replica_that_cannot_tell_whether_it_differs_is_kept(void **state)
     }
 }
 
+static void no_damage_of_one_slot_hides_a_fork(void **state)
+{
+    static struct dbr_log_op differs = {.type = DBR_LOG_DIFFERS, .value = 5};
+    uint8_t good[DBR_VOTE_FILE];
+    size_t len = 0;
+    (void)state;
+    disk = sim_disk_create(1);
+    second_op = &differs;
+    assert_int_equal(run(DBR_REPLICA_CREATE), 0);
+    second_op = NULL;
+    memcpy(good, sim_disk_data(disk, PATH "/log/vote", &len), sizeof(good));
+    for (size_t i = 0; i < (size_t)2 * (DBR_VOTE_SLOT + 1); i++) {
+        uint8_t *file = sim_disk_data(disk, PATH "/log/vote", &len);
+        uint8_t *slot = file + (i % 2 * DBR_VOTE_BLOCK);
+        enum dbr_log_history history = DBR_HISTORY_SAME;
+        memcpy(file, good, sizeof(good));
+        if (i / 2 < DBR_VOTE_SLOT) {
+            slot[i / 2] ^= 1U;
+        } else {
+            memset(slot, 0, DBR_VOTE_BLOCK);
+        }
+        assert_int_equal(dbr_log_history(sim_disk_fs(disk), PATH, &history), 0);
+        assert_int_equal(history, DBR_HISTORY_DIFFERS);
+    }
+    sim_disk_destroy(disk);
+}
+
 /* A creation or a deletion that was cut off leaves a folder without log/vote too. */
 static void a_partial_folder_is_not_kept(void **state)
 {
@@ -299,6 +326,7 @@ int main(void)
         cmocka_unit_test(a_fork_outlives_its_replica),
         cmocka_unit_test(a_replica_whose_log_differs_is_kept),
         cmocka_unit_test(a_replica_that_cannot_tell_whether_it_differs_is_kept),
+        cmocka_unit_test(no_damage_of_one_slot_hides_a_fork),
         cmocka_unit_test(a_partial_folder_is_not_kept),
         cmocka_unit_test(a_shortage_at_any_step_only_delays_the_creation),
         cmocka_unit_test(files_that_are_missing_never_start_an_empty_replica),
