@@ -18,6 +18,7 @@
 
 struct keyring {
     uint8_t id[ID_SIZE]; /* a hash of the full name */
+    uint8_t content[ID_SIZE];
     uint32_t revision;
     bool stays;
 };
@@ -42,7 +43,8 @@ static bool mark(struct dbr_keyrings *keyrings, const struct keyring *row)
 {
     struct keyring *noted =
         bsearch(row, keyrings->noted.data, count_noted(keyrings), sizeof(*row), compare);
-    if (noted != NULL && row->revision >= noted->revision) {
+    if (noted != NULL && (row->revision > noted->revision ||
+                          memcmp(row->content, noted->content, ID_SIZE) == 0)) {
         noted->stays = true;
     }
     return true;
@@ -54,8 +56,8 @@ static int read_rows(struct dbr_db *db,
                      bool (*take)(struct dbr_keyrings *, const struct keyring *))
 {
     static const char sql[] =
-        "SELECT ifnull(creator || '/' || name, ''), max(" REVISION "), count(owners) "
-        "FROM main." TABLE " GROUP BY creator, name";
+        "SELECT ifnull(creator || '/' || name, ''), max(" REVISION "), keyring, "
+        "count(owners) FROM main." TABLE " GROUP BY creator, name";
     sqlite3_stmt *stmt = NULL;
     db->trusted = true;
     int rc = sqlite3_table_column_metadata(db->sql, "main", TABLE, NULL, NULL, NULL, NULL,
@@ -80,6 +82,10 @@ static int read_rows(struct dbr_db *db,
         struct keyring row = {.revision = (uint32_t)strtoul(revision, NULL, 16)};
         dbr_sha256(hash, dbr_bytes_str(name));
         memcpy(row.id, hash, ID_SIZE);
+        const void *content = sqlite3_column_blob(stmt, 2);
+        size_t len = content != NULL ? (size_t)sqlite3_column_bytes(stmt, 2) : 0;
+        dbr_sha256(hash, dbr_bytes(content, len));
+        memcpy(row.content, hash, ID_SIZE);
         goes_on = take(&db->keyrings, &row);
     }
     (void)sqlite3_finalize(stmt);

@@ -1,7 +1,7 @@
 /* Without its row in debros_seals, nobody can open the values of a seal. Triggers guard
  * the rows, but DROP TABLE and ALTER TABLE run none. A load replaces the table, so these
  * statements cannot be refused. Instead, the transaction must end with each keyring that
- * the table had before them, in the same or a later revision.
+ * the table had before them, unchanged or in a later revision.
  *
  * Functions return SQLite's codes. */
 #ifndef DBR_DB_KEYRINGS_H

@@ -100,6 +100,8 @@ static void a_load_of_an_older_member_works_unless_it_loses_a_key(void **state)
     assert_int_equal(LOAD(ANN), DEBROS_ESQL);
     assert_int_equal(LOAD(ANN ", " ROW("eve", "01000000")), DEBROS_ESQL);
     assert_int_equal(LOAD(ROW("ann", "ff000000") ", " BOB), DEBROS_ESQL);
+    /* The same key has created it in another namespace. */
+    assert_int_equal(LOAD(ANN ", " ROW("bob", "01000000ee")), DEBROS_ESQL);
     assert_int_equal(LOAD(ANN ", " BOB), 0);
     assert_int_equal(LOAD(ANN ", " ROW("bob", "02000000") ", " ROW("eve", "01000000")),
                      0);
