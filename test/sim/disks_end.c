@@ -204,7 +204,7 @@ static void find_copy(struct disks *d, int node)
 {
     const char *path = NULL;
     for (size_t i = 0; (path = sim_disk_path(d->w.nodes[node].disk, i)) != NULL; i++) {
-        if (strstr(path, "/old.db") != NULL) {
+        if (strcmp(path, "db/old.db") == 0 || strstr(path, "/old.db.foreign-") != NULL) {
             return;
         }
     }

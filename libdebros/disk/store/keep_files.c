@@ -58,7 +58,7 @@ static int explain(struct dbr_fs *fs, const char *name, int err, debros_detail *
     return dbr_detail_set(detail, err,
                           "%s/" DBR_DB_FOLDER "/%s.db: cannot be moved: %s. Check "
                           "that " DBR_KEPT_FOLDER
-                          " is a folder that the node can write to",
+                          " is a folder that the node can write to, and has room",
                           fs->root, name, debros_strerror(err));
 }
 

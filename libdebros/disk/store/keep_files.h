@@ -27,8 +27,8 @@ int dbr_keep_erased(struct dbr_fs *fs, const char *name, debros_detail *detail);
 int dbr_keep_foreign(struct dbr_store *store, const char *name, debros_detail *detail);
 
 /* A plain copy of a member's database has the same header. But a swap can tell it by
- * NAME.checksums. Before the INSTALL, this gives each database of the store such a file,
- * if only an empty one. After an error, the swap keeps more than it must. */
+ * NAME.checksums. Before a snapshot by ranges, this gives each database of the store such
+ * a file, if only an empty one. Without it, the swap may keep more than it must. */
 void dbr_keep_mark_own(struct dbr_store *store);
 /* Whether it lacks that file, and is large enough to have rows. */
 bool dbr_keep_is_copy(struct dbr_fs *fs, const char *name);

@@ -959,19 +959,60 @@ static void a_plain_copy_outlives_a_power_failure_at_each_step(void **state)
     }
 }
 
+static void cut_log_of_follower(void)
+{
+    checkpoint(&follower);
+    struct dbr_log_op cut = {.type = DBR_LOG_SNAPSHOT,
+                             .index = follower.index,
+                             .term = 1,
+                             .keep_from = follower.index + 1};
+    assert_int_equal(dbr_log_write(follower.log, &cut, NULL), 0);
+    fixture_reopen(&follower);
+}
+
+/* Nothing is about to be deleted, so it can stay. */
+static void a_copy_that_cannot_move_does_not_stop_a_start(void **state)
+{
+    (void)state;
+    cut_log_of_follower();
+    copy_file(STAGING_DB, "db/old.db");
+    assert_int_equal(follower.config.fs->ops->mkdir(follower.config.fs, "differed"), 0);
+    for (int n = 1; n <= 1000; n++) { /* all names are taken */
+        char path[DBR_PATH_MAX];
+        dbr_path_format(path, "differed/old.db.foreign-%d", n);
+        sim_disk_put(follower.disk, path, dbr_bytes_str("a"));
+    }
+    fixture_reopen(&follower);
+    assert_null(dbr_namespace_find(follower.store, "old"));
+    assert_true(staging_size(&follower, "db/old.db") > 0);
+    assert_false(follower.config.fs->ops->exists(follower.config.fs, "db/old.checksums"));
+}
+
+/* It has stopped in a swap, and its databases have no checksums. */
+static void an_older_version_has_left_no_copy(void **state)
+{
+    struct dbr_fs *fs = follower.config.fs;
+    (void)state;
+    create_gone();
+    checkpoint(&follower);
+    freeze();
+    assert_int_equal(receive(), 0);
+    assert_int_equal(log_install(), 0);
+    fixture_close(&follower);
+    sim_disk_revive(follower.disk);
+    assert_int_equal(fs->ops->remove(fs, "db/gone.checksums"), 0);
+    fixture_open(&follower);
+    assert_false(fs->ops->exists(fs, "db/gone.db"));
+    assert_false(fs->ops->exists(fs, "differed/gone.db.foreign-1"));
+}
+
 /* A start must not take it for a database of its own, which a snapshot would delete. */
 static void a_plain_copy_outlives_a_start_and_a_snapshot(void **state)
 {
     struct look look;
     char text[64];
     for (int has_checksums = 0; has_checksums <= 1; has_checksums++) {
-        checkpoint(&follower);
-        struct dbr_log_op cut = {.type = DBR_LOG_SNAPSHOT,
-                                 .index = follower.index,
-                                 .term = 1,
-                                 .keep_from = follower.index + 1};
-        assert_int_equal(dbr_log_write(follower.log, &cut, NULL), 0);
-        fixture_reopen(&follower);
+        cut_log_of_follower();
         copy_file(STAGING_DB, "db/old.db");
         if (has_checksums) {
             copy_file("db/default.checksums", "db/old.checksums");
@@ -1030,6 +1071,8 @@ int main(void)
         TEST(no_reader_keeps_the_schema_of_an_erased_namespace),
         TEST(the_power_fails_at_each_step),
         TEST(a_plain_copy_outlives_a_power_failure_at_each_step),
+        TEST(a_copy_that_cannot_move_does_not_stop_a_start),
+        TEST(an_older_version_has_left_no_copy),
         TEST(a_plain_copy_outlives_a_start_and_a_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

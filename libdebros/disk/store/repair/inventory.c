@@ -301,11 +301,24 @@ static int visit_databases(struct dbr_store *store, const struct inventory *inv,
     return all.err;
 }
 
+/* Its database is the member's own, also if an older version has made no checksums. */
+static bool is_named(struct dbr_checkpoint checkpoint, const char *name)
+{
+    struct dbr_checkpoint_item item;
+    while (dbr_checkpoint_next(&checkpoint, &item)) {
+        if (strcmp(item.name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int keep_if_foreign(struct dbr_store *store, const struct inventory *inv,
                            const char *name, debros_detail *detail)
 {
     int err = dbr_keep_foreign(store, name, detail);
     return err == 0 && dbr_keep_is_copy(store->fs, name) &&
+                   !is_named(inv->checkpoint, name) &&
                    !dbr_snapshot_install_is_in_place(store->snapshots, &inv->snapshot,
                                                      name)
                ? dbr_keep_copy(store, name, detail)
@@ -317,6 +330,7 @@ int dbr_inventory_keep_foreign(struct dbr_store *store, debros_detail *detail)
     struct inventory inv = {0};
     int err = dbr_snapshot_install_read_next(store->snapshots, store->durable,
                                              &inv.snapshot, detail);
+    (void)dbr_checkpoint_read(&inv.checkpoint, &inv.content, store->fs);
     err = err == 0 ? visit_databases(store, &inv, keep_if_foreign, detail) : err;
     finish(&inv);
     return err;
@@ -335,11 +349,14 @@ static int take_database(struct dbr_store *store, const struct inventory *inv,
         dbr_namespace_delete(store, ns);
     } else if (is_copy(store, inv, ns)) {
         dbr_namespace_remove(store, ns);
-        err = dbr_keep_copy(store, name, detail);
+        debros_detail why;
+        if (dbr_keep_copy(store, name, &why) != 0) {
+            dbr_log(store->config.logger, DEBROS_LOG_WARN, "store", "%s", why.text);
+        }
     } else {
         close_if_many(store, ns);
     }
-    return err;
+    return 0;
 }
 
 static int take_folder(struct dbr_store *store, const struct inventory *inv,
