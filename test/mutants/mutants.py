@@ -35,6 +35,7 @@ class Build:
         commands = json.loads((folder / 'compile_commands.json').read_text())
         self.compile = {}
         self.passed = {}
+        self.built = set()
         for entry in commands:
             source = (pathlib.Path(entry['directory']) / entry['file']).resolve()
             if entry['output'].startswith('libdebros/') and '.a.p/' in entry['output']:
@@ -73,8 +74,9 @@ class Build:
 
     def link(self, test, archive, member, replacement, into):
         copy = into / 'mutant.a'
-        if not (self.folder / test).exists():
+        if test not in self.built:  # scripts/test builds only the tests that it runs
             self.run(['ninja', test])
+            self.built.add(test)
         members = self.run(['ar', 't', archive]).stdout.split()
         if member not in members:
             raise Stale(f'{member} is not in {archive}')
