@@ -46,17 +46,18 @@ int dbr_log_vote_prepare(struct dbr_log *log, const struct dbr_log_op *ops)
     const struct dbr_vote *last = &log->votes.last;
     struct dbr_vote next = *last;
     bool has_new_terms = false;
+    /* The log has no record of a difference, so a lost slot must not take it along. */
+    bool needs_both = false;
     for (const struct dbr_log_op *op = ops; op != NULL; op = op->next) {
         if (op->type == DBR_LOG_DIFFERS) {
             next.differs = op->value;
+            needs_both = true;
         } else if (op->type == DBR_LOG_SNAPSHOT || op->type == DBR_LOG_INSTALL) {
             dbr_assert(op->terms.len <= DBR_LOG_TERMS_SIZE_MAX);
             next.terms = op->terms;
             has_new_terms = !dbr_bytes_equal(op->terms, last->terms);
         }
     }
-    /* The log has no record of a difference, so a lost slot must not take it along. */
-    bool needs_both = next.differs != last->differs;
     int err = has_new_terms || needs_both ? dbr_log_vote_write(log, &next) : 0;
     return err == 0 && needs_both ? dbr_log_vote_write(log, &next) : err;
 }
@@ -134,6 +135,9 @@ static int choose_slot(struct dbr_log *log, bool is_new, debros_detail *detail)
     }
     set_last(&log->votes, &vote);
     err = write_slot(log, &log->votes.last); /* its flush may have failed: log_settle.c */
+    if (err == 0 && vote.differs != 0) { /* the other slot may lack it */
+        err = dbr_log_vote_write(log, &log->votes.last);
+    }
     return err == 0 ? 0 : cannot_be_written(log, err, detail);
 }
 

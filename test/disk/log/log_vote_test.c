@@ -179,6 +179,28 @@ static void a_difference_stays_through_a_term_and_a_restart(void **state)
     sim_disk_destroy(disk);
 }
 
+/* As a crash between the two writes leaves it, or an older version. */
+static void a_start_gives_a_difference_to_the_other_slot(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        struct sim_disk *disk = make();
+        struct dbr_log *log = NULL;
+        size_t len = 0;
+        assert_int_equal(try_open(disk, &log, NULL), 0);
+        write_number(log, DBR_LOG_DIFFERS, 7);
+        for (size_t lost = i; lost < i + 2; lost++) {
+            dbr_log_close(log);
+            uint8_t *file = sim_disk_data(disk, "log/vote", &len);
+            memset(file + (lost % 2 * DBR_VOTE_BLOCK), 0, DBR_VOTE_BLOCK);
+            assert_int_equal(try_open(disk, &log, NULL), 0);
+            assert_int_equal(dbr_log_state(log)->differs, 7);
+        }
+        dbr_log_close(log);
+        sim_disk_destroy(disk);
+    }
+}
+
 static void expect_terms(struct sim_disk *disk, debros_bytes terms)
 {
     struct dbr_log *log = NULL;
@@ -225,6 +247,7 @@ int main(void)
         cmocka_unit_test(a_vote_that_vanishes_from_the_log_is_an_error),
         cmocka_unit_test(a_full_disk_at_the_slot_delays_the_batch),
         cmocka_unit_test(a_difference_stays_through_a_term_and_a_restart),
+        cmocka_unit_test(a_start_gives_a_difference_to_the_other_slot),
         cmocka_unit_test(the_terms_stay_if_those_of_one_slot_are_torn),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
