@@ -53,7 +53,7 @@ function makeConfig({ log, ...options }, fixed) {
       throw new TypeError(`option '${name}': ${error.message}`, { cause: error });
     }
     if (typeof value === 'number' && !(value <= -1) && config[name] === -1) {
-      warn(`option '${name}' is ignored: a whole number is wanted, not ${value}`);
+      warn(`option '${name}' is ignored: a whole number of 32 bits is wanted, not ${value}`);
     }
   }
   return config;

@@ -351,7 +351,9 @@ static int take_database(struct dbr_store *store, const struct inventory *inv,
         dbr_namespace_remove(store, ns);
         debros_detail why;
         if (dbr_keep_copy(store, name, &why) != 0) {
-            dbr_log(store->config.logger, DEBROS_LOG_WARN, "store", "%s", why.text);
+            dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
+                    "%s. Or move this copy away: the next snapshot would stop the node",
+                    why.text);
         }
     } else {
         close_if_many(store, ns);
