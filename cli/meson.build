@@ -69,7 +69,7 @@ cli_groups = {
     'load/dump.cpp', 'load/dumped_keys.cpp', 'load/json_columns.cpp',
     'load/json_reader.cpp', 'load/kv_files.cpp', 'load/kv_lines.cpp', 'load/load.cpp', 'load/load_csv.cpp',
     'load/load_json.cpp', 'load/load_keys.cpp', 'load/load_script.cpp',
-    'load/load_source.cpp', 'load/load_streams.cpp',
+    'load/load_seals.cpp', 'load/load_source.cpp', 'load/load_streams.cpp',
     'load/plain_insert.cpp', 'load/real_literals.cpp', 'load/text_file.cpp'],
   'shell': ['shell/completer.cpp', 'shell/line_reader.cpp',
     'shell/run_sql.cpp', 'shell/shell.cpp', 'shell/sql_connection.cpp'],

@@ -5,6 +5,7 @@
 #include "gateway/http/refusal.hpp"
 #include "load/load_keys.hpp"
 #include "load/load_schema.hpp"
+#include "load/load_seals.hpp"
 #include "load/load_streams.hpp"
 #include "output/output.hpp"
 #include "output/progress.hpp"
@@ -66,6 +67,9 @@ class Loader
         }
         try {
             copy_all();
+            if (options_.replace) { // a refusal comes before any key is visible
+                (void)hand_over_seals(schema_, target_);
+            }
             loaded_.keys = keys_ ? keys_->copy() : 0;
             finish();
         } catch (...) {
@@ -105,33 +109,6 @@ class Loader
         }
     }
 
-    // SQL that sorts like the revision of a keyring: see seal/keyring.h.
-    static std::string revision_of(const std::string &row)
-    {
-        std::string sql = "''";
-        for (int at = 21; at > 17; at--) {
-            sql += " || hex(substr(" + row + ".keyring, length(" + row + ".name) + " +
-                   std::to_string(at) + ", 1))";
-        }
-        return sql;
-    }
-
-    // Sealed values stay with their keys, so the newer keyring of each seal must too.
-    // False: the file has no such table to take them.
-    bool hand_over_seals(std::vector<debros::Statement> &last) const
-    {
-        for (const LoadTable &table : schema_.tables) {
-            if (same_name(table.source->name, "debros_seals")) {
-                last.emplace_back("REPLACE INTO " + table.staging +
-                                  " SELECT here.* FROM debros_seals here LEFT JOIN " +
-                                  table.staging + " file USING (creator, name) WHERE " +
-                                  revision_of("here") + " > " + revision_of("file"));
-                return true;
-            }
-        }
-        return false;
-    }
-
     // A virtual table goes first: it may need another table for that. It takes its shadow
     // tables along, but not a table that only has such a name.
     void drop_old(std::vector<debros::Statement> &last)
@@ -141,8 +118,12 @@ class Loader
             "name NOT GLOB 'sqlite_*' AND name NOT GLOB '_debros_*' AND name NOT GLOB ? "
             "ORDER BY type <> 'virtual'";
         for (const auto &row : target_.query({sql, {schema_.prefix + "*"}}).get()) {
-            if (row[0].as<std::string>() == "debros_seals" && !hand_over_seals(last)) {
-                continue;
+            if (row[0].as<std::string>() == seals_table) {
+                auto moves = hand_over_seals(schema_, target_);
+                if (moves.empty()) {
+                    continue;
+                }
+                last.insert(last.end(), moves.begin(), moves.end());
             }
             bool is_view = row[1].as<std::int64_t>() != 0;
             last.emplace_back((is_view ? "DROP VIEW " : "DROP TABLE IF EXISTS ") +

@@ -6,10 +6,11 @@ import unittest
 from rqlite_case import RqliteCase
 from rqlite_clients import ClientTests
 from rqlite_files import FileTests, OwnNodeTests
+from rqlite_seals import SealTests
 from rqlite_statements import ClusterTests, StatementTests
 
 
-class Shared(StatementTests, FileTests, ClientTests, ClusterTests, RqliteCase):
+class Shared(StatementTests, FileTests, SealTests, ClientTests, ClusterTests, RqliteCase):
     """All of them share one cluster."""
 
 

@@ -8,6 +8,7 @@
 
 #define MAGIC        "debros-keyring-1"
 #define OWNER_MAGIC  "debros-seal-owner-1"
+#define KEY_MAGIC    "debros-seal-fingerprint-1"
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
 static const struct dbr_seal_place history_place = {.kind = DBR_SEAL_HISTORY};
@@ -240,4 +241,13 @@ bool dbr_keyring_follows(const struct dbr_keyring *next, const struct dbr_keyrin
     return next->keys.key == NULL || known->keys.key == NULL ||
            memcmp(next->keys.key, known->keys.key,
                   known->keys.epoch * DBR_BOX_KEY_SIZE) == 0;
+}
+
+void dbr_keyring_fingerprints(struct dbr_buf *out, const struct dbr_keyring *ring)
+{
+    for (uint32_t i = 0; i < ring->keys.epoch; i++) {
+        uint8_t hash[DBR_SHA256_SIZE];
+        dbr_hmac_sha256(hash, dbr_bytes_str(KEY_MAGIC), ring->keys.key[i]);
+        dbr_buf_printf(out, "%02x%02x%02x%02x", hash[0], hash[1], hash[2], hash[3]);
+    }
 }

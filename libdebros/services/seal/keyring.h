@@ -68,5 +68,8 @@ int dbr_keyring_decode(struct dbr_keyring *out, debros_bytes record,
 /* Whether `next` can be a later state of `known`. It cannot if it is older, has other
  * keys, or names an owner that was already removed. */
 bool dbr_keyring_follows(const struct dbr_keyring *next, const struct dbr_keyring *known);
+/* Adds 8 hex digits for each key, the oldest first. With them, a program that has no key
+ * can tell whether one keyring has all keys of another one. */
+void dbr_keyring_fingerprints(struct dbr_buf *out, const struct dbr_keyring *ring);
 
 #endif

@@ -135,6 +135,9 @@ static bool build_write(debros_node *node, struct dbr_call *call,
     for (size_t i = 0; i < sealed->info->n_owners; i++) {
         dbr_buf_printf(&row[0], "%s%s", i == 0 ? "" : " ", sealed->info->owners[i]);
     }
+    /* For a load. Older versions write the whole column, so it is never stale. */
+    dbr_buf_str(&row[0], " #");
+    dbr_keyring_fingerprints(&row[0], ring);
     dbr_keyring_encode(&row[1], ring, &node->identity, &node->rng);
     /* Only an admin may run CREATE, also with IF NOT EXISTS. */
     size_t n_schema = sealed->seal->lacks_table ? DBR_COUNT(schema) : 0;
