@@ -284,15 +284,17 @@ class Subscription
     }
 
     // Empty: no event has come in time, or the last event was read. -1 ms: no time limit.
+    // With another negative time, it does not wait.
     std::optional<Event>
     next(std::chrono::milliseconds timeout = std::chrono::milliseconds{-1})
     {
         const debros_event *event = nullptr;
-        if (timeout.count() != 0) {
+        auto ms = timeout.count() < -1 ? 0 : timeout.count();
+        if (ms != 0) {
             detail::check_may_wait(node_);
         }
-        auto ms = timeout.count() < INT_MAX ? timeout.count() : INT_MAX;
-        if (debros_next(node_, feed_, &event, ms < 0 ? -1 : static_cast<int>(ms)) != 0) {
+        int limit = ms < INT_MAX ? static_cast<int>(ms) : INT_MAX;
+        if (debros_next(node_, feed_, &event, limit) != 0) {
             return std::nullopt;
         }
         return detail::from_c(*event);
