@@ -187,10 +187,17 @@ bool sim_check_dump(struct sim_world *w, int node, const debros_result *rows)
 /* ---- Answers -------------------------------------------------------------------------
  */
 
-static bool is_unknown(int status)
+enum sim_outcome sim_outcome_of(const struct dbr_request *request)
 {
+    int status = request->status;
+    if (status == 0 || request->reason == DEBROS_REASON_RESULT_LOST) {
+        return status == 0 ? SIM_ACKED : SIM_LOST;
+    }
     return status == DEBROS_ETIMEDOUT || status == DEBROS_ECANCELED ||
-           status == DEBROS_EUNREACHABLE || status == DEBROS_ENOMEM;
+                   status == DEBROS_ENOMEM ||
+                   request->reason == DEBROS_REASON_OUTCOME_UNKNOWN
+               ? SIM_UNKNOWN
+               : SIM_REFUSED;
 }
 
 /* Real time: what was answered before this began has no larger index. */
@@ -260,10 +267,7 @@ static void set_outcome(struct sim_world *w, struct sim_op *op)
 {
     struct sim_record *r = record_of(w, op);
     r->status = op->request.status;
-    r->outcome = r->status == 0                                    ? SIM_ACKED
-                 : op->request.reason == DEBROS_REASON_RESULT_LOST ? SIM_LOST
-                 : is_unknown(r->status)                           ? SIM_UNKNOWN
-                                                                   : SIM_REFUSED;
+    r->outcome = sim_outcome_of(&op->request);
     if (r->status == DEBROS_ETIMEDOUT) {
         sim_seen(w, SIM_SEEN_EXPIRED);
     } else if (r->status == DEBROS_ECANCELED) {

@@ -62,12 +62,8 @@ static void on_written(struct sim_trial *t, const struct sim_call *call, int sta
 {
     const struct dbr_request *request = &call->op->request;
     struct sim_trial_write *write = &t->writes[call->id];
-    bool is_refused = status == DEBROS_EQUORUM || status == DEBROS_EACCES;
-    write->outcome = is_refused && request->reason != DEBROS_REASON_OUTCOME_UNKNOWN
-                         ? SIM_REFUSED
-                         : SIM_UNKNOWN;
+    write->outcome = call->op->done ? sim_outcome_of(request) : SIM_UNKNOWN;
     if (status == 0) {
-        write->outcome = SIM_ACKED;
         write->row = request->sql->results->last_insert_id;
         see_rows(t, call->space, write->row, call->floor + 1);
         t->spaces[call->space].n_acked++;

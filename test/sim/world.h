@@ -536,6 +536,8 @@ struct sim_op *sim_test_op(struct sim_world *w, int node, enum dbr_request_type 
 /* Lends it to its node and runs the world until it is answered, `timeout_ms` at most. */
 int sim_test_run(struct sim_world *w, struct sim_op *op, uint32_t timeout_ms);
 void sim_op_free(struct sim_op *op);
+/* What its answer promises, by docs/reference/errors.md. */
+enum sim_outcome sim_outcome_of(const struct dbr_request *request);
 void sim_op_done(struct sim_world *w, struct sim_op *op);
 void sim_ops_lost(struct sim_world *w, int node);
 void sim_ops_outlive(struct sim_world *w, int node); /* it leads no more */

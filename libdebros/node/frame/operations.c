@@ -181,6 +181,13 @@ void dbr_operation_done(struct dbr_core *core, struct dbr_operation *op, int sta
 {
     struct dbr_request *request = op->request;
     dbr_assert(op->kind == DBR_OPERATION_REQUEST);
+    char text[600];
+    if (op->has_committed && status != 0 && status != DEBROS_ETIMEDOUT) {
+        snprintf(text, sizeof(text), "the change has begun, but a step failed: %s",
+                 detail != NULL ? detail : debros_strerror(status));
+        detail = text;
+        request->reason = DEBROS_REASON_OUTCOME_UNKNOWN;
+    }
     request->status = status;
     dbr_core_stats_end(core, op, now);
     if (detail != NULL && detail[0] != '\0') {

@@ -122,6 +122,7 @@ struct dbr_operation {
     uint32_t reroutes;           /* the same */
     uint64_t seen;             /* for dbr_tenancy_need_seen() */
     bool caller_sends_again;   /* `seen` is that of the caller */
+    bool has_committed;        /* its change, so no later step can refuse it */
     uint32_t sends;            /* how often a client has sent it */
     uint64_t leader_stream;    /* the stream to the leader, or to the member of a
                                   SURVEY, that will answer; 0: none */

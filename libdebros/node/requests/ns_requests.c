@@ -421,6 +421,7 @@ static void find_databases(struct dbr_core *core, struct dbr_operation *op, dbr_
     struct dbr_request *r = op->request;
     debros_value ns = dbr_sql_text(r->target);
     r->index = r->sql->index;
+    op->has_committed = r->sql->status == 0;
     if (r->sql->status != 0) {
         dbr_operation_sql_done(core, op, now);
     } else if (!r->sql->has_groups) {

@@ -196,6 +196,7 @@ void dbr_system_request_done(struct dbr_core *core, struct dbr_operation *op,
     } else if (type == DBR_REQUEST_INVITE || type == DBR_REQUEST_NS_CODE) {
         invite_done(core, op, now);
     } else if (type == DBR_REQUEST_NS_CREATE && reply->has_groups) {
+        op->has_committed = true;
         op->then = group_opened; /* a read waits for a group that is new */
         dbr_operation_query(core, op, op->request->target,
                             (debros_statement){.sql = "SELECT 1"}, now);

@@ -201,3 +201,14 @@ void dbr_sql_fail_for(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now, 
     fail(sql, p, now, err, reason, format, args);
     va_end(args);
 }
+
+void dbr_sql_refuse_copy(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now,
+                         int err, int reason, const char *why)
+{
+    if (!p->is_query && (p->sent || p->transaction.is_repeated)) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_ETIMEDOUT, DEBROS_REASON_OUTCOME_UNKNOWN,
+                         "%s; it was sent before, and may have happened", why);
+    } else {
+        dbr_sql_fail_for(sql, p, now, err, reason, "%s", why);
+    }
+}

@@ -172,6 +172,10 @@ __attribute__((format(printf, 6, 7)))
 #endif
 void dbr_sql_fail_for(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now, int err,
                       int reason, const char *format, ...);
+/* Refuses `p` before anybody has looked for an earlier copy of it. If there can be one,
+ * the outcome is unknown. */
+void dbr_sql_refuse_copy(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now,
+                         int err, int reason, const char *why);
 
 /* `p` would remove expired keys from a held namespace. The others must not wait. */
 void dbr_sql_skip_expiry(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);

@@ -1,6 +1,7 @@
 /* Requests go to whoever can answer them. */
 #include "fixture.h"
 #include "frame/frame.h"
+#include "sim/groups_cluster.h"
 #include "swarm/internal.h"
 
 static struct fixture f;
@@ -48,30 +49,54 @@ static int member_with(enum debros_role role)
     return found;
 }
 
-/* The client reaches only a learner, and that only a standby which runs `agent` and is no
- * relay. */
-static int write_through(const char *agent)
+struct path {
+    int learner;
+    int standby;
+};
+
+static void lose_voters(struct path path)
 {
-    fixture_up(&f, 6);
-    int standby = member_with(DEBROS_ROLE_STANDBY);
-    int learner = member_with(DEBROS_ROLE_LEARNER);
-    struct dbr_swarm *swarm = f.world.nodes[learner].core->swarm;
-    f.world.nodes[standby].agent = agent;
-    sim_start_node(&f.world, standby);
-    f.world.nodes[standby].core->swarm->relays = false;
-    sim_step_until(&f.world, f.world.now + 2000);
     for (int i = 0; i < f.client; i++) {
-        f.world.blocked[f.client][i] = i != learner;
-        if (i != standby && i != learner) {
-            f.world.blocked[learner][i] = f.world.blocked[i][learner] = true;
-            dbr_swarm_disconnect(swarm, &f.world.nodes[i].id, f.world.now);
+        if (i != path.standby && i != path.learner) {
+            f.world.blocked[path.learner][i] = f.world.blocked[i][path.learner] = true;
+            dbr_swarm_disconnect(f.world.nodes[path.learner].core->swarm,
+                                 &f.world.nodes[i].id, f.world.now);
         }
     }
-    sim_drain(&f.world, learner);
+    sim_drain(&f.world, path.learner);
+}
+
+/* A standby runs `agent`, and is no relay. */
+static struct path up_with_standby(const char *agent)
+{
+    fixture_up(&f, 6);
+    struct path path = {member_with(DEBROS_ROLE_LEARNER),
+                        member_with(DEBROS_ROLE_STANDBY)};
+    f.world.nodes[path.standby].agent = agent;
+    sim_start_node(&f.world, path.standby);
+    f.world.nodes[path.standby].core->swarm->relays = false;
+    sim_step_until(&f.world, f.world.now + 2000);
+    return path;
+}
+
+static void let_client_reach_only(int member)
+{
+    for (int i = 0; i < f.client; i++) {
+        f.world.blocked[f.client][i] = i != member;
+    }
     f.world.nodes[f.client].n_members = 1;
-    f.world.nodes[f.client].members[0] = f.world.nodes[learner].addr;
+    f.world.nodes[f.client].members[0] = f.world.nodes[member].addr;
     sim_start_node(&f.world, f.client);
     sim_step_until(&f.world, f.world.now + 1500);
+}
+
+/* The client reaches only a learner, and that only the standby. */
+static int write_through(const char *agent)
+{
+    struct path path = up_with_standby(agent);
+    struct dbr_swarm *swarm = f.world.nodes[path.learner].core->swarm;
+    lose_voters(path);
+    let_client_reach_only(path.learner);
     int status =
         fixture_status(&f, f.client, DBR_REQUEST_EXEC, "INSERT INTO t(id) VALUES(1)");
     assert_false(dbr_swarm_is_connected(swarm, &f.world.nodes[fixture_leader(&f)].id));
@@ -86,11 +111,38 @@ static void no_request_goes_to_a_member_that_would_lose_the_caller(void **state)
     assert_int_not_equal(write_through("debros/0.4.0"), 0);
 }
 
+/* The learner passes it on, gets no answer, and then has only the old standby. */
+static void a_write_that_was_passed_on_is_not_refused(void **state)
+{
+    (void)state;
+    struct path path = up_with_standby("debros/0.4.0");
+    let_client_reach_only(path.learner);
+    assert_int_equal(fixture_number(&f, f.client, "SELECT count(*) FROM t"), 0);
+    int leader = fixture_leader(&f);
+    for (int i = 0; i < f.client; i++) {
+        f.world.blocked[i][path.learner] = i != path.standby;
+    }
+    struct sim_op *op = sim_test_op(&f.world, f.client, DBR_REQUEST_EXEC);
+    op->statements[0].sql = "INSERT INTO t(id) VALUES(1)";
+    sim_op_begin(&f.world, op, 10000);
+    sim_step_until(&f.world, f.world.now + 300);
+    assert_int_equal(fixture_number(&f, leader, "SELECT count(*) FROM t"), 1);
+    assert_false(op->done);
+    lose_voters(path);
+    sim_step_until(&f.world, f.world.now + 11000);
+    assert_true(op->done);
+    assert_int_equal(op->request.status, DEBROS_ETIMEDOUT);
+    assert_int_equal(op->request.reason, DEBROS_REASON_OUTCOME_UNKNOWN);
+    sim_op_free(op);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_learner_sends_requests_on),
         cmocka_unit_test(no_request_goes_to_a_member_that_would_lose_the_caller),
+        cmocka_unit_test(a_write_that_was_passed_on_is_not_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

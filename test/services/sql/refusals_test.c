@@ -136,6 +136,9 @@ static void at_the_limit_there_are_no_new_namespaces(void **state)
     sql->config.access = &full;
     assert_refused(admit_many(DBR_SQL_SYSTEM_NAMESPACE, make, 1), DEBROS_ELIMIT, 0,
                    "has 50000 namespaces");
+    struct dbr_pending *copy = admit_many(DBR_SQL_SYSTEM_NAMESPACE, make, 1);
+    copy->transaction.is_repeated = true; /* the first one may have reached the limit */
+    assert_refused(copy, DEBROS_ETIMEDOUT, DEBROS_REASON_OUTCOME_UNKNOWN, "sent before");
     assert_taken(admit(make)); /* a user's own table */
     assert_taken(admit(insert));
 }

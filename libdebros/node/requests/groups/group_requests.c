@@ -42,6 +42,7 @@ static void wait_for_group(struct dbr_core *core, struct dbr_operation *op, dbr_
         dbr_operation_sql_done(core, op, now);
         return;
     }
+    op->has_committed = true;
     op->then = wait_for_partitions;
     dbr_operation_query(core, op, op->request->target,
                         (debros_statement){.sql = "SELECT 1"}, now);

@@ -1,4 +1,6 @@
 /* The wire's part: requests to the route's peer, requests of peers, answers both ways. */
+#include <stdio.h>
+
 #include "base/alloc.h"
 #include "base/buf.h"
 #include "base/check.h"
@@ -30,6 +32,14 @@
 /* The peer of the route would lose the caller. A client can ask it, or others, itself. */
 static void redirect(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
+    /* A redirect says that this member has done nothing with the request. After this
+     * answer, a client of any version counts its attempt, and tries again. */
+    if (p->sent && !p->is_query && dbr_sql_tx_step(p) != DBR_TX_TRY) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_ECANCELED, DEBROS_REASON_OUTCOME_UNKNOWN,
+                         "this member has lost its route to the leader: the write may "
+                         "have happened or may still happen");
+        return;
+    }
     struct dbr_multiaddr addrs[DBR_SQL_MAX_LEADER_ADDRS];
     struct dbr_sql_reply *reply = dbr_sql_reply_create();
     if (reply == NULL) {
@@ -118,9 +128,11 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     }
     err = dbr_sql_send_request(sql, stream, p, now);
     if (err == DEBROS_ELIMIT) {
-        dbr_sql_fail(sql, p, now, DEBROS_ELIMIT,
-                     "the read and its parameters are larger than %u bytes",
-                     DBR_SQL_MAX_REQUEST);
+        char why[80];
+        (void)snprintf(why, sizeof(why),
+                       "the %s and its parameters are larger than %u bytes",
+                       p->is_query ? "read" : "write", DBR_SQL_MAX_REQUEST);
+        dbr_sql_refuse_copy(sql, p, now, err, 0, why);
     } else if (err != 0) {
         p->retry_at = now + sql->config.limits.retry_ms;
     } else {

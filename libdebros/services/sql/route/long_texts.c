@@ -27,12 +27,8 @@ bool dbr_long_texts_refuse(struct dbr_sql *sql, struct dbr_pending *p,
     if (!has_long_text(&p->transaction) || (peer != NULL && !is_old(sql, peer))) {
         return false;
     }
-    bool is_unknown = !p->is_query && (p->sent || p->transaction.is_repeated);
-    dbr_sql_fail_for(sql, p, now, is_unknown ? DEBROS_ETIMEDOUT : DEBROS_ELIMIT,
-                     is_unknown ? DEBROS_REASON_OUTCOME_UNKNOWN
-                                : DEBROS_REASON_OLD_VERSION,
-                     "a statement of more than 1 MiB needs libdebros 0.9.5 on all "
-                     "members: update them, or use parameters%s",
-                     is_unknown ? "; it was sent before, and may have happened" : "");
+    dbr_sql_refuse_copy(sql, p, now, DEBROS_ELIMIT, DEBROS_REASON_OLD_VERSION,
+                        "a statement of more than 1 MiB needs libdebros 0.9.5 on all "
+                        "members: update them, or use parameters");
     return true;
 }

@@ -1,4 +1,6 @@
 /* Writes that the leader refuses before they run. */
+#include <stdio.h>
+
 #include "base/exhaustion.h"
 #include "command/streams.h"
 #include "sql/internal.h"
@@ -139,15 +141,17 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
     const struct dbr_access *access = sql->config.access;
     if (access != NULL && access->n_listed >= DBR_NAMESPACES_MAX &&
         makes_namespace(&p->transaction)) {
-        dbr_sql_fail(sql, p, now, DEBROS_ELIMIT,
-                     "the cluster has %u namespaces and partitions, which is the most: "
-                     "erase some (debros ns drop NAME --now)",
-                     DBR_NAMESPACES_MAX);
+        char why[128];
+        (void)snprintf(why, sizeof(why),
+                       "the cluster has %u namespaces and partitions, which is the most: "
+                       "erase some (debros ns drop NAME --now)",
+                       DBR_NAMESPACES_MAX);
+        dbr_sql_refuse_copy(sql, p, now, DEBROS_ELIMIT, 0, why);
         return true;
     }
     if (access != NULL && dbr_access_is_full(access) &&
         makes_namespace(&p->transaction)) {
-        dbr_sql_fail(sql, p, now, DEBROS_ELIMIT, DBR_ACCESS_IS_FULL);
+        dbr_sql_refuse_copy(sql, p, now, DEBROS_ELIMIT, 0, DBR_ACCESS_IS_FULL);
         return true;
     }
     return finds_no_room(sql, p, now) || dbr_sql_refuse_connection_state(sql, p, now);
