@@ -22,7 +22,8 @@ test('sim-poor', sim_test, suite: ['sim', 'once'], timeout: 300, env: poor_env,
   args: ['--nodes', '3', '--first', '700001', '--count', '6', '--poor'])
 if get_option('b_sanitize') == 'none'
   # Seeds that once found a fault: add those that do.
-  foreach known : [['5', '272'], ['5', '300200'], ['1', '37'], ['3', '106436'], ['5', '107296']]
+  foreach known : [['5', '272'], ['5', '300200'], ['1', '37'], ['3', '106436'], ['5', '107296'],
+                   ['5', '116489']]
     test('sim-known-' + known[1], sim_test, suite: 'sim', timeout: 60,
       args: ['--nodes', known[0], '--seed', known[1]])
   endforeach

@@ -46,6 +46,7 @@ struct node {
     struct dbr_consensus *c;
     struct dbr_rng rng;
     unsigned life;
+    uint64_t commit; /* the highest commit index of this life */
     struct disk disk;
     struct dbr_log_op *first, *last; /* the disk's queue */
     size_t queued;

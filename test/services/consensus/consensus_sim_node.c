@@ -363,6 +363,17 @@ static void check_no_loss(struct sim *s, int i)
     }
 }
 
+static void check_commit(struct sim *s, int i)
+{
+    struct node *node = &s->nodes[i];
+    uint64_t commit = node->c->view.commit;
+    if (commit < node->commit && !s->config.bare) {
+        sim_fail(s, "n%d lowers its commit index from %llu to %llu", i + 1,
+                 (unsigned long long)node->commit, (unsigned long long)commit);
+    }
+    node->commit = commit;
+}
+
 void sim_drain(struct sim *s, int i)
 {
     struct node *node = &s->nodes[i];
@@ -373,6 +384,7 @@ void sim_drain(struct sim *s, int i)
     check_members(s, i);
     check_memory(s, i);
     check_no_loss(s, i);
+    check_commit(s, i);
     dbr_time deadline = dbr_consensus_deadline(node->c);
     if (deadline != node->timer && deadline != DBR_TIME_NEVER) {
         node->timer = deadline;
@@ -512,6 +524,7 @@ void sim_restart(struct sim *s, int i)
         db_load_image(node); /* staged before the crash */
     }
     node->handed_index = node->disk.snapshot_index;
+    node->commit = 0;
     load_state(&node->disk, &state, &entries);
     if (state.term < node->wire_term) {
         sim_fail(s, "node %d wakes up in term %llu and has sent %llu", i + 1,

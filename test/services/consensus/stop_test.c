@@ -67,6 +67,24 @@ static void it_applies_the_base_and_waits_for_the_pages(void **state)
     rig_finish(&rig);
 }
 
+/* The leader has missed an answer, so it probes behind an older entry. While the follower
+ * asks for a pause, nothing else would tell it again that the base is committed. */
+static void a_probe_does_not_take_the_base_back(void **state)
+{
+    (void)state;
+    struct rig rig;
+    bool has = false;
+    rig_init(&rig, 3, 0);
+    start(&rig, &has);
+    rig.slow = true;
+    send_commit_record(&rig, 2);
+    assert_int_equal(rig_append(&rig, 2, 2, 1, 1, 4, 1, 0), 0);
+    rig_disk(&rig);
+    assert_int_equal(progress_of(&rig).stop.index, 3);
+    assert_int_equal(progress_of(&rig).index, 2);
+    rig_finish(&rig);
+}
+
 static void a_snapshot_replaces_an_entry_of_a_later_term(void **state)
 {
     (void)state;
@@ -123,6 +141,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_applies_the_base_and_waits_for_the_pages),
+        cmocka_unit_test(a_probe_does_not_take_the_base_back),
         cmocka_unit_test(a_snapshot_replaces_an_entry_of_a_later_term),
         cmocka_unit_test(a_new_leader_offers_only_what_its_databases_prove)};
     return cmocka_run_group_tests(tests, NULL, NULL);

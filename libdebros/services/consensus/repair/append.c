@@ -29,6 +29,14 @@ static void conclude(struct dbr_consensus *c, const struct dbr_message_append *a
     }
 }
 
+/* libraft would lower its commit index to the end of a message that ends below it. A
+ * follower that stops (stop.h) may get no others, and would never apply its base. */
+static uint64_t commit_of(const struct dbr_consensus *c,
+                          const struct dbr_message_append *part, uint64_t commit)
+{
+    return part->prev_index + part->n_entries < c->view.commit ? 0 : commit;
+}
+
 /* libraft notes a change of the members at the index of the message's first new entry. So
  * each one comes first in a message of its own. */
 void dbr_repair_append(struct dbr_consensus *c, const struct dbr_message *message)
@@ -48,6 +56,7 @@ void dbr_repair_append(struct dbr_consensus *c, const struct dbr_message *messag
         }
         part.append.entries = entries;
         part.append.n_entries = n;
+        part.append.commit = commit_of(c, &part.append, message->append.commit);
         if (n > 0) {
             conclude(c, &part.append);
         }
