@@ -257,7 +257,7 @@ void a_time_that_has_passed_ends_the_call(void ** /*state*/)
     // The code depends on the step at which the time ends. Only `left` cancels.
     assert_int_not_equal(result.error().err(), DEBROS_ECANCELED);
     assert_int_equal(debros::detail::to_timeout(-1ms), UINT32_MAX);
-    assert_false(node.kv().watch("quiet").get().next(-5ms).has_value());
+    assert_false(node.ns("default").kv().watch("quiet").get().next(-5ms).has_value());
 }
 
 template <typename T> int status_of(debros::Operation<T> operation)
