@@ -23,7 +23,7 @@ test('sim-poor', sim_test, suite: ['sim', 'once'], timeout: 300, env: poor_env,
 if get_option('b_sanitize') == 'none'
   # Seeds that once found a fault: add those that do.
   foreach known : [['5', '272'], ['5', '300200'], ['1', '37'], ['3', '106436'], ['5', '107296'],
-                   ['5', '116489']]
+                   ['5', '116489'], ['3', '124249']]
     test('sim-known-' + known[1], sim_test, suite: 'sim', timeout: 60,
       args: ['--nodes', known[0], '--seed', known[1]])
   endforeach

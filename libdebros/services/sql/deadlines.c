@@ -18,7 +18,8 @@ static bool waits_for_others(const struct dbr_sql *sql, const struct dbr_pending
                        : !can_execute;
 }
 
-/* A watch or a read of level NONE needs no route, and may be parked too (reroute.h). */
+/* A watch or a read of level NONE needs no route, and may be parked, also without
+ * groups. */
 static dbr_time parked_until(const struct dbr_sql *sql)
 {
     dbr_time at = DBR_TIME_NEVER;
@@ -59,7 +60,7 @@ dbr_time dbr_sql_deadline(const struct dbr_sql *sql)
                 at = dbr_time_min(at, p->retry_at);
             }
         }
-    } else if (dbr_sql_has_groups(sql)) {
+    } else {
         at = dbr_time_min(at, parked_until(sql));
     }
     return at;
