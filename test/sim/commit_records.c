@@ -87,9 +87,12 @@ void sim_commit_records_applied(struct sim_world *w, int i,
     if (job->type == DBR_APPLY_PREPARE && job->report.ended_stages != NULL) {
         w->nodes[i].may_lack_pages = true;
     }
+    if (w->nodes[i].has_met_eio && strstr(job->report.differs, "cannot be opened")) {
+        w->nodes[i].has_lost_database = true;
+    }
     if (w->config.stage_pages != 0 && job->type == DBR_APPLY_ENTRIES &&
         job->report.differs[0] != '\0' && !w->nodes[i].may_lack_pages &&
-        !(w->nodes[i].has_met_eio && strstr(job->report.differs, "cannot be opened"))) {
+        !w->nodes[i].has_lost_database) {
         sim_fail(w, "node %d: %s", i, job->report.differs);
     }
 }

@@ -308,6 +308,7 @@ struct sim_node {
     bool apply_lacks_room;
     bool has_bad_disk;
     bool has_met_eio;    /* a database that it cannot open counts as different */
+    bool has_lost_database; /* in that way. A later start says it in other words */
     bool may_lack_pages; /* of a commit record, by no fault of its own */
     char *invite;
     struct dbr_multiaddr members[8];
