@@ -100,6 +100,7 @@ class Walk
     void consult(const LogName &object);
     bool skip_through(const LogName &object);
     void skip_to_horizon();
+    void skip_deleted(const LogName &object);
     int64_t time_after(int64_t change_ms) const;
 
     Timeline &timeline_;
@@ -280,12 +281,33 @@ void Walk::skip_to_horizon()
             break;
         }
     }
-    for (size_t low = 0, high = old.size(); low < high;) {
+    size_t low = 0;
+    for (size_t high = old.size(); low < high;) {
         size_t i = (low + high) / 2;
         if (skip_through(old[i])) {
             low = i + 1;
         } else {
             high = i;
+        }
+    }
+    if (low > 0 && next_ <= old[low - 1].last) {
+        skip_deleted(old[low - 1]);
+    }
+}
+
+// Retention can have decided by the table of an idle round that follows it.
+void Walk::skip_deleted(const LogName &object)
+{
+    const std::vector<LogRun> &runs = timeline_.logs().at(leg_.group).runs;
+    for (auto run = runs.rbegin(); run != runs.rend(); ++run) {
+        if (run->back.last < object.last || run->front.first > object.last + 1) {
+            continue;
+        }
+        auto names = timeline_.objects(*run);
+        for (auto at = names->rbegin(); at != names->rend(); ++at) {
+            if (at->first > at->last && at->last == object.last && skip_through(*at)) {
+                return;
+            }
         }
     }
 }
@@ -310,16 +332,23 @@ bool Walk::enter(uint32_t group)
     LogName object = last_object();
     next_ = leg_.first;
     last_ = std::min(object.last, leg_.stop - 1);
+    std::optional<BadObject> bad;
     try {
         if (next_ <= last_) {
             consult(object);
         }
-    } catch (const BadObject &bad) {
-        auto name = parse_log_name(bad.name);
-        fail(bad, name ? name->first : leg_.first);
+    } catch (const BadObject &error) {
+        bad = error;
     }
-    if (is_walking() && route_.set.time_ms < timeline_.horizon_ms()) {
+    // Retention can also take the last object before a move.
+    bool may_be_deleted = bad && bad->is_missing && leg_.is_marked;
+    if ((!bad || may_be_deleted) && is_walking() &&
+        route_.set.time_ms < timeline_.horizon_ms()) {
         skip_to_horizon();
+    }
+    if (bad && (!may_be_deleted || is_walking())) {
+        auto name = parse_log_name(bad->name);
+        fail(*bad, name ? name->first : leg_.first);
     }
     return is_walking();
 }
