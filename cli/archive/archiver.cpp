@@ -148,7 +148,8 @@ class Archiver::Machine
 
     bool is_finished() const
     {
-        return n_out_ == 0 && retention_.due_ms == never_ms && has_all();
+        return phase_ == working && n_out_ == 0 && retention_.due_ms == never_ms &&
+               has_all();
     }
 
     Now now;
@@ -241,6 +242,24 @@ class Archiver::Machine
     }
 
     // What it knows of the bucket gets old while the other one works.
+    void yield(int64_t pause_ms)
+    {
+        phase_ = yielding;
+        leader_ms_ = 0;
+        failing_ms_ = never_ms;
+        claim_.due_ms = now.steady_ms + pause_ms;
+    }
+
+    bool was_overtaken(const GroupWork &group, const Failure *error)
+    {
+        if (error == nullptr || !group.follower->is_overtaken) {
+            return false;
+        }
+        tell(false, error->what() + std::string(": it lists the bucket again"));
+        yield(0);
+        return true;
+    }
+
     bool must_yield(const Failure *error)
     {
         if (error == nullptr || error->code() != exit_conflict) {
@@ -254,10 +273,7 @@ class Archiver::Machine
         if (!std::exchange(is_second_, true)) {
             tell(false, "another archiver is at work; this one takes over when it ends");
         }
-        phase_ = yielding;
-        leader_ms_ = 0;
-        failing_ms_ = never_ms;
-        claim_.due_ms = now.steady_ms + settings_.every_ms;
+        yield(settings_.every_ms);
         return true;
     }
 
@@ -418,7 +434,7 @@ class Archiver::Machine
             if (id == 0) {
                 watch_bucket(error != nullptr && !group.follower->awaits_leader);
             }
-            if ((id != 0 || !must_yield(error)) &&
+            if (!was_overtaken(group, error) && (id != 0 || !must_yield(error)) &&
                 has_worked(group, "archiving the log of group " + std::to_string(id),
                            error)) {
                 take_outcome(id, group, *outcome);
@@ -477,6 +493,9 @@ class Archiver::Machine
         };
         return hand_out(group, work, [this, id, &group](const Failure *error) {
             tell_warnings(group.follower->warnings);
+            if (was_overtaken(group, error)) {
+                return;
+            }
             group.n_errors = error != nullptr ? group.n_errors : 0;
             group.is_drained =
                 has_worked(group, "ending the log of group " + std::to_string(id), error);

@@ -109,9 +109,7 @@ void list_pages(Bucket &bucket, const std::string &folder,
     turn_to("");
 }
 
-} // namespace
-
-Logs list_logs(Bucket &bucket)
+Logs list_logs(Bucket &bucket, const std::string &folder, const std::string &start_after)
 {
     Logs logs;
     std::map<uint32_t, uint64_t> explained;
@@ -134,7 +132,7 @@ Logs list_logs(Bucket &bucket)
         }
         skips.clear();
     };
-    bucket.list("log/", "", [&](const std::string &text, uint64_t size) {
+    bucket.list(folder, start_after, [&](const std::string &text, uint64_t size) {
         if (auto name = parse_log_name(text)) {
             add_before(name->group, name->first);
             open.emplace_back(*name, size);
@@ -146,6 +144,21 @@ Logs list_logs(Bucket &bucket)
     });
     add_before(0, UINT64_MAX);
     return logs;
+}
+
+} // namespace
+
+Logs list_logs(Bucket &bucket)
+{
+    return list_logs(bucket, "log/", "");
+}
+
+std::vector<LogRun> list_runs_from(Bucket &bucket, uint32_t group, uint64_t first)
+{
+    std::string folder = log_folder(group);
+    std::string name = LogName{group, first}.text();
+    name.resize(name.find('-', folder.size()));
+    return list_logs(bucket, folder, name)[group].runs;
 }
 
 std::vector<LogName> list_run(Bucket &bucket, const LogRun &run)

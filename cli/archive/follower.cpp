@@ -221,11 +221,29 @@ Source::Round Follower::fetch(Source &source)
     return ask(source, end + 1);
 }
 
+// Before it says that entries are lost. A claim can end and return unnoticed, and the
+// members keep no entry that the other archiver has stored in between. An object that
+// begins after the entry `next` cannot be the cause.
+void Follower::prove_end(const Store &store, uint64_t next)
+{
+    LogName end = newest_.value_or(LogName{});
+    for (const LogRun &run : list_runs_from(store.bucket(), group_, end.first)) {
+        if (run.back.last > end.last && run.front.first <= next) {
+            is_overtaken = true;
+            throw Failure(exit_failed, "the bucket has " + run.back.text() +
+                                           ", which this archiver did not know");
+        }
+    }
+}
+
 // Returns the object before this round.
 LogName Follower::write_skips(const Store &store, const Source::Round &round)
 {
     uint64_t after = began_after_.value_or(round.first - 1);
     began_after_ = after;
+    if (round.first > (newest_ ? newest_->last : 0) + 1) {
+        prove_end(store, round.first);
+    }
     if (!newest_ && after > 0) { // Another writer may have begun this log earlier.
         LogName skip{group_, 1, after, round.time_ms, settings_.writer, true};
         store.write(skip.text(), encode_log({}));
@@ -308,6 +326,7 @@ Follower::Outcome Follower::round(Source &source, const Store &store, int64_t un
 
 void Follower::close(const Store &store)
 {
+    prove_end(store, max_index);
     if (newest_) {
         LogName last = *newest_;
         is_loaded_ = false;

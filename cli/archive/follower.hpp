@@ -41,6 +41,8 @@ class Follower
 
     std::vector<std::string> warnings;
     bool awaits_leader = false; // The last round has failed there, not at the bucket.
+    // It has failed because the bucket has more of the log. Its other news are old too.
+    bool is_overtaken = false;
 
   private:
     struct LastEntry {
@@ -63,6 +65,7 @@ class Follower
     Source::Round ask(Source &source, uint64_t after) const;
     std::optional<Source::Round> ask_from(Source &source, LastEntry own, uint64_t stored);
     Source::Round fetch(Source &source);
+    void prove_end(const Store &store, uint64_t next);
     LogName write_skips(const Store &store, const Source::Round &round);
     void write_marks(const Store &store);
     void forget_passed_barriers();

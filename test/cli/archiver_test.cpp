@@ -652,6 +652,52 @@ static void retention_keeps_the_time_and_a_day_more(void **)
     assert_true(w.bucket.names("pages/erased/").empty());
 }
 
+// It has no set in its new group, and only the objects of idle rounds tell retention that
+// the old log has no change of it.
+static void a_restore_that_has_begun_does_without_what_retention_takes(void **)
+{
+    for (int n_before_move : {0, 1}) { // entries in the object that has the move
+        World w;
+        w.cluster.move("shop");
+        w.pass(2);
+        w.cluster.logs[1].last++; // as after an election
+        w.pass(8);
+        w.cluster.logs[1].last += n_before_move;
+        w.cluster.move("shop");
+        w.bucket.is_late = [](auto &name) {
+            auto object = parse_set_object(name);
+            return object && object->set.group == 2;
+        };
+        w.pass(57, "shop");
+        Timeline begun(w.store);
+        History history = list_history(w.bucket, "shop");
+        size_t n_listed = begun.objects(begun.logs().at(1).runs.at(0))->size();
+        w.pass(20, "shop");
+        assert_true(w.bucket.names(log_folder(1)).size() < n_listed);
+        w.check_moment(begun, history, begun.spans(history).at(0).until_ms);
+    }
+}
+
+// Group 0 has kept its log, so only the end of the other group shows the turn.
+static void an_archiver_ends_no_log_that_another_has_continued(void **)
+{
+    World w;
+    w.cluster.move("shop");
+    w.pass(2, "shop");
+    auto first = std::move(w.archiver);
+    w.restart();
+    w.pass(2, "shop");
+    w.cluster.move("shop");
+    w.pass(1, "shop");
+    w.cluster.logs.erase(1);
+    w.cluster.logs[2].first = 1;
+    w.archiver = std::move(first);
+    w.pass(5, "shop");
+    assert_true(w.has_said("log/00000001/"));
+    assert_int_equal(w.spans("shop").size(), 1);
+    w.check_offers();
+}
+
 static void retention_needs_a_good_copy(void **)
 {
     for (bool moves : {false, true}) {
@@ -855,6 +901,44 @@ struct Storm : World {
             check_now(ns);
         }
     }
+    // The members keep only what the bucket lacks.
+    void release_stored_log()
+    {
+        std::vector<uint32_t> live = cluster.groups();
+        for (const auto &[id, log] : list_logs(bucket)) {
+            auto own = cluster.logs.find(id);
+            if (own == cluster.logs.end()) {
+                continue;
+            }
+            own->second.first = std::max(own->second.first, log.newest().last);
+            if (log.newest().last == own->second.last &&
+                std::count(live.begin(), live.end(), id) == 0) {
+                cluster.logs.erase(own);
+            }
+        }
+    }
+    // Each of two archivers is cut off while the other one works, so it never hears of it.
+    void run_in_turns(uint64_t seed)
+    {
+        state = seed;
+        pass(1);
+        std::unique_ptr<Archiver> other = std::move(archiver);
+        restart();
+        for (int turn = 0; turn < 8; turn++) {
+            for (uint32_t n = 1 + below(below(8) == 0 ? 100 : 8); n > 0; n--) {
+                if (below(8) == 0) {
+                    cluster.move("shop");
+                }
+                pass(1, below(2) == 0 ? "shop" : nullptr);
+                release_stored_log();
+            }
+            check_offers();
+            if (spans("shop").size() != 1 || has_said("are lost")) {
+                throw std::runtime_error("a turn has left a gap\n" + said);
+            }
+            archiver.swap(other);
+        }
+    }
     void write_and_step(uint32_t n_steps)
     {
         uint32_t rarity = 1 + below(6);
@@ -965,6 +1049,11 @@ static void run_storms(void (Storm::*run)(uint64_t), uint64_t n_quick_seeds)
 static void each_offered_moment_is_right_in_a_storm(void **)
 {
     run_storms(&Storm::run, 2);
+}
+
+static void no_archiver_calls_lost_what_another_has_stored(void **)
+{
+    run_storms(&Storm::run_in_turns, 10);
 }
 
 static void no_route_leads_through_an_erasure(void **)
@@ -1097,11 +1186,14 @@ int main()
         cmocka_unit_test(old_folders_give_no_moment_the_rows_of_another_history),
         cmocka_unit_test(a_note_finds_a_bucket_that_is_emptied_or_old),
         cmocka_unit_test(retention_keeps_the_time_and_a_day_more),
+        cmocka_unit_test(a_restore_that_has_begun_does_without_what_retention_takes),
+        cmocka_unit_test(an_archiver_ends_no_log_that_another_has_continued),
         cmocka_unit_test(retention_needs_a_good_copy),
         cmocka_unit_test(the_log_stays_that_leads_past_a_damaged_set),
         cmocka_unit_test(wrong_clocks_and_a_refused_delete_take_nothing),
         cmocka_unit_test(once_ends_with_all_or_with_an_error),
         cmocka_unit_test(each_offered_moment_is_right_in_a_storm),
+        cmocka_unit_test(no_archiver_calls_lost_what_another_has_stored),
         cmocka_unit_test(no_set_joins_the_log_of_another_history),
         cmocka_unit_test(no_object_joins_one_whose_answer_was_lost),
         cmocka_unit_test(a_late_object_of_another_history_gives_no_wrong_state),
