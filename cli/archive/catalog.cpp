@@ -109,7 +109,9 @@ void list_pages(Bucket &bucket, const std::string &folder,
     turn_to("");
 }
 
-Logs list_logs(Bucket &bucket, const std::string &folder, const std::string &start_after)
+} // namespace
+
+Logs list_logs(Bucket &bucket, const std::string &folder)
 {
     Logs logs;
     std::map<uint32_t, uint64_t> explained;
@@ -132,7 +134,7 @@ Logs list_logs(Bucket &bucket, const std::string &folder, const std::string &sta
         }
         skips.clear();
     };
-    bucket.list(folder, start_after, [&](const std::string &text, uint64_t size) {
+    bucket.list(folder, "", [&](const std::string &text, uint64_t size) {
         if (auto name = parse_log_name(text)) {
             add_before(name->group, name->first);
             open.emplace_back(*name, size);
@@ -144,21 +146,6 @@ Logs list_logs(Bucket &bucket, const std::string &folder, const std::string &sta
     });
     add_before(0, UINT64_MAX);
     return logs;
-}
-
-} // namespace
-
-Logs list_logs(Bucket &bucket)
-{
-    return list_logs(bucket, "log/", "");
-}
-
-std::vector<LogRun> list_runs_from(Bucket &bucket, uint32_t group, uint64_t first)
-{
-    std::string folder = log_folder(group);
-    std::string name = LogName{group, first}.text();
-    name.resize(name.find('-', folder.size()));
-    return list_logs(bucket, folder, name)[group].runs;
 }
 
 std::vector<LogName> list_run(Bucket &bucket, const LogRun &run)

@@ -49,9 +49,7 @@ struct GroupLog {
 };
 using Logs = std::map<uint32_t, GroupLog>;
 
-Logs list_logs(Bucket &bucket);
-// The end of one log: the objects that begin at the entry `first`, or later.
-std::vector<LogRun> list_runs_from(Bucket &bucket, uint32_t group, uint64_t first);
+Logs list_logs(Bucket &bucket, const std::string &folder = "log/");
 // The objects of one run, by index. No run has a skip.
 std::vector<LogName> list_run(Bucket &bucket, const LogRun &run);
 

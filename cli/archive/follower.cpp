@@ -226,9 +226,9 @@ Source::Round Follower::fetch(Source &source)
 // begins after the entry `next` cannot be the cause.
 void Follower::prove_end(const Store &store, uint64_t next)
 {
-    LogName end = newest_.value_or(LogName{});
-    for (const LogRun &run : list_runs_from(store.bucket(), group_, end.first)) {
-        if (run.back.last > end.last && run.front.first <= next) {
+    Logs listed = list_logs(store.bucket(), log_folder(group_));
+    for (const LogRun &run : listed[group_].runs) {
+        if (run.back.last > (newest_ ? newest_->last : 0) && run.front.first <= next) {
             is_overtaken = true;
             throw Failure(exit_failed, "the bucket has " + run.back.text() +
                                            ", which this archiver did not know");

@@ -100,7 +100,6 @@ class Walk
     void consult(const LogName &object);
     bool skip_through(const LogName &object);
     void skip_to_horizon();
-    void skip_deleted(const LogName &object);
     int64_t time_after(int64_t change_ms) const;
 
     Timeline &timeline_;
@@ -281,8 +280,7 @@ void Walk::skip_to_horizon()
             break;
         }
     }
-    size_t low = 0;
-    for (size_t high = old.size(); low < high;) {
+    for (size_t low = 0, high = old.size(); low < high;) {
         size_t i = (low + high) / 2;
         if (skip_through(old[i])) {
             low = i + 1;
@@ -290,25 +288,8 @@ void Walk::skip_to_horizon()
             high = i;
         }
     }
-    if (low > 0 && next_ <= old[low - 1].last) {
-        skip_deleted(old[low - 1]);
-    }
-}
-
-// Retention can have decided by the table of an idle round that follows it.
-void Walk::skip_deleted(const LogName &object)
-{
-    const std::vector<LogRun> &runs = timeline_.logs().at(leg_.group).runs;
-    for (auto run = runs.rbegin(); run != runs.rend(); ++run) {
-        if (run->back.last < object.last || run->front.first > object.last + 1) {
-            continue;
-        }
-        auto names = timeline_.objects(*run);
-        for (auto at = names->rbegin(); at != names->rend(); ++at) {
-            if (at->first > at->last && at->last == object.last && skip_through(*at)) {
-                return;
-            }
-        }
+    if (next_ <= before->last) { // It can have decided by a table that is not in `old`.
+        next_ = std::max(next_, timeline_.idle_until(ns(), leg_, next_));
     }
 }
 

@@ -74,28 +74,6 @@ const Mark *arrival_of(const History &history, const Mark &left)
     return nullptr;
 }
 
-// Whether it has no change from `first` on, and before the run. Of objects that overlap,
-// only one may know the set by which retention has decided.
-bool is_idle_before(Timeline &timeline, const LogRun &run, const std::string &ns,
-                    uint64_t first)
-{
-    auto proves = [&](const LogName &name) {
-        try {
-            auto row = timeline.row(name, ns);
-            return row && first_change(*row, first) >= run.front.first;
-        } catch (const BadObject &) {
-            return false;
-        }
-    };
-    if (proves(run.front)) {
-        return true;
-    }
-    auto names = timeline.objects(run);
-    return std::any_of(names->begin(), names->end(), [&](const LogName &name) {
-        return name.first <= run.front.last && proves(name);
-    });
-}
-
 // The name up to the end of its `n`th field behind `folder_size`, and a star.
 std::string pattern_of(const std::string &name, size_t folder_size, int n)
 {
@@ -354,6 +332,58 @@ std::optional<Row> Timeline::row(const LogName &object, const std::string &ns)
     return found == table->second.end() ? std::nullopt : std::optional(found->second);
 }
 
+// Whether its table shows no change from `first` on, and before `stop`.
+bool Timeline::is_idle_before(const LogName &object, const std::string &ns,
+                              uint64_t first, uint64_t stop)
+{
+    try {
+        auto own = row(object, ns);
+        return own && first_change(*own, first) >= stop;
+    } catch (const BadObject &) {
+        return false;
+    }
+}
+
+bool Timeline::is_deleted(const LogName &object)
+{
+    std::string name = object.text();
+    try {
+        if (object.time_ms < horizon_ms_ && deleted_.count(name) == 0) {
+            row(object, system_namespace);
+        }
+    } catch (const BadObject &bad) {
+        if (bad.is_missing) {
+            deleted_.insert(name);
+        }
+    }
+    return deleted_.count(name) != 0;
+}
+
+// Of objects that overlap, only one may know the set by which retention has decided.
+uint64_t Timeline::idle_until(const std::string &ns, const Leg &leg, uint64_t index)
+{
+    auto is_later = [&](const LogName &name) {
+        return std::max(name.first, name.last) >= index;
+    };
+    for (const LogRun &run : logs_.at(leg.group).runs) {
+        if (!is_later(run.back) || is_deleted(run.back)) {
+            continue;
+        }
+        auto names = objects(run);
+        auto kept = std::partition_point(
+            std::find_if(names->begin(), names->end(), is_later), names->end(),
+            [this](const LogName &name) { return is_deleted(name); });
+        for (auto at = kept;
+             at != names->end() && (at == kept || at->first <= kept->last); ++at) {
+            if (is_idle_before(*at, ns, leg.first, kept->first)) {
+                return kept->first;
+            }
+        }
+        break;
+    }
+    return 0;
+}
+
 // ---- Routes --------------------------------------------------------------------------
 
 // Retention deletes the log behind the set of an idle namespace. The object after a hole
@@ -371,7 +401,8 @@ void Timeline::pass_holes(Route &route, Leg &leg)
         while (after->front.first <= hole.last) {
             ++after;
         }
-        if (is_idle_before(*this, *after, route.set.ns, leg.first)) {
+        if (is_idle_before(after->front, route.set.ns, leg.first, hole.last + 1) ||
+            idle_until(route.set.ns, leg, hole.last + 1) > hole.last) {
             leg.first = hole.last + 1;
         } else if (hole.is_missing) {
             note_missing(route,

@@ -116,6 +116,9 @@ class Timeline
     // These two keep their last results.
     std::shared_ptr<const std::vector<LogName>> objects(const LogRun &run);
     std::optional<Row> row(const LogName &object, const std::string &ns);
+    // Retention goes on after the listing. This is the first entry of the first object from
+    // `index` on that it has left, if the leg has no change before it. Else 0.
+    uint64_t idle_until(const std::string &ns, const Leg &leg, uint64_t index);
 
   private:
     void read_heads();
@@ -125,6 +128,9 @@ class Timeline
     bool is_gone(uint32_t group) const;
     bool counts(const Mark &mark);
     bool has_arrived(const History &history, const Mark &came);
+    bool is_idle_before(const LogName &object, const std::string &ns, uint64_t first,
+                        uint64_t stop);
+    bool is_deleted(const LogName &object);
     void pass_holes(Route &route, Leg &leg);
     const Mark *add_leg(Route &route, const History &history, Leg leg);
     std::string missing_newest_set(const History &history) const;
@@ -140,7 +146,8 @@ class Timeline
     std::vector<BadObject> faults_;
     std::map<std::string, std::shared_ptr<const std::vector<LogName>>> listed_;
     std::map<std::string, Table> tables_;
-    size_t n_rows_ = 0; // of tables_
+    size_t n_rows_ = 0;             // of tables_
+    std::set<std::string> deleted_; // as far as a search has met them
 };
 
 // A namespace and then its partitions, as they were at a moment; none if that is unknown.

@@ -91,8 +91,8 @@ void Verifier::take_log(const LogName &name, const Log &log)
 void Verifier::read_logs()
 {
     std::vector<LogName> names;
+    bool may_go = false; // all of them
     auto read = [&] {
-        bool may_go = !names.empty() && names.front().time_ms < timeline_.horizon_ms();
         read_each(names.size(), may_go, [&](size_t i) -> TakeFetched {
             Log log = store_.read_log(names[i]);
             log.entries = {};
@@ -105,10 +105,12 @@ void Verifier::read_logs()
     };
     store_.bucket().list("log/", "", [&](const std::string &text, uint64_t) {
         if (auto name = parse_log_name(text)) {
+            bool is_old = name->time_ms < timeline_.horizon_ms();
+            if (is_old != may_go || names.size() >= max_run_objects) {
+                read();
+            }
+            may_go = is_old;
             names.push_back(*name);
-        }
-        if (names.size() >= max_run_objects) {
-            read();
         }
         return true;
     });

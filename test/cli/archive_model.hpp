@@ -85,6 +85,43 @@ struct MemoryBucket : Bucket {
     }
 };
 
+// One process's way to the bucket. As with S3, a list that continues has the old names.
+struct KeptListings : Bucket {
+    explicit KeptListings(MemoryBucket &all) : bucket(all)
+    {
+    }
+    void put(const std::string &name, std::string_view bytes) override
+    {
+        bucket.put(name, bytes);
+    }
+    std::optional<std::string> get(const std::string &name) override
+    {
+        return bucket.get(name);
+    }
+    void remove(const std::string &name) override
+    {
+        bucket.remove(name);
+    }
+    void list(const std::string &prefix, const std::string &after,
+              const Found &found) override
+    {
+        auto &[listed, kept] = listings[prefix.substr(0, prefix.find('/'))];
+        if (after.empty() || !kept || prefix.rfind(listed, 0) != 0) {
+            listed = prefix;
+            kept = std::make_shared<MemoryBucket>();
+            bucket.list(prefix, "",
+                        [&to = *kept](const std::string &name, uint64_t size) {
+                            to.objects[name].resize(size);
+                            return true;
+                        });
+        }
+        std::shared_ptr(kept)->list(prefix, after, found); // `found` can replace it.
+    }
+
+    MemoryBucket &bucket;
+    std::map<std::string, std::pair<std::string, std::shared_ptr<MemoryBucket>>> listings;
+};
+
 inline std::string varint(uint64_t n)
 {
     return n < 128 ? std::string(1, char(n)) : char(n | 128) + varint(n >> 7);

@@ -3,6 +3,7 @@
 #include "archive/client_source.hpp"
 #include "archive/replay.hpp"
 #include "archive/retention.hpp"
+#include "archive/verify.hpp"
 #include "process/work_folder.hpp"
 #include "archive_model.hpp"
 
@@ -656,26 +657,52 @@ static void retention_keeps_the_time_and_a_day_more(void **)
 // the old log has no change of it.
 static void a_restore_that_has_begun_does_without_what_retention_takes(void **)
 {
-    for (int n_before_move : {0, 1}) { // entries in the object that has the move
+    for (int form = 0; form < 4; form++) {
         World w;
         w.cluster.move("shop");
         w.pass(2);
         w.cluster.logs[1].last++; // as after an election
         w.pass(8);
-        w.cluster.logs[1].last += n_before_move;
+        w.cluster.logs[1].last += form % 2; // in the object that has the move
         w.cluster.move("shop");
         w.bucket.is_late = [](auto &name) {
             auto object = parse_set_object(name);
             return object && object->set.group == 2;
         };
         w.pass(57, "shop");
-        Timeline begun(w.store);
+        KeptListings s3(w.bucket);
+        Store own = Store::open(form < 2 ? w.store.bucket() : s3, w.store.key());
+        Timeline begun(own);
         History history = list_history(w.bucket, "shop");
-        size_t n_listed = begun.objects(begun.logs().at(1).runs.at(0))->size();
+        size_t n_listed = w.bucket.names(log_folder(1)).size();
         w.pass(20, "shop");
         assert_true(w.bucket.names(log_folder(1)).size() < n_listed);
         w.check_moment(begun, history, begun.spans(history).at(0).until_ms);
     }
+}
+
+static void verify_misses_no_log_that_retention_takes_meanwhile(void **)
+{
+    World w;
+    w.cluster.move("shop");
+    w.pass(80, "shop");
+    for (const std::string &name : w.bucket.names("log/")) { // Group 0 has no old one.
+        auto log = parse_log_name(name);
+        if (log && log->group == 0 && log->time_ms < w.cluster.now_ms - day_ms) {
+            w.bucket.remove(name);
+        }
+    }
+    for (const std::string &name : w.bucket.names("pages/")) { // SQLite cannot read them.
+        w.bucket.remove(name);
+    }
+    Timeline timeline(w.store);
+    std::string oldest = timeline.logs().at(1).oldest().text();
+    w.bucket.fails = [&] {
+        w.bucket.objects.erase(oldest);
+        return false;
+    };
+    Verdict verdict = verify(timeline, Pace{0});
+    assert_true(verdict.n_objects > 0 && verdict.faults.count(oldest) == 0);
 }
 
 // Group 0 has kept its log, so only the end of the other group shows the turn.
@@ -921,22 +948,80 @@ struct Storm : World {
     void run_in_turns(uint64_t seed)
     {
         state = seed;
-        pass(1);
+        settings.survey_ms = below(2) == 0 ? hour_ms : 100 * day_ms;
+        KeptListings ways[] = {KeptListings(bucket), KeptListings(bucket)};
+        restart();
         std::unique_ptr<Archiver> other = std::move(archiver);
         restart();
         for (int turn = 0; turn < 8; turn++) {
-            for (uint32_t n = 1 + below(below(8) == 0 ? 100 : 8); n > 0; n--) {
-                if (below(8) == 0) {
+            store = Store::open(ways[turn % 2], store.key());
+            for (uint32_t i = 0, n = 1 + below(below(8) == 0 ? 100 : 8); i < n; i++) {
+                if (i > 0 && below(8) == 0) { // It follows only groups that it has seen.
                     cluster.move("shop");
                 }
                 pass(1, below(2) == 0 ? "shop" : nullptr);
                 release_stored_log();
             }
+            store = Store::open(bucket, store.key());
             check_offers();
             if (spans("shop").size() != 1 || has_said("are lost")) {
                 throw std::runtime_error("a turn has left a gap\n" + said);
             }
             archiver.swap(other);
+        }
+    }
+    // Some groups are idle, or have entries without a change. Some sets are never stored.
+    void pass_with_changes(uint32_t hours)
+    {
+        for (; hours > 0; hours--) {
+            uint32_t what = below(24);
+            if (what == 0) {
+                cluster.move(below(2) == 0 ? "shop" : "idle");
+            } else if (what < 3) {
+                cluster.logs[cluster.databases.at("idle").group].last++;
+            } else if (what == 3 && below(4) == 0) {
+                cluster.write("idle");
+            }
+            pass(1, below(2) == 0 ? "shop" : nullptr);
+        }
+    }
+    // Hours pass while a reader works, but fewer than the grace.
+    void run_slow_readers(uint64_t seed)
+    {
+        state = seed;
+        for (uint32_t i = 0, n = below(2) * 40; i < n; i++) { // Tables have two objects.
+            cluster.create("many~" + std::to_string(i));
+        }
+        cluster.create("idle");
+        pass(1);
+        bucket.is_late = [this, odd = below(3)](const std::string &name) {
+            auto object = parse_set_object(name);
+            return object && object->set.group != 0 && object->set.group % 2 == odd;
+        };
+        pass_with_changes(60);
+        KeptListings s3(bucket);
+        for (int i = 0; i < 8; i++) {
+            Store own = Store::open(below(2) == 0 ? store.bucket() : s3, store.key());
+            Timeline timeline(own);
+            std::string ns = below(3) == 0 ? "shop" : "idle";
+            Spans offered = spans(ns);
+            uint32_t n_calls = below(6);
+            bucket.fails = [&] {
+                if (n_calls-- == 0) {
+                    pass_with_changes(17);
+                }
+                return false;
+            };
+            History history = list_history(bucket, ns);
+            for (const std::string &name : timeline.missing(history)) {
+                throw std::runtime_error("it misses " + name);
+            }
+            for (const Span &span : offered) {
+                check_moment(timeline, history,
+                             below(2) == 0 ? span.from_ms : span.until_ms);
+            }
+            bucket.fails = [] { return false; };
+            pass_with_changes(below(6));
         }
     }
     void write_and_step(uint32_t n_steps)
@@ -1054,6 +1139,11 @@ static void each_offered_moment_is_right_in_a_storm(void **)
 static void no_archiver_calls_lost_what_another_has_stored(void **)
 {
     run_storms(&Storm::run_in_turns, 10);
+}
+
+static void a_reader_needs_nothing_that_retention_takes_meanwhile(void **)
+{
+    run_storms(&Storm::run_slow_readers, 10);
 }
 
 static void no_route_leads_through_an_erasure(void **)
@@ -1188,12 +1278,14 @@ int main()
         cmocka_unit_test(retention_keeps_the_time_and_a_day_more),
         cmocka_unit_test(a_restore_that_has_begun_does_without_what_retention_takes),
         cmocka_unit_test(an_archiver_ends_no_log_that_another_has_continued),
+        cmocka_unit_test(verify_misses_no_log_that_retention_takes_meanwhile),
         cmocka_unit_test(retention_needs_a_good_copy),
         cmocka_unit_test(the_log_stays_that_leads_past_a_damaged_set),
         cmocka_unit_test(wrong_clocks_and_a_refused_delete_take_nothing),
         cmocka_unit_test(once_ends_with_all_or_with_an_error),
         cmocka_unit_test(each_offered_moment_is_right_in_a_storm),
         cmocka_unit_test(no_archiver_calls_lost_what_another_has_stored),
+        cmocka_unit_test(a_reader_needs_nothing_that_retention_takes_meanwhile),
         cmocka_unit_test(no_set_joins_the_log_of_another_history),
         cmocka_unit_test(no_object_joins_one_whose_answer_was_lost),
         cmocka_unit_test(a_late_object_of_another_history_gives_no_wrong_state),
