@@ -226,6 +226,9 @@ Source::Round Follower::fetch(Source &source)
 // begins after the entry `next` cannot be the cause.
 void Follower::prove_end(const Store &store, uint64_t next)
 {
+    if (next == proven_) { // The bucket has refused the skip.
+        return;
+    }
     Logs listed = list_logs(store.bucket(), log_folder(group_));
     for (const LogRun &run : listed[group_].runs) {
         if (run.back.last > (newest_ ? newest_->last : 0) && run.front.first <= next) {
@@ -234,6 +237,7 @@ void Follower::prove_end(const Store &store, uint64_t next)
                                            ", which this archiver did not know");
         }
     }
+    proven_ = next;
 }
 
 // Returns the object before this round.

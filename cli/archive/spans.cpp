@@ -337,7 +337,7 @@ bool Timeline::is_idle_before(const LogName &object, const std::string &ns,
                               uint64_t first, uint64_t stop)
 {
     try {
-        auto own = row(object, ns);
+        auto own = deleted_.count(object.text()) == 0 ? row(object, ns) : std::nullopt;
         return own && first_change(*own, first) >= stop;
     } catch (const BadObject &) {
         return false;
@@ -366,13 +366,19 @@ uint64_t Timeline::idle_until(const std::string &ns, const Leg &leg, uint64_t in
         return std::max(name.first, name.last) >= index;
     };
     for (const LogRun &run : logs_.at(leg.group).runs) {
-        if (!is_later(run.back) || is_deleted(run.back)) {
+        if (!is_later(run.back)) {
             continue;
         }
         auto names = objects(run);
-        auto kept = std::partition_point(
-            std::find_if(names->begin(), names->end(), is_later), names->end(),
-            [this](const LogName &name) { return is_deleted(name); });
+        auto kept = std::find_if(names->begin(), names->end(), is_later);
+        if (kept != names->end() && is_deleted(*kept)) {
+            kept = std::partition_point(kept, names->end(), [this](const LogName &name) {
+                return is_deleted(name);
+            });
+        }
+        if (kept == names->end()) {
+            continue;
+        }
         for (auto at = kept;
              at != names->end() && (at == kept || at->first <= kept->last); ++at) {
             if (is_idle_before(*at, ns, leg.first, kept->first)) {

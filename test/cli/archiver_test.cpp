@@ -279,6 +279,47 @@ static void a_span_ends_where_the_namespace_may_have_moved(void **)
     }
 }
 
+// Other groups can change it from the move on. The first mark is lost, or has no state.
+static void a_late_erasure_does_not_say_that_a_state_has_lasted(void **)
+{
+    for (int form = 0; form < 16; form++) {
+        bool loses_mark = (form & 1) != 0;
+        World w;
+        w.pass(2);
+        if (!loses_mark) { // The archiver loses the sum, and learns no new one.
+            w.bucket.objects.at(list_logs(w.bucket)[0].newest().text())[30] ^= 1;
+            w.bucket.is_late = [](auto &name) {
+                return parse_set_object(name).has_value();
+            };
+            w.restart();
+            w.pass(1);
+        }
+        auto moved = w.cluster.databases.extract("shop");
+        w.pass(1);
+        int64_t after_ms = w.cluster.now_ms;
+        if (loses_mark) {
+            w.bucket.remove(list_history(w.bucket, "shop").marks.at(0).text());
+        }
+        w.pass((form & 2) != 0 ? 2 : 0);
+        w.cluster.now_ms += hour_ms;
+        w.work();
+        if ((form & 4) != 0) {
+            w.restart();
+        }
+        if ((form & 8) != 0) {
+            w.cluster.write("_system");
+        }
+        w.cluster.databases.insert(std::move(moved));
+        w.cluster.erase("shop");
+        w.pass(1);
+        assert_true(loses_mark || w.spans("shop").back().until_ms < after_ms);
+        Timeline timeline(w.store);
+        History history = list_history(w.bucket, "shop");
+        assert_int_not_equal(
+            code_of([&] { w.check_moment(timeline, history, after_ms); }), 0);
+    }
+}
+
 static void idle_namespaces_cost_nothing_and_hold_no_log(void **)
 {
     World w;
@@ -1254,6 +1295,7 @@ int main()
         cmocka_unit_test(the_catalog_tells_a_skip_from_a_loss),
         cmocka_unit_test(a_restart_and_a_second_archiver_cost_no_set),
         cmocka_unit_test(a_span_ends_where_the_namespace_may_have_moved),
+        cmocka_unit_test(a_late_erasure_does_not_say_that_a_state_has_lasted),
         cmocka_unit_test(idle_namespaces_cost_nothing_and_hold_no_log),
         cmocka_unit_test(a_move_is_no_gap_and_its_source_goes_later),
         cmocka_unit_test(an_heir_takes_the_place_of_a_lost_group),
