@@ -82,7 +82,7 @@ class Walk
     {
         return !rebuild_.error && next_ <= last_;
     }
-    void begin_piece(const Piece &piece);
+    void begin_piece(const Piece &piece, const BadObject *bad);
     void take(const LogName &object, uint64_t index, const dbr_replay_part &part);
     void end_piece(const Piece &piece);
     void leave();
@@ -100,6 +100,7 @@ class Walk
     void consult(const LogName &object);
     bool skip_through(const LogName &object);
     void skip_to_horizon();
+    void pass_deleted(uint64_t stop);
     int64_t time_after(int64_t change_ms) const;
 
     Timeline &timeline_;
@@ -292,9 +293,6 @@ void Walk::skip_to_horizon()
             high = i;
         }
     }
-    if (next_ <= before->last) { // It can have decided by a table that is not in `old`.
-        next_ = std::max(next_, timeline_.idle_until(ns(), leg_, next_));
-    }
 }
 
 bool Walk::enter(uint32_t group)
@@ -317,30 +315,39 @@ bool Walk::enter(uint32_t group)
     LogName object = last_object();
     next_ = leg_.first;
     last_ = std::min(object.last, leg_.stop - 1);
-    std::optional<BadObject> bad;
     try {
         if (next_ <= last_) {
             consult(object);
         }
-    } catch (const BadObject &error) {
-        bad = error;
+    } catch (const BadObject &bad) {
+        // Retention can also take the last object before a move.
+        if (!bad.is_missing || !leg_.is_marked ||
+            object.time_ms >= timeline_.horizon_ms()) {
+            auto name = parse_log_name(bad.name);
+            fail(bad, name ? name->first : leg_.first);
+        }
     }
-    // Retention can also take the last object before a move.
-    bool may_be_deleted = bad && bad->is_missing && leg_.is_marked &&
-                          object.time_ms < timeline_.horizon_ms();
-    if ((!bad || may_be_deleted) && is_walking() &&
-        route_.set.time_ms < timeline_.horizon_ms()) {
+    if (is_walking() && route_.set.time_ms < timeline_.horizon_ms()) {
         skip_to_horizon();
-    }
-    if (bad && (!may_be_deleted || is_walking())) {
-        auto name = parse_log_name(bad->name);
-        fail(*bad, name ? name->first : leg_.first);
     }
     return is_walking();
 }
 
-void Walk::begin_piece(const Piece &piece)
+// No object has the entries before `stop` now. Retention can have taken them by any table.
+void Walk::pass_deleted(uint64_t stop)
 {
+    while (is_walking() && next_ < stop) {
+        uint64_t kept = timeline_.idle_until(ns(), leg_, next_ + 1);
+        if (kept == 0) {
+            return;
+        }
+        next_ = kept;
+    }
+}
+
+void Walk::begin_piece(const Piece &piece, const BadObject *bad)
+{
+    pass_deleted(bad != nullptr && bad->is_missing ? piece.last + 1 : piece.first);
     if (is_walking() && piece.first > next_) {
         leave();
     }
@@ -392,6 +399,7 @@ void Walk::end_piece(const Piece &piece)
 
 void Walk::leave()
 {
+    pass_deleted(max_index);
     if (is_walking()) {
         fail({log_pattern(leg_.group, next_), true}, next_);
     } else if (!rebuild_.error && goal_ && ends_at_goal_ && goal_->has_sum &&
@@ -482,7 +490,7 @@ void LogPass::take_entry(const LogName &object, const Entry &entry)
 void LogPass::take(const Piece &piece, const Log &log, const BadObject *bad)
 {
     for (auto &[ns, walk] : walks_) {
-        walk->begin_piece(piece);
+        walk->begin_piece(piece, bad);
     }
     if (bad != nullptr) {
         fail(*bad, piece.first, piece.last);

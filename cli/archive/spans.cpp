@@ -362,11 +362,9 @@ bool Timeline::is_deleted(const LogName &object)
 // Of objects that overlap, only one may know the set by which retention has decided.
 uint64_t Timeline::idle_until(const std::string &ns, const Leg &leg, uint64_t index)
 {
-    auto is_later = [&](const LogName &name) {
-        return std::max(name.first, name.last) >= index;
-    };
+    auto is_later = [&](const LogName &name) { return name.first >= index; };
     for (const LogRun &run : logs_.at(leg.group).runs) {
-        if (!is_later(run.back)) {
+        if (run.back.last + 1 < index) {
             continue;
         }
         auto names = objects(run);

@@ -116,8 +116,8 @@ class Timeline
     // These two keep their last results.
     std::shared_ptr<const std::vector<LogName>> objects(const LogRun &run);
     std::optional<Row> row(const LogName &object, const std::string &ns);
-    // Retention goes on after the listing. This is the first entry of the first object from
-    // `index` on that it has left, if the leg has no change before it. Else 0.
+    // Retention goes on after the listing. Of the objects that begin at `index` or later,
+    // the first that it has left can show that the leg has no change before it. Returns its first entry, or 0.
     uint64_t idle_until(const std::string &ns, const Leg &leg, uint64_t index);
 
   private:

@@ -698,27 +698,30 @@ static void retention_keeps_the_time_and_a_day_more(void **)
 // the old log has no change of it.
 static void a_restore_that_has_begun_does_without_what_retention_takes(void **)
 {
-    for (int form = 0; form < 4; form++) {
+    for (int form = 0; form < 8; form++) {
         World w;
         w.cluster.move("shop");
         w.pass(2);
-        w.cluster.logs[1].last++; // as after an election
-        w.pass(8);
+        for (int i = 0; i < 2; i++) {
+            w.cluster.logs[1].last++; // as after an election
+            w.pass(8);
+        }
         w.cluster.logs[1].last += form % 2; // in the object that has the move
         w.cluster.move("shop");
         w.bucket.is_late = [](auto &name) {
             auto object = parse_set_object(name);
             return object && object->set.group == 2;
         };
-        w.pass(57, "shop");
+        w.pass(form < 4 ? 57 : 66, "shop"); // The first object can be of an idle round.
         KeptListings s3(w.bucket);
-        Store own = Store::open(form < 2 ? w.store.bucket() : s3, w.store.key());
+        Store own = Store::open((form & 2) != 0 ? w.store.bucket() : s3, w.store.key());
         Timeline begun(own);
         History history = list_history(w.bucket, "shop");
+        int64_t at_ms = begun.spans(history).at(0).until_ms;
         size_t n_listed = w.bucket.names(log_folder(1)).size();
-        w.pass(20, "shop");
+        w.pass(form < 4 ? 20 : 8, "shop");
         assert_true(w.bucket.names(log_folder(1)).size() < n_listed);
-        w.check_moment(begun, history, begun.spans(history).at(0).until_ms);
+        w.check_moment(begun, history, at_ms);
     }
 }
 
