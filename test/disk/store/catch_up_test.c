@@ -26,6 +26,7 @@
 static struct fixture leader;
 static struct fixture follower;
 static struct dbr_buf descriptor;
+static debros_bytes terms;
 static uint64_t snapshot;
 static uint64_t view;
 static uint64_t n_fetched; /* pages */
@@ -50,6 +51,7 @@ static int open_both(void **state)
     open_one(&follower);
     leading_write(&leader, &follower, FILL);
     n_fetched = 0;
+    terms = dbr_bytes(NULL, 0);
     has_accepted_commit_record = false;
     return 0;
 }
@@ -145,7 +147,8 @@ static int log_install(void)
                             .seq = ++follower.log_seq,
                             .index = snapshot,
                             .term = 1,
-                            .descriptor = test_view(descriptor)};
+                            .descriptor = test_view(descriptor),
+                            .terms = terms};
     return dbr_store_write_log(follower.store, &op, &follower.detail);
 }
 
@@ -896,6 +899,76 @@ static void the_power_fails_at_each_step(void **state)
     (void)state;
 }
 
+static void enter_first_term(void)
+{
+    struct dbr_log_op op = {.type = DBR_LOG_TERM, .seq = ++follower.log_seq, .value = 1};
+    assert_int_equal(dbr_store_write_log(follower.store, &op, &follower.detail), 0);
+}
+
+/* The power or the room ends at each step. The databases are ahead of the snapshot. */
+static void an_installation_never_leaves_a_log_that_seems_old(void **state)
+{
+    static const uint8_t first_term[DBR_LOG_TERM_SIZE] = {[0] = 1, [8] = 1};
+    (void)state;
+    terms = dbr_bytes(first_term, sizeof(first_term));
+    enter_first_term();
+    for (int is_full = 0; is_full < 2; is_full++) {
+        bool is_done = false;
+        for (uint64_t n = 0; !is_done; n++) {
+            for (int i = 0; i < 2; i++) {
+                leading_write(&leader, NULL, "INSERT INTO t(b) VALUES(1)");
+            }
+            freeze();
+            snapshot--;
+            assert_int_equal(receive(), 0);
+            assert_int_equal(log_install(), 0);
+            uint64_t n_before = sim_disk_ops(follower.disk);
+            if (is_full) {
+                sim_disk_fail_after(follower.disk, n, DEBROS_ENOSPC);
+            } else {
+                sim_disk_crash_after(follower.disk, n);
+            }
+            int err = fixture_job(&follower, DBR_APPLY_RESTORE, snapshot);
+            is_done = err == 0 && sim_disk_ops(follower.disk) - n_before < n;
+            sim_disk_fail_after(follower.disk, UINT64_MAX, 0);
+            fixture_crash(&follower);
+            assert_int_equal(hash_of(&follower), hash_of(&leader));
+            assert_int_equal(serve(DBR_BULK_DROP, 0, dbr_bytes(NULL, 0)), 0);
+        }
+    }
+}
+
+static void an_old_log_stops_the_start(void **state)
+{
+    (void)state;
+    enter_first_term();
+    leading_write(&leader, NULL, CHANGE_SOME);
+    freeze();
+    assert_int_equal(receive(), 0);
+    install();
+    struct sim_disk *old = sim_disk_clone(follower.disk, 1);
+    leading_write(&leader, &follower, CHANGE_SOME);
+    checkpoint(&follower);
+    fixture_close(&follower);
+    sim_disk_revive(follower.disk);
+    const char *path = NULL;
+    for (size_t i = 0; (path = sim_disk_path(old, i)) != NULL; i++) {
+        size_t len = 0;
+        const uint8_t *data = sim_disk_data(old, path, &len);
+        if (strncmp(path, "log/", 4) == 0) {
+            sim_disk_put(follower.disk, path, dbr_bytes(data, len));
+        }
+    }
+    sim_disk_destroy(old);
+    assert_int_equal(fixture_try_open(&follower), DEBROS_EIO);
+    assert_non_null(strstr(follower.detail.text, "log is older than the databases"));
+    /* As one from before 0.9.3. */
+    struct dbr_fs *fs = follower.config.fs;
+    sim_disk_revive(follower.disk);
+    assert_int_equal(fs->ops->remove(fs, DBR_CHECKPOINT_COPY), 0);
+    assert_int_equal(fixture_try_open(&follower), DEBROS_EIO);
+}
+
 /* ---- The copy of a person ---- */
 
 #define KEPT_COPY "differed/old.db.foreign-1"
@@ -1070,6 +1143,8 @@ int main(void)
         TEST(an_erased_name_is_used_again),
         TEST(no_reader_keeps_the_schema_of_an_erased_namespace),
         TEST(the_power_fails_at_each_step),
+        TEST(an_installation_never_leaves_a_log_that_seems_old),
+        TEST(an_old_log_stops_the_start),
         TEST(a_plain_copy_outlives_a_power_failure_at_each_step),
         TEST(a_copy_that_cannot_move_does_not_stop_a_start),
         TEST(an_older_version_has_left_no_copy),
