@@ -333,7 +333,7 @@ bool Walk::enter(uint32_t group)
     return is_walking();
 }
 
-// No object has the entries before `stop` now. Retention can have taken them by any table.
+// No object has the entries before `stop`. Retention can have taken them by any table.
 void Walk::pass_deleted(uint64_t stop)
 {
     while (is_walking() && next_ < stop) {

@@ -117,7 +117,8 @@ class Timeline
     std::shared_ptr<const std::vector<LogName>> objects(const LogRun &run);
     std::optional<Row> row(const LogName &object, const std::string &ns);
     // Retention goes on after the listing. Of the objects that begin at `index` or later,
-    // the first that it has left can show that the leg has no change before it. Returns its first entry, or 0.
+    // the first that it has left can show that the leg has no change before it. Returns
+    // its first entry, or 0.
     uint64_t idle_until(const std::string &ns, const Leg &leg, uint64_t index);
 
   private:

@@ -988,7 +988,7 @@ struct Storm : World {
             }
         }
     }
-    // Each of two archivers is cut off while the other one works, so it never hears of it.
+    // Each of two archivers is cut off while the other one works, and never hears of it.
     void run_in_turns(uint64_t seed)
     {
         state = seed;
