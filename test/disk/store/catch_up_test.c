@@ -26,7 +26,6 @@
 static struct fixture leader;
 static struct fixture follower;
 static struct dbr_buf descriptor;
-static debros_bytes terms;
 static uint64_t snapshot;
 static uint64_t view;
 static uint64_t n_fetched; /* pages */
@@ -51,7 +50,6 @@ static int open_both(void **state)
     open_one(&follower);
     leading_write(&leader, &follower, FILL);
     n_fetched = 0;
-    terms = dbr_bytes(NULL, 0);
     has_accepted_commit_record = false;
     return 0;
 }
@@ -147,8 +145,7 @@ static int log_install(void)
                             .seq = ++follower.log_seq,
                             .index = snapshot,
                             .term = 1,
-                            .descriptor = test_view(descriptor),
-                            .terms = terms};
+                            .descriptor = test_view(descriptor)};
     return dbr_store_write_log(follower.store, &op, &follower.detail);
 }
 
@@ -908,9 +905,7 @@ static void enter_first_term(void)
 /* The power or the room ends at each step. The databases are ahead of the snapshot. */
 static void an_installation_never_leaves_a_log_that_seems_old(void **state)
 {
-    static const uint8_t first_term[DBR_LOG_TERM_SIZE] = {[0] = 1, [8] = 1};
     (void)state;
-    terms = dbr_bytes(first_term, sizeof(first_term));
     enter_first_term();
     for (int is_full = 0; is_full < 2; is_full++) {
         bool is_done = false;
@@ -962,7 +957,7 @@ static void an_old_log_stops_the_start(void **state)
     sim_disk_destroy(old);
     assert_int_equal(fixture_try_open(&follower), DEBROS_EIO);
     assert_non_null(strstr(follower.detail.text, "log is older than the databases"));
-    /* As one from before 0.9.3. */
+    /* As one from before 0.9.3, or one of which only the segments came back. */
     struct dbr_fs *fs = follower.config.fs;
     sim_disk_revive(follower.disk);
     assert_int_equal(fs->ops->remove(fs, DBR_CHECKPOINT_COPY), 0);

@@ -268,22 +268,19 @@ int dbr_checkpoint_from_sums(struct dbr_checkpoint *out, struct dbr_buf *content
 }
 
 /* A snapshot can bring databases that are ahead of its index. Then the copy in log/ knows
- * that, or it is missing: the swap removes it, and the power or the room can end first.
- * A log without terms has had no snapshot, or can be of a version that wrote no copy. */
+ * that, or it is still empty. */
 int dbr_checkpoint_check_log(struct dbr_store *store, debros_detail *detail)
 {
     struct dbr_checkpoint copy;
     struct dbr_buf bytes = {0};
-    const struct dbr_log_state *state = dbr_log_state(store->log);
     uint64_t newest = dbr_namespaces_newest(store);
     uint64_t last =
         store->durable > store->logged_at_open ? store->durable : store->logged_at_open;
-    if (newest <= last || last == 0 || state->term == 0) {
+    if (newest <= last || last == 0 || dbr_log_state(store->log)->term == 0) {
         return 0; /* the core refuses an empty log */
     }
     int err = read_one(&copy, &bytes, store->fs, DBR_CHECKPOINT_COPY);
-    bool is_old = err == 0 ? newest_index(copy) < newest
-                           : err == DEBROS_ENOTFOUND && state->terms.len == 0;
+    bool is_old = (err == 0 || err == DEBROS_ENOTFOUND) && newest_index(copy) < newest;
     dbr_buf_finish(&bytes);
     return is_old ? dbr_detail_set(detail, DEBROS_EIO,
                                    "%s/log is older than the databases, which have entry "
