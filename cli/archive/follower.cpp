@@ -226,9 +226,6 @@ Source::Round Follower::fetch(Source &source)
 // begins after the entry `next` cannot be the cause.
 void Follower::prove_end(const Store &store, uint64_t next)
 {
-    if (next == proven_) { // The bucket has refused the skip.
-        return;
-    }
     Logs listed = list_logs(store.bucket(), log_folder(group_));
     for (const LogRun &run : listed[group_].runs) {
         if (run.back.last > (newest_ ? newest_->last : 0) && run.front.first <= next) {
@@ -237,7 +234,6 @@ void Follower::prove_end(const Store &store, uint64_t next)
                                            ", which this archiver did not know");
         }
     }
-    proven_ = next;
 }
 
 // Returns the object before this round.
@@ -245,8 +241,10 @@ LogName Follower::write_skips(const Store &store, const Source::Round &round)
 {
     uint64_t after = began_after_.value_or(round.first - 1);
     began_after_ = after;
-    if (round.first > (newest_ ? newest_->last : 0) + 1) {
+    // The bucket can refuse the skip in many rounds.
+    if (round.first > (newest_ ? newest_->last : 0) + 1 && round.first != proven_) {
         prove_end(store, round.first);
+        proven_ = round.first;
     }
     if (!newest_ && after > 0) { // Another writer may have begun this log earlier.
         LogName skip{group_, 1, after, round.time_ms, settings_.writer, true};

@@ -94,7 +94,7 @@ class Follower
     size_t table_cost_ = 0;        // rows and objects since then
     std::vector<uint32_t> groups_;
     int64_t quiet_rounds_ = 0; // so many more may pass without an object
-    uint64_t proven_ = 0;      // `next` of the last prove_end()
+    uint64_t proven_ = 0;      // the entry after the last proven skip
     uint64_t oldest_ = 0;
     uint64_t missing_ = 0;
     uint64_t hole_ahead_ = 0; // its last index; no base helps before the log is there

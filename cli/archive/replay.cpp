@@ -220,11 +220,7 @@ void Walk::consult(const LogName &object)
     std::optional<Row> row = timeline_.row(object, ns());
     bool is_served =
         row && (row->until_ms == 0 || at_.value_or(leg_.until_ms) <= row->until_ms);
-    // If a listing after the set has lacked it, a later mark is not the first one.
-    bool has_mark = leg_.is_marked &&
-                    (row || object.last + 1 >= leg_.stop ||
-                     timeline_.store().read_log(object).head_ms <= route_.set.time_ms);
-    if (!is_served && !has_mark && object.last >= leg_.first) {
+    if (!is_served && !leg_.is_marked && object.last >= leg_.first) {
         throw BadObject("pages/" + ns() + "/*.left", true);
     }
     if (row && row->from < leg_.first) {

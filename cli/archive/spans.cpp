@@ -433,6 +433,36 @@ bool Timeline::counts(const Mark &mark)
     return mark.index <= newest.last + (is_stale ? 0 : 1);
 }
 
+// The source of a move erases its file later, and that adds a mark without a state. Only
+// the first mark tells how long the state has lasted: each listing before it has a row.
+bool Timeline::is_late(const Mark &mark, const Route &route, const Leg &leg)
+{
+    if (mark.kind != Mark::left || mark.state != 0 || mark.time_ms < horizon_ms_) {
+        return false;
+    }
+    auto is_before = [&](const LogName &name) {
+        return name.last < mark.index && name.time_ms <= mark.time_ms;
+    };
+    const std::vector<LogRun> &runs = logs_.at(leg.group).runs;
+    auto run = std::find_if(runs.rbegin(), runs.rend(),
+                            [&](const LogRun &one) { return is_before(one.front); });
+    if (run == runs.rend()) {
+        return false;
+    }
+    auto names = objects(*run);
+    for (auto at = std::find_if(names->rbegin(), names->rend(), is_before);
+         at != names->rend() && at->last >= leg.first; ++at) {
+        try {
+            return !row(*at, mark.ns) && store_.read_log(*at).head_ms > route.set.time_ms;
+        } catch (const BadObject &) {
+            if (at->time_ms < horizon_ms_) {
+                break; // Retention can have taken all before it.
+            }
+        }
+    }
+    return false;
+}
+
 // The round of this mark can have failed, and the namespace have left before the next.
 // Then nothing else in this group tells of it.
 bool Timeline::has_arrived(const History &history, const Mark &came)
@@ -456,7 +486,14 @@ const Mark *Timeline::add_leg(Route &route, const History &history, Leg leg)
     const Mark *mark = first_barrier(history, leg);
     leg.until_ms = newest.time_ms;
     if (mark != nullptr && counts(*mark)) {
-        leg = {leg.group, leg.first, mark->index, mark->time_ms, true};
+        auto first = std::find_if(
+            history.marks.begin(), history.marks.end(), [&](const Mark &one) {
+                return one.group == mark->group && one.index == mark->index &&
+                       one.kind == mark->kind && !is_late(one, route, leg);
+            });
+        bool has_first = first != history.marks.end();
+        mark = has_first ? &*first : mark;
+        leg = {leg.group, leg.first, mark->index, mark->time_ms, has_first};
         route.ending = mark->kind == Mark::left ? Route::left : Route::gap;
     } else {
         const Table &rows = heads_[leg.group];

@@ -128,6 +128,7 @@ class Timeline
     int64_t time_of_end(uint32_t group) const;
     bool is_gone(uint32_t group) const;
     bool counts(const Mark &mark);
+    bool is_late(const Mark &mark, const Route &route, const Leg &leg);
     bool has_arrived(const History &history, const Mark &came);
     bool is_idle_before(const LogName &object, const std::string &ns, uint64_t first,
                         uint64_t stop);

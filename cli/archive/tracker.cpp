@@ -24,7 +24,6 @@ void forget_state(Row &row, uint64_t index)
 int64_t Tracker::take(const Source::Round &round, bool is_new_group)
 {
     round_ms_ = round.time_ms;
-    round_first_ = round.first;
     head_ms = std::min(head_ms, round_ms_);
     entry_ms_ = std::min(entry_ms_, round_ms_);
     take_list(round, is_new_group);
@@ -188,9 +187,7 @@ void Tracker::take_part(const dbr_replay_part &part)
     if (at == rows.end()) {
         // It can have lived between two listings, and have got a set there.
         if (part.is_first && erases) {
-            // Or it has moved, and has a mark here already. A later time would count.
-            bool may_have_mark = part.number == round_first_;
-            int64_t time_ms = may_have_mark ? 1 : std::max<int64_t>(head_ms, 1);
+            int64_t time_ms = std::max<int64_t>(head_ms, 1);
             marks.push_back({part.ns, 0, part.number, time_ms, 0, Mark::left});
             has_news = true;
         }

@@ -50,7 +50,6 @@ class Tracker
     Row new_row(uint64_t from) const;
 
     int64_t round_ms_ = 0;
-    uint64_t round_first_ = 0;
     int64_t entry_ms_ = 0; // of the newest entry
 
     // A namespace leaves only by a change of the group's own _system.

@@ -282,9 +282,11 @@ static void a_span_ends_where_the_namespace_may_have_moved(void **)
 // Other groups can change it from the move on. The first mark is lost, or has no state.
 static void a_late_erasure_does_not_say_that_a_state_has_lasted(void **)
 {
-    for (int form = 0; form < 16; form++) {
+    for (int form = 0; form < 32; form++) {
         bool loses_mark = (form & 1) != 0;
         World w;
+        w.settings.survey_ms = 100 * day_ms;
+        w.restart();
         w.pass(2);
         if (!loses_mark) { // The archiver loses the sum, and learns no new one.
             w.bucket.objects.at(list_logs(w.bucket)[0].newest().text())[30] ^= 1;
@@ -301,8 +303,10 @@ static void a_late_erasure_does_not_say_that_a_state_has_lasted(void **)
             w.bucket.remove(list_history(w.bucket, "shop").marks.at(0).text());
         }
         w.pass((form & 2) != 0 ? 2 : 0);
-        w.cluster.now_ms += hour_ms;
-        w.work();
+        for (int i = (form & 16) != 0 ? 4 : 1; i > 0; i--) { // Some store no object.
+            w.cluster.now_ms += hour_ms;
+            w.work();
+        }
         if ((form & 4) != 0) {
             w.restart();
         }
@@ -315,8 +319,22 @@ static void a_late_erasure_does_not_say_that_a_state_has_lasted(void **)
         assert_true(loses_mark || w.spans("shop").back().until_ms < after_ms);
         Timeline timeline(w.store);
         History history = list_history(w.bucket, "shop");
-        assert_int_not_equal(
-            code_of([&] { w.check_moment(timeline, history, after_ms); }), 0);
+        for (int64_t ms = after_ms; ms <= w.cluster.now_ms; ms += hour_ms / 2) {
+            assert_int_not_equal(code_of([&] { w.check_moment(timeline, history, ms); }),
+                                 0);
+        }
+        // A listing of the bucket brings a mark with the time of the set.
+        bool lacks_mark = loses_mark && history.marks.size() == 1;
+        assert_true(lacks_mark || !loses_mark || (form & 4) != 0);
+        if (lacks_mark) { // The rows still prove the moments before the move.
+            w.check_moment(timeline, history, after_ms - hour_ms * 3 / 2);
+        }
+        try { // `verify` replays without a moment.
+            w.check_moment(timeline, history, std::nullopt);
+            assert_false(lacks_mark);
+        } catch (const BrokenRoute &broken) {
+            assert_int_equal(broken.name == "pages/shop/*.left", lacks_mark);
+        }
     }
 }
 
