@@ -219,11 +219,18 @@ static int end_swap(struct dbr_fs *fs, struct dbr_descriptor *d)
     return err == 0 ? fs->ops->sync_dir(fs, DBR_IMAGE_FOLDER) : err;
 }
 
-/* The power or the room can end before the next checkpoint. Without this file, the log
- * would then seem older than the databases. */
+/* An empty copy takes its place. The power or the room can end before the next
+ * checkpoint, and a log without a copy would then seem older than the databases. */
 static int forget_checkpoint(struct dbr_fs *fs)
 {
-    return dbr_fs_write_file(fs, DBR_CHECKPOINT_COPY, dbr_bytes(NULL, 0));
+    char folder[DBR_PATH_MAX];
+    dbr_path_parent(folder, DBR_CHECKPOINT_COPY);
+    int err = fs->ops->remove(fs, DBR_CHECKPOINT_COPY);
+    if (err != 0 && err != DEBROS_ENOTFOUND) {
+        return err;
+    }
+    err = dbr_fs_write_file(fs, DBR_CHECKPOINT_COPY, dbr_bytes(NULL, 0));
+    return err == DEBROS_ENOSPC ? fs->ops->sync_dir(fs, folder) : err;
 }
 
 static int remove_old(struct dbr_fs *fs, const struct dbr_descriptor *d,
