@@ -256,8 +256,14 @@ Plans ClusterRestore::plan(const std::string &ns, const Scope &scope)
             }
         }
         plans.push_back(extractor_.plan(name, 0, at_ ? at : at_).front());
+        const Route &route = plans.back().route;
+        // The mark that replaces a lost one has the right index, but the time of the set.
+        if (at < at_ && route.ending == Route::left &&
+            route.until_ms == route.set.time_ms) {
+            plans.back().at.reset();
+        }
         // The roles of a new owner must not open the erased data of the one before.
-        if (const Route &route = plans.back().route; !at && route.ending == Route::left) {
+        if (!at && route.ending == Route::left) {
             throw Failure(exit_not_found,
                           "it has moved or was created again, and the archive has only "
                           "the state before that, --at " +

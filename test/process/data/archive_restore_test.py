@@ -478,6 +478,25 @@ class Restore(FolderCase):
         self.assertIn("restored taken", run(*words, *new, "--at", moment).stderr)
         self.assertEqual(self.keys(new, "taken"), {})
 
+    @soak
+    def test_all_gives_a_dropped_namespace_its_last_write_without_its_mark(self) -> None:
+        old, bucket = self.start("unmarked"), self.root / "unmarked-archive"
+        once = ("archive", "run", bucket, *self.key, *old, "--once")
+        must("ns", "create", *old, "dropped")
+        for key in "in the set", "in the log":
+            must("kv", "put", *old, "-n", "dropped", key, "yes")
+            must(*once)
+        must("ns", "drop", *old, "dropped", "--yes")
+        must(*once)
+        (mark,) = bucket.glob("pages/dropped/*.left")
+        mark.unlink()
+        moment = now()
+        must(*once)  # Its new mark has the time of the set.
+        new = self.start("unmarked-new", "--for-restore")
+        must("restore", *new, "--from", bucket, *self.key, "--all", "--at", moment)
+        must("ns", "undrop", *new, "dropped")
+        self.assertEqual({*self.keys(new, "dropped")}, {"in the set", "in the log"})
+
     def archive_with_gap(self, old: tuple[object, ...], bucket: Path, group: int) -> None:
         """As if the members had lost the new entries. A restore reads only a skip's name."""
         once = ("archive", "run", bucket, *self.key, *old, "--once")
