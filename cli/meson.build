@@ -64,7 +64,7 @@ cli_groups = {
     'commands/cmd_requests.cpp', 'commands/cmd_seal.cpp', 'commands/cmd_sql.cpp', 'commands/cmd_verify.cpp', 'commands/cmd_watch.cpp'],
   'restore': ['archive/extract.cpp', 'archive/fetch.cpp', 'archive/image.cpp', 'archive/moment.cpp', 'archive/replay.cpp',
     'archive/restore_all.cpp', 'archive/spans.cpp', 'archive/system_tables.cpp', 'archive/verify.cpp',
-    'archive/drops.cpp', 'commands/cmd_archive_read.cpp'],
+    'archive/drops.cpp', 'archive/trace.cpp', 'commands/cmd_archive_read.cpp'],
   'load': ['load/csv_columns.cpp', 'load/csv_dialect.cpp', 'load/csv_number.cpp', 'load/csv_reader.cpp',
     'load/dump.cpp', 'load/dumped_keys.cpp', 'load/json_columns.cpp',
     'load/json_reader.cpp', 'load/kv_files.cpp', 'load/kv_lines.cpp', 'load/load.cpp', 'load/load_csv.cpp',

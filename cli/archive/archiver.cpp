@@ -59,6 +59,7 @@ struct GroupWork : Duty {
     uint64_t good_round = 0;            // the last of them that has worked
     uint64_t history_from = 0;
     uint64_t stored = 0;
+    uint64_t listed = 0;   // the last entry in the bucket, by the last survey
     uint64_t surveyed = 0; // `stored` when the last survey began
     int64_t until_ms = 0;
     int64_t goal_ms = never_ms; // with `once`: the time of its first round
@@ -338,9 +339,19 @@ class Archiver::Machine
             working_ms_ = now.steady_ms;
             is_new_ = found.empty();
             group_work(0).is_live = true;
-            for (const auto &[id, listed] : found) {
-                group_work(id).is_drained = listed.tips.empty();
+        }
+        // Another archiver can have followed a group, but not up to its end.
+        for (const auto &[id, listed] : found) {
+            bool is_new = groups_.count(id) == 0;
+            GroupWork &group = group_work(id);
+            uint64_t last = listed.newest ? listed.newest->last : 0;
+            if (is_new) {
+                group.is_drained = listed.is_drained;
+            } else if (!group.is_live && is_done(group) && !listed.is_drained &&
+                       last > std::max(group.stored, group.listed)) {
+                return yield(0);
             }
+            group.listed = last;
         }
         for (auto at = groups_.begin(); at != groups_.end();) {
             bool is_over =

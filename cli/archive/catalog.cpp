@@ -111,6 +111,13 @@ void list_pages(Bucket &bucket, const std::string &folder,
 
 } // namespace
 
+std::vector<LogRun>::const_iterator GroupLog::run_after(const Hole &hole) const
+{
+    return std::partition_point(runs.begin(), runs.end(), [&](const LogRun &run) {
+        return run.front.first <= hole.last;
+    });
+}
+
 Logs list_logs(Bucket &bucket, const std::string &folder)
 {
     Logs logs;

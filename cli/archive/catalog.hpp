@@ -46,6 +46,7 @@ struct GroupLog {
     {
         return runs.back().back;
     }
+    std::vector<LogRun>::const_iterator run_after(const Hole &hole) const;
 };
 using Logs = std::map<uint32_t, GroupLog>;
 

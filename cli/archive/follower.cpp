@@ -77,9 +77,7 @@ void Follower::load(const Store &store)
     quiet_rounds_ = 0;
     try {
         if (newest_) {
-            Log log = store.read_table(*newest_);
-            tracker_.rows = std::move(log.rows);
-            tracker_.head_ms = log.head_ms;
+            tracker_.load(store, *newest_);
         }
     } catch (const BadObject &bad) {
         warnings.push_back(bad.what() +
@@ -342,8 +340,7 @@ void Follower::write_marks(const Store &store)
 {
     bool has_spans = newest_ || start_ != Source::from_now;
     for (Mark mark : tracker_.marks) {
-        mark.group = group_;
-        mark.state = mark.state != 0 ? store.key().state_of(mark.state) : 0;
+        complete_mark(mark, group_, store.key());
         if (mark.kind != Mark::came) {
             barriers_.emplace(mark.ns, mark.index);
         }

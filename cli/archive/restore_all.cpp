@@ -257,9 +257,8 @@ Plans ClusterRestore::plan(const std::string &ns, const Scope &scope)
         }
         plans.push_back(extractor_.plan(name, 0, at_ ? at : at_).front());
         const Route &route = plans.back().route;
-        // The mark that replaces a lost one has the right index, but the time of the set.
-        if (at < at_ && route.ending == Route::left &&
-            route.until_ms == route.set.time_ms) {
+        // The end of a span can be before its last write, if an object is bad.
+        if (at < at_ && route.ending == Route::left && route.until_ms == at) {
             plans.back().at.reset();
         }
         // The roles of a new owner must not open the erased data of the one before.

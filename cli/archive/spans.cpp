@@ -218,12 +218,8 @@ void Timeline::read_heads()
 void Timeline::find_holes()
 {
     for (const auto &[group, log] : logs_) {
-        auto after = log.runs.begin();
         for (const Hole &hole : log.holes) {
-            while (after->front.first <= hole.last) {
-                ++after;
-            }
-            if (hole.is_missing && after->front.time_ms > horizon_ms_) {
+            if (hole.is_missing && log.run_after(hole)->front.time_ms > horizon_ms_) {
                 faults_.emplace_back(log_pattern(group, hole.first), true);
             }
         }
@@ -317,46 +313,53 @@ std::shared_ptr<const std::vector<LogName>> Timeline::objects(const LogRun &run)
     return listed_[key];
 }
 
-std::optional<Row> Timeline::row(const LogName &object, const std::string &ns)
+// It reads the table. nullptr: `tables_` has it now.
+const BadObject *Timeline::fault_of(const LogName &object)
 {
-    auto table = tables_.find(object.text());
-    if (table == tables_.end()) {
+    std::string name = object.text();
+    if (tables_.count(name) == 0 && bad_tables_.count(name) == 0) {
         if (n_rows_ > max_cached_rows) {
             tables_.clear();
             n_rows_ = 0;
         }
-        table = tables_.emplace(object.text(), store_.read_table(object).rows).first;
-        n_rows_ += table->second.size() + 1;
+        try {
+            auto table = tables_.emplace(name, store_.read_table(object).rows).first;
+            n_rows_ += table->second.size() + 1;
+        } catch (const BadObject &bad) {
+            bad_tables_.emplace(name, bad);
+        }
     }
-    auto found = table->second.find(ns);
-    return found == table->second.end() ? std::nullopt : std::optional(found->second);
+    auto bad = bad_tables_.find(name);
+    return bad != bad_tables_.end() ? &bad->second : nullptr;
+}
+
+std::optional<Row> Timeline::row(const LogName &object, const std::string &ns)
+{
+    if (const BadObject *bad = fault_of(object)) {
+        throw BadObject(*bad);
+    }
+    const Table &table = tables_.at(object.text());
+    auto found = table.find(ns);
+    return found == table.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::optional<Row> Timeline::good_row(const LogName &object, const std::string &ns)
+{
+    return fault_of(object) == nullptr ? row(object, ns) : std::nullopt;
 }
 
 // Whether its table shows no change from `first` on, and before `stop`.
 bool Timeline::is_idle_before(const LogName &object, const std::string &ns,
                               uint64_t first, uint64_t stop)
 {
-    try {
-        auto own = deleted_.count(object.text()) == 0 ? row(object, ns) : std::nullopt;
-        return own && first_change(*own, first) >= stop;
-    } catch (const BadObject &) {
-        return false;
-    }
+    auto own = good_row(object, ns);
+    return own && first_change(*own, first) >= stop;
 }
 
 bool Timeline::is_deleted(const LogName &object)
 {
-    std::string name = object.text();
-    try {
-        if (object.time_ms < horizon_ms_ && deleted_.count(name) == 0) {
-            row(object, system_namespace);
-        }
-    } catch (const BadObject &bad) {
-        if (bad.is_missing) {
-            deleted_.insert(name);
-        }
-    }
-    return deleted_.count(name) != 0;
+    const BadObject *bad = object.time_ms < horizon_ms_ ? fault_of(object) : nullptr;
+    return bad != nullptr && bad->is_missing;
 }
 
 // Of objects that overlap, only one may know the set by which retention has decided.
@@ -397,14 +400,11 @@ void Timeline::pass_holes(Route &route, Leg &leg)
     const GroupLog &log = logs_.at(leg.group);
     std::vector<Hole> holes{{0, log.oldest().first - 1, 0, true}};
     holes.insert(holes.end(), log.holes.begin(), log.holes.end());
-    auto after = log.runs.begin();
     for (const Hole &hole : holes) {
         if (hole.last < leg.first || std::max(hole.first, leg.first) >= leg.stop) {
             continue;
         }
-        while (after->front.first <= hole.last) {
-            ++after;
-        }
+        auto after = log.run_after(hole);
         if (is_idle_before(after->front, route.set.ns, leg.first, hole.last + 1) ||
             idle_until(route.set.ns, leg, hole.last + 1) > hole.last) {
             leg.first = hole.last + 1;
@@ -413,8 +413,11 @@ void Timeline::pass_holes(Route &route, Leg &leg)
                          log_pattern(leg.group, hole.first != 0 ? hole.first : leg.first),
                          std::max(hole.time_ms, route.until_ms - 1));
         } else {
-            leg = {leg.group, leg.first, hole.first, hole.time_ms, false};
-            route.ending = Route::gap;
+            auto own = good_row(after[-1].back, route.set.ns);
+            bool has_left = own && own->until_ms != 0;
+            leg = {leg.group, leg.first, hole.first,
+                   has_left ? own->until_ms : hole.time_ms};
+            route.ending = has_left ? Route::left : Route::gap;
             return;
         }
     }
@@ -433,34 +436,30 @@ bool Timeline::counts(const Mark &mark)
     return mark.index <= newest.last + (is_stale ? 0 : 1);
 }
 
-// The source of a move erases its file later, and that adds a mark without a state. Only
-// the first mark tells how long the state has lasted: each listing before it has a row.
-bool Timeline::is_late(const Mark &mark, const Route &route, const Leg &leg)
+// A mark can be lost. And a `left` without a state can be that of a later erasure, or
+// stand for a lost one. So in these cases the log tells where the leg ends.
+std::optional<Mark> Timeline::end_of_leg(Route &route, const History &history, Leg leg)
 {
-    if (mark.kind != Mark::left || mark.state != 0 || mark.time_ms < horizon_ms_) {
-        return false;
+    std::optional<Mark> mark;
+    if (const Mark *first = first_barrier(history, leg); first && counts(*first)) {
+        mark = *first;
+        leg.stop = first->index;
     }
-    auto is_before = [&](const LogName &name) {
-        return name.last < mark.index && name.time_ms <= mark.time_ms;
-    };
-    const std::vector<LogRun> &runs = logs_.at(leg.group).runs;
-    auto run = std::find_if(runs.rbegin(), runs.rend(),
-                            [&](const LogRun &one) { return is_before(one.front); });
-    if (run == runs.rend()) {
-        return false;
+    const Table &rows = heads_[leg.group];
+    auto own = rows.find(history.ns);
+    if (mark ? mark->kind == Mark::gap || mark->state != 0
+             : own != rows.end() && own->second.from < leg.first) {
+        return mark;
     }
-    auto names = objects(*run);
-    for (auto at = std::find_if(names->rbegin(), names->rend(), is_before);
-         at != names->rend() && at->last >= leg.first; ++at) {
-        try {
-            return !row(*at, mark.ns) && store_.read_log(*at).head_ms > route.set.time_ms;
-        } catch (const BadObject &) {
-            if (at->time_ms < horizon_ms_) {
-                break; // Retention can have taken all before it.
-            }
-        }
+    Traced traced = trace(history.ns, leg);
+    if (traced.mark && !mark) {
+        route.lost_mark = "pages/" + history.ns +
+                          (traced.mark->kind == Mark::left ? "/*.left" : "/*.gap");
+    } else if (mark && traced.gone_ms) {
+        mark->time_ms = *traced.gone_ms != 0 ? *traced.gone_ms
+                                             : std::min(mark->time_ms, route.until_ms);
     }
-    return false;
+    return traced.mark ? traced.mark : mark;
 }
 
 // The round of this mark can have failed, and the namespace have left before the next.
@@ -482,18 +481,10 @@ const Mark *Timeline::add_leg(Route &route, const History &history, Leg leg)
         note_missing(route, log_folder(leg.group) + "*", route.until_ms);
         return nullptr;
     }
-    const LogName &newest = logs_.at(leg.group).newest();
-    const Mark *mark = first_barrier(history, leg);
-    leg.until_ms = newest.time_ms;
-    if (mark != nullptr && counts(*mark)) {
-        auto first = std::find_if(
-            history.marks.begin(), history.marks.end(), [&](const Mark &one) {
-                return one.group == mark->group && one.index == mark->index &&
-                       one.kind == mark->kind && !is_late(one, route, leg);
-            });
-        bool has_first = first != history.marks.end();
-        mark = has_first ? &*first : mark;
-        leg = {leg.group, leg.first, mark->index, mark->time_ms, has_first};
+    std::optional<Mark> mark = end_of_leg(route, history, leg);
+    leg.until_ms = time_of_end(leg.group);
+    if (mark) {
+        leg = {leg.group, leg.first, mark->index, mark->time_ms, true};
         route.ending = mark->kind == Mark::left ? Route::left : Route::gap;
     } else {
         const Table &rows = heads_[leg.group];
@@ -506,7 +497,7 @@ const Mark *Timeline::add_leg(Route &route, const History &history, Leg leg)
     pass_holes(route, leg);
     route.until_ms = std::max(route.until_ms, leg.until_ms);
     route.legs.push_back(leg);
-    bool has_left = mark != nullptr && leg.is_marked && mark->kind == Mark::left;
+    bool has_left = mark && leg.is_marked && mark->kind == Mark::left;
     return has_left ? arrival_of(history, *mark) : nullptr;
 }
 

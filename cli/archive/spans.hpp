@@ -39,8 +39,9 @@ struct Route {
     std::vector<Leg> legs; // one more for each move
     Ending ending = open;  // `open` reaches the end of the archive
     int64_t until_ms = 0;
-    std::string missing; // the first object that the listing lacks,
-    int64_t good_ms = 0; // and the last moment before it
+    std::string missing;   // the first object that the listing lacks,
+    int64_t good_ms = 0;   // and the last moment before it
+    std::string lost_mark; // The log has told the same.
 };
 
 struct Plan {
@@ -122,16 +123,33 @@ class Timeline
     uint64_t idle_until(const std::string &ns, const Leg &leg, uint64_t index);
 
   private:
+    using Runs = std::vector<LogRun>::const_iterator;
+    using Property = std::function<bool(const LogName &)>;
+    struct Border {
+        std::optional<LogName> last;
+        std::optional<LogName> next;
+    };
+    struct Traced {
+        std::optional<Mark> mark;
+        Moment gone_ms = std::nullopt;
+    };
+
     void read_heads();
     void find_holes();
     void note_object(uint32_t group, uint64_t index, int64_t time_ms);
     int64_t time_of_end(uint32_t group) const;
     bool is_gone(uint32_t group) const;
     bool counts(const Mark &mark);
-    bool is_late(const Mark &mark, const Route &route, const Leg &leg);
+    Border border(const GroupLog &log, Runs end, const Property &holds);
+    std::optional<Mark> mark_of_round(const LogName &before, const LogName &object,
+                                      const std::string &ns, const Leg &leg);
+    Traced trace(const std::string &ns, const Leg &leg);
+    std::optional<Mark> end_of_leg(Route &route, const History &history, Leg leg);
     bool has_arrived(const History &history, const Mark &came);
     bool is_idle_before(const LogName &object, const std::string &ns, uint64_t first,
                         uint64_t stop);
+    const BadObject *fault_of(const LogName &object);
+    std::optional<Row> good_row(const LogName &object, const std::string &ns);
     bool is_deleted(const LogName &object);
     void pass_holes(Route &route, Leg &leg);
     const Mark *add_leg(Route &route, const History &history, Leg leg);
@@ -148,8 +166,12 @@ class Timeline
     std::vector<BadObject> faults_;
     std::map<std::string, std::shared_ptr<const std::vector<LogName>>> listed_;
     std::map<std::string, Table> tables_;
-    size_t n_rows_ = 0;             // of tables_
-    std::set<std::string> deleted_; // as far as a search has met them
+    size_t n_rows_ = 0; // of tables_
+    std::map<std::string, BadObject> bad_tables_;
+    // At a bad or a new table, the search of each namespace stops.
+    std::map<std::string, Border> shared_borders_;
+    std::string round_; // the last one whose marks were made again
+    std::vector<Mark> round_marks_;
 };
 
 // A namespace and then its partitions, as they were at a moment; none if that is unknown.

@@ -55,6 +55,24 @@ void find_barriers(Survey &survey, const History &history)
     }
 }
 
+// After a move, a namespace can have a row, but no set yet. The marks of a group that is
+// gone are ahead of its log.
+bool is_drained(const Store &store, const GroupSurvey &group)
+{
+    if (!group.tips.empty() || !group.newest) {
+        return group.tips.empty();
+    }
+    try {
+        Table rows = store.read_table(*group.newest).rows;
+        for (const auto &[ns, index] : group.barriers) {
+            rows.erase(ns);
+        }
+        return rows.empty();
+    } catch (const BadObject &) {
+        return true; // A round would find no rows either.
+    }
+}
+
 } // namespace
 
 void Tip::add(const SetName &set, uint32_t parts, uint64_t bytes)
@@ -86,6 +104,9 @@ Survey take_survey(const Store &store)
         find_tips(survey, store, history);
         find_barriers(survey, history);
     });
+    for (auto &[id, group] : survey) {
+        group.is_drained = is_drained(store, group);
+    }
     return survey;
 }
 

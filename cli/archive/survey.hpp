@@ -30,8 +30,9 @@ struct GroupSurvey {
     uint64_t number = 0; // from 1
     std::optional<LogName> newest;
     std::optional<LogName> filled;
-    uint64_t oldest = 0;  // the first index of the log
-    uint64_t missing = 0; // the last index that the bucket has lost
+    uint64_t oldest = 0;     // the first index of the log
+    uint64_t missing = 0;    // the last index that the bucket has lost
+    bool is_drained = false; // All its namespaces have their mark `left`.
     Tips tips;
     Barriers barriers; // behind the tips, or ahead of the log
 };

@@ -62,6 +62,15 @@ void Tracker::reset()
     served_ms_.clear();
 }
 
+void Tracker::load(const Store &store, const LogName &object)
+{
+    Log log = store.read_table(object);
+    rows = std::move(log.rows);
+    head_ms = log.head_ms;
+    // Else a name in its list can be of a namespace that was created again later.
+    was_at_head_ = head_ms >= object.time_ms;
+}
+
 void Tracker::skip_to(uint64_t last)
 {
     was_at_head_ = false;
@@ -320,6 +329,41 @@ void Tracker::leave(const std::string &ns, const Row &row, uint64_t index)
     served_.erase(ns);
     served_ms_.erase(ns);
     has_removed = has_news = true;
+}
+
+std::vector<Mark> marks_of_round(const Store &store, const LogName &before,
+                                 const LogName &object)
+{
+    Tracker tracker;
+    tracker.load(store, before);
+    Source::Round round{before.last + 1, object.last, false, object.time_ms};
+    Log table = store.read_table(object);
+    round.is_at_head = table.head_ms != tracker.head_ms;
+    for (const auto &[ns, row] : table.rows) {
+        if (row.until_ms == 0) {
+            round.namespaces.push_back(ns);
+        }
+    }
+    for (Entry &entry : store.read_log(object).entries) {
+        if (entry.index >= round.first) {
+            round.entries.push_back(std::move(entry));
+        }
+    }
+    try {
+        tracker.take(round, false);
+    } catch (const Failure &) { // A replay that needs the entry says what is wrong.
+        throw BadObject(object.text(), false);
+    }
+    for (Mark &mark : tracker.marks) {
+        complete_mark(mark, object.group, store.key());
+    }
+    return std::move(tracker.marks);
+}
+
+void complete_mark(Mark &mark, uint32_t group, const Key &key)
+{
+    mark.group = group;
+    mark.state = mark.state != 0 ? key.state_of(mark.state) : 0;
 }
 
 } // namespace cli::archive

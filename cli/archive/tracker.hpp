@@ -17,8 +17,9 @@ class Tracker
     // Takes the next round, and returns the time up to which it is complete.
     // `is_new_group`: its namespaces may have moved here.
     int64_t take(const Source::Round &round, bool is_new_group);
-    // The rows are replaced by those of a log object.
     void reset();
+    // After reset(), it goes on behind this object. Throws BadObject.
+    void load(const Store &store, const LogName &object);
     // The entries up to `last` are lost.
     void skip_to(uint64_t last);
     // The group is gone, before `index`.
@@ -58,5 +59,12 @@ class Tracker
     std::set<std::string> served_;             // after that change, for certain
     std::map<std::string, int64_t> served_ms_; // until then, if later than `head_ms`
 };
+
+// Makes one of Tracker::marks ready for the bucket.
+void complete_mark(Mark &mark, uint32_t group, const Key &key);
+// The marks that an archiver gives to `object` if it starts after `before`. So the log
+// can stand for a lost one. Throws BadObject.
+std::vector<Mark> marks_of_round(const Store &store, const LogName &before,
+                                 const LogName &object);
 
 } // namespace cli::archive

@@ -161,6 +161,9 @@ void Verifier::plan_replays(const History &history)
     std::string newest;
     for (size_t i = 0; i < routes.size(); i++) {
         const Route &route = routes[i];
+        if (timeline_.is_needed(routes, i) && !route.lost_mark.empty()) {
+            note(route.lost_mark, true);
+        }
         if (timeline_.is_needed(routes, i) && route.missing.empty() &&
             ends.emplace(route.legs.back().group, route.legs.back().stop).second) {
             rebuilds_.push_back({plan_of(history, route, {}), folder_.new_path()});

@@ -228,26 +228,41 @@ struct Cluster : Source {
         sums[ns][now_ms] = sum_of(db.checksums);
         databases[ns] = db;
     }
-    void erase_file(const std::string &ns)
+    void erase_file(const std::string &ns, uint32_t id)
     {
-        uint32_t id = databases.at(ns).group;
         now_ms++;
         append(id, ns,
                field(2, 3) + field(3, logs[id].last + 1) + fixed(6, 1) + field(11, 1));
     }
     void erase(const std::string &ns)
     {
-        erase_file(ns);
+        erase_file(ns, databases.at(ns).group);
         databases.erase(ns);
         sums[ns][now_ms] = 0;
     }
-    void move(const std::string &ns)
+    uint32_t split(uint32_t source)
     {
         uint32_t target = logs.rbegin()->first + 1;
-        uint64_t index = logs[databases.at(ns).group].last;
+        uint64_t index = logs[source].last;
         logs[target] = {index + 1, index + 1, {}};
-        erase_file(ns);
-        databases.at(ns).group = target;
+        return target;
+    }
+    void move(const std::string &ns)
+    {
+        uint32_t source = databases.at(ns).group;
+        databases.at(ns).group = split(source);
+        erase_file(ns, source);
+    }
+    // Of group 0, by a move or a drop. Its file stays there.
+    void leave(const std::string &ns, bool moves)
+    {
+        write("_system");
+        if (moves) {
+            databases.at(ns).group = split(0);
+        } else {
+            databases.erase(ns);
+            sums[ns][now_ms] = 0;
+        }
     }
     void lose_log(uint32_t id)
     {

@@ -88,17 +88,7 @@ struct World {
     {
         std::string file = folder.new_path();
         Plan plan = timeline.plan(history, at);
-        Reached reached;
-        try {
-            reached = replay(timeline, plan, file, Pace{0});
-        } catch (const BrokenRoute &broken) {
-            // A known fault: a span reaches a skip, also if its namespace has just left.
-            if (plan.route.ending == Route::gap && !plan.route.legs.back().is_marked &&
-                broken.name == "pages/" + history.ns + "/*.left") {
-                return;
-            }
-            throw;
-        }
+        Reached reached = replay(timeline, plan, file, Pace{0});
         std::remove(file.c_str());
         uint64_t sum = reached.sum;
         int64_t ms = at.value_or(reached.time_ms);
@@ -316,24 +306,17 @@ static void a_late_erasure_does_not_say_that_a_state_has_lasted(void **)
         w.cluster.databases.insert(std::move(moved));
         w.cluster.erase("shop");
         w.pass(1);
-        assert_true(loses_mark || w.spans("shop").back().until_ms < after_ms);
+        int64_t until_ms = w.spans("shop").back().until_ms;
+        assert_true(after_ms - hour_ms * 3 / 2 < until_ms && until_ms < after_ms);
         Timeline timeline(w.store);
         History history = list_history(w.bucket, "shop");
-        for (int64_t ms = after_ms; ms <= w.cluster.now_ms; ms += hour_ms / 2) {
-            assert_int_not_equal(code_of([&] { w.check_moment(timeline, history, ms); }),
-                                 0);
-        }
-        // A listing of the bucket brings a mark with the time of the set.
-        bool lacks_mark = loses_mark && history.marks.size() == 1;
-        assert_true(lacks_mark || !loses_mark || (form & 4) != 0);
-        if (lacks_mark) { // The rows still prove the moments before the move.
-            w.check_moment(timeline, history, after_ms - hour_ms * 3 / 2);
-        }
-        try { // `verify` replays without a moment.
+        if (loses_mark) { // Else the damaged object is on the way.
+            w.check_moment(timeline, history, until_ms);
             w.check_moment(timeline, history, std::nullopt);
-            assert_false(lacks_mark);
-        } catch (const BrokenRoute &broken) {
-            assert_int_equal(broken.name == "pages/shop/*.left", lacks_mark);
+        }
+        for (int64_t ms = after_ms; ms <= w.cluster.now_ms; ms += hour_ms / 2) {
+            assert_int_equal(code_of([&] { w.check_moment(timeline, history, ms); }),
+                             cli::exit_not_found);
         }
     }
 }
@@ -787,6 +770,70 @@ static void an_archiver_ends_no_log_that_another_has_continued(void **)
     w.check_offers();
 }
 
+static void an_archiver_drains_a_group_again_that_another_has_begun(void **)
+{
+    World w;
+    w.settings.survey_ms = hour_ms;
+    w.restart();
+    w.cluster.create("first", 1);
+    w.pass(2);
+    w.cluster.erase("first");
+    w.pass(2);
+    auto first = std::move(w.archiver);
+    w.restart();
+    w.cluster.create("second", 1);
+    w.pass(3, "second");
+    w.cluster.write("second");
+    w.cluster.move("second");
+    w.archiver = std::move(first);
+    w.pass(3, "second");
+    assert_int_equal(w.spans("second").size(), 1);
+    w.check_offers();
+}
+
+// Group 0 has a skip while it still has the row. The namespace is dropped in group 1.
+static void a_skip_after_a_move_gives_no_state_of_the_old_group(void **)
+{
+    World w;
+    w.pass(2, "shop");
+    w.cluster.leave("shop", true);
+    for (int i = 0; i < 20; i++) {
+        w.cluster.write("_system");
+    }
+    size_t n_puts = w.bucket.n_puts;
+    w.bucket.is_late = [&](auto &) { return w.bucket.n_puts > n_puts; };
+    w.pass(1);
+    w.bucket.is_late = [](auto &) { return false; };
+    w.cluster.lose_log(0);
+    w.pass(3, "shop");
+    uint64_t last = w.cluster.sum_at("shop", w.cluster.now_ms);
+    w.cluster.erase("shop");
+    w.pass(2);
+    w.check_offers();
+    Timeline timeline(w.store);
+    Plan plan = timeline.plan(list_history(w.bucket, "shop"), std::nullopt);
+    assert_int_equal(replay(timeline, plan, w.folder.new_path(), Pace{0}).sum, last);
+}
+
+static void a_damaged_table_costs_readers_few_objects(void **)
+{
+    World w;
+    for (int i = 0; i < 200; i++) {
+        w.cluster.create("many~" + std::to_string(i));
+    }
+    w.pass(30);
+    w.bucket.objects.at(list_logs(w.bucket)[0].newest().text())[30] ^= 1;
+    w.restart();
+    w.pass(10);
+    size_t n_gets = 0;
+    w.bucket.fails = [&] { return ++n_gets == 0; };
+    Timeline timeline(w.store);
+    list_histories(w.bucket, [&](const History &history) {
+        assert_int_equal(timeline.spans(history).size(), 1);
+    });
+    assert_in_range(n_gets, 1, 30);
+}
+
 static void retention_needs_a_good_copy(void **)
 {
     for (bool moves : {false, true}) {
@@ -990,6 +1037,65 @@ struct Storm : World {
             check_now(ns);
         }
     }
+    // It is dropped or moves, after a busy or an idle time. Its file is erased later.
+    void run_with_lost_marks(uint64_t seed)
+    {
+        state = seed;
+        settings.survey_ms = below(2) == 0 ? hour_ms : 100 * day_ms;
+        restart();
+        uint32_t how = below(4);
+        auto write = [&](uint32_t most) {
+            for (uint32_t n = below(most + 1); n > 0; n--) {
+                // If the name returns within a backlog, the log tells only its last write.
+                cluster.now_ms += how == 2 ? 0 : below(3) * 1000;
+                bool is_there = cluster.databases.count("shop") != 0;
+                cluster.write(is_there && below(2) == 0 ? "shop" : "_system");
+            }
+        };
+        pass(1);
+        pass(1 + below(below(4) == 0 ? 80 : 6), below(2) == 0 ? "shop" : nullptr);
+        write(12);
+        Cluster::Database old = cluster.databases.at("shop");
+        if (how == 0) {
+            cluster.write("shop", Cluster::staged);
+        } else {
+            cluster.leave("shop", how == 1);
+        }
+        write(12);
+        bool is_erased = how == 0;
+        bool is_lost = false;
+        Spans offered;
+        for (int hour = 0; hour < 8; hour++) {
+            if (!is_erased && below(4) == 0) {
+                is_erased = true;
+                cluster.erase_file("shop", old.group);
+                if (how == 2) {
+                    cluster.create("shop");
+                }
+            }
+            if (below(4) == 0) {
+                restart();
+            }
+            write(2);
+            cluster.now_ms += hour_ms;
+            work();
+            if (!std::exchange(is_lost, true)) {
+                offered = spans("shop");
+                bucket.remove(list_history(bucket, "shop").marks.at(0).text());
+            }
+            check_offers();
+            Timeline timeline(store);
+            History history = list_history(bucket, "shop");
+            for (auto [from, until] : offered) {
+                for (int64_t ms : {from, (from + until) / 2, until}) {
+                    if (ms >= timeline.horizon_ms()) {
+                        check_moment(timeline, history, ms);
+                    }
+                }
+            }
+            check_moment(timeline, history, std::nullopt);
+        }
+    }
     // The members keep only what the bucket lacks.
     void release_stored_log()
     {
@@ -1012,13 +1118,20 @@ struct Storm : World {
         state = seed;
         settings.survey_ms = below(2) == 0 ? hour_ms : 100 * day_ms;
         KeptListings ways[] = {KeptListings(bucket), KeptListings(bucket)};
+        bucket.is_late = [odd = below(3)](const std::string &name) {
+            auto object = parse_set_object(name);
+            return object && object->set.group != 0 && object->set.group % 2 == odd;
+        };
         restart();
         std::unique_ptr<Archiver> other = std::move(archiver);
         restart();
         for (int turn = 0; turn < 8; turn++) {
             store = Store::open(ways[turn % 2], store.key());
             for (uint32_t i = 0, n = 1 + below(below(8) == 0 ? 100 : 8); i < n; i++) {
-                if (i > 0 && below(8) == 0) { // It follows only groups that it has seen.
+                // Only a listing tells of a group that the other one has not finished.
+                if (i == 0 ? turn > 0 && settings.survey_ms == hour_ms && below(2) == 0
+                           : below(8) == 0) {
+                    cluster.write("shop");
                     cluster.move("shop");
                 }
                 pass(1, below(2) == 0 ? "shop" : nullptr);
@@ -1203,6 +1316,11 @@ static void no_archiver_calls_lost_what_another_has_stored(void **)
     run_storms(&Storm::run_in_turns, 10);
 }
 
+static void a_lost_mark_costs_no_moment(void **)
+{
+    run_storms(&Storm::run_with_lost_marks, 20);
+}
+
 static void a_reader_needs_nothing_that_retention_takes_meanwhile(void **)
 {
     run_storms(&Storm::run_slow_readers, 10);
@@ -1342,12 +1460,16 @@ int main()
         cmocka_unit_test(a_restore_that_has_begun_does_without_what_retention_takes),
         cmocka_unit_test(an_archiver_ends_no_log_that_another_has_continued),
         cmocka_unit_test(verify_misses_no_log_that_retention_takes_meanwhile),
+        cmocka_unit_test(an_archiver_drains_a_group_again_that_another_has_begun),
+        cmocka_unit_test(a_skip_after_a_move_gives_no_state_of_the_old_group),
+        cmocka_unit_test(a_damaged_table_costs_readers_few_objects),
         cmocka_unit_test(retention_needs_a_good_copy),
         cmocka_unit_test(the_log_stays_that_leads_past_a_damaged_set),
         cmocka_unit_test(wrong_clocks_and_a_refused_delete_take_nothing),
         cmocka_unit_test(once_ends_with_all_or_with_an_error),
         cmocka_unit_test(each_offered_moment_is_right_in_a_storm),
         cmocka_unit_test(no_archiver_calls_lost_what_another_has_stored),
+        cmocka_unit_test(a_lost_mark_costs_no_moment),
         cmocka_unit_test(a_reader_needs_nothing_that_retention_takes_meanwhile),
         cmocka_unit_test(no_set_joins_the_log_of_another_history),
         cmocka_unit_test(no_object_joins_one_whose_answer_was_lost),

@@ -206,14 +206,15 @@ class Restore(FolderCase):
             path.write_bytes(whole)
         self.assertGreaterEqual(n_needed, 6)
 
-    def test_a_lost_mark_gives_no_old_state(self) -> None:
+    def test_the_log_stands_for_a_lost_mark(self) -> None:
         for path in [
             *self.bucket.glob("pages/shop/*.left"),
             *self.bucket.glob("pages/shop/*.gap"),
         ]:
             path.unlink()
-        self.fails(self.extract("--at", self.in_gap), 1, "pages/shop/", "missing")
-        self.fails(self.extract("--at", [*self.moments][2]), 1, "pages/shop/", "missing")
+        self.fails(self.extract("--at", self.in_gap), 4, "nearest moment")
+        for moment, state in self.moments.items():
+            self.assertEqual(self.state(self.extract("--at", moment)), state)
         self.assertEqual(self.state(self.extract()), self.newest)
         self.assertEqual(self.read("verify").returncode, 1)
 
@@ -496,6 +497,23 @@ class Restore(FolderCase):
         must("restore", *new, "--from", bucket, *self.key, "--all", "--at", moment)
         must("ns", "undrop", *new, "dropped")
         self.assertEqual({*self.keys(new, "dropped")}, {"in the set", "in the log"})
+
+    @soak
+    def test_all_names_the_damaged_last_write_of_a_dropped_namespace(self) -> None:
+        old, bucket = self.start("harmed"), self.root / "harmed-archive"
+        once = ("archive", "run", bucket, *self.key, *old, "--once")
+        must("ns", "create", *old, "dropped", "--group", "new")
+        for key in "in the set", "in the log":
+            must("kv", "put", *old, "-n", "dropped", key, "yes")
+            must(*once)
+        newest = max(bucket.glob("log/00000001/*"))
+        newest.write_bytes(newest.read_bytes()[::-1])
+        must("ns", "drop", *old, "dropped", "--yes")
+        moment = now()
+        must(*once)
+        new = self.start("harmed-new", "--for-restore")
+        done = run("restore", *new, "--from", bucket, *self.key, "--all", "--at", moment)
+        self.fails(done, 1, "dropped is not restored", newest.name)
 
     def archive_with_gap(self, old: tuple[object, ...], bucket: Path, group: int) -> None:
         """As if the members had lost the new entries. A restore reads only a skip's name."""
