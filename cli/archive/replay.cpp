@@ -220,7 +220,8 @@ void Walk::consult(const LogName &object)
     std::optional<Row> row = timeline_.row(object, ns());
     bool is_served =
         row && (row->until_ms == 0 || at_.value_or(leg_.until_ms) <= row->until_ms);
-    if (!is_served && !leg_.is_marked && object.last >= leg_.first) {
+    // Of two writers, the one that has listed later is sure of less.
+    if (!is_served && !leg_.is_marked && !leg_.has_row && object.last >= leg_.first) {
         throw BadObject("pages/" + ns() + "/*.left", true);
     }
     if (row && row->from < leg_.first) {

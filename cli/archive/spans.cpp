@@ -489,6 +489,7 @@ const Mark *Timeline::add_leg(Route &route, const History &history, Leg leg)
     } else {
         const Table &rows = heads_[leg.group];
         auto own = rows.find(history.ns);
+        leg.has_row = own != rows.end() && own->second.from < leg.first;
         if (own != rows.end() && own->second.until_ms != 0) {
             leg.until_ms = own->second.until_ms;
             route.ending = Route::left;

@@ -815,6 +815,36 @@ static void a_skip_after_a_move_gives_no_state_of_the_old_group(void **)
     assert_int_equal(replay(timeline, plan, w.folder.new_path(), Pace{0}).sum, last);
 }
 
+// The second one lists after the move, and has not reached it. The first one was earlier.
+static void the_newest_table_counts_if_another_writer_is_sure_of_less(void **)
+{
+    World w;
+    w.pass(2, "shop");
+    auto first = std::move(w.archiver);
+    w.restart();
+    w.pass(1);
+    auto second = std::exchange(w.archiver, std::move(first));
+    w.pass(1);
+    w.cluster.write("shop");
+    for (int i = 0; i < 20; i++) {
+        w.cluster.write("_system");
+    }
+    w.pass(1);
+    w.cluster.leave("shop", true);
+    w.archiver = std::move(second);
+    size_t n_puts = w.bucket.n_puts;
+    w.bucket.is_late = [&](auto &) { return w.bucket.n_puts > n_puts + 1; };
+    w.work();
+    Timeline timeline(w.store);
+    History history = list_history(w.bucket, "shop");
+    for (const auto &[ms, sum] : w.cluster.sums.at("_system")) {
+        Span span = timeline.spans(history).at(0);
+        if (span.from_ms <= ms && ms <= span.until_ms) {
+            w.check_moment(timeline, history, ms);
+        }
+    }
+}
+
 static void a_damaged_table_costs_readers_few_objects(void **)
 {
     World w;
@@ -1043,11 +1073,9 @@ struct Storm : World {
         state = seed;
         settings.survey_ms = below(2) == 0 ? hour_ms : 100 * day_ms;
         restart();
-        uint32_t how = below(4);
-        auto write = [&](uint32_t most) {
+        auto write = [this](uint32_t most) {
             for (uint32_t n = below(most + 1); n > 0; n--) {
-                // If the name returns within a backlog, the log tells only its last write.
-                cluster.now_ms += how == 2 ? 0 : below(3) * 1000;
+                cluster.now_ms += below(3) * 1000;
                 bool is_there = cluster.databases.count("shop") != 0;
                 cluster.write(is_there && below(2) == 0 ? "shop" : "_system");
             }
@@ -1055,6 +1083,7 @@ struct Storm : World {
         pass(1);
         pass(1 + below(below(4) == 0 ? 80 : 6), below(2) == 0 ? "shop" : nullptr);
         write(12);
+        uint32_t how = below(4);
         Cluster::Database old = cluster.databases.at("shop");
         if (how == 0) {
             cluster.write("shop", Cluster::staged);
@@ -1062,6 +1091,7 @@ struct Storm : World {
             cluster.leave("shop", how == 1);
         }
         write(12);
+        bool has_backlog = cluster.logs[0].last > list_logs(bucket)[0].newest().last + 5;
         bool is_erased = how == 0;
         bool is_lost = false;
         Spans offered;
@@ -1087,6 +1117,10 @@ struct Storm : World {
             Timeline timeline(store);
             History history = list_history(bucket, "shop");
             for (auto [from, until] : offered) {
+                if (has_backlog) { // Its tables can tell only the last write.
+                    auto written = std::prev(cluster.sums.at("shop").upper_bound(until));
+                    until = std::max(from, written->first);
+                }
                 for (int64_t ms : {from, (from + until) / 2, until}) {
                     if (ms >= timeline.horizon_ms()) {
                         check_moment(timeline, history, ms);
@@ -1462,6 +1496,7 @@ int main()
         cmocka_unit_test(verify_misses_no_log_that_retention_takes_meanwhile),
         cmocka_unit_test(an_archiver_drains_a_group_again_that_another_has_begun),
         cmocka_unit_test(a_skip_after_a_move_gives_no_state_of_the_old_group),
+        cmocka_unit_test(the_newest_table_counts_if_another_writer_is_sure_of_less),
         cmocka_unit_test(a_damaged_table_costs_readers_few_objects),
         cmocka_unit_test(retention_needs_a_good_copy),
         cmocka_unit_test(the_log_stays_that_leads_past_a_damaged_set),
