@@ -257,8 +257,7 @@ Plans ClusterRestore::plan(const std::string &ns, const Scope &scope)
         }
         plans.push_back(extractor_.plan(name, 0, at_ ? at : at_).front());
         const Route &route = plans.back().route;
-        // The end of a span can be before its last write, if an object is bad.
-        if (at < at_ && route.ending == Route::left && route.until_ms == at) {
+        if (at < at_ && route.ending == Route::left && route.has_vague_end) {
             plans.back().at.reset();
         }
         // The roles of a new owner must not open the erased data of the one before.

@@ -203,6 +203,9 @@ void Timeline::read_heads()
             try {
                 Log head = store_.read_table(name);
                 heads_[group] = std::move(head.rows);
+                if (name.text() != log.newest().text()) {
+                    old_heads_.insert(group);
+                }
                 if (group == 0) {
                     horizon_ms_ = head.horizon_ms;
                     groups_.insert(head.groups.begin(), head.groups.end());
@@ -417,7 +420,7 @@ void Timeline::pass_holes(Route &route, Leg &leg)
             bool has_left = own && own->until_ms != 0;
             leg = {leg.group, leg.first, hole.first,
                    has_left ? own->until_ms : hole.time_ms};
-            route.ending = has_left ? Route::left : Route::gap;
+            route.ending = Route::gap;
             return;
         }
     }
@@ -436,6 +439,15 @@ bool Timeline::counts(const Mark &mark)
     return mark.index <= newest.last + (is_stale ? 0 : 1);
 }
 
+// Whether the state in the newest table follows from the leg.
+bool Timeline::has_row(const std::string &ns, const Leg &leg)
+{
+    const Table &rows = heads_[leg.group];
+    auto own = rows.find(ns);
+    return own != rows.end() && own->second.from < leg.first &&
+           old_heads_.count(leg.group) == 0;
+}
+
 // A mark can be lost. And a `left` without a state can be that of a later erasure, or
 // stand for a lost one. So in these cases the log tells where the leg ends.
 std::optional<Mark> Timeline::end_of_leg(Route &route, const History &history, Leg leg)
@@ -445,13 +457,11 @@ std::optional<Mark> Timeline::end_of_leg(Route &route, const History &history, L
         mark = *first;
         leg.stop = first->index;
     }
-    const Table &rows = heads_[leg.group];
-    auto own = rows.find(history.ns);
-    if (mark ? mark->kind == Mark::gap || mark->state != 0
-             : own != rows.end() && own->second.from < leg.first) {
+    if (mark ? mark->kind == Mark::gap || mark->state != 0 : has_row(history.ns, leg)) {
         return mark;
     }
     Traced traced = trace(history.ns, leg);
+    route.has_vague_end = mark && !traced.mark;
     if (traced.mark && !mark) {
         route.lost_mark = "pages/" + history.ns +
                           (traced.mark->kind == Mark::left ? "/*.left" : "/*.gap");
@@ -489,7 +499,7 @@ const Mark *Timeline::add_leg(Route &route, const History &history, Leg leg)
     } else {
         const Table &rows = heads_[leg.group];
         auto own = rows.find(history.ns);
-        leg.has_row = own != rows.end() && own->second.from < leg.first;
+        leg.has_row = has_row(history.ns, leg);
         if (own != rows.end() && own->second.until_ms != 0) {
             leg.until_ms = own->second.until_ms;
             route.ending = Route::left;
@@ -624,12 +634,18 @@ Plan Timeline::plan_newest(const History &history)
             last != nullptr && last->ending == Route::open && last->missing.empty();
         last = has_other_way && !route.missing.empty() ? last : &route;
     }
-    auto rank = [](const Route *r) {
-        return std::pair(r->ending != Route::left, r->until_ms);
-    };
     const Route *best = nullptr;
+    std::pair<bool, int64_t> best_rank;
     for (const auto &[group, route] : by_group) {
-        best = best == nullptr || rank(route) >= rank(best) ? route : best;
+        // After a gap, it can have left the group too.
+        bool is_there =
+            route->ending == Route::open ||
+            (route->ending == Route::gap && heads_[group].count(history.ns) != 0);
+        std::pair rank(is_there, route->until_ms);
+        if (best == nullptr || rank >= best_rank) {
+            best = route;
+            best_rank = rank;
+        }
     }
     Plan plan = best != nullptr ? plan_of(history, *best, {}) : Plan{};
     std::string lost;

@@ -40,9 +40,10 @@ struct Route {
     std::vector<Leg> legs; // one more for each move
     Ending ending = open;  // `open` reaches the end of the archive
     int64_t until_ms = 0;
-    std::string missing;   // the first object that the listing lacks,
-    int64_t good_ms = 0;   // and the last moment before it
-    std::string lost_mark; // The log has told the same.
+    bool has_vague_end = false; // Its last writes can be after `until_ms`.
+    std::string missing;        // the first object that the listing lacks,
+    int64_t good_ms = 0;        // and the last moment before it
+    std::string lost_mark;      // The log has told the same.
 };
 
 struct Plan {
@@ -145,6 +146,7 @@ class Timeline
     std::optional<Mark> mark_of_round(const LogName &before, const LogName &object,
                                       const std::string &ns, const Leg &leg);
     Traced trace(const std::string &ns, const Leg &leg);
+    bool has_row(const std::string &ns, const Leg &leg);
     std::optional<Mark> end_of_leg(Route &route, const History &history, Leg leg);
     bool has_arrived(const History &history, const Mark &came);
     bool is_idle_before(const LogName &object, const std::string &ns, uint64_t first,
@@ -164,6 +166,7 @@ class Timeline
     int64_t ahead_ms_ = 0; // of sets and marks that their log has not reached
     std::set<uint32_t> groups_{0};
     std::map<uint32_t, Table> heads_;
+    std::set<uint32_t> old_heads_; // Their newest table is bad.
     std::vector<BadObject> faults_;
     std::map<std::string, std::shared_ptr<const std::vector<LogName>>> listed_;
     std::map<std::string, Table> tables_;

@@ -102,7 +102,9 @@ Timeline::Traced Timeline::trace(const std::string &ns, const Leg &leg)
             break;
         }
         passed = next->text();
-        if (last && shared_borders_.size() < max_searches) {
+        // Within a row of bad tables, another search can jump further.
+        if (last && shared_borders_.size() < max_searches &&
+            (fault_of(*last) == nullptr || fault_of(*next) == nullptr)) {
             shared_borders_.emplace(passed, Border{last, next});
         }
     }

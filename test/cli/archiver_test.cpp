@@ -791,28 +791,44 @@ static void an_archiver_drains_a_group_again_that_another_has_begun(void **)
     w.check_offers();
 }
 
-// Group 0 has a skip while it still has the row. The namespace is dropped in group 1.
-static void a_skip_after_a_move_gives_no_state_of_the_old_group(void **)
+// Group 0 gets a skip, also right after a round that knows of the move.
+static void a_skip_near_a_move_gives_no_state_of_the_old_group(void **)
+{
+    for (size_t n_objects : {0, 1}) {
+        World w;
+        w.pass(2, "shop");
+        w.cluster.leave("shop", true);
+        for (int i = 0; i < 20; i++) {
+            w.cluster.write("_system");
+        }
+        size_t n_puts = w.bucket.n_puts + n_objects;
+        w.bucket.is_late = [&](auto &) { return w.bucket.n_puts >= n_puts; };
+        w.pass(1);
+        w.bucket.is_late = [](auto &) { return false; };
+        w.cluster.lose_log(0);
+        w.pass(3, "shop");
+        uint64_t last = w.cluster.sum_at("shop", w.cluster.now_ms);
+        w.cluster.erase("shop");
+        w.pass(2);
+        w.check_offers();
+        Timeline timeline(w.store);
+        Plan plan = timeline.plan(list_history(w.bucket, "shop"), std::nullopt);
+        assert_int_equal(replay(timeline, plan, w.folder.new_path(), Pace{0}).sum, last);
+    }
+}
+
+static void an_old_table_does_not_stand_for_a_damaged_newest_one(void **)
 {
     World w;
+    w.settings.survey_ms = 100 * day_ms;
+    w.restart();
     w.pass(2, "shop");
-    w.cluster.leave("shop", true);
-    for (int i = 0; i < 20; i++) {
-        w.cluster.write("_system");
-    }
-    size_t n_puts = w.bucket.n_puts;
-    w.bucket.is_late = [&](auto &) { return w.bucket.n_puts > n_puts; };
-    w.pass(1);
-    w.bucket.is_late = [](auto &) { return false; };
-    w.cluster.lose_log(0);
-    w.pass(3, "shop");
-    uint64_t last = w.cluster.sum_at("shop", w.cluster.now_ms);
-    w.cluster.erase("shop");
-    w.pass(2);
-    w.check_offers();
-    Timeline timeline(w.store);
-    Plan plan = timeline.plan(list_history(w.bucket, "shop"), std::nullopt);
-    assert_int_equal(replay(timeline, plan, w.folder.new_path(), Pace{0}).sum, last);
+    w.cluster.leave("shop", false);
+    w.pass(3);
+    int64_t until_ms = w.spans("shop").back().until_ms;
+    w.bucket.remove(list_history(w.bucket, "shop").marks.at(0).text());
+    w.bucket.objects.at(list_logs(w.bucket)[0].newest().text())[30] ^= 1;
+    assert_int_equal(w.spans("shop").back().until_ms, until_ms);
 }
 
 // The second one lists after the move, and has not reached it. The first one was earlier.
@@ -1495,7 +1511,8 @@ int main()
         cmocka_unit_test(an_archiver_ends_no_log_that_another_has_continued),
         cmocka_unit_test(verify_misses_no_log_that_retention_takes_meanwhile),
         cmocka_unit_test(an_archiver_drains_a_group_again_that_another_has_begun),
-        cmocka_unit_test(a_skip_after_a_move_gives_no_state_of_the_old_group),
+        cmocka_unit_test(a_skip_near_a_move_gives_no_state_of_the_old_group),
+        cmocka_unit_test(an_old_table_does_not_stand_for_a_damaged_newest_one),
         cmocka_unit_test(the_newest_table_counts_if_another_writer_is_sure_of_less),
         cmocka_unit_test(a_damaged_table_costs_readers_few_objects),
         cmocka_unit_test(retention_needs_a_good_copy),
