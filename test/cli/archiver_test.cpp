@@ -1083,6 +1083,23 @@ struct Storm : World {
             check_now(ns);
         }
     }
+    void check_still_offered(const Spans &offered, bool has_backlog)
+    {
+        Timeline timeline(store);
+        History history = list_history(bucket, "shop");
+        for (auto [from, until] : offered) {
+            if (has_backlog) { // Its tables can tell only the last write.
+                auto written = std::prev(cluster.sums.at("shop").upper_bound(until));
+                until = std::max(from, written->first);
+            }
+            for (int64_t ms : {from, (from + until) / 2, until}) {
+                if (ms >= timeline.horizon_ms()) {
+                    check_moment(timeline, history, ms);
+                }
+            }
+        }
+        check_moment(timeline, history, std::nullopt);
+    }
     // It is dropped or moves, after a busy or an idle time. Its file is erased later.
     void run_with_lost_marks(uint64_t seed)
     {
@@ -1130,20 +1147,7 @@ struct Storm : World {
                 bucket.remove(list_history(bucket, "shop").marks.at(0).text());
             }
             check_offers();
-            Timeline timeline(store);
-            History history = list_history(bucket, "shop");
-            for (auto [from, until] : offered) {
-                if (has_backlog) { // Its tables can tell only the last write.
-                    auto written = std::prev(cluster.sums.at("shop").upper_bound(until));
-                    until = std::max(from, written->first);
-                }
-                for (int64_t ms : {from, (from + until) / 2, until}) {
-                    if (ms >= timeline.horizon_ms()) {
-                        check_moment(timeline, history, ms);
-                    }
-                }
-            }
-            check_moment(timeline, history, std::nullopt);
+            check_still_offered(offered, has_backlog);
         }
     }
     // The members keep only what the bucket lacks.
