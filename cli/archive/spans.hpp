@@ -173,7 +173,7 @@ class Timeline
     size_t n_rows_ = 0; // of tables_
     std::map<std::string, BadObject> bad_tables_;
     // At a bad or a new table, the search of each namespace stops.
-    std::map<std::string, Border> shared_borders_;
+    std::map<std::string, std::pair<LogName, LogName>> shared_borders_;
     std::string round_; // the last one whose marks were made again
     std::vector<Mark> round_marks_;
 };

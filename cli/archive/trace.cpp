@@ -17,10 +17,10 @@ Timeline::Border Timeline::border(const GroupLog &log, Runs end, const Property 
         return {end[-1].back, std::nullopt};
     }
     for (const auto &[name, known] : shared_borders_) {
-        if (known.next->group == log.newest().group &&
-            known.next->last <= end[-1].back.last && holds(*known.last) &&
-            !holds(*known.next)) {
-            return known;
+        const auto &[last, next] = known;
+        if (next.group == log.newest().group && next.last <= end[-1].back.last &&
+            holds(last) && !holds(next)) {
+            return {last, next};
         }
     }
     auto run = std::partition_point(log.runs.begin(), end - 1, holds_for_all);
@@ -105,7 +105,7 @@ Timeline::Traced Timeline::trace(const std::string &ns, const Leg &leg)
         // Within a row of bad tables, another search can jump further.
         if (last && shared_borders_.size() < max_searches &&
             (fault_of(*last) == nullptr || fault_of(*next) == nullptr)) {
-            shared_borders_.emplace(passed, Border{last, next});
+            shared_borders_.emplace(passed, std::pair(*last, *next));
         }
     }
     return {std::nullopt, sure_ms};

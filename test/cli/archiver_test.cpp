@@ -1114,7 +1114,7 @@ struct Storm : World {
             }
         };
         pass(1);
-        pass(1 + below(below(4) == 0 ? 80 : 6), below(2) == 0 ? "shop" : nullptr);
+        pass(int(1 + below(below(4) == 0 ? 80 : 6)), below(2) == 0 ? "shop" : nullptr);
         write(12);
         uint32_t how = below(4);
         Cluster::Database old = cluster.databases.at("shop");
