@@ -184,13 +184,20 @@ int remove(const Args &args)
 int clear(const Args &args)
 {
     Session session(args);
-    std::int64_t count = 0;
-    for (bool more = true; more;) {
-        debros::Cleared cleared = args.kv(session).clear(args.key).get();
-        count += cleared.count;
-        more = cleared.more;
+    std::uint64_t count = 0;
+    try {
+        for (bool more = true; more;) {
+            debros::Cleared cleared = args.kv(session).clear(args.key).get();
+            count += static_cast<std::uint64_t>(cleared.count);
+            more = cleared.more;
+        }
+    } catch (const debros::Error &) {
+        if (count > 0) {
+            std::cerr << plural(count, "key") << " deleted before this error\n";
+        }
+        throw;
     }
-    std::cerr << plural(static_cast<std::uint64_t>(count), "key") << " deleted\n";
+    std::cerr << plural(count, "key") << " deleted\n";
     return exit_done;
 }
 

@@ -104,6 +104,17 @@ test('keys are cleared by their beginning', async () => {
   assert.equal(await db.kv.clear('old/'), 0);
 });
 
+test('a clear that fails after its first step does not say that nothing has happened', async () => {
+  await db.createNamespace('steps');
+  const { kv } = db.ns('steps');
+  await Promise.all(Array.from({ length: 4001 }, (_, i) => kv.put(`k/${i}`, '')));
+  const failing = assert.rejects(kv.clear('k/'),
+    { code: 'EACCES', reason: debros.Reason.OUTCOME_UNKNOWN, message: /000 keys are deleted/ });
+  await db.setNamespace('steps', { readOnly: true });
+  await failing;
+  await assert.rejects(kv.clear('k/'), { reason: debros.Reason.READ_ONLY });
+});
+
 test('a lock number above 2^53 reaches SQL exactly', async () => {
   const restored = await Nodes.start(1, { forRestore: true });
   const other = await debros.connect(restored.folders[0]);

@@ -35,6 +35,19 @@ class Async(unittest.IsolatedAsyncioTestCase):
     def connect(self, **settings):
         return debros.connect(package_test.folder, **settings)
 
+    async def test_a_clear_that_fails_after_its_first_step_says_so(self):
+        async with self.connect() as db:
+            await db.create_namespace("steps")
+            kv = db.namespace("steps").kv
+            await asyncio.gather(*(kv.put(f"k/{i}", "") for i in range(4001)))
+            error, _ = await asyncio.gather(
+                kv.clear("k/"), db.set_namespace("steps", read_only=True), return_exceptions=True)
+            self.assertIsInstance(error, debros.AccessError)
+            self.assertEqual(error.reason, debros.Reason.OUTCOME_UNKNOWN)
+            with self.assertRaises(debros.AccessError) as refused:
+                await kv.clear("k/")
+            self.assertEqual(refused.exception.reason, debros.Reason.READ_ONLY)
+
     async def test_the_same_calls_are_awaited(self):
         async with self.connect() as db:
             await db.execute("CREATE TABLE async_book(title, year)")

@@ -165,10 +165,18 @@ class Kv {
     const args = [this.#ns, copyOf(prefix), PAGE];
     let count = 0;
     let more = true;
-    while (more) {
-      const [deleted, isCut] = await this.#link.request('kvClear', args, options);
-      count += deleted;
-      more = isCut;
+    try {
+      while (more) {
+        const [deleted, isCut] = await this.#link.request('kvClear', args, options);
+        count += deleted;
+        more = isCut;
+      }
+    } catch (error) {
+      if (count > 0 && error instanceof classes.DebrosError) {
+        error.reason = Reason.OUTCOME_UNKNOWN;
+        error.message += `; ${count} keys are deleted already: call clear() again`;
+      }
+      throw error;
     }
     return count;
   }

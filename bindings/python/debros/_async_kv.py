@@ -10,7 +10,7 @@ from typing import Any, Literal, Self
 
 from . import _native
 from ._async_feeds import AsyncWatch
-from ._errors import LockLostError
+from ._errors import Error, LockLostError, Reason
 from ._holders import Holders
 from ._kept import kept_data
 from ._reply import Reply
@@ -112,7 +112,13 @@ class AsyncKv:
         count = 0
         more = True
         while more:
-            cleared, more = await self._native.kv_clear(self._scope, prefix)
+            try:
+                cleared, more = await self._native.kv_clear(self._scope, prefix)
+            except Error as error:
+                if count > 0:
+                    error.reason = Reason.OUTCOME_UNKNOWN
+                    error.add_note(f"{count} keys are deleted already. Call clear() again.")
+                raise
             count += cleared
         return count
 

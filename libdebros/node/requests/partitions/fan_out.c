@@ -73,12 +73,21 @@ void dbr_fan_fail(struct dbr_core *core, struct dbr_operation *op, int err,
 
 /* ---- A round ----------------------------------------------------------------------- */
 
+static bool is_refusal(const struct dbr_sql_reply *reply)
+{
+    return reply != NULL && reply->status != DEBROS_ETIMEDOUT &&
+           reply->status != DEBROS_ECANCELED && reply->status != DEBROS_ENOMEM &&
+           reply->reason != DEBROS_REASON_OUTCOME_UNKNOWN &&
+           reply->reason != DEBROS_REASON_RESULT_LOST;
+}
+
 /* Takes the reply. Writes go on, so that none of them runs after the request has ended.
  */
 static void note_failure(struct dbr_core *core, struct dbr_fan *fan,
                          struct dbr_sql_reply *reply, dbr_time now)
 {
     if (fan->has_failed) {
+        fan->may_have_written |= fan->writes && !is_refusal(reply);
         dbr_sql_reply_destroy(reply);
         return;
     }
@@ -159,15 +168,17 @@ static void end_with_failure(struct dbr_core *core, struct dbr_operation *op,
 {
     struct dbr_fan *fan = op->work;
     struct dbr_sql_reply *reply = fan->failure;
-    bool has_written = false;
-    for (uint32_t i = 0; fan->writes && i < fan->count; i++) {
-        has_written = has_written || fan->parts[i].reply != NULL;
-    }
-    if (reply != NULL && has_written) {
-        int reason = reply->reason;
+    /* One partition's reason must not say that all have written, or that none has. */
+    if (reply != NULL && fan->may_have_written) {
+        bool is_true_for_all = reply->status == DEBROS_ETIMEDOUT &&
+                               reply->reason == DEBROS_REASON_NO_MAJORITY;
         dbr_sql_reply_fail(reply, reply->status,
-                           "%s; other partitions have done their part", reply->detail);
-        reply->reason = reason != 0 ? reason : DEBROS_REASON_OUTCOME_UNKNOWN;
+                           "%s; other partitions may have done their part",
+                           reply->detail);
+        reply->reason =
+            is_true_for_all ? DEBROS_REASON_NO_MAJORITY : DEBROS_REASON_OUTCOME_UNKNOWN;
+    } else if (reply != NULL && reply->reason == DEBROS_REASON_RESULT_LOST) {
+        reply->reason = DEBROS_REASON_OUTCOME_UNKNOWN;
     }
     fan->failure = NULL;
     dbr_fan_end(core, op, reply, now);
@@ -205,6 +216,7 @@ static void answered(struct dbr_core *core, const struct dbr_operation *question
     if (reply != NULL && reply->status == 0) {
         dbr_sql_reply_destroy(part->reply);
         part->reply = reply;
+        fan->may_have_written |= fan->writes;
     } else if (reply != NULL && reply->reason == DEBROS_REASON_QUOTA &&
                part->sent != NULL) {
         dbr_sql_reply_destroy(reply);

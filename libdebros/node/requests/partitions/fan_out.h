@@ -43,6 +43,7 @@ struct dbr_fan {
     dbr_fan_step then;
     dbr_fan_done done;
     bool has_failed;
+    bool may_have_written;         /* `failure` does not tell it */
     struct dbr_sql_reply *failure; /* the first one; NULL: out of memory */
     uint32_t next;
     uint32_t n_open;
