@@ -77,6 +77,37 @@ static void a_refused_change_has_not_happened(void **state)
     }
 }
 
+static struct sim_op *begin_move(void)
+{
+    assert_int_equal(shop_up(NULL), 0);
+    struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_NS_MOVE, "shop");
+    op->request.subject = "shop";
+    return begin(op, 3000);
+}
+
+/* Each run takes the same course, so the first one tells when the last steps are. */
+static void a_move_that_has_switched_is_not_refused(void **state)
+{
+    (void)state;
+    uint32_t end = 0;
+    struct sim_op *op = begin_move();
+    for (; !op->done; end++) {
+        tenant_wait(&f, 1);
+    }
+    kv_wait_for(op);
+    fixture_down(&f);
+    for (uint32_t early = 40; early > 0; early -= test_is_brief() ? 20 : 1) {
+        op = begin_move();
+        tenant_wait(&f, end - early);
+        assert_false(op->done);
+        crash_the_others();
+        assert_true(op->done);
+        assert_int_not_equal(sim_outcome_of(&op->request), SIM_REFUSED);
+        sim_op_free(op);
+        fixture_down(&f);
+    }
+}
+
 #define KEYS 24
 
 static struct sim_op *read_only_op(bool value)
@@ -135,6 +166,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_refused_change_has_not_happened),
+        cmocka_unit_test(a_move_that_has_switched_is_not_refused),
         KV_TEST(a_refused_clear_has_deleted_in_no_partition),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

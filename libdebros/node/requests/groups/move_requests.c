@@ -64,6 +64,7 @@ static void tell_failure(struct dbr_core *core, struct dbr_operation *op,
     char text[DBR_NS_MOVE_NOTE_SIZE + 64];
     (void)snprintf(text, sizeof(text),
                    "the move was canceled, and nothing has changed: %s", move->note);
+    op->has_committed = false;
     op->request->reason = move->status == DEBROS_ENOSPC ? DEBROS_REASON_DISK_FULL : 0;
     dbr_operation_done(core, op, move->status < 0 ? move->status : DEBROS_ESTATE, text,
                        now);
@@ -75,7 +76,6 @@ static void take_move(struct dbr_core *core, struct dbr_operation *op, dbr_time 
     const debros_result *rows = dbr_question_rows(reply);
     struct dbr_ns_move move;
     if (rows != NULL && rows->n_rows == 0) {
-        op->request->reason = DEBROS_REASON_OUTCOME_UNKNOWN;
         dbr_operation_done(core, op, DEBROS_ESTATE,
                            "the move has ended long ago: `debros ns show` has the group",
                            now);
@@ -92,6 +92,7 @@ static void take_move(struct dbr_core *core, struct dbr_operation *op, dbr_time 
 static void look(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     const debros_value target = dbr_sql_integer(op->request->index);
+    op->has_committed = true;
     op->then = take_move;
     dbr_operation_query(core, op, DBR_SQL_SYSTEM_NAMESPACE,
                         (debros_statement){dbr_ns_move_query, &target, 1}, now);
