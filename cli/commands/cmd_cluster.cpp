@@ -4,6 +4,7 @@
 #include "errors.hpp"
 #include "files.hpp"
 #include "folder_owner.hpp"
+#include "output/done_so_far.hpp"
 #include "output/output.hpp"
 #include "secrets.hpp"
 #include "session.hpp"
@@ -19,7 +20,7 @@ namespace
 {
 
 struct Args : Options {
-    ConfigArgs node; // of init and join: --data-dir, --config
+    ConfigArgs node;                 // of init and join: --data-dir, --config
     std::vector<std::string> invite; // the shell splits it at line breaks
     std::string ttl;
     bool list = false;
@@ -99,8 +100,10 @@ int cancel_invites(const Args &args)
 {
     Format format = parse_format(args.format);
     Session session(args);
-    for (const auto &token : args.cancel) {
-        session.node().cancel_invite(token).get();
+    DoneSoFar so_far;
+    for (std::size_t i = 0; i < args.cancel.size(); i++) {
+        session.node().cancel_invite(args.cancel[i]).get();
+        so_far.set("canceled " + plural(i + 1, "join token"));
     }
     report_done(format, "canceled " + plural(args.cancel.size(), "join token"),
                 {{"canceled"}, {integer(args.cancel.size())}});

@@ -5,6 +5,7 @@
 #include "files.hpp"
 #include "load/kv_files.hpp"
 #include "load/kv_lines.hpp"
+#include "output/done_so_far.hpp"
 #include "output/output.hpp"
 #include "seal_options.hpp"
 #include "session.hpp"
@@ -185,17 +186,12 @@ int clear(const Args &args)
 {
     Session session(args);
     std::uint64_t count = 0;
-    try {
-        for (bool more = true; more;) {
-            debros::Cleared cleared = args.kv(session).clear(args.key).get();
-            count += static_cast<std::uint64_t>(cleared.count);
-            more = cleared.more;
-        }
-    } catch (const debros::Error &) {
-        if (count > 0) {
-            std::cerr << plural(count, "key") << " deleted before this error\n";
-        }
-        throw;
+    DoneSoFar so_far;
+    for (bool more = true; more;) {
+        debros::Cleared cleared = args.kv(session).clear(args.key).get();
+        count += static_cast<std::uint64_t>(cleared.count);
+        more = cleared.more;
+        so_far.set("deleted " + plural(count, "key"));
     }
     std::cerr << plural(count, "key") << " deleted\n";
     return exit_done;

@@ -2,6 +2,7 @@
 #include "commands/commands.hpp"
 #include "errors.hpp"
 #include "files.hpp"
+#include "output/done_so_far.hpp"
 #include "output/output.hpp"
 #include "output/terminal.hpp"
 #include "process/signals.hpp"
@@ -255,21 +256,16 @@ int append_lines(const Args &args)
     StdinLines input(DEBROS_STREAM_PAYLOAD_MAX);
     debros::Appended last;
     std::uint64_t n = 0;
-    try {
-        for (List batch;
-             input.next(batch, DEBROS_STREAM_BATCH_MAX, DEBROS_STREAM_PAYLOAD_MAX);
-             n += batch.size()) {
-            std::vector<debros::StreamPost> posts(batch.size(), {"", args.topic});
-            for (std::size_t i = 0; i < batch.size(); i++) {
-                posts[i].payload = std::move(batch[i]);
-            }
-            last = client.streams.append_many(args.stream, std::move(posts)).get();
+    DoneSoFar so_far;
+    for (List batch;
+         input.next(batch, DEBROS_STREAM_BATCH_MAX, DEBROS_STREAM_PAYLOAD_MAX);) {
+        std::vector<debros::StreamPost> posts(batch.size(), {"", args.topic});
+        for (std::size_t i = 0; i < batch.size(); i++) {
+            posts[i].payload = std::move(batch[i]);
         }
-    } catch (const std::exception &) {
-        if (n > 0) {
-            std::cerr << "appended " << plural(n, "line") << " before this error:\n";
-        }
-        throw;
+        last = client.streams.append_many(args.stream, std::move(posts)).get();
+        n += batch.size();
+        so_far.set("appended " + plural(n, "line"));
     }
     return tell_appended(client, last, n);
 }

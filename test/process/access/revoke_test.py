@@ -210,6 +210,16 @@ class Revoke(TenantsCase):
         self.fails(self.operator.run("invite --cancel", first), 4, "no such join token")
         self.fails(self.operator.run("invite --cancel", ""), 2, "invite list")
 
+    def test_a_command_of_several_writes_tells_what_it_did_before_its_error(self):
+        run_ = self.operator.run
+        self.fails(run_("invite cancel", self.operator.ok("invite"), ""), 2,
+                   "canceled 1 join token before this error")
+        self.fails(run_("pubsub publish t --lines", stdin="a\n" + "b" * (2 << 20)), 7,
+                   "published 1 line before this error")
+        self.fails(run_("ns set", self.ns, "read_only=true", "max_size=1GiB", "max_time=1ms"), 2,
+                   "changed read_only, max_size before this error")
+        self.assertNotIn("before", run_("ns set", self.ns, "max_time=1ms").stderr)
+
     def test_list_and_cancel_are_commands_too(self):
         before = self.operator.json("invite --list")
         tokens = [self.operator.ok("-t 2m invite") for _ in range(2)]
