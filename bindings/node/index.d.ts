@@ -1057,7 +1057,7 @@ export class Connection extends Namespace {
   /** Lists the roles of this connection's key. */
   whoami(options?: CallOptions): Promise<Grant[]>;
   showNamespace(name: string, options?: CallOptions): Promise<NamespaceInfo>;
-  /** Changes the given settings, one after the other. `ceilings` and `maxTime` need an admin of the cluster. `autoGroups`, `replaceAfter` (ms) and `leaderZone` are for the name '*'. */
+  /** Changes the given settings, one after the other. If one fails, the earlier ones stay changed. `ceilings` and `maxTime` need an admin of the cluster. `autoGroups`, `replaceAfter` (ms) and `leaderZone` are for the name '*'. */
   setNamespace(name: string, settings: Partial<NamespaceSettings> & NamespaceLimits & { ceilings?: NamespaceLimits; autoGroups?: boolean; replaceAfter?: number; leaderZone?: string }, options?: CallOptions): Promise<void>;
   /** Drops a namespace. It is erased after 7 days, or with `now` at once. */
   dropNamespace(name: string, options?: CallOptions & { now?: boolean }): Promise<void>;
@@ -1065,7 +1065,7 @@ export class Connection extends Namespace {
   droppedNamespaces(options?: CallOptions): Promise<DroppedNamespace[]>;
   /** Brings a dropped namespace back, with its roles. */
   undropNamespace(name: string, options?: CallOptions): Promise<void>;
-  /** Creates a namespace with the tables and keys of another one, through a temporary file. */
+  /** Creates a namespace with the tables and keys of another one, through a temporary file. If it fails halfway, erase the copy. */
   copyNamespace(name: string, newName: string, options?: CallOptions): Promise<Backup>;
   status(options?: CallOptions): Promise<Status>;
   health(options?: CallOptions): Promise<HealthReport>;

@@ -107,11 +107,18 @@ test('keys are cleared by their beginning', async () => {
 test('a clear that fails after its first step does not say that nothing has happened', async () => {
   await db.createNamespace('steps');
   const { kv } = db.ns('steps');
-  await Promise.all(Array.from({ length: 4001 }, (_, i) => kv.put(`k/${i}`, '')));
-  const failing = assert.rejects(kv.clear('k/'),
-    { code: 'EACCES', reason: debros.Reason.OUTCOME_UNKNOWN, message: /000 keys are deleted/ });
-  await db.setNamespace('steps', { readOnly: true });
-  await failing;
+  let error;
+  // Only a setting that comes between two steps leaves some of the keys.
+  for (let tries = 0, left = 0; left % 3000 === 0; tries++) {
+    assert.ok(tries < 20);
+    await db.setNamespace('steps', { readOnly: false });
+    await Promise.all(Array.from({ length: 3000 }, (_, i) => kv.put(`k/${i}`, '')));
+    [error] = await Promise.all(
+      [kv.clear('k/').catch((e) => e), db.setNamespace('steps', { readOnly: true })]);
+    left = (await all(kv.list('k/'))).length;
+  }
+  assert.deepEqual([error.code, error.reason], ['EACCES', debros.Reason.OUTCOME_UNKNOWN]);
+  assert.match(error.message, /000 keys are deleted/);
   await assert.rejects(kv.clear('k/'), { reason: debros.Reason.READ_ONLY });
 });
 

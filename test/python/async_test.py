@@ -39,9 +39,13 @@ class Async(unittest.IsolatedAsyncioTestCase):
         async with self.connect() as db:
             await db.create_namespace("steps")
             kv = db.namespace("steps").kv
-            await asyncio.gather(*(kv.put(f"k/{i}", "") for i in range(4001)))
-            error, _ = await asyncio.gather(
-                kv.clear("k/"), db.set_namespace("steps", read_only=True), return_exceptions=True)
+            for _ in range(20):  # until the setting comes between two steps
+                await db.set_namespace("steps", read_only=False)
+                await asyncio.gather(*(kv.put(f"k/{i}", "") for i in range(3000)))
+                both = kv.clear("k/"), db.set_namespace("steps", read_only=True)
+                error, _ = await asyncio.gather(*both, return_exceptions=True)
+                if 0 < len([entry async for entry in kv.list("k/")]) < 3000:
+                    break
             self.assertIsInstance(error, debros.AccessError)
             self.assertEqual(error.reason, debros.Reason.OUTCOME_UNKNOWN)
             with self.assertRaises(debros.AccessError) as refused:

@@ -172,7 +172,8 @@ class Kv {
         more = isCut;
       }
     } catch (error) {
-      if (count > 0 && error instanceof classes.DebrosError) {
+      const isOwn = error instanceof classes.DebrosError && error !== options?.signal?.reason;
+      if (count > 0 && isOwn) {
         error.reason = Reason.OUTCOME_UNKNOWN;
         error.message += `; ${count} keys are deleted already: call clear() again`;
       }

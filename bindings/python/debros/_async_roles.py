@@ -108,6 +108,7 @@ class AsyncRoles:
     ) -> None:
         """Changes the given settings, one after the other. 0 removes a setting.
 
+        If one fails, the earlier ones stay changed: show_namespace() has the values.
         `backup` is the time between automatic backups. Times are seconds, and sizes bytes.
         `ceilings`, such as {"max_size": 2**30}, bind the admin of the namespace. They and
         `max_time` need an admin of the cluster. See docs/operate/tenants.md.
@@ -182,7 +183,10 @@ class AsyncRoles:
         return self._native.undrop_namespace(name)
 
     async def copy_namespace(self, name: str, new: str) -> Backup:
-        """Creates `new` with the tables, keys and partitions of `name`, through a file."""
+        """Creates `new` with the tables, keys and partitions of `name`, through a file.
+
+        If it fails halfway, erase the copy with drop_namespace(new, now=True).
+        """
         with tempfile.TemporaryDirectory(prefix="debros-") as folder:
             await self._native.backup(name, f"{folder}/copy.db", False, None)
             if partitions := await self._count_partitions(name):
