@@ -384,7 +384,8 @@ class Node
         return detail::run_backup(debros_backup_restore, node_, backup);
     }
     // Creates the namespace `to` with the tables and keys of `from`, through a file in
-    // TMPDIR. `progress` is called for the backup, and then for the restore.
+    // TMPDIR. `progress` is called for the backup, and then for the restore. If it
+    // fails halfway, erase the copy.
     BackupResult copy_namespace(const std::string &from, const std::string &to,
                                 const decltype(Backup::progress) &progress = nullptr)
     {
