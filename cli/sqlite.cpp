@@ -136,9 +136,10 @@ Database::Database(const std::string &path, int flags) : Database(nullptr)
 Database Database::open(const std::string &path)
 {
     debros_detail detail{};
-    dbr_source source{path.c_str(), nullptr, nullptr, nullptr};
+    dbr_source source{path.c_str(), nullptr, nullptr, nullptr, false};
     int err = dbr_source_open(&source, nullptr, &detail);
     Database database(source.sql);
+    database.is_backup_ = source.is_backup;
     if (err != 0 || dbr_source_check(&source, &detail) != 0) {
         throw Failure(err == DEBROS_EBUSY ? exit_unavailable : exit_failed, detail.text);
     }

@@ -60,11 +60,16 @@ class Database
     // the values of the first column
     std::vector<std::string> texts(const std::string &sql);
     bool in_transaction() const;
+    bool is_backup() const // open() has found an unchanged one
+    {
+        return is_backup_;
+    }
 
   private:
     explicit Database(sqlite3 *sql);
     explicit Database(const std::string &path, int flags);
     std::unique_ptr<sqlite3, int (*)(sqlite3 *)> sql_;
+    bool is_backup_ = false;
 };
 
 // For example "a ""quoted"" name".

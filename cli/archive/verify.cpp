@@ -206,7 +206,7 @@ void Verifier::check_database(const Rebuild &rebuild)
     Extractor(timeline_, folder_, pace_).make_backup(rebuild, true);
     pace_.tell("checking " + ns, 0, 1);
     debros_detail detail{};
-    dbr_source source{rebuild.path.c_str(), nullptr, nullptr, nullptr};
+    dbr_source source{rebuild.path.c_str(), nullptr, nullptr, nullptr, false};
     int err = dbr_source_open(&source, nullptr, &detail);
     source.path = "its newest state";
     err = err == 0 ? dbr_source_check_fully(&source, &detail) : err;

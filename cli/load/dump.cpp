@@ -144,10 +144,20 @@ const char *const triggers_on_shadows =
     "SELECT 1 FROM sqlite_schema WHERE type = 'trigger' AND tbl_name COLLATE NOCASE IN "
     "(SELECT name FROM temp.pragma_table_list WHERE type = 'shadow')";
 
+bool has_broken_foreign_key(Database &source)
+{
+    const char *check = "PRAGMA foreign_key_check";
+    // SQLite cannot prepare it if the columns of a parent are no longer unique.
+    return !source.try_run(std::string("EXPLAIN ") + check) || source.query(check).next();
+}
+
 void write_database(Database &source, const Write &write)
 {
     Schema schema = source.schema();
     std::string rebuilds;
+    if (has_broken_foreign_key(source)) {
+        write(std::string(orphans_mark) + "PRAGMA foreign_keys=OFF;\n");
+    }
     write_tables(source, schema->tables, rebuilds, write);
     write_statements(schema->views, write);
     write_tables(source, schema->virtual_tables, rebuilds, write);

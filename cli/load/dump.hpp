@@ -11,6 +11,8 @@ namespace cli
 // As that of sqlite3, which knows a dump by it.
 inline constexpr std::string_view dump_beginning =
     "PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\n";
+// Before PRAGMA foreign_keys = OFF: rows may lack their parents. See db/foreign_keys.h.
+inline constexpr std::string_view orphans_mark = "/*debros:orphans*/";
 
 // Writes to stdout, from a backup. So the script shows the data of one moment, and a
 // large namespace needs no memory.

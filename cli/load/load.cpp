@@ -3,6 +3,7 @@
 #include "deadline.hpp"
 #include "errors.hpp"
 #include "gateway/http/refusal.hpp"
+#include "load/dump.hpp"
 #include "load/load_keys.hpp"
 #include "load/load_schema.hpp"
 #include "load/load_seals.hpp"
@@ -308,7 +309,10 @@ class Loader
     void finish()
     {
         std::vector<debros::Statement> last;
-        last.emplace_back("PRAGMA foreign_keys = OFF");
+        // As in a restore: what a namespace has had can come back.
+        bool allows_orphans = source_.is_backup() || options_.asked.allows_orphans;
+        last.emplace_back(std::string(allows_orphans ? orphans_mark : "") +
+                          "PRAGMA foreign_keys = OFF");
         if (options_.replace && has_streams(source_) && has_streams(target_)) {
             drop_streams(last, target_);
         }

@@ -239,6 +239,8 @@ Database run_script(TextFile &file, const std::string &caller, AskedNames &asked
         try {
             last = sql.empty() ? last : first_keyword(sql);
             note_asked(asked, sql);
+            asked.allows_orphans |=
+                rest.substr(0, piece.begin).find(orphans_mark) != rest.npos;
             runner.run(sql);
             zeroed.note(database, sql.empty() ? "" : last, sql);
         } catch (const Failure &failure) {

@@ -18,6 +18,7 @@ struct AskedNames {
     // With true, it is that of a trigger: a table can have it too.
     std::set<std::pair<std::string, bool>> absent;
     std::vector<std::string> zeroed; // PRAGMAs that are stored in the database
+    bool allows_orphans = false;     // by orphans_mark
 };
 
 // debros_caller() returns `caller`. Throws Failure with the line.

@@ -159,6 +159,9 @@ static int read_mark(struct dbr_db *db, const char *mark)
         marks->is_of_rqlite = true;
         marks->is_off = db->script.orphans.are_allowed = false;
     }
+    if (is_mark(mark, "orphans") && !db->is_restricted) {
+        db->script.orphans.are_allowed = true;
+    }
     marks->remembers_for_rqlite = is_mark(mark, "remember_rqlite");
     marks->remembers =
         !db->script.is_one && (marks->remembers_for_rqlite || is_mark(mark, "remember"));

@@ -11,6 +11,7 @@
  *   rqlite           the rest of the transaction came by the routes of rqlite.
  *   rqlite_on        the same, after an ON in that request.
  *   keep             from any session: this DROP TABLE runs without foreign keys.
+ *   orphans          from an admin's load: the commit does not search the later changes.
  *
  * Earlier versions ignore the comments, and refuse such an OFF. */
 #ifndef DBR_DB_FOREIGN_KEYS_H

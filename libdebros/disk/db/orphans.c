@@ -70,7 +70,7 @@ void dbr_orphans_watch_deferred(struct dbr_db *db)
 
 void dbr_orphans_see_write(struct dbr_orphans *orphans, const char *table)
 {
-    if (strcmp(table, DBR_SCRIPT_RESTORING) == 0) {
+    if (!orphans->are_allowed && strcmp(table, DBR_SCRIPT_RESTORING) == 0) {
         orphans->are_anywhere = true;
     }
     add(orphans, table, strlen(table));

@@ -241,9 +241,11 @@ void dbr_script_alter(struct dbr_db *db, const char *table)
 {
     if (db->script.is_known &&
         sqlite3_strglob(dbr_script_loading_names(db), table) == 0) {
-        db->script.orphans.are_possible = db->script.orphans.are_anywhere = true;
+        db->script.orphans.are_possible = db->script.orphans.alters_changed = true;
+        db->script.is_step = false;
+    } else {
+        dbr_orphans_see_alter(&db->script.orphans, table);
     }
-    dbr_orphans_see_alter(&db->script.orphans, table);
 }
 
 bool dbr_script_is_alone(const struct dbr_sql_transaction *transaction)

@@ -88,6 +88,14 @@ class Load(ClusterCase):
             done = self.cluster.run(1, "tx", "-", "-n", self.ns, stdin=script)
             self.assertIn("FOREIGN KEY", done.stderr)
 
+    def test_a_load_checks_the_foreign_keys_of_its_own_tables(self) -> None:
+        dump = "CREATE TABLE {0}(a REFERENCES gone);\r\nINSERT INTO {0} VALUES (1);\r\n"
+        self.load("old.sql", "/*debros:orphans*/" + dump.format("old"), encoding="utf-16")
+        self.refused("new.sql", dump.format("new"), "row 1 of new")
+        self.refused("old.csv", "a\n2\n", "FOREIGN KEY")
+        self.refused("gone.sql", "CREATE TABLE gone(id INTEGER PRIMARY KEY);", "row 1 of old")
+        self.load("other.csv", "a\n2\n")
+
     def test_one_column_keeps_the_character_that_ends_each_value(self) -> None:
         for n, end in enumerate(";|\t"):
             self.load(f"css{n}.csv", f"rule\ncolor: red{end}\nmargin: 0{end}\n")

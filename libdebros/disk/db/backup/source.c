@@ -104,7 +104,9 @@ int dbr_source_open(struct dbr_source *source, struct dbr_backup_pages *pages,
     int err = rc == SQLITE_OK ? check_end(source, detail)
                               : dbr_source_error(source, rc, detail);
     pages = pages != NULL ? pages : &unused;
-    return err == 0 ? dbr_backup_pages_check(pages, source, detail) : err;
+    err = err == 0 ? dbr_backup_pages_check(pages, source, detail) : err;
+    source->is_backup = err == 0 && pages->is_backup;
+    return err;
 }
 
 static int must_stop(void *data)

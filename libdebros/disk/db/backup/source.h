@@ -21,7 +21,8 @@ struct dbr_source {
     /* Called often during a check; can be NULL. False ends it with ECANCELED. */
     bool (*may_go_on)(void *data, uint64_t file_size);
     void *data;
-    sqlite3 *sql; /* out; the caller closes it, also after an error */
+    sqlite3 *sql;   /* out; the caller closes it, also after an error */
+    bool is_backup; /* out; and nobody has changed it */
 };
 
 /* Opens the file to read it as it is at this moment. `pages` can be NULL.
