@@ -115,9 +115,9 @@ class Loader
     void drop_old(std::vector<debros::Statement> &last)
     {
         const char *sql =
-            "SELECT name, type = 'view' FROM pragma_table_list WHERE schema = 'main' AND "
-            "name NOT GLOB 'sqlite_*' AND name NOT GLOB '_debros_*' AND name NOT GLOB ? "
-            "ORDER BY type <> 'virtual'";
+            "SELECT name, type = 'view' FROM temp.pragma_table_list WHERE "
+            "schema = 'main' AND name NOT GLOB 'sqlite_*' AND name NOT GLOB '_debros_*' "
+            "AND name NOT GLOB ? ORDER BY type <> 'virtual'";
         for (const auto &row : target_.query({sql, {schema_.prefix + "*"}}).get()) {
             if (row[0].as<std::string>() == seals_table) {
                 auto moves = hand_over_seals(schema_, target_);

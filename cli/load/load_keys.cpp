@@ -16,8 +16,8 @@ namespace
 bool has_column(Database &source, const std::string &table, const std::string &column)
 {
     return !source
-                .texts("SELECT 1 FROM pragma_table_info('" + table + "') WHERE name = '" +
-                       column + "'")
+                .texts("SELECT 1 FROM temp.pragma_table_info('" + table +
+                       "') WHERE name = '" + column + "'")
                 .empty();
 }
 

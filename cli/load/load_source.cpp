@@ -69,7 +69,7 @@ std::vector<DeclaredColumn> declared_columns(const debros::Sql &target,
                                              const std::string &table)
 {
     const char *sql =
-        "SELECT name, type, coalesce(dflt_value, '') FROM pragma_table_info(?)";
+        "SELECT name, type, coalesce(dflt_value, '') FROM temp.pragma_table_info(?)";
     std::vector<DeclaredColumn> columns;
     for (const auto &row : target.query({sql, {table}}).get()) {
         columns.push_back({row[0].as<std::string>(), row[1].as<std::string>(),

@@ -16,7 +16,7 @@ bool has_streams(Database &source)
 bool has_streams(const debros::Sql &target)
 {
     const char *sql =
-        "SELECT 1 FROM pragma_table_info('debros_streams') WHERE NOT EXISTS"
+        "SELECT 1 FROM temp.pragma_table_info('debros_streams') WHERE NOT EXISTS"
         "(SELECT 1 FROM sqlite_schema WHERE lower(name) = 'debros_streams')";
     return !target.query(sql).get().empty();
 }

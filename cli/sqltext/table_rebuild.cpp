@@ -25,7 +25,7 @@ constexpr char tables_and_views[] = "SELECT name, iif(type = 'view', sql, '') FR
                                     "sqlite_schema WHERE type IN ('table', 'view')";
 constexpr char all_references[] =
     "SELECT s.name, k.\"table\", k.\"from\", k.on_delete FROM sqlite_schema s CROSS JOIN "
-    "pragma_foreign_key_list(s.name) k WHERE s.type = 'table' AND s.sql LIKE "
+    "temp.pragma_foreign_key_list(s.name) k WHERE s.type = 'table' AND s.sql LIKE "
     "'%references%'";
 
 bool drops_or_renames(const Script &script)

@@ -12,6 +12,9 @@ ODD_NAMES = [
     *['a "b"', "it's", "a;b", "--c", "/*d", "e\nf", "größe", "%s%w", "[g]", "?1", "order"],
     *["unload_list", "main", "temp", "debros_kv", "sqlitex", "t_data", "t_config"],
 ]
+# A table hides the function with its name.
+PRAGMAS = ["table_list", "table_info", "table_xinfo", "index_list", "index_info"]
+PRAGMAS += ["foreign_key_list", "foreign_key_check"]
 ROWID_NAMES = ["rowid", "OID", "_rowid_"]
 INTEGERS = [0, 1, -1, 255, 2**31, 2**53 + 1, 2**63 - 1, -(2**63)]
 REALS = ["0.1", "1.0", "-0.0", "9e999", "-9e999", "4.9e-324", "1.7976931348623157e308", "1e15"]
@@ -33,6 +36,7 @@ class Database:
     searches: list[str] = field(default_factory=list)  # queries that need an index or a view
     later: list[str] = field(default_factory=list)  # writes that a copy must take alike
     keys: dict[bytes, tuple[bytes, int]] = field(default_factory=dict)  # value, days to live
+    has_broken_keys: bool = False  # foreign ones
 
 
 class Generator:
@@ -284,6 +288,25 @@ class Generator:
         near = "geopoly_overlap(_shape, geopoly_regular(0, 0, 1, 4))"
         self.made.searches.append(f"SELECT rowid FROM {table} WHERE {near} ORDER BY 1")
 
+    def leftovers(self) -> None:
+        """Drops and renames leave objects whose table is gone."""
+        old, child, index, view, search, new = (quoted(f"left{n}") for n in range(6))
+        self.add(
+            f"CREATE TABLE {old}(code)",
+            f"CREATE UNIQUE INDEX {index} ON {old}(code)",
+            f"INSERT INTO {old} VALUES ('tea')",
+            f"CREATE TABLE {child}(code REFERENCES {old}(code))",
+            f"INSERT INTO {child} VALUES ('tea')",
+            f"CREATE VIEW {view} AS SELECT * FROM {old}",
+            f"CREATE VIRTUAL TABLE {search} USING fts5(code, content={old})",
+            f"INSERT INTO {search}({search}) VALUES ('rebuild')",
+        )
+        rename = f"ALTER TABLE {old} RENAME TO {new}"
+        change = self.random.choice([rename, f"DROP TABLE {old}", f"DROP INDEX {index}"])
+        self.add(change)
+        self.made.searches.append(f"SELECT rowid FROM {search}('tea')")
+        self.made.has_broken_keys = change != rename
+
     # ---- All of it ---------------------------------------------------------------------
 
     def keys(self) -> None:
@@ -300,4 +323,8 @@ class Generator:
         self.keys()
         if self.chance(0.02):
             self.many_tables()
+        if self.chance(0.3):
+            self.leftovers()
+        if self.chance(0.3):
+            self.add(*(f'CREATE TABLE "pragma_{x}"(name)' for x in self.some(*PRAGMAS)))
         return self.made

@@ -4,7 +4,8 @@
     DEBROS=build/cli/debros test/backups/oracle.py [--first SEED] [--count N]
 
 Plain SQLite runs the same statements, and each copy must equal its database. A backup with
-a flipped bit or without its end must be refused, or give the same data.
+a flipped bit or without its end must be refused, or give the same data. Broken foreign keys
+must return from a backup or a dump, and must be refused in any other file.
 """
 
 import argparse
@@ -76,11 +77,12 @@ class Trial:
 
     def bring(self, file: Path, way: str, is_tenant: bool) -> Namespace:
         ns = self.new.create(is_tenant)
+        is_wrong = file == self.plain and self.made.has_broken_keys
         try:
             WAYS_IN[way](ns, file)
-            fault = self.fault_of(ns, file != self.plain)
+            fault = "it has passed" if is_wrong else self.fault_of(ns, file != self.plain)
         except RefusalError as refusal:
-            fault = str(refusal)
+            fault = "" if is_wrong and "foreign key" in str(refusal).lower() else str(refusal)
         self.note(f"{file.name}, {way} by {'a tenant' if is_tenant else 'the operator'}", fault)
         return ns
 
@@ -95,6 +97,8 @@ class Trial:
         copy = Namespace(self.new, self.new.new_name())
         self.new.run("ns", "copy", restored.name, copy.name)
         self.note("ns copy", self.fault_of(copy))
+        copy.run("load", "-", "--table", "one more", stdin=b"a\n1\n")
+        self.note("schema", "" if b"one more" in copy.run("schema") else "it lacks a table")
 
     def try_archive(self, source: Namespace) -> None:
         """The base has the first statements, and entries have the others."""
@@ -128,8 +132,9 @@ class Trial:
     def try_dumps(self, source: Namespace) -> None:
         text = source.run("dump") if self.toss() else source.http("/db/backup?fmt=sql")
         loaded = self.bring(self.save("dump.sql", text), "load", self.toss())
-        loaded.http("/db/load?replace&no_keys", self.plain.read_bytes())
-        self.note("plain.db, /db/load?replace", self.fault_of(loaded))
+        file = self.folder / "backup.db" if self.made.has_broken_keys else self.plain
+        loaded.http("/db/load?replace&no_keys", file.read_bytes())
+        self.note(f"{file.name}, /db/load?replace", self.fault_of(loaded))
         self.bring(self.save("dump.sql", text), "/db/load", self.toss())
         with closing(judge.connect(self.folder / "dumped.db")) as db:
             db.executescript(text.decode())

@@ -136,13 +136,20 @@ static bool may_be_broken(const struct dbr_orphans *orphans, sqlite3_stmt *keys)
     return false;
 }
 
+/* With `temp.`, no table of the user can take the place of a function. Old entries must
+ * run as they did. */
+#define WITH_PRAGMA(db, before, rest)                                                    \
+    ((db)->proposes != 0 ? before "temp.pragma_" rest : before "pragma_" rest)
+
 /* Tables by their names: the same one is named on each replica. */
 int dbr_orphans_find(struct dbr_db *db, char *words, int size)
 {
-    static const char all_keys[] =
-        "SELECT s.name, k.\"table\", s.rowid FROM sqlite_schema s CROSS JOIN "
-        "pragma_foreign_key_list(s.name) k WHERE s.type = 'table' AND "
-        "s.sql LIKE '%references%' AND s.name NOT GLOB ?1 ORDER BY s.name";
+    const char *all_keys = WITH_PRAGMA(
+        db, "SELECT s.name, k.\"table\", s.rowid FROM sqlite_schema s CROSS JOIN ",
+        "foreign_key_list(s.name) k WHERE s.type = 'table' AND "
+        "s.sql LIKE '%references%' AND s.name NOT GLOB ?1 ORDER BY s.name");
+    const char *orphans =
+        WITH_PRAGMA(db, "SELECT \"rowid\", parent FROM ", "foreign_key_check(?1)");
     sqlite3_stmt *keys = NULL;
     sqlite3_stmt *check = NULL;
     sqlite3_int64 checked = 0;
@@ -152,9 +159,7 @@ int dbr_orphans_find(struct dbr_db *db, char *words, int size)
         rc = sqlite3_bind_text(keys, 1, dbr_script_loading_names(db), -1, SQLITE_STATIC);
     }
     if (rc == SQLITE_OK) {
-        rc = sqlite3_prepare_v2(
-            db->sql, "SELECT \"rowid\", parent FROM pragma_foreign_key_check(?1)", -1,
-            &check, NULL);
+        rc = sqlite3_prepare_v2(db->sql, orphans, -1, &check, NULL);
     }
     db->trusted = false;
     rc = rc == SQLITE_OK ? SQLITE_DONE : rc;

@@ -158,7 +158,7 @@ class DatabaseOperations(sqlite.DatabaseOperations):
         with self.connection.cursor() as cursor:
             cursor.execute(
                 "WITH keys AS MATERIALIZED (SELECT s.name AS child, k.[table] AS parent "
-                "FROM sqlite_schema s, pragma_foreign_key_list(s.name) k "
+                "FROM sqlite_schema s, temp.pragma_foreign_key_list(s.name) k "
                 "WHERE s.type = 'table'), "
                 "found(name) AS (SELECT %s UNION SELECT child FROM keys, found "
                 "WHERE parent = name COLLATE NOCASE) SELECT name FROM found",

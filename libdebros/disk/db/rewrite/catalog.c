@@ -177,8 +177,9 @@ static const char *virtual_table(sqlite3 *sql, struct dbr_sql_token schema,
         return NULL;
     }
     /* A user may have a table pragma_table_list. */
+    const char *in = dbr_sql_token_names(schema, "TEMP") ? "temp" : NULL;
     if (list->in_main == list->in_temp &&
-        sqlite3_table_column_metadata(sql, NULL, list->name, NULL, NULL, NULL, NULL, NULL,
+        sqlite3_table_column_metadata(sql, in, list->name, NULL, NULL, NULL, NULL, NULL,
                                       NULL) == SQLITE_OK) {
         return NULL;
     }

@@ -28,7 +28,7 @@ static const struct list {
      3, 0},
     {DBR_CATALOG_TABLE_LIST,
      "CREATE TABLE x(schema, name, type, ncol, wr, strict, arg HIDDEN)",
-     "SELECT schema, name, type, ncol, wr, strict, rowid FROM pragma_table_list(?1) "
+     "SELECT schema, name, type, ncol, wr, strict, rowid FROM temp.pragma_table_list(?1) "
      "WHERE schema <> 'main' OR NOT " DBR_STREAMS_HAVE("name"),
      6, 1},
 };
