@@ -684,6 +684,20 @@ class Hrana(GatewayCase):
         numbers = [int(entry["row"][0]["value"]) for entry in entries if "row" in entry]
         self.assertEqual(numbers, [*range(1, 171), 0])
 
+    def test_the_code_of_a_large_result_says_whether_its_write_stays(self) -> None:
+        self.db.run("CREATE TABLE kept(n)")
+        write = "INSERT INTO kept VALUES ({}) RETURNING zeroblob(17 << 20)"
+        with self.fails("RESPONSE_TOO_LARGE"):
+            self.db.run(write.format(1))
+        for sql in "BEGIN", "SAVEPOINT s", "INSERT INTO kept VALUES (2)", "RELEASE s":
+            self.db.run(sql)
+        with self.fails("RESPONSE_TOO_LARGE"):
+            self.db.run("SELECT zeroblob(17 << 20)")
+        with self.fails("SQLITE_TOOBIG"):
+            self.db.run(write.format(3))
+        self.db.run("COMMIT")
+        self.assertEqual(self.db.rows("SELECT n FROM kept"), [(1,), (2,)])
+
     def test_a_stalled_cursor_runs_no_step_and_blocks_nothing(self) -> None:
         endless = NUMBERS.format(-1) + "SELECT hex(zeroblob(5000)) FROM n"
         self.db.send(store(1, "SELECT 1"))

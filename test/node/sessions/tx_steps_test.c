@@ -204,8 +204,10 @@ static void a_write_with_too_large_a_result_has_no_effect(void **state)
     (void)state;
     tx_begin(&f, leader, 1, DEBROS_TX_DEFERRED);
     assert_int_equal(tx_run(&f, leader, 1, ADD), 0);
-    assert_int_equal(tx_run(&f, leader, 1, ADD " RETURNING zeroblob(17 << 20)"),
-                     DEBROS_ELIMIT);
+    tx_fails(&f, tx_start(&f, leader, 1, ADD " RETURNING zeroblob(17 << 20)"),
+             DEBROS_ELIMIT, DEBROS_REASON_TRANSACTION_TOO_LARGE, "no effect");
+    tx_fails(&f, tx_start(&f, leader, 1, "SELECT zeroblob(17 << 20)"), DEBROS_ELIMIT,
+             DEBROS_REASON_RESULT_TOO_LARGE, "16 MiB");
     assert_int_equal(tx_commit(&f, leader, 1), 0);
     assert_int_equal(tx_query(&f, leader, GET), 1);
 }

@@ -2,6 +2,7 @@
 
 #include "command/description.h"
 #include "command/token.h"
+#include "command/writes.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
 #include "frame/request.h"
@@ -442,8 +443,42 @@ static bool is_too_old(const struct dbr_sql_reply *reply)
            strncmp(reply->detail, DBR_TX_TOO_OLD, strlen(DBR_TX_TOO_OLD)) == 0;
 }
 
+/* A session sends its RELEASE with the next call, also with a read. */
+static bool has_write(const struct dbr_request *request)
+{
+    for (size_t i = 0; i < request->n_statements; i++) {
+        const char *sql = request->statements[i].sql;
+        if (dbr_sql_is_write(sql) && !dbr_sql_token_is(dbr_sql_token(sql), "RELEASE")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The statements of a call without an outcome are not in the history, so they have no
- * effect, whatever became of the request. */
+ * effect, whatever became of the request. The reason must not say otherwise. */
+static void say_no_effect(const struct dbr_request *request)
+{
+    struct dbr_sql_reply *reply = request->sql;
+    if (reply->reason == DEBROS_REASON_RESULT_TOO_LARGE && has_write(request)) {
+        dbr_sql_reply_fail(reply, reply->status,
+                           "the results of one call are larger than 16 MiB, so its "
+                           "statements have no effect: return less");
+        reply->reason = DEBROS_REASON_TRANSACTION_TOO_LARGE;
+    } else if (reply->reason == DEBROS_REASON_OUTCOME_UNKNOWN) {
+        dbr_sql_reply_fail(
+            reply, reply->status,
+            "%s: the statement has no effect, and the transaction is still open",
+            debros_strerror(reply->status));
+    } else if (reply->reason == DEBROS_REASON_NO_MAJORITY &&
+               reply->status == DEBROS_ETIMEDOUT) {
+        dbr_sql_reply_fail(reply, reply->status,
+                           "most voters cannot be reached: the statement has no effect, "
+                           "and the transaction is still open");
+        reply->reason = DEBROS_REASON_NO_MAJORITY;
+    }
+}
+
 static void take_error(struct dbr_transaction *tx, struct dbr_sql_reply *reply)
 {
     if (reply->status == DEBROS_EAGAIN && tx->step == DBR_TX_TRY &&
@@ -480,17 +515,6 @@ static void take_error(struct dbr_transaction *tx, struct dbr_sql_reply *reply)
                            "and the transaction is still open",
                            tx->ns);
         reply->reason = DEBROS_REASON_LOCKED;
-    } else if (reply->reason == DEBROS_REASON_OUTCOME_UNKNOWN) {
-        dbr_sql_reply_fail(
-            reply, reply->status,
-            "%s: the statement has no effect, and the transaction is still open",
-            debros_strerror(reply->status));
-    } else if (reply->reason == DEBROS_REASON_NO_MAJORITY &&
-               reply->status == DEBROS_ETIMEDOUT) {
-        dbr_sql_reply_fail(reply, reply->status,
-                           "most voters cannot be reached: the statement has no effect, "
-                           "and the transaction is still open");
-        reply->reason = DEBROS_REASON_NO_MAJORITY;
     } else if (reply->reason == DEBROS_REASON_OLD_VERSION) {
         dbr_sql_reply_fail(reply, DEBROS_ESTATE, DBR_TX_TOO_EARLY);
         reply->reason = DEBROS_REASON_OLD_VERSION;
@@ -595,6 +619,7 @@ static void answered(struct dbr_core *core, struct dbr_operation *op, dbr_time n
     }
     if (reply != NULL && reply->status != 0) {
         take_error(tx, reply);
+        say_no_effect(op->request);
         /* An old leader says that a transaction takes only SQL. */
         if (op->request->describes && reply->status == DEBROS_EINVAL) {
             dbr_description_fail_old(reply);
