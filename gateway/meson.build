@@ -7,7 +7,7 @@ gateway_deps = [dependency('libmicrohttpd', version: versions['libmicrohttpd'])]
 if dep_https.found()
   gateway_deps += declare_dependency(dependencies: dep_https, compile_args: '-DHAVE_TLS')
 endif
-gateway_inc = include_directories('..')
+gateway_inc = include_directories('..', '../libdebros/common') # for base/outcome.h
 
 gateway_groups = {}
 gateway_groups += {'http': files('gateway.cpp', 'probes.cpp', 'routes.cpp', 'http/address.cpp',

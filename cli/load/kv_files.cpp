@@ -1,9 +1,9 @@
 #include "load/kv_files.hpp"
 
+#include "base/outcome.h"
 #include "byte_text.hpp"
 #include "errors.hpp"
 #include "files.hpp"
-#include "gateway/http/refusal.hpp"
 #include "lines.hpp"
 #include "load/kv_lines.hpp"
 #include "output/output.hpp"
@@ -90,7 +90,7 @@ class Input
 
 bool may_be_written(const debros::Error &error)
 {
-    return gateway::may_be_applied({error.err(), error.reason(), ""});
+    return !dbr_outcome_is_refused(error.err(), error.reason());
 }
 
 [[noreturn]] void stop_import(const std::string &what, int code, const KvWriter &writer)

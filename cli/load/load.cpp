@@ -1,8 +1,8 @@
 #include "load/load.hpp"
 
+#include "base/outcome.h"
 #include "deadline.hpp"
 #include "errors.hpp"
-#include "gateway/http/refusal.hpp"
 #include "load/dump.hpp"
 #include "load/load_keys.hpp"
 #include "load/load_schema.hpp"
@@ -289,7 +289,7 @@ class Loader
         try {
             return target_.exec(std::move(statements)).timeout(options_.timeout).get();
         } catch (const debros::Error &error) {
-            if (gateway::may_be_applied({error.err(), error.reason(), ""})) {
+            if (!dbr_outcome_is_refused(error.err(), error.reason())) {
                 may_be_loaded_ = true;
                 throw;
             }

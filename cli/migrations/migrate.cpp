@@ -1,7 +1,7 @@
 #include "migrations/migrate.hpp"
 
+#include "base/outcome.h"
 #include "errors.hpp"
-#include "gateway/http/refusal.hpp"
 #include "load/dumped_keys.hpp"
 #include "session/text.hpp"
 #include "sqltext/splitter.hpp"
@@ -107,7 +107,7 @@ Failure explained(const debros::Error &error, const MigrationStep *steps,
                 std::to_string(steps[scripts.size() - 1].number) +
                 " are one transaction, so that a DROP TABLE deletes no child rows";
     }
-    if (gateway::may_be_applied({error.err(), error.reason(), ""})) {
+    if (!dbr_outcome_is_refused(error.err(), error.reason())) {
         text += "; it may have been applied: check with --status";
     } else if (error.err() == DEBROS_ELIMIT) {
         text += are_joined ? "; move their other work to later files"
@@ -186,10 +186,11 @@ bool Migrator::apply_some(std::vector<MigrationStep> &steps, size_t first,
     }
     statements.emplace_back(time_of, std::vector<debros::Value>{file.number});
     auto result = sql_.exec(std::move(statements)).timeout(patience_).wait();
-    if (result) {
-        const debros::Rows &last = result.value().back();
+    if (result || dbr_outcome_is_applied(result.error().reason())) {
+        auto last = result ? debros::Result<debros::Rows>(result.value().back())
+                           : sql_.query({time_of, {file.number}}).wait();
         for (size_t i = first; i < end; i++) {
-            steps[i].time = last.empty() ? "" : last[0][0].as<std::string>();
+            steps[i].time = !last || last->empty() ? "" : (*last)[0][0].as<std::string>();
         }
         return true;
     }

@@ -1,5 +1,7 @@
 // Errors of the library and of the gateway, and their status in HTTP.
 #pragma once
+#include "base/outcome.h"
+
 #include <debros.h>
 
 #include <exception>
@@ -20,13 +22,10 @@ struct Error {
     }
 };
 
-// For the error of a write. The reason alone does not tell: it can name the cause, such
-// as NO_MAJORITY.
+// For the error of a write.
 inline bool may_be_applied(const Error &error)
 {
-    return error.reason == DEBROS_REASON_OUTCOME_UNKNOWN ||
-           error.reason == DEBROS_REASON_RESULT_LOST || error.code == DEBROS_ETIMEDOUT ||
-           error.code == DEBROS_ECANCELED || error.code == DEBROS_ENOMEM;
+    return !dbr_outcome_is_refused(error.code, error.reason);
 }
 
 // 400 for EINVAL, 404 for ENOTFOUND, and so on.

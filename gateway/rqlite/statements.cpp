@@ -23,7 +23,7 @@ constexpr double quick_group_s = 0.25;
 // The statement has failed for a reason of its own, and has changed nothing.
 bool is_own_error(const Error &error)
 {
-    if (may_be_applied(error) || error.reason == DEBROS_REASON_RESULT_TOO_LARGE) {
+    if (may_be_applied(error)) {
         return false;
     }
     return error.code == DEBROS_ESQL || error.code == DEBROS_EINVAL ||
@@ -35,8 +35,7 @@ bool is_own_error(const Error &error)
 // overtake this one.
 bool can_go_on(const Error &error)
 {
-    return is_own_error(error) || error.reason == DEBROS_REASON_RESULT_TOO_LARGE ||
-           error.reason == DEBROS_REASON_RESULT_LOST;
+    return is_own_error(error) || dbr_outcome_is_applied(error.reason);
 }
 
 // Clients know some of rqlite's texts.

@@ -79,7 +79,7 @@ bool commits(const Step &step)
 bool hides_outcome(const Error &error)
 {
     return may_be_applied(error) && error.code != DEBROS_ECANCELED &&
-           error.reason != DEBROS_REASON_RESULT_LOST && sqlite_code(error) == 0;
+           !dbr_outcome_is_applied(error.reason) && sqlite_code(error) == 0;
 }
 
 // Nobody waits for it, and it can outlive the gateway.

@@ -212,6 +212,14 @@ class Migrate(ClusterCase):
         self.write("2_b.sql", "INSERT INTO a VALUES (1);")
         self.assertEqual(self.states(), ["applied", "applied"])
 
+    def test_a_file_whose_results_are_too_large_is_applied(self):
+        self.write("1_a.sql", "CREATE TABLE a(b); SELECT zeroblob(17 << 20);")
+        self.write("2_b.sql", "INSERT INTO a VALUES (1);")
+        done = self.migrate()
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(done.stdout, self.migrate("--status").stdout)
+        self.assertEqual(self.cell("SELECT count(*) FROM a"), "1")
+
     def test_another_history_is_refused(self):
         self.write("2_b.sql", "CREATE TABLE b(c);")
         self.states()

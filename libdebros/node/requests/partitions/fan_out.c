@@ -3,6 +3,7 @@
 #include "access/partitions.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/outcome.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
 #include "frame/request.h"
@@ -75,10 +76,7 @@ void dbr_fan_fail(struct dbr_core *core, struct dbr_operation *op, int err,
 
 static bool is_refusal(const struct dbr_sql_reply *reply)
 {
-    return reply != NULL && reply->status != DEBROS_ETIMEDOUT &&
-           reply->status != DEBROS_ECANCELED && reply->status != DEBROS_ENOMEM &&
-           reply->reason != DEBROS_REASON_OUTCOME_UNKNOWN &&
-           reply->reason != DEBROS_REASON_RESULT_LOST;
+    return reply != NULL && dbr_outcome_is_refused(reply->status, reply->reason);
 }
 
 /* Takes the reply. Writes go on, so that none of them runs after the request has ended.
@@ -177,7 +175,7 @@ static void end_with_failure(struct dbr_core *core, struct dbr_operation *op,
                            reply->detail);
         reply->reason =
             is_true_for_all ? DEBROS_REASON_NO_MAJORITY : DEBROS_REASON_OUTCOME_UNKNOWN;
-    } else if (reply != NULL && reply->reason == DEBROS_REASON_RESULT_LOST) {
+    } else if (reply != NULL && fan->writes && dbr_outcome_is_applied(reply->reason)) {
         reply->reason = DEBROS_REASON_OUTCOME_UNKNOWN;
     }
     fan->failure = NULL;
