@@ -113,9 +113,9 @@ class HttpJob
     {
     }
 
-    std::string run()
+    std::string run(bool &has_remains)
     {
-        return has(job::load) ? load_file() : make_file();
+        return has(job::load) ? load_file(has_remains) : make_file();
     }
 
   private:
@@ -153,7 +153,7 @@ class HttpJob
         return "";
     }
 
-    std::string load_file()
+    std::string load_file(bool &has_remains)
     {
         watch_.set_file_size(std::filesystem::file_size(job::file));
         LoadSource source(job::file, {});
@@ -169,6 +169,7 @@ class HttpJob
         LoadOptions options{false, !has(job::no_keys), no_deadline, source.asked()};
         options.replace = has(job::replace);
         options.may_be_empty = !options.replace;
+        options.has_remains = &has_remains;
         watch_.begin_writes();
         Loaded loaded = load(session_.node(), ns_, database, options);
         return source.is_database() ? "" : std::to_string(loaded.rows);
@@ -227,10 +228,10 @@ gateway::Error error_of_failure(const Failure &failure)
 }
 
 gateway::Error outcome_of_work(const std::vector<std::string> &args,
-                               const std::string &key, JobWatch &watch)
+                               const std::string &key, JobWatch &watch, bool &has_remains)
 {
     try {
-        return {0, 0, HttpJob(args, key, watch).run()};
+        return {0, 0, HttpJob(args, key, watch).run(has_remains)};
     } catch (const Refusal &refusal) {
         return refusal.error();
     } catch (const Failure &failure) {
@@ -255,7 +256,12 @@ int run_http_job(const std::vector<std::string> &args)
     }
     enter_folder(args[0]);
     JobWatch watch(std::stoull(args[3]));
-    gateway::Error outcome = outcome_of_work(args, key, watch);
+    bool has_remains = false;
+    gateway::Error outcome = outcome_of_work(args, key, watch, has_remains);
+    if (has_remains && !gateway::may_be_applied(outcome)) {
+        outcome.reason = DEBROS_REASON_OUTCOME_UNKNOWN;
+        outcome.message += "; keys of the file, and tables _load_*, can remain";
+    }
     outcome.message = debros::hide_secrets(outcome.message);
     watch.answer(outcome);
     return exit_done;

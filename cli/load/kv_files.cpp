@@ -93,10 +93,15 @@ bool may_be_written(const debros::Error &error)
     return !dbr_outcome_is_refused(error.err(), error.reason());
 }
 
+bool is_conflict(const debros::Error &error)
+{
+    return error.err() == DEBROS_ECONFLICT && !may_be_written(error);
+}
+
 [[noreturn]] void stop_import(const std::string &what, int code, const KvWriter &writer)
 {
     std::uint64_t written = writer.written();
-    std::size_t later = writer.strays().size();
+    std::size_t later = writer.strays();
     std::string unsure = writer.unsure() == 0 ? ""
                                               : "; " + std::to_string(writer.unsure()) +
                                                     " more may be written";
@@ -162,19 +167,29 @@ void KvWriter::add(debros::KvOp op)
     ops_.push_back(std::move(op));
 }
 
+// False: they must go apart.
+bool KvWriter::write_together()
+{
+    auto done = kv_.commit(ops_).wait();
+    if (!done) {
+        has_partitions_ = done.error().reason() == DEBROS_REASON_SEVERAL_PARTITIONS;
+        if (has_partitions_ || (report_ && is_conflict(done.error()))) {
+            return false;
+        }
+        unsure_ += may_be_written(done.error()) ? ops_.size() : 0;
+        throw done.error();
+    }
+    written_ += ops_.size();
+    for (std::size_t i = 0; report_ && i < ops_.size(); i++) {
+        report_(ops_[i], &done->at(i));
+    }
+    return true;
+}
+
 void KvWriter::flush()
 {
-    if (!ops_.empty() && !has_partitions_) {
-        auto done = kv_.commit(ops_).wait();
-        has_partitions_ =
-            !done && done.error().reason() == DEBROS_REASON_SEVERAL_PARTITIONS;
-        if (!done && !has_partitions_) {
-            unsure_ += may_be_written(done.error()) ? ops_.size() : 0;
-            throw done.error();
-        }
-        written_ += done ? ops_.size() : 0;
-    }
-    for (std::size_t i = 0; has_partitions_ && i < ops_.size();) {
+    bool is_done = ops_.empty() || (!has_partitions_ && write_together());
+    for (std::size_t i = 0; !is_done && i < ops_.size();) {
         i = write_apart(i);
     }
     ops_.clear();
@@ -211,11 +226,15 @@ std::size_t KvWriter::write_apart(std::size_t begin)
             done.emplace(kv_.commit({ops_[begin + i]}).wait());
         }
         unsure_ += !*done && may_be_written(done->error()) ? 1 : 0;
+        bool is_reported = report_ && (*done || is_conflict(done->error()));
+        if (is_reported) {
+            report_(ops_[begin + i], *done ? &done->value().at(0) : nullptr);
+        }
         if (*done && failure) {
-            strays_.push_back(ops_[begin + i].key);
+            strays_++;
         } else if (*done) {
             written_++;
-        } else if (!failure) {
+        } else if (!failure && !is_reported) {
             failure = done->error();
         }
     }

@@ -4,6 +4,7 @@
 
 #include <debros/debros.hpp>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -36,7 +37,11 @@ class KvPages
 class KvWriter
 {
   public:
-    KvWriter(debros::Node &node, debros::Kv kv) : node_(node), kv_(std::move(kv))
+    // Gets each write that is done. A conflict is then no error: `done` is null.
+    using Report = std::function<void(const debros::KvOp &op, const debros::Pair *done)>;
+
+    KvWriter(debros::Node &node, debros::Kv kv, Report report = nullptr)
+        : node_(node), kv_(std::move(kv)), report_(std::move(report))
     {
     }
     void add(debros::KvOp op);
@@ -46,8 +51,8 @@ class KvWriter
     {
         return written_;
     }
-    // After an error: the keys of later writes that are done too.
-    const std::vector<std::string> &strays() const
+    // After an error: so many later writes are done too.
+    std::size_t strays() const
     {
         return strays_;
     }
@@ -58,14 +63,16 @@ class KvWriter
     }
 
   private:
+    bool write_together();
     std::size_t write_apart(std::size_t begin);
 
     debros::Node &node_;
     debros::Kv kv_;
+    Report report_;
     std::vector<debros::KvOp> ops_;
     std::size_t bytes_ = 0;
     std::uint64_t written_ = 0;
-    std::vector<std::string> strays_;
+    std::size_t strays_ = 0;
     std::size_t unsure_ = 0;
     bool has_partitions_ = false;
 };

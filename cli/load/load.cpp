@@ -14,6 +14,7 @@
 #include "sqltext/splitter.hpp"
 
 #include <algorithm>
+#include <iostream>
 #include <map>
 #include <numeric>
 #include <optional>
@@ -71,7 +72,7 @@ class Loader
             if (options_.replace) { // a refusal comes before any key is visible
                 (void)hand_over_seals(schema_, target_);
             }
-            loaded_.keys = keys_ ? keys_->copy() : 0;
+            loaded_.keys = keys_ ? copy_keys(*keys_) : 0;
             finish();
         } catch (...) {
             clean_up();
@@ -237,6 +238,8 @@ class Loader
         auto done = [this, number](const auto &result) {
             running_.erase(number);
             answered_ = number;
+            has_written_ |= result || !dbr_outcome_is_refused(result.error().err(),
+                                                              result.error().reason());
             if (!result && !error_) {
                 error_ = result.error();
             }
@@ -299,6 +302,9 @@ class Loader
             if (text.find("may not be modified") != text.npos) {
                 text += " (for such a full-text index, the leader needs version 0.9.2)";
             }
+            if (text.find("no such table: " + schema_.prefix) != text.npos) {
+                text += " (somebody has dropped it, or the namespace: load again)";
+            }
             size_t begin =
                 text.compare(0, 10, "statement ") == 0 ? text.find(": ") : text.npos;
             throw Failure(exit_code(error.err()),
@@ -323,6 +329,9 @@ class Loader
             last.emplace_back("PRAGMA " + pragma + " = 0"); // a later value follows
         }
         last.insert(last.end(), schema_.last.begin(), schema_.last.end());
+        if (has_marker_) { // it fails if the namespace was erased, and the keys with it
+            last.emplace_back("DROP TABLE " + key_marker());
+        }
         auto results = exec_last(std::move(last));
         if (appends_) { // the INSERT follows the PRAGMA
             loaded_.added = static_cast<std::uint64_t>(results.at(1).rows_affected);
@@ -331,19 +340,71 @@ class Loader
         loaded_.index = results.empty() ? 0 : results[0].index;
     }
 
-    void clean_up()
+    // While a load may delete its keys again, it has this empty table.
+    std::string key_marker() const
     {
-        wait_for_fewer_than(1);
+        return schema_.prefix + "0";
+    }
+
+    bool has_table(const std::string &pattern)
+    {
+        const char *sql = "SELECT 1 FROM sqlite_schema WHERE name GLOB ? LIMIT 1";
+        return !target_.query({sql, {pattern}}).get().empty();
+    }
+
+    std::uint64_t copy_keys(KeyLoader &keys)
+    {
+        bool has_rivals = has_table("_load_????????_0");
+        has_marker_ = true;
+        send({debros::Statement("CREATE TABLE " + key_marker() + "(keys)")});
+        settle();
+        return keys.copy(has_rivals);
+    }
+
+    bool drop_tables()
+    {
         std::vector<debros::Statement> drops{"PRAGMA foreign_keys = OFF"};
         for (size_t i = 0; i < made_; i++) {
             drops.emplace_back("DROP TABLE IF EXISTS " +
                                quoted_name(schema_.tables[i].staging));
         }
-        if (drops.size() > 1) {
-            (void)target_.exec(std::move(drops)).timeout(no_deadline).wait();
+        return made_ == 0 || target_.exec(std::move(drops)).timeout(no_deadline).wait();
+    }
+
+    void undo_keys(KeyLoader &keys)
+    {
+        // If somebody has dropped the marker, other loads have not claimed the keys.
+        if (!may_be_loaded_ && keys.count_own() > 0 && has_table(key_marker())) {
+            keys.undo();
         }
-        if (keys_ && !may_be_loaded_) {
-            keys_->undo();
+        target_.exec("DROP TABLE IF EXISTS " + key_marker()).timeout(no_deadline).get();
+    }
+
+    void clean_up()
+    {
+        wait_for_fewer_than(1);
+        bool is_dropped = drop_tables();
+        try {
+            if (keys_ && has_marker_) {
+                undo_keys(*keys_);
+            }
+        } catch (const std::exception &) {
+            is_dropped = false;
+        }
+        if (!is_dropped && has_written_) {
+            warn("tables with the prefix " + schema_.prefix + " can remain: drop them");
+        }
+        if (keys_ && keys_->count_own() > 0) {
+            warn(plural(keys_->count_own(), "key") +
+                 " of the file may be written: the same load accepts them again");
+        }
+    }
+
+    void warn(const std::string &what_remains) const
+    {
+        std::cerr << "debros: warning: " << what_remains << "\n";
+        if (options_.has_remains != nullptr) {
+            *options_.has_remains = true;
         }
     }
 
@@ -355,6 +416,8 @@ class Loader
     LoadOptions options_;
     std::optional<KeyLoader> keys_;
     bool may_be_loaded_ = false; // the last transaction has no answer
+    bool has_marker_ = false;
+    bool has_written_ = false;
     Loaded loaded_;
     bool appends_ = false;     // the one table of the source exists
     std::uint64_t copied_ = 0; // rows, also of shadow tables

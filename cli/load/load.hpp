@@ -28,6 +28,7 @@ struct LoadOptions {
     AskedNames asked{};
     bool replace = false;      // the last transaction drops all other tables and views
     bool may_be_empty = false; // a source without tables is no error
+    bool *has_remains = nullptr; // is set if it could not undo its work after an error
 };
 
 // After an error it undoes its work, except for writes with an unknown outcome. Throws

@@ -6,7 +6,7 @@
 #include "process/signals.hpp"
 
 #include <algorithm>
-#include <iostream>
+#include <utility>
 
 namespace cli
 {
@@ -28,13 +28,70 @@ bool has_deadlines(Database &source)
            has_column(source, "_debros_kv_clock", "ms");
 }
 
-std::optional<std::string> value_of(const debros::Kv &kv, const std::string &key)
+// Finds keys that come in their order. Each page of the namespace begins at one of them,
+// so a few keys need only a few requests, however many the namespace has. A page has
+// values only if it follows a key that exists.
+class KeyFinder
 {
-    auto found = kv.get(key).wait();
-    if (!found && found.error().reason() == DEBROS_REASON_NO_SUCH_KEY) {
-        return std::nullopt;
+  public:
+    explicit KeyFinder(const debros::Kv &kv) : kv_(kv)
+    {
     }
-    return std::move(found).value().value;
+
+    // No later key exists.
+    bool is_over() const
+    {
+        return at_ == page_.size() && !has_more_;
+    }
+
+    std::optional<debros::Pair> find(const std::string &key)
+    {
+        while (at_ < page_.size() && page_[at_].key < key) {
+            at_++;
+        }
+        bool is_listed = at_ < page_.size() && page_[at_].key == key;
+        if (is_listed && has_values_) {
+            return std::move(page_[at_++]);
+        }
+        if (!is_listed && (at_ < page_.size() || !has_more_)) {
+            return std::nullopt;
+        }
+        std::optional<debros::Pair> pair;
+        auto found = kv_.get(key).wait();
+        if (found || found.error().reason() != DEBROS_REASON_NO_SUCH_KEY) {
+            pair = std::move(found).value();
+        }
+        has_values_ = pair.has_value();
+        debros::Pairs after = kv_.list("", key, page_size, has_values_).get();
+        page_ = std::move(after.pairs);
+        has_more_ = after.more;
+        at_ = 0;
+        return pair;
+    }
+
+  private:
+    static constexpr std::uint32_t page_size = 1000;
+    const debros::Kv &kv_;
+    std::vector<debros::Pair> page_;
+    size_t at_ = 0;
+    bool has_more_ = true;
+    bool has_values_ = false;
+};
+
+[[noreturn]] void refuse_key(const std::string &key, const std::string &why)
+{
+    throw Failure(exit_conflict, "the key " + cell_text(Bytes{key}) +
+                                     " already exists: " + why +
+                                     ". Delete it, load into another namespace with -n, "
+                                     "or leave out the keys with --no-keys");
+}
+
+void add_note(Cursor &insert, const debros::Value &of, const std::string &version)
+{
+    insert.bind(1, of);
+    insert.bind(2, debros::Value(version));
+    insert.next();
+    insert.reset();
 }
 
 } // namespace
@@ -84,100 +141,102 @@ std::int64_t present_clock(Database &backup, const debros::Kv &kv)
 }
 
 KeyLoader::KeyLoader(debros::Node &node, debros::Kv target, Database &source)
-    : node_(node), target_(std::move(target)), source_(source), writer_(node, target_)
+    : node_(node), target_(std::move(target)), source_(source)
 {
+    notes_.run("PRAGMA cache_size = -2048; BEGIN;"
+               "CREATE TABLE seen(place INTEGER PRIMARY KEY, version);"
+               "CREATE TABLE made(key, version)");
 }
 
-// Both lists are sorted. Each page of the namespace begins at a key of the source, so a
-// few keys need only a few requests, however many the namespace has. A page has values
-// only if it follows a key that exists.
 void KeyLoader::check()
 {
-    const std::uint32_t page_size = 1000;
-    std::vector<debros::Pair> page;
-    size_t at = 0;
-    bool has_more = true;
-    bool has_values = false;
-    for (Cursor cursor = read_keys(source_); cursor.next();) {
-        std::string key = cursor.text(0);
-        while (at < page.size() && page[at].key < key) {
-            at++;
+    KeyFinder finder(target_);
+    Cursor see = notes_.query("INSERT INTO seen VALUES (?, ?)");
+    Cursor cursor = read_keys(source_);
+    for (std::int64_t place = 0; !finder.is_over() && cursor.next(); place++) {
+        if (auto there = finder.find(cursor.text(0))) {
+            if (there->value != cursor.text(1)) {
+                refuse_key(cursor.text(0), "it has another value");
+            }
+            add_note(see, debros::Value(place), there->version);
         }
-        if (at == page.size() && !has_more) {
-            return;
-        }
-        bool is_listed = at < page.size() && page[at].key == key;
-        std::optional<std::string> value;
-        if (is_listed && has_values) {
-            value = std::move(page[at].value);
-        } else if (is_listed || at == page.size()) {
-            value = value_of(target_, key);
-            has_values = value.has_value();
-            debros::Pairs after = target_.list("", key, page_size, has_values).get();
-            page = std::move(after.pairs);
-            has_more = after.more;
-            at = 0;
-        }
-        if (value && *value != cursor.text(1)) {
-            throw Failure(exit_conflict,
-                          "the key " + cell_text(Bytes{key}) +
-                              " already exists: it has another value. Delete it, load "
-                              "into another namespace with -n, or leave out the keys "
-                              "with --no-keys");
-        }
-        present_.push_back(value.has_value());
     }
 }
 
-bool KeyLoader::is_present(std::uint64_t place) const
+// A claim fails if the other load has just deleted the key. Then it is created.
+void KeyLoader::settle_conflicts(KvWriter &writer)
 {
-    return place < present_.size() && present_[place];
+    for (debros::KvOp &op : std::exchange(conflicts_, {})) {
+        if (op.type == DEBROS_KV_CREATE) {
+            refuse_key(op.key, "it was written during the load");
+        }
+        writer.add(debros::KvOp::create(std::move(op.key), std::move(op.value), op.ttl));
+    }
 }
 
-std::uint64_t KeyLoader::copy()
+void KeyLoader::write_all(KvWriter &writer, bool has_rivals)
 {
     Progress progress("loading keys", count_keys(source_));
+    KeyFinder finder(target_);
+    Cursor seen = notes_.query("SELECT place, version FROM seen ORDER BY place");
+    bool has_seen = seen.next();
     Cursor cursor = read_keys(source_);
-    for (std::uint64_t place = 0; cursor.next(); place++) {
-        if (!is_present(place)) {
+    for (std::int64_t place = 0; cursor.next(); place++) {
+        bool is_seen = has_seen && seen.integer(0) == place;
+        auto there = is_seen || has_rivals ? finder.find(cursor.text(0)) : std::nullopt;
+        bool is_equal = there && there->value == cursor.text(1);
+        if (is_equal && (has_rivals || there->version != seen.text(1))) {
+            writer.add(debros::KvOp::cas(cursor.text(0), there->version, there->value,
+                                         there->ttl));
+        } else if (!there || !is_seen) {
             std::chrono::milliseconds ttl(cursor.integer(2));
-            writer_.add(debros::KvOp::create(cursor.text(0), cursor.text(1), ttl));
+            writer.add(debros::KvOp::create(cursor.text(0), cursor.text(1), ttl));
         }
-        progress.reach(place);
+        has_seen = is_seen ? seen.next() : has_seen;
+        settle_conflicts(writer);
+        progress.reach(static_cast<std::uint64_t>(place));
         if (interrupted()) {
             throw Failure(exit_interrupted, "interrupted: nothing was loaded");
         }
     }
-    writer_.flush();
-    return writer_.written();
+    for (writer.flush(); !conflicts_.empty(); writer.flush()) {
+        settle_conflicts(writer);
+    }
+}
+
+std::uint64_t KeyLoader::copy(bool has_rivals)
+{
+    Cursor make = notes_.query("INSERT INTO made VALUES (?, ?)");
+    KvWriter writer(node_, target_,
+                    [&](const debros::KvOp &op, const debros::Pair *done) {
+                        if (done == nullptr) {
+                            conflicts_.push_back(op);
+                        } else if (op.type == DEBROS_KV_CREATE) {
+                            n_own_++;
+                            add_note(make, debros::Value(op.key), done->version);
+                        }
+                    });
+    try {
+        write_all(writer, has_rivals);
+    } catch (...) {
+        n_own_ += writer.unsure();
+        throw;
+    }
+    return n_own_;
 }
 
 void KeyLoader::undo()
 {
-    if (writer_.unsure() > 0) { // somebody else may have made these
-        std::cerr << "debros: warning: " << plural(writer_.unsure(), "key")
-                  << " of the file may be written: the same load accepts them again\n";
-    }
-    KvWriter remover(node_, target_);
-    try {
-        Cursor cursor = read_keys(source_);
-        std::uint64_t to_remove = writer_.written();
-        for (std::uint64_t place = 0; to_remove > 0 && cursor.next(); place++) {
-            if (!is_present(place)) {
-                remover.add(debros::KvOp::remove(cursor.text(0)));
-                to_remove--;
-            }
+    const unsigned batch = 64; // an older member counts each of these deletes twice
+    KvWriter remover(node_, target_, [this](const auto &, const auto *) { n_own_--; });
+    Cursor made = notes_.query("SELECT key, version FROM made WHERE version <> ''");
+    for (unsigned n = 1; made.next(); n++) {
+        remover.add({DEBROS_KV_DELETE, made.text(0), {}, made.text(1)});
+        if (n % batch == 0) {
+            remover.flush();
         }
-        for (const std::string &key : writer_.strays()) {
-            remover.add(debros::KvOp::remove(key));
-        }
-        remover.flush();
-    } catch (const debros::Error &) {
-        std::uint64_t left = writer_.written() + writer_.strays().size() -
-                             remover.written() - remover.strays().size();
-        std::cerr << "debros: warning: " << plural(left, "key")
-                  << " of the file could not be deleted again\n";
     }
+    remover.flush();
 }
 
 } // namespace cli

@@ -22,27 +22,37 @@ std::int64_t present_clock(Database &backup, const debros::Kv &kv);
 
 // Copies the keys of a source that has some into a namespace, and replaces no value. The
 // functions throw Failure and debros::Error.
+//
+// A load that fails deletes the versions that it has made, and no others. So a load that
+// relies on a key of a rival, a load that may still fail, claims it: it writes the same
+// value again.
 class KeyLoader
 {
   public:
     KeyLoader(debros::Node &node, debros::Kv target, Database &source);
 
-    // Throws Failure when one of the keys has another value in the namespace. One with
-    // the same value stays as it is.
+    // Throws Failure when one of the keys has another value in the namespace.
     void check();
-    // Returns the number of the keys that it has written.
-    std::uint64_t copy();
-    // Deletes the keys that copy() has written, as far as the cluster answers.
+    // The caller looks for rivals after check(). Without one, a key that still has the
+    // version of check() needs no claim. Returns the number of the new keys.
+    std::uint64_t copy(bool has_rivals);
     void undo();
+    // The keys that copy() may have made, and that undo() has not reached.
+    std::uint64_t count_own() const
+    {
+        return n_own_;
+    }
 
   private:
-    bool is_present(std::uint64_t place) const;
+    void write_all(KvWriter &writer, bool has_rivals);
+    void settle_conflicts(KvWriter &writer);
 
     debros::Node &node_;
     debros::Kv target_;
     Database &source_;
-    KvWriter writer_;
-    std::vector<bool> present_; // by the place of a key in the source
+    Database notes_ = Database::temporary(); // the versions; they grow with the source
+    std::vector<debros::KvOp> conflicts_;
+    std::uint64_t n_own_ = 0;
 };
 
 } // namespace cli

@@ -44,7 +44,7 @@ foreach path : [
   'cli/kv', 'cli/local_node', 'cli/lock', 'cli/names', 'cli/output', 'cli/pubsub',
   'cli/service', 'cli/shell_tx', 'cli/sql', 'cli/terminal', 'cli/times',
   'data/backup', 'data/drop', 'data/dump', 'data/encodings', 'data/idle', 'data/large', 'data/read_errors',
-  'data/random',
+  'data/load_rivals', 'data/random',
   'data/load', 'data/load_json', 'data/migrate', 'data/rebuilds', 'data/restore', 'data/retention', 'data/archive_run',
   'data/sqlite3', 'data/archive_restore', 'data/capture_memory',
   'access/admin_keys', 'access/revoke', 'access/roles', 'access/row_rules', 'access/seal',

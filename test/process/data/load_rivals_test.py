@@ -1,0 +1,117 @@
+"""A load is paused among its keys. Whatever others write meanwhile outlasts its failure."""
+
+import json
+import signal
+import subprocess
+import unittest
+from itertools import product
+
+from harness import DEBROS, environment
+from namespace_case import NamespaceCase
+
+N_KEYS = 3000
+KEYS = f"""CREATE TABLE _debros_kv(key, value);
+WITH n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n LIMIT {N_KEYS})
+INSERT INTO _debros_kv SELECT CAST(printf('k%04d', i) AS BLOB), x'76' FROM n;"""
+ALL = {f"k{i:04}": "v" for i in range(N_KEYS)}
+
+
+class Rivals(NamespaceCase):
+    def start(self, *args):
+        process = subprocess.Popen(
+            [DEBROS, "-n", self.ns, *args],
+            env=environment(DEBROS_NODE=self.cluster.dir(1)),
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            text=True,
+        )
+        self.enterContext(process)
+        self.addCleanup(process.kill)
+        return process
+
+    def begin_again(self, *flags):
+        self.cluster.json(1, "ns", "drop", self.ns, "--now", "--yes")
+        self.cluster.json(1, "ns", "create", self.ns, *flags)
+
+    def pairs(self):
+        lines = map(json.loads, self.ok("kv", "export").stdout.splitlines())
+        return {line["key"]: line["value"] for line in lines}
+
+    def paused_load(self, *flags):
+        for _ in range(50):  # on a busy machine, the signal can come too late
+            self.begin_again(*flags)
+            self.ok("kv", "put", "k0200/watching", "")
+            watch = self.start("kv", "watch", "k0200", "--list")
+            watch.stdout.readline()
+            self.ok("kv", "delete", "k0200/watching")
+            load = self.start("load", self.file("keys.sql", KEYS))
+            next(line for line in watch.stdout if "k0200" in line and "watching" not in line)
+            load.send_signal(signal.SIGSTOP)
+            watch.kill()
+            if len(self.pairs()) < N_KEYS - 500:
+                return load
+            load.kill()
+        self.fail("each load was too fast")
+
+    def failure_of(self, load, *signals):
+        for number in (*signals, signal.SIGCONT):
+            load.send_signal(number)
+        said = load.communicate(timeout=120)[1]
+        self.assertGreater(load.returncode, 0, said)
+        return said
+
+    def test_the_keys_of_another_load_stay(self):
+        for flags, signals in product([[], ["--partitions=2"]], [[], [signal.SIGINT]]):
+            with self.subTest(flags=flags, signals=signals):
+                load = self.paused_load(*flags)
+                self.ok("load", self.file("same.sql", KEYS))
+                self.failure_of(load, *signals)
+                self.assertEqual((len(self.pairs()), self.tables()), (N_KEYS, []))
+
+    def test_also_if_it_runs_during_the_undo(self):
+        load = self.paused_load()
+        other = self.start("load", self.file("same.sql", KEYS))
+        self.failure_of(load, signal.SIGINT)
+        said = other.communicate(timeout=120)[1]
+        if "written during the load" not in said:  # the last batch of the first one
+            self.assertEqual((other.returncode, len(self.pairs())), (0, N_KEYS), said)
+
+    def test_also_if_a_person_has_dropped_its_table(self):
+        load = self.paused_load()
+        for table in self.tables():
+            self.ok("query", f"DROP TABLE {table}")
+        self.ok("load", self.file("same.sql", KEYS))
+        self.failure_of(load, signal.SIGINT)
+        self.assertEqual(len(self.pairs()), N_KEYS)
+
+    def test_the_writes_of_an_application_stay(self):
+        load = self.paused_load()
+        written = {"k0001": "mine", "k0002": "v"}
+        for key, value in written.items():
+            self.ok("kv", "put", key, value)
+        self.ok("kv", "delete", "k0003")
+        self.assertNotIn("warning", self.failure_of(load, signal.SIGINT))
+        self.assertEqual((self.pairs(), self.tables()), (written, []))
+
+    def test_an_erasure_fails_the_load(self):
+        load = self.paused_load()
+        self.begin_again()
+        self.failure_of(load)
+
+    def test_it_names_what_it_cannot_undo(self):
+        load = self.paused_load()
+        self.cluster.json(1, "ns", "set", self.ns, "read_only=true")
+        said = self.failure_of(load)
+        self.assertIn(f"prefix {self.tables()[0][:-1]} can remain", said)
+        self.assertIn(f"{len(self.pairs())} keys of the file", said.replace(",", ""))
+
+    def test_without_a_rival_an_equal_key_keeps_its_version(self):
+        self.ok("kv", "put", "k0007", "v")
+        before = self.ok("kv", "get", "k0007", "-ojson").stdout
+        self.ok("load", self.file("keys.sql", KEYS))
+        self.assertEqual(self.ok("kv", "get", "k0007", "-ojson").stdout, before)
+        self.assertTrue(self.pairs() == ALL)
+
+
+if __name__ == "__main__":
+    unittest.main()
