@@ -1,7 +1,8 @@
-"""A restore beside an application that writes keys."""
+"""A restore beside an application that writes keys, and copies beside an erasure."""
 
 import functools
 import itertools
+import os
 import tempfile
 import unittest
 
@@ -37,6 +38,68 @@ class Keys(unittest.TestCase):
                     with self.assertRaisesRegex(debros.ExistsError, f"{key} .*during"):
                         target.restore(path, progress=progress)
                 self.assertEqual(target.kv.get(key), b"mine")
+
+
+class AtStep:
+    """A progress function that acts at its nth call."""
+
+    def __init__(self, n, action):
+        self.left, self.action = n, action
+
+    def __call__(self, *_):
+        self.left -= 1
+        if self.left == 0:
+            self.action()
+
+
+class Lives(unittest.TestCase):
+    def setUp(self):
+        self.db = package_test.node
+        self.path = self.enterContext(tempfile.TemporaryDirectory()) + "/backup.db"
+        self.target = self.db.namespace("lives")
+        self.db.create_namespace("lives", partitions=2)
+        self.addCleanup(self.db.drop_namespace, "lives", now=True)
+
+    def fill(self):
+        for n in range(8):
+            self.target.kv.put(f"k{n}", "old")
+
+    def begin_again(self):
+        self.db.drop_namespace("lives", now=True)
+        self.db.create_namespace("lives", partitions=2)
+
+    def test_a_backup_has_one_life_at_each_step(self):
+        for n in range(1, 100):
+            self.fill()
+            step = AtStep(n, self.begin_again)
+            try:
+                self.target.backup(self.path, progress=step)
+            except debros.Error:
+                self.assertFalse(os.path.exists(self.path))
+            else:
+                break
+        self.assertGreater(step.left, 0)
+        self.assertGreater(n, 3)
+
+    def test_a_restore_does_not_finish_another_one(self):
+        def begin_another():
+            self.begin_again()
+            self.target.execute("CREATE TABLE restore_is_not_finished(since)")
+
+        for n in range(600):  # more than waits for one batch
+            self.target.kv.put(f"k{n}", "old")
+        self.target.backup(self.path)
+        for n in range(1, 100):
+            self.begin_again()
+            step = AtStep(n, begin_another)
+            try:
+                self.target.restore(self.path, progress=step)
+            except debros.Error:
+                self.target.execute("SELECT * FROM restore_is_not_finished")
+            else:
+                break
+        self.assertGreater(step.left, 0)
+        self.assertEqual(self.db.show_namespace("lives").keys, 600)
 
 
 if __name__ == "__main__":

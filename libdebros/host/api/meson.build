@@ -7,6 +7,7 @@ lib_api = static_library('dbr_api', files(
   'identity.c',
   'init.c',
   'kv.c',
+  'life.c',
   'metrics.c',
   'net.c',
   'node.c',

@@ -41,6 +41,7 @@ const char dbr_listing_show[] =
     "UNION ALL SELECT 'leader_zone', " VALUE_OF(KEY_LEADER_ZONE) " WHERE ?1 = '*' "
     "UNION ALL SELECT 'ns::' || key, value FROM cluster "
     "WHERE ?1 = '*' AND key = 'archived_until' "
+    "UNION ALL SELECT 'ns::created', created FROM namespaces WHERE name = ?1 "
     "UNION ALL VALUES('ns::size', ?3), ('ns::tables', ?4), ('ns::keys', ?5)) "
     "WHERE " IS_BUILT_IN " OR " IS_LISTED " OR " HAS("dropped");
 

@@ -6,6 +6,7 @@
 
 #include "access/partitions.h"
 #include "api/backup/backup.h"
+#include "api/life.h"
 #include "api/talk.h"
 #include "base/alloc.h"
 #include "base/bytes.h"
@@ -318,11 +319,12 @@ static int fill(struct dbr_talk *t, struct dbr_atomic_file *to)
         return err;
     }
     t->partitions = t->progress->missed_partitions;
+    uint64_t life = t->is_inner ? 0 : dbr_life_ask(t); /* auto_backup.c has its origin */
     for (size_t i = 0; i < TRIES; i++) {
         bool lacks_seals = false;
         err = download_with_partitions(&lacks_seals, t, to);
         if (err != 0 || !lacks_seals) {
-            return err;
+            return err == 0 ? dbr_life_check(t, life) : err;
         }
     }
     return dbr_detail_set(t->detail, DEBROS_EBUSY,

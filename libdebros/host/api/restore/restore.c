@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "access/partitions.h"
+#include "api/life.h"
 #include "api/restore/checks.h"
 #include "api/restore/keys.h"
 #include "api/restore/numbers.h"
@@ -36,6 +37,7 @@ struct writes {
 
 /* What is known of the namespace. */
 struct target {
+    uint64_t life;
     uint32_t partitions;
     bool is_of_tenant; /* it can send only a few keys in one transaction */
 };
@@ -264,6 +266,7 @@ static int prepare(const struct dbr_talk *t, struct target *target,
     if (err != 0) {
         return err;
     }
+    target->life = dbr_life_ask(t);
     err = dbr_talk_ask_two(
         t,
         "SELECT iif(count(*) > 0, 1, (" DBR_UNFINISHED_STREAMS_QUERY ")), "
@@ -390,5 +393,6 @@ int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detai
     backup->numbers_may_fall = err == 0 && dbr_restore_numbers_may_fall(&t, from);
     err = err == 0 ? fill(&t, &target, from) : err;
     dbr_unload_close(from);
+    err = err == 0 ? dbr_life_check(&t, target.life) : err;
     return err == 0 ? unmark(&t, is_backup) : err;
 }

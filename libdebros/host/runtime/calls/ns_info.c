@@ -73,6 +73,17 @@ static bool read_dropped(debros_dropped_ns *out, struct dbr_arena *arena,
     return out->name != NULL;
 }
 
+/* Each debros_ns_info is the beginning of one. */
+struct whole_info {
+    debros_ns_info info;
+    uint64_t created;
+};
+
+uint64_t dbr_ns_info_created(const debros_ns_info *info)
+{
+    return ((const struct whole_info *)info)->created;
+}
+
 static void read_number(debros_ns_info *info, debros_bytes name, int64_t value)
 {
     const struct {
@@ -84,6 +95,7 @@ static void read_number(debros_ns_info *info, debros_bytes name, int64_t value)
                    {"group", &info->group},
                    {"backup", &info->backup_ms},
                    {"last_backup", &info->last_backup},
+                   {"created", &((struct whole_info *)info)->created},
                    {"dropped", &info->dropped},
                    {"moves_to", &info->moves_to},
                    {"archived_until", &info->archived_until}};
@@ -224,7 +236,7 @@ int dbr_ns_info_decode(const debros_ns_info **out, struct dbr_arena *arena,
     }
     const debros_result *rows = reply->results;
     size_t n = rows->n_rows + 1;
-    struct lists to = {.info = dbr_arena_calloc(arena, 1, sizeof(*to.info)),
+    struct lists to = {.info = dbr_arena_calloc(arena, 1, sizeof(struct whole_info)),
                        .grants = dbr_arena_calloc(arena, n, sizeof(*to.grants)),
                        .tokens = dbr_arena_calloc(arena, n, sizeof(*to.tokens)),
                        .dropped = dbr_arena_calloc(arena, n, sizeof(*to.dropped)),
