@@ -44,6 +44,30 @@ test('applications recognize the dialect, and can copy the config', async (t) =>
   assert.deepEqual(await copy('account').pluck('money'), [100, 0]);
 });
 
+test('a failed commit reaches the program in each form', async (t) => {
+  const [db] = await open(t);
+  await db.raw('CREATE TABLE card(id REFERENCES account DEFERRABLE INITIALLY DEFERRED)');
+  const orphan = (trx) => trx('card').insert({ id: 9 });
+  for (const begin of [() => db.transaction(), db.transactionProvider()]) {
+    const trx = await begin();
+    await orphan(trx);
+    await assert.rejects(trx.commit(), /FOREIGN KEY/);
+    await assert.rejects(trx.commit(), /FOREIGN KEY/);
+    await trx.rollback();
+  }
+  const unawaited = await db.transaction();
+  await orphan(unawaited);
+  unawaited.commit();
+  await assert.rejects(unawaited.executionPromise, /FOREIGN KEY/);
+  await assert.rejects(db.transaction(orphan), /FOREIGN KEY/);
+  assert.match(await db.transaction(orphan).catch(String), /FOREIGN KEY/);
+  await assert.rejects(db.transaction((trx) => { orphan(trx).then(trx.commit); }), /FOREIGN KEY/);
+  const right = await db.transaction();
+  await right('card').insert({ id: 1 });
+  await right.commit();
+  assert.deepEqual(await db('card').pluck('id'), [1]);
+});
+
 test('a key that a row does not have is NULL', async (t) => {
   const [db] = await open(t);
   await db.raw('CREATE TABLE book(title, year)');

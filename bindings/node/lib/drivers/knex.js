@@ -54,6 +54,35 @@ class Transaction extends KnexTransaction {
       { readOnly: this.readOnly, mode: modeFor(connection.mode, this.isolationLevel) };
     return this.query(connection, 'BEGIN;');
   }
+
+  then(...handlers) {
+    this.isAwaited = true;
+    return super.then(...handlers);
+  }
+
+  commit(...args) {
+    return this.#withOutcome(() => super.commit(...args));
+  }
+
+  release(...args) {
+    return this.#withOutcome(() => super.release(...args));
+  }
+
+  /**
+   * Knex's own commit() always succeeds, and only the transaction rejects. Nobody sees that after
+   * `await knex.transaction()` without a function.
+   */
+  #withOutcome(commit) {
+    if (this.isAwaited) {
+      return commit();
+    }
+    if (!this.isCompleted()) {
+      this.outcome = this.transactor.executionPromise;
+    }
+    const done = Promise.all([commit(), this.outcome]).then(([result]) => result);
+    done.catch(() => {}); // the program may wait for `executionPromise` in its place
+    return done;
+  }
 }
 
 class QueryCompiler extends SqliteQueryCompiler {
