@@ -74,7 +74,7 @@ void dbr_health_check_catch_up(struct dbr_checks *v)
                          "this member is far behind, and has fetched %" PRIu64
                          " of %" PRIu64 " bytes of a snapshot: " WAIT_FOR_IT,
                          snapshot.in_done, snapshot.in_total);
-    } else if (follows && raft->leader_commit == 0 && fresh_at == 0) {
+    } else if (follows && raft->leader_commit <= applied && fresh_at == 0) {
         dbr_checks_judge(
             v, DEBROS_DEGRADED,
             "this member has not compared its data with a leader's yet: " WAIT_FOR_IT);
