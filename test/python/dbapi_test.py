@@ -1,5 +1,7 @@
 """debros.dbapi, as PEP 249 describes it and as pandas uses it."""
+import sqlite3
 import unittest
+import warnings
 from datetime import date
 
 import package_test
@@ -32,6 +34,43 @@ class Dbapi(unittest.TestCase):
             self.assertEqual((cursor.fetchone(), cursor.fetchmany(1), cursor.fetchall()),
                              (("a", 1), [("b", 2)], [("c", 3)]))
             self.assertIsNone(cursor.fetchone())
+
+    def test_the_iterator_of_executemany_sees_its_earlier_rows(self):
+        def run(db):
+            db.execute("CREATE TABLE letter(x CHECK (x <> '!'))")
+            db.execute("BEGIN")
+            insert, find = "INSERT INTO letter VALUES (?)", "SELECT 1 FROM letter WHERE x = ?"
+
+            def new(letters):
+                return ((x,) for x in letters if not db.execute(find, (x,)).fetchone())
+
+            count = db.executemany(insert, new("aabcb")).rowcount
+            with self.assertRaises(sqlite3.IntegrityError):
+                db.executemany(insert, new("d!e"))
+            return count, db.execute("SELECT x FROM letter").fetchall()
+
+        with dbapi.connect(package_test.folder) as ours:
+            plain = sqlite3.connect(":memory:")
+            self.addCleanup(plain.close)
+            self.assertEqual(run(ours), run(plain))
+
+    def test_a_repeated_commit_warns(self):
+        with dbapi.connect(package_test.folder) as db:
+            db.execute("CREATE TABLE kin(id UNIQUE, up REFERENCES kin(id) "
+                       "DEFERRABLE INITIALLY DEFERRED)")
+            for between, n in ("SELECT 1", 1), ("ROLLBACK", 0), ("BEGIN", 0):
+                db.execute("BEGIN")
+                db.execute("INSERT INTO kin VALUES (1, 2)")
+                self.assertRaises(dbapi.IntegrityError, db.commit)
+                db.execute(between)
+                with warnings.catch_warnings(record=True, action="always") as said:
+                    db.commit()
+                    db.commit()
+                self.assertEqual(len(said), n)
+
+    def test_a_level_that_begins_no_transaction_warns(self):
+        with self.assertWarnsRegex(UserWarning, "autocommit=False"):
+            dbapi.connect(package_test.folder, isolation_level="IMMEDIATE").close()
 
     def test_errors_are_those_of_the_standard(self):
         connection = dbapi.connect(package_test.folder)

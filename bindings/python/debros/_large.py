@@ -59,6 +59,33 @@ def write_in_parts(
     return result
 
 
+class WaitingRows:
+    """The rows that executemany() has got from its iterator, and has not sent yet."""
+
+    def __init__(self, write: Callable[[list[Sequence[Any]]], Rows | None]) -> None:
+        self._write = write
+        self._n_sent = 0
+        self._failure: Exception | None = None  # the iterator may have caught it
+        self.rows: list[Sequence[Any]] = []
+        self.total: Rows | None = None
+
+    def send(self) -> None:
+        """After an error, it sends nothing more."""
+        if self._failure is not None:
+            raise self._failure
+        part, self.rows = self.rows, []
+        try:
+            last = self._write(part)
+        except Exception as error:
+            count_from(error, self._n_sent)
+            self._failure = error
+            raise
+        self._n_sent += len(part)
+        if last is not None:
+            last.rowcount += 0 if self.total is None else self.total.rowcount
+            self.total = last
+
+
 def is_query(sql: str) -> bool:
     """Whether a statement is a SELECT, in any of its forms."""
     verb = first_words(sql, 1)

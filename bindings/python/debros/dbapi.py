@@ -31,7 +31,7 @@ from ._blocking import Namespace
 from ._blocking_feeds import Stream
 from ._blocking_kv import Level
 from ._errors import Reason
-from ._kept import kept_rows
+from ._kept import kept_row
 from ._open import Folder
 from ._open import connect as _connect
 from ._retry import Attempt, Mode
@@ -60,6 +60,14 @@ PARSE_DECLTYPES = sqlite3.PARSE_DECLTYPES
 _STAYS = (
     "what was written stays: each statement was committed when execute() returned; "
     "connect with autocommit=False for transactions"
+)
+_BEGINS_NONE = (
+    "begins no transaction here, so each statement commits at once: connect with "
+    "autocommit=False"
+)
+_NO_SECOND_COMMIT = (
+    "a commit() has failed and has ended its transaction, so this one does not store those "
+    "writes: call rollback(), and run the transaction again"
 )
 _LOST = "a connection of debros.dbapi has ended without commit(): its writes are rolled back"
 _LOST_SCHEMA = (
@@ -284,11 +292,15 @@ class Cursor:
     def executemany(self, sql: str, rows: Iterable[Params]) -> Self:
         """Runs one statement for each of `rows`, with many rows in each request."""
         self._reset()
-        return self._run_many(sql, self.connection._call(kept_rows, sql, rows, adapted))
+        each = self.connection._call(enumerate, rows, 1)
+        kept = (kept_row(sql, params, row, adapted) for row, params in each)
+        return self.connection._call(self._run_many, sql, kept)
 
-    def _run_many(self, sql: str, rows: list[Sequence[Any]]) -> Self:
-        total = self.connection._call(self.connection._execute_many, sql, rows)
-        self.rowcount = 0
+    def _run_many(self, sql: str, rows: Iterable[Sequence[Any]]) -> Self:
+        waiting = self.connection._collect(sql, rows)
+        self._reset()
+        waiting.send()
+        total, self.rowcount = waiting.total, 0
         if total is not None:
             self._take(total, total.rowcount)
             self.lastrowid = None if self.connection.in_transaction else total.lastrowid
@@ -311,6 +323,8 @@ class Cursor:
         # Programs for versions before 0.7, which have autocommit, may use a closed cursor.
         if self._is_closed and not self.connection.autocommit:
             raise ProgrammingError("the cursor is closed: create a new one with cursor()")
+        if self.connection._waiting:
+            self.connection._send_waiting()
         self._rows = _NO_ROWS
         self._description, self._columns = None, ()
         self.rowcount = -1
@@ -411,6 +425,8 @@ class Connection:
         self._functions = Functions()
         self._turn: contextlib.AbstractContextManager[Any] = threading.Lock()
         self._read_level: Level = "linearizable"
+        self._waiting: dict[_large.WaitingRows, int] = {}  # with their threads
+        self._has_failed_commit = False  # until rollback(), or the next transaction
         self._unsaved = _Unsaved()
         self._warn = weakref.finalize(self, self._unsaved.warn)  # also when the program ends
 
@@ -460,6 +476,8 @@ class Connection:
             )
         elif self._level == "READ COMMITTED":
             self.autocommit = name is None
+        elif name is not None and self._autocommit:
+            warnings.warn(f"isolation_level={level!r} {_BEGINS_NONE}", stacklevel=2)
 
     @property
     def in_transaction(self) -> bool:
@@ -493,7 +511,7 @@ class Connection:
         mode = self._next_mode()
         self._session.drive(self._machine.begin(mode, is_implicit))
         self._attempt = self._attempt or Attempt(mode)
-        self._has_written = False
+        self._has_written = self._has_failed_commit = False
 
     def _prepare(self, attempt: Attempt) -> None:
         """Chooses the mode of the next transaction. One that has only read makes way for it."""
@@ -690,6 +708,23 @@ class Connection:
         self._has_only_read = False
         return _large.write_in_parts(lambda part: self._send(text, part, False, True), rows)
 
+    def _collect(self, sql: str, rows: Iterable[Sequence[Any]]) -> _large.WaitingRows:
+        """In a transaction, a statement that `rows` runs must see the rows before it."""
+        waiting = _large.WaitingRows(functools.partial(self._call, self._execute_many, sql))
+        if not self._commits_at_once():
+            self._waiting[waiting] = threading.get_ident()
+        try:
+            for row in rows:
+                waiting.rows.append(row)
+        finally:
+            self._waiting.pop(waiting, None)
+        return waiting
+
+    def _send_waiting(self) -> None:
+        for waiting, thread in self._waiting.copy().items():
+            if thread == threading.get_ident() and waiting.rows:
+                waiting.send()
+
     def _execute_many(self, sql: str, values: list[Sequence[Any]]) -> Rows | None:
         text = parse(sql)
         self._database()
@@ -739,7 +774,11 @@ class Connection:
     def _commit(self) -> None:
         attempt = self._attempt or Attempt(self._next_mode())
         attempt.is_committed = attempt.has_stored  # if this fails, mere reads can run again
-        _call(self._session.drive, self._machine.commit(), (), self._tx_timeout)
+        try:
+            _call(self._session.drive, self._machine.commit(), (), self._tx_timeout)
+        except Error:
+            self._has_failed_commit = self._unsaved.has_writes
+            raise
         attempt.is_committed = True
         attempt.has_stored |= not self._has_only_read
 
@@ -783,12 +822,18 @@ class Connection:
     create_aggregate = create_collation = create_window_function = create_function
 
     def commit(self) -> None:
-        """Commits the transaction, if there is one. It also ends if this raises an error."""
+        """Commits the transaction, if there is one. It also ends if this raises an error.
+
+        Then a repeated commit() stores nothing, and warns of that.
+        """
         self._database()
         with self._turn:
             try:
                 if self.in_transaction:
                     self._commit()
+                elif self._has_failed_commit:
+                    self._has_failed_commit = False
+                    warnings.warn(_NO_SECOND_COMMIT, stacklevel=2)
             finally:
                 self._leave()
 
@@ -801,6 +846,7 @@ class Connection:
         has_written, holds_schema = self._has_written, self._holds_schema
         self._database()
         with self._turn:
+            self._has_failed_commit = False
             self._leave()
         if holds_schema:
             warnings.warn(_LOST_SCHEMA, stacklevel=2)

@@ -119,8 +119,7 @@ class _Cursor(dbapi.Cursor):
         if first := list(itertools.islice(rest, 1)):
             sql, call = _with_marks(sql, first[0]), self.connection._call
             each = enumerate(itertools.chain(first, rest), 1)
-            values = [call(kept_row, sql, params, row, adapted) for row, params in each]
-            self._reset()
+            values = (call(kept_row, sql, params, row, adapted) for row, params in each)
             return self._run_many(sql, values)
         self._reset()
         self.rowcount = 0
