@@ -48,7 +48,10 @@ test('a failed commit reaches the program in each form', async (t) => {
   const [db] = await open(t);
   await db.raw('CREATE TABLE card(id REFERENCES account DEFERRABLE INITIALLY DEFERRED)');
   const orphan = (trx) => trx('card').insert({ id: 9 });
-  for (const begin of [() => db.transaction(), db.transactionProvider()]) {
+  const asObjection = () => new Promise((resolve, reject) => {
+    db.transaction((trx) => { resolve(trx); }).catch(reject);
+  });
+  for (const begin of [() => db.transaction(), db.transactionProvider(), asObjection]) {
     const trx = await begin();
     await orphan(trx);
     await assert.rejects(trx.commit(), /FOREIGN KEY/);
@@ -59,9 +62,10 @@ test('a failed commit reaches the program in each form', async (t) => {
   await orphan(unawaited);
   unawaited.commit();
   await assert.rejects(unawaited.executionPromise, /FOREIGN KEY/);
-  await assert.rejects(db.transaction(orphan), /FOREIGN KEY/);
-  assert.match(await db.transaction(orphan).catch(String), /FOREIGN KEY/);
-  await assert.rejects(db.transaction((trx) => { orphan(trx).then(trx.commit); }), /FOREIGN KEY/);
+  for (const work of [orphan, (trx) => { orphan(trx).then(trx.commit, trx.rollback); }]) {
+    await assert.rejects(db.transaction(work), /FOREIGN KEY/);
+    assert.match(await db.transaction(work).catch(String), /FOREIGN KEY/);
+  }
   const right = await db.transaction();
   await right('card').insert({ id: 1 });
   await right.commit();

@@ -1,6 +1,7 @@
 'use strict';
 // The client for Knex: see docs/use/knex.md. Knex writes the SQL as it does for SQLite.
 
+const { AsyncLocalStorage } = require('node:async_hooks');
 const { pipeline } = require('node:stream/promises');
 const { isDate } = require('node:util/types');
 const SqliteClient = require('knex/lib/dialects/sqlite3');
@@ -28,10 +29,12 @@ const isOfMigrator = (config) =>
 const toParams = (bindings = []) =>
   bindings.map((value) => (isDate(value) ? value.getTime() : value ?? null));
 
+const inFunctionOf = new AsyncLocalStorage(); // a transaction
+
 class Transaction extends KnexTransaction {
   _evaluateContainer(config, container) {
     this.keys = config?.enforceForeignCheck;
-    return super._evaluateContainer(config, container);
+    return inFunctionOf.run(this, () => super._evaluateContainer(config, container));
   }
 
   /** Knex's own class for SQLite does not wait until the setting is back. */
@@ -55,11 +58,6 @@ class Transaction extends KnexTransaction {
     return this.query(connection, 'BEGIN;');
   }
 
-  then(...handlers) {
-    this.isAwaited = true;
-    return super.then(...handlers);
-  }
-
   commit(...args) {
     return this.#withOutcome(() => super.commit(...args));
   }
@@ -69,11 +67,11 @@ class Transaction extends KnexTransaction {
   }
 
   /**
-   * Knex's own commit() always succeeds, and only the transaction rejects. Nobody sees that after
-   * `await knex.transaction()` without a function.
+   * Knex's own commit() always succeeds, and only the transaction rejects. Outside the function
+   * of the transaction, as after `await knex.transaction()`, nobody sees that.
    */
   #withOutcome(commit) {
-    if (this.isAwaited) {
+    if (inFunctionOf.getStore() === this) {
       return commit();
     }
     if (!this.isCompleted()) {
