@@ -47,6 +47,14 @@ class Dbapi(unittest.TestCase):
             count = db.executemany(insert, new("aabcb")).rowcount
             with self.assertRaises(sqlite3.IntegrityError):
                 db.executemany(insert, new("d!e"))
+
+            def with_ends():
+                for letter, end in ("x", db.commit), ("y", db.rollback):
+                    yield (letter,)
+                    end()
+                    db.execute("BEGIN")
+
+            db.executemany(insert, with_ends())
             return count, db.execute("SELECT x FROM letter").fetchall()
 
         with dbapi.connect(package_test.folder) as ours:

@@ -827,6 +827,7 @@ class Connection:
         Then a repeated commit() stores nothing, and warns of that.
         """
         self._database()
+        self._send_waiting()
         with self._turn:
             try:
                 if self.in_transaction:
@@ -843,6 +844,7 @@ class Connection:
         Writes of autocommit stay, and NotSupportedError says so. While another exception is
         being handled, it is only a warning, so that the caller sees the first exception.
         """
+        self._send_waiting()
         has_written, holds_schema = self._has_written, self._holds_schema
         self._database()
         with self._turn:
