@@ -147,6 +147,7 @@ const char *const triggers_on_shadows =
 bool has_broken_foreign_key(Database &source)
 {
     const char *check = "PRAGMA foreign_key_check";
+    source.run("PRAGMA cache_size = -32768"); // it looks up parents in any order
     // SQLite cannot prepare it if the columns of a parent are no longer unique.
     return !source.try_run(std::string("EXPLAIN ") + check) || source.query(check).next();
 }

@@ -65,7 +65,7 @@ class Loader
             require_streams(streams_);
         }
         if (keys_) {
-            keys_->check();
+            check_keys(*keys_);
         }
         try {
             copy_all();
@@ -352,13 +352,29 @@ class Loader
         return !target_.query({sql, {pattern}}).get().empty();
     }
 
+    // 0: an old member does not tell it.
+    std::int64_t schema_version()
+    {
+        auto rows = target_.query("PRAGMA schema_version").wait();
+        return rows && !rows->empty() ? (*rows)[0][0].as<std::int64_t>() : 0;
+    }
+
+    // A rival that begins during the check changes the schema with its marker.
+    void check_keys(KeyLoader &keys)
+    {
+        const char *markers = "_load_????????_0";
+        std::int64_t before = schema_version();
+        has_rivals_ = has_table(markers);
+        keys.check();
+        has_rivals_ |= before != 0 ? schema_version() != before : has_table(markers);
+    }
+
     std::uint64_t copy_keys(KeyLoader &keys)
     {
-        bool has_rivals = has_table("_load_????????_0");
         has_marker_ = true;
         send({debros::Statement("CREATE TABLE " + key_marker() + "(keys)")});
         settle();
-        return keys.copy(has_rivals);
+        return keys.copy(has_rivals_);
     }
 
     bool drop_tables()
@@ -373,9 +389,8 @@ class Loader
 
     void undo_keys(KeyLoader &keys)
     {
-        // If somebody has dropped the marker, other loads have not claimed the keys.
-        if (!may_be_loaded_ && keys.count_own() > 0 && has_table(key_marker())) {
-            keys.undo();
+        if (!may_be_loaded_) {
+            keys.undo([this] { return has_table(key_marker()); });
         }
         target_.exec("DROP TABLE IF EXISTS " + key_marker()).timeout(no_deadline).get();
     }
@@ -416,6 +431,7 @@ class Loader
     LoadOptions options_;
     std::optional<KeyLoader> keys_;
     bool may_be_loaded_ = false; // the last transaction has no answer
+    bool has_rivals_ = false;
     bool has_marker_ = false;
     bool has_written_ = false;
     Loaded loaded_;

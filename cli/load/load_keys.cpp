@@ -86,14 +86,6 @@ class KeyFinder
                                      "or leave out the keys with --no-keys");
 }
 
-void add_note(Cursor &insert, const debros::Value &of, const std::string &version)
-{
-    insert.bind(1, of);
-    insert.bind(2, debros::Value(version));
-    insert.next();
-    insert.reset();
-}
-
 } // namespace
 
 std::uint64_t count_keys(Database &source)
@@ -143,23 +135,18 @@ std::int64_t present_clock(Database &backup, const debros::Kv &kv)
 KeyLoader::KeyLoader(debros::Node &node, debros::Kv target, Database &source)
     : node_(node), target_(std::move(target)), source_(source)
 {
-    notes_.run("PRAGMA cache_size = -2048; BEGIN;"
-               "CREATE TABLE seen(place INTEGER PRIMARY KEY, version);"
-               "CREATE TABLE made(key, version)");
+    notes_.run("PRAGMA cache_size = -2048; BEGIN; CREATE TABLE made(key, version)");
 }
 
 void KeyLoader::check()
 {
     KeyFinder finder(target_);
-    Cursor see = notes_.query("INSERT INTO seen VALUES (?, ?)");
-    Cursor cursor = read_keys(source_);
-    for (std::int64_t place = 0; !finder.is_over() && cursor.next(); place++) {
-        if (auto there = finder.find(cursor.text(0))) {
-            if (there->value != cursor.text(1)) {
-                refuse_key(cursor.text(0), "it has another value");
-            }
-            add_note(see, debros::Value(place), there->version);
+    for (Cursor cursor = read_keys(source_); !finder.is_over() && cursor.next();) {
+        auto there = finder.find(cursor.text(0));
+        if (there && there->value != cursor.text(1)) {
+            refuse_key(cursor.text(0), "it has another value");
         }
+        present_.push_back(there.has_value());
     }
 }
 
@@ -178,23 +165,19 @@ void KeyLoader::write_all(KvWriter &writer, bool has_rivals)
 {
     Progress progress("loading keys", count_keys(source_));
     KeyFinder finder(target_);
-    Cursor seen = notes_.query("SELECT place, version FROM seen ORDER BY place");
-    bool has_seen = seen.next();
     Cursor cursor = read_keys(source_);
-    for (std::int64_t place = 0; cursor.next(); place++) {
-        bool is_seen = has_seen && seen.integer(0) == place;
-        auto there = is_seen || has_rivals ? finder.find(cursor.text(0)) : std::nullopt;
-        bool is_equal = there && there->value == cursor.text(1);
-        if (is_equal && (has_rivals || there->version != seen.text(1))) {
+    for (std::uint64_t place = 0; cursor.next(); place++) {
+        bool was_present = place < present_.size() && present_[place];
+        auto there = has_rivals ? finder.find(cursor.text(0)) : std::nullopt;
+        if (there && there->value == cursor.text(1)) {
             writer.add(debros::KvOp::cas(cursor.text(0), there->version, there->value,
                                          there->ttl));
-        } else if (!there || !is_seen) {
+        } else if (!was_present || (has_rivals && !there)) {
             std::chrono::milliseconds ttl(cursor.integer(2));
             writer.add(debros::KvOp::create(cursor.text(0), cursor.text(1), ttl));
         }
-        has_seen = is_seen ? seen.next() : has_seen;
         settle_conflicts(writer);
-        progress.reach(static_cast<std::uint64_t>(place));
+        progress.reach(place);
         if (interrupted()) {
             throw Failure(exit_interrupted, "interrupted: nothing was loaded");
         }
@@ -207,36 +190,41 @@ void KeyLoader::write_all(KvWriter &writer, bool has_rivals)
 std::uint64_t KeyLoader::copy(bool has_rivals)
 {
     Cursor make = notes_.query("INSERT INTO made VALUES (?, ?)");
-    KvWriter writer(node_, target_,
-                    [&](const debros::KvOp &op, const debros::Pair *done) {
-                        if (done == nullptr) {
-                            conflicts_.push_back(op);
-                        } else if (op.type == DEBROS_KV_CREATE) {
-                            n_own_++;
-                            add_note(make, debros::Value(op.key), done->version);
-                        }
-                    });
+    std::uint64_t n_new = 0;
+    auto note = [&](const debros::KvOp &op, const debros::Pair *done) {
+        if (done == nullptr) {
+            conflicts_.push_back(op);
+            return;
+        }
+        n_own_++;
+        if (op.type == DEBROS_KV_CREATE) {
+            n_new++;
+            make.bind(1, debros::Value(op.key));
+            make.bind(2, debros::Value(done->version));
+            make.next();
+            make.reset();
+        }
+    };
+    KvWriter writer(node_, target_, note);
     try {
         write_all(writer, has_rivals);
     } catch (...) {
         n_own_ += writer.unsure();
         throw;
     }
-    return n_own_;
+    return n_new;
 }
 
-void KeyLoader::undo()
+void KeyLoader::undo(const std::function<bool()> &is_seen)
 {
-    const unsigned batch = 64; // an older member counts each of these deletes twice
+    const int batch = 64; // an older member counts each of these deletes twice
     KvWriter remover(node_, target_, [this](const auto &, const auto *) { n_own_--; });
     Cursor made = notes_.query("SELECT key, version FROM made WHERE version <> ''");
-    for (unsigned n = 1; made.next(); n++) {
-        remover.add({DEBROS_KV_DELETE, made.text(0), {}, made.text(1)});
-        if (n % batch == 0) {
-            remover.flush();
+    for (bool has_more = made.next(); has_more && is_seen(); remover.flush()) {
+        for (int i = 0; has_more && i < batch; i++, has_more = made.next()) {
+            remover.add({DEBROS_KV_DELETE, made.text(0), {}, made.text(1)});
         }
     }
-    remover.flush();
 }
 
 } // namespace cli

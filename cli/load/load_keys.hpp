@@ -33,11 +33,11 @@ class KeyLoader
 
     // Throws Failure when one of the keys has another value in the namespace.
     void check();
-    // The caller looks for rivals after check(). Without one, a key that still has the
-    // version of check() needs no claim. Returns the number of the new keys.
+    // `has_rivals`: one may have run during check(). Returns the number of the new keys.
     std::uint64_t copy(bool has_rivals);
-    void undo();
-    // The keys that copy() may have made, and that undo() has not reached.
+    // It stops when other loads no longer see this one, and so claim nothing.
+    void undo(const std::function<bool()> &is_seen);
+    // The keys that copy() may have written, and that undo() has not reached.
     std::uint64_t count_own() const
     {
         return n_own_;
@@ -51,6 +51,7 @@ class KeyLoader
     debros::Kv target_;
     Database &source_;
     Database notes_ = Database::temporary(); // the versions; they grow with the source
+    std::vector<bool> present_;              // by the place of a key in the source
     std::vector<debros::KvOp> conflicts_;
     std::uint64_t n_own_ = 0;
 };

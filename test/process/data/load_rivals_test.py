@@ -4,9 +4,8 @@ import json
 import signal
 import subprocess
 import unittest
-from itertools import product
 
-from harness import DEBROS, environment
+from harness import DEBROS, environment, soak
 from namespace_case import NamespaceCase
 
 N_KEYS = 3000
@@ -37,17 +36,22 @@ class Rivals(NamespaceCase):
         lines = map(json.loads, self.ok("kv", "export").stdout.splitlines())
         return {line["key"]: line["value"] for line in lines}
 
+    def pause_at(self, key):
+        """Starts a load, and stops it soon after it has written this key."""
+        self.ok("kv", "put", f"{key}/watching", "")
+        watch = self.start("kv", "watch", key, "--list")
+        next(line for line in watch.stdout if "watching" in line)
+        self.ok("kv", "delete", f"{key}/watching")
+        load = self.start("load", self.file("keys.sql", KEYS))
+        next(line for line in watch.stdout if key in line and "watching" not in line)
+        load.send_signal(signal.SIGSTOP)
+        watch.kill()
+        return load
+
     def paused_load(self, *flags):
         for _ in range(50):  # on a busy machine, the signal can come too late
             self.begin_again(*flags)
-            self.ok("kv", "put", "k0200/watching", "")
-            watch = self.start("kv", "watch", "k0200", "--list")
-            watch.stdout.readline()
-            self.ok("kv", "delete", "k0200/watching")
-            load = self.start("load", self.file("keys.sql", KEYS))
-            next(line for line in watch.stdout if "k0200" in line and "watching" not in line)
-            load.send_signal(signal.SIGSTOP)
-            watch.kill()
+            load = self.pause_at("k0200")
             if len(self.pairs()) < N_KEYS - 500:
                 return load
             load.kill()
@@ -60,21 +64,33 @@ class Rivals(NamespaceCase):
         self.assertGreater(load.returncode, 0, said)
         return said
 
-    def test_the_keys_of_another_load_stay(self):
-        for flags, signals in product([[], ["--partitions=2"]], [[], [signal.SIGINT]]):
-            with self.subTest(flags=flags, signals=signals):
-                load = self.paused_load(*flags)
-                self.ok("load", self.file("same.sql", KEYS))
-                self.failure_of(load, *signals)
-                self.assertEqual((len(self.pairs()), self.tables()), (N_KEYS, []))
+    def test_the_keys_of_another_load_stay(self, *flags):
+        for signals in [], [signal.SIGINT]:
+            load = self.paused_load(*flags)
+            self.ok("load", self.file("same.sql", KEYS))
+            self.failure_of(load, *signals)
+            self.assertEqual((len(self.pairs()), self.tables()), (N_KEYS, []))
 
-    def test_also_if_it_runs_during_the_undo(self):
-        load = self.paused_load()
-        other = self.start("load", self.file("same.sql", KEYS))
-        self.failure_of(load, signal.SIGINT)
-        said = other.communicate(timeout=120)[1]
-        if "written during the load" not in said:  # the last batch of the first one
-            self.assertEqual((other.returncode, len(self.pairs())), (0, N_KEYS), said)
+    @soak
+    def test_also_with_partitions(self):
+        self.test_the_keys_of_another_load_stay("--partitions=2")
+
+    def test_also_if_the_other_load_is_under_way(self):
+        first = self.paused_load()
+        second = self.pause_at("k0000")
+        self.failure_of(first, signal.SIGINT)
+        second.send_signal(signal.SIGCONT)
+        said = second.communicate(timeout=120)[1]
+        if "written during the load" in said:  # by the last batch of the first one
+            self.ok("load", self.file("same.sql", KEYS))
+        self.assertEqual((len(self.pairs()), self.tables()), (N_KEYS, []), said)
+
+    def test_a_key_that_an_application_deletes_stays_away(self):
+        self.ok("kv", "put", "k2999", "v")
+        load = self.pause_at("k0000")
+        self.ok("kv", "delete", "k2999")
+        load.send_signal(signal.SIGCONT)
+        self.assertEqual((load.wait(120), len(self.pairs())), (0, N_KEYS - 1))
 
     def test_also_if_a_person_has_dropped_its_table(self):
         load = self.paused_load()
