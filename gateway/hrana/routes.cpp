@@ -77,8 +77,7 @@ class Arrival : public std::enable_shared_from_this<Arrival>
     {
         std::string member(member_of(baton_));
         forward(exchange_, member, [member](const Error &error) {
-            throw Expired("the stream has expired, and its transaction is not committed. "
-                          "It was at the member " +
+            throw Expired(std::string(Expired::outcome) + "It was at the member " +
                           in_quotes(member) + ": " + error.message);
         });
     }

@@ -141,8 +141,7 @@ std::shared_ptr<Stream> Streams::find(const Exchange &exchange,
             return stream;
         }
     }
-    throw Expired("the stream has expired, and its transaction was rolled back. A baton "
-                  "works once, for " +
+    throw Expired(std::string(Expired::outcome) + "A baton works once, for " +
                   std::to_string(stream_idle_ms / 1000) +
                   " seconds, and only with the same token and namespace");
 }

@@ -17,6 +17,11 @@ namespace gateway::hrana
 class Expired : public Refusal
 {
   public:
+    // A browser or a proxy can send a request twice, and its caller does not know that.
+    static constexpr const char *outcome =
+        "the stream has expired. Its transaction is not committed, unless this request "
+        "was sent twice: then the first copy may have run. ";
+
     explicit Expired(std::string message)
         : Refusal(DEBROS_ESTATE, std::move(message), 400)
     {

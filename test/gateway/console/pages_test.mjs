@@ -198,6 +198,23 @@ test('SQL: transactions, a question before harm, and an endless result', async (
   assert.deepEqual(await node.sql('shop', 'SELECT a FROM t'), [['1']]);
 });
 
+/** The next such request runs, and its answer is lost. Then the browser repeats it, or fails. */
+const loseAnswer = (pattern, next) => page.route(pattern, async (held) => {
+  await held.fetch();
+  await held[next]();
+}, { times: 1 });
+
+test('SQL: a write whose answer is lost runs once, and is not called failed', async () => {
+  for (const next of ['continue', 'abort']) {
+    await loseAnswer('**/v3/cursor', next);
+    await runSql(`INSERT INTO many VALUES('${next}')`);
+    await see('.notice strong', 'may have run');
+    assert.deepEqual(await node.sql('shop', `SELECT n FROM many WHERE n = '${next}'`), [[next]]);
+    await runSql('INSERT INTO nowhere VALUES(1)');
+    await see('.notice strong', 'has failed');
+  }
+});
+
 test('keys: an edit keeps bytes, line ends and the time to live', async () => {
   const name = `a/../${MARKUP}`;
   const route = `/ns/shop/kv/${encodeURIComponent(name)}`;
@@ -220,6 +237,7 @@ test('keys: an edit keeps bytes, line ends and the time to live', async () => {
   assert.equal(String(await bytesAt(route)), `${MARKUP}\r\nb\r\nc`);
   assert.ok((await node.json('GET', '/ns/shop/kv')).pairs[0].ttl_ms > 3_000_000);
   await append("x'62ff'", ' 0a');
+  await loseAnswer('**/kv/b%ff', 'continue');
   await save();
   assert.deepEqual([...await bytesAt('/ns/shop/kv/b%ff')], [0, 13, 255, 10]);
 

@@ -40,6 +40,11 @@ export function store(ns, signal) {
       await request(path, { ns, method, headers, body });
     } catch (error) {
       if (!(error instanceof ApiError) || error.status !== 412) throw error;
+      // The browser sends a request again if its answer is lost. The first copy may have written.
+      const now = await read(key);
+      if (now && body ? toHex(now.value) === toHex(body) && !now.ttlMs === !ttlMs : !now && !body) {
+        return;
+      }
       throw version === null ? new Error('This key exists already.') : changedMeanwhile();
     }
   }

@@ -5,7 +5,7 @@
 import { ApiError, request } from '../core/api.js';
 import { linesOf } from '../core/lines.js';
 import { Changes } from './changes.js';
-import { isWrite } from './statements.js';
+import { isWrite, verbOf } from './statements.js';
 
 const MAX_ROWS = 5000;
 const MAX_RESULT_TEXT = 16 << 20; // of one result, as JSON
@@ -20,6 +20,7 @@ const MAX_RESULTS = 8;
  * @property {number} changed Rows that are committed.
  * @property {number} ms
  * @property {unknown} error Of the statement after those that have run.
+ * @property {boolean} mayHaveRun That statement can write, and its answer is lost.
  * @property {boolean} isRolledBack A transaction was open at the end.
  * @typedef {{ns: string, baton: string | null, signal: AbortSignal}} Stream
  */
@@ -47,10 +48,27 @@ async function execute(stream, statement, number) {
       length += line.length;
     }
   }
-  if (!end) throw new Error('The connection has closed. The statement may have run.');
+  if (!end) throw new Error('The connection has closed.');
   if (end.error) throw new ApiError(end.error.message, end.error.code ?? '', 200);
   return { ...result, changed: end.affected_row_count };
 }
+
+/** @param {Statement} statement */
+const canWrite = (statement) => !/^(SELECT|VALUES|EXPLAIN)$/.test(verbOf(statement));
+
+/**
+ * If a connection breaks before the answer, the browser sends its request again. Stored SQL gives
+ * the stream a state, so each baton works only once. @param {Stream} stream
+ */
+async function refuseRepeats(stream) {
+  const { ns, signal } = stream;
+  const json = { requests: [{ type: 'store_sql', sql_id: 1, sql: 'SELECT 1' }] };
+  stream.baton = (await (await request('v3/pipeline', { ns, json, signal })).json()).baton;
+}
+
+/** Each refusal of a whole request can be that of its second copy. @param {unknown} error */
+const isRefusedStep = (error) => error instanceof ApiError && error.status === 200 &&
+  !/^(OUTCOME_UNKNOWN|RESULT_LOST|RESPONSE_TOO_LARGE|ECANCELED)$/.test(error.code);
 
 /** Ends a transaction at once, so that other writers do not wait. @param {Stream} stream */
 async function close({ ns, baton }) {
@@ -69,9 +87,13 @@ export async function run(ns, statements, signal) {
   const changes = new Changes();
   const start = performance.now();
   /** @type {Outcome} */
-  const outcome = { results: [], done: 0, changed: 0, ms: 0, error: null, isRolledBack: false };
+  const outcome = {
+    results: [], done: 0, changed: 0, ms: 0, error: null, mayHaveRun: false, isRolledBack: false };
+  let hasSentWrite = false;
   try {
+    if (statements.some(canWrite)) await refuseRepeats(stream);
     for (const statement of statements) {
+      hasSentWrite = canWrite(statement);
       const result = await execute(stream, statement, outcome.done + 1);
       outcome.done++;
       changes.note(statement, result.changed);
@@ -80,6 +102,7 @@ export async function run(ns, statements, signal) {
     }
   } catch (error) {
     outcome.error = error;
+    outcome.mayHaveRun = hasSentWrite && !isRefusedStep(error);
   }
   outcome.ms = performance.now() - start;
   // A COMMIT without an answer may have happened.

@@ -11,15 +11,16 @@ import { textOf, toCsv } from './values.js';
 const MAX_PLAN_STEPS = 500;
 
 /** @param {Outcome} outcome @param {number} total */
-function notices({ error, done, results, isRolledBack }, total) {
+function notices({ error, done, results, mayHaveRun, isRolledBack }, total) {
   const cut = results.findLast((result) => result.isCut);
   const skipped = total - done - (error ? 1 : 0);
   const rest = skipped > 0 && ` ${plural(skipped, 'later statement')} did not run.`;
   const which = total > 1 ? `Statement ${done + 1} of ${total}` : 'The statement';
   const isStopped = error instanceof DOMException && error.name === 'AbortError';
+  const verdict = mayHaveRun ? 'may have run: look before you repeat it.' : 'has failed.';
   return [
     isStopped && notice('degraded', `${which} was stopped. A write may have happened.`, rest),
-    Boolean(error) && !isStopped && notice('unhealthy', h('strong', {}, `${which} has failed.`),
+    Boolean(error) && !isStopped && notice('unhealthy', h('strong', {}, `${which} ${verdict}`),
       rest, error instanceof ApiError && error.code && badge(error.code, 'unhealthy'),
       h('pre', {}, messageOf(error))),
     cut && notice('degraded', `These are the first ${plural(cut.rows.length, 'row')}; the result ` +
