@@ -152,6 +152,12 @@ static void get_throws_code_detail_and_statement(void **)
     }
     assert_int_equal(tx.size(), 0);
     assert_int_equal(fake.released, 1);
+    fake.status = 0;
+    for (int retry = 0; retry < 2; retry++) {
+        auto again = tx.commit().wait();
+        assert_true(!again && again.error().err() == DEBROS_ESTATE);
+    }
+    assert_true(tx.add("INSERT INTO t VALUES (1)").commit().wait().has_value());
 }
 
 static void then_runs_once_on_dispatch(void **)

@@ -356,6 +356,14 @@ void an_end_that_was_not_started_still_happens(void ** /*state*/)
     sql.transaction([&](debros::Tx &tx) { insert(tx, 2).commit().get(); });
     sql.transaction([&](debros::Tx &tx) { return insert(tx, 4).commit(); }).get();
     sql.transaction([&](debros::Tx &tx) { (void)insert(tx, 8).rollback(); });
+    sql.transaction([](debros::Tx &tx) { debros::Tx(std::move(tx)).commit().get(); });
+    try {
+        sql.transaction(
+            [&](debros::Tx &tx) { debros::Tx other = std::move(insert(tx, 16)); });
+        fail();
+    } catch (const debros::Error &error) {
+        assert_int_equal(error.err(), DEBROS_ESTATE);
+    }
     assert_true(sql.query("SELECT sum(a) FROM t").get()[0][0] == 7);
     assert_false(debros_tx_is_open(node.handle(), id));
 }

@@ -65,7 +65,8 @@ class Lock
 
     // Waits for the lock; `patience` < 0: without a limit. Throws Error. ETIMEDOUT:
     // others have the lock; ECANCELED: `go_on` has returned false. It is called ten times
-    // a second.
+    // a second. Both count while others have the lock: without a majority, each request
+    // takes its own timeout.
     Lock(Kv kv, std::string name, Time ttl = Time{10000}, Time patience = Time{-1},
          const std::function<bool()> &go_on = nullptr)
         : kv_(std::move(kv)), keys_(kv_, std::move(name), ttl), ttl_(ttl)

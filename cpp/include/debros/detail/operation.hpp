@@ -119,7 +119,7 @@ class Call : public Canceler::Target
     {
         if (!refusal_.empty()) {
             base().detail = refusal_.c_str();
-            return DEBROS_EINVAL;
+            return refusal_code_;
         }
         return send(has_callback);
     }
@@ -132,6 +132,15 @@ class Call : public Canceler::Target
     {
     }
     std::shared_ptr<debros_counters> counters;
+
+    std::shared_ptr<std::atomic<bool>> has_failed; // not null: error() sets it
+
+    // The call gets this error, and is not sent.
+    void refuse(int err, std::string why)
+    {
+        refusal_code_ = err;
+        refusal_ = std::move(why);
+    }
 
     // This thread will wait for the result, although the call has a callback.
     virtual void expect_wait() const noexcept
@@ -157,6 +166,9 @@ class Call : public Canceler::Target
     {
         const char *detail = base().detail;
         has_conflict_ = status == DEBROS_ECONFLICT;
+        if (has_failed) {
+            *has_failed = true;
+        }
         return Error(status, detail ? detail : "", failed(), debros_reason(&base()));
     }
     bool has_conflict() const noexcept
@@ -183,7 +195,7 @@ class Call : public Canceler::Target
         try {
             inputs.fill(req);
         } catch (const Error &error) {
-            refusal_ = error.detail();
+            refuse(DEBROS_EINVAL, error.detail());
         }
     }
 
@@ -215,7 +227,8 @@ class Call : public Canceler::Target
     virtual std::size_t failed() const noexcept = 0;
 
     debros_node *node_;
-    std::string refusal_; // why an argument is wrong
+    std::string refusal_;
+    int refusal_code_ = 0;
     std::atomic<bool> has_conflict_{false};
     std::unique_ptr<Completion> done_;
     std::mutex mutex_; // for self_, which is not empty while the request is running
@@ -486,6 +499,7 @@ template <typename T> class [[nodiscard]] Operation
 #endif
 
   private:
+    friend class Transaction;
     friend class Tx;
 
     static Result<T> outcome(detail::Call &call, Read read, int status)

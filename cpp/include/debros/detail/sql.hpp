@@ -239,15 +239,27 @@ class Transaction
     {
         return statements_.size();
     }
-    // Returns a result for each statement. Afterwards the object is empty.
+    // Returns a result for each statement. Afterwards the object is empty. ESTATE: the
+    // last commit has failed, and nothing was added again.
     Operation<std::vector<Rows>> commit()
     {
-        return sql_.exec(std::exchange(statements_, {}));
+        bool is_repeated = statements_.empty() && has_failed_ && *has_failed_;
+        bool has_statements = !statements_.empty();
+        auto operation = sql_.exec(std::exchange(statements_, {}));
+        if (is_repeated) {
+            operation.call_->refuse(DEBROS_ESTATE, "the failed commit has taken the "
+                                                   "statements: add them again");
+        } else if (has_statements) {
+            has_failed_ = std::make_shared<std::atomic<bool>>(false);
+            operation.call_->has_failed = has_failed_;
+        }
+        return operation;
     }
 
   private:
     Sql sql_;
     std::vector<Statement> statements_;
+    std::shared_ptr<std::atomic<bool>> has_failed_; // the last commit with statements
 };
 
 inline Transaction Sql::transaction() const

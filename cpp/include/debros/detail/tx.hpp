@@ -235,7 +235,7 @@ class Tx : private TxRef
     }
     Tx(Tx &&other) noexcept
         : TxRef(other), is_open_(std::exchange(other.is_open_, false)),
-          end_(std::move(other.end_))
+          end_(std::move(other.end_)), is_abandoned_(std::move(other.is_abandoned_))
     {
     }
     Tx &operator=(Tx other) noexcept
@@ -243,13 +243,16 @@ class Tx : private TxRef
         std::swap<TxRef>(*this, other);
         std::swap(is_open_, other.is_open_);
         end_.swap(other.end_);
+        is_abandoned_.swap(other.is_abandoned_);
         return *this;
     }
     ~Tx()
     {
+        if (is_abandoned_) {
+            *is_abandoned_ = lacks_end();
+        }
         try {
-            if (is_open_ || has_dropped(detail::TxCall::commits) ||
-                has_dropped(detail::TxCall::rolls_back)) {
+            if (lacks_end() || has_dropped(detail::TxCall::rolls_back)) {
                 rollback().then([](const Result<Done> &) {});
             }
         } catch (const std::bad_alloc &) {
@@ -306,9 +309,14 @@ class Tx : private TxRef
         return end_.use_count() == 1 &&
                static_cast<const detail::TxCall &>(*end_).is_unstarted(step);
     }
+    bool lacks_end() const noexcept
+    {
+        return is_open_ || has_dropped(detail::TxCall::commits);
+    }
 
     bool is_open_ = true;
     std::shared_ptr<detail::Call> end_;
+    std::shared_ptr<std::atomic<bool>> is_abandoned_; // for Sql::transaction()
 };
 
 // How long to wait after conflict number `n_conflicts`, counted from 1. The time is
@@ -357,9 +365,14 @@ std::invoke_result_t<F &, Tx &> Sql::transaction(F work, TxMode mode,
         std::optional<Tx> begun;
         try {
             Tx &tx = begun.emplace(begin(mode_of_attempt(mode, attempt)).get());
-            auto commit = [&tx] {
-                if (tx.is_open() || tx.has_dropped(detail::TxCall::commits)) {
+            tx.is_abandoned_ = std::make_shared<std::atomic<bool>>(false);
+            auto commit = [&tx, is_abandoned = tx.is_abandoned_] {
+                if (tx.lacks_end()) {
                     tx.commit().get();
+                } else if (*is_abandoned) {
+                    throw Error(DEBROS_ESTATE,
+                                "the function has moved its Tx, whose destructor has "
+                                "rolled back: pass it on by reference");
                 }
             };
             if constexpr (std::is_void_v<decltype(work(tx))>) {
