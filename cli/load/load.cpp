@@ -74,8 +74,14 @@ class Loader
             }
             loaded_.keys = keys_ ? copy_keys(*keys_) : 0;
             finish();
-        } catch (...) {
+        } catch (const std::exception &error) {
             clean_up();
+            std::string text = error.what();
+            if (text.find("no such table: " + schema_.prefix) != text.npos) {
+                throw Failure(exit_conflict,
+                              "the tables of this load were dropped meanwhile, as by "
+                              "another load or an erasure: load again");
+            }
             throw;
         }
         return loaded_;
@@ -301,9 +307,6 @@ class Loader
             std::string text = describe(error);
             if (text.find("may not be modified") != text.npos) {
                 text += " (for such a full-text index, the leader needs version 0.9.2)";
-            }
-            if (text.find("no such table: " + schema_.prefix) != text.npos) {
-                text += " (somebody has dropped it, or the namespace: load again)";
             }
             size_t begin =
                 text.compare(0, 10, "statement ") == 0 ? text.find(": ") : text.npos;

@@ -78,14 +78,6 @@ class KeyFinder
     bool has_values_ = false;
 };
 
-[[noreturn]] void refuse_key(const std::string &key, const std::string &why)
-{
-    throw Failure(exit_conflict, "the key " + cell_text(Bytes{key}) +
-                                     " already exists: " + why +
-                                     ". Delete it, load into another namespace with -n, "
-                                     "or leave out the keys with --no-keys");
-}
-
 } // namespace
 
 std::uint64_t count_keys(Database &source)
@@ -144,7 +136,11 @@ void KeyLoader::check()
     for (Cursor cursor = read_keys(source_); !finder.is_over() && cursor.next();) {
         auto there = finder.find(cursor.text(0));
         if (there && there->value != cursor.text(1)) {
-            refuse_key(cursor.text(0), "it has another value");
+            throw Failure(exit_conflict,
+                          "the key " + cell_text(Bytes{cursor.text(0)}) +
+                              " already exists: it has another value. Delete it, load "
+                              "into another namespace with -n, or leave out the keys "
+                              "with --no-keys");
         }
         present_.push_back(there.has_value());
     }
@@ -155,7 +151,9 @@ void KeyLoader::settle_conflicts(KvWriter &writer)
 {
     for (debros::KvOp &op : std::exchange(conflicts_, {})) {
         if (op.type == DEBROS_KV_CREATE) {
-            refuse_key(op.key, "it was written during the load");
+            throw Failure(exit_conflict, "the key " + cell_text(Bytes{op.key}) +
+                                             " was written during the load, by an "
+                                             "application or another load: load again");
         }
         writer.add(debros::KvOp::create(std::move(op.key), std::move(op.value), op.ttl));
     }

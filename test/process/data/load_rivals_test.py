@@ -100,6 +100,12 @@ class Rivals(NamespaceCase):
         self.failure_of(load, signal.SIGINT)
         self.assertEqual(len(self.pairs()), N_KEYS)
 
+    def test_without_its_table_it_is_a_conflict(self):
+        load = self.paused_load()
+        self.ok("query", f"DROP TABLE {self.tables()[0]}")
+        self.assertIn("dropped meanwhile", self.failure_of(load))
+        self.assertEqual(load.returncode, 6)
+
     def test_the_writes_of_an_application_stay(self):
         load = self.paused_load()
         written = {"k0001": "mine", "k0002": "v"}
