@@ -46,6 +46,18 @@ test('nested and read-only transactions', async () => {
   assert.deepEqual(await moneyOf(db.$client), [100, 0, 6, 7]);
 });
 
+test('a nested transaction that fails takes no row of its siblings', async () => {
+  const db = await open();
+  await db.transaction(async (tx) => {
+    const insert = (id) => (inner) => inner.insert(account).values({ id, money: id });
+    const all = await Promise.allSettled([3, 4, 4, 5].map((id) => tx.transaction(insert(id))));
+    assert.deepEqual(all.map(({ reason }) => Boolean(reason)), [false, false, true, false]);
+    await tx.transaction((inner) =>
+      Promise.all([tx.transaction(insert(6)), inner.transaction(insert(7))]));
+  });
+  assert.deepEqual(await moneyOf(db.$client), [100, 0, 3, 4, 5, 6, 7]);
+});
+
 test('concurrent transactions lose no update', async () => {
   const db = await open();
   await times(5, () => retryOnConflict(() => db.transaction(async (tx) => {

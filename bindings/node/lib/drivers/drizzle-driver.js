@@ -2,6 +2,7 @@
 // The driver for Drizzle: see docs/use/drizzle.md. Drizzle has one copy of its classes for `import`
 // and one for `require`. `orm` has those of the program, so that `instanceof` works there.
 
+const { AsyncLocalStorage } = require('node:async_hooks');
 const { retryOnConflict } = require('../retry');
 const { aroundTransaction } = require('../scope');
 const { checkMode, checkReadLevel, inBackticks, modeFor, textOf } = require('./database');
@@ -44,6 +45,29 @@ const dialectClass = (orm) => class Dialect extends orm.SQLiteAsyncDialect {
       : { ...query, looseSql: build(inBackticks).sql };
   }
 };
+
+const inNested = new AsyncLocalStorage(); // the number of a nested transaction
+let nNested = 0;
+
+/**
+ * A savepoint undoes all later writes, also those of a sibling. So nested transactions take turns.
+ * For each running one, `turns` has the end of its last child. `own` is the number of `tx`.
+ */
+function withTurns(tx, turns = new Map(), own = 0) {
+  const nest = tx.transaction.bind(tx);
+  turns.set(own, Promise.resolve());
+  tx.transaction = async (work) => {
+    // The function of a child can use the `tx` of its parent.
+    const parent = [inNested.getStore(), own, 0].find((one) => turns.has(one));
+    const number = ++nNested;
+    const start = (inner) => inNested.run(number, work, withTurns(inner, turns, number));
+    const done = turns.get(parent).then(() => nest(start));
+    const forget = () => turns.delete(number);
+    turns.set(parent, done.then(forget, forget));
+    return done;
+  };
+  return tx;
+}
 
 const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
   static [orm.entityKind] = 'DebrosSession';
@@ -90,7 +114,8 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
     return aroundTransaction(() => this.#target.withSession(async (tx) => {
       await tx.begin({ readOnly: accessMode === 'read only', mode, timeout });
       const session = new Session(tx, dialect, schema, { ...this.#options, isTransaction: true });
-      const result = await work(new orm.SQLiteProxyTransaction('async', dialect, session, schema));
+      const result = await work(
+        withTurns(new orm.SQLiteProxyTransaction('async', dialect, session, schema)));
       await tx.commit();
       return result;
     }));
