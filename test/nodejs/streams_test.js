@@ -122,6 +122,17 @@ test('a signal and close() end those who wait', async () => {
   assert.deepEqual(await Promise.all(closed), [[], []]);
 });
 
+test('return() ends a consumer that waits, and costs no message an attempt', async () => {
+  const messages = streams.consume('orders', 'billing');
+  const next = messages.next();
+  await streams.list();
+  const ended = messages.return();
+  await streams.list();
+  await streams.append('orders', 'a');
+  assert.deepEqual([(await next).done, (await ended).done], [true, true]);
+  assert.equal((await streams.take('orders', 'billing')).messages[0].attempt, 1);
+});
+
 test('takes that wait hold up neither other requests nor close()', async () => {
   const small = await debros.connect(nodes.folders[0], { maxPending: 8 });
   const take = (wait) => small.streams.take('orders', 'billing', { wait });

@@ -2,6 +2,7 @@
 // Streams: messages that last. See docs/use/streams.md.
 
 const native = require('./native');
+const { offAbort, onAbort } = require('./abort');
 const { classes, fromNative } = require('./errors');
 const { checkOptions } = require('./options');
 const { PulledFeed } = require('./pulled-feed');
@@ -132,18 +133,38 @@ class Streams {
     return this.#link[wait > 0 ? 'wait' : 'request']('streamTake', args, options);
   }
 
-  async* consume(stream, consumer, options) {
+  /** A plain generator would end only after its take, whose message then has no reader. */
+  consume(stream, consumer, options) {
+    const stop = new AbortController();
+    const messages = this.#consume(stream, consumer, options, stop);
+    for (const name of ['return', 'throw']) {
+      const end = messages[name].bind(messages);
+      messages[name] = (value) => {
+        stop.abort();
+        return end(value);
+      };
+    }
+    return messages;
+  }
+
+  async* #consume(stream, consumer, options, stop) {
     checkOptions('streams.consume()', options, ['count']);
     const { count, signal, timeout } = options ?? {};
+    const abort = () => stop.abort(signal.reason);
     while (!this.#link.isClosing) {
       let taken;
+      signal?.throwIfAborted();
+      onAbort(signal, abort);
       try {
-        taken = await this.take(stream, consumer, { count, signal, timeout, wait: Infinity });
+        taken = await this.take(stream, consumer,
+          { count, signal: stop.signal, timeout, wait: Infinity });
       } catch (error) {
-        if (this.#link.isClosing) {
+        if (this.#link.isClosing || (stop.signal.aborted && !signal?.aborted)) {
           return;
         }
         throw error;
+      } finally {
+        offAbort(signal, abort);
       }
       for (const [i, message] of taken.messages.entries()) {
         signal?.throwIfAborted();
