@@ -66,6 +66,10 @@ test('a failed commit reaches the program in each form', async (t) => {
     await assert.rejects(db.transaction(work), /FOREIGN KEY/);
     assert.match(await db.transaction(work).catch(String), /FOREIGN KEY/);
   }
+  let handOut;
+  const handedOut = new Promise((resolve) => { handOut = resolve; });
+  handedOut.then((trx) => orphan(trx).then(trx.commit, trx.rollback));
+  await assert.rejects(db.transaction(handOut), /FOREIGN KEY/);
   const right = await db.transaction();
   await right('card').insert({ id: 1 });
   await right.commit();

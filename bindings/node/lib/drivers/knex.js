@@ -29,12 +29,12 @@ const isOfMigrator = (config) =>
 const toParams = (bindings = []) =>
   bindings.map((value) => (isDate(value) ? value.getTime() : value ?? null));
 
-const inFunctionOf = new AsyncLocalStorage(); // a transaction
+const inFunctionOf = new AsyncLocalStorage(); // the id of a transaction
 
 class Transaction extends KnexTransaction {
   _evaluateContainer(config, container) {
     this.keys = config?.enforceForeignCheck;
-    return inFunctionOf.run(this, () => super._evaluateContainer(config, container));
+    return inFunctionOf.run(this.txid, () => super._evaluateContainer(config, container));
   }
 
   /** Knex's own class for SQLite does not wait until the setting is back. */
@@ -58,6 +58,11 @@ class Transaction extends KnexTransaction {
     return this.query(connection, 'BEGIN;');
   }
 
+  then(...handlers) {
+    this.isAwaited = true;
+    return super.then(...handlers);
+  }
+
   commit(...args) {
     return this.#withOutcome(() => super.commit(...args));
   }
@@ -67,11 +72,11 @@ class Transaction extends KnexTransaction {
   }
 
   /**
-   * Knex's own commit() always succeeds, and only the transaction rejects. Outside the function
-   * of the transaction, as after `await knex.transaction()`, nobody sees that.
+   * Knex's own commit() always succeeds, and only the transaction rejects. Nobody sees that if
+   * its function has handed it out, as for `await knex.transaction()`.
    */
   #withOutcome(commit) {
-    if (inFunctionOf.getStore() === this) {
+    if (this.isAwaited || inFunctionOf.getStore() === this.txid) {
       return commit();
     }
     if (!this.isCompleted()) {
