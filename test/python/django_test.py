@@ -157,6 +157,13 @@ class Backend(unittest.TestCase):
             self.assertRaises(DatabaseError, transaction.savepoint_rollback, "unknown")
         self.assertEqual(self.stock(), 7)
 
+    def test_a_repeated_commit_warns(self):
+        transaction.set_autocommit(False)
+        self.addCleanup(transaction.set_autocommit, True)
+        Sale.objects.create(product_id=999999)
+        self.assertRaises(IntegrityError, transaction.commit)
+        self.assertWarnsRegex(UserWarning, "has failed", transaction.commit)
+
     def test_a_committed_block_never_runs_again(self):
         def work():
             Sale.objects.create(product=self.cup)

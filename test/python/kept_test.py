@@ -52,6 +52,18 @@ class Kept(unittest.TestCase):
                 batch.execute(INSERT, row)
         self.assertEqual(self.stored(), DIGITS * 20)
 
+    def test_a_write_after_its_block_warns(self) -> None:
+        db = package_test.node
+        for begin, write in (
+            (db.transaction, lambda tx: tx.execute("SELECT 1")),
+            (db.kv.transaction, lambda tx: tx.delete("late")),
+        ):
+            with begin() as tx:
+                write(tx)
+            write(tx)
+            with self.assertWarnsRegex(UserWarning, "never sent"):
+                del tx
+
     def test_the_parameters_of_a_stream(self) -> None:
         streams = [self.db.stream("SELECT :x", row) for row in rows()]
         self.assertEqual([x for [(x,)] in streams], DIGITS * 5)

@@ -18,7 +18,7 @@ from ._async_streams import AsyncStreams, Receipt, receipt_of
 from ._async_tx import AsyncTx, repeat
 from ._async_verify import AsyncVerify
 from ._errors import CanceledError, StateError
-from ._kept import kept_data, kept_message, kept_row, kept_rows, rows_to_send
+from ._kept import Unsent, kept_data, kept_message, kept_row, kept_rows, rows_to_send
 from ._reply import Reply
 from ._retry import ATTEMPTS, Mode
 from ._sql import Params, in_order
@@ -297,7 +297,7 @@ class AsyncTransaction:
     def __init__(self, native: _native.Connection, name: str) -> None:
         self._native = native
         self._name = name
-        self._statements: list[tuple[str, Sequence[Any]]] = []
+        self._statements: Unsent[tuple[str, Sequence[Any]]] = Unsent()
         self.results: list[Rows] = []
         """What each statement gave, after the block."""
 
@@ -326,7 +326,7 @@ class AsyncTransaction:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        statements, self._statements = self._statements, []
+        statements = self._statements.take()
         if error is None and statements:
             self.results = await self._native.transaction(self._name, statements)
 

@@ -12,7 +12,7 @@ from . import _native
 from ._async_feeds import AsyncWatch
 from ._errors import Error, LockLostError, Reason
 from ._holders import Holders
-from ._kept import kept_data
+from ._kept import Unsent, kept_data
 from ._reply import Reply
 from ._values import Entry
 
@@ -238,7 +238,7 @@ class AsyncKvTransaction:
     def __init__(self, native: _native.Connection, scope: Scope) -> None:
         self._native = native
         self._scope = scope
-        self._changes: list[_Change] = []
+        self._changes: Unsent[_Change] = Unsent()
         self.results: list[Entry] = []
         """What each change made of its key, after the block."""
 
@@ -284,6 +284,6 @@ class AsyncKvTransaction:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        changes, self._changes = self._changes, []
+        changes = self._changes.take()
         if error is None and changes:
             self.results = await self._native.kv_commit(self._scope, changes)

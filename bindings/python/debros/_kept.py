@@ -5,6 +5,7 @@ A wrong argument stays as it is. The compiled part refuses it, and says where it
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, TypeVar
 
@@ -14,6 +15,21 @@ T = TypeVar("T")
 Hook = Callable[[Sequence[Any]], Sequence[Any]]
 
 _are_plain = PLAIN.issuperset
+_UNSENT = "writes of a transaction() were never sent: make them inside its `with` block"
+
+
+class Unsent(list[T]):
+    """The writes of a transaction() until the end of its block."""
+
+    def take(self) -> list[T]:
+        """Returns them, and forgets them."""
+        writes = self.copy()
+        self.clear()
+        return writes
+
+    def __del__(self) -> None:
+        if self:
+            warnings.warn(_UNSENT, stacklevel=2)
 
 
 def kept_data(data: T) -> T | bytes:

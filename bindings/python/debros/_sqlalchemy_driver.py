@@ -71,7 +71,8 @@ class Connection(dbapi.Connection):
         return StreamCursor(self) if streams else Cursor(self)
 
     def commit(self) -> None:
-        self._is_in_begin = False
+        """SQLAlchemy itself refuses to repeat a commit that has failed."""
+        self._is_in_begin = self._has_failed_commit = False
         super().commit()
 
     def rollback(self) -> None:

@@ -777,7 +777,7 @@ class Connection:
         try:
             _call(self._session.drive, self._machine.commit(), (), self._tx_timeout)
         except Error:
-            self._has_failed_commit = self._unsaved.has_writes
+            self._has_failed_commit = not self._has_only_read
             raise
         attempt.is_committed = True
         attempt.has_stored |= not self._has_only_read
@@ -844,7 +844,8 @@ class Connection:
         Writes of autocommit stay, and NotSupportedError says so. While another exception is
         being handled, it is only a warning, so that the caller sees the first exception.
         """
-        self._send_waiting()
+        with contextlib.suppress(Error):  # executemany() raises it again
+            self._send_waiting()
         has_written, holds_schema = self._has_written, self._holds_schema
         self._database()
         with self._turn:
