@@ -356,7 +356,16 @@ void an_end_that_was_not_started_still_happens(void ** /*state*/)
     sql.transaction([&](debros::Tx &tx) { insert(tx, 2).commit().get(); });
     sql.transaction([&](debros::Tx &tx) { return insert(tx, 4).commit(); }).get();
     sql.transaction([&](debros::Tx &tx) { (void)insert(tx, 8).rollback(); });
-    sql.transaction([](debros::Tx &tx) { debros::Tx(std::move(tx)).commit().get(); });
+    int n_runs = 0;
+    try {
+        sql.transaction([&](debros::Tx &tx) {
+            n_runs++;
+            debros::Tx(std::move(tx)).commit().get();
+            throw debros::Error(DEBROS_ECONFLICT, "of a later call");
+        });
+    } catch (const debros::Error &) {
+        assert_int_equal(n_runs, 1);
+    }
     try {
         sql.transaction(
             [&](debros::Tx &tx) { debros::Tx other = std::move(insert(tx, 16)); });

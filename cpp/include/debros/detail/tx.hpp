@@ -235,7 +235,7 @@ class Tx : private TxRef
     }
     Tx(Tx &&other) noexcept
         : TxRef(other), is_open_(std::exchange(other.is_open_, false)),
-          end_(std::move(other.end_)), is_abandoned_(std::move(other.is_abandoned_))
+          end_(std::move(other.end_)), fate_(std::move(other.fate_))
     {
     }
     Tx &operator=(Tx other) noexcept
@@ -243,13 +243,15 @@ class Tx : private TxRef
         std::swap<TxRef>(*this, other);
         std::swap(is_open_, other.is_open_);
         end_.swap(other.end_);
-        is_abandoned_.swap(other.is_abandoned_);
+        fate_.swap(other.fate_);
         return *this;
     }
     ~Tx()
     {
-        if (is_abandoned_) {
-            *is_abandoned_ = lacks_end();
+        if (fate_) {
+            *fate_ = lacks_end()            ? Fate::abandoned
+                     : may_have_committed() ? Fate::may_have_committed
+                                            : Fate::other;
         }
         try {
             if (lacks_end() || has_dropped(detail::TxCall::rolls_back)) {
@@ -316,7 +318,9 @@ class Tx : private TxRef
 
     bool is_open_ = true;
     std::shared_ptr<detail::Call> end_;
-    std::shared_ptr<std::atomic<bool>> is_abandoned_; // for Sql::transaction()
+    // For Sql::transaction(), whose function can move this object and destroy it.
+    enum class Fate { other, abandoned, may_have_committed };
+    std::shared_ptr<std::atomic<Fate>> fate_;
 };
 
 // How long to wait after conflict number `n_conflicts`, counted from 1. The time is
@@ -362,14 +366,15 @@ std::invoke_result_t<F &, Tx &> Sql::transaction(F work, TxMode mode,
                                                  unsigned attempts) const
 {
     for (unsigned attempt = 1;; attempt++) {
+        auto fate = std::make_shared<std::atomic<Tx::Fate>>(Tx::Fate::other);
         std::optional<Tx> begun;
         try {
             Tx &tx = begun.emplace(begin(mode_of_attempt(mode, attempt)).get());
-            tx.is_abandoned_ = std::make_shared<std::atomic<bool>>(false);
-            auto commit = [&tx, is_abandoned = tx.is_abandoned_] {
+            tx.fate_ = fate;
+            auto commit = [&tx, &fate] {
                 if (tx.lacks_end()) {
                     tx.commit().get();
-                } else if (*is_abandoned) {
+                } else if (*fate == Tx::Fate::abandoned) {
                     throw Error(DEBROS_ESTATE,
                                 "the function has moved its Tx, whose destructor has "
                                 "rolled back: pass it on by reference");
@@ -386,6 +391,7 @@ std::invoke_result_t<F &, Tx &> Sql::transaction(F work, TxMode mode,
         } catch (const Error &error) {
             if (error.err() != DEBROS_ECONFLICT || attempt >= attempts ||
                 error.reason() == DEBROS_REASON_STALE_RECEIPT ||
+                *fate == Tx::Fate::may_have_committed ||
                 (begun && begun->may_have_committed())) {
                 throw;
             }
