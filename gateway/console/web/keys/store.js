@@ -36,15 +36,15 @@ export function store(ns, signal) {
     /** @type {Record<string, string>} */
     const headers = version === null ? { 'If-None-Match': '*' } : { 'If-Match': `"${version}"` };
     const path = `kv/${toUrl(key)}${ttlMs ? `?ttl_ms=${ttlMs}` : ''}`;
+    const start = performance.now();
     try {
       await request(path, { ns, method, headers, body });
     } catch (error) {
       if (!(error instanceof ApiError) || error.status !== 412) throw error;
       // The browser sends a request again if its answer is lost. The first copy may have written.
       const now = await read(key);
-      if (now && body ? toHex(now.value) === toHex(body) && !now.ttlMs === !ttlMs : !now && !body) {
-        return;
-      }
+      const hasTtl = Math.abs((now?.ttlMs ?? 0) - ttlMs) <= (ttlMs && performance.now() - start);
+      if (now && body ? hasTtl && toHex(now.value) === toHex(body) : !now && !body) return;
       throw version === null ? new Error('This key exists already.') : changedMeanwhile();
     }
   }
