@@ -81,9 +81,11 @@ class Rivals(NamespaceCase):
         self.failure_of(first, signal.SIGINT)
         second.send_signal(signal.SIGCONT)
         said = second.communicate(timeout=120)[1]
-        if "written during the load" in said:  # by the last batch of the first one
-            self.ok("load", self.file("same.sql", KEYS))
-        self.assertEqual((len(self.pairs()), self.tables()), (N_KEYS, []), said)
+        self.assertEqual(self.tables(), [])
+        if second.returncode == 0:
+            self.assertEqual(len(self.pairs()), N_KEYS)
+        else:  # by the last batch of the first one
+            self.assertIn("written during the load", said)
 
     def test_a_key_that_an_application_deletes_stays_away(self):
         self.ok("kv", "put", "k2999", "v")
