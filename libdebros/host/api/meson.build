@@ -31,6 +31,7 @@ lib_api = static_library('dbr_api', files(
   'recover/addresses.c',
   'recover/groups.c',
   'recover/guard.c',
+  'recover/lone_replicas.c',
   'recover/recover.c',
   'restore/checks.c',
   'restore/keys.c',

@@ -2,6 +2,7 @@
 import glob
 import json
 import os
+import shutil
 import socket
 import tempfile
 from typing import Any
@@ -73,6 +74,23 @@ class Recovery(FolderCase):
         self.cluster.start(2)
         self.assertEqual(self.value(1), "later")
         self.assertEqual(self.holders(), [1, 2, 3])
+
+    def test_an_old_copy_of_the_only_member_gives_no_version_again(self) -> None:
+        self.up(1)
+        folder = self.cluster.dir(1)
+        self.cluster.kill()
+        shutil.copytree(folder, folder + ".old")
+        self.cluster.start(1)
+        for _ in range(20):
+            put = eventually(self.cluster.json, 1, "kv", "put", "k", "lost", "-n", "shop")
+        self.version = put["version"]
+        self.cluster.kill()
+        shutil.rmtree(folder)
+        os.rename(folder + ".old", folder)
+        self.assertEqual(self.recover(1).returncode, 0)
+        self.cluster.start(1)
+        self.assertEqual(self.value(1), "v")
+        self.versions_rise(1)
 
     @soak
     def test_the_last_member_recovers_everything(self) -> None:

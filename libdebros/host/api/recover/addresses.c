@@ -5,7 +5,7 @@
 #include "consensus/configuration.h"
 #include "runtime/folder_address.h"
 
-static debros_bytes last_configuration(const struct dbr_log_state *log)
+debros_bytes dbr_recover_last_configuration(const struct dbr_log_state *log)
 {
     for (size_t i = log->n_entries; i-- > 0;) {
         if (log->entries[i].type == DBR_ENTRY_CHANGE) {
@@ -46,7 +46,7 @@ int dbr_recover_addresses_complete(struct dbr_buf *lines,
     struct dbr_multiaddr addrs[DBR_FOLDER_MAX_ADDRS];
     struct dbr_configuration last = {0};
     char self[DBR_PEER_ID_TEXT_SIZE];
-    int err = dbr_configuration_decode(&last, last_configuration(from->log));
+    int err = dbr_configuration_decode(&last, dbr_recover_last_configuration(from->log));
     if (err != 0) {
         return dbr_detail_set(detail, err, "%s: the voters cannot be read: %s",
                               from->folder, debros_strerror(err));

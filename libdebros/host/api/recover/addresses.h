@@ -19,5 +19,7 @@ struct dbr_address_sources {
 int dbr_recover_addresses_complete(struct dbr_buf *lines,
                                    const struct dbr_address_sources *from,
                                    debros_detail *detail);
+/* Committed or not. */
+debros_bytes dbr_recover_last_configuration(const struct dbr_log_state *log);
 
 #endif

@@ -8,7 +8,6 @@
 #include "cluster/recovery/recovery.h"
 #include "command/codec.h"
 #include "runtime/replicas/folders.h"
-#include "runtime/replicas/storage.h"
 
 #define NAMED_MAX 4 /* stopped folders in a message */
 
@@ -51,14 +50,10 @@ static bool has_folder(struct dbr_fs *fs, const struct dbr_replica_info *info)
     return dbr_replica_folder_is_whole(fs, path);
 }
 
-/* Describes its log. The index is 0 if the replica has no data. */
-static int look_at(debros_recovery *out, const struct dbr_store_config *config,
-                   const struct dbr_replica_info *info, debros_detail *detail)
+int dbr_recover_open_replica(struct dbr_replica_storage *out,
+                             const struct dbr_store_config *config,
+                             const struct dbr_replica_info *info, debros_detail *detail)
 {
-    struct dbr_replica_storage storage = {0};
-    out->term = 0;
-    out->index = 0;
-    out->time_ms = 0;
     if (!has_folder(config->fs, info)) {
         return 0;
     }
@@ -67,14 +62,27 @@ static int look_at(debros_recovery *out, const struct dbr_store_config *config,
     if (job == NULL) {
         return dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory");
     }
-    dbr_replica_storage_run(&storage, job, config);
+    dbr_replica_storage_run(out, job, config);
     int err = job->status;
     if (err != 0) {
         (void)dbr_detail_set(detail, err, "%s", job->detail.text);
-    } else {
-        dbr_recover_describe_log(out, dbr_log_state(storage.log));
     }
     dbr_replica_job_destroy(job);
+    return err;
+}
+
+/* Describes its log. The index is 0 if the replica has no data. */
+static int look_at(debros_recovery *out, const struct dbr_store_config *config,
+                   const struct dbr_replica_info *info, debros_detail *detail)
+{
+    struct dbr_replica_storage storage = {0};
+    out->term = 0;
+    out->index = 0;
+    out->time_ms = 0;
+    int err = dbr_recover_open_replica(&storage, config, info, detail);
+    if (storage.log != NULL) {
+        dbr_recover_describe_log(out, dbr_log_state(storage.log));
+    }
     dbr_replica_storage_close(&storage);
     return err;
 }

@@ -5,6 +5,8 @@
 #define DBR_API_RECOVER_GROUPS_H
 
 #include "base/buf.h"
+#include "frame/replicas.h"
+#include "runtime/replicas/storage.h"
 #include "store/store.h"
 
 /* Zeroed: empty. */
@@ -31,6 +33,10 @@ int dbr_recovered_groups_write_requests(const struct dbr_recovered_groups *group
                                         debros_detail *detail);
 void dbr_recovered_groups_finish(struct dbr_recovered_groups *groups);
 
+/* `out` stays closed after an error, and if the replica has no folder. */
+int dbr_recover_open_replica(struct dbr_replica_storage *out,
+                             const struct dbr_store_config *config,
+                             const struct dbr_replica_info *info, debros_detail *detail);
 /* Fills `term`, `index` and `time_ms`. */
 void dbr_recover_describe_log(debros_recovery *out, const struct dbr_log_state *log);
 

@@ -9,6 +9,7 @@
 #include "api/recover/addresses.h"
 #include "api/recover/groups.h"
 #include "api/recover/guard.h"
+#include "api/recover/lone_replicas.h"
 #include "base/check.h"
 #include "base/detail.h"
 #include "cluster/members/members.h"
@@ -37,6 +38,7 @@ struct folder {
     struct dbr_buf addresses; /* debros_recovery has no room for all */
     struct dbr_buf relayed;   /* those of members that need a relay */
     int64_t leap_ms;
+    bool is_alone; /* it knows no other member, or has given them up */
 };
 
 /* ---- What is there --------------------------------------------------------------- */
@@ -112,6 +114,7 @@ static int look(struct folder *f, debros_recovery *out, debros_detail *detail)
             f->fs->root);
     }
     err = read_members(f, out, detail);
+    f->is_alone = out->may_lose_groups || f->addresses.len == 0;
     return err != 0
                ? err
                : dbr_recovered_groups_look(&f->groups, config, f->store, out, detail);
@@ -188,7 +191,8 @@ static int write_beginning(struct folder *f, debros_detail *detail)
                        debros_strerror(err));
     }
     dbr_arena_finish(&arena);
-    return err;
+    return err == 0 && f->is_alone ? dbr_lone_replicas_leap(c, leap, f->leap_ms, detail)
+                                   : err;
 }
 
 /* cluster.json is written first. With the old one, a node that starts after a crash in

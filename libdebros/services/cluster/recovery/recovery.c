@@ -94,6 +94,13 @@ static const char note_recovery[] =
     "REPLACE INTO cluster SELECT " KEY_RECOVERY("debros_index()") ", ?1 WHERE " HAS_RUN;
 /* clang-format on */
 
+void dbr_recovery_skip(struct dbr_commands *c, uint64_t index)
+{
+    debros_value to = dbr_sql_integer(index);
+    dbr_commands_add(c, NULL, begin_gap, NULL, 0);
+    dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES('gap_to', ?1)", &to, 1);
+}
+
 void dbr_recovery_mark(struct dbr_commands *c, uint64_t index)
 {
     debros_value to = dbr_sql_integer(index);
@@ -102,8 +109,7 @@ void dbr_recovery_mark(struct dbr_commands *c, uint64_t index)
     dbr_commands_add(c, NULL, raise_numbers, numbers, 2);
     dbr_commands_add(c, NULL, keep_earlier, NULL, 0);
     dbr_commands_add(c, NULL, note_recovery, &to, 1);
-    dbr_commands_add(c, NULL, begin_gap, NULL, 0);
-    dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES('gap_to', ?1)", &to, 1);
+    dbr_recovery_skip(c, index);
     dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES('recovered', debros_index())",
                      NULL, 0);
 }

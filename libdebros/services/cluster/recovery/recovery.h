@@ -29,6 +29,8 @@
 
 /* ---- Group 0 is lost ---- */
 
+/* In any group: notes that its log skips the entries up to `index`. */
+void dbr_recovery_skip(struct dbr_commands *c, uint64_t index);
 /* The last statements of the transaction of dbr_commands_recover(). The log then goes on
  * behind `index`. */
 void dbr_recovery_mark(struct dbr_commands *c, uint64_t index);

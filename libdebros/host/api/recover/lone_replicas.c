@@ -1,0 +1,82 @@
+#include "api/recover/lone_replicas.h"
+
+#include "api/recover/addresses.h"
+#include "api/recover/groups.h"
+#include "base/detail.h"
+#include "cluster/recovery/recovery.h"
+#include "consensus/configuration.h"
+#include "frame/bootstrap.h"
+#include "runtime/replicas/folders.h"
+#include "runtime/replicas/log_leap.h"
+
+struct leap {
+    const struct dbr_recover_config *config;
+    uint64_t home;
+    int64_t wall_ms;
+    debros_detail why;
+};
+
+static bool is_lone(const struct dbr_log *log, uint64_t number)
+{
+    struct dbr_configuration last = {0};
+    debros_bytes bytes = dbr_recover_last_configuration(dbr_log_state(log));
+    bool is_so = dbr_configuration_decode(&last, bytes) == 0 && last.n == 1 &&
+                 last.servers->id == number;
+    dbr_configuration_finish(&last);
+    return is_so;
+}
+
+static int write_leap(struct leap *leap, const struct dbr_replica_storage *of,
+                      uint64_t number)
+{
+    uint64_t index = dbr_log_leap_index(of->log, of->store, leap->home, leap->wall_ms);
+    struct dbr_log_op *ops = NULL;
+    struct dbr_commands commands;
+    struct dbr_arena arena;
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&commands, &arena);
+    dbr_recovery_skip(&commands, index);
+    struct dbr_beginning b = {.arena = &arena,
+                              .state = dbr_log_state(of->log),
+                              .commands = &commands,
+                              .server = number,
+                              .rng = leap->config->rng,
+                              .wall_ms = leap->config->wall_ms};
+    dbr_peer_id_from_key(&b.node, leap->config->node_key);
+    int err = dbr_bootstrap_begin(&ops, &b) == 0
+                  ? dbr_log_leap(of->log, of->store, ops, index, &leap->why)
+                  : dbr_detail_set(&leap->why, DEBROS_ENOMEM, "out of memory");
+    dbr_arena_finish(&arena);
+    return err == DBR_LOG_LEAP_DIFFERS ? 0 : err; /* the other databases can go on */
+}
+
+/* A group whose _system is damaged serves nothing, and must not keep the others back. */
+static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
+{
+    struct dbr_replica_storage storage = {0};
+    struct dbr_store_config alone = leap->config->store;
+    alone.checkpoint_pages = 0;
+    alone.dirty_pages = 0;
+    int err = dbr_recover_open_replica(&storage, &alone, info, &leap->why);
+    if (storage.log != NULL && is_lone(storage.log, info->number) &&
+        dbr_store_system_fault(storage.store)[0] == '\0') {
+        err = write_leap(leap, &storage, info->number);
+    }
+    dbr_replica_storage_close(&storage);
+    return err;
+}
+
+int dbr_lone_replicas_leap(const struct dbr_recover_config *config, uint64_t home,
+                           int64_t wall_ms, debros_detail *detail)
+{
+    struct leap leap = {.config = config, .home = home, .wall_ms = wall_ms};
+    struct dbr_replica_folders folders;
+    int err = dbr_replica_folders_find(&folders, config->store.fs, &leap.why);
+    for (size_t i = 0; i < folders.n && err == 0; i++) {
+        if (folders.items[i].state == DBR_REPLICA_STARTING) {
+            err = leap_if_lone(&leap, &folders.items[i]);
+        }
+    }
+    dbr_replica_folders_finish(&folders);
+    return err == 0 ? 0 : dbr_detail_set(detail, err, "%s", leap.why.text);
+}
