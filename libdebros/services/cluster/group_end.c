@@ -7,8 +7,15 @@
 #define IS_AT_REST \
     "state IN ('new', 'open') AND id NOT IN (SELECT giver FROM " GONE ") " \
     "AND id NOT IN (SELECT taker FROM " GONE ")"
+#define IS_ARCHIVED \
+    "id NOT IN (SELECT id FROM " VACATED_GROUPS " " \
+    "WHERE time >= " VALUE_OF("'archived_until'") " " \
+    "AND abs(unixepoch('now') - time) < 86400)"
+#define NOTE_VACATED(places) \
+    "REPLACE INTO cluster SELECT DISTINCT " KEY_VACATED("place") ", unixepoch('now') " \
+    "FROM " places " WHERE place <> 0 AND " HAS_ROW("'archived_until'")
 #define IDLE_GROUPS \
-    "SELECT id FROM groups WHERE " IS_AT_REST " " \
+    "SELECT id FROM groups WHERE " IS_AT_REST " AND " IS_ARCHIVED " " \
     "AND id NOT IN (SELECT place FROM " PLACES ")"
 #define OLDEST  IDLE_GROUPS " ORDER BY id LIMIT 1"
 #define SURPLUS \
@@ -25,6 +32,18 @@ static const char require_no_namespace[] =
     REQUIRE "NOT EXISTS(SELECT 1 FROM " OWN_NAMES " AND " IS_TAKEN("name") ")";
 /* clang-format on */
 
+void dbr_group_end_note_move(struct dbr_commands *c, uint32_t source)
+{
+    const debros_value id = dbr_sql_integer(source);
+    dbr_commands_add(c, NULL, NOTE_VACATED("(SELECT ?1 AS place)"), &id, 1);
+}
+
+void dbr_group_end_note_erasure(struct dbr_commands *c, const char *ns)
+{
+    const debros_value name = dbr_sql_text(ns);
+    dbr_commands_add(c, NULL, NOTE_VACATED(PLACES_OF_ALL("?1")), &name, 1);
+}
+
 static void end_groups(struct dbr_commands *c, const char *leave, const char *delete,
                        const debros_value *params, size_t n_params)
 {
@@ -33,6 +52,7 @@ static void end_groups(struct dbr_commands *c, const char *leave, const char *de
     /* Also the rows of targets that were canceled. */
     dbr_commands_add(c, NULL, DELETE_ALL(VOTED_GROUPS WITHOUT_GROUP), NULL, 0);
     dbr_commands_add(c, NULL, DELETE_ALL(PINNED_GROUPS WITHOUT_GROUP), NULL, 0);
+    dbr_commands_add(c, NULL, DELETE_ALL(VACATED_GROUPS WITHOUT_GROUP), NULL, 0);
 }
 
 void dbr_group_end_one_idle(struct dbr_commands *c)
@@ -73,6 +93,10 @@ void dbr_group_end_named(struct dbr_commands *c, uint64_t group, bool forgets)
         DEBROS_ECONFLICT, 0,
         "the group keeps the names of erased namespaces, so that their versions and lock "
         "numbers go on rising: if no program needs that, add --forget-names"};
+    static const struct dbr_refusal not_archived = {
+        DEBROS_ESTATE, 0,
+        "the archive may lack the last writes of the group: try again after the next "
+        "report of the archiver, by default within 5 minutes"};
     const debros_value id = dbr_sql_integer(group);
     dbr_commands_add(c, &no_group, REQUIRE HAS_ROW("'groups'"), NULL, 0);
     dbr_commands_add(c, &no_group, REQUIRE "?1 IN (SELECT id FROM groups)", &id, 1);
@@ -80,6 +104,9 @@ void dbr_group_end_named(struct dbr_commands *c, uint64_t group, bool forgets)
                      REQUIRE "?1 IN (SELECT id FROM groups WHERE " IS_AT_REST ")", &id,
                      1);
     dbr_commands_add(c, &has_namespace, require_no_namespace, &id, 1);
+    dbr_commands_add(c, &not_archived,
+                     REQUIRE "?1 IN (SELECT id FROM groups WHERE " IS_ARCHIVED ")", &id,
+                     1);
     if (forgets) {
         dbr_commands_add(c, NULL, DELETE_ALL(OWN_NAMES), &id, 1);
     }

@@ -105,6 +105,9 @@
 #define PLACES_OF_ALL(ns) \
     "(SELECT value AS place FROM cluster WHERE key = " KEY_PLACE(ns) " OR " \
     IS_PARTITION_OF("key", KEY_PLACE(ns)) ")"
+/* With an archive: the Unix time at which a namespace has last left the group. */
+#define KEY_VACATED(group) "'vacated:' || " group
+#define VACATED_GROUPS     SCHEMA_NUMBERED("vacated:", "id", "time")
 
 /* See placement/rows.h. `id` is the group or replica in `what`, or 0. */
 #define PLACEMENT \

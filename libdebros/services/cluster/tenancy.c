@@ -2,6 +2,7 @@
 
 #include "access/access.h"
 #include "base/check.h"
+#include "cluster/group_end.h"
 #include "cluster/internal.h"
 #include "command/archive.h"
 #include "command/types.h"
@@ -454,4 +455,5 @@ void dbr_tenancy_end_erase(struct dbr_commands *c, const char *ns, uint64_t inde
 {
     debros_value params[] = {dbr_sql_text(ns), dbr_sql_integer(index)};
     dbr_commands_add(c, NULL, free_name, params, 2);
+    dbr_group_end_note_erasure(c, ns);
 }

@@ -1,4 +1,5 @@
 """The commands of placement, on four real nodes."""
+import time
 from typing import Any
 
 from harness import ClusterCase
@@ -41,6 +42,31 @@ class Placement(ClusterCase):
         self.fails(self.cluster.run(1, "cluster", "remove", gone), 4, "removed already")
         self.assertEqual(self.members(), set(peers.values()) - {gone})
         self.assertEqual(self.cluster.json(1, "kv", "get", "k", "-n", "shop")["value"], "v")
+
+
+class WithArchive(ClusterCase):
+    nodes = 1
+
+    def groups(self) -> set[int]:
+        return {row["group"] for row in self.cluster.json(1, "group", "list")}
+
+    def report(self, age_s: int) -> None:
+        self.cluster.json(1, "ns", "set", "*", f"archived_until={int(time.time()) - age_s}")
+
+    def test_a_group_ends_only_when_its_writes_are_archived(self) -> None:
+        for ns in "moved", "erased":
+            self.cluster.json(1, "ns", "create", ns, "--group", "new")
+        self.report(60)
+        self.cluster.json(1, "ns", "drop", "erased", "--now", "--yes")
+        self.cluster.json(1, "ns", "move", "moved")
+        eventually(lambda: "archive" in self.cluster.run(1, "group", "end", "1").stderr)
+        self.cluster.json(1, "ns", "move", "default")
+        self.fails(self.cluster.run(1, "group", "end", "2", "--forget-names"), 5, "archive")
+        self.assertEqual(self.groups(), {0, 1, 2, 3, 4})
+        self.report(-2)
+        self.cluster.json(1, "group", "end", "2", "--forget-names")
+        self.cluster.json(1, "ns", "move", "default")
+        self.assertEqual(self.groups(), {0, 3, 4, 5})
 
 
 if __name__ == "__main__":

@@ -340,6 +340,7 @@ void dbr_ns_move_finish(struct dbr_commands *c, const struct dbr_ns_move *move)
         c, NULL,
         DELETE_ALL(SWITCHED_TARGETS " WHERE target NOT IN (SELECT taker FROM " GONE ")"),
         NULL, 0);
+    dbr_group_end_note_move(c, move->source);
     dbr_groups_raise(c, move->source);
 }
 
