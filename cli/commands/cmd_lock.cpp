@@ -75,9 +75,12 @@ int watch_over(const Supervisor &supervisor, debros::Lock &lock)
         supervisor.renew(lock.left());
     }
     if (!lock.release() || end->is_lost) {
-        throw Failure(
-            exit_unavailable,
-            "the lock was lost because it could not be renewed: the command was ended");
+        std::string fate = end->is_lost ? "was ended"
+                                        : "has run to its end, with the exit code " +
+                                              std::to_string(code_of(end->status));
+        throw Failure(exit_unavailable,
+                      "the lock was lost because it could not be renewed: the command " +
+                          fate);
     }
     return code_of(end->status);
 }
