@@ -165,7 +165,15 @@ void require_complete(Reader &reader, const AllSpans &all, const std::string &of
         if (!timeline.has_namespace(of)) {
             advice = "use that moment if it was dropped, or wait if it has moved";
         }
-        require("the namespace " + of, end_of_spans(spans_of(reader, all, of)));
+        archive::Spans spans = spans_of(reader, all, of);
+        require("the namespace " + of, end_of_spans(spans));
+        auto has_it = [until_ms](const archive::Span &span) {
+            return span.from_ms <= until_ms && until_ms <= span.until_ms;
+        };
+        if (std::none_of(spans.begin(), spans.end(), has_it)) {
+            reader.warn(moment_text(until_ms) + " is outside the spans of " + of +
+                        ", so that moment cannot be restored");
+        }
     }
 }
 

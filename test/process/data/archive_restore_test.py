@@ -169,6 +169,9 @@ class Restore(FolderCase):
         self.fails(self.extract(of="unknown"), 4, "unknown")
         self.assertEqual(self.read("status", "--until", max(self.moments)).returncode, 0)
         self.assertEqual(self.read("status", "--until", now()).returncode, 5)
+        for moment in self.in_gap, before["until"]:
+            said = self.read("status", "--of", "shop", "--until", moment).stderr
+            self.assertEqual("cannot be restored" in said, moment == self.in_gap, said)
 
     def check_without(self, path: Path, moment: str | None) -> bool:
         """Whether the restore has needed the object."""
