@@ -142,7 +142,9 @@ class Archiver::Machine
     {
         int64_t until_ms = never_ms;
         for (const auto &[id, group] : groups_) {
-            until_ms = group.is_live ? std::min(until_ms, group.until_ms) : until_ms;
+            if (group.is_live || !group.is_drained) {
+                until_ms = std::min(until_ms, group.until_ms);
+            }
         }
         return until_ms == never_ms ? 0 : until_ms;
     }

@@ -360,6 +360,25 @@ static void a_move_is_no_gap_and_its_source_goes_later(void **)
     assert_int_equal(list_logs(w.bucket).size(), 2);
 }
 
+static void a_group_that_a_namespace_has_left_holds_the_note_back(void **)
+{
+    World w;
+    w.cluster.move("shop");
+    w.pass(2, "shop");
+    w.cluster.write("shop");
+    int64_t written_ms = w.cluster.now_ms;
+    w.cluster.erase("shop");
+    w.cluster.now_ms += hour_ms;
+    w.restart();
+    for (int n = 0; n < 100 && w.archiver->archived_until() <= written_ms; n++) {
+        auto job = w.archiver->poll(w.now());
+        assert_non_null(job.get());
+        job->run(w.cluster, w.store);
+        w.archiver->done(std::move(job), w.now());
+    }
+    assert_true(w.spans("shop").back().until_ms >= written_ms);
+}
+
 static void an_heir_takes_the_place_of_a_lost_group(void **)
 {
     World w;
@@ -1491,6 +1510,7 @@ int main()
         cmocka_unit_test(a_late_erasure_does_not_say_that_a_state_has_lasted),
         cmocka_unit_test(idle_namespaces_cost_nothing_and_hold_no_log),
         cmocka_unit_test(a_move_is_no_gap_and_its_source_goes_later),
+        cmocka_unit_test(a_group_that_a_namespace_has_left_holds_the_note_back),
         cmocka_unit_test(an_heir_takes_the_place_of_a_lost_group),
         cmocka_unit_test(a_lost_answer_to_the_first_put_leaves_no_hole),
         cmocka_unit_test(an_archiver_without_its_bucket_lets_its_claim_end),
