@@ -92,6 +92,19 @@ class Recovery(FolderCase):
         self.assertEqual(self.value(1), "v")
         self.versions_rise(1)
 
+    def test_a_damaged_group_of_the_only_member_stops_no_recovery(self) -> None:
+        self.up(1)
+        self.cluster.stop()
+        [path] = glob.glob(f"{self.cluster.dir(1)}/groups/*/db/_system.db")
+        with open(path, "r+b") as file:
+            file.seek(3 * 4096)  # Only a write needs this page.
+            file.write(b"\xff" * 4096)
+        done = self.recover(1)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("can fall in group 1", done.stderr)
+        self.cluster.start(1)
+        eventually(self.cluster.json, 1, "kv", "put", "k", "v")
+
     @soak
     def test_the_last_member_recovers_everything(self) -> None:
         self.up(3)

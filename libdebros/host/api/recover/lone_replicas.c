@@ -14,6 +14,7 @@ struct leap {
     uint64_t home;
     int64_t wall_ms;
     debros_detail why;
+    uint32_t damaged; /* a group that could not leap; 0: none */
 };
 
 static bool is_lone(const struct dbr_log *log, uint64_t number)
@@ -24,6 +25,15 @@ static bool is_lone(const struct dbr_log *log, uint64_t number)
                  last.servers->id == number;
     dbr_configuration_finish(&last);
     return is_so;
+}
+
+/* An entry that meets the damage would stay in the log, and stop each start. */
+static bool has_damaged_system(struct dbr_store *store)
+{
+    struct dbr_bulk_job job = {
+        .type = DBR_BULK_SCRUB, .len = SIZE_MAX, .ns = DBR_SQL_SYSTEM_NAMESPACE};
+    dbr_store_bulk(store, &job);
+    return job.differs || job.n_damaged > 0;
 }
 
 static int write_leap(struct leap *leap, const struct dbr_replica_storage *of,
@@ -47,10 +57,10 @@ static int write_leap(struct leap *leap, const struct dbr_replica_storage *of,
                   ? dbr_log_leap(of->log, of->store, ops, index, &leap->why)
                   : dbr_detail_set(&leap->why, DEBROS_ENOMEM, "out of memory");
     dbr_arena_finish(&arena);
-    return err == DBR_LOG_LEAP_DIFFERS ? 0 : err; /* the other databases can go on */
+    return err;
 }
 
-/* A group whose _system is damaged serves nothing, and must not keep the others back. */
+/* A damaged database must not keep the others back. */
 static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
 {
     struct dbr_replica_storage storage = {0};
@@ -58,9 +68,14 @@ static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
     alone.checkpoint_pages = 0;
     alone.dirty_pages = 0;
     int err = dbr_recover_open_replica(&storage, &alone, info, &leap->why);
-    if (storage.log != NULL && is_lone(storage.log, info->number) &&
-        dbr_store_system_fault(storage.store)[0] == '\0') {
-        err = write_leap(leap, &storage, info->number);
+    if (storage.log != NULL && is_lone(storage.log, info->number)) {
+        err = has_damaged_system(storage.store)
+                  ? DBR_LOG_LEAP_DIFFERS
+                  : write_leap(leap, &storage, info->number);
+        if (err == DBR_LOG_LEAP_DIFFERS) {
+            leap->damaged = info->group;
+            err = 0;
+        }
     }
     dbr_replica_storage_close(&storage);
     return err;
@@ -78,5 +93,11 @@ int dbr_lone_replicas_leap(const struct dbr_recover_config *config, uint64_t hom
         }
     }
     dbr_replica_folders_finish(&folders);
+    if (leap.damaged != 0) {
+        dbr_detail_set(detail, 0,
+                       "versions and lock numbers can fall in group %u: a database there "
+                       "is damaged",
+                       leap.damaged);
+    }
     return err == 0 ? 0 : dbr_detail_set(detail, err, "%s", leap.why.text);
 }
