@@ -58,6 +58,18 @@ test('a nested transaction that fails takes no row of its siblings', async () =>
   assert.deepEqual(await moneyOf(db.$client), [100, 0, 3, 4, 5, 6, 7]);
 });
 
+test('a nested transaction can use the tx of its parent, also in that of another db', async () => {
+  const [db, other] = [await open(), await open()];
+  await db.transaction((x) => other.transaction(async (y) => {
+    await assert.rejects(x.transaction(async (inner) => {
+      await inner.insert(account).values({ id: 3, money: 3 });
+      await assert.rejects(y.transaction(() => x.transaction(async (last) => last.rollback())));
+      inner.rollback();
+    }), /Rollback/);
+  }));
+  assert.deepEqual(await moneyOf(db.$client), [100, 0]);
+});
+
 test('concurrent transactions lose no update', async () => {
   const db = await open();
   await times(5, () => retryOnConflict(() => db.transaction(async (tx) => {

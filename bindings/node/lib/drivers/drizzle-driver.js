@@ -46,24 +46,26 @@ const dialectClass = (orm) => class Dialect extends orm.SQLiteAsyncDialect {
   }
 };
 
-const inNested = new AsyncLocalStorage(); // the number of a nested transaction
+const inNested = new AsyncLocalStorage(); // numbers of nested transactions, the innermost first
+const MAX_NESTED = 64; // A timer inherits the numbers, so they could grow without end.
 let nNested = 0;
 
 /**
  * A savepoint undoes all later writes, also those of a sibling. So nested transactions take turns.
- * For each running one, `turns` has the end of its last child. `own` is the number of `tx`.
+ * `running` has each one by its number, with the end of its last child. `own` is that of `tx`.
  */
-function withTurns(tx, turns = new Map(), own = 0) {
-  const nest = tx.transaction.bind(tx);
-  turns.set(own, Promise.resolve());
+function withTurns(tx, running = new Map(), own = 0) {
+  running.set(own, { nest: tx.transaction.bind(tx), turn: Promise.resolve() });
   tx.transaction = async (work) => {
     // The function of a child can use the `tx` of its parent.
-    const parent = [inNested.getStore(), own, 0].find((one) => turns.has(one));
+    const around = inNested.getStore() ?? [];
+    const parent = running.get([...around, own, 0].find((one) => running.has(one)));
     const number = ++nNested;
-    const start = (inner) => inNested.run(number, work, withTurns(inner, turns, number));
-    const done = turns.get(parent).then(() => nest(start));
-    const forget = () => turns.delete(number);
-    turns.set(parent, done.then(forget, forget));
+    const chain = [number, ...around.slice(0, MAX_NESTED)];
+    const start = (inner) => inNested.run(chain, work, withTurns(inner, running, number));
+    const done = parent.turn.then(() => parent.nest(start));
+    const forget = () => running.delete(number);
+    parent.turn = done.then(forget, forget);
     return done;
   };
   return tx;
