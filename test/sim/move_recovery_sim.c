@@ -631,7 +631,8 @@ static void play(struct run *r)
         return; /* only backups help */
     }
     bring_back(r);
-    r->writes = r->home < 0 || r->behind < 0; /* else the applications come last */
+    bool was_behind = r->behind >= 0 || r->home == r->first_founder;
+    r->writes = r->home < 0 || !was_behind; /* else the applications come last */
     recover_groups(r);
     r->writes = true;
     check(r);
