@@ -124,7 +124,7 @@ void dbr_groups_need_room(struct dbr_commands *c, uint32_t max_groups)
     static const struct dbr_refusal too_many = {
         DEBROS_ELIMIT, 0,
         "the members have no room for another group: choose one from `debros group "
-        "list`"};
+        "list`, or end an empty one with `debros group end`"};
     debros_value max = dbr_sql_integer(max_groups);
     dbr_commands_add(c, &too_many, REQUIRE "(SELECT count(*) FROM groups) <= ?1", &max,
                      1);

@@ -66,7 +66,8 @@ static int refuse_majority(const struct dbr_core *core, uint32_t group,
     return dbr_detail_reason(why, DEBROS_REASON_NO_MAJORITY, DEBROS_ESTATE);
 }
 
-/* As dbr_group_end_surplus() will choose them. */
+/* As dbr_group_end_surplus() will choose them. It leaves those to `group end` that the
+ * archive still needs. */
 static void find_ending(bool *ends, const struct dbr_core *core, uint32_t n_members)
 {
     const struct dbr_directory *table = &core->directory->table;
