@@ -129,7 +129,7 @@ static int abandon_at_check(unsigned type, void *data, void *stmt, void *text)
     int *n_tables = data;
     (void)type;
     (void)text;
-    if (strstr(sqlite3_sql(stmt), "FROM pragma_foreign_key_check") != NULL) {
+    if (strstr(sqlite3_sql(stmt), "FROM temp.pragma_foreign_key_check") != NULL) {
         atomic_store(&requests[0].is_abandoned, true);
         ++*n_tables;
     }
