@@ -94,14 +94,16 @@ class Recovery(FolderCase):
 
     def test_a_damaged_group_of_the_only_member_stops_no_recovery(self) -> None:
         self.up(1)
+        self.cluster.json(1, "ns", "create", "blog", "--group", "new")
         self.cluster.stop()
-        [path] = glob.glob(f"{self.cluster.dir(1)}/groups/*/db/_system.db")
-        with open(path, "r+b") as file:
-            file.seek(3 * 4096)  # Only a write needs this page.
-            file.write(b"\xff" * 4096)
+        for path in glob.glob(f"{self.cluster.dir(1)}/groups/*/db/_system.db"):
+            with open(path, "r+b") as file:
+                file.seek(3 * 4096)  # Only a write needs this page.
+                file.write(b"\xff" * 4096)
         done = self.recover(1)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("can fall in group 1", done.stderr)
+        for group in 1, 2:
+            self.assertIn(f"can fall in group {group}", done.stderr)
         self.cluster.start(1)
         eventually(self.cluster.json, 1, "kv", "put", "k", "v")
 

@@ -14,7 +14,7 @@ struct leap {
     uint64_t home;
     int64_t wall_ms;
     debros_detail why;
-    uint32_t damaged; /* a group that could not leap; 0: none */
+    debros_detail *warning;
 };
 
 static bool is_lone(const struct dbr_log *log, uint64_t number)
@@ -60,6 +60,17 @@ static int write_leap(struct leap *leap, const struct dbr_replica_storage *of,
     return err;
 }
 
+/* It keeps the earlier warnings. */
+static void warn(debros_detail *warning, uint32_t group)
+{
+    if (warning != NULL) {
+        const debros_detail before = *warning;
+        dbr_detail_set(warning, 0,
+                       "%s%sversions can fall in group %u, which has a damaged database",
+                       before.text, before.text[0] != '\0' ? "; " : "", group);
+    }
+}
+
 /* A damaged database must not keep the others back. */
 static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
 {
@@ -73,7 +84,7 @@ static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
                   ? DBR_LOG_LEAP_DIFFERS
                   : write_leap(leap, &storage, info->number);
         if (err == DBR_LOG_LEAP_DIFFERS) {
-            leap->damaged = info->group;
+            warn(leap->warning, info->group);
             err = 0;
         }
     }
@@ -84,7 +95,8 @@ static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
 int dbr_lone_replicas_leap(const struct dbr_recover_config *config, uint64_t home,
                            int64_t wall_ms, debros_detail *detail)
 {
-    struct leap leap = {.config = config, .home = home, .wall_ms = wall_ms};
+    struct leap leap = {
+        .config = config, .home = home, .wall_ms = wall_ms, .warning = detail};
     struct dbr_replica_folders folders;
     int err = dbr_replica_folders_find(&folders, config->store.fs, &leap.why);
     for (size_t i = 0; i < folders.n && err == 0; i++) {
@@ -93,11 +105,5 @@ int dbr_lone_replicas_leap(const struct dbr_recover_config *config, uint64_t hom
         }
     }
     dbr_replica_folders_finish(&folders);
-    if (leap.damaged != 0) {
-        dbr_detail_set(detail, 0,
-                       "versions and lock numbers can fall in group %u: a database there "
-                       "is damaged",
-                       leap.damaged);
-    }
     return err == 0 ? 0 : dbr_detail_set(detail, err, "%s", leap.why.text);
 }

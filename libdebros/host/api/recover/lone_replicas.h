@@ -8,7 +8,7 @@
 
 /* Only if no other folder can return. `home` is the leap of group 0, which has taken
  * `wall_ms` for it. It may be repeated after an error or a crash. After a success,
- * `detail` names a group that could not leap, or stays as it is. */
+ * `detail` also names the groups that could not leap. */
 int dbr_lone_replicas_leap(const struct dbr_recover_config *config, uint64_t home,
                            int64_t wall_ms, debros_detail *detail);
 
