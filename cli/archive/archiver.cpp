@@ -18,7 +18,8 @@ constexpr size_t max_rounds_at_once = 4;
 constexpr size_t max_sets_at_once = 2;
 constexpr size_t max_failing_rounds = 2; // Groups without a leader leave room for others.
 constexpr int max_errors_of_once = 5;
-constexpr int max_errors_of_drain = 3; // Then a group without namespaces counts as gone.
+constexpr int max_silent_rounds = 3;
+constexpr int64_t max_silent_ms = 300000;
 constexpr size_t max_notices = 1000;
 constexpr int64_t retry_pause_ms = 1000;
 constexpr int64_t retry_part_ms = 5000;
@@ -55,6 +56,8 @@ struct GroupWork : Duty {
     bool is_live = false;               // Group 0 names it as the home of a namespace.
     bool is_drained = false;            // All its namespaces have their mark `left`.
     bool is_awaited = false;            // A set needs one more round.
+    int n_silent = 0;                   // rounds in a row without namespaces and leader
+    int64_t silent_ms = 0;              // when the first of them has ended
     uint64_t n_rounds = 0;              // that have begun
     uint64_t good_round = 0;            // the last of them that has worked
     uint64_t history_from = 0;
@@ -423,8 +426,15 @@ class Archiver::Machine
         group.n_rounds++;
         group.follower->take(std::exchange(group.news, {}));
         group.due_ms = now.steady_ms + settings_.every_ms;
-        bool is_gone = !group.is_live && group.n_errors >= max_errors_of_drain;
-        return is_gone ? close(id, group) : round(id, group);
+        return is_gone(group) ? close(id, group) : round(id, group);
+    }
+
+    // A group that has ended is as silent as one that elects a leader.
+    bool is_gone(const GroupWork &group) const
+    {
+        int64_t patience_ms = std::min(note_interval_ms(), max_silent_ms);
+        return !group.is_live && group.n_silent >= max_silent_rounds &&
+               (settings_.once || now.steady_ms - group.silent_ms >= patience_ms);
     }
 
     std::unique_ptr<Job> round(uint32_t id, GroupWork &group)
@@ -446,6 +456,11 @@ class Archiver::Machine
             tell_warnings(group.follower->warnings);
             if (id == 0) {
                 watch_bucket(error != nullptr && !group.follower->awaits_leader);
+            }
+            if (error == nullptr || group.is_live || !group.follower->awaits_leader) {
+                group.n_silent = 0;
+            } else if (group.n_silent++ == 0) {
+                group.silent_ms = now.steady_ms;
             }
             if (!was_overtaken(group, error) && (id != 0 || !must_yield(error)) &&
                 has_worked(group, "archiving the log of group " + std::to_string(id),
@@ -509,7 +524,9 @@ class Archiver::Machine
             if (was_overtaken(group, error)) {
                 return;
             }
-            group.n_errors = error != nullptr ? group.n_errors : 0;
+            if (error == nullptr) {
+                group.n_errors = group.n_silent = 0;
+            }
             group.is_drained =
                 has_worked(group, "ending the log of group " + std::to_string(id), error);
         });

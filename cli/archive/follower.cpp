@@ -331,6 +331,12 @@ void Follower::close(const Store &store)
         LogName last = *newest_;
         is_loaded_ = false;
         load(store);
+        if (!tracker_.rows.empty()) {
+            warnings.push_back("group " + std::to_string(group_) +
+                               " has no namespaces, and does not answer: the archive "
+                               "lacks what it has written after " +
+                               moment_text(last.time_ms));
+        }
         tracker_.end_all(last.last + 1, last.time_ms);
         write_marks(store);
     }

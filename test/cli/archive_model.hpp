@@ -175,6 +175,7 @@ struct Cluster : Source {
     std::map<uint64_t, Part> views;
     uint64_t counter = 0;
     bool is_taken = false;
+    std::function<bool(uint32_t)> is_silent = [](uint32_t) { return false; }; // a group
     bool forgets_pages = false;
     size_t n_views = 0;
     int64_t asked_ms = 0; // for the log, the last time
@@ -308,7 +309,7 @@ struct Cluster : Source {
     }
     Round log(uint32_t id, uint64_t after) override
     {
-        if (is_taken || logs.count(id) == 0) {
+        if (is_taken || logs.count(id) == 0 || is_silent(id)) {
             throw cli::Failure(is_taken ? cli::exit_conflict : cli::exit_unavailable,
                                "no");
         }

@@ -379,6 +379,41 @@ static void a_group_that_a_namespace_has_left_holds_the_note_back(void **)
     assert_true(w.spans("shop").back().until_ms >= written_ms);
 }
 
+// The namespace leaves in each second of the outage. Its log is still there afterwards.
+static void an_outage_does_not_end_a_group_that_a_namespace_has_left(void **)
+{
+    const int n_seconds = 40;
+    for (int form = 0; form < 4 * n_seconds; form++) {
+        World w;
+        w.settings.every_ms = 5000;
+        w.restart();
+        w.cluster.move("shop");
+        w.pass(2, "shop");
+        bool moves = form % 2 == 0;
+        bool is_down = true;
+        if (form / 2 % 2 == 0) {
+            w.bucket.fails = [&] { return is_down; };
+        } else {
+            w.cluster.is_silent = [&](uint32_t id) { return is_down && id == 1; };
+        }
+        int64_t written_ms = 0;
+        for (int second = 0; second < 3 * n_seconds; second++) {
+            if (second == form / 4) {
+                w.cluster.write("shop");
+                written_ms = w.cluster.now_ms;
+                moves ? w.cluster.move("shop") : w.cluster.erase("shop");
+            }
+            is_down = second < n_seconds;
+            w.cluster.now_ms += 1000;
+            w.work();
+        }
+        Spans spans = w.spans("shop");
+        assert_int_equal(spans.size(), 1);
+        assert_true(spans.back().until_ms >= written_ms);
+        assert_true(w.archiver->archived_until() > written_ms);
+    }
+}
+
 static void an_heir_takes_the_place_of_a_lost_group(void **)
 {
     World w;
@@ -388,6 +423,7 @@ static void an_heir_takes_the_place_of_a_lost_group(void **)
     w.cluster.move("shop");
     w.cluster.logs.erase(1);
     w.pass(6, "shop");
+    assert_true(w.has_said("group 1 has no namespaces, and does not answer"));
     assert_int_equal(w.spans("shop").size(), 2);
     w.check_offers();
     w.check_now("shop");
@@ -1511,6 +1547,7 @@ int main()
         cmocka_unit_test(idle_namespaces_cost_nothing_and_hold_no_log),
         cmocka_unit_test(a_move_is_no_gap_and_its_source_goes_later),
         cmocka_unit_test(a_group_that_a_namespace_has_left_holds_the_note_back),
+        cmocka_unit_test(an_outage_does_not_end_a_group_that_a_namespace_has_left),
         cmocka_unit_test(an_heir_takes_the_place_of_a_lost_group),
         cmocka_unit_test(a_lost_answer_to_the_first_put_leaves_no_hole),
         cmocka_unit_test(an_archiver_without_its_bucket_lets_its_claim_end),
