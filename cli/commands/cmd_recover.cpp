@@ -274,10 +274,11 @@ void warn_of_fault(const debros::Config &config, std::uint64_t index_before,
                      "the others, versions and lock numbers can fall. Recover from "
                      "another folder, or restore backups into a cluster from `debros "
                      "init --for-restore`\n";
-    } else if (!fault.empty()) {
+    }
+    if (!fault.empty()) {
         std::cerr << "debros: warning: " << fault
-                  << ". Its namespace does not work. Recover from another folder, or "
-                     "drop and restore this namespace\n";
+                  << ". A namespace that needs such a database does not work. Recover "
+                     "from another folder, or drop and restore that namespace\n";
     }
 }
 

@@ -13,9 +13,9 @@ from nodes import Nodes, eventually, main
 
 class Recovery(FolderCase):
 
-    def up(self, nodes: int) -> None:
-        self.cluster = Nodes(tempfile.mkdtemp(dir=self.folder), nodes,
-                             env=lambda n: {"DEBROS_DATABASE_ELECTION_TIMEOUT": "300ms"})
+    def up(self, nodes: int, **env: str) -> None:
+        env["DEBROS_DATABASE_ELECTION_TIMEOUT"] = "300ms"
+        self.cluster = Nodes(tempfile.mkdtemp(dir=self.folder), nodes, env=lambda n: env)
         self.addCleanup(self.cluster.stop)
         self.cluster.create()
         self.cluster.json(1, "ns", "create", "shop", "--group", "new")
@@ -75,8 +75,7 @@ class Recovery(FolderCase):
         self.assertEqual(self.value(1), "later")
         self.assertEqual(self.holders(), [1, 2, 3])
 
-    def test_an_old_copy_of_the_only_member_gives_no_version_again(self) -> None:
-        self.up(1)
+    def recover_old_copy(self, *flags: str) -> None:
         folder = self.cluster.dir(1)
         self.cluster.kill()
         shutil.copytree(folder, folder + ".old")
@@ -87,10 +86,26 @@ class Recovery(FolderCase):
         self.cluster.kill()
         shutil.rmtree(folder)
         os.rename(folder + ".old", folder)
-        self.assertEqual(self.recover(1).returncode, 0)
+        self.assertEqual(self.recover(1, *flags).returncode, 0)
         self.cluster.start(1)
         self.assertEqual(self.value(1), "v")
         self.versions_rise(1)
+
+    def test_an_old_copy_of_the_only_member_gives_no_version_again(self) -> None:
+        self.up(1)
+        self.recover_old_copy()
+
+    @soak
+    def test_nor_does_one_of_the_only_voter(self) -> None:
+        self.up(1, DEBROS_DATABASE_SNAPSHOT_RATE="256KiB")
+        rows = "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 40)"
+        large = f"CREATE TABLE t AS {rows} SELECT randomblob(1000000) FROM n"
+        self.cluster.query(1, large, "-n", "shop")
+        self.cluster.nodes = 2
+        self.cluster.launch(2, "--invite", self.cluster.run(1, "invite").stdout.strip())
+        eventually(lambda: any((row["group"], row["role"]) == (1, "standby")
+                               for row in self.cluster.json(1, "group", "list")))
+        self.recover_old_copy("--alone")
 
     def test_a_damaged_group_of_the_only_member_stops_no_recovery(self) -> None:
         self.up(1)
@@ -103,7 +118,7 @@ class Recovery(FolderCase):
         done = self.recover(1)
         self.assertEqual(done.returncode, 0, done.stderr)
         for group in 1, 2:
-            self.assertIn(f"can fall in group {group}", done.stderr)
+            self.assertIn(f"in group {group}, versions can fall", done.stderr)
         self.cluster.start(1)
         eventually(self.cluster.json, 1, "kv", "put", "k", "v")
 

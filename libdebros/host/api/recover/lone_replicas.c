@@ -14,15 +14,15 @@ struct leap {
     uint64_t home;
     int64_t wall_ms;
     debros_detail why;
-    debros_detail *warning;
+    debros_detail *detail; /* the warnings, or the error */
 };
 
 static bool is_lone(const struct dbr_log *log, uint64_t number)
 {
     struct dbr_configuration last = {0};
     debros_bytes bytes = dbr_recover_last_configuration(dbr_log_state(log));
-    bool is_so = dbr_configuration_decode(&last, bytes) == 0 && last.n == 1 &&
-                 last.servers->id == number;
+    bool is_so = dbr_configuration_decode(&last, bytes) == 0 &&
+                 dbr_configuration_is_sole_voter(&last, number);
     dbr_configuration_finish(&last);
     return is_so;
 }
@@ -61,13 +61,12 @@ static int write_leap(struct leap *leap, const struct dbr_replica_storage *of,
 }
 
 /* It keeps the earlier warnings. */
-static void warn(debros_detail *warning, uint32_t group)
+static void warn(debros_detail *warning, uint32_t group, const char *what)
 {
     if (warning != NULL) {
         const debros_detail before = *warning;
-        dbr_detail_set(warning, 0,
-                       "%s%sversions can fall in group %u, which has a damaged database",
-                       before.text, before.text[0] != '\0' ? "; " : "", group);
+        dbr_detail_set(warning, 0, "%s%sin group %u, %s", before.text,
+                       before.text[0] != '\0' ? "; " : "", group, what);
     }
 }
 
@@ -84,26 +83,31 @@ static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
                   ? DBR_LOG_LEAP_DIFFERS
                   : write_leap(leap, &storage, info->number);
         if (err == DBR_LOG_LEAP_DIFFERS) {
-            warn(leap->warning, info->group);
+            warn(leap->detail, info->group, "versions can fall: a database is damaged");
             err = 0;
+        } else if (err == 0 && leap->why.text[0] != '\0') {
+            warn(leap->detail, info->group, leap->why.text);
         }
     }
     dbr_replica_storage_close(&storage);
-    return err;
+    return err == 0 ? 0
+                    : dbr_detail_set(leap->detail, err, "group %u: %s", info->group,
+                                     leap->why.text);
 }
 
 int dbr_lone_replicas_leap(const struct dbr_recover_config *config, uint64_t home,
                            int64_t wall_ms, debros_detail *detail)
 {
     struct leap leap = {
-        .config = config, .home = home, .wall_ms = wall_ms, .warning = detail};
+        .config = config, .home = home, .wall_ms = wall_ms, .detail = detail};
     struct dbr_replica_folders folders;
     int err = dbr_replica_folders_find(&folders, config->store.fs, &leap.why);
+    err = err == 0 ? 0 : dbr_detail_set(detail, err, "%s", leap.why.text);
     for (size_t i = 0; i < folders.n && err == 0; i++) {
         if (folders.items[i].state == DBR_REPLICA_STARTING) {
             err = leap_if_lone(&leap, &folders.items[i]);
         }
     }
     dbr_replica_folders_finish(&folders);
-    return err == 0 ? 0 : dbr_detail_set(detail, err, "%s", leap.why.text);
+    return err;
 }
