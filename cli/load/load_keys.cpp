@@ -6,6 +6,7 @@
 #include "process/signals.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace cli
@@ -26,6 +27,15 @@ bool has_deadlines(Database &source)
 {
     return has_column(source, "_debros_kv", "deadline") &&
            has_column(source, "_debros_kv_clock", "ms");
+}
+
+// The values of the keys of locks (debros/detail/lock_keys.hpp). Each names one holder.
+std::set<std::string> lock_owners(Database &source)
+{
+    auto owners =
+        source.texts("SELECT value FROM _debros_kv WHERE "
+                     "substr(CAST(key AS BLOB), 1, 6) = CAST('_lock/' AS BLOB)");
+    return {owners.begin(), owners.end()};
 }
 
 // Finds keys that come in their order. Each page of the namespace begins at one of them,
@@ -163,13 +173,16 @@ void KeyLoader::write_all(KvWriter &writer, bool has_rivals)
 {
     Progress progress("loading keys", count_keys(source_));
     KeyFinder finder(target_);
+    const auto owners = has_rivals ? lock_owners(source_) : std::set<std::string>();
     Cursor cursor = read_keys(source_);
     for (std::uint64_t place = 0; cursor.next(); place++) {
         bool was_present = place < present_.size() && present_[place];
         auto there = has_rivals ? finder.find(cursor.text(0)) : std::nullopt;
         if (there && there->value == cursor.text(1)) {
-            writer.add(debros::KvOp::cas(cursor.text(0), there->version, there->value,
-                                         there->ttl));
+            if (there->ttl.count() == 0 || owners.count(there->value) == 0) {
+                writer.add(debros::KvOp::cas(cursor.text(0), there->version, there->value,
+                                             there->ttl));
+            }
         } else if (!was_present || (has_rivals && !there)) {
             std::chrono::milliseconds ttl(cursor.integer(2));
             writer.add(debros::KvOp::create(cursor.text(0), cursor.text(1), ttl));

@@ -25,7 +25,7 @@ std::int64_t present_clock(Database &backup, const debros::Kv &kv);
 //
 // A load that fails deletes the versions that it has made, and no others. So a load that
 // relies on a key of a rival, a load that may still fail, claims it: it writes the same
-// value again.
+// value again. It claims no lock, whose holder needs its version.
 class KeyLoader
 {
   public:

@@ -16,10 +16,11 @@ ALL = {f"k{i:04}": "v" for i in range(N_KEYS)}
 
 
 class Rivals(NamespaceCase):
-    def start(self, *args):
+    def start(self, *args, stdin=None):
         process = subprocess.Popen(
             [DEBROS, "-n", self.ns, *args],
             env=environment(DEBROS_NODE=self.cluster.dir(1)),
+            stdin=stdin,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             text=True,
@@ -128,6 +129,16 @@ class Rivals(NamespaceCase):
         said = self.failure_of(load)
         self.assertIn(f"prefix {self.tables()[0][:-1]} can remain", said)
         self.assertIn(f"{len(self.pairs())} keys of the file", said.replace(",", ""))
+
+    def test_a_lock_keeps_its_holder(self):
+        wait = "echo held; read line"
+        holder = self.start("kv", "lock", "job", "--", "sh", "-c", wait, stdin=subprocess.PIPE)
+        holder.stdout.readline()
+        dump = self.file("held.sql", self.ok("dump").stdout)
+        self.ok("query", "CREATE TABLE _load_qwertzui_0(keys)")  # of a load that was killed
+        self.ok("load", dump)
+        said = holder.communicate("\n", timeout=120)[1]
+        self.assertEqual(holder.returncode, 0, said)
 
     def test_without_a_rival_an_equal_key_keeps_its_version(self):
         self.ok("kv", "put", "k0007", "v")
