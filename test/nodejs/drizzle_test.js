@@ -58,6 +58,21 @@ test('a nested transaction that fails takes no row of its siblings', async () =>
   assert.deepEqual(await moneyOf(db.$client), [100, 0, 3, 4, 5, 6, 7]);
 });
 
+test('a transaction ends only after the nested ones that it has begun', async () => {
+  const db = await open();
+  const failsEarly = (id) => (tx) => Promise.all([
+    tx.transaction(async (first) => first.rollback()),
+    tx.transaction(async (second) => {
+      await second.select().from(account);
+      await second.insert(account).values({ id, money: id });
+    })]);
+  await db.transaction((tx) => assert.rejects(tx.transaction(failsEarly(3)), /Rollback/)
+    .then(() => tx.select().from(account)));
+  await assert.rejects(db.transaction(failsEarly(4)), /Rollback/);
+  await db.transaction((tx) => assert.rejects(failsEarly(5)(tx), /Rollback/));
+  assert.deepEqual(await moneyOf(db.$client), [100, 0, 5]);
+});
+
 test('a nested transaction can use the tx of its parent, also in that of another db', async () => {
   const [db, other] = [await open(), await open()];
   await db.transaction((x) => other.transaction(async (y) => {

@@ -51,24 +51,33 @@ const MAX_NESTED = 64; // A timer inherits the numbers, so they could grow witho
 let nNested = 0;
 
 /**
- * A savepoint undoes all later writes, also those of a sibling. So nested transactions take turns.
- * `running` has each one by its number, with the end of its last child. `own` is that of `tx`.
+ * A savepoint undoes all later writes, also those of a sibling. So nested transactions take turns,
+ * and `work` ends only after them. `running` has each one by its number, with the end of its last
+ * child. `own` is that of `tx`.
  */
-function withTurns(tx, running = new Map(), own = 0) {
-  running.set(own, { nest: tx.transaction.bind(tx), turn: Promise.resolve() });
-  tx.transaction = async (work) => {
+async function runWithTurns(work, tx, running = new Map(), own = 0) {
+  const self = { nest: tx.transaction.bind(tx), turn: Promise.resolve() };
+  running.set(own, self);
+  tx.transaction = async (nested) => {
     // The function of a child can use the `tx` of its parent.
     const around = inNested.getStore() ?? [];
     const parent = running.get([...around, own, 0].find((one) => running.has(one)));
     const number = ++nNested;
     const chain = [number, ...around.slice(0, MAX_NESTED)];
-    const start = (inner) => inNested.run(chain, work, withTurns(inner, running, number));
+    const start = (inner) => inNested.run(chain, runWithTurns, nested, inner, running, number);
     const done = parent.turn.then(() => parent.nest(start));
     const forget = () => running.delete(number);
     parent.turn = done.then(forget, forget);
     return done;
   };
-  return tx;
+  try {
+    return await work(tx);
+  } finally {
+    for (let awaited; awaited !== self.turn;) { // Promise.all() can fail before its last child.
+      awaited = self.turn;
+      await awaited;
+    }
+  }
 }
 
 const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
@@ -116,8 +125,8 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
     return aroundTransaction(() => this.#target.withSession(async (tx) => {
       await tx.begin({ readOnly: accessMode === 'read only', mode, timeout });
       const session = new Session(tx, dialect, schema, { ...this.#options, isTransaction: true });
-      const result = await work(
-        withTurns(new orm.SQLiteProxyTransaction('async', dialect, session, schema)));
+      const result = await runWithTurns(
+        work, new orm.SQLiteProxyTransaction('async', dialect, session, schema));
       await tx.commit();
       return result;
     }));
