@@ -437,6 +437,20 @@ class Archiver::Machine
                (settings_.once || now.steady_ms - group.silent_ms >= patience_ms);
     }
 
+    // While group 0 is silent too, the fault can be the archiver's.
+    void count_silence(uint32_t id, GroupWork &group, bool is_silent)
+    {
+        if (id == 0 && is_silent) {
+            for (auto &[other, work] : groups_) {
+                work.n_silent = 0;
+            }
+        } else if (!is_silent || group.is_live) {
+            group.n_silent = 0;
+        } else if (group.n_silent++ == 0) {
+            group.silent_ms = now.steady_ms;
+        }
+    }
+
     std::unique_ptr<Job> round(uint32_t id, GroupWork &group)
     {
         std::set<std::string> resting;
@@ -457,11 +471,7 @@ class Archiver::Machine
             if (id == 0) {
                 watch_bucket(error != nullptr && !group.follower->awaits_leader);
             }
-            if (error == nullptr || group.is_live || !group.follower->awaits_leader) {
-                group.n_silent = 0;
-            } else if (group.n_silent++ == 0) {
-                group.silent_ms = now.steady_ms;
-            }
+            count_silence(id, group, error != nullptr && group.follower->awaits_leader);
             if (!was_overtaken(group, error) && (id != 0 || !must_yield(error)) &&
                 has_worked(group, "archiving the log of group " + std::to_string(id),
                            error)) {
@@ -524,9 +534,9 @@ class Archiver::Machine
             if (was_overtaken(group, error)) {
                 return;
             }
-            if (error == nullptr) {
-                group.n_errors = group.n_silent = 0;
-            }
+            group.n_errors = error != nullptr ? group.n_errors : 0;
+            // The leader can be back before the bucket.
+            group.n_silent = error != nullptr ? max_silent_rounds - 1 : 0;
             group.is_drained =
                 has_worked(group, "ending the log of group " + std::to_string(id), error);
         });

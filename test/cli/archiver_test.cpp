@@ -414,6 +414,28 @@ static void an_outage_does_not_end_a_group_that_a_namespace_has_left(void **)
     }
 }
 
+// It loses its network just when it has learnt of the erasure.
+static void the_outage_of_an_archiver_is_no_silence_of_a_group(void **)
+{
+    for (bool has_bucket : {false, true}) {
+        World w;
+        w.cluster.move("shop");
+        w.pass(2, "shop");
+        w.cluster.write("shop");
+        int64_t written_ms = w.cluster.now_ms;
+        w.cluster.erase("shop");
+        w.cluster.is_silent = [](uint32_t id) { return id == 1; };
+        w.pass(1);
+        w.cluster.is_silent = [](uint32_t) { return true; };
+        w.bucket.fails = [&] { return !has_bucket; };
+        w.pass(8);
+        w.cluster.is_silent = [](uint32_t) { return false; };
+        w.bucket.fails = [] { return false; };
+        w.pass(3);
+        assert_true(w.spans("shop").back().until_ms >= written_ms);
+    }
+}
+
 static void an_heir_takes_the_place_of_a_lost_group(void **)
 {
     World w;
@@ -1548,6 +1570,7 @@ int main()
         cmocka_unit_test(a_move_is_no_gap_and_its_source_goes_later),
         cmocka_unit_test(a_group_that_a_namespace_has_left_holds_the_note_back),
         cmocka_unit_test(an_outage_does_not_end_a_group_that_a_namespace_has_left),
+        cmocka_unit_test(the_outage_of_an_archiver_is_no_silence_of_a_group),
         cmocka_unit_test(an_heir_takes_the_place_of_a_lost_group),
         cmocka_unit_test(a_lost_answer_to_the_first_put_leaves_no_hole),
         cmocka_unit_test(an_archiver_without_its_bucket_lets_its_claim_end),
