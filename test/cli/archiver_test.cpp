@@ -436,6 +436,24 @@ static void the_outage_of_an_archiver_is_no_silence_of_a_group(void **)
     }
 }
 
+static void no_span_covers_a_group_that_no_archiver_has_seen(void **)
+{
+    for (bool moves : {false, true}) {
+        World w;
+        w.pass(2, "shop");
+        w.cluster.move("shop");
+        int64_t moved_ms = w.cluster.now_ms;
+        w.cluster.write("shop");
+        moves ? w.cluster.move("shop") : w.cluster.erase("shop");
+        w.restart();
+        w.pass(2);
+        Spans spans = w.spans("shop");
+        assert_int_equal(spans.size(), moves ? 2 : 1);
+        assert_true(spans.front().until_ms <= moved_ms);
+        w.check_offers();
+    }
+}
+
 static void an_heir_takes_the_place_of_a_lost_group(void **)
 {
     World w;
@@ -1571,6 +1589,7 @@ int main()
         cmocka_unit_test(a_group_that_a_namespace_has_left_holds_the_note_back),
         cmocka_unit_test(an_outage_does_not_end_a_group_that_a_namespace_has_left),
         cmocka_unit_test(the_outage_of_an_archiver_is_no_silence_of_a_group),
+        cmocka_unit_test(no_span_covers_a_group_that_no_archiver_has_seen),
         cmocka_unit_test(an_heir_takes_the_place_of_a_lost_group),
         cmocka_unit_test(a_lost_answer_to_the_first_put_leaves_no_hole),
         cmocka_unit_test(an_archiver_without_its_bucket_lets_its_claim_end),
