@@ -18,8 +18,6 @@ constexpr size_t max_rounds_at_once = 4;
 constexpr size_t max_sets_at_once = 2;
 constexpr size_t max_failing_rounds = 2; // Groups without a leader leave room for others.
 constexpr int max_errors_of_once = 5;
-constexpr int max_silent_rounds = 3;
-constexpr int64_t max_silent_ms = 300000;
 constexpr size_t max_notices = 1000;
 constexpr int64_t retry_pause_ms = 1000;
 constexpr int64_t retry_part_ms = 5000;
@@ -56,8 +54,7 @@ struct GroupWork : Duty {
     bool is_live = false;               // Group 0 names it as the home of a namespace.
     bool is_drained = false;            // All its namespaces have their mark `left`.
     bool is_awaited = false;            // A set needs one more round.
-    int n_silent = 0;                   // rounds in a row without namespaces and leader
-    int64_t silent_ms = 0;              // when the first of them has ended
+    bool is_silent = false;             // Its leader has not answered the last round.
     uint64_t n_rounds = 0;              // that have begun
     uint64_t good_round = 0;            // the last of them that has worked
     uint64_t history_from = 0;
@@ -426,29 +423,8 @@ class Archiver::Machine
         group.n_rounds++;
         group.follower->take(std::exchange(group.news, {}));
         group.due_ms = now.steady_ms + settings_.every_ms;
-        return is_gone(group) ? close(id, group) : round(id, group);
-    }
-
-    // A group that has ended is as silent as one that elects a leader.
-    bool is_gone(const GroupWork &group) const
-    {
-        int64_t patience_ms = std::min(note_interval_ms(), max_silent_ms);
-        return !group.is_live && group.n_silent >= max_silent_rounds &&
-               (settings_.once || now.steady_ms - group.silent_ms >= patience_ms);
-    }
-
-    // While group 0 is silent too, the fault can be the archiver's.
-    void count_silence(uint32_t id, GroupWork &group, bool is_silent)
-    {
-        if (id == 0 && is_silent) {
-            for (auto &[other, work] : groups_) {
-                work.n_silent = 0;
-            }
-        } else if (!is_silent || group.is_live) {
-            group.n_silent = 0;
-        } else if (group.n_silent++ == 0) {
-            group.silent_ms = now.steady_ms;
-        }
+        bool may_be_gone = std::exchange(group.is_silent, false) && !group.is_live;
+        return may_be_gone ? close_if_gone(id, group) : round(id, group);
     }
 
     std::unique_ptr<Job> round(uint32_t id, GroupWork &group)
@@ -471,7 +447,7 @@ class Archiver::Machine
             if (id == 0) {
                 watch_bucket(error != nullptr && !group.follower->awaits_leader);
             }
-            count_silence(id, group, error != nullptr && group.follower->awaits_leader);
+            group.is_silent = error != nullptr && group.follower->awaits_leader;
             if (!was_overtaken(group, error) && (id != 0 || !must_yield(error)) &&
                 has_worked(group, "archiving the log of group " + std::to_string(id),
                            error)) {
@@ -523,22 +499,27 @@ class Archiver::Machine
         }
     }
 
-    std::unique_ptr<Job> close(uint32_t id, GroupWork &group)
+    // A group that has ended is as silent as one without a majority, so group 0 decides.
+    std::unique_ptr<Job> close_if_gone(uint32_t id, GroupWork &group)
     {
-        group.wanted.clear();
-        auto work = [follower = group.follower](Source &, const Store &store) {
-            follower->close(store);
-        };
-        return hand_out(group, work, [this, id, &group](const Failure *error) {
-            tell_warnings(group.follower->warnings);
-            if (was_overtaken(group, error)) {
-                return;
+        auto is_gone = std::make_shared<bool>(false);
+        auto work = [id, is_gone, follower = group.follower](Source &source,
+                                                             const Store &store) {
+            *is_gone = !source.has_group(id);
+            if (*is_gone) {
+                follower->close(store);
             }
-            group.n_errors = error != nullptr ? group.n_errors : 0;
-            // The leader can be back before the bucket.
-            group.n_silent = error != nullptr ? max_silent_rounds - 1 : 0;
-            group.is_drained =
-                has_worked(group, "ending the log of group " + std::to_string(id), error);
+        };
+        return hand_out(group, work, [this, id, &group, is_gone](const Failure *error) {
+            tell_warnings(group.follower->warnings);
+            if (!*is_gone && error == nullptr) {
+                group.due_ms = now.steady_ms;
+            } else if (!was_overtaken(group, error)) {
+                group.wanted.clear();
+                group.n_errors = error != nullptr ? group.n_errors : 0;
+                group.is_drained = has_worked(
+                    group, "looking for the end of group " + std::to_string(id), error);
+            }
         });
     }
 

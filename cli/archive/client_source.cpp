@@ -42,8 +42,10 @@ dbr_archive_request log_request(uint32_t group, uint64_t after)
 
 } // namespace
 
-ClientSource::ClientSource(const Settings &settings, Fetch fetch, Setter set)
-    : settings_(settings), fetch_(std::move(fetch)), set_(std::move(set))
+ClientSource::ClientSource(const Settings &settings, Fetch fetch, Setter set,
+                           Lister list_groups)
+    : settings_(settings), fetch_(std::move(fetch)), set_(std::move(set)),
+      list_groups_(std::move(list_groups))
 {
 }
 
@@ -100,6 +102,16 @@ std::vector<std::string> ClientSource::namespaces()
 {
     std::lock_guard lock(mutex_);
     return namespaces_;
+}
+
+bool ClientSource::has_group(uint32_t group)
+{
+    try {
+        std::vector<uint64_t> all = list_groups_();
+        return std::find(all.begin(), all.end(), group) != all.end();
+    } catch (const debros::Error &error) {
+        throw failure_of(error);
+    }
 }
 
 void ClientSource::take_lists(uint32_t group, dbr_archive_answer answer)

@@ -15,18 +15,20 @@ namespace cli::archive
 class ClientSource : public Source
 {
   public:
-    // Both wait for the answer, and throw debros::Error or Failure.
+    // They wait for the answer, and throw debros::Error or Failure.
     using Fetch = std::function<std::string(const std::string &request)>;
     using Setter =
         std::function<void(const std::string &setting, uint64_t value)>; // of "*"
+    using Lister = std::function<std::vector<uint64_t>()>; // of debros_group_list()
 
-    ClientSource(const Settings &settings, Fetch fetch, Setter set);
+    ClientSource(const Settings &settings, Fetch fetch, Setter set, Lister list_groups);
 
     // In hex. An answer of another cluster than the first one throws Fatal.
     std::string cluster_id();
 
     std::vector<uint32_t> groups() override;
     std::vector<std::string> namespaces() override;
+    bool has_group(uint32_t group) override;
     Round log(uint32_t group, uint64_t after) override;
     View begin(uint32_t group, const std::string &ns, uint64_t since) override;
     Part read(const View &view, uint64_t n_read) override;
@@ -48,6 +50,7 @@ class ClientSource : public Source
     Settings settings_;
     Fetch fetch_;
     Setter set_;
+    Lister list_groups_;
     std::mutex mutex_; // for the rest
     std::string cluster_id_;
     std::map<uint32_t, List> lists_;

@@ -332,10 +332,10 @@ void Follower::close(const Store &store)
         is_loaded_ = false;
         load(store);
         if (!tracker_.rows.empty()) {
-            warnings.push_back("group " + std::to_string(group_) +
-                               " has no namespaces, and does not answer: the archive "
-                               "lacks what it has written after " +
-                               moment_text(last.time_ms));
+            warnings.push_back(
+                "group " + std::to_string(group_) +
+                " has ended: the archive lacks what it has written after " +
+                moment_text(last.time_ms));
         }
         tracker_.end_all(last.last + 1, last.time_ms);
         write_marks(store);

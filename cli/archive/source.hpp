@@ -51,6 +51,8 @@ class Source
     virtual std::vector<uint32_t> groups() = 0;
     // Of all groups, with partitions and dropped ones.
     virtual std::vector<std::string> namespaces() = 0;
+    // Asks group 0. Such a group can be without namespaces, and without a leader.
+    virtual bool has_group(uint32_t group) = 0;
     // The bucket has the entries up to `after`, so the members may forget them. With
     // from_now they forget none.
     virtual Round log(uint32_t group, uint64_t after) = 0;

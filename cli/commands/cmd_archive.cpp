@@ -81,6 +81,17 @@ class Calls
         wait(req.base, debros_ns_set(node_, &req, nullptr));
         debros_release(node_, &req.base);
     }
+    std::vector<uint64_t> list_groups()
+    {
+        debros_ns req{};
+        wait(req.base, debros_group_list(node_, &req, nullptr));
+        std::vector<uint64_t> ids(req.info->n_groups);
+        for (size_t i = 0; i < ids.size(); i++) {
+            ids[i] = req.info->groups[i].id;
+        }
+        debros_release(node_, &req.base);
+        return ids;
+    }
     void stop()
     {
         stops_ = true;
@@ -208,7 +219,8 @@ int run(const Args &args)
     Calls calls(session.node().handle());
     archive::ClientSource source(
         settings, [&](const std::string &request) { return calls.fetch(request); },
-        [&](const std::string &setting, uint64_t value) { calls.set(setting, value); });
+        [&](const std::string &setting, uint64_t value) { calls.set(setting, value); },
+        [&] { return calls.list_groups(); });
     auto store = archive::Store::open_for(*bucket, key, source.cluster_id());
     archive::Archiver archiver(settings);
     archive::JobThreads threads(source, store);

@@ -307,6 +307,13 @@ struct Cluster : Source {
         }
         return names;
     }
+    bool has_group(uint32_t id) override
+    {
+        if (is_silent(0)) {
+            throw cli::Failure(cli::exit_unavailable, "no");
+        }
+        return logs.count(id) != 0;
+    }
     Round log(uint32_t id, uint64_t after) override
     {
         if (is_taken || logs.count(id) == 0 || is_silent(id)) {

@@ -436,6 +436,35 @@ static void the_outage_of_an_archiver_is_no_silence_of_a_group(void **)
     }
 }
 
+static void only_group_0_tells_that_a_silent_group_has_ended(void **)
+{
+    for (int form = 0; form < 8; form++) {
+        bool moves = (form & 1) != 0;
+        World w;
+        w.cluster.move("shop");
+        w.pass(2, "shop");
+        w.cluster.write("shop");
+        int64_t written_ms = w.cluster.now_ms;
+        moves ? w.cluster.move("shop") : w.cluster.erase("shop");
+        w.cluster.is_silent = [](uint32_t id) { return id == 1; };
+        w.settings.once = (form & 2) != 0;
+        if (form >= 2) {
+            w.restart();
+        }
+        assert_int_equal(code_of([&] { w.pass(20); }),
+                         w.settings.once ? cli::exit_unavailable : 0);
+        assert_true(w.archiver->archived_until() < written_ms);
+        w.cluster.is_silent = [](uint32_t) { return false; };
+        if (w.settings.once || form >= 6) {
+            w.restart();
+        }
+        w.pass(2);
+        assert_int_equal(w.spans("shop").size(), 1);
+        assert_true(w.spans("shop").back().until_ms >= written_ms);
+        assert_true(w.archiver->archived_until() > written_ms);
+    }
+}
+
 static void no_span_covers_a_group_that_no_archiver_has_seen(void **)
 {
     for (bool moves : {false, true}) {
@@ -463,7 +492,7 @@ static void an_heir_takes_the_place_of_a_lost_group(void **)
     w.cluster.move("shop");
     w.cluster.logs.erase(1);
     w.pass(6, "shop");
-    assert_true(w.has_said("group 1 has no namespaces, and does not answer"));
+    assert_true(w.has_said("group 1 has ended: the archive lacks"));
     assert_int_equal(w.spans("shop").size(), 2);
     w.check_offers();
     w.check_now("shop");
@@ -1523,7 +1552,7 @@ static void a_read_behind_the_last_page_asks_the_leader(void **)
     auto fetch = [](const std::string &) -> std::string {
         throw cli::Failure(cli::exit_not_found, "no such view");
     };
-    ClientSource source(Settings{}, fetch, nullptr);
+    ClientSource source(Settings{}, fetch, nullptr, nullptr);
     assert_int_equal(code_of([&] { source.read({}, 0); }), cli::exit_not_found);
 }
 
@@ -1587,6 +1616,7 @@ static const CMUnitTest archiver_tests[] = {
     cmocka_unit_test(a_group_that_a_namespace_has_left_holds_the_note_back),
     cmocka_unit_test(an_outage_does_not_end_a_group_that_a_namespace_has_left),
     cmocka_unit_test(the_outage_of_an_archiver_is_no_silence_of_a_group),
+    cmocka_unit_test(only_group_0_tells_that_a_silent_group_has_ended),
     cmocka_unit_test(no_span_covers_a_group_that_no_archiver_has_seen),
     cmocka_unit_test(an_heir_takes_the_place_of_a_lost_group),
     cmocka_unit_test(a_lost_answer_to_the_first_put_leaves_no_hole),

@@ -16,7 +16,8 @@ class SimArchiver
               settings, [this](const std::string &request) { return fetch(request); },
               [this](const std::string &setting, uint64_t value) {
                   call([&] { return sim_archive_set(number_, setting.c_str(), value); });
-              })
+              },
+              [this] { return list_groups(); })
     {
         work_.emplace_back().fiber = std::make_unique<Fiber>([this, &bucket, &key] {
             try {
@@ -77,7 +78,21 @@ class SimArchiver
         return call([&] { return sim_archive_fetch(number_, {data, request.size()}); });
     }
 
-    static std::string call(const std::function<sim_op *()> &send)
+    std::vector<uint64_t> list_groups() const
+    {
+        std::vector<uint64_t> ids;
+        call([&] { return sim_archive_list_groups(number_); },
+             [&](sim_op *op) {
+                 const debros_ns_info *info = sim_archive_groups(op);
+                 for (size_t i = 0; i < info->n_groups; i++) {
+                     ids.push_back(info->groups[i].id);
+                 }
+             });
+        return ids;
+    }
+
+    static std::string call(const std::function<sim_op *()> &send,
+                            const std::function<void(sim_op *)> &read = nullptr)
     {
         sim_op *op = nullptr;
         debros_bytes bytes{};
@@ -88,6 +103,9 @@ class SimArchiver
         });
         int status = sim_archive_outcome(&bytes, op);
         std::string text(reinterpret_cast<const char *>(bytes.data), bytes.len);
+        if (status == 0 && read) {
+            read(op);
+        }
         sim_archive_release(op);
         if (status == DEBROS_EINVAL || status == DEBROS_EPROTO ||
             status == DEBROS_ESTATE) {

@@ -1,5 +1,6 @@
 #include <stdio.h>
 
+#include "runtime/calls/ns_info.h"
 #include "seam.h"
 #include "trial.h"
 
@@ -67,6 +68,25 @@ struct sim_op *sim_archive_set(int archiver, const char *setting, uint64_t value
         sim_op_begin(&trial->w, op, SIM_TRIAL_OP_MS);
     }
     return op;
+}
+
+struct sim_op *sim_archive_list_groups(int archiver)
+{
+    struct sim_op *op = op_of(archiver, DBR_REQUEST_GROUP_LIST, "");
+    if (op != NULL) {
+        sim_op_begin(&trial->w, op, SIM_TRIAL_OP_MS);
+    }
+    return op;
+}
+
+const debros_ns_info *sim_archive_groups(struct sim_op *op)
+{
+    static const debros_ns_info none;
+    const debros_ns_info *info = &none;
+    if (dbr_ns_info_decode(&info, &op->request.arena, op->request.sql) != 0) {
+        sim_archive_fail("the list of groups is malformed");
+    }
+    return info;
 }
 
 int sim_archive_outcome(debros_bytes *out, const struct sim_op *op)

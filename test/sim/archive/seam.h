@@ -48,8 +48,11 @@ void sim_archive_trace(const char *line);
 /* Archiver 0 uses the client, and archiver 1 a member. NULL: that node is down. */
 struct sim_op *sim_archive_fetch(int archiver, debros_bytes request);
 struct sim_op *sim_archive_set(int archiver, const char *setting, uint64_t value);
+struct sim_op *sim_archive_list_groups(int archiver);
 /* 1 while it is under way. `out` gets the answer, or the text of the error. */
 int sim_archive_outcome(debros_bytes *out, const struct sim_op *op);
+/* Of a list that has its answer. */
+const debros_ns_info *sim_archive_groups(struct sim_op *op);
 void sim_archive_release(struct sim_op *op);
 void sim_archive_kill_client(void);
 
