@@ -27,6 +27,13 @@ std::string partition_name(const std::string &ns, uint32_t number)
     return ns + (number < 10 ? "~0" : "~") + std::to_string(number);
 }
 
+// The archive lacks a state, or an object of it.
+bool is_lacking(const Failure &failure)
+{
+    return failure.code() == exit_not_found ||
+           dynamic_cast<const BrokenRoute *>(&failure) != nullptr;
+}
+
 // A backup has no WAL: sqlite.org/fileformat2.html, section 1.3.3.
 void end_wal_mode(const std::string &path)
 {
@@ -100,6 +107,12 @@ std::vector<std::string> databases_of(const std::string &ns, uint32_t partitions
 
 std::string warning_of(const Extracted &extracted)
 {
+    if (extracted.unseen_group != 0) {
+        return extracted.ns + " was last in group " +
+               std::to_string(extracted.unseen_group) +
+               ", where no archiver has seen it: it may have changed after " +
+               moment_text(extracted.time_ms);
+    }
     if (extracted.earlier_end && !extracted.is_before_gap) {
         return extracted.ns +
                " has begun again, as after a drop or the recovery of a group: "
@@ -195,9 +208,7 @@ uint32_t Extractor::count_partitions(const Plan &parent)
         }
         return scope.partitions;
     } catch (const Failure &failure) {
-        bool is_lacking = failure.code() == exit_not_found ||
-                          dynamic_cast<const BrokenRoute *>(&failure) != nullptr;
-        if (has_trace || !is_lacking) {
+        if (has_trace || !is_lacking(failure)) {
             throw;
         }
         return 0;
@@ -245,13 +256,44 @@ Moment Extractor::earlier_end_of(const Plans &plans)
     return end;
 }
 
+// A namespace can move, and be dropped, while no archiver runs. Its name stays in its
+// last group, or in the heir of that.
+uint64_t Extractor::unseen_group_of(const Plans &plans)
+{
+    for (const Plan &one : plans) {
+        const Route &route = one.route;
+        if (one.at || route.ending == Route::open || route.legs.empty() ||
+            timeline_.has_namespace(route.set.ns)) {
+            continue;
+        }
+        if (!newest_tables_) {
+            newest_tables_.emplace();
+            try {
+                newest_tables_ = system_tables(std::nullopt);
+            } catch (const Failure &failure) {
+                if (!is_lacking(failure)) { // A namespace comes back without _system.
+                    throw;
+                }
+            }
+        }
+        uint64_t last = newest_tables_->groups[route.set.ns];
+        uint32_t seen = route.legs.back().group;
+        if (last > seen && last != newest_tables_->heirs[seen]) {
+            return last;
+        }
+    }
+    return 0;
+}
+
 void Extractor::extract_all(const std::vector<Plans> &all,
                             const std::function<void(const Extracted &)> &use)
 {
     std::vector<Rebuild> rebuilds;
     std::map<std::string, Moment> earlier_ends;
+    std::map<std::string, uint64_t> unseen_groups;
     for (const Plans &plans : all) {
         earlier_ends[plans.front().route.set.ns] = earlier_end_of(plans);
+        unseen_groups[plans.front().route.set.ns] = unseen_group_of(plans);
         for (const Plan &one : plans) {
             rebuilds.push_back({one, folder_.new_path()});
         }
@@ -275,6 +317,7 @@ void Extractor::extract_all(const std::vector<Plans> &all,
             (route.ending == Route::gap ||
              (route.ending == Route::left && timeline_.has_namespace(route.set.ns)));
         made.earlier_end = earlier_ends[made.ns];
+        made.unseen_group = unseen_groups[made.ns];
         made.error = made.error ? made.error : one.error;
         if (!made.error) {
             make_backup(one, is_parent && is_last);

@@ -20,6 +20,7 @@ struct Extracted {
     bool is_before_gap = false;        // The newest changes are not in the archive.
     std::optional<BrokenRoute> error;  // Then there is no file.
     Moment earlier_end = std::nullopt; // a restore can use it
+    uint64_t unseen_group = 0; // It was last there, but the archive has no state of that.
 };
 
 class Extractor
@@ -42,13 +43,15 @@ class Extractor
   private:
     uint32_t count_partitions(const Plan &parent);
     Moment earlier_end_of(const Plans &plans);
+    uint64_t unseen_group_of(const Plans &plans);
 
     Timeline &timeline_;
     WorkFolder &folder_;
     Pace pace_;
+    std::optional<SystemTables> newest_tables_;
 };
 
-// For people; "" without `is_before_gap` and `earlier_end`.
+// For people; "" if there is nothing to warn of.
 std::string warning_of(const Extracted &extracted);
 // Makes the file durable under the name `to`, in the same file system.
 void publish_file(const std::string &from, const std::string &to, bool replace);

@@ -82,6 +82,9 @@ SystemTables read_system_tables(const std::string &path)
     for (Cursor row = db.query("SELECT name, place FROM " PLACES); row.next();) {
         tables.groups[row.text(0)] = static_cast<uint64_t>(row.integer(1));
     }
+    for (Cursor row = db.query("SELECT lost, heir FROM " LOST_GROUPS); row.next();) {
+        tables.heirs[row.integer(0)] = row.integer(1);
+    }
     for (Cursor row = db.query("SELECT ns, peer, value, iif(" EXPIRES ", " GRANT_END
                                ", 0) FROM " GRANTS);
          row.next();) {

@@ -34,6 +34,7 @@ struct Scope : Life {
 struct SystemTables {
     std::map<std::string, Scope> scopes;
     std::map<std::string, uint64_t> groups; // by namespace or partition; none: group 0
+    std::map<uint64_t, uint64_t> heirs;     // by lost group
     int64_t time_ms = 0;                    // The cluster had them at this time.
     std::string leader_zone;
     int64_t archived_until_ms = 0; // the last note of the archiver; 0: none

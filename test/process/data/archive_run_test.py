@@ -114,6 +114,28 @@ class Run(FolderCase):
         self.assertEqual(self.value("shop", done.stderr.split("--at ")[1].split()[0]), 1)
         self.must("archive", "verify", *self.archive)
 
+    def test_a_restore_tells_of_a_group_that_no_archiver_has_seen(self) -> None:
+        def warns(ns: str, *flags: str) -> bool:
+            file = f"{self.folder}/{ns}.db"
+            done = run("archive", "extract", *self.archive, file, "--replace", "--of", ns, *flags)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return "no archiver has seen it" in done.stderr
+
+        for ns in "seen", "erased", "dropped":
+            self.must("ns", "create", ns)
+            self.must("query", "-n", ns, "CREATE TABLE t AS SELECT 1 AS x")
+        self.must("archive", "run", "--once", *self.archive)
+        before = now()
+        self.must("ns", "move", "seen")
+        self.must("archive", "run", "--once", *self.archive)
+        self.must("ns", "move", "erased", "dropped")
+        for ns, *flags in ("seen", "--now"), ("erased", "--now"), ("dropped",):
+            self.must("query", "-n", ns, "UPDATE t SET x = 2")
+            self.must("ns", "drop", ns, "--yes", *flags)
+        self.must("archive", "run", "--once", *self.archive)
+        self.assertEqual([warns(ns) for ns in ("seen", "erased", "dropped")], [False, True, True])
+        self.assertFalse(warns("erased", "--at", before))
+
     def test_status_offers_each_life_of_a_name_whatever_its_partitions(self) -> None:
         counts = (0, 4, 2, 0, 8)
         for life, count in enumerate(counts):
@@ -236,11 +258,13 @@ class Run(FolderCase):
         self.must("ns", "create", "shop", "--group", "new")
         self.must("ns", "create", "split", "--group", "1", "--partitions", "2")
         self.must("ns", "create", "moved", "--group", "1")
+        self.must("ns", "create", "gone", "--group", "1")
         once = ("archive", "run", "--once", "--every=20ms", "--timeout=5s", *self.archive)
         for ns in "shop", "split", "moved":
             self.must("kv", "put", "-n", ns, "before", "x")
         self.must(*once)
         self.must("ns", "move", "moved")
+        self.must("ns", "drop", "gone", "--now", "--yes")
         self.must(*once)
         for mark in self.bucket.glob("pages/moved/*.came"):
             mark.unlink()  # as after a gap
@@ -250,6 +274,9 @@ class Run(FolderCase):
         self.start_node()
         self.must("kv", "put", "-n", "split", "after", "x")
         self.must(*once)
+        done = run("archive", "extract", *self.archive, f"{self.folder}/gone.db", "--of", "gone")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertNotIn("no archiver has seen it", done.stderr)
         restore = ("restore", "--from", *self.archive)
         for ns, into in ("shop", "shop"), ("split", "beside"):
             done = run(*restore, "--of", ns, "-n", f"new_{ns}", DEBROS_NODE=self.data)
