@@ -1,6 +1,7 @@
 'use strict';
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
+const { setImmediate } = require('node:timers/promises');
 const { banks, moneyOf, need, times } = require('./project');
 
 const { ConflictError, retryOnConflict } = need('debros');
@@ -178,6 +179,42 @@ test('nested, read-only, and inserts without an id', async (t) => {
   await assert.rejects(db.transaction(failing), RangeError);
   await assert.rejects(db.transaction(failing, { readOnly: true }), { code: 'EACCES' });
   assert.deepEqual(await moneyOf(raw), [100, 0, 6, 7]);
+});
+
+test('a transaction commits only after its nested ones', async (t) => {
+  const [db, raw] = await open(t);
+  const failsEarly = async (tx, money) => {
+    let hasWritten;
+    const written = new Promise((resolve) => { hasWritten = resolve; });
+    await assert.rejects(Promise.all([
+      tx.transaction(() => Promise.reject(new RangeError())),
+      tx.transaction(async (second) => {
+        await second('account').insert({ money });
+        hasWritten();
+        await setImmediate();
+        await second('account').insert({ money: -money });
+      })]), RangeError);
+    await written;
+  };
+  await db.transaction((tx) => failsEarly(tx, 1));
+  await db.transaction((tx) => tx.transaction((inner) => failsEarly(inner, 2)));
+  await db.transaction(async (tx) => {
+    await (await tx.transaction()).commit();
+    await failsEarly(tx, 3);
+  });
+  assert.deepEqual(await moneyOf(raw), [100, 0, 1, -1, 2, -2, 3, -3]);
+});
+
+test('it does not wait for a nested one without a function', async (t) => {
+  const [db, raw] = await open(t);
+  await db.transaction(async (tx) => {
+    await (await tx.transaction())('account').insert({ money: 1 });
+  });
+  await db.transaction(async (tx) => {
+    await tx('account').insert({ money: 2 });
+    tx.transaction();
+  });
+  assert.deepEqual(await moneyOf(raw), [100, 0, 1, 2]);
 });
 
 test('a conflict is reported, and concurrent transactions lose no update', async (t) => {

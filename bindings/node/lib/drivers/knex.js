@@ -32,9 +32,37 @@ const toParams = (bindings = []) =>
 const inFunctionOf = new AsyncLocalStorage(); // the id of a transaction
 
 class Transaction extends KnexTransaction {
+  #handedOut; // the last child that the program ends by hand, perhaps never
+  #wake;
+
   _evaluateContainer(config, container) {
     this.keys = config?.enforceForeignCheck;
-    return inFunctionOf.run(this.txid, () => super._evaluateContainer(config, container));
+    const work = (tx) => {
+      const result = container(tx);
+      if (typeof result?.then === 'function') {
+        return this.#afterChildren(result);
+      }
+      if (this.outerTx) {
+        this.outerTx.#handedOut = this;
+        this.outerTx.#wake?.();
+      }
+      return result;
+    };
+    return inFunctionOf.run(this.txid, () => super._evaluateContainer(config, work));
+  }
+
+  /** Promise.all() can fail before its last child. A commit would then store half of that one. */
+  async #afterChildren(result) {
+    const value = await result;
+    let awaited;
+    while (awaited !== this._lastChild && (this.#handedOut?.isCompleted() ?? true)) {
+      awaited = this._lastChild;
+      await new Promise((resolve) => {
+        this.#wake = resolve;
+        this._lastChild.then(resolve);
+      });
+    }
+    return value;
   }
 
   /** Knex's own class for SQLite does not wait until the setting is back. */
