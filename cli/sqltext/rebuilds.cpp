@@ -92,7 +92,7 @@ void Rebuilds::add(size_t at, const TableStep &step)
     if (!step.dropped_column.empty()) {
         size_t table = table_of(step.altered);
         all_[table].lost_column_at = at;
-        all_[table].lost_columns.insert(step.dropped_column);
+        all_[table].lost_columns.emplace(step.dropped_column, at);
     } else if (!step.view.empty()) {
         View &view = views_[step.view] = {step.sources, {}};
         for (const std::string &name : step.sources) {
@@ -142,10 +142,9 @@ std::multimap<size_t, Reference> Rebuilds::actions() const
         }
         for (const auto &[child, reference] : t.old_children) {
             const Table &c = all_[child];
-            bool refers = c.is_dropped
-                              ? c.heir && t.children.count(*c.heir) != 0 &&
-                                    !all_[*c.heir].is_dropped
-                              : c.lost_columns.count(upper_case(reference.column)) == 0;
+            bool refers = c.is_dropped ? c.heir && t.children.count(*c.heir) != 0 &&
+                                             !all_[*c.heir].is_dropped
+                                       : freed_at(c, reference) > t.left_at.back();
             if (refers && reference.action != "NO ACTION" &&
                 reference.action != "RESTRICT") {
                 found.emplace(t.left_at.back(), reference);
@@ -216,7 +215,9 @@ size_t Rebuilds::harmful_from(const Table &t) const
     }
     size_t from = rebuilt_from(t);
     bool moves = !t.children.empty() && t.read_at && !t.created_again;
-    return from == never && (moves || is_outlived(t)) ? t.left_at.back() : from;
+    return from == never && (moves || is_outlived(t) || is_freed_later(t))
+               ? t.left_at.back()
+               : from;
 }
 
 // Also the copies of its copies.
@@ -264,6 +265,31 @@ bool Rebuilds::needs_rows(const Table &child, const Table &parent) const
         return false;
     }
     return child.read_at || rebuilt_from(child) != never;
+}
+
+// The statement that drops the column.
+size_t Rebuilds::freed_at(const Table &child, const Reference &reference)
+{
+    auto lost = child.lost_columns.find(upper_case(reference.column));
+    return lost != child.lost_columns.end() ? lost->second : never;
+}
+
+// Whether its last reference goes with a column, but only after its DROP.
+bool Rebuilds::is_freed_later(const Table &parent) const
+{
+    size_t at = parent.left_at.back();
+    size_t last = 0;
+    for (size_t child : parent.children) {
+        const Table &c = all_[child];
+        if (c.is_dropped && c.left_at.back() <= at) {
+            continue;
+        }
+        auto [one, end] = parent.old_children.equal_range(child);
+        for (last = one == end ? never : last; one != end; ++one) {
+            last = std::max(last, freed_at(c, one->second));
+        }
+    }
+    return at < last && last != never;
 }
 
 // Whether its DROP would delete rows that the script needs.

@@ -63,7 +63,7 @@ class Rebuilds
         std::set<size_t> copies; // they were filled from it
         size_t inserted_at = 0;  // the last time
         size_t first_heir = 0;
-        std::set<std::string> lost_columns;
+        std::map<std::string, size_t> lost_columns;
         size_t lost_column_at = 0;
         bool is_dropped = false;
         std::optional<size_t> created_again; // the new table with its name
@@ -85,6 +85,8 @@ class Rebuilds
     std::set<size_t> emptied_by(size_t table) const;
     bool is_gone_before(size_t child, size_t parent) const;
     bool needs_rows(const Table &child, const Table &parent) const;
+    static size_t freed_at(const Table &child, const Reference &reference);
+    bool is_freed_later(const Table &parent) const;
     bool is_outlived(const Table &parent) const;
     size_t table_of(const std::string &name);
     void read(std::vector<std::string> names, size_t at, std::optional<size_t> into = {});
