@@ -116,8 +116,8 @@ class Run(FolderCase):
 
     def test_a_restore_tells_of_a_group_that_no_archiver_has_seen(self) -> None:
         def warns(ns: str, *flags: str) -> bool:
-            file = f"{self.folder}/{ns}.db"
-            done = run("archive", "extract", *self.archive, file, "--replace", "--of", ns, *flags)
+            into = (f"{self.folder}/{ns}.db", "--replace")
+            done = run("archive", "extract", *self.archive, *into, "--of", ns, *flags)
             self.assertEqual(done.returncode, 0, done.stderr)
             return "no archiver has seen it" in done.stderr
 
@@ -133,7 +133,8 @@ class Run(FolderCase):
             self.must("query", "-n", ns, "UPDATE t SET x = 2")
             self.must("ns", "drop", ns, "--yes", *flags)
         self.must("archive", "run", "--once", *self.archive)
-        self.assertEqual([warns(ns) for ns in ("seen", "erased", "dropped")], [False, True, True])
+        self.assertFalse(warns("seen"))
+        self.assertTrue(warns("erased") and warns("dropped"))
         self.assertFalse(warns("erased", "--at", before))
 
     def test_status_offers_each_life_of_a_name_whatever_its_partitions(self) -> None:
@@ -274,7 +275,7 @@ class Run(FolderCase):
         self.start_node()
         self.must("kv", "put", "-n", "split", "after", "x")
         self.must(*once)
-        done = run("archive", "extract", *self.archive, f"{self.folder}/gone.db", "--of", "gone")
+        done = run("archive", "extract", *self.archive, f"{self.folder}/gone.db", "--of=gone")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertNotIn("no archiver has seen it", done.stderr)
         restore = ("restore", "--from", *self.archive)

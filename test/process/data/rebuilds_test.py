@@ -361,13 +361,14 @@ class AcrossFiles(ClusterCase):
     def test_tx_warns_as_migrate_does(self):
         file = Path(self.cluster.folder, "tx.sql")
         other = "CREATE TABLE d(p REFERENCES p ON DELETE CASCADE)"
+        reset = f"DROP TABLE p; {self.PARENT}"
         for ns, script, n_rows, warns in (
             ("tx_alone", "DROP TABLE p", 0, True),
-            ("tx_reset", f"DROP TABLE p; {self.PARENT}", 0, True),
-            ("tx_freed", f"DROP TABLE p; {self.PARENT}; ALTER TABLE c DROP COLUMN p", 1, False),
+            ("tx_reset", reset, 0, True),
+            ("tx_freed", f"{reset}; ALTER TABLE c DROP COLUMN p", 1, False),
             ("tx_freed_2", f"DROP TABLE p; ALTER TABLE c DROP p; {self.PARENT}", 1, False),
-            ("tx_narrow", f"DROP TABLE p; {self.PARENT}; ALTER TABLE c DROP x", 0, True),
-            ("tx_one_of_two", f"{other}; DROP TABLE p; {self.PARENT}; ALTER TABLE c DROP p", 0, True),
+            ("tx_narrow", f"{reset}; ALTER TABLE c DROP x", 0, True),
+            ("tx_one_of_two", f"{other}; {reset}; ALTER TABLE c DROP p", 0, True),
             ("tx_asked", "PRAGMA foreign_keys = ON; DROP TABLE p", 0, False),
             ("tx_whole", f"{self.COPY}; DROP TABLE p; {self.RENAME}", 1, False),
         ):
