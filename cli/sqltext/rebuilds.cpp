@@ -135,18 +135,14 @@ std::set<size_t> Rebuilds::harmful_statements() const
 std::multimap<size_t, Reference> Rebuilds::actions() const
 {
     std::multimap<size_t, Reference> found;
-    for (const Table &t : all_) {
+    for (const Table &old : all_) {
+        const Table &t = old.old_children.empty() ? old : last_heir_of(old);
         if (!t.is_dropped || harmful_from(t) != never ||
             is_on_[t.left_at.back()].has_value()) {
             continue;
         }
-        for (const auto &[child, reference] : t.old_children) {
-            const Table &c = all_[child];
-            bool refers = c.is_dropped ? c.heir && t.children.count(*c.heir) != 0 &&
-                                             !all_[*c.heir].is_dropped
-                                       : freed_at(c, reference) > t.left_at.back();
-            if (refers && reference.action != "NO ACTION" &&
-                reference.action != "RESTRICT") {
+        for (const auto &[child, reference] : old.old_children) {
+            if (shows_action(t, all_[child], reference)) {
                 found.emplace(t.left_at.back(), reference);
             }
         }
@@ -215,9 +211,7 @@ size_t Rebuilds::harmful_from(const Table &t) const
     }
     size_t from = rebuilt_from(t);
     bool moves = !t.children.empty() && t.read_at && !t.created_again;
-    return from == never && (moves || is_outlived(t) || is_freed_later(t))
-               ? t.left_at.back()
-               : from;
+    return from == never && (moves || is_outlived(t)) ? t.left_at.back() : from;
 }
 
 // Also the copies of its copies.
@@ -267,29 +261,31 @@ bool Rebuilds::needs_rows(const Table &child, const Table &parent) const
     return child.read_at || rebuilt_from(child) != never;
 }
 
-// The statement that drops the column.
-size_t Rebuilds::freed_at(const Table &child, const Reference &reference)
+// The table that has its children after its rebuilds.
+const Rebuilds::Table &Rebuilds::last_heir_of(const Table &t) const
 {
-    auto lost = child.lost_columns.find(upper_case(reference.column));
-    return lost != child.lost_columns.end() ? lost->second : never;
+    const Table *last = &t;
+    while (last->heir && harmful_from(*last) != never && all_[*last->heir].is_dropped &&
+           all_[*last->heir].left_at.back() > last->left_at.back()) {
+        last = &all_[*last->heir];
+    }
+    return *last;
 }
 
-// Whether its last reference goes with a column, but only after its DROP.
-bool Rebuilds::is_freed_later(const Table &parent) const
+// Whether the action at the DROP of the parent changes something that stays.
+bool Rebuilds::shows_action(const Table &parent, const Table &child,
+                            const Reference &reference) const
 {
-    size_t at = parent.left_at.back();
-    size_t last = 0;
-    for (size_t child : parent.children) {
-        const Table &c = all_[child];
-        if (c.is_dropped && c.left_at.back() <= at) {
-            continue;
-        }
-        auto [one, end] = parent.old_children.equal_range(child);
-        for (last = one == end ? never : last; one != end; ++one) {
-            last = std::max(last, freed_at(c, one->second));
-        }
+    if (reference.action == "NO ACTION" || reference.action == "RESTRICT") {
+        return false;
     }
-    return at < last && last != never;
+    if (child.is_dropped) {
+        return child.heir && parent.children.count(*child.heir) != 0 &&
+               !all_[*child.heir].is_dropped;
+    }
+    auto lost = child.lost_columns.find(upper_case(reference.column));
+    return lost == child.lost_columns.end() ||
+           (reference.action == "CASCADE" && lost->second > parent.left_at.back());
 }
 
 // Whether its DROP would delete rows that the script needs.

@@ -85,8 +85,9 @@ class Rebuilds
     std::set<size_t> emptied_by(size_t table) const;
     bool is_gone_before(size_t child, size_t parent) const;
     bool needs_rows(const Table &child, const Table &parent) const;
-    static size_t freed_at(const Table &child, const Reference &reference);
-    bool is_freed_later(const Table &parent) const;
+    const Table &last_heir_of(const Table &t) const;
+    bool shows_action(const Table &parent, const Table &child,
+                      const Reference &reference) const;
     bool is_outlived(const Table &parent) const;
     size_t table_of(const std::string &name);
     void read(std::vector<std::string> names, size_t at, std::optional<size_t> into = {});

@@ -360,17 +360,17 @@ class AcrossFiles(ClusterCase):
 
     def test_tx_warns_as_migrate_does(self):
         file = Path(self.cluster.folder, "tx.sql")
-        other = "CREATE TABLE d(p REFERENCES p ON DELETE CASCADE)"
+        whole = f"{self.COPY}; DROP TABLE p; {self.RENAME}"
         reset = f"DROP TABLE p; {self.PARENT}"
         for ns, script, n_rows, warns in (
             ("tx_alone", "DROP TABLE p", 0, True),
             ("tx_reset", reset, 0, True),
-            ("tx_freed", f"{reset}; ALTER TABLE c DROP COLUMN p", 1, False),
-            ("tx_freed_2", f"DROP TABLE p; ALTER TABLE c DROP p; {self.PARENT}", 1, False),
-            ("tx_narrow", f"{reset}; ALTER TABLE c DROP x", 0, True),
-            ("tx_one_of_two", f"{other}; {reset}; ALTER TABLE c DROP p", 0, True),
+            ("tx_freed", f"{reset}; ALTER TABLE c DROP COLUMN p", 0, True),
+            ("tx_freed_before", f"ALTER TABLE c DROP COLUMN p; {reset}", 1, False),
+            ("tx_rebuilt_before", f"{whole}; {reset}", 0, True),
+            ("tx_twice", f"{whole}; {whole}", 1, False),
             ("tx_asked", "PRAGMA foreign_keys = ON; DROP TABLE p", 0, False),
-            ("tx_whole", f"{self.COPY}; DROP TABLE p; {self.RENAME}", 1, False),
+            ("tx_whole", whole, 1, False),
         ):
             self.migrate(ns, self.START)
             file.write_text(script, encoding="utf-8")
