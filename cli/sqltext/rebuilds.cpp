@@ -30,16 +30,20 @@ std::optional<bool> foreign_keys_after(std::string_view statement)
 void Rebuilds::add_old_table(const std::string &name)
 {
     size_t table = table_of(upper_case(name));
+    all_[table].name = upper_case(name);
+    all_[table].old_name = name;
     all_[table].has_old_rows = true;
+    all_[table].origins.old_tables.insert(table);
     old_names_[upper_case(name)] = table;
 }
 
-void Rebuilds::add_old_reference(const std::string &parent, Reference reference)
+void Rebuilds::add_old_reference(const std::string &parent, const Reference &reference)
 {
-    add_reference(reference.child, parent);
-    size_t child = by_name_.at(upper_case(reference.child));
-    all_[by_name_.at(upper_case(parent))].old_children.emplace(child,
-                                                               std::move(reference));
+    add_reference(parent, reference);
+    if (reference.action == "CASCADE") {
+        size_t child = by_name_.at(upper_case(reference.child));
+        all_[by_name_.at(upper_case(parent))].cascades.insert(child);
+    }
 }
 
 void Rebuilds::add_old_copies(const Rebuilds &before)
@@ -59,11 +63,14 @@ void Rebuilds::add_old_copies(const Rebuilds &before)
     }
 }
 
-void Rebuilds::add_reference(const std::string &child, const std::string &parent)
+void Rebuilds::add_reference(const std::string &parent, const Reference &reference)
 {
-    size_t from = table_of(upper_case(child));
+    size_t from = table_of(upper_case(reference.child));
     size_t to = table_of(upper_case(parent));
     all_[to].children.insert(from);
+    if (reference.action != "NO ACTION" && reference.action != "RESTRICT") {
+        keys_[upper_case(parent)].insert({from, reference.column, reference.action});
+    }
 }
 
 void Rebuilds::add(const Script &script)
@@ -82,12 +89,18 @@ void Rebuilds::add(size_t at, const TableStep &step)
         size_t table = table_of(step.created);
         all_[waiting->second.back().first].created_again = table;
     }
-    for (const std::string &parent : step.parents) {
-        add_reference(step.created.empty() ? step.altered : step.created, parent);
+    if (!step.created.empty()) {
+        size_t table = table_of(step.created);
+        all_[table].name = step.created;
+    }
+    for (const auto &[parent, action] : step.parents) {
+        add_reference(parent,
+                      {step.created.empty() ? step.altered : step.created, "", action});
     }
     if (!step.inserted.empty()) {
         size_t table = table_of(step.inserted);
         all_[table].inserted_at = at;
+        all_[table].origins.is_script |= step.filled.empty();
     }
     if (!step.dropped_column.empty()) {
         size_t table = table_of(step.altered);
@@ -103,6 +116,7 @@ void Rebuilds::add(size_t at, const TableStep &step)
     } else if (!step.filled.empty()) {
         size_t table = table_of(step.filled);
         read(step.sources, at, table);
+        all_[table].origins.is_script |= all_[table].origins.old_tables.empty();
         give(step.filled, table, &Table::refilled_from);
     } else if (!step.renamed.empty()) {
         size_t table = table_of(step.renamed);
@@ -113,9 +127,11 @@ void Rebuilds::add(size_t at, const TableStep &step)
         }
         give(step.new_name, table, &Table::replaced_from);
         by_name_[step.new_name] = table;
+        all_[table].name = step.new_name;
+        // Its keys may also stay with the old name: see harmful_statements().
+        keys_[step.new_name].merge(std::set(keys_[step.renamed]));
     } else if (!step.dropped.empty()) {
-        size_t table = leave(step.dropped, at);
-        all_[table].is_dropped = true;
+        drop(step.dropped, at);
     } else {
         read(step.sources, at);
     }
@@ -132,21 +148,17 @@ std::set<size_t> Rebuilds::harmful_statements() const
     return found;
 }
 
-std::multimap<size_t, Reference> Rebuilds::actions() const
+std::vector<Action> Rebuilds::actions() const
 {
-    std::multimap<size_t, Reference> found;
-    for (const Table &old : all_) {
-        const Table &t = old.old_children.empty() ? old : last_heir_of(old);
-        if (!t.is_dropped || harmful_from(t) != never ||
-            is_on_[t.left_at.back()].has_value()) {
-            continue;
-        }
-        for (const auto &[child, reference] : old.old_children) {
-            if (shows_action(t, all_[child], reference)) {
-                found.emplace(t.left_at.back(), reference);
-            }
+    std::vector<Action> found;
+    for (const Table &t : all_) {
+        if (!t.children_at_drop.empty() && harmful_from(t) == never &&
+            !is_on_[t.left_at.back()].has_value()) {
+            add_actions(t, found);
         }
     }
+    std::sort(found.begin(), found.end(),
+              [](const Action &a, const Action &b) { return a.at < b.at; });
     return found;
 }
 
@@ -230,9 +242,8 @@ std::set<size_t> Rebuilds::copies_of(size_t table) const
 std::set<size_t> Rebuilds::emptied_by(size_t table) const
 {
     std::set<size_t> found;
-    for (const auto &[child, reference] : all_[table].old_children) {
-        if (reference.action == "CASCADE" && child != table &&
-            !is_gone_before(child, table)) {
+    for (size_t child : all_[table].cascades) {
+        if (child != table && !is_gone_before(child, table)) {
             found.insert(child);
         }
     }
@@ -261,31 +272,49 @@ bool Rebuilds::needs_rows(const Table &child, const Table &parent) const
     return child.read_at || rebuilt_from(child) != never;
 }
 
-// The table that has its children after its rebuilds.
-const Rebuilds::Table &Rebuilds::last_heir_of(const Table &t) const
+// Whether the DROP `at` changes rows that stay in the child, or are copied from it later.
+bool Rebuilds::shows_action(const Key &key, size_t at) const
 {
-    const Table *last = &t;
-    while (last->heir && harmful_from(*last) != never && all_[*last->heir].is_dropped &&
-           all_[*last->heir].left_at.back() > last->left_at.back()) {
-        last = &all_[*last->heir];
-    }
-    return *last;
+    const Table &child = all_[key.child];
+    auto lost = child.lost_columns.find(upper_case(key.column));
+    return (!child.is_dropped || child.read_at > at) &&
+           (lost == child.lost_columns.end() ||
+            (key.action == "CASCADE" && lost->second > at));
 }
 
-// Whether the action at the DROP of the parent changes something that stays.
-bool Rebuilds::shows_action(const Table &parent, const Table &child,
-                            const Reference &reference) const
+Action Rebuilds::action_of(const Key &key, const Origins &origins, size_t at) const
 {
-    if (reference.action == "NO ACTION" || reference.action == "RESTRICT") {
-        return false;
+    const Table &child = all_[key.child];
+    Action out{at, child.name, key.action, origins.is_script, {}};
+    if (child.is_dropped && !child.old_name.empty()) {
+        out.child = child.old_name;
+    } else if (auto old = old_names_.find(child.name); old != old_names_.end()) {
+        out.child = all_[old->second].old_name; // as the user writes it
     }
-    if (child.is_dropped) {
-        return child.heir && parent.children.count(*child.heir) != 0 &&
-               !all_[*child.heir].is_dropped;
+    for (size_t table : origins.old_tables) {
+        out.sources.push_back(
+            {all_[table].old_name, table == key.child ? key.column : "", ""});
     }
-    auto lost = child.lost_columns.find(upper_case(reference.column));
-    return lost == child.lost_columns.end() ||
-           (reference.action == "CASCADE" && lost->second > parent.left_at.back());
+    return out;
+}
+
+// A cascade also passes through a child that is rebuilt later.
+void Rebuilds::add_actions(const Table &parent, std::vector<Action> &found) const
+{
+    size_t at = parent.left_at.back();
+    std::set<size_t> seen;
+    for (std::vector<const Table *> open{&parent}; !open.empty();) {
+        const Table &t = *open.back();
+        open.pop_back();
+        for (const auto &[key, origins] : t.children_at_drop) {
+            if (shows_action(key, at)) {
+                found.push_back(action_of(key, origins, at));
+            } else if (key.action == "CASCADE" && seen.insert(key.child).second &&
+                       harmful_from(all_[key.child]) != never) {
+                open.push_back(&all_[key.child]);
+            }
+        }
+    }
 }
 
 // Whether its DROP would delete rows that the script needs.
@@ -328,6 +357,9 @@ void Rebuilds::read(std::vector<std::string> names, size_t at, std::optional<siz
         if (into) {
             all_[*into].has_old_rows |= all_[table].has_old_rows;
             all_[table].copies.insert(*into);
+            Origins from = all_[table].origins;
+            all_[*into].origins.old_tables.merge(from.old_tables);
+            all_[*into].origins.is_script |= from.is_script;
         }
     };
     std::set<std::string> seen;
@@ -342,6 +374,20 @@ void Rebuilds::read(std::vector<std::string> names, size_t at, std::optional<siz
             for (size_t source : view->second.tables) {
                 read_table(source);
             }
+        }
+    }
+}
+
+void Rebuilds::drop(const std::string &name, size_t at)
+{
+    Table &t = all_[leave(name, at)];
+    t.is_dropped = true;
+    if (t.name.empty()) { // DROP TABLE IF EXISTS
+        return;
+    }
+    for (const Key &key : keys_[name]) {
+        if (!all_[key.child].is_dropped) {
+            t.children_at_drop.emplace(key, all_[key.child].origins);
         }
     }
 }

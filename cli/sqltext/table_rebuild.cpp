@@ -131,19 +131,24 @@ void end_settings(Script &script)
     }
 }
 
-// If the question fails, there may be rows.
-bool has_rows(const Reference &reference, const debros::Sql &db)
+// If a question fails, there may be rows.
+bool has_rows(const Action &action, const debros::Sql &db)
 {
-    auto rows = db.query("SELECT 1 FROM " + quoted_name(reference.child) + " WHERE " +
-                         quoted_name(reference.column) + " IS NOT NULL LIMIT 1")
-                    .wait();
-    return !rows || !rows.value().empty();
+    auto is_filled = [&](const Reference &source) {
+        std::string value = source.column.empty() ? "1" : quoted_name(source.column);
+        auto rows = db.query("SELECT 1 FROM " + quoted_name(source.child) + " WHERE " +
+                             value + " IS NOT NULL LIMIT 1")
+                        .wait();
+        return !rows || !rows.value().empty();
+    };
+    return action.has_own_rows ||
+           std::any_of(action.sources.begin(), action.sources.end(), is_filled);
 }
 
-std::string warning_about(const Reference &reference, size_t line)
+std::string warning_about(const Action &action, size_t line)
 {
     return "line " + std::to_string(line) + ": DROP TABLE runs ON DELETE " +
-           reference.action + " of " + excerpt(reference.child) +
+           action.action + " of " + excerpt(action.child) +
            ", which had rows: check that table";
 }
 
@@ -156,14 +161,14 @@ void protect_all(JoinedScripts &joined, size_t next, Rebuilds rebuilds,
         rebuilds.add(script);
     }
     const std::set<size_t> harmful = rebuilds.harmful_statements();
-    const std::multimap<size_t, Reference> actions = rebuilds.actions();
+    const std::vector<Action> actions = rebuilds.actions();
     auto action = actions.begin();
     for (size_t i = 0, first = 0; i < scripts.size(); i++) {
         size_t end = first + scripts[i].size();
-        for (; action != actions.end() && action->first < end; ++action) {
-            if (has_rows(action->second, db)) {
-                size_t line = scripts[i][action->first - first].line;
-                joined.warnings[next + i].insert(warning_about(action->second, line));
+        for (; action != actions.end() && action->at < end; ++action) {
+            if (has_rows(*action, db)) {
+                size_t line = scripts[i][action->at - first].line;
+                joined.warnings[next + i].insert(warning_about(*action, line));
             }
         }
         scripts[i] = protect(std::move(scripts[i]), first, harmful);

@@ -81,6 +81,21 @@ class Words
     std::vector<Word> all_;
 };
 
+std::vector<Parent> parents_in(const Words &words)
+{
+    std::vector<Parent> found;
+    for (size_t i = 0; i < words.size(); i++) {
+        if (words.is(i, "REFERENCES")) {
+            found.push_back({words.name(i + 1), "NO ACTION"});
+        } else if (words.is(i, "DELETE") && !found.empty()) {
+            bool has_two = words.is(i + 1, "SET") || words.is(i + 1, "NO");
+            found.back().action =
+                words.name(i + 1) + (has_two ? " " + words.name(i + 2) : "");
+        }
+    }
+    return found;
+}
+
 } // namespace
 
 TableStep table_step_of(std::string_view sql)
@@ -116,10 +131,8 @@ TableStep table_step_of(std::string_view sql)
         step.altered = words.name(2);
         step.dropped_column = words.is(3, "DROP") ? words.name(words.size() - 1) : "";
     }
-    for (size_t i = 0; is_of_table && i < words.size(); i++) {
-        if (words.is(i, "REFERENCES")) {
-            step.parents.push_back(words.name(i + 1));
-        }
+    if (is_of_table) {
+        step.parents = parents_in(words);
     }
     if (!target.empty() || !step.view.empty()) {
         step.sources = words.sources();

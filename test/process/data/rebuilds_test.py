@@ -151,6 +151,49 @@ def removal(seed):
     return (start + script)[:cut], (start + script)[cut:], [f"t{i}" for i in range(n, 4)]
 
 
+def resets(seed):
+    """A chain of tables, and a file that rebuilds, empties and adds some, all at one time."""
+    pick = random.Random(seed)
+    actions = ["CASCADE", "CASCADE", "SET NULL", "NO ACTION DEFERRABLE INITIALLY DEFERRED"]
+
+    def create(name, i):
+        refers = f"REFERENCES t{i - 1} ON UPDATE CASCADE ON DELETE {pick.choice(actions)}"
+        refers = refers if i and pick.random() < 0.85 else ""
+        return f"CREATE TABLE {name}(id PRIMARY KEY, up {refers})"
+
+    def fill(i):
+        return f"INSERT INTO t{i} VALUES (1, 1)"
+
+    def rebuild(i):
+        t, b, drop = f"t{i}", f"b{i}", f"DROP TABLE t{i}"
+        copy = "INSERT INTO {} SELECT * FROM {}".format
+        if pick.random() < 0.7:
+            return [create(b, i), copy(b, t), drop, f"ALTER TABLE {b} RENAME TO {t}"]
+        saved = f"CREATE TABLE {b} AS SELECT * FROM {t}"
+        return [saved, drop, create(t, i), copy(t, b), f"DROP TABLE {b}"]
+
+    def reset(i):
+        return [f"DROP TABLE t{i}", create(f"t{i}", i), fill(i)]
+
+    n_filled = pick.choice([1, 2, 3, 3, 3])
+    start = [*(create(f"t{i}", i) for i in range(3)), *map(fill, range(n_filled))]
+    changes = pick.choices([rebuild, reset, reset], k=pick.randint(1, 2))
+    rows = pick.choice(["VALUES (1, 1)", "SELECT 1, 1 FROM t2"])
+    queues = [
+        [one for change in changes for one in change(0)],
+        [one for _ in range(pick.randint(0, 2)) for one in rebuild(1)],
+        pick.choice([[], [], rebuild(2)]),
+        pick.choice([[], [], [create("new", pick.randint(1, 2)), f"INSERT INTO new {rows}"]]),
+        pick.choice([[], [fill(1)]]) if n_filled == 1 else [],
+    ]
+    script = []
+    while queues := [queue for queue in queues if queue]:
+        queue, n = pick.choice(queues), pick.choice([1, 2, 4, 8])
+        script += queue[:n]
+        del queue[:n]
+    return start, script
+
+
 def as_files(statements, seed):
     """Up to 12 files that end at any statement."""
     pick, n = random.Random(seed), len(statements)
@@ -258,6 +301,27 @@ class Rebuilds(ClusterCase):
                     found = [tuple(row.values()) for row in rows]
                     self.assertEqual(found, judge.execute(sql).fetchall())
 
+    def test_it_warns_if_an_action_has_changed_rows(self):
+        n_seeds, has_lost = 24 if BRIEF else 200, []
+        for seed in range(n_seeds):
+            (start, script), ns = resets(seed), f"resets{seed}"
+            judge = sqlite3.connect(":memory:", isolation_level=None)
+            self.addCleanup(judge.close)
+            self.cluster.json(1, "ns", "create", ns)
+            self.assertEqual(self.tx(ns, start).returncode, 0)
+            done = self.tx(ns, script)
+            with self.subTest(seed, start=start, script=script):
+                if done.returncode != 0:  # a child was filled while its parent was away
+                    self.assertRegex(done.stderr, "no such table|FOREIGN KEY")
+                    continue
+                judge.executescript(";".join(start + script))
+                names = judge.execute("SELECT name FROM sqlite_schema WHERE type = 'table'")
+                sql = " UNION ALL ".join(f"SELECT '{name}', * FROM {name}" for (name,) in names)
+                rows = self.cluster.json(1, "query", "-n", ns, sql)
+                has_lost.append([tuple(x.values()) for x in rows] != list(judge.execute(sql)))
+                self.assertEqual("runs ON DELETE" in done.stderr, has_lost[-1], done.stderr)
+        self.assertGreater(min(map(has_lost.count, (True, False))), n_seeds // 10)
+
     def test_all_rows_stay(self):
         for seed in range(12 if BRIEF else 200):
             with self.subTest(seed):
@@ -362,12 +426,14 @@ class AcrossFiles(ClusterCase):
         file = Path(self.cluster.folder, "tx.sql")
         whole = f"{self.COPY}; DROP TABLE p; {self.RENAME}"
         reset = f"DROP TABLE p; {self.PARENT}"
+        there_and_back = "ALTER TABLE p RENAME TO o; ALTER TABLE o RENAME TO p;"
         for ns, script, n_rows, warns in (
             ("tx_alone", "DROP TABLE p", 0, True),
             ("tx_reset", reset, 0, True),
             ("tx_freed", f"{reset}; ALTER TABLE c DROP COLUMN p", 0, True),
             ("tx_freed_before", f"ALTER TABLE c DROP COLUMN p; {reset}", 1, False),
             ("tx_rebuilt_before", f"{whole}; {reset}", 0, True),
+            ("tx_renamed", f"{there_and_back * 50} DROP TABLE p", 0, True),
             ("tx_twice", f"{whole}; {whole}", 1, False),
             ("tx_asked", "PRAGMA foreign_keys = ON; DROP TABLE p", 0, False),
             ("tx_whole", whole, 1, False),
@@ -378,6 +444,29 @@ class AcrossFiles(ClusterCase):
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertEqual("tx.sql, line 1: DROP TABLE runs" in done.stderr, warns, ns)
             self.assertEqual(len(self.rows(ns, "SELECT * FROM c")), n_rows, ns)
+
+    def test_the_warning_names_each_action_and_its_table(self):
+        reset = f"DROP TABLE p; {self.PARENT}"
+        two = """CREATE TABLE d(p REFERENCES p ON DELETE SET NULL,
+                x REFERENCES p ON DELETE CASCADE);
+            INSERT INTO d SELECT p, p FROM c; DROP TABLE c; ALTER TABLE d RENAME TO c"""
+        through = f"""CREATE TABLE b AS SELECT * FROM m; {reset}; DROP TABLE m;
+            CREATE TABLE m(p PRIMARY KEY REFERENCES p); INSERT INTO m SELECT * FROM b"""
+        chain = f"""{self.PARENT};
+            CREATE TABLE m(p PRIMARY KEY REFERENCES p ON DELETE CASCADE);
+            INSERT INTO m VALUES (1);
+            CREATE TABLE g(m REFERENCES m ON DELETE CASCADE); INSERT INTO g VALUES (1)"""
+        seeds = f"{reset}; INSERT INTO c SELECT id, 2 FROM p"
+        absent = "ALTER TABLE c ADD q REFERENCES q ON DELETE CASCADE; DROP TABLE IF EXISTS q"
+        for ns, files, expected in (
+            ("two", [self.START, f"{two}; {reset}"], ["CASCADE of c", "SET NULL of c"]),
+            ("through", [chain, through], ["CASCADE of g"]),
+            ("seeds", [self.START, "DELETE FROM c", seeds], []),
+            ("absent", [self.START, absent], []),
+        ):
+            done = self.migrate(ns, *files)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual(re.findall("ON DELETE (.*), which", done.stderr), expected, ns)
 
     def test_a_failed_file_undoes_the_drop(self):
         files = self.START, self.COPY, "DROP TABLE p", "SELECT 1;\nSELECT x", self.RENAME
