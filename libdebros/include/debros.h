@@ -1635,7 +1635,8 @@ DEBROS_API int debros_kv_cas(debros_node *node, debros_kv *req, debros_kv_cb cb)
 DEBROS_API int debros_kv_get(debros_node *node, debros_kv *req, debros_kv_cb cb);
 /* Reads and deletes a key in one step: only one of several callers gets it. ENOTFOUND. */
 DEBROS_API int debros_kv_take(debros_node *node, debros_kv *req, debros_kv_cb cb);
-/* Deletes a key. If the key does not exist, this is not an error. */
+/* Deletes a key. If the key does not exist, this is not an error. It ignores `version`:
+ * to delete only one version, use debros_kv_commit(). */
 DEBROS_API int debros_kv_delete(debros_node *node, debros_kv *req, debros_kv_cb cb);
 /* Status 0: `n_pairs` is 1 if the key exists, else 0. The pair has no value. */
 DEBROS_API int debros_kv_exists(debros_node *node, debros_kv *req, debros_kv_cb cb);
