@@ -168,17 +168,30 @@ class CsvLoader
         filled_ = has_value || columns_.size() == 1 ? rows_ : filled_;
     }
 
+    std::string delimiter_name() const
+    {
+        return dialect_.delimiter == '\t'
+                   ? "a tab"
+                   : "'" + std::string(1, dialect_.delimiter) + "'";
+    }
+
+    // Such a file can also have one column, for example with statements.
+    bool is_delimiter_only_at_ends() const
+    {
+        return options_.no_header && options_.delimiter.empty() &&
+               !dialect_.has_sep_line && columns_.size() > 1 &&
+               std::none_of(columns_.begin() + 1, columns_.end(),
+                            [](const CsvColumn &column) { return column.has_value; });
+    }
+
     [[noreturn]] void fail_long(const Row &row) const
     {
-        bool is_tab = dialect_.delimiter == '\t';
-        std::string cut =
-            is_tab ? "a tab" : "'" + std::string(1, dialect_.delimiter) + "'";
         throw Failure(exit_failed, at_line(line_) + plural(row.size(), "cell") +
                                        ", and line " + std::to_string(header_line_) +
                                        " names " + plural(columns_.size(), "column") +
                                        " ('" + excerpt(names_[0]) +
                                        (columns_.size() > 1 ? "', ...)" : "')") +
-                                       ": put a value with " + cut +
+                                       ": put a value with " + delimiter_name() +
                                        " into quotes, leave out lines above the names of "
                                        "the columns with --skip, or use --delimiter");
     }
@@ -190,6 +203,11 @@ class CsvLoader
             note(at_line(first_short_) + plural(short_rows_, "row") + " from here on " +
                  (short_rows_ == 1 ? "has" : "have") +
                  " fewer cells than the first line: the missing ones are NULL");
+        }
+        if (is_delimiter_only_at_ends()) {
+            note(delimiter_name() +
+                 " at the end of the lines counts as the delimiter: if it is a part of "
+                 "the values, name another one with --delimiter");
         }
         if (rows_ > filled_) {
             note(plural(rows_ - filled_, "row") +

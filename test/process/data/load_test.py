@@ -168,6 +168,17 @@ class Load(ClusterCase):
             with self.assertRaisesRegex(AssertionError, words):
                 self.load("t.csv", text, *flags)
 
+    def test_a_delimiter_that_only_ends_lines_gets_a_note(self) -> None:
+        for name, text, flags, has_note, rows in (
+            ("guessed", "a;\nb;\n", [], True, [["a", None], ["b", None]]),
+            ("other", "a;\nb;\n", ["--delimiter", ","], False, [["a;"], ["b;"]]),
+            ("named", "a;\n", ["--delimiter", ";"], False, [["a", None]]),
+            ("filled", "a;\nb;c\n", [], False, [["a", None], ["b", "c"]]),
+        ):
+            said = self.load(f"{name}.csv", text, "--no-header", *flags)
+            self.assertEqual("';' at the end of the lines" in said, has_note, said)
+            self.assertEqual(self.rows(f"SELECT * FROM {name}"), rows)
+
     def test_a_dump_of_a_newer_sqlite3(self) -> None:
         for command in ("load", "tx"):
             self.load("note.sql", DUMP, command=command)
