@@ -148,8 +148,7 @@ void need_no_cluster(const std::string &dir)
                 (exists(dir + "/groups")
                      ? ", and has replicas of its groups: do not delete it. Start it "
                        "without an invite, or, after `debros cluster recover` on another "
-                       "member, run `debros join --keep-groups`. After `--alone`, take "
-                       "a new folder"
+                       "member, run `debros join --keep-groups`"
                      : ": start it without an invite, or join another cluster with a new "
                        "folder"));
     }

@@ -48,8 +48,8 @@ endif
 of_clusters = ['core', 'directory', 'discovery', 'group', 'membership', 'messaging', 'requests', 'sql']
 large_clusters = {
   'core': ['handles'],
-  'directory': ['copies', 'leaps', 'members', 'move_damage', 'move_recovery', 'moves', 'placer',
-                'recovery', 'removals', 'returns', 'successors', 'zones'],
+  'directory': ['copies', 'leaps', 'members', 'move_damage', 'move_recovery', 'moves', 'old_copies',
+                'placer', 'recovery', 'removals', 'returns', 'successors', 'zones'],
   'discovery': ['discovery'],
   'group': ['archive', 'disk', 'repair', 'resync', 'voters'],
   'membership': ['tenants', 'wall_clocks'],

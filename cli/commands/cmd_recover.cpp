@@ -207,16 +207,11 @@ void tell_next_steps(const Args &args, const std::string &folder,
                      const debros_recovery &found)
 {
     bool has_groups = found.n_lost_groups > 0 || exists(folder + "/groups");
-    // Replicas that are newer than this folder could elect a second leader.
-    const char *how =
-        args.alone
-            ? "empty folders: debros invite, debros join"
-            : "the folders that they have: debros invite, debros join --keep-groups";
     std::cerr << "Created a new cluster of one node, with all data of this node. To "
                  "start it: debros node --data-dir "
-              << shell_word(folder) << "\nAll other machines must join again, with "
-              << how
-              << "\nTheir operator.key files "
+              << shell_word(folder)
+              << "\nAll other machines must join again, with the folders that they have: "
+                 "debros invite, debros join --keep-groups\nTheir operator.key files "
                  "end, unless no other admin key is left. Check who has a role: debros "
                  "ns grants\n";
     if (has_groups && !args.alone) {

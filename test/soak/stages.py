@@ -169,11 +169,16 @@ def histories(seeds: int) -> Iterator[Stage]:
         ]
         yield from family(name, f"simulated histories of {name}", needs, parts)
     run = f"DEBROS_SEEDS={min(seeds // 200 + 20, 1000)} build/test"
+    tests = {
+        "group_tests": "divergence",
+        "membership_tests": "old_image",
+        "directory_tests": "old_copies",
+    }
     yield Stage(
         "images",
         "simulated members go back to older images",
-        ["scripts/setup build", f"{BUILD} test/group_tests test/membership_tests"],
-        in_parallel([f"{run}/group_tests divergence", f"{run}/membership_tests old_image"]),
+        ["scripts/setup build", *(f"{BUILD} test/{program}" for program in tests)],
+        in_parallel([f"{run}/{program} {file}" for program, file in tests.items()]),
     )
 
 

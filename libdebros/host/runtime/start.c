@@ -90,8 +90,7 @@ static int check_folder(debros_node *node, debros_detail *detail)
             detail, DEBROS_EEXISTS,
             "%s already belongs to a cluster, and has replicas of its groups: do not "
             "delete it. Start it without an invite, or, after `debros cluster recover` "
-            "on another member, run `debros join --keep-groups`. After `--alone`, take "
-            "a new folder",
+            "on another member, run `debros join --keep-groups`",
             c->data_dir);
     }
     if (is_member && c->invite != NULL) {

@@ -228,7 +228,7 @@ void dbr_health_check_bootstrap(struct dbr_checks *v)
     dbr_checks_judge(
         v, DEBROS_DEGRADED,
         "bootstrap peers that belong to another cluster than this node: %s; to join "
-        "that one, run `debros join INVITE` with a new folder; if it was recovered from "
-        "this cluster without --alone, keep the folder and add --keep-groups",
+        "that one, run `debros join INVITE` with a new folder, or after a recovery "
+        "with --keep-groups",
         dbr_short_ids_text(&foreign));
 }

@@ -115,9 +115,8 @@ static void remember(struct dbr_core *core, const struct dbr_peer_id *peer)
         "cluster", id,
         "bootstrap peer %s belongs to another cluster than this node. To join its "
         "cluster, get an invite there (debros invite) and run `debros join INVITE` with "
-        "a new folder; if it was recovered from this cluster without --alone, keep the "
-        "folder and add --keep-groups. Otherwise remove the peer from the bootstrap "
-        "peers",
+        "a new folder; if it was recovered from this cluster, keep the folder and add "
+        "--keep-groups. Otherwise remove the peer from the bootstrap peers",
         id);
 }
 

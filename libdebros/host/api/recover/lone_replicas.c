@@ -46,6 +46,7 @@ static int write_leap(struct leap *leap, const struct dbr_replica_storage *of,
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
     dbr_recovery_skip(&commands, index);
+    dbr_recovery_go_alone(&commands, number);
     struct dbr_beginning b = {.arena = &arena,
                               .state = dbr_log_state(of->log),
                               .commands = &commands,

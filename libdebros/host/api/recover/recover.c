@@ -38,7 +38,6 @@ struct folder {
     struct dbr_buf addresses; /* debros_recovery has no room for all */
     struct dbr_buf relayed;   /* those of members that need a relay */
     int64_t leap_ms;
-    bool is_alone; /* it knows no other member, or has given them up */
 };
 
 /* ---- What is there --------------------------------------------------------------- */
@@ -114,7 +113,6 @@ static int look(struct folder *f, debros_recovery *out, debros_detail *detail)
             f->fs->root);
     }
     err = read_members(f, out, detail);
-    f->is_alone = out->may_lose_groups || f->addresses.len == 0;
     return err != 0
                ? err
                : dbr_recovered_groups_look(&f->groups, config, f->store, out, detail);
@@ -191,8 +189,7 @@ static int write_beginning(struct folder *f, debros_detail *detail)
                        debros_strerror(err));
     }
     dbr_arena_finish(&arena);
-    return err == 0 && f->is_alone ? dbr_lone_replicas_leap(c, leap, f->leap_ms, detail)
-                                   : err;
+    return err == 0 ? dbr_lone_replicas_leap(c, leap, f->leap_ms, detail) : err;
 }
 
 /* cluster.json is written first. With the old one, a node that starts after a crash in

@@ -101,6 +101,19 @@ void dbr_recovery_skip(struct dbr_commands *c, uint64_t index)
     dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES('gap_to', ?1)", &to, 1);
 }
 
+/* A group that is not open may have begun again without this replica. */
+static const char drop_others[] =
+    "DELETE FROM replicas WHERE number <> ?1 AND " HAS_ROW("'open'");
+static const char note_alone[] = "REPLACE INTO cluster SELECT 'alone', value "
+                                 "FROM cluster WHERE key = 'copied' AND " HAS_ROW("'open'");
+
+void dbr_recovery_go_alone(struct dbr_commands *c, uint64_t replica)
+{
+    debros_value number = dbr_sql_integer(replica);
+    dbr_commands_add(c, NULL, drop_others, &number, 1);
+    dbr_commands_add(c, NULL, note_alone, NULL, 0);
+}
+
 void dbr_recovery_mark(struct dbr_commands *c, uint64_t index)
 {
     debros_value to = dbr_sql_integer(index);

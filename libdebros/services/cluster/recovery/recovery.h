@@ -31,6 +31,10 @@
 
 /* In any group: notes that its log skips the entries up to `index`. */
 void dbr_recovery_skip(struct dbr_commands *c, uint64_t index);
+/* In a group above 0 that goes on with this replica alone. The others may have another
+ * log by now, so their assignments end: here, and by its report in group 0. The row
+ * `alone` of its copy counts while it equals `copied`. */
+void dbr_recovery_go_alone(struct dbr_commands *c, uint64_t replica);
 /* The last statements of the transaction of dbr_commands_recover(). The log then goes on
  * behind `index`. */
 void dbr_recovery_mark(struct dbr_commands *c, uint64_t index);

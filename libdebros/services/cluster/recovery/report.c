@@ -22,6 +22,7 @@ enum { COPIED, SUCCESSOR_OF, IS_OPEN_COPY, N_HEADS }; /* the first rows */
 #define PARENT "6" /* the report decides its rules; the value: it may add grants */
 #define FIRST  "7" /* such a target; the value: an assignment of its last attempt */
 #define SINCE  "8" /* the rowid of the first recovery after the copy, and its index */
+#define ALONE  "9" /* the assignment of dbr_recovery_go_alone() */
 #define OF(kind) "(SELECT key FROM report WHERE kind = " kind ")"
 
 const char dbr_report_query[] =
@@ -32,6 +33,8 @@ const char dbr_report_query[] =
     " AND NOT " IS_OF_MOVE("key") " UNION ALL "
     "SELECT " CLIENT ", peer, 0 FROM clients UNION ALL "
     "SELECT " ASSIGNMENT ", number, state || ' ' || peer FROM replicas UNION ALL "
+    "SELECT " ALONE ", number, 0 FROM replicas "
+    "WHERE " VALUE_OF("'alone'") " = " VALUE_OF("'copied'") " UNION ALL "
     "SELECT " HOLDS ", name, 1 FROM namespaces UNION ALL "
     "SELECT " HOLDS ", name, 0 FROM " KEPT_NAMES " UNION ALL "
     "SELECT " FIRST ", target, seat FROM " FIRST_ASSIGNMENTS " UNION ALL "
@@ -94,7 +97,13 @@ static const char require_last_attempt[] =
     ") >= "
     "ifnull(" VALUE_OF(KEY_HANDED("?1")) ", 0))";
 
+#define KEEP_ONLY(kind) \
+    "UPDATE replicas SET state = 'lost' WHERE group_id = ?1 AND " IS_LIVE " " \
+    "AND EXISTS" OF(kind) " AND number NOT IN " OF(kind)
+
 static const struct step merge[] = {
+    {KEEP_ONLY(ALONE), 1},
+
     /* A source that has not stopped keeps its namespaces: the move may have been
      * canceled. So does one whose target has left nothing. */
     {"REPLACE INTO cluster SELECT " KEY_PLACE("name") ", ?1 FROM " GONE
@@ -193,8 +202,7 @@ static const struct step merge[] = {
     {DELETE_ALL(OPERATOR_KEYS " WHERE admin NOT IN (SELECT peer FROM clients)"), 0},
 
     /* The assignments. */
-    {"UPDATE replicas SET state = 'lost' WHERE group_id = ?1 AND " IS_LIVE " "
-     "AND EXISTS" OF(ASSIGNMENT) " AND number NOT IN " OF(ASSIGNMENT), 1},
+    {KEEP_ONLY(ASSIGNMENT), 1},
     {"REPLACE INTO replicas(number, group_id, peer, state) SELECT key, ?1, "
      "substr(value, instr(value, ' ') + 1), substr(value, 1, instr(value, ' ') - 1) "
      "FROM report WHERE kind = " ASSIGNMENT, 1},
