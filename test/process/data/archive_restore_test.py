@@ -412,14 +412,16 @@ class Restore(FolderCase):
 
     def test_all_gives_no_later_data_to_the_earlier_owner(self) -> None:
         old, bucket = self.start("resold"), self.root / "resold-archive"
+        once = ("archive", "run", bucket, *self.key, *old, "--once")
         must("ns", "create", *old, "taken")
         must("kv", "put", *old, "-n", "taken", "secret", "of the first owner")
-        must("archive", "run", bucket, *self.key, *old, "--once")
+        must(*once)
         moment, parts = now(), [*bucket.glob("pages/taken/*/00000000")]
+        must(*once)  # Else any change of _system ends the span before the moment.
         must("ns", "drop", *old, "taken", "--now", "--yes")
         must("ns", "create", *old, "taken")
         must("kv", "put", *old, "-n", "taken", "secret", "of the second owner")
-        must("archive", "run", bucket, *self.key, *old, "--once")
+        must(*once)
         for part in parts:
             part.unlink()
         new = self.start("fifth", "--for-restore")
