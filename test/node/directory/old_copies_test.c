@@ -1,5 +1,5 @@
-/* `cluster recover` from a copy of the founder's folder, which was made at any moment
- * while the cluster grew. The other members then join with their newer groups. */
+/* `cluster recover` from an old copy of a folder. It was made at any moment while a group
+ * got its voters. The other members then join with their newer replicas. */
 #include "shop.h"
 
 #include "seeds.h"
@@ -11,10 +11,16 @@
 
 static struct sim_world *const w = &f.world;
 static struct dbr_rng dice;
+static int copied; /* the node */
 
 static uint64_t below(uint64_t n)
 {
     return dbr_rng_below(&dice, n);
+}
+
+static int other(int i)
+{
+    return (copied + i) % MEMBERS;
 }
 
 /* Returns the index of the last one. */
@@ -42,8 +48,6 @@ static void found(uint64_t seed)
     sim_init(w, &config, &f.result);
     sim_bring_up(w);
     groups_pass(&f, 2000);
-    assert_int_equal(create_in(0, "shop", DEBROS_NEW_GROUP), 0);
-    assert_int_equal(shop_exec(0, "CREATE TABLE t(id)"), 0);
 }
 
 static void join(int node)
@@ -56,29 +60,36 @@ static void join(int node)
     sim_start_node(w, node);
 }
 
-/* It changes with each entry of the founder's two logs. */
-static uint64_t progress(void)
+static void join_all(void)
 {
-    struct dbr_consensus_status home;
-    struct dbr_consensus_status shop;
-    dbr_group_raft_status(groups_at(&f, 0, 0), &home);
-    dbr_group_raft_status(groups_at(&f, 0, 1), &shop);
-    return home.last_index + shop.last_index;
-}
-
-/* Returns a copy from after one of these entries. */
-static struct sim_disk *grow(void)
-{
-    struct sim_disk *copy = sim_disk_clone(w->nodes[0].disk, 1);
-    uint64_t seen = progress();
-    uint64_t n_copies = 1;
-    for (int i = 1; i < f.client; i++) {
+    for (int i = 1; i < MEMBERS; i++) {
         join(i);
     }
+}
+
+/* It changes with each entry of the two logs. */
+static uint64_t progress(void)
+{
+    struct dbr_consensus_status status;
+    uint64_t sum = 0;
+    DBR_FOREACH_GROUP(group, w->nodes[copied].core)
+    {
+        dbr_group_raft_status(group, &status);
+        sum += status.last_index;
+    }
+    return sum;
+}
+
+/* Returns a copy from after one of the next entries. */
+static struct sim_disk *copy_meanwhile(void)
+{
+    struct sim_disk *copy = NULL;
+    uint64_t seen = 0;
+    uint64_t n_copies = 0;
     for (int ms = 0; ms < 8000; ms += 5) {
         if (seen != progress() && below(++n_copies) == 0) {
             sim_disk_destroy(copy);
-            copy = sim_disk_clone(w->nodes[0].disk, 1);
+            copy = sim_disk_clone(w->nodes[copied].disk, 1);
         }
         seen = progress();
         groups_pass(&f, 5);
@@ -87,45 +98,67 @@ static struct sim_disk *grow(void)
     return copy;
 }
 
-/* The others get higher terms, and more rows. */
-static uint64_t go_on_without_the_founder(void)
+static struct sim_disk *copy_while_members_join(void)
 {
-    sim_crash_node(w, 0, false);
+    assert_int_equal(create_in(0, "shop", DEBROS_NEW_GROUP), 0);
+    assert_int_equal(shop_exec(0, "CREATE TABLE t(id)"), 0);
+    join_all();
+    copied = 0;
+    return copy_meanwhile();
+}
+
+static struct sim_disk *copy_while_the_group_begins(void)
+{
+    join_all();
+    groups_pass(&f, 8000);
+    copied = 1 + (int)below(2); /* one of them founds it */
+    struct sim_op *op = begin(create_op(0, "shop", DEBROS_NEW_GROUP), 8000);
+    struct sim_disk *copy = copy_meanwhile();
+    assert_true(op->done && op->request.status == 0);
+    sim_op_free(op);
+    assert_int_equal(shop_exec(0, "CREATE TABLE t(id)"), 0);
+    return copy;
+}
+
+/* The others get higher terms, and more rows. */
+static uint64_t go_on_without_it(void)
+{
+    sim_crash_node(w, copied, false);
     for (uint64_t n = below(4); n > 0; n--) {
         groups_pass(&f, 3000);
-        int node = groups_leader(&f, 1) == 1 ? 1 : 2;
+        int node = groups_leader(&f, 1) == other(1) ? other(1) : other(2);
         sim_crash_node(w, node, false);
         sim_start_node(w, node);
     }
     groups_pass(&f, 3000);
-    return insert(1, LOST_ROWS);
+    return insert(other(1), LOST_ROWS);
 }
 
 /* The second recovery must not forget what the first one has given up. */
 static void recover_from(struct sim_disk *copy, bool is_alone)
 {
-    sim_disk_destroy(w->nodes[0].disk);
-    w->nodes[0].disk = copy;
+    sim_disk_destroy(w->nodes[copied].disk);
+    w->nodes[copied].disk = copy;
     for (int i = 0; i < w->n_nodes; i++) {
         sim_turn_off(w, i);
     }
     if (below(3) == 0) {
-        assert_int_equal(sim_recover(w, 0, 0, below(2) == 0), 0);
+        assert_int_equal(sim_recover(w, copied, 0, below(2) == 0), 0);
     }
-    assert_int_equal(sim_recover(w, 0, 0, is_alone), 0);
-    sim_turn_on(w, 0);
+    assert_int_equal(sim_recover(w, copied, 0, is_alone), 0);
+    sim_turn_on(w, copied);
     groups_pass(&f, 8000);
 }
 
 /* A member that is cut off at once does not hear that its replica has ended. */
 static void let_the_others_return(bool are_cut_off)
 {
-    for (int i = 1; i < f.client; i++) {
-        sim_rejoin(w, i, 0);
-        for (int ms = 0; ms < 5000 && groups_at(&f, i, 1) == NULL; ms++) {
+    for (int i = 1; i < MEMBERS; i++) {
+        sim_rejoin(w, other(i), copied);
+        for (int ms = 0; ms < 5000 && groups_at(&f, other(i), 1) == NULL; ms++) {
             groups_pass(&f, 1);
         }
-        w->group[i] = are_cut_off;
+        w->group[other(i)] = are_cut_off;
         groups_pass(&f, below(2) * below(3000));
     }
     groups_pass(&f, are_cut_off ? 10000 : 0);
@@ -136,13 +169,13 @@ static void expect_only(int64_t expected)
 {
     for (int step = 0; step < 20; step++) {
         groups_pass(&f, 500);
-        for (int i = 0; i < f.client; i++) {
+        for (int i = 0; i < MEMBERS; i++) {
             int64_t rows = sim_is_usable(w, i) ? shop_rows(i, DEBROS_LINEARIZABLE) : -1;
             assert_int_equal(rows < 0 ? expected : rows, expected);
         }
     }
     sim_settle(w, 120000);
-    for (int i = 0; i < f.client; i++) {
+    for (int i = 0; i < MEMBERS; i++) {
         assert_int_equal(shop_rows(i, DEBROS_LINEARIZABLE), expected);
     }
 }
@@ -150,15 +183,16 @@ static void expect_only(int64_t expected)
 /* A group that answers has decided for the copy. One that waits loses nothing. */
 static void run_seed(uint64_t seed)
 {
-    bool is_alone = seed % 2 == 0;
+    bool is_alone = seed % 3 == 0;
     found(seed);
-    struct sim_disk *copy = grow();
-    uint64_t last = go_on_without_the_founder();
+    struct sim_disk *copy =
+        seed % 3 == 2 ? copy_while_the_group_begins() : copy_while_members_join();
+    uint64_t last = go_on_without_it();
     recover_from(copy, is_alone);
-    bool answers = shop_rows(0, DEBROS_LINEARIZABLE) == 0;
+    bool answers = shop_rows(copied, DEBROS_LINEARIZABLE) == 0;
     assert_true(answers || !is_alone);
     if (answers) {
-        assert_true(insert(0, NEW_ROWS) > last);
+        assert_true(insert(copied, NEW_ROWS) > last);
     }
     let_the_others_return(below(3) == 0);
     expect_only(answers ? NEW_ROWS : LOST_ROWS);

@@ -107,6 +107,31 @@ class Recovery(FolderCase):
                                for row in self.cluster.json(1, "group", "list")))
         self.recover_old_copy("--alone")
 
+    @soak
+    def test_doctor_ends_a_move_whose_founder_has_recovered_group_0(self) -> None:
+        self.up(3, DEBROS_DATABASE_SNAPSHOT_RATE="256KiB")
+        cluster = self.cluster
+        rows = "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 10)"
+        cluster.query(1, f"CREATE TABLE t AS {rows} SELECT randomblob(1e6) FROM n", "-n", "shop")
+        move = Process("ns", "move", "shop", "--node", cluster.dir(1))
+        self.addCleanup(move.kill)
+        eventually(lambda: len(self.holders(2)) == 3)
+        cluster.kill()
+        (founder,) = (n for n in cluster.numbers() if glob.glob(f"{cluster.dir(n)}/groups/2-4/"))
+        self.assertEqual(self.recover(founder).returncode, 0)
+        cluster.start(founder)
+        for n in {*cluster.numbers()} - {founder}:
+            self.assertEqual(self.join(n, founder, "--keep-groups").returncode, 0)
+            cluster.start(n)
+        self.assertEqual(self.value(founder), "v")
+        step = "--group 2 --replica 4"
+        eventually(lambda: step in cluster.run(founder, "cluster", "doctor").stdout)
+        cluster.kill(founder)
+        self.assertEqual(self.recover(founder, *step.split()).returncode, 0)
+        cluster.start(founder)
+        eventually(cluster.json, founder, "cluster", "doctor")
+        self.assertEqual(self.value(founder), "v")
+
     def test_a_damaged_group_of_the_only_member_stops_no_recovery(self) -> None:
         self.up(1)
         self.cluster.json(1, "ns", "create", "blog", "--group", "new")

@@ -13,6 +13,7 @@ struct leap {
     const struct dbr_recover_config *config;
     uint64_t home;
     int64_t wall_ms;
+    bool is_alone;
     debros_detail why;
     debros_detail *detail; /* the warnings, or the error */
 };
@@ -24,6 +25,23 @@ static bool is_lone(const struct dbr_log *log, uint64_t number)
     bool is_so = dbr_configuration_decode(&last, bytes) == 0 &&
                  dbr_configuration_is_sole_voter(&last, number);
     dbr_configuration_finish(&last);
+    return is_so;
+}
+
+/* False also after an error. */
+static bool needs_others(struct dbr_store *store)
+{
+    const debros_statement statement = {.sql = dbr_recovery_needs_others_query};
+    struct dbr_query_job *job =
+        dbr_query_job_create(1, DBR_SQL_SYSTEM_NAMESPACE, &statement);
+    if (job == NULL) {
+        return false;
+    }
+    job->internal = true;
+    dbr_store_query(store, job, 0);
+    bool is_so =
+        job->reply != NULL && job->reply->status == 0 && job->reply->results->n_rows > 0;
+    dbr_query_job_destroy(job);
     return is_so;
 }
 
@@ -71,6 +89,22 @@ static void warn(debros_detail *warning, uint32_t group, const char *what)
     }
 }
 
+/* The founder of a group that has never served has nothing to keep. But it would lead,
+ * and overwrite replicas that have gone on without this copy. Only the leap has applied
+ * its whole log. */
+static int stop_if_unborn(struct leap *leap, const struct dbr_replica_info *info,
+                          struct dbr_store *store)
+{
+    char path[DBR_PATH_MAX];
+    dbr_replica_folder_path(path, info->group, info->number);
+    int err = !leap->is_alone && needs_others(store)
+                  ? dbr_replica_folder_stop(leap->config->store.fs, path)
+                  : 0;
+    return err == 0 ? 0
+                    : dbr_detail_set(&leap->why, err, "%s cannot be marked as stopped: %s",
+                                     path, debros_strerror(err));
+}
+
 /* A damaged database must not keep the others back. */
 static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
 {
@@ -84,11 +118,13 @@ static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
                   ? DBR_LOG_LEAP_DIFFERS
                   : write_leap(leap, &storage, info->number);
         if (err == DBR_LOG_LEAP_DIFFERS) {
-            warn(leap->detail, info->group, "versions can fall: a database is damaged");
+            warn(leap->detail, info->group,
+                 "versions can fall, and replicas can differ: a database is damaged");
             err = 0;
         } else if (err == 0 && leap->why.text[0] != '\0') {
             warn(leap->detail, info->group, leap->why.text);
         }
+        err = err != 0 ? err : stop_if_unborn(leap, info, storage.store);
     }
     dbr_replica_storage_close(&storage);
     return err == 0 ? 0
@@ -97,10 +133,13 @@ static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
 }
 
 int dbr_lone_replicas_leap(const struct dbr_recover_config *config, uint64_t home,
-                           int64_t wall_ms, debros_detail *detail)
+                           int64_t wall_ms, bool is_alone, debros_detail *detail)
 {
-    struct leap leap = {
-        .config = config, .home = home, .wall_ms = wall_ms, .detail = detail};
+    struct leap leap = {.config = config,
+                        .home = home,
+                        .wall_ms = wall_ms,
+                        .is_alone = is_alone,
+                        .detail = detail};
     struct dbr_replica_folders folders;
     int err = dbr_replica_folders_find(&folders, config->store.fs, &leap.why);
     err = err == 0 ? 0 : dbr_detail_set(detail, err, "%s", leap.why.text);

@@ -8,8 +8,8 @@
 
 /* `home` is the leap of group 0, which has taken `wall_ms` for it. It may be repeated
  * after an error or a crash. After a success, `detail` also names the groups with a
- * damaged database. */
+ * damaged database. `is_alone`: all other folders are given up. */
 int dbr_lone_replicas_leap(const struct dbr_recover_config *config, uint64_t home,
-                           int64_t wall_ms, debros_detail *detail);
+                           int64_t wall_ms, bool is_alone, debros_detail *detail);
 
 #endif

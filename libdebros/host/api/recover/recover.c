@@ -170,7 +170,7 @@ static int guard(struct folder *f, const debros_recovery *recovery, debros_detai
 
 /* ---- The new beginning ----------------------------------------------------------- */
 
-static int write_beginning(struct folder *f, debros_detail *detail)
+static int write_beginning(struct folder *f, bool is_alone, debros_detail *detail)
 {
     const struct dbr_recover_config *c = f->config;
     struct dbr_arena arena;
@@ -189,12 +189,12 @@ static int write_beginning(struct folder *f, debros_detail *detail)
                        debros_strerror(err));
     }
     dbr_arena_finish(&arena);
-    return err == 0 ? dbr_lone_replicas_leap(c, leap, f->leap_ms, detail) : err;
+    return err == 0 ? dbr_lone_replicas_leap(c, leap, f->leap_ms, is_alone, detail) : err;
 }
 
 /* cluster.json is written first. With the old one, a node that starts after a crash in
  * between would claim to belong to the old cluster, but with the new log. */
-static int begin_anew(struct folder *f, debros_detail *detail)
+static int begin_anew(struct folder *f, bool is_alone, debros_detail *detail)
 {
     dbr_lease_mark_outlast(f->fs); /* a sole voter leads at once */
     int err = dbr_log_leap_mark(f->fs, true, detail);
@@ -212,7 +212,7 @@ static int begin_anew(struct folder *f, debros_detail *detail)
     /* In the new cluster, each group seems lost until its members have joined. */
     err = dbr_recovered_groups_forget(f->fs, detail);
     err = err != 0 ? err : dbr_cluster_file_write(&f->file, f->fs, detail);
-    return err == 0 ? write_beginning(f, detail) : err;
+    return err == 0 ? write_beginning(f, is_alone, detail) : err;
 }
 
 int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recovery,
@@ -230,7 +230,9 @@ int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recove
         err = look(&f, recovery, detail);
         err = err != 0 ? err : guard(&f, recovery, detail);
         f.leap_ms = dbr_leap_time(config->wall_ms, recovery->time_ms);
-        err = err != 0 || recovery->only_look ? err : begin_anew(&f, detail);
+        if (err == 0 && !recovery->only_look) {
+            err = begin_anew(&f, recovery->may_lose_groups, detail);
+        }
     } else if (err == 0) {
         err = dbr_folder_lock(f.fs, detail);
         err = err != 0 ? err

@@ -101,11 +101,15 @@ void dbr_recovery_skip(struct dbr_commands *c, uint64_t index)
     dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES('gap_to', ?1)", &to, 1);
 }
 
-/* A group that is not open may have begun again without this replica. */
+/* clang-format off */
+#define IS_WHOLE "(" HAS_ROW("'open'") " OR (SELECT count(*) FROM replicas) = 1)"
+const char dbr_recovery_needs_others_query[] = "SELECT 1 WHERE NOT " IS_WHOLE;
 static const char drop_others[] =
     "DELETE FROM replicas WHERE number <> ?1 AND " HAS_ROW("'open'");
-static const char note_alone[] = "REPLACE INTO cluster SELECT 'alone', value "
-                                 "FROM cluster WHERE key = 'copied' AND " HAS_ROW("'open'");
+static const char note_alone[] =
+    "REPLACE INTO cluster SELECT 'alone', value FROM cluster WHERE key = 'copied' "
+    "AND " IS_WHOLE;
+/* clang-format on */
 
 void dbr_recovery_go_alone(struct dbr_commands *c, uint64_t replica)
 {

@@ -102,7 +102,8 @@ static const char require_last_attempt[] =
     "AND EXISTS" OF(kind) " AND number NOT IN " OF(kind)
 
 static const struct step merge[] = {
-    {KEEP_ONLY(ALONE), 1},
+    {KEEP_ONLY(ALONE) " AND EXISTS(SELECT 1 FROM replicas WHERE " IS_LIVE " "
+     "AND number IN " OF(ALONE) ")", 1},
 
     /* A source that has not stopped keeps its namespaces: the move may have been
      * canceled. So does one whose target has left nothing. */
