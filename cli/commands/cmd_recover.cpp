@@ -314,7 +314,8 @@ int recover(const Args &args)
                       config.data_dir + " has no replica of " +
                           std::to_string(found.n_lost_groups) +
                           " of the groups: leave out --alone, and let their members join "
-                          "again. With --lose-data, their namespaces begin empty");
+                          "again. With --lose-data, their namespaces begin empty. For a "
+                          "stopped folder, see `debros cluster doctor`");
     }
     std::string copy = copy_folder(config.data_dir);
     found.only_look = false;

@@ -112,12 +112,14 @@ class Recovery(FolderCase):
         self.up(3, DEBROS_DATABASE_SNAPSHOT_RATE="256KiB")
         cluster = self.cluster
         rows = "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 10)"
-        cluster.query(1, f"CREATE TABLE t AS {rows} SELECT randomblob(1e6) FROM n", "-n", "shop")
+        large = f"CREATE TABLE t AS {rows} SELECT randomblob(1000000) FROM n"
+        cluster.query(1, large, "-n", "shop")
         move = Process("ns", "move", "shop", "--node", cluster.dir(1))
         self.addCleanup(move.kill)
-        eventually(lambda: len(self.holders(2)) == 3)
+        eventually(lambda: any((row["group"], row["role"]) == (2, "standby")
+                               for row in cluster.json(1, "group", "list")))
         cluster.kill()
-        (founder,) = (n for n in cluster.numbers() if glob.glob(f"{cluster.dir(n)}/groups/2-4/"))
+        (founder,) = (n for n in (1, 2, 3) if os.path.exists(f"{cluster.dir(n)}/groups/2-4"))
         self.assertEqual(self.recover(founder).returncode, 0)
         cluster.start(founder)
         for n in {*cluster.numbers()} - {founder}:
@@ -127,7 +129,8 @@ class Recovery(FolderCase):
         step = "--group 2 --replica 4"
         eventually(lambda: step in cluster.run(founder, "cluster", "doctor").stdout)
         cluster.kill(founder)
-        self.assertEqual(self.recover(founder, *step.split()).returncode, 0)
+        done = self.recover(founder, *step.split())
+        self.assertLess(json.loads(done.stdout)["last_index"], 1000)  # it has not leapt
         cluster.start(founder)
         eventually(cluster.json, founder, "cluster", "doctor")
         self.assertEqual(self.value(founder), "v")

@@ -28,21 +28,30 @@ static bool is_lone(const struct dbr_log *log, uint64_t number)
     return is_so;
 }
 
-/* False also after an error. */
-static bool needs_others(struct dbr_store *store)
+/* The rows of the answer, or an error. */
+static int count_whole(struct dbr_store *store)
 {
-    const debros_statement statement = {.sql = dbr_recovery_needs_others_query};
+    const debros_statement statement = {.sql = dbr_recovery_is_whole_query};
     struct dbr_query_job *job =
         dbr_query_job_create(1, DBR_SQL_SYSTEM_NAMESPACE, &statement);
     if (job == NULL) {
-        return false;
+        return DEBROS_ENOMEM;
     }
     job->internal = true;
     dbr_store_query(store, job, 0);
-    bool is_so =
-        job->reply != NULL && job->reply->status == 0 && job->reply->results->n_rows > 0;
+    int n = job->reply == NULL ? DEBROS_ENOMEM : job->reply->status;
+    n = n != 0 ? n : (int)job->reply->results->n_rows;
     dbr_query_job_destroy(job);
-    return is_so;
+    return n;
+}
+
+/* Whether it is sure that the group waits for more voters before it opens. */
+static bool is_unborn(const struct dbr_replica_storage *storage)
+{
+    debros_detail unused;
+    return count_whole(storage->store) <= 0 && /* its files can be behind its log */
+           dbr_log_apply_all(storage->log, storage->store, &unused) == 0 &&
+           count_whole(storage->store) == 0;
 }
 
 /* An entry that meets the damage would stay in the log, and stop each start. */
@@ -90,19 +99,19 @@ static void warn(debros_detail *warning, uint32_t group, const char *what)
 }
 
 /* The founder of a group that has never served has nothing to keep. But it would lead,
- * and overwrite replicas that have gone on without this copy. Only the leap has applied
- * its whole log. */
-static int stop_if_unborn(struct leap *leap, const struct dbr_replica_info *info,
-                          struct dbr_store *store)
+ * and overwrite replicas that have gone on without this copy. */
+static int leap_or_stop(struct leap *leap, const struct dbr_replica_storage *storage,
+                        const struct dbr_replica_info *info)
 {
     char path[DBR_PATH_MAX];
+    if (leap->is_alone || !is_unborn(storage)) {
+        return write_leap(leap, storage, info->number);
+    }
     dbr_replica_folder_path(path, info->group, info->number);
-    int err = !leap->is_alone && needs_others(store)
-                  ? dbr_replica_folder_stop(leap->config->store.fs, path)
-                  : 0;
-    return err == 0 ? 0
-                    : dbr_detail_set(&leap->why, err, "%s cannot be marked as stopped: %s",
-                                     path, debros_strerror(err));
+    int err = dbr_replica_folder_stop(leap->config->store.fs, path);
+    return err == 0 ? dbr_detail_set(&leap->why, 0, "%s", "")
+                    : dbr_detail_set(&leap->why, err, "cannot write %s.stopped: %s", path,
+                                     debros_strerror(err));
 }
 
 /* A damaged database must not keep the others back. */
@@ -114,9 +123,8 @@ static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
     alone.dirty_pages = 0;
     int err = dbr_recover_open_replica(&storage, &alone, info, &leap->why);
     if (storage.log != NULL && is_lone(storage.log, info->number)) {
-        err = has_damaged_system(storage.store)
-                  ? DBR_LOG_LEAP_DIFFERS
-                  : write_leap(leap, &storage, info->number);
+        err = has_damaged_system(storage.store) ? DBR_LOG_LEAP_DIFFERS
+                                                : leap_or_stop(leap, &storage, info);
         if (err == DBR_LOG_LEAP_DIFFERS) {
             warn(leap->detail, info->group,
                  "versions can fall, and replicas can differ: a database is damaged");
@@ -124,7 +132,6 @@ static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
         } else if (err == 0 && leap->why.text[0] != '\0') {
             warn(leap->detail, info->group, leap->why.text);
         }
-        err = err != 0 ? err : stop_if_unborn(leap, info, storage.store);
     }
     dbr_replica_storage_close(&storage);
     return err == 0 ? 0

@@ -78,7 +78,7 @@ static int checkpoint(const struct work *w)
     return run(w, job);
 }
 
-static int apply_up_to(const struct work *w, uint64_t first, uint64_t last)
+static int apply_entries(const struct work *w, uint64_t first, uint64_t last)
 {
     int err = 0;
     while (err == 0 && first <= last) {
@@ -91,17 +91,34 @@ static int apply_up_to(const struct work *w, uint64_t first, uint64_t last)
         first += read.n_entries;
         dbr_log_read_finish(&read);
     }
+    return err;
+}
+
+static int apply_up_to(const struct work *w, uint64_t first, uint64_t last)
+{
+    int err = apply_entries(w, first, last);
     err = err != 0 ? err : dbr_storage_check_system(w->store, w->detail);
     /* This replica is the only server now. */
     err = err != 0 ? err : run(w, dbr_apply_job_create(DBR_APPLY_SKIP_LOST));
     return err != 0 ? err : checkpoint(w);
 }
 
-static uint64_t newest_index(const struct dbr_log *log, const struct dbr_store *store)
+static uint64_t last_index(const struct dbr_log *log)
 {
     const struct dbr_log_state *state = dbr_log_state(log);
-    uint64_t last = state->n_entries > 0 ? state->first_index + state->n_entries - 1
-                                         : state->snapshot_index;
+    return state->n_entries > 0 ? state->first_index + state->n_entries - 1
+                                : state->snapshot_index;
+}
+
+int dbr_log_apply_all(struct dbr_log *log, struct dbr_store *store, debros_detail *detail)
+{
+    const struct work w = {.log = log, .store = store, .detail = detail};
+    return apply_entries(&w, dbr_log_state(log)->snapshot_index + 1, last_index(log));
+}
+
+static uint64_t newest_index(const struct dbr_log *log, const struct dbr_store *store)
+{
+    uint64_t last = last_index(log);
     return last > dbr_store_committed(store) ? last : dbr_store_committed(store);
 }
 

@@ -7,6 +7,9 @@
 
 #define DBR_LOG_LEAP_DIFFERS 1
 
+/* Applies the entries without a leap. They must all count as committed. */
+int dbr_log_apply_all(struct dbr_log *log, struct dbr_store *store,
+                      debros_detail *detail);
 /* dbr_leap_index() for a log that was just opened. */
 uint64_t dbr_log_leap_index(const struct dbr_log *log, const struct dbr_store *store,
                             uint64_t home, int64_t wall_ms);

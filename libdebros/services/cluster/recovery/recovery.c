@@ -103,7 +103,7 @@ void dbr_recovery_skip(struct dbr_commands *c, uint64_t index)
 
 /* clang-format off */
 #define IS_WHOLE "(" HAS_ROW("'open'") " OR (SELECT count(*) FROM replicas) = 1)"
-const char dbr_recovery_needs_others_query[] = "SELECT 1 WHERE NOT " IS_WHOLE;
+const char dbr_recovery_is_whole_query[] = "SELECT 1 WHERE " IS_WHOLE;
 static const char drop_others[] =
     "DELETE FROM replicas WHERE number <> ?1 AND " HAS_ROW("'open'");
 static const char note_alone[] =

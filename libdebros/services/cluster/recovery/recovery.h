@@ -35,8 +35,8 @@ void dbr_recovery_skip(struct dbr_commands *c, uint64_t index);
  * log by now, so their assignments end: here, and by its report in group 0. The row
  * `alone` of its copy counts while it equals `copied`. */
 void dbr_recovery_go_alone(struct dbr_commands *c, uint64_t replica);
-/* It has a row if that does nothing: the group is not open, and waits for more voters. */
-extern const char dbr_recovery_needs_others_query[];
+/* Without a row, that does nothing: the group is not open, and waits for more voters. */
+extern const char dbr_recovery_is_whole_query[];
 /* The last statements of the transaction of dbr_commands_recover(). The log then goes on
  * behind `index`. */
 void dbr_recovery_mark(struct dbr_commands *c, uint64_t index);
