@@ -269,6 +269,51 @@ class Lease(Bank, unittest.TestCase):
         asyncio.run(with_asyncio())
         self.assertEqual(seen, [False, False, True] * 4)
 
+    def deposit(self, scope: orm.Session | sa.Connection) -> None:
+        """Adds 1. In the first attempt, another write adds 1 between its read and its write."""
+        money = scope.scalar(sa.select(Account.money))
+        self.other.execute("UPDATE account SET money = money + 1 WHERE money % 2 = 0")
+        scope.execute(sa.update(Account).values(money=money + 1))
+
+    def test_run_transaction_is_a_transaction_with_autocommit(self) -> None:
+        def with_recipe(engine: sa.Engine) -> None:
+            sa.event.listen(engine, "connect", lambda c, _: setattr(c, "isolation_level", None))
+            sa.event.listen(engine, "begin", lambda c: c.exec_driver_sql("BEGIN"))
+
+        def fail(scope: orm.Session | sa.Connection) -> None:
+            scope.execute(sa.delete(Card))
+            raise KeyError
+
+        async def with_asyncio() -> None:
+            recipe = create_async_engine("sqlite+" + self.url)
+            with_recipe(recipe.sync_engine)
+            for engine in (recipe, create_async_engine(self.url, isolation_level="AUTOCOMMIT")):
+                for source in (engine, async_sessionmaker(engine)):
+                    with self.assertRaises(KeyError):
+                        await run_transaction_async(source, lambda s: s.run_sync(fail))
+                    await run_transaction_async(source, lambda s: s.run_sync(self.deposit))
+                await engine.dispose()
+        with_recipe(recipe := self.create())
+        alone = self.create(isolation_level="AUTOCOMMIT", skip_autocommit_rollback=True)
+        for engine in (recipe, alone, self.engine.execution_options(isolation_level="AUTOCOMMIT")):
+            for source in (engine, orm.sessionmaker(engine)):
+                self.assertRaises(KeyError, run_transaction, source, fail)
+                run_transaction(source, self.deposit)
+        asyncio.run(with_asyncio())
+        self.assert_stored([20])
+        with alone.connect() as connection:  # autocommit is on again
+            connection.execute(sa.delete(Card))
+            self.assert_stored([20], cards=0)
+
+    def test_run_transaction_cannot_join_autocommit(self) -> None:
+        with self.create(isolation_level="AUTOCOMMIT").connect() as connection:
+            for sessions in (orm.sessionmaker(connection),
+                             orm.sessionmaker(binds={Card: connection})):
+                connection.execute(sa.select(1))
+                with self.assertRaisesRegex(TypeError, "AUTOCOMMIT"):
+                    run_transaction(sessions, lambda session: session.execute(sa.delete(Card)))
+        self.assert_stored([0])
+
     def test_run_transaction_keeps_the_reads_of_a_transaction_that_it_joins(self):
         with self.engine.connect() as connection:
             money = connection.scalar(sa.select(Account.money))

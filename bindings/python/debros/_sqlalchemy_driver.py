@@ -15,6 +15,7 @@ from ._async import AsyncNamespace
 from ._blocking import Namespace
 from ._blocking_feeds import Stream
 from ._large import is_query
+from ._retry import Attempt
 from ._session import Text
 from ._sql import Params
 from ._values import Row
@@ -62,6 +63,17 @@ class Connection(dbapi.Connection):
     # which ignores foreign keys. Here ON DELETE CASCADE would empty other tables.
     _keeps_child_rows = True
     _is_in_begin = False  # the program has called begin(), so DDL is a part of its transaction
+    _resumes_autocommit = False  # at the end of the transaction
+
+    def _prepare(self, attempt: Attempt) -> None:
+        """An attempt is one transaction, so autocommit pauses until its end."""
+        super()._prepare(attempt)
+        self._resumes_autocommit |= self.autocommit
+        self.autocommit = False
+
+    def _resume_autocommit(self) -> None:
+        self._autocommit |= self._resumes_autocommit
+        self._resumes_autocommit = False
 
     def _lasts_at_once(self, text: Text) -> bool:
         return not self._is_in_begin and super()._lasts_at_once(text)
@@ -73,12 +85,18 @@ class Connection(dbapi.Connection):
     def commit(self) -> None:
         """SQLAlchemy itself refuses to repeat a commit that has failed."""
         self._is_in_begin = self._has_failed_commit = False
-        super().commit()
+        try:
+            super().commit()
+        finally:
+            self._resume_autocommit()
 
     def rollback(self) -> None:
         """The pool also calls this after writes with AUTOCOMMIT, which is not an error."""
         self._has_written = self._is_in_begin = False
-        super().rollback()
+        try:
+            super().rollback()
+        finally:
+            self._resume_autocommit()
 
     def ping(self) -> bool:
         return not self._is_lost() and bool(

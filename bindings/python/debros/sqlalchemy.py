@@ -70,6 +70,10 @@ _BEGIN_DEPTH = 10  # of the calls in SQLAlchemy that lead to do_begin()
 _BLOBS = (bytes, bytearray, memoryview)
 _DDL = {(verb,) for verb in ("ALTER", "ANALYZE", "CREATE", "DROP", "REINDEX", "VACUUM")}
 _OF_SQLITE = ("main", "temp", "new", "old", "excluded")
+_JOINS_AUTOCOMMIT = (
+    "the session joins a Connection that has begun with AUTOCOMMIT, so there is no "
+    "transaction: call commit() of this Connection first, or bind the session to an Engine"
+)
 _URLS = "use debros:///relative/folder, debros:////absolute/folder or debros://?node=ADDRESS"
 
 
@@ -422,16 +426,25 @@ class _Attempts:
 def _attempt(scope: Any, attempt: Attempt) -> Iterator[None]:
     """Chooses the mode of the transaction of a Connection or a Session that has just begun."""
 
-    def prepare(connection: Connection) -> None:
+    def prepare(connection: Connection, is_joined: bool = False) -> None:
         driver = connection.connection.dbapi_connection
-        if isinstance(driver, _dbapi.Connection) and not connection.in_nested_transaction():
+        if not isinstance(driver, _dbapi.Connection) or connection.in_nested_transaction():
+            return
+        if not is_joined:
             driver._prepare(attempt)
+        elif driver._commits_at_once():
+            raise TypeError(_JOINS_AUTOCOMMIT)
+
+    def after_begin(_: orm.Session, begun: orm.SessionTransaction, to: Connection) -> None:
+        commits = begun._connections[to][2]  # also known for the Connections in `binds`
+        prepare(to, joins or not commits)
 
     scope = getattr(scope, "sync_session", getattr(scope, "sync_connection", scope))
     if isinstance(scope, Connection):
         prepare(scope)
-    elif isinstance(scope, orm.Session) and not _joins(scope):
-        event.listen(scope, "after_begin", lambda _, __, connection: prepare(connection))
+    elif isinstance(scope, orm.Session):
+        joins = _joins(scope)
+        event.listen(scope, "after_begin", after_begin)
     try:
         yield
     except Exception as error:
