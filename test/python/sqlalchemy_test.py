@@ -7,6 +7,7 @@ import io
 import itertools
 import os
 import re
+import types
 import unittest
 
 import package_test
@@ -16,7 +17,12 @@ from lease_test import has_lease
 from package_test import setUpModule  # noqa: F401  the same node
 from sqlalchemy import orm
 from sqlalchemy.dialects import sqlite
-from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
+from sqlalchemy.ext.asyncio import (
+    AsyncSession,
+    async_scoped_session,
+    async_sessionmaker,
+    create_async_engine,
+)
 
 MEGABYTES = sa.text("WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 17) "
                     "SELECT zeroblob(1 << 20) AS part FROM n")
@@ -304,6 +310,36 @@ class Lease(Bank, unittest.TestCase):
         with alone.connect() as connection:  # autocommit is on again
             connection.execute(sa.delete(Card))
             self.assert_stored([20], cards=0)
+
+    def test_run_transaction_is_serializable_with_each_source(self) -> None:
+        async def with_asyncio() -> None:
+            engine = create_async_engine("sqlite+" + self.url)
+            scoped = async_scoped_session(async_sessionmaker(engine), asyncio.current_task)
+            async with AsyncSession(engine) as session, engine.connect() as connection:
+                for source in (session, scoped):
+                    await run_transaction_async(source, lambda t: t.session.run_sync(self.deposit))
+                await run_transaction_async(connection, lambda _: connection.run_sync(self.deposit))
+            await engine.dispose()
+        for engine in (self.create(), self.create(isolation_level="AUTOCOMMIT")):
+            scoped = orm.scoped_session(orm.sessionmaker(engine))
+            with orm.Session(engine) as session, engine.connect() as connection:
+                for source in (session, scoped):
+                    run_transaction(source, lambda begun: self.deposit(begun.session))
+                run_transaction(connection, lambda begun: self.deposit(begun.connection))
+        asyncio.run(with_asyncio())
+        self.assert_stored([18])
+
+    def test_a_session_has_its_own_level_after_run_transaction(self) -> None:
+        with orm.Session(self.create()) as session:
+            run_transaction(session, lambda _: session.add(Card(name="b")))
+            self.assertRaises(ZeroDivisionError, run_transaction, session, lambda _: 1 / 0)
+            self.deposit(session)  # READ COMMITTED has no conflict
+            session.commit()
+        self.assert_stored([1], cards=2)
+
+    def test_run_transaction_refuses_an_unknown_source(self) -> None:
+        source = types.SimpleNamespace(begin=contextlib.nullcontext)
+        self.assertRaisesRegex(TypeError, "sessionmaker", run_transaction, source, self.fail)
 
     def test_run_transaction_cannot_join_autocommit(self) -> None:
         with self.create(isolation_level="AUTOCOMMIT").connect() as connection:

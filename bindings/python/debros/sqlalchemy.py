@@ -422,9 +422,22 @@ class _Attempts:
         return is_conflict(error) and not (self._last and self._last.is_committed)
 
 
+def _owner(scope: object) -> Connection | orm.Session:
+    """The begin() of a Connection or a Session returns a transaction, which refers to it."""
+    parts = (getattr(scope, name, None) for name in ("session", "connection"))
+    for one in itertools.chain([scope], parts):
+        owner = getattr(one, "sync_session", getattr(one, "sync_connection", one))
+        if isinstance(owner, Connection | orm.Session):
+            return owner
+    raise TypeError(
+        f"begin() of the source returned a {type(scope).__name__}, which has no known "
+        "transaction: use an Engine, a Connection, a sessionmaker or a Session"
+    )
+
+
 @contextlib.contextmanager
-def _attempt(scope: Any, attempt: Attempt) -> Iterator[None]:
-    """Chooses the mode of the transaction of a Connection or a Session that has just begun."""
+def _attempt(scope: object, attempt: Attempt, after: contextlib.ExitStack) -> Iterator[None]:
+    """Chooses the mode of a transaction that has just begun. `after` closes after its end."""
 
     def prepare(connection: Connection, is_joined: bool = False) -> None:
         driver = connection.connection.dbapi_connection
@@ -439,12 +452,14 @@ def _attempt(scope: Any, attempt: Attempt) -> Iterator[None]:
         commits = begun._connections[to][2]  # also known for the Connections in `binds`
         prepare(to, joins or not commits)
 
-    scope = getattr(scope, "sync_session", getattr(scope, "sync_connection", scope))
-    if isinstance(scope, Connection):
-        prepare(scope)
-    elif isinstance(scope, orm.Session):
-        joins = _joins(scope)
-        event.listen(scope, "after_begin", after_begin)
+    owner = _owner(scope)
+    if isinstance(owner, Connection):
+        prepare(owner)
+    else:
+        joins = _joins(owner)
+        # The flush of the commit can still begin. Later transactions are the program's own.
+        event.listen(owner, "after_begin", after_begin)
+        after.callback(event.remove, owner, "after_begin", after_begin)
     try:
         yield
     except Exception as error:
@@ -460,12 +475,17 @@ def run_transaction(
     """Calls `work` in a transaction, and again after each conflict. Returns its result.
 
     `work` gets a Connection if `source` is an Engine, and a Session if it is a sessionmaker.
+    With a Connection, a Session or a scoped_session, it gets the result of their begin().
     The transaction is serializable. It takes the lease only from the third attempt on.
     """
     made = _Attempts()
 
     def once(number: int) -> T:
-        with source.begin() as scope, _attempt(scope, made.begin(number)):
+        with (
+            contextlib.ExitStack() as after,
+            source.begin() as scope,
+            _attempt(scope, made.begin(number), after),
+        ):
             return finished(work(scope))
 
     return Retry.run(once, made.can_repeat, attempts)
@@ -477,12 +497,13 @@ async def run_transaction_async(
     *,
     attempts: int = ATTEMPTS,
 ) -> T:
-    """Like run_transaction(), for an AsyncEngine or an async_sessionmaker."""
+    """Like run_transaction(), for the same sources of SQLAlchemy's asyncio."""
     made = _Attempts()
 
     async def once(number: int) -> T:
-        async with source.begin() as scope:
-            with _attempt(scope, made.begin(number)):
-                return finished(await work(scope))
+        with contextlib.ExitStack() as after:
+            async with source.begin() as scope:
+                with _attempt(scope, made.begin(number), after):
+                    return finished(await work(scope))
 
     return await AsyncRetry.run(once, made.can_repeat, attempts)
