@@ -20,6 +20,7 @@ from django.db import DatabaseError, IntegrityError, OperationalError
 from django.db import connection, models, transaction
 from django.db.backends.sqlite3 import _functions
 from django.db.models import F, Func, Value, functions
+from django.db.models.expressions import RawSQL
 from kept_test import reused
 from lease_test import has_lease
 
@@ -45,6 +46,18 @@ class Product(models.Model):
 
 class Sale(models.Model):
     product = models.ForeignKey(Product, models.CASCADE)
+
+    class Meta:
+        app_label = "shop"
+
+
+class Race(models.Model):
+    total = models.DurationField(null=True)
+    lap = models.DurationField()
+    n = models.IntegerField()
+    at = models.DateTimeField(null=True)
+    day = models.DateField(null=True)
+    clock = models.TimeField(null=True)
 
     class Meta:
         app_label = "shop"
@@ -275,6 +288,76 @@ class Backend(unittest.TestCase):
                 os._exit(1)
         self.assertEqual(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), 3)
         self.assertTrue(connection.is_usable())
+
+
+class Durations(unittest.TestCase):
+    """Django finds no type for a duration that is multiplied or divided."""
+
+    total, lap, n = timedelta(hours=1), timedelta(minutes=5, microseconds=3), 2
+    at = datetime(2024, 1, 31, 12, 30, tzinfo=UTC)
+
+    def setUp(self) -> None:
+        with connection.schema_editor() as editor:
+            editor.create_model(Race)
+        self.addCleanup(connection.cursor().execute, "DROP TABLE shop_race")
+        Race.objects.create(total=self.total, lap=self.lap, n=self.n, at=self.at,
+                            day=self.at.date(), clock=self.at.time())
+
+    def check(self, field: str, *cases: tuple[models.Expression, object]) -> None:
+        for expression, expected in cases:
+            with self.subTest(str(expression)), transaction.atomic():
+                Race.objects.update(**{field: expression})
+                self.assertEqual(Race.objects.values_list(field).get(**{field: expected}),
+                                 (expected,))
+                transaction.set_rollback(True)
+
+    def test_sums_are_those_of_python(self) -> None:
+        minute = timedelta(minutes=1)
+        for field, start in (("total", self.total), ("at", self.at), ("day", self.at.date())):
+            for formula in (lambda x, lap, n: x + lap * 2, lambda x, lap, n: x + n * minute,
+                            lambda x, lap, n: lap * 1000 + x, lambda x, lap, n: x - lap * 1000,
+                            lambda x, lap, n: x - lap / 2, lambda x, lap, n: x + lap * -1.5,
+                            lambda x, lap, n: x + lap / 7 + lap / 4 - minute,
+                            lambda x, lap, n: x + (minute + lap * 5) / 4,
+                            lambda x, lap, n: x - (lap * 2 - (minute + lap * n * 300))):
+                expected = formula(start, self.lap, self.n)
+                self.check(field, (formula(F(field), F("lap"), F("n")), expected))
+        later = F("at") + F("lap") * 2
+        self.check("clock", (F("clock") - F("lap") * 2, (self.at - self.lap * 2).time()))
+        self.check("total", (F("lap") * 2 - F("total"), self.lap * 2 - self.total),
+                   (later - F("at"), self.lap * 2), (F("at") - later + minute, minute - self.lap * 2))
+        self.assertTrue(Race.objects.filter(total__lt=F("total") + F("lap") * 2, at__lt=later))
+
+    def test_a_side_can_be_any_expression(self) -> None:
+        twice, same = F("lap") * 2, Race.objects.filter(pk=models.OuterRef("pk"))
+        outer = models.ExpressionWrapper(models.OuterRef("lap") + self.lap, models.DurationField())
+        for side in (functions.Coalesce(twice, timedelta(0)), functions.Greatest(twice, 0),
+                     models.Case(models.When(n=2, then=twice), output_field=models.DurationField()),
+                     functions.Cast(twice, models.DurationField()), Value(self.lap) * 2,
+                     models.Subquery(same.values(it=outer))):
+            self.check("total", (F("total") + side, self.total + self.lap * 2))
+            self.check("at", (F("at") - side, self.at - self.lap * 2))
+        self.check("total", (F("total") + RawSQL("5", ()), self.total + timedelta(microseconds=5)))
+        self.check("at", (RawSQL("at", ()) + F("lap") + twice, self.at + self.lap * 3),
+                   (functions.Coalesce(F("at") + twice, "at") - twice, self.at))
+        for field, start in (("total", self.total), ("at", self.at)):
+            end = models.ExpressionWrapper(models.Max(field) + models.Sum(twice, filter=models.Q(n=2)),
+                                           Race._meta.get_field(field))
+            self.assertEqual(Race.objects.aggregate(it=end), {"it": start + self.lap * 2})
+
+    def test_a_quotient_can_be_a_number(self) -> None:
+        seconds = models.ExpressionWrapper(F("lap") / 1e9 + F("total") / 1e9, models.FloatField())
+        self.assertAlmostEqual(Race.objects.values_list(seconds).get()[0], 3.9)
+
+    def test_no_result_is_an_error(self) -> None:
+        by_zero = F("at") + F("total") / (F("n") - 2)
+        for wrong, text in ((F("lap") - F("at"), "subtract"), (F("lap") * 2 - F("at"), "subtract"),
+                            (by_zero, "division by zero"), (F("at") + F("lap") * 1e9, "year"),
+                            (F("at") - F("lap") * 1e9, "year"), (F("lap") * 2 / 0, "by zero")):
+            self.assertRaisesRegex(DatabaseError, text, Race.objects.update, at=wrong)
+        Race.objects.update(total=None)
+        Race.objects.update(at=by_zero)
+        self.assertIsNone(Race.objects.get().at)
 
 
 class Lease(unittest.TestCase):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from django.core.exceptions import FieldError
+from django.db import DatabaseError
 from django.db.models import Func, aggregates, functions
 from django.db.models.expressions import CombinedExpression, DurationExpression
 from django.db.models.sql import compiler
@@ -30,13 +31,94 @@ _DATETIME = (
     f"(datetime({{0}} / 1000000 - {_YEAR_1}, 'unixepoch') || "
     "replace(printf('.%06d', {0} % 1000000), '.000000', ''))"
 )
+_TEXTS = {"DateField": _DATE, "TimeField": f"substr({_DATETIME}, 12)"}
+# A REAL of this size has no fraction, so SQLite rounds as timedelta does: a half to even.
+_ROUNDED = f"CAST({{0}} + {3 << 51} - {3 << 51} AS INTEGER)"
+# As in Python, a date moves by whole days.
+_WHOLE_DAYS = f"CAST(floor({_ROUNDED} / 86400e6) AS INTEGER) * 86400000000"
+_DURATION = "DurationField"
+_MOMENTS = {"DateField", "DateTimeField", "TimeField"}
+_UNKNOWN = {"", "Field"}  # only the value shows whether it is a moment
+# SQLite has no function that raises an error, but it quotes a wrong path.
+_FAIL = "json_extract('0', '{}')"
+_DIVISOR = f"iif({{1}} = 0 AND {{0}} NOTNULL, {_FAIL.format('division by zero')}, {{1}})"
+_IN_RANGE = (
+    "CASE {0} BETWEEN 0 AND 315537897599999999 WHEN 1 THEN {1} "
+    f"WHEN 0 THEN {_FAIL.format('the year is not between 1 and 9999')} END"
+)
+
+_Steps = list[tuple[str, Any]]  # durations, each with + or -
+
+
+def _declared_kind(node: Any) -> str:
+    try:
+        return str(node.output_field.get_internal_type())
+    except (AttributeError, FieldError):
+        return ""
+
+
+def _sources(node: Any) -> list[Any]:
+    """The expressions from which a node takes its value, without conditions and orders."""
+    if isinstance(node, Func):
+        return list(node.source_expressions)
+    return list(getattr(node, "get_source_expressions", list)())
 
 
 def _kind(node: Any) -> str:
-    try:
-        return str(node.output_field.get_internal_type())
-    except FieldError:
-        return ""
+    """The type of a node; "": unknown. Django has none if a part is a scaled duration."""
+    if kind := _declared_kind(node):
+        return kind
+    kinds = [_kind(source) for source in _sources(node)]
+    moments = [kind for kind in kinds if kind in _MOMENTS]
+    if not isinstance(node, CombinedExpression):
+        if moments:
+            return moments[0] if set(kinds) <= {moments[0], ""} else ""
+        return _DURATION if _DURATION in kinds else ""
+    if node.connector not in ("+", "-"):
+        return _DURATION if kinds.count(_DURATION) == 1 else ""
+    if moments and _DURATION in kinds:
+        return moments[0]
+    is_duration = _DURATION in kinds and _UNKNOWN.isdisjoint(kinds)
+    return _DURATION if is_duration or len(moments) == 2 else ""
+
+
+def _missed_kinds(node: Any, *connectors: str) -> list[str]:
+    """The kinds of both sides, if Django lacks one and so takes both for numbers."""
+    if type(node) is not CombinedExpression or node.connector not in connectors:
+        return []
+    sides = node.lhs, node.rhs
+    return [] if all(map(_declared_kind, sides)) else [*map(_kind, sides)]
+
+
+def _adds_duration(node: Any) -> bool:
+    """Whether it is a + or - of a duration that needs SQL of ours."""
+    if isinstance(node, DurationExpression):
+        return node.connector in ("+", "-")
+    kinds = _missed_kinds(node, "+", "-")
+    starts = kinds if kinds and node.connector == "+" else kinds[:1]
+    return _DURATION in kinds and bool(_MOMENTS & {*kinds} or _UNKNOWN & {*starts})
+
+
+def _subtracts_moments(node: Any) -> bool:
+    kinds = _missed_kinds(node, "-")
+    return bool(kinds) and _MOMENTS.issuperset(kinds)
+
+
+def _scales_duration(node: Any) -> bool:
+    return isinstance(node, DurationExpression) or _DURATION in _missed_kinds(node, "/")
+
+
+def _terms(node: Any) -> tuple[Any, _Steps]:
+    """Splits a sum into its start and the durations that move it."""
+    if not _adds_duration(node):
+        return node, []
+    start, step = node.lhs, node.rhs
+    if node.connector == "+" and _kind(step) != _DURATION:
+        start, step = step, start
+    elif _kind(step) in _MOMENTS:
+        raise DatabaseError("cannot subtract a date or a time from a duration: swap the sides")
+    start, steps = _terms(start)
+    return start, [*steps, (node.connector, step)]
 
 
 def _template(node: Any) -> str | None:
@@ -70,36 +152,40 @@ class SQLCompiler(compiler.SQLCompiler):
             return node.as_sql(self, self.connection, function="MIN")
         if (template := _template(node)) is not None:
             sql, params = fill(template, *map(self.compile, node.get_source_expressions()))
-        elif isinstance(node, DurationExpression):
-            sql, params = self._with_duration(node)
+        elif _adds_duration(node):
+            sql, params = self._sum(*_terms(node))
+        elif _subtracts_moments(node):
+            sides = map(self.compile, (node.lhs, node.rhs))
+            sql, params = self.connection.ops.subtract_temporals(_kind(node.lhs), *sides)
+        elif _scales_duration(node):
+            sql, params = self._scaled(node)
         else:
             return super().compile(node)
         return sql, list(params)
 
-    def _with_duration(self, node: Any) -> Sql:
-        """One side is a duration in microseconds. The other one is a moment or a number."""
-        if node.connector not in ("+", "-"):
-            super().compile(node)  # it refuses wrong operators and types
-            sides = map(self.compile, (node.lhs, node.rhs))
-            return fill(f"(1.0 * {{0}} {node.connector} {{1}})", *sides)
-        moment, is_date = self._moment(node)
-        if _kind(node) == "TimeField":
-            return fill(f"substr({_DATETIME}, 12)", moment)
-        return fill(_DATE if is_date else _DATETIME, moment)
+    def _scaled(self, node: Any) -> Sql:
+        super().compile(node)  # it refuses wrong operators and types
+        factor = f"/ {_DIVISOR}" if node.connector == "/" else "* {1}"
+        return fill(f"(1.0 * {{0}} {factor})", *map(self.compile, (node.lhs, node.rhs)))
 
-    def _moment(self, node: Any) -> tuple[Sql, bool]:
-        """Returns microseconds since the year 1, and whether the moment is a date."""
-        if not isinstance(node, DurationExpression) or node.connector not in ("+", "-"):
-            since = fill(f"{MICROSECONDS} + {_YEAR_1}000000", self.compile(node))
-            return since, _kind(node) == "DateField"
-        start, duration = node.lhs, node.rhs
-        if _kind(start) == "DurationField":
-            start, duration = duration, start
-        moment, is_date = self._moment(start)
-        # As in Python, a date moves by whole days.
-        step = "floor({1} / 86400e6) * 86400e6" if is_date else "{1}"
-        template = f"{{0}} {node.connector} CAST({step} AS INTEGER)"
-        return fill(template, moment, self.compile(duration)), is_date
+    def _sum(self, start: Any, steps: _Steps) -> Sql:
+        """A duration is a number of microseconds, and a moment is a text."""
+        kind, first = _kind(start), self.compile(start)
+        amounts = [(sign, self.compile(step)) for sign, step in steps]
+
+        def add(total: Sql, each: str) -> Sql:
+            for sign, amount in amounts:
+                total = fill(f"({{0}} {sign} {{1}})", total, fill(each, amount))
+            return total
+
+        if kind == _DURATION:
+            return add(fill(_ROUNDED, first), _ROUNDED)
+        since = fill(f"{MICROSECONDS} + {_YEAR_1}000000", first)
+        since = add(since, _WHOLE_DAYS if kind == "DateField" else _ROUNDED)
+        moment = fill(_IN_RANGE, since, fill(_TEXTS.get(kind, _DATETIME), since))
+        if kind in _MOMENTS:
+            return moment
+        return fill("iif(typeof({0}) = 'text', {1}, {2})", first, moment, add(first, "{0}"))
 
 
 class SQLInsertCompiler(compiler.SQLInsertCompiler, SQLCompiler):
