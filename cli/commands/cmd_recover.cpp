@@ -31,6 +31,7 @@ struct Args : Options {
     std::string group;
     std::string replica;
     bool alone = false;
+    bool old_copy = false;
     bool empty = false;
     bool dry_run = false;
     bool lose_data = false;
@@ -174,6 +175,10 @@ std::uint64_t lost_group(const Args &args)
         throw UsageError(group == 0 ? "--replica needs --group with a group above 0"
                                     : "use only one of --replica and --empty");
     }
+    if (args.old_copy && (group != 0 || args.alone)) {
+        throw UsageError("--old-copy lets the groups wait for the other members, so it "
+                         "does not go with --alone or --group");
+    }
     if (group == 0 ? args.empty : args.alone) {
         throw UsageError("--empty needs --group with a group above 0, and --alone is for "
                          "the whole cluster");
@@ -282,6 +287,14 @@ void warn_of_fault(const debros::Config &config, std::uint64_t index_before,
     }
 }
 
+void warn_of_lone_groups(std::uint32_t count, const std::string &copy)
+{
+    std::cerr << "debros: warning: groups whose only voter is in this folder: " << count
+              << ". They go on with its data, and the replicas of other members stop. If "
+                 "those are newer, put "
+              << shell_word(copy) << " back, and recover with --old-copy\n";
+}
+
 int recover(const Args &args)
 {
     Format format = parse_format(args.format);
@@ -303,6 +316,7 @@ int recover(const Args &args)
     found.asks_members = !args.dry_run;
     found.may_lose_writes = args.lose_data;
     found.may_lose_groups = args.alone;
+    found.is_old_copy = args.old_copy;
     recover_folder(found, config);
     compare_clock(found.time_ms);
     if (args.dry_run) {
@@ -322,6 +336,9 @@ int recover(const Args &args)
     std::string fault = recover_folder(found, config);
     write_stdout(render_record(format, describe(found, copy)));
     tell_next_steps(args, config.data_dir, found);
+    if (found.n_lone_groups > 0 && !args.alone) {
+        warn_of_lone_groups(found.n_lone_groups, copy);
+    }
     warn_of_fault(config, found.index, fault);
     return exit_done;
 }
@@ -365,6 +382,8 @@ void add_commands(Command cluster)
     add_folder_options(command, args->folder);
     command.flag("--alone", args->alone,
                  "no other member is left: recover all groups from this folder too");
+    command.flag("--old-copy", args->old_copy,
+                 "other members have newer folders: each group above 0 waits for them");
     command.option("--group", args->group, "the same as `group recover N`")
         .type("N")
         .not_empty();

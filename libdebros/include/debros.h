@@ -466,7 +466,11 @@ typedef struct debros_recovery {
     uint64_t term; /* of the last log entry. Compare folders by it, then by `index` */
     bool may_lose_writes; /* in: also those that a member has which answers */
     bool asks_members;    /* in: `only_look` fails with ECONFLICT as a recovery would */
-    uint64_t reserved[3];
+    /* Groups whose only voter is in the folder. They have gone on with its data, and the
+     * replicas of other members stop. 0 with `only_look`. */
+    uint32_t n_lone_groups;
+    bool is_old_copy; /* in: such a voter stops instead, and its group waits for them */
+    uint64_t reserved[2];
 } debros_recovery;
 
 /* Disaster recovery: use it if a majority of the voters is lost for ever, so that no

@@ -90,6 +90,12 @@ int sim_recover(struct sim_world *w, int node, uint32_t group, bool may_lose_gro
                                      .may_lose_writes = true});
 }
 
+int sim_recover_old_copy(struct sim_world *w, int node)
+{
+    return recover(w, node,
+                   (debros_recovery){.is_old_copy = true, .may_lose_writes = true});
+}
+
 int sim_recover_from(struct sim_world *w, int node, uint32_t group, uint64_t replica)
 {
     return recover(

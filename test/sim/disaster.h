@@ -11,6 +11,7 @@ void sim_turn_on(struct sim_world *w, int node);
 /* `debros cluster recover --lose-data` on a node that is off: see debros_recovery.
  * With group 0, all other nodes must be off, and the world gets the new id. */
 int sim_recover(struct sim_world *w, int node, uint32_t group, bool may_lose_groups);
+int sim_recover_old_copy(struct sim_world *w, int node);
 int sim_recover_from(struct sim_world *w, int node, uint32_t group, uint64_t replica);
 /* Without --lose-data. The member checks the request when it runs. */
 int sim_recover_guarded(struct sim_world *w, int node, uint32_t group, bool is_empty);

@@ -32,6 +32,7 @@ lib_api = static_library('dbr_api', files(
   'recover/groups.c',
   'recover/guard.c',
   'recover/lone_replicas.c',
+  'recover/query.c',
   'recover/recover.c',
   'restore/checks.c',
   'restore/keys.c',

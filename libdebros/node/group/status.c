@@ -183,6 +183,18 @@ bool dbr_group_may_lack_system(const struct dbr_group *group)
            group->disk.measured.has_fault && !group->repair.has_looked;
 }
 
+bool dbr_group_is_sole_voter(const struct dbr_group *group)
+{
+    struct dbr_consensus_status status;
+    size_t n_voters = 0;
+    dbr_group_raft_status(group, &status);
+    for (size_t i = 0; i < status.n_servers; i++) {
+        n_voters += status.servers[i].role == DBR_SERVER_VOTER;
+    }
+    const struct dbr_server *own = dbr_group_find(&status, status.id);
+    return n_voters == 1 && own != NULL && own->role == DBR_SERVER_VOTER;
+}
+
 bool dbr_group_has_replica(const struct dbr_group *group)
 {
     return group->consensus != NULL && dbr_group_has_rows(group) &&

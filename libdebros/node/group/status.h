@@ -80,6 +80,8 @@ uint64_t dbr_group_applied(const struct dbr_group *group);
 const struct dbr_server *dbr_group_find(const struct dbr_consensus_status *status,
                                         uint64_t id);
 bool dbr_group_leads(const struct dbr_group *group);
+/* By the newest configuration in its log. */
+bool dbr_group_is_sole_voter(const struct dbr_group *group);
 /* This node among the servers. NULL: its log does not list it, or it was replaced. */
 const struct dbr_server *dbr_group_place(const struct dbr_group *group,
                                          const struct dbr_consensus_status *status);

@@ -13,15 +13,6 @@
 
 /* ---- The oldest member ------------------------------------------------------------- */
 
-static bool leads_alone(const struct dbr_consensus_status *status)
-{
-    size_t voters = 0;
-    for (size_t i = 0; i < status->n_servers; i++) {
-        voters += status->servers[i].role == DBR_SERVER_VOTER;
-    }
-    return voters == 1 && status->role == DBR_CONSENSUS_LEADER;
-}
-
 static void judge(struct dbr_core *core, dbr_time now)
 {
     const struct dbr_old_image *image = core->old_image;
@@ -31,7 +22,8 @@ static void judge(struct dbr_core *core, dbr_time now)
         return;
     }
     dbr_group_raft_status(core->group, &status);
-    if (status.configuration_index >= image->proven_index || !leads_alone(&status)) {
+    if (status.configuration_index >= image->proven_index ||
+        status.role != DBR_CONSENSUS_LEADER || !dbr_group_is_sole_voter(core->group)) {
         return;
     }
     core->groups->commons.is_old_image = true;

@@ -21,6 +21,7 @@
 #define MODULE          "groups"
 #define WAIT_ELECTIONS  5 /* election timeouts, for group 0 */
 #define REPORT_AGAIN_MS 5000
+#define CHECK_AGAIN_MS  50
 
 /* The last report of a replica that has not ended the absence of its group. */
 struct attempt {
@@ -90,19 +91,54 @@ static void release(struct dbr_core *core)
     }
 }
 
+static bool is_sole_voter(const struct dbr_core *core, uint64_t number)
+{
+    DBR_FOREACH_GROUP(group, core)
+    {
+        if (dbr_group_id(group) != 0 && dbr_group_server(group) == number) {
+            return dbr_group_is_sole_voter(group);
+        }
+    }
+    return false;
+}
+
+static size_t stop_strays(struct dbr_core *core, const debros_result *rows, dbr_time now)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < rows->n_rows; i++) {
+        uint64_t number = (uint64_t)rows->cells[2 * i].as.integer;
+        if (rows->cells[2 * i + 1].as.integer != 0 || is_sole_voter(core, number)) {
+            dbr_replicas_stop(core, number, now);
+            n++;
+        }
+    }
+    return n;
+}
+
+/* Whether a replica of the rows has not read its log yet. */
+static bool is_too_early(const struct dbr_core *core, const debros_result *rows)
+{
+    for (size_t i = 0; i < rows->n_rows; i++) {
+        uint64_t number = (uint64_t)rows->cells[2 * i].as.integer;
+        if (dbr_replicas_state(core, number) == DBR_REPLICA_STARTING) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ESQL: group 0 has no directory, so it has given up nothing. */
 static void checked(struct dbr_core *core, const struct dbr_operation *op,
                     struct dbr_sql_reply *reply, dbr_time now)
 {
     struct dbr_recovery *r = core->directory->recovery;
     const debros_result *rows = dbr_question_rows(reply);
-    size_t n = rows != NULL && rows->n_columns == 1 ? rows->n_rows : 0;
+    size_t n = rows != NULL && rows->n_columns == 2 ? stop_strays(core, rows, now) : 0;
     dbr_assert(r->is_checking);
     r->is_checking = false;
-    for (size_t i = 0; i < n; i++) {
-        dbr_replicas_stop(core, (uint64_t)rows->cells[i].as.integer, now);
-    }
-    if (rows != NULL || (reply != NULL && reply->status == DEBROS_ESQL)) {
+    if (rows != NULL && rows->n_columns == 2 && is_too_early(core, rows)) {
+        r->look_at = dbr_time_add(now, CHECK_AGAIN_MS);
+    } else if (rows != NULL || (reply != NULL && reply->status == DEBROS_ESQL)) {
         r->has_checked = true;
         r->checked_index = op->id;
         r->look_at = now;

@@ -2,7 +2,8 @@
  *
  * - After its start, its replicas take no request until group 0 has said that their
  *   groups have no successor. If it is silent, they go on after a few election timeouts.
- * - It stops the replicas that the cluster has given up. Their folders stay.
+ * - It stops the replicas that the cluster has given up, and a sole voter whose folder is
+ *   an old copy. Their folders stay.
  * - It asks for the successors that `debros cluster recover` has requested:
  *   recovery_requests.h.
  * - It reports the groups that it leads to a group 0 that was recovered. */

@@ -1,5 +1,6 @@
 /* `cluster recover` from an old copy of a folder. It was made at any moment while a group
- * got its voters. The other members then join with their newer replicas. */
+ * got its voters. The other members then join with their newer replicas, or the copy
+ * joins one of them. */
 #include "shop.h"
 
 #include "seeds.h"
@@ -8,6 +9,8 @@
 #define MEMBERS   3
 #define LOST_ROWS 10 /* which only the other members have */
 #define NEW_ROWS  3
+
+enum flag { NO_FLAG, ALONE, OLD_COPY }; /* of the command */
 
 static struct sim_world *const w = &f.world;
 static struct dbr_rng dice;
@@ -94,7 +97,6 @@ static struct sim_disk *copy_meanwhile(void)
         seen = progress();
         groups_pass(&f, 5);
     }
-    sim_settle(w, 60000);
     return copy;
 }
 
@@ -105,6 +107,18 @@ static struct sim_disk *copy_while_members_join(void)
     join_all();
     copied = 0;
     return copy_meanwhile();
+}
+
+static struct sim_disk *copy_while_the_only_member_founds_it(void)
+{
+    copied = 0;
+    struct sim_op *op = begin(create_op(0, "shop", DEBROS_NEW_GROUP), 8000);
+    struct sim_disk *copy = copy_meanwhile();
+    assert_true(op->done && op->request.status == 0);
+    sim_op_free(op);
+    assert_int_equal(shop_exec(0, "CREATE TABLE t(id)"), 0);
+    join_all();
+    return copy;
 }
 
 static struct sim_disk *copy_while_the_group_begins(void)
@@ -123,6 +137,7 @@ static struct sim_disk *copy_while_the_group_begins(void)
 /* The others get higher terms, and more rows. */
 static uint64_t go_on_without_it(void)
 {
+    sim_settle(w, 60000);
     sim_crash_node(w, copied, false);
     for (uint64_t n = below(4); n > 0; n--) {
         groups_pass(&f, 3000);
@@ -134,18 +149,26 @@ static uint64_t go_on_without_it(void)
     return insert(other(1), LOST_ROWS);
 }
 
-/* The second recovery must not forget what the first one has given up. */
-static void recover_from(struct sim_disk *copy, bool is_alone)
+static void lose_all_but(struct sim_disk *copy)
 {
     sim_disk_destroy(w->nodes[copied].disk);
     w->nodes[copied].disk = copy;
     for (int i = 0; i < w->n_nodes; i++) {
         sim_turn_off(w, i);
     }
-    if (below(3) == 0) {
-        assert_int_equal(sim_recover(w, copied, 0, below(2) == 0), 0);
+}
+
+/* The second recovery must not forget what the first one has given up. */
+static void recover_the_copy(enum flag flag)
+{
+    if (flag == OLD_COPY) {
+        assert_int_equal(sim_recover_old_copy(w, copied), 0);
+    } else {
+        if (below(3) == 0) {
+            assert_int_equal(sim_recover(w, copied, 0, below(2) == 0), 0);
+        }
+        assert_int_equal(sim_recover(w, copied, 0, flag == ALONE), 0);
     }
-    assert_int_equal(sim_recover(w, copied, 0, is_alone), 0);
     sim_turn_on(w, copied);
     groups_pass(&f, 8000);
 }
@@ -180,35 +203,82 @@ static void expect_only(int64_t expected)
     }
 }
 
-/* A group that answers has decided for the copy. One that waits loses nothing. */
-static void run_seed(uint64_t seed)
+static struct sim_disk *found_and_copy(uint64_t seed)
 {
-    bool is_alone = seed % 3 == 0;
     found(seed);
-    struct sim_disk *copy =
-        seed % 3 == 2 ? copy_while_the_group_begins() : copy_while_members_join();
+    return below(4) == 0   ? copy_while_the_only_member_founds_it()
+           : below(2) == 0 ? copy_while_the_group_begins()
+                           : copy_while_members_join();
+}
+
+/* A copy can be from before the table, or before the namespace. */
+static bool goes_on_with_the_copy(uint64_t last)
+{
+    struct sim_op *op = tenant_op(&f, copied, DBR_REQUEST_EXEC, "shop");
+    op->statements[0].sql = "CREATE TABLE IF NOT EXISTS t(id)";
+    bool answers = sim_test_run(w, op, 10000) == 0;
+    sim_op_free(op);
+    assert_true(!answers || insert(copied, NEW_ROWS) > last);
+    return answers;
+}
+
+/* A group that answers has decided for the copy. One that waits loses nothing. */
+static void recover_from_the_copy(uint64_t seed)
+{
+    enum flag flag = (enum flag)(seed % 3);
+    struct sim_disk *copy = found_and_copy(seed);
     uint64_t last = go_on_without_it();
-    recover_from(copy, is_alone);
-    bool answers = shop_rows(copied, DEBROS_LINEARIZABLE) == 0;
-    assert_true(answers || !is_alone);
-    if (answers) {
-        assert_true(insert(copied, NEW_ROWS) > last);
-    }
+    lose_all_but(copy);
+    recover_the_copy(flag);
+    bool answers = goes_on_with_the_copy(last);
+    assert_true(!answers || flag != OLD_COPY);
     let_the_others_return(below(3) == 0);
     expect_only(answers ? NEW_ROWS : LOST_ROWS);
+    fixture_down(&f);
+}
+
+/* The operator may have tried the copy first. */
+static void recover_from_a_newer_folder(uint64_t seed)
+{
+    struct sim_disk *copy = found_and_copy(seed);
+    (void)go_on_without_it();
+    lose_all_but(copy);
+    if (seed % 3 != 0) {
+        assert_int_equal(sim_recover(w, copied, 0, false), 0);
+    }
+    if (seed % 3 == 2) {
+        sim_turn_on(w, copied);
+        groups_pass(&f, 8000);
+        sim_turn_off(w, copied);
+    }
+    assert_int_equal(sim_recover(w, other(1), 0, false), 0);
+    sim_turn_on(w, other(1));
+    groups_pass(&f, 8000);
+    int first = below(2) == 0 ? copied : other(2);
+    sim_rejoin(w, first, other(1));
+    groups_pass(&f, below(2) * below(8000));
+    sim_rejoin(w, first == copied ? other(2) : copied, other(1));
+    expect_only(LOST_ROWS);
     fixture_down(&f);
 }
 
 static void all_members_go_on_with_one_history(void **state)
 {
     (void)state;
-    seeds_run(run_seed, 12);
+    seeds_run(recover_from_the_copy, 12);
+}
+
+static void a_copy_that_joins_does_not_lead(void **state)
+{
+    (void)state;
+    seeds_run(recover_from_a_newer_folder, 6);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_members_go_on_with_one_history),
+        cmocka_unit_test(a_copy_that_joins_does_not_lead),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

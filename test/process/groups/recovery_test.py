@@ -95,8 +95,38 @@ class Recovery(FolderCase):
         self.up(1)
         self.recover_old_copy()
 
+    def test_an_old_copy_gives_way_to_members_that_have_joined_later(self) -> None:
+        self.up(1)
+        cluster, folder = self.cluster, self.cluster.dir(1)
+        cluster.kill()
+        shutil.copytree(folder, folder + ".old")
+        cluster.start(1)
+        cluster.nodes = 3
+        for n in (2, 3):
+            cluster.launch(n, "--invite", cluster.run(1, "invite").stdout.strip())
+        eventually(lambda: sum(row["group"] == 1 and row["role"] in ("leader", "follower")
+                               for row in cluster.json(1, "group", "list")) == 3)
+        cluster.kill(1)
+        eventually(cluster.json, 2, "kv", "put", "k", "later", "-n", "shop")
+        cluster.kill(2, 3)
+        shutil.rmtree(folder)
+        os.rename(folder + ".old", folder)
+        self.fails(self.recover(1, "--old-copy", "--alone"), 2, "does not go with")
+        advice = f"put {folder}.before-recover back, and recover with --old-copy"
+        self.assertIn(advice, self.recover(1).stderr)
+        shutil.rmtree(folder)
+        os.rename(folder + ".before-recover", folder)
+        done = self.recover(1, "--old-copy")
+        self.assertEqual((done.returncode, "warning" in done.stderr), (0, False), done.stderr)
+        cluster.start(1)
+        for n in (2, 3):
+            self.assertEqual(self.join(n, 1, "--keep-groups").returncode, 0)
+            cluster.start(n)
+        self.assertEqual(self.value(1), "later")
+        eventually(cluster.json, 1, "cluster", "doctor")
+
     @soak
-    def test_nor_does_one_of_the_only_voter(self) -> None:
+    def test_an_old_copy_of_the_only_voter_gives_no_version_again(self) -> None:
         self.up(1, DEBROS_DATABASE_SNAPSHOT_RATE="256KiB")
         rows = "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 40)"
         large = f"CREATE TABLE t AS {rows} SELECT randomblob(1000000) FROM n"

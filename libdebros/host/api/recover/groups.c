@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "api/recover/query.h"
 #include "base/detail.h"
 #include "cluster/groups.h"
 #include "cluster/recovery/recovery.h"
@@ -252,42 +253,27 @@ int dbr_recovered_groups_look_at_one(struct dbr_recovered_groups *groups,
 
 /* ---- Group 0 is lost ------------------------------------------------------------- */
 
-/* `*out` is NULL in a cluster without groups. */
-static int ask(struct dbr_query_job **out, struct dbr_store *store, const char *sql,
+/* `out` has no rows in a cluster without groups. */
+static int ask(struct dbr_recover_query *out, struct dbr_store *store, const char *sql,
                debros_detail *detail)
 {
-    const debros_statement statement = {.sql = sql};
-    struct dbr_query_job *job =
-        dbr_query_job_create(1, DBR_SQL_SYSTEM_NAMESPACE, &statement);
-    *out = NULL;
-    if (job == NULL) {
-        return dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory");
-    }
-    job->internal = true;
-    dbr_store_query(store, job, 0);
-    int err = job->reply == NULL ? DEBROS_ENOMEM : job->reply->status;
-    if (err == 0) {
-        *out = job;
-        return 0;
-    }
-    err = err == DEBROS_ESQL
-              ? 0
-              : dbr_detail_set(detail, err, "the table of groups cannot be read: %s",
-                               job->reply == NULL ? "" : job->reply->detail);
-    dbr_query_job_destroy(job);
-    return err;
+    *out = dbr_recover_query_run(store, (debros_statement){.sql = sql});
+    return out->status == 0 || out->status == DEBROS_ESQL
+               ? 0
+               : dbr_detail_set(detail, out->status,
+                                "the table of groups cannot be read: %s", out->detail);
 }
 
 static int read_sure(struct dbr_recovered_groups *groups, struct dbr_store *store,
                      debros_detail *detail)
 {
-    struct dbr_query_job *job = NULL;
-    int err = ask(&job, store, dbr_recovery_sure_query, detail);
-    if (job != NULL) {
-        debros_bytes text = job->reply->results->cells->as.bytes;
+    struct dbr_recover_query query;
+    int err = ask(&query, store, dbr_recovery_sure_query, detail);
+    if (query.rows != NULL) {
+        debros_bytes text = query.rows->cells->as.bytes;
         dbr_buf_add(&groups->sure, text.data, text.len);
     }
-    dbr_query_job_destroy(job);
+    dbr_recover_query_finish(&query);
     dbr_buf_u8(&groups->sure, 0);
     return err == 0 && groups->sure.failed
                ? dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory")
@@ -299,10 +285,10 @@ static int add_requests_for_others(struct dbr_recovered_groups *groups,
                                    struct dbr_store *store, debros_recovery *recovery,
                                    debros_detail *detail)
 {
-    struct dbr_query_job *job = NULL;
-    int err = ask(&job, store, dbr_groups_in_use, detail);
-    for (size_t i = 0; job != NULL && i < job->reply->results->n_rows; i++) {
-        const debros_value *row = &job->reply->results->cells[2 * i];
+    struct dbr_recover_query query;
+    int err = ask(&query, store, dbr_groups_in_use, detail);
+    for (size_t i = 0; query.rows != NULL && i < query.rows->n_rows; i++) {
+        const debros_value *row = &query.rows->cells[2 * i];
         if (!has_request(groups, (uint32_t)row[0].as.integer)) {
             add_request(groups,
                         (struct dbr_recovery_request){
@@ -310,7 +296,7 @@ static int add_requests_for_others(struct dbr_recovered_groups *groups,
             recovery->n_lost_groups += row[1].as.integer != 0;
         }
     }
-    dbr_query_job_destroy(job);
+    dbr_recover_query_finish(&query);
     return err;
 }
 

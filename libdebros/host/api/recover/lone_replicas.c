@@ -2,6 +2,7 @@
 
 #include "api/recover/addresses.h"
 #include "api/recover/groups.h"
+#include "api/recover/query.h"
 #include "base/detail.h"
 #include "cluster/recovery/recovery.h"
 #include "consensus/configuration.h"
@@ -13,7 +14,7 @@ struct leap {
     const struct dbr_recover_config *config;
     uint64_t home;
     int64_t wall_ms;
-    bool is_alone;
+    debros_recovery *recovery;
     debros_detail why;
     debros_detail *detail; /* the warnings, or the error */
 };
@@ -28,30 +29,23 @@ static bool is_lone(const struct dbr_log *log, uint64_t number)
     return is_so;
 }
 
-/* The rows of the answer, or an error. */
-static int count_whole(struct dbr_store *store)
+/* 1 or 0, or an error. */
+static int ask_if_open(struct dbr_store *store)
 {
-    const debros_statement statement = {.sql = dbr_recovery_is_whole_query};
-    struct dbr_query_job *job =
-        dbr_query_job_create(1, DBR_SQL_SYSTEM_NAMESPACE, &statement);
-    if (job == NULL) {
-        return DEBROS_ENOMEM;
-    }
-    job->internal = true;
-    dbr_store_query(store, job, 0);
-    int n = job->reply == NULL ? DEBROS_ENOMEM : job->reply->status;
-    n = n != 0 ? n : (int)job->reply->results->n_rows;
-    dbr_query_job_destroy(job);
-    return n;
+    struct dbr_recover_query query = dbr_recover_query_run(
+        store, (debros_statement){.sql = dbr_recovery_is_open_query});
+    int answer = query.rows != NULL ? (int)query.rows->n_rows : query.status;
+    dbr_recover_query_finish(&query);
+    return answer;
 }
 
-/* Whether it is sure that the group waits for more voters before it opens. */
+/* Whether it is sure that the group is not open yet. */
 static bool is_unborn(const struct dbr_replica_storage *storage)
 {
     debros_detail unused;
-    return count_whole(storage->store) <= 0 && /* its files can be behind its log */
+    return ask_if_open(storage->store) <= 0 && /* its files can be behind its log */
            dbr_log_apply_all(storage->log, storage->store, &unused) == 0 &&
-           count_whole(storage->store) == 0;
+           ask_if_open(storage->store) == 0;
 }
 
 /* An entry that meets the damage would stay in the log, and stop each start. */
@@ -98,23 +92,42 @@ static void warn(debros_detail *warning, uint32_t group, const char *what)
     }
 }
 
-/* The founder of a group that has never served has nothing to keep. But it would lead,
- * and overwrite replicas that have gone on without this copy. */
-static int leap_or_stop(struct leap *leap, const struct dbr_replica_storage *storage,
-                        const struct dbr_replica_info *info)
+static int stop(struct leap *leap, const struct dbr_replica_info *info)
 {
     char path[DBR_PATH_MAX];
-    if (leap->is_alone || !is_unborn(storage)) {
-        return write_leap(leap, storage, info->number);
-    }
     dbr_replica_folder_path(path, info->group, info->number);
     int err = dbr_replica_folder_stop(leap->config->store.fs, path);
-    return err == 0 ? dbr_detail_set(&leap->why, 0, "%s", "")
+    return err == 0 ? 0
                     : dbr_detail_set(&leap->why, err, "cannot write %s.stopped: %s", path,
                                      debros_strerror(err));
 }
 
-/* A damaged database must not keep the others back. */
+/* The founder of a group that has never served has nothing to keep. But it would lead,
+ * and overwrite replicas that have gone on without this copy. A damaged database must not
+ * keep the other groups back. */
+static int leap_or_stop(struct leap *leap, const struct dbr_replica_storage *storage,
+                        const struct dbr_replica_info *info)
+{
+    if (leap->recovery->is_old_copy) {
+        return stop(leap, info);
+    }
+    bool is_damaged = has_damaged_system(storage->store);
+    if (!is_damaged && !leap->recovery->may_lose_groups && is_unborn(storage)) {
+        return stop(leap, info);
+    }
+    leap->recovery->n_lone_groups++;
+    int err = is_damaged ? DBR_LOG_LEAP_DIFFERS : write_leap(leap, storage, info->number);
+    if (err == DBR_LOG_LEAP_DIFFERS) {
+        warn(leap->detail, info->group,
+             "versions can fall, and replicas can differ: a database is damaged");
+        return 0;
+    }
+    if (err == 0 && leap->why.text[0] != '\0') {
+        warn(leap->detail, info->group, leap->why.text);
+    }
+    return err;
+}
+
 static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
 {
     struct dbr_replica_storage storage = {0};
@@ -123,15 +136,7 @@ static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
     alone.dirty_pages = 0;
     int err = dbr_recover_open_replica(&storage, &alone, info, &leap->why);
     if (storage.log != NULL && is_lone(storage.log, info->number)) {
-        err = has_damaged_system(storage.store) ? DBR_LOG_LEAP_DIFFERS
-                                                : leap_or_stop(leap, &storage, info);
-        if (err == DBR_LOG_LEAP_DIFFERS) {
-            warn(leap->detail, info->group,
-                 "versions can fall, and replicas can differ: a database is damaged");
-            err = 0;
-        } else if (err == 0 && leap->why.text[0] != '\0') {
-            warn(leap->detail, info->group, leap->why.text);
-        }
+        err = leap_or_stop(leap, &storage, info);
     }
     dbr_replica_storage_close(&storage);
     return err == 0 ? 0
@@ -140,12 +145,13 @@ static int leap_if_lone(struct leap *leap, const struct dbr_replica_info *info)
 }
 
 int dbr_lone_replicas_leap(const struct dbr_recover_config *config, uint64_t home,
-                           int64_t wall_ms, bool is_alone, debros_detail *detail)
+                           int64_t wall_ms, debros_recovery *recovery,
+                           debros_detail *detail)
 {
     struct leap leap = {.config = config,
                         .home = home,
                         .wall_ms = wall_ms,
-                        .is_alone = is_alone,
+                        .recovery = recovery,
                         .detail = detail};
     struct dbr_replica_folders folders;
     int err = dbr_replica_folders_find(&folders, config->store.fs, &leap.why);

@@ -10,6 +10,7 @@
 #include "api/recover/groups.h"
 #include "api/recover/guard.h"
 #include "api/recover/lone_replicas.h"
+#include "api/recover/query.h"
 #include "base/check.h"
 #include "base/detail.h"
 #include "cluster/members/members.h"
@@ -69,20 +70,14 @@ static int read_members(struct folder *f, debros_recovery *out, debros_detail *d
     debros_statement statement = {.sql = "SELECT addrs FROM members WHERE peer <> ?",
                                   .params = &param,
                                   .n_params = 1};
-    struct dbr_query_job *job =
-        dbr_query_job_create(1, DBR_SQL_SYSTEM_NAMESPACE, &statement);
-    if (job == NULL) {
-        return dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory");
-    }
-    job->internal = true;
-    dbr_store_query(f->store, job, 0);
-    int err = job->reply == NULL ? DEBROS_ENOMEM : job->reply->status;
+    struct dbr_recover_query query = dbr_recover_query_run(f->store, statement);
+    int err = query.status;
     if (err != 0) {
         dbr_detail_set(detail, err, "%s: the table of members cannot be read: %s",
-                       f->fs->root, job->reply == NULL ? "" : job->reply->detail);
+                       f->fs->root, query.detail);
     }
-    for (size_t i = 0; err == 0 && i < job->reply->results[0].n_rows; i++) {
-        debros_bytes lines = job->reply->results[0].cells[i].as.bytes;
+    for (size_t i = 0; err == 0 && i < query.rows->n_rows; i++) {
+        debros_bytes lines = query.rows->cells[i].as.bytes;
         add_lines(out, lines);
         dbr_buf_add(&f->addresses, lines.data, lines.len);
         dbr_buf_u8(&f->addresses, '\n');
@@ -90,7 +85,7 @@ static int read_members(struct folder *f, debros_recovery *out, debros_detail *d
             dbr_buf_add(&f->relayed, lines.data, lines.len);
         }
     }
-    dbr_query_job_destroy(job);
+    dbr_recover_query_finish(&query);
     return err;
 }
 
@@ -133,19 +128,17 @@ static int complete_addresses(struct folder *f, debros_detail *detail)
                                        .log = dbr_log_state(f->log),
                                        .file = &f->file,
                                        .relayed = &f->relayed};
-    struct dbr_query_job *job =
-        dbr_query_job_create(1, DBR_SQL_SYSTEM_NAMESPACE, &statement);
-    if (job == NULL) {
+    struct dbr_recover_query query = dbr_recover_query_run(f->store, statement);
+    if (query.status == DEBROS_ENOMEM) {
+        dbr_recover_query_finish(&query);
         return dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory");
     }
-    job->internal = true;
-    dbr_store_query(f->store, job, 0);
-    if (job->reply != NULL && job->reply->status == 0) {
-        from.removed = job->reply->results->cells->as.bytes;
+    if (query.rows != NULL) {
+        from.removed = query.rows->cells->as.bytes;
     }
     dbr_peer_id_from_key(&from.self, f->config->node_key);
     int err = dbr_recover_addresses_complete(&f->addresses, &from, detail);
-    dbr_query_job_destroy(job);
+    dbr_recover_query_finish(&query);
     return err;
 }
 
@@ -170,7 +163,8 @@ static int guard(struct folder *f, const debros_recovery *recovery, debros_detai
 
 /* ---- The new beginning ----------------------------------------------------------- */
 
-static int write_beginning(struct folder *f, bool is_alone, debros_detail *detail)
+static int write_beginning(struct folder *f, debros_recovery *recovery,
+                           debros_detail *detail)
 {
     const struct dbr_recover_config *c = f->config;
     struct dbr_arena arena;
@@ -189,12 +183,12 @@ static int write_beginning(struct folder *f, bool is_alone, debros_detail *detai
                        debros_strerror(err));
     }
     dbr_arena_finish(&arena);
-    return err == 0 ? dbr_lone_replicas_leap(c, leap, f->leap_ms, is_alone, detail) : err;
+    return err == 0 ? dbr_lone_replicas_leap(c, leap, f->leap_ms, recovery, detail) : err;
 }
 
 /* cluster.json is written first. With the old one, a node that starts after a crash in
  * between would claim to belong to the old cluster, but with the new log. */
-static int begin_anew(struct folder *f, bool is_alone, debros_detail *detail)
+static int begin_anew(struct folder *f, debros_recovery *recovery, debros_detail *detail)
 {
     dbr_lease_mark_outlast(f->fs); /* a sole voter leads at once */
     int err = dbr_log_leap_mark(f->fs, true, detail);
@@ -212,7 +206,7 @@ static int begin_anew(struct folder *f, bool is_alone, debros_detail *detail)
     /* In the new cluster, each group seems lost until its members have joined. */
     err = dbr_recovered_groups_forget(f->fs, detail);
     err = err != 0 ? err : dbr_cluster_file_write(&f->file, f->fs, detail);
-    return err == 0 ? write_beginning(f, is_alone, detail) : err;
+    return err == 0 ? write_beginning(f, recovery, detail) : err;
 }
 
 int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recovery,
@@ -220,6 +214,12 @@ int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recove
 {
     struct folder f = {.config = config, .fs = config->store.fs};
     recovery->members[0] = '\0';
+    recovery->n_lone_groups = 0;
+    if (recovery->is_old_copy && (recovery->group != 0 || recovery->may_lose_groups)) {
+        return dbr_detail_set(detail, DEBROS_EINVAL,
+                              "--old-copy lets the groups wait for the other members, so "
+                              "it does not go with --alone or --group");
+    }
     if (recovery->replica != 0 && (recovery->group == 0 || recovery->may_lose_groups)) {
         return dbr_detail_set(detail, DEBROS_EINVAL,
                               "--replica needs --group with a group above 0, and does "
@@ -231,7 +231,7 @@ int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recove
         err = err != 0 ? err : guard(&f, recovery, detail);
         f.leap_ms = dbr_leap_time(config->wall_ms, recovery->time_ms);
         if (err == 0 && !recovery->only_look) {
-            err = begin_anew(&f, recovery->may_lose_groups, detail);
+            err = begin_anew(&f, recovery, detail);
         }
     } else if (err == 0) {
         err = dbr_folder_lock(f.fs, detail);

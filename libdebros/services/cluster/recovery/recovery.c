@@ -17,13 +17,17 @@ const char dbr_recovery_sure_query[] =
     "SELECT id, changed FROM groups UNION ALL SELECT id, " ENDED " FROM used "
     "WHERE id > " OLD_NUMBERS " AND id NOT IN (SELECT id FROM groups))";
 
-const char dbr_recovery_strays_begin[] = "SELECT column2 FROM (VALUES ";
-const char dbr_recovery_strays_end[] =
-    ") WHERE " SUCCESSOR_OF_GROUP("column1") " IS NOT NULL "
+const char dbr_recovery_strays_begin[] = "SELECT column2, is_stray FROM (SELECT *, "
+    SUCCESSOR_OF_GROUP("column1") " IS NOT NULL "
     "OR ifnull((SELECT state <> 'away' FROM groups WHERE id = column1), "
     "column1 > " OLD_NUMBERS ") AND NOT EXISTS("
     "SELECT 1 FROM replicas WHERE number = column2 AND group_id = column1 "
-    "AND state <> 'lost')";
+    "AND state <> 'lost') AS is_stray FROM (VALUES ";
+const char dbr_recovery_strays_end[] =
+    ")) WHERE is_stray OR column2 <= " OLD_NUMBERS " AND EXISTS("
+    "SELECT 1 FROM replicas WHERE group_id = column1 AND number <> column2 "
+    "AND state = 'wanted' AND number <= min(" OLD_NUMBERS ", "
+    VALUE_OF(KEY_VOTED("column1")) "))";
 
 /* ---- What both recoveries use ------------------------------------------------------ */
 
@@ -102,13 +106,12 @@ void dbr_recovery_skip(struct dbr_commands *c, uint64_t index)
 }
 
 /* clang-format off */
-#define IS_WHOLE "(" HAS_ROW("'open'") " OR (SELECT count(*) FROM replicas) = 1)"
-const char dbr_recovery_is_whole_query[] = "SELECT 1 WHERE " IS_WHOLE;
+const char dbr_recovery_is_open_query[] = "SELECT 1 WHERE " HAS_ROW("'open'");
 static const char drop_others[] =
     "DELETE FROM replicas WHERE number <> ?1 AND " HAS_ROW("'open'");
 static const char note_alone[] =
     "REPLACE INTO cluster SELECT 'alone', value FROM cluster WHERE key = 'copied' "
-    "AND " IS_WHOLE;
+    "AND " HAS_ROW("'open'");
 /* clang-format on */
 
 void dbr_recovery_go_alone(struct dbr_commands *c, uint64_t replica)

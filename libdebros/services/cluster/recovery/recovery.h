@@ -35,8 +35,8 @@ void dbr_recovery_skip(struct dbr_commands *c, uint64_t index);
  * log by now, so their assignments end: here, and by its report in group 0. The row
  * `alone` of its copy counts while it equals `copied`. */
 void dbr_recovery_go_alone(struct dbr_commands *c, uint64_t replica);
-/* Without a row, that does nothing: the group is not open, and waits for more voters. */
-extern const char dbr_recovery_is_whole_query[];
+/* Without a row, that does nothing: the group is not open yet. */
+extern const char dbr_recovery_is_open_query[];
 /* The last statements of the transaction of dbr_commands_recover(). The log then goes on
  * behind `index`. */
 void dbr_recovery_mark(struct dbr_commands *c, uint64_t index);
@@ -77,8 +77,12 @@ struct dbr_successor {
 void dbr_recovery_inherit(struct dbr_commands *c, const struct dbr_successor *successor,
                           uint64_t index);
 
-/* Which of the replicas in a list of "(GROUP, NUMBER)" must stop: their group has an
- * successor, has ended, or goes on without them. Between the two texts. */
+/* Which of the replicas in a list of "(GROUP, NUMBER)" must stop. The list is between the
+ * two texts. A row has the number, and then:
+ *
+ *   1  its group has a successor, has ended, or goes on without it
+ *   0  it must stop only if it is the sole voter of its log. Another replica from before
+ *      the recovery has had a vote, so that folder is an old copy */
 extern const char dbr_recovery_strays_begin[];
 extern const char dbr_recovery_strays_end[];
 
