@@ -66,7 +66,7 @@ cli_groups = {
     'archive/restore_all.cpp', 'archive/spans.cpp', 'archive/system_tables.cpp', 'archive/verify.cpp',
     'archive/drops.cpp', 'archive/trace.cpp', 'commands/cmd_archive_read.cpp'],
   'load': ['load/csv_columns.cpp', 'load/csv_dialect.cpp', 'load/csv_number.cpp', 'load/csv_reader.cpp',
-    'load/dump.cpp', 'load/dumped_keys.cpp', 'load/json_columns.cpp',
+    'load/digits.cpp', 'load/dump.cpp', 'load/dumped_keys.cpp', 'load/json_columns.cpp',
     'load/json_reader.cpp', 'load/kv_files.cpp', 'load/kv_lines.cpp', 'load/load.cpp', 'load/load_csv.cpp',
     'load/load_json.cpp', 'load/load_keys.cpp', 'load/load_script.cpp',
     'load/load_seals.cpp', 'load/load_source.cpp', 'load/load_streams.cpp',

@@ -40,11 +40,6 @@ int load_file(const Args &args)
     Loaded loaded = load(
         session.node(), args.ns, database,
         {source.is_table(), !args.no_keys, long_write_timeout(args), source.asked()});
-    if (loaded.added.value_or(loaded.rows) != loaded.rows) {
-        std::cerr << "debros: warning: the table has taken " << *loaded.added
-                  << " of the " << plural(loaded.rows, "row")
-                  << ": ON CONFLICT or a trigger has decided about the others\n";
-    }
     if (format == Format::table) {
         std::cerr << plural(loaded.tables, "table") << ", " << plural(loaded.rows, "row")
                   << (loaded.keys > 0 ? ", " + plural(loaded.keys, "key") : "")

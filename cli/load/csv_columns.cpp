@@ -2,7 +2,6 @@
 
 #include "encoding.hpp"
 #include "errors.hpp"
-#include "load/csv_number.hpp"
 #include "options.hpp"
 #include "output/output.hpp"
 #include "params.hpp"
@@ -83,8 +82,8 @@ bool is_amount(std::string_view text)
 
 std::string shown(std::string_view text, char mark)
 {
-    auto number = parse_number(text, mark);
-    return number ? cell_text(*number) : "text";
+    auto number = parse_any_number(text, mark);
+    return number ? cell_text(number->value) : "text";
 }
 
 [[noreturn]] void fail_unclear(const CsvColumn &column)
@@ -137,12 +136,16 @@ bool is_blob(const CsvField &field)
 
 } // namespace
 
-void CsvColumn::read(Reading &reading, const std::optional<debros::Value> &number,
+void CsvColumn::read(Reading &reading, const std::optional<CsvNumber> &number,
                      const std::string &text, size_t line)
 {
     if (number) {
-        auto integer = std::get_if<std::int64_t>(&number->variant());
+        auto integer = std::get_if<std::int64_t>(&number->value.variant());
         reading.numbers++;
+        if (!number->is_exact && reading.rounded_line == 0) {
+            reading.rounded_line = line;
+            reading.rounded = text.substr(0, 100);
+        }
         reading.has_real = reading.has_real || !integer;
         reading.has_wide =
             reading.has_wide ||
@@ -167,8 +170,8 @@ void CsvColumn::add(const CsvField &field, size_t line)
     }
     truths += truth_of(field.text).has_value();
     bool has_mark = field.text.find_first_of(".,") != std::string::npos;
-    auto point = parse_number(field.text, '.');
-    auto comma = has_mark ? parse_number(field.text, ',') : point;
+    auto point = parse_any_number(field.text, '.');
+    auto comma = has_mark ? parse_any_number(field.text, ',') : point;
     if (missing_line == 0 && !field.text.empty() && is_missing(field.text)) {
         missing_line = line;
         missing = field.text;
@@ -224,7 +227,7 @@ CsvType type_of(const CsvColumn &column, char mark)
     if (column.has_truths(mark)) {
         return CsvType::integer;
     }
-    if (reading.others > 0 || reading.numbers == 0 ||
+    if (reading.others > 0 || reading.numbers == 0 || reading.rounded_line > 0 ||
         (reading.has_real && reading.has_wide)) {
         return CsvType::text;
     }
@@ -238,6 +241,17 @@ std::string note_of(const CsvColumn &column, CsvType type, char mark)
         return "line " + std::to_string(line) + ": " + column.name + " is '" +
                excerpt(text) + "', ";
     };
+    if (reading.rounded_line > 0 &&
+        (type != CsvType::text || (reading.others == 0 && !is_code(reading.rounded)))) {
+        return begin(reading.rounded_line, reading.rounded) +
+               "which a number of SQLite cannot hold: " +
+               (type == CsvType::text ? "the column is text"
+                                      : "a column for numbers rounds it");
+    }
+    if (type == CsvType::number && reading.others > 0 && is_code(reading.text)) {
+        return begin(reading.line, reading.text) +
+               "and a column for numbers drops its first zeros";
+    }
     if (column.missing_line > 0 && type != CsvType::text && type != CsvType::unknown) {
         return begin(column.missing_line, column.missing) + "which is NULL among numbers";
     }
@@ -271,8 +285,8 @@ debros::Value value_of(const CsvField &field, CsvType type, char mark)
     if (type == CsvType::text || type == CsvType::unknown) {
         return field.text;
     }
-    if (auto number = parse_number(field.text, mark)) {
-        return *number; // a column of the type REAL converts an integer
+    if (auto number = parse_any_number(field.text, mark)) {
+        return number->value; // a column of the type REAL converts an integer
     }
     if (auto truth = truth_of(field.text)) {
         return std::int64_t{*truth};

@@ -1,6 +1,7 @@
 // Decides the type of each CSV column from all its values. With one type for all values,
 // WHERE price > 100 and ORDER BY price work as expected.
 #pragma once
+#include "load/csv_number.hpp"
 #include "load/csv_reader.hpp"
 
 #include <debros/debros.hpp>
@@ -47,6 +48,8 @@ class CsvColumn
         bool has_wide = false; // there is an integer that a real cannot represent
         size_t line = 0; // line of the first value that is not a number,
         std::string text;      // and its text
+        size_t rounded_line = 0; // the same for a number with too many digits
+        std::string rounded;
     };
     const Reading &as(char mark) const
     {
@@ -66,7 +69,7 @@ class CsvColumn
     std::string unclear;
 
   private:
-    static void read(Reading &reading, const std::optional<debros::Value> &number,
+    static void read(Reading &reading, const std::optional<CsvNumber> &number,
                      const std::string &text, size_t line);
     std::array<Reading, 2> readings_;
     std::uint64_t n_numbers_ = 0; // with any mark

@@ -1,5 +1,6 @@
 #include "load/csv_number.hpp"
 
+#include "load/digits.hpp"
 #include "system.hpp"
 
 #include <algorithm>
@@ -11,7 +12,6 @@ namespace cli
 namespace
 {
 
-const size_t exact_digits = 15; // that a double always keeps
 const double exact_limit = 1LL << 53; // a double can represent every integer up to here
 
 const std::string_view spaces[] = {" ", "\t", "\xc2\xa0", "\xe2\x80\xaf"};
@@ -29,7 +29,7 @@ class Parser
     {
     }
 
-    std::optional<debros::Value> parse()
+    std::optional<CsvNumber> parse()
     {
         if (skip("-") || skip(minus)) {
             plain_ = "-";
@@ -61,8 +61,8 @@ class Parser
     bool whole()
     {
         bool has_zero = text_.substr(0, 1) == "0";
-        digits_ = digits();
-        if (digits_ == 0) { // a number such as .5
+        size_t n_digits = digits();
+        if (n_digits == 0) { // a number such as .5
             plain_ += "0";
             return text_.size() > 1 && text_[0] == mark_ && is_digit(text_[1]);
         }
@@ -71,15 +71,15 @@ class Parser
                                      "\xc2\xa0", "\xe2\x80\xaf"}) {
             separator = text_.substr(0, one.size()) == one ? one : separator;
         }
-        bool can_group = !has_zero && digits_ <= 3;
+        bool can_group = !has_zero && n_digits <= 3;
         while (!separator.empty() && skip(separator)) {
             size_t more = digits();
-            digits_ += more;
+            n_digits += more;
             if (!can_group || more != 3) {
                 return false;
             }
         }
-        return !has_zero || digits_ == 1;
+        return !has_zero || n_digits == 1;
     }
 
     bool fraction()
@@ -107,45 +107,30 @@ class Parser
         return (has_sign || is_real_) && digits() > 0;
     }
 
-    std::optional<debros::Value> value() const
+    std::optional<CsvNumber> value() const
     {
         const char *end = plain_.data() + plain_.size();
-        if (!is_real_ && !has_exponent_) {
-            std::int64_t integer = 0;
-            auto read = std::from_chars(plain_.data(), end, integer);
-            return read.ec == std::errc() ? std::optional<debros::Value>(integer)
-                                          : std::nullopt;
+        bool is_integer = !is_real_ && !has_exponent_;
+        std::int64_t integer = 0;
+        if (is_integer &&
+            std::from_chars(plain_.data(), end, integer).ec == std::errc()) {
+            return CsvNumber{integer, true};
         }
         double real = 0;
-        auto read = read_number(plain_.data(), end, real);
-        if (read.ec != std::errc() || (digits_ > exact_digits && !is_kept(real))) {
+        if (read_number(plain_.data(), end, real).ec != std::errc()) {
             return std::nullopt;
         }
+        bool is_kept = !is_integer && is_exact(real, plain_);
         if (has_exponent_ && real == std::floor(real) && std::abs(real) < exact_limit) {
             // for example 1.2E+01 from a spreadsheet
-            return static_cast<std::int64_t>(real);
+            return CsvNumber{static_cast<std::int64_t>(real), is_kept};
         }
-        return real;
-    }
-
-    // Whether a double keeps all digits of this number.
-    bool is_kept(double real) const
-    {
-        char text[400];
-        auto end =
-            std::to_chars(text, text + sizeof text, real, std::chars_format::fixed);
-        std::string digits = plain_;
-        if (!has_exponent_) { // 1.50 is 1.5, and 2.0 is 2
-            digits.erase(digits.find_last_not_of('0') + 1);
-            digits.erase(digits.find_last_not_of('.') + 1);
-        }
-        return end.ec == std::errc() && digits == std::string(text, end.ptr);
+        return CsvNumber{real, is_kept};
     }
 
     std::string_view text_; // the text that was not read yet
     char mark_;
     std::string plain_; // in the form that from_chars() needs
-    size_t digits_ = 0; // before the decimal mark
     bool is_real_ = false;
     bool has_exponent_ = false;
 };
@@ -171,9 +156,15 @@ std::string_view trimmed(std::string_view text)
     return text;
 }
 
-std::optional<debros::Value> parse_number(std::string_view text, char mark)
+std::optional<CsvNumber> parse_any_number(std::string_view text, char mark)
 {
     return Parser(trimmed(text), mark).parse();
+}
+
+std::optional<debros::Value> parse_number(std::string_view text, char mark)
+{
+    auto number = parse_any_number(text, mark);
+    return number && number->is_exact ? std::optional(number->value) : std::nullopt;
 }
 
 } // namespace cli

@@ -14,6 +14,14 @@ namespace cli
 // or ','. The other one, an apostrophe or a no-break space may separate thousands.
 std::optional<debros::Value> parse_number(std::string_view text, char mark);
 
+struct CsvNumber {
+    debros::Value value;
+    bool is_exact;
+};
+
+// The same, but a number with too many digits is rounded.
+std::optional<CsvNumber> parse_any_number(std::string_view text, char mark);
+
 // Without spaces and no-break spaces at both ends.
 std::string_view trimmed(std::string_view text);
 

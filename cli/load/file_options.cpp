@@ -10,13 +10,20 @@
 namespace cli
 {
 
+bool is_text_column(const DeclaredColumn &column)
+{
+    auto has = [&](const char *word) { return ::strcasestr(column.type.c_str(), word); };
+    return !has("INT") && (has("CHAR") || has("CLOB") || has("TEXT"));
+}
+
 bool is_number_column(const DeclaredColumn &column)
 {
     static const char *const words[] = {"INT", "REAL", "FLOA", "DOUB",
                                         "NUM", "DEC",  "BOOL"};
-    return std::any_of(std::begin(words), std::end(words), [&](const char *word) {
-        return ::strcasestr(column.type.c_str(), word) != nullptr;
-    });
+    return !is_text_column(column) &&
+           std::any_of(std::begin(words), std::end(words), [&](const char *word) {
+               return ::strcasestr(column.type.c_str(), word) != nullptr;
+           });
 }
 
 const DeclaredColumn *find_column(const FileOptions &options, const std::string &name)

@@ -13,6 +13,8 @@ struct DeclaredColumn {
     std::string default_sql; // "": it has no default
 };
 
+// Whether it has the affinity TEXT (datatype3.html, 3.1).
+bool is_text_column(const DeclaredColumn &column);
 // Whether it is declared for numbers. A type such as DATE is not.
 bool is_number_column(const DeclaredColumn &column);
 

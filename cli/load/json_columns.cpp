@@ -3,13 +3,13 @@
 #include "byte_text.hpp"
 #include "encoding.hpp"
 #include "errors.hpp"
+#include "load/digits.hpp"
 #include "options.hpp"
 #include "system.hpp"
 
 #include <algorithm>
 #include <charconv>
 #include <cmath>
-#include <cstring>
 
 namespace cli
 {
@@ -19,8 +19,6 @@ namespace
 const size_t max_columns = 1999; // SQLite's limit for columns, without the row id
 const size_t max_name = 1024;    // bytes
 const size_t max_json_notes = 10;
-const size_t double_digits = 15; // that a double always keeps
-const size_t max_digits = 60;    // that are compared with those of a double
 const std::int64_t max_exact_integer = 1LL << 53; // a double has every integer up to here
 
 void note(std::vector<std::string> &notes, size_t line, const std::string &text)
@@ -28,56 +26,6 @@ void note(std::vector<std::string> &notes, size_t line, const std::string &text)
     if (notes.size() < max_json_notes) {
         notes.push_back(at_line(line) + text);
     }
-}
-
-// "125" for -0.012500e3.
-std::string significant_digits(std::string_view number)
-{
-    std::string digits;
-    for (char c : number.substr(0, number.find_first_of("eE"))) {
-        if (c >= (digits.empty() ? '1' : '0') && c <= '9') {
-            digits += c;
-        }
-    }
-    return digits.erase(digits.find_last_not_of('0') + 1);
-}
-
-// `sqlite3 -json` prints a double with up to 20 digits, and its last ones are not exact:
-// 19.989999999999998436 for 19.99. `own` are the first 20 digits of that double.
-bool is_from_sqlite3(std::string digits, std::string own)
-{
-    const size_t compared = 19;
-    const std::uint64_t tolerance = 3;
-    if (digits.size() < compared || digits.size() > compared + 1) {
-        return false;
-    }
-    digits.resize(compared);
-    own.resize(compared, '0');
-    std::uint64_t a = std::stoull(digits), b = std::stoull(own);
-    return std::max(a, b) - std::min(a, b) <= tolerance;
-}
-
-// Whether the double gives the digits of the number again.
-bool is_exact(double real, std::string_view number)
-{
-    if (number.size() <= double_digits && std::isnormal(real)) {
-        return true;
-    }
-    std::string digits = significant_digits(number);
-    if (digits.empty() || digits.size() > max_digits) {
-        return digits.empty();
-    }
-    char text[max_digits + 16];
-    auto printed = [&](auto... precision) {
-        auto end = std::to_chars(text, text + sizeof text, real,
-                                 std::chars_format::scientific, precision...);
-        return significant_digits({text, static_cast<size_t>(end.ptr - text)});
-    };
-    if (printed() == digits) {
-        return true;
-    }
-    std::string own = printed(static_cast<int>(digits.size()) - 1);
-    return own == digits || is_from_sqlite3(digits, printed(19));
 }
 
 bool is_infinity(std::string_view text)
@@ -114,13 +62,6 @@ std::string without_base64(const std::string &name)
     size_t at = name.rfind("_base64");
     std::string ending = at == name.npos ? "" : name.substr(at);
     return ending == "_base64" || ending == "_base64_2" ? name.substr(0, at) : "";
-}
-
-// Whether the column has the affinity TEXT (datatype3.html, 3.1).
-bool is_text_column(const DeclaredColumn &column)
-{
-    auto has = [&](const char *word) { return ::strcasestr(column.type.c_str(), word); };
-    return !has("INT") && (has("CHAR") || has("CLOB") || has("TEXT"));
 }
 
 } // namespace

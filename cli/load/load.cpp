@@ -315,6 +315,50 @@ class Loader
         }
     }
 
+    // 0: an old member does not tell it.
+    std::int64_t number_of(const std::string &pragma)
+    {
+        auto rows = target_.query("PRAGMA " + pragma).wait();
+        return rows && !rows->empty() ? (*rows)[0][0].as<std::int64_t>() : 0;
+    }
+
+    // Applications count their migrations in user_version.
+    std::map<std::string, std::int64_t>
+    numbers_at_risk(const std::vector<debros::Statement> &last)
+    {
+        std::map<std::string, std::int64_t> found;
+        for (const std::string pragma : {"user_version", "application_id"}) {
+            std::string begin = "PRAGMA " + pragma;
+            auto sets = [&](const debros::Statement &one) {
+                return same_name(one.sql.substr(0, begin.size()), begin);
+            };
+            if (!options_.replace && std::any_of(last.begin(), last.end(), sets)) {
+                found[pragma] = number_of(pragma);
+            }
+        }
+        return found;
+    }
+
+    void warn_of_changed_numbers(const std::map<std::string, std::int64_t> &before)
+    {
+        for (const auto &[pragma, number] : before) {
+            if (number != 0 && number_of(pragma) != number) {
+                std::cerr << "debros: warning: the file has changed " << pragma
+                          << ". To undo that: PRAGMA " << pragma << " = " << number
+                          << "\n";
+            }
+        }
+    }
+
+    void warn_of_rows_not_taken(std::int64_t taken) const
+    {
+        if (static_cast<std::uint64_t>(taken) != loaded_.rows) {
+            std::cerr << "debros: warning: the table has taken " << taken << " of the "
+                      << plural(loaded_.rows, "row")
+                      << ": ON CONFLICT or a trigger has decided about the others\n";
+        }
+    }
+
     void finish()
     {
         std::vector<debros::Statement> last;
@@ -335,9 +379,11 @@ class Loader
         if (has_marker_) { // it fails if the namespace was erased, and the keys with it
             last.emplace_back("DROP TABLE " + key_marker());
         }
+        auto before = numbers_at_risk(last);
         auto results = exec_last(std::move(last));
+        warn_of_changed_numbers(before);
         if (appends_) { // the INSERT follows the PRAGMA
-            loaded_.added = static_cast<std::uint64_t>(results.at(1).rows_affected);
+            warn_of_rows_not_taken(results.at(1).rows_affected);
         }
         loaded_.tables = schema_.names.size();
         loaded_.index = results.empty() ? 0 : results[0].index;
@@ -355,21 +401,15 @@ class Loader
         return !target_.query({sql, {pattern}}).get().empty();
     }
 
-    // 0: an old member does not tell it.
-    std::int64_t schema_version()
-    {
-        auto rows = target_.query("PRAGMA schema_version").wait();
-        return rows && !rows->empty() ? (*rows)[0][0].as<std::int64_t>() : 0;
-    }
-
     // A rival that begins during the check changes the schema with its marker.
     void check_keys(KeyLoader &keys)
     {
         const char *markers = "_load_????????_0";
-        std::int64_t before = schema_version();
+        std::int64_t before = number_of("schema_version");
         has_rivals_ = has_table(markers);
         keys.check();
-        has_rivals_ |= before != 0 ? schema_version() != before : has_table(markers);
+        has_rivals_ |=
+            before != 0 ? number_of("schema_version") != before : has_table(markers);
     }
 
     std::uint64_t copy_keys(KeyLoader &keys)

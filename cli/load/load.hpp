@@ -16,7 +16,6 @@ namespace cli
 struct Loaded {
     size_t tables = 0;
     std::uint64_t rows = 0;
-    std::optional<std::uint64_t> added; // of these, to a table that existed
     std::uint64_t keys = 0;
     std::uint64_t index = 0; // log index of the last transaction
 };

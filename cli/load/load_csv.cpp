@@ -38,7 +38,7 @@ CsvType declared_type(const DeclaredColumn &column)
     if (is_number_column(column)) {
         return CsvType::number;
     }
-    if (::strcasestr(column.type.c_str(), "BLOB") != nullptr) {
+    if (!is_text_column(column) && ::strcasestr(column.type.c_str(), "BLOB") != nullptr) {
         return CsvType::blob;
     }
     if (same_name(column.type, "ANY")) {

@@ -65,11 +65,14 @@ std::string first_text(const std::string &bytes)
     return text;
 }
 
+// A full-text table cannot declare TEXT, and 1.10 must not become 1.1 in it.
 std::vector<DeclaredColumn> declared_columns(const debros::Sql &target,
                                              const std::string &table)
 {
     const char *sql =
-        "SELECT name, type, coalesce(dflt_value, '') FROM temp.pragma_table_info(?)";
+        "SELECT name, iif(type = '' AND EXISTS(SELECT 1 FROM sqlite_schema AS s WHERE "
+        "s.name = ?1 COLLATE NOCASE AND s.type = 'table' AND rootpage = 0), 'ANY', "
+        "type), coalesce(dflt_value, '') FROM temp.pragma_table_info(?1)";
     std::vector<DeclaredColumn> columns;
     for (const auto &row : target.query({sql, {table}}).get()) {
         columns.push_back({row[0].as<std::string>(), row[1].as<std::string>(),
@@ -127,6 +130,12 @@ LoadSource::Kind LoadSource::find_kind()
                                    "--no-header are for CSV files"));
         }
         return Kind::json;
+    }
+    bool is_dump = text.rfind("PRAGMA foreign_keys=OFF;", 0) == 0;
+    if (is_table && !is_csv && !has_csv_flag &&
+        (is_dump || (ending_ == ".SQL" && is_sql(text)))) {
+        throw UsageError(named("it is an SQL script, which names its tables itself: "
+                               "leave out the table, or give --delimiter if it is CSV"));
     }
     return is_csv || is_table || (!is_pipe && ending_ != ".SQL" && !is_sql(text))
                ? Kind::csv

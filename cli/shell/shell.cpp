@@ -497,6 +497,7 @@ class Shell
     // After BEGIN, the whole file belongs to that transaction.
     void read(const Words &given)
     {
+        refuse_words_after(given, 1);
         std::string text = read_some(given[0], max_script + 1);
         if (text.size() > max_script) {
             throw Failure(exit_limit, too_long);
@@ -556,8 +557,9 @@ class Shell
                   << " loaded\n";
     }
 
-    void dump(const Words &)
+    void dump(const Words &given)
     {
+        refuse_words_after(given, 0);
         dump_namespace(session_.node(), options_.ns, true);
     }
 

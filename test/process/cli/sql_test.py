@@ -223,9 +223,12 @@ class Sql(ClusterCase):
         self.command("sql", "-n", ns, stdin=f"CREATE TABLE t(a);\nBEGIN IMMEDIATE;\n{load}\nEND;")
         for script, words in ((f"BEGIN;\nDELETE FROM t;\n{load}\nCOMMIT;", "COMMIT first"),
                               (f"{load} --skip 1", "'--skip'"), (load[:-1], "closing"),
+                              (".read a.sql b.sql", "'b.sql'"), (".dump t", "'t'"),
                               (f".backup {path}", "'rows.csv'")):
             self.fails(self.cluster.run(1, "sql", "-n", ns, stdin=script), 2, words)
         self.assertEqual(self.cluster.json(1, "query", "-n", ns, "SELECT a FROM t"), [{"a": 1}])
+        script = "CREATE TABLE u(a UNIQUE ON CONFLICT IGNORE);\n" + f".import '{path}' u\n" * 2
+        self.assertIn("taken 0 of the 1", self.cluster.run(1, "sql", "-n", ns, stdin=script).stderr)
         self.command("sql", "-n", ns, stdin=f".backup main '{path}.db'")
         self.assertTrue(os.path.exists(f"{path}.db"))
 

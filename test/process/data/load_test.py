@@ -1,6 +1,7 @@
 """Files as spreadsheets and sqlite3 write them, into a cluster by `debros load`."""
 import json
 import os
+import re
 import subprocess
 import tempfile
 import unittest
@@ -75,6 +76,42 @@ class Load(ClusterCase):
         self.load("typed.csv", 'v\nNA\n"1,5"\n007\n1.10\n3\n')
         self.assertEqual(self.rows("SELECT v FROM typed WHERE rowid > 2"),
                          [["NA"], ["1,5"], ["007"], ["1.10"], [3]])
+
+    def test_no_digit_is_lost_without_a_note(self) -> None:
+        for n, number in enumerate(("1234.123456789012345678", "123456789012345.678",
+                                    "1.00000000000000000001e+05", "89490200001234567891")):
+            self.load(f"new{n}.csv", f"v\n{number}\n")
+            self.assertEqual(self.rows(f"SELECT v FROM new{n}"), [[number]])
+            self.load("t.sql", f"CREATE TABLE old{n}(v BIGINT)")
+            self.assertIn("rounds it", self.load(f"old{n}.csv", f"v\nnone\n{number}\n"))
+        self.assertIn("rounds it", self.load("old0.csv", "v;\n0,5000000000000000000001;\n"))
+        self.assertEqual(self.rows("SELECT v FROM old0 WHERE rowid = 3"), [[0.5]])
+        self.assertIn("first zeros", self.load("old0.csv", "v\n01234\n"))
+        said = self.load("numpy.csv", f"v\n{0.1:.18e}\n{19.99:.20f}\n")
+        self.assertEqual(self.rows("SELECT v FROM numpy"), [[0.1], [19.99]], said)
+
+    def test_columns_for_text_keep_it(self) -> None:
+        self.load("t.sql", "CREATE TABLE t(v DECIMAL_TEXT); CREATE VIRTUAL TABLE f USING fts5(v);")
+        for table in "t", "F":
+            self.load(f"{table}.csv", "v\n1.10\ntrue\nNA\n")
+            self.assertEqual(self.rows(f"SELECT v FROM {table}"), [["1.10"], ["true"], ["NA"]])
+
+    def test_a_script_is_no_csv(self) -> None:
+        dump = "PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\nCREATE TABLE t(a);\nCOMMIT;\n"
+        for name, text in ("all.sql", "-- by hand\nCREATE TABLE t(a);\n"), ("all.txt", dump):
+            with self.assertRaisesRegex(AssertionError, "it is an SQL script"):
+                self.load(name, text, "--table", "t")
+        self.load("all.sql", dump, "--table", "lines", "--delimiter", "tab")
+        self.assertEqual(self.rows("SELECT count(*) FROM lines"), [[3]])
+
+    def test_it_warns_if_it_changes_the_version_of_an_application(self) -> None:
+        for n, (pragma, value, undo) in enumerate((
+            ("user_version", 7, None), ("user_version", 7, None), ("user_version", 2, 7),
+            ("user_version", 0, 2), ("application_id", 5, None), ("application_id", 6, 5),
+        )):
+            said = self.load("v.sql", f"CREATE TABLE t{n}(a); PRAGMA {pragma} = {value};")
+            self.assertEqual(re.findall("To undo that: (.*)", said),
+                             [f"PRAGMA {pragma} = {undo}"] if undo else [])
 
     def test_a_column_named_rowid_does_not_sort_the_rows(self) -> None:
         self.load("t.sql", "CREATE TABLE t(id INTEGER PRIMARY KEY, rowid, v);")
