@@ -152,8 +152,7 @@ std::vector<Action> Rebuilds::actions() const
 {
     std::vector<Action> found;
     for (const Table &t : all_) {
-        if (!t.children_at_drop.empty() && harmful_from(t) == never &&
-            !is_on_[t.left_at.back()].has_value()) {
+        if (!t.children_at_drop.empty() && has_own_warning(t)) {
             add_actions(t, found);
         }
     }
@@ -278,8 +277,7 @@ bool Rebuilds::shows_action(const Key &key, size_t at) const
     const Table &child = all_[key.child];
     auto lost = child.lost_columns.find(upper_case(key.column));
     return (!child.is_dropped || child.read_at > at) &&
-           (lost == child.lost_columns.end() ||
-            (key.action == "CASCADE" && lost->second > at));
+           (lost == child.lost_columns.end() || lost->second > at);
 }
 
 Action Rebuilds::action_of(const Key &key, const Origins &origins, size_t at) const
@@ -298,7 +296,12 @@ Action Rebuilds::action_of(const Key &key, const Origins &origins, size_t at) co
     return out;
 }
 
-// A cascade also passes through a child that is rebuilt later.
+bool Rebuilds::has_own_warning(const Table &dropped) const
+{
+    return harmful_from(dropped) == never && !is_on_[dropped.left_at.back()].has_value();
+}
+
+// A cascade also passes through a child that is dropped later without a warning.
 void Rebuilds::add_actions(const Table &parent, std::vector<Action> &found) const
 {
     size_t at = parent.left_at.back();
@@ -310,7 +313,7 @@ void Rebuilds::add_actions(const Table &parent, std::vector<Action> &found) cons
             if (shows_action(key, at)) {
                 found.push_back(action_of(key, origins, at));
             } else if (key.action == "CASCADE" && seen.insert(key.child).second &&
-                       harmful_from(all_[key.child]) != never) {
+                       all_[key.child].is_dropped && !has_own_warning(all_[key.child])) {
                 open.push_back(&all_[key.child]);
             }
         }

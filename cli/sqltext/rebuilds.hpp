@@ -112,6 +112,7 @@ class Rebuilds
     size_t rebuilt_from(const Table &t) const;
     bool is_only_a_copy(size_t table) const;
     size_t harmful_from(const Table &t) const;
+    bool has_own_warning(const Table &dropped) const;
     std::set<size_t> copies_of(size_t table) const;
     std::set<size_t> emptied_by(size_t table) const;
     bool is_gone_before(size_t child, size_t parent) const;

@@ -458,7 +458,14 @@ class AcrossFiles(ClusterCase):
             CREATE TABLE g(m REFERENCES m ON DELETE CASCADE); INSERT INTO g VALUES (1)"""
         seeds = f"{reset}; INSERT INTO c SELECT id, 2 FROM p"
         absent = "ALTER TABLE c ADD q REFERENCES q ON DELETE CASCADE; DROP TABLE IF EXISTS q"
+        nulls = f"""{self.PARENT};
+            CREATE TABLE c(id, p REFERENCES p ON DELETE SET NULL);
+            INSERT INTO c VALUES (1, 1)"""
+        moved = f"{reset}; UPDATE c SET id = p; ALTER TABLE c DROP COLUMN p"
+        late = "DROP TABLE p; PRAGMA foreign_keys = OFF; DROP TABLE m"
         for ns, files, expected in (
+            ("moved", [nulls, moved], ["SET NULL of c"]),
+            ("late", [chain, late], ["CASCADE of g"]),
             ("two", [self.START, f"{two}; {reset}"], ["CASCADE of c", "SET NULL of c"]),
             ("through", [chain, through], ["CASCADE of g"]),
             ("seeds", [self.START, "DELETE FROM c", seeds], []),
