@@ -350,13 +350,13 @@ class Durations(unittest.TestCase):
         self.assertAlmostEqual(Race.objects.values_list(seconds).get()[0], 3.9)
 
     def test_no_result_is_an_error(self) -> None:
-        by_zero = F("at") + F("total") / (F("n") - 2)
         for wrong, text in ((F("lap") - F("at"), "subtract"), (F("lap") * 2 - F("at"), "subtract"),
-                            (by_zero, "division by zero"), (F("at") + F("lap") * 1e9, "year"),
-                            (F("at") - F("lap") * 1e9, "year"), (F("lap") * 2 / 0, "by zero")):
+                            (F("at") + F("lap") * 1e9, "year"),
+                            (F("at") - F("lap") * 1e9, "year")):
             self.assertRaisesRegex(DatabaseError, text, Race.objects.update, at=wrong)
-        Race.objects.update(total=None)
-        Race.objects.update(at=by_zero)
+
+    def test_a_division_by_zero_is_null_as_in_sqlite(self) -> None:
+        Race.objects.update(at=F("at") + F("total") / (F("n") - 2))
         self.assertIsNone(Race.objects.get().at)
 
 

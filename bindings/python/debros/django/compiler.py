@@ -40,11 +40,9 @@ _DURATION = "DurationField"
 _MOMENTS = {"DateField", "DateTimeField", "TimeField"}
 _UNKNOWN = {"", "Field"}  # only the value shows whether it is a moment
 # SQLite has no function that raises an error, but it quotes a wrong path.
-_FAIL = "json_extract('0', '{}')"
-_DIVISOR = f"iif({{1}} = 0 AND {{0}} NOTNULL, {_FAIL.format('division by zero')}, {{1}})"
 _IN_RANGE = (
     "CASE {0} BETWEEN 0 AND 315537897599999999 WHEN 1 THEN {1} "
-    f"WHEN 0 THEN {_FAIL.format('the year is not between 1 and 9999')} END"
+    "WHEN 0 THEN json_extract('0', 'the year is not between 1 and 9999') END"
 )
 
 _Steps = list[tuple[str, Any]]  # durations, each with + or -
@@ -165,8 +163,8 @@ class SQLCompiler(compiler.SQLCompiler):
 
     def _scaled(self, node: Any) -> Sql:
         super().compile(node)  # it refuses wrong operators and types
-        factor = f"/ {_DIVISOR}" if node.connector == "/" else "* {1}"
-        return fill(f"(1.0 * {{0}} {factor})", *map(self.compile, (node.lhs, node.rhs)))
+        sides = map(self.compile, (node.lhs, node.rhs))
+        return fill(f"(1.0 * {{0}} {node.connector} {{1}})", *sides)
 
     def _sum(self, start: Any, steps: _Steps) -> Sql:
         """A duration is a number of microseconds, and a moment is a text."""
