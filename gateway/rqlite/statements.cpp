@@ -163,12 +163,11 @@ class Run : public std::enable_shared_from_this<Run>
 
     std::size_t item_of(std::size_t statement) const
     {
-        std::size_t item = 0;
-        while (item + 1 < request_.items.size() &&
-               request_.items[item].end <= statement) {
-            item++;
-        }
-        return item;
+        const std::vector<Item> &items = request_.items;
+        auto found =
+            std::partition_point(items.begin(), items.end() - 1,
+                                 [&](const Item &item) { return item.end <= statement; });
+        return static_cast<std::size_t>(found - items.begin());
     }
 
     void take_transaction(const sql::Outcome &outcome)
@@ -235,10 +234,33 @@ class Run : public std::enable_shared_from_this<Run>
                             is_ordinary_read(text);
         if (can_go_on(error) || is_slow_read) {
             report_.add_error(error);
+            if (is_left_open(at)) {
+                report_.leave_out_rest(torn);
+            }
             go_on();
         } else {
             give_up(error, 1);
         }
+    }
+
+    // An error skips the rest of its text. If that had the COMMIT or RELEASE, later texts
+    // would be lost with the transaction, or would commit half of it.
+    bool is_left_open(std::size_t failed) const
+    {
+        std::size_t item = item_of(failed);
+        std::size_t begin = item > 0 ? request_.items[item - 1].end : 0;
+        std::size_t end = request_.items[item].end;
+        if (!session_->in_transaction() || has_snapshot_ || end - begin == 1 ||
+            end == all().size()) {
+            return false;
+        }
+        std::vector<sql::SharedText> rest;
+        for (std::size_t i = failed; i < end; i++) {
+            rest.push_back(all()[i].text);
+        }
+        sql::Kind next = all()[end].text->kind;
+        return !stands_alone(rest) && next != sql::Kind::rollback &&
+               next != sql::Kind::rollback_to;
     }
 
     // ---- Groups

@@ -166,6 +166,21 @@ class StatementTests(RqliteCase):
         self.assertEqual([bool(error) for error in errors], [0, 0, 1, 1, 0, 0])
         self.assertEqual(self.rows("SELECT id FROM t"), [[2]])
 
+    def test_a_failed_text_leaves_no_transaction_to_the_next_ones(self) -> None:
+        self.execute(TABLE, insert(1))
+        half = "INSERT INTO t(id) VALUES (2); INSERT INTO t(id) VALUES (1)"
+        for text in (f"BEGIN; {half}; COMMIT", f"SAVEPOINT s; {half}; RELEASE s"):
+            for later in ([insert(3), insert(4)], ["BEGIN", insert(3), "COMMIT"]):
+                first, *rest = self.errors("/db/request", [text, *later])
+                self.assertEqual(first, UNIQUE)
+                self.assertEqual([(one or "")[:7] for one in rest], ["not run"] * len(later))
+        self.assertEqual(self.rows("SELECT id FROM t"), [[1]])
+        body = [f"BEGIN; {half}; COMMIT", "ROLLBACK", insert(3), "BEGIN", half, "COMMIT"]
+        self.assertEqual(
+            self.errors("/db/request", body), [UNIQUE, None, None, None, UNIQUE, None]
+        )
+        self.assertEqual(self.rows("SELECT id FROM t"), [[1], [2], [3]])
+
     def test_errors_of_the_cluster_are_items(self) -> None:
         self.execute(TABLE)
         reader = self.token(self.ns, "reader")
