@@ -73,6 +73,42 @@ for (const [timestampFormat, stored] of
   });
 }
 
+test('divide keeps the fraction of a Decimal and a Float, but not of an Int', async () => {
+  const raw = await bank();
+  await raw.exec(CARD.replace('rate REAL', 'rate NUMERIC'));
+  const db = new PatientClient({ adapter: new PrismaDebros(raw) });
+  const [where, half] = [{ name: 'a' }, { divide: 2 }];
+  const create = { ...where, owner: 1, big: 25, rate: 25, price: '25.00' };
+  const data = { big: half, rate: half, price: half };
+  const stored = async () => (await raw.table('SELECT big, rate, price FROM card')).rows[0];
+  await db.card.create({ data: create });
+  await db.card.update({ where, data });
+  assert.deepEqual(await stored(), [12, 12.5, 12.5]);
+  await db.card.updateMany({ data: create });
+  await db.card.upsert({ where, create, update: data });
+  assert.deepEqual(await stored(), [12, 12.5, 12.5]);
+  await db.account.updateMany({ data: { money: { divide: 8 } } });
+  assert.deepEqual(await moneyOf(raw), [12, 0]);
+  await raw.exec('UPDATE card SET price = ?', [2n ** 60n + 1n]);
+  for (const price of [{ increment: 2 }, { multiply: 2 }, half]) {
+    await db.card.updateMany({ data: { price } });
+  }
+  assert.equal((await stored())[2], 2n ** 60n + 3n);
+});
+
+test('in raw SQL, only a Decimal in a division is a REAL', async () => {
+  const [db] = await open();
+  const four = new Prisma.Decimal(4);
+  await db.card.create({ data: { name: '4', owner: 1, price: 10 } });
+  assert.deepEqual(await db.$queryRaw`
+    SELECT '?' || ${four} /* / ? */ text, price/${four}, price * ${four} / 16 part,
+      40 / ${four} whole, price / ${4} plain, ${four} / 8 < 1 less
+    FROM card WHERE name = ${four} AND price / ${four} > 2 LIMIT ${four} OFFSET ${0}`,
+  [{ 'text': '?4', 'price/?': 2.5, 'part': 2.5, 'whole': 10n, 'plain': 2n, 'less': 1n }]);
+  assert.deepEqual(await db.$queryRawUnsafe('SELECT typeof(?1) type, 8 / ? part', four, four),
+    [{ type: 'integer', part: 2n }]);
+});
+
 test('errors have the codes of Prisma, and roll back', async () => {
   const [db, raw] = await open();
   const create = (to, id) => to.account.create({ data: { id, money: id } });

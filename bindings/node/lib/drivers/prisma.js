@@ -26,6 +26,37 @@ const PARSERS = {
   datetime: (text) => new Date(text), bytes: (text) => Buffer.from(text, 'base64'),
 };
 
+// The `divide` of a model; quoted text and comments; a ? with the divisions beside it.
+const PARAMETER = new RegExp([
+  /(?<=` = \()(?<column>`main`\.`[^`]*`\.`[^`]*`) \/ \?/,
+  /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[^]*?(?:\*\/|$)/,
+  /(?<before>\/\s*)?\?(?!\d)(?=(?<after>\s*\/(?!\*))?)/,
+].map((part) => part.source).join('|'), 'g');
+
+/**
+ * SQLite stores 25.00 as an integer, and a division of integers drops the fraction. Elsewhere a
+ * whole decimal stays an integer: a REAL loses digits above 2^53, and is '25.0' as text.
+ */
+function keepFractions({ sql, args, argTypes }, values) {
+  const reals = [...values];
+  let count = 0;
+  const text = sql.replace(PARAMETER, (token, column, before, after) => {
+    const i = token.endsWith('?') ? count++ : -1;
+    if (!['decimal', 'float'].includes(argTypes[i]?.scalarType)) {
+      return token;
+    }
+    if (column) {
+      return `iif(${column} % ?${i + 1}, 1.0 * ${column}, ${column}) / ?${i + 1}`;
+    }
+    // A plain number of raw SQL has this type too, but only a Decimal comes as text.
+    if ((before || after) && typeof args[i] === 'string' && Number.isSafeInteger(values[i])) {
+      reals[i] = `${values[i]}.0`; // the division reads it as a REAL
+    }
+    return token;
+  });
+  return count === values.length ? [text, reals] : [sql, values]; // $1 and ?1 have other places
+}
+
 /** An expression has no declared type, so its values decide. */
 function typeOfValues(values) {
   const first = values.find((value) => value !== null) ?? 0;
@@ -87,10 +118,15 @@ function rethrow(error) {
 
 /** The methods that the adapter and a transaction share. */
 function queryable(target, toTimestamp) {
-  const run = ({ sql, args, argTypes }) => target.run(sql, args.map((arg, i) => {
-    const value = typeof arg === 'string' ? PARSERS[argTypes[i].scalarType]?.(arg) ?? arg : arg;
-    return isDate(value) ? toTimestamp(value) : value;
-  }), OPTIONS).catch(rethrow);
+  function run(query) {
+    const { sql, args, argTypes } = query;
+    const values = args.map((arg, i) => {
+      const value = typeof arg === 'string' ? PARSERS[argTypes[i].scalarType]?.(arg) ?? arg : arg;
+      return isDate(value) ? toTimestamp(value) : value;
+    });
+    const statement = sql.includes('/') ? keepFractions(query, values) : [sql, values];
+    return target.run(...statement, OPTIONS).catch(rethrow);
+  }
 
   return {
     provider: 'sqlite',
