@@ -5,6 +5,8 @@ const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 const { after, before, test } = require('node:test');
+const v8 = require('node:v8');
+const vm = require('node:vm');
 const debros = require('../../bindings/node');
 const { Nodes } = require('./nodes');
 
@@ -19,6 +21,35 @@ before(async () => {
 after(async () => {
   await db.close();
   await nodes.stop();
+});
+
+/** Sends a view of the middle of a buffer as a parameter, a value and a payload. */
+async function checkView(View, Memory) {
+  const bytes = new Uint8Array(new Memory(8));
+  bytes.set([1, 2, 3, 4, 5, 6, 7, 8]);
+  const view = new View(bytes.buffer, 2, 4 / (View.BYTES_PER_ELEMENT ?? 1));
+  await db.kv.put('view', view);
+  await db.streams.create('views');
+  await db.streams.append('views', view);
+  const all = [await db.queryValue('SELECT ?', [view]), await db.kv.get('view')];
+  for await (const { payload } of await db.streams.read('views')) {
+    all.push(payload);
+  }
+  assert.deepEqual(new Set(all.map((one) => one.toString('hex'))), new Set(['03040506']));
+}
+
+test('each view gives its own bytes', async () => {
+  for (const View of [Uint8Array, Int16Array, DataView]) {
+    await checkView(View, ArrayBuffer);
+    await checkView(View, SharedArrayBuffer);
+  }
+  assert.deepEqual(await db.queryValue('SELECT ?', [new Float64Array(0)]), Buffer.alloc(0));
+});
+
+test('a Float16Array gives its bytes', async (t) => {
+  v8.setFlagsFromString('--js-float16array'); // for Node.js 22
+  const View = vm.runInNewContext('globalThis.Float16Array');
+  await (View ? checkView(View, ArrayBuffer) : t.skip('this Node.js has none'));
 });
 
 test('strictNames', async () => {

@@ -49,9 +49,13 @@ inline std::string to_text(const Napi::Value &value, Use use = Use::name)
 inline std::pair<const char *, std::size_t> view(const Napi::Value &value)
 {
     if (value.IsTypedArray()) {
-        auto array = value.As<Napi::TypedArray>();
-        auto *data = static_cast<const char *>(array.ArrayBuffer().Data());
-        return {data + array.ByteOffset(), array.ByteLength()};
+        // Napi::TypedArray knows neither newer types of elements nor shared memory.
+        void *data = nullptr;
+        std::size_t size = 0;
+        if (napi_get_buffer_info(value.Env(), value, &data, &size) != napi_ok) {
+            throw Napi::Error::New(value.Env());
+        }
+        return {static_cast<const char *>(data), size};
     }
     if (value.IsDataView()) {
         auto data = value.As<Napi::DataView>();
