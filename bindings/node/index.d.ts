@@ -373,7 +373,10 @@ export class Namespace {
   topics(options?: CallOptions): Promise<Topic[]>;
 }
 
-/** A namespace in which values of keys and payloads of messages are encrypted. SQL is not. */
+/**
+ * A namespace in which values of keys and payloads of pub/sub are encrypted. SQL and streams are
+ * not: `streams` refuses its requests, and `tx.append()` and `appendStatement()` warn.
+ */
 export class Sealed extends Namespace {
   /** Encrypts a parameter of SQL. `place` says where it belongs, such as 'card/7'. */
   seal(value: Bytes, place: Bytes, options?: CallOptions): Promise<Buffer>;

@@ -32,6 +32,34 @@ test('keys and parameters are sealed', async () => {
   await assert.rejects(async () => db.sealed(undefined).kv.put('a', 'b'), TypeError);
 });
 
+test('an append in a transaction warns once that it is not sealed', async (t) => {
+  await db.streams.create('paid');
+  const forms = [
+    (ns) => ns.transaction((tx) => tx.append('paid', 'plain')),
+    (ns) => ns.transaction([ns.streams.appendStatement('paid', 'plain')]),
+    async (ns) => {
+      const tx = await ns.begin();
+      await tx.append('paid', 'plain');
+      await tx.commit();
+    },
+  ];
+  const warnings = t.mock.method(process, 'emitWarning', () => {}).mock;
+  for (const [i, append] of forms.entries()) {
+    const sealed = db.sealed(`seal${i}`);
+    await append(db);
+    assert.equal(warnings.callCount(), i);
+    await append(sealed);
+    await append(sealed);
+    assert.equal(warnings.callCount(), i + 1);
+    assert.match(warnings.calls[i].arguments[0], /not encrypted/);
+  }
+  const payloads = [];
+  for await (const { payload } of await db.streams.read('paid')) {
+    payloads.push(String(payload));
+  }
+  assert.deepEqual(payloads, Array(9).fill('plain'));
+});
+
 test('feeds report a refusal and continue', async () => {
   const messages = await cards.subscribe('a');
   const changes = await cards.kv.watch('w');

@@ -2,6 +2,7 @@
 """Seals, with a node for asyncio and a blocking client that has another identity."""
 import tempfile
 import unittest
+import warnings
 
 import debros
 
@@ -29,6 +30,25 @@ class Seals(unittest.IsolatedAsyncioTestCase):
         self.assertRaises(debros.NotFoundError, self.client.sealed('cards').kv.get, 'card/7')
         self.assertRaises(debros.InvalidError, self.client.sealed('').kv.put, 'a', 'b')
         self.assertRaises(TypeError, self.client.sealed(None).kv.put, 'a', 'b')
+
+    async def test_an_append_in_a_transaction_warns_that_it_is_not_sealed(self) -> None:
+        self.client.streams.create('paid')
+        for plain, blocking, with_asyncio in ((True, self.client, self.node),
+                                              (False, self.theirs, self.cards)):
+            with warnings.catch_warnings(record=True) as seen:
+                warnings.simplefilter('default')
+                for _ in range(2):
+                    blocking.transaction(lambda tx: tx.append('paid', 'plain'))
+                    with blocking.begin() as tx:
+                        tx.append('paid', 'plain')
+                    with blocking.transaction() as block:
+                        block.append('paid', 'plain')
+                    await with_asyncio.transaction(lambda tx: tx.append('paid', 'plain'))
+                    async with with_asyncio.transaction() as block:
+                        block.append('paid', 'plain')
+            places = [one.filename for one in seen if 'not encrypted' in str(one.message)]
+            self.assertEqual(places, [] if plain else [__file__] * 5)
+        self.assertEqual([m.payload for m in self.client.streams.read('paid')], [b'plain'] * 20)
 
     async def test_feeds_report_a_refusal_and_continue(self):
         async with self.cards.subscribe('a') as messages, self.cards.kv.watch() as changes:

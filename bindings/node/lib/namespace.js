@@ -68,7 +68,7 @@ class Namespace {
   async transaction(work, options) {
     if (typeof work === 'function') {
       checkOptions('transaction()', options, TX_OPTIONS);
-      return Transaction.around(this.#link, this.#name, work, options);
+      return Transaction.around(this.#link, this.#scope, work, options);
     }
     checkOptions('transaction() with statements', { readOnly: options?.readOnly || undefined });
     const flat = flatten(work);
@@ -80,7 +80,7 @@ class Namespace {
   /** Begins an interactive transaction. The caller commits it or rolls it back. */
   begin(options) {
     checkOptions('begin()', options, TX_OPTIONS);
-    return Transaction.begin(this.#link, this.#name, options);
+    return Transaction.begin(this.#link, this.#scope, options);
   }
 
   /** Runs a statement that reads or writes. The library finds out which. */
@@ -188,7 +188,7 @@ class Namespace {
   }
 }
 
-/** A namespace in which values of keys and payloads of messages are encrypted. */
+/** A namespace in which values of keys and payloads of pub/sub are encrypted. */
 class Sealed extends Namespace {
   #request;
 

@@ -12,11 +12,12 @@ const STATEMENT_OPTIONS = [
 /**
  * Each text appears once. It is no error, because released programs may rely on the call.
  * @param {string} text
+ * @param {string} [code]
  */
-function warn(text) {
+function warn(text, code = 'DEBROS_IGNORED_OPTION') {
   if (warned.size < MOST_WARNINGS && !warned.has(text)) {
     warned.add(text);
-    process.emitWarning(text, { code: 'DEBROS_IGNORED_OPTION' });
+    process.emitWarning(text, { code });
   }
 }
 

@@ -4,7 +4,7 @@
 const native = require('./native');
 const { offAbort, onAbort } = require('./abort');
 const { classes, fromNative } = require('./errors');
-const { checkOptions } = require('./options');
+const { checkOptions, warn } = require('./options');
 const { PulledFeed } = require('./pulled-feed');
 
 const GAP = 12, RESYNC = 13; // debros_event_type
@@ -36,7 +36,12 @@ function postOf(payload, options) {
   return { payload, topic: options.topic, id: options.id };
 }
 
-function appendStatement(stream, payload, options = {}) {
+/** `ns` is the name of a namespace, or [name, seal]. */
+function appendStatement(ns, stream, payload, options = {}) {
+  if (Array.isArray(ns)) {
+    warn(`streams have no seal, so an append with the seal '${ns[1]}' is not encrypted: `
+      + 'use the plain namespace, and seal()', 'DEBROS_NOT_SEALED');
+  }
   try {
     return native.appendStatement(stream, flatPost(postOf(payload, options)));
   } catch (error) {
@@ -115,7 +120,7 @@ class Streams {
   }
 
   appendStatement(stream, payload, options) {
-    return appendStatement(stream, payload, options);
+    return appendStatement(this.#ns, stream, payload, options);
   }
 
   async read(stream, options = {}) {

@@ -24,6 +24,7 @@ const GOES_ON = Symbol.for('debros.goesOn');
 
 class Transaction {
   #link;
+  #ns; // the name, or [name, seal]
   #id;
   #entry; // see scope.js
   #defaults; // the options of each call
@@ -35,8 +36,9 @@ class Transaction {
   #mode;
   #mayHoldLease = false; // then others wait for its calls
 
-  constructor(link, entry, mode, callers, defaults) {
+  constructor(link, ns, entry, mode, callers, defaults) {
     this.#link = link;
+    this.#ns = ns;
     this.#id = entry.id;
     this.#entry = entry;
     this.#mode = mode;
@@ -50,13 +52,15 @@ class Transaction {
     const mode = readOnly ? 'optimistic' : chosen;
     const flags = flagOf(mode, readOnly) | flagOfReadLevel(options.readLevel);
     signal?.throwIfAborted();
-    const entry = scope.claim(ns);
+    const name = Array.isArray(ns) ? ns[0] : ns;
+    const entry = scope.claim(name);
     const callers = new Callers(readOnly);
     link.beginWork();
     try {
-      entry.id = await link.request('txBegin', [ns, flags], { timeout });
+      entry.id = await link.request('txBegin', [name, flags], { timeout });
       callers.noteBegin();
-      return new Transaction(link, entry, mode, callers, { signal, timeout, insertId, readOnly });
+      const defaults = { signal, timeout, insertId, readOnly };
+      return new Transaction(link, ns, entry, mode, callers, defaults);
     } catch (error) {
       callers.noteEnd();
       link.endWork();
@@ -119,7 +123,8 @@ class Transaction {
 
   async append(stream, payload, options) {
     const { signal, timeout } = options ?? {};
-    await this.#run([appendStatement(stream, payload, options)], { signal, timeout }, NO_ID);
+    const statement = appendStatement(this.#ns, stream, payload, options);
+    await this.#run([statement], { signal, timeout }, NO_ID);
   }
 
   async ack(message, options) {

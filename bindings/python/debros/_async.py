@@ -14,7 +14,7 @@ from ._async_kv import AsyncKv, Data, Level, Scope
 from ._async_requests import AsyncRequests
 from ._async_roles import ANY_GROUP, AsyncRoles
 from ._async_seal import AsyncSeal
-from ._async_streams import AsyncStreams, Receipt, receipt_of
+from ._async_streams import AsyncStreams, Receipt, append_statement, receipt_of
 from ._async_tx import AsyncTx, repeat
 from ._async_verify import AsyncVerify
 from ._errors import CanceledError, StateError
@@ -167,7 +167,7 @@ class AsyncNamespace:
 
         With the `read_level` "weak", "none" or "auto", its reads before the lease are weak.
         """
-        return AsyncTx(self._native, self.name, read_only, mode, read_level)
+        return AsyncTx(self._native, self._scope, read_only, mode, read_level)
 
     @overload
     def transaction(self) -> AsyncTransaction: ...
@@ -206,7 +206,7 @@ class AsyncNamespace:
             raise TypeError(
                 "read_only, mode and attempts need a function: pass one, or use begin()"
             )
-        return AsyncTransaction(self._native, self.name)
+        return AsyncTransaction(self._native, self._scope)
 
     def backup(
         self,
@@ -277,9 +277,9 @@ class AsyncNamespace:
 
 
 class AsyncSealed(AsyncNamespace, AsyncSeal):
-    """A namespace in which values of keys and payloads of messages are encrypted.
+    """A namespace in which values of keys and payloads of pub/sub are encrypted.
 
-    SQL is not: use seal() and open() for the parameters that you want to protect.
+    SQL and streams are not: use seal() and open() for what you want to protect there.
     """
 
     def __init__(self, native: _native.Connection, name: str, seal: str) -> None:
@@ -294,9 +294,10 @@ class AsyncTransaction:
     They are sent at the end of the block, but not if an exception leaves the block.
     """
 
-    def __init__(self, native: _native.Connection, name: str) -> None:
+    def __init__(self, native: _native.Connection, scope: Scope) -> None:
         self._native = native
-        self._name = name
+        self._scope = scope
+        self._name = scope if isinstance(scope, str) else scope[0]
         self._statements: Unsent[tuple[str, Sequence[Any]]] = Unsent()
         self.results: list[Rows] = []
         """What each statement gave, after the block."""
@@ -311,7 +312,7 @@ class AsyncTransaction:
 
     def append(self, stream: str, payload: Data, *, topic: str = "", id: str = "") -> None:
         """Adds a message for a stream."""
-        self.execute(*_native.stream_statement(stream, (payload, topic, id)))
+        self.execute(*append_statement(self._scope, stream, (payload, topic, id)))
 
     def ack(self, message: Receipt) -> None:
         """Adds an acknowledgement. With a stale receipt, the block ends in a ConflictError."""

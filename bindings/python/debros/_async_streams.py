@@ -6,6 +6,7 @@ from __future__ import annotations
 import builtins
 import collections
 import logging
+import warnings
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from typing import Self
 
@@ -15,6 +16,7 @@ from ._async_kv import Data, Scope
 from ._errors import GapError, InvalidError, ResyncError
 from ._kept import kept_data
 from ._reply import Reply
+from ._sql import Params
 from ._taker import AsyncTaker
 from ._values import Appended, StreamInfo, StreamMessage, StreamPost, Taken
 from ._wait import deadline_after
@@ -28,6 +30,19 @@ def receipt_of(message: Receipt) -> str:
     if not receipt:
         raise InvalidError("the message has no receipt: get it from take() or consume()")
     return receipt
+
+
+def append_statement(
+    scope: Scope, stream: str, post: tuple[Data, str, str]
+) -> tuple[str, Params]:
+    """The statement of append() in a transaction."""
+    if not isinstance(scope, str):
+        warnings.warn(
+            f"streams have no seal, so an append with the seal '{scope[1]}' is not encrypted: "
+            "use the plain namespace, and seal()",
+            stacklevel=3,
+        )
+    return _native.stream_statement(stream, post)
 
 
 def _kept_post(post: StreamPost | Data) -> tuple[Data, str, str]:

@@ -11,8 +11,8 @@ from types import TracebackType
 from typing import Any, Self, TypeVar
 
 from . import _native
-from ._async_kv import Data
-from ._async_streams import Receipt, receipt_of
+from ._async_kv import Data, Scope
+from ._async_streams import Receipt, append_statement, receipt_of
 from ._errors import ConflictError, Error, SqlError, StateError
 from ._kept import rows_to_send
 from ._large import is_query
@@ -44,10 +44,11 @@ class AsyncTx:
     """
 
     def __init__(
-        self, native: _native.Connection, name: str, read_only: bool, mode: Mode, level: str
+        self, native: _native.Connection, scope: Scope, read_only: bool, mode: Mode, level: str
     ) -> None:
         self._native = native
-        self._name = name
+        self._scope = scope
+        self._name = scope if isinstance(scope, str) else scope[0]
         self._read_only = read_only
         self._mode = mode
         self._level = level
@@ -143,7 +144,7 @@ class AsyncTx:
         self, stream: str, payload: Data, *, topic: str = "", id: str = ""
     ) -> Reply[Rows]:
         """Appends a message to a stream, if the transaction commits."""
-        sql, params = _native.stream_statement(stream, (payload, topic, id))
+        sql, params = append_statement(self._scope, stream, (payload, topic, id))
         return self.execute(sql, params, lastrowid=False)
 
     def ack(self, message: Receipt) -> Reply[Rows]:
