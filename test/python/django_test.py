@@ -7,7 +7,7 @@ import os
 import re
 import unittest
 import unittest.mock
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, date, datetime, timedelta
 from zoneinfo import ZoneInfo
 
 import django
@@ -349,11 +349,32 @@ class Durations(unittest.TestCase):
         seconds = models.ExpressionWrapper(F("lap") / 1e9 + F("total") / 1e9, models.FloatField())
         self.assertAlmostEqual(Race.objects.values_list(seconds).get()[0], 3.9)
 
-    def test_no_result_is_an_error(self) -> None:
-        for wrong, text in ((F("lap") - F("at"), "subtract"), (F("lap") * 2 - F("at"), "subtract"),
-                            (F("at") + F("lap") * 1e9, "year"),
-                            (F("at") - F("lap") * 1e9, "year")):
-            self.assertRaisesRegex(DatabaseError, text, Race.objects.update, at=wrong)
+    def test_numbers_without_a_type_stay_numbers(self) -> None:
+        Race.objects.update(lap=timedelta(seconds=90.5))
+        epoch, seconds = Func("at", function="unixepoch"), F("lap") / 1e6
+        for number, expected in ((functions.Coalesce("lap", 0) / 60_000_000, 1),
+                                 (epoch + seconds, self.at.timestamp() + 90.5),
+                                 (seconds - epoch, 90.5 - self.at.timestamp())):
+            typed = models.ExpressionWrapper(number, models.FloatField())
+            self.assertEqual(Race.objects.values_list(typed).get(), (expected,))
+
+    def test_a_long_duration_keeps_its_last_microsecond(self) -> None:
+        Race.objects.update(total=(century := timedelta(days=36500, microseconds=1)))
+        scaled = models.ExpressionWrapper(F("total") * 1, models.DurationField())
+        self.check("at", (F("at") + scaled, self.at + century), (F("at") - scaled, self.at - century))
+
+    def test_a_row_out_of_range_does_not_fail_a_query(self) -> None:
+        for day in (date.min, date.max):
+            Race.objects.create(lap=self.lap, n=0, day=day)
+        for days in (1, -1):
+            moved = Race.objects.alias(end=F("day") + timedelta(days))
+            self.assertEqual(moved.filter(end__lt=self.at + timedelta(365)).count(), 2)
+        Race.objects.update(day=F("day") + timedelta(1))
+        self.assertEqual(Race.objects.filter(day=None).count(), 1)
+
+    def test_a_duration_minus_a_moment_is_an_error(self) -> None:
+        for wrong in (F("lap") - F("at"), F("lap") * 2 - F("at")):
+            self.assertRaisesRegex(DatabaseError, "subtract", Race.objects.update, at=wrong)
 
     def test_a_division_by_zero_is_null_as_in_sqlite(self) -> None:
         Race.objects.update(at=F("at") + F("total") / (F("n") - 2))

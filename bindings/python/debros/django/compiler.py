@@ -33,17 +33,16 @@ _DATETIME = (
 )
 _TEXTS = {"DateField": _DATE, "TimeField": f"substr({_DATETIME}, 12)"}
 # A REAL of this size has no fraction, so SQLite rounds as timedelta does: a half to even.
-_ROUNDED = f"CAST({{0}} + {3 << 51} - {3 << 51} AS INTEGER)"
+_NO_FRACTION = 3 << 51
+_ROUNDED = (
+    f"CAST(iif({{0}} BETWEEN -{1 << 51} AND {1 << 51}, "
+    f"{{0}} + {_NO_FRACTION} - {_NO_FRACTION}, {{0}}) AS INTEGER)"
+)
 # As in Python, a date moves by whole days.
 _WHOLE_DAYS = f"CAST(floor({_ROUNDED} / 86400e6) AS INTEGER) * 86400000000"
 _DURATION = "DurationField"
 _MOMENTS = {"DateField", "DateTimeField", "TimeField"}
 _UNKNOWN = {"", "Field"}  # only the value shows whether it is a moment
-# SQLite has no function that raises an error, but it quotes a wrong path.
-_IN_RANGE = (
-    "CASE {0} BETWEEN 0 AND 315537897599999999 WHEN 1 THEN {1} "
-    "WHEN 0 THEN json_extract('0', 'the year is not between 1 and 9999') END"
-)
 
 _Steps = list[tuple[str, Any]]  # durations, each with + or -
 
@@ -80,6 +79,11 @@ def _kind(node: Any) -> str:
     return _DURATION if is_duration or len(moments) == 2 else ""
 
 
+def _is_moment(node: Any) -> bool:
+    """Django guesses the type of a function from its arguments, also that of unixepoch()."""
+    return _kind(node) in _MOMENTS and not isinstance(node, Func)
+
+
 def _missed_kinds(node: Any, *connectors: str) -> list[str]:
     """The kinds of both sides, if Django lacks one and so takes both for numbers."""
     if type(node) is not CombinedExpression or node.connector not in connectors:
@@ -93,8 +97,9 @@ def _adds_duration(node: Any) -> bool:
     if isinstance(node, DurationExpression):
         return node.connector in ("+", "-")
     kinds = _missed_kinds(node, "+", "-")
-    starts = kinds if kinds and node.connector == "+" else kinds[:1]
-    return _DURATION in kinds and bool(_MOMENTS & {*kinds} or _UNKNOWN & {*starts})
+    if kinds[:1] == [_DURATION] and node.connector == "-":
+        return _is_moment(node.rhs)
+    return _DURATION in kinds and not (_MOMENTS | _UNKNOWN).isdisjoint(kinds)
 
 
 def _subtracts_moments(node: Any) -> bool:
@@ -103,7 +108,13 @@ def _subtracts_moments(node: Any) -> bool:
 
 
 def _scales_duration(node: Any) -> bool:
-    return isinstance(node, DurationExpression) or _DURATION in _missed_kinds(node, "/")
+    """Without a type, only a duration that we compute is divided with a fraction."""
+    if _DURATION not in _missed_kinds(node, "/"):
+        return isinstance(node, DurationExpression)
+    return any(
+        _subtracts_moments(part) or (_adds_duration(part) and _kind(part) == _DURATION)
+        for part in node.flatten()
+    )
 
 
 def _terms(node: Any) -> tuple[Any, _Steps]:
@@ -180,8 +191,8 @@ class SQLCompiler(compiler.SQLCompiler):
             return add(fill(_ROUNDED, first), _ROUNDED)
         since = fill(f"{MICROSECONDS} + {_YEAR_1}000000", first)
         since = add(since, _WHOLE_DAYS if kind == "DateField" else _ROUNDED)
-        moment = fill(_IN_RANGE, since, fill(_TEXTS.get(kind, _DATETIME), since))
-        if kind in _MOMENTS:
+        moment = fill(_TEXTS.get(kind, _DATETIME), since)
+        if _is_moment(start):
             return moment
         return fill("iif(typeof({0}) = 'text', {1}, {2})", first, moment, add(first, "{0}"))
 
