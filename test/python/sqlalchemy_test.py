@@ -9,6 +9,7 @@ import os
 import re
 import types
 import unittest
+from collections.abc import Iterator
 
 import package_test
 import sqlalchemy as sa
@@ -337,18 +338,26 @@ class Lease(Bank, unittest.TestCase):
             session.commit()
         self.assert_stored([1], cards=2)
 
-    def test_run_transaction_refuses_an_unknown_source(self) -> None:
-        source = types.SimpleNamespace(begin=contextlib.nullcontext)
-        self.assertRaisesRegex(TypeError, "sessionmaker", run_transaction, source, self.fail)
+    def test_run_transaction_warns_of_an_unknown_source(self) -> None:
+        @contextlib.contextmanager
+        def begin() -> Iterator[types.SimpleNamespace]:
+            with self.engine.begin() as connection:
+                yield types.SimpleNamespace(run=connection.execute)
+        source = types.SimpleNamespace(begin=begin)
+        with self.assertWarnsRegex(RuntimeWarning, "not in a serializable .*sessionmaker"):
+            deleted = run_transaction(source, lambda unit: unit.run(sa.delete(Card)).rowcount)
+        self.assertEqual(deleted, 1)
+        self.assert_stored([0], cards=0)
 
-    def test_run_transaction_cannot_join_autocommit(self) -> None:
+    def test_run_transaction_warns_if_it_joins_autocommit(self) -> None:
         with self.create(isolation_level="AUTOCOMMIT").connect() as connection:
-            for sessions in (orm.sessionmaker(connection),
-                             orm.sessionmaker(binds={Card: connection})):
+            for cards, sessions in ((2, orm.sessionmaker(connection)),
+                                    (3, orm.sessionmaker(binds={Card: connection}))):
                 connection.execute(sa.select(1))
-                with self.assertRaisesRegex(TypeError, "AUTOCOMMIT"):
-                    run_transaction(sessions, lambda session: session.execute(sa.delete(Card)))
-        self.assert_stored([0])
+                card = Card(name=str(cards))
+                with self.assertWarnsRegex(RuntimeWarning, "not in a serializable .*AUTOCOMMIT"):
+                    run_transaction(sessions, lambda session, card=card: session.add(card))
+                self.assert_stored([0], cards=cards)
 
     def test_run_transaction_keeps_the_reads_of_a_transaction_that_it_joins(self):
         with self.engine.connect() as connection:

@@ -12,6 +12,7 @@ import itertools
 import math
 import re
 import sys
+import warnings
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from types import FrameType
@@ -71,8 +72,8 @@ _BLOBS = (bytes, bytearray, memoryview)
 _DDL = {(verb,) for verb in ("ALTER", "ANALYZE", "CREATE", "DROP", "REINDEX", "VACUUM")}
 _OF_SQLITE = ("main", "temp", "new", "old", "excluded")
 _JOINS_AUTOCOMMIT = (
-    "the session joins a Connection that has begun with AUTOCOMMIT, so there is no "
-    "transaction: call commit() of this Connection first, or bind the session to an Engine"
+    "its session joins a Connection that has begun with AUTOCOMMIT. "
+    "Call commit() of this Connection first, or bind the session to an Engine"
 )
 _URLS = "use debros:///relative/folder, debros:////absolute/folder or debros://?node=ADDRESS"
 
@@ -422,17 +423,19 @@ class _Attempts:
         return is_conflict(error) and not (self._last and self._last.is_committed)
 
 
-def _owner(scope: object) -> Connection | orm.Session:
+def _warn_not_serializable(advice: str) -> None:
+    text = f"the function is not in a serializable transaction: {advice}"
+    warnings.warn(text, RuntimeWarning, stacklevel=2)
+
+
+def _owner(scope: object) -> Connection | orm.Session | None:
     """The begin() of a Connection or a Session returns a transaction, which refers to it."""
     parts = (getattr(scope, name, None) for name in ("session", "connection"))
     for one in itertools.chain([scope], parts):
         owner = getattr(one, "sync_session", getattr(one, "sync_connection", one))
         if isinstance(owner, Connection | orm.Session):
             return owner
-    raise TypeError(
-        f"begin() of the source returned a {type(scope).__name__}, which has no known "
-        "transaction: use an Engine, a Connection, a sessionmaker or a Session"
-    )
+    return None
 
 
 @contextlib.contextmanager
@@ -446,14 +449,19 @@ def _attempt(scope: object, attempt: Attempt, after: contextlib.ExitStack) -> It
         if not is_joined:
             driver._prepare(attempt)
         elif driver._commits_at_once():
-            raise TypeError(_JOINS_AUTOCOMMIT)
+            _warn_not_serializable(_JOINS_AUTOCOMMIT)
 
     def after_begin(_: orm.Session, begun: orm.SessionTransaction, to: Connection) -> None:
         commits = begun._connections[to][2]  # also known for the Connections in `binds`
         prepare(to, joins or not commits)
 
     owner = _owner(scope)
-    if isinstance(owner, Connection):
+    if owner is None:
+        _warn_not_serializable(
+            f"begin() of the source returned an unknown {type(scope).__name__}. "
+            "Use an Engine, a Connection, a sessionmaker or a Session"
+        )
+    elif isinstance(owner, Connection):
         prepare(owner)
     else:
         joins = _joins(owner)
