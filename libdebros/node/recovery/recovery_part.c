@@ -91,52 +91,72 @@ static void release(struct dbr_core *core)
     }
 }
 
-static bool is_sole_voter(const struct dbr_core *core, uint64_t number)
+/* NULL: it does not run, or has other voters. */
+static const struct dbr_group *find_sole_voter(const struct dbr_core *core,
+                                               uint64_t number)
 {
     DBR_FOREACH_GROUP(group, core)
     {
         if (dbr_group_id(group) != 0 && dbr_group_server(group) == number) {
-            return dbr_group_is_sole_voter(group);
+            return dbr_group_is_sole_voter(group) ? group : NULL;
         }
     }
-    return false;
+    return NULL;
 }
 
-static size_t stop_strays(struct dbr_core *core, const debros_result *rows, dbr_time now)
+static bool has_applied_its_log(const struct dbr_group *group)
 {
-    size_t n = 0;
-    for (size_t i = 0; i < rows->n_rows; i++) {
-        uint64_t number = (uint64_t)rows->cells[2 * i].as.integer;
-        if (rows->cells[2 * i + 1].as.integer != 0 || is_sole_voter(core, number)) {
-            dbr_replicas_stop(core, number, now);
-            n++;
-        }
-    }
-    return n;
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(group, &status);
+    return status.ready && status.given_index >= status.commit_index &&
+           dbr_group_applied(group) >= status.last_command &&
+           dbr_group_access(group)->is_current;
 }
 
-/* Whether a replica of the rows has not read its log yet. */
-static bool is_too_early(const struct dbr_core *core, const debros_result *rows)
+enum verdict { GOES_ON, STOPS, TOO_EARLY };
+
+/* `row` is one of dbr_recovery_strays_begin. */
+static enum verdict judge(const struct dbr_core *core, const debros_value *row)
 {
-    for (size_t i = 0; i < rows->n_rows; i++) {
-        uint64_t number = (uint64_t)rows->cells[2 * i].as.integer;
-        if (dbr_replicas_state(core, number) == DBR_REPLICA_STARTING) {
-            return true;
-        }
+    uint64_t number = (uint64_t)row[0].as.integer;
+    const struct dbr_group *group = find_sole_voter(core, number);
+    if (row[1].as.integer != 0 || (group != NULL && row[2].type != DEBROS_INTEGER)) {
+        return STOPS;
     }
-    return false;
+    if (group == NULL) {
+        bool is_starting = dbr_replicas_state(core, number) == DBR_REPLICA_STARTING;
+        return is_starting ? TOO_EARLY : GOES_ON;
+    }
+    const struct dbr_access *copy = dbr_group_access(group);
+    if (copy->is_current && copy->copied > (uint64_t)row[2].as.integer) {
+        return copy->has_gone_alone ? STOPS : GOES_ON;
+    }
+    return has_applied_its_log(group) ? STOPS : TOO_EARLY;
 }
 
 /* ESQL: group 0 has no directory, so it has given up nothing. */
 static void checked(struct dbr_core *core, const struct dbr_operation *op,
                     struct dbr_sql_reply *reply, dbr_time now)
 {
+    enum { N_COLUMNS = 3 };
     struct dbr_recovery *r = core->directory->recovery;
     const debros_result *rows = dbr_question_rows(reply);
-    size_t n = rows != NULL && rows->n_columns == 2 ? stop_strays(core, rows, now) : 0;
+    size_t n_rows = rows != NULL && rows->n_columns == N_COLUMNS ? rows->n_rows : 0;
+    size_t n = 0;
+    bool is_too_early = false;
     dbr_assert(r->is_checking);
     r->is_checking = false;
-    if (rows != NULL && rows->n_columns == 2 && is_too_early(core, rows)) {
+    for (size_t i = 0; i < n_rows; i++) {
+        const debros_value *row = &rows->cells[i * N_COLUMNS];
+        enum verdict verdict = judge(core, row);
+        is_too_early = is_too_early || verdict == TOO_EARLY;
+        if (verdict == STOPS) {
+            dbr_replicas_stop(core, (uint64_t)row->as.integer, now);
+            n++;
+        }
+    }
+    /* A damaged replica may never apply its log, and must not keep the others back. */
+    if (is_too_early && r->held_until != DBR_TIME_NEVER && !r->has_checked) {
         r->look_at = dbr_time_add(now, CHECK_AGAIN_MS);
     } else if (rows != NULL || (reply != NULL && reply->status == DEBROS_ESQL)) {
         r->has_checked = true;

@@ -125,6 +125,26 @@ class Recovery(FolderCase):
         self.assertEqual(self.value(1), "later")
         eventually(cluster.json, 1, "cluster", "doctor")
 
+    def test_the_last_voter_of_a_group_that_has_shrunk_goes_on(self) -> None:
+        self.up(2)
+        cluster, folder = self.cluster, self.cluster.dir(1)
+        self.wait_for_replica(2)
+        cluster.kill(1)
+        shutil.copytree(folder, folder + ".old")
+        cluster.start(1)
+        first = cluster.read(1, "peer.info").split("/p2p/")[1].split()[0]
+        eventually(lambda: cluster.run(2, "cluster", "remove", first).returncode == 0)
+        eventually(lambda: len(cluster.json(2, "group", "list")) == 2)
+        cluster.json(2, "kv", "put", "k", "later", "-n", "shop")
+        cluster.kill()
+        shutil.rmtree(folder)
+        os.rename(folder + ".old", folder)
+        self.assertEqual(self.recover(1, "--old-copy").returncode, 0)
+        cluster.start(1)
+        self.assertEqual(self.join(2, 1, "--keep-groups").returncode, 0)
+        cluster.start(2)
+        self.assertEqual(self.value(2), "later")  # the removal has ended the key of 1
+
     @soak
     def test_an_old_copy_of_the_only_voter_gives_no_version_again(self) -> None:
         self.up(1, DEBROS_DATABASE_SNAPSHOT_RATE="256KiB")

@@ -17,7 +17,8 @@ const char dbr_recovery_sure_query[] =
     "SELECT id, changed FROM groups UNION ALL SELECT id, " ENDED " FROM used "
     "WHERE id > " OLD_NUMBERS " AND id NOT IN (SELECT id FROM groups))";
 
-const char dbr_recovery_strays_begin[] = "SELECT column2, is_stray FROM (SELECT *, "
+const char dbr_recovery_strays_begin[] =
+    "SELECT column2, is_stray, " VALUE_OF(KEY_AWAY("column1")) " FROM (SELECT *, "
     SUCCESSOR_OF_GROUP("column1") " IS NOT NULL "
     "OR ifnull((SELECT state <> 'away' FROM groups WHERE id = column1), "
     "column1 > " OLD_NUMBERS ") AND NOT EXISTS("

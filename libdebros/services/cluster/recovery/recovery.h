@@ -78,11 +78,12 @@ void dbr_recovery_inherit(struct dbr_commands *c, const struct dbr_successor *su
                           uint64_t index);
 
 /* Which of the replicas in a list of "(GROUP, NUMBER)" must stop. The list is between the
- * two texts. A row has the number, and then:
+ * two texts. The columns:
  *
- *   1  its group has a successor, has ended, or goes on without it
- *   0  it must stop only if it is the sole voter of its log. Another replica from before
- *      the recovery has had a vote, so that folder is an old copy */
+ *   its number
+ *   1: its group has a successor, has ended, or goes on without it. 0: another replica
+ *      from before the recovery has had a vote, so a sole voter may be an old copy
+ *   the row `away` of its group, or NULL. A later copy may have removed that other one */
 extern const char dbr_recovery_strays_begin[];
 extern const char dbr_recovery_strays_end[];
 
