@@ -74,11 +74,13 @@ class RequestReader
                                              std::to_string(sql::max_statements) +
                                              " statements: split it");
         }
-        Error error = is_torn_
-                          ? Error{DEBROS_ECANCELED, 0, std::string("not run: ") + torn}
-                          : add_statements();
+        Error error =
+            is_torn_
+                ? Error{DEBROS_ECANCELED, 0,
+                        "not run: a text that begins or ends a transaction has failed"}
+                : add_statements();
         if (error) {
-            is_torn_ = is_torn_ || !stands_alone(texts_);
+            is_torn_ = is_torn_ || !stands_alone();
             all.resize(begin);
         }
         request_.memory.add(sizeof(Item) + error.message.size() +
@@ -93,6 +95,26 @@ class RequestReader
     {
         throw Refusal(DEBROS_EINVAL, std::string(kind) + ": statement " +
                                          std::to_string(number_) + " " + what);
+    }
+
+    // Whether the next texts are in the same transaction without this one.
+    bool stands_alone() const
+    {
+        int depth = 0;
+        bool has_begin = false;
+        for (const sql::SharedText &text : texts_) {
+            sql::Kind kind = text->kind;
+            bool ends = kind == sql::Kind::commit || kind == sql::Kind::rollback;
+            bool needs_savepoint =
+                kind == sql::Kind::release || kind == sql::Kind::rollback_to;
+            has_begin = has_begin || kind == sql::Kind::begin;
+            if ((ends && !has_begin) || (needs_savepoint && depth == 0)) {
+                return false;
+            }
+            depth += kind == sql::Kind::begin || kind == sql::Kind::savepoint;
+            depth = ends ? 0 : depth - (kind == sql::Kind::release);
+        }
+        return depth == 0;
     }
 
     void add_parameter(json_t *parameter)
@@ -230,25 +252,6 @@ class RequestReader
 };
 
 } // namespace
-
-bool stands_alone(const std::vector<sql::SharedText> &texts)
-{
-    int depth = 0;
-    bool has_begin = false;
-    for (const sql::SharedText &text : texts) {
-        sql::Kind kind = text->kind;
-        bool ends = kind == sql::Kind::commit || kind == sql::Kind::rollback;
-        bool needs_savepoint =
-            kind == sql::Kind::release || kind == sql::Kind::rollback_to;
-        has_begin = has_begin || kind == sql::Kind::begin;
-        if ((ends && !has_begin) || (needs_savepoint && depth == 0)) {
-            return false;
-        }
-        depth += kind == sql::Kind::begin || kind == sql::Kind::savepoint;
-        depth = ends ? 0 : depth - (kind == sql::Kind::release);
-    }
-    return depth == 0;
-}
 
 Request read_array(const json_t *array, bool may_be_empty, Claim memory)
 {

@@ -27,11 +27,6 @@ struct Request {
     Claim memory;
 };
 
-// Whether later statements are in the same transaction without these.
-bool stands_alone(const std::vector<sql::SharedText> &texts);
-// Why they do not run otherwise.
-inline constexpr const char *torn = "a text that begins or ends a transaction has failed";
-
 // These functions throw Refusal.
 
 // A JSON array of texts, and of arrays with a text and its values. Only with

@@ -207,6 +207,7 @@ class Run : public std::enable_shared_from_this<Run>
         } else if (exchange_.context().is_stopping && report_.next() > 0) {
             report_.leave_out_rest("the node stops");
         }
+        began_at_ = session_->in_transaction() ? began_at_ : report_.next();
         if (report_.next() == all().size() || exchange_.is_gone()) {
             finish();
         } else if (!start_group()) {
@@ -234,8 +235,9 @@ class Run : public std::enable_shared_from_this<Run>
                             is_ordinary_read(text);
         if (can_go_on(error) || is_slow_read) {
             report_.add_error(error);
-            if (is_left_open(at)) {
-                report_.leave_out_rest(torn);
+            if (is_torn(at)) {
+                report_.leave_out_rest(
+                    "a text that begins or ends a transaction has failed");
             }
             go_on();
         } else {
@@ -243,24 +245,32 @@ class Run : public std::enable_shared_from_this<Run>
         }
     }
 
-    // An error skips the rest of its text. If that had the COMMIT or RELEASE, later texts
-    // would be lost with the transaction, or would commit half of it.
-    bool is_left_open(std::size_t failed) const
+    // An error skips the rest of its text. If that would have begun or ended a
+    // transaction, the later texts would run in another one than their author means.
+    bool is_torn(std::size_t failed) const
     {
+        using sql::Kind;
         std::size_t item = item_of(failed);
         std::size_t begin = item > 0 ? request_.items[item - 1].end : 0;
         std::size_t end = request_.items[item].end;
-        if (!session_->in_transaction() || has_snapshot_ || end - begin == 1 ||
-            end == all().size()) {
+        if (has_snapshot_ || end - begin == 1 || end == all().size()) {
             return false;
         }
-        std::vector<sql::SharedText> rest;
+        bool is_open = session_->in_transaction();
+        bool has_savepoint = // which is the transaction
+            began_at_ >= begin && all()[began_at_].text->kind == Kind::savepoint;
+        bool has_begin = false;
         for (std::size_t i = failed; i < end; i++) {
-            rest.push_back(all()[i].text);
+            Kind kind = all()[i].text->kind;
+            bool ends = kind == Kind::commit || kind == Kind::rollback ||
+                        (kind == Kind::release && has_savepoint);
+            if (ends && is_open && !has_begin) {
+                Kind next = all()[end].text->kind;
+                return next != Kind::rollback && next != Kind::rollback_to;
+            }
+            has_begin = !ends && (has_begin || kind == Kind::begin);
         }
-        sql::Kind next = all()[end].text->kind;
-        return !stands_alone(rest) && next != sql::Kind::rollback &&
-               next != sql::Kind::rollback_to;
+        return has_begin && !is_open;
     }
 
     // ---- Groups
@@ -409,6 +419,7 @@ class Run : public std::enable_shared_from_this<Run>
     std::size_t n_grouped_ = 0;      // statements in the running call
     session::Counters before_group_; // after an error, its statements run again
     std::size_t group_max_ = first_group;
+    std::size_t began_at_ = 0; // the last statement that found no open transaction
     std::size_t failed_begin_ = SIZE_MAX; // its transaction runs step by step
 };
 

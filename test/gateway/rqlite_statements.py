@@ -174,8 +174,11 @@ class StatementTests(RqliteCase):
                 first, *rest = self.errors("/db/request", [text, *later])
                 self.assertEqual(first, UNIQUE)
                 self.assertEqual([(one or "")[:7] for one in rest], ["not run"] * len(later))
+        skips_begin = "INSERT INTO t(id) VALUES (1); BEGIN"
+        self.errors("/db/request", [skips_begin, insert(4), "ROLLBACK"])
         self.assertEqual(self.rows("SELECT id FROM t"), [[1]])
-        body = [f"BEGIN; {half}; COMMIT", "ROLLBACK", insert(3), "BEGIN", half, "COMMIT"]
+        nested = f"SAVEPOINT s; {half}; RELEASE s"
+        body = [f"BEGIN; {half}; COMMIT", "ROLLBACK", insert(3), "BEGIN", nested, "COMMIT"]
         self.assertEqual(
             self.errors("/db/request", body), [UNIQUE, None, None, None, UNIQUE, None]
         )
