@@ -2,6 +2,7 @@
 
 #include "encoding.hpp"
 #include "errors.hpp"
+#include "load/csv_number.hpp"
 #include "options.hpp"
 #include "output/output.hpp"
 #include "params.hpp"
@@ -82,8 +83,8 @@ bool is_amount(std::string_view text)
 
 std::string shown(std::string_view text, char mark)
 {
-    auto number = parse_any_number(text, mark);
-    return number ? cell_text(number->value) : "text";
+    auto number = parse_number(text, mark);
+    return number ? cell_text(*number) : "text";
 }
 
 [[noreturn]] void fail_unclear(const CsvColumn &column)
@@ -136,16 +137,12 @@ bool is_blob(const CsvField &field)
 
 } // namespace
 
-void CsvColumn::read(Reading &reading, const std::optional<CsvNumber> &number,
+void CsvColumn::read(Reading &reading, const std::optional<debros::Value> &number,
                      const std::string &text, size_t line)
 {
     if (number) {
-        auto integer = std::get_if<std::int64_t>(&number->value.variant());
+        auto integer = std::get_if<std::int64_t>(&number->variant());
         reading.numbers++;
-        if (!number->is_exact && reading.rounded_line == 0) {
-            reading.rounded_line = line;
-            reading.rounded = text.substr(0, 100);
-        }
         reading.has_real = reading.has_real || !integer;
         reading.has_wide =
             reading.has_wide ||
@@ -158,20 +155,44 @@ void CsvColumn::read(Reading &reading, const std::optional<CsvNumber> &number,
     }
 }
 
+void CsvColumn::look_for_lost_digits(const std::string &text, size_t line)
+{
+    bool converts = affinity == Affinity::numeric || affinity == Affinity::real;
+    bool has_zeros = text.size() > 1 && text[0] == '0' && is_code(text);
+    if (text.size() < 16 && !has_zeros) { // a double keeps 15 digits
+        return;
+    }
+    for (char mark : {'.', ','}) {
+        Reading &reading = readings_[mark == ','];
+        auto number = parse_any_number(text, mark);
+        auto integer =
+            number ? std::get_if<std::int64_t>(&number->value.variant()) : nullptr;
+        bool is_wide = integer && (*integer > exact_integer || *integer < -exact_integer);
+        bool is_rounded =
+            number && !number->is_exact && (converts || !number->is_too_long);
+        if (reading.changed_line == 0 && (is_rounded || (has_zeros && converts) ||
+                                          (is_wide && affinity == Affinity::real))) {
+            reading.changed_line = line;
+            reading.changed = text.substr(0, 100);
+        }
+    }
+}
+
 void CsvColumn::add(const CsvField &field, size_t line)
 {
     if (is_null(field)) {
         return;
     }
     has_value = true;
+    look_for_lost_digits(field.text, line);
     if (declared == CsvType::text || declared == CsvType::blob ||
         declared == CsvType::any) {
         return;
     }
     truths += truth_of(field.text).has_value();
     bool has_mark = field.text.find_first_of(".,") != std::string::npos;
-    auto point = parse_any_number(field.text, '.');
-    auto comma = has_mark ? parse_any_number(field.text, ',') : point;
+    auto point = parse_number(field.text, '.');
+    auto comma = has_mark ? parse_number(field.text, ',') : point;
     if (missing_line == 0 && !field.text.empty() && is_missing(field.text)) {
         missing_line = line;
         missing = field.text;
@@ -227,7 +248,7 @@ CsvType type_of(const CsvColumn &column, char mark)
     if (column.has_truths(mark)) {
         return CsvType::integer;
     }
-    if (reading.others > 0 || reading.numbers == 0 || reading.rounded_line > 0 ||
+    if (reading.others > 0 || reading.numbers == 0 ||
         (reading.has_real && reading.has_wide)) {
         return CsvType::text;
     }
@@ -241,16 +262,11 @@ std::string note_of(const CsvColumn &column, CsvType type, char mark)
         return "line " + std::to_string(line) + ": " + column.name + " is '" +
                excerpt(text) + "', ";
     };
-    if (reading.rounded_line > 0 &&
-        (type != CsvType::text || (reading.others == 0 && !is_code(reading.rounded)))) {
-        return begin(reading.rounded_line, reading.rounded) +
-               "which a number of SQLite cannot hold: " +
-               (type == CsvType::text ? "the column is text"
-                                      : "a column for numbers rounds it");
-    }
-    if (type == CsvType::number && reading.others > 0 && is_code(reading.text)) {
-        return begin(reading.line, reading.text) +
-               "and a column for numbers drops its first zeros";
+    bool is_converted = column.affinity == Affinity::numeric || type == CsvType::number ||
+                        type == CsvType::real || type == CsvType::integer;
+    if (reading.changed_line > 0 && is_converted) {
+        return begin(reading.changed_line, reading.changed) +
+               "which loses digits as a number: a TEXT column would keep them";
     }
     if (column.missing_line > 0 && type != CsvType::text && type != CsvType::unknown) {
         return begin(column.missing_line, column.missing) + "which is NULL among numbers";
@@ -285,8 +301,8 @@ debros::Value value_of(const CsvField &field, CsvType type, char mark)
     if (type == CsvType::text || type == CsvType::unknown) {
         return field.text;
     }
-    if (auto number = parse_any_number(field.text, mark)) {
-        return number->value; // a column of the type REAL converts an integer
+    if (auto number = parse_number(field.text, mark)) {
+        return *number; // a column of the type REAL converts an integer
     }
     if (auto truth = truth_of(field.text)) {
         return std::int64_t{*truth};

@@ -1,8 +1,8 @@
 // Decides the type of each CSV column from all its values. With one type for all values,
 // WHERE price > 100 and ORDER BY price work as expected.
 #pragma once
-#include "load/csv_number.hpp"
 #include "load/csv_reader.hpp"
+#include "load/file_options.hpp"
 
 #include <debros/debros.hpp>
 
@@ -28,9 +28,10 @@ enum class CsvType {
 class CsvColumn
 {
   public:
-    // `declared` is the type of the column when the table already exists.
-    explicit CsvColumn(std::string name, CsvType declared = CsvType::unknown)
-        : name(std::move(name)), declared(declared)
+    // `declared` and `affinity` are those of the column when the table already exists.
+    explicit CsvColumn(std::string name, CsvType declared = CsvType::unknown,
+                       Affinity affinity = Affinity::none)
+        : name(std::move(name)), declared(declared), affinity(affinity)
     {
     }
 
@@ -38,6 +39,7 @@ class CsvColumn
 
     std::string name;
     CsvType declared;
+    Affinity affinity;
     bool has_value = false;
 
     // How the values read when '.' or when ',' is the decimal mark.
@@ -48,8 +50,8 @@ class CsvColumn
         bool has_wide = false; // there is an integer that a real cannot represent
         size_t line = 0; // line of the first value that is not a number,
         std::string text;      // and its text
-        size_t rounded_line = 0; // the same for a number with too many digits
-        std::string rounded;
+        size_t changed_line = 0; // the same for a number that loses digits
+        std::string changed;
     };
     const Reading &as(char mark) const
     {
@@ -69,8 +71,9 @@ class CsvColumn
     std::string unclear;
 
   private:
-    static void read(Reading &reading, const std::optional<CsvNumber> &number,
+    static void read(Reading &reading, const std::optional<debros::Value> &number,
                      const std::string &text, size_t line);
+    void look_for_lost_digits(const std::string &text, size_t line);
     std::array<Reading, 2> readings_;
     std::uint64_t n_numbers_ = 0; // with any mark
 };

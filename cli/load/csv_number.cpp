@@ -12,6 +12,7 @@ namespace cli
 namespace
 {
 
+const size_t exact_digits = 15; // that a double always keeps
 const double exact_limit = 1LL << 53; // a double can represent every integer up to here
 
 const std::string_view spaces[] = {" ", "\t", "\xc2\xa0", "\xe2\x80\xaf"};
@@ -61,8 +62,8 @@ class Parser
     bool whole()
     {
         bool has_zero = text_.substr(0, 1) == "0";
-        size_t n_digits = digits();
-        if (n_digits == 0) { // a number such as .5
+        digits_ = digits();
+        if (digits_ == 0) { // a number such as .5
             plain_ += "0";
             return text_.size() > 1 && text_[0] == mark_ && is_digit(text_[1]);
         }
@@ -71,15 +72,15 @@ class Parser
                                      "\xc2\xa0", "\xe2\x80\xaf"}) {
             separator = text_.substr(0, one.size()) == one ? one : separator;
         }
-        bool can_group = !has_zero && n_digits <= 3;
+        bool can_group = !has_zero && digits_ <= 3;
         while (!separator.empty() && skip(separator)) {
             size_t more = digits();
-            n_digits += more;
+            digits_ += more;
             if (!can_group || more != 3) {
                 return false;
             }
         }
-        return !has_zero || n_digits == 1;
+        return !has_zero || digits_ == 1;
     }
 
     bool fraction()
@@ -114,23 +115,25 @@ class Parser
         std::int64_t integer = 0;
         if (is_integer &&
             std::from_chars(plain_.data(), end, integer).ec == std::errc()) {
-            return CsvNumber{integer, true};
+            return CsvNumber{integer, true, false};
         }
         double real = 0;
         if (read_number(plain_.data(), end, real).ec != std::errc()) {
             return std::nullopt;
         }
         bool is_kept = !is_integer && is_exact(real, plain_);
+        bool is_too_long = !is_kept && digits_ > exact_digits;
         if (has_exponent_ && real == std::floor(real) && std::abs(real) < exact_limit) {
             // for example 1.2E+01 from a spreadsheet
-            return CsvNumber{static_cast<std::int64_t>(real), is_kept};
+            return CsvNumber{static_cast<std::int64_t>(real), is_kept, is_too_long};
         }
-        return CsvNumber{real, is_kept};
+        return CsvNumber{real, is_kept, is_too_long};
     }
 
     std::string_view text_; // the text that was not read yet
     char mark_;
     std::string plain_; // in the form that from_chars() needs
+    size_t digits_ = 0; // before the decimal mark
     bool is_real_ = false;
     bool has_exponent_ = false;
 };
@@ -164,7 +167,7 @@ std::optional<CsvNumber> parse_any_number(std::string_view text, char mark)
 std::optional<debros::Value> parse_number(std::string_view text, char mark)
 {
     auto number = parse_any_number(text, mark);
-    return number && number->is_exact ? std::optional(number->value) : std::nullopt;
+    return number && !number->is_too_long ? std::optional(number->value) : std::nullopt;
 }
 
 } // namespace cli

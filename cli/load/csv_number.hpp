@@ -17,9 +17,10 @@ std::optional<debros::Value> parse_number(std::string_view text, char mark);
 struct CsvNumber {
     debros::Value value;
     bool is_exact;
+    bool is_too_long; // the digits that are lost can be before the decimal mark
 };
 
-// The same, but a number with too many digits is rounded.
+// The same, but a number that is too long is rounded too.
 std::optional<CsvNumber> parse_any_number(std::string_view text, char mark);
 
 // Without spaces and no-break spaces at both ends.

@@ -10,17 +10,26 @@
 namespace cli
 {
 
-bool is_text_column(const DeclaredColumn &column)
+Affinity affinity_of(const DeclaredColumn &column)
 {
     auto has = [&](const char *word) { return ::strcasestr(column.type.c_str(), word); };
-    return !has("INT") && (has("CHAR") || has("CLOB") || has("TEXT"));
+    if (has("INT")) {
+        return Affinity::numeric;
+    }
+    if (has("CHAR") || has("CLOB") || has("TEXT")) {
+        return Affinity::text;
+    }
+    if (has("BLOB") || column.type.empty() || same_name(column.type, "ANY")) {
+        return Affinity::none;
+    }
+    return has("REAL") || has("FLOA") || has("DOUB") ? Affinity::real : Affinity::numeric;
 }
 
 bool is_number_column(const DeclaredColumn &column)
 {
     static const char *const words[] = {"INT", "REAL", "FLOA", "DOUB",
                                         "NUM", "DEC",  "BOOL"};
-    return !is_text_column(column) &&
+    return affinity_of(column) != Affinity::text &&
            std::any_of(std::begin(words), std::end(words), [&](const char *word) {
                return ::strcasestr(column.type.c_str(), word) != nullptr;
            });

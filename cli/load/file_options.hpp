@@ -13,8 +13,10 @@ struct DeclaredColumn {
     std::string default_sql; // "": it has no default
 };
 
-// Whether it has the affinity TEXT (datatype3.html, 3.1).
-bool is_text_column(const DeclaredColumn &column);
+// datatype3.html, 3.1. INTEGER counts as `numeric`, and BLOB and ANY as `none`.
+enum class Affinity { none, text, numeric, real };
+
+Affinity affinity_of(const DeclaredColumn &column);
 // Whether it is declared for numbers. A type such as DATE is not.
 bool is_number_column(const DeclaredColumn &column);
 

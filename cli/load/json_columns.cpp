@@ -228,9 +228,9 @@ const std::vector<JsonColumn> &JsonColumns::finish(const FileOptions &options,
         const DeclaredColumn *declared = find_column(options, columns_[i].name);
         columns_[i].default_sql = declared ? declared->default_sql : "";
         columns_[i].is_for_numbers = declared && is_number_column(*declared);
-        columns_[i].type = !declared                   ? type_of(kinds[i])
-                           : is_text_column(*declared) ? JsonType::text
-                                                       : JsonType::any;
+        columns_[i].type = !declared                                  ? type_of(kinds[i])
+                           : affinity_of(*declared) == Affinity::text ? JsonType::text
+                                                                      : JsonType::any;
     }
     for (const Field &field : fields_) {
         const JsonColumn &column = columns_[field.column];

@@ -38,7 +38,7 @@ CsvType declared_type(const DeclaredColumn &column)
     if (is_number_column(column)) {
         return CsvType::number;
     }
-    if (!is_text_column(column) && ::strcasestr(column.type.c_str(), "BLOB") != nullptr) {
+    if (::strcasestr(column.type.c_str(), "BLOB") != nullptr) {
         return CsvType::blob;
     }
     if (same_name(column.type, "ANY")) {
@@ -128,8 +128,9 @@ class CsvLoader
                                   "If it has values, use --no-header");
             }
             names_.push_back(name);
-            columns_.emplace_back(name,
-                                  there ? declared_type(*there) : CsvType::unknown);
+            columns_.push_back(
+                there ? CsvColumn(name, declared_type(*there), affinity_of(*there))
+                      : CsvColumn(name));
         }
     }
 

@@ -9,6 +9,7 @@
 #include "sqltext/splitter.hpp"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 
 namespace cli
@@ -65,17 +66,39 @@ std::string first_text(const std::string &bytes)
     return text;
 }
 
-// A full-text table cannot declare TEXT, and 1.10 must not become 1.1 in it.
+// `create` is the statement of a virtual table.
+bool is_searched(std::string_view create, const std::string &column)
+{
+    std::array<std::string, 3> last; // tokens, in capitals
+    const std::string name = upper_case(column);
+    bool is_full_text = false;
+    for (SqlToken token; (token = session::take_token(create)).kind != SqlToken::end;) {
+        bool is_quoted = token.kind == SqlToken::name || token.kind == SqlToken::string;
+        std::string text =
+            is_quoted ? session::text_in_quotes(token.text) : std::string(token.text);
+        last = {last[1], last[2], upper_case(text)};
+        is_full_text |= last[1] == "USING" && last[2].rfind("FTS", 0) == 0;
+        if ((last[1] == name && last[2] == "UNINDEXED") ||
+            (last[0] == "NOTINDEXED" && last[2] == name)) {
+            return false;
+        }
+    }
+    return is_full_text;
+}
+
+// A full-text index cannot declare TEXT, and 1.10 must not become 1.1 in it.
 std::vector<DeclaredColumn> declared_columns(const debros::Sql &target,
                                              const std::string &table)
 {
     const char *sql =
-        "SELECT name, iif(type = '' AND EXISTS(SELECT 1 FROM sqlite_schema AS s WHERE "
-        "s.name = ?1 COLLATE NOCASE AND s.type = 'table' AND rootpage = 0), 'ANY', "
-        "type), coalesce(dflt_value, '') FROM temp.pragma_table_info(?1)";
+        "SELECT name, type, coalesce(dflt_value, ''), coalesce((SELECT sql FROM "
+        "sqlite_schema AS s WHERE s.name = ?1 COLLATE NOCASE AND s.type = 'table' AND "
+        "rootpage = 0), '') FROM temp.pragma_table_info(?1)";
     std::vector<DeclaredColumn> columns;
     for (const auto &row : target.query({sql, {table}}).get()) {
-        columns.push_back({row[0].as<std::string>(), row[1].as<std::string>(),
+        const std::string &name = row[0].as<std::string>();
+        bool is_text = is_searched(row[3].as<std::string>(), name);
+        columns.push_back({name, is_text ? "ANY" : row[1].as<std::string>(),
                            row[2].as<std::string>()});
     }
     return columns;

@@ -78,23 +78,27 @@ class Load(ClusterCase):
                          [["NA"], ["1,5"], ["007"], ["1.10"], [3]])
 
     def test_no_digit_is_lost_without_a_note(self) -> None:
-        for n, number in enumerate(("1234.123456789012345678", "123456789012345.678",
-                                    "1.00000000000000000001e+05", "89490200001234567891")):
-            self.load(f"new{n}.csv", f"v\n{number}\n")
-            self.assertEqual(self.rows(f"SELECT v FROM new{n}"), [[number]])
-            self.load("t.sql", f"CREATE TABLE old{n}(v BIGINT)")
-            self.assertIn("rounds it", self.load(f"old{n}.csv", f"v\nnone\n{number}\n"))
-        self.assertIn("rounds it", self.load("old0.csv", "v;\n0,5000000000000000000001;\n"))
-        self.assertEqual(self.rows("SELECT v FROM old0 WHERE rowid = 3"), [[0.5]])
-        self.assertIn("first zeros", self.load("old0.csv", "v\n01234\n"))
-        said = self.load("numpy.csv", f"v\n{0.1:.18e}\n{19.99:.20f}\n")
-        self.assertEqual(self.rows("SELECT v FROM numpy"), [[0.1], [19.99]], said)
+        lost, fraction, long = "loses digits", "1234.123456789012345678", "89490200001234567891"
+        self.assertIn(lost, self.load("new.csv", f"v\n{fraction}\n0.5\n"))
+        self.assertEqual(self.rows("SELECT v FROM new"), [[float(fraction)], [0.5]])
+        said = self.load("kept.csv", f"a,b,c\n{long},{0.1:.18e},{19.99:.20f}\n")
+        self.assertEqual((self.rows("SELECT * FROM kept"), lost in said),
+                         ([[long, 0.1, 19.99]], False))
+        for n, declared in enumerate(("BIGINT", "REAL", "UUID", "TEXT", "")):
+            self.load("t.sql", f"CREATE TABLE t{n}(v {declared})")
+            for value in fraction, long, "01234", "9007199254740993":
+                said = self.load(f"t{n}.csv", f"v\nnone\n{value}\n")
+                stored = self.rows(f"SELECT v FROM t{n} ORDER BY rowid DESC")[0][0]
+                self.assertEqual(lost in said, str(stored) != value, (declared, value))
 
     def test_columns_for_text_keep_it(self) -> None:
-        self.load("t.sql", "CREATE TABLE t(v DECIMAL_TEXT); CREATE VIRTUAL TABLE f USING fts5(v);")
-        for table in "t", "F":
-            self.load(f"{table}.csv", "v\n1.10\ntrue\nNA\n")
-            self.assertEqual(self.rows(f"SELECT v FROM {table}"), [["1.10"], ["true"], ["NA"]])
+        self.load("t.sql", """CREATE TABLE t(v DECIMAL_TEXT, "a n");
+            CREATE VIRTUAL TABLE f USING fts5(v, "a n" UNINDEXED);
+            CREATE VIRTUAL TABLE g USING fts4(v, "a n", notindexed="a n");""")
+        for table in "t", "F", "g":
+            self.load(f"{table}.csv", "v,a n\n1.10,1.10\ntrue,2\nNA,NA\n")
+            self.assertEqual(self.rows(f"SELECT * FROM {table}"),
+                             [["1.10", 1.1], ["true", 2], ["NA", None]])
 
     def test_a_script_is_no_csv(self) -> None:
         dump = "PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\nCREATE TABLE t(a);\nCOMMIT;\n"
