@@ -69,6 +69,29 @@ template <typename F> auto in_callback(Node &node, F work)
     return result;
 }
 
+void a_stream_goes_on_after_a_break(void ** /*state*/)
+{
+    Node node = start(new_cluster("break"));
+    const char *sql = "WITH n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n LIMIT 5000) "
+                      "SELECT i, zeroblob(1000) FROM n";
+    debros::Stream rows = node.sql().stream(sql).get();
+    std::int64_t expected = 0;
+    for (int round = 0; rows.begin() != rows.end() && round < 5000; round++) {
+        for (const auto &row : rows) {
+            assert_int_equal(row[0].as<std::int64_t>(), expected);
+            if (++expected % 7 == 0) {
+                break;
+            }
+        }
+        Rows part = round % 50 == 9 ? rows.next().value_or(Rows()) : Rows();
+        for (const auto &row : part) {
+            assert_int_equal(row[0].as<std::int64_t>(), expected);
+            expected++;
+        }
+    }
+    assert_int_equal(expected, 5000);
+}
+
 void rows_outlive_their_result(void ** /*state*/)
 {
     Node node = start(new_cluster("rows"));
@@ -453,6 +476,7 @@ void a_result_in_a_forked_child_is_an_error(void ** /*state*/)
 int main()
 {
     const CMUnitTest tests[] = {
+        cmocka_unit_test(a_stream_goes_on_after_a_break),
         cmocka_unit_test(rows_outlive_their_result),
         cmocka_unit_test(rows_check_their_index),
         cmocka_unit_test(a_whole_number_has_both_types),

@@ -19,8 +19,9 @@ namespace debros
 //
 //     for (debros::Rows::Row row : stream) { ... }
 //
-// Both throw Error when the remaining rows cannot be read. Only one thread may use a
-// stream. A stream must not outlive its node; its rows may.
+// After a `break`, the next loop or next() goes on with the first row that you have not
+// got. Both throw Error when the remaining rows cannot be read. Only one thread may use
+// a stream. A stream must not outlive its node; its rows may.
 class Stream
 {
   public:
@@ -33,6 +34,13 @@ class Stream
     // has the names of the columns.
     std::optional<Rows> next()
     {
+        if (auto part = std::exchange(part_, nullptr); part && n_read_ < part->size()) {
+            Rows rest = *part;
+            auto n_cells = static_cast<std::ptrdiff_t>(n_read_ * rest.columns.size());
+            rest.cells.erase(rest.cells.begin(), rest.cells.begin() + n_cells);
+            rest.n_rows -= n_read_;
+            return rest;
+        }
         const debros_event *event = nullptr;
         detail::check_may_wait(node_);
         int err = debros_next(node_, id_, &event, -1);
@@ -78,15 +86,20 @@ class Stream
 
         explicit iterator(Stream *from = nullptr) : from_(from)
         {
+            if (from_) {
+                rows_ = from_->part_;
+                row_ = from_->n_read_;
+            }
             fill();
         }
         Rows::Row operator*() const
         {
+            from_->n_read_ = row_ + 1;
             return (*rows_)[row_];
         }
         iterator &operator++()
         {
-            row_++;
+            from_->n_read_ = ++row_;
             fill();
             return *this;
         }
@@ -105,7 +118,8 @@ class Stream
             while (from_ && (!rows_ || row_ == rows_->size())) {
                 auto part = from_->next();
                 rows_ = part ? std::make_shared<Rows>(std::move(*part)) : nullptr;
-                row_ = 0;
+                from_->part_ = rows_;
+                from_->n_read_ = row_ = 0;
                 from_ = part ? from_ : nullptr;
             }
         }
@@ -128,6 +142,8 @@ class Stream
     debros_feed id_;
     std::uint64_t index_;
     Subscription feed_; // ends the stream
+    std::shared_ptr<Rows> part_; // that of the iterator
+    std::size_t n_read_ = 0;     // of its rows
 };
 
 namespace detail
