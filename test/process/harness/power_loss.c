@@ -27,6 +27,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -205,6 +206,15 @@ static void append(const void *data, size_t len)
     }
 }
 
+/* The jobs of a node's HTTP server are processes with its environment. Their records
+ * would mix with those of the node, and their files are temporary. */
+static bool is_first_writer(void)
+{
+    static int answer = -1;
+    answer = answer < 0 ? flock(self.fd, LOCK_EX | LOCK_NB) == 0 : answer;
+    return answer;
+}
+
 static void note(struct head head, const char *first, const char *second,
                  const void *data)
 {
@@ -214,10 +224,12 @@ static void note(struct head head, const char *first, const char *second,
     if (head.sequence == 0) {
         head.sequence = ++self.sequence;
     }
-    append(&head, sizeof(head));
-    append(first, head.first_len);
-    append(second, head.second_len);
-    append(data, head.data_len);
+    if (is_first_writer()) {
+        append(&head, sizeof(head));
+        append(first, head.first_len);
+        append(second, head.second_len);
+        append(data, head.data_len);
+    }
     errno = saved;
 }
 
