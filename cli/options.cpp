@@ -101,7 +101,8 @@ void add_config_option(Command command, std::string &file)
         .option("--config", file,
                 "YAML configuration file of the node, for example conf/node.yaml; or "
                 "DEBROS_CONFIG")
-        .type("FILE");
+        .type("FILE")
+        .warn_if_empty();
 }
 
 void add_set_option(Command command, std::vector<std::string> &assigned,

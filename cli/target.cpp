@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
+#include <filesystem>
 #include <iostream>
 
 #include <fcntl.h>
@@ -169,6 +170,18 @@ std::string start_hint(const std::string &dir)
     return "is it running? debros node --data-dir " + shell_word(dir);
 }
 
+static void warn_if_another_folder(const std::string &node, const Options &options)
+{
+    std::error_code error;
+    std::string folder =
+        client_configuration(options.config, options.assigned).entry(Key::data_dir).text;
+    if (!folder.empty() && !std::filesystem::equivalent(folder, node, error)) {
+        std::cerr << "debros: warning: DEBROS_NODE selects the node, not the file "
+                  << options.config << ". For its node, use --node "
+                  << shell_word(folder) << "\n";
+    }
+}
+
 Target resolve_target(const Options &options)
 {
     std::string node = options.node.empty() ? environment("DEBROS_NODE") : options.node;
@@ -176,6 +189,8 @@ Target resolve_target(const Options &options)
         node = client_configuration(options.config, options.assigned)
                    .entry(Key::data_dir)
                    .text;
+    } else if (options.node.empty() && !options.config.empty()) {
+        warn_if_another_folder(node, options);
     }
     // A script whose variable is not set must not write to another cluster.
     if (node.empty() && (options.has_node || !options.config.empty() ||

@@ -132,6 +132,7 @@ Store Store::open_for(Bucket &bucket, const Key &key, const std::string &cluster
     if (store.cluster_id_.empty()) { // another cluster may begin here at this moment
         bucket.put_new(header_name, header_text(cluster_id, key));
         store = Store(bucket, key);
+        store.is_new_ = true;
     }
     if (!store.cluster_id_.empty() && store.cluster_id_ != cluster_id) {
         throw Failure(exit_conflict, "the archive is of the cluster " +

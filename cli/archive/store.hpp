@@ -39,6 +39,10 @@ class Store
     {
         return cluster_id_;
     }
+    bool is_new() const // open_for() has begun it
+    {
+        return is_new_;
+    }
     // The archive opens without its header too. open_for() writes it again.
     const std::optional<BadObject> &bad_header() const
     {
@@ -64,6 +68,7 @@ class Store
     Key key_;
     std::string cluster_id_;
     std::optional<BadObject> bad_header_;
+    bool is_new_ = false;
 };
 
 } // namespace cli::archive

@@ -96,8 +96,6 @@ class Calls
     {
         stops_ = true;
     }
-
-  private:
     bool has_note()
     {
         debros_ns req{};
@@ -107,6 +105,8 @@ class Calls
         debros_release(node_, &req.base);
         return has_one;
     }
+
+  private:
     void wait(debros_req &req, int err)
     {
         while (err == 0 && !debros_wait_for(node_, &req, stop_check_ms)) {
@@ -222,6 +222,11 @@ int run(const Args &args)
         [&](const std::string &setting, uint64_t value) { calls.set(setting, value); },
         [&] { return calls.list_groups(); });
     auto store = archive::Store::open_for(*bucket, key, source.cluster_id());
+    if (store.is_new() && calls.has_note()) {
+        std::cerr << "debros: warning: this URL has no archive yet, but the cluster has "
+                     "one. That one ends when this archiver takes over, and `health` "
+                     "then judges only the new one. If the URL is wrong, stop now\n";
+    }
     archive::Archiver archiver(settings);
     archive::JobThreads threads(source, store);
     // Before the threads are joined, also after an error.

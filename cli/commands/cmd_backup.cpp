@@ -7,8 +7,10 @@
 #include "partitions.hpp"
 #include "restore_warning.hpp"
 #include "session.hpp"
+#include "sqlite.hpp"
 
 #include <cstdio>
+#include <filesystem>
 #include <iostream>
 #include <memory>
 
@@ -106,11 +108,50 @@ void create_namespace(debros::Node &node, const Args &args, const std::string &f
     }
 }
 
+// "": the file is no backup.
+std::string namespace_in(const std::string &file)
+{
+    try {
+        Database backup = Database::open_immutable(file);
+        auto names = backup.texts("SELECT namespace FROM _debros_backup");
+        return names.empty() ? "" : names[0];
+    } catch (const Failure &) {
+        return "";
+    }
+}
+
+void warn_of_what_is_replaced(const Args &args)
+{
+    std::error_code error;
+    if (std::filesystem::is_symlink(args.file, error)) {
+        std::cerr << "debros: warning: the backup replaces the link " << args.file
+                  << ", and its target stays as it is\n";
+    } else if (std::string ns = namespace_in(args.file); !ns.empty() && ns != args.ns) {
+        std::cerr << "debros: warning: " << args.file << " is a backup of " << ns
+                  << ", and is replaced by one of " << args.ns << "\n";
+    }
+}
+
+// The files of a member have the keys of partitions apart.
+void warn_of_partition_files(const std::string &file)
+{
+    std::error_code error;
+    std::filesystem::path first = std::filesystem::path(file).replace_extension();
+    if (std::filesystem::exists(first += "~00.db", error) && namespace_in(file).empty()) {
+        std::cerr << "debros: warning: the keys of partitions are in " << first.string()
+                  << " and the files after it. Restore each under a name of its own, and "
+                     "copy its keys with `debros kv export` and `import`\n";
+    }
+}
+
 int run_backup(const Args &args, const Direction &direction)
 {
     Format format = parse_format(args.format);
     if (&direction == &to_file) {
         refuse_to_replace_state(args.file);
+    }
+    if (&direction == &to_file && args.replace) {
+        warn_of_what_is_replaced(args);
     }
     Session session(args);
     create_namespace(session.node(), args, args.file);
@@ -159,6 +200,7 @@ int run_restore(const Args &args)
         throw Failure(exit_failed, args.file + " is a folder: give a backup file, or an "
                                                "archive with --from, --key and --of");
     }
+    warn_of_partition_files(args.file);
     return run_backup(args, from_file);
 }
 

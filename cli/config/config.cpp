@@ -146,6 +146,11 @@ void Configuration::put_list(const Setting &setting, Entry &entry,
     entry.items = std::move(taken);
 }
 
+static bool seems_elsewhere(const std::string &path)
+{
+    return path.rfind("~/", 0) == 0 || (path[0] != '/' && path.find("://") != path.npos);
+}
+
 // Stores a value and reports errors in it.
 void Configuration::put(const Setting &setting, Entry entry,
                         const std::vector<unsigned> &lines)
@@ -162,6 +167,10 @@ void Configuration::put(const Setting &setting, Entry entry,
             entry.text.clear();
         } else if (!why.empty()) {
             problems_.push_back({entry.place, std::string(setting.path) + ": " + why});
+        } else if (setting.kind == Kind::path && seems_elsewhere(entry.text)) {
+            const char *text = ": this path is below the working directory, because a "
+                               "URL or ~ has no meaning here: begin it with /";
+            warnings_.push_back({entry.place, setting.path + std::string(text)});
         }
     }
     entries_[place_of(setting)] = std::move(entry);

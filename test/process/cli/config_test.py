@@ -108,6 +108,16 @@ class Check(Case):
         self.assertEqual(done.returncode, 0)
         self.assertEqual(done.stderr, f"debros: node: warning: {path}:1: database.rqlite_raft_port: ignored; everything uses the listen address\n")
 
+    def test_what_does_not_count_as_it_is_meant_gets_a_warning(self) -> None:
+        for path in "s3://bucket/x", "~/x":
+            done = run("node", "--check-config", "--set", f"database.backup_dir={path}")
+            self.assertEqual((done.returncode, "no meaning" in done.stderr), (0, True))
+        self.assertIn("is empty", run("node", "--check-config", "--config", "").stderr)
+        file = self.file(f"node: {{data_dir: '{self.folder}'}}\n")
+        for node, warns in (f"{self.folder}/other", True), (f"{self.folder}/.", False):
+            done = run("status", "--config", file, DEBROS_NODE=node)
+            self.assertEqual("DEBROS_NODE selects" in done.stderr, warns, done.stderr)
+
     def test_files_that_are_none(self):
         self.fails(run("node", "--config", "/nonexistent/x.yaml"), 4,
                    "cannot read /nonexistent/x.yaml: No such file")

@@ -75,6 +75,14 @@ class Run(FolderCase):
         self.assertEqual(set(self.bucket.glob("pages/*/*")), sets)
         self.assertEqual(second.stop(), 0)
 
+    def test_a_second_url_gets_a_warning(self) -> None:
+        self.must("archive", "run", "--once", *self.archive)
+        self.must("ns", "set", "*", "archived_until=1000")
+        self.assertNotIn("warning", self.once(*self.archive).stderr)
+        self.assertIn("URL is wrong", self.once(f"{self.bucket}-2", "--key", self.key).stderr)
+        self.must("ns", "set", "*", "archived_until=")
+        self.assertNotIn("warning", self.once(f"{self.bucket}-3", "--key", self.key).stderr)
+
     def test_an_archive_that_is_not_whole_degrades_health_and_keeps_its_last_time(self) -> None:
         def health() -> str:
             return run("health", "-o", "json", DEBROS_NODE=self.data).stdout

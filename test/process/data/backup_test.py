@@ -6,7 +6,7 @@ import threading
 import time
 import unittest
 
-from harness import ClusterCase, run
+from harness import ClusterCase, Process, run
 
 SCHEMA = """
 CREATE TABLE zone(id INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT UNIQUE);
@@ -109,6 +109,34 @@ class Backup(ClusterCase):
         self.fails(run("backup", "--node", node, file, "--replace"), 6, "live.db-wal")
         db.executescript("PRAGMA journal_mode = PERSIST; DROP TABLE old")
         self.record("backup", "--node", node, file, "--replace")
+
+    def test_it_warns_if_it_replaces_a_link_or_another_namespace(self) -> None:
+        node, file, link = ("--node", self.cluster.dir(1)), self.path("b.db"), self.path("l.db")
+        self.assertEqual(run("ns", "create", *node, "other").returncode, 0)
+        for _ in range(2):
+            done = run("backup", *node, "-n", "other", file, "--replace")
+            self.assertNotIn("warning", done.stderr)
+        self.assertIn("a backup of other", run("backup", *node, file, "--replace").stderr)
+        os.symlink(file, link)
+        self.assertIn("replaces the link", run("backup", *node, link, "--replace").stderr)
+
+    def test_the_files_of_a_member_bring_the_keys_of_partitions_back(self) -> None:
+        old, node = self.path("old"), ("--node", self.cluster.dir(1))
+        run("init", "--data-dir", old)
+        member = Process("node", "--data-dir", old, "--listen", "/ip4/127.0.0.1/tcp/0")
+        self.addCleanup(member.kill)
+        member.wait_ready()
+        self.record("ns", "create", "p", "--partitions", "2", "--node", old)
+        for key in "abcdef":
+            self.record("kv", "put", "-n", "p", key, "v", "--node", old)
+        self.record("query", "-n", "p", "CREATE TABLE t(a)", "--node", old)
+        self.assertEqual(member.stop(), 0)
+        self.assertIn("p~00.db", run("restore", *node, "-n", "p", f"{old}/db/p.db").stderr)
+        for n in "00", "01":
+            self.record("restore", *node, "-n", f"p{n}", f"{old}/db/p~{n}.db")
+            keys = run("kv", "export", *node, "-n", f"p{n}").stdout
+            self.assertEqual(run("kv", "import", *node, "-n", "p", "-", stdin=keys).returncode, 0)
+        self.assertEqual(len(self.record("kv", "list", *node, "-n", "p")), 6)
 
     def test_pages_or_rows(self) -> None:
         """Only pages bring the free pages with them."""
