@@ -36,6 +36,8 @@ struct dbr_group_commons {
     /* The node sets these, and wakes the groups if a flag changes. */
     bool is_removed;   /* from the cluster: only a replica that leads still serves */
     bool is_old_image; /* no replica leads: see membership/old_image.h */
+    /* Group 0 has not said yet whether a sole voter of another group is an old copy. */
+    bool is_unchecked;
     /* The highest feature levels in a cluster with groups: see feature_level.c. */
     uint32_t level_of_members;
     uint32_t level_of_cluster;

@@ -7,6 +7,7 @@
 #include "consensus/consensus.h"
 #include "consensus/messages/pulse.h"
 #include "group/internal.h"
+#include "group/status.h"
 #include "group/streams.h"
 #include "sql/route/progress.h"
 #include "swarm/swarm.h"
@@ -52,12 +53,21 @@ static int link_open(uint64_t *stream, struct dbr_group *group,
     return dbr_swarm_send(group->config.swarm, *stream, group->config.cluster, now);
 }
 
+/* It elects itself, so its terms may be those of another leader. A standby of the copy
+ * would take its entries. */
+static bool may_be_old_copy(const struct dbr_group *group)
+{
+    return group->config.commons->is_unchecked && group->config.id != 0 &&
+           dbr_group_is_sole_voter(group);
+}
+
 /* What cannot be sent now is dropped: raft sends again. */
 void dbr_raft_send(struct dbr_group *group, uint64_t server, const char *address,
                    debros_bytes message, dbr_time now)
 {
     struct dbr_raft_link *link = link_get(group, server, address);
-    if (link == NULL || !dbr_swarm_is_connected(group->config.swarm, &link->peer)) {
+    if (link == NULL || !dbr_swarm_is_connected(group->config.swarm, &link->peer) ||
+        may_be_old_copy(group)) {
         return;
     }
     if (link->stream == 0 && link_open(&link->stream, group, link, now) != 0) {

@@ -11,6 +11,7 @@
 #include "directory/state.h"
 #include "recovery/recovery_requests.h"
 #include "frame/frame.h"
+#include "frame/group_table.h"
 #include "frame/groups.h"
 #include "frame/replicas.h"
 #include "frame/wake.h"
@@ -53,6 +54,7 @@ int dbr_recovery_create(struct dbr_core *core, dbr_time now)
     r->held_until =
         dbr_time_add(now, WAIT_ELECTIONS * (uint64_t)core->config.election_ms);
     core->directory->recovery = r;
+    core->groups->commons.is_unchecked = true;
     dbr_router_hold(core->router, true);
     return dbr_recovery_requests_create(core);
 }
@@ -87,6 +89,7 @@ static void release(struct dbr_core *core)
 {
     if (core->directory->recovery->held_until != DBR_TIME_NEVER) {
         core->directory->recovery->held_until = DBR_TIME_NEVER;
+        core->groups->commons.is_unchecked = false;
         dbr_router_hold(core->router, false);
     }
 }
@@ -128,8 +131,10 @@ static enum verdict judge(const struct dbr_core *core, const debros_value *row)
         return is_starting ? TOO_EARLY : GOES_ON;
     }
     const struct dbr_access *copy = dbr_group_access(group);
-    if (copy->is_current && copy->copied > (uint64_t)row[2].as.integer) {
-        return copy->has_gone_alone ? STOPS : GOES_ON;
+    uint64_t known = (uint64_t)row[2].as.integer;
+    if (copy->is_current && copy->copied > known) {
+        /* A leap is that of another recovery, which the operator has given up. */
+        return copy->copied - known < DBR_RECOVERY_LEAP ? GOES_ON : STOPS;
     }
     return has_applied_its_log(group) ? STOPS : TOO_EARLY;
 }

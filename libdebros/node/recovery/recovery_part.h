@@ -1,7 +1,8 @@
 /* A member's part in the recoveries of cluster/recovery/recovery.h.
  *
  * - After its start, its replicas take no request until group 0 has said that their
- *   groups have no successor. If it is silent, they go on after a few election timeouts.
+ *   groups have no successor. Nor does a sole voter send entries. If group 0 is silent,
+ *   they go on after a few election timeouts.
  * - It stops the replicas that the cluster has given up, and a sole voter whose folder is
  *   an old copy. Their folders stay.
  * - It asks for the successors that `debros cluster recover` has requested:

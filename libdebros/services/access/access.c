@@ -229,8 +229,6 @@ static void add_mark(struct dbr_access *access, debros_bytes key, uint64_t value
         access->feature_level = (uint32_t)value;
     } else if (is_text(key, "open")) {
         access->is_open = true;
-    } else if (is_text(key, "alone")) {
-        access->has_gone_alone = true;
     } else if (is_text(key, "clock")) {
         access->clock_ms = value;
     } else if (is_text(key, "gone")) {

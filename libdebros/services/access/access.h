@@ -7,7 +7,7 @@
  *   ns:NAMESPACE:SETTING  a number; see struct dbr_access_namespace
  *   at:NAMESPACE          its group, if that is not 0; see cluster/directory.h
  *   groups, copied, open, clock, rules, gone:*   see struct dbr_access
- *   archived_until, archive_interval, alone      the same
+ *   archived_until, archive_interval             the same
  *
  * A grant that expires has the Unix time after each role: "reader@1790000000". A member
  * of version 0.7 would not end it, and so it must not know this role. Queries return it
@@ -55,7 +55,7 @@ enum dbr_access_row {
     "SELECT 5, substr(key, 4), value FROM cluster WHERE key GLOB 'at:*' UNION ALL "      \
     "SELECT 6, key, value FROM cluster "                                                 \
     "WHERE key IN ('groups', 'copied', 'open', 'clock', 'rules', 'archived_until', "     \
-    "'archive_interval', 'alone') UNION ALL "                                            \
+    "'archive_interval') UNION ALL "                                                     \
     "SELECT 6, key, value FROM cluster WHERE key GLOB 'gone:*' UNION ALL "               \
     "SELECT 4, name, created FROM namespaces"
 
@@ -115,7 +115,6 @@ struct dbr_access {
     bool has_partitions;   /* of any namespace */
     bool has_moves;        /* a row belongs to a move that has not ended */
     bool is_open;          /* another group: as its copy says */
-    bool has_gone_alone;   /* the same: in a recovery, it gave up its other replicas */
     uint64_t clock_ms;     /* the target of a move: its clock begins here */
     uint64_t copied;       /* another group: the change of group 0 that it has copied */
     uint64_t archived_until;   /* group 0: Unix time; 0: there is no archive */

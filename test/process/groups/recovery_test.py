@@ -126,8 +126,13 @@ class Recovery(FolderCase):
         eventually(cluster.json, 1, "cluster", "doctor")
 
     def test_the_last_voter_of_a_group_that_has_shrunk_goes_on(self) -> None:
-        self.up(2)
+        self.up(1)
         cluster, folder = self.cluster, self.cluster.dir(1)
+        self.recover_old_copy()  # an earlier recovery must not count
+        cluster.nodes = 2
+        cluster.launch(2, "--invite", cluster.run(1, "invite").stdout.strip())
+        eventually(lambda: any((row["group"], row["role"]) == (1, "follower")
+                               for row in cluster.json(1, "group", "list")))
         self.wait_for_replica(2)
         cluster.kill(1)
         shutil.copytree(folder, folder + ".old")
