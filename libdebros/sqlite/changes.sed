@@ -43,3 +43,12 @@ s/|((bAllowVtab==0) ? SQLITE_PREPARE_NO_VTAB : 0)/&|(strstr(zSql, "_segdir'") ||
 # INSERT ... SELECT * can copy a row that is older than a column. The preupdate hook then gets the
 # default of that column, as it does for an old row that changes: db/capture/table.c.
 /^SQLITE_API int sqlite3_preupdate_new(.*{/,/^}/s/^ *pMem = (sqlite3_value \*)columnNullValue();/Column *pNew = \&p->pTab->aCol[iIdx]; & if( pNew->iDflt \&\& !p->apDflt ) p->apDflt = sqlite3DbMallocZero(db, p->pTab->nCol*sizeof(pMem)); if( pNew->iDflt \&\& p->apDflt ){ sqlite3_value **pp = \&p->apDflt[iIdx]; if( !*pp ) rc = sqlite3ValueFromExpr(db, sqlite3ColumnExpr(p->pTab, pNew), ENC(db), pNew->affinity, pp); if( *pp ) pMem = *pp; }/
+
+# An upsert makes the REPLACE of a rowid run before the other constraints. If one of them then says
+# IGNORE or FAIL, the old row stays without its index entries. So it runs last, and the row that it
+# will replace is no conflict for them.
+/^SQLITE_PRIVATE void sqlite3GenerateConstraintChecks($/,/^}/{
+s/if( pUpsertClause!=pUpsert ){/pIdx = pTab->pIndex; while( pIdx \&\& ((pIdx->onError!=OE_Ignore \&\& pIdx->onError!=OE_Fail) || sqlite3UpsertOfIndex(pUpsert, pIdx)) ) pIdx = pIdx->pNext; if( pUpsertClause!=pUpsert \&\& !(pIdx \&\& onError==OE_Replace \&\& overrideError==OE_Default) ){/
+s/if( pUpsert && pUpsertClause!=pUpsert ){/if( upsertIpkDelay ){/
+s/^ *regR = pIdx==pPk ? regIdx : .*;/& if( ipkTop \&\& pUpsert \&\& !pUpsertClause \&\& onError!=OE_Replace ){ sqlite3VdbeAddOp2(v, OP_IdxRowid, iThisCur, regR); sqlite3VdbeAddOp3(v, OP_Eq, regR, addrUniqueOk, regNewData); }/
+}

@@ -88,6 +88,36 @@ static void a_secure_delete_keeps_the_words_of_later_rows(void **state)
     (void)sqlite3_close(sql);
 }
 
+/* Row 1 is replaced, unless row 2 has the new value of b. */
+static void an_upsert_replaces_a_row_whole_or_not_at_all(void **state)
+{
+    (void)state;
+    static const char script[] =
+        "PRAGMA foreign_keys = %d; CREATE TABLE child(p REFERENCES t);"
+        "CREATE TABLE t(id INTEGER PRIMARY KEY ON CONFLICT REPLACE, a UNIQUE, "
+        "b UNIQUE ON CONFLICT %s); INSERT INTO t VALUES(1, 1, 1), (2, 2, 2);"
+        "INSERT INTO t VALUES(1, 9, %d) ON CONFLICT(a) DO NOTHING";
+    static const char look[] = "SELECT a FROM t, pragma_integrity_check WHERE id = 1 "
+                               "AND integrity_check = 'ok'";
+    if (sqlite3_libversion_number() < 3053000) {
+        return; /* that of the system */
+    }
+    for (int i = 0; i < 8; i++) {
+        int b = 1 + i / 4;
+        char *text = sqlite3_mprintf(script, i % 2, i / 2 % 2 ? "FAIL" : "IGNORE", b);
+        sqlite3 *sql = NULL;
+        sqlite3_stmt *stmt = NULL;
+        assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+        (void)sqlite3_exec(sql, text, NULL, NULL, NULL);
+        assert_int_equal(sqlite3_prepare_v2(sql, look, -1, &stmt, NULL), SQLITE_OK);
+        assert_int_equal(sqlite3_step(stmt), SQLITE_ROW);
+        assert_int_equal(sqlite3_column_int(stmt, 0), b == 1 ? 9 : 1);
+        (void)sqlite3_finalize(stmt);
+        (void)sqlite3_close(sql);
+        sqlite3_free(text);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -96,6 +126,7 @@ int main(void)
         cmocka_unit_test(full_text_tables_of_debian_12_stay_usable),
         cmocka_unit_test(unindexed_columns_follow_their_table),
         cmocka_unit_test(a_secure_delete_keeps_the_words_of_later_rows),
+        cmocka_unit_test(an_upsert_replaces_a_row_whole_or_not_at_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
