@@ -4,6 +4,7 @@
 #include "gateway/rqlite/report.hpp"
 #include "gateway/sql/errors.hpp"
 #include "gateway/sql/session.hpp"
+#include "session/tokens.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -36,6 +37,14 @@ bool is_own_error(const Error &error)
 bool can_go_on(const Error &error)
 {
     return is_own_error(error) || dbr_outcome_is_applied(error.reason);
+}
+
+// Whether `text` ends the transaction that `first` has begun.
+bool ends(const sql::Text &first, const sql::Text &text)
+{
+    return text.kind == sql::Kind::commit || text.kind == sql::Kind::rollback ||
+           (text.kind == sql::Kind::release && first.kind == sql::Kind::savepoint &&
+            session::upper_case(text.savepoint) == session::upper_case(first.savepoint));
 }
 
 // Clients know some of rqlite's texts.
@@ -257,20 +266,24 @@ class Run : public std::enable_shared_from_this<Run>
             return false;
         }
         bool is_open = session_->in_transaction();
-        bool has_savepoint = // which is the transaction
-            began_at_ >= begin && all()[began_at_].text->kind == Kind::savepoint;
-        bool has_begin = false;
+        const sql::Text *first = is_open ? all()[began_at_].text.get() : nullptr;
         for (std::size_t i = failed; i < end; i++) {
-            Kind kind = all()[i].text->kind;
-            bool ends = kind == Kind::commit || kind == Kind::rollback ||
-                        (kind == Kind::release && has_savepoint);
-            if (ends && is_open && !has_begin) {
-                Kind next = all()[end].text->kind;
-                return next != Kind::rollback && next != Kind::rollback_to;
+            const sql::Text &text = *all()[i].text;
+            bool begins = text.kind == Kind::begin || text.kind == Kind::savepoint;
+            if (is_open && text.kind == Kind::begin) {
+                return false; // it fails, and the COMMIT is its own
             }
-            has_begin = !ends && (has_begin || kind == Kind::begin);
+            if (first != nullptr && ends(*first, text)) {
+                if (is_open) {
+                    Kind next = all()[end].text->kind;
+                    return next != Kind::rollback && next != Kind::rollback_to;
+                }
+                first = nullptr;
+            } else if (first == nullptr && begins) {
+                first = &text;
+            }
         }
-        return has_begin && !is_open;
+        return !is_open && first != nullptr;
     }
 
     // ---- Groups

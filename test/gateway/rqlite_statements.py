@@ -174,15 +174,23 @@ class StatementTests(RqliteCase):
                 first, *rest = self.errors("/db/request", [text, *later])
                 self.assertEqual(first, UNIQUE)
                 self.assertEqual([(one or "")[:7] for one in rest], ["not run"] * len(later))
-        skips_begin = "INSERT INTO t(id) VALUES (1); BEGIN"
-        self.errors("/db/request", [skips_begin, insert(4), "ROLLBACK"])
+        bad = "INSERT INTO t(id) VALUES (1)"
+        for body in (
+            [f"{bad}; BEGIN", insert(4), "ROLLBACK"],
+            [f"{bad}; SAVEPOINT a", insert(4), "ROLLBACK TO a", "RELEASE a"],
+            ["SAVEPOINT a", f"{bad}; RELEASE A", insert(4), "SELECT 1"],
+        ):
+            errors = self.errors("/db/request", body)
+            self.assertIn("not run", errors[body.index(insert(4))] or "")
         self.assertEqual(self.rows("SELECT id FROM t"), [[1]])
         nested = f"SAVEPOINT s; {half}; RELEASE s"
         body = [f"BEGIN; {half}; COMMIT", "ROLLBACK", insert(3), "BEGIN", nested, "COMMIT"]
         self.assertEqual(
             self.errors("/db/request", body), [UNIQUE, None, None, None, UNIQUE, None]
         )
-        self.assertEqual(self.rows("SELECT id FROM t"), [[1], [2], [3]])
+        body = [f"SAVEPOINT a; SAVEPOINT b; {bad}; RELEASE b", insert(4), "RELEASE a"]
+        self.assertEqual(self.errors("/db/request", body), [UNIQUE, None, None])
+        self.assertEqual(self.rows("SELECT id FROM t"), [[1], [2], [3], [4]])
 
     def test_errors_of_the_cluster_are_items(self) -> None:
         self.execute(TABLE)
