@@ -159,7 +159,7 @@ void CsvColumn::look_for_lost_digits(const std::string &text, size_t line)
 {
     bool converts = affinity == Affinity::numeric || affinity == Affinity::real;
     bool has_zeros = text.size() > 1 && text[0] == '0' && is_code(text);
-    if (text.size() < 16 && !has_zeros) { // a double keeps 15 digits
+    if (text.size() < 16 && !has_zeros && !is_searched) { // a double keeps 15 digits
         return;
     }
     for (char mark : {'.', ','}) {
@@ -170,8 +170,10 @@ void CsvColumn::look_for_lost_digits(const std::string &text, size_t line)
         bool is_wide = integer && (*integer > exact_integer || *integer < -exact_integer);
         bool is_rounded =
             number && !number->is_exact && (converts || !number->is_too_long);
-        if (reading.changed_line == 0 && (is_rounded || (has_zeros && converts) ||
-                                          (is_wide && affinity == Affinity::real))) {
+        bool is_respelled = is_searched && number && cell_text(number->value) != text;
+        if (reading.changed_line == 0 &&
+            (is_rounded || is_respelled || (has_zeros && converts) ||
+             (is_wide && affinity == Affinity::real))) {
             reading.changed_line = line;
             reading.changed = text.substr(0, 100);
         }
@@ -266,7 +268,7 @@ std::string note_of(const CsvColumn &column, CsvType type, char mark)
                         type == CsvType::real || type == CsvType::integer;
     if (reading.changed_line > 0 && is_converted) {
         return begin(reading.changed_line, reading.changed) +
-               "which loses digits as a number: a TEXT column would keep them";
+               "which loses digits as a number: to keep them, load it into a TEXT column";
     }
     if (column.missing_line > 0 && type != CsvType::text && type != CsvType::unknown) {
         return begin(column.missing_line, column.missing) + "which is NULL among numbers";

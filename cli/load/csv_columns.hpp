@@ -40,6 +40,7 @@ class CsvColumn
     std::string name;
     CsvType declared;
     Affinity affinity;
+    bool is_searched = false; // then 1.10 is not 1.1
     bool has_value = false;
 
     // How the values read when '.' or when ',' is the decimal mark.

@@ -122,12 +122,26 @@ class Parser
             return std::nullopt;
         }
         bool is_kept = !is_integer && is_exact(real, plain_);
-        bool is_too_long = !is_kept && digits_ > exact_digits;
+        bool is_too_long = digits_ > exact_digits && (is_integer || !prints_as(real));
         if (has_exponent_ && real == std::floor(real) && std::abs(real) < exact_limit) {
             // for example 1.2E+01 from a spreadsheet
             return CsvNumber{static_cast<std::int64_t>(real), is_kept, is_too_long};
         }
         return CsvNumber{real, is_kept, is_too_long};
+    }
+
+    // Whether the double is printed with the digits of this number.
+    bool prints_as(double real) const
+    {
+        char text[400];
+        auto end =
+            std::to_chars(text, text + sizeof text, real, std::chars_format::fixed);
+        std::string digits = plain_;
+        if (!has_exponent_) { // 1.50 is 1.5, and 2.0 is 2
+            digits.erase(digits.find_last_not_of('0') + 1);
+            digits.erase(digits.find_last_not_of('.') + 1);
+        }
+        return end.ec == std::errc() && digits == std::string(text, end.ptr);
     }
 
     std::string_view text_; // the text that was not read yet

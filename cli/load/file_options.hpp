@@ -9,8 +9,9 @@ namespace cli
 
 struct DeclaredColumn {
     std::string name;
-    std::string type;        // as in CREATE TABLE
-    std::string default_sql; // "": it has no default
+    std::string type;         // as in CREATE TABLE
+    std::string default_sql;  // "": it has no default
+    bool is_searched = false; // by a full-text index
 };
 
 // datatype3.html, 3.1. INTEGER counts as `numeric`, and BLOB and ANY as `none`.

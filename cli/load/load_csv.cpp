@@ -131,6 +131,7 @@ class CsvLoader
             columns_.push_back(
                 there ? CsvColumn(name, declared_type(*there), affinity_of(*there))
                       : CsvColumn(name));
+            columns_.back().is_searched = there && there->is_searched;
         }
     }
 

@@ -86,7 +86,6 @@ bool is_searched(std::string_view create, const std::string &column)
     return is_full_text;
 }
 
-// A full-text index cannot declare TEXT, and 1.10 must not become 1.1 in it.
 std::vector<DeclaredColumn> declared_columns(const debros::Sql &target,
                                              const std::string &table)
 {
@@ -97,9 +96,8 @@ std::vector<DeclaredColumn> declared_columns(const debros::Sql &target,
     std::vector<DeclaredColumn> columns;
     for (const auto &row : target.query({sql, {table}}).get()) {
         const std::string &name = row[0].as<std::string>();
-        bool is_text = is_searched(row[3].as<std::string>(), name);
-        columns.push_back({name, is_text ? "ANY" : row[1].as<std::string>(),
-                           row[2].as<std::string>()});
+        columns.push_back({name, row[1].as<std::string>(), row[2].as<std::string>(),
+                           is_searched(row[3].as<std::string>(), name)});
     }
     return columns;
 }

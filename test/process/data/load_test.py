@@ -81,9 +81,9 @@ class Load(ClusterCase):
         lost, fraction, long = "loses digits", "1234.123456789012345678", "89490200001234567891"
         self.assertIn(lost, self.load("new.csv", f"v\n{fraction}\n0.5\n"))
         self.assertEqual(self.rows("SELECT v FROM new"), [[float(fraction)], [0.5]])
-        said = self.load("kept.csv", f"a,b,c\n{long},{0.1:.18e},{19.99:.20f}\n")
+        said = self.load("kept.csv", f"z,a,b,c\n1234567890123456.25,{long},{0.1:.18e},{19.99:.20f}\n")
         self.assertEqual((self.rows("SELECT * FROM kept"), lost in said),
-                         ([[long, 0.1, 19.99]], False))
+                         ([["1234567890123456.25", long, 0.1, 19.99]], False))
         for n, declared in enumerate(("BIGINT", "REAL", "UUID", "TEXT", "")):
             self.load("t.sql", f"CREATE TABLE t{n}(v {declared})")
             for value in fraction, long, "01234", "9007199254740993":
@@ -91,14 +91,16 @@ class Load(ClusterCase):
                 stored = self.rows(f"SELECT v FROM t{n} ORDER BY rowid DESC")[0][0]
                 self.assertEqual(lost in said, str(stored) != value, (declared, value))
 
-    def test_columns_for_text_keep_it(self) -> None:
-        self.load("t.sql", """CREATE TABLE t(v DECIMAL_TEXT, "a n");
+    def test_columns_for_text_keep_it_or_get_a_note(self) -> None:
+        self.load("t.sql", """CREATE TABLE t(v DECIMAL_TEXT);
             CREATE VIRTUAL TABLE f USING fts5(v, "a n" UNINDEXED);
             CREATE VIRTUAL TABLE g USING fts4(v, "a n", notindexed="a n");""")
-        for table in "t", "F", "g":
-            self.load(f"{table}.csv", "v,a n\n1.10,1.10\ntrue,2\nNA,NA\n")
-            self.assertEqual(self.rows(f"SELECT * FROM {table}"),
-                             [["1.10", 1.1], ["true", 2], ["NA", None]])
+        self.load("t.csv", "v\n1.10\ntrue\nNA\n")
+        self.assertEqual(self.rows("SELECT v FROM t"), [["1.10"], ["true"], ["NA"]])
+        for table in "F", "g":
+            said = self.load(f"{table}.csv", "v,a n\n2,1.50\n1.10,2\n")
+            self.assertEqual(re.findall("line .*, which loses", said),
+                             ["line 3: v is '1.10', which loses"])
 
     def test_a_script_is_no_csv(self) -> None:
         dump = "PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\nCREATE TABLE t(a);\nCOMMIT;\n"
