@@ -173,6 +173,9 @@ std::string start_hint(const std::string &dir)
 static void warn_if_another_folder(const std::string &node, const Options &options)
 {
     std::error_code error;
+    if (!std::filesystem::is_regular_file(options.config, error)) {
+        return; // a pipe can be read only once
+    }
     std::string folder =
         client_configuration(options.config, options.assigned).entry(Key::data_dir).text;
     if (!folder.empty() && !std::filesystem::equivalent(folder, node, error)) {
