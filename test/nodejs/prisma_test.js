@@ -105,6 +105,7 @@ test('in raw SQL, only a Decimal in a division is a REAL', async () => {
       40 / ${four} whole, price / ${4} plain, ${four} / 8 < 1 less
     FROM card WHERE name = ${four} AND price / ${four} > 2 LIMIT ${four} OFFSET ${0}`,
   [{ 'text': '?4', 'price/?': 2.5, 'part': 2.5, 'whole': 10n, 'plain': 2n, 'less': 1n }]);
+  assert.deepEqual(await db.$queryRaw`SELECT 10 / ${four} part -- why?`, [{ part: 2.5 }]);
   assert.deepEqual(await db.$queryRawUnsafe('SELECT typeof(?1) type, 8 / ? part', four, four),
     [{ type: 'integer', part: 2n }]);
 });

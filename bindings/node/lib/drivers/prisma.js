@@ -41,7 +41,7 @@ function keepFractions({ sql, args, argTypes }, values) {
   const reals = [...values];
   let count = 0;
   const text = sql.replace(PARAMETER, (token, column, before, after) => {
-    const i = token.endsWith('?') ? count++ : -1;
+    const i = token.endsWith('?') && !/^(--|\/\*)/.test(token) ? count++ : -1;
     if (!['decimal', 'float'].includes(argTypes[i]?.scalarType)) {
       return token;
     }
