@@ -265,7 +265,7 @@ static void recover_from_a_newer_folder(uint64_t seed)
 static void all_members_go_on_with_one_history(void **state)
 {
     (void)state;
-    seeds_run(recover_from_the_copy, 12);
+    seeds_run(recover_from_the_copy, 20);
 }
 
 static void a_copy_that_joins_does_not_lead(void **state)
