@@ -200,8 +200,13 @@ class Trial:
         now = f"{datetime.now(UTC):%FT%T}.999Z"
         eventually(self.command, "archive", "status", *self.archive, "--until", now)
         self.command("archive", "verify", *self.archive)
+
+    def have_all_worked(self) -> bool:
+        """The faults can be over before a user has waited for a lock a few times."""
+        self.steps()  # raises the error of a user that has failed
         idle = [user.name for user in self.users if user.steps <= 5]
         assert not idle, f"{idle} made no progress"
+        return True
 
     def faults(self) -> list[Callable[[], None]]:
         of_several = [self.cut_one, self.restart_one, self.pause_one, self.hand_over]
@@ -218,6 +223,7 @@ class Trial:
         for fault in self.dice.choices(self.faults(), k=faults):
             self.go_on()
             self.suffer(fault)
+        eventually(self.have_all_worked)
         self.ends.set()
         for task in self.tasks:
             task.result()
