@@ -175,3 +175,10 @@ uint64_t dbr_tx_digest(int status, int reason, const debros_result *result)
     memcpy(&digest, bytes, sizeof(digest));
     return digest;
 }
+
+uint64_t dbr_tx_digest_with(uint64_t digest, const char *text)
+{
+    debros_result of = {
+        .last_insert_id = (int64_t)digest, .columns = &text, .n_columns = 1};
+    return dbr_tx_digest(0, 0, &of);
+}

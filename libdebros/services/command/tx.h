@@ -97,5 +97,7 @@ const char *dbr_tx_loss_words(int reason);
 
 /* Of all that the caller sees of a statement. A failed one has an empty `result`. */
 uint64_t dbr_tx_digest(int status, int reason, const debros_result *result);
+/* One that also covers `text`. */
+uint64_t dbr_tx_digest_with(uint64_t digest, const char *text);
 
 #endif

@@ -165,6 +165,38 @@ static void an_insert_id_conflicts_only_if_it_was_seen(void **state)
     }
 }
 
+static void the_id_0_is_a_result_too(void **state)
+{
+    static const char upsert[] =
+        "INSERT INTO u(name) VALUES('a') ON CONFLICT DO UPDATE SET n = n + 1";
+    (void)state;
+    OK(harness_exec(node, "CREATE TABLE u(name UNIQUE, n DEFAULT 0)"));
+    for (unsigned i = 0; i < 4; i++) {
+        bool is_hidden = (i & 1) != 0;
+        bool inserts_now = (i & 2) != 0;
+        OK(harness_exec(node, "REPLACE INTO u VALUES('a', 0)"));
+        debros_tx tx = begin(0);
+        OK(run_with(tx, is_hidden ? DEBROS_TX_NO_INSERT_ID : 0, upsert));
+        OK(harness_exec(node, inserts_now ? "DELETE FROM u" : "UPDATE u SET n = 7"));
+        assert_int_equal(commit(tx), inserts_now && !is_hidden ? DEBROS_ECONFLICT : 0);
+    }
+}
+
+static void it_matters_which_constraint_has_failed(void **state)
+{
+    (void)state;
+    OK(harness_exec(node, "CREATE TABLE u(name UNIQUE, mail UNIQUE, n)"));
+    OK(harness_exec(node, "INSERT INTO u VALUES('a', 'x', 0)"));
+    for (int is_other = 0; is_other < 2; is_other++) {
+        debros_tx tx = begin(0);
+        assert_int_equal(run(tx, "INSERT INTO u VALUES('a', 'b', 0)"), DEBROS_ESQL);
+        OK(run(tx, "UPDATE t SET v = v + 1"));
+        OK(harness_exec(node, is_other ? "UPDATE u SET name = 'y', mail = 'b'"
+                                       : "UPDATE u SET n = 1"));
+        assert_int_equal(commit(tx), is_other ? DEBROS_ECONFLICT : 0);
+    }
+}
+
 static void random_numbers_and_the_time_are_the_same_in_each_replay(void **state)
 {
     (void)state;
@@ -506,6 +538,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_failed_read_alone_is_no_conflict, up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(an_insert_id_conflicts_only_if_it_was_seen, up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(the_id_0_is_a_result_too, up, tear_down),
+        cmocka_unit_test_setup_teardown(it_matters_which_constraint_has_failed, up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(
             random_numbers_and_the_time_are_the_same_in_each_replay, up, tear_down),

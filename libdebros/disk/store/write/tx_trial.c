@@ -5,6 +5,7 @@
 #include "base/detail.h"
 #include "base/reader.h"
 #include "command/description.h"
+#include "command/token.h"
 #include "db/dedup/dedup.h"
 #include "db/pragma.h"
 #include "db/temp.h"
@@ -116,6 +117,23 @@ static int run_statement(struct trial *t, size_t i, struct dbr_rows *rows,
     return rows->failed ? fail(t, DEBROS_ENOMEM, "out of memory for the result") : 0;
 }
 
+/* Members before 0.10.39 know only the plain digest, so it stays wherever it says all. */
+static uint64_t digest_of(const struct trial *t, size_t i, const debros_result *result,
+                          bool shows_id)
+{
+    uint64_t plain = dbr_tx_digest(t->run.err, t->run.reason, result);
+    if (t->run.err == DEBROS_ESQL && (t->run.reason & 0xff) == SQLITE_CONSTRAINT) {
+        return dbr_tx_digest_with(plain, t->run.detail); /* which one has failed */
+    }
+    if (shows_id && result->rows_affected != 0 && result->last_insert_id == 0) {
+        struct dbr_sql_token verb = dbr_sql_verb(t->statements[i].sql);
+        if (dbr_sql_token_is(verb, "INSERT") || dbr_sql_token_is(verb, "REPLACE")) {
+            return dbr_tx_digest_with(plain, "0"); /* a hidden id is 0 too */
+        }
+    }
+    return plain;
+}
+
 /* ---- Replay ------------------------------------------------------------------------ */
 
 static bool is_same(const struct trial *t, size_t i, debros_result *result,
@@ -128,7 +146,7 @@ static bool is_same(const struct trial *t, size_t i, debros_result *result,
         (t->run.err == DEBROS_EACCES || dbr_pragma_question(text, sql) != sql)) {
         return true;
     }
-    if (dbr_tx_digest(t->run.err, t->run.reason, result) == digest) {
+    if (digest_of(t, i, result, true) == digest) {
         return true;
     }
     result->last_insert_id = 0;
@@ -281,7 +299,7 @@ static int run_new(struct trial *t, uint64_t state, struct dbr_sql_reply *reply)
         if (t->head.hides_insert_id) {
             results[n].last_insert_id = 0;
         }
-        dbr_buf_le64(&digests, dbr_tx_digest(t->run.err, t->run.reason, &results[n]));
+        dbr_buf_le64(&digests, digest_of(t, i, &results[n], !t->head.hides_insert_id));
         dbr_shadow_note(t->shadow, &t->statements[i], &t->run, &results[n]);
     }
     for (; t->describes && t->run.err == 0 && n <= n_new; n++) {
