@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "command/feature_gates.h"
 #include "command/token.h"
 
 #define DEPTH_MAX 100 /* of parentheses that are looked into */
@@ -30,6 +31,7 @@ struct scan {
     int depth;
     struct dbr_subsec_forms subsec;
     size_t n_loose; /* texts 'subsec' that are not an argument of a date function */
+    bool is_exact;  /* it reads as SQLite does; old entries depend on less */
     struct dbr_schema_dates *out;
 };
 
@@ -42,10 +44,15 @@ static bool is_string(struct dbr_sql_token token)
     return *token.at == '\'' || *token.at == '"';
 }
 
+static struct dbr_sql_token peek(const struct scan *s)
+{
+    return dbr_sql_token_exact(s->is_exact ? dbr_sql_token(s->at).at : s->at);
+}
+
 /* False: the text has ended. */
 static bool next_token(struct scan *s)
 {
-    struct dbr_sql_token token = dbr_sql_token_exact(s->at);
+    struct dbr_sql_token token = peek(s);
     s->token = token;
     s->at = token.at + token.len;
     s->text[0] = '\0';
@@ -65,7 +72,7 @@ static bool is_word(struct dbr_sql_token token, const char *word)
 /* Moves behind the word, if it is the next one. */
 static bool take_word(struct scan *s, const char *word)
 {
-    struct dbr_sql_token token = dbr_sql_token_exact(s->at);
+    struct dbr_sql_token token = peek(s);
     if (!is_word(token, word)) {
         return false;
     }
@@ -142,7 +149,12 @@ static void end_call(struct scan *s)
 static enum dbr_date_function date_function(const struct scan *s)
 {
     enum dbr_date_function function = DBR_DATE_DATE;
-    while (function < DBR_DATE_FUNCTIONS && !is_word(s->token, dbr_date_name(function))) {
+    struct dbr_sql_token name = s->token;
+    if (s->is_exact && name.type == DBR_TOKEN_QUOTED && name.len >= 2) {
+        name.at++;
+        name.len -= 2;
+    }
+    while (function < DBR_DATE_FUNCTIONS && !is_word(name, dbr_date_name(function))) {
         function++;
     }
     return function;
@@ -166,6 +178,7 @@ static void look_at_text(struct scan *s, bool is_kept, bool is_table)
     struct frame outside = {.is_kept = is_kept};
     enum dbr_date_function function = DBR_DATE_FUNCTIONS; /* of the word before */
     bool is_as = false;
+    bool names_table = false; /* the next word */
     int too_deep = 0;
     while (next_token(s)) {
         struct frame *frame = s->depth > 0 ? &s->frames[s->depth - 1] : &outside;
@@ -194,15 +207,17 @@ static void look_at_text(struct scan *s, bool is_kept, bool is_table)
         }
         is_table =
             is_table && !(s->depth == 0 && begins_query(s)); /* TABLE t AS SELECT */
-        function =
-            s->token.type == DBR_TOKEN_WORD ? date_function(s) : DBR_DATE_FUNCTIONS;
+        function = names_table ? DBR_DATE_FUNCTIONS : date_function(s);
+        names_table = s->is_exact && is_kept && is_word(s->token, "ON");
         is_as = is_word(s->token, "AS");
     }
 }
 
-void dbr_schema_dates(const char *sql, struct dbr_schema_dates *out)
+void dbr_schema_dates(const char *sql, uint32_t level, struct dbr_schema_dates *out)
 {
-    struct scan s = {.at = dbr_sql_skip_blanks(sql), .out = out};
+    struct scan s = {.at = dbr_sql_skip_blanks(sql),
+                     .is_exact = dbr_level_runs_only_on_leader(level),
+                     .out = out};
     *out = (struct dbr_schema_dates){0};
     if (take_word(&s, "ALTER")) {
         look_at_text(&s, false, take_word(&s, "TABLE"));
