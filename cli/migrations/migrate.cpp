@@ -71,6 +71,28 @@ std::vector<AppliedMigration> history_of(const debros::Sql &sql)
     return history;
 }
 
+// Whether it has the statement `PRAGMA user_version = version`.
+bool sets_version(const Migration &file, std::int64_t version)
+{
+    for (const ScriptStatement &statement : split_script(file.text)) {
+        std::string_view rest = statement.sql;
+        auto next = [&rest] { return session::unquoted(session::take_token(rest)); };
+        if (!session::is_keyword(next(), "PRAGMA")) {
+            continue;
+        }
+        SqlToken name = next();
+        if (session::is_keyword(name, "MAIN") && next().text == ".") {
+            name = next();
+        }
+        if (session::is_keyword(name, "USER_VERSION") &&
+            session::is_one_of(next(), {"=", "("}) &&
+            next().text == std::to_string(version)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 // Without the number of the statement, because it also counts our own statements; the
 // line is more useful.
 std::string error_text(const debros::Error &error)
@@ -136,12 +158,21 @@ std::vector<MigrationStep> Migrator::steps() const
 // data.
 void Migrator::check_others() const
 {
-    if (!history_of(sql_).empty()) {
-        return;
+    std::string evidence;
+    auto version = sql_.query("PRAGMA user_version").get()[0][0].as<std::int64_t>();
+    for (const Migration &file : files_) {
+        if (version != 0 && sets_version(file, version)) {
+            evidence = "user_version " + std::to_string(version) + ", which " +
+                       file.file + " sets";
+        }
     }
     for (const auto &row : sql_.query(other_tables).get()) {
+        evidence = "table " + row[0].as<std::string>();
+    }
+    // The history is read last: the evidence can be the work of another operator.
+    if (!evidence.empty() && history_of(sql_).empty()) {
         throw Failure(exit_conflict,
-                      "because of its table " + row[0].as<std::string>() +
+                      "because of its " + evidence +
                           ", another tool seems to have applied migrations to this "
                           "namespace: give the number of the last one with --baseline, "
                           "so that it and earlier ones do not run (0: all run)");

@@ -226,6 +226,27 @@ class Migrate(ClusterCase):
         self.assertEqual(self.cell("SELECT count(*) FROM pragma_table_info('more')"), "1")
         self.assertEqual(self.states(), [])
 
+    def test_a_history_in_user_version(self):
+        self.write("1_users.sql", "DROP TABLE IF EXISTS users; CREATE TABLE users(a);"
+                                  "PRAGMA user_version = 1;")
+        self.write("2_more.sql", "CREATE TABLE more(a); pragma main.user_version(2)")
+        script = "CREATE TABLE users(a); INSERT INTO users VALUES (1); PRAGMA user_version = {};"
+        for version, file in (2, "2_more.sql"), (1, "1_users.sql"):
+            done = self.cluster.run(1, "tx", "-", "-n", self._testMethodName,
+                                    stdin="DROP TABLE IF EXISTS users;" + script.format(version))
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.fails(self.migrate(), 6, f"user_version {version}", file, "--baseline")
+        self.assertEqual(self.states("--baseline", "1"), ["applied", "applied"])
+        self.assertEqual(self.cell("SELECT count(*) FROM users"), "1")
+        self.assertEqual(self.states(), [])
+
+    def test_a_user_version_that_no_file_sets_is_no_history(self):
+        self.write("1_users.sql", "CREATE TABLE users(a); PRAGMA user_version = 17;")
+        done = self.cluster.run(1, "tx", "-", "-n", self._testMethodName,
+                                stdin="CREATE TABLE old(a); PRAGMA user_version = 1;")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.states(), ["applied"])
+
     def test_a_file_that_fails(self):
         self.write("1_a.sql", "CREATE TABLE a(b);")
         self.write("2_b.sql", "INSERT INTO a VALUES (1);\n\nINSERT INTO\n c VALUES (1);")
