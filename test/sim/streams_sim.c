@@ -1,9 +1,10 @@
 /* A stream under faults and moves (trial.h). All nodes append orders, some of them twice.
  * Workers take them, and are often too slow. Each writes an invoice, a mail and the
- * acknowledgement in one transaction. A reader follows the orders.
+ * acknowledgement in one transaction. Some take a batch, and see only its first order.
+ * A reader follows the orders.
  *
  * No confirmed order is lost, numbers follow real time, and never change. Each order gets
- * exactly one invoice and one mail, or else it is dead. */
+ * exactly one invoice and one mail, or else it is dead. No last attempt is shared. */
 #include <stdio.h>
 
 #include "frame/frame.h"
@@ -13,6 +14,7 @@
 #define ORDERS      4000
 #define WORKERS     4
 #define ACK_WAIT_MS 300
+#define ATTEMPTS    3
 #define SCRIPT_SIZE 512
 
 enum step { TAKE, FETCH, BILL };
@@ -138,6 +140,17 @@ static void on_read(struct sim_trial *t, const struct sim_call *call, int status
 
 /* ---- Workers ----------------------------------------------------------------------- */
 
+static void check_attempts(struct sim_trial *t, const debros_result *taken)
+{
+    for (size_t i = 0; taken->n_rows > 1 && i < taken->n_rows; i++) {
+        const debros_value *row = &taken->cells[i * DBR_TAKEN_COLUMNS];
+        if (row[DBR_MESSAGE_ATTEMPT].as.integer == ATTEMPTS) {
+            sim_fail(&t->w, "the message %d has shared its last attempt",
+                     (int)row[DBR_MESSAGE_SEQ].as.integer);
+        }
+    }
+}
+
 static void on_work(struct sim_trial *t, const struct sim_call *call, int status)
 {
     struct shop *s = t->data;
@@ -147,11 +160,13 @@ static void on_work(struct sim_trial *t, const struct sim_call *call, int status
     w->is_busy = false;
     w->step = TAKE;
     if (step == TAKE && result != NULL && result->rows_affected > 0) {
-        (void)snprintf(w->script, SCRIPT_SIZE, "@stream.taken orders billing %lld 1 %lld",
-                       (long long)call->id, (long long)result->last_insert_id);
+        (void)snprintf(w->script, SCRIPT_SIZE,
+                       "@stream.taken orders billing %lld %d %lld", (long long)call->id,
+                       (int)result->rows_affected, (long long)result->last_insert_id);
         w->index = call->op->request.sql->index;
         w->step = FETCH;
     } else if (step == FETCH && result != NULL && result->n_rows > 0) {
+        check_attempts(t, result);
         debros_bytes receipt = result->cells[DBR_MESSAGE_RECEIPT].as.bytes;
         (void)snprintf(w->script, SCRIPT_SIZE,
                        "INSERT INTO invoice VALUES (%d)\n"
@@ -174,8 +189,8 @@ static void work(struct sim_trial *t, struct worker *w)
 {
     long long number = (long long)(dbr_rng_u64(&t->rng) >> 1U);
     if (w->step == TAKE) {
-        (void)snprintf(w->script, SCRIPT_SIZE, "@stream.take orders billing %lld 1",
-                       number);
+        (void)snprintf(w->script, SCRIPT_SIZE, "@stream.take orders billing %lld %d",
+                       number, number % 4 == 0 ? 3 : 1);
     }
     struct sim_call *call =
         call_with(t, w->step == FETCH ? DBR_REQUEST_QUERY : DBR_REQUEST_EXEC, w->script);
@@ -227,9 +242,9 @@ static void set_up_or_read(struct sim_trial *t)
     if (!s->is_ready) {
         (void)snprintf(script, sizeof(script),
                        "@stream.create orders 0 -\n@stream.create mails - 5\n"
-                       "@consumer orders billing - %d 3 6\n"
+                       "@consumer orders billing - %d %d 6\n"
                        "CREATE TABLE IF NOT EXISTS invoice(n)",
-                       ACK_WAIT_MS);
+                       ACK_WAIT_MS, ATTEMPTS);
         cb = on_setup;
     } else if (takes_orders(t) || s->n_appending > 0 || sim_trial_pick(t, 2) == 0) {
         (void)snprintf(script, sizeof(script), "@stream.read orders %d 50 9999",

@@ -41,7 +41,7 @@ static struct model {
 } m;
 
 static struct {
-    int gaps, dead, stale, late, duplicates, spared;
+    int gaps, dead, stale, late, duplicates, spared, alone;
 } seen;
 
 static int pick(int n)
@@ -244,9 +244,12 @@ static void take(int i)
             m.n_dead++;
             m.sum_dead += seq;
         } else if (is_due || (d->fate == WAITING && count(c, OUT) < c->max_pending)) {
-            if (n == max) {
+            bool is_last = is_due && d->attempt + 1 == c->attempts;
+            if (n == max || (is_last && n > 0)) {
                 break;
             }
+            seen.alone += is_last && max > 1;
+            max = is_last ? 1 : max;
             assert_true(n < rows->n_rows);
             deliver(c, seq, &rows->cells[n++ * DBR_TAKEN_COLUMNS]);
         }
@@ -371,7 +374,7 @@ static void a_stream_does_what_the_model_does(void **state)
         (void)down(state);
     }
     assert_true(n < 4 || (seen.gaps && seen.dead && seen.stale && seen.late &&
-                          seen.duplicates && seen.spared));
+                          seen.duplicates && seen.spared && seen.alone));
 }
 
 /* ---- Clocks that fall -------------------------------------------------------------- */

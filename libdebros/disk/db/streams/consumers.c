@@ -194,8 +194,12 @@ static bool take_due(struct dbr_stream_work *w, struct take *t)
         seq = dbr_stream_number(w, 0);
         int64_t bytes = dbr_stream_number(w, 1);
         int64_t gap = dbr_stream_number(w, 3);
-        bool is_dead = c->attempts > 0 && dbr_stream_number(w, 2) >= c->attempts &&
-                       has_room(w, t, bytes);
+        int64_t attempt = dbr_stream_number(w, 2) + 1;
+        bool is_dead = c->attempts > 0 && attempt > c->attempts && has_room(w, t, bytes);
+        /* The last attempt is alone, so that no other message can make it fail. */
+        if (attempt == c->attempts) {
+            t->taken.max = t->taken.n > 0 ? t->taken.n : 1;
+        }
         if (!add(is_dead ? &t->dead : &t->taken, seq, bytes)) {
             return false;
         }
