@@ -11,6 +11,10 @@
 #include "command/token.h"
 #include "command/types.h"
 
+/* An action of sqlite/changes.sed: INSERT OR IGNORE into a table "debros_*". With the
+ * answer SQLITE_IGNORE, a row that breaks CHECK or NOT NULL is an error all the same. */
+#define SKIP_WRONG_ROWS 100
+
 static int refuse(struct dbr_db *db, const char *what, const char *why)
 {
     if (db->refusal[0] == '\0') {
@@ -317,6 +321,10 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
     if (db->keeps_schema) {
         db->stopped = true;
         return SQLITE_DENY;
+    }
+    if (action == SKIP_WRONG_ROWS) {
+        bool is_stream = strcmp(schema, "main") == 0 && dbr_streams_has_messages(db, a);
+        return is_stream ? SQLITE_IGNORE : SQLITE_OK;
     }
     if (action == SQLITE_INSERT) {
         db->trigger_inserts = db->trigger_inserts || inner != NULL;

@@ -169,6 +169,49 @@ static void sql_has_the_topics_and_ids_of_the_calls(void **state)
     assert_rows(MESSAGES, "1|one;2|two;3|3;4|4");
 }
 
+static void or_ignore_skips_only_duplicates(void **state)
+{
+    (void)state;
+    static const char *const wrong[] = {"'', NULL, zeroblob(1048577)",
+                                        "hex(zeroblob(513)), NULL, 0",
+                                        "'', hex(zeroblob(513)), 0",
+                                        "x'00', NULL, 0",
+                                        "'', x'00', 0",
+                                        "'', NULL, NULL",
+                                        "NULL, NULL, 0"};
+    if (sqlite3_libversion_number() < 3053000 ||
+        sqlite3_compileoption_used("ENABLE_UNLOCK_NOTIFY")) {
+        skip(); /* the system's SQLite */
+    }
+    must(SETUP "\nCREATE TABLE debros_stream_x(a NOT NULL CHECK(a > 0))");
+    for (size_t i = 0; i < DBR_COUNT(wrong); i++) {
+        const char *rows =
+            TEXT("(topic, id, payload) VALUES ('', '', 0), (%s)", wrong[i]);
+        is_writer = false;
+        must(TEXT("DROP TRIGGER IF EXISTS g\nCREATE TRIGGER g AFTER INSERT ON invoice "
+                  "WHEN NEW.n = 1 BEGIN " INSERT "%s; END",
+                  rows));
+        is_writer = true;
+        int reason = fails(TEXT(INSERT "%s", rows), DEBROS_ESQL);
+        assert_int_equal(
+            fails(TEXT("INSERT OR IGNORE INTO debros_stream_s%s", rows), DEBROS_ESQL),
+            reason);
+        fails("INSERT OR IGNORE INTO invoice VALUES (1)", DEBROS_ESQL);
+    }
+    must("INSERT OR IGNORE INTO debros_stream_s(id, payload) VALUES ('a', 0), ('b', 3)\n"
+         "INSERT OR IGNORE INTO debros_stream_x VALUES (NULL), (0)\n"
+         "INSERT OR IGNORE INTO invoice VALUES (NULL)");
+    assert_rows(MESSAGES, "1|one;2|two;3|3");
+}
+
+static void or_ignore_skips_no_large_row_change(void **state)
+{
+    (void)state;
+    must(SETUP "\n@stream.capture s invoice 1\n"
+               "INSERT OR IGNORE INTO invoice VALUES (zeroblob(1048577))");
+    assert_rows("SELECT seq FROM debros_stream_s WHERE payload LIKE '%omitted%'", "3");
+}
+
 static void retention_writes_to_no_table_of_a_user(void **state)
 {
     (void)state;
@@ -233,6 +276,24 @@ static void a_call_has_at_most_8_mib(void **state)
     clock_ms += DBR_STREAM_ACK_WAIT_MS;
     must("@stream.append s t - small");
     assert_int_equal(must("@stream.take s c 3 100")->rows_affected, 8);
+}
+
+/* The worker commits a whole take or nothing, wherever a bad message is in it. */
+static void only_bad_messages_of_a_batch_die(void **state)
+{
+    (void)state;
+    must("@stream.create s - -\n@consumer s c - - - -\n" MANY("20", "1"));
+    for (int take = 1; take < 30; take++) {
+        int64_t n = must(TEXT("@stream.take s c %d 20", take))->rows_affected;
+        assert_true(take >= DBR_STREAM_ATTEMPTS || n == 20);
+        must(TEXT("INSERT INTO debros_ack SELECT '1-' || seq || '-' || take FROM "
+                  "debros_pending WHERE take = %d AND take NOT IN (SELECT take FROM "
+                  "debros_pending WHERE seq IN (1, 7))",
+                  take));
+        clock_ms += DBR_STREAM_ACK_WAIT_MS;
+    }
+    assert_rows("SELECT substr(id, 1, 6) FROM debros_stream_s_dead", "c:1-1-;c:1-7-");
+    assert_rows("SELECT count(*) FROM debros_pending", "0");
 }
 
 static void the_limits_hold_but_stall_no_consumer(void **state)
@@ -391,10 +452,13 @@ int main(void)
         TEST(replace_deletes_no_message),
         TEST(only_a_capture_that_exists_can_end),
         TEST(sql_has_the_topics_and_ids_of_the_calls),
+        TEST(or_ignore_skips_only_duplicates),
+        TEST(or_ignore_skips_no_large_row_change),
         TEST(retention_writes_to_no_table_of_a_user),
         TEST(a_trigger_appends_and_acknowledges),
         TEST(a_new_leader_repeats_each_answer),
         TEST(a_call_has_at_most_8_mib),
+        TEST(only_bad_messages_of_a_batch_die),
         TEST(the_limits_hold_but_stall_no_consumer),
         TEST(the_work_does_not_grow_with_the_stream),
         TEST(an_earlier_level_has_no_streams),
