@@ -5,12 +5,15 @@ const { AsyncLocalStorage } = require('node:async_hooks');
 const { performance } = require('node:perf_hooks');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { classes, mayRunAgain } = require('./errors');
+const { Attempt, Attempts, MAX_NAMES, nameOf } = require('./late');
 const { FIRST_ATTEMPT_WITH_LEASE, mayWrite } = require('./modes');
+const { textsOf } = require('./params');
 const { entries } = require('./scope');
 
 const ATTEMPTS = 50;
 const MAX_PAUSE_MS = 256;
 const MAX_WAIT_MS = 2000; // for other transactions: a program can forget one
+const MAX_NESTED = 16; // a timer of an attempt can call retryOnConflict(), and so on for ever
 const MAX_CAUSES = 8; // a chain of causes can be a circle
 // The requests on keys and messages that have another effect when they are repeated.
 const WRITES = new Set(['kvCreate', 'kvCas', 'kvAdd', 'kvTake', 'kvCommit', 'streamAppend',
@@ -60,6 +63,10 @@ function openScopes() {
   return scope ? [...scope.outer, scope].filter(({ attempt }) => attempt > 0) : [];
 }
 
+/** The attempts that have started the caller's task, also those that have failed since. */
+const attemptsAround = () =>
+  running.getStore()?.attempts.filter(({ state }) => state !== 'succeeded') ?? [];
+
 /** When and where the caller asks for a write. */
 const originNow = () => ({ at: ++events, entries: entries() });
 
@@ -71,8 +78,9 @@ class Scope {
   writes = 0;
   isRepeated = false;
 
-  constructor(attempt) {
+  constructor(attempt, own) {
     this.attempt = attempt;
+    this.attempts = [...attemptsAround(), own].slice(-MAX_NESTED);
   }
 
   noteWrite(origin) {
@@ -94,6 +102,7 @@ class Scope {
     }
     this.transactions.forEach((one) => one.abandon());
     this.conflicts.forEach((one) => one.noteRetry());
+    this.attempts.at(-1).repeat();
     this.isRepeated = true;
     return true;
   }
@@ -106,6 +115,8 @@ class Scope {
 class Callers {
   isStoring = false;
   #scopes = openScopes();
+  #attempts = attemptsAround();
+  #names = new Set(); // of its writes
   #withOtherWrites = new Set(this.#scopes.filter(({ writes }) => writes > 0));
   #origin = originNow();
   #begunAt = Infinity;
@@ -125,6 +136,9 @@ class Callers {
   }
 
   noteRun(texts, entry) {
+    if (this.#attempts.length > 0 && this.#names.size < MAX_NAMES) {
+      texts.filter(mayWrite).forEach((text) => this.#names.add(nameOf(entry.ns, text)));
+    }
     if (this.#scopes.length > 0) {
       this.#hasWrites ||= texts.some(mayWrite);
       const hasContext = this.#origin.entries.includes(entry) && entries().includes(entry);
@@ -154,12 +168,14 @@ class Callers {
       throw new classes.StateError('the transaction was rolled back, because its function has run '
         + 'again: give each transaction its own retryOnConflict()', 'ESTATE');
     }
+    this.#attempts.forEach((one) => one.claim([...this.#names]));
     this.isStoring = this.#hasWrites;
   }
 
   noteConflict() {
     this.isStoring = false;
     this.#hasWrites = false;
+    this.#names.clear();
     this.#conflictAt ??= ++events;
     this.#scopes.forEach((scope) => scope.conflicts.add(this));
     this.noteEnd();
@@ -180,28 +196,44 @@ class Callers {
   }
 }
 
-/** For statements that commit by themselves. */
-function noteAutocommit(texts) {
-  const scopes = openScopes();
-  if (scopes.length > 0 && texts.some(mayWrite)) {
-    scopes.forEach((scope) => scope.noteWrite(originNow()));
+/** The names of what a request stores. The first text of a subject is its key, stream or topic. */
+function writesOf(method, [ns, subject]) {
+  if (method === 'exec' || method === 'run') {
+    return [...new Set(textsOf(subject))].filter(mayWrite).map((text) => nameOf(ns, text));
   }
+  const isText = (one) => typeof one === 'string' || Buffer.isBuffer(one);
+  return WRITES.has(method) ? [nameOf(ns, `${method} ${[subject].flat(2).find(isText)}`)] : [];
 }
 
-function noteRequest(method) {
-  if (WRITES.has(method)) {
+/** A promise for which a request must wait before noteRequest(); undefined: it need not wait. */
+function turnOf(method, args) {
+  const late = attemptsAround().filter(({ state }) => state === 'repeated');
+  const mustWait = late.length > 0 && (method === 'txBegin' || writesOf(method, args).length > 0);
+  return mustWait ? Promise.all(late.map((one) => one.turn())) : undefined;
+}
+
+function noteRequest(method, args) {
+  const attempts = attemptsAround();
+  const names = attempts.length > 0 ? writesOf(method, args) : [];
+  if (names.length > 0) {
+    attempts.forEach((one) => one.claim(names));
     openScopes().forEach((scope) => scope.noteWrite(originNow()));
   }
 }
 
 function retryOnConflict(work, options) {
+  const all = new Attempts();
   let isRepeatable;
   return retry((attempt) => {
-    const scope = new Scope(attempt);
+    const own = new Attempt(all);
+    const scope = new Scope(attempt, own);
     return running.run(scope, async () => {
       try {
-        return await work();
+        const result = await work();
+        own.state = 'succeeded';
+        return result;
       } catch (error) {
+        own.state = 'failed';
         const isLast = attempt === (options?.attempts ?? ATTEMPTS);
         isRepeatable = !isLast && isConflict(error) && await scope.prepareRetry();
         throw error;
@@ -210,7 +242,7 @@ function retryOnConflict(work, options) {
         scope.outer = [];
       }
     });
-  }, options, () => isRepeatable);
+  }, options, () => isRepeatable).finally(() => all.end());
 }
 
 /**
@@ -222,4 +254,4 @@ function currentAttempt() {
   return attempt > 0 && writes > 0 ? FIRST_ATTEMPT_WITH_LEASE : attempt;
 }
 
-module.exports = { Callers, currentAttempt, noteAutocommit, noteRequest, retry, retryOnConflict };
+module.exports = { Callers, currentAttempt, noteRequest, retry, retryOnConflict, turnOf };
