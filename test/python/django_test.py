@@ -253,6 +253,40 @@ class Backend(unittest.TestCase):
             self.assertLessEqual(set(Product.objects.values_list(pad(text, 6), flat=True)),
                                  {python("abcdef"[:n], 6) for n in range(1, 7)})
 
+    def test_a_random_argument_is_computed_once_for_each_row(self):
+        Product.objects.bulk_create(Product(name=n) for n in range(200))
+        n = functions.Cast(functions.Ceil(functions.Random() * 3), models.IntegerField())
+        hour = functions.Cast(functions.Concat(Value("2024-01-01 0"), n, Value(":00:00"),
+                                               output_field=TEXT), models.DateTimeField())
+        for expression, expected in (
+            (n.bitxor(5), {4, 7, 6}),
+            (functions.RPad(Value("a"), n * 2, Value("x")), {"ax", "axxx", "axxxxx"}),
+            (functions.LPad(Value("a"), n * 2, Value("x")), {"xa", "xxxa", "xxxxxa"}),
+            (functions.LPad(functions.Left(Value("abc"), n), 4, Value("xy")),
+             {"xyxa", "xyab", "xabc"}),
+            (functions.ExtractHour(hour, tzinfo=ZoneInfo("Europe/Berlin")), {2, 3, 4}),
+        ):
+            with self.subTest(expected):
+                rows = Product.objects.annotate(it=expression)
+                self.assertEqual({*rows.values_list("it", flat=True)}, expected)
+                own = models.Subquery(rows.filter(id=models.OuterRef("id")).values("it"))
+                self.assertEqual({*Product.objects.values_list(own, flat=True)}, expected)
+        for write in (lambda: Product.objects.update(stock=n.bitxor(5)),
+                      lambda: Product.objects.bulk_create(
+                          Product(name=-i, stock=n.bitxor(5)) for i in range(1, 99))):
+            write()
+            self.assertEqual({*Product.objects.values_list("stock", flat=True)}, {4, 7, 6})
+
+    def test_a_random_argument_where_no_subquery_works(self):
+        Product.objects.create(name="mug")
+        two = functions.Cast(functions.Random(), models.IntegerField()) + 2
+        self.assertEqual(Product.objects.aggregate(it=models.Count("*").bitxor(two)), {"it": 0})
+        place = models.Window(functions.RowNumber()).bitxor(two)
+        self.assertEqual([*Product.objects.values_list(place, flat=True)], [3, 0])
+        code = models.TextField(db_default=functions.LPad(Value("a"), two, Value("0")))
+        code.model = Product
+        self.assertNotIn("SELECT", connection.schema_editor().db_default_sql(code)[0])
+
     def test_padding_is_that_of_django(self):
         for pad, python in ((functions.LPad, _functions._sqlite_lpad),
                             (functions.RPad, _functions._sqlite_rpad)):

@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from django.core.exceptions import FieldError
 from django.db import DatabaseError
 from django.db.models import Func, Value, aggregates, functions
-from django.db.models.expressions import CombinedExpression, DurationExpression
+from django.db.models.expressions import CombinedExpression, DurationExpression, RawSQL
+from django.db.models.functions.datetime import TimezoneMixin
 from django.db.models.sql import Query, compiler
 
 from .operations import MICROSECOND, MICROSECONDS, Sql, fill
 
 _PADDING = "replace(hex(zeroblob({1})), '00', {2})"
-# It computes its text once, but is only right for a fill text of one character.
+# Only for a fill text of one character. It has its text once, as a random db_default needs.
 _SIMPLE_LPAD = f"substr({_PADDING} || substr({{0}}, 1, {{1}}), -{{1}})"
 # By name and number of arguments.
 _FUNCTIONS = {
@@ -26,6 +28,7 @@ _FUNCTIONS = {
     ("REPEAT", 2): "iif({1} IS NULL, NULL, replace(hex(zeroblob({1})), '00', {0}))",
     ("RPAD", 3): f"substr({{0}} || {_PADDING}, 1, {{1}})",
 }
+_RANDOM = re.compile(r"\brandom(?:blob)?\s*\(", re.IGNORECASE)
 _ANY_VALUE = getattr(aggregates, "AnyValue", ())  # since Django 6.0
 _OWN_NODES = (Func, CombinedExpression)  # no others need SQL of ours
 # From microseconds since the year 1, which are never negative, to the text of str(datetime).
@@ -172,6 +175,9 @@ class SQLCompiler(compiler.SQLCompiler):
             return node.as_sql(self, self.connection, function="MIN")
         if (template := _template(node)) is not None:
             sql, params = fill(template, *map(self.compile, node.get_source_expressions()))
+            sql, params = self._once(node, (sql, params))
+        elif isinstance(node, TimezoneMixin):
+            sql, params = self._once(node, super().compile(node))
         elif _adds_duration(node):
             sql, params = self._sum(*_terms(node))
         elif _subtracts_moments(node):
@@ -182,6 +188,38 @@ class SQLCompiler(compiler.SQLCompiler):
         else:
             return super().compile(node)
         return sql, list(params)
+
+    def _column_of_row(self) -> str | None:
+        """SQLite runs a subquery for each row only if it uses one. None: it cannot be used."""
+        if isinstance(self, compiler.SQLInsertCompiler):
+            return "NULL"  # each row has its own SQL
+        query = self.query
+        alias = next(iter(query.alias_map), None)
+        if not (query.alias_cols and query.alias_refcount.get(alias)):  # as in a db_default
+            return None
+        field = query.get_meta().concrete_model._meta.local_concrete_fields[0]
+        return str(self.compile(field.get_col(alias))[0])
+
+    def _once(self, node: Any, plain: Sql) -> Sql:
+        """If the `plain` SQL of a node repeats a random argument, a subquery computes that."""
+        n_random = len(_RANDOM.findall(plain[0]))
+        # In a subquery, an aggregate or a window would see only one row.
+        if n_random < 2 or node.contains_aggregate or node.contains_over_clause:
+            return plain
+        sources = [*node.get_source_expressions()]
+        parts = [*map(self.compile, sources)]
+        counts = [len(_RANDOM.findall(sql)) for sql, _ in parts]
+        if n_random <= sum(counts) or (row := self._column_of_row()) is None:
+            return plain
+        columns = ["{1} AS debros_row"]
+        for i in (i for i, count in enumerate(counts) if count):
+            field = sources[i].output_field if _declared_kind(sources[i]) else None
+            sources[i] = RawSQL(f"debros_{i}", (), field)
+            columns.append(f"{{{i + 2}}} AS debros_{i}")
+        steady = node.copy()
+        steady.set_source_expressions(sources)
+        template = f"(SELECT {{0}} FROM (SELECT {', '.join(columns)}))"
+        return fill(template, self.compile(steady), (row, ()), *parts)
 
     def _scaled(self, node: Any) -> Sql:
         super().compile(node)  # it refuses wrong operators and types
