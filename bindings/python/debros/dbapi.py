@@ -423,7 +423,8 @@ class Connection:
         self._tx_timeout = 0.0  # of a migration in the transaction: later calls replay it
         self._holds_schema = False  # a change that the module sqlite3 would have committed
         self._functions = Functions()
-        self._lock: Any = threading.RLock()  # only an RLock knows its owner
+        self._lock = threading.RLock()  # one thread at a time uses the session
+        self._in_call = threading.Lock()  # unlike a flag, no interrupt leaves it set
         self._read_level: Level = "linearizable"
         self._waiting: dict[_large.WaitingRows, int] = {}  # with their threads
         self._has_failed_commit = False  # until rollback(), or the next transaction
@@ -658,19 +659,19 @@ class Connection:
             self._has_written |= self._autocommit and text.writes
             return rows
         # With a leader before 0.9.4, a parent table can be missing only in a transaction.
-        with self._turn():
+        with self._lock, self._turn():
             if not self.in_transaction:
                 self._open(is_implicit=True)
             return self._execute_inside(text, values, text.may_insert, for_update)
 
     def _turn(self) -> contextlib.AbstractContextManager[Any]:
-        """Lets one thread at a time use the session."""
-        if self._lock._is_owned():
+        """Lets the thread that has the lock make one call at a time."""
+        if self._in_call.locked():
             raise ProgrammingError(
                 "this thread is within another call of the connection, as in a signal "
                 "handler: set a flag there, and make this call after the other one"
             )
-        return cast("contextlib.AbstractContextManager[Any]", self._lock)
+        return self._in_call
 
     def _stream(self, sql: str, values: Sequence[Any], for_update: bool = False) -> Stream:
         level: Level = "linearizable" if for_update else self._read_level
@@ -704,7 +705,7 @@ class Connection:
         if not is_ordinary and self._controls(text, values):
             return None
         may_begin = may_begin and not self._autocommit
-        with self._turn():
+        with self._lock, self._turn():
             if self._machine.in_transaction:
                 return self._execute_inside(text, values, wants_id, for_update)
             if may_begin and self._begins_transaction(text, for_update):
@@ -740,7 +741,7 @@ class Connection:
         self._database()
         if text.kind != "ordinary":
             raise ProgrammingError("executemany() takes one statement such as INSERT or UPDATE")
-        with self._turn():
+        with self._lock, self._turn():
             if not self._commits_at_once():
                 if not self.in_transaction:
                     self._open(is_implicit=True)
@@ -760,7 +761,7 @@ class Connection:
             except _errors.LimitError as error:
                 if not _large.is_large_call(error):
                     raise
-        with self._turn():
+        with self._lock, self._turn():
             self._session.drive(self._machine.begin("immediate", False))
             try:
                 result = self._write_parts(text, rows)
@@ -771,7 +772,7 @@ class Connection:
 
     def _begin(self, mode: Mode) -> None:
         """Without autocommit, a transaction may be open. Then it goes on."""
-        with self._turn():
+        with self._lock, self._turn():
             if self._next_mode() == "read_committed" and not self._autocommit:
                 self._forget_reads()
             attempt = self._attempt = self._attempt or Attempt(mode)
@@ -838,7 +839,7 @@ class Connection:
         """
         self._database()
         self._send_waiting()
-        with self._turn():
+        with self._lock, self._turn():
             try:
                 if self.in_transaction:
                     self._commit()
@@ -858,7 +859,7 @@ class Connection:
             self._send_waiting()
         has_written, holds_schema = self._has_written, self._holds_schema
         self._database()
-        with self._turn():
+        with self._lock, self._turn():
             self._has_failed_commit = False
             self._leave()
         if holds_schema:
