@@ -1,7 +1,9 @@
 """More rows than one call takes, in debros.dbapi. scripts/soak also runs pandas with them."""
 
+import itertools
 import sqlite3
 import unittest
+import warnings
 
 import debros
 from debros import _large, dbapi
@@ -12,6 +14,21 @@ from package_test import setUpModule  # noqa: F401  the same node
 ROWS = 70_000
 LARGE = f"""WITH r(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM r LIMIT {ROWS})
     SELECT n, i AS n, zeroblob(?) AS part FROM r, counter; """
+
+
+def reader(db, most, params=()):
+    """Reads from the module sqlite3, as from a node whose answers have at most `most` rows."""
+
+    def read(sql):
+        rows = debros.Rows(db.execute(sql, params))
+        if len(rows) > most:
+            error = debros.LimitError("too large")
+            error.reason = debros.Reason.RESULT_TOO_LARGE
+            raise error
+        rows.columns, rows.types, rows.log_index = ("a", "b"), ("", ""), 0
+        return rows
+
+    return read
 
 
 class Large(Counter):
@@ -46,6 +63,44 @@ class Large(Counter):
         connection.commit()
         self.assertEqual(self.other.fetch_value(READ), 2)
 
+    def test_a_random_order_after_the_first_rows_is_an_error(self):
+        connection = self.connect(autocommit=False)
+        connection.execute(
+            "CREATE TEMP VIEW mixed AS WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n "
+            "LIMIT 2000) SELECT i, zeroblob(10000) "
+            "FROM (SELECT i FROM n ORDER BY iif(i <= 200, i, 201), random())"
+        )
+        self.assertRaises(dbapi.DataError, connection.execute, "SELECT * FROM mixed")
+        connection.rollback()
+
+    def test_a_union_keeps_its_integers(self):
+        connection = self.connect(autocommit=False)
+        connection.execute("CREATE TEMP TABLE t(r REAL, i INTEGER)")
+        connection.executemany("INSERT INTO t VALUES (?, ?)", [(i, 2**53 + i) for i in (1, 2)])
+        union = "SELECT r, zeroblob(5000000) FROM t UNION SELECT i, zeroblob(5000000) FROM t"
+        found = [row[0] for row in connection.execute(union)]
+        self.assertEqual(repr(found), repr([1.0, 2.0, 2**53 + 1, 2**53 + 2]))
+        connection.rollback()
+
+    def test_pages_have_the_rows_of_each_form_of_a_query(self):
+        db = sqlite3.connect(":memory:")
+        self.addCleanup(db.close)
+        db.execute("CREATE TABLE t(r REAL, offset INTEGER)")
+        db.executemany("INSERT INTO t VALUES (?, ?)", [(i, i + 20) for i in range(20)])
+        union = "SELECT r, 'LIMIT' FROM t UNION SELECT offset, (SELECT 1 LIMIT 1) FROM t"
+        values = "VALUES " + ", ".join(f"({i}, 0)" for i in range(9))
+        ends = ("", "; -- LIMIT", " /* open", " -- x\n;", " ORDER BY 1 DESC", " LIMIT 0",
+                " limit 32", " LIMIT -1 OFFSET 3", " LIMIT '30' OFFSET -2", " LIMIT 3, 30.0",
+                " LIMIT ? OFFSET ?", " LIMIT ?, ? -- x", " LIMIT max(1, ?) OFFSET :offset",
+                f" LIMIT {2**63 - 1} OFFSET 1", f" UNION ALL {values}")  # fmt: skip
+        queries = [union + end for end in ends]
+        queries += [values, f"WITH v AS ({values}) {values}", f"{values} UNION {union} LIMIT 9"]
+        for query, most in itertools.product(queries, (1, 4, 16)):
+            params = (17, 11)[: query.count("?") + query.count(":")]
+            with self.subTest(query, most=most), warnings.catch_warnings(action="ignore"):
+                rows = _large.read_pages(reader(db, most, params), query, debros.LimitError())
+                self.assertEqual(repr([*rows]), repr(db.execute(query, params).fetchall()))
+
     def test_pages_of_different_sizes_have_one_order(self):
         """With a very small LIMIT, SQLite would sort the rows instead of using the index."""
         db = sqlite3.connect(":memory:")
@@ -54,13 +109,7 @@ class Large(Counter):
         db.executemany("INSERT INTO t VALUES (?, 0)", [(-i,) for i in range(1, 41)])
 
         def read(sql):
-            rows = debros.Rows(db.execute(sql))
-            if len(rows) > (16 if sql.endswith("OFFSET 0") else 1):
-                error = debros.LimitError("too large")
-                error.reason = debros.Reason.RESULT_TOO_LARGE
-                raise error
-            rows.columns, rows.types, rows.log_index = ("a", "b"), ("", ""), 0
-            return rows
+            return reader(db, 16 if sql.endswith(" + 0") else 1)(sql)
 
         query = "SELECT * FROM t WHERE a < 0 ORDER BY b"
         rows = _large.read_pages(read, query, debros.LimitError())

@@ -9,7 +9,7 @@ from typing import Any
 from . import _native
 from ._blocking_feeds import Stream
 from ._errors import Error, LimitError, Reason
-from ._sql import first_words, has_word
+from ._sql import first_words, has_word, outer_tokens
 from ._values import Row, Rows
 
 MAX_ROWS = 249_990  # of one call, beside the statements of the session
@@ -112,23 +112,46 @@ def has_pages(sql: str) -> bool:
     return not (has_word(sql, "RANDOM") or has_word(sql, "RANDOMBLOB"))
 
 
-def _own_names(columns: tuple[str, ...]) -> tuple[str, ...]:
-    """A subquery renames its second column `id` to `id:1`."""
-    known = {name.lower() for name in columns}
-    parts = [name.rpartition(":") for name in columns]
-    return tuple(
-        stem if number.isdigit() and stem.lower() in known else name
-        for name, (stem, _, number) in zip(columns, parts, strict=True)
-    )
+def _page_maker(sql: str) -> Callable[[int, int], str]:
+    """Returns a function that limits a query to `size` rows from `start`.
+
+    The query must not become a subquery, whose REAL column converts the integers of a UNION.
+    """
+    tokens = [*outer_tokens(sql)]
+    sql = sql[: tokens[-1].end()]
+    words = [one for one in tokens if not sql.endswith((":", "@", "$"), 0, one.start())]
+    last = {one[0].upper(): one.start() for one in words}
+    if (at := last.get("VALUES", -1)) > last.get("SELECT", -1):  # it takes no LIMIT
+        sql = f"{sql[:at]} SELECT * FROM ({sql[at:]})"
+    at = last.get("LIMIT", len(sql))
+    query, count, skip = sql[:at], sql[at + len("LIMIT") :] or "-1", "0"
+    comma, offset = last.get(",", -1), last.get("OFFSET", -1)
+    if comma > at:
+        skip, count = sql[at + len("LIMIT") : comma], sql[comma + 1 :]
+    elif offset > at:
+        count, skip = sql[at + len("LIMIT") : offset], sql[offset + len("OFFSET") :]
+
+    def page(start: int, size: int) -> str:
+        # A limit that SQLite knows in advance can change its plan, and so the order.
+        left = f"iif(n < 0, {size}, max(min(n - {start}, {size}), 0))"
+        limit = f"(SELECT {left} FROM (SELECT ({count}) + 0 AS n))"
+        first = f"max(({skip}) + 0, 0) + {start}"
+        # The parameters keep their order.
+        return f"{query} LIMIT " + (
+            f"{first}, {limit}" if comma > at else f"{limit} OFFSET {first}"
+        )
+
+    return page
 
 
-def _are_same_rows(first: Sequence[Row], again: Sequence[Row]) -> bool:
-    """A column may be random, if the others tell the rows apart."""
-    if len(first) != len(again):
-        return False
-    columns = zip(zip(*first, strict=True), zip(*again, strict=True), strict=True)
-    steady = [one for one, other in columns if one == other]
-    return first == again or len({*zip(*steady, strict=True)}) == len(first)
+def _continues(rows: Sequence[Row], again: Sequence[Row], new: Sequence[Row]) -> bool:
+    """Whether `rows` end with `again`. A column may be random, if others tell rows apart."""
+    pairs = [*zip(rows[len(rows) - len(again) :], again, strict=True)]
+    if all(one == other for one, other in pairs):
+        return True
+    steady = [i for i in range(len(again[0])) if all(a[i] == b[i] for a, b in pairs)]
+    near = [*rows[-_ROWS_TO_COMPARE:], *new[:_ROWS_TO_COMPARE]]
+    return len({tuple(row[i] for i in steady) for row in near}) == len(near)
 
 
 def read_pages(read: Callable[[str], Rows], sql: str, too_large: LimitError) -> Rows:
@@ -136,30 +159,28 @@ def read_pages(read: Callable[[str], Rows], sql: str, too_large: LimitError) -> 
 
     Unlike a stream, pages see the state of the transaction, and its commit checks them. Each
     page runs the query again up to its last row, so pages grow until one is too large.
-    It raises `too_large` if the query begins with other rows when it runs again.
+    A page begins with the last rows of the one before. If they differ, it raises `too_large`.
     """
-    query = sql.rstrip("; \t\r\n")
-
-    def read_page(start: int, size: int) -> Rows:
-        # A limit that SQLite knows in advance can change its plan, and so the order.
-        return read(f"SELECT * FROM ({query}\n) LIMIT (SELECT {size}) OFFSET {start}")
-
+    page_of = _page_maker(sql)
     rows = Rows()
     size, growth = _ROWS_OF_FIRST_PAGE, 2
     while True:
+        n_known = min(len(rows), _ROWS_TO_COMPARE, size // 2)
         try:
-            page = read_page(len(rows), size)
+            page = read(page_of(len(rows) - n_known, size))
         except LimitError as error:
             if error.reason != Reason.RESULT_TOO_LARGE or size == 1:
                 raise
-            size, growth = max(size // 4, 1), 1
+            size, growth = max(size // 4, 2) if size > 2 else 1, 1
             continue
-        n_same = min(len(page), _ROWS_TO_COMPARE)
-        if not rows and not _are_same_rows(page[:n_same], read_page(0, n_same)):
+        again, new = page[:n_known], page[n_known:]
+        if rows and size == 1:  # two rows do not fit
+            again = read(page_of(len(rows) - 1, 1))
+        if len(again) < n_known or not _continues(rows, again, new):
             raise too_large  # a view has random()
-        rows += page
+        rows += new
         if len(page) < size:
-            rows.columns, rows.types = _own_names(page.columns), page.types
+            rows.columns, rows.types = page.columns, page.types
             rows.rowcount, rows.lastrowid, rows.log_index = 0, 0, page.log_index
             return rows
         size *= growth

@@ -9,7 +9,7 @@ import os
 import re
 import sys
 import warnings
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import date, datetime, time
 from decimal import Decimal
 from enum import Enum
@@ -86,6 +86,15 @@ def may_insert(sql: str) -> bool:
 def has_word(sql: str, word: str) -> bool:
     """Whether a statement has `word`, in upper case, outside its texts and comments."""
     return word in sql.upper() and word in map(str.upper, _TOKENS.findall(sql))
+
+
+def outer_tokens(sql: str) -> Iterator[re.Match[str]]:
+    """The tokens outside parentheses, without comments and semicolons."""
+    depth = 0
+    for found in _TOKENS.finditer(sql):
+        depth += (found[0] == "(") - (found[0] == ")")
+        if depth == 0 and not found[0].startswith(("--", "/*")):
+            yield found
 
 
 class _Named(list[Any]):
