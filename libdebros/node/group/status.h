@@ -41,6 +41,8 @@ struct dbr_server_status {
     bool lags;       /* or its disk is full */
     bool is_full;    /* its disk. A follower knows this of itself */
     bool has_damage; /* a follower knows this of its leader too */
+    /* Its disk takes no more data. A full one is at its reserve too. */
+    bool is_at_reserve;
 };
 
 /* What has happened since the start of the node. */

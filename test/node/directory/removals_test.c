@@ -230,6 +230,31 @@ static void a_voter_with_a_full_disk_does_not_count(void **state)
     assert_int_equal(count_healthy(), 3);
 }
 
+static void leave_half_of_the_reserve(int node)
+{
+    w->config.disk_reserve = 8U << 20U;
+    sim_crash_node(w, node, false);
+    sim_start_node(w, node);
+    leave_room(node, w->config.disk_reserve / 2);
+}
+
+static void a_voter_below_its_reserve_does_not_replace_one_with_room(void **state)
+{
+    shop_up(state);
+    leave_half_of_the_reserve(2);
+    assert_int_equal(count_obstacles(0, 0), 2);
+    assert_int_equal(count_obstacles(1, 1), 2);
+    assert_int_equal(count_obstacles(2, 2), 0);
+    leave_half_of_the_reserve(1); /* each of them can stop, to get a larger disk */
+    assert_int_equal(count_obstacles(0, 0), 2);
+    assert_int_equal(count_obstacles(1, 1), 0);
+    assert_int_equal(count_obstacles(2, 2), 0);
+    assert_int_equal(count_obstacles(1, 2), 2);
+    leave_room(1, 1000000000);
+    leave_room(2, 1000000000);
+    assert_int_equal(count_obstacles(0, 0), 0);
+}
+
 static void a_leader_that_needs_a_full_disk_is_unhealthy(void **state)
 {
     (void)state;
@@ -456,6 +481,7 @@ int main(void)
         CASE(a_cancel_keeps_the_replica_of_a_group),
         CASE(a_voter_that_is_behind_in_a_group_does_not_count),
         CASE(a_voter_with_a_full_disk_does_not_count),
+        CASE(a_voter_below_its_reserve_does_not_replace_one_with_room),
         CASE(a_leader_that_needs_a_full_disk_is_unhealthy),
         CASE(a_removal_does_not_rely_on_a_full_disk),
         CASE(a_full_voter_leaves_although_another_one_is_full),

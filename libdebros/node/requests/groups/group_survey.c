@@ -13,7 +13,8 @@
 
 /* An answer has a row for each server that a replica knows, and one with the rank 0 about
  * the replica itself. The rank is twice the term, plus one at the leader. In the
- * rows of a leader, MISSING is 1 if the group cannot depend on that server. */
+ * rows of a leader, MISSING is 1 if the group cannot depend on that server, and
+ * PERCENT is 1 if its disk is at the reserve. */
 enum { REPLICA, RANK, ROLE, PERCENT, MISSING, N_COLUMNS };
 
 enum debros_role dbr_group_survey_role(const struct dbr_consensus_status *status,
@@ -63,8 +64,11 @@ static void add_replica(debros_value *cells, size_t *n, const struct dbr_group *
         bool is_behind =
             status.role == DBR_CONSENSUS_LEADER &&
             !dbr_group_survey_is_fit(group, &status, &status.servers[i], now);
+        bool is_at_reserve = status.role == DBR_CONSENSUS_LEADER &&
+                             dbr_group_server_status(group, id).is_at_reserve;
         add_row(cells, n,
-                (uint64_t[]){id, rank, dbr_group_survey_role(&status, id), 0, is_behind});
+                (uint64_t[]){id, rank, dbr_group_survey_role(&status, id), is_at_reserve,
+                             is_behind});
     }
 }
 
@@ -143,6 +147,7 @@ static void take_row(struct dbr_group_survey *s, const uint64_t row[N_COLUMNS])
         *rank = row[RANK];
         news->role = (enum debros_role)row[ROLE];
         news->is_behind = row[MISSING] != 0;
+        news->is_at_reserve = row[PERCENT] != 0;
     }
 }
 

@@ -17,6 +17,8 @@ struct dbr_assignment_news {
     bool is_behind;   /* as its leader says, from 0.9.6 on */
     uint32_t percent; /* of its snapshot */
     uint64_t missing; /* bytes that its disk lacks for that */
+    /* Its disk, as its leader says. An older leader does not tell. */
+    bool is_at_reserve;
 };
 
 /* It is the `work` of its operation. */

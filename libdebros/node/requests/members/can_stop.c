@@ -29,6 +29,7 @@ struct replica {
     bool gets_vote; /* at any moment */
     bool answers;
     bool is_behind;
+    bool is_at_reserve;
     bool leaves;
 };
 
@@ -43,6 +44,9 @@ struct tally {
     uint32_t left;           /* of these, that go on */
     struct dbr_peer_id weak; /* one that does not, although it is not named */
     const char *weakness;
+    uint32_t at_reserve; /* of `left` */
+    struct dbr_peer_id one_at_reserve;
+    bool loses_room; /* a named one takes data now */
 };
 
 struct inquiry {
@@ -71,6 +75,7 @@ static void count(struct tally *tally, const struct inquiry *q,
     }
     if (is_named && (replica->votes || replica->gets_vote)) {
         tally->is_concerned = true;
+        tally->loses_room |= replica->answers && !replica->is_at_reserve;
         tally->voters++;
     } else if (replica->votes) {
         bool leaves = replica->leaves || dbr_members_find(&q->core->membership->members,
@@ -83,6 +88,21 @@ static void count(struct tally *tally, const struct inquiry *q,
         tally->left += weakness == NULL;
         tally->weak = weakness != NULL ? replica->peer : tally->weak;
         tally->weakness = weakness != NULL ? weakness : tally->weakness;
+        if (weakness == NULL && replica->is_at_reserve) {
+            tally->at_reserve++;
+            tally->one_at_reserve = replica->peer;
+        }
+    }
+}
+
+/* A voter at its reserve still takes deletions, so it can stand in for another such one.
+ * Else none of them could stop to get a larger disk. */
+static void count_room(struct tally *tally)
+{
+    if (tally->loses_room && tally->at_reserve > 0) {
+        tally->left -= tally->at_reserve;
+        tally->weak = tally->one_at_reserve;
+        tally->weakness = "has only the reserve of its disk left";
     }
 }
 
@@ -110,6 +130,8 @@ static struct tally count_first(const struct inquiry *q)
             .votes = server->role == DBR_SERVER_VOTER,
             .gets_vote = grows,
             .answers = is_heard(core, server, q->request->roster->since),
+            .is_at_reserve =
+                dbr_group_server_status(core->group, server->id).is_at_reserve,
             .is_behind = !dbr_group_survey_is_fit(core->group, &status, server, q->now)};
         (void)dbr_peer_id_parse(&replica.peer, server->address, strlen(server->address));
         count(&tally, q, &replica);
@@ -142,6 +164,7 @@ static struct tally count_other(const struct inquiry *q, size_t at)
                                   .gets_vote = true,
                                   .answers = news->has_answered,
                                   .is_behind = news->is_behind,
+                                  .is_at_reserve = news->is_at_reserve,
                                   .leaves = assignment->state >= DBR_ASSIGNMENT_LEAVING});
         }
     }
@@ -204,6 +227,7 @@ static void judge(struct inquiry *q, struct tally tally)
     debros_obstacle obstacle = {.group = tally.group,
                                 .is_removal = tally.removed != NULL};
     char detail[DETAIL_SIZE];
+    count_room(&tally);
     if (tally.removed != NULL) {
         obstacle.is_stuck = explain_removal(detail, q, &tally);
     } else if (tally.is_concerned &&
