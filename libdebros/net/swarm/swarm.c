@@ -270,6 +270,7 @@ static bool view(const struct dbr_peer *peer, struct dbr_peer_info *info)
     if (dbr_peer_is_connected(peer)) {
         info->remote = dbr_conn_of(peer)->remote;
         info->route = dbr_conn_of(peer)->route;
+        info->heard_at = dbr_conn_of(peer)->received_at;
     }
     for (const struct dbr_list *item = peer->conns.next; item != &peer->conns;
          item = item->next) {

@@ -375,6 +375,7 @@ struct dbr_peer_info {
     uint32_t n_streams;          /* of registered protocols, in both directions */
     dbr_time since;              /* when the oldest of its connections started; 0: not
                                     connected */
+    dbr_time heard_at;           /* the last bytes on the connection for new streams */
     uint32_t failures;           /* failed dials since the last connection; only in
                                     dbr_swarm_each_known() */
     uint32_t rtt_us;             /* in whole milliseconds; 0 unknown */

@@ -23,6 +23,7 @@
 #include "membership/advertised.h"
 #include "membership/clients.h"
 #include "membership/event_log.h"
+#include "membership/learner.h"
 #include "membership/old_image.h"
 #include "membership/other_clusters.h"
 #include "membership/tenants.h"
@@ -159,7 +160,9 @@ static void peer_event(struct dbr_core *core, const struct dbr_swarm_event *even
         break;
     case DBR_SWARM_PING_DONE:
         op = dbr_operation_find(core, event->token);
-        if (op != NULL && op->row->writes) {
+        if (event->token == DBR_LEARNER_PING && core->learner != NULL) {
+            dbr_learner_pinged(core, event, now);
+        } else if (op != NULL && op->row->writes) {
             dbr_remote_requests_pinged(core, op, event->status, now);
         } else if (op != NULL) {
             dbr_peer_request_pinged(core, op, event, now);

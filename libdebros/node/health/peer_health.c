@@ -53,8 +53,7 @@ static dbr_time leader_known_at(const struct dbr_checks *v)
     if (v->has_place && v->raft.role != DBR_CONSENSUS_LEADER) {
         return dbr_group_leader_heard_at(v->core->group);
     }
-    dbr_time lost_at = v->core->learner->lost_at;
-    return v->has_place || lost_at == 0 ? v->now : lost_at;
+    return v->has_place ? v->now : dbr_learner_leader_known_at(v->core, v->now);
 }
 
 void dbr_health_check_leader(struct dbr_checks *v)

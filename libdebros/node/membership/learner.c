@@ -111,7 +111,7 @@ static void note_lost(struct dbr_core *core, dbr_time now)
 {
     struct dbr_learner *learner = core->learner;
     if (learner->lost_at == 0) {
-        learner->lost_at = now;
+        learner->lost_at = dbr_learner_leader_known_at(core, now);
         learner->has_warned = false;
     } else if (!learner->has_warned && dbr_time_add(learner->lost_at, WARN_MS) <= now) {
         learner->has_warned = true;
@@ -283,8 +283,11 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
     if (is_outside && dbr_peer_id_is_none(&frame->leader)) {
         /* Its host may be cut off, or be removed like itself. */
         learner->ask_at = dbr_time_min(learner->ask_at, dbr_time_add(now, ASK_MS));
+        if (learner->unanswered_at != 0) {
+            note_lost(core, now); /* an answer of the host must not end the alarm */
+        }
     } else if (is_outside) {
-        learner->lost_at = 0;
+        learner->lost_at = learner->unanswered_at = 0;
         if (dbr_group_knows_voter(core, &learner->host)) {
             plan_change_of_host(core, now);
         }
@@ -323,4 +326,51 @@ bool dbr_learner_route(const struct dbr_core *core, struct dbr_peer_id *peer)
         }
     }
     return false;
+}
+
+void dbr_learner_ping(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_learner *learner = core->learner;
+    struct dbr_peer_id peer;
+    if (dbr_group_is_in_group(core->group) || learner->stream == 0 ||
+        learner->lost_at != 0 || !dbr_learner_route(core, &peer)) {
+        return;
+    }
+    if (!dbr_peer_id_equal(&peer, &learner->pinged) ||
+        dbr_time_add(learner->pinged_at, core->config.election_ms) <= now) {
+        learner->pinged = peer;
+        learner->pinged_at = now;
+        learner->unanswered_at =
+            learner->unanswered_at != 0 ? learner->unanswered_at : now;
+        dbr_swarm_ping(core->swarm, &peer, DBR_LEARNER_PING, now);
+    }
+}
+
+/* A timeout ends the connection, but the silence lasts until the next member answers. */
+void dbr_learner_pinged(struct dbr_core *core, const struct dbr_swarm_event *event,
+                        dbr_time now)
+{
+    struct dbr_learner *learner = core->learner;
+    if (learner->unanswered_at == 0 ||
+        !dbr_peer_id_equal(&event->peer, &learner->pinged)) {
+        return;
+    }
+    if (event->status == DEBROS_ETIMEDOUT) {
+        dbr_learner_ping(core, now);
+    } else {
+        learner->unanswered_at = 0;
+    }
+}
+
+/* The answer to a ping can be behind a lot of other data. */
+dbr_time dbr_learner_leader_known_at(const struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_learner *learner = core->learner;
+    struct dbr_peer_info info = {0};
+    if (learner->lost_at != 0 || learner->unanswered_at == 0) {
+        return learner->lost_at != 0 ? learner->lost_at : now;
+    }
+    dbr_swarm_peer_info(core->swarm, &learner->pinged, &info);
+    return info.heard_at > learner->unanswered_at ? info.heard_at
+                                                  : learner->unanswered_at;
 }

@@ -14,6 +14,7 @@ struct dbr_cluster_frame;
 struct dbr_swarm_event;
 
 #define DBR_LEARNER_VOTERS 16
+#define DBR_LEARNER_PING   0 /* the token of its pings; no operation has it */
 
 /* The answer of the other member. */
 struct dbr_learner {
@@ -31,6 +32,9 @@ struct dbr_learner {
     dbr_time lost_at; /* since when it asks in vain; 0: it has a leader */
     bool has_warned;
     bool needs_voter; /* to confirm that this standby has lost its place */
+    struct dbr_peer_id pinged;
+    dbr_time pinged_at;
+    dbr_time unanswered_at; /* the oldest ping without an answer; 0: none */
 };
 
 /* It has asked, and has not heard a leader in the group since. */
@@ -47,5 +51,13 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
 bool dbr_learner_stream_closed(struct dbr_core *core, uint64_t stream, dbr_time now);
 /* Where to send requests: to the leader if it can be reached, else to any member. */
 bool dbr_learner_route(const struct dbr_core *core, struct dbr_peer_id *peer);
+
+/* It gets no heartbeats. So while somebody asks for its health, it pings the leader, or
+ * else its host: at most once in an election timeout. */
+void dbr_learner_ping(struct dbr_core *core, dbr_time now);
+void dbr_learner_pinged(struct dbr_core *core, const struct dbr_swarm_event *event,
+                        dbr_time now);
+/* Since when it asks or pings in vain; `now` if it does not. */
+dbr_time dbr_learner_leader_known_at(const struct dbr_core *core, dbr_time now);
 
 #endif

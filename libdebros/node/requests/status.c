@@ -170,7 +170,7 @@ static int view(const struct dbr_core *core, struct dbr_operation *op, dbr_time 
  * measurement answers all requests that wait. */
 void dbr_status_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
-    (void)now;
+    dbr_learner_ping(core, now);
     op->state = DBR_OPERATION_MEASURING;
     dbr_health_ask_host(core);
 }

@@ -9,6 +9,8 @@
 
 #define N_MEMBERS  7     /* three voters, two standbys and two learners */
 #define NOTICED_MS 30000 /* the connections to a member that hangs have ended */
+#define ALARM_MS   5000  /* three election timeouts, and some looks */
+#define FOUND_MS   9000  /* a learner can first ask the leader that hangs */
 #define OUTAGE_MS  45000
 #define LOOK_MS    500
 
@@ -114,6 +116,10 @@ static void try_outage(struct outage outage)
             if (has_noticed[i] || f.world.now >= began + NOTICED_MS) {
                 expect(outage, i, works);
             }
+            if (outage.n_away[LEADER] + outage.n_away[VOTER] == 3 && outage.hangs &&
+                f.world.now >= began + ALARM_MS) {
+                assert_true(is_unhealthy(i));
+            }
             has_noticed[i] = !works && is_unhealthy(i) && !names_a_leader(i);
         }
     }
@@ -125,6 +131,24 @@ static void all_members_notice_that_all_voters_hang(void **state)
 {
     (void)state;
     try_outage((struct outage){{[LEADER] = 1, [VOTER] = 2}, true});
+}
+
+/* The learners' hosts are other voters, and tell of the next leader. */
+static void a_leader_that_hangs_makes_nobody_unhealthy_for_long(void **state)
+{
+    (void)state;
+    fixture_up(&f, N_MEMBERS);
+    sim_step_until(&f.world, f.world.now + 5000);
+    const dbr_time began = f.world.now;
+    begin((struct outage){{[LEADER] = 1}, true});
+    while (f.world.now < began + NOTICED_MS) {
+        sim_step_until(&f.world, f.world.now + LOOK_MS);
+        for (int i = 0; i < N_MEMBERS; i++) {
+            bool has_alarm = !is_away[i] && is_unhealthy(i);
+            assert_false(has_alarm && f.world.now > began + FOUND_MS);
+        }
+    }
+    fixture_down(&f);
 }
 
 static void all_members_notice_that_the_leader_is_alone(void **state)
@@ -169,6 +193,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_members_notice_that_all_voters_hang),
+        cmocka_unit_test(a_leader_that_hangs_makes_nobody_unhealthy_for_long),
         cmocka_unit_test(all_members_notice_that_the_leader_is_alone),
         cmocka_unit_test(the_last_voter_does_not_repeat_what_a_learner_believes),
         cmocka_unit_test(a_standby_that_was_replaced_soon_works_again),
