@@ -120,8 +120,8 @@ int dbr_fs_read_written(struct dbr_fs *fs, const char *path, struct dbr_buf *out
 /* move.c: ops->rename(). A file also goes to another disk, as a copy that is durable
  * before `from` is removed. So a crash can leave both. */
 int dbr_fs_move(struct dbr_fs *fs, const char *from, const char *to);
-/* Moves a file or folder to `folder`/`name`, and makes that name durable. The folder lies
- * in the root, and is made if it is missing. Nothing happens if `from` is missing. */
+/* Moves a file or folder to `folder`/`name`, and makes that name durable. The folder is
+ * made if it is missing, but not its parent. Nothing happens if `from` is missing. */
 int dbr_fs_set_aside(struct dbr_fs *fs, const char *from, const char *folder,
                      const char *name);
 /* exists() is also false after a read error. Ask this before a file can be deleted. */

@@ -76,12 +76,14 @@ int dbr_fs_set_aside(struct dbr_fs *fs, const char *from, const char *folder,
                      const char *name)
 {
     char to[DBR_PATH_MAX];
+    char parent[DBR_PATH_MAX];
     if (dbr_fs_is_missing(fs, from)) {
         return 0;
     }
     dbr_path_format(to, "%s/%s", folder, name);
+    dbr_path_parent(parent, folder);
     int err = fs->ops->mkdir(fs, folder);
-    err = err == 0 ? fs->ops->sync_dir(fs, ".") : err;
+    err = err == 0 ? fs->ops->sync_dir(fs, parent) : err;
     err = err == 0 ? dbr_fs_move(fs, from, to) : err;
     return err == 0 ? fs->ops->sync_dir(fs, folder) : err;
 }

@@ -38,29 +38,38 @@ static int sync_file(struct dbr_fs *fs, const char *path)
     return err;
 }
 
-void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns)
+static int keep_copy(struct dbr_store *store, const struct dbr_namespace *ns,
+                     const char *folder)
 {
     char path[DBR_PATH_MAX];
     char name[DBR_PATH_MAX];
     struct dbr_fs *fs = store->fs;
-    uint32_t n_pages = 0;
-    (void)dbr_pages_count(dbr_pages_of(ns->db), DBR_PAGES_COMMITTED, &n_pages);
-    if (dbr_level_stages_changes(store->feature_level) &&
-        n_pages > DBR_STORE_STAGE_BYTES / DBR_PAGE_SIZE) {
-        dbr_keep_tell(store, ns->name, DEBROS_ELIMIT);
-        return;
-    }
-    dbr_path_format(path, DBR_KEPT_FOLDER "/%s.db.tmp", ns->name);
+    dbr_path_format(path, "%s/%s.db.tmp", folder, ns->name);
     dbr_path_format(name, "%s.db", ns->name);
-    int err = fs->ops->mkdir(fs, DBR_KEPT_FOLDER);
+    int err = fs->ops->mkdir(fs, folder);
     err = err == 0 ? copy(store, ns, path) : err;
     err = err == 0 ? sync_file(fs, path) : err;
-    err = err == 0 ? dbr_keep_make_place(fs, ns->name) : err;
-    err = err == 0 ? dbr_fs_set_aside(fs, path, DBR_KEPT_FOLDER, name) : err;
+    err = err == 0 ? dbr_keep_make_place(fs, folder, ns->name) : err;
+    err = err == 0 ? dbr_fs_set_aside(fs, path, folder, name) : err;
     if (err != 0) {
         (void)fs->ops->remove(fs, path);
     }
-    dbr_keep_tell(store, ns->name, err);
+    return err;
+}
+
+void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns)
+{
+    const char *folder = DBR_KEPT_FOLDER;
+    uint32_t n_pages = 0;
+    (void)dbr_pages_count(dbr_pages_of(ns->db), DBR_PAGES_COMMITTED, &n_pages);
+    bool is_large = dbr_level_stages_changes(store->feature_level) &&
+                    n_pages > DBR_STORE_STAGE_BYTES / DBR_PAGE_SIZE;
+    int err = is_large ? DEBROS_ELIMIT : keep_copy(store, ns, folder);
+    if (dbr_keep_needs_spare(err)) {
+        folder = DBR_SPARE_FOLDER;
+        err = keep_copy(store, ns, folder);
+    }
+    dbr_keep_tell(store, folder, ns->name, err);
 }
 
 /* The swap removes what stays behind. */

@@ -13,41 +13,45 @@
 #define MAX_STEM    (DBR_SQL_MAX_NAME + sizeof("-18446744073709551615"))
 #define MAX_FOREIGN 1000U /* files of one namespace */
 
+/* A shortage passes. */
+bool dbr_keep_needs_spare(int err)
+{
+    return err != 0 && !dbr_is_exhaustion(err);
+}
+
 /* A database must never meet the WAL of another one, or lack its own. */
-int dbr_keep_make_place(struct dbr_fs *fs, const char *name)
+int dbr_keep_make_place(struct dbr_fs *fs, const char *folder, const char *name)
 {
     static const char *const suffixes[] = {".db", PARTIAL, ".db-wal"};
     char path[DBR_PATH_MAX];
-    int err = fs->ops->mkdir(fs, DBR_KEPT_FOLDER);
+    int err = fs->ops->mkdir(fs, folder);
     for (size_t i = 0; err == 0 && i < DBR_COUNT(suffixes); i++) {
-        dbr_path_format(path, DBR_KEPT_FOLDER "/%s%s", name, suffixes[i]);
+        dbr_path_format(path, "%s/%s%s", folder, name, suffixes[i]);
         err = fs->ops->exists(fs, path) ? fs->ops->remove(fs, path) : 0;
     }
-    return err == 0 ? fs->ops->sync_dir(fs, DBR_KEPT_FOLDER) : err;
+    return err == 0 ? fs->ops->sync_dir(fs, folder) : err;
 }
 
-void dbr_keep_tell(struct dbr_store *store, const char *name, int err)
+void dbr_keep_tell(struct dbr_store *store, const char *folder, const char *name, int err)
 {
     dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
-            "the database of the namespace %s is replaced; %s %s/" DBR_KEPT_FOLDER
-            "/%s.db",
-            name,
+            "the database of the namespace %s is replaced; %s %s/%s/%s.db", name,
             err == 0               ? "what it was is in"
             : err == DEBROS_ELIMIT ? "it is too large for a copy of what it was:"
             : err == DEBROS_ENOSPC ? "there was no room for a copy of what it was:"
                                    : "a copy of what it was cannot be written to",
-            store->fs->root, name);
+            store->fs->root, folder, name);
     (void)dbr_vfs_error(store->vfs, true);
 }
 
-static int move(struct dbr_fs *fs, const char *name, const char *suffix,
-                const char *new_suffix)
+static int move(struct dbr_fs *fs, const char *folder, const char *name,
+                const char *suffix, const char *new_suffix)
 {
     char from[DBR_PATH_MAX];
     char to[DBR_PATH_MAX];
     dbr_path_format(from, DBR_DB_FOLDER "/%s%s", name, suffix);
     dbr_path_format(to, "%s%s", name, new_suffix);
-    return dbr_fs_set_aside(fs, from, DBR_KEPT_FOLDER, to);
+    return dbr_fs_set_aside(fs, from, folder, to);
 }
 
 static int explain(struct dbr_fs *fs, const char *name, int err, debros_detail *detail)
@@ -126,7 +130,8 @@ static void recover_file(void *data, const char *file)
 
 void dbr_keep_recover(struct dbr_fs *fs)
 {
-    struct recovery all[] = {{fs, DBR_FORKED_FOLDER}, {fs, DBR_KEPT_FOLDER}};
+    struct recovery all[] = {
+        {fs, DBR_FORKED_FOLDER}, {fs, DBR_KEPT_FOLDER}, {fs, DBR_SPARE_FOLDER}};
     for (size_t i = 0; i < DBR_COUNT(all); i++) {
         if (fs->ops->exists(fs, all[i].folder)) {
             (void)fs->ops->list(fs, all[i].folder, recover_file, &all[i]);
@@ -134,22 +139,44 @@ void dbr_keep_recover(struct dbr_fs *fs)
     }
 }
 
+static bool is_taken(struct dbr_fs *fs, const char *folder, const char *name,
+                     const char *suffix)
+{
+    char path[DBR_PATH_MAX];
+    dbr_path_format(path, "%s/%s%s", folder, name, suffix);
+    return fs->ops->exists(fs, path);
+}
+
+static int replace_kept(struct dbr_fs *fs, const char *folder, const char *name)
+{
+    int err = dbr_keep_make_place(fs, folder, name);
+    return err == 0 ? dbr_keep_as(fs, name, folder, name) : err;
+}
+
+/* Once the database has moved, its WAL must follow it to the same folder. */
 int dbr_keep_move(struct dbr_store *store, const char *name, bool needs_room)
 {
     struct dbr_fs *fs = store->fs;
-    char partial[DBR_PATH_MAX];
+    const char *folder = DBR_KEPT_FOLDER;
     char path[DBR_PATH_MAX];
     int err = 0;
     dbr_namespace_path(path, name);
-    dbr_path_format(partial, DBR_KEPT_FOLDER "/%s" PARTIAL, name);
     if (has_file(fs, name)) {
-        err = needs_room ? DEBROS_ENOSPC : dbr_keep_make_place(fs, name);
-    } else if (fs->ops->exists(fs, path) || !fs->ops->exists(fs, partial)) {
-        return 0;
+        err = needs_room ? DEBROS_ENOSPC : replace_kept(fs, folder, name);
+        if (dbr_keep_needs_spare(err) && fs->ops->exists(fs, path)) {
+            folder = DBR_SPARE_FOLDER;
+            err = replace_kept(fs, folder, name);
+        }
+    } else {
+        folder =
+            is_taken(fs, DBR_SPARE_FOLDER, name, PARTIAL) ? DBR_SPARE_FOLDER : folder;
+        if (fs->ops->exists(fs, path) || !is_taken(fs, folder, name, PARTIAL)) {
+            return 0;
+        }
+        err = dbr_keep_as(fs, name, folder, name);
     }
-    err = err == 0 ? dbr_keep_as(fs, name, DBR_KEPT_FOLDER, name) : err;
-    err = err == 0 ? move(fs, name, ".missed", ".missed") : err;
-    dbr_keep_tell(store, name, err);
+    err = err == 0 ? move(fs, folder, name, ".missed", ".missed") : err;
+    dbr_keep_tell(store, folder, name, err);
     return err;
 }
 
@@ -174,10 +201,16 @@ int dbr_keep_files(struct dbr_store *store, const char *name, debros_detail *det
 }
 
 /* NAME.db in that folder may have the last rows of the namespace. */
+static int move_erased(struct dbr_fs *fs, const char *folder, const char *name)
+{
+    int err = move(fs, folder, name, ".db-wal", ".db.erased-wal");
+    return err == 0 ? move(fs, folder, name, ".db", ".db.erased") : err;
+}
+
 int dbr_keep_erased(struct dbr_fs *fs, const char *name, debros_detail *detail)
 {
-    int err = move(fs, name, ".db-wal", ".db.erased-wal");
-    err = err == 0 ? move(fs, name, ".db", ".db.erased") : err;
+    int err = move_erased(fs, DBR_KEPT_FOLDER, name);
+    err = dbr_keep_needs_spare(err) ? move_erased(fs, DBR_SPARE_FOLDER, name) : err;
     return explain(fs, name, err, detail);
 }
 
@@ -197,16 +230,10 @@ static int is_foreign(struct dbr_fs *fs, const char *path, bool *out)
     return got < 0 && dbr_is_exhaustion((int)got) ? (int)got : 0;
 }
 
-static bool is_taken(struct dbr_fs *fs, const char *name, const char *suffix)
-{
-    char path[DBR_PATH_MAX];
-    dbr_path_format(path, DBR_KEPT_FOLDER "/%s%s", name, suffix);
-    return fs->ops->exists(fs, path);
-}
-
 /* It can be the only copy, so it replaces nothing. The WAL can also be that of the right
  * database, so SQLite must not pair the names. */
-static int move_foreign(struct dbr_store *store, const char *name, const char *what)
+static int move_foreign_to(struct dbr_store *store, const char *folder, const char *name,
+                           const char *what)
 {
     struct dbr_fs *fs = store->fs;
     char db[DBR_PATH_MAX];
@@ -217,24 +244,39 @@ static int move_foreign(struct dbr_store *store, const char *name, const char *w
     for (unsigned n = 1; n <= MAX_FOREIGN && err != 0; n++) {
         dbr_path_format(db, ".db.foreign-%u", n);
         dbr_path_format(wal, ".db-wal.foreign-%u", n);
-        err = is_taken(fs, name, db) || (has_wal && is_taken(fs, name, wal)) ? err : 0;
+        err =
+            is_taken(fs, folder, name, db) || (has_wal && is_taken(fs, folder, name, wal))
+                ? err
+                : 0;
     }
-    err = err == 0 ? move(fs, name, ".db-wal", wal) : err;
-    err = err == 0 ? move(fs, name, ".db", db) : err;
+    err = err == 0 ? move(fs, folder, name, ".db-wal", wal) : err;
+    err = err == 0 ? move(fs, folder, name, ".db", db) : err;
     if (err != 0) {
         return err;
     }
     dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
-            "%s/" DBR_DB_FOLDER "/%s.db is %s, and was moved to " DBR_KEPT_FOLDER
-            "/%s%s. Load such files with `debros restore`",
-            fs->root, name, what, name, db);
-    if (is_taken(fs, name, wal)) {
+            "%s/" DBR_DB_FOLDER "/%s.db is %s, and was moved to %s/%s%s. "
+            "Load such files with `debros restore`",
+            fs->root, name, what, folder, name, db);
+    if (is_taken(fs, folder, name, wal)) {
         dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
                 "if you have copied its WAL too, first rename %s%s to %s%s-wal: it has "
                 "the last rows",
                 name, wal, name, db);
     }
-    return fs->ops->sync_dir(fs, DBR_DB_FOLDER);
+    return 0;
+}
+
+static int move_foreign(struct dbr_store *store, const char *name, const char *what)
+{
+    char path[DBR_PATH_MAX];
+    struct dbr_fs *fs = store->fs;
+    dbr_namespace_path(path, name);
+    int err = move_foreign_to(store, DBR_KEPT_FOLDER, name, what);
+    if (dbr_keep_needs_spare(err) && fs->ops->exists(fs, path)) {
+        err = move_foreign_to(store, DBR_SPARE_FOLDER, name, what);
+    }
+    return err == 0 ? fs->ops->sync_dir(fs, DBR_DB_FOLDER) : err;
 }
 
 int dbr_keep_foreign(struct dbr_store *store, const char *name, debros_detail *detail)

@@ -7,9 +7,16 @@
 
 struct dbr_store;
 
-int dbr_keep_make_place(struct dbr_fs *fs, const char *name);
+/* Takes the place of DBR_KEPT_FOLDER if that cannot be used. The store must write to db/
+ * anyway, and leaves folders there alone. */
+#define DBR_SPARE_FOLDER DBR_DB_FOLDER "/differed"
+/* Whether a step that has ended so is repeated with that folder. */
+bool dbr_keep_needs_spare(int err);
+
+int dbr_keep_make_place(struct dbr_fs *fs, const char *folder, const char *name);
 /* Logs where the old database is, or why it was not kept. */
-void dbr_keep_tell(struct dbr_store *store, const char *name, int err);
+void dbr_keep_tell(struct dbr_store *store, const char *folder, const char *name,
+                   int err);
 /* Moves the database and its WAL to `folder`/`stem`.db. Call it again after an error. */
 int dbr_keep_as(struct dbr_fs *fs, const char *name, const char *folder,
                 const char *stem);

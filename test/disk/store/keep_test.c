@@ -141,6 +141,45 @@ static void a_move_that_fails_at_any_step_goes_on_with_its_wal(void **state)
 }
 
 static const struct dbr_fs_ops *usual_ops;
+
+static int mkdir_but_not_kept(struct dbr_fs *fs, const char *path)
+{
+    return strcmp(path, DBR_KEPT_FOLDER) == 0 ? DEBROS_EIO : usual_ops->mkdir(fs, path);
+}
+
+static void without_the_folder_all_is_kept_in_the_spare_one(void **state)
+{
+    (void)state;
+    int status = DEBROS_EIO;
+    for (uint64_t step = 0; status != 0; step++) {
+        struct fixture f;
+        assert_true(step < 100);
+        leading_open(&f);
+        put(&f, "db/x.db", "rows");
+        put(&f, "db/x.db-wal", "last rows");
+        put(&f, "db/y.db", "erased");
+        usual_ops = f.config.fs->ops;
+        struct dbr_fs_ops ops = *usual_ops;
+        ops.mkdir = mkdir_but_not_kept;
+        f.config.fs->ops = &ops;
+        keep(&f);
+        assert_int_equal(dbr_keep_erased(f.config.fs, "y", NULL), 0);
+        sim_disk_fail_after(f.disk, step, DEBROS_ENOSPC);
+        status = dbr_keep_files(f.store, "x", NULL);
+        sim_disk_fail_after(f.disk, UINT64_MAX, 0);
+        assert_int_equal(status == 0 ? 0 : dbr_keep_files(f.store, "x", NULL), 0);
+        f.config.fs->ops = usual_ops;
+        if (status == 0) {
+            fixture_crash(&f);
+        }
+        assert_has(&f, "db/differed/x.db", "rows");
+        assert_has(&f, "db/differed/x.db-wal", "last rows");
+        assert_has(&f, "db/differed/y.db.erased", "erased");
+        assert_true(usual_ops->exists(f.config.fs, "db/" KEPT));
+        fixture_finish(&f);
+    }
+}
+
 static int good_looks;
 
 static bool exists_but_once(struct dbr_fs *fs, const char *path)
@@ -210,6 +249,7 @@ int main(void)
         cmocka_unit_test(without_room_there_is_none),
         cmocka_unit_test(without_room_the_older_copy_stays),
         cmocka_unit_test(a_power_failure_leaves_the_whole_copy_or_none),
+        cmocka_unit_test(without_the_folder_all_is_kept_in_the_spare_one),
         cmocka_unit_test(a_failed_look_at_a_file_loses_none),
         cmocka_unit_test(a_start_ends_the_move_of_a_fork),
         cmocka_unit_test(an_old_move_does_not_take_the_wal_of_a_new_database),

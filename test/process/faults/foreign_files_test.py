@@ -112,5 +112,31 @@ class Three(Case):
         self.assert_all_are_kept()
 
 
+class NoFolder(Case):
+    def test_files_are_kept_although_differed_is_no_folder(self):
+        files = self.make_files()
+        for name in "damaged", "foreign":
+            self.ok("ns", "create", name)
+            self.ok("query", "-n", name, "CREATE TABLE t_own(a)")
+        self.cluster.settle()
+        self.cluster.processes[3].stop()
+        (self.folder / "differed").write_text("mine")
+        damaged = (self.folder / "db/damaged.db").read_bytes()[:100] + b"x" * 20000
+        (self.folder / "db/damaged.db").write_bytes(damaged)
+        (self.folder / "db/damaged.checksums").unlink()
+        (self.folder / "db/foreign.db").write_bytes(files["plain"])
+        self.cluster.start(3)
+        eventually(lambda: self.tables("damaged") == self.tables("foreign") == "+t_own")
+        kept = self.folder / "db/differed"
+        eventually(lambda: "db/differed/damaged.db" in self.cluster.said(3))
+        self.assertTrue((kept / "foreign.db.foreign-1").read_bytes() == files["plain"])
+        self.assertTrue((kept / "damaged.db").read_bytes() == damaged)
+        self.assertEqual((self.folder / "differed").read_text(), "mine")
+        self.cluster.processes[3].stop()
+        self.cluster.start(3)
+        eventually(lambda: self.cluster.run(1, "cluster", "verify").returncode == 0)
+        self.assertTrue((kept / "damaged.db").read_bytes() == damaged)
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)
