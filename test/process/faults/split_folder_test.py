@@ -73,6 +73,61 @@ class Groups(Case):
         self.assert_health_names(path)
 
 
+class AbsentGroups(Case):
+    def mount(self, *words):
+        subprocess.run(["mount", *words], check=True, timeout=60)
+
+    def assert_start_is_refused(self):
+        self.cluster.launch(1)
+        self.assertNotEqual(self.cluster.processes[1].process.wait(20), 0)
+        eventually(lambda: "mount its disk" in self.cluster.said(1))
+        self.cluster.processes[1].kill()
+
+    def assert_starts_with_rows(self):
+        self.cluster.start(1)
+        self.assertIn("kept", self.must("query", "-n", "shop", "SELECT b FROM t"))
+        self.cluster.processes[1].stop()
+
+    def assert_starts_without_replica(self):
+        self.cluster.start(1)
+        self.assertEqual(self.cluster.status(1)["groups"], 1)
+        self.cluster.processes[1].stop()
+
+    def test_a_start_waits_for_their_disk(self):
+        path, point = Path(self.cluster.dir(1), "groups"), Path(self.folder, "point")
+        link = self.put_on_disk("groups", 256)
+        disk = link.resolve()
+        self.must("ns", "create", "shop", "--group", "new")
+        self.must("query", "-n", "shop", "CREATE TABLE t AS SELECT 'kept' b")
+        self.cluster.processes[1].stop()
+        disk.rename(disk.with_name("away"))
+        self.assert_start_is_refused()
+        disk.with_name("away").rename(disk)
+        self.assert_starts_with_rows()
+
+        for place in point, path:  # a link to a mount point, and a mount point
+            path.unlink()
+            place.mkdir()
+            if place != path:
+                path.symlink_to(place)
+            self.mount("--bind", disk, place)
+            self.assert_starts_with_rows()
+            subprocess.run(["umount", place], check=True, timeout=60)
+            self.assert_start_is_refused()
+            self.mount("--bind", disk, place)
+            self.assert_starts_with_rows()
+            subprocess.run(["umount", place], check=True, timeout=60)
+
+        self.mount("-t", "tmpfs", "tmpfs", path)  # a new disk
+        self.assert_starts_without_replica()
+        subprocess.run(["umount", path], check=True, timeout=60)
+        self.assert_start_is_refused()
+        path.rmdir()
+        self.assert_starts_without_replica()
+        path.mkdir(exist_ok=True)
+        self.assert_starts_without_replica()
+
+
 class Log(Case):
     def test_a_write_can_be_larger_than_its_disk(self):
         path = self.put_on_disk("log", 64)

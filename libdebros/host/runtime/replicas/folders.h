@@ -10,7 +10,8 @@
  *   7.empty       the same, for a successor without data
  *   made          the highest number of a replica that was ever whole here, as a line
  *
- * The folder can be lost or old as a whole. So log/ has a copy of `made`.
+ * The folder can be lost or old as a whole. So log/ has a copy of `made`, and a mark
+ * if the folder was a mounted disk at the last start.
  *
  * Only a mark lets a folder be deleted: a file that is missing never does. The caller
  * holds the lock of the data folder. */
@@ -34,8 +35,8 @@ struct dbr_replica_folders {
     size_t n_recovery_requests;
 };
 
-/* Finds the replicas, and raises `made` to the whole ones. ESTATE: they cannot all run.
- * After an error `out` is empty. */
+/* Finds the replicas, and raises `made` to the whole ones. ESTATE: they cannot all run,
+ * or their disk is not there. After an error `out` is empty. */
 int dbr_replica_folders_find(struct dbr_replica_folders *out, struct dbr_fs *fs,
                              debros_detail *detail);
 void dbr_replica_folders_finish(struct dbr_replica_folders *folders);
