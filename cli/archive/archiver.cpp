@@ -274,7 +274,8 @@ class Archiver::Machine
                           "for it with `debros archive status --until`");
         }
         if (!std::exchange(is_second_, true)) {
-            tell(false, "another archiver is at work; this one takes over when it ends");
+            tell(false, "another archiver is at work; this one takes over when it ends. "
+                        "Give both the same URL: a cluster can have only one archive");
         }
         yield(settings_.every_ms);
         return true;
