@@ -14,6 +14,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+extern "C" {
+#include "files/node_file.h" // the same rule as for a backup of a program
+}
+
 namespace cli
 {
 namespace
@@ -117,6 +121,10 @@ void refuse_to_replace_state(const std::string &path)
         throw Failure(exit_conflict,
                       path + " is a key, which is never replaced: use another name");
     }
+    if (dbr_node_file_refuse(path.c_str(), &detail) != 0) {
+        throw Failure(exit_conflict, detail.text);
+    }
+    // The program also follows links, and puts no new file there.
     auto whole = std::filesystem::absolute(path, error);
     for (auto at = std::filesystem::weakly_canonical(whole, error);
          at.has_relative_path(); at = at.parent_path()) {

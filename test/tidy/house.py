@@ -120,7 +120,7 @@ CLIENTS = {
     'cpp': r'debros\.h|debros/.*\.hpp',
     'cli': r'debros/debros\.hpp|db/(functions/supplied|backup/source(_schema)?)\.h|access/token_key\.h|'
            r'db/backup/(keys|label)\.h|cluster/schema\.h|vfs/page\.h|db/streams/tables\.h|'
-           r'base/(outcome|reader)\.h|crypto/(box|hash|system)\.h|files/journal\.h|'
+           r'base/(outcome|reader)\.h|crypto/(box|hash|system)\.h|files/(journal|node_file)\.h|'
            r'crypto/digest\.h|files/calls_posix\.h|command/archive\.h|pages/replay\.h',  # each says why
     'gateway': r'debros\.h|base/outcome\.h',  # it writes answers straight from the library's results
     'examples': r'debros\.h|debros/debros\.hpp',

@@ -1,5 +1,5 @@
 files_sources = files('atomic_file.c', 'clofork.c', 'fs.c', 'journal.c', 'local.c', 'move.c',
-  'path.c', 'subfolder.c')
+  'node_file.c', 'path.c', 'subfolder.c')
 if os == 'windows'
   files_sources += files('calls_windows.c', 'denied_windows.c', 'fs_windows.c', 'path_windows.c',
     'user_file_windows.c')

@@ -110,6 +110,32 @@ class Backup(ClusterCase):
         db.executescript("PRAGMA journal_mode = PERSIST; DROP TABLE old")
         self.record("backup", "--node", node, file, "--replace")
 
+    def test_the_files_of_a_node_behind_a_link(self) -> None:
+        node, other = ("--node", self.cluster.dir(1)), self.path("stopped")
+        run("init", "--data-dir", other)
+        os.rename(f"{other}/db", self.path("disk"))
+        os.symlink(self.path("disk"), f"{other}/db")
+        os.mkdir(f"{other}/differed")
+        for name in "db/_system.db", "db/shop.db", "differed/shop.db", "shop.db":
+            with open(f"{other}/{name}", "a"):
+                pass
+        for name in "db/shop.db", "differed/shop.db":
+            self.fails(run("backup", *node, f"{other}/{name}", "--replace"), 6, "files of a node")
+        self.record("backup", *node, f"{other}/differed/../shop.db", "--replace")
+
+    def test_an_unfinished_restore_replaces_no_good_backup(self) -> None:
+        at, file = ("--node", self.cluster.dir(1), "-n", "cut"), self.path("nightly.db")
+        self.record("ns", "create", "cut", *at[:2])
+        self.record("query", *at, "CREATE TABLE t(a)")
+        self.record("backup", *at, file, "--replace")
+        self.record("query", *at, "CREATE TABLE restore_is_not_finished(a)")
+        self.fails(run("backup", *at, file, "--replace"), 5, "unfinished restore")
+        self.record("restore", *at[:2], "-n", "whole", file)
+        with open(file, "w"):  # as mktemp leaves it
+            pass
+        for _ in range(2):
+            self.record("backup", *at, file, "--replace")
+
     def test_it_warns_if_it_replaces_a_link_or_another_namespace(self) -> None:
         node, file, link = ("--node", self.cluster.dir(1)), self.path("b.db"), self.path("l.db")
         self.assertEqual(run("ns", "create", *node, "other").returncode, 0)

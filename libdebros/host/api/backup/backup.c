@@ -16,12 +16,14 @@
 #include "files/atomic_file.h"
 #include "files/fs.h"
 #include "files/journal.h"
+#include "files/node_file.h"
 #include "files/path.h"
 #include "files/user_file.h"
 #include "os/thread.h"
 #include "runtime/handle.h"
 #include "db/backup/file.h"
 #include "db/backup/keys.h"
+#include "db/backup/unfinished.h"
 #include "vfs/page.h"
 
 #define TRIES 3u /* another member answers when the first one is lost */
@@ -73,7 +75,8 @@ static int open_target(const struct dbr_talk *t, struct dbr_atomic_file *to)
                               "\"%.200s\" is a pipe or a device: a backup needs a file",
                               t->backup->path);
     }
-    err = dbr_journal_refuse(t->backup->path, t->detail);
+    err = dbr_node_file_refuse(t->backup->path, t->detail);
+    err = err == 0 ? dbr_journal_refuse(t->backup->path, t->detail) : err;
     if (err != 0) {
         return err;
     }
@@ -338,6 +341,32 @@ static int fill(struct dbr_talk *t, struct dbr_atomic_file *to)
                           "the table debros_seals came during each copy: try again");
 }
 
+struct replacement {
+    const struct dbr_talk *t;
+    const struct dbr_atomic_file *to;
+};
+
+/* A copy that a restore would refuse does not replace one that it takes. */
+static int keep_better_file(void *data)
+{
+    const struct replacement *r = data;
+    char path[2 * DBR_PATH_MAX];
+    bool is_unfinished = false;
+    bool is_empty = false;
+    debros_detail why;
+    path_of(path, r->to);
+    if (dbr_unfinished_check(&is_unfinished, &is_empty, path, &why) != 0 ||
+        !is_unfinished ||
+        dbr_unfinished_check(&is_unfinished, &is_empty, r->t->backup->path, &why) != 0 ||
+        is_unfinished || is_empty) {
+        return 0;
+    }
+    return dbr_detail_set(r->t->detail, DEBROS_ESTATE,
+                          "the namespace %s has an unfinished restore, so its copy does "
+                          "not replace %.200s: finish the restore, or use another name",
+                          r->t->ns, r->t->backup->path);
+}
+
 int dbr_backup_fill(struct dbr_atomic_file *to, debros_node *node, debros_backup *backup,
                     debros_detail *detail)
 {
@@ -370,6 +399,9 @@ int debros_backup_make(debros_node *node, debros_backup *backup, debros_detail *
     }
     int err = open_target(&t, &to);
     err = err == 0 ? fill(&t, &to) : err;
+    if (err == 0 && backup->replace && to.fs->ops->exists(to.fs, to.name)) {
+        err = dbr_thread_call(keep_better_file, &(struct replacement){&t, &to}, detail);
+    }
     if (err == 0) {
         err = dbr_atomic_file_commit(&to, backup->replace);
         err = err == 0 ? 0 : file_failed(&t, &to, err);

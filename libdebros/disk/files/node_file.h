@@ -1,0 +1,11 @@
+/* A path that a user gives can lead into the folder of a node. */
+#ifndef DBR_FILES_NODE_FILE_H
+#define DBR_FILES_NODE_FILE_H
+
+#include "debros.h"
+
+/* Before a file is replaced. EEXISTS: it is a part of a node's state, or a copy that the
+ * node has kept. Links are not resolved, so db/ may be a link to another disk. */
+int dbr_node_file_refuse(const char *path, debros_detail *detail);
+
+#endif
