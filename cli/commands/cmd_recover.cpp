@@ -75,25 +75,27 @@ void flush_path(const std::filesystem::path &path)
     }
 }
 
-// The copy is on the disk before the original changes. A failed one gives its room back.
+// The copy is on the disk before the original changes, and gets its name when it is
+// whole. A failed one gives its room back.
 void copy_durably(const std::string &from, const std::string &to)
 {
     namespace fs = std::filesystem;
-    bool is_ours = false;
+    std::string part = to + ".unfinished";
     try {
-        is_ours = fs::create_directory(to, from);
-        fs::copy(from, to, fs::copy_options::recursive);
-        for (const auto &entry : fs::recursive_directory_iterator(to)) {
+        fs::remove_all(part); // of an interrupted run, which has changed nothing
+        fs::create_directory(part, from);
+        fs::copy(from, part, fs::copy_options::recursive);
+        for (const auto &entry : fs::recursive_directory_iterator(part)) {
             flush_path(entry);
         }
-        flush_path(to);
+        flush_path(part);
+        fs::rename(part, to);
         if (int number = dbr_posix_sync_parent(AT_FDCWD, to.c_str())) {
             throw std::system_error(number, std::generic_category());
         }
     } catch (const std::system_error &error) {
-        if (std::error_code ignored; is_ours) {
-            fs::remove_all(to, ignored);
-        }
+        std::error_code ignored;
+        fs::remove_all(part, ignored);
         throw Failure(exit_failed,
                       "the copy " + to + " cannot be created: " + error.code().message());
     }
