@@ -292,7 +292,8 @@ struct dbr_consensus_status {
     uint64_t last_command; /* index of the newest one that the databases were given */
     uint64_t given_index;  /* no command is between that one and this entry */
     /* Databases that hold command `fresh_index` hold all that the leader had committed
-     * when it sent what came here at `fresh_at`; 0: never yet, or this server leads. */
+     * when it sent what came here at `fresh_at`; 0: never yet. At a leader, the answers
+     * of a majority count. */
     dbr_time fresh_at;
     uint64_t fresh_index;
     const struct dbr_server *servers; /* the newest configuration */

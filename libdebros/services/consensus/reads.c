@@ -335,15 +335,20 @@ bool dbr_reads_flush(struct dbr_consensus *c)
     return any;
 }
 
-void dbr_reads_heard(struct dbr_consensus *c, uint64_t commit)
+static void hear(struct dbr_consensus *c, uint64_t commit, dbr_time at)
 {
     struct dbr_reads *q = &c->reads;
-    if (!q->hears && c->now >= q->hears_from) {
+    if (!q->hears && at >= q->hears_from && at > q->fresh_at) {
         q->hears = true;
-        q->heard_at = c->now;
+        q->heard_at = at;
         q->heard_term = c->view.term;
         q->heard_commit = commit;
     }
+}
+
+void dbr_reads_heard(struct dbr_consensus *c, uint64_t commit)
+{
+    hear(c, commit, c->now);
 }
 
 static void settle_freshness(struct dbr_consensus *c)
@@ -367,6 +372,10 @@ void dbr_reads_settle(struct dbr_consensus *c)
     struct dbr_reads *q = &c->reads;
     bool leads = dbr_consensus_leads(c) && c->failed == 0;
     settle_rounds(c);
+    /* For the time after it has stepped down. */
+    if (leads && !q->hears && c->now >= q->fresh_at + DBR_READS_FRESH_MS) {
+        hear(c, c->view.commit, dbr_pulse_majority_at(c));
+    }
     settle_freshness(c);
     settle_barriers(c, leads);
     if (!leads) {

@@ -48,6 +48,7 @@
 #define DBR_READS_QUICK_MS 5U    /* "late", and "now and then" */
 #define DBR_READS_ROUNDS   16U   /* that are out at a time */
 #define DBR_READS_GAP_MS   2U    /* at least, between the beginnings of two of them */
+#define DBR_READS_FRESH_MS 20U   /* a leader notes its freshness at most so often */
 
 struct dbr_read_round {
     dbr_time began_at;

@@ -453,6 +453,39 @@ static void a_leader_without_a_majority_makes_nobody_fresh(void **state)
     rig_finish(&rig);
 }
 
+static void a_leader_stays_as_fresh_as_its_last_majority(void **state)
+{
+    (void)state;
+    struct rig rig;
+    lead_five(&rig, 0);
+    uint64_t index = propose(&rig);
+    dbr_time start = rig.now;
+    for (dbr_time i = 1; i <= 4; i++) {
+        rig.now = start + 100 * i;
+        assert_int_equal(rig_result(&rig, i == 1 ? 3 : 2, 2, 0, index), 0);
+    }
+    rig_wait(&rig, 5000);
+    assert_int_not_equal(rig_status(&rig).role, DBR_CONSENSUS_LEADER);
+    assert_int_equal(rig_status(&rig).fresh_at, start + 100);
+    assert_int_equal(rig_status(&rig).fresh_index, index);
+    rig_finish(&rig);
+}
+
+static void answers_that_waited_for_a_paused_leader_make_it_no_fresher(void **state)
+{
+    (void)state;
+    struct rig rig;
+    lead(&rig, 3, 0);
+    uint64_t index = propose(&rig);
+    dbr_time heard_at = rig.now += 100;
+    assert_int_equal(rig_result(&rig, 2, 2, 0, index), 0);
+    rig.now += 9000;
+    assert_int_equal(rig_result(&rig, 2, 2, 0, index), 0);
+    rig_wait(&rig, 5000);
+    assert_int_equal(rig_status(&rig).fresh_at, heard_at);
+    rig_finish(&rig);
+}
+
 /* It would take a second stream for a second process with the same key. */
 static void an_old_follower_gets_nothing_out_of_order(void **state)
 {
@@ -521,6 +554,8 @@ int main(void)
         cmocka_unit_test(bytes_keep_a_follower_only_for_a_while),
         cmocka_unit_test(bytes_and_pulses_confirm_no_read_and_commit_nothing),
         cmocka_unit_test(a_leader_without_a_majority_makes_nobody_fresh),
+        cmocka_unit_test(a_leader_stays_as_fresh_as_its_last_majority),
+        cmocka_unit_test(answers_that_waited_for_a_paused_leader_make_it_no_fresher),
         cmocka_unit_test(an_old_follower_gets_nothing_out_of_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -76,18 +76,42 @@ void dbr_pulse_tick(struct dbr_consensus *c)
     }
 }
 
+/* The number of other voters. */
+static unsigned heard_since(const struct dbr_consensus *c,
+                            const struct dbr_configuration *members, dbr_time since)
+{
+    unsigned heard = 0;
+    for (size_t i = 0; i < c->followers.n; i++) {
+        const struct dbr_follower *f = &c->followers.items[i];
+        heard += f->spoke_at != 0 && f->spoke_at >= since &&
+                 dbr_configuration_is_voter(members, f->id);
+    }
+    return heard;
+}
+
 bool dbr_consensus_is_unsure(const struct dbr_consensus *c, dbr_time now)
 {
     const struct dbr_configuration *members = dbr_history_newest(&c->members);
     uint64_t sure_ms = (uint64_t)DBR_PULSE_SURE_ELECTIONS * c->config.election_ms;
     unsigned majority = (dbr_configuration_voters(members) / 2) + 1;
-    unsigned heard = dbr_configuration_is_voter(members, c->config.id);
-    for (size_t i = 0; i < c->followers.n && heard < majority; i++) {
-        const struct dbr_follower *f = &c->followers.items[i];
-        heard += f->spoke_at != 0 && now < f->spoke_at + sure_ms &&
-                 dbr_configuration_is_voter(members, f->id);
+    unsigned own = dbr_configuration_is_voter(members, c->config.id);
+    dbr_time since = now < sure_ms ? 0 : now - sure_ms + 1;
+    return own + heard_since(c, members, since) < majority;
+}
+
+dbr_time dbr_pulse_majority_at(const struct dbr_consensus *c)
+{
+    const struct dbr_configuration *members = dbr_history_newest(&c->members);
+    unsigned majority = (dbr_configuration_voters(members) / 2) + 1;
+    unsigned own = dbr_configuration_is_voter(members, c->config.id);
+    dbr_time newest = own >= majority ? c->now : 0;
+    for (size_t i = 0; i < c->followers.n; i++) {
+        dbr_time at = c->followers.items[i].spoke_at;
+        if (at > newest && own + heard_since(c, members, at) >= majority) {
+            newest = at;
+        }
     }
-    return heard < majority;
+    return newest;
 }
 
 void dbr_pulse_doubt(struct dbr_consensus *c, uint64_t id)

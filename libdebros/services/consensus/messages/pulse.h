@@ -39,6 +39,8 @@ void dbr_pulse_recv(struct dbr_consensus *c, const struct dbr_message *message);
 bool dbr_pulse_bytes(struct dbr_consensus *c, uint64_t id);
 /* A leader is as patient with a crowded line as its follower. */
 void dbr_pulse_tick(struct dbr_consensus *c);
+/* For a leader: the last time since which a majority has spoken; 0: none has yet. */
+dbr_time dbr_pulse_majority_at(const struct dbr_consensus *c);
 /* Server `id` may not lead or follow any more. */
 void dbr_pulse_doubt(struct dbr_consensus *c, uint64_t id);
 
