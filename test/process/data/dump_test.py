@@ -56,6 +56,12 @@ class Dump(NamespaceCase):
                     self.assertEqual(dump.wait(120), -number)
                 self.assertEqual(os.listdir(folder), [])
 
+    def test_it_warns_of_a_row_that_load_refuses(self):
+        self.ok("query", "CREATE TABLE t AS SELECT zeroblob(9000000) AS a")
+        self.assertEqual(self.ok("dump").stderr, "")
+        self.ok("query", "UPDATE t SET a = zeroblob(17000000)")
+        self.assertIn('table "t" has a row', self.ok("dump").stderr)
+
     def test_a_backup_is_a_file_of_its_own(self):
         with tempfile.TemporaryDirectory() as folder:
             pipe, other, copy = (pathlib.Path(folder, name) for name in ("p", "other", "c.db"))
