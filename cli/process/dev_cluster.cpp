@@ -104,11 +104,10 @@ DevCluster::~DevCluster()
     }
 }
 
-void DevCluster::launch(Member &member, const std::string &invite)
+// The nodes read the same file and environment, so settings that must differ are set
+// here.
+std::vector<std::string> DevCluster::node_args(const Member &member) const
 {
-    make_directory(member.dir);
-    // The nodes read the same file and environment, so settings that must differ are set
-    // here.
     std::vector<std::string> args = {"node",
                                      "--data-dir",
                                      member.dir,
@@ -132,6 +131,32 @@ void DevCluster::launch(Member &member, const std::string &invite)
     if (!args_.config.empty()) {
         args.insert(args.end(), {"--config", args_.config});
     }
+    if (args_.open) {
+        args.push_back("--open");
+    }
+    return args;
+}
+
+// Without a file of settings, a short command has the same effect.
+std::string DevCluster::restart_command(const Member &member) const
+{
+    std::string text = "debros";
+    if (args_.config.empty()) {
+        text += " node --data-dir " + shell_word(member.dir) + " --name node" +
+                std::to_string(&member - members_.data() + 1) +
+                (args_.open ? " --open" : "");
+        return text + http_.restart_args(member.url);
+    }
+    for (const std::string &word : node_args(member)) {
+        text += " " + shell_word(word);
+    }
+    return text + http_.restart_args(member.url);
+}
+
+void DevCluster::launch(Member &member, const std::string &invite)
+{
+    make_directory(member.dir);
+    std::vector<std::string> args = node_args(member);
     size_t n = 0;
     for (const auto &other : members_) {
         std::string addr = &other == &member ? "" : read_line(other.dir + "/peer.info");
@@ -141,9 +166,6 @@ void DevCluster::launch(Member &member, const std::string &invite)
     }
     if (!invite.empty()) {
         args.insert(args.end(), {"--invite", invite});
-    }
-    if (args_.open) {
-        args.push_back("--open");
     }
     member.pid = spawn_self(args, member.dir + "/node.log");
 }
@@ -405,8 +427,7 @@ bool DevCluster::reap(bool starting)
         }
         std::cerr << "debros: dev: " << text
                   << "; the other nodes continue. Its log: " << member.dir
-                  << "/node.log; start it again: debros node --data-dir "
-                  << shell_word(member.dir) << http_.restart_args(member.url)
+                  << "/node.log; start it again: " << restart_command(member)
                   << std::endl;
     }
     return any;

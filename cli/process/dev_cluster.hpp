@@ -61,6 +61,8 @@ class DevCluster
     };
 
     void add_members();
+    std::vector<std::string> node_args(const Member &member) const;
+    std::string restart_command(const Member &member) const;
     void launch(Member &member, const std::string &invite);
     void await_pid(Member &member);
     std::vector<std::string> invites(size_t count);

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shlex
 import signal
 import socket
 import ssl
@@ -76,9 +77,10 @@ class Dev(GatewayCase):
         os.kill(self.cluster.pid(n), signal.SIGTERM)
         hint = until(lambda: re.search("again: debros (.*)", "".join(self.cluster.dev.stderr)))
         self.assertIn(f"--http {url.removeprefix('http://')} ", hint[1])
+        self.assertIn(f" --name node{n} ", hint[1])
         # Another test may have taken the port.
-        args = re.sub(r"(--http \S+):\d+", r"\1:0", hint[1]).split()
-        self.cluster.extra.append(Process(*args).wait_ready())
+        args = re.sub(r"(--http \S+):\d+", r"\1:0", hint[1])
+        self.cluster.extra.append(Process(*shlex.split(args)).wait_ready())
         until(lambda: self.request("GET", "/whoami", node=n).status == 200)
 
 
