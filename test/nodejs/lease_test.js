@@ -2,7 +2,6 @@
 // Who takes the lease on the writer, and when.
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
-const { setTimeout: sleep } = require('node:timers/promises');
 const { addAtOnce, banks, moneyOf, need, patiently, times } = require('./project');
 
 const { BusyError, ConflictError, Reason, retryOnConflict } = need('debros');
@@ -217,92 +216,6 @@ test('a write during the wait for a retry is not repeated', async () => {
   await late;
   assert.deepEqual(await moneyOf(db), [101, 1]);
 });
-
-/** Runs `work` with the number of the attempt, beside a task that has a conflict at first. */
-async function besideConflicts(work, conflicts = 1, options = undefined) {
-  const tasks = [];
-  await retryOnConflict(() => {
-    const attempt = tasks.length + 1;
-    tasks.push(work(attempt));
-    return Promise.all([tasks.at(-1),
-      attempt <= conflicts && Promise.reject(new ConflictError('again', 'ECONFLICT'))]);
-  }, options).catch((error) => assert.equal(error.code, 'ECONFLICT'));
-  return (await Promise.allSettled(tasks)).map(({ reason }) => (reason?.cause ?? reason)?.code);
-}
-
-for (const tool of Object.keys(TOOLS)) {
-  test(`${tool}: a task that begins its write after the retry is stored once`, async () => {
-    const db = await bank();
-    const transaction = TOOLS[tool](db);
-    const writes = [() => transaction((tx) => tx.run(WRITE)), () => db.exec(WRITE),
-      () => db.kv.add('visits')];
-    // The first task goes on before the second one, or after the end of the function.
-    for (const [write, isSlow] of writes.flatMap((one) => [[one, false], [one, true]])) {
-      let goOn;
-      const held = new Promise((resolve) => { goOn = resolve; });
-      assert.deepEqual(await besideConflicts(async (attempt) => {
-        if (attempt === 1) {
-          await held;
-        } else if (!isSlow) {
-          goOn();
-          await sleep(5);
-        }
-        await write();
-        setTimeout(goOn, 5);
-      }), ['ESTATE', undefined], `${write} ${isSlow}`);
-    }
-    assert.deepEqual(await moneyOf(db), [104, 4]);
-  });
-}
-
-test('the late tasks of attempts that have all failed are stored once', async () => {
-  const db = await bank();
-  let goOn;
-  const held = new Promise((resolve) => { goOn = resolve; });
-  await besideConflicts((attempt) => {
-    if (attempt === 3) {
-      setTimeout(goOn, 5);
-    }
-    return held.then(() => retryOnConflict(() => db.exec(WRITE)));
-  }, 3, { attempts: 3 });
-  assert.deepEqual(await moneyOf(db), [101, 1]);
-});
-
-test('work that only a repeated attempt has started goes on', async () => {
-  const db = await bank();
-  let once, goOn;
-  const held = new Promise((resolve) => { goOn = resolve; });
-  const setUp = () => held.then(() => db.exec(`${WRITE} WHERE id = 1`));
-  assert.deepEqual(await besideConflicts(async (attempt) => {
-    if (attempt === 2) {
-      goOn();
-    }
-    await (once ??= setUp().then(setUp));
-    if (attempt === 2) {
-      await db.exec(WRITE);
-      await assert.rejects(setUp(), { code: 'ESTATE' }); // the late task was first
-    }
-  }), [undefined, undefined]);
-  assert.deepEqual(await moneyOf(db), [103, 1]);
-});
-
-for (const tool of Object.keys(TOOLS)) {
-  test(`${tool}: a task that writes wholly during the transaction is stored once`, async () => {
-    const db = await bank();
-    const transaction = TOOLS[tool](db);
-    await assert.rejects(retryOnConflict(() => {
-      let goOn;
-      const task = new Promise((resolve) => { goOn = resolve; }).then(() => db.exec(WRITE));
-      return transaction(async (tx) => {
-        await tx.run(READ);
-        goOn();
-        await task;
-        await tx.run(WRITE);
-      }, tool === 'debros' ? { attempts: 1 } : undefined);
-    }, { attempts: 2 }), (error) => (error.cause ?? error).code === 'ECONFLICT');
-    assert.deepEqual(await moneyOf(db), [101, 1]);
-  });
-}
 
 // A payment begins before or after a transaction with a conflict, and ends at each moment.
 for (const [isFirst, ends, expected] of [

@@ -5,13 +5,12 @@ const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 const { after, before, test } = require('node:test');
-const { setTimeout: sleep } = require('node:timers/promises');
 const { Nodes } = require('./nodes');
 const pages = require('./pages');
 const { generatePrisma, page } = require('./prisma/generate');
 const { addAtOnce, banks, moneyOf, need, times } = require('./project');
 
-const { ConflictError, retryOnConflict } = need('debros');
+const { retryOnConflict } = need('debros');
 const { PrismaDebros } = need('debros/prisma');
 
 const MODELS = `
@@ -109,22 +108,6 @@ test('in raw SQL, only a Decimal in a division is a REAL', async () => {
   assert.deepEqual(await db.$queryRaw`SELECT 10 / ${four} part -- why?`, [{ part: 2.5 }]);
   assert.deepEqual(await db.$queryRawUnsafe('SELECT typeof(?1) type, 8 / ? part', four, four),
     [{ type: 'integer', part: 2n }]);
-});
-
-test('a task that begins its write after a retry is stored once', async () => {
-  const [db, raw] = await open();
-  const data = { money: { increment: 1 } };
-  for (const write of [() => db.account.updateMany({ data }),
-    () => db.$transaction((tx) => tx.account.updateMany({ data }))]) {
-    const tasks = [];
-    await retryOnConflict(() => {
-      tasks.push(sleep(50).then(write));
-      return tasks.length > 1 ? tasks[1] : Promise.race(
-        [tasks[0], Promise.reject(new ConflictError('again', 'ECONFLICT'))]);
-    });
-    await Promise.allSettled(tasks);
-  }
-  assert.deepEqual(await moneyOf(raw), [102, 2]);
 });
 
 test('errors have the codes of Prisma, and roll back', async () => {

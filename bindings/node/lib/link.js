@@ -6,7 +6,7 @@ const { offAbort, onAbort } = require('./abort');
 const { isArrayBuffer, isDate } = require('node:util').types;
 const native = require('./native');
 const { classes, makeError, fromNative } = require('./errors');
-const { noteRequest, turnOf } = require('./retry');
+const { noteRequest } = require('./retry');
 const { NO_SCOPE, scopeAnswered, scopeOf } = require('./scope');
 const { makeWaker } = require('./waker');
 
@@ -107,24 +107,14 @@ class Link {
    * cancels the request; a write may still be applied.
    */
   async request(method, args, options, read, queue = this.#queue) {
-    const turn = turnOf(method, args);
-    const kept = turn ? copyOf(args) : args; // the caller may change them meanwhile
+    noteRequest(method);
     try {
-      if (turn) {
-        this.beginWork();
-        await turn;
-      }
-      noteRequest(method, kept);
-      return await this.#send(method, kept, options, read, queue);
+      return await this.#send(method, args, options, read, queue);
     } catch (error) {
       if (error instanceof classes.DebrosError) {
         Error.captureStackTrace(error, this.request); // the caller's stack, not that of drain()
       }
       throw error;
-    } finally {
-      if (turn) {
-        this.endWork();
-      }
     }
   }
 

@@ -5,7 +5,8 @@ const { Kv } = require('./kv');
 const { levelOf } = require('./levels');
 const { copyOf } = require('./link');
 const { checkOptions, checkStatementOptions } = require('./options');
-const { byPosition, flatten } = require('./params');
+const { byPosition, flatten, textsOf } = require('./params');
+const { noteAutocommit } = require('./retry');
 const { resultReader, toObjects, toResult, toTable } = require('./rows');
 const { stream } = require('./stream');
 const { Streams } = require('./streams');
@@ -55,6 +56,7 @@ class Namespace {
 
   /** Runs a statement that writes, in a transaction of its own. */
   async exec(sql, params = [], options) {
+    noteAutocommit([sql]);
     return this.#link.request('exec', [this.#name, [sql, byPosition(sql, params)]], options,
       (results) => toResult(results[0]));
   }
@@ -70,6 +72,7 @@ class Namespace {
     }
     checkOptions('transaction() with statements', { readOnly: options?.readOnly || undefined });
     const flat = flatten(work);
+    noteAutocommit(textsOf(flat));
     return this.#link.request('exec', [this.#name, flat], options,
       (results) => results.map(resultReader(options)));
   }
@@ -82,6 +85,7 @@ class Namespace {
 
   /** Runs a statement that reads or writes. The library finds out which. */
   async run(sql, params = [], options = {}) {
+    noteAutocommit([sql]);
     return this.#link.request('run', this.#toArgs(sql, params, options), options,
       resultReader(options));
   }

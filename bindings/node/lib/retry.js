@@ -5,15 +5,12 @@ const { AsyncLocalStorage } = require('node:async_hooks');
 const { performance } = require('node:perf_hooks');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { classes, mayRunAgain } = require('./errors');
-const { Attempt, Attempts, MAX_NAMES, nameOf } = require('./late');
 const { FIRST_ATTEMPT_WITH_LEASE, mayWrite } = require('./modes');
-const { textsOf } = require('./params');
 const { entries } = require('./scope');
 
 const ATTEMPTS = 50;
 const MAX_PAUSE_MS = 256;
 const MAX_WAIT_MS = 2000; // for other transactions: a program can forget one
-const MAX_NESTED = 16; // a timer of an attempt can call retryOnConflict(), and so on for ever
 const MAX_CAUSES = 8; // a chain of causes can be a circle
 // The requests on keys and messages that have another effect when they are repeated.
 const WRITES = new Set(['kvCreate', 'kvCas', 'kvAdd', 'kvTake', 'kvCommit', 'streamAppend',
@@ -63,10 +60,6 @@ function openScopes() {
   return scope ? [...scope.outer, scope].filter(({ attempt }) => attempt > 0) : [];
 }
 
-/** The attempts that have started the caller's task, also those that have failed since. */
-const attemptsAround = () =>
-  running.getStore()?.attempts.filter(({ state }) => state !== 'succeeded') ?? [];
-
 /** When and where the caller asks for a write. */
 const originNow = () => ({ at: ++events, entries: entries() });
 
@@ -78,9 +71,8 @@ class Scope {
   writes = 0;
   isRepeated = false;
 
-  constructor(attempt, own) {
+  constructor(attempt) {
     this.attempt = attempt;
-    this.attempts = [...attemptsAround(), own].slice(-MAX_NESTED);
   }
 
   noteWrite(origin) {
@@ -102,7 +94,6 @@ class Scope {
     }
     this.transactions.forEach((one) => one.abandon());
     this.conflicts.forEach((one) => one.noteRetry());
-    this.attempts.at(-1).repeat();
     this.isRepeated = true;
     return true;
   }
@@ -115,8 +106,6 @@ class Scope {
 class Callers {
   isStoring = false;
   #scopes = openScopes();
-  #attempts = attemptsAround();
-  #names = new Set(); // of its writes
   #withOtherWrites = new Set(this.#scopes.filter(({ writes }) => writes > 0));
   #origin = originNow();
   #begunAt = Infinity;
@@ -136,9 +125,6 @@ class Callers {
   }
 
   noteRun(texts, entry) {
-    if (this.#attempts.length > 0 && this.#names.size < MAX_NAMES) {
-      texts.filter(mayWrite).forEach((text) => this.#names.add(nameOf(entry.ns, text)));
-    }
     if (this.#scopes.length > 0) {
       this.#hasWrites ||= texts.some(mayWrite);
       const hasContext = this.#origin.entries.includes(entry) && entries().includes(entry);
@@ -168,14 +154,12 @@ class Callers {
       throw new classes.StateError('the transaction was rolled back, because its function has run '
         + 'again: give each transaction its own retryOnConflict()', 'ESTATE');
     }
-    this.#attempts.forEach((one) => one.claim([...this.#names]));
     this.isStoring = this.#hasWrites;
   }
 
   noteConflict() {
     this.isStoring = false;
     this.#hasWrites = false;
-    this.#names.clear();
     this.#conflictAt ??= ++events;
     this.#scopes.forEach((scope) => scope.conflicts.add(this));
     this.noteEnd();
@@ -196,44 +180,28 @@ class Callers {
   }
 }
 
-/** The names of what a request stores. The first text of a subject is its key, stream or topic. */
-function writesOf(method, [ns, subject]) {
-  if (method === 'exec' || method === 'run') {
-    return [...new Set(textsOf(subject))].filter(mayWrite).map((text) => nameOf(ns, text));
+/** For statements that commit by themselves. */
+function noteAutocommit(texts) {
+  const scopes = openScopes();
+  if (scopes.length > 0 && texts.some(mayWrite)) {
+    scopes.forEach((scope) => scope.noteWrite(originNow()));
   }
-  const isText = (one) => typeof one === 'string' || Buffer.isBuffer(one);
-  return WRITES.has(method) ? [nameOf(ns, `${method} ${[subject].flat(2).find(isText)}`)] : [];
 }
 
-/** A promise for which a request must wait before noteRequest(); undefined: it need not wait. */
-function turnOf(method, args) {
-  const late = attemptsAround().filter(({ state }) => state === 'repeated');
-  const mustWait = late.length > 0 && (method === 'txBegin' || writesOf(method, args).length > 0);
-  return mustWait ? Promise.all(late.map((one) => one.turn())) : undefined;
-}
-
-function noteRequest(method, args) {
-  const attempts = attemptsAround();
-  const names = attempts.length > 0 ? writesOf(method, args) : [];
-  if (names.length > 0) {
-    attempts.forEach((one) => one.claim(names));
+function noteRequest(method) {
+  if (WRITES.has(method)) {
     openScopes().forEach((scope) => scope.noteWrite(originNow()));
   }
 }
 
 function retryOnConflict(work, options) {
-  const all = new Attempts();
   let isRepeatable;
   return retry((attempt) => {
-    const own = new Attempt(all);
-    const scope = new Scope(attempt, own);
+    const scope = new Scope(attempt);
     return running.run(scope, async () => {
       try {
-        const result = await work();
-        own.state = 'succeeded';
-        return result;
+        return await work();
       } catch (error) {
-        own.state = 'failed';
         const isLast = attempt === (options?.attempts ?? ATTEMPTS);
         isRepeatable = !isLast && isConflict(error) && await scope.prepareRetry();
         throw error;
@@ -242,7 +210,7 @@ function retryOnConflict(work, options) {
         scope.outer = [];
       }
     });
-  }, options, () => isRepeatable).finally(() => all.end());
+  }, options, () => isRepeatable);
 }
 
 /**
@@ -254,4 +222,4 @@ function currentAttempt() {
   return attempt > 0 && writes > 0 ? FIRST_ATTEMPT_WITH_LEASE : attempt;
 }
 
-module.exports = { Callers, currentAttempt, noteRequest, retry, retryOnConflict, turnOf };
+module.exports = { Callers, currentAttempt, noteAutocommit, noteRequest, retry, retryOnConflict };

@@ -88,10 +88,8 @@ class Transaction {
       }
     };
     // A context slows all promises of the process, so only who takes the lease gets one.
-    // retryOnConflict() has one anyway, and must tell the code of the transaction from other tasks.
-    const hasContext = (attempt) =>
-      currentAttempt() > 0 || modeOfAttempt(options?.mode, attempt) !== 'optimistic';
-    return retry((n) => (hasContext(n) ? scope.aroundTransaction(() => once(n)) : once(n)),
+    const takesLease = (attempt) => modeOfAttempt(options?.mode, attempt) !== 'optimistic';
+    return retry((n) => (takesLease(n) ? scope.aroundTransaction(() => once(n)) : once(n)),
       options, () => tx?.#hasConflict).finally(() => link.endWork());
   }
 
