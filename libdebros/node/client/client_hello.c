@@ -95,8 +95,11 @@ void dbr_client_recv_hello(struct dbr_core *core, struct dbr_contact *contact,
         /* A result that is being read has the rest on this member. */
         dbr_result_cursors_end(core, &contact->peer, DEBROS_EACCES, dbr_client_refusal);
         dbr_client_drop(core, contact, DEBROS_EACCES, DEBROS_REASON_UNKNOWN_KEY, now,
-                        "%s does not know the key %s: use an admin key of its cluster, "
-                        "or ask for a role (debros ns grant)",
+                        frame->is_removed
+                            ? "%s was removed from the cluster, and so does not know the "
+                              "key %s: ask another member"
+                            : "%s does not know the key %s: use an admin key of its "
+                              "cluster, or ask for a role (debros ns grant)",
                         peer, dbr_peer_id_text(&core->self, self));
         return;
     }

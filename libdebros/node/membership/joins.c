@@ -14,7 +14,9 @@
 #include "frame/audit.h"
 #include "frame/frame.h"
 #include "frame/operations.h"
+#include "group/status.h"
 #include "membership/advertised.h"
+#include "membership/group_view.h"
 #include "membership/membership.h"
 #include "swarm/swarm.h"
 #include "swarm/token_bucket.h"
@@ -79,6 +81,11 @@ void dbr_joins_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
                     "the signature of the invite is not valid: the invite is damaged, or "
                     "for another cluster",
                     now);
+        return;
+    }
+    if (dbr_group_is_unlisted(core) && !dbr_group_leads(core->group)) {
+        answer_join(core, event->stream, frame->id, DEBROS_EUNREACHABLE,
+                    "this member was removed, or has just joined", now);
         return;
     }
     uint32_t rights = dbr_access_rights(core->access, &event->peer, frame->ns);

@@ -75,17 +75,27 @@ static uint64_t applied_index(const struct dbr_consensus_status *raft,
                                                     : replica->applied;
 }
 
+/* A removed member can still vote, but no leader takes its requests. */
+static const char *leader_of(const struct dbr_core *core,
+                             const struct dbr_consensus_status *raft)
+{
+    bool is_cut_off = dbr_group_is_unlisted(core) && raft->role != DBR_CONSENSUS_LEADER;
+    return is_cut_off ? "" : raft->leader_address;
+}
+
 /* The sizes of the node are the sums over its replicas. False: out of memory. */
 static bool add_replica(debros_status *status, debros_replica_status *out,
-                        struct dbr_arena *arena, const struct dbr_group *group)
+                        struct dbr_arena *arena, const struct dbr_core *core,
+                        const struct dbr_group *group)
 {
     struct dbr_consensus_status raft;
     struct dbr_replica_status replica;
     dbr_group_raft_status(group, &raft);
     dbr_group_replica_status(group, &replica);
+    const char *leader = leader_of(core, &raft);
     *out = (debros_replica_status){.group = dbr_group_id(group),
                                    .role = role_in_group(group, &raft),
-                                   .leader = dbr_arena_strdup(arena, raft.leader_address),
+                                   .leader = dbr_arena_strdup(arena, leader),
                                    .term = raft.term,
                                    .commit_index = raft.commit_index,
                                    .applied_index = applied_index(&raft, &replica),
@@ -111,7 +121,7 @@ static bool view_groups(const struct dbr_core *core, struct dbr_arena *arena,
     status->replicas = all;
     for (const struct dbr_group *group = dbr_groups_next(core, core->group);
          group != NULL && is_whole; group = dbr_groups_next(core, group)) {
-        is_whole = add_replica(status, &all[status->n_replicas++], arena, group);
+        is_whole = add_replica(status, &all[status->n_replicas++], arena, core, group);
     }
     if (!dbr_group_is_in_group(core->group) && !dbr_group_is_unlisted(core) &&
         dbr_group_find_leader(core, &leader)) {
@@ -137,7 +147,7 @@ static int view(const struct dbr_core *core, struct dbr_operation *op, dbr_time 
     dbr_hex_encode(cluster, dbr_core_cluster(core));
     status->node_id = dbr_arena_strdup(arena, dbr_peer_id_text(&core->self, self));
     status->cluster_id = dbr_arena_strdup(arena, cluster);
-    status->leader = dbr_arena_strdup(arena, raft.leader_address);
+    status->leader = dbr_arena_strdup(arena, leader_of(core, &raft));
     status->role = role_in_group(core->group, &raft);
     status->term = raft.term;
     status->commit_index = raft.commit_index;

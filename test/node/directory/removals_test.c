@@ -148,6 +148,30 @@ static void a_cancel_brings_back_the_member_and_its_key(void **state)
     assert_int_equal(write_at(0), 0);
 }
 
+static bool names_a_leader(int node)
+{
+    struct sim_op *op = fixture_ask(&f, node, DBR_REQUEST_STATUS, "", 5000);
+    assert_int_equal(op->request.status, 0);
+    bool names = op->request.node_status->leader[0] != '\0';
+    sim_op_free(op);
+    return names;
+}
+
+/* A balancer goes by that. */
+static void a_removed_voter_names_no_leader(void **state)
+{
+    (void)state;
+    up_with_slow_successor();
+    int gone = sim_group_leader(w, 0) == 2 ? 1 : 2;
+    assert_int_equal(ask(0, DBR_REQUEST_REMOVE, gone), 0);
+    groups_pass(&f, 2000);
+    assert_true(votes(gone));
+    assert_false(names_a_leader(gone));
+    assert_int_equal(ask(0, DBR_REQUEST_CANCEL_REMOVE, gone), 0);
+    groups_pass(&f, 2000);
+    assert_true(names_a_leader(gone));
+}
+
 static void a_removed_member_refuses_requests_at_once(void **state)
 {
     static const enum dbr_request_type types[] = {DBR_REQUEST_QUERY, DBR_REQUEST_EXEC,
@@ -477,6 +501,7 @@ int main(void)
         CASE(a_voter_that_has_just_fallen_silent_does_not_count),
         CASE(a_voter_waits_for_its_successor_without_rights),
         CASE(a_cancel_brings_back_the_member_and_its_key),
+        CASE(a_removed_voter_names_no_leader),
         CASE(a_removed_member_refuses_requests_at_once),
         CASE(a_cancel_keeps_the_replica_of_a_group),
         CASE(a_voter_that_is_behind_in_a_group_does_not_count),

@@ -2,7 +2,7 @@
 import time
 from typing import Any
 
-from harness import ClusterCase
+from harness import ClusterCase, run
 from nodes import eventually, main
 
 
@@ -36,8 +36,15 @@ class Placement(ClusterCase):
         self.assertEqual(done.returncode, 6, done.stderr)
         self.assertIn("of 3 voters would be left", done.stdout)
         self.fails(self.cluster.run(1, "group", "end", "1"), 5, "has a namespace")
+        (n,) = (n for n, peer in peers.items() if peer == gone)
+        admin = ("--identity", f"{self.cluster.dir(1)}/operator.key")
+        code = self.cluster.run(n, "ns", "code", "shop", "reader", *admin).stdout.strip()
         done = self.cluster.run(1, "cluster", "remove", "--wait", gone)
         self.assertIn("its replicas have left", done.stderr)
+        eventually(lambda: "was removed" in self.cluster.run(n, "health", *admin).stderr)
+        key = f"{self.cluster.dir(n)}/guest.key"  # the code names this member first
+        done = run("kv", "get", "k", "-n", "shop", "--node", code, "--identity", key)
+        self.assertEqual(done.returncode, 0, done.stderr)
         self.fails(self.cluster.run(1, "cluster", "remove", "--cancel", gone), 5, "join again")
         self.fails(self.cluster.run(1, "cluster", "remove", gone), 4, "removed already")
         self.assertEqual(self.members(), set(peers.values()) - {gone})
