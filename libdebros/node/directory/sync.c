@@ -29,9 +29,12 @@ static void end(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
         }
         dbr_sql_reply_fail(
             sync.reply, DEBROS_ETIMEDOUT,
-            "%s has not confirmed the change in time, and takes it when it "
-            "has a majority: see `debros group list`, and repeat the "
-            "command to wait for that",
+            sync.reply->status != 0
+                ? "this command has changed nothing, and %s has not confirmed earlier "
+                  "changes in time: repeat it when `debros group list` shows a majority"
+                : "%s has not confirmed the change in time, and takes it when it has a "
+                  "majority: see `debros group list`, and repeat the command to wait "
+                  "for that",
             group);
         sync.reply->reason = DEBROS_REASON_OUTCOME_UNKNOWN;
     }

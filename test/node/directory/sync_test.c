@@ -50,6 +50,7 @@ static void a_repeated_revocation_waits_too(void **state)
         struct sim_op *op = revoke_op("shop");
         assert_int_equal(sim_test_run(&f.world, op, 1000), DEBROS_ETIMEDOUT);
         assert_non_null(strstr(op->request.detail, "group 1 "));
+        assert_int_equal(strstr(op->request.detail, "changed nothing") != NULL, i);
         sim_op_free(op);
     }
     /* The group does not hold back changes of other namespaces. */
