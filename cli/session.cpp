@@ -62,7 +62,8 @@ Failure connect_failure(const Target &target, const debros::Error &error)
                       (target.identity.empty() ? std::string("a client without a key")
                                                : "the key " + target.identity) +
                       ": " + describe(error) +
-                      "; select an admin key with --identity or DEBROS_IDENTITY");
+                      "; select an admin key with --identity" +
+                      (target.dir.empty() ? " or DEBROS_IDENTITY" : ""));
     default:
         return Failure(code, "connecting to " + where + ": " + describe(error));
     }
