@@ -78,12 +78,16 @@ int dbr_dht_put(struct dbr_dht *dht, uint64_t token, debros_bytes key,
                 debros_bytes envelope, dbr_time now)
 {
     int err = check(dht, token, key, DBR_DHT_RECORD_KEY_MAX, now);
+    const struct dbr_dht_value *held =
+        err == 0 ? dbr_dht_values_get(&dht->records.values, key, now) : NULL;
+    bool was_own = held != NULL && held->own;
     err = err != 0 ? err : put_here(dht, key, envelope);
     struct dbr_dht_op *op =
         err == 0 ? dbr_dht_op_create(dht, DBR_DHT_FOR_PUT, token, key) : NULL;
     if (op == NULL) {
         return err != 0 ? err : DEBROS_ENOMEM;
     }
+    op->was_own = was_own;
     dbr_buf_add(&op->value, envelope.data, envelope.len);
     if (op->value.failed) {
         dbr_dht_op_destroy(dht, op);

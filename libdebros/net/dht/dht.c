@@ -7,6 +7,9 @@
 
 /* Connections that were opened for lookups are closed earlier: dht/link/peers.c. */
 #define STEADY_MS 60000
+/* A row does not say whether a peer has taken the record. So own records are published
+ * again after a start, when the routing table has had this time to fill. */
+#define LOADED_MS 10000
 
 struct item {
     struct dbr_dht_event event; /* without its pointers */
@@ -285,14 +288,26 @@ enum dbr_dht_verdict dbr_dht_load_value(struct dbr_dht *dht,
                                         const struct dbr_dht_row *row, dbr_time now)
 {
     dht->now = now;
-    return dbr_dht_values_load(&dht->records.values, row, now, dbr_dht_wall(dht));
+    enum dbr_dht_verdict verdict =
+        dbr_dht_values_load(&dht->records.values, row, now, dbr_dht_wall(dht));
+    if (dbr_dht_verdict_is_good(verdict)) {
+        dbr_dht_values_again(&dht->records.values, row->key,
+                             dbr_time_add(now, LOADED_MS));
+    }
+    return verdict;
 }
 
 enum dbr_dht_verdict dbr_dht_load_provider(struct dbr_dht *dht,
                                            const struct dbr_dht_row *row, dbr_time now)
 {
     dht->now = now;
-    return dbr_dht_providers_load(&dht->records.providers, row, now, dbr_dht_wall(dht));
+    enum dbr_dht_verdict verdict =
+        dbr_dht_providers_load(&dht->records.providers, row, now, dbr_dht_wall(dht));
+    if (dbr_dht_verdict_is_good(verdict)) {
+        dbr_dht_providers_again(&dht->records.providers, row->key,
+                                dbr_time_add(now, LOADED_MS));
+    }
+    return verdict;
 }
 
 bool dbr_dht_remove(struct dbr_dht *dht, debros_bytes key)

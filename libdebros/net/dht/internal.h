@@ -90,6 +90,7 @@ struct dbr_dht_op {
     struct dbr_buf value;    /* FOR_PUT: the value, or a newer one that was found;
                                 FOR_GET: the best one */
     bool is_beaten;          /* FOR_PUT: a peer has a newer one */
+    bool was_own;            /* FOR_PUT: this node has published the key before the put */
     struct dbr_buf found;    /* FOR_GET: ids of the peers that have it; FOR_PROVIDERS: ids
                                 of the providers */
     struct dbr_buf told;     /* FOR_PROVIDERS: how many peers named each one, a byte for

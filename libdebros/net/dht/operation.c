@@ -152,16 +152,26 @@ static bool tell(struct dbr_dht *dht, const struct dbr_dht_op *op)
     return told;
 }
 
-/* The value that has beaten a put also replaces it on this node. */
+static bool is_older(debros_bytes a, debros_bytes b)
+{
+    struct dbr_dht_envelope first;
+    struct dbr_dht_envelope second;
+    return dbr_dht_envelope_decode(&first, a) == 0 &&
+           dbr_dht_envelope_decode(&second, b) == 0 && first.version < second.version;
+}
+
+/* The value that has beaten a put also replaces it on this node. It is an own value only
+ * if the key had one before the put: a refused put must not undo a remove. */
 static void take_back(struct dbr_dht *dht, const struct dbr_dht_op *op)
 {
     struct dbr_dht_values *values = &dht->records.values;
     debros_bytes key = dbr_bytes(op->key.data, op->key.len);
     debros_bytes winner = dbr_bytes(op->value.data, op->value.len);
     const struct dbr_dht_value *held = dbr_dht_values_get(values, key, dht->now);
-    bool was_own = held != NULL && dbr_dht_envelope_is_tie(held->value, winner) &&
-                   dbr_dht_values_remove(values, key);
-    (void)dbr_dht_values_put(values, key, winner, was_own, dht->now, dbr_dht_wall(dht));
+    bool must_go = held != NULL && (dbr_dht_envelope_is_tie(held->value, winner) ||
+                                    (!op->was_own && is_older(held->value, winner)));
+    bool own = must_go && dbr_dht_values_remove(values, key) && op->was_own;
+    (void)dbr_dht_values_put(values, key, winner, own, dht->now, dbr_dht_wall(dht));
 }
 
 /* The lookup has ended: starts the next step. */

@@ -51,6 +51,23 @@ static int seal(struct dbr_core *core, struct dbr_request *request)
     return err != 0 || request->envelope.data != NULL ? err : DEBROS_ENOMEM;
 }
 
+/* The highest version to which a pending, earlier put of the same key was raised. */
+static uint64_t raised_before(const struct dbr_core *core,
+                              const struct dbr_request *request)
+{
+    uint64_t version = 0;
+    for (const struct dbr_operation *op = core->operations->table;
+         op != NULL && op->request != request; op = op->hh.next) {
+        const struct dbr_request *earlier = op->request;
+        if (op->kind == DBR_OPERATION_REQUEST && earlier != NULL && earlier->raises > 0 &&
+            earlier->above >= version &&
+            strcmp(earlier->full_key, request->full_key) == 0) {
+            version = earlier->above + 1;
+        }
+    }
+    return version;
+}
+
 /* When the application gives no version, the time is the version. If the writer's clock
  * was ahead before, a later put would get a lower version. So the version is raised,
  * because the later put must win. */
@@ -69,7 +86,8 @@ bool dbr_dht_request_raise(struct dbr_core *core, struct dbr_request *request,
         e.version == UINT64_MAX) {
         return false;
     }
-    request->above = e.version;
+    uint64_t taken = raised_before(core, request);
+    request->above = taken > e.version && taken < UINT64_MAX ? taken : e.version;
     request->raises++;
     return seal(core, request) == 0;
 }

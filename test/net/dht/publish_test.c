@@ -1,5 +1,7 @@
 #include "rig_case.h"
 
+#include "dht/internal.h"
+
 static const struct dbr_dht_event *done(void)
 {
     rig.read = 0;
@@ -70,11 +72,15 @@ static void only_an_echo_counts(void **state)
 
 /* The peers would refuse the older value without a reason. So it is not sent, and the
  * newer one is reported. */
-static void a_put_ends_where_a_newer_value_is(void **state)
+static void put_below_a_newer_value(bool is_own)
 {
-    (void)state;
     char key[128];
     rig_join(&rig, 1, 3);
+    if (is_own) {
+        put(key);
+        rig_settle(&rig);
+        rig_forget(&rig);
+    }
     put(key);
     struct dbr_buf newer = rig_envelope(&rig, key, 2);
     debros_bytes value = dbr_bytes(newer.data, newer.len);
@@ -93,8 +99,20 @@ static void a_put_ends_where_a_newer_value_is(void **state)
     assert_true(dbr_bytes_equal(done()->data, value));
     const struct dbr_dht_value *held = dbr_dht_values_get(
         &dbr_dht_records(rig.dht)->values, dbr_bytes_str(key), rig.now);
-    assert_true(held->own && dbr_bytes_equal(held->value, value));
+    assert_true(held->own == is_own && dbr_bytes_equal(held->value, value));
     dbr_buf_finish(&newer);
+}
+
+static void a_put_ends_where_a_newer_value_is(void **state)
+{
+    (void)state;
+    put_below_a_newer_value(false);
+}
+
+static void an_own_value_stays_own_after_a_refused_put(void **state)
+{
+    (void)state;
+    put_below_a_newer_value(true);
 }
 
 static void a_provider_is_announced_without_an_answer(void **state)
@@ -221,6 +239,34 @@ static void what_nobody_has_taken_goes_out_again_soon(void **state)
     assert_int_equal(count_type(DBR_DHT_PUT_VALUE), 0);
 }
 
+/* The rows do not say whether a peer has taken a record. */
+static void own_records_go_out_again_after_a_start(void **state)
+{
+    (void)state;
+    char key[128];
+    struct dbr_buf envelope = rig_envelope(&rig, key, 1);
+    struct dbr_dht_row row = {.key = dbr_bytes_str(key),
+                              .value = dbr_bytes(envelope.data, envelope.len),
+                              .peer = peer_of(RIG_SELF),
+                              .received_ms = dbr_dht_wall(rig.dht),
+                              .own = true};
+    assert_int_equal(dbr_dht_load_value(rig.dht, &row, rig.now), DBR_DHT_VALUE_NEWER);
+    for (uint8_t i = 0; i < 40; i++) { /* the last ten are those of another peer */
+        row.key = dbr_bytes(&i, 1);
+        row.peer = peer_of(i < 30 ? RIG_SELF : 1);
+        assert_int_equal(dbr_dht_load_provider(rig.dht, &row, rig.now),
+                         DBR_DHT_VALUE_NEWER);
+    }
+    rig_join(&rig, 1, 1);
+    rig_live(&rig, 15000);
+    assert_int_equal(count_type(DBR_DHT_PUT_VALUE), 1);
+    assert_in_range(count_type(DBR_DHT_ADD_PROVIDER), 1, 7);
+    rig_live(&rig, 60000);
+    assert_int_equal(count_type(DBR_DHT_PUT_VALUE), 1);
+    assert_int_equal(count_type(DBR_DHT_ADD_PROVIDER), 30);
+    dbr_buf_finish(&envelope);
+}
+
 /* When there is nobody to send it to, it stays due, and the machine does not loop. */
 static void what_is_due_waits_for_somebody(void **state)
 {
@@ -245,10 +291,12 @@ int main(void)
         TEST(a_value_goes_to_the_closest_twenty),
         TEST(only_an_echo_counts),
         TEST(a_put_ends_where_a_newer_value_is),
+        TEST(an_own_value_stays_own_after_a_refused_put),
         TEST(a_provider_is_announced_without_an_answer),
         TEST(whoever_has_less_is_sent_the_best),
         TEST(own_records_go_out_again_after_22_hours),
         TEST(what_nobody_has_taken_goes_out_again_soon),
+        TEST(own_records_go_out_again_after_a_start),
         TEST(what_is_due_waits_for_somebody),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

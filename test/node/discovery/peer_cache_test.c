@@ -119,6 +119,8 @@ static void what_is_known_outlives_all_nodes(void **state)
     const struct dbr_dht_value *other =
         dbr_dht_values_get(&records_of(1)->values, key, f.world.now);
     assert_true(own->own && !other->own);
+    assert_true(own->republish <= f.world.now + 10000);
+    let(25000);
     dbr_time republish = dbr_time_add(f.world.now, 22u * HOUR);
     assert_true(own->republish < republish && own->republish + 60000 > republish);
     fixture_down(&f);

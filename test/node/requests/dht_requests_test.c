@@ -156,6 +156,8 @@ static void an_old_version_is_a_conflict_wherever_it_is_put(void **state)
     op->request.value = dbr_bytes_str("old");
     op->request.version = 6;
     assert_int_equal(dht_status(&f, op), DEBROS_ECONFLICT);
+    op = dht_op(&f, 1, DBR_REQUEST_DHT_REMOVE, "elsewhere");
+    assert_int_equal(dht_status(&f, op), DEBROS_ENOTFOUND); /* it stays removed */
 }
 
 static int put_version_5(int node, const char *name, const char *value)
@@ -185,7 +187,50 @@ static void the_same_version_is_a_conflict_wherever_it_is_put(void **state)
         dht_holds(&f, writer, key, "first");
         dht_holds(&f, 2, key, "first");
         struct sim_op *op = dht_op(&f, writer, DBR_REQUEST_DHT_REMOVE, key);
+        assert_int_equal(dht_status(&f, op), i >= 12 ? DEBROS_ENOTFOUND : 0);
+    }
+}
+
+static void put_at_once_above(int writer, const char *name, uint64_t version,
+                              bool removes)
+{
+    static const char *const values[] = {"0", "1", "2", "3", "4", "5", "6", "7"};
+    struct sim_op *ops[DBR_COUNT(values)];
+    struct sim_op *op = dht_op(&f, writer, DBR_REQUEST_DHT_PUT, name);
+    op->request.version = version;
+    assert_int_equal(dht_status(&f, op), 0);
+    if (removes) {
+        op = dht_op(&f, writer, DBR_REQUEST_DHT_REMOVE, name);
         assert_int_equal(dht_status(&f, op), 0);
+    }
+    for (size_t i = 0; i < DBR_COUNT(ops); i++) {
+        ops[i] = dht_op(&f, writer, DBR_REQUEST_DHT_PUT, name);
+        ops[i]->request.value = dbr_bytes_str(values[i]);
+        ops[i]->request.deadline = f.world.now + 5000;
+        dbr_list_push_back(&f.world.nodes[writer].ops, &ops[i]->link);
+        sim_act(&f.world, writer);
+        dbr_core_request(f.world.nodes[writer].core, &ops[i]->request, f.world.now);
+    }
+    sim_drain(&f.world, writer);
+    sim_step_until(&f.world, f.world.now + 1000);
+    for (size_t i = 0; i < DBR_COUNT(ops); i++) {
+        assert_true(ops[i]->done);
+        assert_int_equal(ops[i]->request.status, 0);
+        assert_int_equal(ops[i]->request.record->version, version + 1 + i);
+    }
+    dht_holds(&f, 2, ops[0]->request.record->key, "7");
+    for (size_t i = 0; i < DBR_COUNT(ops); i++) {
+        sim_op_free(ops[i]);
+    }
+}
+
+static void puts_at_once_above_a_high_version_keep_their_order(void **state)
+{
+    (void)state;
+    for (int writer = 0; writer <= f.client; writer += f.client) {
+        put_at_once_above(writer, "high", UINT64_C(1) << 60, false);
+        put_at_once_above(writer, "highest", UINT64_MAX - 8, false);
+        put_at_once_above(writer, "high and removed", UINT64_C(1) << 60, true);
     }
 }
 
@@ -597,6 +642,7 @@ int main(void)
         cmocka_unit_test(an_old_version_is_a_conflict),
         cmocka_unit_test(an_old_version_is_a_conflict_wherever_it_is_put),
         cmocka_unit_test(the_same_version_is_a_conflict_wherever_it_is_put),
+        cmocka_unit_test(puts_at_once_above_a_high_version_keep_their_order),
         cmocka_unit_test(members_store_puts_as_fast_as_they_come),
         cmocka_unit_test(a_later_put_wins_whatever_the_clock_said),
         cmocka_unit_test(nobody_writes_anothers_key),
