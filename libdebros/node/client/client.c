@@ -298,6 +298,7 @@ static void drop_reserve(struct dbr_core *core, dbr_time now)
         if (contact->state == DBR_CONTACT_READY && contact != near &&
             !contact->lead.has_place &&
             !dbr_peer_id_equal(&contact->peer, &core->client->leader) &&
+            !dbr_peer_id_equal(&contact->peer, &core->client->keeper) &&
             !dbr_peer_id_equal(&contact->peer, &core->route) &&
             !is_at_work(core, contact)) {
             reserve = contact;

@@ -20,6 +20,7 @@ struct dbr_swarm_event;
 struct dbr_client {
     struct dbr_peer_id leader; /* the leader, as members report it */
     uint64_t leader_term;
+    struct dbr_peer_id keeper; /* the member that keeps its records of the DHT */
     uint64_t seen; /* as a member has last told it: see cluster.proto */
     dbr_time connect_by; /* deadline for the first answer of a member */
     dbr_time fallback_at; /* when to add the fallback addresses; NEVER: there are none */

@@ -77,10 +77,24 @@ int dbr_client_request_send(struct dbr_core *core, struct dbr_operation *op,
     return err;
 }
 
-static void send_call(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+/* The keeper stays as long as it is connected. A member from the configuration is
+ * preferred, because the next process of this program chooses it too. */
+static const struct dbr_peer_id *choose_keeper(struct dbr_core *core)
 {
-    const struct dbr_contact *contact = dbr_contacts_find(core->contacts, &core->route);
-    op->peer = core->route;
+    struct dbr_peer_id *keeper = &core->client->keeper;
+    const struct dbr_contact *contact = dbr_contacts_find(core->contacts, keeper);
+    if (contact == NULL || contact->state != DBR_CONTACT_READY) {
+        contact = dbr_contacts_near(core->contacts);
+        *keeper = contact != NULL ? contact->peer : core->route;
+    }
+    return keeper;
+}
+
+static void send_to(struct dbr_core *core, struct dbr_operation *op,
+                    const struct dbr_peer_id *member, dbr_time now)
+{
+    const struct dbr_contact *contact = dbr_contacts_find(core->contacts, member);
+    op->peer = *member;
     op->sends++;
     dbr_operation_see(op, core->client->seen);
     int err =
@@ -92,6 +106,11 @@ static void send_call(struct dbr_core *core, struct dbr_operation *op, dbr_time 
     } else if (err != 0) {
         dbr_operation_done(core, op, err, "the call cannot be sent", now);
     }
+}
+
+static void send_call(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    send_to(core, op, op->row->goes_to_keeper ? choose_keeper(core) : &core->route, now);
 }
 
 void dbr_client_forward(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
@@ -144,6 +163,16 @@ static bool is_unknown_call(const struct dbr_request *request, int status,
            detail != NULL && strcmp(detail, "the member does not know this call") == 0;
 }
 
+/* The keeper does not have the record that is to be removed. Other clients, and all older
+ * ones, may have given it to the leader. */
+static bool may_be_at_route(const struct dbr_core *core, const struct dbr_operation *op,
+                            int status)
+{
+    return op->row->goes_to_keeper && status == DEBROS_ENOTFOUND && op->sends == 1 &&
+           !dbr_peer_id_is_none(&core->route) &&
+           !dbr_peer_id_equal(&op->peer, &core->route);
+}
+
 static const char malformed[] = "the member's answer is malformed";
 
 /* The answer is decoded into the arena of the request. */
@@ -161,6 +190,10 @@ void dbr_client_recv_reply(struct dbr_core *core, struct dbr_operation *op,
         (frame.result.status == DEBROS_ECONFLICT && op->row->resolve_conflict != NULL &&
          op->row->resolve_conflict(core, request, frame.result.payload))) {
         dbr_client_forward(core, op, now);
+        return;
+    }
+    if (may_be_at_route(core, op, frame.result.status)) {
+        send_to(core, op, &core->route, now);
         return;
     }
     if (is_unknown_call(request, frame.result.status, frame.result.detail)) {

@@ -32,6 +32,7 @@
 
 #define DHT_CALL                                                                         \
     .run = dbr_dht_request_run, .is_remote = true, .prepare = dbr_dht_request_prepare
+#define DHT_CHANGE DHT_CALL, .goes_to_keeper = true, .needs = DBR_RIGHT_WRITE
 #define NS_CALL                                                                          \
     .is_remote = true, .write_arguments = dbr_ns_request_write_arguments,                \
     .read_arguments = dbr_ns_request_read_arguments
@@ -114,21 +115,19 @@ static const struct dbr_request_kind kinds[] = {
                                    .read_result = dbr_verify_read_result},
 
     [DBR_REQUEST_FIND_PEER]     = {DHT_CALL, .may_repeat = true, .needs = DBR_RIGHT_READ},
-    [DBR_REQUEST_DHT_PUT]       = {DHT_CALL, .may_repeat = true,
+    [DBR_REQUEST_DHT_PUT]       = {DHT_CHANGE, .may_repeat = true,
                                    .write_arguments = dbr_dht_request_write_value,
                                    .read_arguments = dbr_dht_request_read_value,
                                    .write_result = dbr_dht_request_write_newer,
                                    .resolve_conflict = dbr_dht_request_raise,
-                                   .read_result = dbr_dht_request_answered,
-                                   .needs = DBR_RIGHT_WRITE},
+                                   .read_result = dbr_dht_request_answered},
     [DBR_REQUEST_DHT_GET]       = {DHT_CALL, .may_repeat = true,
                                    .write_result = dbr_dht_request_write_value,
                                    .read_result = dbr_dht_request_answered,
                                    .needs = DBR_RIGHT_READ},
-    [DBR_REQUEST_DHT_REMOVE]    = {DHT_CALL, .needs = DBR_RIGHT_WRITE},
-    [DBR_REQUEST_DHT_PROVIDE]   = {DHT_CALL, .may_repeat = true,
-                                   .needs = DBR_RIGHT_WRITE},
-    [DBR_REQUEST_DHT_UNPROVIDE] = {DHT_CALL, .needs = DBR_RIGHT_WRITE},
+    [DBR_REQUEST_DHT_REMOVE]    = {DHT_CHANGE},
+    [DBR_REQUEST_DHT_PROVIDE]   = {DHT_CHANGE, .may_repeat = true},
+    [DBR_REQUEST_DHT_UNPROVIDE] = {DHT_CHANGE},
     [DBR_REQUEST_DHT_PROVIDERS] = {DHT_CALL, .may_repeat = true, .needs = DBR_RIGHT_READ},
     [DBR_REQUEST_DHT_TABLE]     = {DHT_CALL, .may_repeat = true, .needs = DBR_RIGHT_READ},
 

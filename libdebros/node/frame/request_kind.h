@@ -28,6 +28,9 @@ struct dbr_request_kind {
     /* A second run has no effect. So a client sends the request again if the connection
      * with its member is lost. */
     bool may_repeat;
+    /* It changes a record of the DHT, which only one member keeps. So a client sends it
+     * to the same member each time (`keeper` in client/client.h). */
+    bool goes_to_keeper;
     /* It needs a log entry: it is refused while the disk of this node is full. */
     bool writes;
     /* It changes the namespace `target`, but not a later one with that name. */

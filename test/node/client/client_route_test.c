@@ -1,5 +1,5 @@
 /* The member that serves a client. */
-#include "fixture.h"
+#include "dht_ops.h"
 
 #include <stdio.h>
 
@@ -101,6 +101,75 @@ static void a_client_follows_the_leader(void **state)
     fixture_down(&f);
 }
 
+/* ---- Records of the DHT ---------------------------------------------------------- */
+
+static int change_record(enum dbr_request_type type)
+{
+    return dht_status(&f, dht_op(&f, f.client, type, "mine"));
+}
+
+static void move_the_lead(int next)
+{
+    int leader = fixture_leader(&f);
+    assert_int_equal(dbr_group_transfer(f.world.nodes[leader].core->group,
+                                        dbr_server_id(&f.world.nodes[next].id),
+                                        f.world.now),
+                     0);
+    sim_drain(&f.world, leader);
+    sim_step_until(&f.world, f.world.now + 4000);
+    assert_true(is_route(f.world.nodes[f.client].core, next));
+}
+
+/* The fourth member is not a voter, so its connection is only a reserve. */
+static void a_client_undoes_its_records_under_another_leader(void **state)
+{
+    (void)state;
+    dht_ops_up(&f, 4);
+    restart_client((int[]){3}, 1);
+    assert_int_equal(change_record(DBR_REQUEST_DHT_PROVIDE), 0);
+    sim_step_until(&f.world, f.world.now + 4000);
+    assert_int_equal(change_record(DBR_REQUEST_DHT_PUT), 0);
+    move_the_lead((fixture_leader(&f) + 1) % 3);
+    move_the_lead((fixture_leader(&f) + 1) % 3);
+    assert_int_equal(change_record(DBR_REQUEST_DHT_UNPROVIDE), 0);
+    assert_int_equal(change_record(DBR_REQUEST_DHT_REMOVE), 0);
+    assert_int_equal(change_record(DBR_REQUEST_DHT_REMOVE), DEBROS_ENOTFOUND);
+    fixture_down(&f);
+}
+
+static void the_member_that_takes_over_keeps_the_next_records(void **state)
+{
+    (void)state;
+    dht_ops_up(&f, 3);
+    int given = (fixture_leader(&f) + 1) % 3;
+    restart_client((int[]){given}, 1);
+    assert_int_equal(change_record(DBR_REQUEST_DHT_PUT), 0);
+    sim_step_until(&f.world, f.world.now + 4000);
+    sim_crash_node(&f.world, given, false);
+    sim_step_until(&f.world, f.world.now + 20000);
+    assert_int_equal(change_record(DBR_REQUEST_DHT_PROVIDE), 0);
+    sim_start_node(&f.world, given);
+    sim_step_until(&f.world, f.world.now + 10000);
+    move_the_lead(given);
+    assert_int_equal(change_record(DBR_REQUEST_DHT_UNPROVIDE), 0);
+    fixture_down(&f);
+}
+
+/* Older clients give their records to the leader. */
+static void a_record_at_the_leader_is_undone_too(void **state)
+{
+    (void)state;
+    dht_ops_up(&f, 3);
+    int leader = fixture_leader(&f);
+    restart_client((int[]){leader}, 1);
+    assert_int_equal(change_record(DBR_REQUEST_DHT_PUT), 0);
+    restart_client((int[]){(leader + 1) % 3}, 1);
+    sim_step_until(&f.world, f.world.now + 4000);
+    assert_int_equal(change_record(DBR_REQUEST_DHT_REMOVE), 0);
+    assert_int_equal(change_record(DBR_REQUEST_DHT_REMOVE), DEBROS_ENOTFOUND);
+    fixture_down(&f);
+}
+
 /* ---- A key that the cluster removes ---------------------------------------------- */
 
 enum { TOPIC = 1, KEYS, RESULT, N_FEEDS };
@@ -190,6 +259,9 @@ int main(void)
         cmocka_unit_test(a_member_that_hangs_is_left),
         cmocka_unit_test(a_member_that_only_lives_is_left),
         cmocka_unit_test(a_client_follows_the_leader),
+        cmocka_unit_test(a_client_undoes_its_records_under_another_leader),
+        cmocka_unit_test(the_member_that_takes_over_keeps_the_next_records),
+        cmocka_unit_test(a_record_at_the_leader_is_undone_too),
         cmocka_unit_test(a_client_that_is_removed_hears_of_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
