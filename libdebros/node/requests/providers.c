@@ -6,6 +6,7 @@
 #include "discovery/offers.h"
 #include "frame/frame.h"
 #include "frame/services.h"
+#include "membership/membership.h"
 #include "requests/views.h"
 #include "swarm/swarm.h"
 
@@ -33,6 +34,16 @@ static bool is_among(const struct dbr_peer_id *ids, size_t n,
     return false;
 }
 
+/* Only members register the database of this cluster, but the record outlives a removal.
+ * A connected member of another cluster has no such record. */
+static bool is_removed(const struct dbr_core *core, enum dbr_service service,
+                       const struct dbr_dht_event *event, const struct dbr_peer_id *peer)
+{
+    return service == DBR_SERVICE_DATABASE && core->membership->is_known &&
+           event != NULL && is_among(event->peers, event->n_peers, peer) &&
+           dbr_members_find(&core->membership->members, peer) == NULL;
+}
+
 /* Collects connected providers, this node, and those that the lookup has found; each
  * once. */
 static size_t gather(const struct dbr_core *core, enum dbr_service service,
@@ -41,13 +52,14 @@ static size_t gather(const struct dbr_core *core, enum dbr_service service,
     struct dbr_peer_info info;
     size_t n = 0;
     for (size_t i = 0; dbr_swarm_peer_at(core->swarm, i, &info) && info.connected; i++) {
-        if (offers(core, &info, service)) {
+        if (offers(core, &info, service) && !is_removed(core, service, event, &info.id)) {
             out[n++] = info.id;
         }
     }
     out[n++] = core->self;
     for (size_t i = 0; event != NULL && i < event->n_peers; i++) {
-        if (!is_among(out, n, &event->peers[i])) {
+        if (!is_among(out, n, &event->peers[i]) &&
+            !is_removed(core, service, event, &event->peers[i])) {
             out[n++] = event->peers[i];
         }
     }

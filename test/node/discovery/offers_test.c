@@ -86,6 +86,29 @@ static void who_is_not_connected_is_found_by_its_record(void **state)
     fixture_down(&f);
 }
 
+static void a_removed_member_offers_no_database(void **state)
+{
+    (void)state;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    dht_ops_up(&f, 4);
+    dbr_peer_id_text(&f.world.nodes[3].id, id);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_REMOVE, id), 0);
+    for (int is_down = 0; is_down < 2; is_down++) {
+        if (is_down) {
+            sim_crash_node(&f.world, 3, false);
+        }
+        sim_step_until(&f.world, f.world.now + 20000);
+        struct sim_op *op = ask(0, "database");
+        assert_int_equal(op->request.status, 0);
+        assert_int_equal(op->request.n_peers, 3);
+        sim_op_free(op);
+    }
+    struct sim_op *op = ask(0, "dht"); /* which needs no membership */
+    assert_int_equal(op->request.n_peers, 4);
+    sim_op_free(op);
+    fixture_down(&f);
+}
+
 /* Soon after the start, again while the table fills, and then no more. */
 static void registrations_become_rare(void **state)
 {
@@ -145,6 +168,7 @@ int main(void)
         cmocka_unit_test(all_members_offer_all),
         cmocka_unit_test(an_unknown_service_is_refused_with_the_known_ones),
         cmocka_unit_test(who_is_not_connected_is_found_by_its_record),
+        cmocka_unit_test(a_removed_member_offers_no_database),
         cmocka_unit_test(registrations_become_rare),
         cmocka_unit_test(clients_learn_who_takes_requests),
     };
