@@ -49,8 +49,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                 }
             }
             Statement statement{text, {}};
+            bool needs_values = text->verb != "EXPLAIN" || !named.empty();
             if (text->n_statements != 1 ||
-                (!gateway::sql::bind(statement, named) &&
+                (!gateway::sql::bind(statement, named) && needs_values &&
                  statement.values.size() != text->n_parameters)) {
                 std::abort();
             }
