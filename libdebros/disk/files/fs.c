@@ -11,6 +11,17 @@
 
 #define READ_STEP 65536
 
+bool dbr_fs_is_lock_text(debros_bytes content)
+{
+    const uint8_t *text = content.data;
+    bool is_own = content.len < DBR_FS_LOCK_TEXT;
+    for (size_t i = 0; is_own && i < content.len; i++) {
+        bool is_digit = text[i] >= '0' && text[i] <= '9' && i + 1 < content.len;
+        is_own = is_digit || text[i] == '\n' || text[i] == '\0';
+    }
+    return is_own;
+}
+
 int64_t dbr_fs_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t len,
                     uint64_t offset)
 {

@@ -17,6 +17,8 @@
 #define DBR_FS_LOCK_FILE "lock"
 #define DBR_DB_FOLDER    "db"
 
+#define DBR_FS_LOCK_TEXT 12 /* bytes; a process id with its line end is shorter */
+
 struct dbr_fs;
 struct dbr_file; /* each implementation defines it */
 
@@ -67,7 +69,8 @@ struct dbr_fs_ops {
     int (*list)(struct dbr_fs *fs, const char *path,
                 void (*entry)(void *data, const char *name), void *data);
     /* Locks the data folder for this process until the fs is destroyed. EBUSY: another
-     * process has the lock; the lock file contains its process id as text. */
+     * process has the lock; the lock file contains its process id as text, unless it
+     * has other content. */
     int (*lock)(struct dbr_fs *fs);
     /* Locks an open file, for example a database, until it is closed, with the same locks
      * that SQLite uses. EBUSY: `holder` says which process has it open, if that is
@@ -91,6 +94,10 @@ void dbr_fs_local_destroy(struct dbr_fs *fs);
 int dbr_fs_local_explain(struct dbr_fs *fs, int err, debros_detail *detail);
 /* The limit of this process for open files. */
 size_t dbr_fs_local_max_files(void);
+
+/* Whether a node may have written this to the lock file, also before a power failure.
+ * Other content belongs to the user, and stays. */
+bool dbr_fs_is_lock_text(debros_bytes content);
 
 /* ops->read(), and once more after EIO, because many errors of a disk pass. */
 int64_t dbr_fs_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t len,

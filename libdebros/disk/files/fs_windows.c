@@ -397,8 +397,10 @@ static int windows_lock(struct dbr_fs *fs)
         windows_close(fs, file);
         return err;
     }
+    int64_t got = read_all(file, text, DBR_FS_LOCK_TEXT, 0);
+    bool is_own = got >= 0 && dbr_fs_is_lock_text(dbr_bytes(text, (size_t)got));
     size_t len = (size_t)snprintf(text, sizeof(text), "%lu\n", GetCurrentProcessId());
-    if (write_all(file, text, len, 0) == 0) {
+    if (is_own && write_all(file, text, len, 0) == 0) {
         (void)windows_truncate(fs, file, len);
     }
     self(fs)->lock = file;

@@ -8,6 +8,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "local.h"
 
 #if defined(__APPLE__) && !defined(F_OFD_SETLK) /* older SDKs hide them */
@@ -18,6 +19,10 @@
 static void write_pid(int fd)
 {
     char text[32];
+    ssize_t got = pread(fd, text, DBR_FS_LOCK_TEXT, 0);
+    if (got < 0 || !dbr_fs_is_lock_text(dbr_bytes(text, (size_t)got))) {
+        return;
+    }
     int len = snprintf(text, sizeof(text), "%ld\n", (long)getpid());
     ssize_t put = pwrite(fd, text, (size_t)len, 0);
     if (put == len) {

@@ -12,7 +12,8 @@
 
 #include "fs.h"
 
-/* Locks a data folder with flock() and writes the process id into the file, for people.
+/* Locks a data folder with flock() and writes the process id into the file, for people,
+ * unless the file has other content.
  * Returns 0 or errno; EWOULDBLOCK: another node has the lock. */
 int dbr_lock_folder(int fd);
 void dbr_unlock_folder(int fd);

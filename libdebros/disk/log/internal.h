@@ -102,6 +102,9 @@ void dbr_log_spare_drop(struct dbr_log *log);
 int dbr_log_settle(struct dbr_log *log, uint64_t number, debros_bytes written,
                    const struct dbr_segment_end *end);
 
+/* Opens and locks log/vote, if it exists. The lock of a data folder does not cover a log
+ * that it shares with its copy through a link. EBUSY: another node has it. */
+int dbr_log_vote_lock(struct dbr_log *log, debros_detail *detail);
 /* Opens log/vote or, for a new log, makes it. EIO: damaged or missing. */
 int dbr_log_vote_open(struct dbr_log *log, bool is_new, debros_detail *detail);
 /* After recovery: whether the log holds what its newest slot says. */

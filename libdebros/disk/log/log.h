@@ -16,7 +16,8 @@
 
 struct dbr_log;
 
-/* Creates the folder or recovers. EIO: damage, `detail` names file and offset. */
+/* Creates the folder or recovers. EIO: damage, `detail` names file and offset.
+ * EBUSY: it is open already, also through another data folder. */
 int dbr_log_open(struct dbr_log **out, struct dbr_fs *fs, size_t segment_size,
                  const struct dbr_logger *logger, debros_detail *detail);
 void dbr_log_close(struct dbr_log *log);

@@ -502,6 +502,9 @@ int dbr_log_open(struct dbr_log **out, struct dbr_fs *fs, size_t segment_size,
         dbr_detail_set(detail, err, "%s/%s: cannot be made: %s", fs->root, DBR_LOG_FOLDER,
                        debros_strerror(err));
     } else {
+        err = dbr_log_vote_lock(log, detail);
+    }
+    if (err == 0) {
         dbr_log_spare_drop(log);
         err = recover(log, detail);
     }

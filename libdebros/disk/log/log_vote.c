@@ -141,6 +141,30 @@ static int choose_slot(struct dbr_log *log, bool is_new, debros_detail *detail)
     return err == 0 ? 0 : cannot_be_written(log, err, detail);
 }
 
+static int open_file(struct dbr_log *log, debros_detail *detail)
+{
+    struct dbr_fs *fs = log->fs;
+    char holder[DBR_FS_HOLDER];
+    int err = fs->ops->open(fs, &log->votes.file, VOTE_PATH, DBR_FS_CREATE);
+    if (err == 0) {
+        err = fs->ops->hold(fs, log->votes.file, holder);
+        if (err == DEBROS_EBUSY) {
+            return dbr_detail_set(detail, err,
+                                  "%s/" DBR_LOG_FOLDER " is in use by another node: two "
+                                  "folders must not share it through a link",
+                                  fs->root);
+        }
+    }
+    return err == 0 ? 0
+                    : dbr_detail_set(detail, err, "%s/%s: cannot be opened: %s", fs->root,
+                                     VOTE_PATH, debros_strerror(err));
+}
+
+int dbr_log_vote_lock(struct dbr_log *log, debros_detail *detail)
+{
+    return log->fs->ops->exists(log->fs, VOTE_PATH) ? open_file(log, detail) : 0;
+}
+
 int dbr_log_vote_open(struct dbr_log *log, bool is_new, debros_detail *detail)
 {
     DBR_FAILPOINT("log.log_vote.open");
@@ -152,12 +176,8 @@ int dbr_log_vote_open(struct dbr_log *log, bool is_new, debros_detail *detail)
                               "new folder, then join)",
                               fs->root, VOTE_PATH);
     }
-    int err = fs->ops->open(fs, &log->votes.file, VOTE_PATH, DBR_FS_CREATE);
-    if (err != 0) {
-        return dbr_detail_set(detail, err, "%s/%s: cannot be opened: %s", fs->root,
-                              VOTE_PATH, debros_strerror(err));
-    }
-    return choose_slot(log, is_new, detail);
+    int err = log->votes.file == NULL ? open_file(log, detail) : 0;
+    return err == 0 ? choose_slot(log, is_new, detail) : err;
 }
 
 int dbr_log_history(struct dbr_fs *fs, const char *folder, enum dbr_log_history *out)

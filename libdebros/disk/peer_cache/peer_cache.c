@@ -1,14 +1,85 @@
 #include "peer_cache/peer_cache.h"
 
 #include <sqlite3.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/failpoint.h"
+#include "files/path.h"
 #include "vfs/page.h"
 #include "vfs/vfs.h"
 
-#define MODULE "store"
+#define MODULE         "store"
+#define MAX_FOREIGN    100U /* files */
+#define APPLICATION_AT 68U  /* in the header of SQLite */
+
+/* ---- Files that the node has not made ---------------------------------------------- */
+
+/* It can be the only copy, so it replaces nothing. The database moves last. */
+static int move_foreign(struct dbr_peer_cache_db *network, const char *path)
+{
+    static const char *const endings[] = {"-wal", "-journal", ""};
+    struct dbr_fs *fs = network->fs;
+    char name[DBR_PATH_MAX];
+    char from[DBR_PATH_MAX];
+    char to[DBR_PATH_MAX];
+    int err = DEBROS_EIO;
+    for (unsigned n = 1; n <= MAX_FOREIGN && err != 0; n++) {
+        dbr_path_format(name, "%s.foreign-%u", path, n);
+        err = dbr_fs_is_missing(fs, name) ? 0 : err;
+    }
+    for (size_t i = 0; err == 0 && i < DBR_COUNT(endings); i++) {
+        dbr_path_format(from, "%s%s", path, endings[i]);
+        dbr_path_format(to, "%s%s", name, endings[i]);
+        err = dbr_fs_is_missing(fs, from) ? 0 : fs->ops->rename_new(fs, from, to);
+    }
+    err = err == 0 ? fs->ops->sync_dir(fs, ".") : err;
+    if (err == 0) {
+        dbr_log(network->logger, DEBROS_LOG_WARN, MODULE,
+                "%s/%s is not a file of this node, and was renamed to %s", fs->root, path,
+                name);
+    }
+    return err;
+}
+
+static bool lacks_application_id(const uint8_t *first, size_t len)
+{
+    return len < APPLICATION_AT + 4 || memcmp(first + APPLICATION_AT, "DBNW", 4) != 0;
+}
+
+/* A file that another program has open stays: EBUSY. */
+static int move_if(struct dbr_peer_cache_db *network, const char *path,
+                   bool (*is_foreign)(const uint8_t *first, size_t len))
+{
+    struct dbr_fs *fs = network->fs;
+    uint8_t first[DBR_PAGE_SIZE] = {0};
+    char holder[DBR_FS_HOLDER];
+    struct dbr_file *file = NULL;
+    if (dbr_fs_is_missing(fs, path)) {
+        return 0;
+    }
+    int64_t got = fs->ops->open(fs, &file, path, DBR_FS_READONLY);
+    if (got == 0) {
+        got = dbr_fs_read(fs, file, first, sizeof(first), 0);
+        fs->ops->close(fs, file);
+    }
+    bool moves = got != 0 && is_foreign(first, got > 0 ? (size_t)got : 0);
+    int err = got < 0 && !moves ? (int)got : 0;
+    if (moves && fs->ops->open(fs, &file, path, 0) == 0) {
+        err = fs->ops->hold(fs, file, holder);
+        fs->ops->close(fs, file);
+    }
+    err = err == 0 && moves ? move_foreign(network, path) : err;
+    if (err != 0 && err != DEBROS_EBUSY && err != DEBROS_ENOSPC && err != DEBROS_ENOMEM) {
+        err = DEBROS_EIO;
+    }
+    return err == 0 ? 0
+                    : dbr_detail_set(&network->detail, err, "%s/%s cannot be used: %s",
+                                     fs->root, path,
+                                     err == DEBROS_EBUSY ? "another program has it open"
+                                                         : debros_strerror(err));
+}
 
 /* ---- The connection ---------------------------------------------------------------- */
 
@@ -58,7 +129,9 @@ static int connect_file(struct dbr_peer_cache_db *network)
 
 static int connect_or_close(struct dbr_peer_cache_db *network)
 {
-    int err = connect_file(network);
+    /* SQLite would write to it. */
+    int err = move_if(network, DBR_PEER_CACHE_DB_FILE, dbr_page_is_foreign);
+    err = err == 0 ? connect_file(network) : err;
     if (err != 0) {
         disconnect(network);
     }
@@ -72,7 +145,11 @@ static int set_aside(struct dbr_peer_cache_db *network)
     const struct dbr_fs_ops *ops = network->fs->ops;
     disconnect(network);
     network->is_known = false;
-    int err = ops->remove(network->fs, DBR_PEER_CACHE_DB_FILE "-wal");
+    int err = move_if(network, DBR_PEER_CACHE_DB_OLD, lacks_application_id);
+    if (err != 0) {
+        return err;
+    }
+    err = ops->remove(network->fs, DBR_PEER_CACHE_DB_FILE "-wal");
     if (err == 0 || err == DEBROS_ENOTFOUND) {
         err = ops->remove(network->fs, DBR_PEER_CACHE_DB_FILE "-journal");
     }

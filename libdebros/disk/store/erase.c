@@ -20,7 +20,7 @@ static int give_up(struct dbr_store *store, struct dbr_namespace *ns,
     dbr_fault_begin(store, ns, "%s is damaged, and is being erased",
                     ns->checks.checksums.database);
     int err = dbr_quarantine(store, ns, detail);
-    err = err == 0 ? dbr_keep_and_empty(store, ns, detail) : err;
+    err = err == 0 ? dbr_keep_and_empty(store, ns, true, detail) : err;
     ns->fault.is_erased = err == 0;
     return err;
 }

@@ -1,6 +1,9 @@
 #include "folder.h"
 
+#include <string.h>
+
 #include "base/buf.h"
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/detail.h"
 #include "db/namespace_file.h"
@@ -8,6 +11,8 @@
 #include "snapshot/export.h"
 #include "snapshot/snapshot_file.h"
 #include "vfs/vfs.h"
+
+#define MOUNTED DBR_LOG_FOLDER "/%s-mounted"
 
 const char *const dbr_folder_swept[] = {DBR_DB_FOLDER, DBR_IMAGE_FOLDER,
                                         DBR_VFS_TEMPORARY};
@@ -17,7 +22,8 @@ static unsigned long lock_owner(struct dbr_fs *fs)
 {
     struct dbr_buf text = {0};
     unsigned long pid = 0;
-    if (dbr_fs_read_file(fs, DBR_FS_LOCK_FILE, &text, 32) == 0) {
+    if (dbr_fs_read_file(fs, DBR_FS_LOCK_FILE, &text, DBR_FS_LOCK_TEXT) == 0 &&
+        dbr_fs_is_lock_text(dbr_bytes(text.data, text.len))) {
         for (size_t i = 0; i < text.len && text.data[i] >= '0' && text.data[i] <= '9';
              i++) {
             pid = 10 * pid + (unsigned long)(text.data[i] - '0');
@@ -90,4 +96,66 @@ int dbr_folder_open_log(struct dbr_log **out, const struct dbr_store_config *con
 void dbr_folder_export_path(char out[DBR_PATH_MAX], uint64_t number, debros_bytes ns)
 {
     dbr_snapshot_export_path(out, number, ns);
+}
+
+/* ---- A disk of its own ---- */
+
+/* Also if a link leads to it. A mount of a folder of the same disk is not seen. */
+static bool is_mounted(struct dbr_fs *fs, const char *folder)
+{
+    char parent[DBR_PATH_MAX];
+    struct dbr_fs_space own;
+    struct dbr_fs_space above;
+    dbr_path_format(parent, "%s/..", folder);
+    return fs->ops->space(fs, folder, &own) == 0 && own.is_elsewhere &&
+           fs->ops->space(fs, parent, &above) == 0 &&
+           (!above.is_elsewhere || above.total != own.total);
+}
+
+void dbr_folder_note_disk(struct dbr_fs *fs, const char *folder)
+{
+    char mark[DBR_PATH_MAX];
+    dbr_path_format(mark, MOUNTED, folder);
+    bool is = is_mounted(fs, folder);
+    if (is && !fs->ops->exists(fs, mark)) {
+        (void)dbr_fs_write_file(fs, mark, dbr_bytes(NULL, 0));
+    } else if (!is && fs->ops->exists(fs, mark) && fs->ops->remove(fs, mark) == 0) {
+        (void)fs->ops->sync_dir(fs, DBR_LOG_FOLDER);
+    }
+}
+
+struct search {
+    const char *name;
+    bool is_found;
+};
+
+static void see_name(void *data, const char *name)
+{
+    struct search *search = data;
+    search->is_found |= strcmp(name, search->name) == 0;
+}
+
+static bool is_away(struct dbr_fs *fs, const char *folder, const char *usual_file)
+{
+    char mark[DBR_PATH_MAX];
+    struct search link = {.name = folder};
+    if (!fs->ops->exists(fs, folder)) {
+        (void)fs->ops->list(fs, ".", see_name, &link);
+        return link.is_found && dbr_fs_is_missing(fs, folder);
+    }
+    dbr_path_format(mark, MOUNTED, folder);
+    return fs->ops->exists(fs, mark) && !is_mounted(fs, folder) &&
+           !fs->ops->exists(fs, usual_file);
+}
+
+int dbr_folder_check_disk(struct dbr_fs *fs, const char *folder, const char *usual_file,
+                          debros_detail *detail)
+{
+    if (!is_away(fs, folder, usual_file)) {
+        return 0;
+    }
+    return dbr_detail_set(detail, DEBROS_ESTATE,
+                          "%s/%s is on a disk that is not there: mount its disk, and "
+                          "start again. If that is lost, remove this folder or link",
+                          fs->root, folder);
 }

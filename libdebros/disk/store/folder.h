@@ -21,4 +21,13 @@ void dbr_folder_export_path(char out[DBR_PATH_MAX], uint64_t number, debros_byte
 /* Only the lock of dbr_folder_prepare(). */
 int dbr_folder_lock(struct dbr_fs *fs, debros_detail *detail);
 
+/* Without the files of `folder`, a member would give up their data for ever. That is
+ * right only if the folder is gone, or if its disk is there and empty. ESTATE: it is a
+ * link to nothing, or lacks `usual_file` and the disk that it had at the last start. */
+int dbr_folder_check_disk(struct dbr_fs *fs, const char *folder, const char *usual_file,
+                          debros_detail *detail);
+/* Notes in log/ whether it is a mounted disk now. A full disk must not stop a start, so
+ * no error counts. */
+void dbr_folder_note_disk(struct dbr_fs *fs, const char *folder);
+
 #endif

@@ -115,6 +115,7 @@ struct dbr_namespace {
         bool is_deferred; /* deferred.h */
         bool is_kept;     /* a copy of the database that it replaces was tried: keep.c */
         bool has_image;
+        bool gives_up; /* no replica may have had the state that the image replaces */
         uint64_t sum; /* what the sum becomes */
         uint64_t due_ms;
         uint64_t clock_ms;
@@ -142,6 +143,7 @@ struct dbr_store {
     struct dbr_vfs *vfs;
     uint64_t applied_at_open;
     uint64_t committed_at_open;
+    bool was_empty;          /* command/damage.h */
     uint64_t logged_at_open; /* the last entry of the log */
     uint64_t durable;        /* the log's snapshot at open, or the last one installed */
     _Atomic uint64_t applied; /* all files hold everything up to here, committed */

@@ -38,18 +38,19 @@ static int sync_file(struct dbr_fs *fs, const char *path)
     return err;
 }
 
-static int keep_copy(struct dbr_store *store, const struct dbr_namespace *ns,
-                     const char *folder)
+static int keep_copy(char stem[DBR_PATH_MAX], struct dbr_store *store,
+                     const struct dbr_namespace *ns, const char *folder, bool is_last)
 {
     char path[DBR_PATH_MAX];
     char name[DBR_PATH_MAX];
     struct dbr_fs *fs = store->fs;
     dbr_path_format(path, "%s/%s.db.tmp", folder, ns->name);
-    dbr_path_format(name, "%s.db", ns->name);
     int err = fs->ops->mkdir(fs, folder);
+    dbr_keep_choose_stem(stem, fs, folder, ns->name, is_last && err == 0);
+    dbr_path_format(name, "%s.db", stem);
     err = err == 0 ? copy(store, ns, path) : err;
     err = err == 0 ? sync_file(fs, path) : err;
-    err = err == 0 ? dbr_keep_make_place(fs, folder, ns->name) : err;
+    err = err == 0 ? dbr_keep_make_place(fs, folder, stem) : err;
     err = err == 0 ? dbr_fs_set_aside(fs, path, folder, name) : err;
     if (err != 0) {
         (void)fs->ops->remove(fs, path);
@@ -57,19 +58,22 @@ static int keep_copy(struct dbr_store *store, const struct dbr_namespace *ns,
     return err;
 }
 
-void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns)
+void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns,
+                        bool is_last)
 {
+    char stem[DBR_PATH_MAX];
     const char *folder = DBR_KEPT_FOLDER;
     uint32_t n_pages = 0;
     (void)dbr_pages_count(dbr_pages_of(ns->db), DBR_PAGES_COMMITTED, &n_pages);
     bool is_large = dbr_level_stages_changes(store->feature_level) &&
                     n_pages > DBR_STORE_STAGE_BYTES / DBR_PAGE_SIZE;
-    int err = is_large ? DEBROS_ELIMIT : keep_copy(store, ns, folder);
+    dbr_path_format(stem, "%s", ns->name);
+    int err = is_large ? DEBROS_ELIMIT : keep_copy(stem, store, ns, folder, is_last);
     if (dbr_keep_needs_spare(err)) {
         folder = DBR_SPARE_FOLDER;
-        err = keep_copy(store, ns, folder);
+        err = keep_copy(stem, store, ns, folder, is_last);
     }
-    dbr_keep_tell(store, folder, ns->name, err);
+    dbr_keep_tell(store, folder, ns->name, stem, err);
 }
 
 /* The swap removes what stays behind. */
@@ -80,14 +84,15 @@ void dbr_keep_and_remove(struct dbr_store *store, struct dbr_namespace *ns)
     memcpy(name, ns->name, sizeof(name));
     dbr_namespace_remove(store, ns);
     if (!is_empty) {
-        (void)dbr_keep_move(store, name, dbr_disk_is_short(&store->config, store->log));
+        (void)dbr_keep_move(store, name, false,
+                            dbr_disk_is_short(&store->config, store->log));
     }
 }
 
-int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
+int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns, bool is_last,
                        debros_detail *detail)
 {
     dbr_background_cancel(store); /* of the stand-in too */
-    int err = dbr_keep_files(store, ns->name, detail);
+    int err = dbr_keep_files(store, ns->name, is_last, detail);
     return err == 0 ? dbr_namespace_open_files(store, ns, true, detail) : err;
 }

@@ -12,6 +12,7 @@
 #define PARTIAL     ".db.partial"
 #define MAX_STEM    (DBR_SQL_MAX_NAME + sizeof("-18446744073709551615"))
 #define MAX_FOREIGN 1000U /* files of one namespace */
+#define LAST        ".last-"
 
 /* A shortage passes. */
 bool dbr_keep_needs_spare(int err)
@@ -32,7 +33,8 @@ int dbr_keep_make_place(struct dbr_fs *fs, const char *folder, const char *name)
     return err == 0 ? fs->ops->sync_dir(fs, folder) : err;
 }
 
-void dbr_keep_tell(struct dbr_store *store, const char *folder, const char *name, int err)
+void dbr_keep_tell(struct dbr_store *store, const char *folder, const char *name,
+                   const char *stem, int err)
 {
     dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
             "the database of the namespace %s is replaced; %s %s/%s/%s.db", name,
@@ -40,7 +42,7 @@ void dbr_keep_tell(struct dbr_store *store, const char *folder, const char *name
             : err == DEBROS_ELIMIT ? "it is too large for a copy of what it was:"
             : err == DEBROS_ENOSPC ? "there was no room for a copy of what it was:"
                                    : "a copy of what it was cannot be written to",
-            store->fs->root, folder, name);
+            store->fs->root, folder, stem);
     (void)dbr_vfs_error(store->vfs, true);
 }
 
@@ -76,7 +78,50 @@ static bool has_file(struct dbr_fs *fs, const char *name)
 
 /* ---- A database with its WAL ---- */
 
-/* The database gets its name last. So a later attempt knows whose WAL it finds. */
+static bool is_taken(struct dbr_fs *fs, const char *folder, const char *name,
+                     const char *suffix)
+{
+    char path[DBR_PATH_MAX];
+    dbr_path_format(path, "%s/%s%s", folder, name, suffix);
+    return fs->ops->exists(fs, path);
+}
+
+/* A read error does not hide it. */
+static bool may_be_taken(struct dbr_fs *fs, const char *folder, const char *stem,
+                         const char *suffix)
+{
+    char path[DBR_PATH_MAX];
+    dbr_path_format(path, "%s/%s%s", folder, stem, suffix);
+    return !dbr_fs_is_missing(fs, path);
+}
+
+static int remove_kept(struct dbr_fs *fs, const char *folder, const char *stem,
+                       const char *suffix)
+{
+    char path[DBR_PATH_MAX];
+    if (!is_taken(fs, folder, stem, suffix)) {
+        return 0;
+    }
+    dbr_path_format(path, "%s/%s%s", folder, stem, suffix);
+    int err = fs->ops->remove(fs, path);
+    return err == 0 ? fs->ops->sync_dir(fs, folder) : err;
+}
+
+void dbr_keep_choose_stem(char out[DBR_PATH_MAX], struct dbr_fs *fs, const char *folder,
+                          const char *name, bool is_last)
+{
+    for (unsigned n = 1; is_last && n <= DBR_KEEP_MAX_LAST; n++) {
+        dbr_path_format(out, "%s" LAST "%u", name, n);
+        if (!may_be_taken(fs, folder, out, ".db") &&
+            !may_be_taken(fs, folder, out, ".db.without-wal")) {
+            return;
+        }
+    }
+    dbr_path_format(out, "%s", name);
+}
+
+/* An older copy goes only when the new one is in the folder, and its WAL goes first. The
+ * new one gets its name last. So a later attempt knows whose WAL it finds. */
 int dbr_keep_as(struct dbr_fs *fs, const char *name, const char *folder, const char *stem)
 {
     char from[DBR_PATH_MAX];
@@ -89,9 +134,13 @@ int dbr_keep_as(struct dbr_fs *fs, const char *name, const char *folder, const c
     if (err != 0 || dbr_fs_is_missing(fs, partial)) {
         return err;
     }
+    if (is_taken(fs, folder, stem, ".db")) {
+        err = remove_kept(fs, folder, stem, ".db-wal");
+        err = err == 0 ? remove_kept(fs, folder, stem, ".db") : err;
+    }
     dbr_path_format(from, DBR_DB_FOLDER "/%s.db-wal", name);
     dbr_path_format(to, "%s.db-wal", stem);
-    err = dbr_fs_set_aside(fs, from, folder, to);
+    err = err == 0 ? dbr_fs_set_aside(fs, from, folder, to) : err;
     dbr_path_format(to, "%s.db", stem);
     return err == 0 ? dbr_fs_set_aside(fs, partial, folder, to) : err;
 }
@@ -107,12 +156,16 @@ static void recover_file(void *data, const char *file)
     char stem[DBR_PATH_MAX];
     char name[DBR_PATH_MAX];
     char path[DBR_PATH_MAX];
-    size_t len = strcspn(file, ".");
-    if (len == 0 || len > MAX_STEM || strcmp(file + len, PARTIAL) != 0) {
+    size_t name_len = strcspn(file, ".");
+    size_t len = name_len;
+    if (strncmp(file + len, LAST, strlen(LAST)) == 0) {
+        len += strlen(LAST) + strspn(file + len + strlen(LAST), "0123456789");
+    }
+    if (name_len == 0 || len > MAX_STEM || strcmp(file + len, PARTIAL) != 0) {
         return;
     }
     dbr_path_format(stem, "%.*s", (int)len, file);
-    dbr_path_format(name, "%s", stem);
+    dbr_path_format(name, "%.*s", (int)name_len, file);
     char *index = strrchr(name, '-');
     if (index != NULL && strcmp(r->folder, DBR_FORKED_FOLDER) == 0) {
         *index = '\0';
@@ -139,54 +192,67 @@ void dbr_keep_recover(struct dbr_fs *fs)
     }
 }
 
-static bool is_taken(struct dbr_fs *fs, const char *folder, const char *name,
-                     const char *suffix)
+static int begin_move(char stem[DBR_PATH_MAX], struct dbr_fs *fs, const char *folder,
+                      const char *name, bool is_last)
+{
+    int err = fs->ops->mkdir(fs, folder);
+    dbr_keep_choose_stem(stem, fs, folder, name, is_last && err == 0);
+    if (err == 0 && !may_be_taken(fs, folder, stem, ".db")) {
+        err = remove_kept(fs, folder, stem, ".db-wal"); /* of a copy that is gone */
+    }
+    return err == 0 ? dbr_keep_as(fs, name, folder, stem) : err;
+}
+
+static bool has_begun(char stem[DBR_PATH_MAX], struct dbr_fs *fs, const char *folder,
+                      const char *name, bool is_last)
 {
     char path[DBR_PATH_MAX];
-    dbr_path_format(path, "%s/%s%s", folder, name, suffix);
+    dbr_keep_choose_stem(stem, fs, folder, name, is_last && fs->ops->exists(fs, folder));
+    dbr_path_format(path, "%s/%s" PARTIAL, folder, stem);
     return fs->ops->exists(fs, path);
 }
 
-static int replace_kept(struct dbr_fs *fs, const char *folder, const char *name)
-{
-    int err = dbr_keep_make_place(fs, folder, name);
-    return err == 0 ? dbr_keep_as(fs, name, folder, name) : err;
-}
-
 /* Once the database has moved, its WAL must follow it to the same folder. */
-int dbr_keep_move(struct dbr_store *store, const char *name, bool needs_room)
+int dbr_keep_move(struct dbr_store *store, const char *name, bool is_last,
+                  bool needs_room)
 {
     struct dbr_fs *fs = store->fs;
     const char *folder = DBR_KEPT_FOLDER;
     char path[DBR_PATH_MAX];
+    char stem[DBR_PATH_MAX];
+    char missed[DBR_PATH_MAX];
     int err = 0;
     dbr_namespace_path(path, name);
+    dbr_path_format(stem, "%s", name);
     if (has_file(fs, name)) {
-        err = needs_room ? DEBROS_ENOSPC : replace_kept(fs, folder, name);
+        err = needs_room ? DEBROS_ENOSPC : begin_move(stem, fs, folder, name, is_last);
         if (dbr_keep_needs_spare(err) && fs->ops->exists(fs, path)) {
             folder = DBR_SPARE_FOLDER;
-            err = replace_kept(fs, folder, name);
+            err = begin_move(stem, fs, folder, name, is_last);
         }
     } else {
-        folder =
-            is_taken(fs, DBR_SPARE_FOLDER, name, PARTIAL) ? DBR_SPARE_FOLDER : folder;
-        if (fs->ops->exists(fs, path) || !is_taken(fs, folder, name, PARTIAL)) {
+        folder = has_begun(stem, fs, DBR_SPARE_FOLDER, name, is_last) ? DBR_SPARE_FOLDER
+                                                                      : folder;
+        if (fs->ops->exists(fs, path) || !has_begun(stem, fs, folder, name, is_last)) {
             return 0;
         }
-        err = dbr_keep_as(fs, name, folder, name);
+        err = dbr_keep_as(fs, name, folder, stem);
     }
-    err = err == 0 ? move(fs, folder, name, ".missed", ".missed") : err;
-    dbr_keep_tell(store, folder, name, err);
+    dbr_path_format(path, DBR_DB_FOLDER "/%s.missed", name);
+    dbr_path_format(missed, "%s.missed", stem);
+    err = err == 0 ? dbr_fs_set_aside(fs, path, folder, missed) : err;
+    dbr_keep_tell(store, folder, name, stem, err);
     return err;
 }
 
-int dbr_keep_files(struct dbr_store *store, const char *name, debros_detail *detail)
+int dbr_keep_files(struct dbr_store *store, const char *name, bool is_last,
+                   debros_detail *detail)
 {
     static const char *const suffixes[] = {".db", ".db-wal", ".staged", ".checksums",
                                            ".missed"};
     struct dbr_fs *fs = store->fs;
     char path[DBR_PATH_MAX];
-    int err = dbr_keep_move(store, name, false); /* the image is not here yet */
+    int err = dbr_keep_move(store, name, is_last, false); /* the image is not here yet */
     if (err != 0) {
         return explain(fs, name, err, detail);
     }

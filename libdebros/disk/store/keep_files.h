@@ -4,6 +4,7 @@
 #define DBR_STORE_KEEP_FILES_H
 
 #include "files/fs.h"
+#include "files/path.h"
 
 struct dbr_store;
 
@@ -13,10 +14,15 @@ struct dbr_store;
 /* Whether a step that has ended so is repeated with that folder. */
 bool dbr_keep_needs_spare(int err);
 
+/* A copy replaces the older one of its namespace. But with `is_last`, no good replica may
+ * have remained. Then its stem is NAME.last-N, and nothing ever replaces it. */
+#define DBR_KEEP_MAX_LAST 100U /* of one namespace; later ones are like the others */
+void dbr_keep_choose_stem(char out[DBR_PATH_MAX], struct dbr_fs *fs, const char *folder,
+                          const char *name, bool is_last);
 int dbr_keep_make_place(struct dbr_fs *fs, const char *folder, const char *name);
 /* Logs where the old database is, or why it was not kept. */
 void dbr_keep_tell(struct dbr_store *store, const char *folder, const char *name,
-                   int err);
+                   const char *stem, int err);
 /* Moves the database and its WAL to `folder`/`stem`.db. Call it again after an error. */
 int dbr_keep_as(struct dbr_fs *fs, const char *name, const char *folder,
                 const char *stem);
@@ -24,14 +30,20 @@ int dbr_keep_as(struct dbr_fs *fs, const char *name, const char *folder,
  * the name of the copy says that it is partial. */
 void dbr_keep_recover(struct dbr_fs *fs);
 /* With `needs_room`, nothing moves: ENOSPC. */
-int dbr_keep_move(struct dbr_store *store, const char *name, bool needs_room);
+int dbr_keep_move(struct dbr_store *store, const char *name, bool is_last,
+                  bool needs_room);
 /* Moves them, and then removes its other files. */
-int dbr_keep_files(struct dbr_store *store, const char *name, debros_detail *detail);
+int dbr_keep_files(struct dbr_store *store, const char *name, bool is_last,
+                   debros_detail *detail);
 /* Moves what a move or an erasure has left: repair/erased.h. */
 int dbr_keep_erased(struct dbr_fs *fs, const char *name, debros_detail *detail);
 /* Moves the file only if it is a backup, or if another program has made it. Call it
  * before SQLite opens the file, because that writes to it. */
 int dbr_keep_foreign(struct dbr_store *store, const char *name, debros_detail *detail);
+
+/* keep_ended.c: the copies in the folder groups/G-N of an ended replica move to the
+ * node's DBR_KEPT_FOLDER, or else to groups/differed/. Call it again after an error. */
+int dbr_keep_ended(struct dbr_fs *fs, const char *replica);
 
 /* A plain copy of a member's database has the same header. But a swap can tell it by
  * NAME.checksums. Before a snapshot by ranges, this gives each database of the store such

@@ -6,6 +6,7 @@ store_sources = files(
   'folder.c',
   'history.c',
   'keep.c',
+  'keep_ended.c',
   'keep_files.c',
   'namespace.c',
   'registry.c',

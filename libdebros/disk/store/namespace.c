@@ -412,7 +412,7 @@ static int open_files(struct dbr_store *store, struct dbr_namespace *ns, bool cr
     if (moves || (is_new && dbr_fault_met(err) == ns)) { /* new files get other sectors */
         dbr_db_close(o.db);
         o = (struct opened){.applied = applied};
-        err = moves ? dbr_keep_files(store, ns->name, detail) : 0;
+        err = moves ? dbr_keep_files(store, ns->name, false, detail) : 0;
         if (err != 0) {
             return err;
         }

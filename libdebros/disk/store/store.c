@@ -152,6 +152,10 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
         store->durable = state->snapshot_index;
         store->logged_at_open =
             state->n_entries > 0 ? state->first_index + state->n_entries - 1 : 0;
+        /* The log of a new replica has term 1, and is older than its databases. */
+        store->was_empty =
+            state->term > 1 &&
+            !store->fs->ops->exists(store->fs, DBR_DB_FOLDER "/_system.db");
         dbr_checks_set_met(NULL);
         dbr_keep_recover(store->fs);
         bool swaps = dbr_snapshot_install_has_begun(store->snapshots) ||

@@ -11,6 +11,9 @@
 #include "store/checkpoint/checkpoint.h"
 #include "store/folder.h"
 
+#define SYSTEM_FILE DBR_DB_FOLDER "/_system.db"
+#define SPARE_FILE  DBR_LOG_FOLDER "/spare"
+
 static const char *next_name(const char *path)
 {
     while (strspn(path, "/\\") > 0 || (path[0] == '.' && strcspn(path, "/\\") == 1)) {
@@ -75,7 +78,16 @@ static int refuse_foreign_files(struct dbr_fs *fs, debros_detail *detail)
                                   fs->root, dbr_folder_swept[i]);
         }
     }
-    return 0;
+    struct dbr_buf spare = {0}; /* that of a node has only zeros */
+    bool is_foreign = fs->ops->exists(fs, SPARE_FILE) &&
+                      dbr_fs_read_written(fs, SPARE_FILE, &spare) == 0 &&
+                      !dbr_bytes_is_zero(dbr_bytes(spare.data, spare.len));
+    dbr_buf_finish(&spare);
+    return !is_foreign ? 0
+                       : dbr_detail_set(detail, DEBROS_EINVAL,
+                                        "%s/" SPARE_FILE " is a file that a node would "
+                                        "delete: choose an empty folder",
+                                        fs->root);
 }
 
 /* Before anything is made. With a new log, a member could elect one that lacks writes. */
@@ -97,8 +109,8 @@ static int check_folder(struct dbr_fs *fs, debros_detail *detail)
                               "folder, then join)",
                               fs->root);
     }
-    bool is_own = fs->ops->exists(fs, DBR_REJOIN_FILE) ||
-                  fs->ops->exists(fs, DBR_DB_FOLDER "/_system.db");
+    bool is_own =
+        fs->ops->exists(fs, DBR_REJOIN_FILE) || fs->ops->exists(fs, SYSTEM_FILE);
     return is_own ? 0 : refuse_foreign_files(fs, detail);
 }
 
@@ -116,12 +128,16 @@ int dbr_storage_open(struct dbr_log **log, struct dbr_store **store,
     dbr_assert(*log == NULL && *store == NULL && peer_cache->fs == NULL);
     int err = check_folder(config->fs, detail);
     if (err == 0) {
+        err = dbr_folder_check_disk(config->fs, DBR_DB_FOLDER, SYSTEM_FILE, detail);
+    }
+    if (err == 0) {
         err = dbr_folder_prepare(config->fs, detail);
     }
     if (err == 0) {
         err = dbr_folder_open_log(log, config, detail);
     }
     if (err == 0) {
+        dbr_folder_note_disk(config->fs, DBR_DB_FOLDER);
         err = dbr_store_open(store, config, *log, detail);
     }
     /* A recovery can be ahead of the log until it ends. */

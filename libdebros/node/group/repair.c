@@ -118,7 +118,11 @@ static void explain(char out[DBR_HOPELESS_SIZE], const struct dbr_group *group)
                        "`debros cluster verify %.*s`",
                        parent, ns);
     }
-    (void)snprintf(out, DBR_HOPELESS_SIZE, "no replica can repair db/%s.db: %s; %s:", ns,
+    (void)snprintf(out, DBR_HOPELESS_SIZE,
+                   "no replica can repair db/%s.db: %s%s; %s:", ns,
+                   group->repair.damage.was_empty
+                       ? "db/ was empty at the start: is its disk mounted? If it is, "
+                       : "",
                    next, has_all ? "members" : "these are");
     for (size_t i = 0; i < status.n_servers; i++) {
         const struct dbr_server *server = &status.servers[i];

@@ -22,6 +22,7 @@ struct dbr_damage {
     uint32_t n_pages;              /* damaged ones, in all databases */
     uint32_t n_differing;          /* databases */
     bool has_fork;                 /* DBR_FORKED_FOLDER has a file: store/repair/fork.h */
+    bool was_empty;                /* db/ has lacked even _system at the start */
     bool can_resume;               /* the job DBR_APPLY_RESUME has work */
     char ns[DBR_SQL_MAX_NAME + 1]; /* one that has a fault; "": none has */
     char what[DBR_DAMAGE_WHAT];    /* this fault in words, with its file */

@@ -8,7 +8,7 @@
 
 static void keep(struct fixture *f)
 {
-    dbr_keep_different(f->store, dbr_namespace_find(f->store, "default"));
+    dbr_keep_different(f->store, dbr_namespace_find(f->store, "default"), false);
 }
 
 /* As anybody's SQLite finds it there. */
@@ -128,14 +128,76 @@ static void a_move_that_fails_at_any_step_goes_on_with_its_wal(void **state)
         put(&f, "db/x.db", "rows");
         put(&f, "db/x.db-wal", "last rows");
         sim_disk_fail_after(f.disk, step, DEBROS_ENOSPC);
-        status = dbr_keep_files(f.store, "x", NULL);
+        status = dbr_keep_files(f.store, "x", false, NULL);
         sim_disk_fail_after(f.disk, UINT64_MAX, 0);
-        assert_int_equal(status == 0 ? 0 : dbr_keep_files(f.store, "x", NULL), 0);
+        assert_int_equal(status == 0 ? 0 : dbr_keep_files(f.store, "x", false, NULL), 0);
         if (status == 0) { /* after a failed flush of a folder, nothing is durable */
             fixture_crash(&f);
         }
         assert_has(&f, "differed/x.db", "rows");
         assert_has(&f, "differed/x.db-wal", "last rows");
+        fixture_finish(&f);
+    }
+}
+
+static bool has(struct fixture *f, const char *path)
+{
+    return f->config.fs->ops->exists(f->config.fs, path);
+}
+
+static void the_older_copy_stays_until_the_newer_is_there(void **state)
+{
+    (void)state;
+    int status = DEBROS_EIO;
+    for (uint64_t step = 0; status != 0; step++) {
+        struct fixture f;
+        assert_true(step < 100);
+        leading_open(&f);
+        put(&f, "differed/x.db", "older");
+        put(&f, "differed/x.db-wal", "older WAL");
+        put(&f, "db/x.db", "rows");
+        sim_disk_fail_after(f.disk, step, DEBROS_ENOSPC);
+        status = dbr_keep_files(f.store, "x", false, NULL);
+        sim_disk_fail_after(f.disk, UINT64_MAX, 0);
+        if (has(&f, "db/x.db")) {
+            assert_has(&f, "differed/x.db", "older");
+            assert_has(&f, "differed/x.db-wal", "older WAL");
+        } else {
+            fixture_reopen(&f);
+            assert_has(&f, "differed/x.db", "rows");
+            assert_false(has(&f, "differed/x.db-wal"));
+        }
+        fixture_finish(&f);
+    }
+}
+
+static void a_last_copy_replaces_none_and_is_never_replaced(void **state)
+{
+    (void)state;
+    int status = DEBROS_EIO;
+    for (uint64_t seed = 0; status != 0; seed++) {
+        struct fixture f;
+        assert_true(seed < 200);
+        leading_open(&f);
+        put(&f, "differed/x.db", "older");
+        put(&f, "db/x.db", "first");
+        assert_int_equal(dbr_keep_files(f.store, "x", true, NULL), 0);
+        put(&f, "db/x.db", "rows");
+        put(&f, "db/x.db-wal", "last rows");
+        sim_disk_fail_after(f.disk, seed / 2, DEBROS_ENOSPC);
+        status = dbr_keep_files(f.store, "x", true, NULL);
+        sim_disk_fail_after(f.disk, UINT64_MAX, 0);
+        if (seed % 2 == 0 && !has(&f, "db/x.db")) {
+            fixture_reopen(&f);
+        } else {
+            assert_int_equal(dbr_keep_files(f.store, "x", true, NULL), 0);
+        }
+        assert_has(&f, "differed/x.db", "older");
+        put(&f, "db/x.db", "newer");
+        assert_int_equal(dbr_keep_files(f.store, "x", false, NULL), 0);
+        assert_has(&f, "differed/x.last-1.db", "first");
+        assert_has(&f, "differed/x.last-2.db", "rows");
+        assert_has(&f, "differed/x.last-2.db-wal", "last rows");
         fixture_finish(&f);
     }
 }
@@ -165,9 +227,9 @@ static void without_the_folder_all_is_kept_in_the_spare_one(void **state)
         keep(&f);
         assert_int_equal(dbr_keep_erased(f.config.fs, "y", NULL), 0);
         sim_disk_fail_after(f.disk, step, DEBROS_ENOSPC);
-        status = dbr_keep_files(f.store, "x", NULL);
+        status = dbr_keep_files(f.store, "x", false, NULL);
         sim_disk_fail_after(f.disk, UINT64_MAX, 0);
-        assert_int_equal(status == 0 ? 0 : dbr_keep_files(f.store, "x", NULL), 0);
+        assert_int_equal(status == 0 ? 0 : dbr_keep_files(f.store, "x", false, NULL), 0);
         f.config.fs->ops = usual_ops;
         if (status == 0) {
             fixture_crash(&f);
@@ -201,7 +263,7 @@ static void a_failed_look_at_a_file_loses_none(void **state)
         ops.exists = exists_but_once;
         f.config.fs->ops = &ops;
         good_looks = step;
-        assert_int_equal(dbr_keep_files(f.store, "x", NULL), 0);
+        assert_int_equal(dbr_keep_files(f.store, "x", false, NULL), 0);
         f.config.fs->ops = usual_ops;
         assert_has(&f, "differed/x.db", "rows");
         assert_has(&f, "differed/x.db-wal", "last rows");
@@ -250,6 +312,8 @@ int main(void)
         cmocka_unit_test(without_room_the_older_copy_stays),
         cmocka_unit_test(a_power_failure_leaves_the_whole_copy_or_none),
         cmocka_unit_test(without_the_folder_all_is_kept_in_the_spare_one),
+        cmocka_unit_test(the_older_copy_stays_until_the_newer_is_there),
+        cmocka_unit_test(a_last_copy_replaces_none_and_is_never_replaced),
         cmocka_unit_test(a_failed_look_at_a_file_loses_none),
         cmocka_unit_test(a_start_ends_the_move_of_a_fork),
         cmocka_unit_test(an_old_move_does_not_take_the_wal_of_a_new_database),

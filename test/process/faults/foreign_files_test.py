@@ -112,6 +112,57 @@ class Three(Case):
         self.assert_all_are_kept()
 
 
+class Dropped(Case):
+    def test_each_drop_keeps_the_damaged_files(self):
+        folders = [Path(self.cluster.dir(n)) for n in (1, 2, 3)]
+        for number in 1, 2:
+            self.ok("ns", "create", "shop")
+            self.ok("query", "-n", "shop", "CREATE TABLE t AS SELECT randomblob(90000) a")
+            self.cluster.settle()
+            self.cluster.stop()
+            for folder in folders:
+                path = folder / "db/shop.db"
+                path.write_bytes(path.read_bytes()[:100] + b"%d" % number * 90000)
+            self.cluster.start()
+            drop = (1, "ns", "drop", "shop", "--now", "--yes")
+            eventually(lambda drop=drop: self.cluster.run(*drop).returncode == 0)
+            self.cluster.settle()
+        for folder in folders:
+            for number in 1, 2:
+                kept = folder / f"differed/shop.last-{number}.db"
+                self.assertTrue(b"%d" % number * 9000 in kept.read_bytes(), kept)
+
+
+class FirstStart(NodesCase):
+    nodes = 1
+
+    def test_files_of_the_user_keep_their_bytes(self):
+        folder = Path(self.folder, "project")
+        (folder / "log").mkdir(parents=True)
+        for name in "lock", "network.db.old", "log/spare":
+            (folder / name).write_text("2 of mine")
+        with closing(sqlite3.connect(folder / "network.db")) as db:
+            db.execute("CREATE TABLE hosts(a)")
+        hosts = (folder / "network.db").read_bytes()
+        self.assertIn("log/spare", run("init", "--data-dir", str(folder)).stderr)
+        (folder / "log/spare").unlink()
+        self.assertEqual(run("init", "--data-dir", str(folder)).returncode, 0)
+        self.assertTrue((folder / "network.db.foreign-1").read_bytes() == hosts)
+        for name in "lock", "network.db.old":
+            self.assertEqual((folder / name).read_text(), "2 of mine")
+
+    def test_a_damaged_peer_cache_replaces_no_file_of_the_user(self):
+        folder = Path(self.cluster.dir(1))
+        self.cluster.stop()
+        (folder / "lock").write_text("mine")
+        (folder / "network.db.old").write_text("mine")
+        (folder / "network.db").write_text("x" * 5000)
+        self.cluster.start()
+        for name in "lock", "network.db.old.foreign-1":
+            self.assertEqual((folder / name).read_text(), "mine")
+        self.assertIn("in use by another node", run("node", "--data-dir", str(folder)).stderr)
+
+
 class NoFolder(Case):
     def test_files_are_kept_although_differed_is_no_folder(self):
         files = self.make_files()

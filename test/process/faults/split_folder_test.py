@@ -7,6 +7,7 @@ from contextlib import closing
 from pathlib import Path
 
 import namespaces
+from harness import run
 from nodes import NodesCase, eventually, main
 
 ROWS = (
@@ -73,7 +74,7 @@ class Groups(Case):
         self.assert_health_names(path)
 
 
-class AbsentGroups(Case):
+class Absent(Case):
     def mount(self, *words):
         subprocess.run(["mount", *words], check=True, timeout=60)
 
@@ -88,6 +89,35 @@ class AbsentGroups(Case):
         self.assertIn("kept", self.must("query", "-n", "shop", "SELECT b FROM t"))
         self.cluster.processes[1].stop()
 
+
+class AbsentDatabases(Absent):
+    def test_a_start_waits_for_their_disk(self):
+        path = self.put_on_disk("db", 256)
+        disk = path.resolve()
+        self.must("ns", "create", "shop", "--group", "0")
+        self.must("query", "-n", "shop", "CREATE TABLE t AS SELECT 'kept' b")
+        self.must("query", "-n", "shop", "CREATE TABLE big(b)")
+        self.must("query", "-n", "shop", ROWS.format(20000))  # not in the log
+        self.cluster.processes[1].stop()
+        disk.rename(disk.with_name("away"))
+        self.assert_start_is_refused()
+        disk.with_name("away").rename(disk)
+
+        path.unlink()
+        path.mkdir()
+        for _ in range(2):
+            self.mount("--bind", disk, path)
+            self.assert_starts_with_rows()
+            subprocess.run(["umount", path], check=True, timeout=60)
+            self.assert_start_is_refused()
+            self.assertEqual(list(path.iterdir()), [])
+
+        path.rmdir()
+        self.cluster.start(1)
+        eventually(lambda: "is its disk mounted?" in self.cluster.said(1))
+
+
+class AbsentGroups(Absent):
     def assert_starts_without_replica(self):
         self.cluster.start(1)
         self.assertEqual(self.cluster.status(1)["groups"], 1)
@@ -126,6 +156,33 @@ class AbsentGroups(Case):
         self.assert_starts_without_replica()
         path.mkdir(exist_ok=True)
         self.assert_starts_without_replica()
+
+
+class EndedGroup(Case):
+    def test_its_copies_stay_on_their_disk(self):
+        path = self.put_on_disk("groups", 256)
+        self.must("ns", "create", "shop", "--group", "new")
+        self.must("query", "-n", "shop", "CREATE TABLE t(a)")
+        (replica,) = path.glob("1-*")
+        (replica / "differed").mkdir()
+        (replica / "differed/shop.db").write_text("rows")
+        self.must("ns", "drop", "shop", "--now", "--yes")
+        eventually(
+            lambda: self.cluster.run(1, "group", "end", "1", "--forget-names").returncode == 0
+        )
+        eventually(lambda: not replica.exists())
+        self.assertEqual((path / "differed" / replica.name / "shop.db").read_text(), "rows")
+
+
+class SharedLog(Case):
+    def test_a_copy_of_the_folder_does_not_start(self):
+        path = self.put_on_disk("log", 64)
+        self.cluster.processes[1].stop()
+        copy = shutil.copytree(path.parent, Path(self.folder, "copy"), symlinks=True)
+        self.cluster.start(1)
+        done = run("node", "--data-dir", str(copy), "--listen", "/ip4/127.0.0.1/tcp/0")
+        self.assertIn("log is in use by another node", done.stderr)
+        self.must("query", "CREATE TABLE t(a)")
 
 
 class Log(Case):

@@ -103,7 +103,7 @@ static int make_blank(struct dbr_store *store, struct dbr_namespace *ns,
     /* After a power failure, _system must not list the name again. */
     err = err == 0 ? dbr_store_sync(store, detail) : err;
     err = err == 0 ? dbr_keep_erased(store->fs, ns->name, detail) : err;
-    return err == 0 ? dbr_keep_and_empty(store, ns, detail) : err;
+    return err == 0 ? dbr_keep_and_empty(store, ns, false, detail) : err;
 }
 
 struct erasure {

@@ -188,7 +188,8 @@ void dbr_resume_tell(struct dbr_store *store, struct dbr_apply_job *job)
     struct dbr_damage *out = &job->upkeep.damage;
     dbr_idle_wake_damaged(store);
     *out = (struct dbr_damage){.n_repaired = store->n_repaired,
-                               .has_fork = dbr_fork_exists(store)};
+                               .has_fork = dbr_fork_exists(store),
+                               .was_empty = store->was_empty};
     for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         look_for_loss(store, ns);
         struct dbr_checks_counts counts = dbr_checks_count(&ns->checks);

@@ -280,7 +280,7 @@ static int stage(struct dbr_store *store, struct dbr_apply_job *job)
     int err = dbr_idle_use(store, ns, &job->detail);
     err = err == 0 ? check_base(store, ns, staged, &job->detail) : err;
     if (err == 0 && ns->fault.is_closed) {
-        err = dbr_keep_and_empty(store, ns, &job->detail);
+        err = dbr_keep_and_empty(store, ns, false, &job->detail);
     }
     if (err != 0) {
         return err;

@@ -27,6 +27,13 @@ static bool needs_image(const struct dbr_namespace *ns)
     return ns->differs && !ns->fault.is_replaying;
 }
 
+/* An erasure, or the image of a leader that had no good copy either. */
+static bool gives_up(const struct dbr_namespace *ns, const struct dbr_sql_pages *part)
+{
+    return part->is_image && part->is_first &&
+           (part->sum_replaced == 0 || part->sum_replaced != dbr_fault_committed(ns).sum);
+}
+
 static void lack_pages(struct dbr_store *store, struct dbr_namespace *ns, uint64_t index)
 {
     dbr_fault_begin(store, ns,
@@ -115,7 +122,7 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
     }
     if (needs_image(ns) && ns->applied != 0 && !in->is_kept) {
         in->is_kept = true;
-        dbr_keep_different(a->store, ns);
+        dbr_keep_different(a->store, ns, in->gives_up);
     }
     hide_before_image(a, ns);
     dbr_incoming_note(dbr_pages_of(ns->db), &ns->ranges, ns->applied, in->number);
@@ -207,6 +214,7 @@ static int take_keys(struct dbr_apply *a, struct dbr_namespace *ns,
         in->keys.failed = false;
         return err;
     }
+    in->gives_up = in->gives_up || gives_up(ns, part);
     if (part->is_last) {
         dbr_buf_finish(&in->keys);
         in->number = part->number;
@@ -340,7 +348,9 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
     int err = ns->fault.forked_at != 0
                   ? dbr_fork_keep(store, ns, ns->fault.forked_at, &a->job->detail)
                   : 0;
-    err = err == 0 && replaces ? dbr_keep_and_empty(store, ns, &a->job->detail) : err;
+    if (err == 0 && replaces) {
+        err = dbr_keep_and_empty(store, ns, gives_up(ns, part), &a->job->detail);
+    }
     err = err == 0 ? survive(store, ns, try_part(a, ns, index, part)) : err;
     if (err == 0 && needs_image(ns) && part->is_last) {
         dbr_fault_miss(ns, (struct dbr_committed){part->number, true, part->sum_after});

@@ -30,13 +30,15 @@ int dbr_replicate_check(const struct dbr_store *store, struct dbr_apply_job *job
 
 /* keep.c: copies a database that differs to DBR_KEPT_FOLDER, in the place of an older
  * copy, for people who want to know why. Without room there is none, nor of a database
- * whose pages are staged: the applier would pause too long. */
+ * whose pages are staged: the applier would pause too long. For `is_last`, see
+ * keep_files.h. */
 #define DBR_KEPT_FOLDER "differed"
-void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns);
+void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns,
+                        bool is_last);
 /* A snapshot replaces it: dbr_namespace_remove(), and its files move there. */
 void dbr_keep_and_remove(struct dbr_store *store, struct dbr_namespace *ns);
 /* An image replaces one that is closed: its files move there, and it gets empty ones. */
-int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
+int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns, bool is_last,
                        debros_detail *detail);
 
 #endif

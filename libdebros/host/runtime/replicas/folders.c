@@ -12,6 +12,8 @@
 #include "command/damage.h"
 #include "files/subfolder.h"
 #include "log/log.h"
+#include "store/folder.h"
+#include "store/keep_files.h"
 
 #define PARTIAL   ".partial"
 #define STOPPED   ".stopped"
@@ -20,7 +22,6 @@
 #define FROM      ".from-"
 #define ANYWAY    ".anyway"
 #define MADE_COPY "log/made"
-#define MOUNTED   "log/groups-mounted"
 #define LINE_SIZE 24 /* 20 digits, the end of the line and the NUL */
 
 /* ---- Names ----------------------------------------------------------------------- */
@@ -241,54 +242,6 @@ int dbr_recovery_requests_clear(struct dbr_fs *fs, uint32_t group)
     return err;
 }
 
-/* ---- A disk of its own ----------------------------------------------------------- */
-
-/* Also if a link leads to it. A mount of a folder of the same disk is not seen. */
-static bool is_mounted(struct dbr_fs *fs)
-{
-    struct dbr_fs_space own;
-    struct dbr_fs_space above;
-    return fs->ops->space(fs, DBR_GROUPS_FOLDER, &own) == 0 && own.is_elsewhere &&
-           fs->ops->space(fs, DBR_GROUPS_FOLDER "/..", &above) == 0 &&
-           (!above.is_elsewhere || above.total != own.total);
-}
-
-/* A full disk must not stop a start, so no error counts. */
-static void note_mount(struct dbr_fs *fs)
-{
-    bool is = is_mounted(fs);
-    if (is && !fs->ops->exists(fs, MOUNTED)) {
-        (void)dbr_fs_write_file(fs, MOUNTED, dbr_bytes(NULL, 0));
-    } else if (!is && fs->ops->exists(fs, MOUNTED) && fs->ops->remove(fs, MOUNTED) == 0) {
-        (void)fs->ops->sync_dir(fs, "log");
-    }
-}
-
-static void see_groups(void *data, const char *name)
-{
-    *(bool *)data |= strcmp(name, DBR_GROUPS_FOLDER) == 0;
-}
-
-/* Without its replicas, the member would give them up for ever. That is right only if the
- * folder is gone, or if its disk is there and empty. */
-static int check_disk(struct dbr_fs *fs, debros_detail *detail)
-{
-    bool is_away = false;
-    if (!fs->ops->exists(fs, DBR_GROUPS_FOLDER)) {
-        (void)fs->ops->list(fs, ".", see_groups, &is_away); /* a link to nothing */
-    } else {
-        is_away = fs->ops->exists(fs, MOUNTED) && !is_mounted(fs) &&
-                  !fs->ops->exists(fs, DBR_MADE_FILE);
-    }
-    return !is_away
-               ? 0
-               : dbr_detail_set(detail, DEBROS_ESTATE,
-                                "%s/" DBR_GROUPS_FOLDER " has had replicas on a disk "
-                                "that is not there: mount its disk, and start again. "
-                                "If they are lost, remove this folder or link",
-                                fs->root);
-}
-
 /* ---- The start ------------------------------------------------------------------- */
 
 static void see(void *data, const char *name)
@@ -400,9 +353,11 @@ int dbr_replica_folders_find(struct dbr_replica_folders *out, struct dbr_fs *fs,
 {
     *out = (struct dbr_replica_folders){0};
     uint64_t copy = read_copy_of_made(fs);
-    int err = copy != 0 ? check_disk(fs, detail) : 0;
+    int err = copy != 0
+                  ? dbr_folder_check_disk(fs, DBR_GROUPS_FOLDER, DBR_MADE_FILE, detail)
+                  : 0;
     if (err == 0) {
-        note_mount(fs);
+        dbr_folder_note_disk(fs, DBR_GROUPS_FOLDER);
         err = fs->ops->exists(fs, DBR_GROUPS_FOLDER) ? find(out, fs, detail) : 0;
     }
     out->made = copy > out->made ? copy : out->made;
@@ -497,6 +452,7 @@ int dbr_replica_folder_delete(struct dbr_fs *fs, const char *path)
     enum dbr_log_history history = DBR_HISTORY_UNKNOWN;
     int err = dbr_log_history(fs, path, &history);
     err = err != 0 ? err : keep_forks(fs, path, history == DBR_HISTORY_DIFFERS);
+    err = err != 0 ? err : dbr_keep_ended(fs, path);
     err = err == 0 && history == DBR_HISTORY_UNKNOWN ? keep_damaged(fs, path) : err;
     err = err != 0 ? err : set_mark(fs, path, PARTIAL);
     err = err != 0 ? err : dbr_fs_remove_tree(fs, path);

@@ -10,8 +10,7 @@
  *   7.empty       the same, for a successor without data
  *   made          the highest number of a replica that was ever whole here, as a line
  *
- * The folder can be lost or old as a whole. So log/ has a copy of `made`, and a mark
- * if the folder was a mounted disk at the last start.
+ * The folder can be lost or old as a whole. So log/ has a copy of `made`.
  *
  * Only a mark lets a folder be deleted: a file that is missing never does. The caller
  * holds the lock of the data folder. */
