@@ -3,16 +3,14 @@
 #include <stdlib.h>
 
 #include "base/rng.h"
-#include "command/feature_gates.h"
 #include "test.h"
 
-struct sample {
+/* Mode, then L for local, K for kept local, C for current. */
+static const struct {
     const char *sql;
     enum dbr_dates_mode mode;
-    const char *faults; /* L for local, K for kept local, C for current */
-};
-
-static const struct sample always[] = {
+    const char *faults;
+} cases[] = {
     {"CREATE TABLE t(at DEFAULT (datetime('now')))", DBR_DATES_OURS, ""},
     {"CREATE TABLE t(at CHECK (at <= date('now')))", DBR_DATES_OURS, ""},
     {"CREATE TABLE t(a, b AS (date(a)))", DBR_DATES_INDEXED, ""},
@@ -39,39 +37,23 @@ static const struct sample always[] = {
     {"CREATE VIEW v AS SELECT time('now', 'localtime')", DBR_DATES_OURS, ""},
     {"ALTER TABLE t ADD b AS (date('now'))", DBR_DATES_INDEXED, "C"},
     {"INSERT INTO t VALUES(date('now', 'localtime'))", DBR_DATES_OURS, ""},
-    {"CREATE INDEX i ON \"time\"(a, \"utc\")", DBR_DATES_OURS, ""},
-    {"CREATE INDEX i ON t(date([now]), date(`now`))", DBR_DATES_INDEXED, ""},
-    {"", DBR_DATES_OURS, ""},
-};
-
-static const struct sample with_pages[] = {
-    {"\xef\xbb\xbf"
-     "CREATE INDEX i ON t(date('now'))",
-     DBR_DATES_INDEXED, "C"},
-    {"CREATE \vINDEX i ON t(date('now'))", DBR_DATES_INDEXED, "C"},
-    {"CREATE INDEX i ON t(\"datetime\"('now'))", DBR_DATES_INDEXED, "C"},
-    {"CREATE INDEX i ON t(a) WHERE [Date](a, 'utc') > 0", DBR_DATES_MODIFIED, "LK"},
-    {"CREATE TABLE t(a, b AS (`date`(a)))", DBR_DATES_INDEXED, ""},
-    {"CREATE INDEX i ON time(a, \"utc\")", DBR_DATES_OURS, ""},
-};
-
-/* Old entries depend on these answers, also where SQLite reads the text otherwise. */
-static const struct sample with_statements[] = {
-    {"CREATE INDEX i ON t(\"datetime\"('now'))", DBR_DATES_OURS, ""},
-    {"CREATE INDEX i ON time(a, \"utc\")", DBR_DATES_MODIFIED, "LK"},
+    /* Old entries depend on these answers, also where SQLite reads the text otherwise. */
     {"\xef\xbb\xbf"
      "CREATE INDEX i ON t(date('now'))",
      DBR_DATES_OURS, ""},
     {"CREATE \vINDEX i ON t(date('now'))", DBR_DATES_OURS, ""},
     {"CREATE; INDEX i ON t(date('now'))", DBR_DATES_OURS, ""},
     {"CREATE INDEX i ON t(date;('now'))", DBR_DATES_OURS, ""},
+    {"CREATE INDEX i ON t(date([now]), date(`now`))", DBR_DATES_INDEXED, ""},
+    {"", DBR_DATES_OURS, ""},
 };
 
-static void check(const struct sample *cases, size_t n, uint32_t level)
+static void texts_are_understood(void **state)
 {
-    for (size_t i = 0; i < n; i++) {
+    (void)state;
+    for (size_t i = 0; i < DBR_COUNT(cases); i++) {
         struct dbr_schema_dates found;
-        dbr_schema_dates(cases[i].sql, level, &found);
+        dbr_schema_dates(cases[i].sql, &found);
         if (found.mode != cases[i].mode ||
             found.is_local != (strchr(cases[i].faults, 'L') != NULL) ||
             found.keeps_local != (strchr(cases[i].faults, 'K') != NULL) ||
@@ -82,13 +64,16 @@ static void check(const struct sample *cases, size_t n, uint32_t level)
     }
 }
 
-static void texts_are_understood(void **state)
+static void an_index_is_read_as_sqlite_does(void **state)
 {
     (void)state;
-    check(always, DBR_COUNT(always), DBR_FEATURE_DATES);
-    check(always, DBR_COUNT(always), DBR_FEATURE_PAGES);
-    check(with_statements, DBR_COUNT(with_statements), DBR_FEATURE_SCRIPTS);
-    check(with_pages, DBR_COUNT(with_pages), DBR_FEATURE_PAGES);
+    assert_true(dbr_schema_indexes_now("CREATE INDEX i ON t(\"datetime\"('now'))"));
+    assert_true(dbr_schema_indexes_now("create unique \vindex i on t(a) WHERE [Date]()"));
+    assert_true(dbr_schema_indexes_now("\xef\xbb\xbf"
+                                       "CREATE INDEX i ON t(date('now'))"));
+    assert_false(dbr_schema_indexes_now("CREATE INDEX i ON t(`date`(a, 'utc'))"));
+    assert_false(dbr_schema_indexes_now("CREATE INDEX i ON \"time\"(\"now\")"));
+    assert_false(dbr_schema_indexes_now("CREATE TABLE t(a, b AS (\"date\"()) STORED)"));
 }
 
 /* Whatever stands there, it ends, and reads nothing behind the text. */
@@ -111,15 +96,15 @@ static void any_text_is_read(void **state)
         }
         char *exact = strdup(text); /* the sanitizer sees its end */
         struct dbr_schema_dates found;
-        dbr_schema_dates(exact, DBR_FEATURE_DATES, &found);
-        dbr_schema_dates(exact, DBR_FEATURE_PAGES, &found);
+        dbr_schema_dates(exact, &found);
+        (void)dbr_schema_indexes_now(exact);
         free(exact);
     }
     char deep[3000] = "CREATE INDEX i ON t";
     memset(deep + strlen(deep), '(', sizeof(deep) - strlen(deep) - 1);
     deep[sizeof(deep) - 1] = '\0';
     struct dbr_schema_dates found;
-    dbr_schema_dates(deep, DBR_FEATURE_PAGES, &found);
+    dbr_schema_dates(deep, &found);
     assert_int_equal(found.mode, DBR_DATES_OURS);
 }
 
@@ -127,6 +112,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(texts_are_understood),
+        cmocka_unit_test(an_index_is_read_as_sqlite_does),
         cmocka_unit_test(any_text_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

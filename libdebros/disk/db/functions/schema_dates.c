@@ -3,7 +3,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "command/feature_gates.h"
 #include "command/token.h"
 
 #define DEPTH_MAX 100 /* of parentheses that are looked into */
@@ -208,16 +207,14 @@ static void look_at_text(struct scan *s, bool is_kept, bool is_table)
         is_table =
             is_table && !(s->depth == 0 && begins_query(s)); /* TABLE t AS SELECT */
         function = names_table ? DBR_DATE_FUNCTIONS : date_function(s);
-        names_table = s->is_exact && is_kept && is_word(s->token, "ON");
+        names_table = s->is_exact && is_word(s->token, "ON");
         is_as = is_word(s->token, "AS");
     }
 }
 
-void dbr_schema_dates(const char *sql, uint32_t level, struct dbr_schema_dates *out)
+void dbr_schema_dates(const char *sql, struct dbr_schema_dates *out)
 {
-    struct scan s = {.at = dbr_sql_skip_blanks(sql),
-                     .is_exact = dbr_level_runs_only_on_leader(level),
-                     .out = out};
+    struct scan s = {.at = dbr_sql_skip_blanks(sql), .out = out};
     *out = (struct dbr_schema_dates){0};
     if (take_word(&s, "ALTER")) {
         look_at_text(&s, false, take_word(&s, "TABLE"));
@@ -231,6 +228,19 @@ void dbr_schema_dates(const char *sql, uint32_t level, struct dbr_schema_dates *
             look_at_text(&s, false, false);
         }
     }
+}
+
+bool dbr_schema_indexes_now(const char *sql)
+{
+    struct dbr_schema_dates found = {0};
+    struct scan s = {.at = sql, .is_exact = true, .out = &found};
+    if (take_word(&s, "CREATE")) {
+        (void)take_word(&s, "UNIQUE");
+        if (take_word(&s, "INDEX")) {
+            look_at_text(&s, true, false);
+        }
+    }
+    return found.is_current;
 }
 
 struct dbr_subsec_forms dbr_schema_subsec(const char *sql)

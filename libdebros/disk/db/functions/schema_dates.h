@@ -5,7 +5,6 @@
 #define DBR_DB_FUNCTIONS_SCHEMA_DATES_H
 
 #include <stdbool.h>
-#include <stdint.h>
 
 /* Which date functions a connection needs so that no row brings the current time into an
  * index: see dates.h. */
@@ -51,9 +50,11 @@ struct dbr_schema_dates {
 };
 
 /* `sql`: a statement; others than CREATE TABLE, INDEX and TRIGGER and ALTER TABLE have no
- * dates that matter. At a feature level with statements in its entries, it overlooks
- * quoted names of functions, and what follows a byte order mark. */
-void dbr_schema_dates(const char *sql, uint32_t level, struct dbr_schema_dates *out);
+ * dates that matter. */
+void dbr_schema_dates(const char *sql, struct dbr_schema_dates *out);
+/* Whether it creates an index on the current time. Unlike that function, on which old
+ * entries and schemas depend, it sees quoted names, and behind a byte order mark. */
+bool dbr_schema_indexes_now(const char *sql);
 /* The forms that a statement of any kind calls with 'subsec'. */
 struct dbr_subsec_forms {
     unsigned certain;  /* the text is an argument */
