@@ -55,9 +55,10 @@ s/if( pUpsert && pUpsertClause!=pUpsert ){/if( upsertIpkDelay ){/
 s/^ *regR = pIdx==pPk ? regIdx : .*;/& if( ipkTop \&\& pUpsert \&\& !pUpsertClause \&\& onError!=OE_Replace ){ sqlite3VdbeAddOp2(v, OP_IdxRowid, iThisCur, regR); sqlite3VdbeAddOp3(v, OP_Eq, regR, addrUniqueOk, regNewData); }/
 }
 
-# INSERT OR IGNORE must not skip a message of a stream that breaks CHECK or NOT NULL. The action 100,
-# which SQLite does not use, asks db/authorizer.c whether the table is a stream. UNIQUE stays as it is.
+# INSERT OR IGNORE must not skip a message of a stream that breaks a CHECK. The action 100, which SQLite
+# does not use, asks db/authorizer.c whether the table is a stream. NOT NULL and UNIQUE stay as they are.
 /^SQLITE_PRIVATE void sqlite3GenerateConstraintChecks($/,/^}/{
-s/^ *nCol = pTab->nCol;/& u8 givenError = overrideError; if( overrideError==OE_Ignore \&\& !isUpdate \&\& db->xAuth \&\& strncmp(pTab->zName, "debros_", 7)==0 \&\& db->xAuth(db->pAuthArg, 100, pTab->zName, 0, db->aDb[sqlite3SchemaToIndex(db, pTab->pSchema)].zDbSName, pParse->zAuthContext)==SQLITE_IGNORE ) overrideError = OE_Abort;/
+s/^ *nCol = pTab->nCol;/& u8 givenError = overrideError;/
+s/^ *if( pTab->pCheck && (db->flags & SQLITE_IgnoreChecks)==0 ){/& if( overrideError==OE_Ignore \&\& !isUpdate \&\& db->xAuth \&\& strncmp(pTab->zName, "debros_", 7)==0 \&\& db->xAuth(db->pAuthArg, 100, pTab->zName, 0, db->aDb[sqlite3SchemaToIndex(db, pTab->pSchema)].zDbSName, pParse->zAuthContext)==SQLITE_IGNORE ) overrideError = OE_Abort;/
 s/^ *\/\* UNIQUE and PRIMARY KEY constraints should be handled/overrideError = givenError; &/
 }

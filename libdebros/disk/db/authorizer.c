@@ -12,7 +12,7 @@
 #include "command/types.h"
 
 /* An action of sqlite/changes.sed: INSERT OR IGNORE into a table "debros_*". With the
- * answer SQLITE_IGNORE, a row that breaks CHECK or NOT NULL is an error all the same. */
+ * answer SQLITE_IGNORE, a row that breaks a CHECK is an error all the same. */
 #define SKIP_WRONG_ROWS 100
 
 static int refuse(struct dbr_db *db, const char *what, const char *why)

@@ -244,7 +244,7 @@ static void take(int i)
             m.n_dead++;
             m.sum_dead += seq;
         } else if (is_due || (d->fate == WAITING && count(c, OUT) < c->max_pending)) {
-            bool is_last = is_due && d->attempt + 1 == c->attempts;
+            bool is_last = is_due && d->attempt + 1 == c->attempts && c->attempts > 2;
             if (n == max || (is_last && n > 0)) {
                 break;
             }

@@ -169,16 +169,12 @@ static void sql_has_the_topics_and_ids_of_the_calls(void **state)
     assert_rows(MESSAGES, "1|one;2|two;3|3;4|4");
 }
 
-static void or_ignore_skips_only_duplicates(void **state)
+static void or_ignore_skips_only_duplicates_and_nulls(void **state)
 {
     (void)state;
-    static const char *const wrong[] = {"'', NULL, zeroblob(1048577)",
-                                        "hex(zeroblob(513)), NULL, 0",
-                                        "'', hex(zeroblob(513)), 0",
-                                        "x'00', NULL, 0",
-                                        "'', x'00', 0",
-                                        "'', NULL, NULL",
-                                        "NULL, NULL, 0"};
+    static const char *const wrong[] = {
+        "'', NULL, zeroblob(1048577)", "hex(zeroblob(513)), NULL, 0",
+        "'', hex(zeroblob(513)), 0", "x'00', NULL, 0", "'', x'00', 0"};
     if (sqlite3_libversion_number() < 3053000 ||
         sqlite3_compileoption_used("ENABLE_UNLOCK_NOTIFY")) {
         skip(); /* the system's SQLite */
@@ -199,6 +195,7 @@ static void or_ignore_skips_only_duplicates(void **state)
         fails("INSERT OR IGNORE INTO invoice VALUES (1)", DEBROS_ESQL);
     }
     must("INSERT OR IGNORE INTO debros_stream_s(id, payload) VALUES ('a', 0), ('b', 3)\n"
+         "INSERT OR IGNORE INTO debros_stream_s(payload) VALUES (NULL)\n"
          "INSERT OR IGNORE INTO debros_stream_x VALUES (NULL), (0)\n"
          "INSERT OR IGNORE INTO invoice VALUES (NULL)");
     assert_rows(MESSAGES, "1|one;2|two;3|3");
@@ -452,7 +449,7 @@ int main(void)
         TEST(replace_deletes_no_message),
         TEST(only_a_capture_that_exists_can_end),
         TEST(sql_has_the_topics_and_ids_of_the_calls),
-        TEST(or_ignore_skips_only_duplicates),
+        TEST(or_ignore_skips_only_duplicates_and_nulls),
         TEST(or_ignore_skips_no_large_row_change),
         TEST(retention_writes_to_no_table_of_a_user),
         TEST(a_trigger_appends_and_acknowledges),

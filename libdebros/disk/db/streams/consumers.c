@@ -196,8 +196,9 @@ static bool take_due(struct dbr_stream_work *w, struct take *t)
         int64_t gap = dbr_stream_number(w, 3);
         int64_t attempt = dbr_stream_number(w, 2) + 1;
         bool is_dead = c->attempts > 0 && attempt > c->attempts && has_room(w, t, bytes);
-        /* The last attempt is alone, so that no other message can make it fail. */
-        if (attempt == c->attempts) {
+        /* The last attempt is alone, so that no other message can make it fail. But one
+         * crash of a worker must not divide its batch. */
+        if (attempt == c->attempts && attempt > 2) {
             t->taken.max = t->taken.n > 0 ? t->taken.n : 1;
         }
         if (!add(is_dead ? &t->dead : &t->taken, seq, bytes)) {
