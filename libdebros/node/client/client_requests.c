@@ -77,15 +77,14 @@ int dbr_client_request_send(struct dbr_core *core, struct dbr_operation *op,
     return err;
 }
 
-/* The keeper stays as long as it is connected. A member from the configuration is
- * preferred, because the next process of this program chooses it too. */
+/* The keeper stays as long as it is connected. It is the route of the first call, which
+ * other clients use too. */
 static const struct dbr_peer_id *choose_keeper(struct dbr_core *core)
 {
     struct dbr_peer_id *keeper = &core->client->keeper;
     const struct dbr_contact *contact = dbr_contacts_find(core->contacts, keeper);
     if (contact == NULL || contact->state != DBR_CONTACT_READY) {
-        contact = dbr_contacts_near(core->contacts);
-        *keeper = contact != NULL ? contact->peer : core->route;
+        *keeper = core->route;
     }
     return keeper;
 }

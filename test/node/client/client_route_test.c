@@ -155,7 +155,7 @@ static void the_member_that_takes_over_keeps_the_next_records(void **state)
     fixture_down(&f);
 }
 
-/* Older clients give their records to the leader. */
+/* Other clients give their records to the leader. */
 static void a_record_at_the_leader_is_undone_too(void **state)
 {
     (void)state;
@@ -164,6 +164,7 @@ static void a_record_at_the_leader_is_undone_too(void **state)
     restart_client((int[]){leader}, 1);
     assert_int_equal(change_record(DBR_REQUEST_DHT_PUT), 0);
     restart_client((int[]){(leader + 1) % 3}, 1);
+    assert_int_equal(change_record(DBR_REQUEST_DHT_PROVIDE), 0);
     sim_step_until(&f.world, f.world.now + 4000);
     assert_int_equal(change_record(DBR_REQUEST_DHT_REMOVE), 0);
     assert_int_equal(change_record(DBR_REQUEST_DHT_REMOVE), DEBROS_ENOTFOUND);
