@@ -287,6 +287,14 @@ class Backend(unittest.TestCase):
         code.model = Product
         self.assertNotIn("SELECT", connection.schema_editor().db_default_sql(code)[0])
 
+        class Report(models.Model):  # its table has no such id
+            missing = models.AutoField(primary_key=True)
+
+            class Meta:
+                app_label, db_table, managed = "reports", Product._meta.db_table, False
+
+        self.assertEqual([*Report.objects.values_list(two.bitxor(1), flat=True)], [3])
+
     def test_padding_is_that_of_django(self):
         for pad, python in ((functions.LPad, _functions._sqlite_lpad),
                             (functions.RPad, _functions._sqlite_rpad)):

@@ -73,6 +73,15 @@ class Large(Counter):
         self.assertRaises(dbapi.DataError, connection.execute, "SELECT * FROM mixed")
         connection.rollback()
 
+    def test_a_random_column_beside_rows_that_are_equal_later(self):
+        connection = self.connect(autocommit=False)
+        connection.execute(
+            "CREATE TEMP VIEW salt AS WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n "
+            "LIMIT 2000) SELECT min(i, 150), random(), zeroblob(10000) FROM n"
+        )
+        self.assertEqual(len(connection.execute("SELECT * FROM salt").fetchall()), 2000)
+        connection.rollback()
+
     def test_a_union_keeps_its_integers(self):
         connection = self.connect(autocommit=False)
         connection.execute("CREATE TEMP TABLE t(r REAL, i INTEGER)")

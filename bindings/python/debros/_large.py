@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Any
 
 from . import _native
@@ -17,6 +18,7 @@ MAX_ROWS = 249_990  # of one call, beside the statements of the session
 _ROWS_OF_A_WRITE = 10_000
 _ROWS_OF_FIRST_PAGE = 1 << 16
 _ROWS_TO_COMPARE = 100
+_OVERLAP_PART = 32  # of a page: more would need more calls, which a transaction limits
 _NUMBER = re.compile(r"^(statement|row) (\d+)")
 
 
@@ -144,14 +146,31 @@ def _page_maker(sql: str) -> Callable[[int, int], str]:
     return page
 
 
-def _continues(rows: Sequence[Row], again: Sequence[Row], new: Sequence[Row]) -> bool:
-    """Whether `rows` end with `again`. A column may be random, if others tell rows apart."""
-    pairs = [*zip(rows[len(rows) - len(again) :], again, strict=True)]
-    if all(one == other for one, other in pairs):
+def _steady_columns(rows: Sequence[Row], again: Sequence[Row]) -> list[int]:
+    pairs = [*zip(rows, again, strict=False)]
+    return [i for i in range(len(rows[0])) if all(a[i] == b[i] for a, b in pairs)]
+
+
+def _tell_apart(columns: Sequence[int], rows: Sequence[Row]) -> bool:
+    return len({tuple(row[i] for i in columns) for row in rows}) == len(rows) > 1
+
+
+def _continues(
+    rows: Sequence[Row], again: Sequence[Row], new: Sequence[Row], head: Callable[[], Rows]
+) -> bool:
+    """Whether `rows` end with `again`. `head` reads the first rows once more.
+
+    A column may be random, if the others tell the rows apart: here, or among the first ones.
+    """
+    end = rows[len(rows) - len(again) :]
+    if all(one == other for one, other in zip(end, again, strict=True)):
         return True
-    steady = [i for i in range(len(again[0])) if all(a[i] == b[i] for a, b in pairs)]
-    near = [*rows[-_ROWS_TO_COMPARE:], *new[:_ROWS_TO_COMPARE]]
-    return len({tuple(row[i] for i in steady) for row in near}) == len(near)
+    steady = _steady_columns(end, again)
+    if _tell_apart(steady, [*rows[-_ROWS_TO_COMPARE:], *new[:_ROWS_TO_COMPARE]]):
+        return True
+    first = head()
+    usual = _steady_columns(rows, first)
+    return {*usual} <= {*steady} and _tell_apart(usual, first)
 
 
 def read_pages(read: Callable[[str], Rows], sql: str, too_large: LimitError) -> Rows:
@@ -165,7 +184,7 @@ def read_pages(read: Callable[[str], Rows], sql: str, too_large: LimitError) -> 
     rows = Rows()
     size, growth = _ROWS_OF_FIRST_PAGE, 2
     while True:
-        n_known = min(len(rows), _ROWS_TO_COMPARE, size // 2)
+        n_known = min(len(rows), _ROWS_TO_COMPARE, size // 2, size // _OVERLAP_PART + 1)
         try:
             page = read(page_of(len(rows) - n_known, size))
         except LimitError as error:
@@ -176,7 +195,8 @@ def read_pages(read: Callable[[str], Rows], sql: str, too_large: LimitError) -> 
         again, new = page[:n_known], page[n_known:]
         if rows and size == 1:  # two rows do not fit
             again = read(page_of(len(rows) - 1, 1))
-        if len(again) < n_known or not _continues(rows, again, new):
+        head = partial(read, page_of(0, min(len(rows), size, _ROWS_TO_COMPARE)))
+        if len(again) < n_known or not _continues(rows, again, new, head):
             raise too_large  # a view has random()
         rows += new
         if len(page) < size:

@@ -197,7 +197,10 @@ class SQLCompiler(compiler.SQLCompiler):
         alias = next(iter(query.alias_map), None)
         if not (query.alias_cols and query.alias_refcount.get(alias)):  # as in a db_default
             return None
-        field = query.get_meta().concrete_model._meta.local_concrete_fields[0]
+        meta = query.get_meta().concrete_model._meta
+        if not meta.managed:  # its table can lack the column
+            return None
+        field = meta.local_concrete_fields[0]
         return str(self.compile(field.get_col(alias))[0])
 
     def _once(self, node: Any, plain: Sql) -> Sql:
