@@ -7,6 +7,8 @@
 #include "sqltext/splitter.hpp"
 #include "sqltext/table_rebuild.hpp"
 
+#include <cstdlib>
+
 namespace cli
 {
 namespace
@@ -54,6 +56,8 @@ const char *const other_tables =
     "'_yoyo_migration', 'bun_migrations', 'migrations') "
     "OR name LIKE 'schemaversions' AND sql LIKE '%ScriptName%') ORDER BY name LIMIT 1";
 
+const char *const any_table = "SELECT 1 FROM sqlite_schema WHERE type = 'table' LIMIT 1";
+
 std::vector<AppliedMigration> history_of(const debros::Sql &sql)
 {
     std::vector<AppliedMigration> history;
@@ -71,26 +75,39 @@ std::vector<AppliedMigration> history_of(const debros::Sql &sql)
     return history;
 }
 
-// Whether it has the statement `PRAGMA user_version = version`.
-bool sets_version(const Migration &file, std::int64_t version)
+// Whether it is `PRAGMA user_version = version`.
+bool sets_version(std::string_view rest, std::int64_t version)
 {
-    for (const ScriptStatement &statement : split_script(file.text)) {
-        std::string_view rest = statement.sql;
-        auto next = [&rest] { return session::unquoted(session::take_token(rest)); };
-        if (!session::is_keyword(next(), "PRAGMA")) {
-            continue;
+    auto next = [&rest] { return session::unquoted(session::take_token(rest)); };
+    if (!session::is_keyword(next(), "PRAGMA")) {
+        return false;
+    }
+    SqlToken name = next();
+    if (session::is_keyword(name, "MAIN") && next().text == ".") {
+        name = next();
+    }
+    return session::is_keyword(name, "USER_VERSION") &&
+           session::is_one_of(next(), {"=", "("}) &&
+           std::strtoll(std::string(next().text).c_str(), nullptr, 10) == version;
+}
+
+// The file that has set this user_version, if it or an earlier one would change rows when
+// it runs again.
+const Migration *harmful_up_to(const std::vector<Migration> &files, std::int64_t version)
+{
+    bool is_harmful = false;
+    for (const Migration &file : files) {
+        bool is_last = false;
+        for (const ScriptStatement &statement : split_script(file.text)) {
+            session::SharedText text = session::parse(statement.sql);
+            is_harmful = is_harmful || text->changes_rows() || text->drops_table;
+            is_last = is_last || sets_version(statement.sql, version);
         }
-        SqlToken name = next();
-        if (session::is_keyword(name, "MAIN") && next().text == ".") {
-            name = next();
-        }
-        if (session::is_keyword(name, "USER_VERSION") &&
-            session::is_one_of(next(), {"=", "("}) &&
-            next().text == std::to_string(version)) {
-            return true;
+        if (is_last) {
+            return is_harmful ? &file : nullptr;
         }
     }
-    return false;
+    return nullptr;
 }
 
 // Without the number of the statement, because it also counts our own statements; the
@@ -158,18 +175,20 @@ std::vector<MigrationStep> Migrator::steps() const
 // data.
 void Migrator::check_others() const
 {
+    if (!history_of(sql_).empty()) {
+        return;
+    }
     std::string evidence;
     auto version = sql_.query("PRAGMA user_version").get()[0][0].as<std::int64_t>();
-    for (const Migration &file : files_) {
-        if (version != 0 && sets_version(file, version)) {
-            evidence = "user_version " + std::to_string(version) + ", which " +
-                       file.file + " sets";
-        }
+    const Migration *last = version != 0 ? harmful_up_to(files_, version) : nullptr;
+    if (last != nullptr && !sql_.query(any_table).get().empty()) {
+        evidence =
+            "user_version " + std::to_string(version) + ", which " + last->file + " sets";
     }
     for (const auto &row : sql_.query(other_tables).get()) {
         evidence = "table " + row[0].as<std::string>();
     }
-    // The history is read last: the evidence can be the work of another operator.
+    // The evidence can be the work of another operator, who has begun meanwhile.
     if (!evidence.empty() && history_of(sql_).empty()) {
         throw Failure(exit_conflict,
                       "because of its " + evidence +

@@ -228,7 +228,7 @@ class Migrate(ClusterCase):
 
     def test_a_history_in_user_version(self):
         self.write("1_users.sql", "DROP TABLE IF EXISTS users; CREATE TABLE users(a);"
-                                  "PRAGMA user_version = 1;")
+                                  "PRAGMA user_version = 001;")
         self.write("2_more.sql", "CREATE TABLE more(a); pragma main.user_version(2)")
         script = "CREATE TABLE users(a); INSERT INTO users VALUES (1); PRAGMA user_version = {};"
         for version, file in (2, "2_more.sql"), (1, "1_users.sql"):
@@ -240,8 +240,16 @@ class Migrate(ClusterCase):
         self.assertEqual(self.cell("SELECT count(*) FROM users"), "1")
         self.assertEqual(self.states(), [])
 
+    def test_files_that_change_no_rows_may_run_again(self):
+        first = "CREATE TABLE IF NOT EXISTS users(a); PRAGMA user_version = 1;"
+        self.write("1_users.sql", first)
+        self.write("2_rows.sql", "INSERT INTO users VALUES (1); PRAGMA user_version = 2;")
+        done = self.cluster.run(1, "tx", "-", "-n", self._testMethodName, stdin=first)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.states(), ["applied", "applied"])
+
     def test_a_user_version_that_no_file_sets_is_no_history(self):
-        self.write("1_users.sql", "CREATE TABLE users(a); PRAGMA user_version = 17;")
+        self.write("1_users.sql", "DELETE FROM old; PRAGMA user_version = 17;")
         done = self.cluster.run(1, "tx", "-", "-n", self._testMethodName,
                                 stdin="CREATE TABLE old(a); PRAGMA user_version = 1;")
         self.assertEqual(done.returncode, 0, done.stderr)
