@@ -5,6 +5,7 @@
 #include "files.hpp"
 #include "output/output.hpp"
 #include "process/node_http.hpp"
+#include "shell_word.hpp"
 #include "system.hpp"
 
 #include <array>
@@ -172,7 +173,8 @@ std::string DevHttp::restart_args(const std::string &url) const
 {
     std::string text = is_on() ? " --http " + address_of(url) : "";
     return has_default_token_
-               ? text + " --set http.default_token_file=" + default_token_file()
+               ? text + " --set " +
+                     shell_word("http.default_token_file=" + default_token_file())
                : text;
 }
 
