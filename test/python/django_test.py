@@ -293,7 +293,7 @@ class Backend(unittest.TestCase):
             class Meta:
                 app_label, db_table, managed = "reports", Product._meta.db_table, False
 
-        self.assertEqual([*Report.objects.values_list(two.bitxor(1), flat=True)], [3])
+        self.assertEqual({*Report.objects.values_list(two.bitxor(1), flat=True)}, {3})
 
     def test_padding_is_that_of_django(self):
         for pad, python in ((functions.LPad, _functions._sqlite_lpad),
