@@ -1,7 +1,6 @@
 #include "peer_cache/peer_cache.h"
 
 #include <sqlite3.h>
-#include <string.h>
 
 #include "base/check.h"
 #include "base/detail.h"
@@ -10,9 +9,8 @@
 #include "vfs/page.h"
 #include "vfs/vfs.h"
 
-#define MODULE         "store"
-#define MAX_FOREIGN    100U /* files */
-#define APPLICATION_AT 68U  /* in the header of SQLite */
+#define MODULE      "store"
+#define MAX_FOREIGN 100U /* files */
 
 /* ---- Files that the node has not made ---------------------------------------------- */
 
@@ -43,14 +41,8 @@ static int move_foreign(struct dbr_peer_cache_db *network, const char *path)
     return err;
 }
 
-static bool lacks_application_id(const uint8_t *first, size_t len)
-{
-    return len < APPLICATION_AT + 4 || memcmp(first + APPLICATION_AT, "DBNW", 4) != 0;
-}
-
 /* A file that another program has open stays: EBUSY. */
-static int move_if(struct dbr_peer_cache_db *network, const char *path,
-                   bool (*is_foreign)(const uint8_t *first, size_t len))
+static int move_if_foreign(struct dbr_peer_cache_db *network, const char *path)
 {
     struct dbr_fs *fs = network->fs;
     uint8_t first[DBR_PAGE_SIZE] = {0};
@@ -64,8 +56,8 @@ static int move_if(struct dbr_peer_cache_db *network, const char *path,
         got = dbr_fs_read(fs, file, first, sizeof(first), 0);
         fs->ops->close(fs, file);
     }
-    bool moves = got != 0 && is_foreign(first, got > 0 ? (size_t)got : 0);
-    int err = got < 0 && !moves ? (int)got : 0;
+    bool moves = got > 0 && dbr_page_is_foreign(first, (size_t)got);
+    int err = got < 0 ? (int)got : 0;
     if (moves && fs->ops->open(fs, &file, path, 0) == 0) {
         err = fs->ops->hold(fs, file, holder);
         fs->ops->close(fs, file);
@@ -130,7 +122,7 @@ static int connect_file(struct dbr_peer_cache_db *network)
 static int connect_or_close(struct dbr_peer_cache_db *network)
 {
     /* SQLite would write to it. */
-    int err = move_if(network, DBR_PEER_CACHE_DB_FILE, dbr_page_is_foreign);
+    int err = move_if_foreign(network, DBR_PEER_CACHE_DB_FILE);
     err = err == 0 ? connect_file(network) : err;
     if (err != 0) {
         disconnect(network);
@@ -145,7 +137,7 @@ static int set_aside(struct dbr_peer_cache_db *network)
     const struct dbr_fs_ops *ops = network->fs->ops;
     disconnect(network);
     network->is_known = false;
-    int err = move_if(network, DBR_PEER_CACHE_DB_OLD, lacks_application_id);
+    int err = move_if_foreign(network, DBR_PEER_CACHE_DB_OLD);
     if (err != 0) {
         return err;
     }

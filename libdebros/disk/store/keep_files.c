@@ -226,7 +226,9 @@ int dbr_keep_move(struct dbr_store *store, const char *name, bool is_last,
     dbr_path_format(stem, "%s", name);
     if (has_file(fs, name)) {
         err = needs_room ? DEBROS_ENOSPC : begin_move(stem, fs, folder, name, is_last);
-        if (dbr_keep_needs_spare(err) && fs->ops->exists(fs, path)) {
+        /* If that is on a full disk of its own, a rename within db/ still works. */
+        bool is_full = err == DEBROS_ENOSPC && !needs_room;
+        if ((dbr_keep_needs_spare(err) || is_full) && fs->ops->exists(fs, path)) {
             folder = DBR_SPARE_FOLDER;
             err = begin_move(stem, fs, folder, name, is_last);
         }

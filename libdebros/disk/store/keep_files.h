@@ -6,6 +6,7 @@
 #include "files/fs.h"
 #include "files/path.h"
 
+struct dbr_logger;
 struct dbr_store;
 
 /* Takes the place of DBR_KEPT_FOLDER if that cannot be used. The store must write to db/
@@ -41,9 +42,13 @@ int dbr_keep_erased(struct dbr_fs *fs, const char *name, debros_detail *detail);
  * before SQLite opens the file, because that writes to it. */
 int dbr_keep_foreign(struct dbr_store *store, const char *name, debros_detail *detail);
 
-/* keep_ended.c: the copies in the folder groups/G-N of an ended replica move to the
- * node's DBR_KEPT_FOLDER, or else to groups/differed/. Call it again after an error. */
+/* keep_ended.c: the last copies and the foreign files in the folder groups/G-N of an
+ * ended replica move to the node's DBR_KEPT_FOLDER, or else to groups/differed/. Ordinary
+ * copies end with the replica. Call it again after an error. */
 int dbr_keep_ended(struct dbr_fs *fs, const char *replica);
+/* Logs where they are. */
+void dbr_keep_tell_ended(struct dbr_fs *fs, const char *replica,
+                         const struct dbr_logger *logger);
 
 /* A plain copy of a member's database has the same header. But a swap can tell it by
  * NAME.checksums. Before a snapshot by ranges, this gives each database of the store such

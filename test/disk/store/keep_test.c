@@ -127,7 +127,7 @@ static void a_move_that_fails_at_any_step_goes_on_with_its_wal(void **state)
         put(&f, "differed/x.db-wal", "older WAL");
         put(&f, "db/x.db", "rows");
         put(&f, "db/x.db-wal", "last rows");
-        sim_disk_fail_after(f.disk, step, DEBROS_ENOSPC);
+        sim_disk_fail_after(f.disk, step, DEBROS_ENOMEM);
         status = dbr_keep_files(f.store, "x", false, NULL);
         sim_disk_fail_after(f.disk, UINT64_MAX, 0);
         assert_int_equal(status == 0 ? 0 : dbr_keep_files(f.store, "x", false, NULL), 0);
@@ -156,7 +156,7 @@ static void the_older_copy_stays_until_the_newer_is_there(void **state)
         put(&f, "differed/x.db", "older");
         put(&f, "differed/x.db-wal", "older WAL");
         put(&f, "db/x.db", "rows");
-        sim_disk_fail_after(f.disk, step, DEBROS_ENOSPC);
+        sim_disk_fail_after(f.disk, step, DEBROS_ENOMEM);
         status = dbr_keep_files(f.store, "x", false, NULL);
         sim_disk_fail_after(f.disk, UINT64_MAX, 0);
         if (has(&f, "db/x.db")) {
@@ -184,7 +184,7 @@ static void a_last_copy_replaces_none_and_is_never_replaced(void **state)
         assert_int_equal(dbr_keep_files(f.store, "x", true, NULL), 0);
         put(&f, "db/x.db", "rows");
         put(&f, "db/x.db-wal", "last rows");
-        sim_disk_fail_after(f.disk, seed / 2, DEBROS_ENOSPC);
+        sim_disk_fail_after(f.disk, seed / 2, DEBROS_ENOMEM);
         status = dbr_keep_files(f.store, "x", true, NULL);
         sim_disk_fail_after(f.disk, UINT64_MAX, 0);
         if (seed % 2 == 0 && !has(&f, "db/x.db")) {

@@ -155,11 +155,15 @@ class FirstStart(NodesCase):
         folder = Path(self.cluster.dir(1))
         self.cluster.stop()
         (folder / "lock").write_text("mine")
-        (folder / "network.db.old").write_text("mine")
-        (folder / "network.db").write_text("x" * 5000)
-        self.cluster.start()
-        for name in "lock", "network.db.old.foreign-1":
-            self.assertEqual((folder / name).read_text(), "mine")
+        with closing(sqlite3.connect(folder / "network.db.old")) as db:
+            db.execute("CREATE TABLE hosts(a)")
+        hosts = (folder / "network.db.old").read_bytes()
+        for _ in range(3):  # its own damaged files do not pile up
+            self.cluster.stop()
+            (folder / "network.db").write_text("x" * 5000)
+            self.cluster.start()
+        self.assertEqual((folder / "lock").read_text(), "mine")
+        self.assertEqual([one.read_bytes() for one in folder.glob("*.foreign-*")], [hosts])
         self.assertIn("in use by another node", run("node", "--data-dir", str(folder)).stderr)
 
 

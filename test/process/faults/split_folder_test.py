@@ -165,13 +165,28 @@ class EndedGroup(Case):
         self.must("query", "-n", "shop", "CREATE TABLE t(a)")
         (replica,) = path.glob("1-*")
         (replica / "differed").mkdir()
-        (replica / "differed/shop.db").write_text("rows")
+        for name in "shop.db", "shop.last-1.db":
+            (replica / "differed" / name).write_text("rows")
         self.must("ns", "drop", "shop", "--now", "--yes")
         eventually(
             lambda: self.cluster.run(1, "group", "end", "1", "--forget-names").returncode == 0
         )
         eventually(lambda: not replica.exists())
-        self.assertEqual((path / "differed" / replica.name / "shop.db").read_text(), "rows")
+        (kept,) = (path / "differed" / replica.name).iterdir()
+        self.assertEqual((kept.name, kept.read_text()), ("shop.last-1.db", "rows"))
+
+
+class FullDiffered(Case):
+    def test_a_damaged_namespace_is_dropped_and_kept_in_db(self):
+        folder = self.put_on_disk("differed", 1).parent
+        self.must("ns", "create", "shop")
+        self.must("query", "-n", "shop", "CREATE TABLE t AS SELECT randomblob(20000000) a")
+        self.cluster.stop()
+        path = folder / "db/shop.db"
+        path.write_bytes(path.read_bytes()[:100] + b"x" * 2000000)
+        self.cluster.start()
+        self.must("ns", "drop", "shop", "--now", "--yes")
+        self.assertTrue((folder / "db/differed/shop.last-1.db").exists())
 
 
 class SharedLog(Case):

@@ -76,6 +76,9 @@ int dbr_rejoin_prepare(struct dbr_fs *fs, const char *invite, debros_detail *det
     if (err == 0 && invite != NULL) {
         err = check_invite(&before, invite, fs->root, detail);
     }
+    if (err == 0) { /* its mark is about to move with log/ */
+        err = dbr_folder_check_disk(fs, DBR_GROUPS_FOLDER, DBR_MADE_FILE, detail);
+    }
     if (err != 0) {
         return err;
     }
