@@ -73,7 +73,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.10.38"
+#define DEBROS_VERSION "0.10.39"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);
@@ -950,8 +950,9 @@ typedef struct debros_backup {
  * contains every write that was acknowledged before. The file gets its name when it is
  * complete, checked and on disk. Its table _debros_backup has the namespace, the log
  * index and the time. A member with a replica needs room for a copy meanwhile. Errors:
- * EEXISTS the file exists; ENOTFOUND the namespace does not exist; ENOSPC here or at the
- * member; those of a query. */
+ * EEXISTS the file exists, or is a key or a file of a node; ESTATE the copy of an
+ * unfinished restore would replace a database; ENOTFOUND the namespace does not exist;
+ * ENOSPC here or at the member; those of a query. */
 DEBROS_API int debros_backup_make(debros_node *node, debros_backup *backup,
                                   debros_detail *detail);
 /* Writes the content of an SQLite file, a backup or any other, to a namespace. The
@@ -1870,7 +1871,7 @@ typedef struct debros_record {
     debros_bytes value;  /* get; put returns none */
     const char *writer;  /* the peer id that has signed it, PEER in the key */
     uint64_t version;    /* the highest version wins */
-    uint64_t expires_ms; /* Unix time in ms: all nodes delete it then */
+    uint64_t expires_ms; /* Unix time in ms: nodes delete it two minutes later */
 } debros_record;
 
 /* A peer in the routing table. */
@@ -2456,7 +2457,7 @@ struct debros_stream_setup {
     uint64_t max_messages; /* more are deleted in any case; default 0: no limit */
     uint64_t ack_wait_ms;  /* then a taken message is due again; default 30 s */
     uint32_t attempts;     /* then a message goes to the stream NAME_dead; default 5;
-                              0: never */
+                              0: never. From 3 on, it has its last attempt alone */
     uint32_t max_pending;  /* taken, and not acknowledged; default 1,000 */
     bool only_new;         /* a new consumer skips the messages that exist */
     /* out */
