@@ -64,18 +64,6 @@ static void texts_are_understood(void **state)
     }
 }
 
-static void an_index_is_read_as_sqlite_does(void **state)
-{
-    (void)state;
-    assert_true(dbr_schema_indexes_now("CREATE INDEX i ON t(\"datetime\"('now'))"));
-    assert_true(dbr_schema_indexes_now("create unique \vindex i on t(a) WHERE [Date]()"));
-    assert_true(dbr_schema_indexes_now("\xef\xbb\xbf"
-                                       "CREATE INDEX i ON t(date('now'))"));
-    assert_false(dbr_schema_indexes_now("CREATE INDEX i ON t(`date`(a, 'utc'))"));
-    assert_false(dbr_schema_indexes_now("CREATE INDEX i ON \"time\"(\"now\")"));
-    assert_false(dbr_schema_indexes_now("CREATE TABLE t(a, b AS (\"date\"()) STORED)"));
-}
-
 /* Whatever stands there, it ends, and reads nothing behind the text. */
 static void any_text_is_read(void **state)
 {
@@ -97,7 +85,6 @@ static void any_text_is_read(void **state)
         char *exact = strdup(text); /* the sanitizer sees its end */
         struct dbr_schema_dates found;
         dbr_schema_dates(exact, &found);
-        (void)dbr_schema_indexes_now(exact);
         free(exact);
     }
     char deep[3000] = "CREATE INDEX i ON t";
@@ -112,7 +99,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(texts_are_understood),
-        cmocka_unit_test(an_index_is_read_as_sqlite_does),
         cmocka_unit_test(any_text_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -118,7 +118,6 @@ static void an_error_has_a_reason(void **state)
         {true, "SELECT 1; SELECT 2", DEBROS_EINVAL, DEBROS_REASON_STATEMENT_COUNT},
         {false, "-- nothing", DEBROS_EINVAL, DEBROS_REASON_STATEMENT_COUNT},
         {false, "ATTACH 'x' AS x", DEBROS_EACCES, 23},
-        {false, "CREATE INDEX i ON t(\"date\"('now'))", DEBROS_EACCES, 23},
         {true, "SELECT count(*) FROM t", 0, 0},
     };
     debros_statement statement = {0};

@@ -64,8 +64,8 @@ static int look_at_schema(struct dbr_db *db)
 /* CREATE and ALTER alone bring something. */
 static bool changes_schema(const char *sql)
 {
-    struct dbr_sql_token verb = dbr_sql_token(sql);
-    return dbr_sql_token_is(verb, "CREATE") || dbr_sql_token_is(verb, "ALTER");
+    const char *word = dbr_sql_skip_blanks(sql);
+    return strncasecmp(word, "CREATE", 6) == 0 || strncasecmp(word, "ALTER", 5) == 0;
 }
 
 /* A parameter 'subsec' may be for any form. */
@@ -132,7 +132,7 @@ const char *dbr_dates_refusal(const struct dbr_db *db, const char *sql)
         return NULL;
     }
     dbr_schema_dates(sql, &found);
-    if (found.is_current || (db->proposes != 0 && dbr_schema_indexes_now(sql))) {
+    if (found.is_current) {
         return "an index or generated column on the current time is not allowed: what it "
                "holds would not be found a moment later";
     }

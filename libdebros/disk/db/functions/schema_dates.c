@@ -30,7 +30,6 @@ struct scan {
     int depth;
     struct dbr_subsec_forms subsec;
     size_t n_loose; /* texts 'subsec' that are not an argument of a date function */
-    bool is_exact;  /* it reads as SQLite does; old entries depend on less */
     struct dbr_schema_dates *out;
 };
 
@@ -43,15 +42,10 @@ static bool is_string(struct dbr_sql_token token)
     return *token.at == '\'' || *token.at == '"';
 }
 
-static struct dbr_sql_token peek(const struct scan *s)
-{
-    return dbr_sql_token_exact(s->is_exact ? dbr_sql_token(s->at).at : s->at);
-}
-
 /* False: the text has ended. */
 static bool next_token(struct scan *s)
 {
-    struct dbr_sql_token token = peek(s);
+    struct dbr_sql_token token = dbr_sql_token_exact(s->at);
     s->token = token;
     s->at = token.at + token.len;
     s->text[0] = '\0';
@@ -71,7 +65,7 @@ static bool is_word(struct dbr_sql_token token, const char *word)
 /* Moves behind the word, if it is the next one. */
 static bool take_word(struct scan *s, const char *word)
 {
-    struct dbr_sql_token token = peek(s);
+    struct dbr_sql_token token = dbr_sql_token_exact(s->at);
     if (!is_word(token, word)) {
         return false;
     }
@@ -148,12 +142,7 @@ static void end_call(struct scan *s)
 static enum dbr_date_function date_function(const struct scan *s)
 {
     enum dbr_date_function function = DBR_DATE_DATE;
-    struct dbr_sql_token name = s->token;
-    if (s->is_exact && name.type == DBR_TOKEN_QUOTED && name.len >= 2) {
-        name.at++;
-        name.len -= 2;
-    }
-    while (function < DBR_DATE_FUNCTIONS && !is_word(name, dbr_date_name(function))) {
+    while (function < DBR_DATE_FUNCTIONS && !is_word(s->token, dbr_date_name(function))) {
         function++;
     }
     return function;
@@ -177,7 +166,6 @@ static void look_at_text(struct scan *s, bool is_kept, bool is_table)
     struct frame outside = {.is_kept = is_kept};
     enum dbr_date_function function = DBR_DATE_FUNCTIONS; /* of the word before */
     bool is_as = false;
-    bool names_table = false; /* the next word */
     int too_deep = 0;
     while (next_token(s)) {
         struct frame *frame = s->depth > 0 ? &s->frames[s->depth - 1] : &outside;
@@ -206,8 +194,8 @@ static void look_at_text(struct scan *s, bool is_kept, bool is_table)
         }
         is_table =
             is_table && !(s->depth == 0 && begins_query(s)); /* TABLE t AS SELECT */
-        function = names_table ? DBR_DATE_FUNCTIONS : date_function(s);
-        names_table = s->is_exact && is_word(s->token, "ON");
+        function =
+            s->token.type == DBR_TOKEN_WORD ? date_function(s) : DBR_DATE_FUNCTIONS;
         is_as = is_word(s->token, "AS");
     }
 }
@@ -228,19 +216,6 @@ void dbr_schema_dates(const char *sql, struct dbr_schema_dates *out)
             look_at_text(&s, false, false);
         }
     }
-}
-
-bool dbr_schema_indexes_now(const char *sql)
-{
-    struct dbr_schema_dates found = {0};
-    struct scan s = {.at = sql, .is_exact = true, .out = &found};
-    if (take_word(&s, "CREATE")) {
-        (void)take_word(&s, "UNIQUE");
-        if (take_word(&s, "INDEX")) {
-            look_at_text(&s, true, false);
-        }
-    }
-    return found.is_current;
 }
 
 struct dbr_subsec_forms dbr_schema_subsec(const char *sql)

@@ -52,9 +52,6 @@ struct dbr_schema_dates {
 /* `sql`: a statement; others than CREATE TABLE, INDEX and TRIGGER and ALTER TABLE have no
  * dates that matter. */
 void dbr_schema_dates(const char *sql, struct dbr_schema_dates *out);
-/* Whether it creates an index on the current time. Unlike that function, on which old
- * entries and schemas depend, it sees quoted names, and behind a byte order mark. */
-bool dbr_schema_indexes_now(const char *sql);
 /* The forms that a statement of any kind calls with 'subsec'. */
 struct dbr_subsec_forms {
     unsigned certain;  /* the text is an argument */
