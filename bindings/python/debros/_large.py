@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Sequence
-from functools import partial
+from functools import cache
 from typing import Any
 
 from . import _native
@@ -151,26 +151,20 @@ def _steady_columns(rows: Sequence[Row], again: Sequence[Row]) -> list[int]:
     return [i for i in range(len(rows[0])) if all(a[i] == b[i] for a, b in pairs)]
 
 
-def _tell_apart(columns: Sequence[int], rows: Sequence[Row]) -> bool:
-    return len({tuple(row[i] for i in columns) for row in rows}) == len(rows) > 1
-
-
 def _continues(
     rows: Sequence[Row], again: Sequence[Row], new: Sequence[Row], head: Callable[[], Rows]
 ) -> bool:
-    """Whether `rows` end with `again`. `head` reads the first rows once more.
+    """Whether `rows` end with `again`. `head` gives the first rows of another run.
 
-    A column may be random, if the others tell the rows apart: here, or among the first ones.
+    A column may differ if it does so there too, and the others tell the first rows apart.
     """
     end = rows[len(rows) - len(again) :]
     if all(one == other for one, other in zip(end, again, strict=True)):
         return True
-    steady = _steady_columns(end, again)
-    if _tell_apart(steady, [*rows[-_ROWS_TO_COMPARE:], *new[:_ROWS_TO_COMPARE]]):
-        return True
-    first = head()
-    usual = _steady_columns(rows, first)
-    return {*usual} <= {*steady} and _tell_apart(usual, first)
+    usual = _steady_columns(rows, head())
+    first = [*rows[:_ROWS_TO_COMPARE], *new][:_ROWS_TO_COMPARE]
+    are_apart = len({tuple(row[i] for i in usual) for row in first}) == len(first)
+    return are_apart and {*usual} <= {*_steady_columns(end, again)}
 
 
 def read_pages(read: Callable[[str], Rows], sql: str, too_large: LimitError) -> Rows:
@@ -183,6 +177,7 @@ def read_pages(read: Callable[[str], Rows], sql: str, too_large: LimitError) -> 
     page_of = _page_maker(sql)
     rows = Rows()
     size, growth = _ROWS_OF_FIRST_PAGE, 2
+    head = cache(lambda: read(page_of(0, min(len(rows), size, _ROWS_TO_COMPARE))))
     while True:
         n_known = min(len(rows), _ROWS_TO_COMPARE, size // 2, size // _OVERLAP_PART + 1)
         try:
@@ -195,7 +190,6 @@ def read_pages(read: Callable[[str], Rows], sql: str, too_large: LimitError) -> 
         again, new = page[:n_known], page[n_known:]
         if rows and size == 1:  # two rows do not fit
             again = read(page_of(len(rows) - 1, 1))
-        head = partial(read, page_of(0, min(len(rows), size, _ROWS_TO_COMPARE)))
         if len(again) < n_known or not _continues(rows, again, new, head):
             raise too_large  # a view has random()
         rows += new
