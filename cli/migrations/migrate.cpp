@@ -91,23 +91,23 @@ bool sets_version(std::string_view rest, std::int64_t version)
            std::strtoll(std::string(next().text).c_str(), nullptr, 10) == version;
 }
 
-// The file that has set this user_version, if it or an earlier one would change rows when
-// it runs again.
+// The last file that sets this user_version, if it or an earlier one would change rows
+// when it runs again.
 const Migration *harmful_up_to(const std::vector<Migration> &files, std::int64_t version)
 {
+    const Migration *found = nullptr;
     bool is_harmful = false;
     for (const Migration &file : files) {
         bool is_last = false;
         for (const ScriptStatement &statement : split_script(file.text)) {
             session::SharedText text = session::parse(statement.sql);
-            is_harmful = is_harmful || text->changes_rows() || text->drops_table;
+            is_harmful = is_harmful || text->changes_rows() || text->drops_table ||
+                         text->verb == "ALTER";
             is_last = is_last || sets_version(statement.sql, version);
         }
-        if (is_last) {
-            return is_harmful ? &file : nullptr;
-        }
+        found = is_last && is_harmful ? &file : found;
     }
-    return nullptr;
+    return found;
 }
 
 // Without the number of the statement, because it also counts our own statements; the

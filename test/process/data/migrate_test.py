@@ -240,6 +240,14 @@ class Migrate(ClusterCase):
         self.assertEqual(self.cell("SELECT count(*) FROM users"), "1")
         self.assertEqual(self.states(), [])
 
+    def test_each_file_up_to_the_user_version_counts(self):
+        first = "CREATE TABLE IF NOT EXISTS users(a, b); PRAGMA user_version = 1;"
+        self.write("1_users.sql", first)
+        self.write("2_b.sql", "ALTER TABLE users DROP b; ALTER TABLE users ADD b;" + first)
+        done = self.cluster.run(1, "tx", "-", "-n", self._testMethodName, stdin=first)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.fails(self.migrate(), 6, "2_b.sql", "--baseline")
+
     def test_files_that_change_no_rows_may_run_again(self):
         first = "CREATE TABLE IF NOT EXISTS users(a); PRAGMA user_version = 1;"
         self.write("1_users.sql", first)
