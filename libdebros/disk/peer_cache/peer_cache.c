@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/detail.h"
+#include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "files/path.h"
 #include "vfs/page.h"
@@ -57,7 +58,7 @@ static int move_if_foreign(struct dbr_peer_cache_db *network, const char *path)
         fs->ops->close(fs, file);
     }
     bool moves = got > 0 && dbr_page_is_foreign(first, (size_t)got);
-    int err = got < 0 ? (int)got : 0;
+    int err = got < 0 && dbr_is_exhaustion((int)got) ? (int)got : 0;
     if (moves && fs->ops->open(fs, &file, path, 0) == 0) {
         err = fs->ops->hold(fs, file, holder);
         fs->ops->close(fs, file);

@@ -52,8 +52,8 @@ static int keep_folder(struct dbr_fs *fs, const char *replica, const char *part,
     char spare[DBR_PATH_MAX];
     dbr_path_format(from, "%s/%s", replica, part);
     dbr_path_format(name, "%s%s", dbr_path_name(replica), ending);
-    if (dbr_fs_is_missing(fs, from)) {
-        return 0;
+    if (dbr_fs_is_missing(fs, from) || fs->ops->remove(fs, from) == 0) {
+        return 0; /* of a link, only the link goes */
     }
     (void)fs->ops->list(fs, from, remove_ordinary, &(struct copies){fs, from});
     if (fs->ops->remove_dir(fs, from) == 0) {

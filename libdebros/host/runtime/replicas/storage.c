@@ -188,7 +188,9 @@ static int delete_folder(const struct work *w)
 {
     char kept[DBR_PATH_MAX];
     int err = dbr_replica_folder_delete(w->data_dir, w->path);
-    dbr_keep_tell_ended(w->data_dir, w->path, w->config.logger);
+    if (err == 0) {
+        dbr_keep_tell_ended(w->data_dir, w->path, w->config.logger);
+    }
     dbr_path_format(kept, "%s" DBR_REPLICA_DAMAGED, w->path);
     if (err == 0 && w->data_dir->ops->exists(w->data_dir, kept)) {
         dbr_log(w->config.logger, DEBROS_LOG_WARN, "store",
