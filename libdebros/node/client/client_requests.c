@@ -77,8 +77,7 @@ int dbr_client_request_send(struct dbr_core *core, struct dbr_operation *op,
     return err;
 }
 
-/* The keeper stays as long as it is connected. It is the route of the first call, which
- * other clients use too. */
+/* The keeper stays as long as it is connected. It is the route of the first call. */
 static const struct dbr_peer_id *choose_keeper(struct dbr_core *core)
 {
     struct dbr_peer_id *keeper = &core->client->keeper;
