@@ -209,6 +209,8 @@ int cli::run_command_line(int argc, char **argv)
     }
     cli::protect_terminal();
     std::signal(SIGPIPE, SIG_IGN); // a closed stdout is reported by write()
+    // So is `ulimit -f`. Unlike SIG_IGN, a handler does not pass to other programs.
+    std::signal(SIGXFSZ, [](int) {});
     cli::hide_secrets_on_stderr();
     cli::exit_on_interrupt();
     cli::raise_file_limit();

@@ -124,9 +124,10 @@ int invite(const Args &args)
     auto ttl = parse_ttl(args.ttl, std::chrono::hours(7 * 24));
     Session session(args);
     std::string text = session.node().invite(ttl).get();
-    write_stdout(format == Format::table
+    write_result(format == Format::table
                      ? text + "\n"
-                     : render_record(format, {{"invite"}, {debros::Value(text)}}));
+                     : render_record(format, {{"invite"}, {debros::Value(text)}}),
+                 "made a join token");
     return exit_done;
 }
 

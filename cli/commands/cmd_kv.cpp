@@ -95,19 +95,17 @@ int add_to(const Args &args)
 {
     Session session(args);
     std::int64_t sum = args.kv(session).add(args.key, args.delta).get();
-    if (args.raw) {
-        write_stdout(std::to_string(sum));
-        return exit_done;
-    }
-    write_stdout(render_record(parse_format(args.format),
-                               {{"key", "value"}, {Bytes{args.key}, integer_of(sum)}}));
+    Sheet record{{"key", "value"}, {Bytes{args.key}, integer_of(sum)}};
+    write_result(args.raw ? std::to_string(sum)
+                          : render_record(parse_format(args.format), record),
+                 "added " + std::to_string(args.delta));
     return exit_done;
 }
 
-int show(const Args &args, const debros::Pair &pair)
+int show(const Args &args, const debros::Pair &pair, const std::string &done = "")
 {
     if (args.raw) {
-        write_stdout(pair.value);
+        write_result(pair.value, done);
         return exit_done;
     }
     Sheet record{{"key", "value", "version"},
@@ -116,7 +114,7 @@ int show(const Args &args, const debros::Pair &pair)
         record.columns.push_back("ttl_ms");
         record.cells.push_back(integer_of(pair.ttl.count()));
     }
-    write_stdout(render_record(parse_format(args.format), record));
+    write_result(render_record(parse_format(args.format), record), done);
     return exit_done;
 }
 
@@ -163,7 +161,7 @@ int get(const Args &args)
 int take(const Args &args)
 {
     Session session(args);
-    return show(args, args.kv(session).take(args.key).get());
+    return show(args, args.kv(session).take(args.key).get(), "took and deleted the key");
 }
 
 int exists(const Args &args)

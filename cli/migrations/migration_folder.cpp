@@ -200,6 +200,9 @@ class Finder
             std::error_code error;
             if (std::filesystem::is_directory(folder + "/" + name, error)) {
                 add_folder(name);
+            } else if (error && number_length(name) > 0 && name.find('.') == name.npos) {
+                throw Failure(exit_failed, folder + "/" + name + ": this migration " +
+                                               "cannot be read: " + error.message());
             } else {
                 add_file(name);
             }

@@ -270,16 +270,25 @@ Sheet sheet_of(const std::vector<debros::Grant> &grants)
 
 void write_stdout(const std::string &text)
 {
+    write_result(text, "");
+}
+
+void write_result(const std::string &text, const std::string &done)
+{
     std::string safe = stdout_is_terminal() ? escaped(text) : "";
     const std::string &out = stdout_is_terminal() ? safe : text;
     if (std::fwrite(out.data(), 1, out.size(), stdout) != out.size() ||
         std::fflush(stdout) != 0) {
-        if (errno == EPIPE) { // `debros ... | head`: the reader needs no more
+        int number = errno;
+        if (!done.empty()) {
+            std::cerr << "debros: " << done << ", but cannot print the result\n";
+        }
+        if (number == EPIPE) { // `debros ... | head`: the reader needs no more
             std::signal(SIGPIPE, SIG_DFL);
             std::raise(SIGPIPE);
         }
         throw Failure(exit_failed,
-                      std::string("writing to stdout: ") + std::strerror(errno));
+                      std::string("writing to stdout: ") + std::strerror(number));
     }
 }
 

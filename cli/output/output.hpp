@@ -97,6 +97,9 @@ Sheet sheet_of(const std::vector<debros::Grant> &grants);
 // Writes everything, or throws Failure. A terminal gets no control characters
 // (terminal.hpp).
 void write_stdout(const std::string &text);
+// For the result of a change that must not be repeated. If it cannot be written, stderr
+// gets `done`, such as "added 1".
+void write_result(const std::string &text, const std::string &done);
 
 // Tables align such a cell to the right.
 bool is_number(const Cell &cell);

@@ -173,8 +173,8 @@ std::string DevHttp::restart_args(const std::string &url) const
 {
     std::string text = is_on() ? " --http " + address_of(url) : "";
     return has_default_token_
-               ? text + " --set http.default_token_file=" +
-                     shell_word(default_token_file())
+               ? text +
+                     " --set http.default_token_file=" + shell_word(default_token_file())
                : text;
 }
 

@@ -160,6 +160,9 @@ class Shell
             return;
         }
         has_begun_ = has_begun_ && !text_.empty();
+        if (!has_begun_ && !reader_.is_terminal()) {
+            refuse_failed_dump(line);
+        }
         text_ += line + "\n";
         if (text_.size() > max_script) {
             throw Failure(exit_limit, too_long);

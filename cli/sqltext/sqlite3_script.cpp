@@ -196,6 +196,16 @@ bool is_schema(const std::string &table)
 
 } // namespace
 
+void refuse_failed_dump(std::string_view text)
+{
+    constexpr std::string_view end = "ROLLBACK; -- due to errors";
+    text = text.substr(0, text.find_last_not_of(" \r\n") + 1);
+    if (text.substr(text.rfind('\n') + 1) == end) {
+        throw Failure(exit_failed, "it ends with ROLLBACK: sqlite3 could not read the "
+                                   "whole database. Search the file for ERROR");
+    }
+}
+
 bool ends_script(std::string_view statement)
 {
     std::string_view name = command_name(statement.substr(0, sizeof(".quit")));

@@ -10,6 +10,10 @@ namespace cli
 // Whether it is .quit or .exit. Nothing after it may run.
 bool ends_script(std::string_view statement);
 
+// Throws Failure if the text ends as the dump of a database that sqlite3 could not read.
+// Its ROLLBACK succeeds, so nothing else would tell that nothing is stored.
+void refuse_failed_dump(std::string_view text);
+
 // Converts a statement, or a line with a command, to SQL that SQLite has read since 3.40;
 // "" when it does not change data. Throws Failure for a command that does.
 std::string portable_sql(std::string statement);

@@ -234,6 +234,30 @@ class Sql(ClusterCase):
         self.fails(done, 1, "debros: tx: ", "statement 2", "UNIQUE constraint failed: one.a")
         self.assertEqual(self.cluster.cell(1, "SELECT count(*) FROM one"), 0)
 
+    def test_the_dump_of_a_damaged_database(self):
+        dump = "BEGIN TRANSACTION;\nCREATE TABLE cut(a);\nROLLBACK; -- due to errors\r\n"
+        for command in ["tx", "-"], ["sql"]:
+            self.fails(self.cluster.run(1, *command, stdin=dump), 1, "could not read")
+            done = self.cluster.run(1, *command, stdin=dump.split(" --")[0])
+            self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_a_result_that_cannot_be_printed(self):
+        def to_full_disk(*words):
+            shell = ("sh", "-c", 'exec "$@" >/dev/full', "sh")
+            return run(*words, "--node", self.cluster.dir(1), inside=shell)
+
+        self.fails(to_full_disk("kv", "add", "job", "2"), 1, "added 2")
+        self.fails(to_full_disk("kv", "take", "job"), 1, "took and deleted the key")
+        self.fails(to_full_disk("ns", "token", "default", "reader"), 1, "granted the role to")
+
+    def test_a_limit_for_files_leaves_no_copy(self):
+        self.query("CREATE TABLE IF NOT EXISTS large AS SELECT zeroblob(500000)")
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        shell = ("sh", "-c", 'ulimit -f 100; exec "$@"', "sh")
+        done = run("dump", "--node", self.cluster.dir(1), inside=shell, TMPDIR=folder)
+        self.assertIn(done.returncode, (1, 5), done.stderr)
+        self.assertEqual(os.listdir(folder), [])
+
     def test_a_wrong_number_of_parameters(self):
         self.fails(self.query("SELECT ?, ?", "1"), 2)
 

@@ -226,6 +226,11 @@ class Migrate(ClusterCase):
         self.assertEqual(self.cell("SELECT count(*) FROM pragma_table_info('more')"), "1")
         self.assertEqual(self.states(), [])
 
+    def test_a_link_to_a_missing_migration_stops_the_later_ones(self):
+        self.write("3_c.sql", "CREATE TABLE c(a);")
+        os.symlink("../shared/2_b", os.path.join(self.folder, "2_b"))
+        self.fails(self.migrate(), 1, "2_b", "cannot be read")
+
     def test_a_history_in_user_version(self):
         self.write("1_users.sql", "DROP TABLE IF EXISTS users; CREATE TABLE users(a);"
                                   "PRAGMA user_version = 001;")
