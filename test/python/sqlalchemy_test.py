@@ -102,6 +102,28 @@ class Blocking(Bank, unittest.TestCase):
         run_transaction(sessions, work)
         self.assert_stored([12])
 
+    def test_a_caught_rollback_stores_no_part_and_loses_no_update(self):
+        def fail(connection):
+            with contextlib.suppress(sa.exc.IntegrityError):
+                connection.exec_driver_sql("INSERT OR ROLLBACK INTO account VALUES (1, 0)")
+
+        def in_the_middle(connection):
+            connection.execute(sa.insert(Account).values(money=2))
+            fail(connection)
+            connection.execute(sa.insert(Account).values(money=3))
+
+        def at_first(connection):
+            fail(connection)
+            money = connection.scalar(sa.select(Account.money))
+            self.other.execute("UPDATE account SET money = max(money, 10)")
+            connection.execute(sa.update(Account).values(money=money + 1))
+
+        engine = sa.create_engine("sqlite+" + self.url)
+        self.addCleanup(engine.dispose)
+        self.assertRaises(sa.exc.PendingRollbackError, run_transaction, engine, in_the_middle)
+        run_transaction(engine, at_first)
+        self.assert_stored([11])
+
     def test_a_conflict_after_its_own_commit_does_not_run_it_again(self) -> None:
         def hook(_: orm.Session) -> None:
             raise self.engine.dialect.dbapi.ConflictError("of another transaction")
@@ -480,6 +502,16 @@ class Asyncio(Bank, unittest.IsolatedAsyncioTestCase):
                 await connection.execute(sa.delete(Account))
         self.assertEqual(self.engine.pool.checkedout(), 0)
         self.assert_stored([0])
+
+    async def test_a_canceled_task_gives_its_lease_back(self):
+        before = package_test.node.status().leases_lost_disconnected
+        with self.assertRaises(asyncio.CancelledError):
+            async with self.engine.begin() as connection:
+                await connection.execute(sa.delete(Card))
+                asyncio.current_task().cancel()
+                await connection.execute(sa.delete(Account))
+        await asyncio.to_thread(self.other.execute, "UPDATE account SET money = 1")
+        self.assertEqual(package_test.node.status().leases_lost_disconnected, before)
 
     async def test_streams(self):
         async with self.engine.connect() as connection:

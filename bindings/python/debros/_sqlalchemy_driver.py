@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-import functools
 import itertools
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Self, cast
 
 from sqlalchemy.util import concurrency
@@ -14,11 +13,12 @@ from . import _native, _open, dbapi
 from ._async import AsyncNamespace
 from ._blocking import Namespace
 from ._blocking_feeds import Stream
+from ._errors import Error
 from ._large import is_query
 from ._retry import Attempt
 from ._session import Text
 from ._sql import Params
-from ._values import Row
+from ._values import Row, Rows
 from .dbapi import _call
 
 # SQLAlchemy 2.1 has renamed it.
@@ -70,6 +70,24 @@ class Connection(dbapi.Connection):
         super()._prepare(attempt)
         self._resumes_autocommit |= self.autocommit
         self.autocommit = False
+
+    def _send(
+        self, text: Text, values: Sequence[Any], wants_id: bool, is_many: bool = False
+    ) -> Rows | None:
+        """The program can catch an error that has ended its attempt, and go on."""
+        attempt = self._attempt or Attempt(self._next_mode())
+        try:
+            result = super()._send(text, values, wants_id, is_many)
+        except Error as error:
+            if self.in_transaction:
+                raise
+            if attempt.has_results:
+                attempt.rollback = error
+            else:  # nothing is lost, so it begins again
+                self._attempt = attempt
+            raise
+        attempt.has_results = True
+        return result
 
     def _resume_autocommit(self) -> None:
         self._autocommit |= self._resumes_autocommit
@@ -135,20 +153,36 @@ class _TaskLock:
         self._lock.release()
 
 
-def _abandon(loop: asyncio.AbstractEventLoop, native: _native.Connection, tx: int) -> None:
+class _Ending:
     """Awaits nothing, because the garbage collector and canceled tasks call it too."""
-    if not loop.is_closed():
-        ended = native.tx_rollback(tx)
-        ended.add_done_callback(asyncio.Future.exception)  # nobody needs its error
+
+    def __init__(self, native: _native.Connection, close: Callable[[], None]) -> None:
+        self.loop = asyncio.get_running_loop()
+        self._native = native
+        self._close = close
+        self._rollback: asyncio.Future[Any] | None = None
+
+    def roll_back(self, tx: int) -> None:
+        if not self.loop.is_closed():
+            ended = self._rollback = self._native.tx_rollback(tx)
+            ended.add_done_callback(asyncio.Future.exception)  # nobody needs its error
+
+    def close(self) -> None:
+        """Without the rollback, other writers would wait until the lease has expired."""
+        if self._rollback is None or self._rollback.done() or not self.loop.is_running():
+            self._close()
+        else:
+            self._rollback.add_done_callback(lambda _: self._close())
 
 
 class LoopConnection(Connection):
     def __init__(self, database: AsyncNamespace, close: Callable[[], None]) -> None:
         native = cast(_native.Connection, _Awaiting(database._native))
-        super().__init__(Namespace(native, database.name), close, autocommit=False)
+        ending = _Ending(database._native, close)
+        super().__init__(Namespace(native, database.name), ending.close, autocommit=False)
         self._task_lock = _TaskLock()
-        self._loop = asyncio.get_running_loop()
-        self._session.send_rollback = functools.partial(_abandon, self._loop, database._native)
+        self._loop = ending.loop
+        self._session.send_rollback = ending.roll_back
 
     def _turn(self) -> _TaskLock:
         return self._task_lock
