@@ -11,8 +11,10 @@ import types
 import unittest
 from collections.abc import Iterator
 
+import debros
 import package_test
 import sqlalchemy as sa
+from debros._sqlalchemy_driver import LoopConnection
 from debros.sqlalchemy import is_conflict, run_transaction, run_transaction_async
 from lease_test import has_lease
 from package_test import setUpModule  # noqa: F401  the same node
@@ -503,15 +505,16 @@ class Asyncio(Bank, unittest.IsolatedAsyncioTestCase):
         self.assertEqual(self.engine.pool.checkedout(), 0)
         self.assert_stored([0])
 
-    async def test_a_canceled_task_gives_its_lease_back(self):
-        before = package_test.node.status().leases_lost_disconnected
-        with self.assertRaises(asyncio.CancelledError):
-            async with self.engine.begin() as connection:
-                await connection.execute(sa.delete(Card))
-                asyncio.current_task().cancel()
-                await connection.execute(sa.delete(Account))
-        await asyncio.to_thread(self.other.execute, "UPDATE account SET money = 1")
-        self.assertEqual(package_test.node.status().leases_lost_disconnected, before)
+    async def test_the_client_closes_after_its_rollback(self):
+        """Otherwise a follower keeps its lease until that expires."""
+        closed = asyncio.Event()
+        async with debros.connect(package_test.folder) as client:
+            connection = LoopConnection(client.namespace(self.other.name), closed.set)
+            await sa.util.greenlet_spawn(connection.execute, "DELETE FROM card")
+            connection.close()
+            self.assertFalse(closed.is_set())
+            await asyncio.wait_for(closed.wait(), 60)
+        self.assert_stored([0])
 
     async def test_streams(self):
         async with self.engine.connect() as connection:
