@@ -80,6 +80,11 @@ class Large(Counter):
             "LIMIT 2000) SELECT min(i, 150), random(), zeroblob(10000) FROM n"
         )
         self.assertEqual(len(connection.execute("SELECT * FROM salt").fetchall()), 2000)
+        connection.execute(
+            "CREATE TEMP VIEW late AS WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n "
+            "LIMIT 2000) SELECT i, iif(i > 200, random(), 0), zeroblob(10000) FROM n"
+        )
+        self.assertEqual(len(connection.execute("SELECT * FROM late").fetchall()), 2000)
         connection.rollback()
 
     def test_a_union_keeps_its_integers(self):

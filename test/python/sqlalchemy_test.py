@@ -11,10 +11,8 @@ import types
 import unittest
 from collections.abc import Iterator
 
-import debros
 import package_test
 import sqlalchemy as sa
-from debros._sqlalchemy_driver import LoopConnection
 from debros.sqlalchemy import is_conflict, run_transaction, run_transaction_async
 from lease_test import has_lease
 from package_test import setUpModule  # noqa: F401  the same node
@@ -120,8 +118,13 @@ class Blocking(Bank, unittest.TestCase):
             self.other.execute("UPDATE account SET money = max(money, 10)")
             connection.execute(sa.update(Account).values(money=money + 1))
 
+        def at_last(connection):
+            connection.scalar(sa.select(Account.money))
+            fail(connection)
+
         engine = sa.create_engine("sqlite+" + self.url)
         self.addCleanup(engine.dispose)
+        run_transaction(engine, at_last)
         self.assertRaises(sa.exc.PendingRollbackError, run_transaction, engine, in_the_middle)
         run_transaction(engine, at_first)
         self.assert_stored([11])
@@ -503,17 +506,6 @@ class Asyncio(Bank, unittest.IsolatedAsyncioTestCase):
                 asyncio.current_task().cancel()
                 await connection.execute(sa.delete(Account))
         self.assertEqual(self.engine.pool.checkedout(), 0)
-        self.assert_stored([0])
-
-    async def test_the_client_closes_after_its_rollback(self):
-        """Otherwise a follower keeps its lease until that expires."""
-        closed = asyncio.Event()
-        async with debros.connect(package_test.folder) as client:
-            connection = LoopConnection(client.namespace(self.other.name), closed.set)
-            await sa.util.greenlet_spawn(connection.execute, "DELETE FROM card")
-            connection.close()
-            self.assertFalse(closed.is_set())
-            await asyncio.wait_for(closed.wait(), 60)
         self.assert_stored([0])
 
     async def test_streams(self):

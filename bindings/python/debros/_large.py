@@ -151,20 +151,26 @@ def _steady_columns(rows: Sequence[Row], again: Sequence[Row]) -> list[int]:
     return [i for i in range(len(rows[0])) if all(a[i] == b[i] for a, b in pairs)]
 
 
+def _tell_apart(columns: Sequence[int], rows: Sequence[Row]) -> bool:
+    return len({tuple(row[i] for i in columns) for row in rows}) == len(rows) > 1
+
+
 def _continues(
     rows: Sequence[Row], again: Sequence[Row], new: Sequence[Row], head: Callable[[], Rows]
 ) -> bool:
     """Whether `rows` end with `again`. `head` gives the first rows of another run.
 
-    A column may differ if it does so there too, and the others tell the first rows apart.
+    A column may be random, if the others tell the rows apart: here, or among the first ones.
     """
     end = rows[len(rows) - len(again) :]
     if all(one == other for one, other in zip(end, again, strict=True)):
         return True
+    steady = _steady_columns(end, again)
+    if _tell_apart(steady, [*rows[-_ROWS_TO_COMPARE:], *new[:_ROWS_TO_COMPARE]]):
+        return True
     usual = _steady_columns(rows, head())
     first = [*rows[:_ROWS_TO_COMPARE], *new][:_ROWS_TO_COMPARE]
-    are_apart = len({tuple(row[i] for i in usual) for row in first}) == len(first)
-    return are_apart and {*usual} <= {*_steady_columns(end, again)}
+    return {*usual} <= {*steady} and _tell_apart(usual, first)
 
 
 def read_pages(read: Callable[[str], Rows], sql: str, too_large: LimitError) -> Rows:

@@ -31,10 +31,8 @@ class Attempt:
     mode: Mode
     conflict: Exception | None = None
     """The conflict that has ended it, even if the program has caught the exception."""
-    rollback: BaseException | None = None
+    rollback: Exception | None = None
     """The error with which SQLite has undone earlier statements, as for OR ROLLBACK."""
-    has_results: bool = False
-    """Whether a statement has succeeded."""
     is_committed: bool = False
     """Then it must not run again."""
     has_stored: bool = False

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 import itertools
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Self, cast
 
+from sqlalchemy import exc
 from sqlalchemy.util import concurrency
 
 from . import _native, _open, dbapi
@@ -64,30 +66,40 @@ class Connection(dbapi.Connection):
     _keeps_child_rows = True
     _is_in_begin = False  # the program has called begin(), so DDL is a part of its transaction
     _resumes_autocommit = False  # at the end of the transaction
+    _prepared: Attempt | None = None  # the last one of run_transaction()
+    _has_results = False  # in that attempt
 
     def _prepare(self, attempt: Attempt) -> None:
         """An attempt is one transaction, so autocommit pauses until its end."""
         super()._prepare(attempt)
+        self._prepared, self._has_results = attempt, False
         self._resumes_autocommit |= self.autocommit
         self.autocommit = False
 
     def _send(
         self, text: Text, values: Sequence[Any], wants_id: bool, is_many: bool = False
     ) -> Rows | None:
-        """The program can catch an error that has ended its attempt, and go on."""
-        attempt = self._attempt or Attempt(self._next_mode())
+        """A function can catch an error that has ended its transaction. Its attempt goes on."""
+        attempt = self._attempt
         try:
             result = super()._send(text, values, wants_id, is_many)
         except Error as error:
             if self.in_transaction:
-                raise
-            if attempt.has_results:
-                attempt.rollback = error
-            else:  # nothing is lost, so it begins again
+                self._has_results |= is_many  # its first rows stay
+            elif attempt is not None and attempt is self._prepared:
                 self._attempt = attempt
+                attempt.rollback = error if self._has_results else attempt.rollback
             raise
-        attempt.has_results = True
+        self._has_results = True
         return result
+
+    def _commit(self) -> None:
+        if self._attempt and self._attempt.rollback and not self._has_only_read:
+            raise exc.PendingRollbackError(
+                "an error has rolled the first statements back, so the later ones are not "
+                "committed: let this error pass, or avoid ON CONFLICT ROLLBACK"
+            ) from self._attempt.rollback
+        super()._commit()
 
     def _resume_autocommit(self) -> None:
         self._autocommit |= self._resumes_autocommit
@@ -153,36 +165,20 @@ class _TaskLock:
         self._lock.release()
 
 
-class _Ending:
+def _abandon(loop: asyncio.AbstractEventLoop, native: _native.Connection, tx: int) -> None:
     """Awaits nothing, because the garbage collector and canceled tasks call it too."""
-
-    def __init__(self, native: _native.Connection, close: Callable[[], None]) -> None:
-        self.loop = asyncio.get_running_loop()
-        self._native = native
-        self._close = close
-        self._rollback: asyncio.Future[Any] | None = None
-
-    def roll_back(self, tx: int) -> None:
-        if not self.loop.is_closed():
-            ended = self._rollback = self._native.tx_rollback(tx)
-            ended.add_done_callback(asyncio.Future.exception)  # nobody needs its error
-
-    def close(self) -> None:
-        """Without the rollback, other writers would wait until the lease has expired."""
-        if self._rollback is None or self._rollback.done() or not self.loop.is_running():
-            self._close()
-        else:
-            self._rollback.add_done_callback(lambda _: self._close())
+    if not loop.is_closed():
+        ended = native.tx_rollback(tx)
+        ended.add_done_callback(asyncio.Future.exception)  # nobody needs its error
 
 
 class LoopConnection(Connection):
     def __init__(self, database: AsyncNamespace, close: Callable[[], None]) -> None:
         native = cast(_native.Connection, _Awaiting(database._native))
-        ending = _Ending(database._native, close)
-        super().__init__(Namespace(native, database.name), ending.close, autocommit=False)
+        super().__init__(Namespace(native, database.name), close, autocommit=False)
         self._task_lock = _TaskLock()
-        self._loop = ending.loop
-        self._session.send_rollback = ending.roll_back
+        self._loop = asyncio.get_running_loop()
+        self._session.send_rollback = functools.partial(_abandon, self._loop, database._native)
 
     def _turn(self) -> _TaskLock:
         return self._task_lock

@@ -475,11 +475,6 @@ def _attempt(scope: object, attempt: Attempt, after: contextlib.ExitStack) -> It
             raise
     if attempt.conflict is not None:  # the function has caught it
         raise exc.OperationalError(None, None, attempt.conflict) from attempt.conflict
-    if attempt.rollback is not None:  # what has followed it is only a part
-        raise exc.PendingRollbackError(
-            "an error has rolled the transaction back, but the function has caught it and "
-            "gone on: let this error pass, or avoid ON CONFLICT ROLLBACK"
-        ) from attempt.rollback
 
 
 def run_transaction(
