@@ -120,7 +120,6 @@ std::vector<ScriptStatement> read_script(const std::string &file,
     if (text.size() > max_script) {
         throw Failure(exit_limit, too_long(file));
     }
-    refuse_failed_dump(text);
     auto script = decode_script(text, file, encoding);
     DumpedKeys keys;
     for (ScriptStatement &statement : script) {

@@ -160,8 +160,8 @@ class Shell
             return;
         }
         has_begun_ = has_begun_ && !text_.empty();
-        if (!has_begun_ && !reader_.is_terminal()) {
-            refuse_failed_dump(line);
+        if (line.find_first_not_of(" \r") != line.npos) {
+            last_line_ = text_.empty() ? line : "";
         }
         text_ += line + "\n";
         if (text_.size() > max_script) {
@@ -199,6 +199,9 @@ class Shell
             throw Failure(exit_failed, "the end is missing: there is no COMMIT");
         }
         roll_back();
+        if (!reader_.is_terminal()) {
+            refuse_failed_dump(last_line_);
+        }
     }
 
     // ---- Statements
@@ -648,6 +651,7 @@ class Shell
     bool fits_; // rows are printed in the form that fits the terminal
     std::string text_; // text without a ';' so far
     bool has_begun_ = false; // text_ has more than spaces and comments
+    std::string last_line_;  // that is not empty, if it is outside of a statement
     DumpedKeys keys_;
     ScriptKeeper kept_;
     SqlConnection sql_{session_, options_};

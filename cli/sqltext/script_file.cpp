@@ -12,7 +12,9 @@ std::vector<ScriptStatement> decode_script(std::string_view bytes,
                                            const std::string &name,
                                            const std::string &encoding)
 {
-    auto script = split_script(to_utf8(bytes, name, encoding));
+    std::string text = to_utf8(bytes, name, encoding);
+    refuse_failed_dump(text);
+    auto script = split_script(text);
     auto is_end = [](const ScriptStatement &one) { return ends_script(one.sql); };
     script.erase(std::find_if(script.begin(), script.end(), is_end), script.end());
     check_script(script, encoding, name + ", ");

@@ -238,8 +238,9 @@ class Sql(ClusterCase):
         dump = "BEGIN TRANSACTION;\nCREATE TABLE cut(a);\nROLLBACK; -- due to errors\r\n"
         for command in ["tx", "-"], ["sql"]:
             self.fails(self.cluster.run(1, *command, stdin=dump), 1, "could not read")
-            done = self.cluster.run(1, *command, stdin=dump.split(" --")[0])
-            self.assertEqual(done.returncode, 0, done.stderr)
+            for script in dump.split(" --")[0], dump + "SELECT 1;":
+                done = self.cluster.run(1, *command, stdin=script)
+                self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_a_result_that_cannot_be_printed(self):
         def to_full_disk(*words):
