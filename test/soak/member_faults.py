@@ -188,7 +188,14 @@ class Worker(Application):
 
     def check(self, db: debros.Connection) -> None:
         sql = "SELECT * FROM invoice"  # it comes in parts
-        billed = self.insist(lambda: [n for n, _ in db.namespace("keys").stream(sql)])
+
+        def read() -> list[int]:
+            return [n for n, _ in db.namespace("keys").stream(sql)]
+
+        try:
+            billed = self.insist(read)
+        except debros.NotFoundError:  # the member that had the rest was removed
+            billed = self.insist(read)
         assert billed == list(range(self.steps)), f"{self.steps} orders gave {billed}"
 
 
