@@ -202,7 +202,11 @@ static void a_long_write_is_left_to_the_own_thread(void **state)
     dbr_loop_give_back(bench.loop);
     assert_false(may_stay);
     assert_no_loan();
-    assert_int_equal(recv(peer, bytes, LARGE, MSG_WAITALL), LARGE);
+    for (size_t got = 0; got < LARGE;) { /* MSG_WAITALL can be interrupted too */
+        ssize_t n = recv(peer, bytes + got, LARGE - got, 0);
+        assert_true(n > 0);
+        got += (size_t)n;
+    }
     borrow();
     assert_int_equal(bench_conn(&bench, CONN)->written, LARGE);
     dbr_loop_give_back(bench.loop);
