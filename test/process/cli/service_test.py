@@ -55,16 +55,17 @@ class Service(FolderCase):
         self.assertEqual(run("status", "--node", folder).returncode, 0)
         self.assertEqual(node.stop(), 0)
 
-    def test_what_needs_its_owner_is_not_started_again(self):
+    def test_only_what_needs_its_owner_is_not_started_again(self):
         (codes,) = re.findall(r"(?m)^RestartPreventExitStatus=(.*)$", read_unit())
-        wrong = os.path.join(self.folder, "wrong.yaml")
-        with open(wrong, "w", encoding="utf-8") as file:
-            file.write("node:\n  max_conections: 5\n")
-        empty = os.path.join(self.folder, "empty")
-        os.mkdir(empty)
-        for config in (wrong, os.path.join(ROOT, "conf", "node.yaml")):
-            done = run(*self.started(empty, config))
-            self.assertIn(str(done.returncode), codes.split(), done.stderr)
+        folder = os.path.join(self.folder, "state")
+        os.mkdir(folder)
+        start = self.started(folder, os.path.join(ROOT, "conf", "node.yaml"))
+        done = run(*start)
+        self.assertIn(str(done.returncode), codes.split(), done.stderr)
+        self.assertEqual(run("init", "--data-dir", folder).returncode, 0)
+        done = run(*start, "--listen", "/ip4/192.0.2.1/tcp/4001")  # RFC 5737: nobody's
+        self.assertIn("is not an address of this machine", done.stderr)
+        self.assertNotIn(str(done.returncode), ["0", *codes.split()])
 
     def test_systemd_verifies_it(self):
         self.verify("debros.service")
