@@ -60,12 +60,6 @@ std::string MemberNames::word_for(const std::string &id) const
     return ids_.count(name) == 1 ? name : id;
 }
 
-std::string MemberNames::label(const std::string &id) const
-{
-    std::string word = word_for(id);
-    return word == id ? id : word + " (" + id + ")";
-}
-
 Sheet with_names(const Sheet &sheet, const std::vector<std::string> &ids,
                  debros::Node &client)
 {

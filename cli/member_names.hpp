@@ -25,8 +25,6 @@ class MemberNames
     std::string id_of(const std::string &text) const;
     // For a command line: the name if it is unique, else the id.
     std::string word_for(const std::string &id) const;
-    // For a message: "NAME (ID)" if the name is unique, else the id.
-    std::string label(const std::string &id) const;
 
   private:
     std::map<std::string, std::string> names_;

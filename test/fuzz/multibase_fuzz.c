@@ -9,10 +9,10 @@ static void as_text(const char *text, size_t len)
 {
     uint8_t bytes[SIZE_LIMIT];
     char back[SIZE_LIMIT + 1];
-    int n = dbr_base32_decode(bytes, sizeof(bytes), text, len);
-    if (n >= 0) {
+    int n = dbr_multibase_decode(bytes, sizeof(bytes), text, len);
+    if (n >= 0 && text[0] == 'b') {
         int back_len = dbr_base32_encode(back, sizeof(back), dbr_bytes(bytes, (size_t)n));
-        dbr_assert(back_len == (int)len && memcmp(back, text, len) == 0);
+        dbr_assert(back_len == (int)len - 1 && memcmp(back, text + 1, len - 1) == 0);
     }
     n = dbr_base64url_decode(bytes, sizeof(bytes), text, len);
     if (n >= 0) {
@@ -24,10 +24,10 @@ static void as_text(const char *text, size_t len)
 
 static void as_bytes(debros_bytes data)
 {
-    char text[2 * SIZE_LIMIT];
+    char text[2 * SIZE_LIMIT] = "b";
     uint8_t back[SIZE_LIMIT];
-    int len = dbr_base32_encode(text, sizeof(text), data);
-    int n = dbr_base32_decode(back, sizeof(back), text, (size_t)len);
+    int len = dbr_base32_encode(text + 1, sizeof(text) - 1, data);
+    int n = dbr_multibase_decode(back, sizeof(back), text, (size_t)len + 1);
     dbr_assert(n >= 0 && dbr_bytes_equal(dbr_bytes(back, (size_t)n), data));
     len = dbr_base64url_encode(text, sizeof(text), data);
     n = dbr_base64url_decode(back, sizeof(back), text, (size_t)len);

@@ -295,9 +295,9 @@ static bool is_step_of_rebuild(const struct dbr_sql_transaction *transaction)
     return token.type != DBR_TOKEN_END;
 }
 
-static void set_option(struct dbr_db *db, int setting, bool on)
+static void set_legacy_alter(struct dbr_db *db, bool on)
 {
-    (void)sqlite3_db_config(db->sql, setting, (int)on, NULL);
+    (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, (int)on, NULL);
 }
 
 void dbr_script_begin(struct dbr_db *db, const struct dbr_sql_transaction *transaction)
@@ -315,7 +315,7 @@ void dbr_script_begin(struct dbr_db *db, const struct dbr_sql_transaction *trans
 void dbr_script_end(struct dbr_db *db)
 {
     if (db->script.is_one) {
-        set_option(db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, false);
+        set_legacy_alter(db, false);
     }
     db->script.is_one = db->script.is_loading = db->script.has_temp = false;
     db->script.is_case_sensitive = false;
@@ -420,7 +420,7 @@ int dbr_script_do(struct dbr_db *db, const char **wrong)
         return dbr_builtin_exec(db, script->is_on ? "PRAGMA defer_foreign_keys = ON"
                                                   : "PRAGMA defer_foreign_keys = OFF");
     case DBR_SCRIPT_LEGACY_ALTER_TABLE:
-        set_option(db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, script->is_on);
+        set_legacy_alter(db, script->is_on);
         return SQLITE_OK;
     case DBR_SCRIPT_CASE_SENSITIVE_LIKE:
         script->is_case_sensitive = script->is_on && script->is_one;

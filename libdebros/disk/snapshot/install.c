@@ -339,35 +339,29 @@ void dbr_snapshot_install_end(struct dbr_snapshot_store *store, uint64_t index)
 /* ---- At open --------------------------------------------------------------------------
  */
 
-struct look {
-    struct dbr_snapshot_store *store;
-    char wanted[DBR_PATH_MAX]; /* what the log says is installed, its name */
-};
-
 /* Noted, but the log never said so; half written; of a sender's last life. */
 static bool is_left_over(void *data, const char *name)
 {
-    struct look *look = data;
+    const char *wanted = data; /* the name of what the log says is installed */
     if (strncmp(name, "in-", 3) == 0 || strncmp(name, "swap", 4) == 0) {
         return strstr(name, ".tmp") != NULL;
     }
     bool is_own =
         (strncmp(name, "out-", 4) == 0 && strspn(name + 4, "0123456789") > 0) ||
         (strspn(name, "0123456789abcdef") == 16 && strncmp(name + 16, ".img", 4) == 0);
-    return is_own && strcmp(name, look->wanted) != 0;
+    return is_own && strcmp(name, wanted) != 0;
 }
 
 int dbr_snapshot_install_recover(struct dbr_snapshot_store *store,
                                  uint64_t snapshot_index, debros_detail *detail)
 {
-    struct look look = {.store = store};
+    char wanted[DBR_PATH_MAX] = "";
     uint64_t index = 0;
     char path[DBR_PATH_MAX];
     int err = 0;
     dbr_snapshot_file_noted_path(path, snapshot_index);
     if (snapshot_index != 0) {
-        (void)snprintf(look.wanted, sizeof(look.wanted), "%s",
-                       path + sizeof(DBR_IMAGE_FOLDER));
+        (void)snprintf(wanted, sizeof(wanted), "%s", path + sizeof(DBR_IMAGE_FOLDER));
     }
     if (dbr_snapshot_install_has_begun(store)) {
         err = dbr_snapshot_install_swap(store, &index, detail);
@@ -375,7 +369,7 @@ int dbr_snapshot_install_recover(struct dbr_snapshot_store *store,
     if (err != 0) {
         return err;
     }
-    err = dbr_snapshot_file_sweep(store->fs, is_left_over, &look);
+    err = dbr_snapshot_file_sweep(store->fs, is_left_over, wanted);
     err = err == 0 ? dbr_install_note_sweep(store->fs, path) : err;
     if (err != 0) {
         return dbr_detail_set(detail, err, "%s/%s: %s", store->fs->root, DBR_IMAGE_FOLDER,

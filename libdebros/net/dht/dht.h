@@ -20,7 +20,6 @@
 #include <stdbool.h>
 
 #include "base/clock.h"
-#include "base/logger.h"
 #include "base/rng.h"
 #include "dht/message.h"
 #include "dht/query.h"
@@ -65,7 +64,6 @@ struct dbr_dht_config {
     uint64_t wall_ms;           /* Unix time now; later dbr_dht_set_wall() */
     struct dbr_dht_directory directory;
     struct dbr_dht_limits limits;
-    const struct dbr_logger *logger; /* borrowed, may be NULL */
 };
 
 /* `rng` is borrowed. */

@@ -11,8 +11,6 @@
 #include "base/ring.h"
 #include "dht/dht.h"
 
-#define DBR_DHT_MODULE "dht"
-
 /* A connected peer. */
 struct dbr_dht_contact {
     struct dbr_peer_id id;

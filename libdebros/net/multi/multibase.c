@@ -63,11 +63,6 @@ int dbr_base32_encode(char *out, size_t cap, debros_bytes data)
     return encode(out, cap, data, alphabet32, 5);
 }
 
-int dbr_base32_decode(uint8_t *out, size_t cap, const char *text, size_t len)
-{
-    return decode(out, cap, text, len, alphabet32, 5);
-}
-
 int dbr_base64url_encode(char *out, size_t cap, debros_bytes data)
 {
     return encode(out, cap, data, alphabet64, 6);

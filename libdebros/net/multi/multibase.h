@@ -12,7 +12,6 @@
  * Decoders return the number of bytes, or DEBROS_EINVAL or DEBROS_ELIMIT. Unused bits
  * must be zero (EINVAL), so that each value has exactly one text. */
 int dbr_base32_encode(char *out, size_t cap, debros_bytes data);
-int dbr_base32_decode(uint8_t *out, size_t cap, const char *text, size_t len);
 int dbr_base64url_encode(char *out, size_t cap, debros_bytes data);
 int dbr_base64url_decode(uint8_t *out, size_t cap, const char *text, size_t len);
 

@@ -298,11 +298,10 @@ void dbr_conn_end(struct dbr_swarm *swarm, struct dbr_conn *conn,
     if (state == DBR_CONN_SECURED) {
         leave_peer(swarm, conn);
     } else if (conn->punch_role != DBR_PUNCH_NONE) {
-        swarm->stats.dials_failed++; /* no request waits for it */
+        /* No request waits for it. */
     } else if (!conn->inbound && dbr_conn_is_circuit(conn)) {
         dbr_relay_search_failed(swarm, conn, status);
     } else if (!conn->inbound) {
-        swarm->stats.dials_failed++;
         dbr_dialer_failed(swarm, conn, status, why);
     } else {
         swarm->stats.handshakes_failed += state == DBR_CONN_HANDSHAKE;

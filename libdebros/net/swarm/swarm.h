@@ -123,7 +123,6 @@ struct dbr_swarm_stats {
     uint64_t accepted;
     uint64_t dialed;
     uint64_t secured;
-    uint64_t dials_failed;
     uint64_t handshakes_failed;   /* inbound */
     uint64_t full;                /* limits.connections, inbound and outbound */
     uint64_t full_half_open;      /* limits.half_open */

@@ -314,7 +314,7 @@ void dbr_core_drained(struct dbr_core *core, debros_feed feed, size_t events, si
 {
     dbr_watch_drained(core, feed, events, size, now);
     dbr_stream_reader_drained(core, feed, events, size);
-    dbr_result_cursor_drained(core, feed, events, size, now);
+    dbr_result_cursor_drained(core, feed, events, now);
     if (core->pubsub->machine != NULL) {
         dbr_wake(core, DBR_PART_PUBSUB);
         dbr_pubsub_drained(core->pubsub->machine, feed, events, size, now);

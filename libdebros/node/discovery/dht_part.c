@@ -20,7 +20,6 @@ int dbr_dht_part_create(struct dbr_core *core, dbr_time now)
         .open = core->config.open,
         .identity = core->config.identity,
         .wall_ms = (uint64_t)core->wall_ms,
-        .logger = core->config.logger,
     };
     dbr_dht_link_limits_default(&config.limits);
     dbr_dht_limits_default(&config.dht);

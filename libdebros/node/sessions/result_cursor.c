@@ -251,10 +251,9 @@ void dbr_result_cursor_answered(struct dbr_core *core, const struct dbr_operatio
 }
 
 void dbr_result_cursor_drained(struct dbr_core *core, debros_feed feed, size_t events,
-                               size_t size, dbr_time now)
+                               dbr_time now)
 {
     struct dbr_result_cursor *s = find(core, feed);
-    (void)size;
     if (s != NULL) {
         s->events -= events < s->events ? events : s->events;
         go_on(core, s, now);

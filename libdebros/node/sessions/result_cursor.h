@@ -33,7 +33,7 @@ void dbr_result_cursors_access_changed(struct dbr_core *core,
                                        const struct dbr_access *before, dbr_time now);
 void dbr_result_cursor_close(struct dbr_core *core, debros_feed feed, dbr_time now);
 void dbr_result_cursor_drained(struct dbr_core *core, debros_feed feed, size_t events,
-                               size_t size, dbr_time now);
+                               dbr_time now);
 dbr_time dbr_result_cursors_deadline(const struct dbr_core *core);
 void dbr_result_cursors_expire(struct dbr_core *core, dbr_time now);
 void dbr_result_cursors_finish(struct dbr_core *core);

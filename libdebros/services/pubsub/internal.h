@@ -88,7 +88,6 @@ struct dbr_pubsub_stream {
     bool is_catching_up; /* a client that comes from another member: it first receives
                             what it missed */
     uint32_t n_told;    /* number of patterns announced in its HELLO */
-    uint64_t hello;     /* id of that HELLO, for the answer */
     struct dbr_patterns wants;
     struct dbr_list replies; /* messages that wait for room; they are sent before new
                                 topic messages */

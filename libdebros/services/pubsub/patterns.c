@@ -80,7 +80,6 @@ struct dbr_pattern *dbr_patterns_add(struct dbr_patterns *patterns, debros_bytes
         return NULL;
     }
     memcpy(pattern->key, key, len);
-    pattern->key_len = len;
     pattern->ns = dbr_bytes(pattern->key, ns.len);
     pattern->pattern = dbr_bytes(pattern->key + ns.len + 1, text.len);
     pattern->group = dbr_bytes(pattern->key + len - group.len, group.len);

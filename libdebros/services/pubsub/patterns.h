@@ -26,7 +26,6 @@ struct dbr_pattern {
     debros_bytes ns;       /* these three point into `key` */
     debros_bytes pattern;
     debros_bytes group; /* empty: no queue group */
-    size_t key_len;
     char key[]; /* namespace, space, pattern; with a group also space, group */
 };
 

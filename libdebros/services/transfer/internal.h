@@ -56,7 +56,6 @@ struct dbr_outgoing {
     uint64_t receiver; /* names the peer in jobs */
     bool has_wanted;
     struct dbr_buf named; /* its want, if that names the pages; then it has no copy */
-    dbr_time used;
 };
 
 struct dbr_fetch {

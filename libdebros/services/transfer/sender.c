@@ -429,7 +429,6 @@ static void read_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
                                            .is_last = out->sent == out->total,
                                            .peer = out->peer};
         dbr_transfer_push(t, &event, NULL);
-        out->used = t->now;
     } else if (copy != NULL && job->status != 0) {
         job_failed(t, copy, out, job);
     }
@@ -441,7 +440,7 @@ static struct dbr_outgoing *outgoing_add(struct dbr_transfer *t, uint64_t stream
 {
     struct dbr_outgoing *out = outgoing(t, stream);
     if (out == NULL && (out = outgoing(t, 0)) != NULL) {
-        *out = (struct dbr_outgoing){.stream = stream, .peer = *peer, .used = t->now};
+        *out = (struct dbr_outgoing){.stream = stream, .peer = *peer};
     }
     return out;
 }

@@ -41,11 +41,11 @@ static void what_is_encoded_comes_back(void **state)
     for (size_t i = 0; i < 5000; i++) {
         uint8_t data[100];
         uint8_t back[100];
-        char text[161];
+        char text[162] = "b";
         size_t len = (size_t)dbr_rng_below(&rng, sizeof(data) + 1);
         dbr_rng_fill(&rng, data, len);
-        int n = dbr_base32_encode(text, sizeof(text), dbr_bytes(data, len));
-        assert_int_equal(dbr_base32_decode(back, len, text, (size_t)n), len);
+        int n = dbr_base32_encode(text + 1, sizeof(text) - 1, dbr_bytes(data, len));
+        assert_int_equal(dbr_multibase_decode(back, len, text, (size_t)n + 1), len);
         assert_memory_equal(back, data, len);
         n = dbr_base64url_encode(text, sizeof(text), dbr_bytes(data, len));
         assert_int_equal(dbr_base64url_decode(back, len, text, (size_t)n), len);
@@ -56,20 +56,21 @@ static void what_is_encoded_comes_back(void **state)
 static void a_value_has_one_text(void **state)
 {
     (void)state;
-    static const char *const bad32[] = {"m",  "mz1", "mZ",   "mz", "mzx",
-                                        "a=", "my=", "mzxr", "m "};
+    static const char *const bad32[] = {"bm",  "bmz1", "bmZ",   "bmz", "bmzx",
+                                        "ba=", "bmy=", "bmzxr", "bm "};
     static const char *const bad64[] = {"Z", "Zh", "Zm9", "Zg=", "Zm+", "Zm/"};
     uint8_t out[16];
     for (size_t i = 0; i < DBR_COUNT(bad32); i++) {
-        assert_int_equal(dbr_base32_decode(out, sizeof(out), bad32[i], strlen(bad32[i])),
-                         DEBROS_EINVAL);
+        assert_int_equal(
+            dbr_multibase_decode(out, sizeof(out), bad32[i], strlen(bad32[i])),
+            DEBROS_EINVAL);
     }
     for (size_t i = 0; i < DBR_COUNT(bad64); i++) {
         assert_int_equal(
             dbr_base64url_decode(out, sizeof(out), bad64[i], strlen(bad64[i])),
             DEBROS_EINVAL);
     }
-    assert_int_equal(dbr_base32_decode(out, sizeof(out), "my\0", 3), DEBROS_EINVAL);
+    assert_int_equal(dbr_multibase_decode(out, sizeof(out), "bmy\0", 4), DEBROS_EINVAL);
 }
 
 static void the_limits_hold(void **state)
@@ -85,8 +86,8 @@ static void the_limits_hold(void **state)
     assert_int_equal(dbr_base64url_encode(text, 0, dbr_bytes(NULL, 0)), DEBROS_ELIMIT);
     assert_int_equal(dbr_base32_encode(text, 8, dbr_bytes(out, SIZE_MAX / 2)),
                      DEBROS_ELIMIT);
-    assert_int_equal(dbr_base32_decode(out, 2, "mzxw6", 5), DEBROS_ELIMIT);
-    assert_int_equal(dbr_base32_decode(out, 3, "mzxw6", 5), 3);
+    assert_int_equal(dbr_multibase_decode(out, 2, "bmzxw6", 6), DEBROS_ELIMIT);
+    assert_int_equal(dbr_multibase_decode(out, 3, "bmzxw6", 6), 3);
     assert_int_equal(dbr_base64url_decode(out, 2, "Zm9v", 4), DEBROS_ELIMIT);
 }
 

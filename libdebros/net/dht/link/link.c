@@ -34,7 +34,6 @@ static int create_dht(struct dbr_dht_link *link, dbr_time now)
         .wall_ms = config->wall_ms,
         .directory = {.user = link, .addrs = directory_addrs},
         .limits = config->dht,
-        .logger = config->logger,
     };
     return dbr_dht_create(&link->dht, &dht, link->rng, now);
 }

@@ -42,7 +42,6 @@ struct dbr_dht_link_config {
     uint64_t wall_ms;
     struct dbr_dht_link_limits limits;
     struct dbr_dht_limits dht;
-    const struct dbr_logger *logger; /* borrowed, may be NULL */
 };
 
 /* A stream that this node opened. */

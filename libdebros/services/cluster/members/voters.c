@@ -213,17 +213,16 @@ static unsigned burden_as_standby(const struct view *v,
     return 8U * !should_vote(v, member) + 2U * member->reach + member->is_silent;
 }
 
-static bool choose_better_voter(struct view *v, enum dbr_suffrage suffrage,
-                                member_test test)
+static bool choose_better_voter(struct view *v, member_test test)
 {
-    return choose(v, suffrage, test, promise) && should_vote(v, v->chosen);
+    return choose(v, DBR_SUFFRAGE_STANDBY, test, promise) && should_vote(v, v->chosen);
 }
 
 /* Chooses a member that would take the place of the standby `worst`. */
 static bool choose_better(struct view *v, const struct dbr_group_member *worst,
                           enum dbr_suffrage suffrage, member_test test)
 {
-    bool has_next_voter = choose_better_voter(v, DBR_SUFFRAGE_STANDBY, any);
+    bool has_next_voter = choose_better_voter(v, any);
     return choose(v, suffrage, test, promise) &&
            burden_as_standby(v, v->chosen) < burden_as_standby(v, worst) &&
            (saves_relay(v, v->chosen, worst) ||
@@ -349,7 +348,7 @@ static enum dbr_voter_change make_odd(struct view *v)
 static enum dbr_voter_change improve_voters(struct view *v)
 {
     return v->removed == 0 && count(v, DBR_SUFFRAGE_VOTER, is_silent) == 0 &&
-                   choose_better_voter(v, DBR_SUFFRAGE_STANDBY, is_settled_successor)
+                   choose_better_voter(v, is_settled_successor)
                ? DBR_CHANGE_VOTER
                : DBR_CHANGE_NOTHING;
 }

@@ -231,7 +231,6 @@ int dbr_greeting_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
         dbr_missing_connected(pubsub, now);
         dbr_uplink_greeted(pubsub, link, now);
     }
-    link->hello = hello->id;
     link->n_told = hello->patterns;
     link->is_catching_up =
         link->kind == DBR_PUBSUB_CLIENT && hello->missing_ms > 0 && hello->patterns > 0;

@@ -34,10 +34,9 @@ enum dbr_room_rank dbr_room_rank_of(const struct dbr_sql_transaction *transactio
 
 /* ---- Debts ------------------------------------------------------------------------ */
 
-static void remove_debt(struct dbr_room_debts *debts, size_t at)
+static void remove_oldest(struct dbr_room_debts *debts)
 {
-    memmove(debts->items + at, debts->items + at + 1,
-            (--debts->n - at) * sizeof(*debts->items));
+    memmove(debts->items, debts->items + 1, --debts->n * sizeof(*debts->items));
 }
 
 /* A member applies old entries one after the other, and only their growth stays. So the
@@ -49,7 +48,7 @@ static void merge_oldest(struct dbr_room_debts *debts)
     uint64_t bytes = older->growth + newer->bytes;
     newer->bytes = bytes > older->bytes ? bytes : older->bytes;
     newer->growth += older->growth;
-    remove_debt(debts, 0);
+    remove_oldest(debts);
 }
 
 void dbr_room_add_debt(struct dbr_room_debts *debts, uint64_t index,
@@ -106,7 +105,7 @@ void dbr_room_look(struct dbr_room *out, const struct dbr_consensus *consensus,
     }
     while (debts->n > 0 && debts->items[0].index <= paid) {
         debts->known_from = debts->items[0].index;
-        remove_debt(debts, 0);
+        remove_oldest(debts);
     }
 }
 
