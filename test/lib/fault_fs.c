@@ -49,14 +49,6 @@ void fault_fs_reset(void)
     pthread_mutex_unlock(&faults.lock);
 }
 
-uint64_t fault_fs_count(void)
-{
-    pthread_mutex_lock(&faults.lock);
-    uint64_t count = faults.count;
-    pthread_mutex_unlock(&faults.lock);
-    return count;
-}
-
 void fault_fs_fail_at(uint64_t n, int err)
 {
     pthread_mutex_lock(&faults.lock);

@@ -8,8 +8,6 @@
 
 /* No faults, the count at 0. */
 void fault_fs_reset(void);
-/* Operations so far, of all kinds. */
-uint64_t fault_fs_count(void);
 /* The n-th operation from now (0: the next) fails with `err`, once. */
 void fault_fs_fail_at(uint64_t n, int err);
 /* Syncs, or else what makes a file longer, fail with `err` for paths that begin so;

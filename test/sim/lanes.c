@@ -261,7 +261,6 @@ static void joined(struct sim_world *w, int i, const struct dbr_joined *joined)
     node->n_members = joined->n_members < 8 ? joined->n_members : 8;
     memcpy(node->members, joined->members, node->n_members * sizeof(*joined->members));
     sim_trace(w, "n%d joined", i);
-    node->restart_planned = true;
     sim_restart_in(w, i, 0);
 }
 

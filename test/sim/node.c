@@ -47,7 +47,6 @@ static void end_node(struct sim_world *w, int i)
     dbr_storage_close(&node->log, &node->store, &node->peer_cache);
     node->phase = SIM_DOWN;
     node->is_stopping = false;
-    node->restart_planned = false;
     node->is_doomed = false;
     node->was_full = node->apply_lacks_room = false;
     node->leads = false;

@@ -352,7 +352,6 @@ bool sim_run(const struct sim_config *config, struct sim_result *result)
     if (result->why[0] == '\0') {
         check(w);
     }
-    result->took = w->now;
     result->ok = result->why[0] == '\0';
     sim_finish(w);
     free(w);

@@ -131,7 +131,6 @@ struct sim_result {
     bool ok;
     char why[256];
     uint64_t trace; /* hash of everything that happened */
-    dbr_time took;  /* virtual ms */
     uint64_t seen[SIM_SEEN_COUNT];
     uint64_t point_hits;          /* nodes that died at a failpoint */
     bool died_at[SIM_POINTS_MAX]; /* of several, in their order */
@@ -302,7 +301,6 @@ struct sim_node {
     bool is_lost;    /* by a test: it never starts again */
     bool is_stopping;
     bool stopped_as_leader;
-    bool restart_planned;
     bool is_doomed; /* it has met the failpoint */
     bool was_full;  /* its log waits for room */
     bool apply_lacks_room;

@@ -38,7 +38,6 @@ CASE = re.compile(r"^[ \t]*do_(?:execsql|catchsql)_test[ \t]+([^\s{}-]\S*)[ \t]+
 AT_ONCE = 2  # files, each with a node
 PATIENCE = 10.0  # seconds for a statement
 TOO_LARGE = {"bigsort", "unionall2"}  # files that need gigabytes, or longer than PATIENCE
-BEGINS = re.compile(r"\s*(BEGIN|SAVEPOINT)\b", re.I)
 # Without a journal, SQLite could not roll back.
 JOURNAL_MODE = re.compile(r"(PRAGMA\s+(?:\w+\.)?journal_mode)\s*=\s*\w+", re.I)
 WRITES = re.compile(r"\s*(INSERT|REPLACE|UPDATE|DELETE|WITH)\b", re.I)

@@ -81,7 +81,7 @@ void log_script_fill(struct log_script *s)
 
 void log_model_init(struct log_model *model)
 {
-    *model = (struct log_model){.head = {.keep_from = 1, .next = 1}, .first = 1};
+    *model = (struct log_model){.head = {.keep_from = 1, .next = 1}};
 }
 
 static void entries_apply(struct log_model *model, const struct dbr_log_op *op,

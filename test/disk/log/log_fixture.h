@@ -13,7 +13,6 @@
 struct log_model {
     struct dbr_log_head head;
     uint64_t terms[LOG_ENTRIES]; /* of the entries by index */
-    uint64_t first;
 };
 
 /* A list of calls, each a list of operations. */

@@ -162,7 +162,6 @@ struct reader {
     struct fixture *f;
     size_t number;
     uint64_t base;
-    uint64_t n_queries;
     const char *error;
 };
 
@@ -195,7 +194,6 @@ static void *read_along(void *data)
         struct dbr_query_job *job = dbr_query_job_create(1, "default", &statement);
         dbr_store_query(r->f->store, job, r->number);
         more = check_rows(r, job->reply, &seen);
-        r->n_queries++;
         dbr_query_job_destroy(job);
     }
     return NULL;

@@ -313,7 +313,6 @@ static void send(struct world *world, struct world_node *node,
     }
     if (event->type == DBR_DHT_EVENT_SEND) {
         dbr_buf_add(&item.data, event->data.data, event->data.len);
-        world->n_bytes += event->data.len;
     }
     world->n_messages++;
     push(world, &item, later(world, connected ? 1 : 3));
@@ -327,7 +326,6 @@ static void finish_lookup(struct world *world, const struct dbr_dht_event *event
     lookup->status = event->status;
     lookup->stats = event->stats;
     lookup->stored = event->stored;
-    lookup->n_data = event->data.len;
     lookup->crc = dbr_crc32c(0, event->data.data, event->data.len);
     lookup->n_found = event->n_peers < DBR_DHT_MESSAGE_PEERS_MAX
                           ? event->n_peers
@@ -347,7 +345,6 @@ static void answer(struct world *world, const struct world_node *node, uint32_t 
     }
     dbr_buf_add(&item.data, data.data, data.len);
     world->n_messages++;
-    world->n_bytes += data.len;
     push(world, &item, later(world, 1));
 }
 

@@ -73,7 +73,6 @@ struct world_lookup {
     dbr_time ended; /* 0: still running */
     int status;
     uint32_t stored;
-    size_t n_data;
     uint32_t crc; /* of the data */
     size_t n_found;
     struct dbr_peer_id found[DBR_DHT_MESSAGE_PEERS_MAX];
@@ -95,7 +94,6 @@ struct world {
     struct world_first *firsts;
     size_t n_firsts;
     uint64_t n_messages;
-    uint64_t n_bytes;
     uint64_t trace; /* a hash of everything that has happened */
 };
 

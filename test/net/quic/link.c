@@ -152,7 +152,6 @@ void link_flush(struct link *l, int side)
     while (l->kind == LINK_QUIC && s->quic->write(s->session, &batch, out, link_now(l))) {
         dbr_assert(batch.len <= sizeof(out) && batch.segment <= DBR_QUIC_DATAGRAM_MAX);
         dbr_assert(batch.len <= batch.segment * DBR_QUIC_SEGMENTS_MAX);
-        s->n_batches++;
         s->largest_batch = batch.len > s->largest_batch ? batch.len : s->largest_batch;
         for (size_t at = 0; at < batch.len; at += batch.segment) {
             size_t len = batch.len - at < batch.segment ? batch.len - at : batch.segment;
@@ -192,7 +191,6 @@ void link_deliver(struct link *l, int side, debros_bytes datagram,
     }
     if (s->session == NULL && s->err == 0 && header.kind == DBR_QUIC_FIRST) {
         if (l->sends_retries && !header.is_proven) {
-            l->n_retries++;
             answer(l, side, DBR_QUIC_ANSWER_RETRY, datagram, from);
             return;
         }

@@ -37,7 +37,6 @@ struct link_side {
     struct dbr_peer_id peer;
     struct dbr_buf data; /* of all streams, in order */
     uint64_t received;
-    size_t n_batches;
     size_t n_datagrams;
     size_t largest_batch;
     size_t largest_arrived; /* of the datagrams for this side */
@@ -54,9 +53,8 @@ struct link {
     uint64_t jitter_us; /* it reorders */
     unsigned loss_percent;
     unsigned repeat_percent;
-    size_t mtu;         /* larger datagrams are lost */
-    bool sends_retries; /* side 1 wants a proven address */
-    size_t n_retries;
+    size_t mtu;           /* larger datagrams are lost */
+    bool sends_retries;   /* side 1 wants a proven address */
     struct dbr_list wire; /* ordered by arrival */
 };
 

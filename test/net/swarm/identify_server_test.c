@@ -298,7 +298,7 @@ static void an_address_that_others_dialed_is_announced(void **state)
         struct dbr_keypair key;
         struct dbr_multiaddr remote;
         struct dbr_peer_id id;
-        struct raw member = {.world = world, .node = raw->node, .dialer = true};
+        struct raw member = {.world = world, .node = raw->node};
         uint8_t seed[32] = {50, (uint8_t)i};
         char text[64];
         snprintf(text, sizeof(text), "/ip4/198.51.100.%d/tcp/9", i);

@@ -51,9 +51,6 @@ static void handle(struct raw *raw, const struct dbr_session_event *event)
     case DBR_SESSION_OPENED:
         stream->opened = true;
         break;
-    case DBR_SESSION_REFUSED:
-        stream->refused = true;
-        break;
     case DBR_SESSION_FINISHED:
         stream->finished = true;
         break;
@@ -62,9 +59,6 @@ static void handle(struct raw *raw, const struct dbr_session_event *event)
         break;
     case DBR_SESSION_CLOSED:
         stream->closed = true;
-        break;
-    case DBR_SESSION_GOAWAY:
-        raw->goaway = true;
         break;
     default:
         break;
@@ -146,7 +140,6 @@ struct raw *raw_attach(struct pipe_world *world, bool dialer)
     assert_int_equal(dbr_multiaddr_parse(&addr, "/ip4/10.0.0.99/tcp/999", NULL), 0);
     raw->world = world;
     raw->node = pipe_node(world, 1);
-    raw->dialer = dialer;
     dbr_keypair_from_seed(&raw->key, seed);
     dbr_peer_id_from_key(&raw->id, raw->key.public_key);
     dbr_rng_seed(&raw->rng, 5);

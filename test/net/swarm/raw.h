@@ -16,7 +16,6 @@ struct raw_stream {
     char protocol[100];
     bool inbound; /* the swarm has opened it */
     bool opened;
-    bool refused;
     bool finished;
     bool reset;
     bool closed;
@@ -31,10 +30,8 @@ struct raw {
     struct dbr_peer_id id;
     struct dbr_rng rng;
     uint64_t conn;
-    bool dialer;
     bool refuse_all;  /* refuses all streams of the swarm */
     bool keep_window; /* sends no window updates */
-    bool goaway;
     int err;
     struct raw_stream streams[RAW_STREAMS];
     size_t n_streams;

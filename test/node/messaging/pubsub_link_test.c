@@ -19,7 +19,6 @@ static struct fixture f;
 static struct {
     char text[4096];
     uint64_t gaps;
-    int closed;
     int status;
 } got;
 
@@ -34,7 +33,6 @@ static void on_event(void *data, int node, const debros_event *event)
     } else if (event->type == DEBROS_EVENT_GAP) {
         got.gaps += event->count;
     } else if (event->type == DEBROS_EVENT_CLOSED) {
-        got.closed++;
         got.status = event->status;
     }
 }

@@ -23,7 +23,6 @@ static struct model {
     uint32_t stuck; /* this group does nothing */
     dbr_time now;
     size_t n_moves;
-    size_t n_steps;
 } m;
 
 static inline struct dbr_peer_id model_peer(size_t member)
@@ -142,7 +141,6 @@ static inline void model_forget(size_t at)
 
 static inline void model_apply(const struct dbr_placement_step *step)
 {
-    m.n_steps++;
     model_add_groups(step->n_groups);
     if (step->leaving != NULL) {
         m.assignments[step->leaving - m.assignments].state = DBR_ASSIGNMENT_LEAVING;

@@ -56,7 +56,6 @@ static void begin(size_t members)
     model_up(members, true);
     model_settle();
     assert_even();
-    m.n_steps = 0;
 }
 
 static void each_member_has_three_replicas_and_leads_one(void **state)

@@ -248,7 +248,6 @@ static void deliver(struct sim *s, struct event *e)
     int rv = dbr_consensus_recv(node->c, (uint64_t)e->from + 1,
                                 dbr_bytes(e->data.data, e->data.len), s->now);
     if (!sim_enough(s) && rv != 0) {
-        s->counts.refused++;
         sim_fail(s, "node %d refuses a message of node %d", e->node + 1, e->from + 1);
     }
     sim_drain(s, e->node);

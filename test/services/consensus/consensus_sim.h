@@ -55,12 +55,10 @@ struct sim_counts {
     uint64_t messages;
     uint64_t snapshots;
     uint64_t installs;
-    uint64_t fetches;
     uint64_t log_reads;
     uint64_t pauses; /* that followers have asked for */
     uint64_t changes;
     uint64_t transfers;
-    uint64_t refused; /* messages, by a machine */
     uint64_t poor;    /* calls that found no memory */
     uint64_t ended;   /* machines, or their starts, for that reason */
 };

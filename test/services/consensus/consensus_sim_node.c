@@ -318,7 +318,6 @@ void sim_finish_fetch(struct sim *s, int i, debros_bytes descriptor)
     int status = !s->healed && !s->config.quiet_disk && sim_below(s, 20) == 0
                      ? DEBROS_ENOTFOUND
                      : 0;
-    s->counts.fetches++;
     sim_short(s);
     dbr_consensus_fetched(s->nodes[i].c, status, descriptor, s->now);
     sim_enough(s);

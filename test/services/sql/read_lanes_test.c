@@ -16,7 +16,6 @@ struct read {
     bool never_looks;
     size_t result_bytes;
     unsigned n_starts;
-    uint64_t done_at;
 };
 
 struct world {
@@ -132,7 +131,6 @@ static void collect(struct dbr_query_job *job)
         struct dbr_query_job *next = job->next;
         assert_true(atomic_load(&job->canceled) || job->reply->status == 0);
         w.reads[job->token].job = NULL;
-        w.reads[job->token].done_at = w.now;
         dbr_query_job_destroy(job);
         job = next;
     }
