@@ -8,6 +8,7 @@
 #include "help.hpp"
 #include "load/http_job.hpp"
 #include "nearest.hpp"
+#include "output/output.hpp"
 #include "output/terminal.hpp"
 #include "process/process.hpp"
 #include "process/signals.hpp"
@@ -177,6 +178,7 @@ std::string unknown_text(const cli::Line &line)
 
 int complain(const std::string &command, const std::string &text, int code)
 {
+    cli::tell_done_so_far();
     std::cerr << "debros: " << (command.empty() ? "" : command + ": ") << text << "\n";
     if (code == cli::exit_usage) {
         std::cerr << "See: debros " << (command.empty() ? "" : command + " ")

@@ -4,7 +4,6 @@
 #include "errors.hpp"
 #include "files.hpp"
 #include "folder_owner.hpp"
-#include "output/done_so_far.hpp"
 #include "output/output.hpp"
 #include "secrets.hpp"
 #include "session.hpp"
@@ -102,10 +101,9 @@ int cancel_invites(const Args &args)
 {
     Format format = parse_format(args.format);
     Session session(args);
-    DoneSoFar so_far;
     for (std::size_t i = 0; i < args.cancel.size(); i++) {
         session.node().cancel_invite(args.cancel[i]).get();
-        so_far.set("canceled " + plural(i + 1, "join token"));
+        set_done_so_far("canceled " + plural(i + 1, "join token"));
     }
     report_done(format, "canceled " + plural(args.cancel.size(), "join token"),
                 {{"canceled"}, {integer(args.cancel.size())}});
@@ -124,10 +122,10 @@ int invite(const Args &args)
     auto ttl = parse_ttl(args.ttl, std::chrono::hours(7 * 24));
     Session session(args);
     std::string text = session.node().invite(ttl).get();
-    write_result(format == Format::table
+    set_done_so_far("made a join token");
+    write_stdout(format == Format::table
                      ? text + "\n"
-                     : render_record(format, {{"invite"}, {debros::Value(text)}}),
-                 "made a join token");
+                     : render_record(format, {{"invite"}, {debros::Value(text)}}));
     return exit_done;
 }
 

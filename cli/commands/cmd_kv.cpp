@@ -5,7 +5,6 @@
 #include "files.hpp"
 #include "load/kv_files.hpp"
 #include "load/kv_lines.hpp"
-#include "output/done_so_far.hpp"
 #include "output/output.hpp"
 #include "seal_options.hpp"
 #include "session.hpp"
@@ -95,17 +94,17 @@ int add_to(const Args &args)
 {
     Session session(args);
     std::int64_t sum = args.kv(session).add(args.key, args.delta).get();
+    set_done_so_far("added " + std::to_string(args.delta));
     Sheet record{{"key", "value"}, {Bytes{args.key}, integer_of(sum)}};
-    write_result(args.raw ? std::to_string(sum)
-                          : render_record(parse_format(args.format), record),
-                 "added " + std::to_string(args.delta));
+    write_stdout(args.raw ? std::to_string(sum)
+                          : render_record(parse_format(args.format), record));
     return exit_done;
 }
 
-int show(const Args &args, const debros::Pair &pair, const std::string &done = "")
+int show(const Args &args, const debros::Pair &pair)
 {
     if (args.raw) {
-        write_result(pair.value, done);
+        write_stdout(pair.value);
         return exit_done;
     }
     Sheet record{{"key", "value", "version"},
@@ -114,7 +113,7 @@ int show(const Args &args, const debros::Pair &pair, const std::string &done = "
         record.columns.push_back("ttl_ms");
         record.cells.push_back(integer_of(pair.ttl.count()));
     }
-    write_result(render_record(parse_format(args.format), record), done);
+    write_stdout(render_record(parse_format(args.format), record));
     return exit_done;
 }
 
@@ -161,7 +160,9 @@ int get(const Args &args)
 int take(const Args &args)
 {
     Session session(args);
-    return show(args, args.kv(session).take(args.key).get(), "took and deleted the key");
+    debros::Pair pair = args.kv(session).take(args.key).get();
+    set_done_so_far("took and deleted the key");
+    return show(args, pair);
 }
 
 int exists(const Args &args)
@@ -184,12 +185,11 @@ int clear(const Args &args)
 {
     Session session(args);
     std::uint64_t count = 0;
-    DoneSoFar so_far;
     for (bool more = true; more;) {
         debros::Cleared cleared = args.kv(session).clear(args.key).get();
         count += static_cast<std::uint64_t>(cleared.count);
         more = cleared.more;
-        so_far.set("deleted " + plural(count, "key"));
+        set_done_so_far("deleted " + plural(count, "key"));
     }
     std::cerr << plural(count, "key") << " deleted\n";
     return exit_done;

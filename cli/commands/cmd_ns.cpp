@@ -3,7 +3,6 @@
 #include "config/config_value.hpp"
 #include "errors.hpp"
 #include "files.hpp"
-#include "output/done_so_far.hpp"
 #include "output/output.hpp"
 #include "partitions.hpp"
 #include "process/signals.hpp"
@@ -318,12 +317,11 @@ int set(const Args &args)
     std::stable_partition(settings.begin(), settings.end(),
                           [](const auto &setting) { return is_ceiling(setting.first); });
     Session session(args);
-    DoneSoFar so_far;
     std::string changed;
     for (const auto &[key, value] : settings) {
         session.node().set_namespace(args.name, key, value).get();
         changed += (changed.empty() ? "changed " : ", ") + key;
-        so_far.set(changed);
+        set_done_so_far(changed);
     }
     if (zone) {
         session.node().set_leader_zone(*zone).get();

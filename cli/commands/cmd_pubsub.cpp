@@ -2,7 +2,6 @@
 #include "commands/commands.hpp"
 #include "errors.hpp"
 #include "files.hpp"
-#include "output/done_so_far.hpp"
 #include "output/output.hpp"
 #include "output/terminal.hpp"
 #include "process/signals.hpp"
@@ -126,7 +125,6 @@ int publish_lines(const Args &args)
     StdinLines input(message_max);
     debros::Reached all{};
     std::uint64_t messages = 0;
-    DoneSoFar so_far;
     for (std::vector<std::string> lines; input.next(lines, posts_max, message_max);) {
         std::vector<debros::Post> posts(lines.size(), like);
         for (std::size_t i = 0; i < lines.size(); i++) {
@@ -136,7 +134,7 @@ int publish_lines(const Args &args)
         all.subscribers += reached.subscribers;
         all.peers += reached.peers;
         messages += posts.size();
-        so_far.set("published " + plural(messages, "line"));
+        set_done_so_far("published " + plural(messages, "line"));
     }
     tell(args, all, messages);
     return exit_done;

@@ -99,8 +99,8 @@ int token(const Args &args)
     Sheet record{{"token", "namespace", "peer_id", "roles"},
                  {Value(text), Value(args.ns), Value(debros::http_token_peer(text)),
                   Value(args.roles)}};
-    write_result(format == Format::table ? text + "\n" : render_record(format, record),
-                 "granted the role to " + debros::http_token_peer(text));
+    set_done_so_far("granted the role to " + debros::http_token_peer(text));
+    write_stdout(format == Format::table ? text + "\n" : render_record(format, record));
     return exit_done;
 }
 

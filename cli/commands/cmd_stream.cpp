@@ -2,7 +2,6 @@
 #include "commands/commands.hpp"
 #include "errors.hpp"
 #include "files.hpp"
-#include "output/done_so_far.hpp"
 #include "output/output.hpp"
 #include "output/terminal.hpp"
 #include "process/signals.hpp"
@@ -256,7 +255,6 @@ int append_lines(const Args &args)
     StdinLines input(DEBROS_STREAM_PAYLOAD_MAX);
     debros::Appended last;
     std::uint64_t n = 0;
-    DoneSoFar so_far;
     for (List batch;
          input.next(batch, DEBROS_STREAM_BATCH_MAX, DEBROS_STREAM_PAYLOAD_MAX);) {
         std::vector<debros::StreamPost> posts(batch.size(), {"", args.topic});
@@ -265,7 +263,7 @@ int append_lines(const Args &args)
         }
         last = client.streams.append_many(args.stream, std::move(posts)).get();
         n += batch.size();
-        so_far.set("appended " + plural(n, "line"));
+        set_done_so_far("appended " + plural(n, "line"));
     }
     return tell_appended(client, last, n);
 }

@@ -19,6 +19,8 @@ namespace cli
 namespace
 {
 
+std::string done_so_far;
+
 // The shortest of %.15g, %.16g and %.17g that gives the same number when it is read
 // again.
 std::string real_text(double real)
@@ -268,27 +270,35 @@ Sheet sheet_of(const std::vector<debros::Grant> &grants)
     return sheet;
 }
 
-void write_stdout(const std::string &text)
+void set_done_so_far(std::string text)
 {
-    write_result(text, "");
+    done_so_far = std::move(text);
 }
 
-void write_result(const std::string &text, const std::string &done)
+bool tell_done_so_far()
+{
+    if (!done_so_far.empty()) {
+        std::cerr << done_so_far << " before this error:\n";
+    }
+    return !done_so_far.empty();
+}
+
+void write_stdout(const std::string &text)
 {
     std::string safe = stdout_is_terminal() ? escaped(text) : "";
     const std::string &out = stdout_is_terminal() ? safe : text;
     if (std::fwrite(out.data(), 1, out.size(), stdout) != out.size() ||
         std::fflush(stdout) != 0) {
         int number = errno;
-        if (!done.empty()) {
-            std::cerr << "debros: " << done << ", but cannot print the result\n";
-        }
+        std::string why = std::string("writing to stdout: ") + std::strerror(number);
         if (number == EPIPE) { // `debros ... | head`: the reader needs no more
+            if (tell_done_so_far()) {
+                std::cerr << "debros: " << why << "\n";
+            }
             std::signal(SIGPIPE, SIG_DFL);
             std::raise(SIGPIPE);
         }
-        throw Failure(exit_failed,
-                      std::string("writing to stdout: ") + std::strerror(number));
+        throw Failure(exit_failed, why);
     }
 }
 

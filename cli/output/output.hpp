@@ -97,9 +97,12 @@ Sheet sheet_of(const std::vector<debros::Grant> &grants);
 // Writes everything, or throws Failure. A terminal gets no control characters
 // (terminal.hpp).
 void write_stdout(const std::string &text);
-// For the result of a change that must not be repeated. If it cannot be written, stderr
-// gets `done`, such as "added 1".
-void write_result(const std::string &text, const std::string &done);
+
+// A command can fail after a change, and its error does not tell that. `text` is for
+// example "deleted 1000 keys".
+void set_done_so_far(std::string text);
+// Before an error message: prints that text on stderr. False: there is none.
+bool tell_done_so_far();
 
 // Tables align such a cell to the right.
 bool is_number(const Cell &cell);

@@ -3,11 +3,12 @@ import glob
 import os
 import signal
 import socket
+import subprocess
 import tempfile
 import time
 import unittest
 
-from harness import ClusterCase, FolderCase, Process, run
+from harness import DEBROS, ClusterCase, FolderCase, Process, environment, run
 
 
 class Unreachable(FolderCase):
@@ -250,6 +251,19 @@ class Sql(ClusterCase):
         self.fails(to_full_disk("kv", "add", "job", "2"), 1, "added 2")
         self.fails(to_full_disk("kv", "take", "job"), 1, "took and deleted the key")
         self.fails(to_full_disk("ns", "token", "default", "reader"), 1, "granted the role to")
+
+    def test_a_result_for_a_closed_pipe(self):
+        def to_closed_pipe(*words):
+            reader, writer = os.pipe()
+            os.close(reader)
+            with open(writer, "wb") as pipe:
+                done = subprocess.run([DEBROS, *words, "--node", self.cluster.dir(1)], timeout=30,
+                                      env=environment(), stdout=pipe, stderr=subprocess.PIPE)
+            self.assertEqual(done.returncode, -signal.SIGPIPE, done.stderr)
+            return done.stderr
+
+        self.assertIn(b"added 2", to_closed_pipe("kv", "add", "piped", "2"))
+        self.assertEqual(to_closed_pipe("kv", "get", "piped"), b"")
 
     def test_a_limit_for_files_leaves_no_copy(self):
         self.query("CREATE TABLE IF NOT EXISTS large AS SELECT zeroblob(500000)")
