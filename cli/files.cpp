@@ -121,21 +121,12 @@ void refuse_to_replace_state(const std::string &path)
         throw Failure(exit_conflict,
                       path + " is a key, which is never replaced: use another name");
     }
-    if (dbr_node_file_refuse(path.c_str(), &detail) != 0) {
+    auto resolved =
+        std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error);
+    if (dbr_node_file_refuse(path.c_str(), &detail) != 0 ||
+        (!resolved.empty() &&
+         dbr_node_file_refuse_new(path.c_str(), resolved.c_str(), &detail) != 0)) {
         throw Failure(exit_conflict, detail.text);
-    }
-    // The program also follows links, and puts no new file there.
-    auto whole = std::filesystem::absolute(path, error);
-    for (auto at = std::filesystem::weakly_canonical(whole, error);
-         at.has_relative_path(); at = at.parent_path()) {
-        std::string name = at.filename().string();
-        if ((name == "db" || name == "log" || name == "groups" || name == "tmp" ||
-             name == "image" || name == "cluster.json") &&
-            std::filesystem::exists(at.parent_path() / "cluster.json", error) &&
-            std::filesystem::exists(at.parent_path() / "db/_system.db", error)) {
-            throw Failure(exit_conflict,
-                          path + " is among the files of a node: use another folder");
-        }
     }
 }
 

@@ -7,13 +7,21 @@
 #include "base/detail.h"
 #include "files/user_file.h"
 
-static bool is_state(const char *name)
+static const struct entry {
+    const char *name;
+    bool has_state; /* or copies of it: no file is replaced there */
+    bool is_in_use; /* by a running node: the program adds no file there */
+} entries[] = {
+    {"cluster.json", true, true}, {"db", true, true},        {"log", true, true},
+    {"groups", true, true},       {"differed", true, false}, {"forked", true, false},
+    {"tmp", false, true},         {"image", false, true},
+};
+
+static bool is_guarded(const char *name, bool is_new)
 {
-    static const char *const names[] = {"cluster.json", "db",       "log",
-                                        "groups",       "differed", "forked"};
-    for (size_t i = 0; i < DBR_COUNT(names); i++) {
-        if (strcmp(name, names[i]) == 0) {
-            return true;
+    for (size_t i = 0; i < DBR_COUNT(entries); i++) {
+        if (strcmp(name, entries[i].name) == 0) {
+            return is_new ? entries[i].is_in_use : entries[i].has_state;
         }
     }
     return false;
@@ -27,10 +35,10 @@ static bool has(const char *folder, const char *name)
     return (size_t)len < sizeof(path) && dbr_user_file_find(path) == 0;
 }
 
-int dbr_node_file_refuse(const char *path, debros_detail *detail)
+static int refuse(const char *path, const char *place, bool is_new, debros_detail *detail)
 {
     char at[DBR_USER_PATH_MAX];
-    if (dbr_user_file_find(path) != 0 || dbr_user_file_absolute(at, path) != 0) {
+    if (dbr_user_file_absolute(at, place) != 0) {
         return 0;
     }
     for (size_t len = strlen(at); len > 0;) {
@@ -38,7 +46,7 @@ int dbr_node_file_refuse(const char *path, debros_detail *detail)
         if (strcmp(name, "..") == 0) {
             break; /* the path has left the folder before it */
         }
-        bool is_suspect = is_state(name);
+        bool is_suspect = is_guarded(name, is_new);
         len = (size_t)(name - at);
         at[len] = '\0';
         if (is_suspect && has(at, "cluster.json") && has(at, "db/_system.db")) {
@@ -49,4 +57,15 @@ int dbr_node_file_refuse(const char *path, debros_detail *detail)
         at[len > 0 ? --len : 0] = '\0';
     }
     return 0;
+}
+
+int dbr_node_file_refuse(const char *path, debros_detail *detail)
+{
+    return dbr_user_file_find(path) == 0 ? refuse(path, path, false, detail) : 0;
+}
+
+int dbr_node_file_refuse_new(const char *path, const char *resolved,
+                             debros_detail *detail)
+{
+    return refuse(path, resolved, true, detail);
 }

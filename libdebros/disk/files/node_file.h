@@ -7,5 +7,9 @@
 /* Before a file is replaced. EEXISTS: it is a part of a node's state, or a copy that the
  * node has kept. Links are not resolved, so db/ may be a link to another disk. */
 int dbr_node_file_refuse(const char *path, debros_detail *detail);
+/* The program is stricter. EEXISTS: a running node uses this place, whether or not a file
+ * is there. `resolved` is `path` without links. */
+int dbr_node_file_refuse_new(const char *path, const char *resolved,
+                             debros_detail *detail);
 
 #endif
