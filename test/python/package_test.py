@@ -146,6 +146,7 @@ class Blocking(unittest.TestCase):
             (moment, "2024-01-31 12:30:15.250000"), (moment.date(), "2024-01-31"),
             (moment.time(), "12:30:15.250000"), (decimal.Decimal("1.10"), "1.10"),
             (uuid.UUID(int=10), "0" * 31 + "a"), (enum.IntEnum("N", "one").one, 1),
+            (enum.Enum("Rate", {"low": "0.07"}, type=decimal.Decimal).low, "0.07"),
             (memoryview(b"abc"), b"abc"), (array.array("B", b"abc"), b"abc"))
         refused = (
             (array.array("d", [1]), "tobytes"), (memoryview(array.array("i", [1])), "tobytes"),
@@ -173,11 +174,25 @@ class Blocking(unittest.TestCase):
             for value, expected in stored:
                 self.assertEqual(db.fetch_value("SELECT ?", (value,)), expected)
             for value in (np.array([1, 2]), np.array([1.5]), np.array([1], np.uint8),
-                          np.timedelta64(5, "s"), np.complex64(1), pd.Series([1])):
+                          np.timedelta64(5, "s"), np.complex64(1), pd.Series([1]),
+                          np.ma.array(5, mask=True), np.array(np.datetime64("2024"))):
                 with self.assertRaisesRegex(TypeError, "which SQL does not have: use|for a blob"):
                     db.execute("SELECT ?", (value,))
-            with self.assertRaisesRegex(TypeError, "str()"):
-                db.kv.put("number", np.int64(5))
+            for value in (np.int64(5), np.datetime64("2024"), np.timedelta64(5, "s"),
+                          np.array(["a"], object)):
+                with self.assertRaisesRegex(TypeError, "str()"):
+                    db.kv.put("number", value)
+                with self.assertRaisesRegex(TypeError, "str()"), db.kv.transaction() as tx:
+                    tx.put("number", value)
+            with self.assertWarnsRegex(UserWarning, r"astype\('datetime64\[us"):
+                self.assertEqual(db.fetch_value("SELECT ?", (np.datetime64("2024-01-31", "ns"),)),
+                                 "2024-01-31 00:00:00.000000000")
+            if np.finfo(np.longdouble).maxexp > 1024:
+                self.assertRaises(OverflowError, db.execute, "SELECT ?", (np.longdouble("1e400"),))
+            frame = pd.DataFrame({"b": [1], "a": [2]})
+            for sql, expected in ((":a, :b", (2, 1)), ("?, ?", (1, 2)), (":x, :y", (1, 2))):
+                self.assertEqual(db.fetch_one(f"SELECT {sql}", frame.iloc[0]), expected)
+            self.assertRaisesRegex(TypeError, "itertuples", db.execute, "SELECT ?, ?", frame)
 
     def test_an_empty_list_does_nothing(self):
         with self.connect() as db:

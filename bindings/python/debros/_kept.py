@@ -40,7 +40,9 @@ def kept_data(data: T) -> T | bytes:
         view = memoryview(data)  # type: ignore[arg-type]
     except (TypeError, ValueError):
         return data
-    return view.tobytes() if view.ndim > 0 and view.c_contiguous else data
+    is_time = getattr(getattr(data, "dtype", None), "kind", "") in ("m", "M")  # of numpy
+    has_bytes = view.ndim > 0 and view.format != "O" and not is_time  # "O": addresses
+    return view.tobytes() if has_bytes and view.c_contiguous else data
 
 
 def kept_message(message: tuple[str, T]) -> tuple[str, T | bytes, None]:
@@ -55,7 +57,7 @@ def _kept_value(value: Any) -> Any:
     if value is None or isinstance(value, (str, int, float, bytes)):
         return value
     try:
-        return bytes(value) if isinstance(value, bytearray) else _kept_value(adapt(value))
+        return kept_data(value) if isinstance(value, bytearray) else _kept_value(adapt(value))
     except Exception:
         return value
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import itertools
+import math
 import operator
 import os
 import re
@@ -103,6 +104,19 @@ class _Named(list[Any]):
     names: list[str]
 
 
+def _has_labels(sql: str, params: Any) -> bool:
+    """Whether it is a Series of pandas, whose labels are the names of the parameters."""
+    pandas = sys.modules.get("pandas")
+    frame, series = (getattr(pandas, name, ()) for name in ("DataFrame", "Series"))
+    is_series = isinstance(params, series)
+    if isinstance(params, frame):  # it would give its labels
+        raise TypeError("the parameters are a DataFrame: use executemany() and itertuples()")
+    if not is_series:
+        return False
+    names = {name[1:] for name in _names[sql]}
+    return len(names) == len(params) and names == {*params.index}
+
+
 def in_order(sql: str, params: Params, row: int = 0) -> Sequence[Any]:
     """Puts named parameters (:name, @name, $name) in the order in which SQLite numbers them.
 
@@ -110,16 +124,16 @@ def in_order(sql: str, params: Params, row: int = 0) -> Sequence[Any]:
     """
     if type(params) in (tuple, list):
         return params  # type: ignore[return-value]
-    if not isinstance(params, Mapping):
+    if not isinstance(params, Mapping) and not _has_labels(sql, params):
         if isinstance(params, (set, frozenset)) and len(params) > 1:  # IN (?, ?) still works
             warnings.warn("a set binds its parameters in any order: use a tuple", stacklevel=3)
         return params
-    names = _names[sql]
+    names, given = _names[sql], cast("Mapping[str, Any]", params)
     for name in names:
-        if name[1:] not in params:
+        if name[1:] not in given:
             where = f"row {row}: " if row else ""
             raise InvalidError(f"{where}there is no value for the parameter {name}")
-    values = _Named(params[name[1:]] for name in names)
+    values = _Named(given[name[1:]] for name in names)
     values.names = names
     return values
 
@@ -144,6 +158,10 @@ def blame(error: BaseException, params: object, index: int, noun: str, number: i
         error.add_note(f"It is about {where}.")
 
 
+_LONGER_TEXT = (
+    "a datetime64[ns] is stored with nine digits after its seconds, so it is not equal to a "
+    "datetime of the same moment: use its astype('datetime64[us]')"
+)
 _ONE_FOR_EACH = "write a ? for each of its values, or json.dumps() for JSON"
 _HINTS = {
     "array.array": "for a blob use its tobytes()",
@@ -175,6 +193,14 @@ def _refuse(value: object) -> TypeError:
     return TypeError(f"a parameter is of the type {names[0]}, which SQL does not have: {hint}")
 
 
+def as_integer(value: Any) -> int | None:
+    """Converts an integer of any class; None: it is no integer."""
+    if hasattr(type(value), "__index__"):
+        with contextlib.suppress(TypeError):  # arrays of numpy
+            return operator.index(value)
+    return None
+
+
 @singledispatch
 def adapt(value: Any) -> float | int | str | bytes | None:
     """Converts a parameter that is not None, int, float, str or bytes.
@@ -183,10 +209,11 @@ def adapt(value: Any) -> float | int | str | bytes | None:
     sqlite3. A Decimal becomes its digits, and a UUID 32 hexadecimal digits, as in Django and
     SQLAlchemy. TypeError: there is no matching SQL type.
     """
-    if hasattr(type(value), "__index__"):  # integers of numpy
-        with contextlib.suppress(TypeError):  # arrays of numpy
-            return operator.index(value)
     numpy, pandas = sys.modules.get("numpy"), sys.modules.get("pandas")
+    if (number := as_integer(value)) is not None:
+        if (masks := sys.modules.get("numpy.ma")) and masks.is_masked(value):
+            raise _refuse(value)
+        return number
     if numpy is not None and isinstance(value, numpy.generic):
         return _adapt_numpy(value)
     if value is getattr(pandas, "NA", None):
@@ -207,7 +234,7 @@ def _(value: date | time) -> str:
 
 @adapt.register
 def _(value: Decimal) -> str:
-    return str(value)
+    return str(Decimal(value) if isinstance(value, Enum) else value)
 
 
 @adapt.register
@@ -221,12 +248,17 @@ def _adapt_numpy(value: Any) -> float | int | str | None:
     if kind == "b":
         return int(value)
     if kind == "f":
-        return float(value)
+        if math.isinf(number := float(value)) and value != number:
+            raise OverflowError(f"a parameter is {value!s}, which is not a 64-bit float")
+        return number
     if kind != "M":
         raise _refuse(value)
     moment = value.item()
     if isinstance(moment, int):  # too exact for a datetime
-        return str(value).replace("T", " ")
+        text = str(value).replace("T", " ")
+        if "." in text and text.endswith("000"):  # stored rows have these zeros
+            warnings.warn(_LONGER_TEXT, stacklevel=2)
+        return text
     return None if moment is None else cast(str, adapt(moment))
 
 
@@ -234,7 +266,7 @@ def _adapt_bytes(value: Any) -> bytes:
     """Converts an object that shares its memory, if this contains bytes, not numbers."""
     try:
         view = memoryview(value)
-    except TypeError:
+    except (TypeError, ValueError):
         raise _refuse(value) from None
     is_bytes = view.ndim == 1 and view.format in ("B", "b", "c")
     if not is_bytes or "numpy.ndarray" in map(_name, type(value).__mro__):

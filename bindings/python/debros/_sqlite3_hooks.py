@@ -6,7 +6,7 @@ import copy
 import re
 import sqlite3
 import warnings
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 from ._sql import PLAIN
@@ -34,7 +34,11 @@ def _adapted(value: Any) -> Any:
 
 def adapted(values: Sequence[Any]) -> Sequence[Any]:
     """Applies what sqlite3.register_adapter() has got."""
-    if not isinstance(values, (tuple, list)) or PLAIN.issuperset(map(type, values)):
+    if not isinstance(values, (tuple, list)):
+        if isinstance(values, (str, bytes)) or not isinstance(values, Iterable):
+            return values
+        values = [*values]
+    if PLAIN.issuperset(map(type, values)):
         return values
     result = copy.copy(values) if isinstance(values, list) else []  # a list may have names
     result[:] = [value if type(value) in PLAIN else _adapted(value) for value in values]
