@@ -1,4 +1,5 @@
 """debros.dbapi, as PEP 249 describes it and as pandas uses it."""
+import collections
 import sqlite3
 import unittest
 import warnings
@@ -137,6 +138,22 @@ class Dbapi(unittest.TestCase):
                 dbapi.Binary(b"a")))
             self.assertEqual(cursor.fetchone(),
                              ("2024-01-02", "03:04:05", "2024-01-02 03:04:05", b"a"))
+
+    def test_binary_takes_no_number(self):
+        for wrong in (5, 0, True, {}, {1}, "a"):
+            self.assertRaises(TypeError, dbapi.Binary, wrong)
+        for args in ((b"a",), (bytearray(b"a"),), (memoryview(b"ab")[::2],), ([97],), ("a", "ascii")):
+            self.assertEqual((made := dbapi.Binary(*args), type(made)), (b"a", bytes))
+        self.assertIsInstance(b"a", dbapi.Binary)
+
+    def test_adapters_work_in_each_kind_of_sequence(self):
+        class Own(str):
+            def __conform__(self, protocol):
+                return "adapted"
+        with dbapi.connect(package_test.folder) as connection:
+            for kind in (tuple, list, collections.deque, iter):
+                self.assertEqual(connection.execute("SELECT ?", kind([Own()])).fetchall(),
+                                 [("adapted",)])
 
     @package_test.with_pandas
     def test_pandas_reads_a_query(self):

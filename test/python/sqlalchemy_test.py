@@ -11,6 +11,7 @@ import types
 import unittest
 from collections.abc import Iterator
 
+import debros
 import package_test
 import sqlalchemy as sa
 from debros.sqlalchemy import is_conflict, run_transaction, run_transaction_async
@@ -128,6 +129,47 @@ class Blocking(Bank, unittest.TestCase):
         self.assertRaises(sa.exc.PendingRollbackError, run_transaction, engine, in_the_middle)
         run_transaction(engine, at_first)
         self.assert_stored([11])
+
+    def test_a_function_that_returns_after_a_rollback_is_told_of_its_writes(self):
+        def work(scope):
+            scope.execute(sa.insert(Account).values(money=2))
+            with contextlib.suppress(sa.exc.IntegrityError):
+                scope.execute(sa.text("INSERT OR ROLLBACK INTO account VALUES (1, 0)"))
+            return scope.scalar(sa.select(sa.func.count(Account.id)))
+
+        async def with_asyncio():
+            engine = create_async_engine(self.url)
+            await run_transaction_async(engine, lambda scope: scope.run_sync(work))
+            await engine.dispose()
+        for source in (self.engine, orm.sessionmaker(self.engine)):
+            with self.assertWarnsRegex(RuntimeWarning, "rolled back.*UNIQUE") as caught:
+                self.assertEqual(run_transaction(source, work), 1)
+            self.assertEqual(caught.filename, __file__)
+        with self.assertWarnsRegex(RuntimeWarning, "rolled back"):
+            asyncio.run(with_asyncio())
+        self.assert_stored([0])
+
+    def test_a_number_is_no_blob(self):
+        with self.engine.connect() as connection:
+            for value in (5, True, {}, "a"):
+                with self.assertRaises(sa.exc.StatementError):
+                    connection.execute(sa.select(sa.literal(value, sa.LargeBinary)))
+
+    def test_the_namespace_of_the_url_comes_before_that_of_a_node(self):
+        async def with_asyncio(url):
+            async with debros.connect(package_test.folder) as db:
+                node = db.namespace(self.other.name)
+                engine = create_async_engine(url, connect_args={"node": node})
+                found = await run_transaction_async(engine, lambda c: c.run_sync(has_cards))
+                await engine.dispose()
+            return found
+
+        def has_cards(connection):
+            return sa.inspect(connection).has_table("card")
+        for url, expected in (("debros://", True), ("debros://?namespace=default", False)):
+            engine = sa.create_engine(url, connect_args={"node": self.other})
+            self.addCleanup(engine.dispose)
+            self.assertEqual([has_cards(engine), asyncio.run(with_asyncio(url))], [expected] * 2)
 
     def test_a_conflict_after_its_own_commit_does_not_run_it_again(self) -> None:
         def hook(_: orm.Session) -> None:
@@ -460,6 +502,62 @@ class Schemas(Bank, unittest.TestCase):
         self.assertEqual(run("SELECT /* ' */ 'a''shop.b', money FROM SHOP . [account]").all(),
                          [("a'shop.b", 5)])
         self.assertRaises(sa.exc.OperationalError, run, "SELECT shop.id FROM account AS shop")
+
+    def test_a_trigger_and_a_view_use_the_tables_of_their_schema_as_in_sqlite(self):
+        oracle = self.enterContext(sa.create_engine("sqlite://").connect())
+        oracle.exec_driver_sql("ATTACH ':memory:' AS shop")
+        queries = (
+            "SELECT t.a FROM t", "SELECT max(a) FROM [T]", "SELECT t.a FROM u, t WHERE u.t = t.a",
+            "SELECT t.a FROM t AS t", "SELECT t.t FROM u t", "SELECT 2 IN t",
+            "SELECT t.b FROM (SELECT a AS b FROM t) AS t", "SELECT a FROM (u JOIN t ON 1, u v)",
+            "SELECT a FROM u JOIN u AS v ON max(1, u.t), t ORDER BY 1, a",
+            "SELECT 2 IS DISTINCT FROM t FROM u GROUP BY 1 + t, t", "SELECT ' FROM t' -- FROM t",
+            "WITH t(a) AS (SELECT t + 1 FROM u) SELECT t.a FROM t",
+            "WITH v AS (SELECT 1), t AS NOT MATERIALIZED (SELECT 7 a) SELECT a FROM t",
+            "SELECT (WITH t(a) AS (SELECT 7) SELECT t.a FROM t) + t.a FROM t",
+            "SELECT a FROM t INDEXED BY i", "SELECT t.a FROM t, json_each('[1]')",
+            "SELECT t.a FROM u v, (u JOIN t)", 'SELECT"t".a FROM"t"ORDER BY 1')
+        writes = (
+            "INSERT INTO t VALUES (new.n) ON CONFLICT DO UPDATE SET a = t.a + 1",
+            "UPDATE OR IGNORE t SET a = t.a + u.t FROM u", "REPLACE INTO `u`(t) SELECT a FROM t",
+            "DELETE FROM u WHERE u.t = 2; UPDATE u SET t = t + 1",
+            "UPDATE t SET a = t.a + (SELECT sum(t.t) FROM u t) + (SELECT count(*) FROM t)")
+        found = []
+        for db in (oracle, self.db):
+            run = db.exec_driver_sql
+            for n, schema in enumerate(("", "shop."), 1):
+                run(f"CREATE TABLE {schema}t AS SELECT {n} AS a")
+                run(f"CREATE TABLE {schema}u AS SELECT {n} AS t")
+                run(f"CREATE UNIQUE INDEX {schema}i ON t(a)")
+            run("CREATE TABLE shop.event(n)")
+            found.append(results := {})
+            for n, query in enumerate(queries):
+                run(f"CREATE VIEW IF NOT EXISTS shop.v{n} AS {query}")
+                results[query] = run(f"SELECT * FROM shop.v{n}").all()
+            for n, write in enumerate(writes, 2):
+                run(f"CREATE TRIGGER shop.w{n} AFTER INSERT ON event "
+                    f"WHEN new.n = {n} AND (SELECT min(a) FROM t) > 1 BEGIN {write}; END")
+                run(f"INSERT INTO shop.event VALUES ({n})")
+                results[write] = [run(f"SELECT * FROM {table}").all()
+                                  for table in ("main.t", "main.u", "shop.t", "shop.u")]
+        self.assertEqual(*found)
+
+    def test_a_trigger_and_a_view_can_leave_their_schema(self):
+        run = self.db.exec_driver_sql
+        run("CREATE TRIGGER shop.copy AFTER UPDATE ON account BEGIN DELETE FROM card; "
+            "UPDATE main.account SET money = main.account.money + new.money; END")
+        run("UPDATE shop.account SET money = 6")
+        run("CREATE VIEW shop.card AS SELECT count(*) FROM card")
+        self.assertEqual(run("SELECT * FROM shop.card").all(), [(0,)])
+        run("UPDATE account SET money = 7")
+        run("CREATE VIEW shop.both AS SELECT account.money, s.money FROM account, shop.account s")
+        self.assertEqual(run("SELECT * FROM shop.both").all(), [(7, 6)])
+        if hasattr(sa, "CreateView"):  # since SQLAlchemy 2.1
+            self.db.execute(sa.CreateView(sa.select(self.plain.c.money), "outer", schema="shop"))
+            self.assertEqual(run("SELECT * FROM shop.outer").all(), [(7,)])
+        run("UPDATE shop.account SET money = 1")
+        self.db.commit()
+        self.assert_stored([8], cards=0)
 
     def test_reflection(self):
         self.db.exec_driver_sql("ALTER TABLE shop.account RENAME TO till")

@@ -6,6 +6,7 @@ import asyncio
 import inspect
 import random
 import time
+import warnings
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Literal, TypeVar
@@ -37,6 +38,18 @@ class Attempt:
     """Then it must not run again."""
     has_stored: bool = False
     """Whether a commit had writes. A session of SQLAlchemy has a commit for each engine."""
+    loss: Exception | None = None
+    """The error that has ended it after a write."""
+
+    def warn_of_loss(self) -> None:
+        """For run_transaction(). No error, because the function may know what it has caught."""
+        if self.loss is not None:
+            warnings.warn(
+                "the function has caught an error that has rolled back its earlier writes "
+                f"({self.loss}): let this error pass, or avoid ON CONFLICT ROLLBACK",
+                RuntimeWarning,
+                stacklevel=3,
+            )
 
 
 def mode_of_attempt(attempt: int, mode: Mode = "optimistic") -> Mode:

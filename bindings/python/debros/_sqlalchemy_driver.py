@@ -192,22 +192,25 @@ class LoopConnection(Connection):
         return super()._database()
 
 
-def connect(node: Any = None, *, namespace: str = "default", **settings: Any) -> Connection:
+def connect(node: Any = None, *, namespace: str | None = None, **settings: Any) -> Connection:
     if isinstance(node, Namespace):
-        return Connection(_borrow(node, namespace), lambda: None, autocommit=False)
+        return Connection(_choose(node, namespace), lambda: None, autocommit=False)
     client = _call(_open.connect(node, **settings).open)
-    return Connection(client.namespace(namespace), client.close, autocommit=False)
+    return Connection(_choose(client, namespace), client.close, autocommit=False)
 
 
 def connect_async(
-    node: Any = None, *, namespace: str = "default", **settings: Any
+    node: Any = None, *, namespace: str | None = None, **settings: Any
 ) -> Connection:
     if isinstance(node, AsyncNamespace):
-        return LoopConnection(_borrow(node, namespace), lambda: None)
+        return LoopConnection(_choose(node, namespace), lambda: None)
     client = _call(_await, _open.connect(node, **settings))
-    return LoopConnection(client.namespace(namespace), client._native.close)
+    return LoopConnection(_choose(client, namespace), client._native.close)
 
 
-def _borrow(node: Any, namespace: str) -> Any:
-    """Uses an open connection or namespace of the program, which also closes it."""
-    return node if namespace == "default" else node.namespace(namespace)
+def _choose(node: Any, namespace: str | None) -> Any:
+    """The namespace that the URL names, or else that of an open connection or namespace."""
+    if namespace is None or namespace == node.name:
+        return node
+    kind = Namespace if isinstance(node, Namespace) else AsyncNamespace
+    return kind(node._native, namespace)

@@ -19,7 +19,7 @@ import threading
 import time
 import warnings
 import weakref
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import date as Date  # noqa: N812  the names are the standard's
 from datetime import datetime as Timestamp  # noqa: N812
 from datetime import time as Time  # noqa: N812
@@ -38,7 +38,7 @@ from ._retry import Attempt, Mode
 from ._secret import Key, hide_secrets
 from ._session import Session, Text, parse
 from ._settings import REQUEST_TIMEOUT, ClientSettings
-from ._sql import Params, in_order
+from ._sql import Params, as_integer, in_order
 from ._sqlite3_hooks import ERROR_NAMES, Functions, adapted, convert
 from ._values import Row, Rows
 
@@ -202,7 +202,25 @@ BINARY = _Kind("BLOB", "BINARY")
 NUMBER = _Kind("INT", "REAL", "FLOA", "DOUB", "NUM", "DEC")
 DATETIME = _Kind("DATE", "TIME")
 ROWID = _Kind("ROWID")
-Binary = bytes
+
+
+class _LikeBytes(type):
+    def __instancecheck__(cls, value: object) -> bool:
+        return isinstance(value, bytes) if cls is Binary else super().__instancecheck__(value)
+
+
+class Binary(bytes, metaclass=_LikeBytes):
+    """Like bytes(), but it makes no zeros of a number, and takes no dict or set."""
+
+    def __new__(cls, source: Any = b"", *args: Any, **options: Any) -> Any:
+        """Returns plain bytes."""
+        if not hasattr(source, "__bytes__") and (
+            as_integer(source) is not None or isinstance(source, Mapping | set | frozenset)
+        ):
+            raise ParameterTypeError(
+                f"a blob is of the type {type(source).__name__}: use bytes"
+            )
+        return bytes.__new__(bytes if cls is Binary else cls, source, *args, **options)
 
 
 def DateFromTicks(ticks: float) -> Date:  # noqa: N802
@@ -418,6 +436,7 @@ class Connection:
         self._machine = self._session.machine
         self._attempt: Attempt | None = None  # of the transaction, or of the next one
         self._has_only_read = True  # in the transaction, and without the lease
+        self._has_changes = False  # a write has succeeded in the transaction
         self._wants_lease = False  # for the next statement
         self._timeout = 0.0  # of statements; 0: request_timeout
         self._tx_timeout = 0.0  # of a migration in the transaction: later calls replay it
@@ -574,12 +593,17 @@ class Connection:
         try:
             run = self._machine.run(text.native, wants_id, for_update)
             result = self._session.drive(run, values, self._tx_timeout, is_many)
-        except BaseException:
-            if not self.in_transaction:
+        except BaseException as error:
+            if self.in_transaction:
+                self._has_changes |= is_many  # its first rows stay
+            else:
+                if self._attempt and self._has_changes and isinstance(error, _errors.Error):
+                    self._attempt.loss = error
                 self._leave()
             raise
         self._wants_lease = self._has_written = False
         if text.writes:
+            self._has_changes = True
             self._unsaved.has_writes = self._warns_of_lost_writes
             if not text.changes_rows:
                 self._holds_schema |= self._lasts_at_once(text) and self._machine.is_implicit
@@ -796,7 +820,7 @@ class Connection:
     def _leave(self) -> None:
         """Forgets the transaction. If it is still open, it is rolled back."""
         self._attempt = None
-        self._has_written = self._wants_lease = self._holds_schema = False
+        self._has_written = self._has_changes = self._wants_lease = self._holds_schema = False
         self._tx_timeout, self._has_only_read = 0.0, True
         self._unsaved.has_writes = False
         self._session.roll_back()

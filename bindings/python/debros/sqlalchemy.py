@@ -331,14 +331,15 @@ class Dialect(SchemaDialect):
         self, cursor: Any, statement: str, parameters: Any, context: Any = None
     ) -> None:
         """Runs one statement."""
-        statement = self._stored(statement)
         words = first_words(statement, 2)
         is_ddl = words[:1] in _DDL
         lastrowid, for_update = _needs_lastrowid(context), _is_for_update(context)
         if not (is_ddl or _is_of_alembic(context)):
+            statement = self._stored(statement, cursor, context)
             cursor.execute(statement, parameters, lastrowid=lastrowid, for_update=for_update)
             return
         with self._timed(cursor, context, is_ddl), _checked(cursor, words):
+            statement = self._stored(statement, cursor, context)
             cursor.execute(statement, parameters, lastrowid=lastrowid, for_update=for_update)
 
     def do_execute_no_params(self, cursor: Any, statement: str, context: Any = None) -> None:
@@ -350,7 +351,7 @@ class Dialect(SchemaDialect):
     ) -> None:
         """Runs one statement for each row of parameters."""
         with self._timed(cursor, context, is_ddl=False):
-            cursor.executemany(self._stored(statement), parameters)
+            cursor.executemany(self._stored(statement, cursor, context), parameters)
 
 
 class AsyncDialect(Dialect):
@@ -412,15 +413,16 @@ def _joins(session: orm.Session) -> bool:
 class _Attempts:
     """The attempts of one function."""
 
-    _last: Attempt | None = None
+    def __init__(self) -> None:
+        self.begin(1)
 
     def begin(self, number: int) -> Attempt:
-        self._last = Attempt(mode_of_attempt(number))
-        return self._last
+        self.last = Attempt(mode_of_attempt(number))
+        return self.last
 
     def can_repeat(self, error: Exception) -> bool:
         """After the commit, a conflict is that of another transaction, as in a hook."""
-        return is_conflict(error) and not (self._last and self._last.is_committed)
+        return is_conflict(error) and not self.last.is_committed
 
 
 def _warn_not_serializable(advice: str) -> None:
@@ -496,7 +498,9 @@ def run_transaction(
         ):
             return finished(work(scope))
 
-    return Retry.run(once, made.can_repeat, attempts)
+    result = Retry.run(once, made.can_repeat, attempts)
+    made.last.warn_of_loss()
+    return result
 
 
 async def run_transaction_async(
@@ -514,4 +518,6 @@ async def run_transaction_async(
                 with _attempt(scope, made.begin(number), after):
                     return finished(await work(scope))
 
-    return await AsyncRetry.run(once, made.can_repeat, attempts)
+    result = await AsyncRetry.run(once, made.can_repeat, attempts)
+    made.last.warn_of_loss()
+    return result
