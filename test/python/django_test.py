@@ -2,6 +2,7 @@
 import installed  # isort: skip
 
 import contextlib
+import functools
 import hashlib
 import itertools
 import os
@@ -62,6 +63,14 @@ class Race(models.Model):
 
     class Meta:
         app_label = "shop"
+
+
+class Report(models.Model):  # its table has no such id
+    missing = models.AutoField(primary_key=True)
+    stock = models.IntegerField()
+
+    class Meta:
+        app_label, db_table, managed = "reports", Product._meta.db_table, False
 
 
 def setUpModule():
@@ -258,8 +267,15 @@ class Backend(unittest.TestCase):
         n = functions.Cast(functions.Ceil(functions.Random() * 3), models.IntegerField())
         hour = functions.Cast(functions.Concat(Value("2024-01-01 0"), n, Value(":00:00"),
                                                output_field=TEXT), models.DateTimeField())
+        start, step = datetime(2024, 1, 1, tzinfo=UTC), timedelta(milliseconds=700)
+        steps = models.ExpressionWrapper(n * step, models.DurationField())
+        Product.objects.update(at=start)
         for expression, expected in (
             (n.bitxor(5), {4, 7, 6}),
+            (F("at") + steps, {start + i * step for i in (1, 2, 3)}),
+            (models.ExpressionWrapper(F("at") + n * step - step, models.DateTimeField()),
+             {start + i * step for i in (0, 1, 2)}),
+            (F("at") + steps - F("at"), {i * step for i in (1, 2, 3)}),
             (functions.RPad(Value("a"), n * 2, Value("x")), {"ax", "axxx", "axxxxx"}),
             (functions.LPad(Value("a"), n * 2, Value("x")), {"xa", "xxxa", "xxxxxa"}),
             (functions.LPad(functions.Left(Value("abc"), n), 4, Value("xy")),
@@ -271,6 +287,13 @@ class Backend(unittest.TestCase):
                 self.assertEqual({*rows.values_list("it", flat=True)}, expected)
                 own = models.Subquery(rows.filter(id=models.OuterRef("id")).values("it"))
                 self.assertEqual({*Product.objects.values_list(own, flat=True)}, expected)
+        self.assertEqual({*Report.objects.values_list(n.bitxor(F("stock") + 2), flat=True)}, {4, 7, 6})
+        self.assertEqual({it for _, it in Report.objects.values_list("stock", n.bitxor(5))}, {4, 7, 6})
+        ends = {"min": models.Min(n.bitxor(5)), "max": models.Max(n.bitxor(5))}
+        names = Product.objects.values("name")
+        for rows in (Product.objects.all()[:199], names.distinct(), names.union(names),
+                     Product.objects.annotate(n=models.Count("at"))[:199]):
+            self.assertEqual(rows.aggregate(**ends), {"min": 4, "max": 7})
         for write in (lambda: Product.objects.update(stock=n.bitxor(5)),
                       lambda: Product.objects.bulk_create(
                           Product(name=-i, stock=n.bitxor(5)) for i in range(1, 99))):
@@ -280,20 +303,20 @@ class Backend(unittest.TestCase):
     def test_a_random_argument_where_no_subquery_works(self):
         Product.objects.create(name="mug")
         two = functions.Cast(functions.Random(), models.IntegerField()) + 2
-        self.assertEqual(Product.objects.aggregate(it=models.Count("*").bitxor(two)), {"it": 0})
+        warns = functools.partial(self.assertWarnsRegex, UserWarning, "several times")
+        with warns():
+            self.assertEqual(Product.objects.aggregate(it=models.Count("*").bitxor(two)), {"it": 0})
         place = models.Window(functions.RowNumber()).bitxor(two)
-        self.assertEqual([*Product.objects.values_list(place, flat=True)], [3, 0])
+        with warns():
+            self.assertEqual([*Product.objects.values_list(place, flat=True)], [3, 0])
         code = models.TextField(db_default=functions.LPad(Value("a"), two, Value("0")))
         code.model = Product
-        self.assertNotIn("SELECT", connection.schema_editor().db_default_sql(code)[0])
-
-        class Report(models.Model):  # its table has no such id
-            missing = models.AutoField(primary_key=True)
-
-            class Meta:
-                app_label, db_table, managed = "reports", Product._meta.db_table, False
-
-        self.assertEqual({*Report.objects.values_list(two.bitxor(1), flat=True)}, {3})
+        with warns():
+            self.assertNotIn("SELECT", connection.schema_editor().db_default_sql(code)[0])
+        with warns():
+            self.assertEqual({*Report.objects.values_list(two.bitxor(1), flat=True)}, {3})
+        with warns():
+            self.assertEqual(Report.objects.update(stock=two.bitxor(1)), 2)
 
     def test_padding_is_that_of_django(self):
         for pad, python in ((functions.LPad, _functions._sqlite_lpad),
@@ -341,6 +364,17 @@ class Backend(unittest.TestCase):
                 Product.objects.update(stock=3)
                 run_transaction(work)
                 self.assertEqual(self.stock(), 14)
+
+    def test_a_function_that_returns_after_a_rollback_is_told_of_its_writes(self):
+        def work(first):
+            first()
+            with contextlib.suppress(IntegrityError):
+                connection.cursor().execute(
+                    "INSERT OR ROLLBACK INTO shop_product SELECT * FROM shop_product")
+        run_transaction(lambda: work(Product.objects.count))
+        with self.assertWarnsRegex(RuntimeWarning, "rolled back.*UNIQUE"):
+            run_transaction(lambda: work(lambda: Product.objects.update(stock=0)))
+        self.assertEqual(self.stock(), 3)
 
     def test_a_stale_receipt_writes_nothing_and_does_not_run_again(self):
         self.other.streams.create("orders")

@@ -3,12 +3,18 @@
 from __future__ import annotations
 
 import re
-from typing import Any
+import warnings
+from typing import Any, cast
 
 from django.core.exceptions import FieldError
 from django.db import DatabaseError
 from django.db.models import Func, Value, aggregates, functions
-from django.db.models.expressions import CombinedExpression, DurationExpression, RawSQL
+from django.db.models.expressions import (
+    Col,
+    CombinedExpression,
+    DurationExpression,
+    TemporalSubtraction,
+)
 from django.db.models.functions.datetime import TimezoneMixin
 from django.db.models.sql import Query, compiler
 
@@ -29,6 +35,10 @@ _FUNCTIONS = {
     ("RPAD", 3): f"substr({{0}} || {_PADDING}, 1, {{1}})",
 }
 _RANDOM = re.compile(r"\brandom(?:blob)?\s*\(", re.IGNORECASE)
+_REPEATS = (
+    "this expression computes a Random() several times for one row, or once for all rows: "
+    "store the random value in a column first"
+)
 _ANY_VALUE = getattr(aggregates, "AnyValue", ())  # since Django 6.0
 _OWN_NODES = (Func, CombinedExpression)  # no others need SQL of ours
 # From microseconds since the year 1, which are never negative, to the text of str(datetime).
@@ -158,6 +168,8 @@ def _template(node: Any) -> str | None:
 
 
 class SQLCompiler(compiler.SQLCompiler):
+    _computed: dict[int, str] | None = None  # the columns of _once(), by the id() of a node
+
     def as_sql(self, *args: Any, **options: Any) -> Any:
         """SQLite has no FOR UPDATE, so the cursor learns it from the connection."""
         self.connection._is_for_update |= self.query.select_for_update
@@ -168,61 +180,84 @@ class SQLCompiler(compiler.SQLCompiler):
         return super().execute_sql(*args, **options)
 
     def compile(self, node: Any) -> Any:
+        if self._computed and id(node) in self._computed:
+            return self._computed[id(node)], []
         if not isinstance(node, _OWN_NODES):
             # As in the base class. A query has many columns, so one call less counts.
             return (getattr(node, "as_sqlite", None) or node.as_sql)(self, self.connection)
         if isinstance(node, _ANY_VALUE):
             return node.as_sql(self, self.connection, function="MIN")
-        if (template := _template(node)) is not None:
-            sql, params = fill(template, *map(self.compile, node.get_source_expressions()))
-            sql, params = self._once(node, (sql, params))
-        elif isinstance(node, TimezoneMixin):
-            sql, params = self._once(node, super().compile(node))
-        elif _adds_duration(node):
-            sql, params = self._sum(*_terms(node))
-        elif _subtracts_moments(node):
-            sides = map(self.compile, (node.lhs, node.rhs))
-            sql, params = self.connection.ops.subtract_temporals(_kind(node.lhs), *sides)
-        elif _scales_duration(node):
-            sql, params = self._scaled(node)
-        else:
+        if (plain := self._own(node)) is None:
             return super().compile(node)
+        sql, params = self._once(node, plain)
         return sql, list(params)
 
-    def _column_of_row(self) -> str | None:
+    def _own(self, node: Any) -> Sql | None:
+        """The SQL of a node, which can repeat its arguments; None: Django's own is right."""
+        if (template := _template(node)) is not None:
+            return fill(template, *map(self.compile, node.get_source_expressions()))
+        if isinstance(node, TimezoneMixin | TemporalSubtraction):
+            return cast(Sql, super().compile(node))
+        if _adds_duration(node):
+            return self._sum(*_terms(node))
+        if _subtracts_moments(node):
+            sides = map(self.compile, (node.lhs, node.rhs))
+            return cast(Sql, self.connection.ops.subtract_temporals(_kind(node.lhs), *sides))
+        return self._scaled(node) if _scales_duration(node) else None
+
+    def _column_of_row(self, node: Any) -> str | None:
         """SQLite runs a subquery for each row only if it uses one. None: it cannot be used."""
         if isinstance(self, compiler.SQLInsertCompiler):
             return "NULL"  # each row has its own SQL
         query = self.query
+        if isinstance(self, compiler.SQLAggregateCompiler):
+            inner = query.inner_query.clone().get_compiler(connection=self.connection)
+            inner.setup_query(with_col_aliases=True)
+            return f"subquery.{self.connection.ops.quote_name(inner.select[0][2])}"
         alias = next(iter(query.alias_map), None)
         if not (query.alias_cols and query.alias_refcount.get(alias)):  # as in a db_default
             return None
         meta = query.get_meta().concrete_model._meta
-        if not meta.managed:  # its table can lack the column
-            return None
-        field = meta.local_concrete_fields[0]
-        return str(self.compile(field.get_col(alias))[0])
+        if meta.managed:
+            return str(self.compile(meta.local_concrete_fields[0].get_col(alias))[0])
+        # Its table can lack each column that the query does not use.
+        used = [*node.flatten(), *query.select]
+        if type(self) is SQLCompiler and query.default_cols and not meta.parents:
+            used.append(meta.pk.get_col(alias))
+        own = (one for one in used if isinstance(one, Col) and one.alias == alias)
+        return next((str(self.compile(one)[0]) for one in own), None)
 
     def _once(self, node: Any, plain: Sql) -> Sql:
         """If the `plain` SQL of a node repeats a random argument, a subquery computes that."""
         n_random = len(_RANDOM.findall(plain[0]))
-        # In a subquery, an aggregate or a window would see only one row.
-        if n_random < 2 or node.contains_aggregate or node.contains_over_clause:
+        if n_random < 2:
             return plain
-        sources = [*node.get_source_expressions()]
+        start, steps = _terms(node)
+        sources = (
+            [start, *(step for _, step in steps)] if steps else node.get_source_expressions()
+        )
         parts = [*map(self.compile, sources)]
         counts = [len(_RANDOM.findall(sql)) for sql, _ in parts]
-        if n_random <= sum(counts) or (row := self._column_of_row()) is None:
+        if n_random <= sum(counts):
             return plain
-        columns = ["{1} AS debros_row"]
-        for i in (i for i, count in enumerate(counts) if count):
-            field = sources[i].output_field if _declared_kind(sources[i]) else None
-            sources[i] = RawSQL(f"debros_{i}", (), field)
-            columns.append(f"{{{i + 2}}} AS debros_{i}")
-        steady = node.copy()
-        steady.set_source_expressions(sources)
-        template = f"(SELECT {{0}} FROM (SELECT {', '.join(columns)}))"
-        return fill(template, self.compile(steady), (row, ()), *parts)
+        # In a subquery, an aggregate or a window would see only one row.
+        needs_rows = node.contains_aggregate or node.contains_over_clause
+        if needs_rows or (row := self._column_of_row(node)) is None:
+            warnings.warn(_REPEATS, stacklevel=2)
+            return plain
+        places = [i for i, count in enumerate(counts) if count]
+        columns = ", ".join(f"{{{n}}} AS debros_{i}" for n, i in enumerate(places))
+        before, self._computed = self._computed, {id(sources[i]): f"debros_{i}" for i in places}
+        try:
+            steady = cast(Sql, self._own(node))
+        finally:
+            self._computed = before
+        values = fill(
+            f"SELECT {columns}, {{{len(places)}}} AS debros_row",
+            *(parts[i] for i in places),
+            (row, ()),
+        )
+        return fill("(SELECT {0} FROM {1})", steady, values)
 
     def _scaled(self, node: Any) -> Sql:
         super().compile(node)  # it refuses wrong operators and types

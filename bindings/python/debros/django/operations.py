@@ -57,7 +57,7 @@ _TRUNCATE = {
 
 def fill(template: str, *parts: Sql) -> Sql:
     """Puts an expression in each of {0}, {1} and so on, each time with its parameters."""
-    places = re.findall(r"\{(\d)}", template)
+    places = re.findall(r"\{(\d+)}", template)
     sql = template.replace("%", "%%").format(*(f"({sql})" for sql, _ in parts))
     return sql, tuple(value for place in places for value in parts[int(place)][1])
 
