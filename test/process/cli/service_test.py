@@ -57,7 +57,7 @@ class Service(FolderCase):
 
     def test_only_what_needs_its_owner_is_not_started_again(self):
         (codes,) = re.findall(r"(?m)^RestartPreventExitStatus=(.*)$", read_unit())
-        folder = os.path.join(self.folder, "state")
+        folder = os.path.join(self.folder, "late")
         os.mkdir(folder)
         start = self.started(folder, os.path.join(ROOT, "conf", "node.yaml"))
         done = run(*start)
