@@ -12,6 +12,7 @@ extern "C" {
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
+#include <iostream>
 #include <mutex>
 #include <set>
 
@@ -110,6 +111,17 @@ static void make_parents(const std::string &path)
             throw_errno("cannot create the folder", parent);
         }
         sync_name(parent);
+    }
+}
+
+static void warn_if_root_writes_for_another(const std::string &root)
+{
+    struct stat st = status_of(root);
+    bool is_shared = (st.st_mode & S_IWGRP) != 0 && st.st_gid != 0;
+    if (::geteuid() == 0 && (st.st_uid != 0 || is_shared)) {
+        std::cerr << "debros: warning: root writes into " + root +
+                         ", which another user has. Its archiver cannot write into "
+                         "root's new folders: give them to it with chown or chmod\n";
     }
 }
 
@@ -281,6 +293,7 @@ class Folder final : public Bucket
         std::lock_guard<std::mutex> lock(folders_);
         if (!has_root_) {
             make_parents(root_);
+            warn_if_root_writes_for_another(root_);
             has_root_ = true;
         } else if (!exists(root_)) {
             // A new one would lack the older objects, and may be on the wrong disk.

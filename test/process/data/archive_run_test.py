@@ -4,6 +4,7 @@
 # mypy: allow-untyped-calls, no-warn-return-any
 import contextlib
 import json
+import os
 import re
 import shutil
 import sqlite3
@@ -82,6 +83,25 @@ class Run(FolderCase):
         self.assertIn("URL is wrong", self.once(f"{self.bucket}-2", "--key", self.key).stderr)
         self.must("ns", "set", "*", "archived_until=")
         self.assertNotIn("warning", self.once(f"{self.bucket}-3", "--key", self.key).stderr)
+
+    def test_root_is_warned_in_the_folder_of_another_user(self) -> None:
+        if os.geteuid() != 0:
+            self.skipTest("it needs root")
+        self.assertNotIn("root writes", self.once(*self.archive).stderr)
+        for owner, group, mode in (4711, 0, 0o700), (0, 4711, 0o2770):
+            os.chown(self.bucket, owner, group)
+            self.bucket.chmod(mode)
+            self.must("kv", "put", "owner", str(owner))
+            self.assertIn("root writes", self.once(*self.archive).stderr)
+
+    @soak
+    def test_both_ends_of_a_second_url_are_told(self) -> None:
+        self.addCleanup(self.must, "ns", "set", "*", "archived_until=")
+        first = self.start()
+        self.archive = (f"{self.bucket}-2", "--key", self.key)
+        second = self.start("This one gets nothing")
+        first.stop()
+        eventually(lambda: "it ends now" in "".join(second.stderr))
 
     def test_an_archive_that_is_not_whole_degrades_health_and_keeps_its_last_time(self) -> None:
         def health() -> str:
