@@ -458,7 +458,8 @@ void add_commands(Command app)
     command.option(
         "--member", args->member,
         "announce this subscription with this name, and show others that do so");
-    command.option("--reply", args->reply, "send this text as the reply to each request");
+    command.option("--reply", args->reply, "send this text as the reply to each request")
+        .warn_if_empty();
     command = add(group, "ask", "send a request and print the first reply", ask, args);
     command.option("TOPIC", args->topic, "the topic of the request").required();
     command.option("MESSAGE", args->message, "text, or - for stdin").required();

@@ -6,6 +6,7 @@
 #include "process/signals.hpp"
 
 #include <algorithm>
+#include <iostream>
 #include <set>
 #include <utility>
 
@@ -143,6 +144,7 @@ KeyLoader::KeyLoader(debros::Node &node, debros::Kv target, Database &source)
 void KeyLoader::check()
 {
     KeyFinder finder(target_);
+    bool has_warned = false;
     for (Cursor cursor = read_keys(source_); !finder.is_over() && cursor.next();) {
         auto there = finder.find(cursor.text(0));
         if (there && there->value != cursor.text(1)) {
@@ -151,6 +153,14 @@ void KeyLoader::check()
                               " already exists: it has another value. Delete it, load "
                               "into another namespace with -n, or leave out the keys "
                               "with --no-keys");
+        }
+        if (there && there->ttl.count() > 0 && cursor.integer(2) == 0 &&
+            !std::exchange(has_warned, true)) {
+            std::cerr << "debros: warning: keys such as "
+                      << cell_text(Bytes{cursor.text(0)})
+                      << " are permanent in the file, but exist here with a time to "
+                         "live, and still expire. To keep them, delete them and load "
+                         "again\n";
         }
         present_.push_back(there.has_value());
     }

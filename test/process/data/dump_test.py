@@ -131,6 +131,14 @@ class Dump(NamespaceCase):
         self.ok("load", "-", "--no-keys", stdin=dump, ns=ns)
         self.assertEqual((self.pairs(ns), self.tables(ns)), (before[:1], ["t"]))
 
+    def test_a_permanent_key_that_will_expire_gets_a_warning(self):
+        self.ok("kv", "put", "a", "b")
+        dump, ns = self.ok("dump").stdout.encode(), self.namespace()
+        self.ok("kv", "put", "a", "b", "--ttl", "1d", ns=ns)
+        self.assertIn("still expire", self.ok("load", "-", stdin=dump, ns=ns).stderr)
+        self.ok("kv", "put", "a", "b", ns=ns)
+        self.assertNotIn("warning", self.ok("load", "-", stdin=dump, ns=ns).stderr)
+
     def test_equal_keys_stay_as_they_are(self):
         self.fill()
         dump, ns = self.ok("dump").stdout.encode(), self.namespace()
