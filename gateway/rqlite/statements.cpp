@@ -90,7 +90,7 @@ class Run : public std::enable_shared_from_this<Run>
                                                   session_options(options, endpoint)))
     {
         for (const sql::Statement &statement : all()) {
-            writes_ |= statement.text->writes;
+            writes_ |= !only_reads_ && statement.text->writes;
         }
     }
 

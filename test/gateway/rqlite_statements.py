@@ -118,6 +118,8 @@ class StatementTests(RqliteCase):
         self.assertEqual(
             self.errors("/db/query", ["WITH x AS (SELECT 1) DELETE FROM t"]), refusal
         )
+        script = ["PRAGMA foreign_keys=OFF", "DELETE FROM t", "SELECT 1"]
+        self.assertNotIn("have run", str(self.errors("/db/query", script)))
         self.assertEqual(self.call("/db/execute?q=DROP+TABLE+t").status, 405)
         self.assertEqual(
             self.rows("SELECT id, user_version FROM t, pragma_user_version"), [[1, 0]]
