@@ -252,5 +252,14 @@ void dbr_room_explain_other(struct dbr_room_refusal *out,
     }
     (void)snprintf(needs, sizeof(needs), "%" PRIu64 " bytes", bytes);
     out->outlook = DBR_ROOM_LACKS;
-    explain(out, &voter, needs, kept_from(&voter.disk, DBR_ROOM_SMALL));
+    uint64_t kept = kept_from(&voter.disk, DBR_ROOM_SMALL);
+    if (less(voter.disk.free_bytes, kept) < bytes) {
+        explain(out, &voter, needs, kept);
+        return;
+    }
+    /* Its last report is too old, or bytes are not what it lacks. */
+    (void)snprintf(out->why, sizeof(out->why),
+                   "the disk of the member %s has no room, so nothing has changed: the "
+                   "write needs %s: check the free space and the inodes of this disk",
+                   voter.address, needs);
 }
