@@ -65,14 +65,20 @@ struct leg {
     bool is_settled; /* `after` counts for the whole set, in the place of `starts` */
 };
 
+/* Where the changes of a partition begin to be new. */
+struct start {
+    uint64_t index;
+    uint64_t log; /* as in a leg */
+};
+
 struct dbr_watch {
     UT_hash_handle hh; /* by id of the feed */
     debros_feed feed;
     struct dbr_caller caller;
     char ns[DBR_SQL_MAX_NAME + 1];
     uint32_t partitions;
-    uint64_t *starts; /* the first index of each partition, on the heap; NULL: it has only
-                         the keys of `ns` */
+    struct start *starts; /* of each partition, on the heap; NULL: it has only the keys of
+                             `ns` */
     struct dbr_buf key;
     bool is_exact;
     size_t events; /* number and total size of the events in the feed's queue */
@@ -316,12 +322,15 @@ static void aim(const struct dbr_watch *watch, struct leg *leg)
 {
     uint64_t start = UINT64_MAX;
     for (uint32_t i = 0; i < watch->partitions; i++) {
-        if (dbr_partition_set_has(leg->set, i) && watch->starts[i] <= start) {
-            start = watch->starts[i];
+        if (dbr_partition_set_has(leg->set, i) && watch->starts[i].index <= start) {
+            start = watch->starts[i].index;
             leg->asked = i;
         }
     }
-    leg->after = leg->is_settled ? leg->after : dbr_moment_after(start);
+    if (!leg->is_settled) {
+        leg->after = dbr_moment_after(start);
+        leg->log = watch->starts[leg->asked].log;
+    }
 }
 
 /* `index` is that of a linearizable read, so no replica had given out a higher one. */
@@ -591,7 +600,9 @@ static bool cover_partitions(struct dbr_watch *watch, const debros_result *start
         return false;
     }
     for (uint32_t i = 0; i < watch->partitions; i++) {
-        watch->starts[i] = (uint64_t)starts->cells[i].as.integer;
+        const debros_value *row = &starts->cells[i * starts->n_columns];
+        watch->starts[i] =
+            (struct start){(uint64_t)row[0].as.integer, (uint64_t)row[1].as.integer};
         dbr_partition_set_put(watch->legs.set, i, true);
     }
     aim(watch, &watch->legs);
@@ -614,6 +625,7 @@ static struct dbr_watch *create(struct dbr_core *core, const struct dbr_operatio
     watch->partitions = op->partitions;
     watch->caller = op->caller;
     watch->n_legs = 1;
+    watch->legs.log = reply->log;
     watch->legs.is_behind = is_pooled(watch) && request->watch->after.len > 0;
     if (request->watch->after.len == 0 ||
         !dbr_moment_read(&watch->legs.after, request->watch->after)) {

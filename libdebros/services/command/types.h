@@ -190,6 +190,7 @@ struct dbr_sql_reply {
     bool is_recalled;   /* the write was done before: rows are missing. Not on the wire */
     bool has_groups;    /* of a write to _system: other groups may have to copy it */
     uint32_t partitions; /* of a refusal, because the request has another count */
+    uint32_t log;        /* of DBR_CMD_KV_GET: 1 + the group of `index`; 0: not known */
     uint64_t index;     /* log index of the write, or applied index that a read saw */
     debros_result *results;
     size_t n_results;

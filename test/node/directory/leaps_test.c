@@ -2,7 +2,11 @@
 #include "shop.h"
 
 #include "command/change.h"
+#include "core/request_kinds.h"
+#include "frame/operations.h"
+#include "sessions/watch.h"
 #include "sim/disaster.h"
+#include "sim/groups_cluster.h"
 #include "store/write/attempt.h"
 
 static struct sim_world *const w = &f.world;
@@ -17,19 +21,24 @@ static void on_event(void *data, int node, const debros_event *event)
     n_lists += event->type == DEBROS_EVENT_LIST_AGAIN;
 }
 
+static struct sim_op *watch_op(int node, const char *ns, const debros_watch *wish)
+{
+    struct sim_op *op = sim_ns_op(w, node, DBR_REQUEST_WATCH, ns);
+    op->params[0] = dbr_sql_blob("a", 1);
+    op->statements[0] = (debros_statement){DBR_COMMAND(DBR_CMD_KV_GET), op->params, 1};
+    op->request.watch = wish;
+    op->request.feed = 1;
+    w->event = on_event;
+    n_puts = n_lists = 0;
+    return op;
+}
+
 static void watch_after(int node, const char *ns, uint64_t index)
 {
     uint8_t version[DBR_MOMENT_SIZE];
     const debros_watch all = {.after =
                                   dbr_moment_write(dbr_moment_after(index), version)};
-    struct sim_op *op = sim_ns_op(w, node, DBR_REQUEST_WATCH, ns);
-    op->params[0] = dbr_sql_blob("a", 1);
-    op->statements[0] = (debros_statement){DBR_COMMAND(DBR_CMD_KV_GET), op->params, 1};
-    op->request.watch = &all;
-    op->request.feed = 1;
-    w->event = on_event;
-    n_puts = n_lists = 0;
-    sim_op_must(w, op);
+    sim_op_must(w, watch_op(node, ns, &all));
     groups_pass(&f, 200);
 }
 
@@ -161,24 +170,36 @@ static void a_replica_that_is_behind_is_no_reason_to_list_again(void **state)
     assert_watch_goes_on(leader, "shop", 0);
 }
 
-/* An answer tells the watch the group of its position. */
+static void create_cart(uint64_t group, uint32_t partitions)
+{
+    struct sim_op *op = create_op(0, "cart", group);
+    op->request.partitions = partitions;
+    assert_int_equal(tenant_run(&f, op), 0);
+}
+
+/* The client is cut off meanwhile. `last` is an index of the old log. */
+static void replace_cart(uint64_t last, bool is_longer, uint32_t partitions)
+{
+    w->group[f.client] = 1;
+    groups_pass(&f, 3000);
+    assert_int_equal(tenant_drop(&f, 0, "cart", DBR_DROP_ERASE), 0);
+    groups_pass(&f, 2000);
+    create_cart(1, partitions);
+    assert_int_equal(put(0, "cart", is_longer ? (int)last + 20 : 1) > last, is_longer);
+    w->group[f.client] = 0;
+    groups_pass(&f, 20000);
+    assert_watch_goes_on(0, "cart", 1);
+}
+
 static void replace_watched(bool is_longer, bool has_answer)
 {
-    assert_int_equal(create_in(0, "cart", 0), 0);
+    create_cart(0, 0);
     uint64_t last = put(0, "cart", 30);
     watch_after(f.client, "cart", last);
     if (has_answer) {
         assert_watch_goes_on(0, "cart", 0);
     }
-    w->group[f.client] = 1;
-    groups_pass(&f, 3000);
-    assert_int_equal(tenant_drop(&f, 0, "cart", DBR_DROP_ERASE), 0);
-    groups_pass(&f, 2000);
-    assert_int_equal(create_in(0, "cart", 1), 0);
-    assert_int_equal(put(0, "cart", is_longer ? (int)last + 20 : 1) > last, is_longer);
-    w->group[f.client] = 0;
-    groups_pass(&f, 20000);
-    assert_watch_goes_on(0, "cart", 1);
+    replace_cart(last, is_longer, 0);
 }
 
 static void a_watch_whose_namespace_returns_in_a_shorter_log_lists_again(void **state)
@@ -196,7 +217,43 @@ static void also_in_a_longer_log(void **state)
 static void also_before_its_first_answer(void **state)
 {
     (void)state;
-    replace_watched(false, false);
+    replace_watched(true, false);
+}
+
+static void also_over_all_partitions(void **state)
+{
+    static const debros_watch all = {0};
+    fixture_up(&f, 3);
+    groups_pass(&f, 2000);
+    create_cart(0, 2);
+    assert_int_equal(create_in(0, "shop", DEBROS_NEW_GROUP), 0);
+    assert_int_equal(sim_group_of(w, "cart~00") + sim_group_of(w, "cart~01"), 0);
+    uint64_t last = put(0, "cart", 30);
+    sim_op_must(w, watch_op(f.client, "cart", &all));
+    replace_cart(last, true, 2);
+    shop_down(state);
+}
+
+/* Such a member does not name the log, so only a shorter one shows. */
+static void also_before_that_if_an_old_member_has_begun_it(void **state)
+{
+    (void)state;
+    static const debros_watch all = {0};
+    struct dbr_core *core = w->nodes[f.client].core;
+    create_cart(0, 0);
+    const struct dbr_sql_reply reply = {.index = put(0, "cart", 30)};
+    struct sim_op *request = watch_op(f.client, "cart", &all);
+    struct dbr_operation *op =
+        dbr_operation_create(core, DBR_OPERATION_REQUEST, DBR_TIME_NEVER);
+    op->request = &request->request;
+    op->caller.peer = core->self;
+    op->row = dbr_request_kind(DBR_REQUEST_WATCH);
+    dbr_list_push_back(&w->nodes[f.client].ops, &request->link);
+    dbr_watch_begin(core, op, "cart", &reply, w->now);
+    sim_drain(w, f.client);
+    assert_true(request->done);
+    sim_op_free(request);
+    replace_cart(reply.index, false, 0);
 }
 
 int main(void)
@@ -211,6 +268,8 @@ int main(void)
         SHOP_TEST(a_watch_whose_namespace_returns_in_a_shorter_log_lists_again),
         SHOP_TEST(also_in_a_longer_log),
         SHOP_TEST(also_before_its_first_answer),
+        cmocka_unit_test(also_over_all_partitions),
+        SHOP_TEST(also_before_that_if_an_old_member_has_begun_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,12 +3,17 @@
 
 #include "frame/frame.h"
 #include "store/internal.h"
+#include "tenant.h"
 
 #define MEMBERS 3
 #define FEED    7
 #define ROWS    40000
 
 static struct fixture f;
+static const char *ns;
+static const char fill[] =
+    "CREATE TABLE big AS WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 "
+    "FROM c WHERE n < 40000) SELECT n, printf('%050d', n) AS pad FROM c";
 
 static struct {
     int64_t n;
@@ -42,11 +47,8 @@ static void up(uint64_t seed)
     sim_bring_up(&f.world);
     f.client = MEMBERS;
     f.world.event = on_event;
-    struct sim_op *op = fixture_ask(
-        &f, f.client, DBR_REQUEST_EXEC,
-        "CREATE TABLE big AS WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 "
-        "FROM c WHERE n < 40000) SELECT n, printf('%050d', n) AS pad FROM c",
-        20000);
+    ns = "default";
+    struct sim_op *op = fixture_ask(&f, f.client, DBR_REQUEST_EXEC, fill, 20000);
     assert_int_equal(op->request.status, 0);
     sim_op_free(op);
 }
@@ -56,6 +58,7 @@ static int read_all(int node, enum debros_level level)
     memset(&got, 0, sizeof(got));
     struct sim_op *op = sim_test_op(&f.world, node, DBR_REQUEST_STREAM);
     op->statements[0].sql = "SELECT n, pad FROM big ORDER BY n";
+    op->request.ns = ns;
     op->request.feed = FEED;
     op->request.level = level;
     int status = sim_test_run(&f.world, op, 20000);
@@ -139,6 +142,34 @@ static void a_new_leader_does_not_mix_states(void **state)
     assert_true(lost > 0);
 }
 
+static void a_result_keeps_its_state_when_its_namespace_returns(void **state)
+{
+    (void)state;
+    up(1);
+    ns = "shop";
+    tenant_wait(&f, 2000);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_CREATE, ns), 0);
+    assert_int_equal(tenant_sql(&f, 0, DBR_REQUEST_EXEC, ns, fill), 0);
+    for (int erases = 0; erases < 2; erases++) {
+        enum dbr_request_type back =
+            erases ? DBR_REQUEST_NS_CREATE : DBR_REQUEST_NS_UNDROP;
+        assert_int_equal(read_all(f.client, DEBROS_LINEARIZABLE), 0);
+        tenant_wait(&f, 1000);
+        assert_int_equal(tenant_drop(&f, 0, ns, erases ? DBR_DROP_ERASE : DBR_DROP_KEEP),
+                         0);
+        assert_int_equal(tenant_run(&f, tenant_op(&f, 0, back, ns)), 0);
+        tenant_wait(&f, 1000);
+        for (int i = 0; i < 100 && got.closed == 0; i++) {
+            take_events(f.client);
+            tenant_wait(&f, 100);
+        }
+        assert_int_equal(got.closed, 1);
+        assert_int_equal(got.status, 0);
+        assert_int_equal(got.n, ROWS);
+    }
+    fixture_down(&f);
+}
+
 static int64_t world_now(void *data)
 {
     (void)data;
@@ -168,6 +199,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(everybody_reads_all_of_it),
         cmocka_unit_test(a_new_leader_does_not_mix_states),
+        cmocka_unit_test(a_result_keeps_its_state_when_its_namespace_returns),
         cmocka_unit_test(a_member_forgets_who_has_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

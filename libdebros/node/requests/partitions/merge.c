@@ -45,9 +45,10 @@ static void answer_indexes(struct dbr_core *core, struct dbr_operation *op, dbr_
 {
     const struct dbr_fan *fan = op->work;
     debros_value *cells = NULL;
-    struct dbr_sql_reply *reply = dbr_merged_reply_create(&cells, fan->count, 1);
+    struct dbr_sql_reply *reply = dbr_merged_reply_create(&cells, fan->count, 2);
     for (uint32_t i = 0; reply != NULL && i < fan->count; i++) {
-        cells[i] = dbr_sql_integer(fan->parts[i].reply->index);
+        *cells++ = dbr_sql_integer(fan->parts[i].reply->index);
+        *cells++ = dbr_sql_integer(fan->parts[i].reply->log);
     }
     dbr_fan_end(core, op, reply, now);
 }

@@ -6,7 +6,7 @@
 #include "requests/partitions/fan_out.h"
 
 /* For a request that dbr_partitions_choose() has no name for. The reply for a watch has
- * one cell for each partition: the index from which on its changes are new. */
+ * a row for each partition: the index from which on its changes are new, and `log`. */
 void dbr_merge_begin(struct dbr_core *core, struct dbr_operation *op, dbr_fan_done done,
                      dbr_time now);
 

@@ -8,7 +8,7 @@
 /* Fields, as sql.proto numbers them. */
 enum { FRAME_ID = 1, FRAME_EXEC = 2, FRAME_QUERY = 3, FRAME_REPLY = 4 };
 enum { STATUS = 1, DETAIL, FAILED, INDEX, RESULTS, LEADER, LEADER_ADDRS, REASON };
-enum { ROUTE_EPOCH = 9, GROUP, REPLICAS, COUNTERS, PARTITIONS = 14, HAS_GROUPS };
+enum { ROUTE_EPOCH = 9, GROUP, REPLICAS, COUNTERS, LOG, PARTITIONS, HAS_GROUPS };
 enum { COLUMNS = 1, TYPES, CELLS, ROWS_AFFECTED, LAST_INSERT_ID, N_ROWS };
 
 /* ---- Sizes ------------------------------------------------------------------------- */
@@ -42,16 +42,16 @@ static size_t counters_size(const debros_counters *c)
 static size_t reply_size(const struct dbr_sql_reply *reply)
 {
     size_t len = strlen(reply->detail);
-    size_t size = dbr_proto_number_size(zigzag(reply->status)) +
-                  (len > 0 ? dbr_proto_bytes_size(len) : 0) +
-                  dbr_proto_number_size(reply->failed) +
-                  dbr_proto_number_size(reply->index) +
-                  dbr_proto_number_size((uint64_t)reply->reason) +
-                  dbr_proto_number_size(reply->partitions) +
-                  dbr_proto_number_size(reply->has_groups) +
-                  dbr_proto_number_size(reply->route_epoch) +
-                  dbr_proto_number_size(reply->group) + counters_size(&reply->counters) +
-                  (reply->leader.len > 0 ? dbr_proto_bytes_size(reply->leader.len) : 0);
+    size_t size =
+        dbr_proto_number_size(zigzag(reply->status)) +
+        (len > 0 ? dbr_proto_bytes_size(len) : 0) + dbr_proto_number_size(reply->failed) +
+        dbr_proto_number_size(reply->index) +
+        dbr_proto_number_size((uint64_t)reply->reason) +
+        dbr_proto_number_size(reply->log) + dbr_proto_number_size(reply->partitions) +
+        dbr_proto_number_size(reply->has_groups) +
+        dbr_proto_number_size(reply->route_epoch) + dbr_proto_number_size(reply->group) +
+        counters_size(&reply->counters) +
+        (reply->leader.len > 0 ? dbr_proto_bytes_size(reply->leader.len) : 0);
     for (size_t i = 0; i < reply->n_results; i++) {
         size += dbr_proto_bytes_size(result_size(&reply->results[i]));
     }
@@ -103,6 +103,7 @@ static void put_reply(uint8_t **at, const struct dbr_sql_reply *reply)
     const uint8_t *end = *at;
     dbr_proto_put_number(at, HAS_GROUPS, reply->has_groups);
     dbr_proto_put_number(at, PARTITIONS, reply->partitions);
+    dbr_proto_put_number(at, LOG, reply->log);
     put_counters(at, &reply->counters);
     for (size_t i = reply->n_replicas; i > 0; i--) {
         const struct dbr_peer_id *peer = &reply->replicas[i - 1];
@@ -275,6 +276,8 @@ static int read_reply_field(struct dbr_sql_reply *out, debros_result *results,
         out->index = f->value;
     } else if (is(f, REASON, DBR_PROTO_VARINT)) {
         out->reason = f->value <= INT32_MAX ? (int)f->value : 0;
+    } else if (is(f, LOG, DBR_PROTO_VARINT)) {
+        out->log = (uint32_t)f->value;
     } else if (is(f, PARTITIONS, DBR_PROTO_VARINT)) {
         out->partitions = (uint32_t)f->value;
     } else if (is(f, ROUTE_EPOCH, DBR_PROTO_VARINT)) {

@@ -388,13 +388,14 @@ static bool is_hasty(const struct dbr_sql *sql, const struct dbr_query_job *job)
 
 /* During a repair of _system, the table comes from the leader. A role in it can be for a
  * later namespace than the one with this name here. Returns the entry that creates it,
- * or 0. */
+ * or 0. A streamed result was checked at its first part, and keeps that state. */
 static uint64_t missed_creation(const struct dbr_sql *sql, const struct dbr_pending *p,
                                 const struct dbr_query_job *job)
 {
     const struct dbr_access *access = sql->config.access;
     uint64_t seen = job->reply != NULL ? job->reply->index : 0;
-    if (sql->config.group != 0 || p->internal || seen == 0 || seen >= access->index) {
+    if (sql->config.group != 0 || p->internal || seen == 0 || seen >= access->index ||
+        dbr_command_is(&job->statement, DBR_CMD_ROWS_NEXT)) {
         return 0;
     }
     const struct dbr_access_namespace *ns =
@@ -434,6 +435,9 @@ void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time
         /* The index of a namespace that moves stands still, and this one is applied. */
         if (reply != NULL && reply->status == 0 && p->read.had_min_index) {
             reply->index = at_least(reply->index, p->read.min_index);
+        }
+        if (reply != NULL && dbr_command_is(&job->statement, DBR_CMD_KV_GET)) {
+            reply->log = 1 + sql->config.group;
         }
         dbr_sql_finish(sql, p, reply, now);
     }
