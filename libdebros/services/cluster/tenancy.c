@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "cluster/group_end.h"
 #include "cluster/internal.h"
+#include "cluster/members/removals.h"
 #include "command/archive.h"
 #include "command/types.h"
 
@@ -210,6 +211,7 @@ static void end_admin_key(struct dbr_commands *c, const char *ns, const char *pe
     if (strcmp(ns, DBR_ALL_NAMESPACES) == 0) {
         dbr_commands_add(c, NULL, "DELETE FROM clients WHERE peer = ?1", &id, 1);
         dbr_commands_add(c, NULL, DELETE_ALL(OPERATOR_KEYS " WHERE admin = ?1"), &id, 1);
+        dbr_removals_end_key(c, peer);
         dbr_revocation_keep_an_admin(c);
     }
 }

@@ -1,5 +1,7 @@
 #include "tables.h"
 
+#include "cluster/members/removals.h"
+
 #define WRITER (DBR_RIGHTS_ALL & ~DBR_RIGHT_ADMIN)
 
 static void the_last_admin_key_cannot_end(void **state)
@@ -26,6 +28,37 @@ static void the_last_admin_key_does_not_end_with_its_member(void **state)
     assert_int_equal(remove_member(3, NODE), DEBROS_ESTATE);
     assert_int_equal(remove_member(3, 4), 0);
     assert_true(is_admin("*", id(4)));
+}
+
+static void begin_removal(uint8_t node)
+{
+    dbr_removals_note(&c, id(node), 2, id(KEY));
+    assert_int_equal(remove_member(node, KEY), 0);
+}
+
+static void cancel_removal(uint8_t node)
+{
+    dbr_removals_cancel(&c, id(node));
+    assert_int_equal(run(), 0);
+}
+
+static void a_canceled_removal_undoes_no_later_change_of_its_admin_key(void **state)
+{
+    (void)state;
+    invite(1, id(KEY));
+    assert_int_equal(join(1, 3, 4), 0);
+    begin_removal(3);
+    assert_false(is_admin("*", id(4)));
+    assert_int_equal(grant("default", id(4), WRITER, 0), 0);
+    cancel_removal(3);
+    assert_true(is_admin("*", id(4)));
+
+    begin_removal(3);
+    assert_int_equal(grant("*", id(4), WRITER, 0), 0);
+    assert_int_equal(revoke_key("*", id(4)), 0);
+    cancel_removal(3);
+    assert_true(is_admin("*", id(3)));
+    assert_false(is_admin("*", id(4)));
 }
 
 static void a_key_that_has_lost_a_role_gets_nothing_from_older_codes(void **state)
@@ -132,6 +165,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_last_admin_key_cannot_end),
         TEST(the_last_admin_key_does_not_end_with_its_member),
+        TEST(a_canceled_removal_undoes_no_later_change_of_its_admin_key),
         TEST(a_key_that_has_lost_a_role_gets_nothing_from_older_codes),
         TEST(a_demoted_key_keeps_its_weaker_role),
         TEST(an_expired_grant_and_an_ended_admin_key_bar_too),

@@ -63,6 +63,14 @@ void dbr_removals_note(struct dbr_commands *c, const char *peer, uint32_t n_memb
     dbr_commands_add(c, NULL, forget_old_rows, &kept, 1);
 }
 
+void dbr_removals_end_key(struct dbr_commands *c, const char *admin)
+{
+    const debros_value id = dbr_sql_text(admin);
+    dbr_removals_make_table(c);
+    dbr_commands_add(c, NULL, "UPDATE removals SET admin = NULL WHERE admin = ?1", &id,
+                     1);
+}
+
 void dbr_removals_cancel(struct dbr_commands *c, const char *peer)
 {
     static const struct dbr_refusal is_back = {DEBROS_ENOTFOUND, 0,

@@ -1,6 +1,6 @@
 /* A removal deletes the row in `members` at once, and so ends the rights. The replicas
  * leave later: see voters.h and placement.h. What a cancel needs stays in a table, which
- * appears with the first removal:
+ * appears when it is first needed:
  *
  *   removals(peer, addrs, added, age, admin)   `age` was its rowid, `admin` its key */
 #ifndef DBR_CLUSTER_MEMBERS_REMOVALS_H
@@ -21,6 +21,8 @@ void dbr_removals_note(struct dbr_commands *c, const char *peer, uint32_t n_memb
                        const char *caller);
 /* The member and its admin key come back. The cluster must have the table. */
 void dbr_removals_cancel(struct dbr_commands *c, const char *peer);
+/* No cancel brings the admin key `admin` back any more. */
+void dbr_removals_end_key(struct dbr_commands *c, const char *admin);
 /* Before a statement that reads the table. */
 void dbr_removals_make_table(struct dbr_commands *c);
 
