@@ -1,6 +1,7 @@
 #include "archive/archiver.hpp"
 
 #include "archive/follower.hpp"
+#include "archive/moment.hpp"
 #include "archive/retention.hpp"
 
 #include <algorithm>
@@ -10,6 +11,13 @@
 
 namespace cli::archive
 {
+
+// What the cluster has heard of an archive, and how far the one at this URL goes.
+struct ArchiveEnds {
+    int64_t noted_ms = 0;
+    int64_t stored_ms = 0; // in the log of group 0
+};
+
 namespace
 {
 
@@ -33,6 +41,21 @@ bool lacks_any(Bucket &bucket, const std::vector<std::string> &names)
                            [&](const std::string &name) { return !bucket.get(name); });
     } catch (const Failure &) {
         return false; // The rounds report a bucket that is down.
+    }
+}
+
+// Empty: the bucket is down.
+std::optional<ArchiveEnds> read_ends(Source &source, Bucket &bucket)
+{
+    try {
+        ArchiveEnds ends{source.last_note_ms()};
+        if (ends.noted_ms != 0) {
+            Logs logs = list_logs(bucket, log_folder(0));
+            ends.stored_ms = logs.empty() ? 0 : logs.at(0).newest().time_ms;
+        }
+        return ends;
+    } catch (const Failure &) {
+        return std::nullopt;
     }
 }
 
@@ -281,13 +304,40 @@ class Archiver::Machine
         return true;
     }
 
+    // A note is a write of group 0, so the archive that it is about has objects as new.
+    void warn_of_other_url(const ArchiveEnds &ends, const char *what)
+    {
+        if (ends.noted_ms - ends.stored_ms > missed_notes * note_interval_ms()) {
+            tell(true, "the cluster is archived until " + moment_text(ends.noted_ms) +
+                           ", but this URL " +
+                           (ends.stored_ms != 0 ? "ends at " + moment_text(ends.stored_ms)
+                                                : "has no log") +
+                           ": " + what + ". Give all archivers the same URL");
+        }
+    }
+
     std::unique_ptr<Job> claim()
     {
         claim_.due_ms = now.steady_ms + settings_.every_ms;
-        auto work = [](Source &source, const Store &) {
+        auto seen = std::make_shared<std::optional<ArchiveEnds>>();
+        bool compares = is_second_ && now.steady_ms >= compare_ms_;
+        auto work = [seen, compares](Source &source, const Store &store) {
+            if (compares) {
+                *seen = read_ends(source, store.bucket());
+            }
             source.log(0, Source::from_now);
         };
-        return hand_out(claim_, work, [this](const Failure *error) {
+        if (compares) { // A listing can be long.
+            compare_pause_ms_ = std::min(
+                std::max(2 * compare_pause_ms_, note_interval_ms()), settings_.survey_ms);
+            compare_ms_ = now.steady_ms + compare_pause_ms_;
+        }
+        return hand_out(claim_, work, [this, seen](const Failure *error) {
+            if (*seen && error != nullptr && error->code() == exit_conflict) {
+                warn_of_other_url(**seen,
+                                  "the archiver at work has another URL. This one "
+                                  "gets nothing, and `health` does not judge it");
+            }
             if (!must_yield(error) && has_worked(claim_, "asking the leader", error) &&
                 phase_ == waiting) {
                 phase_ = listing;
@@ -317,11 +367,14 @@ class Archiver::Machine
             group.surveyed = group.stored;
         }
         auto found = std::make_shared<Survey>();
-        auto work = [found](Source &, const Store &store) {
+        auto noted_ms = std::make_shared<int64_t>(0);
+        bool takes_over = phase_ == listing && !settings_.once;
+        auto work = [found, noted_ms, takes_over](Source &source, const Store &store) {
+            *noted_ms = takes_over ? source.last_note_ms() : 0;
             Store::open_for(store.bucket(), store.key(), store.cluster_id());
             *found = take_survey(store);
         };
-        return hand_out(survey_, work, [this, found](const Failure *error) {
+        return hand_out(survey_, work, [this, found, noted_ms](const Failure *error) {
             if (error != nullptr && error->code() == exit_conflict) {
                 throw Failure(*error);
             }
@@ -329,6 +382,11 @@ class Archiver::Machine
                 watch_bucket(error != nullptr);
             }
             if (has_worked(survey_, "listing the bucket", error)) {
+                auto home = found->find(0);
+                bool has_log = home != found->end() && home->second.newest;
+                warn_of_other_url({*noted_ms, has_log ? home->second.newest->time_ms : 0},
+                                  "if that archive has another URL, it ends now, and "
+                                  "`health` judges only this one");
                 take_listing(*found);
             }
         });
@@ -714,6 +772,8 @@ class Archiver::Machine
     int64_t failing_ms_ = never_ms; // Since then, the bucket fails.
     int64_t working_ms_ = 0;        // when it began, or last noted a current archive
     int64_t silent_until_ms_ = 0;
+    int64_t compare_ms_ = 0; // A second archiver then looks whether its URL is in use.
+    int64_t compare_pause_ms_ = 0;
     std::set<std::string> told_; // warnings since `told_ms_`
     int64_t told_ms_ = 0;
     std::vector<std::string> samples_; // of the last round of group 0

@@ -43,9 +43,9 @@ dbr_archive_request log_request(uint32_t group, uint64_t after)
 } // namespace
 
 ClientSource::ClientSource(const Settings &settings, Fetch fetch, Setter set,
-                           Lister list_groups)
+                           Lister list_groups, NoteReader read_note)
     : settings_(settings), fetch_(std::move(fetch)), set_(std::move(set)),
-      list_groups_(std::move(list_groups))
+      list_groups_(std::move(list_groups)), read_note_(std::move(read_note))
 {
 }
 
@@ -242,6 +242,16 @@ void ClientSource::note(int64_t until_ms, int64_t interval_ms)
         set_("archived_until", std::max<int64_t>(until_ms / 1000, 1));
     } catch (const debros::Error &error) {
         throw failure_of(error);
+    }
+}
+
+int64_t ClientSource::last_note_ms()
+{
+    try {
+        int64_t until_s = read_note_ ? read_note_() : 0;
+        return until_s > 1 ? std::min(until_s, max_time_ms / 1000) * 1000 : 0;
+    } catch (const debros::Error &) {
+        return 0; // The rounds report a cluster that is down.
     }
 }
 

@@ -21,8 +21,10 @@ class ClientSource : public Source
     using Setter =
         std::function<void(const std::string &setting, uint64_t value)>; // of "*"
     using Lister = std::function<std::vector<uint64_t>()>; // of debros_group_list()
+    using NoteReader = std::function<int64_t()>;           // `archived_until`
 
-    ClientSource(const Settings &settings, Fetch fetch, Setter set, Lister list_groups);
+    ClientSource(const Settings &settings, Fetch fetch, Setter set, Lister list_groups,
+                 NoteReader read_note = nullptr);
 
     // In hex. An answer of another cluster than the first one throws Fatal.
     std::string cluster_id();
@@ -36,6 +38,7 @@ class ClientSource : public Source
     Part read(const View &view, uint64_t n_read) override;
     void end(const View &view) override;
     void note(int64_t until_ms, int64_t interval_ms) override;
+    int64_t last_note_ms() override;
 
   private:
     struct List {
@@ -53,6 +56,7 @@ class ClientSource : public Source
     Fetch fetch_;
     Setter set_;
     Lister list_groups_;
+    NoteReader read_note_;
     std::mutex mutex_; // for the rest
     std::string cluster_id_;
     std::map<uint32_t, List> lists_;

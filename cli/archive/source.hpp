@@ -66,6 +66,8 @@ class Source
     virtual void end(const View &view) = 0;
     // Sets `archived_until`. The next note comes after `interval_ms`.
     virtual void note(int64_t until_ms, int64_t interval_ms) = 0;
+    // `archived_until`, by whichever archiver. 0: it promises no time, or is not known.
+    virtual int64_t last_note_ms() = 0;
 };
 
 } // namespace cli::archive

@@ -71,7 +71,7 @@ class Calls
     void set(const std::string &setting, uint64_t value)
     {
         // 1 promises no time. An earlier note says more, and `health` sees its age.
-        if (setting == "archived_until" && value == 1 && has_note()) {
+        if (setting == "archived_until" && value == 1 && read_note() != 0) {
             return;
         }
         debros_ns req{};
@@ -96,14 +96,14 @@ class Calls
     {
         stops_ = true;
     }
-    bool has_note()
+    int64_t read_note()
     {
         debros_ns req{};
         req.ns = "*";
         wait(req.base, debros_ns_show(node_, &req, nullptr));
-        bool has_one = req.info->archived_until != 0;
+        int64_t until_s = req.info->archived_until;
         debros_release(node_, &req.base);
-        return has_one;
+        return until_s;
     }
 
   private:
@@ -220,9 +220,9 @@ int run(const Args &args)
     archive::ClientSource source(
         settings, [&](const std::string &request) { return calls.fetch(request); },
         [&](const std::string &setting, uint64_t value) { calls.set(setting, value); },
-        [&] { return calls.list_groups(); });
+        [&] { return calls.list_groups(); }, [&] { return calls.read_note(); });
     auto store = archive::Store::open_for(*bucket, key, source.cluster_id());
-    if (store.is_new() && calls.has_note()) {
+    if (store.is_new() && calls.read_note() != 0) {
         std::cerr << "debros: warning: this URL has no archive yet, but the cluster has "
                      "one. That one ends when this archiver takes over, and `health` "
                      "then judges only the new one. If the URL is wrong, stop now\n";

@@ -379,6 +379,10 @@ struct Cluster : Source {
     {
         noted_ms = until_ms;
     }
+    int64_t last_note_ms() override
+    {
+        return noted_ms;
+    }
 };
 
 } // namespace archive_model

@@ -262,6 +262,33 @@ static void a_restart_and_a_second_archiver_cost_no_set(void **)
     w.check_now("shop");
 }
 
+static void an_archiver_warns_while_another_url_gets_the_commits(void **)
+{
+    for (bool has_other_url : {false, true}) {
+        World w;
+        w.pass(2, "shop");
+        MemoryBucket elsewhere;
+        Store other = Store::open_for(has_other_url ? elsewhere : w.bucket, Key("key"),
+                                      w.store.cluster_id());
+        std::unique_ptr<Archiver> waiting = std::move(w.archiver);
+        w.restart();
+        for (int hour = 0; hour < 5 * idle_rounds; hour++) {
+            for (bool waits : {false, true}) {
+                std::swap(w.store, other);
+                w.cluster.is_taken = waits;
+                waits ? w.work() : w.pass(1);
+                w.archiver.swap(waiting);
+            }
+        }
+        assert_int_equal(w.has_said("This one gets nothing"), has_other_url);
+        w.cluster.is_taken = false;
+        w.archiver.swap(waiting);
+        w.said.clear();
+        w.pass(2);
+        assert_int_equal(w.has_said("it ends now"), has_other_url);
+    }
+}
+
 static void a_span_ends_where_the_namespace_may_have_moved(void **)
 {
     for (int n_writes : {0, 1, 7, 10}) { // A round has 7 entries.
@@ -1177,7 +1204,8 @@ struct Storm : World {
             writer.archiver->done(std::move(at->first), now());
             for (const Notice &notice : writer.archiver->take_notices()) {
                 if (cluster.went_back_ms == 0 &&
-                    notice.text.find("its log differs") != std::string::npos) {
+                    (notice.text.find("its log differs") != std::string::npos ||
+                     notice.text.find("another URL") != std::string::npos)) {
                     throw std::runtime_error(notice.text);
                 }
             }
@@ -1763,6 +1791,7 @@ static const CMUnitTest archiver_tests[] = {
     cmocka_unit_test(the_checksums_of_a_large_database_take_several_objects),
     cmocka_unit_test(the_catalog_tells_a_skip_from_a_loss),
     cmocka_unit_test(a_restart_and_a_second_archiver_cost_no_set),
+    cmocka_unit_test(an_archiver_warns_while_another_url_gets_the_commits),
     cmocka_unit_test(a_span_ends_where_the_namespace_may_have_moved),
     cmocka_unit_test(a_late_erasure_does_not_say_that_a_state_has_lasted),
     cmocka_unit_test(idle_namespaces_cost_nothing_and_hold_no_log),
