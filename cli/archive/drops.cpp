@@ -67,4 +67,37 @@ std::vector<std::string> trace_drops(SystemTables &tables, Timeline &timeline,
     return errors;
 }
 
+LastHome trace_last_home(const std::string &ns, int64_t since_ms, Timeline &timeline,
+                         const std::string &path, const Pace &pace)
+{
+    History history = list_history(timeline.store().bucket(), system_namespace);
+    std::vector<Route> routes = timeline.routes(history);
+    since_ms = std::max(since_ms, timeline.horizon_ms());
+    LastHome last;
+    last.is_sure = !routes.empty();
+    Moment next_ms; // It has seen all from then on.
+    for (auto route = routes.rbegin();
+         route != routes.rend() && last.created == 0 && (!next_ms || next_ms > since_ms);
+         ++route) {
+        bool is_whole =
+            next_ms ? route->until_ms >= next_ms : route->ending == Route::open;
+        Rebuild rebuild{plan_of(history, *route, is_whole ? next_ms : Moment()), path};
+        rebuild.watch = [&] {
+            if (Home home = read_home(ns, path); home.created != 0) {
+                static_cast<Home &>(last) = std::move(home);
+            }
+        };
+        if (rebuild.plan.chain.empty()) {
+            continue; // The set before it can lead as far.
+        }
+        replay_all(timeline, {rebuild}, pace, [&](const Rebuild &done) {
+            last.is_sure = last.is_sure && is_whole && !done.error;
+        });
+        next_ms = route->set.time_ms;
+    }
+    last.is_sure =
+        last.is_sure && (last.created != 0 || (next_ms && next_ms <= since_ms));
+    return last;
+}
+
 } // namespace cli::archive

@@ -12,4 +12,11 @@ namespace cli::archive
 std::vector<std::string> trace_drops(SystemTables &tables, Timeline &timeline,
                                      const std::string &path, const Pace &pace);
 
+struct LastHome : Home {
+    bool is_sure = false; // The archive has each later change of _system.
+};
+// The last life of a name, also an erased one. It looks back as far as `since_ms`.
+LastHome trace_last_home(const std::string &ns, int64_t since_ms, Timeline &timeline,
+                         const std::string &path, const Pace &pace);
+
 } // namespace cli::archive

@@ -1,5 +1,6 @@
 #include "archive/extract.hpp"
 
+#include "archive/drops.hpp"
 #include "archive/image.hpp"
 #include "db/backup/source.h"
 #include "db/functions/supplied.h"
@@ -50,6 +51,12 @@ std::string doubt_about(const Extracted &extracted)
                ", where no archiver has seen it: it may have changed after " +
                moment_text(extracted.time_ms);
     }
+    if (extracted.has_returned) {
+        return extracted.ns +
+               " came back, but no archiver has copied it since: it may have changed "
+               "after " +
+               moment_text(extracted.time_ms);
+    }
     if (extracted.earlier_end && !extracted.is_before_gap) {
         return extracted.ns +
                " has begun again, as after a drop or the recovery of a group: "
@@ -86,6 +93,19 @@ bool outlasts(Timeline &timeline, const Route &route, uint64_t created)
     const Leg &leg = route.legs.back();
     return leg.group == 0 ? created < leg.stop
                           : was_committed(timeline, created, route.until_ms);
+}
+
+// Whether the name has gone on to a group that its route does not reach.
+bool is_unseen(const Route &route, uint64_t group, SystemTables &tables)
+{
+    uint32_t seen = route.legs.back().group;
+    return group > seen && group != tables.heirs[seen];
+}
+
+// The clocks of groups differ. So near an end of a route, _system can list another life.
+int64_t middle_of(const Route &route)
+{
+    return std::max(route.from_ms, (route.set.time_ms + route.until_ms) / 2);
 }
 
 // When group 0 had not this entry yet, from `from_ms` on.
@@ -215,6 +235,11 @@ std::vector<std::string> databases_of(const std::string &ns, uint32_t partitions
 std::string warning_of(const Extracted &extracted)
 {
     std::string text = doubt_about(extracted);
+    if (extracted.may_have_returned) {
+        text += (text.empty() ? "the" : ". The") +
+                (" archive lacks later changes of _system, so " + extracted.ns) +
+                " may have changed after " + moment_text(extracted.time_ms);
+    }
     if (extracted.age_ms > 0) {
         text += (text.empty() ? "the" : ". The") + (" newest state of " + extracted.ns) +
                 " is " + age_text(extracted.age_ms) +
@@ -306,6 +331,12 @@ uint32_t Extractor::count_partitions(const Plan &parent)
         timeline_.faults().empty() && parent.route.ending == Route::open) {
         return 0; // Each group has told its namespaces since.
     }
+    if (parent.route.ending != Route::open) {
+        const Scope &own = tables_for(middle_of(parent.route)).scopes[ns];
+        if (own.has_data) {
+            return own.partitions;
+        }
+    }
     try {
         bool has_ended = !parent.at && parent.route.ending == Route::left;
         Moment at = has_ended ? parent.route.until_ms : parent.at;
@@ -382,12 +413,49 @@ uint64_t Extractor::unseen_group_of(const Plans &plans)
         }
         SystemTables &tables = tables_for(one.wanted_ms);
         uint64_t last = tables.groups[route.set.ns];
-        uint32_t seen = route.legs.back().group;
-        if (last > seen && last != tables.heirs[seen]) {
+        if (is_unseen(route, last, tables)) {
             return last;
         }
     }
     return 0;
+}
+
+// An archiver does not ask a group without namespaces. So only the changes of _system
+// show that a name was there, and is gone again.
+void Extractor::check_last_life(Extracted &made, const Plans &plans)
+{
+    auto has_left = [](const Plan &one) {
+        return one.wanted_ms == max_time_ms && one.route.ending == Route::left &&
+               !one.route.legs.empty();
+    };
+    if (made.is_before_gap || made.unseen_group != 0 ||
+        !std::all_of(plans.begin(), plans.end(), has_left)) {
+        return;
+    }
+    LastHome last =
+        trace_last_home(made.ns, made.time_ms, timeline_, folder_.new_path(), pace_);
+    for (const Plan &one : plans) {
+        uint64_t group = last.groups[one.route.set.ns];
+        if (is_unseen(one.route, group, tables_for(max_time_ms))) {
+            made.unseen_group = group;
+        }
+        made.has_returned |= !outlasts(timeline_, one.route, last.created);
+    }
+    made.may_have_returned =
+        !last.is_sure && made.unseen_group == 0 && !made.has_returned;
+}
+
+// The last change of a namespace can be long before the moment.
+Rebuild Extractor::with_clock(Rebuild rebuild)
+{
+    Reached &reached = rebuild.reached;
+    auto [known, is_new] =
+        clocks_.try_emplace({reached.log_group, reached.log_index, reached.time_ms});
+    if (is_new) {
+        known->second = clock_of_group(timeline_, reached);
+    }
+    reached.clock_ms = known->second != 0 ? known->second : reached.clock_ms;
+    return rebuild;
 }
 
 void Extractor::extract_all(const std::vector<Plans> &all,
@@ -425,7 +493,7 @@ void Extractor::extract_all(const std::vector<Plans> &all,
         made.unseen_group = unseen_groups[made.ns];
         made.error = made.error ? made.error : one.error;
         if (!made.error) {
-            make_backup(one, is_parent && is_last);
+            make_backup(with_clock(one), is_parent && is_last);
             if (!is_parent) {
                 keys->add(one.path, is_last);
             } else if (!is_last) {
@@ -440,6 +508,13 @@ void Extractor::extract_all(const std::vector<Plans> &all,
             use(made);
         }
     });
+}
+
+// An undrop counts as a creation too, but the data is the same.
+bool Extractor::is_undrop(const std::string &ns, uint64_t created, int64_t from_ms)
+{
+    int64_t before_ms = last_moment_without(timeline_, created, from_ms);
+    return tables_for(before_ms).scopes[ns].is_dropped;
 }
 
 // A name that comes back gets the pages of its databases one after the other.
@@ -465,9 +540,7 @@ void Extractor::refuse_two_lives(const Plans &plans)
     if (old == plans.end() || std::none_of(plans.begin(), plans.end(), is_current)) {
         return;
     }
-    // An undrop counts as a creation too, but the data is the same.
-    int64_t before_ms = last_moment_without(timeline_, created, old->route.until_ms);
-    if (!tables_for(before_ms).scopes[ns].is_dropped) {
+    if (!is_undrop(ns, created, old->route.until_ms)) {
         throw Failure(exit_not_found,
                       ns + " was created again, and the archive has " +
                           old->route.set.ns +
@@ -476,14 +549,60 @@ void Extractor::refuse_two_lives(const Plans &plans)
     }
 }
 
+// By the clocks of two groups, one moment can be before a drop and after the next
+// creation.
+void Extractor::refuse_two_lives_at(const Plans &plans)
+{
+    const Route *old = &plans.front().route; // It ends first,
+    const Route *young = old;                // and this one begins last.
+    for (const Plan &one : plans) {
+        bool has_ended = one.route.ending != Route::open;
+        if (has_ended &&
+            (old->ending == Route::open || one.route.until_ms < old->until_ms)) {
+            old = &one.route;
+        }
+        young = one.route.set.time_ms > young->set.time_ms ? &one.route : young;
+    }
+    if (old->ending == Route::open || old == young ||
+        !timeline_.last_moment_before(young->set.ns, young->set.time_ms)) {
+        return;
+    }
+    const std::string &ns = plans.front().route.set.ns;
+    int64_t old_ms = middle_of(*old);
+    int64_t young_ms = young->ending == Route::open ? max_time_ms : middle_of(*young);
+    uint64_t first = tables_for(old_ms).scopes[ns].created;
+    uint64_t second = tables_for(young_ms).scopes[ns].created;
+    if (first == 0 || second <= first || is_undrop(ns, second, old_ms)) {
+        return;
+    }
+    int64_t good_ms = old->until_ms;
+    int64_t born_ms = young->set.time_ms;
+    for (const Plan &one : plans) {
+        History history = list_history(timeline_.store().bucket(), one.route.set.ns);
+        Moment end;
+        for (const Route &route : timeline_.routes(history)) {
+            if (route.ending == Route::left && route.until_ms >= old_ms &&
+                route.until_ms < born_ms) {
+                end = std::max(end, Moment(route.until_ms));
+            }
+        }
+        good_ms = std::min(good_ms, end.value_or(good_ms));
+    }
+    if (good_ms < old->until_ms) { // Else no database has begun again.
+        throw Failure(exit_not_found, ns + " was created again, and at this moment " +
+                                          old->set.ns + " is from before that, but " +
+                                          young->set.ns +
+                                          " is not: for the earlier data, use --at " +
+                                          moment_text(good_ms));
+    }
+}
+
 Plans Extractor::plan(const std::string &ns, Moment at)
 {
     Plans plans = plan(ns, 0, at);
     if (uint32_t partitions = count_partitions(plans.front()); partitions != 0) {
         plans = plan(ns, partitions, at);
-        if (!at) {
-            refuse_two_lives(plans);
-        }
+        at ? refuse_two_lives_at(plans) : refuse_two_lives(plans);
     }
     return plans;
 }
@@ -491,10 +610,12 @@ Plans Extractor::plan(const std::string &ns, Moment at)
 Extracted Extractor::extract(const std::string &ns, Moment at)
 {
     Extracted made;
-    extract_all({plan(ns, at)}, [&](const Extracted &one) { made = one; });
+    Plans plans = plan(ns, at);
+    extract_all({plans}, [&](const Extracted &one) { made = one; });
     if (made.error) {
         throw BrokenRoute(*made.error);
     }
+    check_last_life(made, plans);
     return made;
 }
 

@@ -4,6 +4,8 @@
 #include "archive/system_tables.hpp"
 #include "process/work_folder.hpp"
 
+#include <tuple>
+
 namespace cli::archive
 {
 
@@ -23,6 +25,8 @@ struct Extracted {
     uint64_t unseen_group = 0; // It was last there, but the archive has no state of that.
     // At the end of the archive, if the newest state is before the horizon.
     int64_t age_ms = 0;
+    bool has_returned = false;      // The name had a later life, without a state.
+    bool may_have_returned = false; // The log of group 0 cannot tell.
 };
 
 class Extractor
@@ -35,6 +39,7 @@ class Extractor
     Plans plan(const std::string &ns, uint32_t partitions, Moment at);
     Plans plan(const std::string &ns, Moment at); // It counts the partitions.
     Extracted extract(const std::string &ns, Moment at);
+    void refuse_two_lives_at(const Plans &plans); // for plans with a moment
 
     // max_time_ms: the newest. They are empty if the archive lacks them.
     SystemTables &tables_for(int64_t ms);
@@ -46,14 +51,18 @@ class Extractor
 
   private:
     uint32_t count_partitions(const Plan &parent);
+    bool is_undrop(const std::string &ns, uint64_t created, int64_t from_ms);
     void refuse_two_lives(const Plans &plans);
     Moment earlier_end_of(const Plans &plans);
     uint64_t unseen_group_of(const Plans &plans);
+    void check_last_life(Extracted &made, const Plans &plans);
+    Rebuild with_clock(Rebuild rebuild);
 
     Timeline &timeline_;
     WorkFolder &folder_;
     Pace pace_;
     std::map<int64_t, SystemTables> tables_; // of tables_for()
+    std::map<std::tuple<uint32_t, uint64_t, int64_t>, uint64_t> clocks_;
 };
 
 // Whether group 0 had this entry at the moment, for certain.

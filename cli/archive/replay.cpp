@@ -14,6 +14,9 @@ namespace
 
 constexpr size_t max_batch_files = 100;
 constexpr uint64_t max_batch_parts = 256; // 1 GiB; a larger database goes alone
+constexpr size_t max_clock_objects = 8;
+// While a key has a time to live, its leader writes an entry so often: expiry.c.
+constexpr int64_t max_clock_age_ms = 60000;
 
 // The entries that a replay takes from one object.
 struct Piece {
@@ -312,6 +315,8 @@ bool Walk::enter(uint32_t group)
     LogName object = last_object();
     next_ = leg_.first;
     last_ = std::min(object.last, leg_.stop - 1);
+    rebuild_.reached.log_group = group;
+    rebuild_.reached.log_index = last_ + 1 >= next_ ? last_ : 0;
     try {
         if (next_ <= last_) {
             consult(object);
@@ -565,6 +570,45 @@ void replay_batch(Timeline &timeline, std::vector<Rebuild> &rebuilds, const Pace
     }
 }
 
+// The last ones up to this entry, the newest first. They end at a hole.
+std::vector<Piece> last_pieces(Timeline &timeline, const Reached &reached)
+{
+    const std::vector<LogRun> &runs = timeline.logs().at(reached.log_group).runs;
+    std::vector<Piece> found;
+    uint64_t next = reached.log_index;
+    for (auto run = runs.rbegin(); run != runs.rend() && run->back.last >= next; ++run) {
+        if (run->front.first > next) {
+            continue;
+        }
+        std::vector<Piece> all = pieces_of(*timeline.objects(*run), reached.time_ms);
+        for (auto at = all.rbegin(); at != all.rend() && at->last >= next; ++at) {
+            if (at->first <= next) {
+                found.push_back({at->object, at->first, next});
+                next = at->first - 1;
+            }
+            if (found.size() == max_clock_objects) {
+                return found;
+            }
+        }
+    }
+    return found;
+}
+
+// The time and the clock of an entry; 0 if it does not tell them.
+std::pair<int64_t, uint64_t> clocks_of(const Entry &entry)
+{
+    using Clocks = std::pair<int64_t, uint64_t>;
+    Clocks clocks;
+    debros_bytes bytes{reinterpret_cast<const uint8_t *>(entry.bytes.data()),
+                       entry.bytes.size()};
+    int err = dbr_replay_read(
+        entry.index, bytes, &clocks, [](void *out, const dbr_replay_part *part) {
+            *static_cast<Clocks *>(out) = {part->time_ms, part->clock_ms};
+            return 0;
+        });
+    return err == 0 ? clocks : Clocks();
+}
+
 } // namespace
 
 void replay_all(Timeline &timeline, std::vector<Rebuild> rebuilds, const Pace &pace,
@@ -595,6 +639,38 @@ Reached replay(Timeline &timeline, const Plan &plan, const std::string &path,
     std::vector<Rebuild> one{{plan, path}};
     replay_batch(timeline, one, pace);
     return one.front().result();
+}
+
+// The clock runs on after the last entry, unless one without a command follows: with that
+// a new leader begins, and the clock stands without a leader.
+uint64_t clock_of_group(Timeline &timeline, const Reached &reached)
+{
+    if (reached.log_index == 0) {
+        return 0;
+    }
+    uint64_t next = reached.log_index;
+    bool has_run = true;
+    for (const Piece &piece : last_pieces(timeline, reached)) {
+        std::vector<Entry> entries;
+        try {
+            entries = timeline.store().read_log(piece.object).entries;
+        } catch (const BadObject &) {
+            return 0; // The pages do not need it.
+        }
+        for (auto at = entries.rbegin(); at != entries.rend(); ++at) {
+            if (at->index < piece.first || at->index > piece.last) {
+                continue;
+            }
+            auto [time_ms, clock_ms] = clocks_of(*at);
+            int64_t age_ms = reached.time_ms - time_ms;
+            has_run = age_ms < 0 || (has_run && at->index == next);
+            next = at->index - 1;
+            if (time_ms > 0 && clock_ms != 0 && age_ms >= 0) {
+                return clock_ms + (has_run ? std::min(age_ms, max_clock_age_ms) : 0);
+            }
+        }
+    }
+    return 0;
 }
 
 const Reached &Rebuild::result() const

@@ -16,6 +16,9 @@ struct Reached {
     int64_t time_ms = 0;   // The database had this state at this time.
     uint64_t sum = 0;      // of its pages
     uint64_t clock_ms = 0; // by which keys expire; 0: the last change has not told it
+    // The log of its last group has reached `time_ms` with this entry; 0: not known.
+    uint32_t log_group = 0;
+    uint64_t log_index = 0;
 };
 
 struct Pace {
@@ -44,5 +47,8 @@ void replay_all(Timeline &timeline, std::vector<Rebuild> rebuilds, const Pace &p
 // It also throws BrokenRoute.
 Reached replay(Timeline &timeline, const Plan &plan, const std::string &path,
                const Pace &pace = {});
+// The clock by which keys expire, at `time_ms`. It belongs to the group, so the entries
+// of all its namespaces tell it. 0: the archive has none of them.
+uint64_t clock_of_group(Timeline &timeline, const Reached &reached);
 
 } // namespace cli::archive

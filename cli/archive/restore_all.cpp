@@ -270,6 +270,9 @@ Plans ClusterRestore::plan(const std::string &ns, const Scope &scope)
                               moment_text(route.until_ms));
         }
     }
+    if (at_ && !scope.is_dropped) {
+        extractor_.refuse_two_lives_at(plans);
+    }
     return plans;
 }
 

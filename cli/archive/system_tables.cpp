@@ -110,4 +110,22 @@ void read_lives(Lives &lives, const std::string &path)
     }
 }
 
+Home read_home(const std::string &ns, const std::string &path)
+{
+    Database db = Database::open_immutable(path);
+    debros::Value name(ns);
+    Cursor life = db.query("SELECT ifnull((SELECT created FROM namespaces WHERE name = "
+                           "?1), " VALUE_OF(KEY_CREATED("?1")) ")");
+    life.bind(1, name);
+    life.next();
+    Home home{static_cast<uint64_t>(life.integer(0)), {}};
+    Cursor row = db.query("SELECT name, place FROM " PLACES " WHERE row_key = " KEY_PLACE(
+        "?1") " OR " IS_PARTITION_OF("row_key", KEY_PLACE("?1")));
+    row.bind(1, name);
+    while (row.next()) {
+        home.groups[row.text(0)] = static_cast<uint64_t>(row.integer(1));
+    }
+    return home;
+}
+
 } // namespace cli::archive

@@ -41,9 +41,16 @@ struct SystemTables {
     int64_t archive_interval_ms = 0;
 };
 
+// The life that a name has, or had until a drop that can be undone.
+struct Home {
+    uint64_t created = 0;                   // 0: there is none
+    std::map<std::string, uint64_t> groups; // as in SystemTables
+};
+
 // `path` has the pages of _system.
 SystemTables read_system_tables(const std::string &path);
 // Renews these names, from a file that is being replayed.
 void read_lives(Lives &lives, const std::string &path);
+Home read_home(const std::string &ns, const std::string &path);
 
 } // namespace cli::archive

@@ -682,6 +682,86 @@ class Restore(FolderCase):
                 self.assertEqual(f"{ns} has changed" in said, ns != "quiet", said)
         must("archive", "verify", bucket, *self.key)
 
+    def test_a_last_life_in_a_group_without_an_archiver_gets_a_warning(self) -> None:
+        old, bucket = self.start("unwatched"), self.root / "unwatched-archive"
+        once = ("archive", "run", bucket, *self.key, *old, "--once")
+        homes = {"undropped": "new", "again": 1, "quiet": 1, "moved": 0}
+        for ns, group in homes.items():
+            must("ns", "create", *old, ns, "--group", group)
+        must(*once)
+        must("ns", "drop", *old, "undropped", "--yes")
+        for ns in "again", "quiet":
+            must("ns", "drop", *old, ns, "--now", "--yes")
+        must(*once)
+        must("ns", "undrop", *old, "undropped")
+        must("ns", "create", *old, "again")
+        must("ns", "move", *old, "moved")
+        for ns, flags in ("undropped", []), ("again", ["--now"]), ("moved", ["--now"]):
+            must("kv", "put", *old, "-n", ns, "k", "new")
+            must("ns", "drop", *old, ns, *flags, "--yes")
+        must("group", "end", *old, 2, "--forget-names")
+        must(*once)
+        words = ("archive", "extract", bucket, self.root / "unwatched.db", *self.key)
+        for ns in homes:
+            with self.subTest(ns):
+                done = run(*words, "--replace", "--of", ns)
+                self.assertEqual(done.returncode, 0, done.stderr)
+                (moment,) = re.findall(r"as of (\S+),", done.stderr)
+                self.assertEqual(f"changed after {moment}" in done.stderr, ns != "quiet")
+        # A whole life can be in a gap of group 0.
+        must("ns", "create", *old, "quiet")
+        must("ns", "drop", *old, "quiet", "--now", "--yes")
+        self.archive_with_gap(old, bucket, 0)
+        self.assertIn("may have changed", run(*words, "--replace", "--of", "quiet").stderr)
+
+    @soak
+    def test_a_moment_takes_no_partitions_of_the_next_life(self) -> None:
+        old, bucket = self.start("skewed"), self.root / "skewed-archive"
+        once = ("archive", "run", bucket, *self.key, *old, "--once")
+        counts = {"same": (2, 2), "fewer": (2, 0), "more": (0, 2)}
+
+        def live(life: int) -> None:
+            for ns, n in counts.items():
+                flags = ["--partitions", n[life]] if n[life] else []
+                must("ns", "create", *old, ns, "--group", 0, *flags)
+                must("kv", "put", *old, "-n", ns, "owner", life)
+            must(*once)
+
+        begun = time.monotonic()
+        live(0)
+        # A life is longer than the difference of the clocks.
+        time.sleep(0.3 + 3 * (time.monotonic() - begun))
+        must(*once)
+        stored = {*bucket.glob("pages/*/*")}
+        for ns in counts:
+            must("ns", "drop", *old, ns, "--now", "--yes")
+        live(1)
+        moment, ahead = now(), f"{int(time.time() * 1000):012x}"
+        must(*once)
+        # As if the clock of the namespace's own group were ahead of that of its partitions.
+        for ns in counts:
+            for path in {*bucket.glob(f"pages/{ns}/*")} - stored:
+                if path.is_dir():
+                    shutil.rmtree(path)
+                elif path.suffix == ".left":
+                    path.rename(path.with_name(f"{path.stem[:-12]}{ahead}.left"))
+        words = ("restore", "--from", bucket, *self.key)
+        with self.subTest("same"):
+            done = run(*words, *old, "--of", "same", "-n", "back", "--at", moment)
+            self.fails(done, 4, "created again")
+            (before,) = re.findall(r"--at (\S+)", done.stderr)
+            must(*words, *old, "--of", "same", "-n", "back", "--at", before)
+            self.assertEqual(self.keys(old, "back"), {"owner": "0"})
+        with self.subTest("fewer"):
+            done = run(*words, *old, "--of", "fewer", "-n", "less", "--at", moment)
+            self.fails(done, 4, "nearest moment")
+        with self.subTest("more"):
+            must(*words, *old, "--of", "more", "-n", "whole", "--at", moment)
+            self.assertEqual(self.keys(old, "whole"), {"owner": "0"})
+        with self.subTest("all"):
+            new = self.start("skewed-new", "--for-restore")
+            self.fails(run(*words, *new, "--all", "--at", moment), 4, "same is not restored")
+
     def archive_with_gap(self, old: tuple[object, ...], bucket: Path, group: int) -> None:
         """As if the members had lost the new entries. A restore reads only a skip's name."""
         once = ("archive", "run", bucket, *self.key, *old, "--once")
@@ -805,12 +885,47 @@ class Restore(FolderCase):
         must("archive", "run", bucket, *self.key, *at, "--once")
         node.stop()
         self.node(folder)
+        begun = time.monotonic()
         must("kv", "put", *at, "k", "v", "--ttl", "1000s")
         must("archive", "run", bucket, *self.key, *at, "--once")
-        begun = time.monotonic()
         must("restore", *at, "--from", bucket, *self.key, "--of", "default", "-n", "back")
         left = must("kv", "get", *at, "-n", "back", "k")["ttl_ms"] / 1000
         self.assertGreater(left, 999.9 - (time.monotonic() - begun))
+
+    @soak
+    def test_keys_have_the_time_that_was_left_at_the_moment(self) -> None:
+        old, bucket = self.start("idle"), self.root / "idle-archive"
+        once = ("archive", "run", bucket, *self.key, *old, "--once")
+        names = {"set": [], "log": [], "parts": ["--partitions", 2], "moved": []}
+        written = {}
+        for ns, flags in names.items():
+            must("ns", "create", *old, ns, "--group", 0, *flags)
+        for ns in names:
+            before = time.time()
+            must("kv", "put", *old, "-n", ns, "k", "v", "--ttl", "1000s")
+            written[ns] = before, time.time()
+            if ns == "set":
+                must(*once)
+        must("ns", "move", *old, "moved")
+        must(*once)
+        time.sleep(1.5)
+        moment = now()
+        time.sleep(0.5)
+        must("query", *old, "CREATE TABLE later(a)")
+        must(*once)
+        left = "SELECT (deadline - ms) / 1000.0 FROM _debros_kv, _debros_kv_clock"
+        for ns, (before, after) in written.items():
+            for at in [], ["--at", moment]:
+                with self.subTest(ns=ns, at=at):
+                    file = self.root / "idle.db"
+                    words = ("archive", "extract", bucket, file, *self.key, "--replace")
+                    done = must(*words, "--of", ns, *at)
+                    reached = datetime.fromisoformat(done["time"]).timestamp()
+                    with closing(sqlite3.connect(file)) as db:
+                        age = 1000 - db.execute(left).fetchone()[0]
+                    self.assertLess(age, reached - before + 0.1)
+                    # The clock stands during a move.
+                    self.assertGreater(age, 0.3 if ns == "moved" else reached - after - 0.1)
 
 
 if __name__ == "__main__":
