@@ -310,7 +310,10 @@ class Link {
 
   /** Creates a subscription. `told` is called with the type and the content of each event. */
   listen(told) {
-    this.#subscriptions.set(++this.#lastSubscription, told);
+    do { // the addon takes 32 bits, and 0 is none
+      this.#lastSubscription = (this.#lastSubscription % 0xffffffff) + 1;
+    } while (this.#subscriptions.has(this.#lastSubscription));
+    this.#subscriptions.set(this.#lastSubscription, told);
     this.#noteUse();
     return this.#lastSubscription;
   }
