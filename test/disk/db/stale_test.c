@@ -75,6 +75,40 @@ static void only_indexes_that_can_differ_are_stale(void **state)
     expect("(sin(x))", OWN, false);
 }
 
+static void expect_default(const char *column, bool is_stale)
+{
+    static const char *const indexes[] = {"(c)", "(u, c)", "(u) WHERE c = 0",
+                                          "(ifnull(c, 0))"};
+    for (size_t i = 0; i < DBR_COUNT(indexes); i++) {
+        char *text = sqlite3_mprintf("(s); ALTER TABLE t ADD c %s; CREATE INDEX j ON t%s",
+                                     column, indexes[i]);
+        expect(text, OTHER_VERSION, is_stale);
+        expect(text, OTHER_MATH, false);
+        sqlite3_free(text);
+    }
+}
+
+/* 3.40.1 and 3.53.4 give old rows other values for each stale one. */
+static void an_added_column_can_differ_by_its_default(void **state)
+{
+    (void)state;
+    static const char *const safe[] = {
+        "INT DEFAULT -1",       "BOOLEAN DEFAULT false",   "REAL DEFAULT 19.99",
+        "TEXT DEFAULT 'false'", "TEXT DEFAULT '0.210993'", "DATE DEFAULT '1970-01-01'",
+        "BLOB DEFAULT x'00'",   "DEFAULT 'example'",       "TEXT"};
+    static const char *const stale[] = {
+        "TEXT DEFAULT false",      "VARCHAR(5) DEFAULT (TRUE)",
+        "INT DEFAULT 0xFFFFFFFF",  "REAL DEFAULT -0.210993",
+        "REAL DEFAULT '0.210993'", "TEXT DEFAULT 02147483648"};
+    for (size_t i = 0; i < DBR_COUNT(safe); i++) {
+        expect_default(safe[i], false);
+    }
+    for (size_t i = 0; i < DBR_COUNT(stale); i++) {
+        expect_default(stale[i], true);
+    }
+    expect("(s); CREATE TABLE k(c TEXT UNIQUE DEFAULT false)", OTHER_VERSION, false);
+}
+
 static void a_rebuild_that_fails_keeps_the_words(void **state)
 {
     (void)state;
@@ -98,6 +132,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_indexes_that_can_differ_are_stale),
+        cmocka_unit_test(an_added_column_can_differ_by_its_default),
         cmocka_unit_test(a_rebuild_that_fails_keeps_the_words),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

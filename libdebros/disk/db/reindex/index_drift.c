@@ -6,14 +6,17 @@
 
 #define MAX_TEXT   4096U /* a longer statement is not read, and may drift */
 #define MAX_DIGITS 9U
+#define MAX_REAL   6U   /* characters: 3.40 and 3.53 read each such number alike */
 #define EXPRESSION (-2) /* cid of PRAGMA index_xinfo */
 #define VIRTUAL    2    /* hidden of PRAGMA table_xinfo */
 
-enum column { NO_COLUMN, TEXT_COLUMN, OTHER_COLUMN, VIRTUAL_COLUMN };
+/* COMPUTED_COLUMN: each build makes its own values of it. */
+enum column { NO_COLUMN, TEXT_COLUMN, OTHER_COLUMN, COMPUTED_COLUMN };
 
 struct reading {
     sqlite3 *sql;
     const struct dbr_index_text *index;
+    bool defaults_count;
     int rc; /* the first error */
 };
 
@@ -65,6 +68,24 @@ static bool has_text_affinity(const char *type)
             sqlite3_strlike("%TEXT%", type, 0) == 0);
 }
 
+/* A row from before ADD COLUMN does not store its value: SQLite reads the default. */
+static bool has_doubtful_default(sqlite3_stmt *column)
+{
+    const char *value = text_of(column, 4);
+    if (has_text_affinity(text_of(column, 2))) {
+        if (*value == '\'') {
+            return false;
+        }
+        if (dbr_rewrite_is_among(dbr_sql_token(value), "TRUE FALSE ")) {
+            return true;
+        }
+    }
+    value += strspn(value, "+-('\" ");
+    size_t n = strspn(value, "0123456789.");
+    size_t safe = memchr(value, '.', n) != NULL ? MAX_REAL : MAX_DIGITS;
+    return n > safe || (n > 0 && strspn(value + n, "xXeE") > 0);
+}
+
 static enum column find_column(struct reading *r, const char *name, size_t len)
 {
     enum column found = NO_COLUMN;
@@ -72,9 +93,11 @@ static enum column find_column(struct reading *r, const char *name, size_t len)
          next_row(r, row);) {
         const char *own = text_of(row, 1);
         if (strlen(own) == len && sqlite3_strnicmp(own, name, (int)len) == 0) {
-            found = sqlite3_column_int(row, 6) == VIRTUAL ? VIRTUAL_COLUMN
-                    : has_text_affinity(text_of(row, 2))  ? TEXT_COLUMN
-                                                          : OTHER_COLUMN;
+            bool is_computed = sqlite3_column_int(row, 6) == VIRTUAL ||
+                               (r->defaults_count && has_doubtful_default(row));
+            found = is_computed                          ? COMPUTED_COLUMN
+                    : has_text_affinity(text_of(row, 2)) ? TEXT_COLUMN
+                                                         : OTHER_COLUMN;
         }
     }
     return found;
@@ -147,7 +170,7 @@ static bool is_safe(struct reading *r, struct term *term, struct dbr_sql_token t
     }
     term->n_columns++;
     term->may_have_number |= column == OTHER_COLUMN;
-    return column != VIRTUAL_COLUMN &&
+    return column != COMPUTED_COLUMN &&
            !dbr_rewrite_is_among(token, "LIKE GLOB REGEXP MATCH ");
 }
 
@@ -185,11 +208,14 @@ int dbr_index_may_drift(bool *out, sqlite3 *sql, const struct dbr_index_text *in
         !(may_generate && calls_mathematics(index->create_table))) {
         return SQLITE_OK;
     }
+    /* ADD COLUMN makes no constraint with an index. */
+    r.defaults_count = !is_same_version && *index->create != '\0' &&
+                       has_word(index->create_table, "DEFAULT ", false);
     for (sqlite3_stmt *row = pragma(&r, "index_xinfo", index->name); next_row(&r, row);) {
         const char *name = text_of(row, 2);
         computes |= sqlite3_column_int(row, 1) == EXPRESSION;
-        *out = *out ||
-               (may_generate && find_column(&r, name, strlen(name)) == VIRTUAL_COLUMN);
+        *out = *out || ((may_generate || r.defaults_count) &&
+                        find_column(&r, name, strlen(name)) == COMPUTED_COLUMN);
     }
     *out = *out || (computes && (strlen(index->create) > MAX_TEXT || !has_safe_text(&r)));
     return r.rc;

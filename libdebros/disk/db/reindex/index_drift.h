@@ -2,8 +2,9 @@
  *
  * Versions of SQLite differ mainly where they convert between REAL and TEXT, and almost
  * each function and operator can do that. So only a few forms count as safe: a column
- * beside simple constants, and plain functions of TEXT columns. Builds of the same
- * version differ only in their mathematical functions. */
+ * beside simple constants, and plain functions of TEXT columns. They also read some
+ * defaults differently. Builds of the same version differ only in their mathematical
+ * functions. */
 #ifndef DBR_DB_REINDEX_INDEX_DRIFT_H
 #define DBR_DB_REINDEX_INDEX_DRIFT_H
 
