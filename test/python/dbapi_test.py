@@ -139,12 +139,8 @@ class Dbapi(unittest.TestCase):
             self.assertEqual(cursor.fetchone(),
                              ("2024-01-02", "03:04:05", "2024-01-02 03:04:05", b"a"))
 
-    def test_binary_takes_no_number(self):
-        for wrong in (5, 0, True, {}, {1}, "a"):
-            self.assertRaises(TypeError, dbapi.Binary, wrong)
-        for args in ((b"a",), (bytearray(b"a"),), (memoryview(b"ab")[::2],), ([97],), ("a", "ascii")):
-            self.assertEqual((made := dbapi.Binary(*args), type(made)), (b"a", bytes))
-        self.assertIsInstance(b"a", dbapi.Binary)
+    def test_binary_is_bytes(self):
+        self.assertIs(dbapi.Binary, bytes)
 
     def test_adapters_work_in_each_kind_of_sequence(self):
         class Own(str):

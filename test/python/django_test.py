@@ -255,6 +255,10 @@ class Backend(unittest.TestCase):
         with django.utils.timezone.override("Europe/Berlin"):
             self.assertEqual(rows.annotate(it=after).get(it__month=3, it__hour=3).name, "1")
 
+    def test_a_difference_of_moments_has_a_tuple_of_parameters(self):
+        query = Product.objects.annotate(it=F("at") - F("at")).query
+        self.assertEqual(query.get_compiler("default").compile(query.annotations["it"])[1], ())
+
     def test_a_padded_text_is_computed_once(self):
         Product.objects.bulk_create(Product(name=n) for n in range(60))
         text = functions.Left(Value("abcdefgh"), functions.Ceil(functions.Random() * 8))
@@ -375,6 +379,10 @@ class Backend(unittest.TestCase):
         with self.assertWarnsRegex(RuntimeWarning, "rolled back.*UNIQUE"):
             run_transaction(lambda: work(lambda: Product.objects.update(stock=0)))
         self.assertEqual(self.stock(), 3)
+        with self.assertWarnsRegex(RuntimeWarning, "rolled back"):
+            run_transaction(lambda: (work(lambda: Product.objects.update(stock=0)),
+                                     Product.objects.update(stock=F("stock") + 1)))
+        self.assertEqual(self.stock(), 4)
 
     def test_a_stale_receipt_writes_nothing_and_does_not_run_again(self):
         self.other.streams.create("orders")

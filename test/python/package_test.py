@@ -21,6 +21,7 @@ import threading
 import time
 import unittest
 import uuid
+import warnings
 
 import debros
 import debros.dbapi
@@ -178,13 +179,17 @@ class Blocking(unittest.TestCase):
                           np.ma.array(5, mask=True), np.array(np.datetime64("2024"))):
                 with self.assertRaisesRegex(TypeError, "which SQL does not have: use|for a blob"):
                     db.execute("SELECT ?", (value,))
-            for value in (np.int64(5), np.datetime64("2024"), np.timedelta64(5, "s"),
-                          np.array(["a"], object)):
+            for value in (np.int64(5), np.array(["a"], object)):
                 with self.assertRaisesRegex(TypeError, "str()"):
                     db.kv.put("number", value)
                 with self.assertRaisesRegex(TypeError, "str()"), db.kv.transaction() as tx:
                     tx.put("number", value)
-            with self.assertWarnsRegex(UserWarning, r"astype\('datetime64\[us"):
+            for value in (np.datetime64("2024"), np.timedelta64(5, "s")):
+                db.kv.put(value, value)
+                with db.kv.transaction() as tx:
+                    tx.put("time", value)
+                self.assertEqual([db.kv.get(value), db.kv.get("time")], [value.tobytes()] * 2)
+            with warnings.catch_warnings(action="error"):
                 self.assertEqual(db.fetch_value("SELECT ?", (np.datetime64("2024-01-31", "ns"),)),
                                  "2024-01-31 00:00:00.000000000")
             if np.finfo(np.longdouble).maxexp > 1024:
@@ -192,7 +197,9 @@ class Blocking(unittest.TestCase):
             frame = pd.DataFrame({"b": [1], "a": [2]})
             for sql, expected in ((":a, :b", (2, 1)), ("?, ?", (1, 2)), (":x, :y", (1, 2))):
                 self.assertEqual(db.fetch_one(f"SELECT {sql}", frame.iloc[0]), expected)
-            self.assertRaisesRegex(TypeError, "itertuples", db.execute, "SELECT ?, ?", frame)
+            with self.assertRaisesRegex(TypeError, r"itertuples\(index=False"):
+                db.execute("SELECT ?, ?", frame)
+            db.executemany("SELECT ?, ?", frame.itertuples(index=False))
 
     def test_an_empty_list_does_nothing(self):
         with self.connect() as db:

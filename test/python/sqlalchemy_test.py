@@ -150,10 +150,18 @@ class Blocking(Bank, unittest.TestCase):
         self.assert_stored([0])
 
     def test_a_number_is_no_blob(self):
+        class Digits(sa.LargeBinary):
+            def bind_processor(self, dialect):
+                return lambda value: b"%d" % value
         with self.engine.connect() as connection:
-            for value in (5, True, {}, "a"):
-                with self.assertRaises(sa.exc.StatementError):
-                    connection.execute(sa.select(sa.literal(value, sa.LargeBinary)))
+            def sent(value, kind):
+                return connection.scalar(sa.select(sa.literal(value, kind)))
+            for kind in (sa.LargeBinary, sa.BLOB):
+                for value in (5, 0, True, 1.5):
+                    self.assertRaises(sa.exc.StatementError, sent, value, kind)
+                for value in (b"a", bytearray(b"a"), memoryview(b"a"), [97], None):
+                    self.assertEqual(sent(value, kind), value and b"a")
+            self.assertEqual([sent(5, Digits), sent(5, sa.PickleType)], [b"5", 5])
 
     def test_the_namespace_of_the_url_comes_before_that_of_a_node(self):
         async def with_asyncio(url):
@@ -503,7 +511,7 @@ class Schemas(Bank, unittest.TestCase):
                          [("a'shop.b", 5)])
         self.assertRaises(sa.exc.OperationalError, run, "SELECT shop.id FROM account AS shop")
 
-    def test_a_trigger_and_a_view_use_the_tables_of_their_schema_as_in_sqlite(self):
+    def test_a_trigger_and_a_view_find_the_tables_that_only_their_schema_has(self):
         oracle = self.enterContext(sa.create_engine("sqlite://").connect())
         oracle.exec_driver_sql("ATTACH ':memory:' AS shop")
         queries = (
@@ -515,20 +523,24 @@ class Schemas(Bank, unittest.TestCase):
             "WITH t(a) AS (SELECT t + 1 FROM u) SELECT t.a FROM t",
             "WITH v AS (SELECT 1), t AS NOT MATERIALIZED (SELECT 7 a) SELECT a FROM t",
             "SELECT (WITH t(a) AS (SELECT 7) SELECT t.a FROM t) + t.a FROM t",
-            "SELECT a FROM t INDEXED BY i", "SELECT t.a FROM t, json_each('[1]')",
+            "WITH v AS (SELECT * FROM t), t AS (SELECT 7) SELECT * FROM v",
+            "SELECT * FROM f('a')", "SELECT t.a FROM t, shop.t s", "SELECT * FROM t 'v'",
+            "SELECT t.a FROM t, json_each('[1]')",
             "SELECT t.a FROM u v, (u JOIN t)", 'SELECT"t".a FROM"t"ORDER BY 1')
         writes = (
             "INSERT INTO t VALUES (new.n) ON CONFLICT DO UPDATE SET a = t.a + 1",
             "UPDATE OR IGNORE t SET a = t.a + u.t FROM u", "REPLACE INTO `u`(t) SELECT a FROM t",
             "DELETE FROM u WHERE u.t = 2; UPDATE u SET t = t + 1",
             "UPDATE t SET a = t.a + (SELECT sum(t.t) FROM u t) + (SELECT count(*) FROM t)")
+        self.db.exec_driver_sql("CREATE INDEX t ON account(money)")  # it hides no table
         found = []
         for db in (oracle, self.db):
             run = db.exec_driver_sql
-            for n, schema in enumerate(("", "shop."), 1):
-                run(f"CREATE TABLE {schema}t AS SELECT {n} AS a")
-                run(f"CREATE TABLE {schema}u AS SELECT {n} AS t")
-                run(f"CREATE UNIQUE INDEX {schema}i ON t(a)")
+            run("CREATE TABLE shop.t AS SELECT 2 AS a")
+            run("CREATE TABLE shop.u AS SELECT 2 AS t")
+            run("CREATE UNIQUE INDEX shop.i ON t(a)")
+            run("CREATE VIRTUAL TABLE shop.f USING fts5(x)")
+            run("INSERT INTO shop.f VALUES ('a'), ('b')")
             run("CREATE TABLE shop.event(n)")
             found.append(results := {})
             for n, query in enumerate(queries):
@@ -538,26 +550,33 @@ class Schemas(Bank, unittest.TestCase):
                 run(f"CREATE TRIGGER shop.w{n} AFTER INSERT ON event "
                     f"WHEN new.n = {n} AND (SELECT min(a) FROM t) > 1 BEGIN {write}; END")
                 run(f"INSERT INTO shop.event VALUES ({n})")
-                results[write] = [run(f"SELECT * FROM {table}").all()
-                                  for table in ("main.t", "main.u", "shop.t", "shop.u")]
+                results[write] = [run(f"SELECT * FROM shop.{table}").all() for table in "tu"]
         self.assertEqual(*found)
 
-    def test_a_trigger_and_a_view_can_leave_their_schema(self):
+    def test_a_trigger_and_a_view_prefer_the_table_without_a_schema(self):
         run = self.db.exec_driver_sql
-        run("CREATE TRIGGER shop.copy AFTER UPDATE ON account BEGIN DELETE FROM card; "
-            "UPDATE main.account SET money = main.account.money + new.money; END")
+        for schema in ("", "shop."):
+            run(f"CREATE VIRTUAL TABLE {schema}f USING fts5(x)")
+            run(f"INSERT INTO {schema}f VALUES ('a {schema}')")
+        for sql in ("TABLE shop.of(x)", "TABLE shop.[on](x)", "INDEX i ON card(owner)",
+                    "INDEX shop.i ON account(money)", "INDEX shop.card ON account(money)",
+                    "TRIGGER shop.idle AFTER UPDATE ON account BEGIN SELECT 1; END",
+                    "TRIGGER shop.copy AFTER UPDATE OF money ON account BEGIN "
+                    "UPDATE account SET money = account.money + new.money; END"):
+            run(f"CREATE {sql}")
         run("UPDATE shop.account SET money = 6")
-        run("CREATE VIEW shop.card AS SELECT count(*) FROM card")
-        self.assertEqual(run("SELECT * FROM shop.card").all(), [(0,)])
-        run("UPDATE account SET money = 7")
-        run("CREATE VIEW shop.both AS SELECT account.money, s.money FROM account, shop.account s")
-        self.assertEqual(run("SELECT * FROM shop.both").all(), [(7, 6)])
+        for n, query in enumerate((
+                "main.account.money FROM account", 'account.money FROM account, "shop.account"',
+                "x FROM f WHERE f MATCH 'a'", "x FROM f('a')", "name FROM card INDEXED BY i")):
+            run(f"CREATE VIEW shop.v{n} AS SELECT {query}")
+            self.assertEqual(run(f"SELECT * FROM shop.v{n}").all(), run(f"SELECT {query}").all())
         if hasattr(sa, "CreateView"):  # since SQLAlchemy 2.1
-            self.db.execute(sa.CreateView(sa.select(self.plain.c.money), "outer", schema="shop"))
-            self.assertEqual(run("SELECT * FROM shop.outer").all(), [(7,)])
-        run("UPDATE shop.account SET money = 1")
+            later = sa.select(sa.table("of", sa.column("x")))
+            self.db.execute(sa.CreateView(later, "early", schema="shop"))
+            run("CREATE TABLE of AS SELECT 7 AS x")
+            self.assertEqual(run("SELECT * FROM shop.early").all(), [(7,)])
         self.db.commit()
-        self.assert_stored([8], cards=0)
+        self.assert_stored([6])
 
     def test_reflection(self):
         self.db.exec_driver_sql("ALTER TABLE shop.account RENAME TO till")

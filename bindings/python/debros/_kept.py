@@ -40,8 +40,7 @@ def kept_data(data: T) -> T | bytes:
         view = memoryview(data)  # type: ignore[arg-type]
     except (TypeError, ValueError):
         return data
-    is_time = getattr(getattr(data, "dtype", None), "kind", "") in ("m", "M")  # of numpy
-    has_bytes = view.ndim > 0 and view.format != "O" and not is_time  # "O": addresses
+    has_bytes = view.ndim > 0 and view.format != "O"  # "O": addresses
     return view.tobytes() if has_bytes and view.c_contiguous else data
 
 

@@ -104,17 +104,19 @@ class _Named(list[Any]):
     names: list[str]
 
 
-def _has_labels(sql: str, params: Any) -> bool:
-    """Whether it is a Series of pandas, whose labels are the names of the parameters."""
+def _by_labels(sql: str, params: Any) -> Params:
+    """A Series of pandas becomes a dict, if its labels are the names of the parameters."""
     pandas = sys.modules.get("pandas")
-    frame, series = (getattr(pandas, name, ()) for name in ("DataFrame", "Series"))
-    is_series = isinstance(params, series)
-    if isinstance(params, frame):  # it would give its labels
-        raise TypeError("the parameters are a DataFrame: use executemany() and itertuples()")
-    if not is_series:
-        return False
-    names = {name[1:] for name in _names[sql]}
-    return len(names) == len(params) and names == {*params.index}
+    series: Any = getattr(pandas, "Series", ())
+    if isinstance(params, series):
+        labels, names = params.index.tolist(), {name[1:] for name in _names[sql]}
+        if len(names) == len(labels) and names == {*labels}:
+            return dict(zip(labels, params.tolist(), strict=True))
+    elif isinstance(params, getattr(pandas, "DataFrame", ())):  # it would give its labels
+        raise TypeError(
+            "the parameters are a DataFrame: use executemany() and itertuples(index=False)"
+        )
+    return cast(Params, params)
 
 
 def in_order(sql: str, params: Params, row: int = 0) -> Sequence[Any]:
@@ -122,18 +124,20 @@ def in_order(sql: str, params: Params, row: int = 0) -> Sequence[Any]:
 
     `row` counts from 1 if there are several.
     """
-    if type(params) in (tuple, list):
-        return params  # type: ignore[return-value]
-    if not isinstance(params, Mapping) and not _has_labels(sql, params):
+    if isinstance(params, (tuple, list)):
+        return params
+    if not isinstance(params, Mapping):
+        params = _by_labels(sql, params)
+    if not isinstance(params, Mapping):
         if isinstance(params, (set, frozenset)) and len(params) > 1:  # IN (?, ?) still works
             warnings.warn("a set binds its parameters in any order: use a tuple", stacklevel=3)
         return params
-    names, given = _names[sql], cast("Mapping[str, Any]", params)
+    names = _names[sql]
     for name in names:
-        if name[1:] not in given:
+        if name[1:] not in params:
             where = f"row {row}: " if row else ""
             raise InvalidError(f"{where}there is no value for the parameter {name}")
-    values = _Named(given[name[1:]] for name in names)
+    values = _Named(params[name[1:]] for name in names)
     values.names = names
     return values
 
@@ -158,10 +162,6 @@ def blame(error: BaseException, params: object, index: int, noun: str, number: i
         error.add_note(f"It is about {where}.")
 
 
-_LONGER_TEXT = (
-    "a datetime64[ns] is stored with nine digits after its seconds, so it is not equal to a "
-    "datetime of the same moment: use its astype('datetime64[us]')"
-)
 _ONE_FOR_EACH = "write a ? for each of its values, or json.dumps() for JSON"
 _HINTS = {
     "array.array": "for a blob use its tobytes()",
@@ -193,14 +193,6 @@ def _refuse(value: object) -> TypeError:
     return TypeError(f"a parameter is of the type {names[0]}, which SQL does not have: {hint}")
 
 
-def as_integer(value: Any) -> int | None:
-    """Converts an integer of any class; None: it is no integer."""
-    if hasattr(type(value), "__index__"):
-        with contextlib.suppress(TypeError):  # arrays of numpy
-            return operator.index(value)
-    return None
-
-
 @singledispatch
 def adapt(value: Any) -> float | int | str | bytes | None:
     """Converts a parameter that is not None, int, float, str or bytes.
@@ -209,11 +201,12 @@ def adapt(value: Any) -> float | int | str | bytes | None:
     sqlite3. A Decimal becomes its digits, and a UUID 32 hexadecimal digits, as in Django and
     SQLAlchemy. TypeError: there is no matching SQL type.
     """
-    numpy, pandas = sys.modules.get("numpy"), sys.modules.get("pandas")
-    if (number := as_integer(value)) is not None:
+    if hasattr(type(value), "__index__"):  # integers of numpy
         if (masks := sys.modules.get("numpy.ma")) and masks.is_masked(value):
             raise _refuse(value)
-        return number
+        with contextlib.suppress(TypeError):  # arrays of numpy
+            return operator.index(value)
+    numpy, pandas = sys.modules.get("numpy"), sys.modules.get("pandas")
     if numpy is not None and isinstance(value, numpy.generic):
         return _adapt_numpy(value)
     if value is getattr(pandas, "NA", None):
@@ -255,10 +248,7 @@ def _adapt_numpy(value: Any) -> float | int | str | None:
         raise _refuse(value)
     moment = value.item()
     if isinstance(moment, int):  # too exact for a datetime
-        text = str(value).replace("T", " ")
-        if "." in text and text.endswith("000"):  # stored rows have these zeros
-            warnings.warn(_LONGER_TEXT, stacklevel=2)
-        return text
+        return str(value).replace("T", " ")
     return None if moment is None else cast(str, adapt(moment))
 
 

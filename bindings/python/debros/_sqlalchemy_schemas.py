@@ -9,7 +9,7 @@ from __future__ import annotations
 import functools
 import re
 from collections import ChainMap
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -29,7 +29,7 @@ _TOKEN = re.compile(rf"{_PATH.pattern}|\S", re.S)
 _CLAUSES = {"FROM", "GROUP", "HAVING", "LIMIT", "ORDER", "SELECT", "SET", "VALUES", "WHERE"}
 _CLAUSES |= {"EXCEPT", "INTERSECT", "UNION", "WINDOW", "WITH"}
 _NO_ALIAS = _CLAUSES | {"CROSS", "FULL", "INNER", "JOIN", "LEFT", "NATURAL", "RIGHT"}
-_NO_ALIAS |= {"INDEXED", "NOT", "ON", "USING"}
+_NO_ALIAS |= {"INDEXED", "NOT", "ON", "USING", ",", ")", ";", ""}
 
 
 def _unquote(name: str) -> str:
@@ -79,39 +79,29 @@ class _Level:
     """A statement, or a part of it in parentheses."""
 
     clause: str = ""
-    of_with: frozenset[str] = frozenset()
+    of_with: ChainMap[str, bool] = field(default_factory=ChainMap)
     names: ChainMap[str, bool] = field(default_factory=ChainMap)
     """Those that can stand before a column. True: the table that a statement writes."""
 
 
-def _alias(after: list[re.Match[str]]) -> str:
-    """The alias with which the two tokens `after` a table begin, or ""."""
-    token = next((one for one in after if one[0].upper() != "AS"), None)
-    is_alias = token and token[1] and token[0].upper() not in _NO_ALIAS
-    return _unquote(token[1]).lower() if token and is_alias else ""
-
-
-def _tables(tokens: list[re.Match[str]]) -> Iterator[tuple[re.Match[str], str]]:
-    """The tokens that name a table or an index, each with its role.
-
-    A "target" is written, and can have no alias. A "column" begins with the name of a target.
-    A "source" is read, and has no alias.
-    """
+def _bare_tables(tokens: list[re.Match[str]]) -> list[tuple[re.Match[str], bool]]:
+    """The tokens that begin with a table without a schema. True: it needs an alias."""
     levels, words = [_Level()], [""] * 3
-    columns: list[tuple[re.Match[str], ChainMap[str, bool]]] = []
+    tables, columns = [], []
     for i, token in enumerate(tokens):
         level, word, before = levels[-1], token[0].upper(), words[-1]
         name = _unquote(token[2] or token[1]).lower() if token[1] else ""
-        is_table = bool(token[2]) or name not in ("", *level.of_with)
         is_source = level.clause == "FROM" and before in ("FROM", "JOIN", ",", "(")
-        is_target = before in ("INTO", "UPDATE") and word != "OR"
+        is_target = before in ("INTO", "UPDATE") and word not in ("OF", "ON", "OR")
         is_target |= words[-3:-1] == ["UPDATE", "OR"] or words[-2:] == ["DELETE", "FROM"]
-        alias = _alias(tokens[i + 1 : i + 3])
+        after = next((one[0] for one in tokens[i + 1 : i + 3] if one[0].upper() != "AS"), "")
+        alias = "" if after.upper() in _NO_ALIAS else _unquote(after).lower()
         words.append("" if (before, word) == ("DISTINCT", "FROM") else word)
         if word == ";":
             levels = [_Level()]
         elif word == "(":
-            levels.append(_Level("FROM" if is_source else "", level.of_with, level.names))
+            clause = "FROM" if is_source else ""
+            levels.append(_Level(clause, level.of_with.new_child(), level.names))
         elif word == ")" and len(levels) > 1:
             levels.pop()
             if levels[-1].clause == "FROM":
@@ -120,52 +110,38 @@ def _tables(tokens: list[re.Match[str]]) -> Iterator[tuple[re.Match[str], str]]:
             level.clause = word
             level.names = level.names.new_child() if word == "SELECT" else level.names
         elif level.clause == "WITH" and before in ("WITH", "RECURSIVE", ","):
-            level.of_with |= {name}
-        elif is_target and is_table:
-            level.names[name] = not token[2]
-            yield token, "target"
-        elif is_source or before == "IN" or words[-3:-1] == ["INDEXED", "BY"]:
-            level.names.update({alias or name: False} if is_source else {})
-            if is_table:
-                yield token, "source" if is_source and not alias else ""
+            level.of_with[name] = True
+        elif is_target or is_source or before == "IN":
+            if before != "IN":
+                level.names[name if is_target else alias or name] = is_target and not token[2]
+            if name and not token[2]:
+                tables.append((token, not (is_target or alias or before == "IN"), name, level))
         elif token[2] and not token[3]:
             columns.append((token, level.names))
-    yield from (
-        (one, "column") for one, names in columns if names.get(_unquote(one[1]).lower())
-    )
+    return [(one, needs) for one, needs, name, level in tables if name not in level.of_with] + [
+        (one, False) for one, names in columns if names.get(_unquote(one[1]).lower())
+    ]
 
 
 def with_own_tables(sql: str, schemas: tuple[str, ...], exists: Callable[[str], bool]) -> str:
-    """As in SQLite, a view or a trigger of a schema finds the tables of this schema first."""
+    """Gives a view or a trigger of a schema the tables that only this schema has."""
     tokens = [one for one in _TOKEN.finditer(sql) if not one[0].startswith(("--", "/*"))]
     at = 5 if [one[0].upper() for one in tokens[2:5]] == ["IF", "NOT", "EXISTS"] else 2
     home = tokens[at][1] if at < len(tokens) and tokens[at][2] else None
     if home is None or _unquote(home).lower() not in map(str.lower, schemas):
         return sql
-    tables = [*_tables(tokens[at + 1 :])]
-    # Beside shop.item, `item` means the other table.
-    paths = {
-        (_unquote(one[1]).lower(), _unquote(one[2]).lower()) for one, _ in tables if one[2]
+    # Without an alias, SQLite finds no column of a nested FROM by a name that has a dot.
+    texts = {
+        one.start(): f" {home}.{one[0]}" + (f" AS {one[0]}" if needs_alias else "")
+        for one, needs_alias in _bare_tables(tokens[at + 1 :])
+        if not exists(name := _unquote(one[1])) and exists(f"{_unquote(home)}.{name}")
     }
-    texts = {}
-    for one, role in tables:
-        name = _unquote(one[1])
-        if one[2] and role != "column":
-            if role == "target" and name.lower() == "main":  # SQLite refuses it there
-                texts[one.start()] = one[2]
-        elif (_unquote(home).lower(), name.lower()) not in paths and exists(
-            f"{_unquote(home)}.{name}"
-        ):
-            # In a nested FROM, SQLite finds no column by a name that has a dot.
-            texts[one.start()] = f" {home}.{one[0]}" + (
-                f" AS {one[0]}" if role == "source" else ""
-            )
     return _TOKEN.sub(lambda one: texts.get(one.start(), one[0]), sql)
 
 
 def _exists(connection: Any, name: str) -> bool:
-    sql = "SELECT 1 FROM sqlite_schema WHERE name = ? COLLATE NOCASE AND type != 'trigger'"
-    return connection.execute(sql, (name,)).fetchone() is not None
+    sql = "SELECT 1 FROM sqlite_schema WHERE name = ? COLLATE NOCASE AND type IN (?, ?)"
+    return connection.execute(sql, (name, "table", "view")).fetchone() is not None
 
 
 class Compiler(SQLiteCompiler):

@@ -19,7 +19,7 @@ import threading
 import time
 import warnings
 import weakref
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from datetime import date as Date  # noqa: N812  the names are the standard's
 from datetime import datetime as Timestamp  # noqa: N812
 from datetime import time as Time  # noqa: N812
@@ -38,7 +38,7 @@ from ._retry import Attempt, Mode
 from ._secret import Key, hide_secrets
 from ._session import Session, Text, parse
 from ._settings import REQUEST_TIMEOUT, ClientSettings
-from ._sql import Params, as_integer, in_order
+from ._sql import Params, in_order
 from ._sqlite3_hooks import ERROR_NAMES, Functions, adapted, convert
 from ._values import Row, Rows
 
@@ -202,25 +202,7 @@ BINARY = _Kind("BLOB", "BINARY")
 NUMBER = _Kind("INT", "REAL", "FLOA", "DOUB", "NUM", "DEC")
 DATETIME = _Kind("DATE", "TIME")
 ROWID = _Kind("ROWID")
-
-
-class _LikeBytes(type):
-    def __instancecheck__(cls, value: object) -> bool:
-        return isinstance(value, bytes) if cls is Binary else super().__instancecheck__(value)
-
-
-class Binary(bytes, metaclass=_LikeBytes):
-    """Like bytes(), but it makes no zeros of a number, and takes no dict or set."""
-
-    def __new__(cls, source: Any = b"", *args: Any, **options: Any) -> Any:
-        """Returns plain bytes."""
-        if not hasattr(source, "__bytes__") and (
-            as_integer(source) is not None or isinstance(source, Mapping | set | frozenset)
-        ):
-            raise ParameterTypeError(
-                f"a blob is of the type {type(source).__name__}: use bytes"
-            )
-        return bytes.__new__(bytes if cls is Binary else cls, source, *args, **options)
+Binary = bytes
 
 
 def DateFromTicks(ticks: float) -> Date:  # noqa: N802

@@ -15,10 +15,11 @@ import sys
 import warnings
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
+from numbers import Integral
 from types import FrameType
 from typing import Any, Protocol, TypeVar, get_type_hints
 
-from sqlalchemy import URL, Connection, Engine, Table, event, exc, orm, pool, util
+from sqlalchemy import URL, Connection, Engine, Table, event, exc, orm, pool, types, util
 from sqlalchemy.dialects.sqlite.base import SQLiteExecutionContext
 from sqlalchemy.engine.interfaces import ExecuteStyle, IsolationLevel
 
@@ -130,6 +131,25 @@ def _size_of(values: Any) -> int:
     return size
 
 
+def _to_blob(value: Any) -> bytes | None:
+    if not hasattr(value, "__bytes__") and isinstance(value, Integral):  # bytes() makes zeros
+        raise TypeError(f"a blob is of the type {type(value).__name__}: use bytes")
+    return None if value is None else bytes(value)
+
+
+class _Blob(types.LargeBinary):
+    def bind_processor(self, dialect: Any) -> Any:
+        return _to_blob
+
+
+class _Colspecs(dict[Any, Any]):
+    def __missing__(self, kind: type) -> type:
+        """A program's subclass of LargeBinary keeps its own methods."""
+        if issubclass(kind, types.LargeBinary):
+            return kind
+        raise KeyError(kind)
+
+
 class _Context(SQLiteExecutionContext):
     def pre_exec(self) -> None:
         """SQLAlchemy joins many rows into one INSERT, and limits only their number."""
@@ -215,6 +235,9 @@ class Dialect(SchemaDialect):
     """
 
     driver = "debros"
+    colspecs = _Colspecs(
+        {**SchemaDialect.colspecs, types.LargeBinary: _Blob, types.BLOB: _Blob}
+    )
     default_paramstyle = "qmark"
     execution_ctx_cls = _Context
     returns_native_bytes = True

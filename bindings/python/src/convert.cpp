@@ -2,7 +2,6 @@
 
 #include <array>
 #include <cmath>
-#include <cstring>
 #include <type_traits>
 #include <utility>
 
@@ -238,13 +237,11 @@ std::string bytes_from(py::handle object)
     }
     std::string out(static_cast<const char *>(view.buf),
                     static_cast<std::size_t>(view.len));
-    // The numbers and times of numpy share their memory too.
-    const char *type = Py_TYPE(object.ptr())->tp_name;
-    bool is_number = view.ndim == 0 || std::strcmp(type, "numpy.datetime64") == 0 ||
-                     std::strcmp(type, "numpy.timedelta64") == 0;
+    bool is_number = view.ndim == 0; // one of numpy's
     PyBuffer_Release(&view);
     if (is_number) {
-        PyErr_Format(PyExc_TypeError, "%s is a number: write its str()", type);
+        PyErr_Format(PyExc_TypeError, "%s is a number: write its str()",
+                     Py_TYPE(object.ptr())->tp_name);
         throw py::error_already_set();
     }
     return out;

@@ -190,7 +190,7 @@ class SQLCompiler(compiler.SQLCompiler):
         if (plain := self._own(node)) is None:
             return super().compile(node)
         sql, params = self._once(node, plain)
-        return sql, list(params)
+        return sql, params if isinstance(node, TemporalSubtraction) else list(params)
 
     def _own(self, node: Any) -> Sql | None:
         """The SQL of a node, which can repeat its arguments; None: Django's own is right."""
