@@ -21,7 +21,6 @@
 #include "swarm/swarm.h"
 #include "swarm/token_bucket.h"
 
-/* `stream` 0: it has its answer. */
 static void answer_join(struct dbr_core *core, uint64_t stream, uint64_t id, int status,
                         const char *detail, dbr_time now)
 {
@@ -35,9 +34,7 @@ static void answer_join(struct dbr_core *core, uint64_t stream, uint64_t id, int
                                       .members = addrs};
     reply.n_members =
         status == 0 ? dbr_advertised_addrs(core, addrs, DBR_MEMBER_ADDRS) : 0;
-    if (stream != 0) {
-        dbr_cluster_frame_send(core->swarm, stream, &reply, now);
-    }
+    dbr_cluster_frame_send(core->swarm, stream, &reply, now);
 }
 
 /* Anybody may try to join, but each attempt costs a log entry. */
@@ -71,18 +68,12 @@ static void build(struct dbr_commands *commands, const struct dbr_cluster_frame 
     dbr_commands_join(commands, frame->invite_key.data, peer, &operator_id);
 }
 
-static bool has_roles(const struct dbr_cluster_frame *frame, uint32_t rights)
-{
-    return frame->rights != 0 && (frame->rights & ~rights) == 0;
-}
-
 void dbr_joins_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
                     const struct dbr_cluster_frame *frame, dbr_time now)
 {
     DBR_FAILPOINT("core.joins.recv_join");
     struct dbr_commands commands;
     struct dbr_arena arena;
-    uint64_t stream = event->stream;
     if (!dbr_invite_verify(frame->signature, frame->invite_key.data,
                            core->config.cluster_id, &event->peer, frame->operator_key)) {
         dbr_audit_join(core, &event->peer, DEBROS_EACCES, NULL, now);
@@ -97,16 +88,14 @@ void dbr_joins_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
                     "this member was removed, or has just joined", now);
         return;
     }
-    /* With these roles, a code is an address: also a used one, and without a leader. */
-    if (has_roles(frame, dbr_access_rights(core->access, &event->peer, frame->ns))) {
-        answer_join(core, stream, frame->id, 0, "", now);
-        stream = 0;
-    }
-    if (has_roles(frame, dbr_access_own_rights(core->access, &event->peer, frame->ns))) {
+    uint32_t rights = dbr_access_rights(core->access, &event->peer, frame->ns);
+    if (frame->rights != 0 &&
+        (frame->rights & ~rights) == 0) { /* it has used the code before */
+        answer_join(core, event->stream, frame->id, 0, "", now);
         return;
     }
     if (too_many_joins(core, now)) {
-        answer_join(core, stream, frame->id, DEBROS_EBUSY,
+        answer_join(core, event->stream, frame->id, DEBROS_EBUSY,
                     "too many nodes are joining: try again later", now);
         return;
     }
@@ -119,10 +108,10 @@ void dbr_joins_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
     int err = dbr_operation_propose(core, op, &commands, now);
     dbr_arena_finish(&arena);
     if (err != 0) {
-        answer_join(core, stream, frame->id, err, "try again later", now);
+        answer_join(core, event->stream, frame->id, err, "try again later", now);
         return;
     }
-    op->stream = stream;
+    op->stream = event->stream;
     op->id = frame->id;
     op->peer = event->peer;
     op->audit = dbr_audit_join_line(frame, &event->peer);

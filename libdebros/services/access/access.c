@@ -489,16 +489,6 @@ uint32_t dbr_access_rights(const struct dbr_access *access,
            rights_of(access, find_grant(key, dbr_bytes_str(DBR_ALL_NAMESPACES)));
 }
 
-uint32_t dbr_access_own_rights(const struct dbr_access *access,
-                               const struct dbr_peer_id *client, debros_bytes ns)
-{
-    const struct dbr_access_key *key = find_key(access, client);
-    const struct dbr_grant *all = find_grant(key, dbr_bytes_str(DBR_ALL_NAMESPACES));
-    return all != NULL && all->expires != 0 && !key->is_operator
-               ? rights_of(access, find_grant(key, dbr_partition_parent(ns)))
-               : dbr_access_rights(access, client, ns);
-}
-
 int dbr_access_check(const struct dbr_access *access, const struct dbr_caller *caller,
                      uint32_t needs, debros_bytes ns, const char *what,
                      debros_detail *why)

@@ -177,9 +177,6 @@ bool dbr_access_admits(const struct dbr_access *access, const struct dbr_peer_id
  * partition it has those of the parent. */
 uint32_t dbr_access_rights(const struct dbr_access *access,
                            const struct dbr_peer_id *client, debros_bytes ns);
-/* The same without a role for all namespaces that expires, unless `ns` is "*". */
-uint32_t dbr_access_own_rights(const struct dbr_access *access,
-                               const struct dbr_peer_id *client, debros_bytes ns);
 /* Like dbr_roles_check(), with the rights of `caller`. */
 int dbr_access_check(const struct dbr_access *access, const struct dbr_caller *caller,
                      uint32_t needs, debros_bytes ns, const char *what,

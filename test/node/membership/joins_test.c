@@ -7,7 +7,6 @@
 #include "frame/request.h"
 #include "membership/joins.h"
 #include "swarm/token_bucket.h"
-#include "tenant.h"
 
 static struct fixture f;
 
@@ -91,72 +90,12 @@ static void joins_in_a_row_are_slowed_down(void **state)
     fixture_down(&f);
 }
 
-/* For one writer of "shop". */
-static char *make_code(void)
-{
-    struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_NS_CODE, "shop");
-    op->request.rights = DBR_RIGHTS_ALL & ~DBR_RIGHT_ADMIN;
-    assert_int_equal(sim_test_run(&f.world, op, 10000), 0);
-    char *text = strdup(op->request.text);
-    sim_op_free(op);
-    return text;
-}
-
-static int write_row(void)
-{
-    return tenant_sql(&f, f.client, DBR_REQUEST_EXEC, "shop", "INSERT INTO t VALUES(1)");
-}
-
-/* A new key with a role for "*" starts with the code. `ttl_s` 0: the role lasts. */
-static void start_with_code(const char *code, uint32_t ttl_s)
-{
-    char id[DBR_PEER_ID_TEXT_SIZE];
-    struct sim_node *client = &f.world.nodes[f.client];
-    const struct dbr_core_config config = {
-        .mode = DBR_CORE_CLIENT, .identity = &client->key, .invite = code};
-    debros_detail detail;
-    tenant_become(&f, "*", "writer");
-    if (ttl_s != 0) {
-        struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_NS_GRANT_FOR, "*");
-        op->request.subject = dbr_peer_id_text(&client->id, id);
-        op->request.rights = DBR_RIGHTS_ALL & ~DBR_RIGHT_ADMIN;
-        op->request.ttl_s = ttl_s;
-        assert_int_equal(tenant_run(&f, op), 0);
-    }
-    sim_crash_node(&f.world, f.client, false);
-    client->phase = SIM_CLIENT;
-    assert_int_equal(
-        dbr_core_create(&client->core, &config, &client->rng, f.world.now, 1, &detail),
-        0);
-    sim_drain(&f.world, f.client);
-    tenant_wait(&f, 2000);
-    assert_int_equal(write_row(), 0);
-}
-
-static void a_code_outlasts_a_role_for_all_namespaces(void **state)
-{
-    (void)state;
-    assert_int_equal(tenant_up(&f), 0);
-    char *code = make_code();
-    start_with_code(code, 0); /* it leaves the only use */
-    start_with_code(code, 10);
-    tenant_wait(&f, 12000);
-    assert_int_equal(write_row(), 0);
-
-    start_with_code(code, 10); /* the code is used up, and only an address */
-    tenant_wait(&f, 12000);
-    assert_int_equal(write_row(), DEBROS_EACCES);
-    free(code);
-    fixture_down(&f);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_invite_lets_one_node_in),
         cmocka_unit_test(an_invite_expires),
         cmocka_unit_test(joins_in_a_row_are_slowed_down),
-        cmocka_unit_test(a_code_outlasts_a_role_for_all_namespaces),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
