@@ -62,3 +62,7 @@ s/^ *nCol = pTab->nCol;/& u8 givenError = overrideError;/
 s/^ *if( pTab->pCheck && (db->flags & SQLITE_IgnoreChecks)==0 ){/& if( overrideError==OE_Ignore \&\& !isUpdate \&\& db->xAuth \&\& strncmp(pTab->zName, "debros_", 7)==0 \&\& db->xAuth(db->pAuthArg, 100, pTab->zName, 0, db->aDb[sqlite3SchemaToIndex(db, pTab->pSchema)].zDbSName, pParse->zAuthContext)==SQLITE_IGNORE ) overrideError = OE_Abort;/
 s/^ *\/\* UNIQUE and PRIMARY KEY constraints should be handled/overrideError = givenError; &/
 }
+
+# A kept statement that meets a new schema is undone, and prepared again. If undoing it fails, as without
+# memory, SQLite rolls the transaction back, and then commits the statement alone. Now the step fails.
+/^SQLITE_PRIVATE int sqlite3VdbeHalt(.*{/,/^}/s/p->rc==SQLITE_OK || (p->rc&0xff)==SQLITE_CONSTRAINT/& || p->rc==SQLITE_SCHEMA/

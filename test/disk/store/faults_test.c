@@ -1,6 +1,7 @@
 /* Each disk operation of the workload fails once, each allocation of ours and each of
  * SQLite's fails: an error with words, no crash, no leak, and after a new start all that
  * was promised. */
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -222,6 +223,35 @@ static void no_key_changes_untold(void **state)
     }
 }
 
+/* SQLite prepares a statement again within its step, after a change of the schema. */
+static void no_statement_outlives_its_transaction(void **state)
+{
+    (void)state;
+    bool has_failed = sqlite3_libversion_number() >= 3053000; /* not that of the system */
+    for (uint64_t n = 0; has_failed; n++) {
+        sqlite3 *sql = NULL;
+        sqlite3_stmt *kept = NULL;
+        assert_true(n < 1000);
+        assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+        (void)sqlite3_exec(sql, "CREATE TABLE t(a UNIQUE)", NULL, NULL, NULL);
+        (void)sqlite3_prepare_v2(sql, "INSERT INTO t VALUES(1), (2)", -1, &kept, NULL);
+        assert_int_equal(sqlite3_exec(sql, "BEGIN; CREATE TABLE u(a)", NULL, NULL, NULL),
+                         SQLITE_OK);
+        failing = FAULT_HEAP_SQLITE;
+        sticky = false;
+        n_left = n;
+        in_store = true;
+        int rc = sqlite3_step(kept);
+        in_store = false;
+        has_failed = n_left == UINT64_MAX;
+        n_left = UINT64_MAX;
+        assert_true(rc == SQLITE_NOMEM ||
+                    (rc == SQLITE_DONE && sqlite3_get_autocommit(sql) == 0));
+        (void)sqlite3_finalize(kept);
+        (void)sqlite3_close(sql);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -230,6 +260,7 @@ int main(void)
         cmocka_unit_test(each_allocation_fails),
         cmocka_unit_test(each_allocation_of_sqlite_fails),
         cmocka_unit_test(no_key_changes_untold),
+        cmocka_unit_test(no_statement_outlives_its_transaction),
     };
     if (!fault_heap_wrap_sqlite()) {
         return 1;
