@@ -66,3 +66,7 @@ s/^ *\/\* UNIQUE and PRIMARY KEY constraints should be handled/overrideError = g
 # A kept statement that meets a new schema is undone, and prepared again. If undoing it fails, as without
 # memory, SQLite rolls the transaction back, and then commits the statement alone. Now the step fails.
 /^SQLITE_PRIVATE int sqlite3VdbeHalt(.*{/,/^}/s/p->rc==SQLITE_OK || (p->rc&0xff)==SQLITE_CONSTRAINT/& || p->rc==SQLITE_SCHEMA/
+
+# Each UPDATE computes the STORED columns of its row again, but looks at their indexes and constraints only
+# if an input changes. Another build can compute another value from the same input. Now it always looks.
+/^SQLITE_PRIVATE void sqlite3Update($/,/^}/s/if( sqlite3ExprReferencesUpdatedColumn($/if( (pTab->aCol[i].colFlags \& COLFLAG_STORED) || sqlite3ExprReferencesUpdatedColumn(/

@@ -16,6 +16,10 @@ SCHEMA = (
     "CREATE TABLE copies(id INTEGER PRIMARY KEY, v)",
     "CREATE TRIGGER copy AFTER INSERT ON results "
     "BEGIN INSERT INTO copies VALUES(new.id, quote(new.v)); END",
+    "CREATE TABLE prices(net, touched, gross AS (round(net, 2)) STORED)",
+    "CREATE INDEX prices_gross ON prices(gross)",
+    "INSERT INTO prices(net) VALUES(2.675)",
+    "CREATE TRIGGER touch AFTER DELETE ON results BEGIN UPDATE prices SET touched = 1; END",
     "CREATE TABLE added AS SELECT 1 AS a",
     "ALTER TABLE added ADD flag TEXT DEFAULT false",
     "CREATE INDEX added_flag ON added(flag)",
@@ -60,6 +64,8 @@ CHECKS = (
     "SELECT count(*) = 0 AS ok FROM results a NOT INDEXED WHERE NOT EXISTS (SELECT 1 "
     "FROM results INDEXED BY by_round WHERE round(v, 2) IS round(a.v, 2) AND id = a.id)",
     "SELECT count(*) AS ok FROM words('grüße')",
+    "SELECT count(*) AS ok FROM prices INDEXED BY prices_gross "
+    "WHERE gross = (SELECT gross FROM prices NOT INDEXED)",
     "SELECT (SELECT count(*) FROM added INDEXED BY added_flag WHERE flag = '0') "
     "= (SELECT typeof(flag) = 'text' FROM added NOT INDEXED) AS ok",
     "SELECT count(*) AS ok FROM sqlite_schema WHERE name LIKE 'by%' "

@@ -118,6 +118,33 @@ static void an_upsert_replaces_a_row_whole_or_not_at_all(void **state)
     }
 }
 
+/* Another function stands for another build. */
+static void an_index_follows_a_stored_column_that_is_computed_again(void **state)
+{
+    (void)state;
+    static const char script[] =
+        "CREATE TABLE t(p, note, g AS (ceil(p)) STORED, v AS (g + 1));"
+        "CREATE INDEX plain ON t(g); CREATE INDEX above ON t(v);"
+        "CREATE INDEX part ON t(p) WHERE g = 2; INSERT INTO t(p) VALUES(1.5);"
+        "PRAGMA writable_schema = ON;"
+        "UPDATE sqlite_schema SET sql = replace(sql, 'ceil', 'floor');"
+        "PRAGMA writable_schema = RESET; UPDATE t SET note = 1";
+    if (sqlite3_libversion_number() < 3053000) {
+        return; /* that of the system */
+    }
+    sqlite3 *sql = NULL;
+    sqlite3_stmt *check = NULL;
+    assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(sql, script, NULL, NULL, NULL), SQLITE_OK);
+    (void)sqlite3_prepare_v2(sql,
+                             "SELECT g || integrity_check FROM t, pragma_integrity_check",
+                             -1, &check, NULL);
+    assert_int_equal(sqlite3_step(check), SQLITE_ROW);
+    assert_string_equal(sqlite3_column_text(check, 0), "1.0ok");
+    (void)sqlite3_finalize(check);
+    (void)sqlite3_close(sql);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -127,6 +154,7 @@ int main(void)
         cmocka_unit_test(unindexed_columns_follow_their_table),
         cmocka_unit_test(a_secure_delete_keeps_the_words_of_later_rows),
         cmocka_unit_test(an_upsert_replaces_a_row_whole_or_not_at_all),
+        cmocka_unit_test(an_index_follows_a_stored_column_that_is_computed_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -92,14 +92,23 @@ static void expect_default(const char *column, bool is_stale)
 static void an_added_column_can_differ_by_its_default(void **state)
 {
     (void)state;
-    static const char *const safe[] = {
-        "INT DEFAULT -1",       "BOOLEAN DEFAULT false",   "REAL DEFAULT 19.99",
-        "TEXT DEFAULT 'false'", "TEXT DEFAULT '0.210993'", "DATE DEFAULT '1970-01-01'",
-        "BLOB DEFAULT x'00'",   "DEFAULT 'example'",       "TEXT"};
+    static const char *const safe[] = {"INT DEFAULT -1",
+                                       "BOOLEAN DEFAULT false",
+                                       "REAL DEFAULT 19.99",
+                                       "REAL DEFAULT 1000.00",
+                                       "INT DEFAULT 2147483647",
+                                       "TEXT DEFAULT 'false'",
+                                       "TEXT DEFAULT '0.210993'",
+                                       "DATE DEFAULT '1970-01-01'",
+                                       "BLOB DEFAULT x'00'",
+                                       "DEFAULT 'example'",
+                                       "TEXT"};
     static const char *const stale[] = {
         "TEXT DEFAULT false",      "VARCHAR(5) DEFAULT (TRUE)",
-        "INT DEFAULT 0xFFFFFFFF",  "REAL DEFAULT -0.210993",
-        "REAL DEFAULT '0.210993'", "TEXT DEFAULT 02147483648"};
+        "INT DEFAULT 0xFFFFFFFF",  "TEXT DEFAULT ((+false))",
+        "REAL DEFAULT [0.210993]", "REAL DEFAULT (CAST(0.210993 AS REAL))",
+        "REAL DEFAULT -0.210993",  "REAL DEFAULT '0.210993'",
+        "TEXT DEFAULT 02147483648"};
     for (size_t i = 0; i < DBR_COUNT(safe); i++) {
         expect_default(safe[i], false);
     }

@@ -1,5 +1,6 @@
 #include "db/reindex/index_drift.h"
 
+#include <float.h>
 #include <string.h>
 
 #include "db/rewrite/rewrite.h"
@@ -68,22 +69,34 @@ static bool has_text_affinity(const char *type)
             sqlite3_strlike("%TEXT%", type, 0) == 0);
 }
 
+static bool begins_with_doubtful_number(const char *text)
+{
+    text += strspn(text, "'\"[`+- \t\n\v\f\r");
+    size_t n = strspn(text, "0123456789.");
+    if (n > 0 && strspn(text + n, "xXeE") > 0) {
+        return true;
+    }
+    if (memchr(text, '.', n) == NULL) {
+        return n > (*text == '0' ? MAX_DIGITS : DBL_DIG);
+    }
+    while (n <= DBL_DIG && text[n - 1] == '0') {
+        n--;
+    }
+    return n > MAX_REAL;
+}
+
 /* A row from before ADD COLUMN does not store its value: SQLite reads the default. */
 static bool has_doubtful_default(sqlite3_stmt *column)
 {
-    const char *value = text_of(column, 4);
-    if (has_text_affinity(text_of(column, 2))) {
-        if (*value == '\'') {
-            return false;
-        }
-        if (dbr_rewrite_is_among(dbr_sql_token(value), "TRUE FALSE ")) {
-            return true;
-        }
+    const char *text = text_of(column, 4);
+    bool is_text = has_text_affinity(text_of(column, 2));
+    struct dbr_sql_token value = dbr_sql_token(text);
+    while (dbr_rewrite_is_sign_of(value, "(+-")) {
+        value = dbr_sql_token_after(value);
     }
-    value += strspn(value, "+-('\" ");
-    size_t n = strspn(value, "0123456789.");
-    size_t safe = memchr(value, '.', n) != NULL ? MAX_REAL : MAX_DIGITS;
-    return n > safe || (n > 0 && strspn(value + n, "xXeE") > 0);
+    return !(is_text && *text == '\'') &&
+           (dbr_rewrite_is_among(value, is_text ? "CAST TRUE FALSE " : "CAST ") ||
+            begins_with_doubtful_number(value.at));
 }
 
 static enum column find_column(struct reading *r, const char *name, size_t len)
