@@ -454,7 +454,7 @@ Rebuild Extractor::with_clock(Rebuild rebuild)
     if (is_new) {
         known->second = clock_of_group(timeline_, reached);
     }
-    reached.clock_ms = known->second != 0 ? known->second : reached.clock_ms;
+    reached.clock_ms = known->second.of(reached);
     return rebuild;
 }
 
@@ -569,12 +569,6 @@ void Extractor::refuse_two_lives_at(const Plans &plans)
     }
     const std::string &ns = plans.front().route.set.ns;
     int64_t old_ms = middle_of(*old);
-    int64_t young_ms = young->ending == Route::open ? max_time_ms : middle_of(*young);
-    uint64_t first = tables_for(old_ms).scopes[ns].created;
-    uint64_t second = tables_for(young_ms).scopes[ns].created;
-    if (first == 0 || second <= first || is_undrop(ns, second, old_ms)) {
-        return;
-    }
     int64_t good_ms = old->until_ms;
     int64_t born_ms = young->set.time_ms;
     for (const Plan &one : plans) {
@@ -588,7 +582,13 @@ void Extractor::refuse_two_lives_at(const Plans &plans)
         }
         good_ms = std::min(good_ms, end.value_or(good_ms));
     }
-    if (good_ms < old->until_ms) { // Else no database has begun again.
+    if (good_ms == old->until_ms) {
+        return; // No database has begun again, which spares two replays of _system.
+    }
+    int64_t young_ms = young->ending == Route::open ? max_time_ms : middle_of(*young);
+    uint64_t first = tables_for(old_ms).scopes[ns].created;
+    uint64_t second = tables_for(young_ms).scopes[ns].created;
+    if (first != 0 && second > first && !is_undrop(ns, second, old_ms)) {
         throw Failure(exit_not_found, ns + " was created again, and at this moment " +
                                           old->set.ns + " is from before that, but " +
                                           young->set.ns +

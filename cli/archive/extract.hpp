@@ -62,7 +62,7 @@ class Extractor
     WorkFolder &folder_;
     Pace pace_;
     std::map<int64_t, SystemTables> tables_; // of tables_for()
-    std::map<std::tuple<uint32_t, uint64_t, int64_t>, uint64_t> clocks_;
+    std::map<std::tuple<uint32_t, uint64_t, int64_t>, GroupClock> clocks_;
 };
 
 // Whether group 0 had this entry at the moment, for certain.

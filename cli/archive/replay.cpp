@@ -15,8 +15,6 @@ namespace
 constexpr size_t max_batch_files = 100;
 constexpr uint64_t max_batch_parts = 256; // 1 GiB; a larger database goes alone
 constexpr size_t max_clock_objects = 8;
-// While a key has a time to live, its leader writes an entry so often: expiry.c.
-constexpr int64_t max_clock_age_ms = 60000;
 
 // The entries that a replay takes from one object.
 struct Piece {
@@ -641,36 +639,44 @@ Reached replay(Timeline &timeline, const Plan &plan, const std::string &path,
     return one.front().result();
 }
 
-// The clock runs on after the last entry, unless one without a command follows: with that
-// a new leader begins, and the clock stands without a leader.
-uint64_t clock_of_group(Timeline &timeline, const Reached &reached)
+// Wall clocks can jump, so no time is added to that of an entry. While a key has a time
+// to live, its leader writes one each minute: expiry.c.
+GroupClock clock_of_group(Timeline &timeline, const Reached &reached)
 {
+    GroupClock clock;
     if (reached.log_index == 0) {
-        return 0;
+        return clock;
     }
-    uint64_t next = reached.log_index;
-    bool has_run = true;
     for (const Piece &piece : last_pieces(timeline, reached)) {
         std::vector<Entry> entries;
         try {
             entries = timeline.store().read_log(piece.object).entries;
         } catch (const BadObject &) {
-            return 0; // The pages do not need it.
+            break; // The pages do not need it.
         }
-        for (auto at = entries.rbegin(); at != entries.rend(); ++at) {
-            if (at->index < piece.first || at->index > piece.last) {
+        for (const Entry &entry : entries) {
+            if (entry.index < piece.first || entry.index > piece.last) {
                 continue;
             }
-            auto [time_ms, clock_ms] = clocks_of(*at);
-            int64_t age_ms = reached.time_ms - time_ms;
-            has_run = age_ms < 0 || (has_run && at->index == next);
-            next = at->index - 1;
-            if (time_ms > 0 && clock_ms != 0 && age_ms >= 0) {
-                return clock_ms + (has_run ? std::min(age_ms, max_clock_age_ms) : 0);
+            auto [time_ms, clock_ms] = clocks_of(entry);
+            if (piece.object.time_ms >= reached.time_ms && time_ms > reached.time_ms) {
+                clock.stop = entry.index;
+                break;
             }
+            clock.ms = clock_ms != 0 ? clock_ms : clock.ms;
+        }
+        if (clock.ms != 0) {
+            break;
         }
     }
-    return 0;
+    return clock;
+}
+
+// A later change can have a lower clock, of a new leader.
+uint64_t GroupClock::of(const Reached &reached) const
+{
+    bool is_passed = reached.group == reached.log_group && reached.index >= stop;
+    return ms == 0 || is_passed ? reached.clock_ms : ms;
 }
 
 const Reached &Rebuild::result() const

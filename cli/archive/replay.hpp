@@ -47,8 +47,16 @@ void replay_all(Timeline &timeline, std::vector<Rebuild> rebuilds, const Pace &p
 // It also throws BrokenRoute.
 Reached replay(Timeline &timeline, const Plan &plan, const std::string &path,
                const Pace &pace = {});
-// The clock by which keys expire, at `time_ms`. It belongs to the group, so the entries
-// of all its namespaces tell it. 0: the archive has none of them.
-uint64_t clock_of_group(Timeline &timeline, const Reached &reached);
+
+// The clock by which keys expire. It belongs to the group, so the entries of all its
+// namespaces tell it.
+struct GroupClock {
+    uint64_t ms = 0;           // of the last entry before the moment; 0: there is none
+    uint64_t stop = max_index; // the first entry after the moment
+
+    uint64_t of(const Reached &reached) const;
+};
+// It depends only on `log_group`, `log_index` and `time_ms`.
+GroupClock clock_of_group(Timeline &timeline, const Reached &reached);
 
 } // namespace cli::archive

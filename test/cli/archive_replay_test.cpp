@@ -55,6 +55,15 @@ static Entry change(char index, char ms, const char *states, Piece piece = only_
                 pages};
 }
 
+// The same with this clock of the keys. Without `states`, it is of another namespace.
+static Entry clocked(char index, char ms, char clock, const char *states = nullptr)
+{
+    Entry entry = change(index, ms, states != nullptr ? states : "xy");
+    entry.bytes.insert(4, {0x28, clock});
+    entry.bytes[10] = states != nullptr ? 'n' : 'o';
+    return entry;
+}
+
 // It begins with the state 'a', at index 10 and time 10.
 struct Made {
     Made()
@@ -103,6 +112,13 @@ struct Made {
             }
         }
         return all;
+    }
+    uint64_t clock(Moment at)
+    {
+        Timeline timeline(store);
+        Plan plan = timeline.plan(list_history(*bucket, "n"), at);
+        Reached reached = replay(timeline, plan, folder.new_path());
+        return clock_of_group(timeline, reached).of(reached);
     }
 
     cli::WorkFolder folder;
@@ -174,6 +190,36 @@ static void no_entry_is_later_than_its_round(void **)
     m.round(13, 12, 30, 12);
     m.round(13, 13, 25, 13, {change(13, 24, "cd")});
     assert_string_equal(m.states({15, 21, {}}).c_str(), "acd");
+}
+
+// The wall clock jumps ahead after the last entry.
+static void only_entries_advance_the_clock_of_the_keys(void **)
+{
+    Made m;
+    m.round(11, 12, 20, 11, {clocked(11, 15, 5, "ab"), clocked(12, 18, 8)});
+    m.round(13, 12, hour_ms, 11);
+    assert_int_equal(m.clock({}), 8);
+    assert_int_equal(m.clock(17), 5);
+}
+
+// A new leader's wall clock is ahead, and its clock of the keys begins lower.
+static void keys_get_no_clock_from_before_their_write(void **)
+{
+    for (int64_t ms : {20, 30}) { // The moment is in this round, or after it.
+        Made m;
+        m.round(11, 12, ms, 12, {clocked(11, 15, 90), clocked(12, 120, 30, "ab")});
+        m.round(13, 12, 30, 12);
+        assert_int_equal(m.clock({}), 30);
+    }
+}
+
+// The wall clock falls, and a write that has renewed a key is not restored.
+static void keys_get_no_clock_from_after_their_state(void **)
+{
+    Made m;
+    m.round(11, 13, 30, 12,
+            {clocked(11, 15, 5), clocked(12, 25, 15, "ab"), clocked(13, 16, 90)});
+    assert_int_equal(m.clock(20), 5);
 }
 
 static void a_hole_is_no_end(void **)
@@ -311,6 +357,9 @@ int main()
         cmocka_unit_test(a_late_object_fills_no_newer_skip),
         cmocka_unit_test(a_late_object_changes_no_newer_set),
         cmocka_unit_test(no_entry_is_later_than_its_round),
+        cmocka_unit_test(only_entries_advance_the_clock_of_the_keys),
+        cmocka_unit_test(keys_get_no_clock_from_before_their_write),
+        cmocka_unit_test(keys_get_no_clock_from_after_their_state),
         cmocka_unit_test(a_hole_is_no_end),
         cmocka_unit_test(an_idle_namespace_needs_no_old_log),
         cmocka_unit_test(retention_breaks_no_running_restore),

@@ -909,6 +909,9 @@ class Restore(FolderCase):
         must("ns", "move", *old, "moved")
         must(*once)
         time.sleep(1.5)
+        ticked = time.time()
+        for ns in "default", "moved":  # Any entry tells the clock of its group.
+            must("kv", "put", *old, "-n", ns, "other", "v")
         moment = now()
         time.sleep(0.5)
         must("query", *old, "CREATE TABLE later(a)")
@@ -925,7 +928,7 @@ class Restore(FolderCase):
                         age = 1000 - db.execute(left).fetchone()[0]
                     self.assertLess(age, reached - before + 0.1)
                     # The clock stands during a move.
-                    self.assertGreater(age, 0.3 if ns == "moved" else reached - after - 0.1)
+                    self.assertGreater(age, 0.3 if ns == "moved" else ticked - after - 0.1)
 
 
 if __name__ == "__main__":
