@@ -36,12 +36,8 @@ constexpr int64_t never_ms = INT64_MAX;
 
 bool lacks_any(Bucket &bucket, const std::vector<std::string> &names)
 {
-    try {
-        return std::any_of(names.begin(), names.end(),
-                           [&](const std::string &name) { return !bucket.get(name); });
-    } catch (const Failure &) {
-        return false; // The rounds report a bucket that is down.
-    }
+    return std::any_of(names.begin(), names.end(),
+                       [&](const std::string &name) { return !bucket.get(name); });
 }
 
 // Empty: the bucket is down.
@@ -78,6 +74,7 @@ struct GroupWork : Duty {
     bool is_drained = false;            // All its namespaces have their mark `left`.
     bool is_awaited = false;            // A set needs one more round.
     bool is_silent = false;             // Its leader has not answered the last round.
+    bool is_in_doubt = false;           // Its rounds do not know of a loss yet.
     uint64_t n_rounds = 0;              // that have begun
     uint64_t good_round = 0;            // the last of them that has worked
     uint64_t history_from = 0;
@@ -394,7 +391,8 @@ class Archiver::Machine
 
     void take_listing(Survey &found)
     {
-        survey_.due_ms = now.steady_ms + settings_.survey_ms;
+        bool is_old = n_surveys_ < survey_after_loss_;
+        survey_.due_ms = is_old ? 0 : now.steady_ms + settings_.survey_ms;
         if (phase_ == listing) {
             phase_ = working;
             working_ms_ = now.steady_ms;
@@ -540,8 +538,10 @@ class Archiver::Machine
         }
         group.is_drained = outcome.is_empty;
         group.goal_ms = std::min(group.goal_ms, outcome.time_ms);
-        group.until_ms =
-            std::min(std::max(group.until_ms, outcome.until_ms), outcome.time_ms);
+        group.is_in_doubt &= outcome.survey < survey_after_loss_;
+        int64_t until_ms =
+            std::max(outcome.has_lost ? 0 : group.until_ms, outcome.until_ms);
+        group.until_ms = group.is_in_doubt ? 0 : std::min(until_ms, outcome.time_ms);
         if (!outcome.is_at_head) {
             group.due_ms = now.steady_ms;
         }
@@ -709,29 +709,45 @@ class Archiver::Machine
                leader_ms_ - until_ms <= (missed_notes - 1) * note_interval_ms();
     }
 
+    // Only a new listing tells what the bucket still has.
+    void doubt_all()
+    {
+        noted_samples_.clear();
+        survey_.due_ms = 0;
+        survey_after_loss_ = n_surveys_ + 1;
+        for (auto &[id, group] : groups_) {
+            group.is_in_doubt = true;
+            group.until_ms = 0;
+        }
+    }
+
     // A bucket that was emptied, or replaced by an old copy, still takes each object. So
-    // a note first looks for some objects of the note before.
+    // a note first reads some objects of the note before. An error can hide a loss: S3
+    // answers 403 for a missing object if the key may not list.
     std::unique_ptr<Job> note()
     {
         int64_t interval_ms = note_interval_ms();
         note_.due_ms = now.steady_ms + interval_ms;
         working_ms_ = is_current() ? now.steady_ms : working_ms_;
         auto has_lost = std::make_shared<bool>(false);
-        auto work = [has_lost, interval_ms, until_ms = until(),
-                     samples = std::exchange(noted_samples_, samples_)](
-                        Source &source, const Store &store) {
+        int64_t until_ms = until();
+        auto work = [has_lost, interval_ms, until_ms,
+                     samples = noted_samples_](Source &source, const Store &store) {
             *has_lost = until_ms != 0 && lacks_any(store.bucket(), samples);
             if (!*has_lost) {
                 source.note(until_ms, interval_ms);
             }
         };
-        return hand_out(note_, work, [this, has_lost](const Failure *error) {
-            if (*has_lost) {
-                noted_samples_.clear();
-                survey_.due_ms = 0;
-            }
-            has_worked(note_, "setting archived_until", error);
-        });
+        return hand_out(
+            note_, work,
+            [this, has_lost, until_ms, samples = samples_](const Failure *error) {
+                if (*has_lost) {
+                    doubt_all();
+                } else if (error == nullptr && until_ms != 0) {
+                    noted_samples_ = samples;
+                }
+                has_worked(note_, "setting archived_until", error);
+            });
     }
 
     std::unique_ptr<Job> retention()
@@ -768,6 +784,7 @@ class Archiver::Machine
     bool is_new_ = false;
     size_t n_out_ = 0;
     uint64_t n_surveys_ = 0;
+    uint64_t survey_after_loss_ = 0;
     int64_t leader_ms_ = 0;         // of the last round of group 0
     int64_t failing_ms_ = never_ms; // Since then, the bucket fails.
     int64_t working_ms_ = 0;        // when it began, or last noted a current archive

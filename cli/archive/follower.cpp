@@ -48,8 +48,10 @@ void Follower::take_listing(GroupSurvey survey)
                    listed->second.name.index < tip.name.index) {
             warnings.push_back("the bucket lacks an object that " + tip.name.folder() +
                                " needs, so " + ns + " gets a new base");
+            has_lost_ = true;
         }
     }
+    survey_ = survey.number;
     tracker_.tips = std::move(survey.tips);
     hole_ahead_ = newest_ && survey.missing > newest_->last ? survey.missing : 0;
     if (hole_ahead_ != 0 && survey.newest) {
@@ -60,6 +62,7 @@ void Follower::take_listing(GroupSurvey survey)
                            ", up to entry " + std::to_string(survey.missing) +
                            ": run `debros archive verify`");
         missing_ = survey.missing;
+        has_lost_ = true;
     }
     barriers_.merge(survey.barriers);
     oldest_ = survey.oldest;
@@ -315,6 +318,8 @@ Follower::Outcome Follower::round(Source &source, const Store &store, int64_t un
         outcome.until_ms = 0; // Readers take the object behind it for the newest.
     }
     outcome.history_from = history_from_;
+    outcome.survey = survey_;
+    outcome.has_lost = std::exchange(has_lost_, false);
     forget_passed_barriers();
     add_wanted(outcome, resting);
     if (newest_ && !tracker_.tips.empty()) {
@@ -465,8 +470,9 @@ void Follower::add_wanted(Outcome &outcome, const std::set<std::string> &resting
         }
         if (wanted->is_urgent) {
             auto tip = tracker_.tips.find(ns);
-            int64_t good_ms =
-                tip != tracker_.tips.end() ? tip->second.name.time_ms : row.dirty_ms;
+            int64_t good_ms = tip != tracker_.tips.end() ? tip->second.name.time_ms
+                              : row.set == 0             ? row.dirty_ms
+                                                         : 0; // Its sets are lost.
             outcome.until_ms = std::min(outcome.until_ms, good_ms);
         }
         auto &list = wanted->is_urgent ? outcome.wanted : later;

@@ -27,6 +27,8 @@ class Follower
         std::vector<WantedSet> wanted;    // the urgent ones first
         std::vector<std::string> samples; // objects that the newest state needs
         uint64_t history_from = 0;        // The log below it is of another history.
+        uint64_t survey = 0;              // the number of the last one that it knows
+        bool has_lost = false;            // So an earlier `until_ms` no longer holds.
     };
 
     // `start` is for a group without a log in the bucket: from_oldest or from_now.
@@ -95,6 +97,8 @@ class Follower
     std::vector<uint32_t> groups_;
     int64_t quiet_rounds_ = 0; // so many more may pass without an object
     uint64_t proven_ = 0;      // the entry after the last proven skip
+    uint64_t survey_ = 0;
+    bool has_lost_ = false; // by a survey since the last outcome
     uint64_t oldest_ = 0;
     uint64_t missing_ = 0;
     uint64_t hole_ahead_ = 0; // its last index; no base helps before the log is there

@@ -34,6 +34,7 @@ void SetWriter::step(Source &source, const Store &store, const LogProof &proof)
         n_errors_ = can_go_on ? n_errors_ + 1 : max_set_errors;
         if (has_given_up()) {
             close_view(source);
+            remove_parts(store);
         }
         throw;
     }
@@ -105,7 +106,7 @@ void SetWriter::copy_part(Source &source, const Store &store, const LogProof &pr
         n_read_ += part.numbers.size();
         unsent_ = encode_part(part);
     }
-    bytes_ += store.write(name_.part(end_.n_page_parts), unsent_);
+    bytes_ += write_part(store, end_.n_page_parts, unsent_);
     end_.n_page_parts++;
     std::string().swap(unsent_);
 }
@@ -119,6 +120,7 @@ void SetWriter::finish(const Store &store)
         }
         warnings.push_back("the changed pages of " + name_.ns +
                            " do not fit its last page set, so it gets a new base");
+        remove_parts(store);
         after_.reset();
         has_all_ = false;
         return;
@@ -126,13 +128,33 @@ void SetWriter::finish(const Store &store)
     uint32_t n_parts = end_.n_page_parts;
     uint64_t bytes = bytes_;
     for (size_t piece = 1; piece * max_object_checksums < end_.n_pages; piece++) {
-        bytes += store.write(name_.part(n_parts++), encode_checksums(end_, piece));
+        bytes += write_part(store, n_parts++, encode_checksums(end_, piece));
     }
+    has_tried_end_ = true;
     bytes += store.write(name_.end(n_parts), encode_end(end_));
     Tip tip = after_.value_or(Tip());
     tip.add(name_, n_parts, bytes);
     tip.sum = end_.sum;
     result_ = tip;
+}
+
+size_t SetWriter::write_part(const Store &store, uint32_t number, std::string_view plain)
+{
+    n_tried_ = std::max(n_tried_, number + 1);
+    return store.write(name_.part(number), plain);
+}
+
+// The next try needs their room.
+void SetWriter::remove_parts(const Store &store)
+{
+    uint32_t n_parts = has_tried_end_ ? 0 : std::exchange(n_tried_, 0);
+    try {
+        for (uint32_t number = 0; number < n_parts; number++) {
+            store.bucket().remove(name_.part(number));
+        }
+    } catch (const Failure &) {
+        return; // Retention takes them later.
+    }
 }
 
 void SetWriter::close_view(Source &source)

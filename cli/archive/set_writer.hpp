@@ -57,6 +57,8 @@ class SetWriter
     void begin(Source &source, const Store &store);
     void copy_part(Source &source, const Store &store, const LogProof &proof);
     void finish(const Store &store);
+    size_t write_part(const Store &store, uint32_t number, std::string_view plain);
+    void remove_parts(const Store &store);
     void close_view(Source &source);
 
     SetName name_;
@@ -70,7 +72,9 @@ class SetWriter
     uint64_t n_read_ = 0;
     uint32_t last_page_ = 0;
     uint64_t bytes_ = 0;
-    int n_errors_ = 0; // in a row
+    uint32_t n_tried_ = 0;       // So many parts can be in the bucket.
+    bool has_tried_end_ = false; // It can land after its error, and then needs the parts.
+    int n_errors_ = 0;           // in a row
     std::optional<Tip> result_;
 };
 

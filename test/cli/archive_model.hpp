@@ -21,6 +21,8 @@ struct MemoryBucket : Bucket {
     std::function<bool(const std::string &)> is_late = [](auto &) { return false; };
     std::vector<std::function<void()>> late;
     bool refuses_delete = false;
+    bool refuses_list = false;
+    std::function<bool(const std::string &)> refuses_get = [](auto &) { return false; };
     size_t n_puts = 0;
 
     void may_fail() const
@@ -52,6 +54,9 @@ struct MemoryBucket : Bucket {
     std::optional<std::string> get(const std::string &name) override
     {
         may_fail();
+        if (refuses_get(name)) {
+            throw cli::Failure(cli::exit_refused, "no GET");
+        }
         auto at = objects.find(name);
         return at == objects.end() ? std::nullopt : std::optional(at->second);
     }
@@ -65,6 +70,9 @@ struct MemoryBucket : Bucket {
     void list(const std::string &prefix, const std::string &after,
               const Found &found) override
     {
+        if (refuses_list) {
+            throw cli::Failure(cli::exit_refused, "no LIST");
+        }
         std::string name = std::max(prefix, after);
         for (auto at = objects.upper_bound(name); at != objects.end();
              at = objects.upper_bound(name)) {
@@ -377,7 +385,7 @@ struct Cluster : Source {
     }
     void note(int64_t until_ms, int64_t) override
     {
-        noted_ms = until_ms;
+        noted_ms = until_ms != 0 || noted_ms < 0 ? until_ms : noted_ms; // as the CLI
     }
     int64_t last_note_ms() override
     {

@@ -868,6 +868,81 @@ static void a_note_finds_a_bucket_that_is_emptied_or_old(void **)
     }
 }
 
+static void no_note_advances_until_a_loss_is_made_up_for(void **)
+{
+    enum { no_list = 1, no_get = 2, no_base = 4, hourly = 8 };
+    for (int form : {1, 3, 4, 5, 7, 12}) {
+        World w;
+        w.settings.set_ms = w.settings.keep_ms = 100 * day_ms;
+        w.settings.survey_ms = (form & hourly) != 0 ? 6 * hour_ms : 100 * day_ms;
+        w.restart();
+        w.pass(idle_rounds + 10);
+        w.bucket.objects.clear();
+        w.bucket.refuses_list = (form & no_list) != 0;
+        w.bucket.refuses_get = [&](auto &name) { // as Amazon, without s3:ListBucket
+            return (form & no_get) != 0 && w.bucket.refuses_list &&
+                   w.bucket.objects.count(name) == 0;
+        };
+        w.bucket.is_late = [&](auto &name) {
+            return (form & no_base) != 0 && name.rfind("pages/shop/", 0) == 0;
+        };
+        int64_t noted_ms = w.cluster.noted_ms;
+        w.pass(3 * idle_rounds, "shop");
+        assert_int_equal(w.cluster.noted_ms, noted_ms);
+        w.bucket.refuses_list = false;
+        if ((form & no_base) != 0) {
+            w.pass(3 * idle_rounds, "shop");
+            assert_int_equal(w.cluster.noted_ms, noted_ms);
+        }
+        w.bucket.is_late = [](auto &) { return false; };
+        w.pass(idle_rounds + 2, "shop");
+        assert_true(w.cluster.noted_ms > w.cluster.now_ms - (idle_rounds + 1) * hour_ms);
+        w.check_now("shop");
+    }
+}
+
+static void errors_of_reads_hold_back_only_the_note(void **)
+{
+    for (int hours : {2, 4 * int(idle_rounds)}) {
+        World w;
+        w.settings.set_ms = w.settings.keep_ms = 100 * day_ms;
+        w.restart();
+        w.pass(idle_rounds, "shop");
+        int64_t noted_ms = w.cluster.noted_ms;
+        w.bucket.refuses_list = true;
+        w.bucket.refuses_get = [](auto &) { return true; };
+        w.pass(hours, "shop");
+        assert_int_equal(w.cluster.noted_ms, noted_ms);
+        w.bucket.refuses_list = false;
+        w.bucket.refuses_get = [](auto &) { return false; };
+        w.check_now("shop");
+        w.pass(1);
+        assert_true(w.cluster.noted_ms > w.cluster.now_ms - hour_ms);
+        assert_int_equal(w.cluster.n_views, 2);
+    }
+}
+
+static void a_set_that_is_given_up_leaves_no_parts(void **)
+{
+    for (std::string failing : {"/00000002", "/end-", "a wrong sum"}) {
+        World w;
+        w.pass(1);
+        w.bucket.is_late = [&](auto &name) { return name.find(failing) != name.npos; };
+        w.cluster.forgets_pages = failing == "a wrong sum";
+        for (int i = 0; i < 3; i++) {
+            w.cluster.write("shop", Cluster::staged);
+        }
+        w.pass(20);
+        if (failing == "/end-") { // It can land after its error.
+            w.bucket.land(0);
+            w.check_offers();
+            assert_int_equal(w.spans("shop").size(), 2);
+        } else { // One can be in work.
+            assert_in_range(list_history(w.bucket, "shop").sets.size(), 1, 2);
+        }
+    }
+}
+
 static void retention_keeps_the_time_and_a_day_more(void **)
 {
     World w;
@@ -1820,6 +1895,9 @@ static const CMUnitTest archiver_tests[] = {
     cmocka_unit_test(the_sums_show_old_folders_if_the_last_entry_is_gone),
     cmocka_unit_test(old_folders_give_no_moment_the_rows_of_another_history),
     cmocka_unit_test(a_note_finds_a_bucket_that_is_emptied_or_old),
+    cmocka_unit_test(no_note_advances_until_a_loss_is_made_up_for),
+    cmocka_unit_test(errors_of_reads_hold_back_only_the_note),
+    cmocka_unit_test(a_set_that_is_given_up_leaves_no_parts),
     cmocka_unit_test(retention_keeps_the_time_and_a_day_more),
     cmocka_unit_test(a_restore_that_has_begun_does_without_what_retention_takes),
     cmocka_unit_test(an_archiver_ends_no_log_that_another_has_continued),
