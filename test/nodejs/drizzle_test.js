@@ -8,6 +8,7 @@ const { banks, moneyOf, need, times } = require('./project');
 const { retryOnConflict } = need('debros');
 const { drizzle, migrate } = need('debros/drizzle');
 const { TransactionRollbackError, eq, sql } = need('drizzle-orm');
+const { Cache } = need('drizzle-orm/cache/core');
 const { alias, integer, sqliteTable } = need('drizzle-orm/sqlite-core');
 
 const bank = banks();
@@ -121,6 +122,114 @@ test('two rebuilds in one migration keep child rows', async (t) => {
   const both = ['PRAGMA foreign_keys=OFF;', ...rebuild, 'PRAGMA foreign_keys=ON;', ...rebuild];
   await migrate(db, { migrationsFolder: folderWith(t, both) });
   assert.deepEqual(await db.$client.query('SELECT * FROM card'), [{ owner: 1 }]);
+});
+
+const CARD = 'CREATE TABLE card(id, owner REFERENCES account ON DELETE CASCADE)';
+const ACCOUNT = 'CREATE TABLE account(id INTEGER PRIMARY KEY, money)';
+const DROP = 'DROP TABLE account';
+const SWAP = [DROP, 'ALTER TABLE copy RENAME TO account'];
+const EMPTY = ACCOUNT.replace('account', 'copy');
+const COPY = [EMPTY, 'INSERT INTO copy SELECT * FROM account'];
+const NEW_CARD = ['PRAGMA foreign_keys=OFF;', 'CREATE TABLE `__new_card` (`id`);',
+  'INSERT INTO `__new_card`("id") SELECT "id" FROM `card`;', 'DROP TABLE `card`;',
+  'ALTER TABLE `__new_card` RENAME TO `card`;', 'PRAGMA foreign_keys=ON;'];
+const OTHER = ['CREATE TABLE a(id PRIMARY KEY)', 'CREATE TABLE b(a REFERENCES a ON DELETE CASCADE)',
+  'INSERT INTO a VALUES (1)', 'INSERT INTO b VALUES (1)'];
+
+// The migration, the cards after it, and what was done before it.
+for (const [name, statements, expected, earlier = []] of [
+  ['a parent goes before the rebuild of its child', ['DROP TABLE `account`;', ...NEW_CARD], [7]],
+  ['so do a parent and its parent', ['DROP TABLE bank', DROP, ...NEW_CARD], [7],
+    ['CREATE TABLE bank(id PRIMARY KEY)', 'INSERT INTO bank VALUES (1)',
+      'ALTER TABLE account ADD bank REFERENCES bank ON DELETE CASCADE',
+      'UPDATE account SET bank = 1']],
+  ['the child loses its column', [DROP, 'ALTER TABLE card DROP COLUMN owner'], [7]],
+  ['a rebuild without a PRAGMA', [...COPY, ...SWAP], [7]],
+  ['other spellings', [...COPY, "-- it's old\ndrop /**/ table if exists main.[Account];",
+    'alter table "copy" rename to \'ACCOUNT\''], [7]],
+  ['an older copy', SWAP, [7], COPY],
+  ['the parent is filled again', ['CREATE TABLE copy AS SELECT * FROM account', DROP, ACCOUNT,
+    'INSERT INTO account SELECT * FROM copy'], [7]],
+  ['a rebuild and a new card', [...COPY, ...SWAP, 'INSERT INTO card VALUES (8, 1)'], [7, 8]],
+  ['a rebuild and a DELETE', [...COPY, ...SWAP, 'DELETE FROM account'], []],
+  ['a rebuild and a bare DROP', [...COPY, ...SWAP, 'DROP TABLE a'], [7], OTHER],
+  ['a rebuild that loses a parent', [EMPTY, `${COPY[1]} WHERE id = 2`, ...SWAP], /card/],
+  ['the children follow a RENAME', ['ALTER TABLE account RENAME TO old', ACCOUNT,
+    'INSERT INTO account SELECT * FROM old', 'DROP TABLE old'], /card/],
+  ['a bare DROP', [DROP], []],
+  ['only one child goes too', [DROP, 'DROP TABLE b'], [],
+    ['CREATE TABLE b(a REFERENCES account ON DELETE CASCADE)']],
+  ['a new empty parent', ['CREATE TABLE copy AS SELECT * FROM account', DROP, ACCOUNT], []],
+  ['an empty table gets the name', [EMPTY, ...SWAP], []],
+  ['the file puts the cards back', ['CREATE TABLE saved AS SELECT * FROM card', ...COPY, ...SWAP,
+    'INSERT INTO card SELECT * FROM saved'], [7]],
+  ['the file says ON', ['PRAGMA foreign_keys = ON', ...COPY, ...SWAP], []],
+]) {
+  test(`child rows in a migration: ${name}`, async (t) => {
+    const db = await open();
+    await db.$client.transaction([CARD, 'INSERT INTO card VALUES (7, 1)', ...earlier]);
+    const done = migrate(db, { migrationsFolder: folderWith(t, statements) });
+    const fails = expected instanceof RegExp;
+    await (fails ? assert.rejects(done, expected) : done);
+    assert.deepEqual((await db.values(sql`SELECT id FROM card`)).flat(), fails ? [7] : expected);
+  });
+}
+
+class MapCache extends Cache {
+  entries = new Map();
+  mutations = 0;
+  strategy = () => 'all';
+  get = async (key) => this.entries.get(key);
+  put = async (key, value) => this.entries.set(key, JSON.parse(JSON.stringify(value)));
+
+  async onMutate() {
+    this.mutations++;
+    this.entries.clear();
+  }
+}
+
+test('the cache answers each method in its own form', async () => {
+  const cache = new MapCache();
+  const db = drizzle(await bank(), { cache });
+  const rows = [{ id: 1, money: 100 }, { id: 2, money: 0 }];
+  const expected = { all: rows, get: rows[0], values: rows.map(Object.values),
+    run: { rows, rowsAffected: 0 } };
+  for (const config of [undefined, { tag: 'accounts' }]) {
+    const read = (method) => db.select().from(account).$withCache(config)[method]();
+    for (const first of Object.keys(expected)) {
+      for (const second of Object.keys(expected)) {
+        cache.entries.clear();
+        await read(first);
+        assert.equal(JSON.stringify(await read(second)), JSON.stringify(expected[second]));
+      }
+    }
+    await db.$client.exec('UPDATE account SET money = 5');
+    assert.deepEqual((await read('run')).rows, rows);
+    await db.$client.exec('UPDATE account SET money = 100 * (id = 1)');
+  }
+});
+
+test('the cache keeps no read that has overlapped a write', async () => {
+  const cache = new MapCache();
+  const db = drizzle(await bank(), { cache });
+  const read = async () => (await db.select().from(account).get()).money;
+  const write = (money, to = db) => to.update(account).set({ money }).run();
+  await write(0);
+  assert.equal(cache.mutations, 1);
+  for (let money = 1; money < 20; money++) {
+    await Promise.all([write(money), read()]);
+    assert.equal(await read(), money);
+  }
+  await db.transaction((tx) => tx.transaction((inner) => write(20, inner)).then(read));
+  assert.equal(await read(), 20);
+
+  cache.entries.clear();
+  const { run } = db.$client;
+  db.$client.run = (...args) => { // the answer of this read comes after the whole write
+    db.$client.run = run;
+    return run.apply(db.$client, args).finally(() => write(21));
+  };
+  assert.deepEqual([await read(), await read()], [20, 21]);
 });
 
 test('a stream goes on capturing a table that a migration rebuilds', async (t) => {

@@ -6,6 +6,8 @@ const { AsyncLocalStorage } = require('node:async_hooks');
 const { retryOnConflict } = require('../retry');
 const { aroundTransaction } = require('../scope');
 const { checkMode, checkReadLevel, inBackticks, modeFor, textOf } = require('./database');
+const { guardOf } = require('./drizzle-cache');
+const { applyMigrations } = require('./drizzle-migrator');
 const { SharedConnection } = require('./session');
 const { errorsLike } = require('./sqlite-errors');
 
@@ -102,6 +104,8 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
       toAnswer(await this.#call('run', textOf(query), params), method, isMapped(prepared));
     if (this.#options.isTransaction && prepared.queryMetadata?.type === 'select') {
       prepared.cache = undefined; // a transaction finds conflicts only in what it has read itself
+    } else if (this.#options.cache && prepared.queryMetadata) {
+      guardOf(this.#options.cache).watch(prepared, this.#options.ends);
     }
     return prepared;
   }
@@ -124,10 +128,12 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
     const mode = behavior === 'exclusive' ? 'immediate' : behavior ?? modeFor(this.#options.mode);
     return aroundTransaction(() => this.#target.withSession(async (tx) => {
       await tx.begin({ readOnly: accessMode === 'read only', mode, timeout });
-      const session = new Session(tx, dialect, schema, { ...this.#options, isTransaction: true });
+      const ends = this.#options.cache && new Map();
+      const session =
+        new Session(tx, dialect, schema, { ...this.#options, isTransaction: true, ends });
       const result = await runWithTurns(
         work, new orm.SQLiteProxyTransaction('async', dialect, session, schema));
-      await tx.commit();
+      await tx.commit().finally(() => ends && Promise.all([...ends.values()].map((end) => end())));
       return result;
     }));
   }
@@ -163,11 +169,10 @@ module.exports = (orm) => {
 
   /** The transaction also reads what is applied, so several programs can start at once. */
   async function migrate(db, config) {
-    const migrations = orm.readMigrationFiles(config)
-      .map((one) => ({ ...one, sql: one.sql.filter((text) => text.trim() !== '') }));
+    const migrations = orm.readMigrationFiles(config);
     const timeout = config.migrationTimeout ?? Infinity;
-    await retryOnConflict(() => db.transaction(
-      (tx) => db.dialect.migrate(migrations, tx, config), { behavior: 'immediate', timeout }));
+    const work = (tx) => applyMigrations(orm.sql, tx, migrations, config);
+    await retryOnConflict(() => db.transaction(work, { behavior: 'immediate', timeout }));
   }
 
   return { drizzle, migrate };
