@@ -1,9 +1,10 @@
 'use strict';
 // Who takes the lease on the writer, and when.
 const assert = require('node:assert/strict');
-const { test } = require('node:test');
+const { mock, test } = require('node:test');
 const { addAtOnce, banks, moneyOf, need, patiently, times } = require('./project');
 
+const warnings = mock.method(need('./lib/options'), 'warn', () => {}).mock; // before its users load
 const { BusyError, ConflictError, Reason, retryOnConflict } = need('debros');
 const { drizzle } = need('debros/drizzle');
 const { knexConfig } = need('debros/knex');
@@ -203,6 +204,30 @@ test('a task of a repeated attempt does not try again by itself', async () => {
   goOn();
   await assert.rejects(first, ConflictError);
   assert.deepEqual(await moneyOf(db), [101, 1]);
+});
+
+test('a write of a repeated attempt gives a warning', async () => {
+  const db = await bank();
+  const warningsOf = async (work) => {
+    let late, goOn;
+    warnings.resetCalls();
+    await retryOnConflict(() => {
+      if (!late) {
+        late = new Promise((resolve) => { goOn = resolve; }).then(work);
+        throw new ConflictError('again', 'ECONFLICT');
+      }
+      return db.exec(WRITE);
+    });
+    goOn();
+    await late;
+    return warnings.calls.map((call) => call.arguments[1]);
+  };
+  assert.deepEqual(await warningsOf(() => db.transaction((tx) => tx.run(READ))), []);
+  for (const work of [() => db.exec(WRITE), () => db.kv.add('visits'),
+    () => retryOnConflict(() => db.exec(WRITE)),
+    ...Object.values(TOOLS).map((tool) => () => tool(db)((tx) => tx.run(WRITE)))]) {
+    assert.deepEqual(await warningsOf(work), ['DEBROS_LATE_WRITE'], String(work));
+  }
 });
 
 test('a write during the wait for a retry is not repeated', async () => {

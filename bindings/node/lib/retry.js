@@ -6,6 +6,7 @@ const { performance } = require('node:perf_hooks');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { classes, mayRunAgain } = require('./errors');
 const { FIRST_ATTEMPT_WITH_LEASE, mayWrite } = require('./modes');
+const { warn } = require('./options');
 const { entries } = require('./scope');
 
 const ATTEMPTS = 50;
@@ -60,6 +61,13 @@ function openScopes() {
   return scope ? [...scope.outer, scope].filter(({ attempt }) => attempt > 0) : [];
 }
 
+/** Whether the caller is a task of an attempt that has been repeated. */
+const isLate = () => running.getStore()?.isLate() ?? false;
+
+/** It is no error: the task may be one that the function starts only once. */
+const warnLate = () => warn('a task of a repeated attempt of retryOnConflict() writes, so its '
+  + 'write may be stored twice: give each task its own retryOnConflict()', 'DEBROS_LATE_WRITE');
+
 /** When and where the caller asks for a write. */
 const originNow = () => ({ at: ++events, entries: entries() });
 
@@ -70,9 +78,14 @@ class Scope {
   conflicts = new Set(); // and of those with a conflict that nobody has run again
   writes = 0;
   isRepeated = false;
+  #beganLate = isLate();
 
   constructor(attempt) {
     this.attempt = attempt;
+  }
+
+  isLate() {
+    return this.isRepeated || this.#beganLate || this.outer.some((one) => one.isRepeated);
   }
 
   noteWrite(origin) {
@@ -113,6 +126,7 @@ class Callers {
   #entry; // see scope.js; undefined: its code has no context, and only the time can tell
   #hasWrites = false;
   #isAbandoned = false;
+  #beganLate = isLate();
 
   constructor(isReadOnly) {
     if (!isReadOnly) {
@@ -125,6 +139,9 @@ class Callers {
   }
 
   noteRun(texts, entry) {
+    if (this.#beganLate && texts.some(mayWrite)) {
+      warnLate();
+    }
     if (this.#scopes.length > 0) {
       this.#hasWrites ||= texts.some(mayWrite);
       const hasContext = this.#origin.entries.includes(entry) && entries().includes(entry);
@@ -182,6 +199,9 @@ class Callers {
 
 /** For statements that commit by themselves. */
 function noteAutocommit(texts) {
+  if (isLate() && texts.some(mayWrite)) {
+    warnLate();
+  }
   const scopes = openScopes();
   if (scopes.length > 0 && texts.some(mayWrite)) {
     scopes.forEach((scope) => scope.noteWrite(originNow()));
@@ -190,6 +210,9 @@ function noteAutocommit(texts) {
 
 function noteRequest(method) {
   if (WRITES.has(method)) {
+    if (isLate()) {
+      warnLate();
+    }
     openScopes().forEach((scope) => scope.noteWrite(originNow()));
   }
 }
