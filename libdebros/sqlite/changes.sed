@@ -68,5 +68,15 @@ s/^ *\/\* UNIQUE and PRIMARY KEY constraints should be handled/overrideError = g
 /^SQLITE_PRIVATE int sqlite3VdbeHalt(.*{/,/^}/s/p->rc==SQLITE_OK || (p->rc&0xff)==SQLITE_CONSTRAINT/& || p->rc==SQLITE_SCHEMA/
 
 # Each UPDATE computes the STORED columns of its row again, but looks at their indexes and constraints only
-# if an input changes. Another build can compute another value from the same input. Now it always looks.
-/^SQLITE_PRIVATE void sqlite3Update($/,/^}/s/if( sqlite3ExprReferencesUpdatedColumn($/if( (pTab->aCol[i].colFlags \& COLFLAG_STORED) || sqlite3ExprReferencesUpdatedColumn(/
+# if an input changes. Another build can compute another value from the same input. Then the old one stays.
+s/^  int nRangeReg; .*/int *aKept, iKeptCur; &/
+/^SQLITE_PRIVATE void sqlite3ExprCodeGeneratedColumn($/,/^}/s/^ *if( iAddr ) sqlite3VdbeJumpHere/if( pParse->aKept \&\& (pCol->colFlags \& COLFLAG_STORED) \&\& pParse->aKept[pCol-pTab->aCol]<0 ){ int r = ++pParse->nMem; sqlite3ExprCodeGetColumnOfTable(v, pTab, pParse->iKeptCur, pCol-pTab->aCol, r); sqlite3VdbeAddOp3(v, OP_Eq, r, sqlite3VdbeCurrentAddr(v)+2, regOut); sqlite3VdbeChangeP5(v, SQLITE_NULLEQ); sqlite3VdbeAddOp2(v, OP_Copy, r, regOut); } &/
+/^SQLITE_PRIVATE void sqlite3Update($/,/^}/{
+s/^    sqlite3ComputeGeneratedColumns(.*/pParse->aKept = tmask \& TRIGGER_BEFORE ? 0 : aXRef; pParse->iKeptCur = iDataCur; & pParse->aKept = 0;/
+s/^        sqlite3ComputeGeneratedColumns(.*/pParse->aKept = aXRef; pParse->iKeptCur = iDataCur; & pParse->aKept = 0;/
+}
+/^SQLITE_PRIVATE void sqlite3GenerateConstraintChecks($/,/^}/s/^ *sqlite3ComputeGeneratedColumns(.*/pParse->aKept = aiChng; pParse->iKeptCur = iDataCur; & pParse->aKept = 0;/
+
+# An UPDATE of the key of a row that is its own parent can count -1 violations. As in 3.40, that is none.
+/^SQLITE_PRIVATE int sqlite3VdbeCheckFkImmediate(.*{/,/^}/s/==0 ) return/<=0 ) return/
+/^SQLITE_PRIVATE int sqlite3VdbeCheckFkDeferred(.*{/,/^}/s/==0 ) return/<=0 ) return/

@@ -118,31 +118,57 @@ static void an_upsert_replaces_a_row_whole_or_not_at_all(void **state)
     }
 }
 
-/* Another function stands for another build. */
-static void an_index_follows_a_stored_column_that_is_computed_again(void **state)
+static void expect_after(const char *script, const char *query, const char *value)
+{
+    sqlite3 *sql = NULL;
+    sqlite3_stmt *stmt = NULL;
+    assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(sql, script, NULL, NULL, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_prepare_v2(sql, query, -1, &stmt, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_step(stmt), SQLITE_ROW);
+    assert_string_equal(sqlite3_column_text(stmt, 0), value);
+    (void)sqlite3_finalize(stmt);
+    (void)sqlite3_close(sql);
+}
+
+/* floor() stands for the ceil() of another build. */
+static void a_stored_column_changes_only_with_its_inputs(void **state)
 {
     (void)state;
     static const char script[] =
-        "CREATE TABLE t(p, note, g AS (ceil(p)) STORED, v AS (g + 1));"
-        "CREATE INDEX plain ON t(g); CREATE INDEX above ON t(v);"
+        "CREATE TABLE t(id INTEGER PRIMARY KEY, p, note, g AS (ceil(p) * id) STORED,"
+        "v AS (g + 1)); CREATE INDEX plain ON t(g); CREATE INDEX above ON t(v);"
         "CREATE INDEX part ON t(p) WHERE g = 2; INSERT INTO t(p) VALUES(1.5);"
         "PRAGMA writable_schema = ON;"
         "UPDATE sqlite_schema SET sql = replace(sql, 'ceil', 'floor');"
-        "PRAGMA writable_schema = RESET; UPDATE t SET note = 1";
+        "PRAGMA writable_schema = RESET; %s";
+    static const char *const cases[][2] = {
+        {"UPDATE t SET note = 1", "2.0ok"},
+        {"INSERT INTO t(id) VALUES(1) ON CONFLICT DO UPDATE SET note = 1", "2.0ok"},
+        {"UPDATE t SET p = p", "1.0ok"},
+        {"UPDATE t SET id = 5", "5.0ok"},
+        {"UPDATE t SET rowid = 5", "5.0ok"},
+        {"CREATE TRIGGER b BEFORE UPDATE OF note ON t BEGIN UPDATE t SET p = 7.5; END;"
+         "UPDATE t SET note = 1",
+         "7.0ok"}};
     if (sqlite3_libversion_number() < 3053000) {
         return; /* that of the system */
     }
-    sqlite3 *sql = NULL;
-    sqlite3_stmt *check = NULL;
-    assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
-    assert_int_equal(sqlite3_exec(sql, script, NULL, NULL, NULL), SQLITE_OK);
-    (void)sqlite3_prepare_v2(sql,
-                             "SELECT g || integrity_check FROM t, pragma_integrity_check",
-                             -1, &check, NULL);
-    assert_int_equal(sqlite3_step(check), SQLITE_ROW);
-    assert_string_equal(sqlite3_column_text(check, 0), "1.0ok");
-    (void)sqlite3_finalize(check);
-    (void)sqlite3_close(sql);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        char *text = sqlite3_mprintf(script, cases[i][0]);
+        expect_after(text, "SELECT g || integrity_check FROM t, pragma_integrity_check",
+                     cases[i][1]);
+        sqlite3_free(text);
+    }
+}
+
+static void a_row_that_is_its_own_parent_can_be_saved_again(void **state)
+{
+    (void)state;
+    expect_after("PRAGMA foreign_keys = ON; CREATE TABLE t(k UNIQUE, up REFERENCES t(k));"
+                 "INSERT INTO t VALUES('r', 'r'), ('c', 'r'); UPDATE t SET k = k;"
+                 "BEGIN; PRAGMA defer_foreign_keys = ON; UPDATE t SET k = k; COMMIT",
+                 "SELECT count(*) FROM t", "2");
 }
 
 int main(void)
@@ -154,7 +180,8 @@ int main(void)
         cmocka_unit_test(unindexed_columns_follow_their_table),
         cmocka_unit_test(a_secure_delete_keeps_the_words_of_later_rows),
         cmocka_unit_test(an_upsert_replaces_a_row_whole_or_not_at_all),
-        cmocka_unit_test(an_index_follows_a_stored_column_that_is_computed_again),
+        cmocka_unit_test(a_stored_column_changes_only_with_its_inputs),
+        cmocka_unit_test(a_row_that_is_its_own_parent_can_be_saved_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,7 +19,7 @@ static void it_makes_the_file_and_its_wal(void **state)
     assert_true(dbr_page_ok(data, 1));
     assert_int_equal(data[DBR_PAGE_WRITER], DBR_PAGE_GUARDED);
     assert_int_equal(data[20], DBR_PAGE_RESERVED);
-    assert_true(sim_disk_fs(disk)->ops->exists(sim_disk_fs(disk), "db/x.db-wal"));
+    assert_true(dbr_fs_is_there(sim_disk_fs(disk), "db/x.db-wal"));
     assert_int_equal(dbr_checkpointer_run(sql, &left), SQLITE_OK);
     assert_int_equal(left, 0);
     assert_int_equal(sqlite3_close(sql), SQLITE_OK);

@@ -1,8 +1,11 @@
 #include "db/backup/unload.h"
 
 #include "command/command.h"
+#include "db/backup/origin.h"
 #include "db/backup/source.h"
+#include "db/backup/unfinished.h"
 
+#include <errno.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -329,6 +332,63 @@ static void a_foreign_file_reaches_nothing_outside(void **state)
     sqlite3_close(source.sql);
 }
 
+static int good_reads;
+static sqlite3_syscall_ptr usual_read;
+
+static ssize_t read_but_once(int fd, void *out, size_t len, int64_t offset)
+{
+    if (good_reads-- == 0) {
+        errno = EIO;
+        return -1;
+    }
+    return pread(fd, out, len, (off_t)offset);
+}
+
+/* Read number `n` of SQLite fails; with -1, none does. */
+static void fail_read(int n)
+{
+    sqlite3_vfs *vfs = sqlite3_vfs_find("unix");
+    const char *name = vfs->xGetSystemCall(vfs, "pread64") != NULL ? "pread64" : "pread";
+    usual_read = usual_read != NULL ? usual_read : vfs->xGetSystemCall(vfs, name);
+    if (usual_read == NULL || sizeof(off_t) != sizeof(int64_t)) {
+        skip();
+    }
+    good_reads = n;
+    (void)vfs->xSetSystemCall(vfs, name,
+                              n < 0 ? usual_read : (sqlite3_syscall_ptr)read_but_once);
+}
+
+static void a_failed_read_says_nothing_about_a_backup(void **state)
+{
+    (void)state;
+    bool is_unfinished = false;
+    bool is_empty = false;
+    bool has_struck = true;
+    make("CREATE TABLE _debros_kv AS SELECT 1; CREATE TABLE _debros_backup AS "
+         "SELECT 'shop' AS namespace, 7 AS log_index, 1 AS time_ms");
+    for (int n = 0; has_struck; n++) {
+        sqlite3 *db = NULL;
+        struct dbr_backup_origin origin;
+        assert_true(n < 100);
+        fail_read(n);
+        int checked = dbr_unfinished_check(&is_unfinished, &is_empty, path, NULL);
+        has_struck = good_reads < 0;
+        fail_read(-1);
+        assert_int_equal(checked, has_struck ? DEBROS_EIO : 0);
+        assert_true(has_struck || !is_empty);
+        assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
+        run(db, "SELECT * FROM sqlite_schema");
+        fail_read(n);
+        int err = dbr_backup_origin_read(&origin, db);
+        fail_read(-1);
+        assert_true(err == DEBROS_EIO || (err == 0 && origin.indexes[0] == 7));
+        sqlite3_close(db);
+    }
+    assert_int_equal(truncate(path, 1000), 0);
+    assert_int_not_equal(dbr_unfinished_check(&is_unfinished, &is_empty, path, NULL),
+                         DEBROS_EIO);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,6 +399,7 @@ int main(void)
         cmocka_unit_test(empty_tables_do_not_fill_a_batch),
         cmocka_unit_test(other_files_are_refused),
         cmocka_unit_test(a_foreign_file_reaches_nothing_outside),
+        cmocka_unit_test(a_failed_read_says_nothing_about_a_backup),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
