@@ -21,8 +21,10 @@ void dbr_client_requests_take_back(struct dbr_core *core, const struct dbr_peer_
         if (op->state != DBR_OPERATION_FORWARDED || !dbr_peer_id_equal(&op->peer, peer)) {
             continue;
         }
+        if (!op->row->may_repeat || op->row->goes_to_keeper) {
+            op->request->reason = DEBROS_REASON_OUTCOME_UNKNOWN; /* until an answer */
+        }
         if (!op->row->may_repeat) {
-            op->request->reason = DEBROS_REASON_OUTCOME_UNKNOWN;
             dbr_operation_done(core, op, DEBROS_EUNREACHABLE,
                                "the connection to the member was lost, so the request "
                                "may have been done: check that before you repeat it",

@@ -21,11 +21,12 @@ static void a_call_without_its_member_ends_in_time(void **state)
 }
 
 /* Sends a request while the member that serves the client receives nothing any more. */
-static int ask_the_deaf(enum dbr_request_type type)
+static int ask_the_deaf_once_or_more(enum dbr_request_type type, bool is_once)
 {
     int deaf = 0;
     fixture_up(&f, 3);
-    const struct dbr_core *client = f.world.nodes[f.client].core;
+    struct dbr_core *client = f.world.nodes[f.client].core;
+    client->config.attempts = is_once ? 1 : client->config.attempts;
     sim_step_until(&f.world, f.world.now + 4000); /* it knows the others */
     while (!dbr_peer_id_equal(&client->route, &f.world.nodes[deaf].id)) {
         deaf++;
@@ -45,6 +46,11 @@ static int ask_the_deaf(enum dbr_request_type type)
     return status;
 }
 
+static int ask_the_deaf(enum dbr_request_type type)
+{
+    return ask_the_deaf_once_or_more(type, false);
+}
+
 /* A second join token would be one too many: only requests that change nothing are
  * repeated. */
 static void a_question_is_asked_again_and_a_change_is_not(void **state)
@@ -56,6 +62,8 @@ static void a_question_is_asked_again_and_a_change_is_not(void **state)
     assert_int_equal(ask_the_deaf(DBR_REQUEST_INVITE), DEBROS_EUNREACHABLE);
     assert_int_equal(ask_the_deaf(DBR_REQUEST_DHT_PUT), 0); /* the same, however often */
     assert_int_equal(ask_the_deaf(DBR_REQUEST_DHT_REMOVE), DEBROS_EUNREACHABLE);
+    assert_int_equal(ask_the_deaf_once_or_more(DBR_REQUEST_DHT_PUT, true),
+                     DEBROS_EUNREACHABLE);
 }
 
 int main(void)
