@@ -53,7 +53,9 @@ groups:
           action: Run `debros group list`. It says why a repair waits.
 
       - alert: DebrosFrequentLeaderChanges
-        expr: max by (job) (increase(debros_raft_leader_changes_total[15m])) >= 4
+        expr: >-
+          max by (job) (increase(debros_raft_leader_changes_total[15m])) >= 4
+          or max by (job, group) (increase(debros_group_leader_changes_total[15m])) >= 4
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -93,7 +95,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "1 % of the requests of the kind {{ $labels.kind }} take more than 150 ms at {{ $labels.instance }}."
+          summary: "1 % of the requests of the kind {{ $labels.kind }} take more than 100 ms at {{ $labels.instance }}."
           action: Run `debros requests slow`.
 
       - alert: DebrosSlowNetwork
@@ -101,7 +103,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "1 % of the round trips of {{ $labels.instance }} to other members take more than 150 ms."
+          summary: "1 % of the round trips of {{ $labels.instance }} to other members take more than 100 ms."
           action: Check the network, and the load of the machines.
 
       - alert: DebrosSlowApply
@@ -168,7 +170,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The last backup of {{ $labels.namespace }} is more than 26 hours old."
-          action: Run `debros health` on the members that make backups.
+          action: Run `debros health` on the members that make backups. If you have turned them off, run `debros ns set NAME last_backup=`.
 
       - alert: DebrosOldArchive
         expr: min by (job) (debros_health_state{check="archive"}) > 0

@@ -264,7 +264,7 @@ std::pair<std::string, std::uint64_t> parse_setting(const std::string &text)
 {
     size_t at = text.find('=');
     std::string key = text.substr(0, at);
-    Unit unit = unit_of(key);
+    Unit unit = text == "last_backup=" ? Unit::number : unit_of(key);
     if (at == text.npos || unit == Unit::none) {
         throw UsageError(text + " is not a setting of a namespace: use max_size=SIZE, "
                                 "backup=TIME, read_only=true, "

@@ -95,12 +95,17 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'debros_raft_leader_changes_total{job="debros", instance="bad"}', values: '1x15 2 3 4x15 5 6 7 8 9x15'}
+      - {series: 'debros_group_leader_changes_total{job="debros", instance="bad", group="2"}', values: '1x15 2 3 4x15 5 6 7 8 9x15'}
     alert_rule_test:
       - {alertname: DebrosFrequentLeaderChanges, eval_time: 30m, exp_alerts: []}
       - alertname: DebrosFrequentLeaderChanges
         eval_time: 43m
         exp_alerts:
           - exp_labels: {severity: warning, job: debros}
+            exp_annotations:
+              summary: "The leader of debros has changed four times or more in 15 minutes."
+              action: Look for a slow network, disk or machine.
+          - exp_labels: {severity: warning, job: debros, group: "2"}
             exp_annotations:
               summary: "The leader of debros has changed four times or more in 15 minutes."
               action: Look for a slow network, disk or machine.
@@ -154,7 +159,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: debros, instance: bad, kind: sql_write}
             exp_annotations:
-              summary: "1 % of the requests of the kind sql_write take more than 150 ms at bad."
+              summary: "1 % of the requests of the kind sql_write take more than 100 ms at bad."
               action: Run `debros requests slow`.
 
   - interval: 1m
@@ -172,7 +177,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: debros, instance: bad}
             exp_annotations:
-              summary: "1 % of the round trips of bad to other members take more than 150 ms."
+              summary: "1 % of the round trips of bad to other members take more than 100 ms."
               action: Check the network, and the load of the machines.
 
   - interval: 1m
@@ -301,7 +306,7 @@ tests:
           - exp_labels: {severity: warning, job: debros, namespace: bad}
             exp_annotations:
               summary: "The last backup of bad is more than 26 hours old."
-              action: Run `debros health` on the members that make backups.
+              action: Run `debros health` on the members that make backups. If you have turned them off, run `debros ns set NAME last_backup=`.
 
   - interval: 1m
     input_series:

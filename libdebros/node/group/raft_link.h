@@ -48,6 +48,7 @@ struct dbr_raft_links {
     struct dbr_raft_inbound *inbound;
     dbr_time leader_heard_at; /* the last message of a leader, or this node led */
     uint64_t told_leader;     /* whom the log has named */
+    uint64_t counted_term;    /* of the last leader that the statistics count */
 };
 
 void dbr_raft_send(struct dbr_group *group, uint64_t server, const char *address,

@@ -54,11 +54,14 @@ static void tell_operator(struct dbr_group *group)
     dbr_consensus_status(group->consensus, &status);
     bool leads = status.role == DBR_CONSENSUS_LEADER;
     uint64_t leader = leads ? group->server : status.leader;
+    if (leader != 0 && status.term != group->raft.counted_term) {
+        group->raft.counted_term = status.term;
+        group->stats.leader_changes++;
+    }
     if (leader == group->raft.told_leader) {
         return;
     }
     group->raft.told_leader = leader;
-    group->stats.leader_changes += leader != 0;
     if (leads) {
         dbr_log(logger, DEBROS_LOG_INFO, "raft", "leads %s in term %" PRIu64,
                 group->config.id == 0 ? "the cluster" : "the group", status.term);

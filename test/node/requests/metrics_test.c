@@ -119,6 +119,11 @@ static void a_lost_leader_shows_without_a_quorum(void **state)
     assert_int_equal(total("debros_raft_has_leader"), MEMBERS);
     assert_int_equal(value(follower, "debros_voters_reachable"), MEMBERS);
     assert_int_equal(value(follower, "debros_health_state{check='quorum'}"), 0);
+    f.world.group[follower] = 1; /* it finds the same leader again */
+    tenant_wait(&f, 10000);
+    f.world.group[follower] = 0;
+    tenant_wait(&f, 20000);
+    assert_int_equal(value(follower, changes), before);
     sim_crash_node(&f.world, leader, false);
     tenant_wait(&f, 10000);
     assert_int_equal(value(follower, changes), before + 1);

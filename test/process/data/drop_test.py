@@ -38,6 +38,12 @@ class Life(TenantsCase):
         ok(f"ns set {ns} max_size= backup=")
         ok("kv put a b -n", ns)
         self.assertEqual(self.shown("max_size", "backup_ms"), [None, None])
+
+        def forget_the_backup():  # one that still runs sets it again
+            ok(f"ns set {ns} last_backup=")
+            return self.shown("last_backup") == [None]
+
+        eventually(forget_the_backup)
         ok(f"ns set {ns} max_streams.ceiling=2")
         ok(f"ns set {ns} max_streams=3 max_streams.ceiling=4 max_time=2s")
         self.assertEqual(self.shown("max_time_ms"), [2000])
