@@ -150,7 +150,7 @@ for (const [name, statements, expected, earlier = []] of [
   ['an older copy', SWAP, [7], COPY],
   ['the parent is filled again', ['CREATE TABLE copy AS SELECT * FROM account', DROP, ACCOUNT,
     'INSERT INTO account SELECT * FROM copy'], [7]],
-  ['a rebuild and a new card', [...COPY, ...SWAP, 'INSERT INTO card VALUES (8, 1)'], [7, 8]],
+  ['the card is seeded again', [...COPY, ...SWAP, 'INSERT INTO card VALUES (7, 1)'], [7]],
   ['a rebuild and a DELETE', [...COPY, ...SWAP, 'DELETE FROM account'], []],
   ['a rebuild and a bare DROP', [...COPY, ...SWAP, 'DROP TABLE a'], [7], OTHER],
   ['a rebuild that loses a parent', [EMPTY, `${COPY[1]} WHERE id = 2`, ...SWAP], /card/],

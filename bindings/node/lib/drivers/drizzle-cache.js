@@ -7,9 +7,12 @@ const { warn } = require('../options');
 const METHODS = ['run', 'all', 'get', 'values'];
 const guards = new WeakMap(); // by the cache, which several instances can share
 
+const sum = (map, tables) => tables.reduce((all, one) => all + (map.get(one) ?? 0), 0);
+const count = (map, tables) => tables.forEach((one) => map.set(one, (map.get(one) ?? 0) + 1));
+
 class Guard {
   #cache;
-  #puts = 0;
+  #puts = new Map();
   #writes = new Map(); // how many have ended, by the table
 
   constructor(cache) {
@@ -19,13 +22,16 @@ class Guard {
   /** In a transaction, `ends` gets what must run after its commit: one function for each table. */
   watch(prepared, ends) {
     const { type, tables } = prepared.queryMetadata;
+    if (type === 'select' && !prepared.cacheConfig) {
+      return;
+    }
     for (const method of METHODS) {
       const call = prepared[method];
       prepared[method] = (values) => {
         if (type === 'select') {
           return call.call({ __proto__: prepared, cache: this.#forRead(method, tables) }, values);
         }
-        const puts = this.#puts;
+        const puts = sum(this.#puts, tables);
         const end = () => this.#endWrite(tables, puts);
         if (ends && !ends.has(String(tables))) {
           ends.set(String(tables), end);
@@ -36,8 +42,7 @@ class Guard {
   }
 
   #forRead(method, tables) {
-    const countWrites = () => tables.reduce((sum, one) => sum + (this.#writes.get(one) ?? 0), 0);
-    const before = countWrites();
+    const before = sum(this.#writes, tables);
     const form = method === 'values' ? 'all' : method;
     return {
       get: async (...args) => {
@@ -46,8 +51,8 @@ class Guard {
         return found && stored === form ? answer : undefined;
       },
       put: async (key, answer, invalidatedBy, ...more) => {
-        if (invalidatedBy.length === 0 || countWrites() === before) {
-          this.#puts++;
+        if (invalidatedBy.length === 0 || sum(this.#writes, tables) === before) {
+          count(this.#puts, invalidatedBy);
           await this.#cache.put(key, { ...answer, form }, invalidatedBy, ...more);
         }
       },
@@ -56,9 +61,9 @@ class Guard {
 
   /** An error of the cache must not hide that the write is stored. */
   async #endWrite(tables, putsBefore) {
-    tables.forEach((one) => this.#writes.set(one, (this.#writes.get(one) ?? 0) + 1));
+    count(this.#writes, tables);
     try {
-      if (this.#puts !== putsBefore && tables.length > 0) {
+      if (sum(this.#puts, tables) !== putsBefore) {
         await this.#cache.onMutate({ tables });
       }
     } catch (error) {

@@ -13,6 +13,7 @@ const FACTS = Object.entries({
   narrows: /^alter table (\S+) drop /g,
   renames: /^alter table (\S+) rename to (\S+)/g,
   fills: /^(?:insert|replace) (?:or \w+ )?into (\S+) (?:.* )?select /g,
+  inserts: /(?:^|\) )(?:insert|replace) (?:or \w+ )?into (\S+)/g,
   reads: /(?<!delete) (?:from|join) (\S+)/g,
 });
 
@@ -28,14 +29,14 @@ function factsOf(sql) {
     Array.from(text.matchAll(pattern), ([, table, to]) => ({ verb, table, to })));
 }
 
-/** `before` and `after` are the facts of the file around the DROP of `parent`. */
-function needsChildRows(parent, children, before, after) {
+/** `before` and `after` are the facts of the file around the DROP, `later` of other files. */
+function needsChildRows(parent, keys, before, after, later) {
+  const children = keys.map((key) => key.name);
   const has = (facts, verb, table) => facts.some((one) => one.verb === verb && one.table === table);
   const goes = (child) => has(after, 'drops', child);
   const changes = (child) => has(after, 'narrows', child)
     || (goes(child) && has([...before, ...after], 'reads', child));
-  const isPutBack = (child) =>
-    has(before, 'reads', child) && has(after, 'fills', child) && !goes(child);
+  const isPutBack = (child) => has([...after, ...later], 'inserts', child) && !goes(child);
   if (has(before, 'sets', 'foreign_keys') || children.some(isPutBack)) {
     return false;
   }
@@ -50,14 +51,16 @@ function needsChildRows(parent, children, before, after) {
   }
   // Children follow a RENAME of their parent. The commit must then fail, and not lose them.
   const hasMoved = isCopied && before.some(({ to }) => to === parent);
-  return hasMoved || children.some(changes) || children.every(goes);
+  const bound = keys.filter((key) => !key.sets).map((key) => key.name);
+  return hasMoved || bound.some(changes) || (bound.length > 0 && children.every(goes));
 }
 
 async function childrenOf(run, parent) {
-  const { rows } = await run('SELECT t.name, k."table" AS parent FROM sqlite_master t, '
+  const { rows } = await run('SELECT t.name, k."table" AS parent, '
+    + "k.on_delete LIKE 'SET%' AS sets FROM sqlite_master t, "
     + "pragma_foreign_key_list(t.name) k WHERE t.type = 'table'");
-  return rows.filter((row) => wordOf(row.parent) === parent).map((row) => wordOf(row.name))
-    .filter((child) => child !== parent);
+  return rows.filter((row) => wordOf(row.parent) === parent)
+    .map((row) => ({ ...row, name: wordOf(row.name) })).filter(({ name }) => name !== parent);
 }
 
 /**
@@ -71,13 +74,13 @@ async function dropAndKeep(run, sql) {
   await run(`PRAGMA defer_foreign_keys = ${before.defer_foreign_keys}`);
 }
 
-async function applyFile(run, statements) {
+async function applyFile(run, statements, laterFiles) {
   const facts = statements.some((sql) => /\bdrop\b/i.test(sql)) ? statements.map(factsOf) : [];
   for (const [i, sql] of statements.entries()) {
     const parent = facts[i]?.find(({ verb }) => verb === 'drops')?.table;
     const children = parent ? await childrenOf(run, parent) : [];
-    const keeps = children.length > 0
-      && needsChildRows(parent, children, facts.slice(0, i).flat(), facts.slice(i + 1).flat());
+    const keeps = children.length > 0 && needsChildRows(parent, children, facts.slice(0, i).flat(),
+      facts.slice(i + 1).flat(), laterFiles.flatMap((one) => one.sql).flatMap(factsOf));
     await (keeps ? dropAndKeep(run, sql) : run(sql));
   }
 }
@@ -89,7 +92,8 @@ async function applyMigrations(sql, tx, migrations, config) {
   const [[last]] = await tx.values(sql`SELECT max(created_at) FROM ${table}`);
   for (const { sql: texts, hash, folderMillis: time } of migrations) {
     if (last === null || Number(last) < time) {
-      await applyFile((text) => tx.run(sql.raw(text)), texts.filter((text) => text.trim() !== ''));
+      await applyFile((text) => tx.run(sql.raw(text)), texts.filter((text) => text.trim() !== ''),
+        migrations.filter((one) => one.folderMillis > time));
       await tx.run(sql`INSERT INTO ${table} ("hash", "created_at") VALUES(${hash}, ${time})`);
     }
   }
