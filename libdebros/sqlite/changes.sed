@@ -80,3 +80,7 @@ s/^        sqlite3ComputeGeneratedColumns(.*/pParse->aKept = aXRef; pParse->iKep
 # An UPDATE of the key of a row that is its own parent can count -1 violations. As in 3.40, that is none.
 /^SQLITE_PRIVATE int sqlite3VdbeCheckFkImmediate(.*{/,/^}/s/==0 ) return/<=0 ) return/
 /^SQLITE_PRIVATE int sqlite3VdbeCheckFkDeferred(.*{/,/^}/s/==0 ) return/<=0 ) return/
+
+# PRAGMA integrity_check must forget what FTS5 has read in an earlier transaction, as a search does. Otherwise
+# it calls a table damaged that another connection has written.
+/^static int fts5IntegrityMethod(/,/^}/s/rc = sqlite3Fts5StorageIntegrity(/rc = fts5NewTransaction(pTab); if( rc==SQLITE_OK ) &/

@@ -171,6 +171,34 @@ static void a_row_that_is_its_own_parent_can_be_saved_again(void **state)
                  "SELECT count(*) FROM t", "2");
 }
 
+static void a_check_of_words_sees_the_writes_of_other_connections(void **state)
+{
+    (void)state;
+    static const char *const writes[] = {
+        "CREATE VIRTUAL TABLE f USING fts5(a)", "INSERT INTO f VALUES('aa')",
+        "INSERT INTO f VALUES('bb')", "INSERT INTO f(f) VALUES('optimize')"};
+    if (sqlite3_libversion_number() < 3053000) {
+        return; /* that of the system */
+    }
+    sqlite3 *sql[2] = {NULL, NULL};
+    for (size_t i = 0; i < DBR_COUNT(sql); i++) {
+        assert_int_equal(sqlite3_open_v2("/words", &sql[i],
+                                         SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
+                                         "memdb"),
+                         SQLITE_OK);
+    }
+    for (size_t i = 0; i < DBR_COUNT(writes); i++) {
+        sqlite3_stmt *check = NULL;
+        assert_int_equal(sqlite3_exec(sql[0], writes[i], NULL, NULL, NULL), SQLITE_OK);
+        (void)sqlite3_prepare_v2(sql[1], "PRAGMA integrity_check", -1, &check, NULL);
+        assert_int_equal(sqlite3_step(check), SQLITE_ROW);
+        assert_string_equal(sqlite3_column_text(check, 0), "ok");
+        (void)sqlite3_finalize(check);
+    }
+    (void)sqlite3_close(sql[0]);
+    (void)sqlite3_close(sql[1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -182,6 +210,7 @@ int main(void)
         cmocka_unit_test(an_upsert_replaces_a_row_whole_or_not_at_all),
         cmocka_unit_test(a_stored_column_changes_only_with_its_inputs),
         cmocka_unit_test(a_row_that_is_its_own_parent_can_be_saved_again),
+        cmocka_unit_test(a_check_of_words_sees_the_writes_of_other_connections),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
