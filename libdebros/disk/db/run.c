@@ -79,7 +79,9 @@ static int explain(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs, 
     if (trouble != 0) {
         char words[DBR_VFS_DAMAGE];
         out->trouble = true;
-        return fail(out, trouble, rc, "%s", dbr_db_message(db, words));
+        return fail(out, trouble, rc, "%s",
+                    trouble == DEBROS_ENOMEM ? "out of memory"
+                                             : dbr_db_message(db, words));
     }
     if (db->refusal[0] != '\0') {
         bool lacks_role = db->needs_admin && db->is_restricted;

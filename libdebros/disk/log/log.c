@@ -70,6 +70,13 @@ void dbr_log_move_runs(struct dbr_log *log, const struct dbr_log_head *head,
 
 int dbr_log_set_head(struct dbr_log *log, const struct dbr_log_head *head)
 {
+    debros_bytes own = log->head.configuration;
+    if (own.data != NULL && own.data == log->configuration &&
+        dbr_bytes_equal(own, head->configuration)) {
+        log->head = *head;
+        log->head.configuration = own;
+        return 0;
+    }
     uint8_t *copy = dbr_memdup(head->configuration.data, head->configuration.len);
     if (copy == NULL) {
         return DEBROS_ENOMEM;
