@@ -63,6 +63,31 @@ Names names_in(const std::filesystem::path &folder)
     return names;
 }
 
+// Throws unless the answer is certain. `error` is set for a link that leads nowhere.
+bool is_folder(const std::string &path, std::error_code &error)
+{
+    bool is = std::filesystem::is_directory(path, error);
+    std::error_code ignored;
+    bool leads_nowhere = error == std::errc::no_such_file_or_directory ||
+                         error == std::errc::not_a_directory ||
+                         error == std::errc::too_many_symbolic_link_levels ||
+                         (error == std::errc::permission_denied &&
+                          std::filesystem::is_symlink(path, ignored));
+    if (error && !leads_nowhere) {
+        throw Failure(exit_failed, path + " cannot be read: " + error.message());
+    }
+    return is;
+}
+
+// It may stand for a folder of Flyway.
+void warn_of_dead_link(const std::string &path, const std::error_code &error)
+{
+    if (error && !ends_with(path, ".sql")) {
+        std::cerr << "debros: warning: the link " << path << " cannot be followed ("
+                  << error.message() << "): migrations behind it do not run\n";
+    }
+}
+
 // The length of the number at the beginning of a name; it may also be Diesel's
 // 2024-01-31-120000.
 size_t number_length(const std::string &name)
@@ -198,12 +223,13 @@ class Finder
         }
         for (const auto &name : names_in(folder)) {
             std::error_code error;
-            if (std::filesystem::is_directory(folder + "/" + name, error)) {
+            if (is_folder(folder + "/" + name, error)) {
                 add_folder(name);
             } else if (error && number_length(name) > 0 && name.find('.') == name.npos) {
                 throw Failure(exit_failed, folder + "/" + name + ": this migration " +
                                                "cannot be read: " + error.message());
             } else {
+                warn_of_dead_link(folder + "/" + name, error);
                 add_file(name);
             }
         }
@@ -325,7 +351,10 @@ class Finder
         bool has_some = false;
         for (const auto &name : names_in(folder_ + "/" + inside)) {
             std::error_code error;
-            if (std::filesystem::is_directory(folder_ + "/" + inside + name, error)) {
+            std::string path = folder_ + "/" + inside + name;
+            bool has_more = is_folder(path, error);
+            warn_of_dead_link(path, error);
+            if (has_more) {
                 has_some = add_flyway_folder(inside + name + "/") || has_some;
             } else if (ends_with(name, ".sql") && is_flyway(name)) {
                 add_file(name, inside);

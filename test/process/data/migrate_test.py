@@ -231,6 +231,16 @@ class Migrate(ClusterCase):
         os.symlink("../shared/2_b", os.path.join(self.folder, "2_b"))
         self.fails(self.migrate(), 1, "2_b", "cannot be read")
 
+    def test_it_warns_of_a_link_to_a_missing_folder(self):
+        self.write("V1__a.sql", "CREATE TABLE a(a);")
+        os.mkdir(os.path.join(self.folder, "more"))
+        for link in "v2", "more/v3":
+            os.symlink("../shared", os.path.join(self.folder, link))
+        done = self.migrate()
+        self.assertEqual(done.returncode, 0, done.stderr)
+        for link in "v2", "more/v3":
+            self.assertIn(f"{link} cannot be followed", done.stderr)
+
     def test_a_history_in_user_version(self):
         self.write("1_users.sql", "DROP TABLE IF EXISTS users; CREATE TABLE users(a);"
                                   "PRAGMA user_version = 001;")
