@@ -20,7 +20,7 @@ struct dbr_backup_origin {
     uint32_t groups[DBR_PARTITIONS_MAX];
 };
 
-/* False: the file is no backup. */
-bool dbr_backup_origin_read(struct dbr_backup_origin *out, struct sqlite3 *sql);
+/* ENOTFOUND: the file is no backup. EIO: it cannot be read. */
+int dbr_backup_origin_read(struct dbr_backup_origin *out, struct sqlite3 *sql);
 
 #endif

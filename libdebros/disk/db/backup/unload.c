@@ -132,7 +132,7 @@ void dbr_unload_progress(const struct dbr_unload *u, uint64_t *done, uint64_t *t
     *done = u->part == ENDED || u->done > u->total ? u->total : u->done;
 }
 
-bool dbr_unload_origin(struct dbr_backup_origin *out, const struct dbr_unload *u)
+int dbr_unload_origin(struct dbr_backup_origin *out, const struct dbr_unload *u)
 {
     return dbr_backup_origin_read(out, u->source.sql);
 }

@@ -29,7 +29,7 @@ void dbr_unload_close(struct dbr_unload *unload); /* NULL allowed */
 /* Of the namespace whose backup the file is (backup/keys.h); 0: none. */
 uint32_t dbr_unload_partitions(const struct dbr_unload *unload);
 /* See dbr_backup_origin_read(). */
-bool dbr_unload_origin(struct dbr_backup_origin *out, const struct dbr_unload *unload);
+int dbr_unload_origin(struct dbr_backup_origin *out, const struct dbr_unload *unload);
 const struct dbr_backup_pages *dbr_unload_pages(const struct dbr_unload *unload);
 const struct dbr_source_schema *dbr_unload_schema(const struct dbr_unload *unload);
 /* dbr_source_check(), once. */

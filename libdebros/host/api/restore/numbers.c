@@ -117,12 +117,13 @@ static bool all_rise(const struct dbr_talk *t, const struct dbr_backup_origin *f
 bool dbr_restore_numbers_may_fall(const struct dbr_talk *t, const struct dbr_unload *from)
 {
     struct dbr_backup_origin origin;
-    if (!dbr_unload_origin(&origin, from)) {
-        return false;
+    int err = dbr_unload_origin(&origin, from);
+    if (err != 0) {
+        return err != DEBROS_ENOTFOUND;
     }
     debros_net net = {.base.timeout = t->backup->timeout};
     debros_ns show = {.base.timeout = t->backup->timeout, .ns = t->ns};
-    int err = debros_status_get(t->node, &net, NULL);
+    err = debros_status_get(t->node, &net, NULL);
     err = err != 0 ? err : debros_wait(t->node, &net.base);
     err = err != 0 ? err : debros_ns_show(t->node, &show, NULL);
     err = err != 0 ? err : debros_wait(t->node, &show.base);

@@ -22,7 +22,7 @@ struct dbr_restore_place {
 bool dbr_restore_numbers_rise(const struct dbr_backup_origin *from,
                               const struct dbr_restore_place *to);
 /* Call it when the namespace exists, and before it gets keys. It is false for a file that
- * is no backup, and true if the cluster does not answer. */
+ * is no backup, and true if the cluster does not answer or the label cannot be read. */
 bool dbr_restore_numbers_may_fall(const struct dbr_talk *t,
                                   const struct dbr_unload *from);
 
