@@ -66,6 +66,13 @@ std::ifstream open_file(const std::string &path)
     return in;
 }
 
+// False if `number` is an answer: there is no such file, or not for this user.
+bool may_pass(int number)
+{
+    return number != 0 && number != ENOENT && number != ENOTDIR && number != ELOOP &&
+           number != ENAMETOOLONG && number != EACCES && number != EPERM;
+}
+
 [[noreturn]] void throw_read_error(const std::string &name)
 {
     throw_errno("cannot read", name, errno == EINTR ? exit_interrupted : exit_failed);
@@ -97,7 +104,7 @@ bool is_pipe(const std::string &path)
 bool exists(const std::string &path)
 {
     bool found = ::access(path.c_str(), F_OK) == 0;
-    if (!found && errno == EACCES) {
+    if (!found && (errno == EACCES || may_pass(errno))) {
         throw_errno("cannot find", path);
     }
     return found;
@@ -116,10 +123,14 @@ void refuse_to_replace_state(const std::string &path)
                          "' is none: use a name such as shop.db, or `debros dump` for a "
                          "pipe");
     }
-    if (std::filesystem::is_regular_file(path, error) &&
-        debros_identity_read(path.c_str(), peer_id, &detail) == 0) {
-        throw Failure(exit_conflict,
-                      path + " is a key, which is never replaced: use another name");
+    if (std::filesystem::is_regular_file(path, error) || may_pass(error.value())) {
+        debros_detail why{};
+        int err = debros_identity_read(path.c_str(), peer_id, &why);
+        err = dbr_node_file_refuse_key(path.c_str(), err, &why, &detail);
+        if (err != 0) {
+            throw Failure(err == DEBROS_EEXISTS ? exit_conflict : exit_failed,
+                          detail.text);
+        }
     }
     auto resolved =
         std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error);

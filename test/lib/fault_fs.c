@@ -119,7 +119,7 @@ static struct dbr_fs *real(struct dbr_fs *fs)
 static int fault_open(struct dbr_fs *fs, struct dbr_file **out, const char *path,
                       unsigned flags)
 {
-    bool grows = (flags & DBR_FS_CREATE) != 0 && !real(fs)->ops->exists(real(fs), path);
+    bool grows = (flags & DBR_FS_CREATE) != 0 && !dbr_fs_is_there(real(fs), path);
     int err = strike(path, grows ? GROWTH : ANY);
     struct dbr_file *file = err == 0 ? calloc(1, sizeof(*file)) : NULL;
     if (file == NULL) {
@@ -219,14 +219,14 @@ static int fault_sync_dir(struct dbr_fs *fs, const char *path)
     return err != 0 ? err : real(fs)->ops->sync_dir(real(fs), path);
 }
 
-static bool fault_exists(struct dbr_fs *fs, const char *path)
+static int fault_find(struct dbr_fs *fs, const char *path)
 {
-    return real(fs)->ops->exists(real(fs), path);
+    return real(fs)->ops->find(real(fs), path);
 }
 
-static bool fault_is_at(struct dbr_fs *fs, struct dbr_file *file, const char *path)
+static int fault_find_file(struct dbr_fs *fs, struct dbr_file *file, const char *path)
 {
-    return real(fs)->ops->is_at(real(fs), file->real, path);
+    return real(fs)->ops->find_file(real(fs), file->real, path);
 }
 
 static int fault_list(struct dbr_fs *fs, const char *path,
@@ -268,8 +268,8 @@ static const struct dbr_fs_ops ops = {
     .mkdir = fault_mkdir,
     .remove_dir = fault_remove_dir,
     .sync_dir = fault_sync_dir,
-    .exists = fault_exists,
-    .is_at = fault_is_at,
+    .find = fault_find,
+    .find_file = fault_find_file,
     .list = fault_list,
     .lock = fault_lock,
     .hold = fault_hold,

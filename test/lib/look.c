@@ -22,8 +22,7 @@ static void copy_out(struct sim_disk *disk, const char *from, const char *to)
 {
     size_t len = 0;
     const uint8_t *data = sim_disk_data(disk, from, &len);
-    if (data == NULL && len == 0 &&
-        !sim_disk_fs(disk)->ops->exists(sim_disk_fs(disk), from)) {
+    if (data == NULL && len == 0 && !dbr_fs_is_there(sim_disk_fs(disk), from)) {
         return;
     }
     FILE *file = fopen(to, "wb");
@@ -138,7 +137,7 @@ static void add_name(void *data, const char *name)
     struct names *names = data;
     char journal[DBR_PATH_MAX + 16];
     (void)snprintf(journal, sizeof(journal), "db/%s-journal", name);
-    if (names->fs->ops->exists(names->fs, journal)) {
+    if (dbr_fs_is_there(names->fs, journal)) {
         return;
     }
     size_t len = strlen(name);

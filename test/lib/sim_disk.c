@@ -66,6 +66,8 @@ struct sim_disk {
     uint64_t ops;
     uint64_t fail_in, fail_sync_in, crash_in; /* UINT64_MAX: never */
     int fail_err;
+    uint64_t good_finds, bad_finds;
+    int find_err;
     bool is_dead, is_full, is_locked;
     uint64_t n_syncs;
     bool ends_at_sync, is_gone;
@@ -699,9 +701,17 @@ static int sim_rename(struct dbr_fs *fs, const char *from, const char *to)
     return err;
 }
 
+static bool exists(struct sim_disk *disk, const char *path)
+{
+    pthread_mutex_lock(&disk->mutex);
+    bool is = *find(&disk->names, path) != NULL || has_below(disk->names, NULL, path);
+    pthread_mutex_unlock(&disk->mutex);
+    return is;
+}
+
 static int sim_rename_new(struct dbr_fs *fs, const char *from, const char *to)
 {
-    return fs->ops->exists(fs, to) ? DEBROS_EEXISTS : sim_rename(fs, from, to);
+    return exists(disk_of(fs), to) ? DEBROS_EEXISTS : sim_rename(fs, from, to);
 }
 
 /* Folders are part of names here. */
@@ -717,7 +727,7 @@ static int sim_remove_dir(struct dbr_fs *fs, const char *path)
 {
     struct sim_disk *disk = disk_of(fs);
     size_t len = strlen(path);
-    if (disk->is_dead || fs->ops->exists(fs, path)) {
+    if (disk->is_dead || exists(disk, path)) {
         return DEBROS_EIO;
     }
     pthread_mutex_lock(&disk->mutex);
@@ -751,23 +761,40 @@ static int sim_sync_dir(struct dbr_fs *fs, const char *path)
     return err;
 }
 
-static bool sim_exists(struct dbr_fs *fs, const char *path)
+uint64_t sim_disk_fail_finds(struct sim_disk *disk, uint64_t n, uint64_t count, int err)
 {
-    struct sim_disk *disk = disk_of(fs);
     pthread_mutex_lock(&disk->mutex);
-    bool exists = *find(&disk->names, path) != NULL || has_below(disk->names, NULL, path);
+    uint64_t left = disk->bad_finds;
+    disk->good_finds = n;
+    disk->bad_finds = count;
+    disk->find_err = err;
     pthread_mutex_unlock(&disk->mutex);
-    return exists;
+    return left;
 }
 
-static bool sim_is_at(struct dbr_fs *fs, struct dbr_file *file, const char *path)
+static int sim_find(struct dbr_fs *fs, const char *path)
+{
+    struct sim_disk *disk = disk_of(fs);
+    int err = 0;
+    pthread_mutex_lock(&disk->mutex);
+    if (disk->good_finds > 0) {
+        disk->good_finds--;
+    } else if (disk->bad_finds > 0) {
+        disk->bad_finds--;
+        err = disk->find_err;
+    }
+    pthread_mutex_unlock(&disk->mutex);
+    return err != 0 || exists(disk, path) ? err : DEBROS_ENOTFOUND;
+}
+
+static int sim_find_file(struct dbr_fs *fs, struct dbr_file *file, const char *path)
 {
     struct sim_disk *disk = disk_of(fs);
     pthread_mutex_lock(&disk->mutex);
     const struct name *name = *find(&disk->names, path);
     bool is_at = name != NULL && name->inode == file->inode;
     pthread_mutex_unlock(&disk->mutex);
-    return is_at;
+    return is_at ? 0 : DEBROS_ENOTFOUND;
 }
 
 static int sim_list(struct dbr_fs *fs, const char *path,
@@ -831,8 +858,8 @@ static const struct dbr_fs_ops ops = {
     .mkdir = sim_mkdir,
     .remove_dir = sim_remove_dir,
     .sync_dir = sim_sync_dir,
-    .exists = sim_exists,
-    .is_at = sim_is_at,
+    .find = sim_find,
+    .find_file = sim_find_file,
     .list = sim_list,
     .lock = sim_lock,
     .hold = sim_hold,

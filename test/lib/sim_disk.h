@@ -28,6 +28,9 @@ void sim_disk_crash_after(struct sim_disk *disk, uint64_t n);
 void sim_disk_fail_sync_after(struct sim_disk *disk, uint64_t n, int err, bool is_last);
 /* Opening, reading and listing are operations too from now on. */
 void sim_disk_count_reads(struct sim_disk *disk);
+/* After `n` more calls of find(), `count` of them fail with `err`. Returns how many of
+ * the faults of the last call have not struck. */
+uint64_t sim_disk_fail_finds(struct sim_disk *disk, uint64_t n, uint64_t count, int err);
 /* Full: what would grow a file fails with ENOSPC. */
 void sim_disk_set_full(struct sim_disk *disk, bool is_full);
 /* The disk has so many bytes; 0, as at first: it has room for anything. */

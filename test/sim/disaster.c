@@ -155,7 +155,7 @@ static void see_folder(void *data, const char *name)
     char log[DBR_PATH_MAX];
     dbr_path_format(log, DBR_GROUPS_FOLDER "/%s/log", name);
     if (dbr_replica_folders_parse(&info, name) && info.number < 64 &&
-        found->fs->ops->exists(found->fs, log)) {
+        dbr_fs_is_there(found->fs, log)) {
         found->numbers |= UINT64_C(1) << info.number;
     }
 }

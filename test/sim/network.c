@@ -63,7 +63,7 @@ void sim_network_opened(struct sim_world *w, int i)
     struct sim_node *node = &w->nodes[i];
     const struct dbr_peer_cache_batch *found = &node->peer_cache.found;
     struct dbr_fs *fs = sim_disk_fs(node->disk);
-    if (!node->has_bad_disk && fs->ops->exists(fs, DBR_PEER_CACHE_DB_OLD)) {
+    if (!node->has_bad_disk && dbr_fs_is_there(fs, DBR_PEER_CACHE_DB_OLD)) {
         sim_fail(w,
                  "node %d: no byte was turned, but " DBR_PEER_CACHE_DB_FILE " is damaged",
                  i);

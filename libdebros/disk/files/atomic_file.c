@@ -54,7 +54,7 @@ static int take(struct dbr_fs *fs, struct dbr_file **out, const char *path,
         err = fs->ops->hold(fs, file, holder);
         bool is_held = err != 0;
         /* The writer that had the file may have renamed or removed it meanwhile. */
-        if (err == 0 && fs->ops->is_at(fs, file, path)) {
+        if (err == 0 && fs->ops->find_file(fs, file, path) == 0) {
             *out = file;
             return 0;
         }
@@ -85,7 +85,7 @@ int dbr_atomic_file_open(struct dbr_atomic_file *out, struct dbr_fs *fs, const c
 void dbr_atomic_file_clean(struct dbr_fs *fs, const char *temporary)
 {
     struct dbr_file *file = NULL;
-    if (fs->ops->exists(fs, temporary) && take(fs, &file, temporary, 0) == 0) {
+    if (!dbr_fs_is_missing(fs, temporary) && take(fs, &file, temporary, 0) == 0) {
         (void)fs->ops->remove(fs, temporary);
         fs->ops->close(fs, file);
     }

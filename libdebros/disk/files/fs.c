@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/buf.h"
 #include "base/bytes.h"
+#include "base/detail.h"
 #include "base/failpoint.h"
 #include "path.h"
 
@@ -115,17 +116,39 @@ int dbr_fs_read_written(struct dbr_fs *fs, const char *path, struct dbr_buf *out
     return err != 0 ? err : got < 0 ? (int)got : 0;
 }
 
+int dbr_fs_find(struct dbr_fs *fs, const char *path)
+{
+    int err = fs->ops->find(fs, path);
+    return err == 0 || err == DEBROS_ENOTFOUND ? err : fs->ops->find(fs, path);
+}
+
+int dbr_fs_look(bool *exists, struct dbr_fs *fs, const char *path, debros_detail *detail)
+{
+    int err = dbr_fs_find(fs, path);
+    *exists = err == 0;
+    if (err == 0 || err == DEBROS_ENOTFOUND) {
+        return 0;
+    }
+    /* EIO as from the other operations: dbr_fs_local_explain(). */
+    return dbr_detail_set(detail, err == DEBROS_EACCES ? DEBROS_EIO : err,
+                          "%s/%s: cannot be looked up: %s", fs->root, path,
+                          debros_strerror(err));
+}
+
+bool dbr_fs_is_there(struct dbr_fs *fs, const char *path)
+{
+    return dbr_fs_find(fs, path) == 0;
+}
+
 bool dbr_fs_is_missing(struct dbr_fs *fs, const char *path)
 {
-    struct dbr_file *file = NULL;
-    if (fs->ops->exists(fs, path)) {
-        return false;
-    }
-    int err = fs->ops->open(fs, &file, path, DBR_FS_READONLY);
-    if (err == 0) {
-        fs->ops->close(fs, file);
-    }
-    return err != 0 && err != DEBROS_EIO;
+    return dbr_fs_find(fs, path) == DEBROS_ENOTFOUND;
+}
+
+int dbr_fs_remove_if_there(struct dbr_fs *fs, const char *path)
+{
+    int err = dbr_fs_is_missing(fs, path) ? 0 : fs->ops->remove(fs, path);
+    return err == DEBROS_ENOTFOUND ? 0 : err;
 }
 
 int dbr_fs_size_of(struct dbr_fs *fs, const char *path, uint64_t *out)
@@ -159,7 +182,8 @@ int dbr_fs_write_again(struct dbr_fs *fs, struct dbr_file *file, uint64_t from,
     return err;
 }
 
-int dbr_fs_read_file(struct dbr_fs *fs, const char *path, struct dbr_buf *out, size_t max)
+static int read_file(struct dbr_fs *fs, const char *path, struct dbr_buf *out, size_t max,
+                     bool cuts)
 {
     struct dbr_file *file = NULL;
     int err = fs->ops->open(fs, &file, path, DBR_FS_READONLY);
@@ -169,7 +193,8 @@ int dbr_fs_read_file(struct dbr_fs *fs, const char *path, struct dbr_buf *out, s
     uint64_t size = 0;
     err = fs->ops->size(fs, file, &size);
     if (err == 0 && size > max) {
-        err = DEBROS_ELIMIT;
+        err = cuts ? 0 : DEBROS_EIO;
+        size = max;
     }
     for (uint64_t offset = 0; err == 0 && offset < size;) {
         size_t step = size - offset < READ_STEP ? (size_t)(size - offset) : READ_STEP;
@@ -188,6 +213,17 @@ int dbr_fs_read_file(struct dbr_fs *fs, const char *path, struct dbr_buf *out, s
     }
     fs->ops->close(fs, file);
     return err;
+}
+
+int dbr_fs_read_file(struct dbr_fs *fs, const char *path, struct dbr_buf *out, size_t max)
+{
+    return read_file(fs, path, out, max, false);
+}
+
+int dbr_fs_read_start(struct dbr_fs *fs, const char *path, struct dbr_buf *out,
+                      size_t max)
+{
+    return read_file(fs, path, out, max, true);
 }
 
 void dbr_fs_write_cache(struct dbr_fs *fs, const char *path,

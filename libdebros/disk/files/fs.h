@@ -62,9 +62,11 @@ struct dbr_fs_ops {
                  const char *path); /* creates parents too; 0 when the folder exists */
     int (*remove_dir)(struct dbr_fs *fs, const char *path); /* an empty one */
     int (*sync_dir)(struct dbr_fs *fs, const char *path);
-    bool (*exists)(struct dbr_fs *fs, const char *path);
-    /* Whether the path still leads to this open file. */
-    bool (*is_at)(struct dbr_fs *fs, struct dbr_file *file, const char *path);
+    /* 0: the path leads to something. Only ENOTFOUND says that it does not. EACCES: a
+     * folder on the way is closed to this user. Call dbr_fs_look(), not this. */
+    int (*find)(struct dbr_fs *fs, const char *path);
+    /* The same for this open file: ENOTFOUND also if the path leads to another one. */
+    int (*find_file)(struct dbr_fs *fs, struct dbr_file *file, const char *path);
     /* Calls `entry` for each name in the folder, in no particular order. */
     int (*list)(struct dbr_fs *fs, const char *path,
                 void (*entry)(void *data, const char *name), void *data);
@@ -107,6 +109,18 @@ int64_t dbr_fs_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t 
  * disk with fewer free bytes counts. */
 int dbr_fs_room(struct dbr_fs *fs, struct dbr_fs_space *out);
 
+/* ---- Whether a file exists: yes, no, or unknown ------------------------------------ */
+
+/* ops->find(), and once more after an error. */
+int dbr_fs_find(struct dbr_fs *fs, const char *path);
+/* For a decision that needs the truth. After an error, `exists` says nothing. */
+int dbr_fs_look(bool *exists, struct dbr_fs *fs, const char *path, debros_detail *detail);
+/* Both are false after an error. Ask the one whose "false" can do no harm. */
+bool dbr_fs_is_there(struct dbr_fs *fs, const char *path);
+bool dbr_fs_is_missing(struct dbr_fs *fs, const char *path);
+/* 0: the file is gone, or was never there. */
+int dbr_fs_remove_if_there(struct dbr_fs *fs, const char *path);
+
 /* ---- Whole files: fs.c ------------------------------------------------------------- */
 
 /* Small files that are replaced as a whole and are durable when the function returns
@@ -118,8 +132,12 @@ int dbr_fs_write_file(struct dbr_fs *fs, const char *path, debros_bytes content)
 /* In its place and without a flush, so the file can be old or torn. No error counts. */
 void dbr_fs_write_cache(struct dbr_fs *fs, const char *path,
                         const struct dbr_buf *content);
+/* A file with more than `max` bytes is damaged: EIO. */
 int dbr_fs_read_file(struct dbr_fs *fs, const char *path, struct dbr_buf *out,
                      size_t max);
+/* The same, but of a longer file it reads the first `max` bytes. */
+int dbr_fs_read_start(struct dbr_fs *fs, const char *path, struct dbr_buf *out,
+                      size_t max);
 /* The same as dbr_fs_read_file(), without the zero bytes at its end, which take no
  * memory. For files that are much longer than the data written to them. */
 int dbr_fs_read_written(struct dbr_fs *fs, const char *path, struct dbr_buf *out);
@@ -131,8 +149,6 @@ int dbr_fs_move(struct dbr_fs *fs, const char *from, const char *to);
  * made if it is missing, but not its parent. Nothing happens if `from` is missing. */
 int dbr_fs_set_aside(struct dbr_fs *fs, const char *from, const char *folder,
                      const char *name);
-/* exists() is also false after a read error. Ask this before a file can be deleted. */
-bool dbr_fs_is_missing(struct dbr_fs *fs, const char *path);
 
 /* A file that is missing has 0 bytes. */
 int dbr_fs_size_of(struct dbr_fs *fs, const char *path, uint64_t *out);

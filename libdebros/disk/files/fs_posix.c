@@ -211,19 +211,22 @@ static int posix_sync_dir(struct dbr_fs *fs, const char *path)
     return err;
 }
 
-static bool posix_exists(struct dbr_fs *fs, const char *path)
+static int posix_find(struct dbr_fs *fs, const char *path)
 {
     struct stat st;
-    return fstatat(self(fs)->root_fd, path, &st, 0) == 0;
+    int number = fstatat(self(fs)->root_fd, path, &st, 0) == 0 ? 0 : errno;
+    return dbr_local_find_error(fs, path, number);
 }
 
-static bool posix_is_at(struct dbr_fs *fs, struct dbr_file *file, const char *path)
+static int posix_find_file(struct dbr_fs *fs, struct dbr_file *file, const char *path)
 {
     struct stat there;
     struct stat open;
-    return fstatat(self(fs)->root_fd, path, &there, 0) == 0 &&
-           fstat(file->fd, &open) == 0 && there.st_dev == open.st_dev &&
-           there.st_ino == open.st_ino;
+    if (fstatat(self(fs)->root_fd, path, &there, 0) != 0 || fstat(file->fd, &open) != 0) {
+        return dbr_local_find_error(fs, path, errno);
+    }
+    return there.st_dev == open.st_dev && there.st_ino == open.st_ino ? 0
+                                                                      : DEBROS_ENOTFOUND;
 }
 
 static int posix_list(struct dbr_fs *fs, const char *path,
@@ -320,8 +323,8 @@ static const struct dbr_fs_ops posix_ops = {
     .mkdir = posix_mkdir,
     .remove_dir = posix_remove_dir,
     .sync_dir = posix_sync_dir,
-    .exists = posix_exists,
-    .is_at = posix_is_at,
+    .find = posix_find,
+    .find_file = posix_find_file,
     .list = posix_list,
     .lock = posix_lock,
     .hold = posix_hold,

@@ -256,18 +256,25 @@ static bool identify(FILE_ID_INFO *out, HANDLE file)
     return true;
 }
 
-static bool windows_is_at(struct dbr_fs *fs, struct dbr_file *file, const char *path)
+static int windows_find_file(struct dbr_fs *fs, struct dbr_file *file, const char *path)
 {
     wchar_t full[DBR_USER_PATH_MAX];
     HANDLE there = NULL;
     FILE_ID_INFO ids[2];
-    if (locate(full, fs, path) != 0 ||
-        dbr_windows_open(&there, full, FILE_READ_ATTRIBUTES, OPEN_EXISTING, 0) != 0) {
-        return false;
+    int number = locate(full, fs, path);
+    if (number == 0) {
+        number = dbr_windows_open(&there, full, FILE_READ_ATTRIBUTES, OPEN_EXISTING, 0);
+    }
+    if (number != 0) { /* a file that waits for its deletion is refused */
+        return number == EACCES ? DEBROS_ENOTFOUND
+                                : dbr_local_find_error(fs, path, number);
     }
     bool is_known = identify(&ids[0], there) && identify(&ids[1], file->handle);
     (void)CloseHandle(there);
-    return is_known && memcmp(&ids[0], &ids[1], sizeof(ids[0])) == 0;
+    if (!is_known) {
+        return DEBROS_EIO;
+    }
+    return memcmp(&ids[0], &ids[1], sizeof(ids[0])) == 0 ? 0 : DEBROS_ENOTFOUND;
 }
 
 /* ---- Names ------------------------------------------------------------------------ */
@@ -328,11 +335,15 @@ static int windows_sync_dir(struct dbr_fs *fs, const char *path)
     return dbr_local_path_error(fs, path, number);
 }
 
-static bool windows_exists(struct dbr_fs *fs, const char *path)
+static int windows_find(struct dbr_fs *fs, const char *path)
 {
     wchar_t full[DBR_USER_PATH_MAX];
-    return locate(full, fs, path) == 0 &&
-           GetFileAttributesW(full) != INVALID_FILE_ATTRIBUTES;
+    int number = locate(full, fs, path);
+    if (number != 0) {
+        return DEBROS_ENOTFOUND; /* no file can have this name */
+    }
+    number = dbr_windows_outcome(GetFileAttributesW(full) != INVALID_FILE_ATTRIBUTES);
+    return dbr_local_find_error(fs, path, number);
 }
 
 /* Lists either the removed files or all others. */
@@ -447,8 +458,8 @@ static const struct dbr_fs_ops windows_ops = {
     .mkdir = windows_mkdir,
     .remove_dir = windows_remove_dir,
     .sync_dir = windows_sync_dir,
-    .exists = windows_exists,
-    .is_at = windows_is_at,
+    .find = windows_find,
+    .find_file = windows_find_file,
     .list = windows_list,
     .lock = windows_lock,
     .hold = windows_hold,

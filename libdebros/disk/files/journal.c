@@ -1,5 +1,6 @@
 #include "files/journal.h"
 
+#include <errno.h>
 #include <stdio.h>
 
 #include "base/detail.h"
@@ -11,10 +12,11 @@ static bool has_content(const char *path)
     struct dbr_user_file file;
     uint8_t first = 0;
     size_t len = 0;
-    if (dbr_user_file_open(&file, path, false) != 0) {
-        return dbr_user_file_find(path) == 0;
+    int err = dbr_user_file_open(&file, path, false);
+    if (err != 0) {
+        return err != ENOENT && dbr_user_file_may_exist(path);
     }
-    int err = dbr_user_file_read(&first, &len, 1, &file);
+    err = dbr_user_file_read(&first, &len, 1, &file);
     dbr_user_file_close(&file);
     return err != 0 || first != 0;
 }

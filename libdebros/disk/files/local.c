@@ -7,6 +7,7 @@
 #include "base/detail.h"
 #include "files/denied.h"
 #include "files/path.h"
+#include "files/user_file.h"
 
 int dbr_local_error(int number)
 {
@@ -49,6 +50,31 @@ int dbr_local_path_error(struct dbr_fs *fs, const char *path, int number)
         (void)dbr_denied(full, &local->denied);
     }
     return dbr_local_error(number);
+}
+
+static bool is_absence(int number)
+{
+    return number == ENOENT || number == ENOTDIR || number == ELOOP ||
+           number == ENAMETOOLONG;
+}
+
+bool dbr_user_file_error_may_pass(int number)
+{
+    return number != 0 && !is_absence(number) && !is_refusal(number);
+}
+
+bool dbr_user_file_may_exist(const char *path)
+{
+    int number = dbr_user_file_find(path);
+    return number == 0 || dbr_user_file_error_may_pass(number);
+}
+
+int dbr_local_find_error(struct dbr_fs *fs, const char *path, int number)
+{
+    int err = dbr_local_path_error(fs, path, number);
+    return is_absence(number)   ? DEBROS_ENOTFOUND
+           : is_refusal(number) ? DEBROS_EACCES
+                                : err;
 }
 
 int dbr_local_root_error(const char *root, int number, debros_detail *detail)

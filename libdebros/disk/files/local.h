@@ -21,6 +21,8 @@ struct dbr_local_fs {
 int dbr_local_error(int number);
 /* It keeps the name of a refused file for dbr_fs_local_explain(). */
 int dbr_local_path_error(struct dbr_fs *fs, const char *path, int number);
+/* For ops->find(). */
+int dbr_local_find_error(struct dbr_fs *fs, const char *path, int number);
 int dbr_local_root_error(const char *root, int number, debros_detail *detail);
 
 #endif

@@ -7,6 +7,9 @@
 #include "base/detail.h"
 #include "files/user_file.h"
 
+#define KEY_MIN 68   /* bytes: DBR_PRIVATE_KEY_MESSAGE_SIZE */
+#define KEY_MAX 1024 /* DBR_KEY_SOURCE_MAX */
+
 static const struct entry {
     const char *name;
     bool has_state; /* or copies of it: no file is replaced there */
@@ -32,7 +35,7 @@ static bool has(const char *folder, const char *name)
 {
     char path[DBR_USER_PATH_MAX];
     int len = snprintf(path, sizeof(path), "%s%s", folder, name);
-    return (size_t)len < sizeof(path) && dbr_user_file_find(path) == 0;
+    return (size_t)len < sizeof(path) && dbr_user_file_may_exist(path);
 }
 
 static int refuse(const char *path, const char *place, bool is_new, debros_detail *detail)
@@ -61,11 +64,38 @@ static int refuse(const char *path, const char *place, bool is_new, debros_detai
 
 int dbr_node_file_refuse(const char *path, debros_detail *detail)
 {
-    return dbr_user_file_find(path) == 0 ? refuse(path, path, false, detail) : 0;
+    return dbr_user_file_may_exist(path) ? refuse(path, path, false, detail) : 0;
 }
 
 int dbr_node_file_refuse_new(const char *path, const char *resolved,
                              debros_detail *detail)
 {
     return refuse(path, resolved, true, detail);
+}
+
+int dbr_node_file_refuse_key(const char *path, int err, const debros_detail *why,
+                             debros_detail *detail)
+{
+    if (err == 0) {
+        return dbr_detail_set(
+            detail, DEBROS_EEXISTS,
+            "%.200s is a key, which is never replaced: use another name", path);
+    }
+    if (err == DEBROS_EINVAL || err == DEBROS_ENOTFOUND ||
+        dbr_user_file_is_folder(path)) {
+        return 0;
+    }
+    uint64_t size = 0;
+    int number = dbr_user_file_size(&size, path);
+    if (dbr_user_file_error_may_pass(number)) {
+        return dbr_detail_set(detail, DEBROS_EIO, "%.200s: cannot be looked up: %s", path,
+                              strerror(number));
+    }
+    if (number != 0 || size < KEY_MIN || size > KEY_MAX) {
+        return 0;
+    }
+    return dbr_detail_set(
+        detail, DEBROS_EEXISTS,
+        "%.100s may be a key, so it is not replaced: use another name (%s)",
+        dbr_path_name(path), why->text);
 }

@@ -12,4 +12,9 @@ int dbr_node_file_refuse(const char *path, debros_detail *detail);
 int dbr_node_file_refuse_new(const char *path, const char *resolved,
                              debros_detail *detail);
 
+/* Before a file is replaced. `err` and `why` are from debros_identity_read(). EEXISTS: it
+ * is a key, or it cannot be read and has the size of one. EIO: even that is unknown. */
+int dbr_node_file_refuse_key(const char *path, int err, const debros_detail *why,
+                             debros_detail *detail);
+
 #endif

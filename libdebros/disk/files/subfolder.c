@@ -105,16 +105,16 @@ static int sub_sync_dir(struct dbr_fs *fs, const char *path)
     return parent(fs)->ops->sync_dir(parent(fs), inside(fs, full, path));
 }
 
-static bool sub_exists(struct dbr_fs *fs, const char *path)
+static int sub_find(struct dbr_fs *fs, const char *path)
 {
     char full[FULL_MAX];
-    return parent(fs)->ops->exists(parent(fs), inside(fs, full, path));
+    return parent(fs)->ops->find(parent(fs), inside(fs, full, path));
 }
 
-static bool sub_is_at(struct dbr_fs *fs, struct dbr_file *file, const char *path)
+static int sub_find_file(struct dbr_fs *fs, struct dbr_file *file, const char *path)
 {
     char full[FULL_MAX];
-    return parent(fs)->ops->is_at(parent(fs), file, inside(fs, full, path));
+    return parent(fs)->ops->find_file(parent(fs), file, inside(fs, full, path));
 }
 
 static int sub_list(struct dbr_fs *fs, const char *path,
@@ -155,8 +155,8 @@ static const struct dbr_fs_ops ops = {
     .mkdir = sub_mkdir,
     .remove_dir = sub_remove_dir,
     .sync_dir = sub_sync_dir,
-    .exists = sub_exists,
-    .is_at = sub_is_at,
+    .find = sub_find,
+    .find_file = sub_find_file,
     .list = sub_list,
     .hold = sub_hold,
     .space = sub_space,
@@ -207,7 +207,7 @@ static int remove_any(struct dbr_fs *fs, const char *path, int depth)
     err = err != 0 ? err : removal.err;
     err = err != 0 ? err : fs->ops->sync_dir(fs, path);
     err = err != 0 ? err : fs->ops->remove_dir(fs, path);
-    return err == DEBROS_ENOTFOUND && !fs->ops->exists(fs, path) ? 0 : err;
+    return err == DEBROS_ENOTFOUND && dbr_fs_is_missing(fs, path) ? 0 : err;
 }
 
 static void remove_entry(void *data, const char *name)

@@ -15,6 +15,12 @@ struct dbr_user_file {
 
 /* 0: something has this name. */
 int dbr_user_file_find(const char *path);
+/* False for 0, and for the answers that there is no such file, or not for this user. */
+bool dbr_user_file_error_may_pass(int number);
+/* Also true after an error that may pass. */
+bool dbr_user_file_may_exist(const char *path);
+/* It needs no right to read the file. */
+int dbr_user_file_size(uint64_t *out, const char *path);
 bool dbr_user_file_is_folder(const char *path);
 /* Whether the path names something that gives its bytes only once. */
 bool dbr_user_file_is_pipe(const char *path);

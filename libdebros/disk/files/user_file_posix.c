@@ -14,6 +14,16 @@ int dbr_user_file_find(const char *path)
     return access(path, F_OK) == 0 ? 0 : errno;
 }
 
+int dbr_user_file_size(uint64_t *out, const char *path)
+{
+    struct stat st;
+    if (stat(path, &st) != 0) {
+        return errno;
+    }
+    *out = (uint64_t)st.st_size;
+    return 0;
+}
+
 bool dbr_user_file_is_folder(const char *path)
 {
     struct stat st;

@@ -20,6 +20,19 @@ int dbr_user_file_find(const char *path)
                : dbr_windows_outcome(GetFileAttributesW(full) != INVALID_FILE_ATTRIBUTES);
 }
 
+int dbr_user_file_size(uint64_t *out, const char *path)
+{
+    wchar_t full[DBR_USER_PATH_MAX];
+    WIN32_FILE_ATTRIBUTE_DATA data = {0};
+    int number = dbr_windows_path(full, path);
+    if (number == 0) {
+        number =
+            dbr_windows_outcome(GetFileAttributesExW(full, GetFileExInfoStandard, &data));
+    }
+    *out = (uint64_t)data.nFileSizeHigh << 32U | data.nFileSizeLow;
+    return number;
+}
+
 bool dbr_user_file_is_folder(const char *path)
 {
     wchar_t full[DBR_USER_PATH_MAX];

@@ -162,21 +162,24 @@ static int open_file(struct dbr_log *log, debros_detail *detail)
 
 int dbr_log_vote_lock(struct dbr_log *log, debros_detail *detail)
 {
-    return log->fs->ops->exists(log->fs, VOTE_PATH) ? open_file(log, detail) : 0;
+    bool exists = false;
+    int err = dbr_fs_look(&exists, log->fs, VOTE_PATH, detail);
+    return err == 0 && exists ? open_file(log, detail) : err;
 }
 
 int dbr_log_vote_open(struct dbr_log *log, bool is_new, debros_detail *detail)
 {
     DBR_FAILPOINT("log.log_vote.open");
     struct dbr_fs *fs = log->fs;
-    bool exists = fs->ops->exists(fs, VOTE_PATH);
-    if (!exists && !is_new) {
+    bool exists = false;
+    int err = dbr_fs_look(&exists, fs, VOTE_PATH, detail);
+    if (err == 0 && !exists && !is_new) {
         return dbr_detail_set(detail, DEBROS_EIO,
                               "%s/%s: is missing: restore this node from the others (a "
                               "new folder, then join)",
                               fs->root, VOTE_PATH);
     }
-    int err = log->votes.file == NULL ? open_file(log, detail) : 0;
+    err = err == 0 && log->votes.file == NULL ? open_file(log, detail) : err;
     return err == 0 ? choose_slot(log, is_new, detail) : err;
 }
 
@@ -205,8 +208,8 @@ bool dbr_log_is_deleted(const struct dbr_log *log)
     char path[DBR_PATH_MAX];
     uint64_t newest = atomic_load(&log->newest);
     dbr_log_path(path, newest);
-    return !log->fs->ops->exists(log->fs, VOTE_PATH) ||
-           (newest != 0 && !log->fs->ops->exists(log->fs, path) &&
+    return dbr_fs_is_missing(log->fs, VOTE_PATH) ||
+           (newest != 0 && dbr_fs_is_missing(log->fs, path) &&
             newest == atomic_load(&log->newest));
 }
 

@@ -115,9 +115,7 @@ void dbr_stage_record_remove(struct dbr_fs *fs, const char *database)
 {
     char path[DBR_PATH_MAX];
     dbr_vfs_staged_path(path, database);
-    if (fs->ops->exists(fs, path)) {
-        (void)fs->ops->remove(fs, path);
-    }
+    (void)dbr_fs_remove_if_there(fs, path);
 }
 
 static void lost_path(char out[DBR_PATH_MAX], const char *database)
@@ -136,11 +134,11 @@ int dbr_stage_record_set_lost(struct dbr_fs *fs, const char *database)
     return fs->ops->rename(fs, from, to);
 }
 
-bool dbr_stage_record_is_lost(struct dbr_fs *fs, const char *database)
+int dbr_stage_record_find_lost(struct dbr_fs *fs, const char *database)
 {
     char path[DBR_PATH_MAX];
     lost_path(path, database);
-    return fs->ops->exists(fs, path);
+    return dbr_fs_find(fs, path);
 }
 
 void dbr_stage_record_forget_lost(struct dbr_fs *fs, const char *database)

@@ -32,7 +32,8 @@ void dbr_stage_record_remove(struct dbr_fs *fs, const char *database);
 
 /* Its pages are gone: it becomes db/NAME.dropped. */
 int dbr_stage_record_set_lost(struct dbr_fs *fs, const char *database);
-bool dbr_stage_record_is_lost(struct dbr_fs *fs, const char *database);
+/* As dbr_fs_find(). */
+int dbr_stage_record_find_lost(struct dbr_fs *fs, const char *database);
 void dbr_stage_record_forget_lost(struct dbr_fs *fs, const char *database);
 
 #endif

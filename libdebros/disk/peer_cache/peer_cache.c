@@ -187,7 +187,7 @@ int dbr_peer_cache_db_open(struct dbr_peer_cache_db *network, struct dbr_fs *fs,
                            const struct dbr_logger *logger)
 {
     *network = (struct dbr_peer_cache_db){.fs = fs, .logger = logger, .is_known = true};
-    if (!fs->ops->exists(fs, DBR_PEER_CACHE_DB_FILE)) {
+    if (dbr_fs_is_missing(fs, DBR_PEER_CACHE_DB_FILE)) {
         return 0;
     }
     int err = read_file(network, &network->found);

@@ -42,7 +42,7 @@ int dbr_snapshot_inbox_claim(struct dbr_snapshot_store *store, const uint8_t *id
     char path[DBR_PATH_MAX];
     int err = dbr_snapshot_inbox_sweep(store, id);
     dbr_snapshot_file_in_path(path, id);
-    return err == 0 && !fs->ops->exists(fs, path)
+    return err == 0 && !dbr_fs_is_there(fs, path)
                ? dbr_fs_write_file(fs, path, descriptor)
                : err;
 }

@@ -106,28 +106,27 @@ struct clear {
 };
 
 /* A database without a received file stays, or has moved in already. */
-static bool is_in_place(struct dbr_fs *fs, const struct dbr_descriptor *d, const char *ns)
+static int is_in_place(bool *out, struct dbr_fs *fs, const struct dbr_descriptor *d,
+                       const char *ns, debros_detail *detail)
 {
     char path[DBR_PATH_MAX];
+    bool has_file = false;
     size_t file = dbr_descriptor_find(d, ns);
     dbr_snapshot_file_in_file_path(path, d->id, file);
-    return file < d->n_files && !fs->ops->exists(fs, path);
+    int err = file < d->n_files ? dbr_fs_look(&has_file, fs, path, detail) : 0;
+    *out = file < d->n_files && !has_file;
+    return err;
 }
 
-bool dbr_snapshot_install_is_in_place(const struct dbr_snapshot_store *store,
-                                      const struct dbr_descriptor *d, const char *ns)
+int dbr_snapshot_install_is_in_place(bool *out, const struct dbr_snapshot_store *store,
+                                     const struct dbr_descriptor *d, const char *ns,
+                                     debros_detail *detail)
 {
-    return is_in_place(store->fs, d, ns);
+    return is_in_place(out, store->fs, d, ns, detail);
 }
 
-bool dbr_snapshot_install_keeps(const struct dbr_snapshot_store *store,
-                                const struct dbr_descriptor *d, const char *ns)
-{
-    return d->by_ranges && is_in_place(store->fs, d, ns);
-}
-
-/* A database that stays keeps its WAL and its stage too. */
-static bool must_go(const struct clear *clear, const char *name)
+/* A database that stays keeps its WAL and its stage too. It can set clear->err. */
+static bool must_go(struct clear *clear, const char *name)
 {
     char ns[DBR_PATH_MAX];
     const char *ending = dbr_namespace_of_file(ns, name);
@@ -136,9 +135,13 @@ static bool must_go(const struct clear *clear, const char *name)
         return false;
     }
     bool may_stay = clear->d->by_ranges ? *ending != '\0' : strcmp(ending, ".db") == 0;
-    return (dbr_namespace_file_is_own(name) ||
-            dbr_snapshot_file_is_received(clear->fs, name)) &&
-           !(may_stay && is_in_place(clear->fs, clear->d, ns));
+    if (!dbr_namespace_file_is_own(name) &&
+        !dbr_snapshot_file_is_received(clear->fs, name)) {
+        return false;
+    }
+    bool stays = false;
+    clear->err = may_stay ? is_in_place(&stays, clear->fs, clear->d, ns, NULL) : 0;
+    return clear->err == 0 && !stays;
 }
 
 /* The store makes none here. This also sees one that it cannot list. */
@@ -146,7 +149,7 @@ static bool is_folder(struct dbr_fs *fs, const char *name)
 {
     char path[DBR_PATH_MAX];
     dbr_path_format(path, DBR_DB_FOLDER "/%s/", name);
-    return fs->ops->exists(fs, path);
+    return dbr_fs_is_there(fs, path);
 }
 
 static void remove_file(void *data, const char *name)
@@ -186,7 +189,7 @@ static void move_checksums(struct dbr_fs *fs, const char *from, const char *to)
     char path[DBR_PATH_MAX];
     dbr_checksums_path(old, from);
     dbr_checksums_path(path, to);
-    if (fs->ops->exists(fs, old)) {
+    if (!dbr_fs_is_missing(fs, old)) {
         (void)fs->ops->rename(fs, old, path);
     }
 }
@@ -197,12 +200,17 @@ static int move_in(struct dbr_fs *fs, const struct dbr_descriptor *d, size_t i)
     char to[DBR_PATH_MAX];
     dbr_snapshot_file_in_file_path(from, d->id, i);
     dbr_namespace_path(to, d->files[i].name);
-    if (fs->ops->exists(fs, from)) {
-        int err = d->by_ranges ? 0 : guard(fs, from);
+    bool exists = false;
+    int err = dbr_fs_look(&exists, fs, from, NULL);
+    if (err != 0) {
+        return err;
+    }
+    if (exists) {
+        err = d->by_ranges ? 0 : guard(fs, from);
         move_checksums(fs, from, to);
         return err == 0 ? fs->ops->rename(fs, from, to) : err;
     }
-    return d->by_ranges || fs->ops->exists(fs, to) ? 0 : DEBROS_EIO;
+    return d->by_ranges || dbr_fs_is_there(fs, to) ? 0 : DEBROS_EIO;
 }
 
 static bool is_in(void *data, const char *name)
@@ -270,9 +278,13 @@ int dbr_snapshot_install_read_next(struct dbr_snapshot_store *store, uint64_t in
 {
     char path[DBR_PATH_MAX];
     dbr_snapshot_file_noted_path(path, index);
-    return dbr_snapshot_install_has_begun(store)
-               ? dbr_snapshot_install_read(store, out, detail)
-               : dbr_install_note_read(store->fs, path, out, detail);
+    bool has_begun = false;
+    int err = dbr_snapshot_install_has_begun(&has_begun, store, detail);
+    if (err != 0) {
+        return err;
+    }
+    return has_begun ? dbr_snapshot_install_read(store, out, detail)
+                     : dbr_install_note_read(store->fs, path, out, detail);
 }
 
 int dbr_snapshot_install_done(struct dbr_snapshot_store *store, struct dbr_descriptor *d,
@@ -301,16 +313,18 @@ int dbr_snapshot_install_swap(struct dbr_snapshot_store *store, uint64_t *index,
     return err;
 }
 
-bool dbr_snapshot_install_has_begun(const struct dbr_snapshot_store *store)
+int dbr_snapshot_install_has_begun(bool *out, const struct dbr_snapshot_store *store,
+                                   debros_detail *detail)
 {
-    return dbr_install_note_exists(store->fs, DBR_SWAP_PATH);
+    return dbr_install_note_look(out, store->fs, DBR_SWAP_PATH, detail);
 }
 
-bool dbr_snapshot_install_is_noted(const struct dbr_snapshot_store *store, uint64_t index)
+int dbr_snapshot_install_is_noted(bool *out, const struct dbr_snapshot_store *store,
+                                  uint64_t index, debros_detail *detail)
 {
     char path[DBR_PATH_MAX];
     dbr_snapshot_file_noted_path(path, index);
-    return dbr_install_note_exists(store->fs, path);
+    return dbr_install_note_look(out, store->fs, path, detail);
 }
 
 int dbr_snapshot_install_begin(struct dbr_snapshot_store *store, uint64_t index,
@@ -358,12 +372,13 @@ int dbr_snapshot_install_recover(struct dbr_snapshot_store *store,
     char wanted[DBR_PATH_MAX] = "";
     uint64_t index = 0;
     char path[DBR_PATH_MAX];
-    int err = 0;
+    bool swaps = false;
     dbr_snapshot_file_noted_path(path, snapshot_index);
     if (snapshot_index != 0) {
         (void)snprintf(wanted, sizeof(wanted), "%s", path + sizeof(DBR_IMAGE_FOLDER));
     }
-    if (dbr_snapshot_install_has_begun(store)) {
+    int err = dbr_snapshot_install_has_begun(&swaps, store, detail);
+    if (err == 0 && swaps) {
         err = dbr_snapshot_install_swap(store, &index, detail);
     }
     if (err != 0) {
@@ -375,7 +390,8 @@ int dbr_snapshot_install_recover(struct dbr_snapshot_store *store,
         return dbr_detail_set(detail, err, "%s/%s: %s", store->fs->root, DBR_IMAGE_FOLDER,
                               debros_strerror(err));
     }
-    if (dbr_install_note_exists(store->fs, path)) {
+    err = dbr_install_note_look(&swaps, store->fs, path, detail);
+    if (err == 0 && swaps) {
         err = dbr_snapshot_install_begin(store, snapshot_index, detail);
         err = err == 0 ? dbr_snapshot_install_swap(store, &index, detail) : err;
     }

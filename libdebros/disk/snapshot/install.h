@@ -20,10 +20,11 @@ int dbr_snapshot_install_note(struct dbr_snapshot_store *store, uint64_t index,
 /* Applier thread, in this order: */
 
 /* Whether a swap has begun and is not finished. */
-bool dbr_snapshot_install_has_begun(const struct dbr_snapshot_store *store);
+int dbr_snapshot_install_has_begun(bool *out, const struct dbr_snapshot_store *store,
+                                   debros_detail *detail);
 /* dbr_snapshot_install_begin() has work to do, also after its own error. */
-bool dbr_snapshot_install_is_noted(const struct dbr_snapshot_store *store,
-                                   uint64_t index);
+int dbr_snapshot_install_is_noted(bool *out, const struct dbr_snapshot_store *store,
+                                  uint64_t index, debros_detail *detail);
 /* After this, the swap to the snapshot of `index` happens, also after a crash. */
 int dbr_snapshot_install_begin(struct dbr_snapshot_store *store, uint64_t index,
                                debros_detail *detail);
@@ -33,12 +34,11 @@ int dbr_snapshot_install_read(struct dbr_snapshot_store *store,
 /* The same, or else the one that is noted for `index`. */
 int dbr_snapshot_install_read_next(struct dbr_snapshot_store *store, uint64_t index,
                                    struct dbr_descriptor *out, debros_detail *detail);
-/* False: the swap removes the database that has this name now. */
-bool dbr_snapshot_install_is_in_place(const struct dbr_snapshot_store *store,
-                                      const struct dbr_descriptor *d, const char *ns);
-/* Whether the swap leaves the files of this namespace alone. */
-bool dbr_snapshot_install_keeps(const struct dbr_snapshot_store *store,
-                                const struct dbr_descriptor *d, const char *ns);
+/* False: the swap removes the database that has this name now. If it is true and
+ * `d` is by ranges, the swap leaves all files of this namespace alone. */
+int dbr_snapshot_install_is_in_place(bool *out, const struct dbr_snapshot_store *store,
+                                     const struct dbr_descriptor *d, const char *ns,
+                                     debros_detail *detail);
 /* Replaces the other databases, which must be closed. *index: that of the snapshot. */
 int dbr_snapshot_install_swap(struct dbr_snapshot_store *store, uint64_t *index,
                               debros_detail *detail);

@@ -37,10 +37,13 @@ int dbr_install_note_write(struct dbr_fs *fs, const char *path, debros_bytes des
     return err;
 }
 
-bool dbr_install_note_exists(struct dbr_fs *fs, const char *path)
+int dbr_install_note_look(bool *exists, struct dbr_fs *fs, const char *path,
+                          debros_detail *detail)
 {
     char copy[DBR_PATH_MAX];
-    return fs->ops->exists(fs, path) || fs->ops->exists(fs, copy_of(copy, path));
+    int err = dbr_fs_look(exists, fs, path, detail);
+    return err != 0 || *exists ? err
+                               : dbr_fs_look(exists, fs, copy_of(copy, path), detail);
 }
 
 /* The copy comes last. So a start finds it by its index until both have the new name. */

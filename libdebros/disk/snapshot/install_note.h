@@ -8,7 +8,8 @@
 
 /* `path` is that in image/. */
 int dbr_install_note_write(struct dbr_fs *fs, const char *path, debros_bytes descriptor);
-bool dbr_install_note_exists(struct dbr_fs *fs, const char *path);
+int dbr_install_note_look(bool *exists, struct dbr_fs *fs, const char *path,
+                          debros_detail *detail);
 /* It becomes the note of the swap. ENOTFOUND: both files are missing. */
 int dbr_install_note_begin(struct dbr_fs *fs, const char *path);
 /* Removes the copies of all other notes whose swap has not begun. */

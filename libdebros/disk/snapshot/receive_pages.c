@@ -40,7 +40,7 @@ static void inherit(struct dbr_snapshot_store *store, const struct dbr_descripto
     dbr_snapshot_file_in_file_path(from, last->id, old);
     dbr_snapshot_file_in_file_path(to, d->id, file);
     if (last->files[old].sum == d->files[file].sum && strcmp(from, to) != 0 &&
-        store->fs->ops->exists(store->fs, from)) {
+        !dbr_fs_is_missing(store->fs, from)) {
         (void)store->fs->ops->rename(store->fs, from, to);
     }
 }
@@ -143,13 +143,17 @@ static int look_at_file(struct dbr_snapshot_store *store, size_t file)
     struct dbr_fs *fs = store->fs;
     char path[DBR_PATH_MAX];
     dbr_snapshot_file_in_file_path(path, store->targets.descriptor.id, file);
-    bool exists = fs->ops->exists(fs, path);
     if (target->way != DBR_SNAPSHOT_WHOLE) {
-        return exists ? fs->ops->remove(fs, path) : 0;
+        return dbr_fs_remove_if_there(fs, path);
+    }
+    bool exists = false;
+    int err = dbr_fs_look(&exists, fs, path, NULL);
+    if (err != 0) {
+        return err;
     }
     bool is_new = target->last == 0;
     target->last = 0;
-    int err = exists ? open_whole(store, file) : 0;
+    err = exists ? open_whole(store, file) : 0;
     err = exists && err == 0 ? dbr_whole_file_resume(&store->whole, &target->last) : err;
     target->is_resumed = target->is_resumed || (is_new && target->last > 0);
     target->is_durable = false;

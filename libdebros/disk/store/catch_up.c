@@ -238,14 +238,21 @@ static bool is_staged(struct dbr_store *store, const struct dbr_namespace *ns,
     return prepared != NULL && dbr_stage_id_equal(prepared->id, dbr_snapshot_stage_id(d));
 }
 
-void dbr_catch_up_close(struct dbr_store *store, const struct dbr_descriptor *d)
+int dbr_catch_up_close(struct dbr_store *store, const struct dbr_descriptor *d,
+                       debros_detail *detail)
 {
     struct dbr_namespace *ns = NULL;
     struct dbr_namespace *next = NULL;
     dbr_holds_end(store);
     HASH_ITER(hh, store->namespaces, ns, next)
     {
-        bool stays = dbr_snapshot_install_keeps(store->snapshots, d, ns->name);
+        bool stays = false;
+        int err = d->by_ranges ? dbr_snapshot_install_is_in_place(
+                                     &stays, store->snapshots, d, ns->name, detail)
+                               : 0;
+        if (err != 0) {
+            return err;
+        }
         if (!ns->is_idle) {
             dbr_tx_drop(ns);
             dbr_replicate_forget(ns);
@@ -259,6 +266,7 @@ void dbr_catch_up_close(struct dbr_store *store, const struct dbr_descriptor *d)
             dbr_namespace_remove(store, ns);
         }
     }
+    return 0;
 }
 
 static void note_pages(struct dbr_store *store, struct dbr_namespace *ns,
@@ -283,10 +291,12 @@ static int find_loss(struct dbr_store *store, struct dbr_namespace *ns,
     struct dbr_buf content = {0};
     struct dbr_reader r;
     dbr_path_format(path, DBR_DB_FOLDER "/%s.lost", ns->name);
-    if (!store->fs->ops->exists(store->fs, path)) {
-        return 0;
+    bool exists = false;
+    int err = dbr_fs_look(&exists, store->fs, path, detail);
+    if (err != 0 || !exists) {
+        return err;
     }
-    int err = dbr_fs_read_file(store->fs, path, &content, sizeof(uint64_t) + 1);
+    err = dbr_fs_read_file(store->fs, path, &content, sizeof(uint64_t) + 1);
     dbr_reader_init(&r, dbr_bytes(content.data, content.len));
     uint64_t index = dbr_reader_le64(&r);
     dbr_buf_finish(&content);
@@ -374,8 +384,9 @@ int dbr_catch_up_commit(struct dbr_store *store, debros_detail *detail)
 {
     store->expects_snapshot = false;
     dbr_snapshot_targets_end(store->snapshots);
-    int err =
-        dbr_snapshot_install_has_begun(store->snapshots) ? commit_all(store, detail) : 0;
+    bool has_begun = false;
+    int err = dbr_snapshot_install_has_begun(&has_begun, store->snapshots, detail);
+    err = err == 0 && has_begun ? commit_all(store, detail) : err;
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
          ns = ns->hh.next) {
         const struct dbr_staged *prepared = dbr_stages_prepared(store, ns);

@@ -22,7 +22,8 @@ void dbr_catch_up_prepare(struct dbr_store *store, struct dbr_apply_job *job);
 /* Before a database changes: drops the stages of the snapshot, if one is expected. */
 void dbr_catch_up_cancel(struct dbr_store *store);
 /* Before the swap: closes the databases that it replaces or removes. */
-void dbr_catch_up_close(struct dbr_store *store, const struct dbr_descriptor *d);
+int dbr_catch_up_close(struct dbr_store *store, const struct dbr_descriptor *d,
+                       debros_detail *detail);
 /* After the swap, and at each start, when all databases are open. Ends the installation,
  * if there is one, and drops the stages of other snapshots. After a shortage, call it
  * again. */

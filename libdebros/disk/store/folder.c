@@ -117,9 +117,9 @@ void dbr_folder_note_disk(struct dbr_fs *fs, const char *folder)
     char mark[DBR_PATH_MAX];
     dbr_path_format(mark, MOUNTED, folder);
     bool is = is_mounted(fs, folder);
-    if (is && !fs->ops->exists(fs, mark)) {
+    if (is && !dbr_fs_is_there(fs, mark)) {
         (void)dbr_fs_write_file(fs, mark, dbr_bytes(NULL, 0));
-    } else if (!is && fs->ops->exists(fs, mark) && fs->ops->remove(fs, mark) == 0) {
+    } else if (!is && dbr_fs_is_there(fs, mark) && fs->ops->remove(fs, mark) == 0) {
         (void)fs->ops->sync_dir(fs, DBR_LOG_FOLDER);
     }
 }
@@ -135,24 +135,34 @@ static void see_name(void *data, const char *name)
     search->is_found |= strcmp(name, search->name) == 0;
 }
 
-static bool is_away(struct dbr_fs *fs, const char *folder, const char *usual_file)
+static int look_for_disk(bool *is_away, struct dbr_fs *fs, const char *folder,
+                         const char *usual_file, debros_detail *detail)
 {
     char mark[DBR_PATH_MAX];
     struct search link = {.name = folder};
-    if (!fs->ops->exists(fs, folder)) {
+    bool exists = false;
+    int err = dbr_fs_look(&exists, fs, folder, detail);
+    if (err == 0 && !exists) {
         (void)fs->ops->list(fs, ".", see_name, &link);
-        return link.is_found && dbr_fs_is_missing(fs, folder);
+        *is_away = link.is_found;
+        return 0;
     }
     dbr_path_format(mark, MOUNTED, folder);
-    return fs->ops->exists(fs, mark) && !is_mounted(fs, folder) &&
-           !fs->ops->exists(fs, usual_file);
+    err = err == 0 ? dbr_fs_look(&exists, fs, mark, detail) : err;
+    if (err == 0 && exists && !is_mounted(fs, folder)) {
+        err = dbr_fs_look(&exists, fs, usual_file, detail);
+        *is_away = !exists;
+    }
+    return err;
 }
 
 int dbr_folder_check_disk(struct dbr_fs *fs, const char *folder, const char *usual_file,
                           debros_detail *detail)
 {
-    if (!is_away(fs, folder, usual_file)) {
-        return 0;
+    bool is_away = false;
+    int err = look_for_disk(&is_away, fs, folder, usual_file, detail);
+    if (err != 0 || !is_away) {
+        return err;
     }
     return dbr_detail_set(detail, DEBROS_ESTATE,
                           "%s/%s is on a disk that is not there: mount its disk, and "

@@ -68,8 +68,8 @@ void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns,
     bool is_large = dbr_level_stages_changes(store->feature_level) &&
                     n_pages > DBR_STORE_STAGE_BYTES / DBR_PAGE_SIZE;
     dbr_path_format(stem, "%s", ns->name);
-    int err = is_large ? DEBROS_ELIMIT : keep_copy(stem, store, ns, folder, is_last);
-    if (dbr_keep_needs_spare(err)) {
+    int err = is_large ? DBR_KEEP_TOO_LARGE : keep_copy(stem, store, ns, folder, is_last);
+    if (!is_large && dbr_keep_needs_spare(err)) {
         folder = DBR_SPARE_FOLDER;
         err = keep_copy(stem, store, ns, folder, is_last);
     }

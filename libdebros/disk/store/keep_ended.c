@@ -86,7 +86,7 @@ void dbr_keep_tell_ended(struct dbr_fs *fs, const char *replica,
         dbr_path_format(path, "%s%s" DBR_KEPT_FOLDER "/%s%s", is_beside ? parent : "",
                         is_beside ? "/" : "", dbr_path_name(replica),
                         i % 2 == 0 ? "" : SPARE);
-        if (fs->ops->exists(fs, path)) {
+        if (dbr_fs_is_there(fs, path)) {
             dbr_log(logger, DEBROS_LOG_WARN, "store",
                     "files of the ended replica stay in %s/%s, because they can be the "
                     "only copy of their rows: delete them when you do not need them",

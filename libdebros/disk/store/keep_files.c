@@ -28,7 +28,7 @@ int dbr_keep_make_place(struct dbr_fs *fs, const char *folder, const char *name)
     int err = fs->ops->mkdir(fs, folder);
     for (size_t i = 0; err == 0 && i < DBR_COUNT(suffixes); i++) {
         dbr_path_format(path, "%s/%s%s", folder, name, suffixes[i]);
-        err = fs->ops->exists(fs, path) ? fs->ops->remove(fs, path) : 0;
+        err = dbr_fs_remove_if_there(fs, path);
     }
     return err == 0 ? fs->ops->sync_dir(fs, folder) : err;
 }
@@ -38,10 +38,10 @@ void dbr_keep_tell(struct dbr_store *store, const char *folder, const char *name
 {
     dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
             "the database of the namespace %s is replaced; %s %s/%s/%s.db", name,
-            err == 0               ? "what it was is in"
-            : err == DEBROS_ELIMIT ? "it is too large for a copy of what it was:"
-            : err == DEBROS_ENOSPC ? "there was no room for a copy of what it was:"
-                                   : "a copy of what it was cannot be written to",
+            err == 0                    ? "what it was is in"
+            : err == DBR_KEEP_TOO_LARGE ? "it is too large for a copy of what it was:"
+            : err == DEBROS_ENOSPC      ? "there was no room for a copy of what it was:"
+                                        : "a copy of what it was cannot be written to",
             store->fs->root, folder, stem);
     (void)dbr_vfs_error(store->vfs, true);
 }
@@ -78,12 +78,12 @@ static bool has_file(struct dbr_fs *fs, const char *name)
 
 /* ---- A database with its WAL ---- */
 
-static bool is_taken(struct dbr_fs *fs, const char *folder, const char *name,
-                     const char *suffix)
+static int look(bool *is_taken, struct dbr_fs *fs, const char *folder, const char *name,
+                const char *suffix)
 {
     char path[DBR_PATH_MAX];
     dbr_path_format(path, "%s/%s%s", folder, name, suffix);
-    return fs->ops->exists(fs, path);
+    return dbr_fs_look(is_taken, fs, path, NULL);
 }
 
 /* A read error does not hide it. */
@@ -99,11 +99,13 @@ static int remove_kept(struct dbr_fs *fs, const char *folder, const char *stem,
                        const char *suffix)
 {
     char path[DBR_PATH_MAX];
-    if (!is_taken(fs, folder, stem, suffix)) {
-        return 0;
+    bool is_taken = false;
+    int err = look(&is_taken, fs, folder, stem, suffix);
+    if (err != 0 || !is_taken) {
+        return err;
     }
     dbr_path_format(path, "%s/%s%s", folder, stem, suffix);
-    int err = fs->ops->remove(fs, path);
+    err = fs->ops->remove(fs, path);
     return err == 0 ? fs->ops->sync_dir(fs, folder) : err;
 }
 
@@ -134,7 +136,9 @@ int dbr_keep_as(struct dbr_fs *fs, const char *name, const char *folder, const c
     if (err != 0 || dbr_fs_is_missing(fs, partial)) {
         return err;
     }
-    if (is_taken(fs, folder, stem, ".db")) {
+    bool has_older = false;
+    err = look(&has_older, fs, folder, stem, ".db");
+    if (err == 0 && has_older) {
         err = remove_kept(fs, folder, stem, ".db-wal");
         err = err == 0 ? remove_kept(fs, folder, stem, ".db") : err;
     }
@@ -148,11 +152,13 @@ int dbr_keep_as(struct dbr_fs *fs, const char *name, const char *folder, const c
 struct recovery {
     struct dbr_fs *fs;
     const char *folder;
+    int err;
+    debros_detail *detail;
 };
 
 static void recover_file(void *data, const char *file)
 {
-    const struct recovery *r = data;
+    struct recovery *r = data;
     char stem[DBR_PATH_MAX];
     char name[DBR_PATH_MAX];
     char path[DBR_PATH_MAX];
@@ -171,7 +177,12 @@ static void recover_file(void *data, const char *file)
         *index = '\0';
     }
     dbr_namespace_path(path, name);
-    if (!r->fs->ops->exists(r->fs, path)) {
+    bool exists = false;
+    r->err = r->err == 0 ? dbr_fs_look(&exists, r->fs, path, r->detail) : r->err;
+    if (r->err != 0) {
+        return;
+    }
+    if (!exists) {
         (void)dbr_keep_as(r->fs, name, r->folder, stem);
         return;
     }
@@ -181,15 +192,18 @@ static void recover_file(void *data, const char *file)
     (void)dbr_fs_set_aside(r->fs, path, r->folder, name);
 }
 
-void dbr_keep_recover(struct dbr_fs *fs)
+int dbr_keep_recover(struct dbr_fs *fs, debros_detail *detail)
 {
-    struct recovery all[] = {
-        {fs, DBR_FORKED_FOLDER}, {fs, DBR_KEPT_FOLDER}, {fs, DBR_SPARE_FOLDER}};
+    static const char *const all[] = {DBR_FORKED_FOLDER, DBR_KEPT_FOLDER,
+                                      DBR_SPARE_FOLDER};
+    struct recovery r = {.fs = fs, .detail = detail};
     for (size_t i = 0; i < DBR_COUNT(all); i++) {
-        if (fs->ops->exists(fs, all[i].folder)) {
-            (void)fs->ops->list(fs, all[i].folder, recover_file, &all[i]);
+        r.folder = all[i];
+        if (!dbr_fs_is_missing(fs, r.folder)) {
+            (void)fs->ops->list(fs, r.folder, recover_file, &r);
         }
     }
+    return r.err;
 }
 
 static int begin_move(char stem[DBR_PATH_MAX], struct dbr_fs *fs, const char *folder,
@@ -203,13 +217,16 @@ static int begin_move(char stem[DBR_PATH_MAX], struct dbr_fs *fs, const char *fo
     return err == 0 ? dbr_keep_as(fs, name, folder, stem) : err;
 }
 
-static bool has_begun(char stem[DBR_PATH_MAX], struct dbr_fs *fs, const char *folder,
+/* ENOTFOUND: no move to this folder has begun, or the node may not use the folder. */
+static int find_begun(char stem[DBR_PATH_MAX], struct dbr_fs *fs, const char *folder,
                       const char *name, bool is_last)
 {
     char path[DBR_PATH_MAX];
-    dbr_keep_choose_stem(stem, fs, folder, name, is_last && fs->ops->exists(fs, folder));
+    dbr_keep_choose_stem(stem, fs, folder, name,
+                         is_last && !dbr_fs_is_missing(fs, folder));
     dbr_path_format(path, "%s/%s" PARTIAL, folder, stem);
-    return fs->ops->exists(fs, path);
+    int err = dbr_fs_find(fs, path);
+    return err == DEBROS_EACCES ? DEBROS_ENOTFOUND : err;
 }
 
 /* Once the database has moved, its WAL must follow it to the same folder. */
@@ -228,17 +245,23 @@ int dbr_keep_move(struct dbr_store *store, const char *name, bool is_last,
         err = needs_room ? DEBROS_ENOSPC : begin_move(stem, fs, folder, name, is_last);
         /* If that is on a full disk of its own, a rename within db/ still works. */
         bool is_full = err == DEBROS_ENOSPC && !needs_room;
-        if ((dbr_keep_needs_spare(err) || is_full) && fs->ops->exists(fs, path)) {
+        if ((dbr_keep_needs_spare(err) || is_full) && dbr_fs_is_there(fs, path)) {
             folder = DBR_SPARE_FOLDER;
             err = begin_move(stem, fs, folder, name, is_last);
         }
     } else {
-        folder = has_begun(stem, fs, DBR_SPARE_FOLDER, name, is_last) ? DBR_SPARE_FOLDER
-                                                                      : folder;
-        if (fs->ops->exists(fs, path) || !has_begun(stem, fs, folder, name, is_last)) {
+        bool is_empty = false;
+        err = dbr_fs_look(&is_empty, fs, path, NULL);
+        err = err == 0 ? find_begun(stem, fs, DBR_SPARE_FOLDER, name, is_last) : err;
+        folder = err == 0 ? DBR_SPARE_FOLDER : folder;
+        err = err == DEBROS_ENOTFOUND ? find_begun(stem, fs, folder, name, is_last) : err;
+        /* Without a WAL nothing can be lost, so a broken folder stops nothing. */
+        if (is_empty || err == DEBROS_ENOTFOUND ||
+            (err != 0 && dbr_fs_is_missing(fs, path) &&
+             !may_be_taken(fs, DBR_DB_FOLDER, name, ".db-wal"))) {
             return 0;
         }
-        err = dbr_keep_as(fs, name, folder, stem);
+        err = err == 0 ? dbr_keep_as(fs, name, folder, stem) : err;
     }
     dbr_path_format(path, DBR_DB_FOLDER "/%s.missed", name);
     dbr_path_format(missed, "%s.missed", stem);
@@ -260,7 +283,7 @@ int dbr_keep_files(struct dbr_store *store, const char *name, bool is_last,
     }
     for (size_t i = 0; err == 0 && i < DBR_COUNT(suffixes); i++) {
         dbr_path_format(path, DBR_DB_FOLDER "/%s%s", name, suffixes[i]);
-        err = fs->ops->exists(fs, path) ? fs->ops->remove(fs, path) : 0;
+        err = dbr_fs_remove_if_there(fs, path);
     }
     err = err == 0 ? fs->ops->sync_dir(fs, DBR_DB_FOLDER) : err;
     return err == 0 ? 0
@@ -306,17 +329,18 @@ static int move_foreign_to(struct dbr_store *store, const char *folder, const ch
     struct dbr_fs *fs = store->fs;
     char db[DBR_PATH_MAX];
     char wal[DBR_PATH_MAX];
-    dbr_path_format(wal, DBR_DB_FOLDER "/%s.db-wal", name);
-    bool has_wal = fs->ops->exists(fs, wal);
-    int err = DEBROS_ELIMIT;
-    for (unsigned n = 1; n <= MAX_FOREIGN && err != 0; n++) {
+    bool has_wal = false;
+    bool is_taken = true;
+    int err = look(&has_wal, fs, DBR_DB_FOLDER, name, ".db-wal");
+    for (unsigned n = 1; n <= MAX_FOREIGN && err == 0 && is_taken; n++) {
         dbr_path_format(db, ".db.foreign-%u", n);
         dbr_path_format(wal, ".db-wal.foreign-%u", n);
-        err =
-            is_taken(fs, folder, name, db) || (has_wal && is_taken(fs, folder, name, wal))
-                ? err
-                : 0;
+        err = look(&is_taken, fs, folder, name, db);
+        if (err == 0 && !is_taken && has_wal) {
+            err = look(&is_taken, fs, folder, name, wal);
+        }
     }
+    err = err == 0 && is_taken ? DEBROS_ELIMIT : err;
     err = err == 0 ? move(fs, folder, name, ".db-wal", wal) : err;
     err = err == 0 ? move(fs, folder, name, ".db", db) : err;
     if (err != 0) {
@@ -326,7 +350,7 @@ static int move_foreign_to(struct dbr_store *store, const char *folder, const ch
             "%s/" DBR_DB_FOLDER "/%s.db is %s, and was moved to %s/%s%s. "
             "Load such files with `debros restore`",
             fs->root, name, what, folder, name, db);
-    if (is_taken(fs, folder, name, wal)) {
+    if (may_be_taken(fs, folder, name, wal)) {
         dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
                 "if you have copied its WAL too, first rename %s%s to %s%s-wal: it has "
                 "the last rows",
@@ -341,7 +365,7 @@ static int move_foreign(struct dbr_store *store, const char *name, const char *w
     struct dbr_fs *fs = store->fs;
     dbr_namespace_path(path, name);
     int err = move_foreign_to(store, DBR_KEPT_FOLDER, name, what);
-    if (dbr_keep_needs_spare(err) && fs->ops->exists(fs, path)) {
+    if (dbr_keep_needs_spare(err) && dbr_fs_is_there(fs, path)) {
         err = move_foreign_to(store, DBR_SPARE_FOLDER, name, what);
     }
     return err == 0 ? fs->ops->sync_dir(fs, DBR_DB_FOLDER) : err;
@@ -379,7 +403,7 @@ void dbr_keep_mark_own(struct dbr_store *store)
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
         struct dbr_file *file = NULL;
         checksums_path(path, ns->name);
-        if (!fs->ops->exists(fs, path) &&
+        if (!dbr_fs_is_there(fs, path) &&
             fs->ops->open(fs, &file, path, DBR_FS_CREATE) == 0) {
             fs->ops->close(fs, file);
         }
@@ -393,7 +417,7 @@ bool dbr_keep_is_copy(struct dbr_fs *fs, const char *name)
     uint64_t size = 0;
     uint64_t wal_size = 0;
     checksums_path(path, name);
-    if (fs->ops->exists(fs, path) || strcmp(name, DBR_SQL_SYSTEM_NAMESPACE) == 0) {
+    if (dbr_fs_is_there(fs, path) || strcmp(name, DBR_SQL_SYSTEM_NAMESPACE) == 0) {
         return false;
     }
     dbr_namespace_path(path, name);

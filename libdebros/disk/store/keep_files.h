@@ -22,14 +22,16 @@ void dbr_keep_choose_stem(char out[DBR_PATH_MAX], struct dbr_fs *fs, const char 
                           const char *name, bool is_last);
 int dbr_keep_make_place(struct dbr_fs *fs, const char *folder, const char *name);
 /* Logs where the old database is, or why it was not kept. */
+#define DBR_KEEP_TOO_LARGE 1 /* an `err`; ELIMIT means too many open files */
 void dbr_keep_tell(struct dbr_store *store, const char *folder, const char *name,
                    const char *stem, int err);
 /* Moves the database and its WAL to `folder`/`stem`.db. Call it again after an error. */
 int dbr_keep_as(struct dbr_fs *fs, const char *name, const char *folder,
                 const char *stem);
 /* Ends the moves that a crash has cut off, before anything changes db/. After an error,
- * the name of the copy says that it is partial. */
-void dbr_keep_recover(struct dbr_fs *fs);
+ * the name of the copy says that it is partial. It fails only if it cannot look into
+ * db/. */
+int dbr_keep_recover(struct dbr_fs *fs, debros_detail *detail);
 /* With `needs_room`, nothing moves: ENOSPC. */
 int dbr_keep_move(struct dbr_store *store, const char *name, bool is_last,
                   bool needs_room);

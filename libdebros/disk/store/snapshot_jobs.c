@@ -335,25 +335,33 @@ void dbr_snapshot_job_archive(struct dbr_store *store, struct dbr_apply_job *job
 /* After an error the same job comes again, and goes on where this one stopped. */
 static int swap_files(struct dbr_store *store, uint64_t *index, debros_detail *detail)
 {
-    if (!dbr_snapshot_install_has_begun(store->snapshots) ||
-        (store->ready && dbr_snapshot_install_is_noted(store->snapshots, *index))) {
+    bool has_begun = false;
+    bool is_noted = false;
+    int err = dbr_snapshot_install_has_begun(&has_begun, store->snapshots, detail);
+    if (err == 0 && has_begun && store->ready) {
+        err = dbr_snapshot_install_is_noted(&is_noted, store->snapshots, *index, detail);
+    }
+    if (err != 0) {
+        return err;
+    }
+    if (!has_begun || is_noted) {
         if (!store->ready) {
             return 0; /* an earlier attempt has swapped them */
         }
-        int err = dbr_snapshot_install_begin(store->snapshots, *index, detail);
+        err = dbr_snapshot_install_begin(store->snapshots, *index, detail);
         if (err != 0) {
             return err;
         }
     }
     store->ready = false;
     struct dbr_descriptor d;
-    int err = dbr_snapshot_install_read(store->snapshots, &d, detail);
+    err = dbr_snapshot_install_read(store->snapshots, &d, detail);
     if (err != 0) {
         return err;
     }
-    dbr_catch_up_close(store, &d);
+    err = dbr_catch_up_close(store, &d, detail);
     dbr_descriptor_finish(&d);
-    err = dbr_inventory_keep_foreign(store, detail);
+    err = err == 0 ? dbr_inventory_keep_foreign(store, detail) : err;
     return err == 0 ? dbr_snapshot_install_swap(store->snapshots, index, detail) : err;
 }
 

@@ -130,6 +130,17 @@ static int create_parts(struct dbr_store *store, debros_detail *detail)
     return err == 0 ? 0 : dbr_detail_set(detail, err, "store: out of memory");
 }
 
+static int keep_foreign_before_swap(struct dbr_store *store, debros_detail *detail)
+{
+    bool swaps = false;
+    int err = dbr_snapshot_install_has_begun(&swaps, store->snapshots, detail);
+    if (err == 0 && !swaps) {
+        err = dbr_snapshot_install_is_noted(&swaps, store->snapshots, store->durable,
+                                            detail);
+    }
+    return err == 0 && swaps ? dbr_inventory_keep_foreign(store, detail) : err;
+}
+
 int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config,
                    struct dbr_log *log, debros_detail *detail)
 {
@@ -154,13 +165,12 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
             state->n_entries > 0 ? state->first_index + state->n_entries - 1 : 0;
         /* The log of a new replica has term 1, and is older than its databases. */
         store->was_empty =
-            state->term > 1 &&
-            !store->fs->ops->exists(store->fs, DBR_DB_FOLDER "/_system.db");
+            state->term > 1 && dbr_fs_is_missing(store->fs, DBR_DB_FOLDER "/_system.db");
         dbr_checks_set_met(NULL);
-        dbr_keep_recover(store->fs);
-        bool swaps = dbr_snapshot_install_has_begun(store->snapshots) ||
-                     dbr_snapshot_install_is_noted(store->snapshots, store->durable);
-        err = swaps ? dbr_inventory_keep_foreign(store, detail) : 0;
+        err = dbr_keep_recover(store->fs, detail);
+    }
+    if (err == 0) {
+        err = keep_foreign_before_swap(store, detail);
     }
     if (err == 0) {
         err = dbr_snapshot_install_recover(store->snapshots, store->durable, detail);

@@ -365,6 +365,12 @@ int dbr_frozen_read(struct dbr_frozen *frozen, size_t file, uint32_t page,
 /* ---- Saving ---- */
 
 /* The file has no name, so it ends with the process. */
+/* As a status, ELIMIT says that too many pages were saved. */
+static int as_status(int err)
+{
+    return err == DEBROS_ELIMIT ? DEBROS_ENOMEM : err;
+}
+
 static int open_saved(struct dbr_frozen *frozen)
 {
     struct dbr_fs *fs = frozen->vfs->fs;
@@ -373,7 +379,7 @@ static int open_saved(struct dbr_frozen *frozen)
                     atomic_fetch_add(&frozen->vfs->n_temporary, 1));
     int err = fs->ops->open(fs, &frozen->saved, path, DBR_FS_CREATE);
     frozen->saved = err == 0 ? frozen->saved : NULL;
-    return err == 0 ? fs->ops->remove(fs, path) : err;
+    return err == 0 ? fs->ops->remove(fs, path) : as_status(err);
 }
 
 static int write_saved(struct dbr_frozen *frozen, const uint8_t data[DBR_PAGE_SIZE])
@@ -399,7 +405,7 @@ static void save(struct frozen_file *f, uint32_t page)
     int err = 0;
     if (frozen->config.is_needed(frozen->config.data, (size_t)(f - frozen->files),
                                  page)) {
-        err = read_page(&frozen->saving, f, page, data);
+        err = as_status(read_page(&frozen->saving, f, page, data));
         err = err == 0 ? write_saved(frozen, data) : err;
         err = err == 0 ? set_place(f, page, SAVED | frozen->n_saved++) : err;
     } else {

@@ -38,9 +38,11 @@ static int vfs_delete(sqlite3_vfs *base, const char *name, int sync_dir)
 static int vfs_access(sqlite3_vfs *base, const char *name, int flags, int *out)
 {
     (void)flags;
-    struct dbr_fs *fs = vfs_of(base)->fs;
-    *out = fs->ops->exists(fs, name);
-    return SQLITE_OK;
+    bool exists = false;
+    int err = dbr_fs_look(&exists, vfs_of(base)->fs, name, NULL);
+    *out = exists;
+    return err == 0 ? SQLITE_OK
+                    : dbr_vfs_failure(base->pAppData, err, SQLITE_IOERR_ACCESS);
 }
 
 static int vfs_full_path(sqlite3_vfs *base, const char *name, int size, char *out)

@@ -50,7 +50,7 @@ bool dbr_vfs_is_staged(const struct vfs_file *database)
     struct dbr_fs *fs = database->side->vfs->fs;
     char path[DBR_PATH_MAX];
     dbr_vfs_staged_path(path, database->path);
-    return fs->ops->exists(fs, path);
+    return !dbr_fs_is_missing(fs, path);
 }
 
 static void join_checks(struct dbr_vfs *vfs, struct vfs_node *node)

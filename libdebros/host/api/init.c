@@ -18,11 +18,13 @@
 
 static int check_empty(struct dbr_fs *fs, debros_detail *detail)
 {
-    if (fs->ops->exists(fs, DBR_CLUSTER_FILE)) {
+    bool exists = false;
+    int err = dbr_fs_look(&exists, fs, DBR_CLUSTER_FILE, detail);
+    if (err == 0 && exists) {
         return dbr_detail_set(detail, DEBROS_EEXISTS, "%s already contains a cluster",
                               fs->root);
     }
-    return 0;
+    return err;
 }
 
 static int check_log(const struct dbr_log_state *log, const char *root,

@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/detail.h"
+#include "base/exhaustion.h"
 #include "multi/base58.h"
 #include "store/store.h"
 
@@ -50,12 +51,12 @@ int dbr_cluster_file_read_from(struct dbr_cluster_file *out, struct dbr_fs *fs,
     struct dbr_buf content;
     dbr_buf_init(&content);
     memset(out, 0, sizeof(*out));
-    int err = dbr_fs_read_file(fs, name, &content, FILE_MAX);
-    if (err != 0) {
+    int err = dbr_fs_read_start(fs, name, &content, FILE_MAX + 1);
+    if (err != 0 || content.len > FILE_MAX) {
         dbr_buf_finish(&content);
-        return err == DEBROS_ELIMIT ? damaged(fs, name, "it is too long", detail)
-                                    : dbr_detail_set(detail, err, "'%s/%s': %s", fs->root,
-                                                     name, debros_strerror(err));
+        return err == 0 ? damaged(fs, name, "it is too long", detail)
+                        : dbr_detail_set(detail, err, "'%s/%s': %s", fs->root, name,
+                                         dbr_exhaustion_text(err));
     }
     json_error_t why;
     json_t *root = json_loadb((const char *)content.data, content.len, 0, &why);

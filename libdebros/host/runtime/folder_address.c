@@ -63,9 +63,7 @@ int dbr_folder_address_write(struct dbr_fs *fs, debros_bytes text)
 {
     struct dbr_file *file = NULL;
     if (text.len == 0) {
-        return fs->ops->exists(fs, DBR_FOLDER_MEMBERS_FILE)
-                   ? fs->ops->remove(fs, DBR_FOLDER_MEMBERS_FILE)
-                   : 0;
+        return dbr_fs_remove_if_there(fs, DBR_FOLDER_MEMBERS_FILE);
     }
     int err = fs->ops->open(fs, &file, TEMPORARY, DBR_FS_CREATE);
     if (err != 0) {

@@ -77,7 +77,7 @@ static bool write_addresses(const debros_node *node, debros_bytes lines, bool is
     bool differs = !dbr_bytes_equal(first, lines);
     bool ok = !text.failed && (!differs || dbr_fs_write_file(fs, START_FILE, first) == 0);
     ok = ok && (is_written || write_public(fs, lines));
-    if (ok && !differs && fs->ops->exists(fs, START_FILE)) {
+    if (ok && !differs && !dbr_fs_is_missing(fs, START_FILE)) {
         ok = fs->ops->remove(fs, START_FILE) == 0 && fs->ops->sync_dir(fs, ".") == 0;
     }
     dbr_buf_finish(&text);
@@ -99,8 +99,9 @@ void dbr_last_ports_keep(debros_node *node)
         dbr_multiaddr_set_peer(&full, &id);
         dbr_buf_printf(&text, "%s\n", dbr_multiaddr_text(&full, line));
     }
-    int err = dbr_fs_read_file(node->fs, DBR_FOLDER_OWN_FILE, &old, text.len + 1);
-    if (!text.failed && err != DEBROS_EIO) { /* an unreadable file still has the ports */
+    int err = dbr_fs_read_start(node->fs, DBR_FOLDER_OWN_FILE, &old, text.len + 1);
+    /* An unreadable file still has the ports. */
+    if (!text.failed && (err == 0 || err == DEBROS_ENOTFOUND)) {
         debros_bytes lines = dbr_bytes(text.data, text.len);
         bool is_same = err == 0 && dbr_bytes_equal(lines, dbr_bytes(old.data, old.len));
         node->has_kept_ports = write_addresses(node, lines, is_same);

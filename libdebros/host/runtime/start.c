@@ -75,6 +75,10 @@ static int check_folder(debros_node *node, debros_detail *detail)
     if (number == EACCES) {
         return dbr_denied(path, detail);
     }
+    if (dbr_user_file_error_may_pass(number)) {
+        return dbr_detail_set(detail, DEBROS_EIO, "%s: cannot be looked up: %s", path,
+                              strerror(number));
+    }
     if (!is_member && c->invite == NULL) {
         return dbr_detail_set(
             detail, DEBROS_ESTATE,
@@ -85,7 +89,7 @@ static int check_folder(debros_node *node, debros_detail *detail)
         c->invite = NULL; /* a used token stays in the settings of a program */
     }
     (void)snprintf(path, sizeof(path), "%s/%s", c->data_dir, DBR_GROUPS_FOLDER);
-    if (is_member && c->invite != NULL && dbr_user_file_find(path) == 0) {
+    if (is_member && c->invite != NULL && dbr_user_file_may_exist(path)) {
         return dbr_detail_set(
             detail, DEBROS_EEXISTS,
             "%s already belongs to a cluster, and has replicas of its groups: do not "
@@ -308,8 +312,10 @@ static size_t all_bootstrap(const debros_node *node, struct dbr_multiaddr *out)
 static int take_trusted(struct dbr_multiaddr *out, size_t *n, struct dbr_fs *fs,
                         debros_detail *detail)
 {
-    if (!fs->ops->exists(fs, DBR_FOLDER_TRUST_FILE)) {
-        return 0;
+    bool exists = false;
+    int err = dbr_fs_look(&exists, fs, DBR_FOLDER_TRUST_FILE, detail);
+    if (err != 0 || !exists) {
+        return err;
     }
     *n = dbr_folder_address_read(out, DBR_FOLDER_MAX_TRUSTED, fs->root,
                                  DBR_FOLDER_TRUST_FILE);
@@ -319,7 +325,7 @@ static int take_trusted(struct dbr_multiaddr *out, size_t *n, struct dbr_fs *fs,
                               "/p2p/PEER_ID: correct the file, or delete it",
                               fs->root, DBR_FOLDER_TRUST_FILE);
     }
-    int err = fs->ops->remove(fs, DBR_FOLDER_TRUST_FILE);
+    err = fs->ops->remove(fs, DBR_FOLDER_TRUST_FILE);
     err = err != 0 ? err : fs->ops->sync_dir(fs, ".");
     return err == 0 ? 0
                     : dbr_detail_set(detail, err, "cannot remove '%s/%s': %s", fs->root,
@@ -421,7 +427,7 @@ static int open_joiner(debros_node *node, debros_detail *detail)
     struct dbr_core_config config = core_config(node, DBR_CORE_JOINER);
     char path[PATH_SIZE];
     snprintf(path, sizeof(path), "%s/%s", node->config.c.data_dir, OPERATOR_FILE);
-    if (dbr_user_file_find(path) == 0) { /* said before the token is used up */
+    if (dbr_user_file_may_exist(path)) { /* said before the token is used up */
         return dbr_detail_set(detail, DEBROS_EEXISTS,
                               "'%s' exists, and a join creates a new admin key there: "
                               "move the file away",

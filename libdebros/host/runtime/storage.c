@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/detail.h"
+#include "base/exhaustion.h"
 #include "db/namespace_file.h"
 #include "files/user_file.h"
 #include "runtime/cluster_file.h"
@@ -79,7 +80,7 @@ static int refuse_foreign_files(struct dbr_fs *fs, debros_detail *detail)
         }
     }
     struct dbr_buf spare = {0}; /* that of a node has only zeros */
-    bool is_foreign = fs->ops->exists(fs, SPARE_FILE) &&
+    bool is_foreign = !dbr_fs_is_missing(fs, SPARE_FILE) &&
                       dbr_fs_read_written(fs, SPARE_FILE, &spare) == 0 &&
                       !dbr_bytes_is_zero(dbr_bytes(spare.data, spare.len));
     dbr_buf_finish(&spare);
@@ -102,16 +103,22 @@ static int check_folder(struct dbr_fs *fs, debros_detail *detail)
     if (!is_empty) {
         return 0; /* the log tells an error */
     }
-    if (dbr_cluster_file_read(&file, fs, NULL) == 0) {
+    debros_detail why;
+    err = dbr_cluster_file_read(&file, fs, &why);
+    if (err == DEBROS_EIO || dbr_is_exhaustion(err)) {
+        return dbr_detail_set(detail, err, "%s", why.text);
+    }
+    if (err == 0) {
         return dbr_detail_set(detail, DEBROS_EIO,
                               "%s/log/ is missing or empty, or log/vote is: this member "
                               "has lost its votes; restore it from the others (a new "
                               "folder, then join)",
                               fs->root);
     }
-    bool is_own =
-        fs->ops->exists(fs, DBR_REJOIN_FILE) || fs->ops->exists(fs, SYSTEM_FILE);
-    return is_own ? 0 : refuse_foreign_files(fs, detail);
+    bool is_own = false;
+    err = dbr_fs_look(&is_own, fs, DBR_REJOIN_FILE, detail);
+    err = err != 0 || is_own ? err : dbr_fs_look(&is_own, fs, SYSTEM_FILE, detail);
+    return err != 0 || is_own ? err : refuse_foreign_files(fs, detail);
 }
 
 static int open_peer_cache(struct dbr_peer_cache_db *peer_cache,
@@ -141,7 +148,9 @@ int dbr_storage_open(struct dbr_log **log, struct dbr_store **store,
         err = dbr_store_open(store, config, *log, detail);
     }
     /* A recovery can be ahead of the log until it ends. */
-    if (err == 0 && !config->fs->ops->exists(config->fs, DBR_RECOVERY_MARK)) {
+    bool recovers = false;
+    err = err == 0 ? dbr_fs_look(&recovers, config->fs, DBR_RECOVERY_MARK, detail) : err;
+    if (err == 0 && !recovers) {
         err = dbr_checkpoint_check_log(*store, detail);
     }
     if (err == 0) {

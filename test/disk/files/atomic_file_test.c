@@ -66,7 +66,7 @@ static void each_writer_has_a_file_of_its_own(void **state)
     write_text(&one, "one");
     write_text(&two, "two is longer");
     write_text(&three, "three");
-    assert_false(fs->ops->exists(fs, "copy.db"));
+    assert_false(dbr_fs_is_there(fs, "copy.db"));
     assert_int_equal(dbr_atomic_file_commit(&two, true), 0);
     assert_holds("copy.db", "two is longer");
     dbr_atomic_file_abort(&three);

@@ -43,8 +43,8 @@ static void a_file_does_what_it_says(void **state)
     assert_int_equal(fs->ops->rename(fs, "d/e/x", "d/y"), 0);
     assert_int_equal(fs->ops->sync_dir(fs, "d"), 0);
     assert_int_equal(fs->ops->sync_dir(fs, "."), 0);
-    assert_true(fs->ops->exists(fs, "d/y"));
-    assert_false(fs->ops->exists(fs, "d/e/x"));
+    assert_true(dbr_fs_is_there(fs, "d/y"));
+    assert_false(dbr_fs_is_there(fs, "d/e/x"));
     size_t n = 0;
     assert_int_equal(fs->ops->list(fs, "d", count, &n), 0);
     assert_int_equal(n, 2);
@@ -113,9 +113,9 @@ static void open_files_are_replaced_and_removed(void **state)
     put("d/x", "old");
     struct dbr_file *old = must_open("d/x", DBR_FS_READONLY);
     assert_int_equal(disk->ops->sync(disk, old), 0);
-    assert_true(disk->ops->is_at(disk, old, "d/x"));
+    assert_int_equal(disk->ops->find_file(disk, old, "d/x"), 0);
     put("d/x", "new");
-    assert_false(disk->ops->is_at(disk, old, "d/x"));
+    assert_int_equal(disk->ops->find_file(disk, old, "d/x"), DEBROS_ENOTFOUND);
     struct dbr_file *next = must_open("d/x", 0);
     assert_int_equal(disk->ops->remove(disk, "d/x"), 0);
     assert_lists("d", "");

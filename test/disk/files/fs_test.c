@@ -60,7 +60,7 @@ static void a_full_disk_keeps_the_old_one(void **state)
     sim_disk_set_full(disk, true);
     assert_int_equal(dbr_fs_write_file(fs, "key", dbr_bytes_str("new")), DEBROS_ENOSPC);
     assert_string_equal(content(disk, text), "old");
-    assert_false(fs->ops->exists(fs, "key.tmp"));
+    assert_false(dbr_fs_is_there(fs, "key.tmp"));
     sim_disk_destroy(disk);
 }
 
@@ -73,7 +73,11 @@ static void reading_appends_up_to_a_limit(void **state)
     dbr_buf_init(&buf);
     assert_int_equal(dbr_fs_read_file(fs, "key", &buf, 10), DEBROS_ENOTFOUND);
     assert_int_equal(dbr_fs_write_file(fs, "key", dbr_bytes_str("12345678901")), 0);
-    assert_int_equal(dbr_fs_read_file(fs, "key", &buf, 10), DEBROS_ELIMIT);
+    assert_int_equal(dbr_fs_read_file(fs, "key", &buf, 10), DEBROS_EIO);
+    dbr_buf_clear(&buf);
+    assert_int_equal(dbr_fs_read_start(fs, "key", &buf, 10), 0);
+    assert_int_equal(buf.len, 10);
+    dbr_buf_clear(&buf);
     assert_int_equal(dbr_fs_write_file(fs, "key", dbr_bytes(NULL, 0)), 0);
     assert_int_equal(dbr_fs_read_file(fs, "key", &buf, 10), 0);
     assert_int_equal(buf.len, 0);

@@ -52,7 +52,7 @@ static void a_short_name_leads_to_no_other_file(void **state)
     }
     dbr_path_format(alias, "db/%ls", found.cAlternateFileName);
     assert_int_equal(dbr_user_file_find(in_root(alias)), 0);
-    assert_false(disk->ops->exists(disk, alias));
+    assert_false(dbr_fs_is_there(disk, alias));
     put(alias, "short");
     assert_holds("db/orders_of_old.db", "long");
     assert_int_equal(disk->ops->remove(disk, "db/orders_of_old.db"), 0);

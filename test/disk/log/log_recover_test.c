@@ -279,7 +279,7 @@ static void other_files_of_the_folder_do_no_harm(void **state)
     struct dbr_log *log = NULL;
     assert_int_equal(try_open(disk, &log, NULL), 0);
     assert_int_equal(dbr_log_state(log)->n_entries, 14);
-    assert_true(fs->ops->exists(fs, "log/notes.txt"));
+    assert_true(dbr_fs_is_there(fs, "log/notes.txt"));
     dbr_log_close(log);
     sim_disk_destroy(disk);
 }

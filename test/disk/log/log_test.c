@@ -69,10 +69,10 @@ static void old_segments_go_after_a_snapshot(void **state)
     for (size_t i = 0; i < 6; i++) {
         assert_int_equal(dbr_log_write(log, script.calls[i], NULL), 0);
     }
-    assert_true(fs->ops->exists(fs, "log/0000000000000001.seg"));
+    assert_true(dbr_fs_is_there(fs, "log/0000000000000001.seg"));
     assert_int_equal(dbr_log_write(log, script.calls[6], NULL), 0);
-    assert_false(fs->ops->exists(fs, "log/0000000000000001.seg"));
-    assert_true(fs->ops->exists(fs, "log/0000000000000003.seg"));
+    assert_false(dbr_fs_is_there(fs, "log/0000000000000001.seg"));
+    assert_true(dbr_fs_is_there(fs, "log/0000000000000003.seg"));
     dbr_log_close(log);
     sim_disk_destroy(disk);
 }

@@ -28,7 +28,7 @@ static void what_is_written_is_found(void **state)
 static bool exists(const char *path)
 {
     struct dbr_fs *fs = sim_disk_fs(f.disk);
-    return fs->ops->exists(fs, path);
+    return dbr_fs_is_there(fs, path);
 }
 
 /* A start costs nothing as long as nothing is known. */

@@ -69,9 +69,9 @@ static int remove_no_folder(struct dbr_fs *fs, const char *path)
     return strcmp(path, "db/backups.db") == 0 ? DEBROS_EIO : usual_ops->remove(fs, path);
 }
 
-static bool exists_as_folder(struct dbr_fs *fs, const char *path)
+static int find_as_folder(struct dbr_fs *fs, const char *path)
 {
-    return strcmp(path, "db/backups.db/") == 0 || usual_ops->exists(fs, path);
+    return strcmp(path, "db/backups.db/") == 0 ? 0 : usual_ops->find(fs, path);
 }
 
 static void a_foreign_folder_does_not_stop_the_swap(void **state)
@@ -85,7 +85,7 @@ static void a_foreign_folder_does_not_stop_the_swap(void **state)
     usual_ops = f.config.fs->ops;
     struct dbr_fs_ops ops = *usual_ops;
     ops.remove = remove_no_folder;
-    ops.exists = exists_as_folder;
+    ops.find = find_as_folder;
     f.config.fs->ops = &ops;
     assert_int_equal(install(&f, &s), 0);
     assert_int_equal(fixture_job(&f, DBR_APPLY_RESTORE, s.index), 0);
@@ -127,7 +127,7 @@ static void swap_beside_foreign_files(bool is_at_start)
     }
     assert_new(&f);
     for (size_t i = 0; i < DBR_COUNT(files); i++) {
-        if (!f.config.fs->ops->exists(f.config.fs, files[i][1])) {
+        if (!dbr_fs_is_there(f.config.fs, files[i][1])) {
             fail_msg("%s is lost", files[i][0]);
         }
     }
@@ -350,6 +350,42 @@ static void a_swap_needs_no_room(void **state)
     source_finish(&s);
 }
 
+/* A swap or a start that succeeds has all new databases. After an error, the next start
+ * has them. */
+static void look_badly(bool is_at_start)
+{
+    struct source s;
+    source_init(&s);
+    bool has_struck = true;
+    for (uint64_t n = 0; has_struck; n++) {
+        struct fixture f;
+        assert_true(n < 1000);
+        init_behind(&f);
+        assert_int_equal(install(&f, &s), 0);
+        if (is_at_start) {
+            fixture_close(&f);
+            sim_disk_revive(f.disk);
+        }
+        (void)sim_disk_fail_finds(f.disk, n, 2, DEBROS_EIO);
+        int err = is_at_start ? fixture_try_open(&f)
+                              : fixture_job(&f, DBR_APPLY_RESTORE, s.index);
+        has_struck = sim_disk_fail_finds(f.disk, 0, 0, 0) < 2;
+        if (err != 0) {
+            fixture_reopen(&f);
+        }
+        assert_new(&f);
+        fixture_finish(&f);
+    }
+    source_finish(&s);
+}
+
+static void a_failed_look_at_any_file_loses_no_database(void **state)
+{
+    (void)state;
+    look_badly(false);
+    look_badly(true);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -363,6 +399,7 @@ int main(void)
         cmocka_unit_test(a_swap_needs_no_room),
         cmocka_unit_test(a_foreign_folder_does_not_stop_the_swap),
         cmocka_unit_test(the_swap_deletes_no_file_of_a_person),
+        cmocka_unit_test(a_failed_look_at_any_file_loses_no_database),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

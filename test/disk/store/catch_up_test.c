@@ -1053,7 +1053,7 @@ static void a_copy_that_cannot_move_does_not_stop_a_start(void **state)
     fixture_reopen(&follower);
     assert_null(dbr_namespace_find(follower.store, "old"));
     assert_true(staging_size(&follower, "db/old.db") > 0);
-    assert_false(follower.config.fs->ops->exists(follower.config.fs, "db/old.checksums"));
+    assert_false(dbr_fs_is_there(follower.config.fs, "db/old.checksums"));
 }
 
 /* It has stopped in a swap, and its databases have no checksums. */
@@ -1070,8 +1070,8 @@ static void an_older_version_has_left_no_copy(void **state)
     sim_disk_revive(follower.disk);
     assert_int_equal(fs->ops->remove(fs, "db/gone.checksums"), 0);
     fixture_open(&follower);
-    assert_false(fs->ops->exists(fs, "db/gone.db"));
-    assert_false(fs->ops->exists(fs, "differed/gone.db.foreign-1"));
+    assert_false(dbr_fs_is_there(fs, "db/gone.db"));
+    assert_false(dbr_fs_is_there(fs, "differed/gone.db.foreign-1"));
 }
 
 /* A start must not take it for a database of its own, which a snapshot would delete. */

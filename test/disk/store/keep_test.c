@@ -61,7 +61,7 @@ static void without_room_there_is_none(void **state)
     sim_disk_set_full(f.disk, true);
     keep(&f);
     sim_disk_set_full(f.disk, false);
-    assert_false(f.config.fs->ops->exists(f.config.fs, KEPT));
+    assert_false(dbr_fs_is_there(f.config.fs, KEPT));
     fixture_must(&f, "default", "INSERT INTO t(b) VALUES('two')");
     fixture_finish(&f);
 }
@@ -77,7 +77,7 @@ static void without_room_the_older_copy_stays(void **state)
     sim_disk_set_full(f.disk, true);
     keep(&f);
     sim_disk_set_full(f.disk, false);
-    assert_true(f.config.fs->ops->exists(f.config.fs, KEPT));
+    assert_true(dbr_fs_is_there(f.config.fs, KEPT));
     assert_kept(&f, "one");
     fixture_finish(&f);
 }
@@ -95,7 +95,7 @@ static void a_power_failure_leaves_the_whole_copy_or_none(void **state)
         keep(&f);
         has_ended = f.config.fs->ops->sync_dir(f.config.fs, "log") == 0;
         fixture_crash(&f);
-        if (has_ended || f.config.fs->ops->exists(f.config.fs, KEPT)) {
+        if (has_ended || dbr_fs_is_there(f.config.fs, KEPT)) {
             assert_kept(&f, "one");
         }
         fixture_finish(&f);
@@ -142,7 +142,7 @@ static void a_move_that_fails_at_any_step_goes_on_with_its_wal(void **state)
 
 static bool has(struct fixture *f, const char *path)
 {
-    return f->config.fs->ops->exists(f->config.fs, path);
+    return dbr_fs_is_there(f->config.fs, path);
 }
 
 static void the_older_copy_stays_until_the_newer_is_there(void **state)
@@ -237,34 +237,25 @@ static void without_the_folder_all_is_kept_in_the_spare_one(void **state)
         assert_has(&f, "db/differed/x.db", "rows");
         assert_has(&f, "db/differed/x.db-wal", "last rows");
         assert_has(&f, "db/differed/y.db.erased", "erased");
-        assert_true(usual_ops->exists(f.config.fs, "db/" KEPT));
+        assert_true(dbr_fs_is_there(f.config.fs, "db/" KEPT));
         fixture_finish(&f);
     }
-}
-
-static int good_looks;
-
-static bool exists_but_once(struct dbr_fs *fs, const char *path)
-{
-    return good_looks-- != 0 && usual_ops->exists(fs, path);
 }
 
 static void a_failed_look_at_a_file_loses_none(void **state)
 {
     (void)state;
-    for (int step = 0; step == 0 || good_looks < 0; step++) {
+    bool has_struck = true;
+    for (uint64_t step = 0; has_struck; step++) {
         struct fixture f;
         assert_true(step < 100);
         leading_open(&f);
         put(&f, "db/x.db", "rows");
         put(&f, "db/x.db-wal", "last rows");
-        usual_ops = f.config.fs->ops;
-        struct dbr_fs_ops ops = *usual_ops;
-        ops.exists = exists_but_once;
-        f.config.fs->ops = &ops;
-        good_looks = step;
-        assert_int_equal(dbr_keep_files(f.store, "x", false, NULL), 0);
-        f.config.fs->ops = usual_ops;
+        (void)sim_disk_fail_finds(f.disk, step, 2, DEBROS_ENOMEM);
+        int err = dbr_keep_files(f.store, "x", false, NULL);
+        has_struck = sim_disk_fail_finds(f.disk, 0, 0, 0) < 2;
+        assert_int_equal(err == 0 ? 0 : dbr_keep_files(f.store, "x", false, NULL), 0);
         assert_has(&f, "differed/x.db", "rows");
         assert_has(&f, "differed/x.db-wal", "last rows");
         fixture_finish(&f);
@@ -299,7 +290,7 @@ static void an_old_move_does_not_take_the_wal_of_a_new_database(void **state)
     put(&f, KEPT ".partial", "rows");
     fixture_reopen(&f);
     assert_has(&f, KEPT ".without-wal", "rows");
-    assert_false(f.config.fs->ops->exists(f.config.fs, KEPT ".partial"));
+    assert_false(dbr_fs_is_there(f.config.fs, KEPT ".partial"));
     fixture_finish(&f);
 }
 

@@ -121,7 +121,7 @@ static void a_start_removes_such_a_file_of_an_older_version(void **state)
     assert_int_equal(dbr_namespace_open(f.store, "new", committed + 3, &ns, NULL), 0);
     fixture_reopen(&f);
     assert_int_equal(dbr_store_committed(f.store), committed);
-    assert_false(f.config.fs->ops->exists(f.config.fs, "db/new.db"));
+    assert_false(dbr_fs_is_there(f.config.fs, "db/new.db"));
     assert_string_equal(fixture_rows(&f, "default", "SELECT count(*) FROM t"), "0");
     fixture_finish(&f);
 }

@@ -458,9 +458,9 @@ static void entries_that_were_left_out_outlive_the_log(void **state)
         assert_int_equal(fs->ops->rename_new(fs, "db/away", DATABASE), 0);
         fixture_open(&bad);
         assert_int_equal(repair(), 0);
-        assert_true(fs->ops->exists(fs, "db/default.missed"));
+        assert_true(dbr_fs_is_there(fs, "db/default.missed"));
         assert_healed();
-        assert_false(fs->ops->exists(fs, "db/default.missed"));
+        assert_false(dbr_fs_is_there(fs, "db/default.missed"));
         (void)finish_both(state);
         (void)open_both(state);
     }

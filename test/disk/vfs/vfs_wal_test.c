@@ -43,7 +43,7 @@ static void look_after_a_crash(struct db_fixture *f)
     assert_string_equal(look_ask(&look, "INSERT INTO t(b) VALUES(1)", text),
                         "attempt to write a readonly database");
     look_close(&look, disk, "db/x.db");
-    assert_false(sim_disk_fs(disk)->ops->exists(sim_disk_fs(disk), "db/x.db-wal"));
+    assert_false(dbr_fs_is_there(sim_disk_fs(disk), "db/x.db-wal"));
     check_pages(disk);
     sim_disk_destroy(disk);
 }

@@ -50,7 +50,7 @@ static void put_other(const char *name)
 
 static bool exists(const char *name)
 {
-    return place.fs->ops->exists(place.fs, name);
+    return dbr_fs_is_there(place.fs, name);
 }
 
 static int thin_out(void)
@@ -58,11 +58,11 @@ static int thin_out(void)
     return dbr_backup_folder_thin_out(&place, "shop", &record, 1, &why);
 }
 
-static bool sees_nothing(struct dbr_fs *fs, const char *path)
+static int sees_nothing(struct dbr_fs *fs, const char *path)
 {
     (void)fs;
     (void)path;
-    return false;
+    return DEBROS_ENOTFOUND;
 }
 
 static void a_name_that_another_takes_at_the_last_moment_is_left(void **state)
@@ -70,7 +70,7 @@ static void a_name_that_another_takes_at_the_last_moment_is_left(void **state)
     (void)state;
     const struct dbr_fs_ops *real = place.fs->ops;
     struct dbr_fs_ops blind = *real;
-    blind.exists = sees_nothing;
+    blind.find = sees_nothing;
     put_other(FIRST);
     place.fs->ops = &blind;
     make_at(0);

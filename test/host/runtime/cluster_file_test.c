@@ -72,12 +72,34 @@ static void a_missing_file_is_not_found(void **state)
     assert_int_equal(dbr_cluster_file_read(&out, fs, &detail), DEBROS_ENOTFOUND);
 }
 
+static int open_too_many(struct dbr_fs *from, struct dbr_file **out, const char *path,
+                         unsigned flags)
+{
+    (void)from;
+    (void)out;
+    (void)path;
+    (void)flags;
+    return DEBROS_ELIMIT;
+}
+
+static void too_many_open_files_are_no_damage(void **state)
+{
+    (void)state;
+    static const struct dbr_fs_ops ops = {.open = open_too_many};
+    struct dbr_fs short_fs = {.ops = &ops, .root = "short"};
+    struct dbr_cluster_file out;
+    debros_detail detail;
+    assert_int_equal(dbr_cluster_file_read(&out, &short_fs, &detail), DEBROS_ELIMIT);
+    assert_non_null(strstr(detail.text, "too many open files"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_written_is_read),
         cmocka_unit_test(damage_is_named),
         cmocka_unit_test(a_missing_file_is_not_found),
+        cmocka_unit_test(too_many_open_files_are_no_damage),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

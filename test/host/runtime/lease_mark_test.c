@@ -8,15 +8,17 @@
 
 static dbr_time removed_at;
 
-static bool exists(struct dbr_fs *fs, const char *path)
+/* An error does not say that the mark is missing. */
+static int find(struct dbr_fs *fs, const char *path)
 {
     (void)fs;
-    return strcmp(path, DBR_LEASE_MARK_FILE) == 0;
+    return strcmp(path, DBR_LEASE_MARK_FILE) == 0 ? DEBROS_EIO : DEBROS_ENOTFOUND;
 }
 
 static int remove_file(struct dbr_fs *fs, const char *path)
 {
-    assert_true(exists(fs, path));
+    (void)fs;
+    assert_string_equal(path, DBR_LEASE_MARK_FILE);
     removed_at = dbr_clock_boot_ms();
     return 0;
 }
@@ -24,7 +26,7 @@ static int remove_file(struct dbr_fs *fs, const char *path)
 static void the_mark_stays_until_the_promises_have_ended(void **state)
 {
     (void)state;
-    static const struct dbr_fs_ops ops = {.exists = exists, .remove = remove_file};
+    static const struct dbr_fs_ops ops = {.find = find, .remove = remove_file};
     dbr_time began_at = dbr_clock_boot_ms();
     dbr_lease_mark_outlast(&(struct dbr_fs){.ops = &ops});
     assert_true(removed_at >= began_at + DBR_READ_LEASE_MAX_MS);

@@ -99,7 +99,7 @@ static int recover(uint64_t ops)
 
 static bool is_marked(void)
 {
-    return f.config.fs->ops->exists(f.config.fs, "log/recovering");
+    return dbr_fs_is_there(f.config.fs, "log/recovering");
 }
 
 static void must_recover(void)
@@ -204,7 +204,7 @@ static void assert_entries_are_kept(void)
     must_recover();
     assert_int_equal(dbr_log_state(f.log)->term, 2);
     assert_true(dbr_leap_is_made(dbr_log_state(f.log)->snapshot_index));
-    assert_true(f.config.fs->ops->exists(f.config.fs, "db/default.missed"));
+    assert_true(dbr_fs_is_there(f.config.fs, "db/default.missed"));
     assert_int_not_equal(fixture_query(&f, "default", COUNT)->status, 0);
 }
 

@@ -34,7 +34,7 @@ static int run(enum dbr_replica_job_type type)
 
 static bool has(const char *path)
 {
-    return sim_disk_fs(disk)->ops->exists(sim_disk_fs(disk), path);
+    return dbr_fs_is_there(sim_disk_fs(disk), path);
 }
 
 /* What the next start finds. */

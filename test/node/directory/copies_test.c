@@ -26,7 +26,7 @@ static uint64_t group_of(const char *ns)
 static bool has_file(int node, const char *path)
 {
     struct dbr_fs *fs = sim_disk_fs(f.world.nodes[node].disk);
-    return fs->ops->exists(fs, path);
+    return dbr_fs_is_there(fs, path);
 }
 
 static void a_group_opens_with_all_voters_and_has_its_own_log(void **state)

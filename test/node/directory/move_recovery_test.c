@@ -198,7 +198,7 @@ static bool has_db(const char *name)
     struct dbr_fs *fs = sim_disk_fs(w->nodes[2].disk);
     folder_of(folder, 2, 1);
     dbr_path_format(path, "%s/db/%s.db", folder, name);
-    return fs->ops->exists(fs, path);
+    return dbr_fs_is_there(fs, path);
 }
 
 /* The source may have to list them again. The same holds for `ns undrop`. */

@@ -29,7 +29,7 @@ static void path_of(char out[DBR_PATH_MAX], int node)
 static bool has_path(int node, const char *path)
 {
     struct dbr_fs *fs = sim_disk_fs(f.world.nodes[node].disk);
-    return fs->ops->exists(fs, path);
+    return dbr_fs_is_there(fs, path);
 }
 
 static int remove_member(int by, int node)

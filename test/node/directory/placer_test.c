@@ -70,7 +70,7 @@ static bool has_replica(int node)
 static bool has_path(int node, const char *path)
 {
     struct dbr_fs *fs = sim_disk_fs(f.world.nodes[node].disk);
-    return fs->ops->exists(fs, path);
+    return dbr_fs_is_there(fs, path);
 }
 
 static void path_of(char out[DBR_PATH_MAX], int node)

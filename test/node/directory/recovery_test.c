@@ -66,8 +66,8 @@ static void recover(int node, uint32_t group, bool may_lose_groups)
 static bool has_request(int node)
 {
     struct dbr_fs *fs = sim_disk_fs(w->nodes[node].disk);
-    return fs->ops->exists(fs, "groups/1.recover.anyway") ||
-           fs->ops->exists(fs, "groups/1.empty.anyway");
+    return dbr_fs_is_there(fs, "groups/1.recover.anyway") ||
+           dbr_fs_is_there(fs, "groups/1.empty.anyway");
 }
 
 /* ---- One group is lost ------------------------------------------------------------- */

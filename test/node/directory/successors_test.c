@@ -44,7 +44,7 @@ static void turn_on(int from, int to)
 static bool has_mark(int node, const char *path)
 {
     struct dbr_fs *fs = sim_disk_fs(w->nodes[node].disk);
-    return fs->ops->exists(fs, path);
+    return dbr_fs_is_there(fs, path);
 }
 
 /* ---- Recovery requests ------------------------------------------------------------- */

@@ -30,7 +30,7 @@ static struct dbr_core *core_of(int node)
 static bool has_path(int node, const char *path)
 {
     struct dbr_fs *fs = sim_disk_fs(f.world.nodes[node].disk);
-    return fs->ops->exists(fs, path);
+    return dbr_fs_is_there(fs, path);
 }
 
 static void restart(int node)

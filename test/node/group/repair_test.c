@@ -549,7 +549,7 @@ static void a_wrong_leader_destroys_no_right_copy(void **state)
 static bool has_set_aside(int node)
 {
     struct dbr_fs *fs = sim_disk_fs(f.world.nodes[node].disk);
-    return fs->ops->exists(fs, "differed/a.db.erased");
+    return dbr_fs_is_there(fs, "differed/a.db.erased");
 }
 
 static void an_erased_file_needs_no_good_copy(void **state)

@@ -122,6 +122,21 @@ class PermissionDenied(FolderCase):
         os.chmod(path, 0o700 if self.user else 0)
         return lambda: (os.chown(path, was.st_uid, was.st_gid), os.chmod(path, was.st_mode))
 
+    def test_a_backup_replaces_no_key_that_it_cannot_read(self):
+        self.addCleanup(self.node(self.dir).stop)
+        file = os.path.join(self.dir, "other.key")
+        self.addCleanup(os.remove, file)
+        for size, code in (None, 6), (0, 0), (4096, 0):  # no key has these two sizes
+            if size is None:
+                self.assertEqual(run("identity", "new", file).returncode, 0)
+            else:
+                os.chmod(file, 0o600)
+                os.truncate(file, size)
+            self.refuse(file)
+            done = run("backup", "--node", self.dir, file, "--replace", inside=self.user)
+            self.assertEqual(done.returncode, code, done.stderr)
+            self.assertEqual("may be a key" in done.stderr, code != 0)
+
     def denied(self, said, path):
         self.assertIn("permission denied: '" + path + "'", said)
         self.assertIn("belongs to ", said)

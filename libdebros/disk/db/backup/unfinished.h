@@ -20,7 +20,8 @@
 #define DBR_UNFINISHED_STREAMS_QUERY                                                     \
     "SELECT count(*) FROM temp.pragma_table_info('debros_streams')"
 
-/* The caller has locked the file. EIO: SQLite cannot read it. */
+/* The caller has locked the file. EINVAL: SQLite will never take it as a database. EIO:
+ * it cannot be read now, so nothing is known. */
 int dbr_unfinished_check(bool *is_unfinished, bool *is_empty, const char *path,
                          debros_detail *detail);
 

@@ -116,12 +116,16 @@ static int look_at_files(struct dbr_snapshot_store *store)
     char path[DBR_PATH_MAX];
     for (; receive->at < d->n_files; receive->at++) {
         file_path(receive, receive->at, path);
-        if (!fs->ops->exists(fs, path)) {
-            return 0;
+        bool exists = false;
+        bool has_next = false;
+        int err = dbr_fs_look(&exists, fs, path, NULL);
+        if (err != 0 || !exists) {
+            return err;
         }
         file_path(receive, receive->at + 1, path);
-        bool is_last = receive->at + 1 == d->n_files || !fs->ops->exists(fs, path);
-        int err = look_at_file(store, receive->at, is_last, &receive->inside);
+        err = receive->at + 1 < d->n_files ? dbr_fs_look(&has_next, fs, path, NULL) : 0;
+        err = err == 0 ? look_at_file(store, receive->at, !has_next, &receive->inside)
+                       : err;
         if (err != 0) {
             return err;
         }

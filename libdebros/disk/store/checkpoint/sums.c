@@ -94,7 +94,7 @@ void dbr_sums_write(struct dbr_fs *fs, const struct dbr_buf *content)
 static bool read_stamped(struct dbr_reader *items, struct dbr_buf *file,
                          struct dbr_fs *fs)
 {
-    return fs->ops->exists(fs, DBR_SUMS_STAMPED_PATH) &&
+    return !dbr_fs_is_missing(fs, DBR_SUMS_STAMPED_PATH) &&
            dbr_fs_read_file(fs, DBR_SUMS_STAMPED_PATH, file, DBR_SUMS_MAX) == 0 &&
            dbr_sums_decode(items, dbr_bytes(file->data, file->len));
 }
@@ -245,9 +245,7 @@ void dbr_sums_load(struct dbr_store *store)
 {
     const struct dbr_log_state *log = dbr_log_state(store->log);
     if (!load_file(store)) {
-        if (store->fs->ops->exists(store->fs, DBR_SUMS_STAMPED_PATH)) {
-            (void)store->fs->ops->remove(store->fs, DBR_SUMS_STAMPED_PATH);
-        }
+        (void)dbr_fs_remove_if_there(store->fs, DBR_SUMS_STAMPED_PATH);
         dbr_sums_save(store);
     }
     load_stamped(store);

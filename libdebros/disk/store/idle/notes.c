@@ -121,8 +121,8 @@ static bool has_only_database(struct dbr_fs *fs, const char *database)
     char staged[DBR_PATH_MAX];
     dbr_path_format(wal, "%s-wal", database);
     dbr_vfs_staged_path(staged, database);
-    return !fs->ops->exists(fs, wal) && !fs->ops->exists(fs, staged) &&
-           !dbr_stage_record_is_lost(fs, database);
+    return dbr_fs_is_missing(fs, wal) && dbr_fs_is_missing(fs, staged) &&
+           dbr_stage_record_find_lost(fs, database) == DEBROS_ENOTFOUND;
 }
 
 static bool fits(struct dbr_checks *checks, const struct dbr_idle_state *state)
@@ -158,7 +158,7 @@ void dbr_idle_notes_load(struct dbr_store *store)
     struct dbr_buf file = {0};
     struct dbr_reader notes;
     struct dbr_idle_note note;
-    bool is_read = store->fs->ops->exists(store->fs, DBR_IDLE_NOTES_PATH) &&
+    bool is_read = dbr_fs_is_there(store->fs, DBR_IDLE_NOTES_PATH) &&
                    dbr_fs_read_file(store->fs, DBR_IDLE_NOTES_PATH, &file, FILE_MAX) == 0;
     dbr_reader_init(&notes, dbr_bytes(file.data, is_read ? file.len : 0));
     while (dbr_reader_left(&notes) >= DBR_IDLE_NOTE_SIZE) {

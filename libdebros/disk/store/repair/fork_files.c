@@ -58,7 +58,7 @@ bool dbr_fork_exists(struct dbr_store *store)
 {
     struct dbr_fs *fs = store->fs;
     bool is_found = false;
-    if (fs->ops->exists(fs, DBR_FORKED_FOLDER)) {
+    if (dbr_fs_is_there(fs, DBR_FORKED_FOLDER)) {
         is_found =
             fs->ops->list(fs, DBR_FORKED_FOLDER, note_file, &is_found) != 0 || is_found;
     }

@@ -42,13 +42,17 @@ static int read_inventory(struct inventory *inv, struct dbr_store *store,
                           debros_detail *detail)
 {
     *inv = (struct inventory){0};
-    if (dbr_snapshot_install_has_begun(store->snapshots)) {
-        return dbr_snapshot_install_read(store->snapshots, &inv->snapshot, detail);
+    bool has_begun = false;
+    int err = dbr_snapshot_install_has_begun(&has_begun, store->snapshots, detail);
+    if (err != 0 || has_begun) {
+        return err != 0
+                   ? err
+                   : dbr_snapshot_install_read(store->snapshots, &inv->snapshot, detail);
     }
     inv->status = dbr_checkpoint_read(&inv->checkpoint, &inv->content, store->fs);
     inv->names_all = inv->status == 0 && inv->checkpoint.n_left > 0;
     if (inv->status == DEBROS_ENOTFOUND && store->durable != 0) {
-        int err = dbr_checkpoint_from_sums(&inv->checkpoint, &inv->content, store);
+        err = dbr_checkpoint_from_sums(&inv->checkpoint, &inv->content, store);
         inv->status = err != 0 ? err : inv->status;
     }
     return inv->status == 0 || inv->status == DEBROS_ENOTFOUND ||
@@ -317,12 +321,13 @@ static int keep_if_foreign(struct dbr_store *store, const struct inventory *inv,
                            const char *name, debros_detail *detail)
 {
     int err = dbr_keep_foreign(store, name, detail);
-    return err == 0 && dbr_keep_is_copy(store->fs, name) &&
-                   !is_named(inv->checkpoint, name) &&
-                   !dbr_snapshot_install_is_in_place(store->snapshots, &inv->snapshot,
-                                                     name)
-               ? dbr_keep_copy(store, name, detail)
-               : err;
+    bool stays = true;
+    if (err == 0 && dbr_keep_is_copy(store->fs, name) &&
+        !is_named(inv->checkpoint, name)) {
+        err = dbr_snapshot_install_is_in_place(&stays, store->snapshots, &inv->snapshot,
+                                               name, detail);
+    }
+    return err == 0 && !stays ? dbr_keep_copy(store, name, detail) : err;
 }
 
 int dbr_inventory_keep_foreign(struct dbr_store *store, debros_detail *detail)
@@ -493,7 +498,8 @@ static int find_change(void *data, uint64_t index, const struct dbr_sql_entry *e
     const struct dbr_namespace *ns = dbr_namespace_find(store, entry->pages->ns);
     uint64_t known = ns != NULL ? dbr_fault_committed(ns).index : 0;
     return known != 0 && known < entry->pages->number &&
-                   !dbr_stage_record_is_lost(store->fs, ns->checks.checksums.database)
+                   dbr_stage_record_find_lost(store->fs, ns->checks.checksums.database) ==
+                       DEBROS_ENOTFOUND
                ? DEBROS_EPROTO
                : DEBROS_EEXISTS;
 }

@@ -190,10 +190,11 @@ int dbr_missed_tidy(struct dbr_store *store, debros_detail *detail)
     for (struct dbr_namespace *ns = store->namespaces;
          ns != NULL && !store->has_no_missed; ns = ns->hh.next) {
         path_of(path, ns);
-        if (!fs->ops->exists(fs, path)) {
+        int found = dbr_fs_find(fs, path);
+        if (found == DEBROS_ENOTFOUND) {
             continue;
         }
-        if (ns->differs || ns->hold != NULL) {
+        if (found != 0 || ns->differs || ns->hold != NULL) {
             is_left = true;
             continue;
         }

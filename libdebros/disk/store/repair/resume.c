@@ -151,8 +151,9 @@ void dbr_resume_all(struct dbr_store *store, struct dbr_apply_job *job)
 static bool is_replaced(struct dbr_fs *fs, const struct dbr_namespace *ns)
 {
     const struct dbr_wal *wal = &dbr_pages_of(ns->db)->wal;
-    return !fs->ops->is_at(fs, wal->database->file, wal->database->path) ||
-           !fs->ops->is_at(fs, wal->file->file, wal->file->path);
+    return fs->ops->find_file(fs, wal->database->file, wal->database->path) ==
+               DEBROS_ENOTFOUND ||
+           fs->ops->find_file(fs, wal->file->file, wal->file->path) == DEBROS_ENOTFOUND;
 }
 
 static void look_for_loss(struct dbr_store *store, struct dbr_namespace *ns)

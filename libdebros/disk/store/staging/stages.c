@@ -35,7 +35,8 @@ int dbr_stages_recover_one(struct dbr_store *store, struct dbr_namespace *ns,
     struct dbr_pages *pages = dbr_pages_of(ns->db);
     struct dbr_stage *stage = NULL;
     int err = dbr_stage_recover(&stage, pages, ns->applied, DBR_STORE_BLANK_PAGES);
-    if (dbr_stage_record_is_lost(store->fs, pages->wal.database->path)) {
+    int found = dbr_stage_record_find_lost(store->fs, pages->wal.database->path);
+    if (found == 0) {
         ns->lost = DBR_LOST_PAGES;
     }
     if (stage != NULL) {
@@ -46,6 +47,7 @@ int dbr_stages_recover_one(struct dbr_store *store, struct dbr_namespace *ns,
     if (stage != NULL && err != 0) {
         dbr_stage_close(stage, pages);
     }
+    err = err == 0 && found != DEBROS_ENOTFOUND ? found : err;
     (void)dbr_vfs_error(store->vfs, true);
     dbr_checks_set_met(NULL);
     return explain(store, ns, err, detail);

@@ -53,7 +53,12 @@ static int open_folder(const struct dbr_talk *t, struct dbr_fs **fs, const char 
                               "shop.db");
     }
     dbr_path_parent(folder, path);
-    if (dbr_user_file_find(folder) != 0) { /* otherwise opening would create it */
+    int number = dbr_user_file_find(folder);
+    if (dbr_user_file_error_may_pass(number)) {
+        return dbr_detail_set(t->detail, DEBROS_EIO, "%s: cannot be looked up: %s",
+                              folder, strerror(number));
+    }
+    if (number != 0) { /* otherwise opening would create it */
         return dbr_detail_set(t->detail, DEBROS_ENOTFOUND, "the folder %s does not exist",
                               folder);
     }
@@ -67,7 +72,7 @@ static int open_target(const struct dbr_talk *t, struct dbr_atomic_file *to)
     if (err != 0) {
         return err;
     }
-    if (!t->backup->replace && to->fs->ops->exists(to->fs, name)) {
+    if (!t->backup->replace && dbr_fs_is_there(to->fs, name)) {
         return file_failed(t, to, DEBROS_EEXISTS);
     }
     if (dbr_user_file_is_pipe(t->backup->path)) {
@@ -77,15 +82,14 @@ static int open_target(const struct dbr_talk *t, struct dbr_atomic_file *to)
     }
     err = dbr_node_file_refuse(t->backup->path, t->detail);
     err = err == 0 ? dbr_journal_refuse(t->backup->path, t->detail) : err;
+    if (err == 0 && !dbr_fs_is_missing(to->fs, name)) {
+        char peer_id[64];
+        debros_detail why = {{0}};
+        err = debros_identity_read(t->backup->path, peer_id, &why);
+        err = dbr_node_file_refuse_key(t->backup->path, err, &why, t->detail);
+    }
     if (err != 0) {
         return err;
-    }
-    char peer_id[64];
-    if (to->fs->ops->exists(to->fs, name) &&
-        debros_identity_read(t->backup->path, peer_id, NULL) == 0) {
-        return dbr_detail_set(t->detail, DEBROS_EEXISTS,
-                              "%s is a key, which is never replaced: use another name",
-                              name);
     }
     err = dbr_atomic_file_open(to, to->fs, name);
     return err == 0 ? 0 : file_failed(t, to, err);
@@ -355,10 +359,16 @@ static int keep_better_file(void *data)
     bool is_empty = false;
     debros_detail why;
     path_of(path, r->to);
-    if (dbr_unfinished_check(&is_unfinished, &is_empty, path, &why) != 0 ||
-        !is_unfinished ||
-        dbr_unfinished_check(&is_unfinished, &is_empty, r->t->backup->path, &why) != 0 ||
-        is_unfinished || is_empty) {
+    int err = dbr_unfinished_check(&is_unfinished, &is_empty, path, &why);
+    if (err != 0 && err != DEBROS_EINVAL) {
+        return dbr_detail_set(r->t->detail, err, "%s", why.text);
+    }
+    if (err != 0 || !is_unfinished) {
+        return 0;
+    }
+    /* An older file that cannot be read may be good. */
+    err = dbr_unfinished_check(&is_unfinished, &is_empty, r->t->backup->path, &why);
+    if (err == DEBROS_EINVAL || (err == 0 && (is_unfinished || is_empty))) {
         return 0;
     }
     return dbr_detail_set(r->t->detail, DEBROS_ESTATE,
@@ -399,7 +409,7 @@ int debros_backup_make(debros_node *node, debros_backup *backup, debros_detail *
     }
     int err = open_target(&t, &to);
     err = err == 0 ? fill(&t, &to) : err;
-    if (err == 0 && backup->replace && to.fs->ops->exists(to.fs, to.name)) {
+    if (err == 0 && backup->replace && !dbr_fs_is_missing(to.fs, to.name)) {
         err = dbr_thread_call(keep_better_file, &(struct replacement){&t, &to}, detail);
     }
     if (err == 0) {

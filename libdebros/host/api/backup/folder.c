@@ -148,7 +148,7 @@ int dbr_backup_folder_commit(int *save_err, const struct dbr_backup_folder *fold
     for (uint32_t i = 0; err == DEBROS_EEXISTS && i < NAME_TRIES; i++) {
         uint64_t name_s = record->at.wall_ms / 1000 + i;
         dbr_backup_folder_name(file->name, ns, name_s);
-        if (!folder->fs->ops->exists(folder->fs, file->name)) {
+        if (!dbr_fs_is_there(folder->fs, file->name)) {
             name_last(record, name_s);
             *save_err = dbr_backup_folder_save(folder, ns, record);
             err = dbr_atomic_file_commit(file, false);

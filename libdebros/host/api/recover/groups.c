@@ -44,19 +44,22 @@ void dbr_recover_describe_log(debros_recovery *out, const struct dbr_log_state *
 }
 
 /* A mark can be left without its folder. */
-static bool has_folder(struct dbr_fs *fs, const struct dbr_replica_info *info)
+static int has_folder(bool *out, struct dbr_fs *fs, const struct dbr_replica_info *info,
+                      debros_detail *detail)
 {
     char path[DBR_PATH_MAX];
     dbr_replica_folder_path(path, info->group, info->number);
-    return dbr_replica_folder_is_whole(fs, path);
+    return dbr_replica_folder_is_whole(out, fs, path, detail);
 }
 
 int dbr_recover_open_replica(struct dbr_replica_storage *out,
                              const struct dbr_store_config *config,
                              const struct dbr_replica_info *info, debros_detail *detail)
 {
-    if (!has_folder(config->fs, info)) {
-        return 0;
+    bool is_whole = false;
+    int err = has_folder(&is_whole, config->fs, info, detail);
+    if (err != 0 || !is_whole) {
+        return err;
     }
     struct dbr_replica_job *job =
         dbr_replica_job_create(DBR_REPLICA_OPEN, info->group, info->number);
@@ -64,7 +67,7 @@ int dbr_recover_open_replica(struct dbr_replica_storage *out,
         return dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory");
     }
     dbr_replica_storage_run(out, job, config);
-    int err = job->status;
+    err = job->status;
     if (err != 0) {
         (void)dbr_detail_set(detail, err, "%s", job->detail.text);
     }
@@ -165,7 +168,9 @@ int dbr_recovered_groups_write_requests(const struct dbr_recovered_groups *group
 static bool may_found(struct dbr_fs *fs, const struct dbr_replica_info *info,
                       uint64_t group)
 {
-    return info->group <= group && has_folder(fs, info);
+    bool is_whole = false;
+    return info->group <= group &&
+           (has_folder(&is_whole, fs, info, NULL) != 0 || is_whole);
 }
 
 static int add_requests_for_named(struct dbr_recovered_groups *groups,

@@ -278,7 +278,7 @@ static int recover_with_keys(struct dbr_fs *fs, const struct dbr_config *config,
     c.guard = dbr_recover_guard;
     (void)snprintf(path, sizeof(path), "%s/operator.key", config->c.data_dir);
     /* Without cluster.json, the error names that file. */
-    int err = fs->ops->exists(fs, DBR_CLUSTER_FILE)
+    int err = !dbr_fs_is_missing(fs, DBR_CLUSTER_FILE)
                   ? dbr_identity_load(&identity, config->identity_path, detail)
                   : 0;
     if (err == 0) {

@@ -121,8 +121,9 @@ static int read_made(struct dbr_fs *fs, const char *path, uint64_t *out)
 {
     struct dbr_buf line = {0};
     *out = 0;
-    int err = fs->ops->exists(fs, path) ? dbr_fs_read_file(fs, path, &line, DBR_PATH_MAX)
-                                        : DEBROS_ENOTFOUND;
+    int err = !dbr_fs_is_missing(fs, path)
+                  ? dbr_fs_read_file(fs, path, &line, DBR_PATH_MAX)
+                  : DEBROS_ENOTFOUND;
     if (err == 0) {
         *out = dbr_replica_line_parse(dbr_bytes(line.data, line.len));
         err = *out != 0 ? 0 : DEBROS_EIO;
@@ -203,13 +204,13 @@ static int read_time(struct dbr_recovery_request *request, struct dbr_fs *fs)
     char path[DBR_PATH_MAX];
     struct dbr_buf line = {0};
     dbr_recovery_request_path(path, request);
-    int err = dbr_fs_read_file(fs, path, &line, DBR_PATH_MAX);
+    int err = dbr_fs_read_start(fs, path, &line, DBR_PATH_MAX);
     uint64_t ms = dbr_replica_line_parse(dbr_bytes(line.data, line.len));
-    if (err != 0 || line.len > 0) {
+    if (err == 0 && line.len > 0) {
         request->wall_ms = ms != 0 && ms <= INT64_MAX ? (int64_t)ms : 1;
     }
     dbr_buf_finish(&line);
-    return err == DEBROS_ELIMIT ? 0 : err;
+    return err;
 }
 
 int dbr_recovery_request_set(struct dbr_fs *fs,
@@ -229,8 +230,9 @@ int dbr_recovery_request_set(struct dbr_fs *fs,
 int dbr_recovery_requests_clear(struct dbr_fs *fs, uint32_t group)
 {
     struct dbr_replica_folders all = {0};
-    int err =
-        fs->ops->exists(fs, DBR_GROUPS_FOLDER) ? find_recovery_requests(&all, fs) : 0;
+    bool exists = false;
+    int err = dbr_fs_look(&exists, fs, DBR_GROUPS_FOLDER, NULL);
+    err = err == 0 && exists ? find_recovery_requests(&all, fs) : err;
     for (size_t i = 0; err == 0 && i < all.n_recovery_requests; i++) {
         char path[DBR_PATH_MAX];
         dbr_recovery_request_path(path, &all.recovery_requests[i]);
@@ -358,7 +360,9 @@ int dbr_replica_folders_find(struct dbr_replica_folders *out, struct dbr_fs *fs,
                   : 0;
     if (err == 0) {
         dbr_folder_note_disk(fs, DBR_GROUPS_FOLDER);
-        err = fs->ops->exists(fs, DBR_GROUPS_FOLDER) ? find(out, fs, detail) : 0;
+        bool exists = false;
+        err = dbr_fs_look(&exists, fs, DBR_GROUPS_FOLDER, detail);
+        err = err == 0 && exists ? find(out, fs, detail) : err;
     }
     out->made = copy > out->made ? copy : out->made;
     if (err != 0) {
@@ -376,8 +380,10 @@ void dbr_replica_folders_finish(struct dbr_replica_folders *folders)
 
 int dbr_replica_folders_check_none(struct dbr_fs *fs, debros_detail *detail)
 {
-    if (!fs->ops->exists(fs, DBR_GROUPS_FOLDER)) {
-        return 0;
+    bool exists = false;
+    int err = dbr_fs_look(&exists, fs, DBR_GROUPS_FOLDER, detail);
+    if (err != 0 || !exists) {
+        return err;
     }
     return dbr_detail_set(detail, DEBROS_EEXISTS,
                           "%s/" DBR_GROUPS_FOLDER " has the replicas of an earlier "
@@ -389,11 +395,16 @@ int dbr_replica_folders_check_none(struct dbr_fs *fs, debros_detail *detail)
 
 /* ---- One folder ------------------------------------------------------------------ */
 
-bool dbr_replica_folder_is_whole(struct dbr_fs *fs, const char *path)
+int dbr_replica_folder_is_whole(bool *out, struct dbr_fs *fs, const char *path,
+                                debros_detail *detail)
 {
     char mark[DBR_PATH_MAX];
+    bool is_partial = false;
     dbr_path_format(mark, "%s" PARTIAL, path);
-    return fs->ops->exists(fs, path) && !fs->ops->exists(fs, mark);
+    int err = dbr_fs_look(out, fs, path, detail);
+    err = err == 0 && *out ? dbr_fs_look(&is_partial, fs, mark, detail) : err;
+    *out = *out && !is_partial;
+    return err;
 }
 
 int dbr_replica_folder_begin(struct dbr_fs *fs, const char *path)
@@ -440,8 +451,10 @@ static int keep_damaged(struct dbr_fs *fs, const char *path)
 {
     char name[DBR_PATH_MAX];
     dbr_path_format(name, "%s" PARTIAL, path);
-    if (fs->ops->exists(fs, name)) {
-        return 0;
+    bool is_partial = false;
+    int err = dbr_fs_look(&is_partial, fs, name, NULL);
+    if (err != 0 || is_partial) {
+        return err;
     }
     dbr_path_format(name, "%s" DBR_REPLICA_DAMAGED, strrchr(path, '/') + 1);
     return dbr_fs_set_aside(fs, path, DBR_GROUPS_FOLDER, name);

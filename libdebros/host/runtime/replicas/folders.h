@@ -61,7 +61,8 @@ void dbr_replica_folder_path(char out[DBR_PATH_MAX], uint32_t group, uint64_t nu
 /* The next functions take this path. Each is durable when it returns, and may be repeated
  * after an error. */
 
-bool dbr_replica_folder_is_whole(struct dbr_fs *fs, const char *path);
+int dbr_replica_folder_is_whole(bool *out, struct dbr_fs *fs, const char *path,
+                                debros_detail *detail);
 /* Makes an empty folder that is marked as partial. */
 int dbr_replica_folder_begin(struct dbr_fs *fs, const char *path);
 /* Removes this mark, and raises `made`. */

@@ -166,8 +166,10 @@ int dbr_log_leap_mark(struct dbr_fs *fs, bool is_under_way, debros_detail *detai
 
 int dbr_log_leap_check(struct dbr_fs *fs, debros_detail *detail)
 {
-    if (!fs->ops->exists(fs, DBR_RECOVERY_MARK)) {
-        return 0;
+    bool exists = false;
+    int err = dbr_fs_look(&exists, fs, DBR_RECOVERY_MARK, detail);
+    if (err != 0 || !exists) {
+        return err;
     }
     return dbr_detail_set(
         detail, DEBROS_ESTATE,

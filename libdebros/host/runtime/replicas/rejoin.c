@@ -53,8 +53,11 @@ static int move_aside(struct dbr_fs *fs, const char *folder)
         char to[DBR_PATH_MAX];
         dbr_path_format(to, "%s/%s", folder, names[i]);
         /* A join that has failed has made the folders again, and has left them empty. */
-        bool is_left = i >= 2 && fs->ops->exists(fs, to);
-        if (!is_left && fs->ops->exists(fs, names[i])) {
+        bool is_left = false;
+        bool exists = false;
+        err = i >= 2 ? dbr_fs_look(&is_left, fs, to, NULL) : 0;
+        err = err != 0 ? err : dbr_fs_look(&exists, fs, names[i], NULL);
+        if (err == 0 && !is_left && exists) {
             err = fs->ops->rename(fs, names[i], to);
         }
         err = err != 0 ? err : fs->ops->sync_dir(fs, folder);
@@ -69,8 +72,11 @@ int dbr_rejoin_prepare(struct dbr_fs *fs, const char *invite, debros_detail *det
     char folder[DBR_PATH_MAX];
     struct dbr_cluster_file before;
     int err = dbr_folder_lock(fs, detail);
-    bool has_begun =
-        !fs->ops->exists(fs, DBR_CLUSTER_FILE) && fs->ops->exists(fs, DBR_REJOIN_FILE);
+    bool is_member = false;
+    bool has_begun = false;
+    err = err != 0 ? err : dbr_fs_look(&is_member, fs, DBR_CLUSTER_FILE, detail);
+    err = err != 0 || is_member ? err
+                                : dbr_fs_look(&has_begun, fs, DBR_REJOIN_FILE, detail);
     const char *name = has_begun ? DBR_REJOIN_FILE : DBR_CLUSTER_FILE;
     err = err != 0 ? err : dbr_cluster_file_read_from(&before, fs, name, detail);
     if (err == 0 && invite != NULL) {
@@ -98,8 +104,10 @@ int dbr_rejoin_check(struct dbr_fs *fs, const struct dbr_log_state *log,
                      const char *invite, debros_detail *detail)
 {
     struct dbr_cluster_file before;
-    if (!fs->ops->exists(fs, DBR_REJOIN_FILE)) {
-        return dbr_replica_folders_check_none(fs, detail);
+    bool has_begun = false;
+    int err = dbr_fs_look(&has_begun, fs, DBR_REJOIN_FILE, detail);
+    if (err != 0 || !has_begun) {
+        return err != 0 ? err : dbr_replica_folders_check_none(fs, detail);
     }
     if (log->term != 0) {
         return dbr_detail_set(detail, DEBROS_EEXISTS,
@@ -107,13 +115,11 @@ int dbr_rejoin_check(struct dbr_fs *fs, const struct dbr_log_state *log,
                               "join --keep-groups`",
                               fs->root);
     }
-    int err = dbr_cluster_file_read_from(&before, fs, DBR_REJOIN_FILE, detail);
+    err = dbr_cluster_file_read_from(&before, fs, DBR_REJOIN_FILE, detail);
     return err != 0 ? err : check_invite(&before, invite, fs->root, detail);
 }
 
 void dbr_rejoin_end(struct dbr_fs *fs)
 {
-    if (fs->ops->exists(fs, DBR_REJOIN_FILE)) {
-        (void)fs->ops->remove(fs, DBR_REJOIN_FILE);
-    }
+    (void)dbr_fs_remove_if_there(fs, DBR_REJOIN_FILE);
 }

@@ -97,9 +97,8 @@ static int inherit(struct work *w)
         return failed != 0 ? failed : dbr_successor_log_write(w->job, &config);
     }
     dbr_replica_folder_path(from, successor->from_group, successor->from_number);
-    int err = w->data_dir->ops->exists(w->data_dir, from)
-                  ? dbr_subfolder_init(&folder, w->data_dir, from)
-                  : DEBROS_ENOTFOUND;
+    int err = dbr_fs_find(w->data_dir, from);
+    err = err != 0 ? err : dbr_subfolder_init(&folder, w->data_dir, from);
     config.fs = &folder.fs;
     err = err != 0 ? explain(w, err, "made") : dbr_successor_log_write(w->job, &config);
     dbr_subfolder_finish(&folder);
@@ -111,9 +110,12 @@ static int inherit(struct work *w)
 /* A whole folder is left from an attempt that has failed later. */
 static int create(struct work *w)
 {
-    int err = dbr_replica_folder_is_whole(w->data_dir, w->path) ? 0
-              : w->job->successor.group != 0                    ? inherit(w)
-                                                                : build(w);
+    bool is_whole = false;
+    int err = explain(
+        w, dbr_replica_folder_is_whole(&is_whole, w->data_dir, w->path, NULL), "made");
+    if (err == 0 && !is_whole) {
+        err = w->job->successor.group != 0 ? inherit(w) : build(w);
+    }
     if (err != 0) {
         return err;
     }
@@ -192,7 +194,7 @@ static int delete_folder(const struct work *w)
         dbr_keep_tell_ended(w->data_dir, w->path, w->config.logger);
     }
     dbr_path_format(kept, "%s" DBR_REPLICA_DAMAGED, w->path);
-    if (err == 0 && w->data_dir->ops->exists(w->data_dir, kept)) {
+    if (err == 0 && dbr_fs_is_there(w->data_dir, kept)) {
         dbr_log(w->config.logger, DEBROS_LOG_WARN, "store",
                 "the ended replica stays as %s/%s: its log/vote is damaged (check the "
                 "disk). Delete this folder, unless members have gone back to older "
