@@ -3,6 +3,7 @@
 
 #include "groups.h"
 #include "seeds.h"
+#include "tls/tls.h"
 
 #define FOUND_MS 15000 /* the longest pause between two dials, and a connection */
 
@@ -25,7 +26,7 @@ static void begin(uint64_t seed, int members)
     const struct sim_config config = {.seed = seed,
                                       .n_nodes = members,
                                       .n_late = members - 1,
-                                      .quic = seed % 5 == 0,
+                                      .quic = seed % 5 == 0 && dbr_tls_has_quic(),
                                       .verbose = getenv("SIM_VERBOSE") != NULL};
     f = (struct fixture){.client = members};
     dbr_rng_seed(&dice, seed);
