@@ -6,6 +6,7 @@
 #define FIRST  "shop-19700101T000000Z.db"
 #define SECOND "shop-19700101T000001Z.db"
 
+static const struct dbr_retention_policy policy = {.node_interval_ms = 1000, .keep = 1};
 static struct dbr_backup_folder place;
 static struct dbr_retention record;
 static debros_detail why;
@@ -26,9 +27,8 @@ static int close_place(void **state)
     return tear_down(state);
 }
 
-static void make_at(uint64_t second)
+static int try_at(uint64_t second)
 {
-    const struct dbr_retention_policy policy = {.node_interval_ms = 1000, .keep = 1};
     const uint8_t page[4096] = {(uint8_t)(second + 1)};
     struct dbr_atomic_file file;
     int save_err = 0;
@@ -37,9 +37,13 @@ static void make_at(uint64_t second)
     assert_int_equal(dbr_atomic_file_open(&file, place.fs, FIRST), 0);
     assert_int_equal(place.fs->ops->write(place.fs, file.file, page, sizeof(page), 0), 0);
     assert_non_null(dbr_retention_add(&record, &policy, false));
-    assert_int_equal(dbr_backup_folder_commit(&save_err, &place, "shop", &record, &file),
-                     0);
-    assert_int_equal(save_err, 0);
+    int err = dbr_backup_folder_commit(&save_err, &place, "shop", &record, &file);
+    return err != 0 ? err : save_err;
+}
+
+static void make_at(uint64_t second)
+{
+    assert_int_equal(try_at(second), 0);
 }
 
 static void put_other(const char *name)
@@ -141,6 +145,23 @@ static void a_failed_deletion_is_told_and_repeated(void **state)
     assert_true(!exists(FIRST) && exists(SECOND));
 }
 
+static void a_file_whose_name_was_not_flushed_is_made_again_and_goes(void **state)
+{
+    (void)state;
+    const struct dbr_fs_ops *real = place.fs->ops;
+    struct dbr_fs_ops broken = *real;
+    broken.sync_dir = refuses;
+    place.fs->ops = &broken;
+    int err = try_at(0);
+    place.fs->ops = real;
+    assert_int_equal(err, DEBROS_EIO);
+    assert_true(exists(FIRST));
+    assert_int_equal(dbr_retention_wait_ms(&record, &policy), 0);
+    make_at(1);
+    assert_int_equal(thin_out(), 0);
+    assert_true(!exists(FIRST) && exists(SECOND));
+}
+
 #define IN_PLACE(test) cmocka_unit_test_setup_teardown(test, open_place, close_place)
 
 int main(void)
@@ -151,6 +172,7 @@ int main(void)
         IN_PLACE(a_changed_file_is_no_later_copy),
         IN_PLACE(a_name_that_comes_again_is_not_deleted_as_the_old_file),
         IN_PLACE(a_failed_deletion_is_told_and_repeated),
+        IN_PLACE(a_file_whose_name_was_not_flushed_is_made_again_and_goes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -154,7 +154,10 @@ int dbr_backup_folder_commit(int *save_err, const struct dbr_backup_folder *fold
             err = dbr_atomic_file_commit(file, false);
         }
     }
-    if (err != 0) {
+    if (err != 0 && file->file == NULL) {
+        /* It has its name, but a power failure may take that. So another one is due. */
+        record->files[record->n_files - 1].max_age_ms = UINT64_MAX;
+    } else if (err != 0) {
         dbr_retention_forget(record, record->n_files - 1);
     }
     return err;

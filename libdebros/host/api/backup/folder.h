@@ -25,8 +25,8 @@ int dbr_backup_folder_load(struct dbr_retention *out,
 void dbr_backup_folder_check_last(const struct dbr_backup_folder *folder, const char *ns,
                                   struct dbr_retention *record);
 /* Commits `file`, which is the last one of the record. It takes the first second whose
- * name is free. After an error the record has forgotten it. An error in saving the record
- * must not cost the backup, so that is only in `*save_err`. */
+ * name is free. After an error the record has it only if it got its name. An error in
+ * saving the record must not cost the backup, so that is only in `*save_err`. */
 int dbr_backup_folder_commit(int *save_err, const struct dbr_backup_folder *folder,
                              const char *ns, struct dbr_retention *record,
                              struct dbr_atomic_file *file);
