@@ -114,7 +114,8 @@ static void look_after_founder(const struct turn *t)
     } else if (move->attempts >= DBR_NS_MOVE_ATTEMPTS) {
         cancel(t, move->status != 0 ? move->status : DEBROS_EQUORUM,
                move->status != 0 ? move->note
-                                 : "each member that began to copy the files was lost");
+                                 : "each member that began to copy the files was lost, "
+                                   "or could not write them: see its log");
     } else if (found(t)) {
         t->memory->absent_since = 0;
         t->step->type = DBR_MOVER_COMMIT;
