@@ -39,6 +39,7 @@ struct dbr_log_votes {
     struct dbr_file *file; /* NULL: not open */
     struct dbr_vote last;  /* its newest slot */
     uint8_t terms[DBR_LOG_TERMS_SIZE_MAX]; /* of `last` */
+    bool failed;                           /* it is why the log has failed */
 };
 
 /* Entries and the memory they borrow from, as found at open. */

@@ -186,7 +186,9 @@ static int report_failure(struct dbr_log *log, int err, debros_detail *detail)
     }
     log->failed = true;
     char path[DBR_PATH_MAX] = DBR_LOG_FOLDER;
-    if (log->n_segments > 0) {
+    if (log->votes.failed) {
+        dbr_path_format(path, DBR_LOG_FOLDER "/vote");
+    } else if (log->n_segments > 0) {
         dbr_log_path(path, log->segments[log->n_segments - 1].number);
     }
     return dbr_detail_set(detail, DEBROS_EIO,

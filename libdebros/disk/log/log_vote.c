@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/detail.h"
+#include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "internal.h"
 
@@ -35,6 +36,7 @@ int dbr_log_vote_write(struct dbr_log *log, const struct dbr_vote *vote)
     struct dbr_vote next = *vote;
     next.seq = log->votes.last.seq + 1;
     int err = write_slot(log, &next);
+    log->votes.failed = err != 0 && !dbr_is_exhaustion(err);
     if (err == 0) {
         set_last(&log->votes, &next);
     }

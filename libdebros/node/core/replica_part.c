@@ -1,6 +1,8 @@
 #include "core/replica_part.h"
 
 #include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
@@ -187,8 +189,14 @@ static void succeeded(struct dbr_core *core, struct dbr_replica *replica,
 static void failed(struct dbr_core *core, struct dbr_replica *replica,
                    const struct dbr_replica_job *job, dbr_time now)
 {
+    char folder[48] = ""; /* the store names its files without it */
+    if (strstr(job->detail.text, "groups/") == NULL) {
+        (void)snprintf(folder, sizeof(folder), "groups/%" PRIu32 "-%" PRIu64 ": ",
+                       job->group, job->number);
+    }
     if (job->seed.names != NULL) {
-        dbr_log(core->config.logger, DEBROS_LOG_ERROR, MODULE, "%s", job->detail.text);
+        dbr_log(core->config.logger, DEBROS_LOG_ERROR, MODULE, "%s%s", folder,
+                job->detail.text);
         replica->info.state = DBR_REPLICA_DELETING;
         return;
     }
@@ -198,11 +206,11 @@ static void failed(struct dbr_core *core, struct dbr_replica *replica,
                            " is affected: keep the rest of the folder",
                            job->detail.text, job->group, job->number);
     } else if (!dbr_is_exhaustion(job->status) && job->type != DBR_REPLICA_DELETE) {
-        dbr_core_fatal_for(core, job->status, debros_detail_reason(&job->detail), "%s",
-                           job->detail.text);
+        dbr_core_fatal_for(core, job->status, debros_detail_reason(&job->detail), "%s%s",
+                           folder, job->detail.text);
     } else if (replica->retry_at == 0) {
-        dbr_log(core->config.logger, DEBROS_LOG_ERROR, MODULE, "%s: the node tries again",
-                job->detail.text);
+        dbr_log(core->config.logger, DEBROS_LOG_ERROR, MODULE,
+                "%s%s: the node tries again", folder, job->detail.text);
     }
     replica->retry_at = dbr_time_add(now, DBR_REPLICA_RETRY_MS);
 }

@@ -56,6 +56,21 @@ static void each_change_is_in_a_slot_before_it_counts(void **state)
     sim_disk_destroy(disk);
 }
 
+static void a_failed_slot_is_named(void **state)
+{
+    (void)state;
+    struct sim_disk *disk = make();
+    struct dbr_log *log = NULL;
+    debros_detail detail = {{0}};
+    const struct dbr_log_op op = {.type = DBR_LOG_TERM, .value = 4};
+    assert_int_equal(try_open(disk, &log, NULL), 0);
+    sim_disk_fail_sync_after(disk, 1, DEBROS_EIO, false); /* the segment comes first */
+    assert_int_equal(dbr_log_write(log, &op, &detail), DEBROS_EIO);
+    assert_non_null(strstr(detail.text, "sim/log/vote: writing failed"));
+    dbr_log_close(log);
+    sim_disk_destroy(disk);
+}
+
 static void appends_alone_write_no_slot(void **state)
 {
     (void)state;
@@ -241,6 +256,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_change_is_in_a_slot_before_it_counts),
+        cmocka_unit_test(a_failed_slot_is_named),
         cmocka_unit_test(appends_alone_write_no_slot),
         cmocka_unit_test(one_damaged_place_loses_nothing),
         cmocka_unit_test(both_damaged_is_an_error_and_never_a_reset),

@@ -154,6 +154,20 @@ static void files_that_are_missing_never_start_an_empty_replica(void **state)
     sim_disk_destroy(disk);
 }
 
+static void a_failed_flush_does_not_blame_made(void **state)
+{
+    struct dbr_replica_folders folders;
+    debros_detail detail = {{0}};
+    (void)state;
+    disk = sim_disk_create(1);
+    assert_int_equal(run(DBR_REPLICA_CREATE), 0);
+    sim_disk_fail_after(disk, 0, DEBROS_EIO);
+    assert_int_equal(dbr_replica_folders_find(&folders, sim_disk_fs(disk), &detail),
+                     DEBROS_EIO);
+    assert_non_null(strstr(detail.text, "sim/groups cannot be flushed"));
+    sim_disk_destroy(disk);
+}
+
 static void a_number_stays_used_without_the_folder_groups(void **state)
 {
     struct dbr_replica_folders folders;
@@ -361,6 +375,7 @@ int main(void)
         cmocka_unit_test(a_replica_is_whole_or_can_be_created_again),
         cmocka_unit_test(a_replica_is_whole_or_never_runs_again),
         cmocka_unit_test(a_deleted_replica_stays_away_after_a_power_failure),
+        cmocka_unit_test(a_failed_flush_does_not_blame_made),
         cmocka_unit_test(a_number_stays_used_without_the_folder_groups),
         cmocka_unit_test(a_fork_outlives_its_replica),
         cmocka_unit_test(only_last_copies_outlive_their_replica),

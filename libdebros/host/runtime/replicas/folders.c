@@ -140,11 +140,10 @@ static uint64_t read_copy_of_made(struct dbr_fs *fs)
     return made;
 }
 
-/* The sync is also for a process that has ended before its own. */
+/* The caller has flushed groups/. */
 static int raise_made(struct dbr_fs *fs, uint64_t *made, uint64_t number)
 {
-    int err = fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
-    err = err != 0 ? err : read_made(fs, DBR_MADE_FILE, made);
+    int err = read_made(fs, DBR_MADE_FILE, made);
     if (err == 0 && *made < number) {
         *made = number;
         err = write_line(fs, DBR_MADE_FILE, number);
@@ -339,6 +338,13 @@ static int find(struct dbr_replica_folders *out, struct dbr_fs *fs, debros_detai
         if (out->items[i].state != DBR_REPLICA_DELETING) {
             highest = out->items[i].number;
         }
+    }
+    /* A process may have ended before its own flush. */
+    err = fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
+    if (err != 0) {
+        return dbr_detail_set(
+            detail, err, "%s/" DBR_GROUPS_FOLDER " cannot be flushed: %s: check the disk",
+            fs->root, debros_strerror(err));
     }
     err = raise_made(fs, &out->made, highest);
     if (err != 0) {
