@@ -122,7 +122,9 @@ int dbr_user_file_create(const char *path, const char *temporary, debros_bytes c
         number =
             errno == EEXIST ? EEXIST : dbr_posix_rename_new(AT_FDCWD, temporary, path);
     }
-    (void)unlink(temporary);
+    if (unlink(temporary) != 0 && errno != ENOENT) {
+        (void)unlink(temporary); /* nobody else removes this copy */
+    }
     (void)dbr_posix_sync_parent(AT_FDCWD, path);
     return number;
 }
