@@ -1,10 +1,12 @@
 #include "migrations/migration_folder.hpp"
 
 #include "errors.hpp"
+#include "files.hpp"
 #include "options.hpp"
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <filesystem>
 #include <iostream>
 #include <map>
@@ -70,11 +72,13 @@ bool is_folder(const std::string &path, std::error_code &error)
     std::error_code ignored;
     bool leads_nowhere = error == std::errc::no_such_file_or_directory ||
                          error == std::errc::not_a_directory ||
+                         error == std::errc::filename_too_long ||
                          error == std::errc::too_many_symbolic_link_levels ||
                          (error == std::errc::permission_denied &&
                           std::filesystem::is_symlink(path, ignored));
     if (error && !leads_nowhere) {
-        throw Failure(exit_failed, path + " cannot be read: " + error.message());
+        errno = error.value();
+        throw_errno("cannot read", path);
     }
     return is;
 }

@@ -204,14 +204,15 @@ int dbr_log_history(struct dbr_fs *fs, const char *folder, enum dbr_log_history 
     return err == DEBROS_ENOTFOUND ? 0 : err;
 }
 
-/* The log itself removes a segment only after it has begun a newer one. */
+/* The log itself removes a segment only after it has begun a newer one. A file that
+ * cannot be looked up stops the next start too. */
 bool dbr_log_is_deleted(const struct dbr_log *log)
 {
     char path[DBR_PATH_MAX];
     uint64_t newest = atomic_load(&log->newest);
     dbr_log_path(path, newest);
-    return dbr_fs_is_missing(log->fs, VOTE_PATH) ||
-           (newest != 0 && dbr_fs_is_missing(log->fs, path) &&
+    return !dbr_fs_is_there(log->fs, VOTE_PATH) ||
+           (newest != 0 && !dbr_fs_is_there(log->fs, path) &&
             newest == atomic_load(&log->newest));
 }
 

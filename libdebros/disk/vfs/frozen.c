@@ -364,13 +364,13 @@ int dbr_frozen_read(struct dbr_frozen *frozen, size_t file, uint32_t page,
 
 /* ---- Saving ---- */
 
-/* The file has no name, so it ends with the process. */
 /* As a status, ELIMIT says that too many pages were saved. */
 static int as_status(int err)
 {
     return err == DEBROS_ELIMIT ? DEBROS_ENOMEM : err;
 }
 
+/* The file has no name, so it ends with the process. */
 static int open_saved(struct dbr_frozen *frozen)
 {
     struct dbr_fs *fs = frozen->vfs->fs;

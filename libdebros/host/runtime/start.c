@@ -384,6 +384,7 @@ static int open_member(debros_node *node, debros_detail *detail)
     struct dbr_staged_list *stages = NULL;
     struct dbr_replica_folders folders;
     err = dbr_replica_folders_find(&folders, node->fs, detail);
+    err = err != 0 ? dbr_fs_local_explain(node->fs, err, detail) : 0;
     if (err == 0 && dbr_store_stages(&stages, node->store) != 0) {
         err = dbr_detail_set(detail, DEBROS_ENOMEM, "start: out of memory");
     }

@@ -54,7 +54,10 @@ int dbr_unfinished_check(bool *is_unfinished, bool *is_empty, const char *path,
         rc = rc == SQLITE_ERROR ? SQLITE_OK : rc;
     }
     *is_empty = !has_data;
-    int err = is_certain(sql, rc) ? DEBROS_EINVAL : DEBROS_EIO;
+    bool is_refused = rc == SQLITE_CANTOPEN && sqlite3_system_errno(sql) == EACCES;
+    int err = is_refused            ? DEBROS_EACCES
+              : is_certain(sql, rc) ? DEBROS_EINVAL
+                                    : DEBROS_EIO;
     rc = rc == SQLITE_OK && err == DEBROS_EIO ? SQLITE_IOERR : rc;
     (void)sqlite3_close(sql);
     if (rc == SQLITE_OK) {

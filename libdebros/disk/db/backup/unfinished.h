@@ -21,7 +21,7 @@
     "SELECT count(*) FROM temp.pragma_table_info('debros_streams')"
 
 /* The caller has locked the file. EINVAL: SQLite will never take it as a database. EIO:
- * it cannot be read now, so nothing is known. */
+ * it cannot be read now, so nothing is known. EACCES: SQLite may not open it. */
 int dbr_unfinished_check(bool *is_unfinished, bool *is_empty, const char *path,
                          debros_detail *detail);
 

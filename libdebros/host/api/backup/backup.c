@@ -360,7 +360,7 @@ static int keep_better_file(void *data)
     debros_detail why;
     path_of(path, r->to);
     int err = dbr_unfinished_check(&is_unfinished, &is_empty, path, &why);
-    if (err != 0 && err != DEBROS_EINVAL) {
+    if (err == DEBROS_EIO) { /* SQLite's absolute path can be refused where ours works */
         return dbr_detail_set(r->t->detail, err, "%s", why.text);
     }
     if (err != 0 || !is_unfinished) {
