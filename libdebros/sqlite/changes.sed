@@ -77,9 +77,8 @@ s/^        sqlite3ComputeGeneratedColumns(.*/pParse->aKept = aXRef; pParse->iKep
 }
 /^SQLITE_PRIVATE void sqlite3GenerateConstraintChecks($/,/^}/s/^ *sqlite3ComputeGeneratedColumns(.*/pParse->aKept = aiChng; pParse->iKeptCur = iDataCur; & pParse->aKept = 0;/
 
-# An UPDATE of the key of a row that is its own parent can count -1 violations. As in 3.40, that is none.
-/^SQLITE_PRIVATE int sqlite3VdbeCheckFkImmediate(.*{/,/^}/s/==0 ) return/<=0 ) return/
-/^SQLITE_PRIVATE int sqlite3VdbeCheckFkDeferred(.*{/,/^}/s/==0 ) return/<=0 ) return/
+# An UPDATE of a key counts its own old row as a child, which hides a violation or makes one up. Now that row goes first.
+/^SQLITE_PRIVATE int sqlite3FkRequired($/,/^}/s/if( fkParentIsModified(pTab, p, aChange, chngRowid) ){/& if( p->pFrom==pTab ) eRet = 2;/
 
 # PRAGMA integrity_check must forget what FTS5 has read in an earlier transaction, as a search does. Otherwise
 # it calls a table damaged that another connection has written.

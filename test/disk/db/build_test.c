@@ -162,13 +162,25 @@ static void a_stored_column_changes_only_with_its_inputs(void **state)
     }
 }
 
-static void a_row_that_is_its_own_parent_can_be_saved_again(void **state)
+static void a_row_that_is_its_own_parent_counts_rightly(void **state)
 {
     (void)state;
     expect_after("PRAGMA foreign_keys = ON; CREATE TABLE t(k UNIQUE, up REFERENCES t(k));"
                  "INSERT INTO t VALUES('r', 'r'), ('c', 'r'); UPDATE t SET k = k;"
                  "BEGIN; PRAGMA defer_foreign_keys = ON; UPDATE t SET k = k; COMMIT",
                  "SELECT count(*) FROM t", "2");
+    if (sqlite3_libversion_number() < 3053000) {
+        return; /* that of the system */
+    }
+    static const char orphan[] =
+        "PRAGMA foreign_keys = ON;"
+        "CREATE TABLE t(k UNIQUE, up REFERENCES t(k) DEFERRABLE INITIALLY DEFERRED);"
+        "INSERT INTO t VALUES('a', 'b'), ('b', 'b'), ('c', 'c');"
+        "BEGIN; UPDATE t SET k = k; DELETE FROM t WHERE k = 'b'; COMMIT";
+    sqlite3 *sql = NULL;
+    assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(sql, orphan, NULL, NULL, NULL), SQLITE_CONSTRAINT);
+    (void)sqlite3_close(sql);
 }
 
 static void a_check_of_words_sees_the_writes_of_other_connections(void **state)
@@ -209,7 +221,7 @@ int main(void)
         cmocka_unit_test(a_secure_delete_keeps_the_words_of_later_rows),
         cmocka_unit_test(an_upsert_replaces_a_row_whole_or_not_at_all),
         cmocka_unit_test(a_stored_column_changes_only_with_its_inputs),
-        cmocka_unit_test(a_row_that_is_its_own_parent_can_be_saved_again),
+        cmocka_unit_test(a_row_that_is_its_own_parent_counts_rightly),
         cmocka_unit_test(a_check_of_words_sees_the_writes_of_other_connections),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
