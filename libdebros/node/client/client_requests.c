@@ -218,6 +218,9 @@ void dbr_client_recv_reply(struct dbr_core *core, struct dbr_operation *op,
         core->config.mode == DBR_CORE_MEMBER) {
         op->row->amend_result(core, request);
     }
-    request->reason = frame.result.reason;
+    /* The refusal of a repeat says nothing about a change whose answer was lost. */
+    if (frame.result.status == 0 || request->reason != DEBROS_REASON_OUTCOME_UNKNOWN) {
+        request->reason = frame.result.reason;
+    }
     dbr_operation_done(core, op, frame.result.status, frame.result.detail, now);
 }
