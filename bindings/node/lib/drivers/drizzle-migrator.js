@@ -1,6 +1,7 @@
 'use strict';
 // Applies the files of Drizzle. Its driver for libSQL runs them without foreign keys, so a file can
 // drop a parent and still need the child rows. Here the keys are on, except for such a DROP.
+const { warn } = require('../options');
 
 const TOKEN =
   /--.*|\/\*[^]*?\*\/|(?:"[^"]*")+|(?:`[^`]*`)+|(?:'[^']*')+|\[[^\]]*\]|[\w$\x80-\uffff]+|\S/g;
@@ -29,15 +30,15 @@ function factsOf(sql) {
     Array.from(text.matchAll(pattern), ([, table, to]) => ({ verb, table, to })));
 }
 
-/** `before` and `after` are the facts of the file around the DROP, `later` of other files. */
-function needsChildRows(parent, keys, before, after, later) {
+const has = (facts, verb, table) => facts.some((one) => one.verb === verb && one.table === table);
+
+/** `before` and `after` are the facts of the file around the DROP of `parent`. */
+function needsChildRows(parent, keys, before, after) {
   const children = keys.map((key) => key.name);
-  const has = (facts, verb, table) => facts.some((one) => one.verb === verb && one.table === table);
   const goes = (child) => has(after, 'drops', child);
   const changes = (child) => has(after, 'narrows', child)
     || (goes(child) && has([...before, ...after], 'reads', child));
-  const isPutBack = (child) => has([...after, ...later], 'inserts', child) && !goes(child);
-  if (has(before, 'sets', 'foreign_keys') || children.some(isPutBack)) {
+  if (has(before, 'sets', 'foreign_keys')) {
     return false;
   }
   const isCopied = has(before, 'reads', parent);
@@ -53,6 +54,18 @@ function needsChildRows(parent, keys, before, after, later) {
   const hasMoved = isCopied && before.some(({ to }) => to === parent);
   const bound = keys.filter((key) => !key.sets).map((key) => key.name);
   return hasMoved || bound.some(changes) || (bound.length > 0 && children.every(goes));
+}
+
+/** Rows that stayed would then come twice. */
+function mayPutBack(parent, keys, after, laterFiles) {
+  const all = [...after, ...laterFiles.flatMap((one) => one.sql).flatMap(factsOf)];
+  const child = keys.find(({ name }) => has(all, 'inserts', name) && !has(after, 'drops', name));
+  if (child) {
+    warn(`DROP TABLE ${parent} runs the ON DELETE action of ${child.name}, since a migration `
+      + 'inserts into that table later. To keep its rows, write PRAGMA foreign_keys = OFF first',
+    'DEBROS_CASCADE');
+  }
+  return child !== undefined;
 }
 
 async function childrenOf(run, parent) {
@@ -79,8 +92,9 @@ async function applyFile(run, statements, laterFiles) {
   for (const [i, sql] of statements.entries()) {
     const parent = facts[i]?.find(({ verb }) => verb === 'drops')?.table;
     const children = parent ? await childrenOf(run, parent) : [];
-    const keeps = children.length > 0 && needsChildRows(parent, children, facts.slice(0, i).flat(),
-      facts.slice(i + 1).flat(), laterFiles.flatMap((one) => one.sql).flatMap(factsOf));
+    const after = children.length > 0 ? facts.slice(i + 1).flat() : null;
+    const keeps = after && needsChildRows(parent, children, facts.slice(0, i).flat(), after)
+      && !mayPutBack(parent, children, after, laterFiles);
     await (keeps ? dropAndKeep(run, sql) : run(sql));
   }
 }
