@@ -83,3 +83,18 @@ s/^        sqlite3ComputeGeneratedColumns(.*/pParse->aKept = aXRef; pParse->iKep
 # PRAGMA integrity_check must forget what FTS5 has read in an earlier transaction, as a search does. Otherwise
 # it calls a table damaged that another connection has written.
 /^static int fts5IntegrityMethod(/,/^}/s/rc = sqlite3Fts5StorageIntegrity(/rc = fts5NewTransaction(pTab); if( rc==SQLITE_OK ) &/
+
+# A LIKE that an index has answered is tested again behind its LEFT JOIN, which drops the rows without a partner.
+/^      if( (pTerm->wtFlags & TERM_LIKECOND)!=0 ){/,/^#else/s/^ *continue;/pTerm->wtFlags |= TERM_CODED; &/
+
+# Once it has compiled a SET NULL, as for a REPLACE, a statement does not check that key of its own new row.
+/^static int isSetNullAction(.*{/,/^}/s/if( pTop->pTriggerPrg /&\&\& pParse->pToplevel \&\& !pParse->zAuthContext /
+
+# In 3.40 the message of RAISE could be a name: locked, [no way]. It is a text if there is no such column.
+/expr ::= RAISE LP raisetype COMMA expr RP \*\/$/,/^}/s/^ *yymsp.* = sqlite3PExpr(pParse, TK_RAISE, \([^,]*\), 0);/if( \1 \&\& \1->op==TK_ID ) ExprSetProperty(\1, EP_DblQuoted); &/
+
+# (lower(a), b) IN () is false, as in 3.40, and no "row value misused".
+/^ *if( !ExprHasProperty(yymsp.*, EP_HasFunc) ){/s/!ExprHasProperty(\([^,]*\), EP_HasFunc)/!\1 || \1->op==TK_VECTOR || &/
+
+# For x IN (SELECT y COLLATE NOCASE ...), an index of x must have that collation too.
+/^static SQLITE_NOINLINE const char \*indexInAffinityOk($/,/^}/s/pRet = sqlite3ExprCompareCollSeq/pRet = ExprUseXSelect(pX) ? sqlite3BinaryCompareCollSeq(pParse, pX->pLeft, pX->x.pSelect->pEList->a[0].pExpr) : sqlite3ExprCompareCollSeq/

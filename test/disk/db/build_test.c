@@ -131,6 +131,14 @@ static void expect_after(const char *script, const char *query, const char *valu
     (void)sqlite3_close(sql);
 }
 
+static void expect_refusal(const char *script)
+{
+    sqlite3 *sql = NULL;
+    assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(sql, script, NULL, NULL, NULL), SQLITE_CONSTRAINT);
+    (void)sqlite3_close(sql);
+}
+
 /* floor() stands for the ceil() of another build. */
 static void a_stored_column_changes_only_with_its_inputs(void **state)
 {
@@ -177,10 +185,7 @@ static void a_row_that_is_its_own_parent_counts_rightly(void **state)
         "CREATE TABLE t(k UNIQUE, up REFERENCES t(k) DEFERRABLE INITIALLY DEFERRED);"
         "INSERT INTO t VALUES('a', 'b'), ('b', 'b'), ('c', 'c');"
         "BEGIN; UPDATE t SET k = k; DELETE FROM t WHERE k = 'b'; COMMIT";
-    sqlite3 *sql = NULL;
-    assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
-    assert_int_equal(sqlite3_exec(sql, orphan, NULL, NULL, NULL), SQLITE_CONSTRAINT);
-    (void)sqlite3_close(sql);
+    expect_refusal(orphan);
 }
 
 static void a_check_of_words_sees_the_writes_of_other_connections(void **state)
@@ -211,6 +216,39 @@ static void a_check_of_words_sees_the_writes_of_other_connections(void **state)
     (void)sqlite3_close(sql[1]);
 }
 
+static void indexes_and_actions_change_no_result(void **state)
+{
+    (void)state;
+    if (sqlite3_libversion_number() < 3053000) {
+        return; /* that of the system */
+    }
+    static const char tables[] =
+        "CREATE TABLE a(x, u TEXT UNIQUE); INSERT INTO a VALUES(1, 'AB'), (2, 'ab');"
+        "CREATE TABLE b(n, s TEXT COLLATE NOCASE); CREATE INDEX i ON b(n, s);"
+        "INSERT INTO b VALUES(1, 'ab')";
+    expect_after(tables, "SELECT count(*) FROM a LEFT JOIN b ON n = x AND s LIKE 'a%'",
+                 "2");
+    expect_after(tables,
+                 "SELECT count(*) FROM a WHERE u IN (SELECT s COLLATE NOCASE FROM b)",
+                 "2");
+    expect_refusal(
+        "PRAGMA foreign_keys = ON;"
+        "CREATE TABLE t(id INTEGER PRIMARY KEY, up REFERENCES t ON DELETE SET NULL);"
+        "REPLACE INTO t VALUES(1, 99)");
+}
+
+static void the_sql_of_debian_12_still_runs(void **state)
+{
+    (void)state;
+    int version = sqlite3_libversion_number();
+    if (version >= 3041000 && version < 3053000) {
+        return; /* that of another system */
+    }
+    expect_after("", "SELECT (lower('a'), 1) IN ()", "0");
+    expect_refusal("CREATE TABLE t(a); CREATE TRIGGER g BEFORE INSERT ON t "
+                   "BEGIN SELECT RAISE(ABORT, locked); END; INSERT INTO t VALUES(1)");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -223,6 +261,8 @@ int main(void)
         cmocka_unit_test(a_stored_column_changes_only_with_its_inputs),
         cmocka_unit_test(a_row_that_is_its_own_parent_counts_rightly),
         cmocka_unit_test(a_check_of_words_sees_the_writes_of_other_connections),
+        cmocka_unit_test(indexes_and_actions_change_no_result),
+        cmocka_unit_test(the_sql_of_debian_12_still_runs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
