@@ -53,13 +53,19 @@ groups:
           action: Run `debros group list`. It says why a repair waits.
 
       - alert: DebrosFrequentLeaderChanges
-        expr: >-
-          max by (job) (increase(debros_raft_leader_changes_total[15m])) >= 4
-          or max by (job, group) (increase(debros_group_leader_changes_total[15m])) >= 4
+        expr: max by (job) (increase(debros_raft_leader_changes_total[15m])) >= 4
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The leader of {{ $labels.job }} has changed four times or more in 15 minutes."
+          action: Look for a slow network, disk or machine.
+
+      - alert: DebrosFrequentGroupLeaderChanges
+        expr: max by (job, group) (increase(debros_group_leader_changes_total[15m])) >= 4
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader of group {{ $labels.group }} of {{ $labels.job }} has changed four times or more in 15 minutes."
           action: Look for a slow network, disk or machine.
 
       - alert: DebrosUnhealthy

@@ -27,7 +27,7 @@ if not has_private_sqlite
   warning('With the system\'s SQLite, max_time stops neither json_patch(), a full-text search nor the planner.' +
     (dep_sqlite.version().version_compare('<3.53') ?
      ' A very deep search text or JSON path that SQL computes can end a node.' : '') +
-    ' See docs/use/system-sqlite.md')
+    ' See docs/reference/system-sqlite.md')
   summary('SQLite', dep_sqlite.version() + ', of the system', section: 'Build')
   subdir_done()
 endif

@@ -12,7 +12,7 @@ class Case:
     sql: str
     values: tuple[str, ...] = ()
     schema: tuple[str, ...] = ()
-    may_last: bool = False  # it cannot be stopped: see docs/use/system-sqlite.md
+    may_last: bool = False  # it cannot be stopped: see docs/reference/system-sqlite.md
 
 
 def fill(unit: str, size: int) -> str:

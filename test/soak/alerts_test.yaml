@@ -105,9 +105,13 @@ tests:
             exp_annotations:
               summary: "The leader of debros has changed four times or more in 15 minutes."
               action: Look for a slow network, disk or machine.
+      - {alertname: DebrosFrequentGroupLeaderChanges, eval_time: 30m, exp_alerts: []}
+      - alertname: DebrosFrequentGroupLeaderChanges
+        eval_time: 43m
+        exp_alerts:
           - exp_labels: {severity: warning, job: debros, group: "2"}
             exp_annotations:
-              summary: "The leader of debros has changed four times or more in 15 minutes."
+              summary: "The leader of group 2 of debros has changed four times or more in 15 minutes."
               action: Look for a slow network, disk or machine.
 
   - interval: 1m
