@@ -79,6 +79,11 @@ s/^        sqlite3ComputeGeneratedColumns(.*/pParse->aKept = aXRef; pParse->iKep
 
 # An UPDATE of a key counts its own old row as a child, which hides a violation or makes one up. Now that row goes first.
 /^SQLITE_PRIVATE int sqlite3FkRequired($/,/^}/s/if( fkParentIsModified(pTab, p, aChange, chngRowid) ){/& if( p->pFrom==pTab ) eRet = 2;/
+# A new row must then find itself as the index would find it: with its affinity and its collation.
+/^static void fkLookupParent($/,/^}/{
+s/^ *int iJump = /sqlite3VdbeAddOp4(v, OP_Affinity, regTemp, nCol, 0, sqlite3IndexAffinityStr(pParse->db, pIdx), nCol); &/
+s/sqlite3VdbeAddOp3(v, OP_Ne, iChild, iJump, iParent)/sqlite3VdbeAddOp4(v, OP_Ne, regTemp+i, iJump, iParent, (char*)sqlite3LocateCollSeq(pParse, pIdx->azColl[i]), P4_COLLSEQ)/
+}
 
 # PRAGMA integrity_check must forget what FTS5 has read in an earlier transaction, as a search does. Otherwise
 # it calls a table damaged that another connection has written.
@@ -88,13 +93,17 @@ s/^        sqlite3ComputeGeneratedColumns(.*/pParse->aKept = aXRef; pParse->iKep
 /^      if( (pTerm->wtFlags & TERM_LIKECOND)!=0 ){/,/^#else/s/^ *continue;/pTerm->wtFlags |= TERM_CODED; &/
 
 # Once it has compiled a SET NULL, as for a REPLACE, a statement does not check that key of its own new row.
-/^static int isSetNullAction(.*{/,/^}/s/if( pTop->pTriggerPrg /&\&\& pParse->pToplevel \&\& !pParse->zAuthContext /
+/^static int isSetNullAction(.*{/,/^}/s/if( pTop->pTriggerPrg /&\&\& 0 /
 
 # In 3.40 the message of RAISE could be a name: locked, [no way]. It is a text if there is no such column.
 /expr ::= RAISE LP raisetype COMMA expr RP \*\/$/,/^}/s/^ *yymsp.* = sqlite3PExpr(pParse, TK_RAISE, \([^,]*\), 0);/if( \1 \&\& \1->op==TK_ID ) ExprSetProperty(\1, EP_DblQuoted); &/
 
-# (lower(a), b) IN () is false, as in 3.40, and no "row value misused".
-/^ *if( !ExprHasProperty(yymsp.*, EP_HasFunc) ){/s/!ExprHasProperty(\([^,]*\), EP_HasFunc)/!\1 || \1->op==TK_VECTOR || &/
+# (lower(a), b) IN () is false, as in 3.40, and no "row value misused". It becomes false AND (lower(a), b), which
+# keeps an aggregate. A unary plus hides that AND from the planner.
+/^ *if( !ExprHasProperty(yymsp.*, EP_HasFunc) ){/,/^      }$/{
+s/!ExprHasProperty(\([^,]*\), EP_HasFunc)/!\1 || &/
+s/^ *\(yymsp[^ ]*\) = sqlite3PExpr(pParse, .* ? TK_OR : TK_AND, .*/int isRow = \1->op==TK_VECTOR; & if( isRow ) \1 = sqlite3PExpr(pParse, TK_UPLUS, \1, 0);/
+}
 
 # For x IN (SELECT y COLLATE NOCASE ...), an index of x must have that collation too.
 /^static SQLITE_NOINLINE const char \*indexInAffinityOk($/,/^}/s/pRet = sqlite3ExprCompareCollSeq/pRet = ExprUseXSelect(pX) ? sqlite3BinaryCompareCollSeq(pParse, pX->pLeft, pX->x.pSelect->pEList->a[0].pExpr) : sqlite3ExprCompareCollSeq/

@@ -186,6 +186,14 @@ static void a_row_that_is_its_own_parent_counts_rightly(void **state)
         "INSERT INTO t VALUES('a', 'b'), ('b', 'b'), ('c', 'c');"
         "BEGIN; UPDATE t SET k = k; DELETE FROM t WHERE k = 'b'; COMMIT";
     expect_refusal(orphan);
+    expect_after("PRAGMA foreign_keys = ON;"
+                 "CREATE TABLE t(k TEXT COLLATE NOCASE PRIMARY KEY, up REFERENCES t(k));"
+                 "INSERT INTO t VALUES('ada', 'ada'); UPDATE t SET k = 'Ada'",
+                 "SELECT k || up FROM t", "Adaada");
+    expect_after("PRAGMA foreign_keys = ON;"
+                 "CREATE TABLE t(k INT UNIQUE, up TEXT REFERENCES t(k));"
+                 "INSERT INTO t VALUES(1, NULL); UPDATE t SET up = k; UPDATE t SET k = k",
+                 "SELECT typeof(k) || typeof(up) FROM t", "integertext");
 }
 
 static void a_check_of_words_sees_the_writes_of_other_connections(void **state)
@@ -231,6 +239,7 @@ static void indexes_and_actions_change_no_result(void **state)
     expect_after(tables,
                  "SELECT count(*) FROM a WHERE u IN (SELECT s COLLATE NOCASE FROM b)",
                  "2");
+    expect_after(tables, "SELECT count(*) FROM (SELECT (max(x), 1) IN () FROM a)", "1");
     expect_refusal(
         "PRAGMA foreign_keys = ON;"
         "CREATE TABLE t(id INTEGER PRIMARY KEY, up REFERENCES t ON DELETE SET NULL);"
@@ -245,6 +254,8 @@ static void the_sql_of_debian_12_still_runs(void **state)
         return; /* that of another system */
     }
     expect_after("", "SELECT (lower('a'), 1) IN ()", "0");
+    expect_after("", "SELECT count(*) WHERE (lower('a'), 1) IN ()", "0");
+    expect_after("", "SELECT count(*) WHERE (lower('a'), 1) NOT IN ()", "1");
     expect_refusal("CREATE TABLE t(a); CREATE TRIGGER g BEFORE INSERT ON t "
                    "BEGIN SELECT RAISE(ABORT, locked); END; INSERT INTO t VALUES(1)");
 }
