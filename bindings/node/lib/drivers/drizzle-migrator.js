@@ -61,7 +61,8 @@ function mayPutBack(parent, keys, after, laterFiles) {
   const all = [...after, ...laterFiles.flatMap((one) => one.sql).flatMap(factsOf)];
   const child = keys.find(({ name }) => has(all, 'inserts', name) && !has(after, 'drops', name));
   if (child) {
-    warn(`DROP TABLE ${parent} runs the ON DELETE action of ${child.name}, since a migration `
+    const [dropped, kept] = [parent, child.name].map((word) => word.replaceAll('\0', ' '));
+    warn(`DROP TABLE ${dropped} runs the ON DELETE action of ${kept}, since a migration `
       + 'inserts into that table later. To keep its rows, write PRAGMA foreign_keys = OFF first',
     'DEBROS_CASCADE');
   }
