@@ -10,6 +10,9 @@
 #include <ctime>
 #include <iostream>
 
+#include <fcntl.h>
+#include <unistd.h>
+
 namespace cli
 {
 namespace
@@ -77,6 +80,15 @@ Target any_member(const Options &options)
     return target;
 }
 
+// A node puts /dev/null in the place of a closed stdin, which would then read as empty.
+debros::Node new_node(const debros::Config &config)
+{
+    if (::fcntl(STDIN_FILENO, F_GETFD) < 0) {
+        (void)::open("/dev/null", O_WRONLY | O_CLOEXEC); // reads still fail
+    }
+    return debros::Node(config);
+}
+
 } // namespace
 
 void configure_log(debros::Config &config)
@@ -133,7 +145,7 @@ debros::Config client_config(const Target &target, const ClientSettings &setting
 }
 
 Session::Session(const Target &target, const ClientSettings &settings)
-    : node_(client_config(target, settings))
+    : node_(new_node(client_config(target, settings)))
 {
     auto started =
         node_.start()

@@ -160,6 +160,7 @@ int get(const Args &args)
 int take(const Args &args)
 {
     Session session(args);
+    check_stdout();
     debros::Pair pair = args.kv(session).take(args.key).get();
     set_done_so_far("took and deleted the key");
     return show(args, pair);

@@ -14,6 +14,10 @@
 #include <ctime>
 #include <iostream>
 
+#include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 namespace cli
 {
 namespace
@@ -283,22 +287,42 @@ bool tell_done_so_far()
     return !done_so_far.empty();
 }
 
+[[noreturn]] static void fail_to_write(int number)
+{
+    std::string why = std::string("writing to stdout: ") + std::strerror(number);
+    if (number == EPIPE) { // `debros ... | head`: the reader needs no more
+        if (tell_done_so_far()) {
+            std::cerr << "debros: " << why << "\n";
+        }
+        std::signal(SIGPIPE, SIG_DFL);
+        std::raise(SIGPIPE);
+    }
+    throw Failure(exit_failed, why);
+}
+
 void write_stdout(const std::string &text)
 {
     std::string safe = stdout_is_terminal() ? escaped(text) : "";
     const std::string &out = stdout_is_terminal() ? safe : text;
     if (std::fwrite(out.data(), 1, out.size(), stdout) != out.size() ||
         std::fflush(stdout) != 0) {
-        int number = errno;
-        std::string why = std::string("writing to stdout: ") + std::strerror(number);
-        if (number == EPIPE) { // `debros ... | head`: the reader needs no more
-            if (tell_done_so_far()) {
-                std::cerr << "debros: " << why << "\n";
-            }
-            std::signal(SIGPIPE, SIG_DFL);
-            std::raise(SIGPIPE);
-        }
-        throw Failure(exit_failed, why);
+        fail_to_write(errno);
+    }
+}
+
+void check_stdout()
+{
+    struct stat status {
+    };
+    (void)::fstat(STDOUT_FILENO, &status);
+    // A socket could send an empty message.
+    if (!S_ISSOCK(status.st_mode) && ::write(STDOUT_FILENO, "", 0) < 0 &&
+        errno != EAGAIN && errno != EINTR) {
+        fail_to_write(errno);
+    }
+    pollfd out{STDOUT_FILENO, POLLOUT, 0};
+    if (::poll(&out, 1, 0) > 0 && (out.revents & (POLLERR | POLLHUP)) != 0) {
+        fail_to_write(EPIPE);
     }
 }
 

@@ -97,6 +97,8 @@ Sheet sheet_of(const std::vector<debros::Grant> &grants);
 // Writes everything, or throws Failure. A terminal gets no control characters
 // (terminal.hpp).
 void write_stdout(const std::string &text);
+// Fails like write_stdout() if it is known already that nothing can be written.
+void check_stdout();
 
 // A command can fail after a change, and its error does not tell that. `text` is for
 // example "deleted 1000 keys".

@@ -264,8 +264,27 @@ class Sql(ClusterCase):
             return run(*words, "--node", self.cluster.dir(1), inside=shell)
 
         self.fails(to_full_disk("kv", "add", "job", "2"), 1, "added 2")
-        self.fails(to_full_disk("kv", "take", "job"), 1, "took and deleted the key")
         self.fails(to_full_disk("ns", "token", "default", "reader"), 1, "granted the role to")
+
+    def in_shell(self, line, *words):
+        return run(*words, "--node", self.cluster.dir(1), inside=("sh", "-c", line, "sh"))
+
+    def test_a_value_that_cannot_be_printed_is_not_taken(self):
+        self.cluster.json(1, "kv", "put", "ticket", "7")
+        for stdout in ">&-", "<&- >&-", ">/dev/full":
+            done = self.in_shell(f'exec "$@" {stdout}', "kv", "take", "ticket")
+            self.fails(done, 1, "writing to stdout")
+            self.assertNotIn("took", done.stderr)
+        # Only the write shows this.
+        line = f'ulimit -f 0; exec "$@" >{self.cluster.folder}/ticket'
+        self.fails(self.in_shell(line, "kv", "take", "ticket"), 1, "took and deleted the key")
+
+    def test_a_closed_stdin_is_not_empty(self):
+        self.cluster.json(1, "stream", "create", "lines")
+        for words in ("sql", "tx -", "load -", "kv put key -", "kv import -", "kv commit -",
+                      "pubsub publish topic --lines", "stream append lines --lines"):
+            self.fails(self.in_shell('exec "$@" <&-', *words.split()), 1, "cannot read")
+        self.assertEqual(self.in_shell('exec "$@" <&-', "sql", "SELECT 1").returncode, 0)
 
     def test_a_result_for_a_closed_pipe(self):
         def to_closed_pipe(*words):
@@ -278,6 +297,7 @@ class Sql(ClusterCase):
             return done.stderr
 
         self.assertIn(b"added 2", to_closed_pipe("kv", "add", "piped", "2"))
+        self.assertEqual(to_closed_pipe("kv", "take", "piped"), b"")
         self.assertEqual(to_closed_pipe("kv", "get", "piped"), b"")
 
     def test_a_limit_for_files_leaves_no_copy(self):
