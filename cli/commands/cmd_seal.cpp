@@ -100,17 +100,15 @@ int show(const Args &args)
     return report(args, [](auto seal) { return seal.show(); });
 }
 
-// `touch` keeps the version, so a CAS can undo it. The GET before the CAS shows that.
+// Each CAS of `ops` follows a GET.
 void repeat_touches(const debros::Kv &kv, const std::vector<debros::KvOp> &ops,
                     const std::vector<debros::Pair> &results)
 {
     for (std::size_t i = 1; i < ops.size(); i += 2) {
-        auto ttl = results[i - 1].ttl;
-        if ((ttl.count() == 0) == (ops[i].ttl.count() == 0) &&
-            abs(ttl - ops[i].ttl) < std::chrono::seconds(1)) {
+        if (!has_undone_touch(ops[i], results[i - 1])) {
             continue;
         }
-        auto done = kv.touch(ops[i].key, ttl, results[i].version).wait();
+        auto done = kv.touch(ops[i].key, results[i - 1].ttl, results[i].version).wait();
         if (!done && done.error().err() != DEBROS_ECONFLICT &&
             done.error().err() != DEBROS_ENOTFOUND) {
             throw debros::Error(done.error());

@@ -19,6 +19,7 @@
 #include <optional>
 #include <set>
 #include <string_view>
+#include <utility>
 
 #include <poll.h>
 
@@ -98,6 +99,21 @@ bool is_conflict(const debros::Error &error)
     return error.err() == DEBROS_ECONFLICT && !may_be_written(error);
 }
 
+void add_steps(std::vector<debros::KvOp> &steps, const debros::KvOp &op)
+{
+    if (op.type == DEBROS_KV_CAS) {
+        steps.push_back(debros::KvOp::get(op.key));
+    }
+    steps.push_back(op);
+}
+
+std::vector<debros::KvOp> steps_of(const debros::KvOp &op)
+{
+    std::vector<debros::KvOp> steps;
+    add_steps(steps, op);
+    return steps;
+}
+
 [[noreturn]] void stop_import(const std::string &what, int code, const KvWriter &writer)
 {
     std::uint64_t written = writer.written();
@@ -157,20 +173,47 @@ bool KvPages::next(std::vector<debros::Pair> &page)
     return true;
 }
 
+// Without a touch, the time only falls, by as much as has passed since the read.
+bool has_undone_touch(const debros::KvOp &cas, const debros::Pair &before)
+{
+    return (before.ttl.count() == 0) != (cas.ttl.count() == 0) || before.ttl > cas.ttl ||
+           cas.ttl - before.ttl >= std::chrono::seconds(1);
+}
+
 void KvWriter::add(debros::KvOp op)
 {
     std::size_t bytes = op.key.size() + op.value.size();
-    if (ops_.size() == batch_ops || bytes_ + bytes > batch_bytes) {
+    std::size_t n_steps = op.type == DEBROS_KV_CAS ? 2 : 1;
+    if (n_steps_ + n_steps > batch_ops || bytes_ + bytes > batch_bytes) {
         flush();
     }
+    n_steps_ += n_steps;
     bytes_ += bytes;
     ops_.push_back(std::move(op));
+}
+
+// `results` begins with those of the steps of `op`. Returns the next ones.
+const debros::Pair *KvWriter::note_done(const debros::KvOp &op,
+                                        const debros::Pair *results)
+{
+    const debros::Pair *done = results + (op.type == DEBROS_KV_CAS ? 1 : 0);
+    if (done != results && has_undone_touch(op, *results)) {
+        touches_.push_back(debros::KvOp::touch(op.key, results->ttl, done->version));
+    }
+    if (report_) {
+        report_(op, done);
+    }
+    return done + 1;
 }
 
 // False: they must go apart.
 bool KvWriter::write_together()
 {
-    auto done = kv_.commit(ops_).wait();
+    std::vector<debros::KvOp> steps;
+    for (const debros::KvOp &op : ops_) {
+        add_steps(steps, op);
+    }
+    auto done = kv_.commit(std::move(steps)).wait();
     if (!done) {
         has_partitions_ = done.error().reason() == DEBROS_REASON_SEVERAL_PARTITIONS;
         if (has_partitions_ || (report_ && is_conflict(done.error()))) {
@@ -180,19 +223,31 @@ bool KvWriter::write_together()
         throw done.error();
     }
     written_ += ops_.size();
-    for (std::size_t i = 0; report_ && i < ops_.size(); i++) {
-        report_(ops_[i], &done->at(i));
+    const debros::Pair *results = done->data();
+    for (const debros::KvOp &op : ops_) {
+        results = note_done(op, results);
     }
     return true;
 }
 
 void KvWriter::flush()
 {
+    write_all();
+    // After a conflict, the key has a later write.
+    KvWriter toucher(node_, kv_, [](const auto &, const auto *) {});
+    toucher.ops_ = std::exchange(touches_, {});
+    toucher.has_partitions_ = has_partitions_;
+    toucher.write_all();
+}
+
+void KvWriter::write_all()
+{
     bool is_done = ops_.empty() || (!has_partitions_ && write_together());
     for (std::size_t i = 0; !is_done && i < ops_.size();) {
         i = write_apart(i);
     }
     ops_.clear();
+    n_steps_ = 0;
     bytes_ = 0;
 }
 
@@ -208,7 +263,7 @@ std::size_t KvWriter::write_apart(std::size_t begin)
     std::set<std::string_view> keys;
     for (std::size_t i = begin; i < ops_.size() && keys.insert(ops_[i].key).second; i++) {
         answers->all.emplace_back();
-        (void)kv_.commit({ops_[i]}).then([answers, at = i - begin](Done done) {
+        (void)kv_.commit(steps_of(ops_[i])).then([answers, at = i - begin](Done done) {
             answers->all[at].emplace(std::move(done));
             answers->n++;
         });
@@ -223,12 +278,14 @@ std::size_t KvWriter::write_apart(std::size_t begin)
         std::optional<Done> &done = answers->all[i];
         // The namespace can have a smaller share of the requests.
         if (!*done && !failure && done->error().reason() == DEBROS_REASON_QUOTA) {
-            done.emplace(kv_.commit({ops_[begin + i]}).wait());
+            done.emplace(kv_.commit(steps_of(ops_[begin + i])).wait());
         }
         unsure_ += !*done && may_be_written(done->error()) ? 1 : 0;
         bool is_reported = report_ && (*done || is_conflict(done->error()));
-        if (is_reported) {
-            report_(ops_[begin + i], *done ? &done->value().at(0) : nullptr);
+        if (*done) {
+            note_done(ops_[begin + i], done->value().data());
+        } else if (is_reported) {
+            report_(ops_[begin + i], nullptr);
         }
         if (*done && failure) {
             strays_++;

@@ -32,8 +32,12 @@ class KvPages
     std::uint32_t size_ = size_max;
 };
 
+// `touch` keeps the version, so a CAS with the time to live of an earlier read can undo
+// it. `before` shows that: the result of a GET before the CAS, in the same transaction.
+bool has_undone_touch(const debros::KvOp &cas, const debros::Pair &before);
+
 // Collects writes and sends many of them together: in one transaction, or in a namespace
-// with partitions one by one.
+// with partitions one by one. After a CAS, it repeats a touch that this has undone.
 class KvWriter
 {
   public:
@@ -63,6 +67,8 @@ class KvWriter
     }
 
   private:
+    void write_all();
+    const debros::Pair *note_done(const debros::KvOp &op, const debros::Pair *results);
     bool write_together();
     std::size_t write_apart(std::size_t begin);
 
@@ -70,6 +76,8 @@ class KvWriter
     debros::Kv kv_;
     Report report_;
     std::vector<debros::KvOp> ops_;
+    std::vector<debros::KvOp> touches_; // to repeat
+    std::size_t n_steps_ = 0;           // of ops_: a CAS has two
     std::size_t bytes_ = 0;
     std::uint64_t written_ = 0;
     std::size_t strays_ = 0;

@@ -140,6 +140,32 @@ class Rivals(NamespaceCase):
         said = holder.communicate("\n", timeout=120)[1]
         self.assertEqual(holder.returncode, 0, said)
 
+    def test_a_touch_outlasts_the_claim_of_its_key(self, *flags):
+        def ttl(key):
+            return json.loads(self.ok("kv", "get", key, "-ojson").stdout).get("ttl_ms", 0)
+
+        touches = {"k0997": ["--ttl=20m"], "k0998": ["--ttl=9h"], "k0999": []}
+        lines = "".join(f'{{"key":"{key}","value":"v","ttl_ms":3600000}}\n' for key in ALL)
+        for _ in range(50):  # the load must have read the keys, and not written them
+            self.begin_again(*flags)
+            self.ok("kv", "import", "-", stdin=lines.encode())
+            self.ok("query", "CREATE TABLE _load_qwertzui_0(keys)")
+            before = self.ok("kv", "get", "k0900", "-ojson").stdout
+            load = self.pause_at("k0001")
+            for key, words in touches.items():
+                self.ok("kv", "touch", key, *words)
+            now = self.ok("kv", "get", "k0900", "-ojson").stdout
+            load.send_signal(signal.SIGCONT)
+            self.assertEqual(load.wait(120), 0)
+            if json.loads(now)["version"] == json.loads(before)["version"]:
+                break
+        hours = [round(ttl(key) / 3_600_000) for key in ("k0996", *touches)]
+        self.assertEqual((hours, ttl("k0999")), ([1, 0, 9, 0], 0))
+
+    @soak
+    def test_a_touch_also_with_partitions(self):
+        self.test_a_touch_outlasts_the_claim_of_its_key("--partitions=2")
+
     def test_without_a_rival_an_equal_key_keeps_its_version(self):
         self.ok("kv", "put", "k0007", "v")
         before = self.ok("kv", "get", "k0007", "-ojson").stdout
