@@ -11,7 +11,6 @@
 
 #include <csignal>
 #include <functional>
-#include <iostream>
 #include <utility>
 
 namespace cli
@@ -21,8 +20,6 @@ namespace
 
 using Write = std::function<void(const std::string &)>;
 
-constexpr size_t row_max = (16U << 20) - (4U << 10); // what one write can carry
-
 // A value as an SQL literal, or a real number as it is. quote() stops at a zero byte.
 std::string column_literal(const std::string &column)
 {
@@ -30,12 +27,6 @@ std::string column_literal(const std::string &column)
     return "CASE WHEN " + type + " = 'text' AND instr(" + column +
            ", char(0)) THEN 'CAST(x''' || hex(" + column + ") || ''' AS TEXT)' WHEN " +
            type + " = 'real' THEN " + column + " ELSE quote(" + column + ") END";
-}
-
-// About the size of the value.
-size_t size_of(const std::string &literal)
-{
-    return literal[0] == '\'' ? literal.size() : literal.size() / 2;
 }
 
 void write_rows(Database &source, const dbr_source_table &table, const Write &write)
@@ -49,22 +40,13 @@ void write_rows(Database &source, const dbr_source_table &table, const Write &wr
         (table.kind == DBR_SOURCE_SHADOW ? DBR_SHADOW_INSERT : "INSERT INTO ") +
         quoted_name(table.name) + "(" + table.list + ") VALUES(";
     Cursor cursor = source.query("SELECT " + literals + " FROM " + table.from);
-    bool has_warned = false;
     while (cursor.next()) {
         std::string row = insert;
-        size_t size = 0;
         for (int i = 0; i < cursor.size(); i++) {
             debros::Value cell = cursor.value(i);
             const double *real = std::get_if<double>(&cell.variant());
             row += i > 0 ? "," : "";
-            std::string literal = real ? reals.of(*real) : cell.as<std::string>();
-            size += size_of(literal);
-            row += real ? literal : script_literal(literal);
-        }
-        if (size > row_max && !std::exchange(has_warned, true)) {
-            std::cerr << "debros: warning: the table " << quoted_name(table.name)
-                      << " has a row of about 16 MiB or more, which `load` can refuse: "
-                         "use `backup` and `restore`\n";
+            row += real ? reals.of(*real) : script_literal(cell.as<std::string>());
         }
         write(row + ");\n");
     }

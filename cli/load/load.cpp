@@ -18,6 +18,7 @@
 #include <map>
 #include <numeric>
 #include <optional>
+#include <utility>
 
 #include <poll.h>
 
@@ -32,11 +33,20 @@ const size_t max_bytes = 512 << 10; // in one transaction, approximately
 const size_t in_flight = 4; // transactions at the same time
 const int look_ms = 100; // between two looks at Ctrl-C
 
-size_t size_of(const debros::Value &value)
+const size_t max_write = (16U << 20) - (4U << 10); // of values
+const size_t max_piece = 2 << 20; // of a value in a row above that
+const size_t max_inline = 4 << 10; // a value that stays in such a row
+
+std::string_view bytes_of(const debros::Value &value)
 {
     auto text = std::get_if<std::string>(&value.variant());
     auto blob = std::get_if<debros::Blob>(&value.variant());
-    return 12 + (text ? text->size() : blob ? blob->bytes.size() : 0);
+    return text ? *text : blob ? view(*blob) : std::string_view();
+}
+
+size_t size_of(const debros::Value &value)
+{
+    return 12 + bytes_of(value).size();
 }
 
 class Loader
@@ -196,6 +206,14 @@ class Loader
                 values.reserve(rows * columns);
             }
         };
+        auto send_batch = [&] {
+            flush();
+            if (!batch.empty()) {
+                send(std::exchange(batch, {}));
+            }
+            bytes = 0;
+            progress.reach(copied_);
+        };
         while (cursor.next()) {
             size_t size = 0;
             for (size_t i = 0; i < columns; i++) {
@@ -206,21 +224,72 @@ class Loader
             copied_++;
             // The leader has to prepare each statement that has another number of rows.
             bool is_whole = values.size() == rows * columns;
-            bool is_full = bytes >= (is_whole ? max_bytes : 2 * max_bytes);
-            if (is_full || is_whole) {
+            if (size > max_write / 2) { // it may not fit beside the others
+                auto begin = values.end() - static_cast<std::ptrdiff_t>(columns);
+                std::vector<debros::Value> row(std::make_move_iterator(begin),
+                                               std::make_move_iterator(values.end()));
+                values.erase(begin, values.end());
+                send_batch();
+                send_alone(table, std::move(row), size);
+            } else if (bytes >= (is_whole ? max_bytes : 2 * max_bytes)) {
+                send_batch();
+            } else if (is_whole) {
                 flush();
             }
-            if (is_full) {
-                send(std::move(batch));
-                batch.clear();
-                bytes = 0;
-                progress.reach(copied_);
+        }
+        send_batch();
+    }
+
+    // If one write cannot carry the row, its long values wait in a table, in pieces.
+    void send_alone(const LoadTable &table, std::vector<debros::Value> row, size_t size)
+    {
+        if (size <= max_write) {
+            std::string sql = insert_rows(table, row.size(), 1);
+            send({debros::Statement(sql, std::move(row))});
+            return;
+        }
+        has_pieces_ = true;
+        send({debros::Statement("CREATE TABLE " + pieces_table() + "(bytes)")});
+        settle();
+        std::string list;
+        std::vector<debros::Value> params;
+        std::int64_t n_pieces = 0;
+        for (debros::Value &value : row) {
+            list += list.empty() ? "(" : ",";
+            if (bytes_of(value).size() > max_inline) {
+                list += send_pieces(value, n_pieces);
+            } else {
+                list += "?";
+                params.push_back(std::move(value));
             }
         }
-        flush();
-        if (!batch.empty()) {
-            send(std::move(batch));
+        settle();
+        send({debros::Statement(table.insert + list + ")", std::move(params))});
+        settle();
+        send({debros::Statement("DROP TABLE " + pieces_table())});
+        settle();
+    }
+
+    // Returns the expression that joins them again.
+    std::string send_pieces(const debros::Value &value, std::int64_t &n_pieces)
+    {
+        std::string_view bytes = bytes_of(value);
+        std::int64_t first = n_pieces + 1;
+        for (size_t at = 0; at < bytes.size(); at += max_piece) {
+            std::string_view piece = bytes.substr(at, max_piece);
+            send({debros::Statement(
+                "INSERT INTO " + pieces_table() + "(rowid, bytes) VALUES (?, ?)",
+                {++n_pieces, debros::Blob{{piece.begin(), piece.end()}}})});
         }
+        return "(SELECT CAST(group_concat(bytes, '') AS " +
+               std::string(value.is<std::string>() ? "TEXT" : "BLOB") + ") FROM " +
+               pieces_table() + " WHERE rowid BETWEEN " + std::to_string(first) +
+               " AND " + std::to_string(n_pieces) + ")";
+    }
+
+    std::string pieces_table() const
+    {
+        return schema_.prefix + std::to_string(schema_.tables.size() + 1);
     }
 
     static std::string insert_rows(const LoadTable &table, size_t columns, size_t rows)
@@ -427,6 +496,9 @@ class Loader
             drops.emplace_back("DROP TABLE IF EXISTS " +
                                quoted_name(schema_.tables[i].staging));
         }
+        if (has_pieces_) {
+            drops.emplace_back("DROP TABLE IF EXISTS " + pieces_table());
+        }
         return made_ == 0 || target_.exec(std::move(drops)).timeout(no_deadline).wait();
     }
 
@@ -476,6 +548,7 @@ class Loader
     bool may_be_loaded_ = false; // the last transaction has no answer
     bool has_rivals_ = false;
     bool has_marker_ = false;
+    bool has_pieces_ = false;
     bool has_written_ = false;
     Loaded loaded_;
     bool appends_ = false;     // the one table of the source exists

@@ -56,11 +56,34 @@ class Dump(NamespaceCase):
                     self.assertEqual(dump.wait(120), -number)
                 self.assertEqual(os.listdir(folder), [])
 
-    def test_it_warns_of_a_row_that_load_refuses(self):
-        self.ok("query", "CREATE TABLE t AS SELECT zeroblob(9000000) AS a")
-        self.assertEqual(self.ok("dump").stderr, "")
-        self.ok("query", "UPDATE t SET a = zeroblob(17000000)")
-        self.assertIn('table "t" has a row', self.ok("dump").stderr)
+    def test_rows_that_one_write_cannot_carry(self):
+        script = """CREATE TABLE t(a, b, c, d REFERENCES later);
+            CREATE TABLE later(d PRIMARY KEY); INSERT INTO later VALUES (7);
+            INSERT INTO t VALUES (randomblob(900000), 1, 2, 7), (randomblob(16500000), 1, 2, 7),
+              (CAST(x'00' || randomblob(12000000) AS BLOB), 0.1,
+               'a' || printf('%.2500000c', 'é'), 7), ('', x'', NULL, 7);"""
+        self.ok("tx", "-", stdin=script.encode())
+        dump, copy = self.ok("dump"), self.namespace()
+        self.assertEqual(dump.stderr, "")
+        self.ok("load", "-", stdin=dump.stdout.encode(), ns=copy)
+        self.assertEqual(self.tables(copy), ["later", "t"])
+        again = self.ok("dump", ns=copy).stdout
+        self.assertTrue(again.replace('"', "") == dump.stdout.replace('"', ""))
+
+    def test_such_a_row_without_room_leaves_nothing(self):
+        self.cluster.json(1, "ns", "set", self.ns, "max_size=8MiB")
+        done = self.call("load", "-", stdin=b"CREATE TABLE t AS SELECT zeroblob(17000000)")
+        self.fails(done, 5, "max_size")
+        self.assertEqual(self.tables(), [])
+
+    def test_a_cut_dump_changes_nothing(self):
+        self.ok("query", "CREATE TABLE t AS SELECT 1 AS a")
+        dump, copy = self.ok("dump").stdout, self.namespace()
+        for end in dump.index(";\nINSERT"), dump.index("COMMIT"):
+            for words in ["sql"], ["tx", "-"], ["load", "-"]:
+                done = self.call(*words, stdin=dump[:end].encode(), ns=copy)
+                self.fails(done, 1, "COMMIT")
+        self.assertEqual(self.tables(copy), [])
 
     def test_a_backup_is_a_file_of_its_own(self):
         with tempfile.TemporaryDirectory() as folder:
