@@ -74,6 +74,8 @@ class Generator:
             f"CREATE TABLE child(id INTEGER PRIMARY KEY, p INTEGER {refers}, v TEXT)",
             "CREATE TABLE tag(name TEXT PRIMARY KEY, n INTEGER) WITHOUT ROWID",
             "CREATE TABLE log(id INTEGER PRIMARY KEY, v INTEGER)",
+            "CREATE TABLE pair(id INTEGER PRIMARY KEY, a REFERENCES pair, "
+            "b REFERENCES pair DEFERRABLE INITIALLY DEFERRED)",
             "INSERT INTO parent(name) VALUES ('a'), ('B'), ('c')",
             "INSERT INTO child(p, v) VALUES (1, 'a'), (1, 'A'), (2, 'b'), (3, 'c'), (3, 'C')",
             "INSERT INTO tag VALUES ('a', 1)",
@@ -146,12 +148,13 @@ class Generator:
 
     def error(self) -> list[str]:
         how = self.pick("", "", " OR ABORT", " OR ROLLBACK", " OR FAIL")
+        orphan = "pair(a, b) VALUES (77, 77)" if self.count % 2 else "child(p) VALUES (77)"
         sql = self.pick(
             f"INSERT{how} INTO parent(name) VALUES ('{self.fresh()}'), ('a')",
             f"INSERT{how} INTO parent(id) VALUES ({self.id()})",
             f"UPDATE{how} parent SET n = id * 40",
             f"UPDATE{how} parent SET n = NULL",
-            "INSERT INTO child(p) VALUES (77)",
+            f"INSERT INTO {orphan}",
             "INSERT INTO log VALUES ('text', 1)",
             "UPDATE log SET v = abs(-9223372036854775807 - 1)",
             self.pick("SELECT * FROM missing", "DELETE FROM missing", "SELEC 1"),

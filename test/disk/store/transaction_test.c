@@ -1,5 +1,7 @@
 #include "fixture.h"
 
+#include <sqlite3.h>
+
 #include "base/alloc.h"
 
 static void setup(struct fixture *f)
@@ -328,6 +330,23 @@ static void a_half_done_statement_is_undone(void **state)
     fixture_finish(&f);
 }
 
+/* SQLite counts the deferred key, stops at the other one, and has no row to undo. */
+static void a_failed_insert_leaves_no_deferred_key_open(void **state)
+{
+    (void)state;
+    struct fixture f;
+    setup(&f);
+    fixture_must(&f, "default",
+                 "CREATE TABLE c(a REFERENCES t, "
+                 "b REFERENCES t DEFERRABLE INITIALLY DEFERRED)");
+    const debros_statement orphan = {.sql = "INSERT INTO c VALUES(9, 9)"};
+    const struct dbr_sql_reply *reply = fixture_exec_list(&f, "default", &orphan, 1);
+    assert_reply(reply, DEBROS_ESQL, "statement 1: FOREIGN KEY constraint failed");
+    assert_int_equal(reply->reason, SQLITE_CONSTRAINT_FOREIGNKEY);
+    fixture_must(&f, "default", "INSERT INTO c VALUES(NULL, NULL)");
+    fixture_finish(&f);
+}
+
 static void deferred_foreign_keys_fail_their_own_transaction(void **state)
 {
     (void)state;
@@ -405,6 +424,7 @@ int main(void)
         cmocka_unit_test(an_endless_statement_ends),
         cmocka_unit_test(a_rollback_inside_hurts_no_neighbour),
         cmocka_unit_test(a_half_done_statement_is_undone),
+        cmocka_unit_test(a_failed_insert_leaves_no_deferred_key_open),
         cmocka_unit_test(deferred_foreign_keys_fail_their_own_transaction),
         cmocka_unit_test(results_beyond_the_cap_do_not_change_the_write),
         cmocka_unit_test(too_large_a_value_is_a_limit),

@@ -317,6 +317,8 @@ static int undo(struct attempt *t)
     }
     if (!t->saved) {
         bool changed = sqlite3_total_changes64(ns->db->sql) != ns->db->changes_base;
+        /* An INSERT can count a deferred key, and then fail before it writes its row. */
+        changed = changed || dbr_orphans_are_counted(ns->db);
         return changed || t->is_torn ? DBR_APPLY_WITH_SAVEPOINTS : 0;
     }
     int rc = dbr_builtin_run(ns->db, DBR_BUILTIN_ROLLBACK_TO);
