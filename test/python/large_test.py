@@ -1,6 +1,8 @@
 """More rows than one call takes, in debros.dbapi. scripts/soak also runs pandas with them."""
 
+import contextlib
 import itertools
+import random
 import sqlite3
 import unittest
 import warnings
@@ -72,6 +74,21 @@ class Large(Counter):
         )
         self.assertRaises(dbapi.DataError, connection.execute, "SELECT * FROM mixed")
         connection.rollback()
+
+    def test_a_shuffle_of_a_few_rows_is_right_or_an_error(self):
+        db = sqlite3.connect(":memory:")
+        self.addCleanup(db.close)
+        db.create_function("dice", 0, random.Random(1).random)
+        for n, most in ((2, 1), (3, 1), (3, 2), (5, 4), (18, 16)):
+            values = "VALUES " + ", ".join(f"({i}, 0)" for i in range(n))
+            query = f"SELECT * FROM ({values}) ORDER BY dice()"
+            for _ in range(100):
+                with contextlib.suppress(debros.LimitError):
+                    rows = _large.read_pages(reader(db, most), query, debros.LimitError())
+                    self.assertCountEqual(rows, db.execute(values))
+            twice = f"{values} UNION ALL {values}"
+            rows = _large.read_pages(reader(db, most), twice, debros.LimitError())
+            self.assertEqual([*rows], db.execute(twice).fetchall())
 
     def test_a_random_column_beside_rows_that_are_equal_later(self):
         connection = self.connect(autocommit=False)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 from functools import cache
+from itertools import cycle, islice
 from typing import Any
 
 from . import _native
@@ -19,6 +20,7 @@ _ROWS_OF_A_WRITE = 10_000
 _ROWS_OF_FIRST_PAGE = 1 << 16
 _ROWS_TO_COMPARE = 100
 _OVERLAP_PART = 32  # of a page: more would need more calls, which a transaction limits
+_LEAST_COMPARED = 16  # rows, if one comes twice: each can be equal by a chance of 1 in 2
 _NUMBER = re.compile(r"^(statement|row) (\d+)")
 
 
@@ -173,16 +175,23 @@ def _continues(
     return {*usual} <= {*steady} and _tell_apart(usual, first)
 
 
+def _repeated(rows: Sequence[Row]) -> list[int]:
+    """The places of rows that are equal to an earlier one."""
+    first: dict[Row, int] = {}
+    return [at for at, row in enumerate(rows) if first.setdefault(row, at) != at]
+
+
 def read_pages(read: Callable[[str], Rows], sql: str, too_large: LimitError) -> Rows:
     """Reads the result of `sql` page by page in a transaction.
 
     Unlike a stream, pages see the state of the transaction, and its commit checks them. Each
     page runs the query again up to its last row, so pages grow until one is too large.
     A page begins with the last rows of the one before. If they differ, it raises `too_large`.
+    A few large rows can overlap by chance. Then a row comes twice, so its place is read again.
     """
     page_of = _page_maker(sql)
     rows = Rows()
-    size, growth = _ROWS_OF_FIRST_PAGE, 2
+    size, growth, n_compared = _ROWS_OF_FIRST_PAGE, 2, 0
     head = cache(lambda: read(page_of(0, min(len(rows), size, _ROWS_TO_COMPARE))))
     while True:
         n_known = min(len(rows), _ROWS_TO_COMPARE, size // 2, size // _OVERLAP_PART + 1)
@@ -199,8 +208,15 @@ def read_pages(read: Callable[[str], Rows], sql: str, too_large: LimitError) -> 
         if len(again) < n_known or not _continues(rows, again, new, head):
             raise too_large  # a view has random()
         rows += new
+        n_compared += len(again)
         if len(page) < size:
-            rows.columns, rows.types = page.columns, page.types
-            rows.rowcount, rows.lastrowid, rows.log_index = 0, 0, page.log_index
-            return rows
+            break
         size *= growth
+    if 0 < n_compared < _LEAST_COMPARED:
+        for at in islice(cycle(_repeated(rows)), _LEAST_COMPARED - n_compared):
+            again = read(page_of(at, 1))
+            if not again or not _continues(rows[: at + 1], again, rows[at + 1 :], head):
+                raise too_large
+    rows.columns, rows.types = page.columns, page.types
+    rows.rowcount, rows.lastrowid, rows.log_index = 0, 0, page.log_index
+    return rows
