@@ -431,6 +431,7 @@ int restore(const Args &args,
             warn_if_numbers_may_fall(done);
             has_warned = done.numbers_may_fall;
         }
+        warn_of_consumers_and_seals(file.path, ns);
     };
     if (args.all) {
         auto warn = [&](const std::string &text) { reader.warn(text); };

@@ -182,6 +182,9 @@ int run_backup(const Args &args, const Direction &direction)
                       debros::Value(static_cast<std::int64_t>(done.bytes))}}));
     }
     warn_if_numbers_may_fall(done);
+    if (&direction == &from_file) {
+        warn_of_consumers_and_seals(args.file, args.ns);
+    }
     return exit_done;
 }
 

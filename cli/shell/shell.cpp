@@ -589,6 +589,7 @@ class Shell
     {
         refuse_after_writes();
         warn_if_numbers_may_fall(session_.node().restore(file(given)));
+        warn_of_consumers_and_seals(file(given).path, options_.ns);
         completer_.forget();
     }
 

@@ -116,6 +116,25 @@ class Seals(ClusterCase):
         self.assertEqual(self.ok(1, "kv", "get", "a", "--raw", "--seal", "cards", "-n", "loaded"),
                          "one")
 
+    def test_each_restore_warns_of_seals_and_consumers(self):
+        file, bucket, key = (f"{self.folder}/{name}" for name in ("old.db", "bucket", "old.key"))
+        self.ok(1, "identity", "new", key)
+        self.ok(1, "ns", "create", "old")
+        steps = [("stream", "create", "orders"), ("stream", "consumer", "orders", "billing"),
+                 ("seal", "create", "cards")]
+        for n, step in enumerate(steps):
+            self.ok(1, *step, "-n", "old")
+            self.assertNotIn("warning", self.at(1, "backup", file, "-n", "old", "--replace").stderr)
+            self.ok(1, "archive", "run", bucket, "--key", key, "--once")
+            self.ok(1, "ns", "create", f"shell{n}")
+            for done in (self.at(1, "restore", file, "-n", f"file{n}"),
+                         self.at(1, "sql", "-n", f"shell{n}", stdin=f".restore {file}\n"),
+                         self.at(1, "restore", "--from", bucket, "--key", key, "--of", "old",
+                                 "-n", f"archive{n}")):
+                self.assertEqual(done.returncode, 0, done.stderr)
+                self.assertEqual("the consumers of streams" in done.stderr, n >= 1, done.stderr)
+                self.assertEqual("a removed reader" in done.stderr, n >= 2, done.stderr)
+
 
 if __name__ == "__main__":
     unittest.main()
