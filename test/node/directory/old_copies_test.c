@@ -262,6 +262,29 @@ static void recover_from_a_newer_folder(uint64_t seed)
     fixture_down(&f);
 }
 
+/* The operator tries the copy last, so its recovery has the higher numbers. It joins when
+ * the group is open again. */
+static void try_the_copy_last(uint64_t seed)
+{
+    uint8_t cluster_id[sizeof(w->cluster_id)];
+    struct sim_disk *copy = found_and_copy(seed);
+    (void)go_on_without_it();
+    lose_all_but(copy);
+    assert_int_equal(sim_recover(w, other(1), 0, false), 0);
+    memcpy(cluster_id, w->cluster_id, sizeof(cluster_id));
+    groups_pass(&f, below(2) * 60000);
+    recover_the_copy(NO_FLAG);
+    sim_turn_off(w, copied);
+    memcpy(w->cluster_id, cluster_id, sizeof(cluster_id));
+    sim_turn_on(w, other(1));
+    groups_pass(&f, 8000);
+    sim_rejoin(w, other(2), other(1));
+    groups_pass(&f, 8000);
+    sim_rejoin(w, copied, other(1));
+    expect_only(LOST_ROWS);
+    fixture_down(&f);
+}
+
 static void all_members_go_on_with_one_history(void **state)
 {
     (void)state;
@@ -272,6 +295,38 @@ static void a_copy_that_joins_does_not_lead(void **state)
 {
     (void)state;
     seeds_run(recover_from_a_newer_folder, 6);
+    seeds_run(try_the_copy_last, 6);
+}
+
+/* After the cancel, group 0 lists a replica that has had a vote, and has none now. */
+static void the_only_voter_after_a_canceled_removal_is_no_copy(void **state)
+{
+    (void)state;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    assert_int_equal(shop_up_with(2), 0);
+    sim_settle(w, 60000);
+    sim_turn_off(w, 0);
+    sim_turn_off(w, 1);
+    assert_int_equal(sim_recover(w, 0, 0, false), 0);
+    sim_turn_on(w, 0);
+    groups_pass(&f, 8000);
+    sim_rejoin(w, 1, 0);
+    sim_settle(w, 60000);
+    (void)insert(0, NEW_ROWS);
+    dbr_peer_id_text(&w->nodes[1].id, id);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_REMOVE, id), 0);
+    for (int ms = 0; ms < 20000 && !dbr_group_is_sole_voter(groups_at(&f, 0, 1)); ms++) {
+        groups_pass(&f, 1);
+    }
+    w->nodes[1].hanging_group = 1;
+    w->nodes[1].group_hangs_until = w->now + 15000;
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_CANCEL_REMOVE, id), 0);
+    assert_true(dbr_group_is_sole_voter(groups_at(&f, 0, 1)));
+    sim_crash_node(w, 0, false);
+    sim_start_node(w, 0);
+    sim_settle(w, 60000);
+    assert_int_equal(shop_rows(1, DEBROS_LINEARIZABLE), NEW_ROWS);
+    fixture_down(&f);
 }
 
 int main(void)
@@ -279,6 +334,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_members_go_on_with_one_history),
         cmocka_unit_test(a_copy_that_joins_does_not_lead),
+        cmocka_unit_test(the_only_voter_after_a_canceled_removal_is_no_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
