@@ -31,6 +31,7 @@
 #include "messaging/pubsub_link.h"
 #include "requests/peer_requests.h"
 #include "requests/rpc.h"
+#include "requests/status.h"
 #include "requests/survey.h"
 #include "sql/owners.h"
 #include "swarm/mdns/mdns.h"
@@ -162,6 +163,7 @@ static void peer_event(struct dbr_core *core, const struct dbr_swarm_event *even
         op = dbr_operation_find(core, event->token);
         if (event->token == DBR_LEARNER_PING && core->learner != NULL) {
             dbr_learner_pinged(core, event, now);
+            dbr_status_pinged(core, now);
         } else if (op != NULL && op->row->writes) {
             dbr_remote_requests_pinged(core, op, event->status, now);
         } else if (op != NULL) {

@@ -54,6 +54,7 @@ enum dbr_operation_state {
     DBR_OPERATION_IN_SQL,       /* sql runs it: it observes the deadline, and can
                                    cancel */
     DBR_OPERATION_TRANSFERRING, /* leadership is being transferred */
+    DBR_OPERATION_PINGING,      /* health waits for the ping of a learner */
     DBR_OPERATION_MEASURING,    /* status or health waits for dbr_core_measured() */
     DBR_OPERATION_IDENTIFYING,  /* connected with `peer`, waits for identify */
     DBR_OPERATION_LOOKING,      /* the DHT runs it */

@@ -362,6 +362,20 @@ void dbr_learner_pinged(struct dbr_core *core, const struct dbr_swarm_event *eve
     }
 }
 
+dbr_time dbr_learner_answer_due(const struct dbr_core *core, uint64_t limit_ms,
+                                dbr_time now)
+{
+    const struct dbr_learner *learner = core->learner;
+    struct dbr_peer_info info = {0};
+    if (dbr_group_is_in_group(core->group) || learner->unanswered_at == 0) {
+        return 0;
+    }
+    dbr_swarm_peer_info(core->swarm, &learner->pinged, &info);
+    return dbr_time_add(info.heard_at, limit_ms) >= now
+               ? 0
+               : dbr_time_add(dbr_learner_leader_known_at(core, now), limit_ms);
+}
+
 /* The answer to a ping can be behind a lot of other data. */
 dbr_time dbr_learner_leader_known_at(const struct dbr_core *core, dbr_time now)
 {

@@ -57,6 +57,10 @@ bool dbr_learner_route(const struct dbr_core *core, struct dbr_peer_id *peer);
 void dbr_learner_ping(struct dbr_core *core, dbr_time now);
 void dbr_learner_pinged(struct dbr_core *core, const struct dbr_swarm_event *event,
                         dbr_time now);
+/* When its ping will have had no answer for `limit_ms`. 0: it waits for none, or has
+ * heard that member within the last `limit_ms`. */
+dbr_time dbr_learner_answer_due(const struct dbr_core *core, uint64_t limit_ms,
+                                dbr_time now);
 /* Since when it asks or pings in vain; `now` if it does not. */
 dbr_time dbr_learner_leader_known_at(const struct dbr_core *core, dbr_time now);
 

@@ -178,11 +178,46 @@ static int view(const struct dbr_core *core, struct dbr_operation *op, dbr_time 
 
 /* Health, and the status that contains it, needs measurements from outside the core. One
  * measurement answers all requests that wait. */
-void dbr_status_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+static void measure(struct dbr_core *core, struct dbr_operation *op)
 {
-    dbr_learner_ping(core, now);
     op->state = DBR_OPERATION_MEASURING;
     dbr_health_ask_host(core);
+}
+
+static void end_wait(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    (void)now;
+    op->expire = NULL;
+    dbr_operation_set_deadline(core, op, op->request->deadline);
+    measure(core, op);
+}
+
+/* Only the answer to its ping tells a learner that the leader does not hang. So health
+ * waits for it, but for at most half of its time. Probes use the status: it does not. */
+void dbr_status_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    uint64_t limit_ms =
+        (uint64_t)core->config.election_ms * core->health->limits.contact_elections;
+    dbr_learner_ping(core, now);
+    dbr_time due = dbr_learner_answer_due(core, limit_ms, now);
+    if (op->request->type == DBR_REQUEST_HEALTH && due != 0 && due >= now &&
+        dbr_time_add(due, due - now) < op->deadline) {
+        op->state = DBR_OPERATION_PINGING;
+        op->expire = end_wait;
+        dbr_operation_set_deadline(core, op, dbr_time_add(due, 1));
+    } else {
+        measure(core, op);
+    }
+}
+
+void dbr_status_pinged(struct dbr_core *core, dbr_time now)
+{
+    for (struct dbr_operation *op = core->operations->table; op != NULL;
+         op = op->hh.next) {
+        if (op->state == DBR_OPERATION_PINGING) {
+            end_wait(core, op, now);
+        }
+    }
 }
 
 void dbr_status_measured(struct dbr_core *core, const struct dbr_host *host, dbr_time now)

@@ -11,6 +11,8 @@ struct dbr_operation;
 /* STATUS and HEALTH. dbr_core_measured() answers all that wait. */
 void dbr_status_request_run(struct dbr_core *core, struct dbr_operation *op,
                             dbr_time now);
+/* A ping of the learner has ended. */
+void dbr_status_pinged(struct dbr_core *core, dbr_time now);
 /* Answers those that wait for the measurements. */
 void dbr_status_measured(struct dbr_core *core, const struct dbr_host *host,
                          dbr_time now);

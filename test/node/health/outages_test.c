@@ -151,6 +151,38 @@ static void a_leader_that_hangs_makes_nobody_unhealthy_for_long(void **state)
     fixture_down(&f);
 }
 
+static enum debros_health_state ask_health(int node, uint32_t timeout_ms)
+{
+    struct sim_op *op = fixture_ask(&f, node, DBR_REQUEST_HEALTH, "", timeout_ms);
+    assert_int_equal(op->request.status, 0);
+    enum debros_health_state state = op->request.health->state;
+    sim_op_free(op);
+    return state;
+}
+
+static void the_first_check_of_a_learner_shows_a_hang(void **state)
+{
+    (void)state;
+    int learners[N_MEMBERS] = {0};
+    int n = 0;
+    fixture_up(&f, N_MEMBERS);
+    sim_step_until(&f.world, f.world.now + 5000);
+    for (int i = 0; i < N_MEMBERS; i++) {
+        learners[n] = i;
+        n += part_of(i) == LEARNER;
+    }
+    assert_int_equal(n, 2);
+    const dbr_time asked_at = f.world.now;
+    assert_int_equal(ask_health(learners[0], 5000), DEBROS_HEALTHY);
+    assert_true(f.world.now < asked_at + LOOK_MS); /* the answer ends the wait */
+    sim_step_until(&f.world, f.world.now + LOOK_MS);
+    begin((struct outage){{[LEADER] = 1, [VOTER] = 2}, true});
+    sim_step_until(&f.world, f.world.now + ALARM_MS);
+    assert_int_not_equal(ask_health(learners[0], 5000), DEBROS_HEALTHY);
+    (void)ask_health(learners[1], 100); /* a caller without time still gets an answer */
+    fixture_down(&f);
+}
+
 static void all_members_notice_that_the_leader_is_alone(void **state)
 {
     (void)state;
@@ -194,6 +226,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_members_notice_that_all_voters_hang),
         cmocka_unit_test(a_leader_that_hangs_makes_nobody_unhealthy_for_long),
+        cmocka_unit_test(the_first_check_of_a_learner_shows_a_hang),
         cmocka_unit_test(all_members_notice_that_the_leader_is_alone),
         cmocka_unit_test(the_last_voter_does_not_repeat_what_a_learner_believes),
         cmocka_unit_test(a_standby_that_was_replaced_soon_works_again),
