@@ -57,7 +57,7 @@ static struct {
     char authors[NODES][DBR_PEER_ID_TEXT_SIZE];
     int places[NODES][TOPICS];
     int early[NODES][TOPICS];
-    struct label labels[(STEPS + 1) * (BURST_MAX + 1)];
+    struct label labels[(STEPS + 1 + 2 * NODES) * (BURST_MAX + 1)];
     int n_labels;
     bool has[FAULTS];
 } run;
@@ -282,8 +282,14 @@ static void run_seed(int seed)
         }
         int node = below(50 * NODES);
         if (node < NODES && !is_stalled()) {
+            bool is_new = !run.feeds[node][1].has_begun;
             subscribe(node, 1);
             tree_run(STEP_MS);
+            if (below(2) == 0 && is_new) { /* in its first moments */
+                publish(below(NODES), below(BURST_MAX));
+                torment();
+                publish(below(NODES), below(BURST_MAX));
+            }
         }
         tree_run(STEP_MS);
     }

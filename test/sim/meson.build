@@ -217,6 +217,8 @@ test('sim-tree-sparse', tree_sim, suite: ['sim', 'once'], timeout: 120, args: ['
 # Each loss must have its gap, without a further message.
 gaps_sim = executable('gaps_sim', 'gaps_sim.c', 'tree_net.c', dependencies: dep_sim)
 test('sim-gaps', gaps_sim, suite: ['sim', 'once'], timeout: 120, args: ['--count', '15'])
+# A client subscribes to its pattern again during a failure.
+test('sim-gaps-again', gaps_sim, suite: ['sim', 'once'], timeout: 120, args: ['--first', '628'])
 if get_option('failpoints')
   # It takes longest, and on one processor: first.
   test('sim-failpoints', files('points_test.py'), suite: 'sim', timeout: 600, priority: 1,

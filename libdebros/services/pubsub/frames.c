@@ -74,6 +74,9 @@ static int recv_synced(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
                        const struct dbr_pubsub_frame *frame, dbr_time now)
 {
     link->synced = frame->id;
+    if (link->late_since == 0 && frame->missing_ms != 0) {
+        pubsub->failed_at = now;
+    }
     link->late_since = frame->missing_ms == 0    ? 0
                        : frame->missing_ms < now ? now - frame->missing_ms
                                                  : 1;

@@ -153,6 +153,14 @@ static struct dbr_pattern *add_pattern(struct dbr_pubsub *pubsub, debros_bytes n
     return pattern;
 }
 
+/* Whether messages may be missing now. A client knows it from its member. */
+static bool is_late(const struct dbr_pubsub *pubsub)
+{
+    const struct dbr_pubsub_stream *server =
+        pubsub->config.is_client ? dbr_pubsub_stream_of_server(pubsub) : NULL;
+    return pubsub->late_since != 0 || (server != NULL && server->late_since != 0);
+}
+
 int dbr_interest_add(struct dbr_pubsub *pubsub, struct dbr_pattern **out,
                      const struct dbr_pubsub_stream *from, debros_bytes ns,
                      debros_bytes text, debros_bytes group, dbr_time since, dbr_time now)
@@ -170,7 +178,7 @@ int dbr_interest_add(struct dbr_pubsub *pubsub, struct dbr_pattern **out,
     }
     pattern->refs++;
     pubsub->subscribed = ++pubsub->turn;
-    if (pubsub->late_since != 0) {
+    if (is_late(pubsub)) {
         pubsub->disturbed = pubsub->subscribed;
     }
     if (is_new) {

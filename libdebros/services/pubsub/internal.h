@@ -59,6 +59,9 @@
 /* Answers stop here, so that many of them do not end the stream. One replay and the
  * announcements of a full `seen` fit into this. */
 #define DBR_PUBSUB_ANSWERS_MAX (DBR_PUBSUB_REPLIES_MAX / 4 * 3)
+/* The bytes by which own messages can exceed a queue that makes publishers wait. It is
+ * what can be on its way: without an ACK, and in the ring of the server. */
+#define DBR_PUBSUB_GRANTED_SIZE (96u << 20)
 /* The bytes of messages for queue groups that wait for one peer. From these limits on,
  * other receivers come first, publishers get EBUSY, and messages are lost. */
 #define DBR_GROUP_BEHIND_SIZE  (32u << 20)
@@ -101,6 +104,8 @@ struct dbr_pubsub_stream {
     uint64_t synced; /* the peer knows our subscriptions up to this id */
     uint64_t lost_from; /* the first message that was removed before it could be sent; 0:
                            none */
+    uint64_t told_from; /* the same for those that were announced lately, */
+    dbr_time told_at;   /* and when that was done last */
     uint64_t announced; /* the last position that has had a tail announcement before it */
     bool is_new;        /* the peer has had no stream with this incarnation before */
     bool takes_tails;
@@ -133,6 +138,8 @@ struct dbr_pubsub_past {
     uint64_t boot;
     uint64_t had;
     dbr_time whole_until; /* we have received all messages up to this time */
+    uint64_t lost_from;   /* it may lack the announcements from here on; 0: none */
+    dbr_time missing_since; /* as in the stream */
 };
 
 /* An incarnation of a member with which this node has no stream any more. */
@@ -295,6 +302,7 @@ struct dbr_pubsub {
     uint64_t turn; /* counts messages and subscriptions, to know which came first */
     uint64_t subscribed; /* the turn after the last subscription, also of a client */
     uint64_t disturbed;  /* subscriptions before this turn have seen a failure */
+    dbr_time failed_at;  /* when this node has last learned of a new one */
     struct dbr_pubsub_past past[DBR_PUBSUB_PAST_MAX];
     size_t n_past;
     struct dbr_patterns interest; /* the subscriptions of this node and its clients */
@@ -361,6 +369,14 @@ static inline bool dbr_pubsub_needs_server(const struct dbr_pubsub *pubsub)
 static inline bool dbr_pubsub_is_client(const struct dbr_pubsub_stream *link)
 {
     return link->kind == DBR_PUBSUB_CLIENT && !link->is_leaf;
+}
+
+/* The first removed message whose announcement may not have arrived; 0: none. */
+static inline uint64_t dbr_pubsub_stream_owes(const struct dbr_pubsub_stream *link)
+{
+    bool is_under_way = link->told_from != 0 &&
+                        link->heard_at < link->told_at + DBR_PUBSUB_UNDER_WAY_MS;
+    return is_under_way ? link->told_from : link->lost_from;
 }
 
 /* Whether the ring sends `post` on this stream. A hub itself sends its messages to all

@@ -149,6 +149,8 @@ void dbr_relay_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *
         if (last->lacks_time && last->place == message->place && times.at != 0) {
             last->at = times.at;
             last->lacks_time = false;
+            /* A client can have subscriptions that are younger than its pattern here. */
+            dbr_tail_to_clients(pubsub, message, times, now);
         }
         /* Of a later message, only the time of the first one says something. */
         times.at = message->place > last->skipped.last ? times.first_at : times.at;
@@ -242,15 +244,17 @@ void dbr_relay_note_post(struct dbr_sequence *last, struct dbr_recent_message *p
 
 /* Each message dates the one before it. An unknown delay makes that time too late, so it
  * can cause a needless gap. On a busy topic, that would hit most new subscriptions. So
- * for those younger than DATED_AFTER_MS, only announcements count. */
+ * for those younger than DATED_AFTER_MS, only announcements count, unless a failure has
+ * come after their start. */
 static void date_skipped(struct dbr_pubsub *pubsub, struct dbr_sequence *last,
                          const struct dbr_pubsub_message *message, dbr_time at,
                          dbr_time now)
 {
     bool may_be_forgotten = last->place == 0 && dbr_sequences_is_full(&pubsub->seen);
     if (message->pause_ms != 0 && !may_be_forgotten) {
-        const struct dbr_tail_times times = {dbr_pubsub_ago(now, DATED_AFTER_MS),
-                                             last->first_at};
+        dbr_time young = dbr_pubsub_ago(now, DATED_AFTER_MS);
+        const struct dbr_tail_times times = {
+            pubsub->failed_at > young ? pubsub->failed_at - 1 : young, last->first_at};
         last->skipped.published_by = dbr_pubsub_ago(at, message->pause_ms - 1);
         tell_gap(pubsub, message, &last->skipped, false, times);
     }

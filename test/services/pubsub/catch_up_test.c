@@ -1,4 +1,5 @@
 #include "mesh.h"
+#include "pubsub/uplink.h"
 
 enum { AUTHOR, HUB, CLIENT };
 
@@ -114,6 +115,60 @@ static void an_absent_member_is_no_gap_on_a_busy_topic(void **state)
     assert_int_equal(mesh_subscribe(&mesh, 1, 1, "a"), 0);
     publish(0, "a", "2");
     mesh_assert_got(&mesh, 1, "1:a=2;");
+    mesh_down(&mesh);
+}
+
+/* The author's member fails just after the subscription has begun. The author moves, and
+ * its first message is too large to be sent again. */
+static void a_failure_in_the_first_moments_is_a_gap(void **state)
+{
+    static char large[DBR_UPLINK_KEEP_SIZE + 2];
+    (void)state;
+    memset(large, 'x', sizeof(large) - 1);
+    for (int i = 0; i < 4; i++) {
+        int subscriber = i & 1 ? 3 : HUB;
+        bool is_lost = i & 2;
+        mesh_up(&mesh, 4, 2, NULL);
+        uint64_t between = mesh_link(&mesh, AUTHOR, HUB);
+        uint64_t stream = mesh_link(&mesh, AUTHOR, CLIENT);
+        mesh_link(&mesh, HUB, 3);
+        publish(CLIENT, "a", "0");
+        mesh_later(&mesh, 5000);
+        assert_int_equal(mesh_subscribe(&mesh, subscriber, 1, "a"), 0);
+        mesh_later(&mesh, 10);
+        stall(between, true);
+        publish(CLIENT, is_lost ? "a" : "b", large);
+        mesh_cut(&mesh, between);
+        mesh_cut(&mesh, stream);
+        mesh_later(&mesh, 10);
+        mesh_link(&mesh, HUB, CLIENT);
+        publish(CLIENT, "a", "2");
+        mesh_later(&mesh, 60000);
+        mesh_assert_got(&mesh, subscriber, is_lost ? "1!1;1:a=2;" : "1:a=2;");
+        mesh_down(&mesh);
+    }
+}
+
+/* The pattern is not new, so the client hears nothing more from its member. */
+static void a_second_subscription_of_a_client_has_seen_the_failure(void **state)
+{
+    static char large[DBR_UPLINK_KEEP_SIZE + 2];
+    (void)state;
+    memset(large, 'x', sizeof(large) - 1);
+    mesh_up(&mesh, 4, 2, NULL);
+    uint64_t between = mesh_link(&mesh, AUTHOR, HUB);
+    uint64_t stream = mesh_link(&mesh, AUTHOR, CLIENT);
+    mesh_link(&mesh, HUB, 3);
+    assert_int_equal(mesh_subscribe(&mesh, 3, 1, "a"), 0);
+    publish(CLIENT, "a", "0");
+    mesh_cut(&mesh, between);
+    assert_int_equal(mesh_subscribe(&mesh, 3, 2, "a"), 0);
+    mesh_later(&mesh, 1000);
+    publish(CLIENT, "a", large);
+    mesh_cut(&mesh, stream);
+    mesh_link(&mesh, HUB, CLIENT);
+    publish(CLIENT, "a", "2");
+    mesh_assert_got(&mesh, 3, "1:a=0;2!1;1!1;1:a=2;2:a=2;");
     mesh_down(&mesh);
 }
 
@@ -332,6 +387,8 @@ int main(void)
         cmocka_unit_test(a_message_dates_the_one_before_it),
         cmocka_unit_test(a_late_copy_of_an_older_message_is_no_gap),
         cmocka_unit_test(an_absent_member_is_no_gap_on_a_busy_topic),
+        cmocka_unit_test(a_failure_in_the_first_moments_is_a_gap),
+        cmocka_unit_test(a_second_subscription_of_a_client_has_seen_the_failure),
         cmocka_unit_test(a_silent_member_is_asked_again),
         cmocka_unit_test(late_answers_do_not_delay_new_messages),
         cmocka_unit_test(a_hub_answers_before_its_leaf_gives_up),

@@ -33,6 +33,48 @@ static void who_was_too_slow_is_told_without_a_next_message(void **state)
     mesh_down(&mesh);
 }
 
+static struct mesh_pipe *cut_at_message;
+
+static void cut(void *data, int node, const debros_event *event)
+{
+    (void)data;
+    (void)node;
+    assert_int_equal(event->type, DEBROS_EVENT_MESSAGE);
+    cut_at_message->is_open = false;
+    mesh.event = NULL;
+}
+
+/* The member gets the rest of the ring, and loses its stream again before the
+ * announcement, which is not sent yet or still on its way. */
+static void a_second_failure_loses_no_announcement(void **state)
+{
+    struct dbr_pubsub_limits limits;
+    (void)state;
+    dbr_pubsub_limits_default(&limits);
+    limits.recent = 3000;
+    for (int i = 0; i < 4; i++) {
+        mesh_up(&mesh, 2, 0, &limits);
+        uint64_t stream = mesh_link(&mesh, 0, 1);
+        assert_int_equal(mesh_subscribe(&mesh, 1, 1, "*"), 0);
+        assert_int_equal(mesh_publish(&mesh, 0, i & 1 ? "a" : "b", "1"), 0);
+        mesh_cut(&mesh, stream);
+        mesh_later(&mesh, 10);
+        for (int k = 0; k < 50; k++) {
+            const char *topic = k < 3 ? "a" : k < 48 ? "not.wanted" : "b";
+            assert_int_equal(mesh_publish(&mesh, 0, topic, "x"), 0);
+        }
+        mesh_later(&mesh, 60000);
+        mesh.got[1][0] = '\0';
+        cut_at_message = &mesh.pipes[mesh_link(&mesh, 0, 1) - 1];
+        cut_at_message->room[1] = i & 2 ? 1 : 0;
+        mesh.event = cut;
+        mesh_run(&mesh);
+        mesh_link(&mesh, 0, 1);
+        mesh_assert_got(&mesh, 1, "1:b=x;1!3;");
+        mesh_down(&mesh);
+    }
+}
+
 /* A client's member accepts two messages and dies before it has sent them on. Only the
  * client knows of them. */
 static void a_client_tells_what_its_dead_member_had(void **state)
@@ -382,6 +424,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_was_too_slow_is_told_without_a_next_message),
+        cmocka_unit_test(a_second_failure_loses_no_announcement),
         cmocka_unit_test(a_client_tells_what_its_dead_member_had),
         cmocka_unit_test(a_first_message_arrives_after_an_hour_without_a_path),
         cmocka_unit_test(first_messages_that_were_removed_are_a_gap),

@@ -152,6 +152,8 @@ void dbr_tail_of_ours(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                       dbr_time now)
 {
     look(pubsub, link, NULL, now);
+    link->told_from = dbr_pubsub_stream_owes(link);
+    link->told_at = now;
     link->lost_from = 0;
     link->is_new = false;
 }

@@ -34,6 +34,7 @@ void dbr_greeting_remember(struct dbr_pubsub *pubsub,
         return;
     }
     dbr_interest_cut(pubsub, link->heard_at);
+    pubsub->failed_at = now;
     if (past == NULL && pubsub->n_past < DBR_PUBSUB_PAST_MAX) {
         past = &pubsub->past[pubsub->n_past++];
     }
@@ -44,7 +45,9 @@ void dbr_greeting_remember(struct dbr_pubsub *pubsub,
         *past = (struct dbr_pubsub_past){.peer = link->peer,
                                          .boot = link->boot,
                                          .had = link->had,
-                                         .whole_until = whole_until(link, now)};
+                                         .whole_until = whole_until(link, now),
+                                         .lost_from = dbr_pubsub_stream_owes(link),
+                                         .missing_since = link->missing_since};
     }
 }
 
@@ -136,14 +139,27 @@ void dbr_greeting_send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
 
 /* ---- In ---------------------------------------------------------------------------- */
 
+/* The announcements of removed messages follow the ring. So a hub can have got messages
+ * behind a hole, and lost its stream before it was told of that. `past` may be NULL. */
+static void resume_hole(struct dbr_pubsub_stream *link,
+                        const struct dbr_pubsub_past *past)
+{
+    if (link->kind == DBR_PUBSUB_MEMBER && past != NULL && past->lost_from != 0 &&
+        past->lost_from <= link->position) {
+        link->lost_from = past->lost_from;
+        link->missing_since = dbr_time_min(link->missing_since, past->missing_since);
+    }
+}
+
 /* Sets the position from which the peer receives our messages. */
-static void set_position(const struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+static void set_position(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                          const struct dbr_pubsub_frame *hello, dbr_time now)
 {
     uint64_t last = pubsub->recent.next - 1;
     link->missing_since = hello->missing_ms < now ? now - hello->missing_ms : 0;
     if (hello->had_boot == pubsub->boot && hello->had_position <= last) {
         link->position = hello->had_position;
+        resume_hole(link, find_past(pubsub, &link->peer));
     } else {
         link->position = dbr_recent_since(&pubsub->recent, link->missing_since) - 1;
         link->is_new = link->kind == DBR_PUBSUB_MEMBER;
