@@ -17,6 +17,7 @@ struct dbr_event {
                          full */
     struct dbr_series *series; /* series.h; NULL: it is one event */
     struct dbr_arena arena; /* the rest of the event's data, besides `data` */
+    bool is_granted; /* its publisher was let through, so even a full queue takes it */
     max_align_t data[];
 };
 

@@ -127,6 +127,25 @@ struct dbr_event *dbr_pubsub_series_make(struct dbr_pubsub *pubsub,
     return event;
 }
 
+/* Whether it is an own message that comes back from the server. Its publisher has seen
+ * room in the queue, but not the messages that were on their way. */
+static bool is_granted(struct dbr_pubsub *pubsub,
+                       const struct dbr_subscription *subscription,
+                       const debros_event *event)
+{
+    const struct dbr_pubsub_wish *wish = &subscription->wish;
+    if (wish->block_events == 0 || event->type != DEBROS_EVENT_MESSAGE) {
+        return false;
+    }
+    bool comes_back = pubsub->config.is_client ||
+                      (pubsub->is_leaf && subscription->pattern->group.len > 0);
+    const debros_message *message = event->message;
+    return comes_back && message->session == pubsub->session &&
+           strcmp(message->author, author_text(pubsub, &pubsub->config.self)) == 0 &&
+           (subscription->size_out <= wish->block_size ||
+            subscription->size_out - wish->block_size < DBR_PUBSUB_GRANTED_SIZE);
+}
+
 void dbr_pubsub_event_push(struct dbr_pubsub *pubsub,
                            struct dbr_subscription *subscription, struct dbr_event *event)
 {
@@ -134,6 +153,7 @@ void dbr_pubsub_event_push(struct dbr_pubsub *pubsub,
     if (event != NULL) {
         event->event.feed = subscription->feed;
         event->dropped = subscription->dropped;
+        event->is_granted = is_granted(pubsub, subscription, &event->event);
     }
     if (event == NULL || !dbr_ring_push(&pubsub->events, &out)) {
         subscription->dropped += event != NULL ? dbr_series_count(event) : 1;

@@ -376,6 +376,34 @@ static void a_blocking_queue_holds_a_whole_publish(void **state)
     }
 }
 
+/* They all start before the first message has come back from the member. */
+static void a_blocking_queue_of_a_client_holds_concurrent_publishes(void **state)
+{
+    enum { N = 50 };
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        const debros_post post = {.topic = i == 0 ? "echo.all" : "echo.group"};
+        debros_pubsub sub = {.pattern = post.topic,
+                             .group = i == 0 ? NULL : "workers",
+                             .overflow = DEBROS_BLOCK,
+                             .queue_events = 2};
+        debros_pubsub reqs[N];
+        assert_int_equal(run(client, &sub, debros_subscribe), 0);
+        for (int k = 0; k < N; k++) {
+            reqs[k] = (debros_pubsub){.posts = &post, .n_posts = 1};
+            assert_int_equal(debros_publish(client, &reqs[k], NULL), 0);
+        }
+        assert_int_equal(debros_wait(client, &reqs[1].base), 0);
+        debros_close(client, subscribe(client, "nobody")); /* the others have arrived */
+        assert_int_equal(publish_many(client, post.topic, 1, 0, 50), DEBROS_ETIMEDOUT);
+        read_messages(client, sub.feed, N);
+        for (int k = 0; k < N; k++) {
+            assert_int_equal(k == 1 ? 0 : debros_wait(client, &reqs[k].base), 0);
+        }
+        debros_close(client, sub.feed);
+    }
+}
+
 /* The reader has taken less than half of its queue. */
 static void nobody_waits_for_a_queue_with_room(void **state)
 {
@@ -431,6 +459,7 @@ int main(void)
         cmocka_unit_test(a_full_queue_blocks),
         cmocka_unit_test(nobody_waits_for_a_queue_with_room),
         cmocka_unit_test(a_blocking_queue_holds_a_whole_publish),
+        cmocka_unit_test(a_blocking_queue_of_a_client_holds_concurrent_publishes),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

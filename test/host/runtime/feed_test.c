@@ -122,6 +122,26 @@ static void bytes_are_counted(void **state)
     assert_told("6;");
 }
 
+/* The limit is one of events, or of bytes. */
+static void granted_events_exceed_the_limit_for_a_while(void **state)
+{
+    (void)state;
+    for (int k = 0; k < 2; k++) {
+        debros_feed feed = create(DEBROS_DROP_OLDEST, k == 0 ? 2 : 0, k == 0 ? 0 : 3000);
+        dbr_feed_open(&feeds, feed, true);
+        for (int i = 1; i <= 4; i++) {
+            struct dbr_event *event = dbr_event_create(DEBROS_EVENT_MESSAGE, feed, 1000);
+            event->event.count = (uint64_t)i;
+            event->is_granted = true;
+            assert_true(dbr_feeds_push(&feeds, event));
+        }
+        assert_true(push(feed, 5, 1000));
+        assert_told("-1;2;3;4;5;");
+        assert_true(push(feed, 6, 1000) && push(feed, 7, 1000) && push(feed, 8, 1000));
+        assert_told("-1;7;8;");
+    }
+}
+
 static void a_full_one_closes_if_it_shall(void **state)
 {
     (void)state;
@@ -246,6 +266,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_newest_go_and_are_told_in_their_place, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(bytes_are_counted, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(granted_events_exceed_the_limit_for_a_while,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_series_counts_as_its_messages, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_full_one_closes_if_it_shall, set_up, tear_down),

@@ -196,6 +196,43 @@ static void a_queue_counts_only_its_own_messages(void **state)
     mesh_down(&mesh);
 }
 
+static int n_granted;
+
+static void count_granted(void *data, int node, const debros_event *event)
+{
+    (void)data;
+    (void)node;
+    n_granted += DBR_CONTAINER_OF((uintptr_t)event, struct dbr_event, event)->is_granted;
+}
+
+/* Node 1 is a client, or a leaf with a queue group. Its stream stalls, so all messages
+ * are on their way together. */
+static void own_messages_that_come_back_have_a_bounded_grant(void **state)
+{
+    (void)state;
+    for (int is_client = 0; is_client <= 1; is_client++) {
+        mesh_up(&mesh, 2, is_client, NULL);
+        dbr_pubsub_set_leaf(mesh.nodes[1], !is_client, mesh.now);
+        struct mesh_pipe *pipe = &mesh.pipes[mesh_link(&mesh, 0, 1) - 1];
+        mesh.event = count_granted;
+        n_granted = 0;
+        mesh.wish = (struct dbr_pubsub_wish){
+            .group = is_client ? NULL : "w", .block_events = 2, .block_size = 1000};
+        assert_int_equal(mesh_subscribe(&mesh, 1, 1, "t"), 0);
+        assert_int_equal(mesh_publish(&mesh, 0, "t", "foreign"), 0);
+        assert_int_equal(n_granted, 0);
+        pipe->is_stopped[1] = true;
+        for (int i = 0; i < 5; i++) {
+            assert_int_equal(mesh_publish(&mesh, 1, "t", "x"), DEBROS_EAGAIN);
+        }
+        dbr_subscription_find(mesh.nodes[1], 1)->size_out = DBR_PUBSUB_GRANTED_SIZE + 999;
+        pipe->is_stopped[1] = false;
+        mesh_run(&mesh);
+        assert_int_equal(n_granted, 1);
+        mesh_down(&mesh);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -207,6 +244,7 @@ int main(void)
         cmocka_unit_test(a_full_subscription_blocks),
         cmocka_unit_test(a_publisher_counts_whole_events),
         cmocka_unit_test(a_queue_counts_only_its_own_messages),
+        cmocka_unit_test(own_messages_that_come_back_have_a_bounded_grant),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

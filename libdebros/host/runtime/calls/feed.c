@@ -306,11 +306,17 @@ bool dbr_feeds_push(struct dbr_feeds *feeds, struct dbr_event *event)
     }
     event->dropped += feed->dropped;
     feed->dropped = 0;
+    /* Granted events can exceed the limits. Others then drop only for their own room. */
+    size_t max_events =
+        feed->n_events > feed->max_events ? feed->n_events : feed->max_events;
+    size_t max_size =
+        feed->n_events > 1 && feed->size > feed->max_size ? feed->size : feed->max_size;
+    bool is_granted = event->is_granted;
     feed->n_events += dbr_series_count(event);
     feed->size += dbr_series_size(event);
     dbr_list_push_back(&feed->events, &event->link);
-    while (feed->n_events > 1 &&
-           (feed->n_events > feed->max_events || feed->size > feed->max_size)) {
+    while (!is_granted && feed->n_events > 1 &&
+           (feed->n_events > max_events || feed->size > max_size)) {
         drop_oldest(feeds, feed);
     }
     tell_drained(feeds, feed);
