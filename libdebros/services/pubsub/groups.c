@@ -1,8 +1,12 @@
 /* Queue groups: of all subscriptions to a pattern with the same group, one receives each
  * message. The first hub that has the message chooses a hub. That hub chooses one of its
  * own subscriptions, a client or a leaf, and a leaf chooses again. Each choice passes
- * over the streams that are far behind. */
+ * over the streams that are far behind. A hub whose workers have just left chooses
+ * another hub. */
 #include "pubsub/internal.h"
+
+/* Hubs that do not yet know of each other's loss could pass a message in a circle. */
+#define PASSES_MAX 8u
 
 const char *dbr_group_check(debros_bytes group)
 {
@@ -54,11 +58,13 @@ static bool has_room_here(const struct dbr_pubsub *pubsub, const struct dbr_patt
 }
 
 static void hand_over(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                      const struct dbr_pattern *key, debros_bytes frame, dbr_time now)
+                      const struct dbr_pattern *key, debros_bytes frame, uint32_t passes,
+                      dbr_time now)
 {
     const struct dbr_pubsub_frame given = {.type = DBR_PUBSUB_TO_GROUP,
                                            .pattern = key->pattern,
                                            .group = key->group,
+                                           .passes = passes,
                                            .inner = frame};
     if (link != NULL) {
         link->posted_at = now;
@@ -108,7 +114,7 @@ static void give_here(struct dbr_pubsub *pubsub, struct dbr_pattern *key,
     uint32_t turn = key->turn++ % (n_users + n_clients);
     if (turn < n_clients) {
         hand_over(pubsub, pick(pubsub, DBR_PUBSUB_CLIENT, key, limit, &turn), key, frame,
-                  now);
+                  0, now);
         return;
     }
     dbr_pubsub_event_push(pubsub, next_user(key, n_users, message),
@@ -137,7 +143,7 @@ static bool give(struct dbr_pubsub *pubsub, struct dbr_pattern *key,
     } else {
         post->peers++;
         hand_over(pubsub, pick(pubsub, DBR_PUBSUB_MEMBER, key, limit, &turn), key, frame,
-                  now);
+                  0, now);
     }
     return true;
 }
@@ -227,6 +233,23 @@ bool dbr_groups_are_flooded(const struct dbr_pubsub *pubsub, debros_bytes ns,
     return is_flooded;
 }
 
+/* The last worker here has left while the message was on its way. */
+static void pass_on(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *given,
+                    debros_bytes ns, dbr_time now)
+{
+    const struct dbr_pattern key = {
+        .ns = ns, .pattern = given->pattern, .group = given->group};
+    size_t limit = count(pubsub, DBR_PUBSUB_MEMBER, &key, DBR_GROUP_BEHIND_SIZE) > 0
+                       ? DBR_GROUP_BEHIND_SIZE
+                       : DBR_GROUP_FULL_SIZE;
+    uint32_t n = count(pubsub, DBR_PUBSUB_MEMBER, &key, limit);
+    if (n > 0 && given->passes < PASSES_MAX) {
+        uint32_t turn = (uint32_t)(dbr_rng_u64(pubsub->rng) % n);
+        hand_over(pubsub, pick(pubsub, DBR_PUBSUB_MEMBER, &key, limit, &turn), &key,
+                  given->inner, given->passes + 1, now);
+    }
+}
+
 int dbr_groups_recv(struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream *link,
                     const struct dbr_pubsub_frame *frame, dbr_time now)
 {
@@ -241,9 +264,10 @@ int dbr_groups_recv(struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream *l
     if (err == 0) {
         struct dbr_pattern *key = dbr_patterns_find(&pubsub->interest, inner.message.ns,
                                                     frame->pattern, frame->group);
-        if (key != NULL) { /* otherwise the subscription has just ended, and nobody
-                              receives the message */
+        if (key != NULL) {
             give_here(pubsub, key, &inner.message, frame->inner, now);
+        } else {
+            pass_on(pubsub, frame, inner.message.ns, now);
         }
     }
     dbr_arena_finish(&arena);

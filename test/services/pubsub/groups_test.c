@@ -61,6 +61,57 @@ static void the_others_go_on(void **state)
     mesh_down(&mesh);
 }
 
+/* The worker of node 1 leaves while its share is on the way there. It is node 1 itself,
+ * or its client. The other worker is at the publisher, or at a third member. */
+static void a_member_without_workers_passes_messages_on(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        int leaves = i & 1 ? 3 : 1;
+        int stays = i & 2;
+        mesh_up(&mesh, 4, 1, NULL);
+        mesh_link_all(&mesh, 3);
+        mesh_link(&mesh, 3, 1);
+        mesh.wish.group = "w";
+        assert_int_equal(mesh_subscribe(&mesh, leaves, 1, "t"), 0);
+        assert_int_equal(mesh_subscribe(&mesh, stays, 2, "t"), 0);
+        mesh.pipes[0].is_stopped[1] = true;
+        for (int k = 0; k < 10; k++) {
+            assert_int_equal(mesh_publish(&mesh, 0, "t", "x"), 0);
+        }
+        dbr_pubsub_unsubscribe(mesh.nodes[leaves], 1, mesh.now);
+        mesh_run(&mesh);
+        assert_int_equal(count(stays, '2'), 5);
+        mesh.pipes[0].is_stopped[1] = false;
+        mesh_run(&mesh);
+        assert_int_equal(count(stays, '2'), 10);
+        mesh_down(&mesh);
+    }
+}
+
+/* All workers have left, and each member still believes in those of the next one. */
+static void no_message_circles(void **state)
+{
+    (void)state;
+    mesh_up(&mesh, 3, 0, NULL);
+    mesh.wish.group = "w";
+    for (int i = 0; i < 3; i++) {
+        mesh_link(&mesh, i, (i + 1) % 3);
+    }
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(mesh_subscribe(&mesh, i, 1, "t"), 0);
+    }
+    for (int i = 0; i < 3; i++) {
+        mesh.pipes[i].is_stopped[0] = true;
+        dbr_pubsub_unsubscribe(mesh.nodes[i], 1, mesh.now);
+    }
+    mesh_run(&mesh);
+    mesh.frames = 0;
+    assert_int_equal(mesh_publish(&mesh, 0, "t", "x"), 0);
+    assert_in_range(mesh.frames, 2, 20);
+    mesh_down(&mesh);
+}
+
 static void each_group_has_turns_of_its_own(void **state)
 {
     (void)state;
@@ -200,6 +251,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_of_a_group_gets_each_message),
         cmocka_unit_test(the_others_go_on),
+        cmocka_unit_test(a_member_without_workers_passes_messages_on),
+        cmocka_unit_test(no_message_circles),
         cmocka_unit_test(each_group_has_turns_of_its_own),
         cmocka_unit_test(publishers_wait_until_one_worker_has_room),
         cmocka_unit_test(names_are_checked),

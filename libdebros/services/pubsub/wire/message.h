@@ -105,6 +105,7 @@ struct dbr_pubsub_frame {
     size_t n_topics;
     debros_bytes pattern; /* REPLAY, TO_GROUP */
     debros_bytes group;   /* TO_GROUP */
+    uint32_t passes;      /* TO_GROUP */
     debros_bytes member;  /* PRESENT; `is_end` tells whether the member has left */
     debros_bytes meta;
     struct dbr_peer_id peer;

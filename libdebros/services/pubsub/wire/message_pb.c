@@ -175,6 +175,7 @@ static int build_rare(DbrPb__PubsubFrame *out, struct parts *parts,
     case DBR_PUBSUB_TO_GROUP:
         parts->given.pattern = dbr_proto_bytes(frame->pattern);
         parts->given.group = dbr_proto_bytes(frame->group);
+        parts->given.passes = frame->passes;
         out->body_case = DBR_PB__PUBSUB_FRAME__BODY_GIVEN;
         out->given = &parts->given;
         return 0;
@@ -445,6 +446,7 @@ static int take_rare(struct dbr_pubsub_frame *out, struct dbr_arena *arena,
         out->type = DBR_PUBSUB_TO_GROUP;
         out->pattern = dbr_proto_view(frame->given->pattern);
         out->group = dbr_proto_view(frame->given->group);
+        out->passes = frame->given->passes;
         out->inner = payload;
         return out->group.len > 0 && is_group(out->group) &&
                        dbr_topic_check_pattern(out->pattern) == NULL
