@@ -127,8 +127,9 @@ struct dbr_event *dbr_pubsub_series_make(struct dbr_pubsub *pubsub,
     return event;
 }
 
-/* Whether it is an own message that comes back from the server. Its publisher has seen
- * room in the queue, but not the messages that were on their way. */
+/* Whether it is an own message that may come back from the server, or from a hub whose
+ * workers have left. Its publisher has seen room in the queue, but not the messages that
+ * were on their way. */
 static bool is_granted(struct dbr_pubsub *pubsub,
                        const struct dbr_subscription *subscription,
                        const debros_event *event)
@@ -137,8 +138,7 @@ static bool is_granted(struct dbr_pubsub *pubsub,
     if (wish->block_events == 0 || event->type != DEBROS_EVENT_MESSAGE) {
         return false;
     }
-    bool comes_back = pubsub->config.is_client ||
-                      (pubsub->is_leaf && subscription->pattern->group.len > 0);
+    bool comes_back = pubsub->config.is_client || subscription->pattern->group.len > 0;
     const debros_message *message = event->message;
     return comes_back && message->session == pubsub->session &&
            strcmp(message->author, author_text(pubsub, &pubsub->config.self)) == 0 &&

@@ -247,6 +247,8 @@ static void pass_on(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *gi
         uint32_t turn = (uint32_t)(dbr_rng_u64(pubsub->rng) % n);
         hand_over(pubsub, pick(pubsub, DBR_PUBSUB_MEMBER, &key, limit, &turn), &key,
                   given->inner, given->passes + 1, now);
+    } else if (n == 0 && count(pubsub, DBR_PUBSUB_MEMBER, &key, SIZE_MAX) > 0) {
+        pubsub->stats.skipped++;
     }
 }
 

@@ -89,6 +89,27 @@ static void a_member_without_workers_passes_messages_on(void **state)
     }
 }
 
+static void what_does_not_fit_on_its_second_way_is_counted(void **state)
+{
+    (void)state;
+    mesh_up(&mesh, 2, 0, NULL);
+    uint64_t stream = mesh_link(&mesh, 0, 1);
+    mesh.wish.group = "w";
+    assert_int_equal(mesh_subscribe(&mesh, 0, 1, "t"), 0);
+    assert_int_equal(mesh_subscribe(&mesh, 1, 1, "t"), 0);
+    mesh.pipes[0].is_stopped[1] = true;
+    for (int k = 0; k < 10; k++) {
+        assert_int_equal(mesh_publish(&mesh, 0, "t", "x"), 0);
+    }
+    dbr_pubsub_unsubscribe(mesh.nodes[1], 1, mesh.now);
+    dbr_pubsub_stream_find(mesh.nodes[1], stream)->given_size = DBR_GROUP_FULL_SIZE;
+    mesh.pipes[0].is_stopped[1] = false;
+    mesh_run(&mesh);
+    assert_int_equal(count(0, '1'), 5);
+    assert_int_equal(mesh.nodes[1]->stats.skipped, 5);
+    mesh_down(&mesh);
+}
+
 /* All workers have left, and each member still believes in those of the next one. */
 static void no_message_circles(void **state)
 {
@@ -252,6 +273,7 @@ int main(void)
         cmocka_unit_test(one_of_a_group_gets_each_message),
         cmocka_unit_test(the_others_go_on),
         cmocka_unit_test(a_member_without_workers_passes_messages_on),
+        cmocka_unit_test(what_does_not_fit_on_its_second_way_is_counted),
         cmocka_unit_test(no_message_circles),
         cmocka_unit_test(each_group_has_turns_of_its_own),
         cmocka_unit_test(publishers_wait_until_one_worker_has_room),

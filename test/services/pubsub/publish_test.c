@@ -233,6 +233,30 @@ static void own_messages_that_come_back_have_a_bounded_grant(void **state)
     }
 }
 
+/* The worker of the other hub leaves, so its share comes back. */
+static void own_messages_that_a_hub_passes_back_are_granted(void **state)
+{
+    (void)state;
+    mesh_up(&mesh, 2, 0, NULL);
+    struct mesh_pipe *pipe = &mesh.pipes[mesh_link(&mesh, 0, 1) - 1];
+    mesh.event = count_granted;
+    mesh.wish =
+        (struct dbr_pubsub_wish){.group = "w", .block_events = 2, .block_size = 10000};
+    assert_int_equal(mesh_subscribe(&mesh, 0, 1, "t"), 0);
+    assert_int_equal(mesh_subscribe(&mesh, 1, 1, "t"), 0);
+    pipe->is_stopped[1] = true;
+    for (int i = 0; i < 10; i++) {
+        assert_int_equal(mesh_publish(&mesh, 0, "t", "x"), 0);
+        dbr_pubsub_drained(mesh.nodes[0], 1, 1, 10000, mesh.now);
+    }
+    dbr_pubsub_unsubscribe(mesh.nodes[1], 1, mesh.now);
+    n_granted = 0;
+    pipe->is_stopped[1] = false;
+    mesh_run(&mesh);
+    assert_int_equal(n_granted, 5);
+    mesh_down(&mesh);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -245,6 +269,7 @@ int main(void)
         cmocka_unit_test(a_publisher_counts_whole_events),
         cmocka_unit_test(a_queue_counts_only_its_own_messages),
         cmocka_unit_test(own_messages_that_come_back_have_a_bounded_grant),
+        cmocka_unit_test(own_messages_that_a_hub_passes_back_are_granted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
