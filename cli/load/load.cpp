@@ -33,7 +33,7 @@ const size_t max_bytes = 512 << 10; // in one transaction, approximately
 const size_t in_flight = 4; // transactions at the same time
 const int look_ms = 100; // between two looks at Ctrl-C
 
-const size_t max_write = (16U << 20) - (4U << 10); // of values
+const size_t max_write = (16U << 20) - (4U << 10); // of values and their SQL
 const size_t max_piece = 2 << 20; // of a value in a row above that
 const size_t max_inline = 4 << 10; // a value that stays in such a row
 
@@ -243,8 +243,8 @@ class Loader
     // If one write cannot carry the row, its long values wait in a table, in pieces.
     void send_alone(const LoadTable &table, std::vector<debros::Value> row, size_t size)
     {
-        if (size <= max_write) {
-            std::string sql = insert_rows(table, row.size(), 1);
+        std::string sql = insert_rows(table, row.size(), 1);
+        if (sql.size() + size <= max_write) {
             send({debros::Statement(sql, std::move(row))});
             return;
         }

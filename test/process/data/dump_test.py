@@ -70,6 +70,12 @@ class Dump(NamespaceCase):
         again = self.ok("dump", ns=copy).stdout
         self.assertTrue(again.replace('"', "") == dump.stdout.replace('"', ""))
 
+    def test_a_row_that_fits_only_without_the_names_of_its_columns(self):
+        names = ", ".join(f"1 AS a_rather_long_name_of_a_column_{i}" for i in range(200))
+        script = f"CREATE TABLE t AS SELECT zeroblob(16770000) AS a, {names}"
+        self.ok("load", "-", stdin=script.encode())
+        self.assertIn("16770000", self.ok("query", "SELECT length(a) FROM t").stdout)
+
     def test_such_a_row_without_room_leaves_nothing(self):
         self.cluster.json(1, "ns", "set", self.ns, "max_size=8MiB")
         done = self.call("load", "-", stdin=b"CREATE TABLE t AS SELECT zeroblob(17000000)")
