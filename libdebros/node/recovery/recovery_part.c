@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "cluster/recovery/recovery.h"
 #include "cluster/recovery/report.h"
+#include "directory/copies.h"
 #include "directory/questions.h"
 #include "directory/state.h"
 #include "recovery/recovery_requests.h"
@@ -54,6 +55,7 @@ int dbr_recovery_create(struct dbr_core *core, dbr_time now)
     r->held_until =
         dbr_time_add(now, WAIT_ELECTIONS * (uint64_t)core->config.election_ms);
     core->directory->recovery = r;
+    core->directory->awaits_check = true;
     core->groups->commons.is_unchecked = true;
     dbr_router_hold(core->router, true);
     return dbr_recovery_requests_create(core);
@@ -332,6 +334,10 @@ void dbr_recovery_expire(struct dbr_core *core, dbr_time now)
     }
     if (r->held_until <= now) {
         release(core);
+    }
+    if (r->has_checked && core->directory->awaits_check) {
+        core->directory->awaits_check = false;
+        dbr_copies_look(core, now);
     }
     r->look_at = dbr_time_add(now, DBR_RECOVERY_REQUESTS_LOOK_MS);
     check(core, now);

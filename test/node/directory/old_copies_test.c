@@ -3,6 +3,7 @@
  * joins one of them. */
 #include "shop.h"
 
+#include "cluster/recovery/leap.h"
 #include "seeds.h"
 #include "sim/disaster.h"
 
@@ -285,6 +286,40 @@ static void try_the_copy_last(uint64_t seed)
     fixture_down(&f);
 }
 
+static bool copy_is_the_only_voter(void)
+{
+    const struct dbr_group *group = groups_at(&f, copied, 1);
+    return group != NULL && dbr_group_is_sole_voter(group);
+}
+
+/* The leader of group 0 hangs just when the copy has joined. The copy then leads its
+ * group for long, and must not make itself look new before the answer of the check. */
+static void let_the_check_be_late(uint64_t seed)
+{
+    struct sim_disk *copy = found_and_copy(seed);
+    (void)go_on_without_it();
+    lose_all_but(copy);
+    assert_int_equal(sim_recover(w, other(1), 0, false), 0);
+    sim_turn_on(w, other(1));
+    groups_pass(&f, 8000);
+    sim_rejoin(w, other(2), other(1));
+    groups_pass(&f, 8000);
+    sim_rejoin(w, copied, other(1));
+    for (int ms = 0; ms < 5000 && groups_at(&f, copied, 1) == NULL; ms++) {
+        groups_pass(&f, 1);
+    }
+    groups_pass(&f, 4 + below(3));
+    w->nodes[other(1)].paused_until = w->now + 9700;
+    for (int ms = 0; ms < 20000 && copy_is_the_only_voter(); ms++) {
+        const struct dbr_access *access = dbr_group_access(groups_at(&f, copied, 1));
+        assert_true(access->copied < DBR_RECOVERY_LEAP);
+        groups_pass(&f, 1);
+    }
+    sim_settle(w, 120000);
+    expect_only(LOST_ROWS);
+    fixture_down(&f);
+}
+
 static void all_members_go_on_with_one_history(void **state)
 {
     (void)state;
@@ -296,6 +331,12 @@ static void a_copy_that_joins_does_not_lead(void **state)
     (void)state;
     seeds_run(recover_from_a_newer_folder, 6);
     seeds_run(try_the_copy_last, 6);
+}
+
+static void a_copy_takes_no_change_before_the_check(void **state)
+{
+    (void)state;
+    seeds_run(let_the_check_be_late, 8);
 }
 
 /* After the cancel, group 0 lists a replica that has had a vote, and has none now. */
@@ -334,6 +375,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_members_go_on_with_one_history),
         cmocka_unit_test(a_copy_that_joins_does_not_lead),
+        cmocka_unit_test(a_copy_takes_no_change_before_the_check),
         cmocka_unit_test(the_only_voter_after_a_canceled_removal_is_no_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
