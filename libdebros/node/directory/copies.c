@@ -259,12 +259,6 @@ static void ask_source(struct dbr_core *core, struct dbr_copier *copier,
                                           is_news ? news_read : source_read, now);
 }
 
-/* By a change from after the recovery, an old copy would pass the check. */
-static bool may_copy(const struct dbr_core *core, const struct dbr_group *group)
-{
-    return !core->directory->awaits_check || !dbr_group_is_sole_voter(group);
-}
-
 static void step(struct dbr_core *core, struct dbr_copier *copier, dbr_time now)
 {
     struct dbr_group *group = group_of(core, copier);
@@ -283,9 +277,7 @@ static void step(struct dbr_core *core, struct dbr_copier *copier, dbr_time now)
     } else if (row != NULL && row->is_away) {
         copier->is_wanted = false; /* its report comes first */
         copier->at = copier->next = (struct position){0};
-    } else if ((copier->is_wanted ||
-                (row != NULL && row->changed > copier->own.copied)) &&
-               may_copy(core, group)) {
+    } else if (copier->is_wanted || (row != NULL && row->changed > copier->own.copied)) {
         ask_source(core, copier, deadline, now);
     }
 }

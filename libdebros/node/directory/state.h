@@ -18,7 +18,6 @@ struct dbr_directory_state {
     bool is_reading;
     bool is_doubted;   /* a forwarder has found no replica */
     bool is_reporting; /* about a replica of this member */
-    bool awaits_check; /* for old copies, by recovery/recovery_part.c */
     dbr_time look_at;
     struct dbr_placer placer;
     struct dbr_own_disk disk;

@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "cluster/recovery/recovery.h"
 #include "cluster/recovery/report.h"
-#include "directory/copies.h"
 #include "directory/questions.h"
 #include "directory/state.h"
 #include "recovery/recovery_requests.h"
@@ -55,7 +54,6 @@ int dbr_recovery_create(struct dbr_core *core, dbr_time now)
     r->held_until =
         dbr_time_add(now, WAIT_ELECTIONS * (uint64_t)core->config.election_ms);
     core->directory->recovery = r;
-    core->directory->awaits_check = true;
     core->groups->commons.is_unchecked = true;
     dbr_router_hold(core->router, true);
     return dbr_recovery_requests_create(core);
@@ -120,12 +118,6 @@ static bool has_applied_its_log(const struct dbr_group *group)
 
 enum verdict { GOES_ON, STOPS, TOO_EARLY };
 
-/* Whether the check can still be repeated before the replicas take requests. */
-static bool may_wait(const struct dbr_recovery *r)
-{
-    return r->held_until != DBR_TIME_NEVER && !r->has_checked;
-}
-
 /* `row` is one of dbr_recovery_strays_begin. */
 static enum verdict judge(const struct dbr_core *core, const debros_value *row)
 {
@@ -140,23 +132,18 @@ static enum verdict judge(const struct dbr_core *core, const debros_value *row)
     }
     const struct dbr_access *copy = dbr_group_access(group);
     uint64_t known = (uint64_t)row[2].as.integer;
-    bool is_open = row[3].type == DEBROS_INTEGER;
-    uint64_t since = is_open ? (uint64_t)row[3].as.integer : known;
-    if (copy->is_current && copy->copied > since) {
+    if (copy->is_current && copy->copied > known) {
         /* A leap is that of another recovery, which the operator has given up. */
-        bool has_leapt = copy->copied >= known + DBR_RECOVERY_LEAP ||
-                         (is_open && dbr_group_applied(group) >= since);
-        return has_leapt ? STOPS : GOES_ON;
+        return copy->copied - known < DBR_RECOVERY_LEAP ? GOES_ON : STOPS;
     }
-    bool is_late = is_open && !may_wait(core->directory->recovery);
-    return is_late || has_applied_its_log(group) ? STOPS : TOO_EARLY;
+    return has_applied_its_log(group) ? STOPS : TOO_EARLY;
 }
 
 /* ESQL: group 0 has no directory, so it has given up nothing. */
 static void checked(struct dbr_core *core, const struct dbr_operation *op,
                     struct dbr_sql_reply *reply, dbr_time now)
 {
-    enum { N_COLUMNS = 4 };
+    enum { N_COLUMNS = 3 };
     struct dbr_recovery *r = core->directory->recovery;
     const debros_result *rows = dbr_question_rows(reply);
     size_t n_rows = rows != NULL && rows->n_columns == N_COLUMNS ? rows->n_rows : 0;
@@ -174,7 +161,7 @@ static void checked(struct dbr_core *core, const struct dbr_operation *op,
         }
     }
     /* A damaged replica may never apply its log, and must not keep the others back. */
-    if (is_too_early && may_wait(r)) {
+    if (is_too_early && r->held_until != DBR_TIME_NEVER && !r->has_checked) {
         r->look_at = dbr_time_add(now, CHECK_AGAIN_MS);
     } else if (rows != NULL || (reply != NULL && reply->status == DEBROS_ESQL)) {
         r->has_checked = true;
@@ -334,10 +321,6 @@ void dbr_recovery_expire(struct dbr_core *core, dbr_time now)
     }
     if (r->held_until <= now) {
         release(core);
-    }
-    if (r->has_checked && core->directory->awaits_check) {
-        core->directory->awaits_check = false;
-        dbr_copies_look(core, now);
     }
     r->look_at = dbr_time_add(now, DBR_RECOVERY_REQUESTS_LOOK_MS);
     check(core, now);

@@ -17,13 +17,8 @@ const char dbr_recovery_sure_query[] =
     "SELECT id, changed FROM groups UNION ALL SELECT id, " ENDED " FROM used "
     "WHERE id > " OLD_NUMBERS " AND id NOT IN (SELECT id FROM groups))";
 
-#define OF_RETURNED(what) \
-    "(SELECT " what " FROM groups WHERE id = column1 AND state = 'open')"
-
 const char dbr_recovery_strays_begin[] =
-    "SELECT column2, is_stray, "
-    "ifnull(" OF_RETURNED("changed") ", " VALUE_OF(KEY_AWAY("column1")) "), "
-    OF_RETURNED(LAST_LEAP) " FROM (SELECT *, "
+    "SELECT column2, is_stray, " VALUE_OF(KEY_AWAY("column1")) " FROM (SELECT *, "
     SUCCESSOR_OF_GROUP("column1") " IS NOT NULL "
     "OR ifnull((SELECT state <> 'away' FROM groups WHERE id = column1), "
     "column1 > " OLD_NUMBERS ") AND NOT EXISTS("

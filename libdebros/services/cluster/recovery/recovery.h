@@ -83,10 +83,7 @@ void dbr_recovery_inherit(struct dbr_commands *c, const struct dbr_successor *su
  *   its number
  *   1: its group has a successor, has ended, or goes on without it. 0: another replica
  *      from before the recovery has had a vote, so a sole voter may be an old copy
- *   the row `away` of its group, or NULL. A later copy may have removed that other one.
- *      For a group that is open again: its `changed`
- *   only for such a group: the leap of the recovery. After it, the other one may have
- *      lost its vote in a removal that was then canceled */
+ *   the row `away` of its group, or NULL. A later copy may have removed that other one */
 extern const char dbr_recovery_strays_begin[];
 extern const char dbr_recovery_strays_end[];
 
