@@ -98,11 +98,14 @@ s/sqlite3VdbeAddOp3(v, OP_Ne, iChild, iJump, iParent)/sqlite3VdbeAddOp4(v, OP_Ne
 # In 3.40 the message of RAISE could be a name: locked, [no way]. It is a text if there is no such column.
 /expr ::= RAISE LP raisetype COMMA expr RP \*\/$/,/^}/s/^ *yymsp.* = sqlite3PExpr(pParse, TK_RAISE, \([^,]*\), 0);/if( \1 \&\& \1->op==TK_ID ) ExprSetProperty(\1, EP_DblQuoted); &/
 
-# (lower(a), b) IN () is false, as in 3.40, and no "row value misused". It becomes false AND (lower(a), b), which
-# keeps an aggregate. A unary plus hides that AND from the planner.
-/^ *if( !ExprHasProperty(yymsp.*, EP_HasFunc) ){/,/^      }$/{
-s/!ExprHasProperty(\([^,]*\), EP_HasFunc)/!\1 || &/
-s/^ *\(yymsp[^ ]*\) = sqlite3PExpr(pParse, .* ? TK_OR : TK_AND, .*/int isRow = \1->op==TK_VECTOR; & if( isRow ) \1 = sqlite3PExpr(pParse, TK_UPLUS, \1, 0);/
+# (lower(a), b) IN () is false, as in 3.40, and no "row value misused". SQLite keeps the left side, for its
+# aggregates, behind "false AND". That needs one value: CASE WHEN lower(a) THEN b END.
+/^ *if( !ExprHasProperty(yymsp.*, EP_HasFunc) ){/s/if( \(!ExprHasProperty(\([^,]*\), EP_HasFunc)\)/if( \2 \&\& \2->op==TK_VECTOR ) \2->op = TK_CASE; if( !\2 || \1/
+
+# In a UTF-16 database, a long text loses a first U+FEFF, which is taken for a byte order mark.
+/^static SQLITE_NOINLINE int vdbeColumnFromOverflow($/,/^}/{
+s/pBuf, len, encoding,/pBuf, len, SQLITE_UTF8,/
+s/pDest->flags |= MEM_Term;/& pDest->enc = encoding;/
 }
 
 # For x IN (SELECT y COLLATE NOCASE ...), an index of x must have that collation too.

@@ -256,8 +256,22 @@ static void the_sql_of_debian_12_still_runs(void **state)
     expect_after("", "SELECT (lower('a'), 1) IN ()", "0");
     expect_after("", "SELECT count(*) WHERE (lower('a'), 1) IN ()", "0");
     expect_after("", "SELECT count(*) WHERE (lower('a'), 1) NOT IN ()", "1");
+    expect_after("CREATE TABLE t(a); INSERT INTO t VALUES(1)",
+                 "SELECT count(u.a) FROM t LEFT JOIN t u ON (abs(t.a), 1) IN ()", "0");
     expect_refusal("CREATE TABLE t(a); CREATE TRIGGER g BEFORE INSERT ON t "
                    "BEGIN SELECT RAISE(ABORT, locked); END; INSERT INTO t VALUES(1)");
+}
+
+static void a_long_text_keeps_its_first_character(void **state)
+{
+    (void)state;
+    int version = sqlite3_libversion_number();
+    if (version >= 3041000 && version < 3053000) {
+        return; /* that of another system */
+    }
+    expect_after("PRAGMA encoding = 'UTF-16le'; CREATE TABLE t(a);"
+                 "INSERT INTO t VALUES(char(0xFEFF) || hex(zeroblob(2500)))",
+                 "SELECT length(a) || ' ' || unicode(a) FROM t", "5001 65279");
 }
 
 int main(void)
@@ -274,6 +288,7 @@ int main(void)
         cmocka_unit_test(a_check_of_words_sees_the_writes_of_other_connections),
         cmocka_unit_test(indexes_and_actions_change_no_result),
         cmocka_unit_test(the_sql_of_debian_12_still_runs),
+        cmocka_unit_test(a_long_text_keeps_its_first_character),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
