@@ -227,11 +227,13 @@ static bool fits(const struct wish *wish, const struct dbr_change *change)
            is_wanted(wish, change->ns) && change->at.index >= wish->created;
 }
 
-/* The first one behind `moment`; those are few, mostly. */
+/* The first one behind `moment`; those are few, mostly. None if some between are missing:
+ * a log that is not ready has changes, but a watch must not go on from these. */
 static struct dbr_list *find(const struct dbr_watch_log *log, struct dbr_moment moment)
 {
+    bool has_all = dbr_moment_compare(moment, log->from) >= 0;
     struct dbr_list *item = log->order.prev;
-    while (item != &log->order &&
+    while (has_all && item != &log->order &&
            dbr_moment_compare(DBR_LIST_ENTRY(item, struct dbr_change, link)->at, moment) >
                0) {
         item = item->prev;
