@@ -96,8 +96,19 @@ if with_cli
   endforeach
 endif
 # A stream with a consumer. It takes the same arguments.
-streams_sim = executable('streams_sim', 'streams_sim.c', dependencies: dep_sim)
+streams_sim = executable('streams_sim', 'streams_sim.c', 'trial_readers.c', dependencies: dep_sim)
 test('sim-streams', streams_sim, suite: ['sim', 'once'], timeout: 120, args: ['--ms', '6000'])
+# Watches and locks. It takes the same arguments.
+watches_sim = executable('watches_sim', 'watches_sim.c', 'trial_locks.c', dependencies: dep_sim)
+test('sim-watches', watches_sim, suite: ['sim', 'once'], timeout: 120,
+  args: ['--single', '1', '--lean', '1', '--first', '6', '--count', '2', '--ms', '8000'])
+# A member that goes through its log after a start lacks earlier changes.
+test('sim-watches-seed-52', watches_sim, suite: ['sim', 'once'], timeout: 120,
+  args: ['--single', '1', '--lean', '1', '--first', '52', '--ms', '10000'])
+foreach single : ['0', '1']
+  test('sim-watches-' + single, watches_sim, suite: ['sim', 'soak'], timeout: 1800,
+    args: ['--single', single, '--count', seeds['50']])
+endforeach
 # The same with groups=auto, a short replace_after, and moves.
 placement_sim = executable('placement_sim', 'placement_sim.c', dependencies: dep_sim)
 foreach nodes : ['4', '7']

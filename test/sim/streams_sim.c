@@ -1,7 +1,7 @@
 /* A stream under faults and moves (trial.h). All nodes append orders, some of them twice.
  * Workers take them, and are often too slow. Each writes an invoice, a mail and the
  * acknowledgement in one transaction. Some take a batch, and see only its first order.
- * A reader follows the orders.
+ * A reader follows the orders. Others follow the last mail (trial_readers.h).
  *
  * No confirmed order is lost, numbers follow real time, and never change. Each order gets
  * exactly one invoice and one mail, or else it is dead. No last attempt is shared. */
@@ -9,7 +9,7 @@
 
 #include "frame/frame.h"
 #include "lib/stream_script.h"
-#include "trial.h"
+#include "trial_readers.h"
 
 #define ORDERS      4000
 #define WORKERS     4
@@ -35,6 +35,7 @@ struct shop {
     int64_t read;           /* the reader has all up to it */
     struct worker workers[WORKERS];
     int n_stale, n_billed;
+    struct sim_readers readers;
 };
 
 static void fill(struct sim_op *op, const char *script)
@@ -214,6 +215,7 @@ static void on_setup(struct sim_trial *t, const struct sim_call *call, int statu
     struct shop *s = t->data;
     s->is_busy = false;
     s->is_ready = result_of(t, call, status) != NULL;
+    s->readers = (struct sim_readers){.stream = "mails", .kept = 1};
 }
 
 static void on_list(struct sim_trial *t, const struct sim_call *call, int status)
@@ -241,7 +243,7 @@ static void set_up_or_read(struct sim_trial *t)
     sim_call_cb cb = on_list;
     if (!s->is_ready) {
         (void)snprintf(script, sizeof(script),
-                       "@stream.create orders 0 -\n@stream.create mails - 5\n"
+                       "@stream.create orders 0 -\n@stream.create mails - 1\n"
                        "@consumer orders billing - %d %d 6\n"
                        "CREATE TABLE IF NOT EXISTS invoice(n)",
                        ACK_WAIT_MS, ATTEMPTS);
@@ -276,6 +278,7 @@ static void tick(struct sim_trial *t)
     if (!s->is_ready) {
         return;
     }
+    sim_readers_tick(t, &s->readers);
     if (takes_orders(t) && sim_trial_pick(t, 6) == 0) {
         append(t);
     }
@@ -308,7 +311,7 @@ static void check(struct sim_trial *t)
                                  "FROM debros_stream_orders_dead\n"
                                  "SELECT ifnull(max(seq), 0), (SELECT count(*) FROM "
                                  "invoice) FROM debros_stream_mails";
-    const struct shop *s = t->data;
+    struct shop *s = t->data;
     int effects[ORDERS] = {0};
     struct sim_op *op =
         sim_ns_op(&t->w, sim_trial_node(t), DBR_REQUEST_EXEC, t->spaces[0].name);
@@ -336,6 +339,7 @@ static void check(struct sim_trial *t)
                    (int)s->read, n_invoices, s->n_stale,
                    sim_group_of(&t->w, t->spaces[0].name));
     sim_op_free(op);
+    sim_readers_check(t, &s->readers);
 }
 
 int main(int argc, char **argv)
@@ -345,5 +349,5 @@ int main(int argc, char **argv)
                                                  .tick = tick,
                                                  .is_done = is_done,
                                                  .check = check};
-    return sim_trial_main(&scenario, argc, argv);
+    return sim_feeds_main(scenario, argc, argv);
 }
