@@ -5,6 +5,11 @@
  * A gap is exact if the subscription has had a message of this author on this topic.
  * Before that, its count may be too small.
  *
+ * A second run of each seed has the same faults, and the default limits. Subscribers with
+ * names come and go, and nodes ask. When all is calm, each subscriber must know exactly
+ * the others, and each request must have its own reply, or be in a gap. In the
+ * last round a node dies, and nobody asks.
+ *
  *   gaps_sim [--first SEED] [--count N] */
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,10 +28,11 @@ enum { HUBS = 3, MEMBERS = 5, NODES = 9, FEEDS = 2, GROUPS = 3, TOPICS = 24 };
 #define EARLY_MS  100000     /* no gap counts a message so long before the subscription */
 #define PUBLISH   UINT64_MAX /* a token; that of a subscription is its feed */
 
-enum fault { SILENT, SILENT_FIRST, FALSE_GAP, DISORDER, RESTLESS, FAULTS };
+enum fault { SILENT, SILENT_FIRST, FALSE_GAP, DISORDER, RESTLESS, ROOM, REPLY, FAULTS };
 
-static const char *const fault_names[FAULTS] = {"silent loss", "silent first loss",
-                                                "false gap", "disorder", "restless"};
+static const char *const fault_names[FAULTS] = {
+    "silent loss", "silent first loss", "false gap",  "disorder",
+    "restless",    "wrong presence",    "wrong reply"};
 
 /* What a subscription has of one author and topic. Places count from 1. */
 struct account {
@@ -305,6 +311,196 @@ static void run_seed(int seed)
     tree_finish();
 }
 
+/* ---- Presence and requests --------------------------------------------------------- */
+
+enum {
+    ROUNDS = 10,
+    ROUND_STEPS = 100,
+    NAMES = ROUNDS * ROUND_STEPS + 1,
+    SERVICE = NAMES
+};
+
+#define ROUND_CALM_MS 150000
+
+struct request {
+    debros_post post;
+    int id;
+    bool is_open, is_heard;
+    char reply_to[256]; /* not empty: the reply is due */
+};
+
+/* The step is a subscriber's name and feed. NAMES + step is the token of a request. */
+static struct {
+    int names[NODES]; /* 0: it has no subscriber */
+    bool knows[NODES][NAMES];
+    struct request requests[NAMES];
+    int service; /* the node that replies */
+    int n_told;  /* requests in its gaps */
+} room;
+
+static unsigned long long n_joins, n_replies;
+
+static void expect(bool is_right, enum fault fault, int node, const char *what, int id)
+{
+    if (!is_right && !run.has[fault]) {
+        printf("seed %d: %s: node %d %s %d\n", run.seed, fault_names[fault], node, what,
+               id);
+        run.has[fault] = true;
+    }
+}
+
+static int id_of(const debros_message *message)
+{
+    int id;
+    memcpy(&id, message->payload.data, sizeof(id));
+    return id;
+}
+
+static void on_room_event(int node, const struct dbr_pubsub_event *event)
+{
+    const debros_event *e = event->event != NULL ? &event->event->event : NULL;
+    if (event->type == DBR_PUBSUB_DONE && event->token > NAMES &&
+        event->token != PUBLISH) {
+        int id = (int)event->token - NAMES;
+        expect(
+            room.requests[id].is_open &&
+                (e != NULL ? id_of(e->message) == id : event->status == DEBROS_ENOTFOUND),
+            REPLY, node, "has a wrong answer to", id);
+        room.requests[id].is_open = false;
+        n_replies += e != NULL;
+    } else if (e != NULL && e->presence != NULL) {
+        int name = (int)strtol(e->presence->member, NULL, 10);
+        bool joins = e->type == DEBROS_EVENT_JOIN;
+        expect(room.knows[node][name] != joins, ROOM, node, "is told twice of", name);
+        room.knows[node][name] = joins;
+        n_joins += joins;
+    } else if (e != NULL && e->type == DEBROS_EVENT_GAP) {
+        room.n_told += (int)e->count;
+    } else if (e != NULL && e->type == DEBROS_EVENT_MESSAGE) {
+        struct request *request = &room.requests[id_of(e->message)];
+        expect(!request->is_heard, REPLY, node, "is asked twice for", request->id);
+        request->is_heard = true;
+        snprintf(request->reply_to, sizeof(request->reply_to), "%s",
+                 e->message->reply_to);
+    }
+}
+
+static void enter(int node, int feed, const char *pattern, const char *name)
+{
+    const struct dbr_pubsub_wish wish = {.presence = name != NULL, .member = name};
+    const char *why;
+    dbr_assert(dbr_pubsub_subscribe(tree.nodes[node].machine, (uint64_t)feed,
+                                    (debros_feed)feed, "default", pattern, &wish, &why,
+                                    tree.now) == 0);
+    tree_poll(node);
+}
+
+static void come_or_go(int node, int step)
+{
+    char name[12];
+    int old = room.names[node];
+    room.names[node] = old == 0 || below(2) == 0 ? step : 0;
+    if (old != 0) {
+        dbr_pubsub_unsubscribe(tree.nodes[node].machine, (debros_feed)old, tree.now);
+        tree_poll(node);
+        memset(room.knows[node], 0, sizeof(room.knows[node]));
+    }
+    if (room.names[node] != 0) {
+        snprintf(name, sizeof(name), "%d", step);
+        enter(node, step, "room", name);
+    }
+}
+
+static void ask(int node, int step)
+{
+    struct request *request = &room.requests[step];
+    const char *why;
+    *request = (struct request){
+        .post = {.topic = "service", .payload = dbr_bytes(&request->id, sizeof(int))},
+        .id = step,
+        .is_open = true};
+    dbr_assert(dbr_pubsub_ask(tree.nodes[node].machine, (uint64_t)(NAMES + step), NULL,
+                              "default", &request->post, &why, tree.now) == 0);
+    tree_poll(node);
+}
+
+static void reply_and_run(uint32_t ms)
+{
+    for (int i = 0; i < NAMES; i++) {
+        struct request *request = &room.requests[i];
+        const debros_post post = {.topic = request->reply_to,
+                                  .payload = request->post.payload};
+        const char *why;
+        if (request->reply_to[0] != '\0') {
+            dbr_assert(dbr_pubsub_publish(tree.nodes[room.service].machine, PUBLISH, NULL,
+                                          "default", &post, 1, &why, tree.now) == 0);
+            request->reply_to[0] = '\0';
+            tree_poll(room.service);
+        }
+    }
+    tree_run(ms);
+}
+
+static void check_room(void)
+{
+    bool is_there[NAMES] = {false};
+    int n_unheard = 0;
+    for (int node = 0; node < NODES; node++) {
+        is_there[room.names[node]] = true;
+    }
+    for (int id = 1; id < NAMES; id++) {
+        for (int node = 0; node < NODES; node++) {
+            int own = room.names[node];
+            expect(own == 0 || room.knows[node][id] == (is_there[id] && id != own), ROOM,
+                   node, is_there[id] ? "lacks" : "still has", id);
+        }
+        const struct request *request = &room.requests[id];
+        n_unheard += request->is_open && !request->is_heard;
+        expect(!request->is_open || (!request->is_heard && n_unheard <= room.n_told),
+               REPLY, room.service,
+               request->is_heard ? "has replied in vain to" : "has not got", id);
+    }
+}
+
+static void run_room(int seed)
+{
+    memset(&room, 0, sizeof(room));
+    tree_init((uint64_t)seed, HUBS);
+    tree.event = on_room_event;
+    tree.room = (size_t)1000 << below(6);
+    for (int i = 0; i < NODES; i++) {
+        (void)tree_add(i >= MEMBERS);
+    }
+    room.service = below(NODES);
+    enter(room.service, SERVICE, "service", NULL);
+    tree_run(10000);
+    for (int step = 1; step < NAMES; step++) {
+        int action = below(10);
+        int node = below(NODES);
+        if (step == NAMES - ROUND_STEPS / 2) {
+            room.names[node] = 0;
+            (node < MEMBERS && action < 5 ? tree_remove : tree_kill)(node);
+        } else if (action < 2 && tree.nodes[node].machine != NULL) {
+            come_or_go(node, step);
+        } else if (action == 2 && step < NAMES - ROUND_STEPS) {
+            ask(node, step);
+        } else if (action == 3) {
+            torment();
+        }
+        reply_and_run(STEP_MS);
+        if (step % ROUND_STEPS == 0) {
+            tree_run(ROUND_CALM_MS);
+            reply_and_run(10000);
+            check_room();
+        }
+    }
+    tree_run(CALM_MS);
+    tree.frames = 0;
+    tree_run(CALM_MS);
+    expect(tree.frames == 0, RESTLESS, 0, "and others send frames:", (int)tree.frames);
+    tree_finish();
+}
+
 int main(int argc, char **argv)
 {
     int first = 1;
@@ -324,17 +520,19 @@ int main(int argc, char **argv)
     }
     for (int seed = first; seed < first + count; seed++) {
         run_seed(seed);
+        run_room(seed);
         for (int i = 0; i < FAULTS; i++) {
             seeds[i] += run.has[i];
         }
     }
     printf("%llu delivered (%llu too old), %llu in gaps (%llu too old), %llu first "
-           "ones not counted; %d seeds",
-           n_delivered, n_older, n_told, n_earlier, n_uncounted, count);
+           "ones not counted; %llu joins, %llu replies; %d seeds",
+           n_delivered, n_older, n_told, n_earlier, n_uncounted, n_joins, n_replies,
+           count);
     for (int i = 0; i < FAULTS; i++) {
         printf(", %d %s", seeds[i], fault_names[i]);
         failed += seeds[i];
     }
     printf("\n");
-    return failed != 0 || n_delivered == 0;
+    return failed != 0 || n_delivered == 0 || n_joins == 0 || n_replies == 0;
 }

@@ -201,7 +201,7 @@ void dbr_interest_drop(struct dbr_pubsub *pubsub, struct dbr_pattern *pattern,
     struct dbr_interest interest = describe(pattern, now);
     interest.over = true;
     tell(pubsub, &interest, now);
-    dbr_presence_forget(pubsub, pattern);
+    dbr_presence_forget(pubsub, pattern, now);
     dbr_pool_remove(&pubsub->patterns, pattern->slot, 1);
     dbr_patterns_remove(&pubsub->interest, pattern);
 }
@@ -215,6 +215,10 @@ static void forget(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
         dbr_patterns_find(&link->wants, interest->ns, interest->pattern, interest->group);
     if (pattern == NULL) {
         return;
+    }
+    if (link->kind == DBR_PUBSUB_CLIENT && pattern->group.len == 0) {
+        /* It may have subscribed again, and takes the reports that are on their way. */
+        dbr_presence_tell(pubsub, link, pattern, true, now);
     }
     dbr_patterns_remove(&link->wants, pattern);
     if (link->kind == DBR_PUBSUB_CLIENT) {
@@ -265,7 +269,7 @@ static int learn(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
         return err != 0 ? err : DEBROS_ENOMEM;
     }
     if (link->kind == DBR_PUBSUB_CLIENT) {
-        dbr_presence_tell(pubsub, link, pattern, now);
+        dbr_presence_tell(pubsub, link, pattern, false, now);
     }
     return 0;
 }

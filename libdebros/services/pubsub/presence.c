@@ -1,12 +1,17 @@
 /* Subscribers that announce themselves. A member tells the other members about its own
  * subscribers and those of its clients, and tells its clients about all subscribers of
  * their topics. A subscriber that loses its connection is removed after a few seconds,
- * unless it comes back, here or on another member. */
+ * unless it comes back, here or on another member.
+ *
+ * The last report counts, but it can come from a member that has not noticed a move. So a
+ * member takes back what it has reported, and an end only says "it is not with me".
+ * Whoever has the subscriber answers such an end. */
 #include "pubsub/internal.h"
 
 #include "base/alloc.h"
 
 #define GRACE_MS 5000
+#define SEVERAL  UINT64_MAX /* as a rival */
 
 const char *dbr_presence_check(const struct dbr_pubsub_wish *wish)
 {
@@ -107,8 +112,21 @@ static void spread(struct dbr_pubsub *pubsub, const struct dbr_present *present,
     }
 }
 
+/* Tells the rival, or all members, that the subscriber is not with this node. */
+static void disown(struct dbr_pubsub *pubsub, const struct dbr_present *present,
+                   uint64_t rival, dbr_time now)
+{
+    for (struct dbr_pubsub_stream *link = pubsub->links; link != NULL && rival != 0;
+         link = link->hh.next) {
+        if (link->kind != DBR_PUBSUB_CLIENT &&
+            (rival == SEVERAL || rival == link->stream)) {
+            send(pubsub, link, present, true, now);
+        }
+    }
+}
+
 void dbr_presence_tell(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                       const struct dbr_pattern *pattern, dbr_time now)
+                       const struct dbr_pattern *pattern, bool is_over, dbr_time now)
 {
     for (struct dbr_present *present = pubsub->present; present != NULL;
          present = present->hh.next) {
@@ -117,7 +135,7 @@ void dbr_presence_tell(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
                             : (dbr_bytes_equal(pattern->ns, present->ns) &&
                                dbr_bytes_equal(pattern->pattern, present->topic));
         if (is_asked && concerns(link, present)) {
-            send(pubsub, link, present, false, now);
+            send(pubsub, link, present, is_over, now);
         }
     }
 }
@@ -168,12 +186,33 @@ static struct dbr_present *add(struct dbr_pubsub *pubsub,
     present->member = copy(&to, frame->member);
     present->meta = copy(&to, frame->meta);
     present->peer = frame->peer;
+    present->disown_at = DBR_TIME_NEVER;
     HASH_ADD(hh, pubsub->present, key, sizeof(present->key), present);
     if (!dbr_hash_added(present)) {
         destroy(pubsub, present);
         return NULL;
     }
     return present;
+}
+
+static bool is_member(const struct dbr_pubsub *pubsub, uint64_t stream)
+{
+    const struct dbr_pubsub_stream *link = dbr_pubsub_stream_find(pubsub, stream);
+    return link != NULL && link->kind == DBR_PUBSUB_MEMBER;
+}
+
+/* Another stream reports the subscriber. The others get time to hear the new report, or
+ * they would see it leave and join. */
+static void note_move(struct dbr_pubsub *pubsub, struct dbr_present *present,
+                      uint64_t stream, bool is_ours, dbr_time now)
+{
+    if (is_ours != present->is_ours) {
+        present->disown_at = is_ours ? DBR_TIME_NEVER : dbr_time_add(now, GRACE_MS);
+    }
+    if (is_member(pubsub, present->stream) && present->rival != SEVERAL) {
+        bool has_other = present->rival != stream && is_member(pubsub, present->rival);
+        present->rival = has_other ? SEVERAL : present->stream;
+    }
 }
 
 static void enter(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame,
@@ -187,6 +226,9 @@ static void enter(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *fram
         return;
     }
     bool has_moved = present->stream != stream && (is_ours || present->is_ours);
+    if (present->stream != stream) {
+        note_move(pubsub, present, stream, is_ours, now);
+    }
     present->stream = stream;
     present->is_ours = is_ours;
     present->gone_at = DBR_TIME_NEVER;
@@ -203,6 +245,10 @@ static void leave(struct dbr_pubsub *pubsub, struct dbr_present *present, dbr_ti
     HASH_DELETE(hh, pubsub->present, present);
     tell_all(pubsub, present, DEBROS_EVENT_LEAVE);
     spread(pubsub, present, true, now);
+    if (!present->is_ours) {
+        disown(pubsub, present,
+               present->disown_at != DBR_TIME_NEVER ? SEVERAL : present->rival, now);
+    }
     destroy(pubsub, present);
 }
 
@@ -241,14 +287,17 @@ void dbr_presence_end(struct dbr_pubsub *pubsub, debros_feed feed, dbr_time now)
     }
 }
 
-int dbr_presence_recv(struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream *link,
+int dbr_presence_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                       struct dbr_pubsub_frame *frame, dbr_time now)
 {
     const struct dbr_present_key key = {.boot = frame->boot, .id = frame->id};
     struct dbr_present *present = find(pubsub, &key);
     bool is_client = link->kind == DBR_PUBSUB_CLIENT;
     if (frame->boot == pubsub->boot) {
-        return 0; /* that is this node */
+        if (present != NULL && !is_client) { /* the peer takes it for another's */
+            send(pubsub, link, present, false, now);
+        }
+        return 0;
     }
     if (link->kind == DBR_PUBSUB_SERVER &&
         dbr_patterns_find(&pubsub->interest, frame->ns, frame->pattern,
@@ -265,7 +314,15 @@ int dbr_presence_recv(struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream 
     if (!frame->is_end) {
         enter(pubsub, frame, link->stream, is_client, now);
     } else if (present != NULL && present->stream == link->stream) {
-        leave(pubsub, present, now); /* otherwise it is on another member now */
+        if (link->is_leaf) { /* its report may have crossed one of this hub */
+            send(pubsub, link, present, true, now);
+        }
+        leave(pubsub, present, now);
+    } else if (present != NULL && link->kind == DBR_PUBSUB_MEMBER) {
+        present->rival = present->rival != link->stream ? present->rival : 0;
+        if (present->is_ours && present->gone_at == DBR_TIME_NEVER) {
+            send(pubsub, link, present, false, now);
+        }
     }
     return 0;
 }
@@ -280,7 +337,8 @@ void dbr_presence_cut(struct dbr_pubsub *pubsub, uint64_t stream, dbr_time now)
     }
 }
 
-void dbr_presence_forget(struct dbr_pubsub *pubsub, const struct dbr_pattern *pattern)
+void dbr_presence_forget(struct dbr_pubsub *pubsub, const struct dbr_pattern *pattern,
+                         dbr_time now)
 {
     struct dbr_present *present;
     struct dbr_present *tmp;
@@ -291,6 +349,8 @@ void dbr_presence_forget(struct dbr_pubsub *pubsub, const struct dbr_pattern *pa
     {
         if (!present->is_ours && dbr_bytes_equal(present->ns, pattern->ns) &&
             dbr_bytes_equal(present->topic, pattern->pattern)) {
+            disown(pubsub, present, present->disown_at != DBR_TIME_NEVER ? SEVERAL : 0,
+                   now);
             HASH_DELETE(hh, pubsub->present, present);
             destroy(pubsub, present);
         }
@@ -315,7 +375,7 @@ dbr_time dbr_presence_deadline(const struct dbr_pubsub *pubsub)
     dbr_time at = DBR_TIME_NEVER;
     for (const struct dbr_present *present = pubsub->present; present != NULL;
          present = present->hh.next) {
-        at = dbr_time_min(at, present->gone_at);
+        at = dbr_time_min(at, dbr_time_min(present->gone_at, present->disown_at));
     }
     return at;
 }
@@ -328,6 +388,9 @@ void dbr_presence_expire(struct dbr_pubsub *pubsub, dbr_time now)
     {
         if (present->gone_at <= now) {
             leave(pubsub, present, now);
+        } else if (present->disown_at <= now) {
+            present->disown_at = DBR_TIME_NEVER;
+            disown(pubsub, present, SEVERAL, now);
         }
     }
 }

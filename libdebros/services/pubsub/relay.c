@@ -178,11 +178,31 @@ static dbr_time published_by(const struct dbr_pubsub *pubsub,
                : now;
 }
 
+/* Replies need no order, and a request takes only its first one. */
+static void take_late_reply(struct dbr_pubsub *pubsub,
+                            const struct dbr_pubsub_message *message)
+{
+    struct dbr_pattern *pattern = NULL;
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    while (pubsub->n_inboxes > 0 &&
+           (pattern = dbr_patterns_match(&pubsub->interest, message->ns, message->topic,
+                                         pattern)) != NULL) {
+        DBR_LIST_FOREACH(item, tmp, &pattern->users)
+        {
+            if (DBR_LIST_ENTRY(item, struct dbr_subscription, node)->wish.is_inbox) {
+                dbr_inbox_take(pubsub, message);
+            }
+        }
+    }
+}
+
 /* A message that is not delivered may be new, but too late. `post` may be NULL. */
 static void take_late(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
                       struct dbr_recent_message *post, dbr_time now)
 {
     struct dbr_tail_times times = {0};
+    take_late_reply(pubsub, message);
     if (post != NULL && post->is_ours) {
         times.at = post->first_at;
     } else if (message->is_live) {

@@ -82,6 +82,67 @@ static void who_is_cut_off_has_time_to_come_back(void **state)
     mesh_down(&mesh);
 }
 
+/* Ann is on the member 0. Bob moves from 2 to 1, and 2 does not notice it. Returns the
+ * old stream. */
+static uint64_t move_unnoticed(void)
+{
+    mesh_up(&mesh, 4, 1, NULL);
+    mesh.event = look;
+    mesh_link(&mesh, 0, 1);
+    uint64_t old = mesh_link(&mesh, 3, 2);
+    enter(0, 1, "ann", "");
+    enter(3, 2, "bob", "");
+    dbr_pubsub_closed(mesh.nodes[3], old, mesh.now);
+    mesh_link(&mesh, 3, 1);
+    assert_seen(0, "1+bob;");
+    assert_seen(3, "2+ann;");
+    return old;
+}
+
+static void an_old_report_removes_nobody(void **state)
+{
+    (void)state;
+    uint64_t old = move_unnoticed();
+    mesh_link(&mesh, 0, 2);
+    mesh_run(&mesh);
+    mesh_cut(&mesh, old);
+    mesh_later(&mesh, 5000);
+    assert_seen(0, "1-bob;1+bob;");
+    mesh_down(&mesh);
+}
+
+static void reports_that_cross_leave_nobody_behind(void **state)
+{
+    (void)state;
+    (void)move_unnoticed();
+    mesh_link(&mesh, 0, 2);
+    mesh_link(&mesh, 1, 2);
+    mesh_run(&mesh);
+    mesh_later(&mesh, 5000);
+    assert_seen(0, "");
+    dbr_pubsub_unsubscribe(mesh.nodes[3], 2, mesh.now);
+    assert_seen(0, "1-bob;");
+    mesh_down(&mesh);
+}
+
+static void a_new_subscription_keeps_no_report_for_the_last_one(void **state)
+{
+    (void)state;
+    mesh_up(&mesh, 2, 1, NULL);
+    mesh.event = look;
+    struct mesh_pipe *pipe = &mesh.pipes[mesh_link(&mesh, 1, 0) - 1];
+    enter(1, 1, NULL, "");
+    pipe->is_stopped[pipe->node[1] == 1] = true;
+    enter(0, 2, "ann", "");
+    dbr_pubsub_unsubscribe(mesh.nodes[1], 1, mesh.now);
+    mesh_run(&mesh);
+    dbr_pubsub_unsubscribe(mesh.nodes[0], 2, mesh.now);
+    assert_int_equal(mesh_subscribe(&mesh, 1, 3, "room.*"), DEBROS_EAGAIN);
+    pipe->is_stopped[pipe->node[1] == 1] = false;
+    assert_seen(1, "3+ann;3-ann;");
+    mesh_down(&mesh);
+}
+
 static void names_are_checked(void **state)
 {
     (void)state;
@@ -98,6 +159,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_comes_and_goes_is_told),
         cmocka_unit_test(who_is_cut_off_has_time_to_come_back),
+        cmocka_unit_test(an_old_report_removes_nobody),
+        cmocka_unit_test(reports_that_cross_leave_nobody_behind),
+        cmocka_unit_test(a_new_subscription_keeps_no_report_for_the_last_one),
         cmocka_unit_test(names_are_checked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -52,6 +52,30 @@ static void a_question_gets_its_answer(void **state)
     mesh_down(&mesh);
 }
 
+/* A catch-up can bring it after a later message of its author. */
+static void a_reply_that_was_overtaken_counts(void **state)
+{
+    (void)state;
+    mesh_up(&mesh, 2, 0, NULL);
+    mesh_link_all(&mesh, 2);
+    mesh.event = listen;
+    assert_int_equal(mesh_subscribe(&mesh, 1, 1, "time"), 0);
+    assert_int_equal(ask(0, "time"), DEBROS_EAGAIN);
+    for (uint64_t number = 2; number > 0; number--) {
+        struct dbr_pubsub_message message = {
+            .ns = dbr_bytes_str("default"),
+            .topic = dbr_bytes_str(number == 1 ? reply_to : "other"),
+            .payload = dbr_bytes_str("noon"),
+            .author = mesh.nodes[1]->config.self,
+            .number = number,
+            .place = 1};
+        (void)dbr_relay(mesh.nodes[0], &message, false, mesh.now);
+    }
+    mesh_run(&mesh);
+    assert_string_equal(mesh.reply, "noon");
+    mesh_down(&mesh);
+}
+
 static void nobody_there_is_told(void **state)
 {
     (void)state;
@@ -126,9 +150,9 @@ static void a_question_has_only_its_own_reply_topic(void **state)
     mesh_run(&mesh);
     assert_int_equal(mesh_publish(&mesh, 1, reply_to, "noon"), 0);
     assert_string_equal(mesh.reply, "noon");
-    assert_int_equal(dbr_pubsub_publish(mesh.nodes[0], 100, NULL, "default", &post, 1,
-                                        &why, mesh.now),
-                     0);
+    assert_int_equal(
+        dbr_pubsub_publish(mesh.nodes[0], 100, NULL, "default", &post, 1, &why, mesh.now),
+        0);
     mesh_run(&mesh);
     assert_string_equal(reply_to, "other"); /* a publish keeps it */
     mesh_down(&mesh);
@@ -138,6 +162,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_question_gets_its_answer),
+        cmocka_unit_test(a_reply_that_was_overtaken_counts),
         cmocka_unit_test(nobody_there_is_told),
         cmocka_unit_test(a_busy_listener_is_waited_for),
         cmocka_unit_test(a_group_answers),

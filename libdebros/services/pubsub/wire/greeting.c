@@ -132,7 +132,7 @@ void dbr_greeting_send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
     dbr_pubsub_stream_reply(pubsub, link, &hello, now);
     if (link->kind != DBR_PUBSUB_CLIENT) {
         /* In this order, so that a hub does not report our own subscribers to us. */
-        dbr_presence_tell(pubsub, link, NULL, now);
+        dbr_presence_tell(pubsub, link, NULL, false, now);
         dbr_interest_tell_all(pubsub, link, now);
     }
 }
