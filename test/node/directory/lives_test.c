@@ -1,5 +1,6 @@
 /* One name has many lives: with and without partitions, in any group, moved, dropped and
- * erased. Each seed is a random story. No life may see anything of an earlier one. */
+ * erased. Each seed is a random story. No life may see anything of an earlier one: no
+ * data, no role, and no time to live. */
 #include "requests/partitioned.h"
 
 #include "base/rng.h"
@@ -7,6 +8,7 @@
 #include "store/internal.h"
 
 enum { STEPS = 40, KEYS = 12, MAX_PARTITIONS = 4, PAD = 100000, SEEDS = 16 };
+enum { TTL_MS = 1500, LATE_MS = 70000 };
 enum { N_DATABASES = MAX_PARTITIONS + 1 }; /* the last one has the tables */
 
 static struct {
@@ -16,6 +18,8 @@ static struct {
     char value; /* of all keys and of the row */
     uint32_t groups[N_DATABASES];
     uint64_t indexes[N_DATABASES]; /* of the last writes, if later ones must be higher */
+    struct dbr_peer_id writers[2]; /* of this life, and of the one before it */
+    dbr_time put_at;               /* of the key that expires; 0: it has ended */
 } story;
 
 static uint32_t pick(uint32_t n)
@@ -90,6 +94,56 @@ static void fill(void)
     exec(sql);
 }
 
+/* With a role in "default", the key stays a tenant. */
+static void add_writer(void)
+{
+    struct dbr_keypair pair;
+    char text[DBR_PEER_ID_TEXT_SIZE];
+    story.writers[1] = story.writers[0];
+    dbr_keypair_generate(&pair, &story.rng);
+    dbr_peer_id_from_key(&story.writers[0], pair.public_key);
+    for (int i = 0; i < 2; i++) {
+        struct sim_op *op =
+            tenant_op(&f, any_node(), DBR_REQUEST_NS_GRANT, i == 0 ? "default" : "kv");
+        op->request.subject = dbr_peer_id_text(&story.writers[0], text);
+        op->request.rights = DBR_RIGHTS_ALL;
+        assert_int_equal(tenant_run(&f, op), 0);
+    }
+    groups_pass(&f, 200);
+}
+
+static int write_as(const struct dbr_peer_id *key)
+{
+    struct sim_op *op = kv_op((int)pick((uint32_t)f.client), DBR_REQUEST_EXEC);
+    op->request.as = *key;
+    return tenant_run(
+        &f, keys_command(op, DBR_CMD_KV_DELETE, key_of((int)pick(99) + KEYS), 1));
+}
+
+/* The next step meets a key that expires. Another life can store it for ever. */
+static void put_for_a_time(void)
+{
+    struct sim_op *op = put_op(any_node(), key_of(0), (char[]){story.value, '\0'});
+    op->params[2] = dbr_sql_integer(TTL_MS);
+    story.put_at = f.world.now;
+    assert_int_equal(tenant_run(&f, keys_command(op, DBR_CMD_KV_PUT_TTL, key_of(0), 3)),
+                     0);
+}
+
+static void await_its_end(void)
+{
+    dbr_time end = f.world.now + LATE_MS;
+    int value;
+    while ((value = kv_get_in(any_node(), "kv", key_of(0))) != 0) {
+        assert_int_equal(value, story.value);
+        assert_true(f.world.now < end);
+        groups_pass(&f, 200);
+    }
+    assert_true(f.world.now >= story.put_at + TTL_MS);
+    assert_int_equal(kv_put(any_node(), key_of(0), (char[]){story.value, '\0'}), 0);
+    story.put_at = 0;
+}
+
 static void create(void)
 {
     static const uint64_t groups[] = {DEBROS_ANY_GROUP, DEBROS_ANY_GROUP, 0, 1, 2, 3,
@@ -105,6 +159,8 @@ static void create(void)
     assert_int_equal(ask("SELECT count(*) FROM sqlite_schema WHERE name = 't'"), 0);
     assert_int_equal(kv_count(any_node()), 0);
     fill();
+    add_writer();
+    story.put_at = 0;
 }
 
 /* Only a name of group 0 can get another group, and lower numbers. */
@@ -144,6 +200,9 @@ static void end_a_group(void)
 static void step(void)
 {
     uint32_t dice = pick(10);
+    if (story.state == LISTED && pick(2) == 0) {
+        put_for_a_time();
+    }
     if (dice == 0) {
         end_a_group();
     } else if (story.state == FREE) {
@@ -193,6 +252,12 @@ static void check(void)
         for (uint32_t i = 0; i < N_DATABASES; i++) {
             story.groups[i] = sim_group_of(&f.world, name_of(i));
         }
+        if (story.put_at != 0) {
+            await_its_end();
+        }
+        assert_int_equal(write_as(&story.writers[0]), 0);
+        assert_true(dbr_peer_id_is_none(&story.writers[1]) ||
+                    write_as(&story.writers[1]) == DEBROS_EACCES);
         assert_int_equal(ask("SELECT v FROM t"), story.value);
         assert_int_equal(kv_count(any_node()), KEYS);
         assert_int_equal(kv_get_in(any_node(), "kv", key_of((int)pick(KEYS))),
