@@ -201,6 +201,7 @@ struct dbr_present {
     uint64_t stream;    /* the stream that reported it; 0: a subscription of this node */
     bool is_ours;       /* of this node or one of its clients, so this node reports it to
                          the members */
+    bool is_older;      /* that stream's peer does not answer for its subscribers */
     dbr_time gone_at;   /* its stream has ended; it is removed at this time unless it
                          returns before */
     dbr_time disown_at; /* it was ours: when this node takes its report back */

@@ -12,6 +12,8 @@
 
 #define GRACE_MS 5000
 #define SEVERAL  UINT64_MAX /* as a rival */
+/* Before it, a node neither answers for its subscribers nor asks for those of others. */
+#define ANSWERS_REVISION 6u
 
 const char *dbr_presence_check(const struct dbr_pubsub_wish *wish)
 {
@@ -125,6 +127,19 @@ static void disown(struct dbr_pubsub *pubsub, const struct dbr_present *present,
     }
 }
 
+/* The sender of an end has told the other members too. */
+static void answer_end(struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream *sender,
+                       const struct dbr_present *present, dbr_time now)
+{
+    for (struct dbr_pubsub_stream *link = pubsub->links; link != NULL;
+         link = link->hh.next) {
+        if (link->kind == DBR_PUBSUB_MEMBER &&
+            (link == sender || link->revision < ANSWERS_REVISION)) {
+            send(pubsub, link, present, false, now);
+        }
+    }
+}
+
 void dbr_presence_tell(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                        const struct dbr_pattern *pattern, bool is_over, dbr_time now)
 {
@@ -202,13 +217,17 @@ static bool is_member(const struct dbr_pubsub *pubsub, uint64_t stream)
 }
 
 /* Another stream reports the subscriber. The others get time to hear the new report, or
- * they would see it leave and join. */
+ * they would see it leave and join. An older client would not say that it is still here,
+ * so its report stays. */
 static void note_move(struct dbr_pubsub *pubsub, struct dbr_present *present,
                       uint64_t stream, bool is_ours, dbr_time now)
 {
+    const struct dbr_pubsub_stream *link = dbr_pubsub_stream_find(pubsub, stream);
     if (is_ours != present->is_ours) {
-        present->disown_at = is_ours ? DBR_TIME_NEVER : dbr_time_add(now, GRACE_MS);
+        present->disown_at =
+            is_ours || present->is_older ? DBR_TIME_NEVER : dbr_time_add(now, GRACE_MS);
     }
+    present->is_older = link != NULL && link->revision < ANSWERS_REVISION;
     if (is_member(pubsub, present->stream) && present->rival != SEVERAL) {
         bool has_other = present->rival != stream && is_member(pubsub, present->rival);
         present->rival = has_other ? SEVERAL : present->stream;
@@ -321,7 +340,7 @@ int dbr_presence_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     } else if (present != NULL && link->kind == DBR_PUBSUB_MEMBER) {
         present->rival = present->rival != link->stream ? present->rival : 0;
         if (present->is_ours && present->gone_at == DBR_TIME_NEVER) {
-            send(pubsub, link, present, false, now);
+            answer_end(pubsub, link, present, now);
         }
     }
     return 0;

@@ -1,6 +1,7 @@
 #include "mesh.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 static struct mesh mesh;
 static char seen[4][512]; /* of each node: "FEED+NAME/META;" and "FEED-NAME;" */
@@ -82,18 +83,33 @@ static void who_is_cut_off_has_time_to_come_back(void **state)
     mesh_down(&mesh);
 }
 
+/* Connects the client 3. Its HELLO seems to have this revision. */
+static uint64_t link_client(int member, uint32_t revision)
+{
+    uint64_t stream = mesh_link(&mesh, 3, member);
+    struct dbr_list *frames = &mesh.pipes[stream - 1].frames[1];
+    struct mesh_frame *hello =
+        DBR_LIST_ENTRY(dbr_list_pop_front(frames), struct mesh_frame, link);
+    assert_int_equal(dbr_pubsub_recv(mesh.nodes[member], stream,
+                                     dbr_bytes(hello->data, hello->len), mesh.now),
+                     0);
+    free(hello);
+    dbr_pubsub_stream_find(mesh.nodes[member], stream)->revision = revision;
+    return stream;
+}
+
 /* Ann is on the member 0. Bob moves from 2 to 1, and 2 does not notice it. Returns the
  * old stream. */
-static uint64_t move_unnoticed(void)
+static uint64_t move_unnoticed(uint32_t revision)
 {
     mesh_up(&mesh, 4, 1, NULL);
     mesh.event = look;
     mesh_link(&mesh, 0, 1);
-    uint64_t old = mesh_link(&mesh, 3, 2);
+    uint64_t old = link_client(2, revision);
     enter(0, 1, "ann", "");
     enter(3, 2, "bob", "");
     dbr_pubsub_closed(mesh.nodes[3], old, mesh.now);
-    mesh_link(&mesh, 3, 1);
+    link_client(1, revision);
     assert_seen(0, "1+bob;");
     assert_seen(3, "2+ann;");
     return old;
@@ -102,7 +118,7 @@ static uint64_t move_unnoticed(void)
 static void an_old_report_removes_nobody(void **state)
 {
     (void)state;
-    uint64_t old = move_unnoticed();
+    uint64_t old = move_unnoticed(DBR_PUBSUB_REVISION);
     mesh_link(&mesh, 0, 2);
     mesh_run(&mesh);
     mesh_cut(&mesh, old);
@@ -114,7 +130,7 @@ static void an_old_report_removes_nobody(void **state)
 static void reports_that_cross_leave_nobody_behind(void **state)
 {
     (void)state;
-    (void)move_unnoticed();
+    (void)move_unnoticed(DBR_PUBSUB_REVISION);
     mesh_link(&mesh, 0, 2);
     mesh_link(&mesh, 1, 2);
     mesh_run(&mesh);
@@ -122,6 +138,39 @@ static void reports_that_cross_leave_nobody_behind(void **state)
     assert_seen(0, "");
     dbr_pubsub_unsubscribe(mesh.nodes[3], 2, mesh.now);
     assert_seen(0, "1-bob;");
+    mesh_down(&mesh);
+}
+
+/* It does not answer when its member takes it for another's. */
+static void an_older_client_outlasts_reports_that_cross(void **state)
+{
+    (void)state;
+    uint64_t old = move_unnoticed(5);
+    mesh.pipes[mesh.n_pipes - 1].is_stopped[0] = true;
+    mesh_link(&mesh, 1, 2);
+    mesh_run(&mesh);
+    mesh_later(&mesh, 5000);
+    mesh_cut(&mesh, old);
+    mesh_later(&mesh, 5000);
+    assert_seen(0, "");
+    mesh_down(&mesh);
+}
+
+/* It does not ask the others when it removes a subscriber. */
+static void an_older_member_hears_of_a_subscriber_again(void **state)
+{
+    (void)state;
+    (void)move_unnoticed(DBR_PUBSUB_REVISION);
+    dbr_pubsub_stream_find(mesh.nodes[1], 1)->revision = 5;
+    mesh.pipes[0].is_stopped[1] = true;
+    mesh_link(&mesh, 1, 2);
+    struct mesh_pipe *late = &mesh.pipes[mesh_link(&mesh, 0, 2) - 1];
+    late->is_stopped[0] = true;
+    mesh_run(&mesh);
+    late->is_stopped[0] = false;
+    mesh_run(&mesh);
+    mesh_later(&mesh, 5000);
+    assert_seen(0, "1-bob;1+bob;");
     mesh_down(&mesh);
 }
 
@@ -161,6 +210,8 @@ int main(void)
         cmocka_unit_test(who_is_cut_off_has_time_to_come_back),
         cmocka_unit_test(an_old_report_removes_nobody),
         cmocka_unit_test(reports_that_cross_leave_nobody_behind),
+        cmocka_unit_test(an_older_client_outlasts_reports_that_cross),
+        cmocka_unit_test(an_older_member_hears_of_a_subscriber_again),
         cmocka_unit_test(a_new_subscription_keeps_no_report_for_the_last_one),
         cmocka_unit_test(names_are_checked),
     };

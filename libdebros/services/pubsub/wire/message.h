@@ -7,7 +7,7 @@
 #include "multi/peer_id.h"
 #include "pubsub/topic.h"
 
-#define DBR_PUBSUB_REVISION     5u /* see PubsubHello */
+#define DBR_PUBSUB_REVISION     6u /* see PubsubHello */
 #define DBR_PUBSUB_PAYLOAD_MAX  ((1u << 20) - 4096u)
 #define DBR_PUBSUB_FRAME_MAX    (1u << 20)
 #define DBR_PUBSUB_HEADERS_MAX  64u
