@@ -76,7 +76,9 @@ test('sim-groups-poor', groups_sim, suite: ['sim', 'soak'], timeout: 1800, env: 
   args: ['--nodes', '4', '--count', seeds['50'], '--poor', '1'])
 # Namespaces that move. It takes the same arguments.
 ns_move_sim = executable('ns_move_sim', 'ns_move_sim.c', dependencies: dep_sim)
-test('sim-ns-move', ns_move_sim, suite: ['sim', 'large'], timeout: 120, args: ['--ms', '6000'])
+# Only even seeds have wrong clocks.
+test('sim-ns-move', ns_move_sim, suite: ['sim', 'large'], timeout: 120,
+  args: ['--count', '2', '--ms', '6000'])
 foreach nodes : ['3', '6', '12']
   test('sim-ns-move-' + nodes, ns_move_sim, suite: ['sim', 'soak'], timeout: 1800,
     args: ['--nodes', nodes, '--count', seeds['50']])
