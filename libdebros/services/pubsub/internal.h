@@ -40,11 +40,11 @@
 #include "pubsub/stats.h"
 #include "pubsub/wire/batch.h"
 
-#define DBR_PUBSUB_PAST_MAX 64u /* streams that have ended and are remembered */
+#define DBR_PUBSUB_PAST_MAX 64u        /* streams that have ended and are remembered */
 #define DBR_PUBSUB_NO_SHARE                                                              \
     "the namespace has its whole share of the different patterns of this member, or "    \
     "its max_patterns: end some subscriptions"
-#define DBR_REPLAY_SIZE (8u << 20) /* bytes of one subscription's recent messages */
+#define DBR_REPLAY_SIZE     (8u << 20) /* bytes of one subscription's recent messages */
 /* Sessions whose new messages must not be mixed with recent ones. */
 #define DBR_REPLAY_SESSIONS 1024u
 /* The longest time in which a member may lack messages of another member without knowing
@@ -64,11 +64,11 @@
 #define DBR_PUBSUB_GRANTED_SIZE (96u << 20)
 /* The bytes of messages for queue groups that wait for one peer. From these limits on,
  * other receivers come first, publishers get EBUSY, and messages are lost. */
-#define DBR_GROUP_BEHIND_SIZE (32u << 20)
-#define DBR_GROUP_BUSY_SIZE   (64u << 20)
-#define DBR_GROUP_FULL_SIZE   (96u << 20)
-#define DBR_PUBSUB_INVITATION UINT64_MAX /* see `partial` in PubsubReplayed */
-#define DBR_CATCH_UP_OPEN_MS  600000u    /* the longest wait for an absent member */
+#define DBR_GROUP_BEHIND_SIZE  (32u << 20)
+#define DBR_GROUP_BUSY_SIZE    (64u << 20)
+#define DBR_GROUP_FULL_SIZE    (96u << 20)
+#define DBR_PUBSUB_INVITATION  UINT64_MAX /* see `partial` in PubsubReplayed */
+#define DBR_CATCH_UP_OPEN_MS   600000u    /* the longest wait for an absent member */
 /* Before this revision, announcements take the places of messages in a replay. In a
  * catch-up, they would even be passed on as messages. */
 #define DBR_TAILS_REVISION 4u
@@ -84,13 +84,13 @@ struct dbr_pubsub_stream {
     uint32_t revision;  /* from its HELLO */
     uint8_t beats_left; /* until the stream counts as idle */
     uint8_t beats_unanswered;
-    bool is_dead;        /* it was reset and will be closed */
-    bool is_blocked;     /* the stream is full */
-    bool has_greeted;    /* all its subscriptions are known */
-    bool is_awaited;     /* they are not known yet, but will be soon */
+    bool is_dead;     /* it was reset and will be closed */
+    bool is_blocked;  /* the stream is full */
+    bool has_greeted; /* all its subscriptions are known */
+    bool is_awaited;  /* they are not known yet, but will be soon */
     bool is_catching_up; /* a client that comes from another member: it first receives
                             what it missed */
-    uint32_t n_told;     /* number of patterns announced in its HELLO */
+    uint32_t n_told;    /* number of patterns announced in its HELLO */
     struct dbr_patterns wants;
     struct dbr_list replies; /* messages that wait for room; they are sent before new
                                 topic messages */
@@ -98,13 +98,14 @@ struct dbr_pubsub_stream {
     size_t given_size;   /* of those for queue groups, which count only here */
     struct dbr_buf held; /* frames of a client that wait for the newest rights */
     size_t held_before;  /* so many of these bytes came before the refresh began */
-    uint64_t position;   /* up to here, all own messages were sent, or do not match its
+    uint64_t
+        position;    /* up to here, all own messages were sent, or do not match its
                         subscriptions */
-    uint64_t synced;     /* the peer knows our subscriptions up to this id */
-    uint64_t lost_from;  /* the first message that was removed before it could be sent; 0:
+    uint64_t synced; /* the peer knows our subscriptions up to this id */
+    uint64_t lost_from; /* the first message that was removed before it could be sent; 0:
                            none */
-    uint64_t told_from;  /* the same for those that were announced lately, */
-    dbr_time told_at;    /* and when that was done last */
+    uint64_t told_from; /* the same for those that were announced lately, */
+    dbr_time told_at;   /* and when that was done last */
     uint64_t announced; /* the last position that has had a tail announcement before it */
     bool is_new;        /* the peer has had no stream with this incarnation before */
     bool takes_tails;
@@ -114,7 +115,7 @@ struct dbr_pubsub_stream {
     uint64_t had;      /* position up to which we have received its messages */
     dbr_time greet_by; /* until then the node waits for its subscriptions */
     dbr_time heard_at;
-    dbr_time posted_at;     /* when it was last sent a topic message; 0: never */
+    dbr_time posted_at; /* when it was last sent a topic message; 0: never */
     dbr_time missing_since; /* it has received all earlier messages */
     dbr_time opened_at;
     dbr_time asked_since; /* client: messages since then were requested again from the
@@ -136,8 +137,8 @@ struct dbr_pubsub_past {
     struct dbr_peer_id peer;
     uint64_t boot;
     uint64_t had;
-    dbr_time whole_until;   /* we have received all messages up to this time */
-    uint64_t lost_from;     /* it may lack the announcements from here on; 0: none */
+    dbr_time whole_until; /* we have received all messages up to this time */
+    uint64_t lost_from;   /* it may lack the announcements from here on; 0: none */
     dbr_time missing_since; /* as in the stream */
 };
 
@@ -183,7 +184,7 @@ struct dbr_replay {
     size_t cap_items;
     size_t size;
     struct dbr_replayed *floor; /* the newest message that did not fit; NULL: none */
-    struct dbr_list live;       /* events that arrived meanwhile */
+    struct dbr_list live; /* events that arrived meanwhile */
     size_t live_size;
     struct dbr_sequences firsts; /* the first number of each session among these */
     struct dbr_sequences tails;  /* announcements that follow the messages */
@@ -198,11 +199,11 @@ struct dbr_present_key {
 struct dbr_present {
     UT_hash_handle hh;
     struct dbr_present_key key;
-    uint64_t stream;    /* the stream that reported it; 0: a subscription of this node */
-    bool is_ours;       /* of this node or one of its clients, so this node reports it to
+    uint64_t stream;  /* the stream that reported it; 0: a subscription of this node */
+    bool is_ours;     /* of this node or one of its clients, so this node reports it to
                          the members */
-    bool is_older;      /* that stream's peer does not answer for its subscribers */
-    dbr_time gone_at;   /* its stream has ended; it is removed at this time unless it
+    bool is_older;    /* that stream's peer does not answer for its subscribers */
+    dbr_time gone_at; /* its stream has ended; it is removed at this time unless it
                          returns before */
     dbr_time disown_at; /* it was ours: when this node takes its report back */
     uint64_t rival;     /* another member's stream that has reported it too; 0: none */
@@ -222,7 +223,7 @@ struct dbr_subscription {
     struct dbr_list node; /* of the pattern's users */
     uint64_t since;       /* the turn in which the subscription began */
     dbr_time began_at;
-    uint64_t dropped; /* events that were dropped because memory was short, and not
+    uint64_t dropped;     /* events that were dropped because memory was short, and not
                              reported yet */
     struct dbr_pubsub_wish wish;
     struct dbr_replay *replay; /* new events wait there until it has finished */
@@ -263,9 +264,9 @@ enum dbr_pubsub_pending_kind {
 struct dbr_pubsub_pending {
     struct dbr_list node;
     enum dbr_pubsub_pending_kind kind;
-    uint64_t token;          /* for a request of the application; or */
-    uint64_t stream;         /* for a request on a client's stream, */
-    uint64_t id;             /* with this id */
+    uint64_t token;  /* for a request of the application; or */
+    uint64_t stream; /* for a request on a client's stream, */
+    uint64_t id;     /* with this id */
     uint64_t list_id;        /* LISTED: the id of our LIST */
     struct dbr_list unacked; /* its messages that the server has not accepted yet */
     char *refusal;           /* on the heap; NULL: it was not refused */
@@ -296,12 +297,12 @@ struct dbr_pubsub {
     uint64_t sent_as_leaf; /* the hubs have all own messages up to this position */
     dbr_time beat_at;
     bool is_refreshing; /* the rights */
-    size_t expected;    /* number of other hubs */
-    bool is_young; /* the node has just started, and other members may still connect */
+    size_t expected; /* number of other hubs */
+    bool is_young;   /* the node has just started, and other members may still connect */
     struct dbr_pubsub_stream *links;
     size_t n_members;
     size_t n_awaited;
-    uint64_t turn;       /* counts messages and subscriptions, to know which came first */
+    uint64_t turn; /* counts messages and subscriptions, to know which came first */
     uint64_t subscribed; /* the turn after the last subscription, also of a client */
     uint64_t disturbed;  /* subscriptions before this turn have seen a failure */
     dbr_time failed_at;  /* when this node has last learned of a new one */
@@ -376,8 +377,8 @@ static inline bool dbr_pubsub_is_client(const struct dbr_pubsub_stream *link)
 /* The first removed message whose announcement may not have arrived; 0: none. */
 static inline uint64_t dbr_pubsub_stream_owes(const struct dbr_pubsub_stream *link)
 {
-    bool is_under_way =
-        link->told_from != 0 && link->heard_at < link->told_at + DBR_PUBSUB_UNDER_WAY_MS;
+    bool is_under_way = link->told_from != 0 &&
+                        link->heard_at < link->told_at + DBR_PUBSUB_UNDER_WAY_MS;
     return is_under_way ? link->told_from : link->lost_from;
 }
 
