@@ -9,6 +9,7 @@
 #include "db/rewrite/new_rowids.h"
 #include "db/orphans.h"
 #include "fuzz.h"
+#include "command/command.h"
 #include "command/like_mark.h"
 
 static void mark_and_rewrite(const char *text)
@@ -22,8 +23,11 @@ static void mark_and_rewrite(const char *text)
     const char *sql = text;
     int rc = dbr_like_rewrite(&rewrite, &sql);
     dbr_assert(rc == SQLITE_OK || rc == SQLITE_TOOBIG);
-    /* What would be rewritten gets the mark, unless it switches the setting off. */
-    dbr_assert(sql == text || !is_on || dbr_like_is_marked(statement->sql));
+    /* SQL that would be rewritten gets the mark, unless it switches the setting off.
+     * A text that looks like a command stays one, and is refused. */
+    dbr_assert(dbr_command_type(statement->sql) == dbr_command_type(text));
+    dbr_assert(sql == text || !is_on || dbr_command_type(text) == DBR_CMD_UNKNOWN ||
+               dbr_like_is_marked(statement->sql));
     dbr_buf_finish(&rewrite.text);
     dbr_arena_finish(&arena);
 }
