@@ -126,7 +126,7 @@ static void expect_after(const char *script, const char *query, const char *valu
     assert_int_equal(sqlite3_exec(sql, script, NULL, NULL, NULL), SQLITE_OK);
     assert_int_equal(sqlite3_prepare_v2(sql, query, -1, &stmt, NULL), SQLITE_OK);
     assert_int_equal(sqlite3_step(stmt), SQLITE_ROW);
-    assert_string_equal(sqlite3_column_text(stmt, 0), value);
+    assert_string_equal((const char *)sqlite3_column_text(stmt, 0), value);
     (void)sqlite3_finalize(stmt);
     (void)sqlite3_close(sql);
 }
@@ -217,7 +217,7 @@ static void a_check_of_words_sees_the_writes_of_other_connections(void **state)
         assert_int_equal(sqlite3_exec(sql[0], writes[i], NULL, NULL, NULL), SQLITE_OK);
         (void)sqlite3_prepare_v2(sql[1], "PRAGMA integrity_check", -1, &check, NULL);
         assert_int_equal(sqlite3_step(check), SQLITE_ROW);
-        assert_string_equal(sqlite3_column_text(check, 0), "ok");
+        assert_string_equal((const char *)sqlite3_column_text(check, 0), "ok");
         (void)sqlite3_finalize(check);
     }
     (void)sqlite3_close(sql[0]);
