@@ -213,10 +213,16 @@ class Run(FolderCase):
     def test_the_moment_before_a_drop_comes_back(self) -> None:
         places = {"near": (), "far": ("--group", "new"), "split": ("--partitions", "2")}
         for (place, how), flags in product(places.items(), ((), ("--now",))):
-            # Seconds after an erasure, the node changes _system. That can end a span early.
-            names = (f"{place}{len(flags)}{attempt}" for attempt in "abc")
             with self.subTest(place, flags=flags):
-                self.assertTrue(any(self.drop_comes_back(ns, how, flags) for ns in names))
+                for attempt in "abcde":
+                    if self.drop_comes_back(f"{place}{len(flags)}{attempt}", how, flags):
+                        break
+                    # 2.5 s after each erasure or move, also of an earlier test, the node
+                    # changes _system. That can end a span early, so let all of them pass.
+                    # With partitions, a span sometimes ends early on a quiet node too.
+                    time.sleep(4)
+                else:
+                    self.fail("the archive has refused the moment before each of five drops")
         self.must("archive", "verify", *self.archive)
 
     def test_status_of_one_namespace_needs_no_other_group(self) -> None:
