@@ -26,6 +26,12 @@ class Source
         uint64_t index = 0; // of its last change
         uint64_t sum = 0;   // 0: not known
     };
+    // The group has served it from the entry `created` on, and still after `served`.
+    struct Left {
+        std::string ns;
+        uint64_t created = 0;
+        uint64_t served = 0;
+    };
     struct Round {
         uint64_t first = 0; // above `after` + 1 if the members have lost entries
         uint64_t last = 0;
@@ -34,6 +40,7 @@ class Source
         std::vector<Entry> entries;
         std::vector<std::string> namespaces; // that the group serves now
         std::vector<State> states; // of these, at the head. Not each round has them
+        std::vector<Left> left;    // Any of them can be missing.
     };
     struct View {
         uint32_t group = 0;

@@ -32,6 +32,7 @@ int64_t Tracker::take(const Source::Round &round, bool is_new_group)
     round_ms_ = round.time_ms;
     head_ms = std::min(head_ms, round_ms_);
     entry_ms_ = std::min(entry_ms_, round_ms_);
+    left_ = round.left;
     take_list(round, is_new_group);
     for (const Entry &entry : round.entries) {
         take_entry(entry);
@@ -78,7 +79,8 @@ void Tracker::load(const Store &store, const LogName &object)
     rows = std::move(log.rows);
     head_ms = log.head_ms;
     // Else a name in its list can be of a namespace that was created again later.
-    was_at_head_ = head_ms >= object.time_ms;
+    // An idle round is at the head, but Follower::round() can raise its time.
+    was_at_head_ = head_ms >= object.time_ms || object.first > object.last;
 }
 
 void Tracker::skip_to(uint64_t last)
@@ -106,8 +108,9 @@ void Tracker::touch(const std::string &ns)
     has_news = true;
 }
 
-// Nobody says by which change of _system a namespace has left, and after a move another
-// group changes it. So the first one counts that follows its last write or listing.
+// A namespace leaves by a change of _system, and after a move another group changes it.
+// So the first one counts that follows its last write or listing, unless the leader knows
+// that it has stayed longer.
 int64_t Tracker::sure_until(const std::string &ns, const Row &row) const
 {
     auto at = served_ms_.find(ns);
@@ -118,11 +121,17 @@ int64_t Tracker::sure_until(const std::string &ns, const Row &row) const
 void Tracker::take_system_change(uint64_t number)
 {
     system_changed_ = number;
-    for (const std::string &ns : std::exchange(served_, {})) {
+    std::set<std::string> before = std::exchange(served_, {});
+    for (const std::string &ns : before) {
         served_ms_[ns] = entry_ms_ - 1;
         if (Row &row = rows.at(ns); row.until_ms != 0) {
             row.until_ms = sure_until(ns, row);
             touch(ns);
+        }
+    }
+    for (const Source::Left &one : left_) {
+        if (one.created < number && number <= one.served && before.count(one.ns) != 0) {
+            served_.insert(one.ns);
         }
     }
 }

@@ -60,6 +60,7 @@ class Tracker
     uint64_t system_changed_ = 0;
     std::set<std::string> served_;             // after that change, for certain
     std::map<std::string, int64_t> served_ms_; // until then, if later than `head_ms`
+    std::vector<Source::Left> left_;           // of this round
 };
 
 // Makes one of Tracker::marks ready for the bucket.

@@ -167,11 +167,13 @@ struct Cluster : Source {
         std::vector<uint32_t> checksums = std::vector<uint32_t>(n_pages);
         std::vector<uint64_t> changed = std::vector<uint64_t>(n_pages);
         uint64_t written = 0; // the number of its last change
+        uint64_t created = 0;
     };
     struct Group {
         uint64_t first = 2;
         uint64_t last = 1;
         std::map<uint64_t, std::string> entries;
+        std::vector<Left> left{};
     };
 
     int64_t now_ms = 20000 * day_ms;
@@ -206,6 +208,7 @@ struct Cluster : Source {
     void create(const std::string &ns, uint32_t group = 0)
     {
         Database &db = databases[ns] = {group};
+        db.created = logs[group].last + 1;
         for (uint32_t i = 0; i < n_pages; i++) {
             fill(db, i, ++logs[group].last);
         }
@@ -265,6 +268,7 @@ struct Cluster : Source {
     // Of group 0, by a move or a drop. Its file stays there.
     void leave(const std::string &ns, bool moves)
     {
+        logs[0].left.push_back({ns, databases.at(ns).created, logs[0].last});
         write("_system");
         if (moves) {
             databases.at(ns).group = split(0);
@@ -338,6 +342,7 @@ struct Cluster : Source {
         round.last = std::min(group.last, round.first + 6);
         round.is_at_head = round.last == group.last;
         round.time_ms = ++now_ms + skew_ms;
+        round.left = group.left;
         for (auto at = group.entries.lower_bound(round.first);
              at != group.entries.end() && at->first <= round.last; ++at) {
             round.entries.push_back({at->first, at->second});

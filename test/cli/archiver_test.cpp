@@ -308,6 +308,55 @@ static void a_span_ends_where_the_namespace_may_have_moved(void **)
     }
 }
 
+static void a_span_lasts_until_the_change_that_the_leader_names(void **)
+{
+    for (int form = 0; form < 8; form++) {
+        World w;
+        w.cluster.create("other");
+        w.pass(1);
+        for (int i = (form & 1) != 0 ? 20 : 1; i > 0; i--) { // A round has 7 entries.
+            w.cluster.now_ms += 1000;
+            w.cluster.write("_system");
+        }
+        std::map<std::string, int64_t> ends;
+        for (const char *ns : {"other", "shop"}) {
+            ends[ns] = w.cluster.now_ms += 1000;
+            w.cluster.leave(ns, false);
+        }
+        if ((form & 2) != 0) { // The note of this life must not count for the first one.
+            w.cluster.create("shop");
+            w.cluster.write("_system");
+            w.cluster.leave("shop", false);
+        }
+        for (int i = (form & 4) != 0 ? 20 : 0; i > 0; i--) {
+            w.cluster.write("_system");
+        }
+        w.pass(1);
+        for (const auto &[ns, end_ms] : ends) {
+            assert_int_equal(w.spans(ns).back().until_ms, end_ms);
+        }
+        w.check_offers();
+    }
+}
+
+// The second of two idle objects then has a later time than its round.
+static void two_rounds_in_a_millisecond_end_no_span(void **)
+{
+    World w;
+    w.pass(1);
+    LogName idle = list_logs(w.bucket)[0].newest();
+    Log log = w.store.read_table(idle);
+    log.entries.clear();
+    idle.first = idle.last + 1;
+    idle.time_ms = log.head_ms + 1;
+    w.store.write(idle.text(), encode_log(log));
+    int64_t last_ms = w.cluster.now_ms += 1000;
+    w.cluster.leave("shop", false);
+    w.restart();
+    w.pass(1);
+    assert_int_equal(w.spans("shop").back().until_ms, last_ms);
+}
+
 static void a_move_before_the_first_set_is_no_loss(void **)
 {
     for (bool moves : {false, true}) {
@@ -1868,6 +1917,8 @@ static const CMUnitTest archiver_tests[] = {
     cmocka_unit_test(a_restart_and_a_second_archiver_cost_no_set),
     cmocka_unit_test(an_archiver_warns_while_another_url_gets_the_commits),
     cmocka_unit_test(a_span_ends_where_the_namespace_may_have_moved),
+    cmocka_unit_test(two_rounds_in_a_millisecond_end_no_span),
+    cmocka_unit_test(a_span_lasts_until_the_change_that_the_leader_names),
     cmocka_unit_test(a_late_erasure_does_not_say_that_a_state_has_lasted),
     cmocka_unit_test(idle_namespaces_cost_nothing_and_hold_no_log),
     cmocka_unit_test(a_move_is_no_gap_and_its_source_goes_later),

@@ -154,6 +154,7 @@ bool dbr_groups_set_access(struct dbr_group_slot *slot, struct dbr_access *table
         slot->access = *table;
         slot->access.time = old.time;
         *table = old;
+        dbr_group_access_replaced(slot->group, &old);
     }
     dbr_access_destroy(table);
     dbr_sql_access_changed(dbr_group_sql(slot->group), now);

@@ -113,6 +113,8 @@ void dbr_group_set_replaced(struct dbr_group *group, bool is_replaced);
 void dbr_group_set_short(struct dbr_group *group, int of, dbr_time now);
 /* The table of members has changed. */
 void dbr_group_members_changed(struct dbr_group *group, dbr_time now);
+/* A whole new access table has replaced `old`. */
+void dbr_group_access_replaced(struct dbr_group *group, const struct dbr_access *old);
 /* The answer to NEEDS_MEMBERS. Give none while the table may be old. */
 void dbr_group_choose_voters(struct dbr_group *group, const struct dbr_members *members,
                              dbr_time now);

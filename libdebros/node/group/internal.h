@@ -43,6 +43,7 @@ struct dbr_group {
     struct dbr_transfer *transfer;   /* NULL on a client */
     struct dbr_staging *staging;     /* NULL on a client */
     struct dbr_archive *archive;     /* NULL until an archiver asks */
+    struct dbr_buf left;             /* archive/left.c */
 
     struct dbr_group_route route;
     struct dbr_raft_links raft;

@@ -22,6 +22,7 @@ lib_group = static_library('dbr_group', files(
   'voters.c',
   'archive/archive.c',
   'archive/entries.c',
+  'archive/left.c',
   'archive/views.c',
   'versions/feature_level.c',
   'versions/old_replicas.c',

@@ -378,6 +378,7 @@ void dbr_tenants_take(struct dbr_core *core, struct dbr_access *table, uint64_t 
     *core->access = *table;
     core->access->time = old.time;
     *table = old;
+    dbr_group_access_replaced(core->group, &old);
     if (old.keys != NULL) {
         log_new_grants(core, &old);
         log_changed_grants(core, &old);

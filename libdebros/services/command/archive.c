@@ -9,7 +9,7 @@
 
 #define PAGE_BYTES 4096U
 
-enum { IS_TAKEN = 1, HAS_LISTS = 2 };
+enum { IS_TAKEN = 1, HAS_LISTS = 2, HAS_LEFT = 4 };
 
 _Static_assert(DBR_ARCHIVE_NAME_SIZE == DBR_SQL_MAX_NAME + 1, "each name fits");
 
@@ -81,6 +81,23 @@ bool dbr_archive_next_database(struct dbr_archive_database *out, debros_bytes *l
     return out->name[0] != '\0' && out->group <= UINT32_MAX && keep_rest(list, &r);
 }
 
+void dbr_archive_add_left(struct dbr_buf *list, const struct dbr_archive_left *left)
+{
+    add_bytes(list, dbr_bytes_str(left->name));
+    dbr_buf_uvarint(list, left->created);
+    dbr_buf_uvarint(list, left->served);
+}
+
+bool dbr_archive_next_left(struct dbr_archive_left *out, debros_bytes *list)
+{
+    struct dbr_reader r;
+    dbr_reader_init(&r, *list);
+    take_name(out->name, &r);
+    out->created = dbr_reader_uvarint(&r);
+    out->served = dbr_reader_uvarint(&r);
+    return out->name[0] != '\0' && keep_rest(list, &r);
+}
+
 /* A record of transfer/want.h. */
 bool dbr_archive_next_page(uint32_t *number, const uint8_t **page, debros_bytes *list)
 {
@@ -143,7 +160,8 @@ void dbr_archive_answer_encode(struct dbr_buf *out,
                                 a->sum,     a->n_pages, a->count};
     const debros_bytes lists[] = {a->cluster, a->databases, a->homes, a->entries,
                                   a->pages};
-    dbr_buf_le64(out, (a->is_taken ? IS_TAKEN : 0U) | (a->has_lists ? HAS_LISTS : 0U));
+    dbr_buf_le64(out, (a->is_taken ? IS_TAKEN : 0U) | (a->has_lists ? HAS_LISTS : 0U) |
+                          (a->left.len > 0 ? HAS_LEFT : 0U));
     dbr_buf_le64(out, (uint64_t)a->time_ms);
     for (size_t i = 0; i < DBR_COUNT(numbers); i++) {
         dbr_buf_le64(out, numbers[i]);
@@ -151,11 +169,15 @@ void dbr_archive_answer_encode(struct dbr_buf *out,
     for (size_t i = 0; i < DBR_COUNT(lists); i++) {
         add_bytes(out, lists[i]);
     }
+    if (a->left.len > 0) {
+        add_bytes(out, a->left);
+    }
 }
 
 static bool has_right_lists(struct dbr_archive_answer a)
 {
     struct dbr_archive_database database;
+    struct dbr_archive_left left;
     debros_bytes entry;
     const uint8_t *page = NULL;
     uint64_t index = 0;
@@ -171,9 +193,10 @@ static bool has_right_lists(struct dbr_archive_answer a)
         }
     }
     while (dbr_archive_next_database(&database, &a.databases) ||
-           dbr_archive_next_database(&database, &a.homes)) {
+           dbr_archive_next_database(&database, &a.homes) ||
+           dbr_archive_next_left(&left, &a.left)) {
     }
-    return a.entries.len + a.pages.len + a.databases.len + a.homes.len == 0;
+    return a.entries.len + a.pages.len + a.databases.len + a.homes.len + a.left.len == 0;
 }
 
 bool dbr_archive_answer_decode(struct dbr_archive_answer *out, debros_bytes bytes)
@@ -194,6 +217,7 @@ bool dbr_archive_answer_decode(struct dbr_archive_answer *out, debros_bytes byte
     for (size_t i = 0; i < DBR_COUNT(lists); i++) {
         *lists[i] = take_bytes(&r);
     }
+    out->left = (flags & HAS_LEFT) != 0 ? take_bytes(&r) : (debros_bytes){0};
     return !r.bad && out->last <= out->applied && out->n_pages <= UINT32_MAX &&
            out->count <= out->n_pages && has_right_lists(*out);
 }

@@ -78,6 +78,7 @@ struct dbr_archive_answer {
     bool has_lists;
     debros_bytes databases; /* that the group serves; in group 0 also _system */
     debros_bytes homes;     /* only of group 0: all namespaces of the cluster */
+    debros_bytes left;      /* those that have left after `after`, if the leader knows */
     /* BEGIN */
     uint64_t view;
     uint64_t sum;
@@ -96,6 +97,14 @@ struct dbr_archive_database {
     uint64_t sum;   /* 0: not known */
 };
 
+/* An item of `left`. The group has had this namespace from the entry `created` on. It
+ * still served it after the entry `served`, so no change up to there has taken it away. */
+struct dbr_archive_left {
+    char name[DBR_ARCHIVE_NAME_SIZE];
+    uint64_t created;
+    uint64_t served;
+};
+
 /* Returns the length. */
 size_t dbr_archive_request_encode(uint8_t out[DBR_ARCHIVE_REQUEST_MAX],
                                   const struct dbr_archive_request *request);
@@ -109,12 +118,14 @@ void dbr_archive_answer_encode(struct dbr_buf *out,
  * it is not of a decoded answer, and then it stays as it is. */
 bool dbr_archive_next_entry(uint64_t *index, debros_bytes *entry, debros_bytes *list);
 bool dbr_archive_next_database(struct dbr_archive_database *out, debros_bytes *list);
+bool dbr_archive_next_left(struct dbr_archive_left *out, debros_bytes *list);
 /* A page has 4,096 bytes, and ends with its checksum. */
 bool dbr_archive_next_page(uint32_t *number, const uint8_t **page, debros_bytes *list);
 
 void dbr_archive_add_entry(struct dbr_buf *list, uint64_t index, debros_bytes entry);
 void dbr_archive_add_database(struct dbr_buf *list,
                               const struct dbr_archive_database *database);
+void dbr_archive_add_left(struct dbr_buf *list, const struct dbr_archive_left *left);
 
 #ifdef __cplusplus
 }

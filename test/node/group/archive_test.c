@@ -191,6 +191,47 @@ static void the_log_stays_through_new_leaders_and_a_move(void **state)
     assert_int_equal(ASK(DBR_ARCHIVE_BEGIN, .ns = "shop"), DEBROS_ENOTFOUND);
 }
 
+/* The newest note of the group about "shop". */
+static struct dbr_archive_left left_after(uint64_t after)
+{
+    struct dbr_archive_left found = {0};
+    MUST(DBR_ARCHIVE_LOG, .after = after);
+    for (struct dbr_archive_left one; dbr_archive_next_left(&one, &answer.left);) {
+        assert_string_equal(one.name, "shop");
+        found = one;
+    }
+    return found;
+}
+
+static void each_replica_knows_until_when_it_has_served_a_namespace(void **state)
+{
+    (void)state;
+    for (uint32_t from = 0; from < 2; from++) {
+        struct dbr_archive_database shop;
+        assert_int_equal(left_after(0).served, 0);
+        uint64_t before = answer.applied;
+        struct sim_op *op = sim_ns_op(&f.world, 0, DBR_REQUEST_NS_SET, "shop");
+        op->request.subject = "max_size";
+        op->request.number = (uint64_t)(from + 1) << 30U;
+        sim_op_must(&f.world, op);
+        tenant_wait(&f, 1000);
+        if (from == 0) {
+            move_shop();
+            group = 0;
+        } else {
+            assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_DROP, "shop"), 0);
+        }
+        tenant_wait(&f, 1000);
+        restart_leader();
+        struct dbr_archive_left left = left_after(before);
+        assert_false(find(&shop, answer.databases, "shop"));
+        assert_in_range(left.created, 1, before);
+        assert_in_range(left.served, before + 1, answer.applied - 1);
+        assert_int_equal(left_after(left.served).served, 0);
+        group = 1;
+    }
+}
+
 static void the_log_goes_beyond_its_limit_and_without_an_archive(void **state)
 {
     (void)state;
@@ -346,6 +387,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(the_log_stays_through_new_leaders_and_a_move),
+        CASE(each_replica_knows_until_when_it_has_served_a_namespace),
         CASE(the_log_goes_beyond_its_limit_and_without_an_archive),
         CASE(changed_pages_close_the_gap_of_a_staged_change),
         CASE(views_are_few_and_end),

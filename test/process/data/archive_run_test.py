@@ -186,15 +186,13 @@ class Run(FolderCase):
             values = [self.value("lives", span[end]) for span in json.loads(status.stdout)]
             self.assertEqual(values, [*range(len(counts))])
 
-    def drop_comes_back(self, ns: str, how: tuple[str, ...], flags: tuple[str, ...]) -> bool:
-        """False: the archive has refused the moment before the drop."""
+    def check_drop(self, ns: str, how: tuple[str, ...], flags: tuple[str, ...]) -> None:
         self.must("ns", "create", ns, *how)
         self.must("query", "-n", ns, "CREATE TABLE t AS SELECT 1 AS x")
         self.must("archive", "run", "--once", *self.archive)
         moments = [now()]
-        if not how:
-            self.must("ns", "set", ns, "max_size=1GiB")
         self.must("query", "-n", ns, "UPDATE t SET x = 2")
+        self.must("ns", "set", ns, "max_size=1GiB")  # It changes _system, as a drop does.
         moments.append(now())
         self.must("ns", "drop", ns, "--yes", *flags)
         after = now()
@@ -205,24 +203,13 @@ class Run(FolderCase):
         if not how:  # Another group learns of the drop later.
             self.fails(run(*words, f"{self.folder}/{ns}.db", "--at", after), 4, "nearest")
         self.must(*words, f"{self.folder}/{ns}.db")
-        if run(*words, f"{self.folder}/{ns}-at.db", "--at", moments[1]).returncode == 4:
-            return False
         self.assertEqual([self.value(ns, moment) for moment in moments], [1, 2])
-        return True
 
     def test_the_moment_before_a_drop_comes_back(self) -> None:
         places = {"near": (), "far": ("--group", "new"), "split": ("--partitions", "2")}
         for (place, how), flags in product(places.items(), ((), ("--now",))):
             with self.subTest(place, flags=flags):
-                for attempt in "abcde":
-                    if self.drop_comes_back(f"{place}{len(flags)}{attempt}", how, flags):
-                        break
-                    # 2.5 s after each erasure or move, also of an earlier test, the node
-                    # changes _system. That can end a span early, so let all of them pass.
-                    # With partitions, a span sometimes ends early on a quiet node too.
-                    time.sleep(4)
-                else:
-                    self.fail("the archive has refused the moment before each of five drops")
+                self.check_drop(f"{place}{len(flags)}", how, flags)
         self.must("archive", "verify", *self.archive)
 
     def test_status_of_one_namespace_needs_no_other_group(self) -> None:

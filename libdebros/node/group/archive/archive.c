@@ -61,7 +61,8 @@ static void succeed(struct dbr_group *group, struct dbr_query_job *job,
 
 static void forget_call(struct dbr_archive *a)
 {
-    struct dbr_buf *const lists[] = {&a->databases, &a->homes, &a->entries, &a->pages};
+    struct dbr_buf *const lists[] = {&a->databases, &a->homes, &a->left, &a->entries,
+                                     &a->pages};
     for (size_t i = 0; i < DBR_COUNT(lists); i++) {
         dbr_buf_finish(lists[i]);
         dbr_buf_init(lists[i]);
@@ -79,11 +80,13 @@ static void settle(struct dbr_group *group, int status, dbr_time now)
     if (status == DBR_ARCHIVE_GOES_ON) {
         return;
     }
-    if (status != 0 || a->databases.failed || a->homes.failed || a->entries.failed) {
+    if (status != 0 || a->databases.failed || a->homes.failed || a->left.failed ||
+        a->entries.failed) {
         fail(group, a->call.job, status != 0 ? status : DEBROS_ENOMEM, &a->detail, now);
     } else {
         a->answer.databases = bytes_of(&a->databases);
         a->answer.homes = bytes_of(&a->homes);
+        a->answer.left = bytes_of(&a->left);
         a->answer.entries = bytes_of(&a->entries);
         a->answer.pages = bytes_of(&a->pages);
         succeed(group, a->call.job, &a->answer, now);
@@ -94,6 +97,7 @@ static void settle(struct dbr_group *group, int status, dbr_time now)
 void dbr_archive_destroy(struct dbr_group *group)
 {
     struct dbr_archive *a = group->archive;
+    dbr_buf_finish(&group->left);
     if (a == NULL) {
         return;
     }

@@ -50,6 +50,7 @@ static void add_lists(struct dbr_group *group, debros_bytes databases)
             dbr_archive_add_database(&a->databases, &item);
         }
     }
+    dbr_archive_list_left(&a->left, group, a->call.request.after);
     for (const struct dbr_access_namespace *ns = group->config.access->namespaces;
          ns != NULL && group->config.id == 0; ns = ns->hh.next) {
         if (ns->created != 0 || ns->dropped != 0) {

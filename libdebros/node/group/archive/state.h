@@ -40,7 +40,7 @@ struct dbr_archive {
     struct dbr_log_read *read;     /* to be polled */
     bool is_bulk_due;              /* the same for the job of `view` */
     struct dbr_archive_answer answer;
-    struct dbr_buf databases, homes, entries, pages;
+    struct dbr_buf databases, homes, left, entries, pages;
     debros_detail detail;
 };
 
@@ -61,6 +61,12 @@ int dbr_archive_entries_begin(struct dbr_job_archive *out, struct dbr_group *gro
 int dbr_archive_entries_applied(struct dbr_group *group,
                                 const struct dbr_job_archive *job);
 int dbr_archive_entries_read(struct dbr_group *group, const struct dbr_log_read *read);
+
+/* ---- left.c ---- */
+
+/* Adds the namespaces that have left the group after this entry. */
+void dbr_archive_list_left(struct dbr_buf *out, const struct dbr_group *group,
+                           uint64_t after);
 
 /* ---- views.c: the other steps ---- */
 
