@@ -136,9 +136,6 @@ void ClientSource::take_lists(uint32_t group, dbr_archive_answer answer)
         }
         list.names.emplace_back(item.name);
     }
-    for (dbr_archive_left left{}; dbr_archive_next_left(&left, &answer.left);) {
-        list.left.push_back({left.name, left.created, left.served});
-    }
     lists_[group] = std::move(list);
     if (group == 0) {
         std::set<uint32_t> homes{0};
@@ -170,12 +167,14 @@ Source::Round ClientSource::log(uint32_t group, uint64_t after)
         }
         round.entries.push_back({index, std::string(viewed(entry))});
     }
+    for (dbr_archive_left left{}; dbr_archive_next_left(&left, &answer.left);) {
+        round.left.push_back({left.name, left.created, left.served});
+    }
     lock.lock();
     if (answer.has_lists && answer.applied >= lists_[group].index) {
         take_lists(group, answer);
     }
     round.namespaces = lists_[group].names;
-    round.left = lists_[group].left;
     if (round.is_at_head && after != from_now) {
         dbr_archive_database item{};
         while (dbr_archive_next_database(&item, &answer.databases)) {

@@ -44,7 +44,6 @@ class ClientSource : public Source
     struct List {
         uint64_t index = 0;
         std::vector<std::string> names;
-        std::vector<Left> left;
         size_t n_unlisted = 0; // So many more rounds need no states.
     };
 

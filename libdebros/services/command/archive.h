@@ -78,7 +78,9 @@ struct dbr_archive_answer {
     bool has_lists;
     debros_bytes databases; /* that the group serves; in group 0 also _system */
     debros_bytes homes;     /* only of group 0: all namespaces of the cluster */
-    debros_bytes left;      /* those that have left after `after`, if the leader knows */
+    /* Each LOG: the namespaces that have left after `after`, as far as this leader knows.
+     * Do not keep it: the next answer can be of another history. */
+    debros_bytes left;
     /* BEGIN */
     uint64_t view;
     uint64_t sum;
@@ -98,7 +100,7 @@ struct dbr_archive_database {
 };
 
 /* An item of `left`. The group has had this namespace from the entry `created` on. It
- * still served it after the entry `served`, so no change up to there has taken it away. */
+ * still served it after the entry `served`, so no change up to there took it away. */
 struct dbr_archive_left {
     char name[DBR_ARCHIVE_NAME_SIZE];
     uint64_t created;

@@ -192,10 +192,10 @@ static void the_log_stays_through_new_leaders_and_a_move(void **state)
 }
 
 /* The newest note of the group about "shop". */
-static struct dbr_archive_left left_after(uint64_t after)
+static struct dbr_archive_left left_after(uint64_t after, uint64_t listed)
 {
     struct dbr_archive_left found = {0};
-    MUST(DBR_ARCHIVE_LOG, .after = after);
+    MUST(DBR_ARCHIVE_LOG, .after = after, .listed = listed);
     for (struct dbr_archive_left one; dbr_archive_next_left(&one, &answer.left);) {
         assert_string_equal(one.name, "shop");
         found = one;
@@ -208,7 +208,7 @@ static void each_replica_knows_until_when_it_has_served_a_namespace(void **state
     (void)state;
     for (uint32_t from = 0; from < 2; from++) {
         struct dbr_archive_database shop;
-        assert_int_equal(left_after(0).served, 0);
+        assert_int_equal(left_after(0, 0).served, 0);
         uint64_t before = answer.applied;
         struct sim_op *op = sim_ns_op(&f.world, 0, DBR_REQUEST_NS_SET, "shop");
         op->request.subject = "max_size";
@@ -223,11 +223,13 @@ static void each_replica_knows_until_when_it_has_served_a_namespace(void **state
         }
         tenant_wait(&f, 1000);
         restart_leader();
-        struct dbr_archive_left left = left_after(before);
+        struct dbr_archive_left left = left_after(before, 0);
         assert_false(find(&shop, answer.databases, "shop"));
         assert_in_range(left.created, 1, before);
         assert_in_range(left.served, before + 1, answer.applied - 1);
-        assert_int_equal(left_after(left.served).served, 0);
+        assert_int_equal(left_after(before, answer.applied).served, left.served);
+        assert_false(answer.has_lists);
+        assert_int_equal(left_after(left.served, 0).served, 0);
         group = 1;
     }
 }

@@ -50,7 +50,6 @@ static void add_lists(struct dbr_group *group, debros_bytes databases)
             dbr_archive_add_database(&a->databases, &item);
         }
     }
-    dbr_archive_list_left(&a->left, group, a->call.request.after);
     for (const struct dbr_access_namespace *ns = group->config.access->namespaces;
          ns != NULL && group->config.id == 0; ns = ns->hh.next) {
         if (ns->created != 0 || ns->dropped != 0) {
@@ -120,6 +119,7 @@ int dbr_archive_entries_applied(struct dbr_group *group,
     } else if (lost > after) {
         return DEBROS_EAGAIN; /* the log was cut meanwhile */
     }
+    dbr_archive_list_left(&a->left, group, after);
     a->answer.last = lost > after ? lost : after;
     a->answer.first = a->answer.last + 1;
     return add_entries(group);

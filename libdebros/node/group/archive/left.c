@@ -8,7 +8,7 @@
 
 #define KEPT_BYTES (32U << 10) /* 400 of the longest names */
 
-/* A patch of the table changes none of these fields. */
+/* No patch of the table takes a namespace away. */
 static bool is_served(const struct dbr_access_namespace *ns)
 {
     return ns != NULL && ns->created != 0 && ns->group == 0 && !ns->moved;
