@@ -1405,12 +1405,12 @@ struct Storm : World {
             check_now(ns);
         }
     }
-    void check_still_offered(const Spans &offered, bool has_backlog)
+    void check_still_offered(const Spans &offered, bool ends_at_write)
     {
         Timeline timeline(store);
         History history = list_history(bucket, "shop");
         for (auto [from, until] : offered) {
-            if (has_backlog) { // Its tables can tell only the last write.
+            if (ends_at_write) { // The log may tell only the last write.
                 auto written = std::prev(cluster.sums.at("shop").upper_bound(until));
                 until = std::max(from, written->first);
             }
@@ -1489,6 +1489,9 @@ struct Storm : World {
         } else {
             cluster.leave("shop", how == 1);
         }
+        if (seed % 4 != 0) { // Else only the mark has what the leader has told.
+            cluster.logs[0].left.clear();
+        }
         write(12);
         bool has_backlog = cluster.logs[0].last > list_logs(bucket)[0].newest().last + 5;
         bool is_erased = how == 0;
@@ -1513,7 +1516,7 @@ struct Storm : World {
                 bucket.remove(list_history(bucket, "shop").marks.at(0).text());
             }
             check_offers();
-            check_still_offered(offered, has_backlog);
+            check_still_offered(offered, has_backlog || !cluster.logs[0].left.empty());
         }
     }
     // The members keep only what the bucket lacks.
@@ -1790,7 +1793,7 @@ static void no_archiver_calls_lost_what_another_has_stored(void **)
     run_storms(&Storm::run_in_turns, 10);
 }
 
-static void a_lost_mark_costs_no_moment(void **)
+static void a_lost_mark_costs_no_moment_that_the_log_tells(void **)
 {
     run_storms(&Storm::run_with_lost_marks, 20);
 }
@@ -1964,7 +1967,7 @@ static const CMUnitTest archiver_tests[] = {
     cmocka_unit_test(once_ends_with_all_or_with_an_error),
     cmocka_unit_test(each_offered_moment_is_right_in_a_storm),
     cmocka_unit_test(no_archiver_calls_lost_what_another_has_stored),
-    cmocka_unit_test(a_lost_mark_costs_no_moment),
+    cmocka_unit_test(a_lost_mark_costs_no_moment_that_the_log_tells),
     cmocka_unit_test(a_reader_needs_nothing_that_retention_takes_meanwhile),
     cmocka_unit_test(the_newest_state_outlasts_the_horizon),
     cmocka_unit_test(an_erased_life_ends_at_the_horizon),
