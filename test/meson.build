@@ -48,14 +48,14 @@ endif
 of_clusters = ['core', 'directory', 'discovery', 'group', 'membership', 'messaging', 'requests', 'sql']
 large_clusters = {
   'core': ['handles'],
-  'directory': ['copies', 'leaps', 'members', 'move_damage', 'move_recovery', 'moves', 'old_copies',
-                'placer', 'recovery', 'removals', 'returns', 'successors', 'zones'],
+  'directory': ['copies', 'leaps', 'lives', 'members', 'move_damage', 'move_recovery', 'moves',
+                'old_copies', 'placer', 'recovery', 'removals', 'returns', 'successors', 'zones'],
   'discovery': ['discovery'],
   'group': ['archive', 'disk', 'repair', 'resync', 'voters'],
-  'membership': ['tenants', 'wall_clocks'],
+  'membership': ['learner', 'tenants', 'wall_clocks'],
   'messaging': ['pubsub_link'],
-  'requests': ['merge', 'ns_requests', 'partitions'],
-  'sql': ['damaged', 'lane', 'lease', 'lease_times', 'moving', 'refill', 'trials']}
+  'requests': ['merge', 'ns_requests', 'partitions', 'refused_changes'],
+  'sql': ['damaged', 'lane', 'late_copies', 'lease', 'lease_times', 'moving', 'refill', 'trials']}
 foreach folder : test_folders
   suite = folder.split('/')[-1]
   test_programs = {}

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "harness.h"
+#include "sample.h"
 
 static struct harness_pair pair;
 
@@ -313,7 +314,7 @@ int main(void)
         cmocka_unit_test(who_stops_it_leaves_nothing),
         cmocka_unit_test(a_backup_replaces_no_key),
         cmocka_unit_test(a_restore_can_be_stopped_while_it_waits),
-        cmocka_unit_test(a_lost_copy_is_no_missing_namespace),
+        TEST_THREAD_SOAK(cmocka_unit_test(a_lost_copy_is_no_missing_namespace)),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -1,3 +1,4 @@
 test_programs += {'health_tests': {
   'files': ['health', 'outages'],
-  'dependencies': dep_sim, 'run': {'timeout': 120}}}
+  'dependencies': dep_sim, 'run': {'timeout': 120},
+  'run_otherwise': {'outages': {'suite': ['health', 'large']}}}}
