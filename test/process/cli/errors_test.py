@@ -267,7 +267,9 @@ class Sql(ClusterCase):
         self.fails(to_full_disk("ns", "token", "default", "reader"), 1, "granted the role to")
 
     def in_shell(self, line, *words):
-        return run(*words, "--node", self.cluster.dir(1), inside=("sh", "-c", line, "sh"))
+        """Without libfaketime, whose own file would take the place of a closed one."""
+        return run(*words, "--node", self.cluster.dir(1), inside=("sh", "-c", line, "sh"),
+                   LD_PRELOAD="")
 
     def test_a_value_that_cannot_be_printed_is_not_taken(self):
         self.cluster.json(1, "kv", "put", "ticket", "7")
