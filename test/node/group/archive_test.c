@@ -1,10 +1,13 @@
 /* The member's side of the archive. test/sim/archive_sim.cpp has the real archiver. */
+#include <stdio.h>
+
 #include "sim/tenant.h"
 
 #include "command/archive.h"
 #include "frame/frame.h"
 #include "group/internal.h"
 #include "pages/replay.h"
+#include "sample.h"
 #include "sim/groups_cluster.h"
 
 #define PAGES_MAX 512U
@@ -234,6 +237,28 @@ static void each_replica_knows_until_when_it_has_served_a_namespace(void **state
     }
 }
 
+/* docs/reference/limits.md promises the last 400. */
+static void a_replica_forgets_the_namespaces_that_have_left_first(void **state)
+{
+    (void)state;
+    const int n_dropped = 520;
+    static char name[DBR_SQL_MAX_NAME + 1];
+    for (int i = 0; i < n_dropped; i++) {
+        (void)snprintf(name, sizeof(name), "%0*d", DBR_SQL_MAX_NAME, i);
+        assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_CREATE, name), 0);
+        assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_DROP, name), 0);
+    }
+    MUST(DBR_ARCHIVE_LOG, .after = 0);
+    int first = -1;
+    int n_kept = 0;
+    for (struct dbr_archive_left one; dbr_archive_next_left(&one, &answer.left);) {
+        first = first < 0 ? atoi(one.name) : first;
+        assert_int_equal(atoi(one.name), first + n_kept++);
+    }
+    assert_in_range(n_kept, 400, n_dropped - 1);
+    assert_int_equal(first + n_kept, n_dropped);
+}
+
 static void the_log_goes_beyond_its_limit_and_without_an_archive(void **state)
 {
     (void)state;
@@ -390,6 +415,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(the_log_stays_through_new_leaders_and_a_move),
         CASE(each_replica_knows_until_when_it_has_served_a_namespace),
+        TEST_SOAK(CASE(a_replica_forgets_the_namespaces_that_have_left_first)),
         CASE(the_log_goes_beyond_its_limit_and_without_an_archive),
         CASE(changed_pages_close_the_gap_of_a_staged_change),
         CASE(views_are_few_and_end),
