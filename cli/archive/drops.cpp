@@ -15,7 +15,7 @@ void watch_drops(SystemTables &tables, Timeline &timeline, Rebuild rebuild, Live
                  const Pace &pace)
 {
     std::map<std::string, uint64_t> found;
-    rebuild.watch = [&] {
+    rebuild.watch = [&](const Reached &) {
         Lives before = lives;
         read_lives(lives, rebuild.path);
         for (const auto &[ns, life] : lives) {
@@ -67,6 +67,28 @@ std::vector<std::string> trace_drops(SystemTables &tables, Timeline &timeline,
     return errors;
 }
 
+Moment trace_end_of_life(const std::string &ns, uint64_t created, Span within,
+                         Timeline &timeline, const std::string &path, const Pace &pace)
+{
+    History history = list_history(timeline.store().bucket(), system_namespace);
+    Moment end;
+    for (int64_t at_ms = within.until_ms; !end && at_ms >= within.from_ms;) {
+        Rebuild rebuild{timeline.plan(history, at_ms), path};
+        rebuild.watch = [&](const Reached &reached) {
+            Lives lives{{ns, {}}};
+            read_lives(lives, path);
+            if (lives[ns].created == created && lives[ns].dropped_s == 0) {
+                end = at_ms;
+            } else if (end) {
+                end = std::min(*end, reached.changed_ms - 1);
+            }
+        };
+        replay_all(timeline, {rebuild}, pace, [](const Rebuild &done) { done.result(); });
+        at_ms = rebuild.plan.route.set.time_ms - 1;
+    }
+    return end >= within.from_ms ? end : std::nullopt;
+}
+
 LastHome trace_last_home(const std::string &ns, int64_t since_ms, Timeline &timeline,
                          const std::string &path, const Pace &pace)
 {
@@ -82,7 +104,7 @@ LastHome trace_last_home(const std::string &ns, int64_t since_ms, Timeline &time
         bool is_whole =
             next_ms ? route->until_ms >= next_ms : route->ending == Route::open;
         Rebuild rebuild{plan_of(history, *route, is_whole ? next_ms : Moment()), path};
-        rebuild.watch = [&] {
+        rebuild.watch = [&](const Reached &) {
             if (Home home = read_home(ns, path); home.created != 0) {
                 static_cast<Home &>(last) = std::move(home);
             }

@@ -12,6 +12,11 @@ namespace cli::archive
 std::vector<std::string> trace_drops(SystemTables &tables, Timeline &timeline,
                                      const std::string &path, const Pace &pace);
 
+// The last moment of the span at which the name has this life. It throws as
+// Timeline::plan() does.
+Moment trace_end_of_life(const std::string &ns, uint64_t created, Span within,
+                         Timeline &timeline, const std::string &path, const Pace &pace);
+
 struct LastHome : Home {
     bool is_sure = false; // The archive has each later change of _system.
 };

@@ -60,7 +60,7 @@ std::string doubt_about(const Extracted &extracted)
     if (extracted.earlier_end && !extracted.is_before_gap) {
         return extracted.ns +
                " has begun again, as after a drop or the recovery of a group: "
-               "for the data before that, use --at " +
+               "if you miss earlier data, use --at " +
                moment_text(*extracted.earlier_end);
     }
     return extracted.is_before_gap
@@ -235,6 +235,16 @@ std::vector<std::string> databases_of(const std::string &ns, uint32_t partitions
 std::string warning_of(const Extracted &extracted)
 {
     std::string text = doubt_about(extracted);
+    if (extracted.later_end) {
+        text += (text.empty() ? "the" : ". The") + (" partitions of " + extracted.ns) +
+                " can have later changes: for its last state, use --at " +
+                moment_text(*extracted.later_end);
+    }
+    if (extracted.mixed_until_ms != 0) {
+        text += (text.empty() ? "the" : ". The") + (" partitions of " + extracted.ns) +
+                " are not of one moment: some can have changes up to " +
+                moment_text(extracted.mixed_until_ms);
+    }
     if (extracted.may_have_returned) {
         text += (text.empty() ? "the" : ". The") +
                 (" archive lacks later changes of _system, so " + extracted.ns) +
@@ -306,12 +316,47 @@ SystemTables &Extractor::tables_for(int64_t ms)
     return known->second;
 }
 
+// Whether _system has the life of the route at the moment, in its last group. The target
+// of a move takes no write before that changes.
+bool Extractor::has_stayed(const Route &route, int64_t at_ms)
+{
+    const std::string &name = route.set.ns;
+    std::string ns = name.substr(0, name.find('~'));
+    SystemTables &then = tables_for(at_ms);
+    const Scope &scope = then.scopes[ns];
+    if (!scope.has_data || scope.is_dropped ||
+        then.groups[name] != route.legs.back().group ||
+        !outlasts(timeline_, route, scope.created)) {
+        return false;
+    }
+    int64_t middle_ms = middle_of(route);
+    return tables_for(middle_ms).scopes[ns].created == scope.created ||
+           is_undrop(ns, scope.created, middle_ms);
+}
+
+// An archiver cannot always tell which change of _system was a drop, and then ends the
+// route at an earlier one.
+Plan Extractor::plan_database(const History &history, Moment at)
+{
+    try {
+        return timeline_.plan(history, at);
+    } catch (const Failure &failure) {
+        if (at && failure.code() == exit_not_found) {
+            std::optional<Plan> last = timeline_.plan_after_end(history, *at);
+            if (last && has_stayed(last->route, *at)) {
+                return std::move(*last);
+            }
+        }
+        throw;
+    }
+}
+
 Plans Extractor::plan(const std::string &ns, uint32_t partitions, Moment at)
 {
     Bucket &bucket = timeline_.store().bucket();
     Plans plans;
     for (const std::string &name : databases_of(ns, partitions)) {
-        plans.push_back(timeline_.plan(list_history(bucket, name), at));
+        plans.push_back(plan_database(list_history(bucket, name), at));
     }
     return plans;
 }
@@ -401,6 +446,38 @@ Moment Extractor::earlier_end_of(const Plans &plans)
     return end;
 }
 
+// Errors and `status` name the end of the route that ends first. If that is not the drop,
+// other partitions can have changed after it.
+Moment Extractor::later_end_of(const Plans &plans)
+{
+    Moment at = plans.front().at;
+    bool is_an_end = false;
+    int64_t last_ms = 0;
+    for (const Plan &one : plans) {
+        if (one.route.ending == Route::left) {
+            is_an_end = is_an_end || one.route.until_ms == at;
+            last_ms = std::max(last_ms, one.route.until_ms);
+        }
+    }
+    if (!at || !is_an_end || last_ms <= *at) {
+        return std::nullopt;
+    }
+    const std::string &ns = plans.front().route.set.ns;
+    uint64_t created = tables_for(*at).scopes[ns].created;
+    if (created == 0) {
+        return std::nullopt;
+    }
+    try {
+        return trace_end_of_life(ns, created, {*at + 1, last_ms}, timeline_,
+                                 folder_.new_path(), pace_);
+    } catch (const Failure &failure) {
+        if (!is_lacking(failure)) {
+            throw;
+        }
+        return std::nullopt;
+    }
+}
+
 // A namespace can move, and be dropped, while no archiver runs. Its name stays in its
 // last group, or in the heir of that.
 uint64_t Extractor::unseen_group_of(const Plans &plans)
@@ -473,17 +550,21 @@ void Extractor::extract_all(const std::vector<Plans> &all,
     }
     auto next = all.begin();
     size_t n_left = 0; // databases of this namespace
+    int64_t changed_ms = 0;
     Extracted made;
     std::unique_ptr<KeyMerge> keys;
     replay_all(timeline_, std::move(rebuilds), pace_, [&](const Rebuild &one) {
         bool is_parent = n_left == 0;
         if (is_parent) {
             n_left = next++->size();
+            changed_ms = 0;
             made = {one.plan.route.set.ns, one.path, one.reached.index,
                     max_time_ms,           false,    {}};
         }
         bool is_last = --n_left == 0;
         made.time_ms = std::min(made.time_ms, one.reached.time_ms);
+        changed_ms = std::max(changed_ms, one.reached.changed_ms);
+        made.mixed_until_ms = !is_parent && changed_ms > made.time_ms ? changed_ms : 0;
         const Route &route = one.plan.route;
         made.is_before_gap |= one.plan.lacks_changes;
         if (one.plan.wanted_ms != 0 && route.until_ms < timeline_.horizon_ms()) {
@@ -616,6 +697,7 @@ Extracted Extractor::extract(const std::string &ns, Moment at)
         throw BrokenRoute(*made.error);
     }
     check_last_life(made, plans);
+    made.later_end = later_end_of(plans);
     return made;
 }
 

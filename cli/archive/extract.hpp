@@ -25,8 +25,10 @@ struct Extracted {
     uint64_t unseen_group = 0; // It was last there, but the archive has no state of that.
     // At the end of the archive, if the newest state is before the horizon.
     int64_t age_ms = 0;
-    bool has_returned = false;      // The name had a later life, without a state.
-    bool may_have_returned = false; // The log of group 0 cannot tell.
+    bool has_returned = false;       // The name had a later life, without a state.
+    bool may_have_returned = false;  // The log of group 0 cannot tell.
+    int64_t mixed_until_ms = 0;      // Some partitions can have changes up to this time.
+    Moment later_end = std::nullopt; // The moment ends a span, but the drop was later.
 };
 
 class Extractor
@@ -36,6 +38,7 @@ class Extractor
 
     // These throw as Timeline::plan() does.
     SystemTables system_tables(Moment at);
+    Plan plan_database(const History &history, Moment at);
     Plans plan(const std::string &ns, uint32_t partitions, Moment at);
     Plans plan(const std::string &ns, Moment at); // It counts the partitions.
     Extracted extract(const std::string &ns, Moment at);
@@ -50,10 +53,12 @@ class Extractor
     void make_backup(const Rebuild &rebuild, bool is_final) const;
 
   private:
+    bool has_stayed(const Route &route, int64_t at_ms);
     uint32_t count_partitions(const Plan &parent);
     bool is_undrop(const std::string &ns, uint64_t created, int64_t from_ms);
     void refuse_two_lives(const Plans &plans);
     Moment earlier_end_of(const Plans &plans);
+    Moment later_end_of(const Plans &plans);
     uint64_t unseen_group_of(const Plans &plans);
     void check_last_life(Extracted &made, const Plans &plans);
     Rebuild with_clock(Rebuild rebuild);

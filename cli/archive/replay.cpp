@@ -178,7 +178,8 @@ void Walk::load_sets(const Pace &pace)
     }
     rebuild_.reached = {route_.set.group, route_.set.index,
                         plan.at.value_or(route_.until_ms)};
-    rebuild_.watch();
+    rebuild_.reached.changed_ms = route_.set.time_ms;
+    rebuild_.watch(rebuild_.reached);
 }
 
 // Whether the replay would end in this object, and not in one that overlaps it.
@@ -383,9 +384,10 @@ void Walk::take(const LogName &object, uint64_t index, const dbr_replay_part &pa
     case Image::applied:
         rebuild_.reached.group = leg_.group;
         rebuild_.reached.index = part.number;
-        rebuild_.reached.time_ms = time_after(std::min(part.time_ms, object.time_ms));
+        rebuild_.reached.changed_ms = std::min(part.time_ms, object.time_ms);
+        rebuild_.reached.time_ms = time_after(rebuild_.reached.changed_ms);
         rebuild_.reached.clock_ms = part.clock_ms; // It can fall with a new leader.
-        rebuild_.watch();
+        rebuild_.watch(rebuild_.reached);
         if (goal_ && goal_->changed == part.number) {
             last_ = 0;
         }

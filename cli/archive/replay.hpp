@@ -19,6 +19,7 @@ struct Reached {
     // The log of its last group has reached `time_ms` with this entry; 0: not known.
     uint32_t log_group = 0;
     uint64_t log_index = 0;
+    int64_t changed_ms = 0; // of the last change, or of the set
 };
 
 struct Pace {
@@ -34,7 +35,7 @@ struct Rebuild {
     Reached reached{};
     std::optional<BrokenRoute> error{};
     // It can read the file after the sets, and after each change.
-    std::function<void()> watch = [] {};
+    std::function<void(const Reached &)> watch = [](const Reached &) {};
 
     const Reached &result() const; // It throws the error.
 };

@@ -251,10 +251,11 @@ Plans ClusterRestore::plan(const std::string &ns, const Scope &scope)
             at = last_moment_of(timeline_, history, at_.value_or(max_time_ms));
             if (!at) {
                 how_.warn(ns + " was dropped, and the archive has no state of it");
+                journal_.put("ns/" + ns, "done"); // also for a run with another moment
                 return {};
             }
         }
-        plans.push_back(timeline_.plan(history, at_ ? at : at_));
+        plans.push_back(extractor_.plan_database(history, at_ ? at : at_));
         const Route &route = plans.back().route;
         if (at_ && at < at_) {
             timeline_.stand_in(plans.back(), history, *at_);

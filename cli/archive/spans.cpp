@@ -689,9 +689,13 @@ void Timeline::refuse(const History &history, Moment at)
     if (after != offered.end()) {
         nearest += (nearest.empty() ? "" : " or ") + moment_text(after->from_ms);
     }
-    throw Failure(exit_not_found, "the archive has no state of " + history.ns + " at " +
-                                      moment_text(*at) + ": use the nearest moment, " +
-                                      nearest);
+    // It is only behind, for example in an idle group.
+    bool may_come = after == offered.end() && is_served(history.ns);
+    throw Failure(exit_not_found,
+                  "the archive has no state of " + history.ns + " at " +
+                      moment_text(*at) +
+                      (may_come ? " yet: wait for the archiver, or" : ":") +
+                      " use the nearest moment, " + nearest);
 }
 
 Plan Timeline::plan_newest(const History &history)
@@ -764,6 +768,26 @@ Plan Timeline::plan(const History &history, Moment at)
         throw BrokenRoute({lost, true}, history.ns, last_before(offered, *at));
     }
     refuse(history, at);
+}
+
+std::optional<Plan> Timeline::plan_after_end(const History &history, int64_t at_ms)
+{
+    std::vector<Route> begun = routes(history);
+    auto is_later = [&](const Route &route) { return route.set.time_ms > at_ms; };
+    begun.erase(std::remove_if(begun.begin(), begun.end(), is_later), begun.end());
+    const Route *last = newest_of(begun);
+    if (last == nullptr || last->ending != Route::left || last->has_vague_end ||
+        !last->missing.empty() || last->from_ms > last->until_ms) {
+        return std::nullopt;
+    }
+    // A group that is lost can have written more than its log here has.
+    const Leg &leg = last->legs.back();
+    Plan plan = plan_of(history, *last, at_ms);
+    Plan judged = plan;
+    stand_in(judged, history, at_ms);
+    bool is_whole = leg.is_marked && time_of_end(leg.group) >= at_ms &&
+                    !judged.lacks_changes && !plan.chain.empty();
+    return is_whole ? std::optional(std::move(plan)) : std::nullopt;
 }
 
 Moment Timeline::last_moment_before(const std::string &ns, int64_t ms)

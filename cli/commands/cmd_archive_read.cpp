@@ -177,7 +177,8 @@ void require_complete(Reader &reader, const AllSpans &all, const std::string &of
         require("the namespace " + of, 0);
     } else {
         if (!timeline.has_namespace(of)) {
-            advice = "use that moment if it was dropped, or wait if it has moved";
+            advice = "if it was dropped, a restore without --at has its last state. Wait "
+                     "if it has moved";
         }
         archive::Spans spans = spans_of(reader, all, of);
         require("the namespace " + of, end_of_spans(spans));

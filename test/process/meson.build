@@ -46,7 +46,7 @@ foreach path : [
   'data/backup', 'data/drop', 'data/dump', 'data/encodings', 'data/idle', 'data/large', 'data/read_errors',
   'data/load_rivals', 'data/random',
   'data/load', 'data/load_json', 'data/migrate', 'data/rebuilds', 'data/restore', 'data/retention', 'data/archive_run',
-  'data/sqlite3', 'data/archive_restore', 'data/capture_memory',
+  'data/sqlite3', 'data/archive_restore', 'data/archive_drops', 'data/capture_memory',
   'access/admin_keys', 'access/revoke', 'access/roles', 'access/row_rules', 'access/seal',
   'access/key_files', 'access/secrets',
   'network/addresses', 'network/advertise', 'network/dht', 'network/homes',
