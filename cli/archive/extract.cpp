@@ -87,6 +87,32 @@ int64_t time_of_entry(const Store &store, const LogName &object, uint64_t index)
     return time_ms;
 }
 
+// Whether the group has reached the end of the leg only after the moment, by its own
+// clock. So the leg has each entry up to then.
+bool ends_after(Timeline &timeline, const Leg &leg, int64_t at_ms)
+{
+    bool is_found = false;
+    for (const LogRun &run : timeline.logs().at(leg.group).runs) {
+        if (run.front.first >= leg.stop || run.back.last + 1 < leg.stop) {
+            continue;
+        }
+        auto names = timeline.objects(run);
+        for (const LogName &name : *names) {
+            if (name.first >= leg.stop || name.last + 1 < leg.stop) {
+                continue;
+            }
+            int64_t time_ms = name.last < leg.stop
+                                  ? name.time_ms
+                                  : time_of_entry(timeline.store(), name, leg.stop);
+            if (time_ms <= at_ms || time_ms == max_time_ms) {
+                return false;
+            }
+            is_found = true;
+        }
+    }
+    return is_found;
+}
+
 // Whether the route goes on after the entry of group 0 that has created its name.
 bool outlasts(Timeline &timeline, const Route &route, uint64_t created)
 {
@@ -235,14 +261,16 @@ std::vector<std::string> databases_of(const std::string &ns, uint32_t partitions
 std::string warning_of(const Extracted &extracted)
 {
     std::string text = doubt_about(extracted);
-    if (extracted.later_end) {
+    if (extracted.lacks_end) {
         text += (text.empty() ? "the" : ". The") + (" partitions of " + extracted.ns) +
-                " can have later changes: for its last state, use --at " +
-                moment_text(*extracted.later_end);
+                " can have writes between this moment and the drop: " +
+                (extracted.later_end
+                     ? "for them, use --at " + moment_text(*extracted.later_end)
+                     : "only a restore without --at can have them");
     }
     if (extracted.mixed_until_ms != 0) {
-        text += (text.empty() ? "the" : ". The") + (" partitions of " + extracted.ns) +
-                " are not of one moment: some can have changes up to " +
+        text += (text.empty() ? "the" : ". The") + (" copy of " + extracted.ns) +
+                " can also have later changes of its partitions, up to " +
                 moment_text(extracted.mixed_until_ms);
     }
     if (extracted.may_have_returned) {
@@ -324,14 +352,9 @@ bool Extractor::has_stayed(const Route &route, int64_t at_ms)
     std::string ns = name.substr(0, name.find('~'));
     SystemTables &then = tables_for(at_ms);
     const Scope &scope = then.scopes[ns];
-    if (!scope.has_data || scope.is_dropped ||
-        then.groups[name] != route.legs.back().group ||
-        !outlasts(timeline_, route, scope.created)) {
-        return false;
-    }
-    int64_t middle_ms = middle_of(route);
-    return tables_for(middle_ms).scopes[ns].created == scope.created ||
-           is_undrop(ns, scope.created, middle_ms);
+    return scope.has_data && !scope.is_dropped &&
+           then.groups[name] == route.legs.back().group &&
+           outlasts(timeline_, route, scope.created);
 }
 
 // An archiver cannot always tell which change of _system was a drop, and then ends the
@@ -343,7 +366,8 @@ Plan Extractor::plan_database(const History &history, Moment at)
     } catch (const Failure &failure) {
         if (at && failure.code() == exit_not_found) {
             std::optional<Plan> last = timeline_.plan_after_end(history, *at);
-            if (last && has_stayed(last->route, *at)) {
+            if (last && ends_after(timeline_, last->route.legs.back(), *at) &&
+                has_stayed(last->route, *at)) {
                 return std::move(*last);
             }
         }
@@ -448,7 +472,7 @@ Moment Extractor::earlier_end_of(const Plans &plans)
 
 // Errors and `status` name the end of the route that ends first. If that is not the drop,
 // other partitions can have changed after it.
-Moment Extractor::later_end_of(const Plans &plans)
+void Extractor::check_end(Extracted &made, const Plans &plans)
 {
     Moment at = plans.front().at;
     bool is_an_end = false;
@@ -460,21 +484,24 @@ Moment Extractor::later_end_of(const Plans &plans)
         }
     }
     if (!at || !is_an_end || last_ms <= *at) {
-        return std::nullopt;
+        return;
     }
-    const std::string &ns = plans.front().route.set.ns;
-    uint64_t created = tables_for(*at).scopes[ns].created;
+    uint64_t created = tables_for(*at).scopes[made.ns].created;
     if (created == 0) {
-        return std::nullopt;
+        return;
     }
     try {
-        return trace_end_of_life(ns, created, {*at + 1, last_ms}, timeline_,
-                                 folder_.new_path(), pace_);
+        Moment end = trace_end_of_life(made.ns, created, {*at + 1, last_ms}, timeline_,
+                                       folder_.new_path(), pace_);
+        made.lacks_end = end.has_value();
+        if (end) {
+            plan(made.ns, end); // It advises no moment that would be refused.
+            made.later_end = end;
+        }
     } catch (const Failure &failure) {
         if (!is_lacking(failure)) {
             throw;
         }
-        return std::nullopt;
     }
 }
 
@@ -697,7 +724,7 @@ Extracted Extractor::extract(const std::string &ns, Moment at)
         throw BrokenRoute(*made.error);
     }
     check_last_life(made, plans);
-    made.later_end = later_end_of(plans);
+    check_end(made, plans);
     return made;
 }
 

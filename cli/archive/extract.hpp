@@ -28,7 +28,8 @@ struct Extracted {
     bool has_returned = false;       // The name had a later life, without a state.
     bool may_have_returned = false;  // The log of group 0 cannot tell.
     int64_t mixed_until_ms = 0;      // Some partitions can have changes up to this time.
-    Moment later_end = std::nullopt; // The moment ends a span, but the drop was later.
+    bool lacks_end = false;          // Its moment ends a span, but the drop was later.
+    Moment later_end = std::nullopt; // the last moment before it, if the archive has that
 };
 
 class Extractor
@@ -58,7 +59,7 @@ class Extractor
     bool is_undrop(const std::string &ns, uint64_t created, int64_t from_ms);
     void refuse_two_lives(const Plans &plans);
     Moment earlier_end_of(const Plans &plans);
-    Moment later_end_of(const Plans &plans);
+    void check_end(Extracted &made, const Plans &plans);
     uint64_t unseen_group_of(const Plans &plans);
     void check_last_life(Extracted &made, const Plans &plans);
     Rebuild with_clock(Rebuild rebuild);

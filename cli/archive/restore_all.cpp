@@ -240,21 +240,24 @@ Moment last_moment_of(Timeline &timeline, const History &history, int64_t until_
 // A dropped namespace does not change, so its last state before the moment counts.
 Plans ClusterRestore::plan(const std::string &ns, const Scope &scope)
 {
+    Bucket &bucket = timeline_.store().bucket();
+    std::vector<std::string> names = databases_of(ns, scope.partitions);
+    int64_t until_ms = at_.value_or(max_time_ms);
+    auto has_state = [&](const std::string &name) {
+        return last_moment_of(timeline_, list_history(bucket, name), until_ms)
+            .has_value();
+    };
+    if (scope.is_dropped && !std::all_of(names.begin(), names.end(), has_state)) {
+        how_.warn(ns + " was dropped, and the archive has no state of it");
+        return {};
+    }
     if (has_other_moment_) {
         return extractor_.plan(ns, how_.at);
     }
     Plans plans;
-    for (const std::string &name : databases_of(ns, scope.partitions)) {
-        History history = list_history(timeline_.store().bucket(), name);
-        Moment at = at_;
-        if (scope.is_dropped) {
-            at = last_moment_of(timeline_, history, at_.value_or(max_time_ms));
-            if (!at) {
-                how_.warn(ns + " was dropped, and the archive has no state of it");
-                journal_.put("ns/" + ns, "done"); // also for a run with another moment
-                return {};
-            }
-        }
+    for (const std::string &name : names) {
+        History history = list_history(bucket, name);
+        Moment at = scope.is_dropped ? last_moment_of(timeline_, history, until_ms) : at_;
         plans.push_back(extractor_.plan_database(history, at_ ? at : at_));
         const Route &route = plans.back().route;
         if (at_ && at < at_) {

@@ -689,8 +689,8 @@ void Timeline::refuse(const History &history, Moment at)
     if (after != offered.end()) {
         nearest += (nearest.empty() ? "" : " or ") + moment_text(after->from_ms);
     }
-    // It is only behind, for example in an idle group.
-    bool may_come = after == offered.end() && is_served(history.ns);
+    std::vector<Route> all = routes(history);
+    bool may_come = after == offered.end() && newest_of(all)->ending == Route::open;
     throw Failure(exit_not_found,
                   "the archive has no state of " + history.ns + " at " +
                       moment_text(*at) +
@@ -777,17 +777,11 @@ std::optional<Plan> Timeline::plan_after_end(const History &history, int64_t at_
     begun.erase(std::remove_if(begun.begin(), begun.end(), is_later), begun.end());
     const Route *last = newest_of(begun);
     if (last == nullptr || last->ending != Route::left || last->has_vague_end ||
-        !last->missing.empty() || last->from_ms > last->until_ms) {
+        !last->missing.empty() || last->from_ms > last->until_ms ||
+        !last->legs.back().is_marked) {
         return std::nullopt;
     }
-    // A group that is lost can have written more than its log here has.
-    const Leg &leg = last->legs.back();
-    Plan plan = plan_of(history, *last, at_ms);
-    Plan judged = plan;
-    stand_in(judged, history, at_ms);
-    bool is_whole = leg.is_marked && time_of_end(leg.group) >= at_ms &&
-                    !judged.lacks_changes && !plan.chain.empty();
-    return is_whole ? std::optional(std::move(plan)) : std::nullopt;
+    return plan_of(history, *last, at_ms);
 }
 
 Moment Timeline::last_moment_before(const std::string &ns, int64_t ms)

@@ -127,8 +127,8 @@ class Timeline
     std::set<std::string> missing(const History &history);
     // Throws BrokenRoute, or Failure with exit_not_found.
     Plan plan(const History &history, Moment at);
-    // For a moment after a route that has left its group, and lacks no write there. Only
-    // _system tells whether the namespace was still in that group.
+    // The last route before the moment, if it has each write up to its mark `left`. The
+    // caller must prove that the namespace was still there.
     std::optional<Plan> plan_after_end(const History &history, int64_t at_ms);
     // Lets a plan that ends before `wanted_ms` stand for that time.
     void stand_in(Plan &plan, const History &history, int64_t wanted_ms) const;

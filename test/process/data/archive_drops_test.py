@@ -8,6 +8,7 @@ import json
 import os
 import random
 import re
+import shutil
 import sqlite3
 import time
 import unittest
@@ -16,7 +17,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 
-from harness import FolderCase, Process, run
+from harness import FolderCase, Process, run, soak
 
 SEEDS = range(1, 25) if os.environ.get("DEBROS_LONG") else [21]
 N_STEPS = 30
@@ -189,6 +190,43 @@ class Examples(Case):
         listed = json.loads(self.must("kv", "list", "-n", "shop", "-o", "json").stdout)
         self.assertEqual({pair["key"] for pair in listed}, keys)
 
+    def test_no_advice_names_a_moment_after_an_unseen_move(self):
+        self.must("ns", "create", "shop", "--partitions", 2)
+        self.put("early")
+        self.archive()
+        self.must("ns", "move", "shop")
+        self.put(*(f"{i}/k" for i in range(6)))
+        before = now()
+        self.must("ns", "drop", "shop", "--now", "--yes")
+        self.archive()
+        (nearest,) = re.findall(r"nearest moment, (\S+Z)", self.extract("--at", before)[1])
+        self.assertIn("only a restore without --at", self.extract("--at", nearest)[1])
+        self.assertEqual(len(self.extract()[0]), 7)
+
+    @soak
+    def test_a_drop_of_a_lost_history_stands_for_no_moment(self):
+        for ns, group in ("shop", "new"), ("beside", 1):
+            self.must("ns", "create", ns, "--group", group)
+        self.put("first")
+        self.archive()
+        self.member.stop()
+        shutil.copytree(self.data, self.root / "old")
+        self.start()
+        self.put(*(f"lost{i}" for i in range(12)))
+        self.must("ns", "drop", "shop", "--now", "--yes")
+        self.archive()
+        self.member.stop()
+        self.data = self.root / "old"
+        self.start()
+        self.put("new")
+        for ns in "default", "beside":  # A group is archived when its log has outgrown the old.
+            moment = now()
+            for i in range(30):
+                self.must("kv", "put", "-n", ns, i, "v")
+            run("archive", "run", "--once", *self.source, "--node", self.data, "--timeout=3s")
+        self.archive()
+        self.assertIn(self.extract("--at", moment)[0], [None, {"first", "new"}])
+
     def test_an_idle_group_gives_no_false_moment(self):
         self.must("ns", "create", "shop", "--partitions", 2)
         self.must("ns", "move", "shop~00", "shop~01")
@@ -205,7 +243,7 @@ class Examples(Case):
         self.assertIn("wait for the archiver", self.extract("--at", moment)[1])
         keys, text = self.extract()
         self.assertEqual(keys, {"early", "late"})
-        (last,) = re.findall(r"changes up to (\S+Z)", text)
+        (last,) = re.findall(r"partitions, up to (\S+Z)", text)
         self.archive()
         self.assertEqual(self.extract("--at", last)[0], keys)
 
