@@ -344,17 +344,23 @@ SystemTables &Extractor::tables_for(int64_t ms)
     return known->second;
 }
 
-// Whether _system has the life of the route at the moment, in its last group. The target
-// of a move takes no write before that changes.
+// Whether the route has the state of the moment: _system then had its life in its last
+// group. The target of a move takes no write before that changes.
 bool Extractor::has_stayed(const Route &route, int64_t at_ms)
 {
     const std::string &name = route.set.ns;
-    std::string ns = name.substr(0, name.find('~'));
-    SystemTables &then = tables_for(at_ms);
-    const Scope &scope = then.scopes[ns];
-    return scope.has_data && !scope.is_dropped &&
-           then.groups[name] == route.legs.back().group &&
-           outlasts(timeline_, route, scope.created);
+    try {
+        if (!ends_after(timeline_, route.legs.back(), at_ms)) {
+            return false;
+        }
+        SystemTables &then = tables_for(at_ms);
+        const Scope &scope = then.scopes[name.substr(0, name.find('~'))];
+        return scope.has_data && !scope.is_dropped &&
+               then.groups[name] == route.legs.back().group &&
+               outlasts(timeline_, route, scope.created);
+    } catch (const BadObject &) {
+        return false; // The refusal names a moment that does not need it.
+    }
 }
 
 // An archiver cannot always tell which change of _system was a drop, and then ends the
@@ -366,8 +372,7 @@ Plan Extractor::plan_database(const History &history, Moment at)
     } catch (const Failure &failure) {
         if (at && failure.code() == exit_not_found) {
             std::optional<Plan> last = timeline_.plan_after_end(history, *at);
-            if (last && ends_after(timeline_, last->route.legs.back(), *at) &&
-                has_stayed(last->route, *at)) {
+            if (last && has_stayed(last->route, *at)) {
                 return std::move(*last);
             }
         }
@@ -486,11 +491,11 @@ void Extractor::check_end(Extracted &made, const Plans &plans)
     if (!at || !is_an_end || last_ms <= *at) {
         return;
     }
-    uint64_t created = tables_for(*at).scopes[made.ns].created;
-    if (created == 0) {
-        return;
-    }
     try {
+        uint64_t created = tables_for(*at).scopes[made.ns].created;
+        if (created == 0) {
+            return;
+        }
         Moment end = trace_end_of_life(made.ns, created, {*at + 1, last_ms}, timeline_,
                                        folder_.new_path(), pace_);
         made.lacks_end = end.has_value();
@@ -498,8 +503,9 @@ void Extractor::check_end(Extracted &made, const Plans &plans)
             plan(made.ns, end); // It advises no moment that would be refused.
             made.later_end = end;
         }
-    } catch (const Failure &failure) {
-        if (!is_lacking(failure)) {
+    } catch (const Failure &failure) { // The copy is good without this advice.
+        if (!is_lacking(failure) &&
+            dynamic_cast<const BadObject *>(&failure) == nullptr) {
             throw;
         }
     }

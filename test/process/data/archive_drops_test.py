@@ -18,6 +18,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from harness import FolderCase, Process, run, soak
+from nodes import eventually
 
 SEEDS = range(1, 25) if os.environ.get("DEBROS_LONG") else [21]
 N_STEPS = 30
@@ -189,6 +190,34 @@ class Examples(Case):
         self.must("restore", "--all", "--from", *self.source, "--at", before)
         listed = json.loads(self.must("kv", "list", "-n", "shop", "-o", "json").stdout)
         self.assertEqual({pair["key"] for pair in listed}, keys)
+
+    @soak
+    def test_the_end_of_a_span_needs_no_later_object(self):
+        self.must("ns", "create", "shop", "--partitions", 2)
+        self.must("ns", "move", "shop~01")
+        self.must("ns", "create", "beside", "--group", 1)
+        self.put("0/k")
+        self.archive()
+        self.archive()
+        self.must("ns", "create", "other", "--group", 1)
+        for i in range(3):  # The archiver needs several rounds for them.
+            self.must("query", "-n", "beside", f"CREATE TABLE t{i} AS SELECT randomblob(2e6)")
+        self.put("0/k")
+        self.must("ns", "drop", "shop", "--now", "--yes")
+        self.restart()
+
+        def erasures():
+            self.archive()
+            return [*self.bucket.glob("pages/shop~01/00000001-*.left")]
+
+        index = min(path.name.split("-")[1] for path in eventually(erasures))
+        (nearest,) = re.findall(r"nearest moment, (\S+Z)", self.extract("--at", now())[1])
+        for path in self.bucket.glob("log/00000001/*"):
+            first, last, *_ = path.name.split("-")
+            if first <= index <= last:
+                path.chmod(0o600)
+                path.write_bytes(path.read_bytes()[:-1])
+        self.assertEqual(self.extract("--at", nearest)[0], {"0/k"})
 
     def test_no_advice_names_a_moment_after_an_unseen_move(self):
         self.must("ns", "create", "shop", "--partitions", 2)
