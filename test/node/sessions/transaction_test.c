@@ -400,7 +400,7 @@ static void a_statement_without_a_majority_has_no_effect(void **state)
     op->statements[0].sql = "INSERT INTO t(id) VALUES(1)";
     assert_int_equal(sim_test_run(&f.world, op, 25000), DEBROS_ETIMEDOUT);
     assert_int_equal(op->request.reason, DEBROS_REASON_NO_MAJORITY);
-    assert_non_null(strstr(op->request.detail, "has no effect"));
+    assert_non_null(strstr(op->request.detail, "2 are needed: the statement has no"));
     sim_op_free(op);
     fixture_down(&f);
 }

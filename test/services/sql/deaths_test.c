@@ -39,7 +39,8 @@ static int runner(const char *sql)
             const struct dbr_sql_entry *entry = &job->write.batch.entry;
             for (size_t k = 0; dbr_apply_job_is_write(job) && k < entry->n_transactions;
                  k++) {
-                if (strcmp(entry->transactions[k].statements->sql, sql) == 0) {
+                const struct dbr_sql_transaction *t = &entry->transactions[k];
+                if (strcmp(t->statements[t->n_statements - 1].sql, sql) == 0) {
                     return i;
                 }
             }
@@ -79,6 +80,23 @@ static void no_third_leader_runs_it(void **state)
         assert_int_equal(applier_end(&f, op), 0);
         fixture_down(&f);
     }
+}
+
+static void a_transaction_names_the_cause_and_stays_open(void **state)
+{
+    (void)state;
+    assert_int_equal(tenant_up(&f), 0);
+    assert_int_equal(tenant_grant(&f, 0, "shop", "writer"), 0);
+    pass(5000);
+    tx_begin(&f, f.client, 1, 0);
+    struct sim_op *op = tx_start(&f, f.client, 1, WRITE);
+    assert_int_equal(count_deaths(op, 9, 300), DBR_DEATHS_MAX);
+    tx_fails(&f, op, DEBROS_ETIMEDOUT, 0,
+             "two members were lost during this request, so no third one runs it: the "
+             "statement has no effect");
+    assert_int_equal(tx_run(&f, f.client, 1, WRITE), 0);
+    assert_int_equal(tx_commit(&f, f.client, 1), 0);
+    fixture_down(&f);
 }
 
 static void keys_outlast_two_leaders(void **state)
@@ -220,6 +238,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_third_leader_runs_it),
+        cmocka_unit_test(a_transaction_names_the_cause_and_stays_open),
         cmocka_unit_test(keys_outlast_two_leaders),
         cmocka_unit_test(a_stop_is_no_death),
         cmocka_unit_test(a_death_that_two_have_seen_counts_once),

@@ -455,22 +455,20 @@ static bool has_write(const struct dbr_request *request)
 static void say_no_effect(const struct dbr_request *request)
 {
     struct dbr_sql_reply *reply = request->sql;
+    bool lacks_majority =
+        reply->reason == DEBROS_REASON_NO_MAJORITY && reply->status == DEBROS_ETIMEDOUT;
     if (reply->reason == DEBROS_REASON_RESULT_TOO_LARGE && has_write(request)) {
         dbr_sql_reply_fail(reply, reply->status,
                            "the results of one call are larger than 16 MiB, so its "
                            "statements have no effect: return less");
         reply->reason = DEBROS_REASON_TRANSACTION_TOO_LARGE;
-    } else if (reply->reason == DEBROS_REASON_OUTCOME_UNKNOWN) {
+    } else if (reply->reason == DEBROS_REASON_OUTCOME_UNKNOWN || lacks_majority) {
+        int cause_len = (int)strcspn(reply->detail, ":;"); /* the doubt follows it */
         dbr_sql_reply_fail(
             reply, reply->status,
-            "%s: the statement has no effect, and the transaction is still open",
-            debros_strerror(reply->status));
-    } else if (reply->reason == DEBROS_REASON_NO_MAJORITY &&
-               reply->status == DEBROS_ETIMEDOUT) {
-        dbr_sql_reply_fail(reply, reply->status,
-                           "most voters cannot be reached: the statement has no effect, "
-                           "and the transaction is still open");
-        reply->reason = DEBROS_REASON_NO_MAJORITY;
+            "%.*s: the statement has no effect, and the transaction is still open",
+            cause_len, reply->detail);
+        reply->reason = lacks_majority ? DEBROS_REASON_NO_MAJORITY : 0;
     }
 }
 
