@@ -3,7 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -14,6 +14,7 @@
 #include "files/path.h"
 
 #define LINUX_RENAME_NOREPLACE 1 /* musl has neither this flag nor renameat2() */
+#define LINUX_STATX_MOUNT_ROOT 0x2000u
 
 static bool is_unsupported(int number)
 {
@@ -89,4 +90,20 @@ int dbr_posix_rename_new(int dir_fd, const char *from, const char *to)
     int number = ENOSYS;
 #endif
     return is_unsupported(number) ? reserve_and_rename(dir_fd, from, to) : number;
+}
+
+bool dbr_posix_is_mount(int dir_fd, const char *path)
+{
+#ifdef DBR_LINUX
+    struct { /* struct statx, which older versions of musl lack */
+        uint32_t mask, block_size;
+        uint64_t attributes, rest[30];
+    } st = {0};
+    return syscall(SYS_statx, dir_fd, path, 0, 0, &st) == 0 &&
+           (st.attributes & LINUX_STATX_MOUNT_ROOT) != 0;
+#else
+    (void)dir_fd;
+    (void)path;
+    return false;
+#endif
 }

@@ -309,6 +309,11 @@ static int posix_space(struct dbr_fs *fs, const char *folder, struct dbr_fs_spac
     return 0;
 }
 
+static bool posix_is_mount(struct dbr_fs *fs, const char *folder)
+{
+    return dbr_posix_is_mount(self(fs)->root_fd, folder);
+}
+
 static const struct dbr_fs_ops posix_ops = {
     .open = posix_open,
     .close = posix_close_file,
@@ -329,6 +334,7 @@ static const struct dbr_fs_ops posix_ops = {
     .lock = posix_lock,
     .hold = posix_hold,
     .space = posix_space,
+    .is_mount = posix_is_mount,
 };
 
 int dbr_fs_local_create(struct dbr_fs **out, const char *root, debros_detail *detail)

@@ -100,9 +100,12 @@ void dbr_folder_export_path(char out[DBR_PATH_MAX], uint64_t number, debros_byte
 
 /* ---- A disk of its own ---- */
 
-/* Also if a link leads to it. A mount of a folder of the same disk is not seen. */
+/* Also if a link leads to it. Where the system does not tell, the sizes of disks do. */
 static bool is_mounted(struct dbr_fs *fs, const char *folder)
 {
+    if (fs->ops->is_mount != NULL && fs->ops->is_mount(fs, folder)) {
+        return true;
+    }
     char parent[DBR_PATH_MAX];
     struct dbr_fs_space own;
     struct dbr_fs_space above;

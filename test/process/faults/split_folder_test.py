@@ -117,6 +117,25 @@ class AbsentDatabases(Absent):
         eventually(lambda: "is its disk mounted?" in self.cluster.said(1))
 
 
+class AbsentVolume(Absent):
+    def test_a_start_waits_for_a_mount_of_the_same_disk(self):
+        """Two volumes of a container are such mounts."""
+        path, volume = Path(self.cluster.dir(1), "db"), Path(self.folder, "volume")
+        self.must("ns", "create", "shop", "--group", "0")
+        self.must("query", "-n", "shop", "CREATE TABLE t AS SELECT 'kept' b")
+        self.cluster.processes[1].stop()
+        path.rename(volume)
+        path.mkdir()
+        self.mount("--bind", volume, path)
+        self.assert_starts_with_rows()
+        subprocess.run(["umount", path], check=True, timeout=60)
+        self.assert_start_is_refused()
+        self.assertEqual(list(path.iterdir()), [])
+
+        volume.rename(path)  # The files can also move back.
+        self.assert_starts_with_rows()
+
+
 class AbsentGroups(Absent):
     def assert_starts_without_replica(self):
         self.cluster.start(1)
