@@ -2,10 +2,10 @@
 
 #include "archive/drops.hpp"
 #include "archive/image.hpp"
+#include "archive/lives.hpp"
 #include "db/backup/source.h"
 #include "db/functions/supplied.h"
 #include "files.hpp"
-#include "pages/replay.h"
 
 #include <cerrno>
 #include <cstdio>
@@ -34,114 +34,6 @@ bool is_lacking(const Failure &failure)
 {
     return failure.code() == exit_not_found ||
            dynamic_cast<const BrokenRoute *>(&failure) != nullptr;
-}
-
-std::string age_text(int64_t ms)
-{
-    return ms >= 2 * day_ms    ? std::to_string(ms / day_ms) + " days"
-           : ms >= 2 * hour_ms ? std::to_string(ms / hour_ms) + " hours"
-                               : std::to_string(ms / 1000) + " s";
-}
-
-std::string doubt_about(const Extracted &extracted)
-{
-    if (extracted.unseen_group != 0) {
-        return extracted.ns + " was last in group " +
-               std::to_string(extracted.unseen_group) +
-               ", where no archiver has seen it: it may have changed after " +
-               moment_text(extracted.time_ms);
-    }
-    if (extracted.has_returned) {
-        return extracted.ns +
-               " came back, but no archiver has copied it since: it may have changed "
-               "after " +
-               moment_text(extracted.time_ms);
-    }
-    if (extracted.earlier_end && !extracted.is_before_gap) {
-        return extracted.ns +
-               " has begun again, as after a drop or the recovery of a group: "
-               "if you miss earlier data, use --at " +
-               moment_text(*extracted.earlier_end);
-    }
-    return extracted.is_before_gap
-               ? extracted.ns + " has changed after " + moment_text(extracted.time_ms) +
-                     ", but the archiver has not stored these pages"
-               : "";
-}
-
-// max_time_ms: the object does not tell it.
-int64_t time_of_entry(const Store &store, const LogName &object, uint64_t index)
-{
-    auto take = [](void *out, const dbr_replay_part *part) {
-        *static_cast<int64_t *>(out) = part->time_ms;
-        return 0;
-    };
-    int64_t time_ms = max_time_ms;
-    for (const Entry &entry : store.read_log(object).entries) {
-        debros_bytes bytes{reinterpret_cast<const uint8_t *>(entry.bytes.data()),
-                           entry.bytes.size()};
-        if (entry.index == index && dbr_replay_read(index, bytes, &time_ms, take) == 0) {
-            break;
-        }
-    }
-    return time_ms;
-}
-
-// Whether the group has reached the end of the leg only after the moment, by its own
-// clock. So the leg has each entry up to then.
-bool ends_after(Timeline &timeline, const Leg &leg, int64_t at_ms)
-{
-    bool is_found = false;
-    for (const LogRun &run : timeline.logs().at(leg.group).runs) {
-        if (run.front.first >= leg.stop || run.back.last + 1 < leg.stop) {
-            continue;
-        }
-        auto names = timeline.objects(run);
-        for (const LogName &name : *names) {
-            if (name.first >= leg.stop || name.last + 1 < leg.stop) {
-                continue;
-            }
-            int64_t time_ms = name.last < leg.stop
-                                  ? name.time_ms
-                                  : time_of_entry(timeline.store(), name, leg.stop);
-            if (time_ms <= at_ms || time_ms == max_time_ms) {
-                return false;
-            }
-            is_found = true;
-        }
-    }
-    return is_found;
-}
-
-// Whether the route goes on after the entry of group 0 that has created its name.
-bool outlasts(Timeline &timeline, const Route &route, uint64_t created)
-{
-    const Leg &leg = route.legs.back();
-    return leg.group == 0 ? created < leg.stop
-                          : was_committed(timeline, created, route.until_ms);
-}
-
-// Whether the name has gone on to a group that its route does not reach.
-bool is_unseen(const Route &route, uint64_t group, SystemTables &tables)
-{
-    uint32_t seen = route.legs.back().group;
-    return group > seen && group != tables.heirs[seen];
-}
-
-// The clocks of groups differ. So near an end of a route, _system can list another life.
-int64_t middle_of(const Route &route)
-{
-    return std::max(route.from_ms, (route.set.time_ms + route.until_ms) / 2);
-}
-
-// When group 0 had not this entry yet, from `from_ms` on.
-int64_t last_moment_without(Timeline &timeline, uint64_t index, int64_t from_ms)
-{
-    for (int64_t end_ms = timeline.latest_ms(); end_ms - from_ms > 1;) {
-        int64_t middle_ms = from_ms + (end_ms - from_ms) / 2;
-        (was_committed(timeline, index, middle_ms) ? end_ms : from_ms) = middle_ms;
-    }
-    return from_ms;
 }
 
 // A backup has no WAL: sqlite.org/fileformat2.html, section 1.3.3.
@@ -187,8 +79,6 @@ class KeyMerge
 
 } // namespace
 
-// ---- Files ---------------------------------------------------------------------------
-
 void publish_file(const std::string &from, const std::string &to, bool replace)
 {
     WorkFile(from, false).sync();
@@ -202,33 +92,6 @@ void publish_file(const std::string &from, const std::string &to, bool replace)
     if (errno != 0) {
         throw_errno("cannot write", to, errno == EEXIST ? exit_conflict : exit_failed);
     }
-}
-
-// ---- Lives ---------------------------------------------------------------------------
-
-// The clock of group 0 can fall, so each later object counts.
-bool was_committed(Timeline &timeline, uint64_t index, int64_t at_ms)
-{
-    auto log = timeline.logs().find(0);
-    if (log == timeline.logs().end() || index <= log->second.oldest().first) {
-        return true;
-    }
-    std::optional<LogName> holder;
-    for (const LogRun &run : log->second.runs) {
-        if (run.back.last >= index && run.back.time_ms <= at_ms) {
-            return true;
-        }
-        if (run.front.first <= index && index <= run.back.last) {
-            auto names = timeline.objects(run);
-            for (const LogName &name : *names) {
-                if (name.last >= index && name.time_ms <= at_ms) {
-                    return true;
-                }
-                holder = name.first <= index && index <= name.last ? name : holder;
-            }
-        }
-    }
-    return holder && time_of_entry(timeline.store(), *holder, index) <= at_ms;
 }
 
 Timeline::HasMoved moves_by_system(Timeline &timeline, const Pace &pace)
@@ -247,8 +110,6 @@ Timeline::HasMoved moves_by_system(Timeline &timeline, const Pace &pace)
     };
 }
 
-// ---- Backups -------------------------------------------------------------------------
-
 std::vector<std::string> databases_of(const std::string &ns, uint32_t partitions)
 {
     std::vector<std::string> names{ns};
@@ -256,34 +117,6 @@ std::vector<std::string> databases_of(const std::string &ns, uint32_t partitions
         names.push_back(partition_name(ns, i));
     }
     return names;
-}
-
-std::string warning_of(const Extracted &extracted)
-{
-    std::string text = doubt_about(extracted);
-    if (extracted.lacks_end) {
-        text += (text.empty() ? "the" : ". The") + (" partitions of " + extracted.ns) +
-                " can have writes between this moment and the drop: " +
-                (extracted.later_end
-                     ? "for them, use --at " + moment_text(*extracted.later_end)
-                     : "only a restore without --at can have them");
-    }
-    if (extracted.mixed_until_ms != 0) {
-        text += (text.empty() ? "the" : ". The") + (" copy of " + extracted.ns) +
-                " can also have later changes of its partitions, up to " +
-                moment_text(extracted.mixed_until_ms);
-    }
-    if (extracted.may_have_returned) {
-        text += (text.empty() ? "the" : ". The") +
-                (" archive lacks later changes of _system, so " + extracted.ns) +
-                " may have changed after " + moment_text(extracted.time_ms);
-    }
-    if (extracted.age_ms > 0) {
-        text += (text.empty() ? "the" : ". The") + (" newest state of " + extracted.ns) +
-                " is " + age_text(extracted.age_ms) +
-                " older than the end of the archive: check `debros archive run`";
-    }
-    return text;
 }
 
 Extractor::Extractor(Timeline &timeline, WorkFolder &folder, Pace pace)

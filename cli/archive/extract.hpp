@@ -1,5 +1,6 @@
 // Makes ordinary backups of the namespaces in an archive.
 #pragma once
+#include "archive/extracted.hpp"
 #include "archive/replay.hpp"
 #include "archive/system_tables.hpp"
 #include "process/work_folder.hpp"
@@ -13,24 +14,6 @@ namespace cli::archive
 std::vector<std::string> databases_of(const std::string &ns, uint32_t partitions);
 // One for each of these.
 using Plans = std::vector<Plan>;
-
-struct Extracted {
-    std::string ns;
-    std::string path;
-    uint64_t index = 0;
-    int64_t time_ms = 0;               // with partitions, the earliest
-    bool is_before_gap = false;        // The newest changes are not in the archive.
-    std::optional<BrokenRoute> error;  // Then there is no file.
-    Moment earlier_end = std::nullopt; // a restore can use it
-    uint64_t unseen_group = 0; // It was last there, but the archive has no state of that.
-    // At the end of the archive, if the newest state is before the horizon.
-    int64_t age_ms = 0;
-    bool has_returned = false;       // The name had a later life, without a state.
-    bool may_have_returned = false;  // The log of group 0 cannot tell.
-    int64_t mixed_until_ms = 0;      // Some partitions can have changes up to this time.
-    bool lacks_end = false;          // Its moment ends a span, but the drop was later.
-    Moment later_end = std::nullopt; // the last moment before it, if the archive has that
-};
 
 class Extractor
 {
@@ -71,12 +54,8 @@ class Extractor
     std::map<std::tuple<uint32_t, uint64_t, int64_t>, GroupClock> clocks_;
 };
 
-// Whether group 0 had this entry at the moment, for certain.
-bool was_committed(Timeline &timeline, uint64_t index, int64_t at_ms);
 // It keeps both references, and reads _system at the first question.
 Timeline::HasMoved moves_by_system(Timeline &timeline, const Pace &pace);
-// For people; "" if there is nothing to warn of.
-std::string warning_of(const Extracted &extracted);
 // Makes the file durable under the name `to`, in the same file system.
 void publish_file(const std::string &from, const std::string &to, bool replace);
 

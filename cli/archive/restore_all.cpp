@@ -1,6 +1,7 @@
 #include "archive/restore_all.hpp"
 
 #include "archive/drops.hpp"
+#include "archive/lives.hpp"
 #include "output/output.hpp"
 
 #include <algorithm>
