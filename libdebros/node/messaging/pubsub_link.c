@@ -405,6 +405,9 @@ static void cancel(struct dbr_core *core, struct dbr_operation *op)
     if (op->state == DBR_OPERATION_TELLING) {
         dbr_wake(core, DBR_PART_PUBSUB);
         dbr_pubsub_cancel(core->pubsub->machine, op->token, core->now);
+        if (op->request->type == DBR_REQUEST_SUBSCRIBE) { /* its DONE may be on the way */
+            dbr_pubsub_unsubscribe(core->pubsub->machine, op->request->feed, core->now);
+        }
     }
 }
 

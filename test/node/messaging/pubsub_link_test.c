@@ -396,6 +396,31 @@ static void missing_hubs_are_reported(void **state)
     assert_int_equal(health_of_hubs(leaf), DEBROS_DEGRADED);
 }
 
+/* The pattern is known, so the subscription is complete at once. The cancellation comes
+ * before the node has looked at that. */
+static void a_failed_subscribe_leaves_nothing(void **state)
+{
+    (void)state;
+    for (int node = 0; node <= MEMBERS; node += MEMBERS) { /* a member and the client */
+        struct sim_node *at = &f.world.nodes[node];
+        assert_int_equal(subscribe(node, 1, "default", "jobs"), 0);
+        struct sim_op *op = sim_test_op(&f.world, node, DBR_REQUEST_SUBSCRIBE);
+        op->request.ns = "default";
+        op->request.target = "jobs";
+        op->request.feed = 2;
+        op->request.deadline = f.world.now + 5000;
+        dbr_list_push_back(&at->ops, &op->link);
+        dbr_core_request(at->core, &op->request, f.world.now);
+        dbr_core_cancel(at->core, &op->request, f.world.now);
+        dbr_core_close_feed(at->core, 1, f.world.now);
+        sim_drain(&f.world, node);
+        assert_int_equal(op->request.status, DEBROS_ECANCELED);
+        sim_op_free(op);
+        run(1000);
+        assert_int_equal(publish(0, "default", "jobs", "x"), 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -405,6 +430,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_client_changes_its_member, set_up, tear_down),
         cmocka_unit_test_setup_teardown(wrong_ones_are_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(topics_are_listed, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_failed_subscribe_leaves_nothing, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_silent_connection_is_replaced, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(hubs_and_leaves_reach_each_other, set_up_tree,
