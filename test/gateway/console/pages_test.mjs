@@ -286,6 +286,44 @@ test('keys: pages, a prefix, and a new key', async () => {
   await see('.pair h2', 'n/1100+');
 });
 
+test('keys: a write whose answer is lost is not called failed', async () => {
+  const route = '/ns/shop/kv/n%2F1100%2B';
+  const save = async (text, afterWrite) => {
+    await page.route('**/kv/n*1100*', async (held) => {
+      await held.fetch();
+      await afterWrite(held);
+    }, { times: 1 });
+    await page.locator('.pair textarea').fill(text);
+    await press('Control+Enter');
+  };
+  await save('first', (held) => held.fulfill({ status: 502, body: 'Bad Gateway' }));
+  await see('[role=alert]', 'may have happened');
+  assert.equal(String(await bytesAt(route)), 'first');
+  await click('Save');
+  await click('Load the new value');
+  await gone('[role=alert]');
+  await save('second', async (held) => {
+    await node.call('PUT', route, 'second, and theirs');
+    await held.continue();
+  });
+  await see('[role=alert]', 'came before theirs');
+  await click('Load the new value');
+  await gone('[role=alert]');
+});
+
+test('a feed connects again when its node is silent', async () => {
+  const other = await context.newPage();
+  await other.clock.install();
+  await other.goto(`${url}/console/#token=${token}`);
+  await other.locator('.verdict').waitFor();
+  await other.goto(`${url}/console/#/keys/changes?ns=shop`);
+  await other.locator('.summary', { hasText: 'Live' }).waitFor();
+  const again = other.waitForRequest((request) => 'last-event-id' in request.headers());
+  await other.clock.fastForward(30_000);
+  await again;
+  await other.close();
+});
+
 test('changes and messages come live, and only the newest stay', async () => {
   await go('/keys/changes?ns=shop');
   await see('.summary', 'Live');

@@ -26,9 +26,11 @@ test('a semicolon ends a statement only outside of quotes, comments and triggers
 test('what destroys data', () => {
   const risky = ['drop table t', '/* a */ DELETE FROM t', 'ALTER TABLE t DROP COLUMN a',
     'UPDATE t SET a = (SELECT 1 WHERE 1)', "UPDATE t SET a = 'where'",
-    'WITH c AS (SELECT 1 WHERE 1) DELETE FROM t', '\ufeffDROP TABLE t'];
+    'WITH c AS (SELECT 1 WHERE 1) DELETE FROM t', '\ufeffDROP TABLE t',
+    'WITH replace AS (SELECT 1) DELETE FROM t'];
   const safe = ['DELETE FROM t WHERE a', "SELECT 'DROP TABLE t'", 'EXPLAIN DELETE FROM t',
-    'INSERT INTO t VALUES(1) ON CONFLICT DO UPDATE SET a = 1', 'ALTER TABLE t ADD a'];
+    'INSERT INTO t VALUES(1) ON CONFLICT DO UPDATE SET a = 1', 'ALTER TABLE t ADD a',
+    'WITH c AS (SELECT 1) REPLACE INTO t VALUES(1) ON CONFLICT DO UPDATE SET a = 1'];
   assert.deepEqual([...risky, ...safe].filter((sql) => isDestructive(split(sql)[0])), risky);
 });
 

@@ -1,6 +1,6 @@
 // The dialogs that give and take roles, and that create a namespace.
 /** @import { Grant } from '../core/types.js' */
-import { base, request } from '../core/api.js';
+import { base, write } from '../core/api.js';
 import { oneLine } from '../core/format.js';
 import { can, session } from '../core/session.js';
 import { button, copy, field, input, select } from '../ui/controls.js';
@@ -49,7 +49,7 @@ export async function newToken(ns) {
   const { content, read } = grantFields(ns);
   let token = '';
   const act = async () => {
-    ({ token } = await (await request('admin/tokens', { json: read() })).json());
+    ({ token } = await (await write('admin/tokens', { json: read() })).json());
   };
   if (await ask({ title: 'New token', content, verb: 'Create the token', act })) showToken(token);
 }
@@ -63,7 +63,7 @@ export function newGrant(ns) {
     content: [field('Peer id', peer, 'This replaces its earlier roles in the namespace.'),
       ...content],
     verb: 'Grant',
-    act: () => request('admin/grants', { json: { ...read(), peer: peer.value.trim() } }),
+    act: () => write('admin/grants', { json: { ...read(), peer: peer.value.trim() } }),
   });
 }
 
@@ -76,7 +76,7 @@ export function revoke({ ns, peer, note }) {
       peer === session.peer && notice('degraded', 'You are signed in with this token.')],
     verb: 'Revoke',
     isDangerous: true,
-    act: () => request(`admin/grants?${new URLSearchParams({ ns, peer })}`, { method: 'DELETE' }),
+    act: () => write(`admin/grants?${new URLSearchParams({ ns, peer })}`, { method: 'DELETE' }),
   });
 }
 
@@ -86,6 +86,6 @@ export function newNamespace() {
     title: 'New namespace',
     content: [field('Name', name, 'Small letters, digits, _ and -.')],
     verb: 'Create',
-    act: () => request('admin/namespaces', { json: { name: name.value } }),
+    act: () => write('admin/namespaces', { json: { name: name.value } }),
   });
 }

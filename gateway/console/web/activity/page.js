@@ -1,6 +1,6 @@
 // The page "Activity": running and slow requests.
 /** @import { RequestInfo, Visit } from '../core/types.js' */
-import { get, request } from '../core/api.js';
+import { get, write } from '../core/api.js';
 import { capital, clock, count, duration, oneLine, plural, sentence } from '../core/format.js';
 import { poll } from '../core/poll.js';
 import { nameOf } from '../core/roster.js';
@@ -37,7 +37,7 @@ function cancel({ id, kind, sql }) {
     verb: 'Cancel the request',
     refusal: 'Let it run',
     isDangerous: true,
-    act: () => request(`admin/requests/${encodeURIComponent(id)}`, { method: 'DELETE' }),
+    act: () => write(`admin/requests/${encodeURIComponent(id)}`, { method: 'DELETE' }),
   });
 }
 

@@ -67,6 +67,19 @@ export async function request(path, { ns, method, json, body, headers, signal } 
   throw error;
 }
 
+/** A request that changes something. @param {string} path @param {Options} options */
+export async function write(path, options) {
+  try {
+    return await request(path, options);
+  } catch (error) {
+    // Only the node's own errors say what has happened.
+    if (error instanceof ApiError && (error.status === 0 || (error.status >= 500 && !error.code))) {
+      error.message += ' The change may have happened.';
+    }
+    throw error;
+  }
+}
+
 /** A read with a time limit. @param {string} path @param {Options} options */
 export async function read(path, options = {}) {
   const timeout = AbortSignal.timeout(TIMEOUT_MS);

@@ -1,7 +1,8 @@
 // Reads a streamed answer.
 
 /**
- * Yields the whole lines of each part that arrives. Leaving the loop closes the connection.
+ * Yields the whole lines of each part that arrives, also none. Leaving the loop closes the
+ * connection.
  * @param {Response} response @returns {AsyncGenerator<string[]>}
  */
 export async function* linesOf(response) {
@@ -13,7 +14,7 @@ export async function* linesOf(response) {
       const lines = part.value.split('\n');
       lines[0] = rest + lines[0];
       rest = lines.pop() ?? '';
-      if (lines.length) yield lines;
+      yield lines;
     }
     if (rest) yield [rest];
   } finally {

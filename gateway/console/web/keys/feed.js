@@ -5,6 +5,7 @@ import { eventsOf } from '../core/lines.js';
 import { sleep } from '../core/poll.js';
 
 const RETRY_MS = 2000;
+const SILENCE_MS = 25_000; // a node without events sends comments more often
 
 /**
  * It ends with the signal, or with an error that another try would not change.
@@ -14,9 +15,15 @@ const RETRY_MS = 2000;
 export async function follow({ ns, signal, path, event, broken }) {
   let id = '';
   while (!signal.aborted) {
+    const silence = new AbortController();
+    const giveUp = () => silence.abort(new Error('The node has stopped answering.'));
+    let timer = setTimeout(giveUp, SILENCE_MS);
     try {
       const headers = id ? { 'Last-Event-ID': id } : undefined;
-      for await (const events of eventsOf(await request(path(!id), { ns, signal, headers }))) {
+      const options = { ns, headers, signal: AbortSignal.any([signal, silence.signal]) };
+      for await (const events of eventsOf(await request(path(!id), options))) {
+        clearTimeout(timer);
+        timer = setTimeout(giveUp, SILENCE_MS);
         for (const each of events) {
           id = each.id || id;
           if (each.type === 'closed') throw new Error(JSON.parse(each.data).message);
@@ -27,8 +34,10 @@ export async function follow({ ns, signal, path, event, broken }) {
     } catch (error) {
       if (signal.aborted) return;
       const isFinal = error instanceof ApiError && error.status >= 400 && error.status < 500;
-      broken(error, isFinal);
+      broken(silence.signal.reason ?? error, isFinal);
       if (isFinal) return;
+    } finally {
+      clearTimeout(timer);
     }
     await sleep(RETRY_MS, signal);
   }

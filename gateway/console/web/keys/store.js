@@ -1,6 +1,6 @@
 // The keys of a namespace. Keys and values are bytes.
 /** @import { Bytes } from '../core/bytes.js' */
-import { ApiError, get, request } from '../core/api.js';
+import { ApiError, get, write } from '../core/api.js';
 import { bytesOf, toHex, toUrl } from '../core/bytes.js';
 
 /** @typedef {{key: Bytes, value: Bytes, version: string, ttlMs: number}} Pair */
@@ -8,8 +8,8 @@ import { bytesOf, toHex, toUrl } from '../core/bytes.js';
 /** A browser resolves "." and ".." in a path, also if they are escaped. @param {Bytes} key */
 export const isAddressable = (key) => !['', '.', '..'].includes(toUrl(key));
 
-const changedMeanwhile = () => new ApiError(
-  'The key has changed since you opened it, so nothing was written.', 'ECONFLICT', 412);
+/** @param {string} message */
+const conflict = (message) => new ApiError(message, 'ECONFLICT', 412);
 
 /** @param {string} ns @param {AbortSignal} signal */
 export function store(ns, signal) {
@@ -29,23 +29,31 @@ export function store(ns, signal) {
 
   /**
    * @param {string} method @param {Bytes} key @param {string | null} version Null: a new key.
-   * @param {Bytes} [body]
+   * @param {Bytes} [body] @param {number} [newTtlMs] Without it, the key keeps its expiry.
    */
-  async function change(method, key, version, body, ttlMs = 0) {
+  async function change(method, key, version, body, newTtlMs) {
     if (!isAddressable(key)) throw new Error('A browser cannot write this key. Use “debros kv”.');
+    const before = await read(key);
+    if (!before && !body) return;
+    if ((before?.version ?? null) !== version) {
+      throw conflict(version === null ? 'This key exists already.'
+        : 'The key has changed since you opened it, so nothing was written.');
+    }
+    const ttlMs = body ? newTtlMs ?? before?.ttlMs ?? 0 : 0;
     /** @type {Record<string, string>} */
     const headers = version === null ? { 'If-None-Match': '*' } : { 'If-Match': `"${version}"` };
     const path = `kv/${toUrl(key)}${ttlMs ? `?ttl_ms=${ttlMs}` : ''}`;
     const start = performance.now();
     try {
-      await request(path, { ns, method, headers, body });
+      await write(path, { ns, method, headers, body });
     } catch (error) {
       if (!(error instanceof ApiError) || error.status !== 412) throw error;
       // The browser sends a request again if its answer is lost. The first copy may have written.
       const now = await read(key);
       const hasTtl = Math.abs((now?.ttlMs ?? 0) - ttlMs) <= (ttlMs && performance.now() - start);
       if (now && body ? hasTtl && toHex(now.value) === toHex(body) : !now && !body) return;
-      throw version === null ? new Error('This key exists already.') : changedMeanwhile();
+      throw conflict('Somebody else has just changed the key. Your change has failed, or it ' +
+        'came before theirs.');
     }
   }
 
@@ -58,11 +66,7 @@ export function store(ns, signal) {
     /** @param {Bytes} key @param {Bytes} value @param {number} ttlMs */
     create: (key, value, ttlMs) => change('PUT', key, null, value, ttlMs),
     /** Keeps the time at which the key expires. @param {Pair} old @param {Bytes} value */
-    async replace(old, value) {
-      const now = await read(old.key);
-      if (now?.version !== old.version) throw changedMeanwhile();
-      await change('PUT', old.key, old.version, value, now.ttlMs);
-    },
+    replace: (old, value) => change('PUT', old.key, old.version, value),
     /** @param {Pair} old */
     remove: (old) => change('DELETE', old.key, old.version),
   };

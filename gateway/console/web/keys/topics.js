@@ -1,6 +1,6 @@
 // Messages as they come, a form to publish one, and who subscribes.
 /** @import { Visit } from '../core/types.js' */
-import { get, request } from '../core/api.js';
+import { get, write } from '../core/api.js';
 import { count, oneLine } from '../core/format.js';
 import { poll } from '../core/poll.js';
 import { can } from '../core/session.js';
@@ -28,7 +28,7 @@ function publishButton(ns) {
     title: 'Publish a message',
     content: [field('Topic', topic), field('Message', payload)],
     verb: 'Publish',
-    act: () => request(pathOf(topic.value), { ns, method: 'POST', body: payload.value }),
+    act: () => write(pathOf(topic.value), { ns, method: 'POST', body: payload.value }),
   }) && toast('Published.');
   return button('Publish', publish, { icon: 'plus' });
 }

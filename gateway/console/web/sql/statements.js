@@ -44,8 +44,11 @@ export function split(text) {
 
 /** Such as SELECT or DROP, also after WITH. @param {Statement} statement */
 export function verbOf({ words }) {
-  const verbs = ['SELECT', 'INSERT', 'REPLACE', 'UPDATE', 'DELETE', 'VALUES'];
-  return (words[0] === 'WITH' ? words.find((word) => verbs.includes(word)) : words[0]) ?? '';
+  const verbs = ['SELECT', 'INSERT', 'UPDATE', 'DELETE', 'VALUES'];
+  // Only REPLACE can also be a name.
+  const found = words.find((word, i) =>
+    verbs.includes(word) || (word === 'REPLACE' && words[i + 1] === 'INTO'));
+  return (words[0] === 'WITH' ? found : words[0]) ?? '';
 }
 
 /** @param {Statement} statement */
