@@ -3,20 +3,41 @@
 #include "driver/mailbox.h"
 #include "os/clock.h"
 #include "os/mutex.h"
+#include "os/thread.h"
 #include "runtime/handle.h"
+
+/* A thread that waits for an event. */
+struct taker {
+    struct dbr_completion *c;
+    uint64_t until_us;
+    bool has_time;
+};
+
+static void sleep_for_event(void *data)
+{
+    struct taker *t = data;
+    if (t->until_us == UINT64_MAX) {
+        dbr_cond_wait(&t->c->feeds.arrived, &t->c->lock);
+    } else {
+        t->has_time = dbr_cond_wait_until(&t->c->feeds.arrived, &t->c->lock, t->until_us);
+    }
+}
+
+static void on_taker_canceled(void *data)
+{
+    const struct taker *t = data;
+    t->c->feeds.takers--;
+    dbr_mutex_unlock(&t->c->lock);
+}
 
 /* False: the time is over. */
 static bool await_event(struct dbr_completion *c, uint64_t until_us)
 {
-    bool has_time = true;
+    struct taker t = {c, until_us, true};
     c->feeds.takers++;
-    if (until_us == UINT64_MAX) {
-        dbr_cond_wait(&c->feeds.arrived, &c->lock);
-    } else {
-        has_time = dbr_cond_wait_until(&c->feeds.arrived, &c->lock, until_us);
-    }
+    dbr_thread_run_cancelably(&t, sleep_for_event, on_taker_canceled);
     c->feeds.takers--;
-    return has_time;
+    return t.has_time;
 }
 
 int debros_next(debros_node *node, debros_feed id, const debros_event **event,

@@ -1,5 +1,6 @@
 #include "runtime/lifecycle.h"
 
+#include <fenv.h>
 #include <stdio.h>
 
 #include "access/partitions.h"
@@ -378,6 +379,9 @@ void *dbr_lifecycle_main(void *data)
 {
     debros_node *node = data;
     debros_detail detail = {.text = ""};
+    /* A program with -ffast-math takes tiny numbers for 0, and others trap an overflow.
+     * The threads of the databases inherit the mode of this one. */
+    (void)fesetenv(FE_DFL_ENV);
     int err = dbr_start_open(node, &detail);
     if (err != 0) {
         dbr_node_fail(node, err, debros_detail_reason(&detail), detail.text);
