@@ -1,6 +1,7 @@
 // A real node inside the program: rows, waiting in callbacks, and a second start.
 #include <debros/debros.hpp>
 
+#include <cfenv>
 #include <cstdlib>
 #include <filesystem>
 
@@ -471,6 +472,107 @@ void a_result_in_a_forked_child_is_an_error(void ** /*state*/)
 #endif
 }
 
+void a_stream_keeps_its_error(void ** /*state*/)
+{
+    Node node = start(new_cluster("error"));
+    const char *sql = "WITH n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n) "
+                      "SELECT iif(i < 200000, i, json('{')) FROM n";
+    debros::Stream rows = node.sql().stream(sql).get();
+    auto count = [&] { return std::distance(rows.begin(), rows.end()); };
+    assert_true(throws<debros::Error>(count, "JSON"));
+    assert_true(throws<debros::Error>(count, "JSON"));
+    assert_true(throws<debros::Error>([&] { rows.next(); }, "JSON"));
+}
+
+std::uint32_t reached(Node &node)
+{
+    return node.pubsub().publish("jobs", "x").get().subscribers;
+}
+
+void an_assignment_closes_the_old_subscription(void ** /*state*/)
+{
+    Node node = start(new_cluster("replaced"));
+    debros::Subscription current = node.pubsub().subscribe("jobs").get();
+    debros::Subscription fresh = node.pubsub().subscribe("jobs").get();
+    current = std::move(fresh);
+    assert_int_equal(reached(node), 1);
+    assert_true(current.next().value().type == DEBROS_EVENT_MESSAGE);
+}
+
+// `first` runs while the operation is under way.
+template <typename T, typename F> void interrupt(debros::Operation<T> operation, F first)
+{
+    auto patience = [&]() -> std::chrono::milliseconds {
+        first();
+        throw std::range_error("signal");
+    };
+    auto wait = [&] { (void)std::move(operation).wait(patience); };
+    assert_true(throws<std::range_error>(wait, "signal"));
+}
+
+void an_interrupted_wait_leaves_nothing_open(void ** /*state*/)
+{
+    Node node = start(new_cluster("interrupted"));
+    auto until_subscribed = [&] {
+        for (int i = 0; i < 10000 && node.pubsub().topics().get().empty(); i++) {
+        }
+    };
+    interrupt(node.pubsub().subscribe("jobs"), until_subscribed);
+    assert_int_equal(reached(node), 0);
+    interrupt(node.pubsub().subscribe("jobs", [](const auto &) {}), until_subscribed);
+    assert_int_equal(reached(node), 0);
+
+    debros::Transaction batch = node.sql().transaction();
+    batch.add("INSERT INTO missing VALUES(1)");
+    interrupt(batch.commit(), [] {});
+    assert_true(throws<debros::Error>([&] { batch.commit().get(); }, "add them again"));
+}
+
+void a_canceled_reader_leaves_the_node_usable(void ** /*state*/)
+{
+#if defined(__GLIBC__) && !defined(__SANITIZE_ADDRESS__) // see borrow_test.c
+    Node node = start(new_cluster("canceled"));
+    debros::Subscription jobs = node.pubsub().subscribe("jobs").get();
+    std::thread reader([&] { jobs.next(); });
+    assert_int_equal(pthread_cancel(reader.native_handle()), 0);
+    reader.join();
+    assert_int_equal(reached(node), 1);
+    assert_true(jobs.next().has_value());
+#endif
+}
+
+void a_lock_with_late_answers_keeps_its_patience(void ** /*state*/)
+{
+    using std::chrono::milliseconds;
+    std::atomic<int> n_delays{100};
+    std::function<void()> delay;
+    Node node = start(new_cluster("answers"));
+    delay = [&] { // Each answer waits behind such a callback.
+        node.status().then([&](const auto &) {
+            if (--n_delays > 0) {
+                delay();
+                std::this_thread::sleep_for(milliseconds(110));
+            }
+        });
+    };
+    delay();
+    auto take = [&] {
+        debros::Lock(node.ns("default").kv(), "lock", milliseconds(100), milliseconds(0));
+    };
+    assert_true(throws<debros::Error>(take, "give it more than 100 ms"));
+    n_delays = 0;
+    node.stop().get();
+}
+
+void the_program_does_not_set_how_a_node_rounds(void ** /*state*/)
+{
+    assert_int_equal(std::fesetround(FE_UPWARD), 0);
+    Node node = start(new_cluster("rounding"));
+    assert_int_equal(std::fesetround(FE_TONEAREST), 0);
+    node.sql().exec("CREATE TABLE t AS SELECT ? + ?", 1.0, 1e-30).get();
+    assert_true(node.sql().query("SELECT * FROM t").get()[0][0].as<double>() == 1.0);
+}
+
 } // namespace
 
 int main()
@@ -497,6 +599,12 @@ int main()
         cmocka_unit_test(a_lock_has_nothing_to_do_with_callbacks),
         cmocka_unit_test(an_exception_of_progress_cancels_the_backup),
         cmocka_unit_test(a_result_in_a_forked_child_is_an_error),
+        cmocka_unit_test(a_stream_keeps_its_error),
+        cmocka_unit_test(an_assignment_closes_the_old_subscription),
+        cmocka_unit_test(an_interrupted_wait_leaves_nothing_open),
+        cmocka_unit_test(a_canceled_reader_leaves_the_node_usable),
+        cmocka_unit_test(a_lock_with_late_answers_keeps_its_patience),
+        cmocka_unit_test(the_program_does_not_set_how_a_node_rounds),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

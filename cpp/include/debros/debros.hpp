@@ -81,7 +81,8 @@ class Namespace
 };
 
 // A node or, with Config::client, a client. The destructor stops it, completes pending
-// operations with ECANCELED, and blocks until then. Never destroy a node in a callback.
+// operations with ECANCELED, and blocks until then. Never destroy a node in a callback,
+// or while another thread waits for it: call stop(), and join that thread first.
 class Node
 {
   public:

@@ -6,7 +6,6 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
-#include <ctime>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -19,34 +18,6 @@
 
 namespace debros
 {
-namespace detail
-{
-
-// A clock that also runs while the machine sleeps, like the time of the lock in the
-// cluster.
-struct BootClock {
-    using duration = std::chrono::milliseconds;
-    using rep = duration::rep;
-    using period = duration::period;
-    using time_point = std::chrono::time_point<BootClock>;
-    static constexpr bool is_steady = true;
-
-    static time_point now() noexcept
-    {
-#ifdef CLOCK_BOOTTIME
-        timespec t{};
-        (void)clock_gettime(CLOCK_BOOTTIME, &t);
-        return time_point(std::chrono::duration_cast<duration>(
-            std::chrono::seconds{t.tv_sec} + std::chrono::nanoseconds{t.tv_nsec}));
-#else
-        return time_point(std::chrono::duration_cast<duration>(
-            std::chrono::steady_clock::now().time_since_epoch()));
-#endif
-    }
-};
-
-} // namespace detail
-
 // The lock is held from the constructor until release() or the destructor, and is renewed
 // meanwhile. When the process dies, the lock is free after `ttl`.
 //
@@ -64,9 +35,9 @@ class Lock
     using Time = std::chrono::milliseconds;
 
     // Waits for the lock; `patience` < 0: without a limit. Throws Error. ETIMEDOUT:
-    // others have the lock; ECANCELED: `go_on` has returned false. It is called ten times
-    // a second. Both count while others have the lock: without a majority, each request
-    // takes its own timeout.
+    // others have the lock, or the answers take longer than `ttl`; ECANCELED: `go_on` has
+    // returned false. It is called ten times a second. Both count between the requests:
+    // without a majority, each request takes its own timeout.
     Lock(Kv kv, std::string name, Time ttl = Time{10000}, Time patience = Time{-1},
          const std::function<bool()> &go_on = nullptr)
         : kv_(std::move(kv)), keys_(kv_, std::move(name), ttl), ttl_(ttl)
@@ -174,19 +145,30 @@ class Lock
         auto began = Clock::now(); // a sum with `patience` could overflow
         std::string watched;
         std::optional<Subscription> changes;
-        for (;;) {
+        for (int n_late = 0;;) {
             auto start = Clock::now();
-            if (keys_.take()) {
-                until_ = start + ttl_;
-                if (until_ > Clock::now()) {
-                    return;
-                }
-                continue; // that took too long
+            bool is_taken = keys_.take();
+            until_ = start + ttl_;
+            if (is_taken && until_ > Clock::now()) {
+                return;
+            }
+            if (is_taken && n_late < 2) { // as after an election
+                n_late++;
+                continue;
             }
             Time waited = Clock::now() - began;
             Time left = patience.count() < 0 ? longest : patience - waited;
             if (left.count() <= 0) {
-                throw Error(DEBROS_ETIMEDOUT, "others hold the lock " + keys_.name());
+                throw Error(DEBROS_ETIMEDOUT,
+                            is_taken ? "the lock " + keys_.name() +
+                                           " expires before the answer arrives: give it "
+                                           "more than " +
+                                           std::to_string(ttl_.count()) + " ms"
+                                     : "others hold the lock " + keys_.name());
+            }
+            if (is_taken) {
+                ask(go_on);
+                continue;
             }
             if (!keys_.blocker().empty() && keys_.blocker() != watched) {
                 watched = keys_.blocker();
@@ -196,6 +178,13 @@ class Lock
             wait(changes, std::min(left, longest), go_on);
         }
     }
+    void ask(const std::function<bool()> &go_on) const
+    {
+        if (go_on && !go_on()) {
+            throw Error(DEBROS_ECANCELED,
+                        "nobody waits for the lock " + keys_.name() + " any more");
+        }
+    }
     // Waits for a change, or until `time` has passed.
     void wait(std::optional<Subscription> &changes, Time time,
               const std::function<bool()> &go_on) const
@@ -203,10 +192,7 @@ class Lock
         const Time turn{100};
         bool has_changed = false;
         for (; !has_changed && time.count() > 0; time -= turn) {
-            if (go_on && !go_on()) {
-                throw Error(DEBROS_ECANCELED,
-                            "nobody waits for the lock " + keys_.name() + " any more");
-            }
+            ask(go_on);
             if (keys_.blocker().empty()) {
                 return;
             }
@@ -223,13 +209,13 @@ class Lock
             return; // most locks are held only for a moment
         }
         watch();
-        if (keys_.look() == State::lost) {
+        if (keys_.look(until_) == State::lost) {
             lose();
             return;
         }
         while (pause(next)) {
             auto start = Clock::now();
-            State state = start < next ? keys_.look() : keys_.renew();
+            State state = start < next ? keys_.look(until_) : keys_.renew(until_);
             if (state == State::held && start >= next) {
                 std::lock_guard<std::mutex> guard(mutex_);
                 until_ = start + ttl_;
@@ -247,7 +233,7 @@ class Lock
     void watch()
     {
         auto changes = kv_.watch(keys_.watched(), WatchOptions{true, ""})
-                           .timeout(ttl_ / 3)
+                           .timeout(keys_.timeout(until_))
                            .wait_alone();
         std::lock_guard<std::mutex> guard(mutex_);
         if (changes && !is_over_) {

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
+#include <ctime>
 #include <optional>
 #include <random>
 #include <string>
@@ -17,6 +18,29 @@ namespace debros
 {
 namespace detail
 {
+
+// A clock that also runs while the machine sleeps, like the time of the lock in the
+// cluster.
+struct BootClock {
+    using duration = std::chrono::milliseconds;
+    using rep = duration::rep;
+    using period = duration::period;
+    using time_point = std::chrono::time_point<BootClock>;
+    static constexpr bool is_steady = true;
+
+    static time_point now() noexcept
+    {
+#ifdef CLOCK_BOOTTIME
+        timespec t{};
+        (void)clock_gettime(CLOCK_BOOTTIME, &t);
+        return time_point(std::chrono::duration_cast<duration>(
+            std::chrono::seconds{t.tv_sec} + std::chrono::nanoseconds{t.tv_nsec}));
+#else
+        return time_point(std::chrono::duration_cast<duration>(
+            std::chrono::steady_clock::now().time_since_epoch()));
+#endif
+    }
+};
 
 // The lock NAME is the key `_lock/NAME`. The key expires, so the lock becomes free some
 // time after its holder has died.
@@ -31,6 +55,7 @@ class LockKeys
 {
   public:
     using Time = std::chrono::milliseconds;
+    using Moment = BootClock::time_point;
     enum class State { held, lost, unknown };
 
     LockKeys(Kv kv, std::string name, Time ttl)
@@ -71,20 +96,26 @@ class LockKeys
         return blocker_;
     }
 
+    // For one request. It ends with the lock, so that its holder learns of that in time.
+    Time timeout(Moment until) const
+    {
+        return std::clamp(until - BootClock::now(), Time{1}, ttl_ / 3);
+    }
+
     // Holds the lock for another `ttl`, counted from the time before this call.
-    State renew()
+    State renew(Moment until = Moment::max())
     {
         for (int i = 0; i < tries; i++) {
             std::vector<KvOp> ops = {KvOp::touch(key_, ttl_, version_)};
             if (!mark_.empty()) {
                 ops.push_back(KvOp::touch(name_, ttl_, mark_));
             }
-            auto renewed = kv_.commit(std::move(ops)).timeout(ttl_ / 3).wait_alone();
+            auto renewed = kv_.commit(std::move(ops)).timeout(timeout(until)).wait_alone();
             if (!renewed && renewed.error().err() != DEBROS_ECONFLICT) {
                 return State::unknown;
             }
             bool is_whole = has_partitions_ || !mark_.empty();
-            State state = renewed && is_whole ? State::held : look();
+            State state = renewed && is_whole ? State::held : look(until);
             if (renewed || state != State::held) {
                 return renewed && state == State::unknown ? State::held : state;
             }
@@ -94,11 +125,11 @@ class LockKeys
 
     // Checks whether the lock is still held, without extending its time. Adds the mark
     // when the key NAME has no value any more. `is_new`: it was just taken.
-    State look(bool is_new = false)
+    State look(Moment until = Moment::max(), bool is_new = false)
     {
         std::vector<std::string> keys = {key_, name_};
         keys.resize(has_partitions_ ? 1 : 2);
-        auto found = kv_.get_many(keys).timeout(ttl_ / 3).wait_alone();
+        auto found = kv_.get_many(keys).timeout(timeout(until)).wait_alone();
         if (!found) { // its namespace can be gone
             return found.error().err() == DEBROS_ENOTFOUND ? State::lost : State::unknown;
         }
@@ -118,7 +149,7 @@ class LockKeys
         if (!mark_.empty()) {
             return State::lost; // somebody has broken it
         }
-        auto marked = kv_.create(name_, owner_, ttl_).timeout(ttl_ / 3).wait_alone();
+        auto marked = kv_.create(name_, owner_, ttl_).timeout(timeout(until)).wait_alone();
         mark_ = marked ? marked.value() : "";
         return marked ? State::held : State::unknown;
     }
@@ -257,7 +288,7 @@ class LockKeys
         }
         version_ = taken.value();
         mark_.clear();
-        if (look(true) == State::held) {
+        if (look(Moment::max(), true) == State::held) {
             return true;
         }
         (void)release(); // a program of an earlier version was faster

@@ -84,6 +84,15 @@ template <typename Req> void read_counters(debros_node *, const Req &, debros_co
 {
 }
 
+template <typename Req> auto feed_of(const Req &req, int) -> decltype(req.feed)
+{
+    return req.feed;
+}
+template <typename Req> debros_feed feed_of(const Req &, long)
+{
+    return 0;
+}
+
 class Call;
 
 // What happens when a call is complete.
@@ -126,6 +135,12 @@ class Call : public Canceler::Target
     virtual debros_req &base() noexcept = 0;
     // The request of the C library, for answer().
     virtual const void *request() const noexcept = 0;
+
+    // The one that the call has opened, or 0.
+    virtual debros_feed feed() const noexcept
+    {
+        return 0;
+    }
 
     // Fills them in, if they are wanted. Call it while the answer exists.
     virtual void note_counters() noexcept
@@ -260,6 +275,10 @@ template <typename Req, typename Inputs> class CallOf final : public Call
     {
         return &req_;
     }
+    debros_feed feed() const noexcept override
+    {
+        return feed_of(req_, 0);
+    }
     void note_counters() noexcept override
     {
         if (counters) {
@@ -309,10 +328,17 @@ inline void check_may_wait(const debros_node *node)
 class Waited
 {
   public:
-    explicit Waited(Call &call) : Waited(call, nullptr, nullptr)
+    // Reads the result of an operation, and destroys it.
+    struct Drop {
+        void (*run)(const void *operation);
+        const void *operation;
+    };
+
+    Waited(Call &call, Drop drop) : Waited(call, drop, nullptr, nullptr)
     {
     }
-    Waited(Call &call, const Patience &patience) : Waited(call, wait_or_cancel, &patience)
+    Waited(Call &call, Drop drop, const Patience &patience)
+        : Waited(call, drop, wait_or_cancel, &patience)
     {
     }
     Waited(const Waited &) = delete;
@@ -329,12 +355,13 @@ class Waited
     }
 
   private:
-    Waited(Call &call, void (*first)(Call &, const Patience &), const Patience *patience)
-        : call_(call), refusal_(submit(call)), status_(refusal_)
+    Waited(Call &call, Drop drop, void (*first)(Call &, const Patience &),
+           const Patience *patience)
+        : call_(call), drop_(drop), refusal_(submit(call)), status_(refusal_)
     {
         if (refusal_ == 0) {
             // An exception of `patience`, or pthread_cancel(), frees the request.
-            std::unique_ptr<Call, void (*)(Call *)> guard(&call, abandon);
+            std::unique_ptr<Waited, void (*)(Waited *)> guard(this, abandon);
             if (first) {
                 first(call, *patience);
             }
@@ -349,11 +376,18 @@ class Waited
         debros_will_wait(&call.base());
         return call.submit(false);
     }
-    static void abandon(Call *call)
+    // The outcome has its usual effects, but nobody gets it. So nothing may stay open.
+    static void abandon(Waited *waited)
     {
-        debros_cancel(call->node(), &call->base());
-        (void)debros_wait(call->node(), &call->base());
-        debros_release(call->node(), &call->base());
+        Call &call = waited->call_;
+        debros_cancel(call.node(), &call.base());
+        if (int status = debros_wait(call.node(), &call.base())) {
+            (void)call.error(status);
+        } else {
+            waited->drop_.run(waited->drop_.operation);
+            debros_feed_close(call.node(), call.feed());
+        }
+        debros_release(call.node(), &call.base());
     }
     static void wait_or_cancel(Call &call, const Patience &patience)
     {
@@ -366,6 +400,7 @@ class Waited
     }
 
     Call &call_;
+    Drop drop_;
     int refusal_;
     int status_;
 };
@@ -374,7 +409,8 @@ class Waited
 
 // Nothing happens until you call one of then(), future(), wait(), get() or co_await; call
 // it once, and before the node is destroyed. The callback of then() and the code after
-// co_await run on the thread that runs the node's callbacks (see Config).
+// co_await run on the thread that runs the node's callbacks (see Config). Do not destroy a
+// coroutine while it waits.
 template <typename T> class [[nodiscard]] Operation
 {
   public:
@@ -439,13 +475,14 @@ template <typename T> class [[nodiscard]] Operation
     // callback it works too, but with Config::inline_callbacks it throws ESTATE there.
     Result<T> wait() &&
     {
-        detail::Waited waited(*call_);
+        detail::Waited waited(*call_, drop());
         return outcome(*call_, read_, waited.status());
     }
     // Like wait(), for a thread that must also look at something else, such as a signal.
+    // An exception of `patience` cancels the call. A feed that has begun is closed.
     Result<T> wait(const Patience &patience) &&
     {
-        detail::Waited waited(*call_, patience);
+        detail::Waited waited(*call_, drop(), patience);
         return outcome(*call_, read_, waited.status());
     }
     // Like wait(), but it runs no callback, and does not wait for earlier ones.
@@ -457,7 +494,7 @@ template <typename T> class [[nodiscard]] Operation
     // Like wait(), but throws Error.
     T get() &&
     {
-        detail::Waited waited(*call_);
+        detail::Waited waited(*call_, drop());
         if (waited.status() != 0) {
             throw call_->error(waited.status());
         }
@@ -502,6 +539,14 @@ template <typename T> class [[nodiscard]] Operation
     friend class Transaction;
     friend class Tx;
 
+    detail::Waited::Drop drop() const noexcept
+    {
+        return {[](const void *self) {
+                    const auto *operation = static_cast<const Operation *>(self);
+                    (void)operation->read_(*operation->call_);
+                },
+                this};
+    }
     static Result<T> outcome(detail::Call &call, Read read, int status)
     {
         if (status == 0) {

@@ -256,7 +256,7 @@ inline std::vector<Topic> read_topics(const debros_pubsub &req)
 //
 //     while (std::optional<debros::Event> event = co_await subscription) { ... }
 //
-// The destructor closes the feed. A subscription must not outlive its node.
+// The destructor and an assignment close the feed. It must not outlive its node.
 class Subscription
 {
   public:
@@ -269,8 +269,9 @@ class Subscription
     }
     Subscription &operator=(Subscription &&other) noexcept
     {
-        std::swap(node_, other.node_);
-        std::swap(feed_, other.feed_);
+        Subscription old(std::move(other)); // after the swap; it closes that feed
+        std::swap(node_, old.node_);
+        std::swap(feed_, old.feed_);
         return *this;
     }
     ~Subscription()

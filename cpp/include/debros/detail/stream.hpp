@@ -20,8 +20,8 @@ namespace debros
 //     for (debros::Rows::Row row : stream) { ... }
 //
 // After a `break`, the next loop or next() goes on with the first row that you have not
-// got. Both throw Error when the remaining rows cannot be read. Only one thread may use
-// a stream. A stream must not outlive its node; its rows may.
+// got. Both throw Error when the remaining rows cannot be read, also if you try again.
+// Only one thread may use a stream. A stream must not outlive its node; its rows may.
 class Stream
 {
   public:
@@ -41,6 +41,9 @@ class Stream
             rest.n_rows -= n_read_;
             return rest;
         }
+        if (error_) {
+            throw *error_;
+        }
         const debros_event *event = nullptr;
         detail::check_may_wait(node_);
         int err = debros_next(node_, id_, &event, -1);
@@ -55,7 +58,7 @@ class Stream
             return detail::from_c(*event->rows, index_);
         }
         if (event->status != 0) {
-            throw Error(*event);
+            throw error_.emplace(*event);
         }
         return std::nullopt;
     }
@@ -144,6 +147,7 @@ class Stream
     Subscription feed_; // ends the stream
     std::shared_ptr<Rows> part_; // that of the iterator
     std::size_t n_read_ = 0;     // of its rows
+    std::optional<Error> error_; // The feed reports it only once.
 };
 
 namespace detail

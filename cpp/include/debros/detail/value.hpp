@@ -67,6 +67,9 @@ inline std::size_t find_column(const std::string *names, std::size_t count,
 // NULL, a 64-bit integer, a double, UTF-8 text or a blob.
 class Value
 {
+    template <typename N>
+    static constexpr bool always_fits = std::is_floating_point_v<N> || sizeof(N) <= 8;
+
   public:
     using Variant = std::variant<std::nullptr_t, std::int64_t, double, std::string, Blob>;
 
@@ -77,7 +80,7 @@ class Value
     {
     }
     template <typename N, std::enable_if_t<std::is_arithmetic_v<N>, int> = 0>
-    Value(N number) noexcept : variant_(widen(number))
+    Value(N number) noexcept(always_fits<N>) : variant_(widen(number))
     {
         static_assert(std::is_floating_point_v<N> || sizeof(N) < 8 || std::is_signed_v<N>,
                       "SQL integers are signed: cast to std::int64_t");
@@ -146,8 +149,13 @@ class Value
     }
 
   private:
-    template <typename N> static auto widen(N number) noexcept
+    template <typename N> static auto widen(N number) noexcept(always_fits<N>)
     {
+        if constexpr (!always_fits<N>) {
+            if (number != static_cast<std::int64_t>(number)) {
+                throw std::out_of_range("an SQL integer has 64 bits: store it as a text");
+            }
+        }
         using Wide =
             std::conditional_t<std::is_floating_point_v<N>, double, std::int64_t>;
         return static_cast<Wide>(number);
