@@ -80,7 +80,7 @@ struct dbr_fs_ops {
     int (*hold)(struct dbr_fs *fs, struct dbr_file *file, char holder[DBR_FS_HOLDER]);
     /* For a folder that is missing, that of the data folder. */
     int (*space)(struct dbr_fs *fs, const char *folder, struct dbr_fs_space *out);
-    /* Whether the folder is known to be a mount, also of the same disk. It can be NULL. */
+    /* Whether the folder is known to be a mount, also of the same disk. Can be NULL. */
     bool (*is_mount)(struct dbr_fs *fs, const char *folder);
 };
 

@@ -1,6 +1,5 @@
 #include "runtime/lifecycle.h"
 
-#include <fenv.h>
 #include <stdio.h>
 
 #include "access/partitions.h"
@@ -9,6 +8,7 @@
 #include "base/failpoint.h"
 #include "driver/multicast.h"
 #include "driver/tcp.h"
+#include "os/thread.h"
 #include "runtime/addresses.h"
 #include "runtime/datagrams.h"
 #include "runtime/effects.h"
@@ -379,9 +379,7 @@ void *dbr_lifecycle_main(void *data)
 {
     debros_node *node = data;
     debros_detail detail = {.text = ""};
-    /* A program with -ffast-math takes tiny numbers for 0, and others trap an overflow.
-     * The threads of the databases inherit the mode of this one. */
-    (void)fesetenv(FE_DFL_ENV);
+    dbr_thread_reset_floats(); /* also for the threads of the databases */
     int err = dbr_start_open(node, &detail);
     if (err != 0) {
         dbr_node_fail(node, err, debros_detail_reason(&detail), detail.text);

@@ -9,5 +9,5 @@ endif
 os_sources += files(os == 'linux' and not get_option('portable') ? 'usage_linux.c' : 'usage_portable.c')
 lib_os = static_library('dbr_os', os_sources, include_directories: inc, pic: true,
   implicit_include_directories: false, # Windows has a process.h too
-  dependencies: [dep_uv, dep_threads, cc.find_library(os == 'windows' ? 'ws2_32' : 'dl', required: false)])
+  dependencies: [dep_uv, dep_math, dep_threads, cc.find_library(os == 'windows' ? 'ws2_32' : 'dl', required: false)])
 layers += lib_os

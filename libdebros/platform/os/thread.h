@@ -43,6 +43,9 @@ bool dbr_thread_may_run_loop(void);
 uintptr_t dbr_thread_self(void);
 void dbr_thread_yield(void);
 _Noreturn void dbr_thread_exit(void);
+/* A thread inherits the floating-point mode of the one that starts it. A program with
+ * -ffast-math takes tiny numbers for 0, and others trap an overflow. */
+void dbr_thread_reset_floats(void);
 
 /* Windows has neither signals nor pthread_cancel(), so the rest has no effect there. */
 struct dbr_signal_mask {

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* pthread_setname_np */
 #include "os/thread.h"
 
+#include <fenv.h>
 #include <pthread.h>
 #include <sched.h>
 #include <signal.h>
@@ -159,6 +160,11 @@ void dbr_thread_yield(void)
 void dbr_thread_exit(void)
 {
     pthread_exit(NULL);
+}
+
+void dbr_thread_reset_floats(void)
+{
+    (void)fesetenv(FE_DFL_ENV);
 }
 
 int dbr_thread_defer_cancel(void)

@@ -94,6 +94,11 @@ void dbr_thread_restore_signals(const struct dbr_signal_mask *before)
     (void)before;
 }
 
+void dbr_thread_reset_floats(void)
+{
+    /* Here each thread begins with the default. */
+}
+
 int dbr_thread_defer_cancel(void)
 {
     return 0;

@@ -110,7 +110,8 @@ class LockKeys
             if (!mark_.empty()) {
                 ops.push_back(KvOp::touch(name_, ttl_, mark_));
             }
-            auto renewed = kv_.commit(std::move(ops)).timeout(timeout(until)).wait_alone();
+            auto renewed =
+                kv_.commit(std::move(ops)).timeout(timeout(until)).wait_alone();
             if (!renewed && renewed.error().err() != DEBROS_ECONFLICT) {
                 return State::unknown;
             }
@@ -149,7 +150,8 @@ class LockKeys
         if (!mark_.empty()) {
             return State::lost; // somebody has broken it
         }
-        auto marked = kv_.create(name_, owner_, ttl_).timeout(timeout(until)).wait_alone();
+        auto marked =
+            kv_.create(name_, owner_, ttl_).timeout(timeout(until)).wait_alone();
         mark_ = marked ? marked.value() : "";
         return marked ? State::held : State::unknown;
     }

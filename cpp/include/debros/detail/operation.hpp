@@ -409,8 +409,8 @@ class Waited
 
 // Nothing happens until you call one of then(), future(), wait(), get() or co_await; call
 // it once, and before the node is destroyed. The callback of then() and the code after
-// co_await run on the thread that runs the node's callbacks (see Config). Do not destroy a
-// coroutine while it waits.
+// co_await run on the thread that runs the node's callbacks (see Config). Do not destroy
+// a coroutine while it waits.
 template <typename T> class [[nodiscard]] Operation
 {
   public:

@@ -631,6 +631,7 @@ static bool wait_until(debros_node *node, dbr_time due)
 static void *run(void *data)
 {
     struct keeper k = {.node = data};
+    dbr_thread_reset_floats();
     for (dbr_time due = 0; wait_until(k.node, due);) {
         due = make_round(&k);
     }
