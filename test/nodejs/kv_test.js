@@ -159,6 +159,14 @@ test('one at a time has a lock', async () => {
   await assert.rejects(db.kv.lock('one', { ttl: 1 }), /held for 1 ms/);
 });
 
+test('a lock that is taken after its signal is released', async () => {
+  const stop = new AbortController();
+  const taking = db.kv.lock('unwanted', { ttl: 3_600_000, signal: stop.signal });
+  stop.abort();
+  await assert.rejects(taking, { name: 'AbortError' });
+  await (await db.kv.lock('unwanted', { wait: 20_000 })).release();
+});
+
 test('a lock is held while JavaScript does something else', async () => {
   const lock = await db.kv.lock('still', { ttl: 300 });
   for (const end = Date.now() + 800; Date.now() < end;);

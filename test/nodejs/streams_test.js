@@ -65,6 +65,16 @@ test('a reader goes on after a gap and a resync', async () => {
   await assert.rejects(reader.next(), { reason: debros.Reason.NO_SUCH_STREAM });
 });
 
+test('a reader that lacks messages never ends as if it had all', async () => {
+  for (let i = 0; i < 20; i++) {
+    await fill('x'.repeat(900_000));
+  }
+  const reader = await streams.read('orders');
+  await streams.drop('orders');
+  await assert.rejects(texts(reader), { reason: debros.Reason.NO_SUCH_STREAM });
+  await assert.rejects(texts(reader), { reason: debros.Reason.NO_SUCH_STREAM });
+});
+
 test('a worker hears what maxMessages has deleted', async () => {
   await streams.create('orders', { keep: Infinity, maxMessages: 2 });
   await fill('1', '2', '3');

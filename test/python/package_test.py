@@ -125,6 +125,13 @@ class Blocking(unittest.TestCase):
                 self.assertEqual(next(rows)[0], 1)
             self.assertEqual(list(rows), [])
 
+    def test_a_result_keeps_its_error(self) -> None:
+        sql = ("WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n) "
+               "SELECT iif(i < 50000, i, json('{')) FROM n")
+        with self.connect() as db, db.stream(sql) as rows:
+            for _ in range(2):
+                self.assertRaisesRegex(debros.SqlError, "JSON", list, rows)
+
     def test_parameters_are_checked(self):
         with self.connect() as db:
             self.assertEqual(db.execute("SELECT ?, ?, ?", (True, 1.5, memoryview(b"a"))),

@@ -1,9 +1,10 @@
 'use strict';
 // A lock of the whole cluster. A thread of the compiled part renews it.
 
+const { offAbort, onAbort } = require('./abort');
 const { classes } = require('./errors');
 
-const PAUSE = 250; // milliseconds between two checks whether it is lost
+const PAUSE = 250; // the most milliseconds between two checks whether it is lost
 
 class Lock {
   #link;
@@ -21,13 +22,22 @@ class Lock {
     this.#link = link;
     this.#lock = lock;
     this.#number = number;
-    this.#timer = setInterval(() => this.#look(), PAUSE).unref();
+    this.#lookLater();
     link.whenStopping.add(this.#end);
   }
 
   static async take(link, ns, name, { ttl = 10_000, ttlMs = ttl, wait = -1, ...options } = {}) {
-    const [lock, high, low] = await link.apart('lock', [ns, name, ttlMs, wait], options);
-    return new Lock(link, lock, (BigInt(high) << 32n) | BigInt(low));
+    const { signal } = options;
+    const taking = link.apart('lock', [ns, name, ttlMs, wait], options);
+    // The thread hears of the signal only between its requests, which can wait for a majority.
+    return new Promise((resolve, reject) => {
+      const abort = () => reject(signal.reason);
+      onAbort(signal, abort);
+      taking.then(([lock, high, low]) => {
+        const taken = new Lock(link, lock, (BigInt(high) << 32n) | BigInt(low));
+        return signal?.aborted ? taken.release() : resolve(taken);
+      }).catch(reject).finally(() => offAbort(signal, abort));
+    });
   }
 
   /** A fencing token, which increases each time that the lock is taken. */
@@ -75,11 +85,17 @@ class Lock {
   #look() {
     if (this.#link.isStopping || this.#link.ask('lockIsLost', this.#lock)) {
       this.#end();
+    } else {
+      this.#lookLater();
     }
   }
 
+  #lookLater() {
+    this.#timer = setTimeout(() => this.#look(), Math.min(this.left, PAUSE)).unref();
+  }
+
   #stopLooking() {
-    clearInterval(this.#timer);
+    clearTimeout(this.#timer);
     this.#link.whenStopping.delete(this.#end);
   }
 

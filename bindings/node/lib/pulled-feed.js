@@ -9,6 +9,7 @@ class PulledFeed {
   #signal;
   #isEndless; // then the end of the connection is no error
   #number; // undefined: it is closed
+  #error; // it is thrown again, or the end would say that nothing is missing
   #arrival; // a promise, while somebody waits
   #wake = () => {};
   #abort = () => this.close();
@@ -34,6 +35,7 @@ class PulledFeed {
       }
     } catch (error) {
       if (!(this.#isEndless && this.#link.isStopping)) {
+        this.#error = this.#isEndless ? undefined : error;
         this.close();
         throw error;
       }
@@ -43,6 +45,9 @@ class PulledFeed {
 
   #take() {
     this.#signal?.throwIfAborted();
+    if (this.#error !== undefined) {
+      throw this.#error;
+    }
     return this.#number === undefined ? undefined : this.#link.ask('takeRows', this.#feed);
   }
 

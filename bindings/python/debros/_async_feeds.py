@@ -18,8 +18,12 @@ from ._wait import AsyncWait, deadline_after
 class AsyncFeed:
     """The common part of subscriptions, watches and streams."""
 
-    def __init__(self, begin: Callable[[], Awaitable[_native.Feed]]) -> None:
+    def __init__(
+        self, begin: Callable[[], Awaitable[_native.Feed]], is_finite: bool = False
+    ) -> None:
         self._begin = begin
+        self._is_finite = is_finite  # then its end says that nothing is missing
+        self._error: Error | None = None
         self._feed: _native.Feed | None = None
         self._opening = AsyncWait.lock()
         self._n_closes = 0
@@ -57,7 +61,7 @@ class AsyncFeed:
         feed = self._feed
         assert feed is not None
         left = math.inf
-        while (event := feed.take()) is None:
+        while (event := self._take_now(feed)) is None:
             if feed.has_ended():
                 return None
             if left == 0:
@@ -66,12 +70,21 @@ class AsyncFeed:
             await AsyncWait.for_event(feed, left)
         return event
 
+    def _take_now(self, feed: _native.Feed) -> Any:
+        if self._error is not None:
+            raise self._error.with_traceback(None)
+        try:
+            return feed.take()
+        except Error as error:
+            self._error = error if self._is_finite and feed.has_ended() else None
+            raise
+
 
 class AsyncStream(AsyncFeed):
     """Rows of a result of any size. They arrive while you read them."""
 
     def __init__(self, begin: Callable[[], Awaitable[_native.Feed]]) -> None:
-        super().__init__(begin)
+        super().__init__(begin, is_finite=True)
         self.columns: tuple[str, ...] = ()
         """Their names, from the first row on, or from the end."""
         self.types: tuple[str, ...] = ()

@@ -87,7 +87,7 @@ class AsyncStreams:
         """
         start = "" if after is None else str(after)
         return AsyncStreamReader(
-            lambda: self._native.stream_read(self._ns, stream, start, follow), start
+            lambda: self._native.stream_read(self._ns, stream, start, follow), start, follow
         )
 
     def take(
@@ -176,7 +176,7 @@ class AsyncStreamReader(AsyncFeed):
     """The messages of a stream. After a GapError or ResyncError, the next loop continues."""
 
     def __init__(
-        self, begin: Callable[[], Awaitable[tuple[_native.Feed, str]]], after: str
+        self, begin: Callable[[], Awaitable[tuple[_native.Feed, str]]], after: str, follow: bool
     ) -> None:
         position = self._position = [after]
 
@@ -185,7 +185,7 @@ class AsyncStreamReader(AsyncFeed):
             feed, position[0] = await begin()
             return feed
 
-        super().__init__(open_feed)
+        super().__init__(open_feed, is_finite=not follow)
 
     @property
     def position(self) -> str:

@@ -9,7 +9,7 @@ from typing import Any
 from . import _native
 
 _PAUSE = 0.25
-"""Seconds between two looks at the lock."""
+"""The most seconds between two looks at the lock."""
 
 
 class Guard:
@@ -31,11 +31,12 @@ class Guard:
         lock = self._lock()
         if lock is None or task.done():
             return
+        pause = min(lock.left(), _PAUSE) or _PAUSE  # 0: it is lost or released
         if lock.is_lost():
             self._has_canceled = True
             task.cancel("a lock of debros was lost")
         else:
-            self._timer = task.get_loop().call_later(_PAUSE, self._look, task)
+            self._timer = task.get_loop().call_later(pause, self._look, task)
 
     def end(self) -> bool:
         """Whether only the guard has canceled the task. If so, the cancellation is undone."""

@@ -791,11 +791,9 @@ class Connection:
     def _commit(self) -> None:
         attempt = self._attempt or Attempt(self._next_mode())
         attempt.is_committed = attempt.has_stored  # if this fails, mere reads can run again
-        try:
-            _call(self._session.drive, self._machine.commit(), (), self._tx_timeout)
-        except Error:
-            self._has_failed_commit = not self._has_only_read
-            raise
+        self._has_failed_commit = not self._has_only_read  # also after Ctrl-C
+        _call(self._session.drive, self._machine.commit(), (), self._tx_timeout)
+        self._has_failed_commit = False
         attempt.is_committed = True
         attempt.has_stored |= not self._has_only_read
 
