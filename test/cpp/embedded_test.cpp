@@ -519,8 +519,11 @@ void an_interrupted_wait_leaves_nothing_open(void ** /*state*/)
     };
     interrupt(node.pubsub().subscribe("jobs"), until_subscribed);
     assert_int_equal(reached(node), 0);
-    interrupt(node.pubsub().subscribe("jobs", [](const auto &) {}), until_subscribed);
+    std::atomic<int> n_events{0};
+    auto count = [&](const auto &) { n_events++; };
+    interrupt(node.pubsub().subscribe("jobs", count), until_subscribed);
     assert_int_equal(reached(node), 0);
+    assert_int_equal(n_events, 0);
 
     debros::Transaction batch = node.sql().transaction();
     batch.add("INSERT INTO missing VALUES(1)");
@@ -568,9 +571,11 @@ void the_program_does_not_set_how_a_node_rounds(void ** /*state*/)
 {
     assert_int_equal(std::fesetround(FE_UPWARD), 0);
     Node node = start(new_cluster("rounding"));
+    node.sql().exec("CREATE TABLE t AS SELECT ? + ? AS sum", 1.0, 1e-30).get();
+    const debros::Statement read("SELECT sum + 1e-30 FROM t");
+    Rows rows = node.sql().query(read, debros::Level::none).get(); // on this thread
     assert_int_equal(std::fesetround(FE_TONEAREST), 0);
-    node.sql().exec("CREATE TABLE t AS SELECT ? + ?", 1.0, 1e-30).get();
-    assert_true(node.sql().query("SELECT * FROM t").get()[0][0].as<double>() == 1.0);
+    assert_true(rows[0][0].as<double>() == 1.0);
 }
 
 } // namespace

@@ -27,6 +27,7 @@ struct call {
 static void *call_main(void *data)
 {
     struct call *call = data;
+    dbr_thread_reset_floats();
     call->err = call->step(call->data);
     return NULL;
 }
@@ -39,7 +40,9 @@ int dbr_thread_call(int (*step)(void *data), void *data, debros_detail *detail)
         return dbr_detail_set(detail, DEBROS_ENOMEM,
                               "the thread that reads the database cannot be started");
     }
+    int state = dbr_thread_defer_cancel(); /* the thread uses this stack */
     dbr_thread_join(thread);
+    dbr_thread_allow_cancel(state);
     return call.err;
 }
 
@@ -60,9 +63,24 @@ static bool has_stack(size_t needed)
            own.stack.size - room <= DBR_THREAD_STACK;
 }
 
+/* fegetenv() would take much longer, and its result cannot be compared. */
+static bool has_default_floats(void)
+{
+#if defined(__x86_64__)
+    const unsigned flags = 0x3f; /* of MXCSR: they only say what has happened */
+    return (__builtin_ia32_stmxcsr() & ~flags) == 0x1f80;
+#elif defined(__aarch64__)
+    uint64_t control;
+    __asm__ volatile("mrs %0, fpcr" : "=r"(control));
+    return control == 0;
+#else
+    return true;
+#endif
+}
+
 bool dbr_thread_may_run_sql(void)
 {
-    return has_stack(DBR_THREAD_CALLER_STACK);
+    return has_stack(DBR_THREAD_CALLER_STACK) && has_default_floats();
 }
 
 bool dbr_thread_may_run_loop(void)

@@ -34,10 +34,10 @@ int dbr_thread_start_small(struct dbr_thread *out, const char *name,
 void dbr_thread_join(struct dbr_thread thread);
 /* Returns step(data), which runs on a stack of DBR_THREAD_STACK; or ENOMEM. */
 int dbr_thread_call(int (*step)(void *data), void *data, debros_detail *detail);
-/* Whether this thread of the application has DBR_THREAD_CALLER_STACK left. False on a
- * stack of unknown size, such as that of a coroutine. */
+/* Whether this thread of the application has the default floating-point mode, and
+ * DBR_THREAD_CALLER_STACK left. False on a stack of unknown size, as in a coroutine. */
 bool dbr_thread_may_run_sql(void);
-/* The same for DBR_THREAD_LOOP_STACK. */
+/* Whether it has DBR_THREAD_LOOP_STACK left. */
 bool dbr_thread_may_run_loop(void);
 
 uintptr_t dbr_thread_self(void);

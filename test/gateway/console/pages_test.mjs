@@ -306,7 +306,7 @@ test('keys: a write whose answer is lost is not called failed', async () => {
     await node.call('PUT', route, 'second, and theirs');
     await held.continue();
   });
-  await see('[role=alert]', 'came before theirs');
+  await see('[role=alert]', 'came before that');
   await click('Load the new value');
   await gone('[role=alert]');
 });

@@ -84,13 +84,19 @@ template <typename Req> void read_counters(debros_node *, const Req &, debros_co
 {
 }
 
-template <typename Req> auto feed_of(const Req &req, int) -> decltype(req.feed)
+// Closes a feed that has a callback, which is not called any more.
+template <typename Req, typename Inputs>
+auto drop_listener(debros_node *node, const Req &req, Inputs &inputs, int)
+    -> decltype(inputs.listener->mute())
 {
-    return req.feed;
+    if (inputs.listener) {
+        inputs.listener->mute();
+        debros_feed_close(node, req.feed);
+    }
 }
-template <typename Req> debros_feed feed_of(const Req &, long)
+template <typename Req, typename Inputs>
+void drop_listener(debros_node *, const Req &, Inputs &, long)
 {
-    return 0;
 }
 
 class Call;
@@ -136,10 +142,9 @@ class Call : public Canceler::Target
     // The request of the C library, for answer().
     virtual const void *request() const noexcept = 0;
 
-    // The one that the call has opened, or 0.
-    virtual debros_feed feed() const noexcept
+    // The call has succeeded, but nobody gets its result.
+    virtual void drop_feed() noexcept
     {
-        return 0;
     }
 
     // Fills them in, if they are wanted. Call it while the answer exists.
@@ -275,9 +280,9 @@ template <typename Req, typename Inputs> class CallOf final : public Call
     {
         return &req_;
     }
-    debros_feed feed() const noexcept override
+    void drop_feed() noexcept override
     {
-        return feed_of(req_, 0);
+        drop_listener(node(), req_, inputs_, 0);
     }
     void note_counters() noexcept override
     {
@@ -384,8 +389,8 @@ class Waited
         if (int status = debros_wait(call.node(), &call.base())) {
             (void)call.error(status);
         } else {
+            call.drop_feed();
             waited->drop_.run(waited->drop_.operation);
-            debros_feed_close(call.node(), call.feed());
         }
         debros_release(call.node(), &call.base());
     }

@@ -5,6 +5,7 @@
 #include "pair.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <climits>
 #include <cstdint>
@@ -152,6 +153,10 @@ class Listener : public std::enable_shared_from_this<Listener>
         std::lock_guard<std::mutex> lock(mutex_);
         self_ = is_over_ ? nullptr : shared_from_this();
     }
+    void mute() noexcept
+    {
+        is_muted_ = true;
+    }
     static void event(void *data, const debros_event *event) noexcept
     {
         auto self = static_cast<Listener *>(data)->shared_from_this();
@@ -160,13 +165,16 @@ class Listener : public std::enable_shared_from_this<Listener>
             self->is_over_ = true;
             self->self_ = nullptr;
         }
-        self->callback_(from_c(*event));
+        if (!self->is_muted_) {
+            self->callback_(from_c(*event));
+        }
     }
 
   private:
     std::function<void(const Event &)> callback_;
     std::mutex mutex_;
     bool is_over_ = false;
+    std::atomic<bool> is_muted_{false};
     std::shared_ptr<Listener> self_;
 };
 

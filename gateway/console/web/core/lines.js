@@ -1,8 +1,8 @@
 // Reads a streamed answer.
 
 /**
- * Yields the whole lines of each part that arrives, also none. Leaving the loop closes the
- * connection.
+ * Yields the whole lines of each part that arrives; the list can be empty. Leaving the loop
+ * closes the connection.
  * @param {Response} response @returns {AsyncGenerator<string[]>}
  */
 export async function* linesOf(response) {

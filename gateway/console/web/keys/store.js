@@ -52,8 +52,8 @@ export function store(ns, signal) {
       const now = await read(key);
       const hasTtl = Math.abs((now?.ttlMs ?? 0) - ttlMs) <= (ttlMs && performance.now() - start);
       if (now && body ? hasTtl && toHex(now.value) === toHex(body) : !now && !body) return;
-      throw conflict('Somebody else has just changed the key. Your change has failed, or it ' +
-        'came before theirs.');
+      throw conflict('The key has just changed or expired. Your change has failed, or it ' +
+        'came before that.');
     }
   }
 

@@ -62,6 +62,7 @@ static int work(void *data)
 static void *helper_main(void *data)
 {
     struct dbr_restore_helper *helper = data;
+    dbr_thread_reset_floats();
     helper->err = dbr_depth_guard(work, helper, helper->talk->detail);
     helper->has_ended = true;
     pass(helper, CALLER);
@@ -75,6 +76,7 @@ static int run(struct dbr_restore_helper *helper)
     dbr_mutex_init(&helper->lock);
     dbr_cond_init(&helper->changed);
     t->progress->helper = helper;
+    int state = dbr_thread_defer_cancel(); /* the helper uses this stack */
     if (dbr_thread_start(&thread, "debros-restore", helper_main, helper) == 0) {
         for (await(helper, CALLER); !helper->has_ended; await(helper, CALLER)) {
             (void)dbr_talk_report(t, 0, helper->size);
@@ -85,6 +87,7 @@ static int run(struct dbr_restore_helper *helper)
         helper->err = dbr_detail_set(t->detail, DEBROS_ENOMEM,
                                      "the thread that reads the file cannot be started");
     }
+    dbr_thread_allow_cancel(state);
     t->progress->helper = NULL;
     dbr_cond_finish(&helper->changed);
     dbr_mutex_finish(&helper->lock);

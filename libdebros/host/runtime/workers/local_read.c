@@ -88,10 +88,12 @@ bool dbr_local_read(debros_node *node, debros_sql *req, const debros_statement *
     struct dbr_query_job job = {.ns = req->ns == NULL ? DBR_API_NAMESPACE : req->ns,
                                 .statement = *statement};
     struct dbr_call *call = NULL;
+    int state = dbr_thread_defer_cancel(); /* it reads files while it holds a lock */
     if (strchr(job.ns, DBR_PARTITION_MARK) == NULL &&
         read_now(node, &job, req->base.min_index)) {
         call = dbr_call_begin(DBR_CALL_SQL, &req->base, DBR_REQUEST_QUERY, false);
     }
+    dbr_thread_allow_cancel(state);
     if (call == NULL) {
         dbr_sql_reply_destroy(job.reply);
         return false;
