@@ -572,8 +572,9 @@ void the_program_does_not_set_how_a_node_rounds(void ** /*state*/)
     assert_int_equal(std::fesetround(FE_UPWARD), 0);
     Node node = start(new_cluster("rounding"));
     node.sql().exec("CREATE TABLE t AS SELECT ? + ? AS sum", 1.0, 1e-30).get();
+    // In the default mode, this thread would run it.
     const debros::Statement read("SELECT sum + 1e-30 FROM t");
-    Rows rows = node.sql().query(read, debros::Level::none).get(); // on this thread
+    Rows rows = node.sql().query(read, debros::Level::none).get();
     assert_int_equal(std::fesetround(FE_TONEAREST), 0);
     assert_true(rows[0][0].as<double>() == 1.0);
 }

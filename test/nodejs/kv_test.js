@@ -159,11 +159,16 @@ test('one at a time has a lock', async () => {
   await assert.rejects(db.kv.lock('one', { ttl: 1 }), /held for 1 ms/);
 });
 
-test('a lock that is taken after its signal is released', async () => {
-  const stop = new AbortController();
-  const taking = db.kv.lock('unwanted', { ttl: 3_600_000, signal: stop.signal });
-  stop.abort();
-  await assert.rejects(taking, { name: 'AbortError' });
+const skip = process.platform === 'win32' && 'it pauses the node';
+
+test('a signal ends the wait for a silent node; a late lock is released', { skip }, async () => {
+  nodes.kill(nodes.folders[0], 'SIGSTOP');
+  try {
+    const options = { ttl: 3_600_000, signal: AbortSignal.timeout(50) };
+    await assert.rejects(db.kv.lock('unwanted', options), { name: 'TimeoutError' });
+  } finally {
+    nodes.kill(nodes.folders[0], 'SIGCONT');
+  }
   await (await db.kv.lock('unwanted', { wait: 20_000 })).release();
 });
 

@@ -41,8 +41,8 @@ class Nodes {
     fs.symlinkSync(this.top, top);
   }
 
-  kill(folder) {
-    process.kill(Number(fs.readFileSync(path.join(folder, 'node.pid'), 'utf8')), 'SIGKILL');
+  kill(folder, signal = 'SIGKILL') {
+    process.kill(Number(fs.readFileSync(path.join(folder, 'node.pid'), 'utf8')), signal);
   }
 
   async stop() {

@@ -7,6 +7,7 @@ import datetime
 import decimal
 import enum
 import fractions
+import gc
 import os
 import pathlib
 import pickle
@@ -22,6 +23,7 @@ import time
 import unittest
 import uuid
 import warnings
+import weakref
 
 import debros
 import debros.dbapi
@@ -128,9 +130,20 @@ class Blocking(unittest.TestCase):
     def test_a_result_keeps_its_error(self) -> None:
         sql = ("WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n) "
                "SELECT iif(i < 50000, i, json('{')) FROM n")
-        with self.connect() as db, db.stream(sql) as rows:
-            for _ in range(2):
-                self.assertRaisesRegex(debros.SqlError, "JSON", list, rows)
+
+        def read_twice(db):
+            with db.stream(sql) as rows:
+                for _ in range(2):
+                    try:
+                        self.fail(f"it has ended after {len(list(rows))} rows")
+                    except debros.SqlError as error:
+                        self.assertIn("JSON", str(error))
+            return weakref.ref(rows)
+
+        gc.disable()
+        self.addCleanup(gc.enable)
+        with self.connect() as db:
+            self.assertIsNone(read_twice(db)())  # The error keeps nothing alive.
 
     def test_parameters_are_checked(self):
         with self.connect() as db:

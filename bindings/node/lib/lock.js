@@ -5,6 +5,7 @@ const { offAbort, onAbort } = require('./abort');
 const { classes } = require('./errors');
 
 const PAUSE = 250; // the most milliseconds between two checks whether it is lost
+const GRACE = 1000; // milliseconds after an abort, in which a take usually ends
 
 class Lock {
   #link;
@@ -31,12 +32,20 @@ class Lock {
     const taking = link.apart('lock', [ns, name, ttlMs, wait], options);
     // The thread hears of the signal only between its requests, which can wait for a majority.
     return new Promise((resolve, reject) => {
-      const abort = () => reject(signal.reason);
+      let timer, isAbandoned;
+      const abandon = () => {
+        isAbandoned = true;
+        reject(signal.reason);
+      };
+      const abort = () => { timer = setTimeout(abandon, GRACE); };
       onAbort(signal, abort);
-      taking.then(([lock, high, low]) => {
+      taking.finally(() => {
+        offAbort(signal, abort);
+        clearTimeout(timer);
+      }).then(([lock, high, low]) => {
         const taken = new Lock(link, lock, (BigInt(high) << 32n) | BigInt(low));
-        return signal?.aborted ? taken.release() : resolve(taken);
-      }).catch(reject).finally(() => offAbort(signal, abort));
+        return isAbandoned ? taken.release() : resolve(taken);
+      }).catch(reject);
     });
   }
 

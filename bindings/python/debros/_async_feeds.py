@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import copy
 import math
 import time
 from collections.abc import Awaitable, Callable, Iterator
@@ -71,12 +72,14 @@ class AsyncFeed:
         return event
 
     def _take_now(self, feed: _native.Feed) -> Any:
+        # Copies, because a traceback would keep the objects of the caller in a cycle.
         if self._error is not None:
-            raise self._error.with_traceback(None)
+            raise copy.copy(self._error)
         try:
             return feed.take()
         except Error as error:
-            self._error = error if self._is_finite and feed.has_ended() else None
+            if self._is_finite and feed.has_ended():
+                self._error = copy.copy(error)
             raise
 
 

@@ -176,7 +176,10 @@ class AsyncStreamReader(AsyncFeed):
     """The messages of a stream. After a GapError or ResyncError, the next loop continues."""
 
     def __init__(
-        self, begin: Callable[[], Awaitable[tuple[_native.Feed, str]]], after: str, follow: bool
+        self,
+        begin: Callable[[], Awaitable[tuple[_native.Feed, str]]],
+        after: str,
+        follow: bool = False,
     ) -> None:
         position = self._position = [after]
 

@@ -74,7 +74,7 @@ static bool has_default_floats(void)
     __asm__ volatile("mrs %0, fpcr" : "=r"(control));
     return control == 0;
 #else
-    return true;
+    return true; /* unknown; no release is for such a processor */
 #endif
 }
 
