@@ -547,14 +547,16 @@ void a_canceled_reader_leaves_the_node_usable(void ** /*state*/)
 void a_lock_with_late_answers_keeps_its_patience(void ** /*state*/)
 {
     using std::chrono::milliseconds;
-    std::atomic<int> n_delays{100};
+    int n_delays = 100;
     std::function<void()> delay;
-    Node node = start(new_cluster("answers"));
-    delay = [&] { // Each answer waits behind such a callback.
+    debros::Config config = new_cluster("answers");
+    config.callback_thread = false; // Each wait runs the callbacks before its answer.
+    Node node = start(config);
+    delay = [&] {
         node.status().then([&](const auto &) {
             if (--n_delays > 0) {
-                delay();
                 std::this_thread::sleep_for(milliseconds(110));
+                delay();
             }
         });
     };
@@ -562,9 +564,9 @@ void a_lock_with_late_answers_keeps_its_patience(void ** /*state*/)
     auto take = [&] {
         debros::Lock(node.ns("default").kv(), "lock", milliseconds(100), milliseconds(0));
     };
-    assert_true(throws<debros::Error>(take, "give it more than 100 ms"));
+    bool has_given_up = throws<debros::Error>(take, "give it more than 100 ms");
     n_delays = 0;
-    node.stop().get();
+    assert_true(has_given_up);
 }
 
 void the_program_does_not_set_how_a_node_rounds(void ** /*state*/)

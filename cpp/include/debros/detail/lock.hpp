@@ -152,7 +152,9 @@ class Lock
             if (is_taken && until_ > Clock::now()) {
                 return;
             }
-            if (is_taken && n_late < 2) { // as after an election
+            // After a late answer, only our own key may have been in the way.
+            bool is_late = is_taken || (n_late > 0 && keys_.blocker().empty());
+            if (is_late && n_late < 2) { // as after an election
                 n_late++;
                 continue;
             }
@@ -160,13 +162,13 @@ class Lock
             Time left = patience.count() < 0 ? longest : patience - waited;
             if (left.count() <= 0) {
                 throw Error(DEBROS_ETIMEDOUT,
-                            is_taken ? "the lock " + keys_.name() +
-                                           " expires before the answer arrives: give it "
-                                           "more than " +
-                                           std::to_string(ttl_.count()) + " ms"
-                                     : "others hold the lock " + keys_.name());
+                            is_late ? "the lock " + keys_.name() +
+                                          " expires before the answer arrives: give it "
+                                          "more than " +
+                                          std::to_string(ttl_.count()) + " ms"
+                                    : "others hold the lock " + keys_.name());
             }
-            if (is_taken) {
+            if (is_late) {
                 ask(go_on);
                 continue;
             }
