@@ -264,7 +264,8 @@ inline std::vector<Topic> read_topics(const debros_pubsub &req)
 //
 //     while (std::optional<debros::Event> event = co_await subscription) { ... }
 //
-// The destructor and an assignment close the feed. It must not outlive its node.
+// The destructor and an assignment close the feed. A subscription must not outlive its
+// node.
 class Subscription
 {
   public:
@@ -277,7 +278,7 @@ class Subscription
     }
     Subscription &operator=(Subscription &&other) noexcept
     {
-        Subscription old(std::move(other)); // after the swap; it closes that feed
+        Subscription old(std::move(other)); // It gets our old feed, and closes it.
         std::swap(node_, old.node_);
         std::swap(feed_, old.feed_);
         return *this;
