@@ -26,7 +26,7 @@ static void let_go(struct dbr_sql *sql, struct dbr_pending *p,
         atomic_store(&p->read.job->canceled, true);
         p->read.job = NULL;
     } else if (p->state == DBR_PENDING_FORWARDED) {
-        dbr_sql_call_off(sql, p, now);
+        dbr_sql_call_off(sql, p->route.upstream, p->id, now);
     } else if (!p->is_query && sql->writes != NULL &&
                (reply == NULL || reply->status != 0)) {
         dbr_abandon_one(sql, p);

@@ -146,8 +146,8 @@ uint64_t dbr_sql_confirmed(const struct dbr_sql *sql, const struct dbr_pending *
 /* 0, ELIMIT, ENOMEM, or what the swarm says. */
 int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream, struct dbr_pending *p,
                          dbr_time now);
-/* The route's peer need not work on `p`, a query, any more. */
-void dbr_sql_call_off(struct dbr_sql *sql, const struct dbr_pending *p, dbr_time now);
+/* The peer need not work on the request `id` any more. */
+void dbr_sql_call_off(struct dbr_sql *sql, uint64_t stream, uint64_t id, dbr_time now);
 /* Tells the sender of `p` that it is not forgotten. */
 void dbr_sql_send_notice(struct dbr_sql *sql, const struct dbr_pending *p, dbr_time now);
 void dbr_sql_answer(struct dbr_sql *sql, uint64_t stream, uint64_t id,

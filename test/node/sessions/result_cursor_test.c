@@ -2,6 +2,7 @@
 #include "fixture.h"
 
 #include "frame/frame.h"
+#include "groups_cluster.h"
 #include "store/internal.h"
 #include "tenant.h"
 
@@ -39,18 +40,22 @@ static void on_event(void *data, int node, const debros_event *event)
     }
 }
 
-static void up(uint64_t seed)
+static void up_as(struct sim_config config)
 {
-    struct sim_config config = {.seed = seed, .n_nodes = MEMBERS};
     f.result = (struct sim_result){0};
     sim_init(&f.world, &config, &f.result);
     sim_bring_up(&f.world);
-    f.client = MEMBERS;
+    f.client = config.n_nodes;
     f.world.event = on_event;
     ns = "default";
     struct sim_op *op = fixture_ask(&f, f.client, DBR_REQUEST_EXEC, fill, 20000);
     assert_int_equal(op->request.status, 0);
     sim_op_free(op);
+}
+
+static void up(uint64_t seed)
+{
+    up_as((struct sim_config){.seed = seed, .n_nodes = MEMBERS});
 }
 
 static int read_all(int node, enum debros_level level)
@@ -77,7 +82,7 @@ static void take_events(int node)
 static size_t count_cursors(void)
 {
     size_t n = 0;
-    for (int i = 0; i < MEMBERS; i++) {
+    for (int i = 0; i < f.client; i++) {
         const struct dbr_store *store = f.world.nodes[i].store;
         n += store != NULL && store->cursors.list != NULL;
     }
@@ -194,6 +199,61 @@ static void a_member_forgets_who_has_left(void **state)
     fixture_down(&f);
 }
 
+/* `steps` events of the world after its begin. False: it has opened before. */
+static bool cancel_after(int node, int steps)
+{
+    struct dbr_core *core = f.world.nodes[node].core;
+    struct sim_op *op = sim_test_op(&f.world, node, DBR_REQUEST_STREAM);
+    memset(&got, 0, sizeof(got));
+    op->statements[0].sql = "SELECT n, pad FROM big";
+    op->request.ns = ns;
+    op->request.feed = FEED;
+    op->request.level = DEBROS_WEAK;
+    op->request.deadline = f.world.now + 20000;
+    dbr_list_push_back(&f.world.nodes[node].ops, &op->link);
+    dbr_core_request(core, &op->request, f.world.now);
+    sim_drain(&f.world, node);
+    for (int i = 0; i < steps && !sim_op_is_over(op); i++) {
+        assert_true(sim_step(&f.world, DBR_TIME_NEVER));
+    }
+    dbr_core_cancel(core, &op->request, f.world.now);
+    sim_drain(&f.world, node);
+    bool is_canceled = op->request.status == DEBROS_ECANCELED;
+    sim_op_free(op);
+    if (!is_canceled) {
+        dbr_core_close_feed(core, FEED, f.world.now);
+        sim_drain(&f.world, node);
+    }
+    tenant_wait(&f, 1000);
+    return is_canceled;
+}
+
+/* At the leader, followers and members without a replica, and through the last one. */
+static void a_result_that_is_canceled_while_it_opens_keeps_no_slot(void **state)
+{
+    (void)state;
+    up_as((struct sim_config){.seed = 1, .n_nodes = 7});
+    struct sim_node *client = &f.world.nodes[f.client];
+    client->n_members = 1;
+    client->members[0] = f.world.nodes[f.client - 1].addr;
+    for (int i = 0; i < f.client - 1; i++) {
+        f.world.blocked[f.client][i] = true;
+    }
+    sim_crash_node(&f.world, f.client, false);
+    sim_restart_in(&f.world, f.client, 1);
+    tenant_wait(&f, 5000);
+    for (int node = 0; node <= f.client; node++) {
+        int steps = 0;
+        while (cancel_after(node, steps)) {
+            assert_int_equal(count_cursors(), 0);
+            assert_true(++steps < 200);
+        }
+        assert_true(steps > 0);
+        assert_int_equal(count_cursors(), 0);
+    }
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -201,6 +261,7 @@ int main(void)
         cmocka_unit_test(a_new_leader_does_not_mix_states),
         cmocka_unit_test(a_result_keeps_its_state_when_its_namespace_returns),
         cmocka_unit_test(a_member_forgets_who_has_left),
+        cmocka_unit_test(a_result_that_is_canceled_while_it_opens_keeps_no_slot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -106,12 +106,31 @@ static void what_is_read_in_parts_is_looked_after(void **state)
     fixture_down(&f);
 }
 
+/* The reader thread is done, and the loop hears of the cancel before it hears of that. */
+static void a_result_whose_first_part_goes_to_nobody_is_ended(void **state)
+{
+    (void)state;
+    fixture_up(&f, 1);
+    struct sim_node *node = &f.world.nodes[0];
+    const debros_value params[] = {dbr_sql_integer(1),
+                                   dbr_sql_text("SELECT 1 UNION ALL SELECT 2")};
+    const debros_statement begin = {DBR_COMMAND(DBR_CMD_ROWS_BEGIN), params, 2};
+    struct dbr_query_job *job = dbr_query_job_create(0, "default", &begin);
+    dbr_store_query(node->store, job, 0);
+    assert_non_null(node->store->cursors.list);
+    dbr_sql_query_done(dbr_group_sql(node->core->group), job, f.world.now);
+    sim_step_until(&f.world, f.world.now + 1000);
+    assert_null(node->store->cursors.list);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_peer_that_is_lost_is_not_replaced),
         cmocka_unit_test(who_waits_is_told_when_the_stream_ends),
         cmocka_unit_test(what_is_read_in_parts_is_looked_after),
+        cmocka_unit_test(a_result_whose_first_part_goes_to_nobody_is_ended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,6 @@
 #include "sql/activity/describe.h"
 #include "sql/batch.h"
 #include "sql/internal.h"
-#include "sql/read/state.h"
 #include "sql/write/abandon.h"
 
 struct dbr_canceled {
@@ -126,27 +125,6 @@ static void fail(struct dbr_sql *sql, struct dbr_pending *p,
                                 : "");
 }
 
-/* Nobody waits for the answer. Without memory, it ends when its time is over. */
-static void free_in_databases(struct dbr_sql *sql, const struct dbr_session *session)
-{
-    struct dbr_buf head = {0};
-    debros_value param = dbr_sql_integer(session->number);
-    debros_statement end = {DBR_COMMAND(DBR_CMD_ROWS_END), &param, 1};
-    if (session->kind == DBR_ACTIVITY_TRANSACTION) {
-        dbr_tx_head_encode(
-            &head, &(struct dbr_tx_head){.step = DBR_TX_END, .seed = session->number});
-        param = dbr_sql_blob(head.data, head.len);
-        end.sql = DBR_COMMAND(DBR_CMD_TX);
-    }
-    struct dbr_query_job *job =
-        head.failed ? NULL : dbr_query_job_create(0, session->ns, &end);
-    dbr_buf_finish(&head);
-    if (job != NULL) {
-        job->caller = session->caller;
-        dbr_sql_reads_push(sql->reads, job);
-    }
-}
-
 static struct dbr_lease *find_lease(const struct dbr_sql *sql, uint64_t id)
 {
     struct dbr_lease *l = sql->leases.table;
@@ -164,7 +142,7 @@ static void end_all(struct dbr_sql *sql, const struct dbr_cancel *cancel, dbr_ti
     struct dbr_pending *tmp = NULL;
     const struct dbr_session *session = dbr_session_find(&sql->sessions, cancel->id);
     if (session != NULL) {
-        free_in_databases(sql, session);
+        dbr_session_free_in_databases(sql, session);
     }
     HASH_ITER(hh, sql->table, p, tmp)
     {

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "sql/activity/describe.h"
 #include "sql/internal.h"
+#include "sql/read/state.h"
 
 #define SWEEP_MS 1000U
 
@@ -42,6 +43,26 @@ void dbr_session_remove(struct dbr_sessions *sessions, struct dbr_session *sessi
 }
 
 /* ---- Ends without a call ----------------------------------------------------------- */
+
+void dbr_session_free_in_databases(struct dbr_sql *sql, const struct dbr_session *session)
+{
+    struct dbr_buf head = {0};
+    debros_value param = dbr_sql_integer(session->number);
+    debros_statement end = {DBR_COMMAND(DBR_CMD_ROWS_END), &param, 1};
+    if (session->kind == DBR_ACTIVITY_TRANSACTION) {
+        dbr_tx_head_encode(
+            &head, &(struct dbr_tx_head){.step = DBR_TX_END, .seed = session->number});
+        param = dbr_sql_blob(head.data, head.len);
+        end.sql = DBR_COMMAND(DBR_CMD_TX);
+    }
+    struct dbr_query_job *job =
+        head.failed ? NULL : dbr_query_job_create(0, session->ns, &end);
+    dbr_buf_finish(&head);
+    if (job != NULL) {
+        job->caller = session->caller;
+        dbr_sql_reads_push(sql->reads, job);
+    }
+}
 
 static bool holds_lease(const struct dbr_sql *sql, const struct dbr_session *session)
 {
@@ -89,6 +110,20 @@ void dbr_sessions_owner_left(struct dbr_sessions *sessions, uint64_t owner)
     {
         if (SESSION_OF(item)->owner == owner) {
             dbr_session_remove(sessions, SESSION_OF(item));
+        }
+    }
+}
+
+void dbr_sessions_call_off(struct dbr_sql *sql, uint64_t stream, uint64_t id)
+{
+    const struct dbr_list *order = &sql->sessions.order;
+    for (struct dbr_list *item = order->prev; item != order; item = item->prev) {
+        struct dbr_session *session = SESSION_OF(item);
+        if (session->opened_on == stream && session->opened_by == id) {
+            dbr_siblings_wake(sql);
+            dbr_session_free_in_databases(sql, session);
+            dbr_session_remove(&sql->sessions, session);
+            return;
         }
     }
 }
@@ -219,6 +254,20 @@ static void note_part(struct dbr_sql *sql, const struct dbr_pending *p, int64_t 
     }
     if (session != NULL) {
         touch(&sql->sessions, session, p, (uint64_t)open, now);
+        session->opened_on = named == 0 ? p->origin.stream : 0;
+        session->opened_by = p->origin.remote_id;
+    }
+}
+
+void dbr_sessions_drop_answer(struct dbr_sql *sql, const struct dbr_query_job *job)
+{
+    if (dbr_command_is(&job->statement, DBR_CMD_ROWS_BEGIN) &&
+        open_cursor(job->reply) != 0) {
+        struct dbr_session unheard = {.kind = DBR_ACTIVITY_STREAM,
+                                      .number = (uint64_t)open_cursor(job->reply),
+                                      .caller = job->caller};
+        (void)snprintf(unheard.ns, sizeof(unheard.ns), "%s", job->ns);
+        dbr_session_free_in_databases(sql, &unheard);
     }
 }
 

@@ -441,6 +441,7 @@ void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time
         }
         dbr_sql_finish(sql, p, reply, now);
     }
+    dbr_sessions_drop_answer(sql, job);
     dbr_query_job_destroy(job);
 }
 

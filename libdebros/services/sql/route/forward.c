@@ -430,6 +430,15 @@ static void recv_cancel(struct dbr_router *router, uint64_t stream, uint64_t id,
             }
         }
     }
+    struct dbr_pin_request answered = {stream, id};
+    if (dbr_pins_call_off(&router->pins, &answered)) {
+        dbr_sql_call_off(dbr_siblings_first(router), answered.stream, answered.id, now);
+        return;
+    }
+    DBR_FOREACH_SIBLING(sql, router)
+    {
+        dbr_sessions_call_off(sql, stream, id);
+    }
 }
 
 /* ---- Answers of the route's peer ------------------------------------------------------

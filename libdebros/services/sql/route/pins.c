@@ -8,6 +8,8 @@ struct dbr_pin {
     int64_t cursor;
     struct dbr_peer_id peer;
     dbr_time used_at;
+    struct dbr_pin_request opened_by; /* zeroed once the caller has asked for more */
+    struct dbr_pin_request passed_on_as;
 };
 
 static void drop(struct dbr_pins *pins, struct dbr_pin *pin)
@@ -56,8 +58,8 @@ static int64_t open_cursor(const struct dbr_sql_reply *reply)
 }
 
 /* Without memory, the result follows the route. */
-static void add(struct dbr_pins *pins, int64_t cursor, const struct dbr_peer_id *peer,
-                dbr_time now)
+static void add(struct dbr_pins *pins, const struct dbr_pending *p, int64_t cursor,
+                const struct dbr_peer_id *peer, dbr_time now)
 {
     struct dbr_pin *oldest = pins->table;
     if (oldest != NULL && (HASH_COUNT(pins->table) >= DBR_PINS_MAX ||
@@ -69,6 +71,10 @@ static void add(struct dbr_pins *pins, int64_t cursor, const struct dbr_peer_id 
         return;
     }
     *pin = (struct dbr_pin){.cursor = cursor, .peer = *peer, .used_at = now};
+    if (asked_cursor(p) == 0) {
+        pin->opened_by = (struct dbr_pin_request){p->origin.stream, p->origin.remote_id};
+        pin->passed_on_as = (struct dbr_pin_request){p->route.upstream, p->id};
+    }
     HASH_ADD(hh, pins->table, cursor, sizeof(pin->cursor), pin);
     if (!dbr_hash_added(pin)) {
         dbr_free(pin);
@@ -88,8 +94,21 @@ void dbr_pins_note(struct dbr_pins *pins, const struct dbr_pending *p,
         drop(pins, old);
     }
     if (cursor != 0) {
-        add(pins, cursor, &reply->by, now);
+        add(pins, p, cursor, &reply->by, now);
     }
+}
+
+bool dbr_pins_call_off(struct dbr_pins *pins, struct dbr_pin_request *request)
+{
+    for (struct dbr_pin *pin = pins->table; pin != NULL; pin = pin->hh.next) {
+        if (pin->opened_by.stream == request->stream &&
+            pin->opened_by.id == request->id) {
+            *request = pin->passed_on_as;
+            drop(pins, pin);
+            return true;
+        }
+    }
+    return false;
 }
 
 const struct dbr_peer_id *dbr_pins_find(const struct dbr_pins *pins,

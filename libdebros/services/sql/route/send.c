@@ -66,12 +66,12 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream, struct dbr_pendin
     return send_frame(sql, stream, &frame, now);
 }
 
-void dbr_sql_call_off(struct dbr_sql *sql, const struct dbr_pending *p, dbr_time now)
+void dbr_sql_call_off(struct dbr_sql *sql, uint64_t stream, uint64_t id, dbr_time now)
 {
     struct dbr_buf frame = {0};
-    dbr_sql_frame_cancel(&frame, p->id);
+    dbr_sql_frame_cancel(&frame, id);
     /* else it ends at its deadline */
-    (void)send_frame(sql, p->route.upstream, &frame, now);
+    (void)send_frame(sql, stream, &frame, now);
 }
 
 void dbr_sql_send_notice(struct dbr_sql *sql, const struct dbr_pending *p, dbr_time now)

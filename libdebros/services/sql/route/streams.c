@@ -96,7 +96,7 @@ static dbr_time look_at(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
         return now;
     }
     if (p->is_query) {
-        dbr_sql_call_off(sql, p, now);
+        dbr_sql_call_off(sql, p->route.upstream, p->id, now);
     }
     dbr_sql_wait(sql, p, now);
     return DBR_TIME_NEVER;

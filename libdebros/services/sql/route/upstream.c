@@ -222,7 +222,7 @@ void dbr_upstream_expire(struct dbr_sql *sql, dbr_time now)
         }
         if (p->state == DBR_PENDING_FORWARDED && p->route.leave_at <= now) {
             if (p->is_query) {
-                dbr_sql_call_off(sql, p, now);
+                dbr_sql_call_off(sql, p->route.upstream, p->id, now);
             }
             dbr_sql_wait(sql, p, now);
             p->route.lost = true;
