@@ -323,6 +323,26 @@ static void a_describe_needs_the_role_reader(void **state)
     assert_int_equal(describe(f.client, 0, GET), DEBROS_EACCES);
 }
 
+static void a_commit_that_is_canceled_before_it_is_sent_frees_the_lease(void **state)
+{
+    (void)state;
+    struct sim_node *client = &f.world.nodes[f.client];
+    tx_begin(&f, f.client, 1, DEBROS_TX_IMMEDIATE);
+    assert_true(tx_run(&f, f.client, 1, ADD) >= 0);
+    struct sim_op *op = tenant_op(&f, f.client, DBR_REQUEST_TX_COMMIT, "shop");
+    op->request.tx = 1;
+    op->request.deadline = f.world.now + TX_TIMEOUT_MS;
+    dbr_list_push_back(&client->ops, &op->link);
+    dbr_core_request(client->core, &op->request, f.world.now);
+    dbr_core_cancel(client->core, &op->request, f.world.now);
+    sim_drain(&f.world, f.client);
+    assert_int_equal(tx_finish(&f, op), DEBROS_ECANCELED);
+    dbr_time canceled_at = f.world.now;
+    assert_int_equal(tx_run(&f, leader, 0, ADD), 0);
+    assert_true(f.world.now - canceled_at < DBR_TX_HEARTBEAT_MS);
+    assert_int_equal(tx_query(&f, leader, GET), 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
 
 int main(void)
@@ -332,6 +352,7 @@ int main(void)
         TEST(a_repeated_read_that_fails_is_a_conflict),
         TEST(read_committed_begins_at_its_first_write),
         TEST(for_update_sees_the_newest_state_and_holds_it),
+        TEST(a_commit_that_is_canceled_before_it_is_sent_frees_the_lease),
         TEST(alone_each_write_runs_once),
         TEST(a_trial_on_the_indexes_of_another_machine_is_replayed),
         TEST(a_commit_needs_the_role_of_each_statement),

@@ -300,6 +300,7 @@ static int send_request(struct dbr_core *core, struct dbr_transaction *tx,
 }
 
 static void answered(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
+static void committed(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
 
 /* False: the operation has ended. */
 static bool send_step(struct dbr_core *core, struct dbr_transaction *tx,
@@ -318,7 +319,7 @@ static bool send_step(struct dbr_core *core, struct dbr_transaction *tx,
     tx->sent_at = now;
     tx->is_opening = false;
     op->state = DBR_OPERATION_IN_SQL;
-    op->then = step == DBR_TX_COMMIT ? dbr_operation_sql_done : answered;
+    op->then = step == DBR_TX_COMMIT ? committed : answered;
     int err = send_request(core, tx, op, now);
     if (err != 0) {
         dbr_operation_done(core, op, err,
@@ -708,9 +709,23 @@ void dbr_tx_steps_describe(struct dbr_core *core, struct dbr_transaction *tx,
     }
 }
 
+static void committed(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    const struct dbr_sql_reply *reply = op->request->sql;
+    /* The leader may never hear of a commit that has failed here, as by a cancel. */
+    if (op->work != NULL && reply->status != 0 && reply->by.len == 0) {
+        (void)send_query(core, op->work, NULL, DBR_LEASE_DONE, NULL, now);
+    }
+    dbr_operation_sql_done(core, op, now);
+}
+
 void dbr_tx_steps_commit(struct dbr_core *core, struct dbr_transaction *tx,
                          struct dbr_operation *op, dbr_time now)
 {
+    /* For committed(): `tx` is freed before. An END uses none of its buffers. */
+    if (tx->lease != DBR_LEASE_NONE) {
+        op->work = dbr_arena_memdup(&op->request->arena, tx, sizeof(*tx));
+    }
     if (send_step(core, tx, op, DBR_TX_COMMIT, now)) {
         tx->lease = DBR_LEASE_NONE; /* the commit ends it */
     }
