@@ -12,7 +12,6 @@
 #define LIST_TIMEOUT_MS 5000
 /* No request and no feed of the application has such numbers. */
 #define LIST_TOKEN UINT64_MAX
-#define FIRST_FEED (UINT64_C(1) << 62)
 
 /* ---- What the machine needs -------------------------------------------------------- */
 
@@ -67,7 +66,7 @@ static uint64_t subscribe(void *user, debros_bytes topic, dbr_time now)
 {
     struct dbr_pubsub_link *link = ((struct dbr_core *)user)->pubsub;
     const struct dbr_pubsub_wish wish = {0};
-    debros_feed feed = FIRST_FEED + link->gossip.n_feeds++;
+    debros_feed feed = DBR_GOSSIP_FIRST_FEED + link->gossip.n_feeds++;
     char word[DBR_TOPIC_MAX + 1];
     const char *why;
     return dbr_raw_escape(word, topic) &&
@@ -238,7 +237,7 @@ bool dbr_gossip_link_take(struct dbr_core *core, const struct dbr_pubsub_event *
         return true;
     }
     if (event->type != DBR_PUBSUB_EVENT ||
-        event->event->event.feed - FIRST_FEED >= link->n_feeds) {
+        event->event->event.feed - DBR_GOSSIP_FIRST_FEED >= link->n_feeds) {
         return false;
     }
     if (dbr_raw_message(&message, &event->event->event)) {

@@ -5,6 +5,8 @@
 #include "gossip/gossip.h"
 #include "pubsub/pubsub.h"
 
+#define DBR_GOSSIP_FIRST_FEED (UINT64_C(1) << 62) /* above those of the application */
+
 struct dbr_core;
 struct dbr_swarm_event;
 

@@ -16,6 +16,7 @@
 #include "frame/protocols.h"
 #include "frame/request.h"
 #include "frame/wake.h"
+#include "membership/group_view.h"
 #include "membership/hubs.h"
 #include "membership/membership.h"
 #include "membership/tenants.h"
@@ -95,11 +96,20 @@ static void namespace_dropped(struct dbr_core *core, const char *name)
     dbr_pubsub_forget(core->pubsub->machine, dbr_bytes_str(name));
 }
 
+/* No other member sends it a message any more, and a subscriber could not tell. */
+static void unlisted(struct dbr_core *core, dbr_time now)
+{
+    dbr_wake(core, DBR_PART_PUBSUB);
+    dbr_pubsub_end_local(core->pubsub->machine, DBR_GOSSIP_FIRST_FEED,
+                         DEBROS_EUNREACHABLE, DBR_MEMBER_IS_REMOVED, now);
+}
+
 const struct dbr_membership_listener dbr_pubsub_link_listener = {
     .members_changed = dbr_pubsub_link_changed,
     .rights_changed = rights_changed,
     .classes_changed = classes_changed,
     .namespace_dropped = namespace_dropped,
+    .unlisted = unlisted,
 };
 
 int dbr_pubsub_link_create(struct dbr_core *core, dbr_time now)
@@ -426,6 +436,9 @@ void dbr_pubsub_request_run(struct dbr_core *core, struct dbr_operation *op, dbr
     if (is_client && core->contacts->n == 0) {
         err = DEBROS_ESTATE;
         why = "this client has no address of a member: add one to its configuration";
+    } else if (!is_client && dbr_group_is_unlisted(core)) {
+        err = DEBROS_EUNREACHABLE;
+        why = DBR_MEMBER_IS_REMOVED;
     } else {
         err = run(core, op, &why, now);
     }

@@ -184,6 +184,9 @@ void dbr_pubsub_unsubscribe(struct dbr_pubsub *pubsub, debros_feed feed, dbr_tim
  * limit. */
 void dbr_pubsub_drained(struct dbr_pubsub *pubsub, debros_feed feed, size_t events,
                         size_t size, dbr_time now);
+/* The requests of this node fail, and its feeds `below` this number are closed. */
+void dbr_pubsub_end_local(struct dbr_pubsub *pubsub, debros_feed below, int status,
+                          const char *why, dbr_time now);
 /* No member serves pub/sub: all feeds are closed, all requests fail, and all streams
  * end. */
 void dbr_pubsub_give_up(struct dbr_pubsub *pubsub, int status, const char *why,

@@ -115,13 +115,16 @@ void dbr_pubsub_drained(struct dbr_pubsub *pubsub, debros_feed feed, size_t even
     }
 }
 
-static void close_all(struct dbr_pubsub *pubsub, int status, const char *why,
-                      dbr_time now)
+static void close_all(struct dbr_pubsub *pubsub, debros_feed below, int status,
+                      const char *why, dbr_time now)
 {
     struct dbr_subscription *subscription;
     struct dbr_subscription *tmp;
     HASH_ITER(hh, pubsub->subscriptions, subscription, tmp)
     {
+        if (subscription->feed >= below) {
+            continue;
+        }
         struct dbr_event *event =
             dbr_event_create(DEBROS_EVENT_CLOSED, subscription->feed, 0);
         const struct dbr_pubsub_event out = {.type = DBR_PUBSUB_EVENT, .event = event};
@@ -135,8 +138,8 @@ static void close_all(struct dbr_pubsub *pubsub, int status, const char *why,
     }
 }
 
-void dbr_pubsub_give_up(struct dbr_pubsub *pubsub, int status, const char *why,
-                        dbr_time now)
+void dbr_pubsub_end_local(struct dbr_pubsub *pubsub, debros_feed below, int status,
+                          const char *why, dbr_time now)
 {
     struct dbr_list *item;
     struct dbr_list *tmp;
@@ -144,7 +147,8 @@ void dbr_pubsub_give_up(struct dbr_pubsub *pubsub, int status, const char *why,
     {
         struct dbr_pubsub_pending *waiter =
             DBR_LIST_ENTRY(item, struct dbr_pubsub_pending, node);
-        if (waiter->stream != 0 || waiter->kind == DBR_PUBSUB_OVER) {
+        if (waiter->stream != 0 || waiter->kind == DBR_PUBSUB_OVER ||
+            waiter->feed >= below) {
             continue;
         }
         if (waiter->kind == DBR_PUBSUB_SUBSCRIBED) {
@@ -152,6 +156,12 @@ void dbr_pubsub_give_up(struct dbr_pubsub *pubsub, int status, const char *why,
         }
         dbr_pubsub_pending_done(pubsub, waiter, status, why);
     }
-    close_all(pubsub, status, why, now);
+    close_all(pubsub, below, status, why, now);
+}
+
+void dbr_pubsub_give_up(struct dbr_pubsub *pubsub, int status, const char *why,
+                        dbr_time now)
+{
+    dbr_pubsub_end_local(pubsub, UINT64_MAX, status, why, now);
     dbr_pubsub_streams_end(pubsub, now);
 }

@@ -421,6 +421,22 @@ static void a_failed_subscribe_leaves_nothing(void **state)
     }
 }
 
+static void a_removed_member_sends_its_subscribers_away(void **state)
+{
+    (void)state;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    int stays = fixture_leader(&f);
+    int leaves = (stays + 1) % MEMBERS;
+    assert_int_equal(subscribe(leaves, 1, "default", "t"), 0);
+    dbr_peer_id_text(&f.world.nodes[leaves].id, id);
+    assert_int_equal(fixture_status(&f, stays, DBR_REQUEST_REMOVE, id), 0);
+    run(20000);
+    assert_int_equal(got.status, DEBROS_EUNREACHABLE);
+    assert_int_equal(subscribe(leaves, 2, "default", "t"), DEBROS_EUNREACHABLE);
+    assert_int_equal(publish(leaves, "default", "t", "x"), DEBROS_EUNREACHABLE);
+    assert_int_equal(publish(stays, "default", "t", "x"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -432,6 +448,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(topics_are_listed, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_failed_subscribe_leaves_nothing, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(a_removed_member_sends_its_subscribers_away,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_silent_connection_is_replaced, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(hubs_and_leaves_reach_each_other, set_up_tree,
