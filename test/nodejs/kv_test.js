@@ -227,6 +227,20 @@ test('closing ends who waits for a lock', async () => {
   await lock.release();
 });
 
+test('closing at any moment of a take leaves no lock', async () => {
+  for (let round = 0; round < 24; round++) {
+    const other = await debros.connect(nodes.folders[0]);
+    await other.kv.get('connected');
+    const taking = other.kv.lock('brief', { ttl: 600_000 }).catch(({ code }) => {
+      assert.equal(code, 'ECANCELED');
+    });
+    await setTimeout(round % 6);
+    await other.close();
+    await taking;
+    await (await db.kv.lock('brief', { wait: 20_000 })).release();
+  }
+});
+
 test('changes of keys are told', async () => {
   const changes = await db.kv.watch('seen/');
   const first = await db.kv.put('seen/a', '1');

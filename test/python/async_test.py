@@ -1,5 +1,6 @@
 """The package `debros` with asyncio."""
 import asyncio
+import contextlib
 import ctypes
 import gc
 import logging
@@ -280,6 +281,24 @@ class Async(unittest.IsolatedAsyncioTestCase):
             self.assertGreater(lock.left, 0)
             with self.assertRaises(debros.TimedOutError):
                 package_test.node.kv.lock("still", wait=0).__enter__()
+
+    async def test_a_close_at_any_moment_of_a_take_leaves_no_lock(self):
+        async def take(db):
+            with contextlib.suppress(
+                debros.CanceledError, debros.StateError, debros.LockLostError
+            ):
+                async with db.kv.lock("brief", ttl=600):
+                    pass
+
+        for pause in range(24):
+            async with self.connect() as db:
+                await db.kv.get("connected")
+                taking = asyncio.create_task(take(db))
+                await asyncio.sleep(0)
+                time.sleep(pause % 6 / 2000)
+            await taking
+            with package_test.node.kv.lock("brief", wait=20):
+                pass
 
     async def test_who_gives_up_gets_no_lock(self):
         async with self.connect() as db:

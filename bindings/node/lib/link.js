@@ -16,6 +16,7 @@ const ON_ITS_WAY = 1; // a status of blocking calls: no answer yet
 const MAX_PENDING = 4096; // the library's default limit
 const NO_DEADLINE = 2 ** 32 - 2; // DEBROS_NO_DEADLINE of the library
 const LEAVE_MS = 3000; // how long close() waits for requests and transactions
+const GRACE_MS = 1000; // in which a canceled call apart usually ends
 const WEIGHT = 16 << 20; // of a link for the garbage collector, which then runs after a few
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
@@ -54,6 +55,7 @@ class Link {
   #queue = new Set(); // requests that were not submitted yet
   #firstQueue = new Set(); // the same for those that go first
   #works = 0; // see beginWork()
+  #callsApart = new Map(); // for each function that cancels one, the promise of its end
   #whenIdle = () => {};
   #holds = 0;
   #subscriptions = new Map();
@@ -271,9 +273,9 @@ class Link {
    */
   apart(method, args, { signal } = {}, progress = undefined) {
     signal?.throwIfAborted();
-    return new Promise((resolve, reject) => {
-      let call, failure;
-      const giveUp = () => this.#native.giveUp(call);
+    let call, failure;
+    const giveUp = () => this.#native.giveUp(call);
+    const answer = new Promise((resolve, reject) => {
       const tell = (what) => {
         try {
           if (failure === undefined && progress?.(...what) === false) {
@@ -306,6 +308,18 @@ class Link {
       }
       onAbort(signal, giveUp);
     });
+    const forget = () => this.#callsApart.delete(giveUp);
+    this.#callsApart.set(giveUp, answer.then(forget, forget));
+    return answer;
+  }
+
+  /** A lock that is taken just now must be released while the connection still works. */
+  async #endCallsApart() {
+    this.#callsApart.forEach((_, giveUp) => giveUp());
+    let timer;
+    await Promise.race([Promise.all(this.#callsApart.values()),
+      new Promise((resolve) => { timer = setTimeout(resolve, GRACE_MS); })]);
+    clearTimeout(timer);
   }
 
   /** Creates a subscription. `told` is called with the type and the content of each event. */
@@ -363,6 +377,7 @@ class Link {
   async #leave(timeout) {
     try {
       await this.#finishRequests(timeout);
+      await this.#endCallsApart();
       if (this.#native.hasLocks()) {
         await this.apart('releaseLocks', []);
       }
@@ -438,4 +453,4 @@ class Link {
   }
 }
 
-module.exports = { Link, copyOf };
+module.exports = { GRACE_MS, Link, copyOf };

@@ -3,9 +3,9 @@
 
 const { offAbort, onAbort } = require('./abort');
 const { classes } = require('./errors');
+const { GRACE_MS } = require('./link');
 
 const PAUSE = 250; // the most milliseconds between two checks whether it is lost
-const GRACE = 1000; // milliseconds after an abort, in which a take usually ends
 
 class Lock {
   #link;
@@ -29,6 +29,9 @@ class Lock {
 
   static async take(link, ns, name, { ttl = 10_000, ttlMs = ttl, wait = -1, ...options } = {}) {
     const { signal } = options;
+    if (link.isStopping) {
+      await link.close(); // then the take is refused
+    }
     const taking = link.apart('lock', [ns, name, ttlMs, wait], options);
     // The thread hears of the signal only between its requests, which can wait for a majority.
     return new Promise((resolve, reject) => {
@@ -37,12 +40,15 @@ class Lock {
         isAbandoned = true;
         reject(signal.reason);
       };
-      const abort = () => { timer = setTimeout(abandon, GRACE); };
+      const abort = () => { timer = setTimeout(abandon, GRACE_MS); };
       onAbort(signal, abort);
       taking.finally(() => {
         offAbort(signal, abort);
         clearTimeout(timer);
       }).then(([lock, high, low]) => {
+        if (link.isStopping) { // close() releases it
+          throw new classes.CanceledError('the connection was closed', 'ECANCELED');
+        }
         const taken = new Lock(link, lock, (BigInt(high) << 32n) | BigInt(low));
         return isAbandoned ? taken.release() : resolve(taken);
       }).catch(reject);

@@ -25,7 +25,8 @@ class Guard:
             return
         if self._task is not None:
             self._cancels_before = self._task.cancelling()
-            self._look(self._task)
+            # A task that cancels itself can leave the block first, and is canceled after it.
+            self._timer = self._task.get_loop().call_soon(self._look, self._task)
 
     def _look(self, task: asyncio.Task[Any]) -> None:
         lock = self._lock()

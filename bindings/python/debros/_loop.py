@@ -96,6 +96,7 @@ class WithFutures(_native.Connection):
         if self.has_locks():
             release = super().release_locks
             return _Apart(self._make_reply(), lambda _: release()).reply
+        super().release_locks()  # it refuses a take whose thread has not begun yet
         return self._answer(None)
 
     def _answer(self, value: Any) -> Reply[Any]:

@@ -57,16 +57,18 @@ Lock::Lock(std::shared_ptr<Connection> connection, const std::string &ns,
            std::chrono::milliseconds patience, py::object go_on)
     : connection_(std::move(connection)), node_(connection_->node())
 {
+    auto take = connection_->begin_take();
     Asker asker(std::move(go_on));
+    auto is_wanted = [&] { return asker() && connection_->wants_locks(); };
     lock_ = asker.run([&] {
         return std::make_unique<debros::Lock>(node_->ns(ns).kv(), std::move(name), ttl,
-                                              patience, [&asker] { return asker(); });
+                                              patience, is_wanted);
     });
     number_ = lock_->number();
     connection_->add_lock(this);
-    if (!connection_->is_open()) { // it was closed meanwhile
+    if (!connection_->wants_locks()) { // it was closed meanwhile
         release();
-        connection_->node(); // throws
+        connection_->begin_take(); // throws
     }
 }
 

@@ -301,8 +301,23 @@ bool Connection::cancel(py::handle reply)
     return is_started;
 }
 
+std::shared_ptr<void> Connection::begin_take() const
+{
+    if (!wants_locks_) {
+        throw debros::Error(DEBROS_ECANCELED, "the connection was closed");
+    }
+    return takes_;
+}
+
 void Connection::release_locks()
 {
+    constexpr int grace_ms = 1000; // a take that waits for a silent member is left
+    if (wants_locks_.exchange(false) && !is_forked() && takes_.use_count() > 1) {
+        Released released;
+        for (int ms = 0; ms < grace_ms && takes_.use_count() > 1; ms++) {
+            std::this_thread::sleep_for(std::chrono::milliseconds{1});
+        }
+    }
     while (!locks_.empty()) {
         (*locks_.begin())->take_away();
     }

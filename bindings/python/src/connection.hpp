@@ -6,6 +6,7 @@
 #include "task.hpp"
 #include "unlocked.hpp"
 
+#include <atomic>
 #include <deque>
 #include <exception>
 #include <functional>
@@ -97,8 +98,15 @@ class Connection
     }
     bool has_locks() const
     {
-        return !is_forked() && !locks_.empty();
+        return !is_forked() && (!locks_.empty() || takes_.use_count() > 1);
     }
+    // A take keeps the result until it has ended. Throws after release_locks().
+    std::shared_ptr<void> begin_take() const;
+    bool wants_locks() const
+    {
+        return wants_locks_;
+    }
+    // Also ends the takes: a key that is on its way would stay for its time to live.
     void release_locks();
 
     py::object future() const
@@ -186,6 +194,8 @@ class Connection
     bool is_blocking_client_ = false;
     bool goes_first_ = false;
     std::set<Lock *> locks_;
+    std::shared_ptr<void> takes_ = std::make_shared<char>(); // each has a copy
+    std::atomic<bool> wants_locks_{true};
     unsigned born_; // after so many forks
 };
 
