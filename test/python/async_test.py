@@ -282,7 +282,7 @@ class Async(unittest.IsolatedAsyncioTestCase):
             with self.assertRaises(debros.TimedOutError):
                 package_test.node.kv.lock("still", wait=0).__enter__()
 
-    async def test_a_close_at_any_moment_of_a_take_leaves_no_lock(self):
+    async def test_a_close_at_any_moment_leaves_no_lock(self):
         async def take(db):
             with contextlib.suppress(
                 debros.CanceledError, debros.StateError, debros.LockLostError
@@ -295,7 +295,9 @@ class Async(unittest.IsolatedAsyncioTestCase):
                 await db.kv.get("connected")
                 taking = asyncio.create_task(take(db))
                 await asyncio.sleep(0)
-                time.sleep(pause % 6 / 2000)
+                end = time.monotonic() + pause / 6000
+                while time.monotonic() < end:
+                    await asyncio.sleep(0)
             await taking
             with package_test.node.kv.lock("brief", wait=20):
                 pass

@@ -57,7 +57,14 @@ Lock::Lock(std::shared_ptr<Connection> connection, const std::string &ns,
            std::chrono::milliseconds patience, py::object go_on)
     : connection_(std::move(connection)), node_(connection_->node())
 {
-    auto take = connection_->begin_take();
+    auto call = connection_->begin_lock_call();
+    auto check_open = [this] {
+        if (!connection_->wants_locks()) {
+            release();
+            throw debros::Error(DEBROS_ECANCELED, "the connection was closed");
+        }
+    };
+    check_open();
     Asker asker(std::move(go_on));
     auto is_wanted = [&] { return asker() && connection_->wants_locks(); };
     lock_ = asker.run([&] {
@@ -66,10 +73,7 @@ Lock::Lock(std::shared_ptr<Connection> connection, const std::string &ns,
     });
     number_ = lock_->number();
     connection_->add_lock(this);
-    if (!connection_->wants_locks()) { // it was closed meanwhile
-        release();
-        connection_->begin_take(); // throws
-    }
+    check_open();
 }
 
 Lock::~Lock()
@@ -106,6 +110,7 @@ bool Lock::release()
         (void)lock.release();
         return was_held_;
     }
+    auto call = connection_->begin_lock_call();
     Unlocked unlocked;
     was_held_ = lock->release();
     lock.reset();

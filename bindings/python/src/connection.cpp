@@ -301,25 +301,19 @@ bool Connection::cancel(py::handle reply)
     return is_started;
 }
 
-std::shared_ptr<void> Connection::begin_take() const
-{
-    if (!wants_locks_) {
-        throw debros::Error(DEBROS_ECANCELED, "the connection was closed");
-    }
-    return takes_;
-}
-
 void Connection::release_locks()
 {
-    constexpr int grace_ms = 1000; // a take that waits for a silent member is left
-    if (wants_locks_.exchange(false) && !is_forked() && takes_.use_count() > 1) {
-        Released released;
-        for (int ms = 0; ms < grace_ms && takes_.use_count() > 1; ms++) {
-            std::this_thread::sleep_for(std::chrono::milliseconds{1});
-        }
-    }
+    using Clock = std::chrono::steady_clock;
+    const bool is_first = wants_locks_.exchange(false);
     while (!locks_.empty()) {
         (*locks_.begin())->take_away();
+    }
+    if (is_first && has_locks()) {
+        const auto end = Clock::now() + std::chrono::seconds{1}; // a member can be silent
+        Released released;
+        while (lock_calls_.use_count() > 1 && Clock::now() < end) {
+            std::this_thread::sleep_for(std::chrono::milliseconds{1});
+        }
     }
 }
 

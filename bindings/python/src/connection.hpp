@@ -98,15 +98,19 @@ class Connection
     }
     bool has_locks() const
     {
-        return !is_forked() && (!locks_.empty() || takes_.use_count() > 1);
+        return !is_forked() && (!locks_.empty() || lock_calls_.use_count() > 1);
     }
-    // A take keeps the result until it has ended. Throws after release_locks().
-    std::shared_ptr<void> begin_take() const;
+    // A take or a release keeps the result until it has ended.
+    std::shared_ptr<void> begin_lock_call() const
+    {
+        return lock_calls_;
+    }
+    // False after release_locks().
     bool wants_locks() const
     {
         return wants_locks_;
     }
-    // Also ends the takes: a key that is on its way would stay for its time to live.
+    // Also waits for those calls, or their keys would stay for their time to live.
     void release_locks();
 
     py::object future() const
@@ -194,7 +198,7 @@ class Connection
     bool is_blocking_client_ = false;
     bool goes_first_ = false;
     std::set<Lock *> locks_;
-    std::shared_ptr<void> takes_ = std::make_shared<char>(); // each has a copy
+    std::shared_ptr<void> lock_calls_ = std::make_shared<char>(); // each has a copy
     std::atomic<bool> wants_locks_{true};
     unsigned born_; // after so many forks
 };
