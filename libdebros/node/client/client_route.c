@@ -59,12 +59,13 @@ const char dbr_client_refusal[] =
  * members from time to time, because its key may be listed again. */
 static void end_all(struct dbr_core *core, dbr_time now)
 {
+    const int reason = DEBROS_REASON_UNKNOWN_KEY;
     core->client->is_refused = true;
     dbr_log(core->config.logger, DEBROS_LOG_ERROR, "core", "%s", dbr_client_refusal);
     dbr_pubsub_give_up(core->pubsub->machine, DEBROS_EACCES, dbr_client_refusal, now);
-    dbr_watches_end(core, DEBROS_EACCES, dbr_client_refusal);
-    dbr_stream_readers_refuse(core, dbr_client_refusal);
-    dbr_stream_takes_refuse(core, dbr_client_refusal, now);
+    dbr_watches_end(core, DEBROS_EACCES, reason, dbr_client_refusal);
+    dbr_stream_readers_refuse(core, DEBROS_EACCES, reason, dbr_client_refusal);
+    dbr_stream_takes_refuse(core, DEBROS_EACCES, reason, dbr_client_refusal, now);
     dbr_result_cursors_end(core, NULL, DEBROS_EACCES, dbr_client_refusal);
     dbr_sql_refuse(dbr_group_sql(core->group), DEBROS_EACCES, dbr_client_refusal, now);
     dbr_client_requests_refuse(core, DEBROS_EACCES, dbr_client_refusal, now);

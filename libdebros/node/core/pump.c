@@ -23,6 +23,7 @@
 #include "membership/advertised.h"
 #include "membership/clients.h"
 #include "membership/event_log.h"
+#include "membership/group_view.h"
 #include "membership/learner.h"
 #include "membership/old_image.h"
 #include "membership/other_clusters.h"
@@ -33,6 +34,9 @@
 #include "requests/rpc.h"
 #include "requests/status.h"
 #include "requests/survey.h"
+#include "sessions/streams/reader.h"
+#include "sessions/streams/take.h"
+#include "sessions/watch.h"
 #include "sql/owners.h"
 #include "swarm/mdns/mdns.h"
 #include "swarm/swarm.h"
@@ -234,11 +238,23 @@ static bool round_once(struct dbr_core *core, dbr_time now)
     return pump_swarm(core, now) || wakeups->schedule.n_ready > 0;
 }
 
+/* Nothing comes to a removed member any more, and whoever waits there could not tell. */
+static void end_feeds(struct dbr_core *core, dbr_time now)
+{
+    dbr_pubsub_link_refuse(core, DEBROS_EUNREACHABLE, DBR_MEMBER_IS_REMOVED, now);
+    dbr_watches_end(core, DEBROS_EUNREACHABLE, 0, DBR_MEMBER_IS_REMOVED);
+    dbr_stream_readers_refuse(core, DEBROS_EUNREACHABLE, 0, DBR_MEMBER_IS_REMOVED);
+    dbr_stream_takes_refuse(core, DEBROS_EUNREACHABLE, 0, DBR_MEMBER_IS_REMOVED, now);
+}
+
 void dbr_core_pump(struct dbr_core *core, dbr_time now)
 {
     core->now = now;
     dbr_wall_clocks_correct(core, now);
     dbr_dht_part_tell_wall(core, now);
+    if (core->group != NULL && dbr_group_is_cut_off(core)) {
+        end_feeds(core, now);
+    }
     for (int i = 0; i < PUMP_ROUNDS_MAX && round_once(core, now); i++) {
     }
 }

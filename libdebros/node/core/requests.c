@@ -19,9 +19,8 @@
  * Clients are sent away when they say hello. */
 static bool is_cut_off(const struct dbr_core *core, const struct dbr_operation *op)
 {
-    if (core->config.mode != DBR_CORE_MEMBER || op->stream != 0 ||
-        !(op->row->reads || op->row->writes) || !dbr_group_is_unlisted(core) ||
-        dbr_group_leads(core->group)) {
+    if (op->stream != 0 || !(op->row->reads || op->row->writes) ||
+        !dbr_group_is_cut_off(core)) {
         return false;
     }
     return op->row->writes || op->request->level != DEBROS_NONE ||

@@ -6,6 +6,7 @@
 #include "frame/groups.h"
 #include "group/quorum.h"
 #include "membership/clients.h"
+#include "membership/event_log.h"
 #include "membership/membership.h"
 
 /* Only the leader of group 0 needs it, and only until the newest level is in use. */
@@ -61,7 +62,8 @@ void dbr_group_limits_look(struct dbr_core *core, dbr_time now)
     commons->is_removed = core->membership->is_known && !is_listed(core, &core->self) &&
                           (was_removed || has_place_as_removed(core, now));
     if (commons->is_removed != was_removed) {
-        dbr_clients_listing_changed(core, now);
+        dbr_event_log_unlisted(core);
+        dbr_clients_changed(core, now);
     }
     for (struct dbr_group *group = dbr_groups_next(core, core->group);
          group != NULL && (was_removed || commons->is_removed);

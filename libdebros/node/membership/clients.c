@@ -16,7 +16,6 @@
 #include "frame/services.h"
 #include "group/group.h"
 #include "group/status.h"
-#include "membership/event_log.h"
 #include "membership/group_view.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
@@ -194,15 +193,6 @@ void dbr_clients_identified(struct dbr_core *core, const struct dbr_peer_id *pee
     struct dbr_peer_info info;
     if (dbr_swarm_peer_info(core->swarm, peer, &info) && info.cls == DBR_PEER_MEMBER) {
         dbr_clients_changed(core, now);
-    }
-}
-
-void dbr_clients_listing_changed(struct dbr_core *core, dbr_time now)
-{
-    dbr_event_log_unlisted(core);
-    dbr_clients_changed(core, now);
-    if (dbr_group_is_unlisted(core)) {
-        core->membership->listener->unlisted(core, now);
     }
 }
 

@@ -47,8 +47,6 @@ void dbr_clients_removed(struct dbr_core *core, const struct dbr_peer_id *peer,
                          dbr_time now);
 /* The leader or the members have changed: clients are told soon. */
 void dbr_clients_changed(struct dbr_core *core, dbr_time now);
-/* The same if dbr_group_is_unlisted() may have changed; also the log and pub/sub. */
-void dbr_clients_listing_changed(struct dbr_core *core, dbr_time now);
 /* If the peer is a member, its services may have changed. */
 void dbr_clients_identified(struct dbr_core *core, const struct dbr_peer_id *peer,
                             dbr_time now);

@@ -29,6 +29,12 @@ bool dbr_group_is_unlisted(const struct dbr_core *core)
            (since != 0 && dbr_time_add(since, UNLISTED_MS) <= core->now);
 }
 
+bool dbr_group_is_cut_off(const struct dbr_core *core)
+{
+    return core->config.mode == DBR_CORE_MEMBER && dbr_group_is_unlisted(core) &&
+           !dbr_group_leads(core->group);
+}
+
 bool dbr_group_find_leader(const struct dbr_core *core, struct dbr_peer_id *peer)
 {
     struct dbr_consensus_status status;

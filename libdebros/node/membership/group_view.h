@@ -23,5 +23,7 @@ bool dbr_group_is_replaying(const struct dbr_core *core);
 
 /* Whether this node was removed. (A new member is known to all others within seconds.) */
 bool dbr_group_is_unlisted(const struct dbr_core *core);
+/* It is such a member, and leads no longer. The others do not serve it. */
+bool dbr_group_is_cut_off(const struct dbr_core *core);
 
 #endif

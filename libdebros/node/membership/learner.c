@@ -18,6 +18,7 @@
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/clients.h"
+#include "membership/event_log.h"
 #include "membership/group_view.h"
 #include "membership/membership.h"
 #include "sql/sql.h"
@@ -207,7 +208,8 @@ static void note_unlisted(struct dbr_core *core, dbr_time now)
             dbr_sql_refuse(dbr_group_sql(core->group), DEBROS_EUNREACHABLE,
                            DBR_MEMBER_IS_REMOVED, now);
         }
-        dbr_clients_listing_changed(core, now);
+        dbr_event_log_unlisted(core);
+        dbr_clients_changed(core, now);
     }
 }
 

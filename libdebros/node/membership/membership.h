@@ -22,7 +22,6 @@ struct dbr_membership_listener {
                            dbr_time now);
     void (*classes_changed)(struct dbr_core *core); /* of the connected peers */
     void (*namespace_dropped)(struct dbr_core *core, const char *name);
-    void (*unlisted)(struct dbr_core *core, dbr_time now); /* see group_view.h */
 };
 
 struct dbr_membership {

@@ -96,20 +96,11 @@ static void namespace_dropped(struct dbr_core *core, const char *name)
     dbr_pubsub_forget(core->pubsub->machine, dbr_bytes_str(name));
 }
 
-/* No other member sends it a message any more, and a subscriber could not tell. */
-static void unlisted(struct dbr_core *core, dbr_time now)
-{
-    dbr_wake(core, DBR_PART_PUBSUB);
-    dbr_pubsub_end_local(core->pubsub->machine, DBR_GOSSIP_FIRST_FEED,
-                         DEBROS_EUNREACHABLE, DBR_MEMBER_IS_REMOVED, now);
-}
-
 const struct dbr_membership_listener dbr_pubsub_link_listener = {
     .members_changed = dbr_pubsub_link_changed,
     .rights_changed = rights_changed,
     .classes_changed = classes_changed,
     .namespace_dropped = namespace_dropped,
-    .unlisted = unlisted,
 };
 
 int dbr_pubsub_link_create(struct dbr_core *core, dbr_time now)
@@ -436,7 +427,7 @@ void dbr_pubsub_request_run(struct dbr_core *core, struct dbr_operation *op, dbr
     if (is_client && core->contacts->n == 0) {
         err = DEBROS_ESTATE;
         why = "this client has no address of a member: add one to its configuration";
-    } else if (!is_client && dbr_group_is_unlisted(core)) {
+    } else if (dbr_group_is_cut_off(core)) {
         err = DEBROS_EUNREACHABLE;
         why = DBR_MEMBER_IS_REMOVED;
     } else {
@@ -452,6 +443,13 @@ void dbr_pubsub_request_run(struct dbr_core *core, struct dbr_operation *op, dbr
     } else if (is_client && !dbr_pubsub_has_server(core->pubsub->machine)) {
         core->pubsub->look_at = now;
     }
+}
+
+void dbr_pubsub_link_refuse(struct dbr_core *core, int status, const char *why,
+                            dbr_time now)
+{
+    dbr_wake(core, DBR_PART_PUBSUB);
+    dbr_pubsub_end_local(core->pubsub->machine, DBR_GOSSIP_FIRST_FEED, status, why, now);
 }
 
 static int copy_topics(struct dbr_request *request, const struct dbr_pubsub_event *event)

@@ -39,6 +39,9 @@ int dbr_pubsub_link_create(struct dbr_core *core, dbr_time now);
 void dbr_pubsub_link_destroy(struct dbr_core *core);
 void dbr_pubsub_link_stream(struct dbr_core *core, const struct dbr_swarm_event *event,
                             dbr_time now);
+/* Ends the subscriptions and requests of the application. `why` is static. */
+void dbr_pubsub_link_refuse(struct dbr_core *core, int status, const char *why,
+                            dbr_time now);
 bool dbr_pubsub_link_pump(struct dbr_core *core, dbr_time now);
 /* The members have changed. */
 void dbr_pubsub_link_changed(struct dbr_core *core, dbr_time now);

@@ -531,13 +531,13 @@ static void end(struct dbr_core *core, struct dbr_watch *watch, int err, int rea
     }
 }
 
-void dbr_watches_end(struct dbr_core *core, int status, const char *detail)
+void dbr_watches_end(struct dbr_core *core, int status, int reason, const char *detail)
 {
     struct dbr_watch *watch;
     struct dbr_watch *tmp;
     HASH_ITER(hh, core->watches, watch, tmp)
     {
-        end(core, watch, status, DEBROS_REASON_UNKNOWN_KEY, detail);
+        end(core, watch, status, reason, detail);
     }
 }
 

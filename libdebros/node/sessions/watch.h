@@ -34,7 +34,7 @@ void dbr_watch_begin(struct dbr_core *core, struct dbr_operation *op, const char
 void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
                         const struct dbr_sql_reply *reply, dbr_time now);
 /* Ends all watches, because of a permanent error. */
-void dbr_watches_end(struct dbr_core *core, int status, const char *detail);
+void dbr_watches_end(struct dbr_core *core, int status, int reason, const char *detail);
 /* Ends the watches of keys that may no longer read, also those that ask nothing now. */
 void dbr_watches_access_changed(struct dbr_core *core, const struct dbr_access *before,
                                 dbr_time now);

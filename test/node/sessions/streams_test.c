@@ -374,6 +374,27 @@ static void readers_without_a_leader_leave_room_for_others(void **state)
     fixture_down(&f);
 }
 
+static void a_removed_member_ends_its_readers_and_takes(void **state)
+{
+    (void)state;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    for (int node = 1; node < MEMBERS; node++) { /* the leader, and a follower */
+        up(1, 0);
+        dbr_peer_id_text(&f.world.nodes[1].id, id);
+        assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_TRANSFER, id), 0);
+        follow(node);
+        struct sim_op *take = begin_take(node);
+        dbr_peer_id_text(&f.world.nodes[node].id, id);
+        assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_REMOVE, id), 0);
+        pass(15000);
+        assert_int_equal(closed[node], DEBROS_EUNREACHABLE);
+        assert_true(take->done);
+        assert_int_equal(take->request.status, DEBROS_EUNREACHABLE);
+        sim_op_free(take);
+        fixture_down(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -388,6 +409,7 @@ int main(void)
         cmocka_unit_test(a_reader_ends_with_its_role),
         cmocka_unit_test(only_large_messages_wait_for_a_full_pool),
         cmocka_unit_test(readers_without_a_leader_leave_room_for_others),
+        cmocka_unit_test(a_removed_member_ends_its_readers_and_takes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

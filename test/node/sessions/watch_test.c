@@ -159,11 +159,27 @@ static void who_takes_nothing_is_sent_nothing_more(void **state)
     fixture_down(&f);
 }
 
+static void a_removed_member_ends_its_watches(void **state)
+{
+    (void)state;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    up(1);
+    int leader = fixture_leader(&f);
+    int node = (leader + 1) % MEMBERS;
+    assert_int_equal(watch(node), 0);
+    dbr_peer_id_text(&f.world.nodes[node].id, id);
+    assert_int_equal(fixture_status(&f, leader, DBR_REQUEST_REMOVE, id), 0);
+    sim_step_until(&f.world, f.world.now + 15000);
+    assert_int_equal(got.closed, 1);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_last_state_is_missed),
         cmocka_unit_test(who_takes_nothing_is_sent_nothing_more),
+        cmocka_unit_test(a_removed_member_ends_its_watches),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

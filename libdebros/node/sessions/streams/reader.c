@@ -469,13 +469,14 @@ void dbr_stream_reader_drained(struct dbr_core *core, debros_feed feed, size_t e
     }
 }
 
-void dbr_stream_readers_refuse(struct dbr_core *core, const char *detail)
+void dbr_stream_readers_refuse(struct dbr_core *core, int status, int reason,
+                               const char *detail)
 {
     struct dbr_stream_reader *reader = NULL;
     struct dbr_stream_reader *next = NULL;
     HASH_ITER(hh, core->stream_readers, reader, next)
     {
-        end(core, reader, DEBROS_EACCES, DEBROS_REASON_UNKNOWN_KEY, detail);
+        end(core, reader, status, reason, detail);
     }
 }
 

@@ -23,8 +23,9 @@ void dbr_stream_reader_close(struct dbr_core *core, debros_feed feed);
 void dbr_stream_reader_drained(struct dbr_core *core, debros_feed feed, size_t events,
                                size_t size);
 
-/* The cluster has removed the key of this client. */
-void dbr_stream_readers_refuse(struct dbr_core *core, const char *detail);
+/* The cluster has removed this member, or the key of this client. */
+void dbr_stream_readers_refuse(struct dbr_core *core, int status, int reason,
+                               const char *detail);
 /* Ends the readers of keys that may no longer read, also those that ask nothing now. */
 void dbr_stream_readers_access_changed(struct dbr_core *core,
                                        const struct dbr_access *before);

@@ -203,7 +203,8 @@ void dbr_stream_take_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
 }
 
 /* Each other step ends the take with its own error. */
-void dbr_stream_takes_refuse(struct dbr_core *core, const char *detail, dbr_time now)
+void dbr_stream_takes_refuse(struct dbr_core *core, int status, int reason,
+                             const char *detail, dbr_time now)
 {
     struct dbr_operation *op = NULL;
     struct dbr_operation *next = NULL;
@@ -211,8 +212,8 @@ void dbr_stream_takes_refuse(struct dbr_core *core, const char *detail, dbr_time
     {
         const struct take *take = op->finish == finish ? op->work : NULL;
         if (take != NULL && take->step == STEP_WAIT) {
-            op->request->reason = DEBROS_REASON_UNKNOWN_KEY;
-            dbr_operation_done(core, op, DEBROS_EACCES, detail, now);
+            op->request->reason = reason;
+            dbr_operation_done(core, op, status, detail, now);
         }
     }
 }
