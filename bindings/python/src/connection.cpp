@@ -304,12 +304,14 @@ bool Connection::cancel(py::handle reply)
 void Connection::release_locks()
 {
     using Clock = std::chrono::steady_clock;
-    const bool is_first = wants_locks_.exchange(false);
+    if (wants_locks_.exchange(false)) { // a member can be silent
+        lock_calls_until_ = Clock::now() + std::chrono::seconds{1};
+    }
     while (!locks_.empty()) {
         (*locks_.begin())->take_away();
     }
-    if (is_first && has_locks()) {
-        const auto end = Clock::now() + std::chrono::seconds{1}; // a member can be silent
+    if (has_locks()) {
+        const auto end = lock_calls_until_;
         Released released;
         while (lock_calls_.use_count() > 1 && Clock::now() < end) {
             std::this_thread::sleep_for(std::chrono::milliseconds{1});

@@ -199,6 +199,7 @@ class Connection
     bool goes_first_ = false;
     std::set<Lock *> locks_;
     std::shared_ptr<void> lock_calls_ = std::make_shared<char>(); // each has a copy
+    std::chrono::steady_clock::time_point lock_calls_until_; // the wait for them ends
     std::atomic<bool> wants_locks_{true};
     unsigned born_; // after so many forks
 };
