@@ -172,7 +172,7 @@ class Lock
                 ask(go_on);
                 continue;
             }
-            if (!keys_.blocker().empty() && keys_.blocker() != watched) {
+            if (!keys_.blocker().empty() && (!changes || keys_.blocker() != watched)) {
                 watched = keys_.blocker();
                 changes = kv_.watch(watched, WatchOptions{true, ""}).get();
                 continue; // it may have changed before
@@ -198,7 +198,11 @@ class Lock
             if (keys_.blocker().empty()) {
                 return;
             }
-            has_changed = changes->next(std::min(time, turn)).has_value();
+            auto event = changes->next(std::min(time, turn));
+            has_changed = event.has_value();
+            if (has_changed && event->type == DEBROS_EVENT_CLOSED) {
+                changes.reset();
+            }
         }
     }
 
