@@ -252,7 +252,7 @@ void dbr_core_pump(struct dbr_core *core, dbr_time now)
     core->now = now;
     dbr_wall_clocks_correct(core, now);
     dbr_dht_part_tell_wall(core, now);
-    if (core->group != NULL && dbr_group_is_cut_off(core)) {
+    if (core->group != NULL && dbr_group_is_surely_cut_off(core)) {
         end_feeds(core, now);
     }
     for (int i = 0; i < PUMP_ROUNDS_MAX && round_once(core, now); i++) {

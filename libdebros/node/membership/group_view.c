@@ -35,6 +35,17 @@ bool dbr_group_is_cut_off(const struct dbr_core *core)
            !dbr_group_leads(core->group);
 }
 
+bool dbr_group_is_surely_cut_off(const struct dbr_core *core)
+{
+    if (!dbr_group_is_cut_off(core)) {
+        return false;
+    }
+    bool by_table =
+        core->groups->commons.is_removed || dbr_removed_voters_has(core, &core->self);
+    return (by_table && !dbr_group_is_replaying(core)) ||
+           (core->learner->unlisted_at != 0 && core->learner->was_unlisted);
+}
+
 bool dbr_group_find_leader(const struct dbr_core *core, struct dbr_peer_id *peer)
 {
     struct dbr_consensus_status status;

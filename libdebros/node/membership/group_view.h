@@ -25,5 +25,7 @@ bool dbr_group_is_replaying(const struct dbr_core *core);
 bool dbr_group_is_unlisted(const struct dbr_core *core);
 /* It is such a member, and leads no longer. The others do not serve it. */
 bool dbr_group_is_cut_off(const struct dbr_core *core);
+/* The same, and not only by one refusal or by an old table. */
+bool dbr_group_is_surely_cut_off(const struct dbr_core *core);
 
 #endif

@@ -232,7 +232,9 @@ bool dbr_gossip_link_take(struct dbr_core *core, const struct dbr_pubsub_event *
     struct dbr_gossip_message message;
     if (event->type == DBR_PUBSUB_DONE && event->token == LIST_TOKEN) {
         link->list_at = dbr_time_add(now, LIST_MS);
-        take_topics(link->machine, event, now);
+        if (event->status == 0) {
+            take_topics(link->machine, event, now);
+        }
         dbr_free(event->topics);
         return true;
     }

@@ -427,7 +427,7 @@ void dbr_pubsub_request_run(struct dbr_core *core, struct dbr_operation *op, dbr
     if (is_client && core->contacts->n == 0) {
         err = DEBROS_ESTATE;
         why = "this client has no address of a member: add one to its configuration";
-    } else if (dbr_group_is_cut_off(core)) {
+    } else if (dbr_group_is_surely_cut_off(core)) {
         err = DEBROS_EUNREACHABLE;
         why = DBR_MEMBER_IS_REMOVED;
     } else {

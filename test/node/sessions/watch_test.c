@@ -16,6 +16,7 @@ static struct {
     size_t all;
     int again;
     int closed;
+    int status;
 } got;
 
 static void on_event(void *data, int node, const debros_event *event)
@@ -33,6 +34,7 @@ static void on_event(void *data, int node, const debros_event *event)
         got.again++;
     } else {
         got.closed++;
+        got.status = event->status;
     }
 }
 
@@ -171,6 +173,7 @@ static void a_removed_member_ends_its_watches(void **state)
     assert_int_equal(fixture_status(&f, leader, DBR_REQUEST_REMOVE, id), 0);
     sim_step_until(&f.world, f.world.now + 15000);
     assert_int_equal(got.closed, 1);
+    assert_int_equal(got.status, DEBROS_EUNREACHABLE);
     fixture_down(&f);
 }
 
