@@ -172,24 +172,6 @@ static void a_change_of_roles_reaches_every_member(void **state)
     }
 }
 
-static void followers_need_no_heartbeat_to_learn_of_a_revocation(void **state)
-{
-    (void)state;
-    int leader = fixture_leader(&f);
-    int n_late = 0;
-    for (uint32_t round = 0; round < 16; round++) {
-        tenant_wait(&f, 1000 + (37 * round));
-        assert_int_equal(
-            tenant_grant(&f, leader, "default", round % 2 == 0 ? "writer" : "reader"), 0);
-        uint64_t index = f.world.nodes[leader].core->access->index;
-        tenant_wait(&f, 20);
-        for (int i = 0; i < f.client; i++) {
-            n_late += f.world.nodes[i].core->access->index < index;
-        }
-    }
-    assert_true(n_late < 10); /* of 32; the network holds some packets back */
-}
-
 static void a_member_that_is_behind_refuses_no_new_role(void **state)
 {
     (void)state;
@@ -269,8 +251,6 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_change_of_roles_reaches_every_member, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(
-            followers_need_no_heartbeat_to_learn_of_a_revocation, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_dropped_namespace_has_no_recent_messages,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(old_tables_after_a_crash_end_no_subscription,

@@ -95,11 +95,6 @@ void dbr_sql_settle(struct dbr_sql *sql, struct dbr_apply_outcome *outcomes,
                              p != NULL ? p->transaction.ns : "", reply, now);
         }
         if (p != NULL) {
-            /* Each member checks pub/sub with its own roles: it must not learn of a
-             * revocation only with the next heartbeat. */
-            if (p->transaction.for_user && p->transaction.ns[0] == '_') {
-                dbr_consensus_tell_commit(sql->config.consensus, now);
-            }
             dbr_sql_finish(sql, p, reply, now);
         } else {
             dbr_sql_reply_destroy(reply);
