@@ -202,7 +202,7 @@ void dbr_stream_take_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     begin(core, op, wait_ms != 0 ? STEP_LOOK : STEP_TAKE, now);
 }
 
-/* Each other step ends the take with its own error. */
+/* A later step may have taken messages, and ends with its own error. */
 void dbr_stream_takes_refuse(struct dbr_core *core, int status, int reason,
                              const char *detail, dbr_time now)
 {
@@ -211,7 +211,7 @@ void dbr_stream_takes_refuse(struct dbr_core *core, int status, int reason,
     HASH_ITER(hh, core->operations->table, op, next)
     {
         const struct take *take = op->finish == finish ? op->work : NULL;
-        if (take != NULL && take->step == STEP_WAIT) {
+        if (take != NULL && (take->step == STEP_WAIT || take->step == STEP_LOOK)) {
             op->request->reason = reason;
             dbr_operation_done(core, op, status, detail, now);
         }
