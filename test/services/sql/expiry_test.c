@@ -84,6 +84,25 @@ static void a_lost_leader_takes_no_time_from_it(void **state)
     fixture_down(&f);
 }
 
+static void it_ends_although_the_leaders_keep_changing(void **state)
+{
+    (void)state;
+    for (uint32_t term_ms = 5000; term_ms <= 45000; term_ms *= 3) {
+        fixture_up(&f, 3);
+        assert_int_equal(put_for(f.client, 'a', 2 * (int64_t)term_ms), 0);
+        dbr_time end = f.world.now + 2 * (dbr_time)term_ms;
+        for (int i = 0; is_there(f.client, 'a'); i++) {
+            assert_true(i < 8);
+            wait_ms(term_ms);
+            int leader = fixture_leader(&f);
+            sim_crash_node(&f.world, leader, false);
+            sim_start_node(&f.world, leader);
+        }
+        assert_true(f.world.now >= end);
+        fixture_down(&f);
+    }
+}
+
 /* A key gets the time that its write has taken on top. Other keys do not. */
 static void the_delay_of_a_slow_write_is_for_its_own_key(void **state)
 {
@@ -202,6 +221,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_key_is_there_for_its_time),
         cmocka_unit_test(a_lost_leader_takes_no_time_from_it),
+        cmocka_unit_test(it_ends_although_the_leaders_keep_changing),
         cmocka_unit_test(the_delay_of_a_slow_write_is_for_its_own_key),
         cmocka_unit_test(it_ends_after_a_restart),
         cmocka_unit_test(a_slow_write_keeps_its_time_at_the_next_leader),

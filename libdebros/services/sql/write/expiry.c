@@ -4,7 +4,8 @@
  * of its machine; no clock on the wall has a say. Entries name it, and what expires at
  * `clock + ttl` is removed by an entry, too: so every member sees the same. A new leader
  * goes on where the newest of what expires was counted from, and so never too far: what
- * time went by since then, keys get in addition. */
+ * time went by since then, keys get in addition. So it saves the clock soon, and then
+ * ever less often. Otherwise no key would expire while the leaders change quickly. */
 #include "sql/batch.h"
 #include "sql/internal.h"
 #include "sql/replica.h"
@@ -16,6 +17,7 @@ enum {
     GRACE_MS = 1000, /* a new leader's clock stands: the old one may have needed so
                         long to commit what it had named a time in */
     SAVE_MS = 60000, /* so much time is lost at most with a leader */
+    SOON_MS = 1000,  /* until the first save of a leader that has found keys */
     LOOK_MS = 50,    /* whether the clock can run */
     AGAIN_MS = 1000, /* after a failure */
     TIMEOUT_MS = 10000,
@@ -74,6 +76,7 @@ uint64_t dbr_sql_clock(struct dbr_sql *sql, dbr_time now)
     }
     clock->term = status.term;
     clock->since = dbr_time_add(now, sql->writes->expiry.due_ms == 0 ? 0 : GRACE_MS);
+    clock->first_save_ms = sql->writes->expiry.due_ms == 0 ? SAVE_MS : SOON_MS;
     clock->delays = (struct dbr_delays){0};
     return count(clock, now);
 }
@@ -96,7 +99,9 @@ static dbr_time ends_at(const struct dbr_sql *sql)
     const struct dbr_expiry *expiry = &sql->writes->expiry;
     uint64_t due = dbr_delays_end_of(&clock->delays, expiry->due_ms);
     due = due > clock->base_ms ? due - clock->base_ms : 0;
-    uint64_t save = expiry->clock_ms + SAVE_MS;
+    uint64_t saved = expiry->clock_ms;
+    uint64_t led = saved > clock->base_ms ? saved - clock->base_ms : 0;
+    uint64_t save = saved + dbr_time_min(clock->first_save_ms + led, SAVE_MS);
     save = save > clock->base_ms ? save - clock->base_ms : 0;
     return dbr_time_add(clock->since, due < save ? due : save);
 }

@@ -32,9 +32,10 @@ struct dbr_sql_execution {
 
 /* The leader's; see expiry.c. */
 struct dbr_sql_clock {
-    uint64_t term; /* of which the next two are; 0: none yet */
+    uint64_t term; /* of which the next three are; 0: none yet */
     uint64_t base_ms;
     dbr_time since;
+    uint64_t first_save_ms;
     uint64_t ready_term;  /* of which the next one is */
     uint64_t ready_index; /* the last command of other leaders */
     struct dbr_delays delays;
