@@ -62,6 +62,7 @@ void dbr_health_check_catch_up(struct dbr_checks *v)
     bool is_older = follows && fresh_at != 0 && heard_at > fresh_at;
     uint64_t ms = is_older ? heard_at - fresh_at : 0;
     uint64_t limit = v->election_ms * v->limits->catch_up_elections;
+    bool is_stale = follows && (fresh_at == 0 || ms > limit);
     dbr_checks_add(v, "catch_up", "ms", ms, limit);
     if (snapshot.in_missing > 0) {
         dbr_checks_judge(
@@ -74,11 +75,11 @@ void dbr_health_check_catch_up(struct dbr_checks *v)
                          "this member is far behind, and has fetched %" PRIu64
                          " of %" PRIu64 " bytes of a snapshot: " WAIT_FOR_IT,
                          snapshot.in_done, snapshot.in_total);
-    } else if (follows && raft->leader_commit <= applied && fresh_at == 0) {
+    } else if (is_stale && raft->leader_commit <= applied) {
         dbr_checks_judge(
             v, DEBROS_DEGRADED,
             "this member has not compared its data with a leader's yet: " WAIT_FOR_IT);
-    } else if (follows && (fresh_at == 0 || ms > limit)) {
+    } else if (is_stale) {
         dbr_checks_judge(v, DEBROS_DEGRADED,
                          "this member is far behind: its databases have entry %" PRIu64
                          ", and the leader has committed entry %" PRIu64 ": " WAIT_FOR_IT,
