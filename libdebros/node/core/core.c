@@ -29,6 +29,7 @@
 #include "requests/status.h"
 #include "sessions/result_cursor.h"
 #include "sessions/streams/reader.h"
+#include "sessions/tx/transaction.h"
 #include "sessions/watch.h"
 #include "sql/router.h"
 #include "sql/sql.h"
@@ -287,6 +288,7 @@ void dbr_core_stop(struct dbr_core *core, dbr_time now)
     core->is_stopping = true;
     core->stop.has_messages = core->pubsub->machine != NULL; /* until the pump knows */
     core->stop.by = dbr_time_add(now, DBR_STOP_MS);
+    dbr_transactions_stop(core, now);
     bool hands_over = dbr_group_part_stop(core, now);
     core->stop.at = hands_over ? core->stop.by : now;
     dbr_wake_all(core);

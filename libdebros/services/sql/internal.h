@@ -117,6 +117,12 @@ static inline enum dbr_tx_step dbr_sql_tx_step(const struct dbr_pending *p)
     return dbr_tx_step_of(p->transaction.statements);
 }
 
+/* It frees a lease, so it also goes on when its caller has left. */
+static inline bool dbr_sql_is_rollback(const struct dbr_pending *p)
+{
+    return p->transaction.lease == DBR_LEASE_DONE && dbr_sql_tx_step(p) == DBR_TX_END;
+}
+
 /* queue.c */
 /* Takes a request in. `p` is in the table afterwards; NULL when there is no room. */
 struct dbr_pending *dbr_sql_admit(struct dbr_sql *sql,

@@ -275,6 +275,9 @@ static void abort_all(struct dbr_sql *sql, int status, dbr_time now)
     }
     HASH_ITER(hh, sql->table, p, tmp)
     {
+        if (p->is_query && dbr_sql_is_rollback(p) && p->origin.is_local) {
+            continue; /* nobody waits for it */
+        }
         if (p->origin.is_local) {
             dbr_sql_fail_for(sql, p, now, status, outcome(p), "the node stopped%s",
                              outcome(p) != 0 ? "; the write may have happened" : "");

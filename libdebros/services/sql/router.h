@@ -66,7 +66,8 @@ int dbr_router_probe(struct dbr_router *router, uint64_t token,
                      dbr_time deadline, dbr_time now);
 /* DONE with ECANCELED follows, unless the answer is there already. */
 void dbr_router_cancel(struct dbr_router *router, uint64_t token, dbr_time now);
-/* DONE with `status` for every local request; reads of others end without an answer. */
+/* DONE with `status` for every local request but the END of a transaction. Reads of
+ * others end without an answer. */
 void dbr_router_abort(struct dbr_router *router, int status, dbr_time now);
 /* The node stops in order, which its peers must not take for a death. */
 void dbr_router_announce_stop(struct dbr_router *router, dbr_time now);

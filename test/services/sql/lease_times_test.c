@@ -188,6 +188,34 @@ static void a_proxy_ends_with_its_transaction(void **state)
     assert_false(has_proxy());
 }
 
+/* By debros_node_stop() or debros_node_destroy(), and perhaps just after a rollback. */
+static void a_client_that_stops_at_a_follower_frees_it(void **state)
+{
+    (void)state;
+    cut_client_from_leader();
+    for (unsigned way = 0; way < 4; way++) {
+        struct sim_node *client = &f.world.nodes[f.client];
+        hold(f.client, 1, 0);
+        assert_true(has_proxy());
+        struct sim_op *op = tenant_op(&f, f.client, DBR_REQUEST_TX_ROLLBACK, "shop");
+        op->request.tx = way & 1;
+        op->request.deadline = f.world.now + TX_TIMEOUT_MS;
+        dbr_list_push_back(&client->ops, &op->link);
+        dbr_core_request(client->core, &op->request, f.world.now);
+        if (way & 2) {
+            dbr_core_abort(client->core, DEBROS_ECANCELED);
+        }
+        dbr_core_stop(client->core, f.world.now);
+        sim_drain(&f.world, f.client);
+        assert_int_equal(tx_finish(&f, op), 0);
+        sim_crash_node(&f.world, f.client, false);
+        takes_about(0, tx_start(&f, leader, 0, INSERT));
+        assert_int_equal(tx_query(&f, leader, GET), 0);
+        sim_start_node(&f.world, f.client);
+        tenant_wait(&f, 5000);
+    }
+}
+
 static void an_upload_that_is_cut_off_loses_it_soon(void **state)
 {
     (void)state;
@@ -389,6 +417,7 @@ int main(void)
         TEST(an_upload_keeps_it_from_a_late_writer),
         TEST(a_forwarded_upload_keeps_it_on_both_lines),
         TEST(a_proxy_ends_with_its_transaction),
+        TEST(a_client_that_stops_at_a_follower_frees_it),
         TEST(an_upload_that_is_cut_off_loses_it_soon),
         TEST(a_pause_outlasts_the_leader),
         TEST(keys_pass_a_holder_and_its_queue),

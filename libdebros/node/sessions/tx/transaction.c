@@ -270,6 +270,13 @@ static void end(struct dbr_core *core, struct dbr_transaction *tx, dbr_time now)
     destroy(core, tx);
 }
 
+void dbr_transactions_stop(struct dbr_core *core, dbr_time now)
+{
+    while (core->transactions != NULL) {
+        end(core, core->transactions, now);
+    }
+}
+
 void dbr_transaction_commit(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     struct dbr_request *request = op->request;

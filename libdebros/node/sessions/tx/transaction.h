@@ -29,6 +29,8 @@ void dbr_transaction_refuse_call(struct dbr_core *core, const struct dbr_operati
 /* The transactions of keys that have lost the right for what they have done fail. */
 void dbr_transactions_access_changed(struct dbr_core *core,
                                      const struct dbr_access *before);
+/* The node stops. All are rolled back, or other writers would wait for their leases. */
+void dbr_transactions_stop(struct dbr_core *core, dbr_time now);
 void dbr_transactions_finish(struct dbr_core *core);
 /* The heartbeats of those that hold a lease. */
 dbr_time dbr_transactions_deadline(const struct dbr_core *core);

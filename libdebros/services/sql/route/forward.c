@@ -218,6 +218,9 @@ static void stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr_
             continue;
         }
         p->origin.stream = 0; /* nobody to tell */
+        if (p->is_query && dbr_sql_is_rollback(p)) {
+            continue;
+        }
         /* It may be the last copy that keeps a running write from being stopped. */
         bool waits = p->state == DBR_PENDING_WAITING || p->state == DBR_PENDING_QUEUED ||
                      p->state == DBR_PENDING_HELD;
