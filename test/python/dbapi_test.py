@@ -1,7 +1,6 @@
 """debros.dbapi, as PEP 249 describes it and as pandas uses it."""
 import collections
 import sqlite3
-import sys
 import unittest
 import warnings
 from datetime import date
@@ -77,20 +76,6 @@ class Dbapi(unittest.TestCase):
                     db.commit()
                     db.commit()
                 self.assertEqual(len(said), n)
-
-    def test_a_commit_after_an_interrupted_one_warns(self) -> None:
-        def interrupt(frame, event, _):
-            if event == "call" and frame.f_code.co_name == "drive":
-                raise KeyboardInterrupt
-
-        with dbapi.connect(package_test.folder, autocommit=False) as db:
-            db.execute("CREATE TABLE interrupted(a)")
-            db.commit()
-            db.execute("INSERT INTO interrupted VALUES (1)")
-            sys.setprofile(interrupt)  # its exception ends it
-            self.assertRaises(KeyboardInterrupt, db.commit)
-            self.assertWarnsRegex(UserWarning, "does not store", db.commit)
-            self.assertEqual(db.execute("SELECT * FROM interrupted").fetchall(), [])
 
     def test_a_level_that_begins_no_transaction_warns(self):
         with self.assertWarnsRegex(UserWarning, "autocommit=False"):

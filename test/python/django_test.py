@@ -23,6 +23,7 @@ from django.db import connection, models, transaction
 from django.db.backends.sqlite3 import _functions
 from django.db.models import F, Func, Value, functions
 from django.db.models.expressions import RawSQL
+from interrupts_test import places
 from kept_test import reused
 from lease_test import has_lease
 
@@ -186,6 +187,20 @@ class Backend(unittest.TestCase):
         Sale.objects.create(product_id=999999)
         self.assertRaises(IntegrityError, transaction.commit)
         self.assertWarnsRegex(UserWarning, "has failed", transaction.commit)
+
+    def test_an_interrupted_commit_leaves_no_transaction_and_no_wrong_hook(self) -> None:
+        commit = connection.commit
+        self.addCleanup(vars(connection).pop, "commit", None)
+        for stock, interrupt in enumerate(places(), 10):
+            hooks = []
+            connection.commit = functools.partial(interrupt, commit)
+            with transaction.atomic():
+                Product.objects.update(stock=stock)
+                transaction.on_commit(functools.partial(hooks.append, stock))
+            connection.commit = commit
+            with transaction.atomic():
+                Product.objects.update(name="cup")
+            self.assertEqual(hooks, [stock] if self.stock() == stock else [])
 
     def test_a_committed_block_never_runs_again(self):
         def work():

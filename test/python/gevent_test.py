@@ -9,7 +9,9 @@ from gevent import monkey
 
 monkey.patch_all()
 
+import contextlib
 import unittest
+import unittest.mock
 
 import debros
 import gevent
@@ -42,6 +44,30 @@ class Greenlets(waiting_test.Blocking):
             self.db.kv.lock("a").__enter__()
         with self.db.kv.lock("a", wait=30) as lock:
             self.assertFalse(lock.lost)
+
+    def test_a_transaction_goes_on_after_a_timeout(self) -> None:
+        with dbapi.connect(package_test.folder, autocommit=False) as db:
+            for n in range(20):
+                with self.assertRaises(gevent.Timeout), gevent.Timeout(0.002):
+                    db.execute(ENDLESS)
+                self.assertEqual(db.execute("SELECT ?", (n,)).fetchall(), [(n,)])
+
+    @unittest.mock.patch("debros._reply.SPARED", 60)
+    def test_a_timeout_lets_a_short_commit_end(self) -> None:
+        self.db.execute("CREATE TABLE spared(n)")
+        with dbapi.connect(package_test.folder) as db:
+            for n in range(1, 21):
+                if n % 2 == 0:
+                    db.execute("BEGIN").execute("INSERT INTO spared VALUES (1)")
+                with contextlib.suppress(gevent.Timeout), gevent.Timeout(0):
+                    db.execute("COMMIT" if n % 2 == 0 else "INSERT INTO spared VALUES (1)")
+                self.assertEqual(self.db.fetch_value("SELECT count(*) FROM spared"), n)
+
+    def test_a_timeout_ends_a_long_write(self) -> None:
+        with dbapi.connect(package_test.folder) as db:
+            with self.assertRaises(gevent.Timeout), gevent.Timeout(0):
+                db.execute(f"CREATE TABLE endless AS {ENDLESS}")
+            db.execute("CREATE TABLE endless(n)")
 
     def test_two_greenlets_share_one_reader(self) -> None:
         self.db.streams.create("orders")

@@ -9,6 +9,7 @@ import os
 import re
 import types
 import unittest
+import unittest.mock
 from collections.abc import Iterator
 
 import debros
@@ -624,6 +625,22 @@ class Asyncio(Bank, unittest.IsolatedAsyncioTestCase):
                 await connection.execute(sa.delete(Account))
         self.assertEqual(self.engine.pool.checkedout(), 0)
         self.assert_stored([0])
+
+    @unittest.mock.patch("debros._reply.SPARED", 60)
+    async def test_a_cancel_lets_a_short_commit_end(self):
+        async def add():
+            async with self.engine.begin() as connection:
+                await connection.execute(sa.update(Account).values(money=Account.money + 1))
+                await cancel_in_commit()
+
+        async def cancel_in_commit():
+            loop, task = asyncio.get_running_loop(), asyncio.current_task()
+            loop.call_soon(loop.call_soon, task.cancel)
+
+        for n in range(1, 6):
+            with self.assertRaises(asyncio.CancelledError):
+                await asyncio.create_task(add())
+            self.assert_stored([n])
 
     async def test_streams(self):
         async with self.engine.connect() as connection:

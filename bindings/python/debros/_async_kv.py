@@ -208,7 +208,13 @@ class AsyncLock:
 
     async def __aenter__(self) -> Self:
         await self._let_go(self._holders.prepare())
-        self._holders.enter(await self._take())
+        held = await self._take()
+        try:
+            self._holders.enter(held)
+        except BaseException:  # of a signal handler
+            self._holders.forget(held)
+            await self._let_go(held)
+            raise
         return self
 
     async def __aexit__(

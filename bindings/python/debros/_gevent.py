@@ -16,11 +16,13 @@ from typing import Any
 import gevent
 from gevent.event import AsyncResult
 
-from . import _native
+from . import _native, _reply
 from ._loop import WithFutures
 
 _LONGEST_WAIT = 60.0
 """Each wait has a timer: without one, a hub that waits only for a thread raises LoopExit."""
+_LONGEST_CANCEL = 1.0
+"""Only a start or a stop of a node needs more than a moment to end."""
 
 
 def _call(function: Callable[..., Any], *args: Any) -> Any:
@@ -40,12 +42,24 @@ class _Future(AsyncResult):
     def __init__(self) -> None:
         super().__init__()
         self._loop = gevent.get_hub().loop
+        self.spared_until = 0.0
+
+    def spare(self) -> None:
+        self.spared_until = time.monotonic() + _reply.SPARED
+
+    def end_canceled(self, outcome: object) -> None:
+        self.set_result(None)
 
     def get_loop(self) -> _Future:
         return self
 
     def call_soon_threadsafe(self, function: Callable[..., object], *args: Any) -> None:
         self._loop.run_callback_threadsafe(gevent.spawn, function, *args)
+
+
+def _wait_until(future: _Future, end: float) -> None:
+    while not future.done() and (left := end - time.monotonic()) > 0:
+        future.wait(min(left, _LONGEST_WAIT))
 
 
 class _Feed:
@@ -81,8 +95,12 @@ class OnHub(WithFutures):
             if hub not in self._watchers and not future.done():
                 self._watchers[hub] = hub.loop.io(self.event_fd(), 1)
                 self._watchers[hub].start(self.dispatch)
-            while not future.done() and (left := end - time.monotonic()) > 0:
-                future.wait(min(left, _LONGEST_WAIT))
+            _wait_until(future, end)
+        except BaseException:
+            _wait_until(future, future.spared_until)
+            if not future.done() and self.cancel(future):  # a transaction takes one at a time
+                _wait_until(future, time.monotonic() + _LONGEST_CANCEL)
+            raise
         finally:
             if not future.done():
                 self.cancel(future)

@@ -53,6 +53,11 @@ class Holders:
         self._own[_caller()] = self._latest = lock
         self._pass_on(lock)
 
+    def forget(self, lock: _native.Lock) -> None:
+        """Its block has not begun."""
+        if guard := self._open.pop(lock, None):
+            guard.end()
+
     def _pass_on(self, lock: _native.Lock | None) -> None:
         blocks = weakref.WeakKeyDictionary(_blocks.get({}))
         if lock is None:

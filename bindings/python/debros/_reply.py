@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Callable, Coroutine
 from types import TracebackType
 from typing import Any, TypeVar
@@ -10,15 +11,19 @@ from weakref import ReferenceType
 
 T = TypeVar("T")
 
+SPARED = 0.25
+"""For so many seconds, an interrupt does not cancel a call of PEP 249 that commits."""
+
 
 class FutureReply(asyncio.Future[T]):
     """A future that a task can run like a coroutine."""
 
-    __slots__ = ("_connection", "_is_seen", "_message", "_on_missed", "_steps")
+    __slots__ = ("_connection", "_is_seen", "_message", "_on_missed", "_spared", "_steps")
     _connection: ReferenceType[Any]
     _is_seen: bool  # its task has had the turn to take the outcome
     _message: Any
     _on_missed: Callable[[object], None] | None
+    _spared: float  # until this time
     _steps: Any
 
     def cancel(self, msg: Any | None = None) -> bool:
@@ -26,12 +31,19 @@ class FutureReply(asyncio.Future[T]):
         connection = self._connection()
         is_watched = getattr(self, "_on_missed", None) is not None
         if not self.done():
+            if hasattr(self, "_spared") and (left := self._spared - time.monotonic()) > 0:
+                self.get_loop().call_later(left, self.cancel, msg)
+                return False  # its task is canceled when it wakes up
             if connection is not None and connection.cancel(self) and is_watched:
                 self._message = msg
                 return True
         elif is_watched and not self._is_seen and not self.cancelled():
             self.end_canceled(self.exception() or self.result())
         return super().cancel(msg)
+
+    def spare(self) -> None:
+        """See SPARED."""
+        self._spared = time.monotonic() + SPARED
 
     def when_missed(self, function: Callable[[object], None]) -> None:
         """Gives `function` a result or error that a cancellation has hidden from the caller.

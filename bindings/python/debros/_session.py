@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import contextlib
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -57,7 +56,7 @@ class Session:
 
     def __init__(self, database: Namespace, keeps_child_rows: bool) -> None:
         self.machine = _native.Session(database.name, keeps_child_rows)
-        self.send_rollback: Callable[[int], object] = database._native.tx_rollback
+        self.send_rollback = database._native.roll_back_session
         self._native = database._native
         self._run_step = database._native.run_step
 
@@ -80,25 +79,21 @@ class Session:
                     result: Rows | None = answer[0]
                     return result
             elif _native.take_rollback(run):
-                self._send_rollback()
+                self.send_rollback(self.machine, False)
             else:
                 column, value = _native.own_result(run)
                 return None if column is None else _setting(column, value)
 
     def roll_back(self) -> None:
         """Ends the transaction, if there is one."""
-        if self.machine.roll_back():
-            self._send_rollback()
-
-    def _send_rollback(self) -> None:
-        with contextlib.suppress(Error):  # it has no effect in any case
-            self.send_rollback(self.machine.tx)
+        if self.machine.in_transaction:
+            self.send_rollback(self.machine, True)
 
     def _fail(self, run: _native.Run, error: BaseException) -> None:
         # A wrong parameter or an interrupt counts as a canceled call.
         cause = error if isinstance(error, Error) else Error("the call was canceled")
         n_before = _native.after_error(run, cause, self._native.tx_is_open(self.machine.tx))
         if _native.take_rollback(run):
-            self._send_rollback()
+            self.send_rollback(self.machine, False)
         if cause.statement > n_before:
             count_from(cause, -n_before)

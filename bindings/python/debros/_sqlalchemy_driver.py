@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import functools
 import itertools
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Self, cast
@@ -114,7 +113,7 @@ class Connection(dbapi.Connection):
 
     def commit(self) -> None:
         """SQLAlchemy itself refuses to repeat a commit that has failed."""
-        self._is_in_begin = self._has_failed_commit = False
+        self._is_in_begin = self._owes_commit = False
         try:
             super().commit()
         finally:
@@ -165,20 +164,14 @@ class _TaskLock:
         self._lock.release()
 
 
-def _abandon(loop: asyncio.AbstractEventLoop, native: _native.Connection, tx: int) -> None:
-    """Awaits nothing, because the garbage collector and canceled tasks call it too."""
-    if not loop.is_closed():
-        ended = native.tx_rollback(tx)
-        ended.add_done_callback(asyncio.Future.exception)  # nobody needs its error
-
-
 class LoopConnection(Connection):
     def __init__(self, database: AsyncNamespace, close: Callable[[], None]) -> None:
         native = cast(_native.Connection, _Awaiting(database._native))
         super().__init__(Namespace(native, database.name), close, autocommit=False)
         self._task_lock = _TaskLock()
         self._loop = asyncio.get_running_loop()
-        self._session.send_rollback = functools.partial(_abandon, self._loop, database._native)
+        # It awaits nothing, because the garbage collector and canceled tasks roll back too.
+        self._session.send_rollback = database._native.roll_back_session
 
     def _turn(self) -> _TaskLock:
         return self._task_lock

@@ -428,7 +428,7 @@ class Connection:
         self._in_call = threading.Lock()  # unlike a flag, no interrupt leaves it set
         self._read_level: Level = "linearizable"
         self._waiting: dict[_large.WaitingRows, int] = {}  # with their threads
-        self._has_failed_commit = False  # until rollback(), or the next transaction
+        self._owes_commit = False  # until rollback(), or the next transaction
         self._unsaved = _Unsaved()
         self._warn = weakref.finalize(self, self._unsaved.warn)  # also when the program ends
 
@@ -513,7 +513,7 @@ class Connection:
         mode = self._next_mode()
         self._session.drive(self._machine.begin(mode, is_implicit))
         self._attempt = self._attempt or Attempt(mode)
-        self._has_written = self._has_failed_commit = False
+        self._has_written = self._owes_commit = False
 
     def _prepare(self, attempt: Attempt) -> None:
         """Chooses the mode of the next transaction. One that has only read makes way for it."""
@@ -791,19 +791,25 @@ class Connection:
     def _commit(self) -> None:
         attempt = self._attempt or Attempt(self._next_mode())
         attempt.is_committed = attempt.has_stored  # if this fails, mere reads can run again
-        self._has_failed_commit = not self._has_only_read  # also after Ctrl-C
         _call(self._session.drive, self._machine.commit(), (), self._tx_timeout)
-        self._has_failed_commit = False
+        self._owes_commit = False
         attempt.is_committed = True
         attempt.has_stored |= not self._has_only_read
 
+    def _has_failed_commit(self) -> bool:
+        """Whether writes were to be committed, and no success is known."""
+        return self._owes_commit and not self._machine.has_committed
+
     def _leave(self) -> None:
         """Forgets the transaction. If it is still open, it is rolled back."""
-        self._attempt = None
-        self._has_written = self._has_changes = self._wants_lease = self._holds_schema = False
-        self._tx_timeout, self._has_only_read = 0.0, True
-        self._unsaved.has_writes = False
-        self._session.roll_back()
+        try:
+            self._session.roll_back()
+        finally:
+            if not self._machine.in_transaction:  # else an interrupt has come first
+                self._attempt = None
+                self._has_written = self._has_changes = self._wants_lease = False
+                self._tx_timeout, self._has_only_read = 0.0, True
+                self._unsaved.has_writes = self._holds_schema = False
 
     def _database(self) -> Namespace:
         if self._namespace is None:
@@ -844,11 +850,13 @@ class Connection:
         self._database()
         self._send_waiting()
         with self._lock, self._turn():
+            if is_open := self.in_transaction:  # before anything can end it, also Ctrl-C
+                self._owes_commit = not self._has_only_read
             try:
-                if self.in_transaction:
+                if is_open:
                     self._commit()
-                elif self._has_failed_commit:
-                    self._has_failed_commit = False
+                elif self._has_failed_commit():
+                    self._owes_commit = False
                     warnings.warn(_NO_SECOND_COMMIT, stacklevel=2)
             finally:
                 self._leave()
@@ -864,7 +872,7 @@ class Connection:
         has_written, holds_schema = self._has_written, self._holds_schema
         self._database()
         with self._lock, self._turn():
-            self._has_failed_commit = False
+            self._owes_commit = False
             self._leave()
         if holds_schema:
             warnings.warn(_LOST_SCHEMA, stacklevel=2)

@@ -35,6 +35,8 @@ struct Session : session::Session {
     using session::Session::Session;
     std::string ns;
     debros_tx tx = 0;
+    // Of `tx`. An interrupt can hide the answer from Python, and the session may be gone.
+    std::shared_ptr<bool> has_committed = std::make_shared<bool>();
 };
 
 // A statement on its way, with its next step. It must not outlive its session.
@@ -163,12 +165,45 @@ std::vector<debros::Statement> statements_of(const Step &step, py::handle values
     return all;
 }
 
+// A cancel would leave it open whether the call commits, even after the next read. So a
+// future gives it some time first, as a thread does before it looks for signals.
+py::object spared(const Connection &self, py::object reply)
+{
+    if (self.is_async()) {
+        reply.attr("spare")();
+    }
+    return reply;
+}
+
+py::object commit_session(Connection &self, const Session &own,
+                          debros::Operation<debros::Rows> operation)
+{
+    auto note = [has_committed = own.has_committed](debros::Result<debros::Rows> &&done) {
+        *has_committed = static_cast<bool>(done);
+        return only_of(std::move(done));
+    };
+    self.go_first(scope::leave(own.tx));
+    return spared(self, self.run(std::move(operation), note));
+}
+
+// With `ends`, the session forgets its transaction in the same call. An interrupt between
+// the two would leave the lease to nobody. The answer is never an error.
+py::object roll_back_session(Connection &self, Session &own, bool ends)
+{
+    if ((ends && !own.roll_back().rolls_back) || !self.is_open()) {
+        return py::none();
+    }
+    self.go_first(scope::leave(own.tx));
+    return self.run(debros::TxRef(self.node()->handle(), own.tx).rollback(),
+                    [](debros::Result<debros::Done> &&) { return py::none(); });
+}
+
 // Makes the call of a step. None: there is none, or a rollback must come first.
 py::object run_step(Connection &self, py::handle run, py::handle values, bool is_many,
                     double seconds)
 {
     const Step &step = held<Run>(run).step;
-    const Session &own = held<Run>(run).owner;
+    Session &own = held<Run>(run).owner;
     if (step.rolls_back || step.action == Action::done) {
         return py::none();
     }
@@ -179,11 +214,11 @@ py::object run_step(Connection &self, py::handle run, py::handle values, bool is
         return std::move(operation).timeout(timeout).counters(step.counters);
     };
     if (step.action == Action::tx_begin) {
+        own.has_committed = std::make_shared<bool>();
         return self.run(db.begin(static_cast<debros::TxMode>(step.flags)), begun_of);
     }
     if (step.action == Action::tx_commit) {
-        self.go_first(scope::leave(own.tx));
-        return self.run(of_step(tx.commit_result()), only_of);
+        return commit_session(self, own, of_step(tx.commit_result()));
     }
     if (step.action == Action::tx_run) {
         self.go_first(scope::enter(own.tx));
@@ -192,8 +227,10 @@ py::object run_step(Connection &self, py::handle run, py::handle values, bool is
         return self.run(of_step(tx.run(std::move(all), wanted, lease)), last_of);
     }
     auto level = static_cast<debros::Level>(step.level);
-    return all.size() == 1 ? self.run(of_step(db.run(std::move(all[0]), level)), only_of)
+    py::object reply = all.size() == 1
+                           ? self.run(of_step(db.run(std::move(all[0]), level)), only_of)
                            : self.run(of_step(db.exec(std::move(all))), last_of);
+    return !step.texts.empty() && step.texts[0]->writes ? spared(self, reply) : reply;
 }
 
 // True: that was the last step.
@@ -261,8 +298,9 @@ void bind_sql_session(py::module_ &module,
     bind_run(module);
     module.def("parse_sql", &parse_sql);
     module.def("split_sql", &split_sql);
-    connection.def("run_step", &run_step);
     py::class_<Session> c(module, "Session");
+    connection.def("run_step", &run_step);
+    connection.def("roll_back_session", &roll_back_session);
     c.def(py::init(&new_session));
     c.def("run", [](Session &self, py::handle text, bool wants_id, bool for_update) {
         unsigned flags = (wants_id ? 0 : DEBROS_TX_NO_INSERT_ID) |
@@ -275,12 +313,13 @@ void bind_sql_session(py::module_ &module,
     });
     c.def("make_explicit", &Session::make_explicit);
     c.def("commit", [](Session &self) { return hold(Run{self, self.commit()}); });
-    c.def("roll_back", [](Session &self) { return self.roll_back().rolls_back; });
     c.def("set_read_level", [](Session &self, const std::string &level) {
         self.set_read_level(static_cast<debros_level>(level_from(level)));
     });
     c.def_readonly("tx", &Session::tx);
     c.def_property_readonly("in_transaction", &Session::in_transaction);
+    c.def_property_readonly("has_committed",
+                            [](const Session &self) { return *self.has_committed; });
     c.def_property_readonly("is_implicit", &Session::is_implicit);
     c.def_property_readonly("has_foreign_keys", [](const Session &self) {
         return self.is_on(session::Setting::foreign_keys);

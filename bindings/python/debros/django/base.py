@@ -378,6 +378,9 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
         return False
 
     def _set_autocommit(self, autocommit: bool) -> None:
+        ends_block = autocommit and not self.autocommit and self.connection.autocommit
+        if ends_block and self.connection.in_transaction:  # its end was interrupted
+            self.rollback()
         with self.wrap_database_errors:
             self.connection.autocommit = autocommit
 
@@ -418,8 +421,14 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
             raise
 
     def _commit(self) -> None:
+        """After other exceptions than its own, Django keeps the hooks for the next commit."""
         self._hidden_error = None
-        super()._commit()
+        try:
+            super()._commit()
+        except BaseException:
+            if self.connection._has_failed_commit() and not self.connection.in_transaction:
+                self.run_on_commit.clear()
+            raise
 
     def set_rollback(self, rollback: bool) -> None:
         self._hidden_error = None if rollback else self._hidden_error
