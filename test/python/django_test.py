@@ -23,7 +23,7 @@ from django.db import connection, models, transaction
 from django.db.backends.sqlite3 import _functions
 from django.db.models import F, Func, Value, functions
 from django.db.models.expressions import RawSQL
-from interrupts_test import places
+from interrupts_test import Interrupt, places
 from kept_test import reused
 from lease_test import has_lease
 
@@ -188,19 +188,27 @@ class Backend(unittest.TestCase):
         self.assertRaises(IntegrityError, transaction.commit)
         self.assertWarnsRegex(UserWarning, "has failed", transaction.commit)
 
-    def test_an_interrupted_commit_leaves_no_transaction_and_no_wrong_hook(self) -> None:
-        commit = connection.commit
-        self.addCleanup(vars(connection).pop, "commit", None)
-        for stock, interrupt in enumerate(places(), 10):
-            hooks = []
-            connection.commit = functools.partial(interrupt, commit)
-            with transaction.atomic():
-                Product.objects.update(stock=stock)
-                transaction.on_commit(functools.partial(hooks.append, stock))
-            connection.commit = commit
-            with transaction.atomic():
-                Product.objects.update(name="cup")
-            self.assertEqual(hooks, [stock] if self.stock() == stock else [])
+    def test_an_interrupted_end_leaves_no_transaction_and_no_wrong_hook(self) -> None:
+        stocks = itertools.count(10)
+        for end in ("commit", "rollback"):
+            for interrupt in places():
+                stock, hooks = next(stocks), []
+                interrupted = functools.partial(interrupt, getattr(connection, end))
+                with (unittest.mock.patch.object(connection, end, interrupted),
+                      contextlib.suppress(Interrupt), transaction.atomic()):
+                    Product.objects.update(stock=stock)
+                    transaction.on_commit(functools.partial(hooks.append, stock))
+                    transaction.set_rollback(end == "rollback")
+                with transaction.atomic():
+                    Product.objects.update(name="cup")
+                self.assertEqual(hooks, [stock] if self.stock() == stock else [])
+
+    def test_a_transaction_that_the_program_has_begun_waits_for_its_commit(self) -> None:
+        connection.set_autocommit(False, force_begin_transaction_with_broken_autocommit=True)
+        Product.objects.update(stock=7)
+        connection.set_autocommit(True)
+        connection.commit()
+        self.assertEqual(self.stock(), 7)
 
     def test_a_committed_block_never_runs_again(self):
         def work():

@@ -55,19 +55,20 @@ class Greenlets(waiting_test.Blocking):
     @unittest.mock.patch("debros._reply.SPARED", 60)
     def test_a_timeout_lets_a_short_commit_end(self) -> None:
         self.db.execute("CREATE TABLE spared(n)")
-        with dbapi.connect(package_test.folder) as db:
+        with dbapi.connect(package_test.folder, autocommit=False) as db:
             for n in range(1, 21):
-                if n % 2 == 0:
-                    db.execute("BEGIN").execute("INSERT INTO spared VALUES (1)")
+                db.execute("INSERT INTO spared VALUES (1)")
                 with contextlib.suppress(gevent.Timeout), gevent.Timeout(0):
-                    db.execute("COMMIT" if n % 2 == 0 else "INSERT INTO spared VALUES (1)")
+                    db.commit()
                 self.assertEqual(self.db.fetch_value("SELECT count(*) FROM spared"), n)
 
-    def test_a_timeout_ends_a_long_write(self) -> None:
-        with dbapi.connect(package_test.folder) as db:
-            with self.assertRaises(gevent.Timeout), gevent.Timeout(0):
-                db.execute(f"CREATE TABLE endless AS {ENDLESS}")
-            db.execute("CREATE TABLE endless(n)")
+    def test_a_second_timeout_does_not_replace_the_first(self) -> None:
+        with dbapi.connect(package_test.folder, autocommit=False) as db:
+            db.execute("SELECT 1")
+            outer, inner = gevent.Timeout(0.01), gevent.Timeout(0.01001)
+            with self.assertRaises(gevent.Timeout) as caught, outer, inner:
+                db.execute(ENDLESS)
+            self.assertIs(caught.exception, outer)
 
     def test_two_greenlets_share_one_reader(self) -> None:
         self.db.streams.create("orders")

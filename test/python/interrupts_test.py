@@ -30,12 +30,11 @@ def places() -> Iterator[Callable[[Callable[[], object]], None]]:
             raise Interrupt  # this also ends the counting
 
     def run(call):
-        with contextlib.suppress(Interrupt):
-            sys.setprofile(count)
-            try:
-                call()
-            finally:
-                sys.setprofile(None)
+        sys.setprofile(count)
+        try:
+            call()
+        finally:
+            sys.setprofile(None)
 
     for place in itertools.count(1):
         left = place
@@ -55,7 +54,8 @@ class Dbapi(lease_test.Counter):
         db = self.connect(autocommit=False)
         for n, interrupt in enumerate(places(), 1):
             db.execute("UPDATE counter SET n = ?", (n,))
-            interrupt(db.commit)
+            with contextlib.suppress(Interrupt):
+                interrupt(db.commit)
             with warnings.catch_warnings(record=True, action="always") as said:
                 db.commit()
             self.assertEqual(len(said), self.count() != n, n)
@@ -64,7 +64,8 @@ class Dbapi(lease_test.Counter):
         db = self.connect(autocommit=False)
         for interrupt in places():
             db.execute("UPDATE counter SET n = 1")
-            interrupt(db.rollback)
+            with contextlib.suppress(Interrupt):
+                interrupt(db.rollback)
             if db.in_transaction:
                 self.assertEqual(db.execute("SELECT n FROM counter").fetchall(), [(1,)])
                 db.rollback()
@@ -77,7 +78,8 @@ class Locks(unittest.TestCase):
             lock = db.kv.lock("interrupted")
             for interrupt in places():
                 entered = []
-                interrupt(lambda entered=entered: entered.extend([lock.__enter__()]))
+                with contextlib.suppress(Interrupt):
+                    interrupt(lambda entered=entered: entered.extend([lock.__enter__()]))
                 if entered:
                     lock.__exit__(None, None, None)
                 self.assertIsNone(db.kv.get("interrupted"))

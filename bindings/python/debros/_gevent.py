@@ -14,6 +14,7 @@ from collections.abc import Callable
 from typing import Any
 
 import gevent
+from gevent import monkey
 from gevent.event import AsyncResult
 
 from . import _native, _reply
@@ -22,7 +23,8 @@ from ._loop import WithFutures
 _LONGEST_WAIT = 60.0
 """Each wait has a timer: without one, a hub that waits only for a thread raises LoopExit."""
 _LONGEST_CANCEL = 1.0
-"""Only a start or a stop of a node needs more than a moment to end."""
+"""The library ends a canceled statement without asking a member, so usually at once."""
+_sleep = monkey.get_original("time", "sleep")
 
 
 def _call(function: Callable[..., Any], *args: Any) -> Any:
@@ -43,6 +45,7 @@ class _Future(AsyncResult):
         super().__init__()
         self._loop = gevent.get_hub().loop
         self.spared_until = 0.0
+        self.is_statement = False
 
     def spare(self) -> None:
         self.spared_until = time.monotonic() + _reply.SPARED
@@ -55,11 +58,6 @@ class _Future(AsyncResult):
 
     def call_soon_threadsafe(self, function: Callable[..., object], *args: Any) -> None:
         self._loop.run_callback_threadsafe(gevent.spawn, function, *args)
-
-
-def _wait_until(future: _Future, end: float) -> None:
-    while not future.done() and (left := end - time.monotonic()) > 0:
-        future.wait(min(left, _LONGEST_WAIT))
 
 
 class _Feed:
@@ -95,11 +93,12 @@ class OnHub(WithFutures):
             if hub not in self._watchers and not future.done():
                 self._watchers[hub] = hub.loop.io(self.event_fd(), 1)
                 self._watchers[hub].start(self.dispatch)
-            _wait_until(future, end)
+            while not future.done() and (left := end - time.monotonic()) > 0:
+                future.wait(min(left, _LONGEST_WAIT))
         except BaseException:
-            _wait_until(future, future.spared_until)
-            if not future.done() and self.cancel(future):  # a transaction takes one at a time
-                _wait_until(future, time.monotonic() + _LONGEST_CANCEL)
+            self._block_until(future, future.spared_until)
+            if future.is_statement and self.cancel(future):  # the next must not overtake it
+                self._block_until(future, time.monotonic() + _LONGEST_CANCEL)
             raise
         finally:
             if not future.done():
@@ -109,6 +108,12 @@ class OnHub(WithFutures):
             if self._waiting[hub] == 0:
                 del self._waiting[hub]
                 self._unwatch(hub)
+
+    def _block_until(self, future: _Future, end: float) -> None:
+        """The hub does not run, or its next exception would replace the first one."""
+        while not future.done() and time.monotonic() < end:
+            _sleep(0.0001)
+            self.dispatch()
 
     def _unwatch(self, hub: Any) -> None:
         if (watcher := self._watchers.pop(hub, None)) is not None:
@@ -120,10 +125,11 @@ class OnHub(WithFutures):
         super().close()
 
 
-def _blocking(method: Callable[..., Any]) -> Callable[..., Any]:
+def _blocking(method: Callable[..., Any], is_statement: bool) -> Callable[..., Any]:
     def call(connection: OnHub, *args: Any) -> Any:
         result = _call(method, connection, *args)
         if isinstance(result, _Future):
+            result.is_statement = is_statement
             connection.wait(result)
             result = result.get()
         if type(result) is tuple and result and isinstance(result[0], _native.Feed):
@@ -135,4 +141,5 @@ def _blocking(method: Callable[..., Any]) -> Callable[..., Any]:
 
 for _name in vars(_native.Connection):
     if not _name.startswith("_"):
-        setattr(OnHub, _name, _blocking(getattr(OnHub, _name)))
+        _is_statement = _name.startswith(("tx_", "run_step"))
+        setattr(OnHub, _name, _blocking(getattr(OnHub, _name), _is_statement))

@@ -12,7 +12,7 @@ from weakref import ReferenceType
 T = TypeVar("T")
 
 SPARED = 0.25
-"""For so many seconds, an interrupt does not cancel a call of PEP 249 that commits."""
+"""For so many seconds, an interrupt does not cancel a commit of PEP 249."""
 
 
 class FutureReply(asyncio.Future[T]):

@@ -796,10 +796,6 @@ class Connection:
         attempt.is_committed = True
         attempt.has_stored |= not self._has_only_read
 
-    def _has_failed_commit(self) -> bool:
-        """Whether writes were to be committed, and no success is known."""
-        return self._owes_commit and not self._machine.has_committed
-
     def _leave(self) -> None:
         """Forgets the transaction. If it is still open, it is rolled back."""
         try:
@@ -855,7 +851,7 @@ class Connection:
             try:
                 if is_open:
                     self._commit()
-                elif self._has_failed_commit():
+                elif self._owes_commit and not self._machine.has_committed:
                     self._owes_commit = False
                     warnings.warn(_NO_SECOND_COMMIT, stacklevel=2)
             finally:

@@ -165,16 +165,8 @@ std::vector<debros::Statement> statements_of(const Step &step, py::handle values
     return all;
 }
 
-// A cancel would leave it open whether the call commits, even after the next read. So a
-// future gives it some time first, as a thread does before it looks for signals.
-py::object spared(const Connection &self, py::object reply)
-{
-    if (self.is_async()) {
-        reply.attr("spare")();
-    }
-    return reply;
-}
-
+// After a cancel, a commit can still be applied behind the next read. So its future
+// spares it for a moment. A single write is not spared: it may only wait for the lease.
 py::object commit_session(Connection &self, const Session &own,
                           debros::Operation<debros::Rows> operation)
 {
@@ -183,7 +175,11 @@ py::object commit_session(Connection &self, const Session &own,
         return only_of(std::move(done));
     };
     self.go_first(scope::leave(own.tx));
-    return spared(self, self.run(std::move(operation), note));
+    py::object reply = self.run(std::move(operation), note);
+    if (self.is_async()) {
+        reply.attr("spare")();
+    }
+    return reply;
 }
 
 // With `ends`, the session forgets its transaction in the same call. An interrupt between
@@ -227,10 +223,8 @@ py::object run_step(Connection &self, py::handle run, py::handle values, bool is
         return self.run(of_step(tx.run(std::move(all), wanted, lease)), last_of);
     }
     auto level = static_cast<debros::Level>(step.level);
-    py::object reply = all.size() == 1
-                           ? self.run(of_step(db.run(std::move(all[0]), level)), only_of)
+    return all.size() == 1 ? self.run(of_step(db.run(std::move(all[0]), level)), only_of)
                            : self.run(of_step(db.exec(std::move(all))), last_of);
-    return !step.texts.empty() && step.texts[0]->writes ? spared(self, reply) : reply;
 }
 
 // True: that was the last step.

@@ -379,7 +379,8 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
 
     def _set_autocommit(self, autocommit: bool) -> None:
         ends_block = autocommit and not self.autocommit and self.connection.autocommit
-        if ends_block and self.connection.in_transaction:  # its end was interrupted
+        is_interrupted = ends_block and sys.exception() is not self._handled
+        if is_interrupted and self.connection.in_transaction:
             self.rollback()
         with self.wrap_database_errors:
             self.connection.autocommit = autocommit
@@ -426,7 +427,9 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
         try:
             super()._commit()
         except BaseException:
-            if self.connection._has_failed_commit() and not self.connection.in_transaction:
+            if self.connection._machine.has_committed:
+                self.run_commit_hooks_on_set_autocommit_on = True
+            elif not self.connection.in_transaction:
                 self.run_on_commit.clear()
             raise
 
@@ -447,6 +450,7 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
                 raise error
 
     def _rollback(self) -> None:
+        self.run_on_commit.clear()  # Django does not if this is interrupted
         if self.connection is not None and self.connection.in_transaction:
             super()._rollback()
 
