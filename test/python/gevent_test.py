@@ -70,6 +70,14 @@ class Greenlets(waiting_test.Blocking):
                 db.execute(ENDLESS)
             self.assertIs(caught.exception, outer)
 
+    def test_no_other_greenlet_runs_during_a_rollback(self) -> None:
+        with dbapi.connect(package_test.folder, autocommit=False) as db:
+            db.execute("CREATE TABLE undone(n)")
+            other = gevent.spawn(int)
+            db.rollback()
+            self.assertFalse(other.ready())
+            self.db.execute("CREATE TABLE undone(n)")
+
     def test_two_greenlets_share_one_reader(self) -> None:
         self.db.streams.create("orders")
         reader = self.db.streams.read("orders", follow=True)

@@ -120,6 +120,10 @@ class OnHub(WithFutures):
             watcher.stop()
             watcher.close()
 
+    def roll_back_session(self, session: _native.Session, ends: bool, /) -> None:
+        """It does not wait, because an interrupted greenlet calls it too."""
+        super().roll_back_session(session, ends)
+
     def close(self) -> None:
         self._unwatch(gevent.get_hub())
         super().close()

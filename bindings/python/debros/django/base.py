@@ -427,9 +427,7 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
         try:
             super()._commit()
         except BaseException:
-            if self.connection._machine.has_committed:
-                self.run_commit_hooks_on_set_autocommit_on = True
-            elif not self.connection.in_transaction:
+            if not (self.connection._machine.has_committed or self.connection.in_transaction):
                 self.run_on_commit.clear()
             raise
 
