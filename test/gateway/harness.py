@@ -30,7 +30,7 @@ def _process_harness() -> Any:
 
 
 process = _process_harness()
-Process, run = process.Process, process.run
+Process, run, pause = process.Process, process.run, process.pause
 soak, environment = process.soak, process.environment
 
 

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from typing import Any
 
-from harness import until
+from harness import pause, until
 from rqlite_case import RqliteCase
 
 TABLE = "CREATE TABLE t(id INTEGER PRIMARY KEY, a)"
@@ -295,7 +295,7 @@ class ClusterTests(RqliteCase):
         until(lambda: self.errors("/db/query?level=none", ["SELECT * FROM t"]) == [None])
         until(lambda: len(self.call("/nodes").json) == self.nodes)
         for n in {1, 2, 3} - {self.node}:
-            os.kill(self.cluster.pid(n), signal.SIGSTOP)
+            pause(self.cluster.pid(n))
             self.addCleanup(os.kill, self.cluster.pid(n), signal.SIGCONT)
         with ThreadPoolExecutor() as pool:
             nodes, status = pool.map(self.call, ["/nodes", "/status"])

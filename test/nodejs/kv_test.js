@@ -162,7 +162,7 @@ test('one at a time has a lock', async () => {
 const skip = process.platform === 'win32' && 'it pauses the node';
 
 test('a signal ends the wait for a silent node; a late lock is released', { skip }, async () => {
-  nodes.kill(nodes.folders[0], 'SIGSTOP');
+  nodes.pause(nodes.folders[0]);
   try {
     const options = { ttl: 3_600_000, signal: AbortSignal.timeout(50) };
     await assert.rejects(db.kv.lock('unwanted', options), { name: 'TimeoutError' });

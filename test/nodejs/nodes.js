@@ -42,7 +42,19 @@ class Nodes {
   }
 
   kill(folder, signal = 'SIGKILL') {
-    process.kill(Number(fs.readFileSync(path.join(folder, 'node.pid'), 'utf8')), signal);
+    const pid = Number(fs.readFileSync(path.join(folder, 'node.pid'), 'utf8'));
+    process.kill(pid, signal);
+    return pid;
+  }
+
+  /** kill() returns at once, and the other threads go on until one has got the signal. */
+  pause(folder) {
+    const threads = `/proc/${this.kill(folder, 'SIGSTOP')}/task`;
+    const runs = (id) => !fs.readFileSync(`${threads}/${id}/stat`, 'utf8').includes(') T ');
+    const end = Date.now() + 60_000;
+    while (fs.existsSync(threads) && fs.readdirSync(threads).some(runs)) {
+      assert(Date.now() < end);
+    }
   }
 
   async stop() {

@@ -32,7 +32,7 @@ from debros import dbapi
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.db.utils import ConnectionHandler
-from harness import Cluster, FolderCase, soak
+from harness import Cluster, FolderCase, pause, soak
 from sqlalchemy.ext.asyncio import create_async_engine
 from steps import DRIVERS
 
@@ -61,7 +61,7 @@ class Levels(FolderCase):
         pids = [self.cluster.pid(n) for n in self.cluster.numbers() if n != self.leader]
         try:
             for pid in pids:
-                os.kill(pid, signal.SIGSTOP)
+                pause(pid)
             yield
         finally:
             for pid in pids:

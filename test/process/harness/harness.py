@@ -26,6 +26,17 @@ def files_with(folder, text):
     return found
 
 
+def pause(pid):
+    """kill() returns at once, and the other threads go on until one has got the signal."""
+    os.kill(pid, signal.SIGSTOP)
+    end = time.monotonic() + START_TIMEOUT
+    for stat in pathlib.Path(f"/proc/{pid}/task").glob("*/stat"):
+        with contextlib.suppress(OSError):  # the thread has ended
+            while ") T " not in stat.read_text("utf-8"):
+                assert time.monotonic() < end
+                time.sleep(0.001)
+
+
 def environment(**more):
     """This process's environment without what would change a command's meaning."""
     kept = {k: v for k, v in os.environ.items()
