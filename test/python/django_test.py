@@ -206,7 +206,10 @@ class Backend(unittest.TestCase):
     def test_a_transaction_that_the_program_has_begun_waits_for_its_commit(self) -> None:
         connection.set_autocommit(False, force_begin_transaction_with_broken_autocommit=True)
         Product.objects.update(stock=7)
-        connection.set_autocommit(True)
+        try:
+            raise KeyError
+        except KeyError:
+            connection.set_autocommit(True)
         connection.commit()
         self.assertEqual(self.stock(), 7)
 

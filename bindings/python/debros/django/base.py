@@ -294,6 +294,7 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
     _mode_of_next_block: Mode | None = None  # it replaces transaction_mode once
     _hidden_error: Error | None = None  # why the outermost block will roll back
     _handled: BaseException | None = None  # by an `except` around that block
+    _is_manual = False  # since BEGIN, the program has used a cursor outside of any block
     _process = 0  # that has opened the connection
     _version: tuple[int, ...] = ()
 
@@ -372,6 +373,7 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
         return self._version
 
     def create_cursor(self, name: str | None = None) -> dbapi.Cursor:
+        self._is_manual |= not self.in_atomic_block
         return _Cursor(self)
 
     def is_in_memory_db(self) -> bool:
@@ -380,7 +382,7 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
     def _set_autocommit(self, autocommit: bool) -> None:
         ends_block = autocommit and not self.autocommit and self.connection.autocommit
         is_interrupted = ends_block and sys.exception() is not self._handled
-        if is_interrupted and self.connection.in_transaction:
+        if is_interrupted and not self._is_manual and self.connection.in_transaction:
             self.rollback()
         with self.wrap_database_errors:
             self.connection.autocommit = autocommit
@@ -412,6 +414,7 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
         if not self.connection.in_transaction:
             self.connection._prepare(Attempt(mode))
         self.cursor().execute("BEGIN IMMEDIATE" if mode == "immediate" else "BEGIN")
+        self._is_manual = False
 
     def _savepoint_rollback(self, sid: str) -> None:
         try:
