@@ -275,12 +275,17 @@ static void *read_on(void *data)
     return NULL;
 }
 
-/* How often the WAL has begun anew: big-endian in its head. */
-static unsigned count_beginnings(struct fixture *f)
+/* It changes when the WAL begins anew. The counter before it does not, if the checkpoint
+ * has cut a long file. */
+static uint64_t wal_salt(struct fixture *f)
 {
     size_t len = 0;
+    uint64_t salt = 0;
     const uint8_t *wal = sim_disk_data(f->disk, "db/default.db-wal", &len);
-    return len < 16 ? 0 : (unsigned)(wal[14] << 8 | wal[15]);
+    if (len >= 16 + sizeof(salt)) {
+        memcpy(&salt, wal + 16, sizeof(salt));
+    }
+    return salt;
 }
 
 static void init_report(struct fixture *f, struct report *r, const char *sql)
@@ -309,19 +314,19 @@ static void a_long_read_holds_up_no_write(void **state)
     while (!atomic_load(&report.begun)) {
         (void)sched_yield();
     }
-    unsigned before = count_beginnings(&f);
+    uint64_t before = wal_salt(&f);
     time_t began = time(NULL);
     for (int i = 0; i < 12; i++) {
         fixture_must(&f, "default", "INSERT INTO t VALUES(zeroblob(1000000))");
     }
     assert_true(time(NULL) - began < 9); /* a wait would be one of 10 s */
-    assert_int_equal(count_beginnings(&f), before);
+    assert_int_equal(wal_salt(&f), before);
     atomic_store(&report.now_ms, 1000000);
     assert_int_equal(pthread_join(thread, NULL), 0);
     for (int i = 0; i < 2; i++) {
         fixture_must(&f, "default", "INSERT INTO t VALUES(1)");
     }
-    assert_true(count_beginnings(&f) > before);
+    assert_int_not_equal(wal_salt(&f), before);
     fixture_finish(&f);
 }
 
@@ -356,6 +361,7 @@ static void reads_without_a_gap_let_the_wal_begin_anew(void **state)
                 "WITH RECURSIVE c(x) AS (SELECT count(*) FROM t UNION ALL SELECT x + 1 "
                 "FROM c LIMIT 5000) SELECT count(*) FROM c");
     reports[1] = (struct report){.f = &f, .number = 1, .sql = reports[0].sql};
+    uint64_t before = wal_salt(&f);
     for (size_t i = 0; i < 2; i++) {
         assert_int_equal(pthread_create(&threads[i], NULL, read_on, &reports[i]), 0);
     }
@@ -363,14 +369,14 @@ static void reads_without_a_gap_let_the_wal_begin_anew(void **state)
     for (int i = 0; i < 10; i++) {
         fixture_must(&f, "default", "INSERT INTO t VALUES(zeroblob(1000000))");
     }
-    while (count_beginnings(&f) == 0 && time(NULL) - began < 60) {
+    while (wal_salt(&f) == before && time(NULL) - began < 60) {
         fixture_must(&f, "default", "INSERT INTO t VALUES(1)");
     }
     for (size_t i = 0; i < 2; i++) {
         atomic_store(&reports[i].now_ms, 1000000);
         assert_int_equal(pthread_join(threads[i], NULL), 0);
     }
-    assert_int_equal(count_beginnings(&f), 1);
+    assert_int_not_equal(wal_salt(&f), before);
     fixture_finish(&f);
 }
 
