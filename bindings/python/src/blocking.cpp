@@ -93,6 +93,7 @@ bool Lock::is_lost() const
 
 void Lock::take_away()
 {
+    auto self = shared_from_this(); // its holder may drop it while release() waits
     is_taken_away_ = true;
     release();
 }
@@ -111,11 +112,15 @@ bool Lock::release()
         return was_held_;
     }
     auto call = connection_->begin_lock_call();
-    Unlocked unlocked;
-    was_held_ = lock->release();
-    lock.reset();
-    node.reset();
-    return was_held_;
+    bool was_held = false;
+    {
+        Unlocked unlocked;
+        was_held = lock->release();
+        lock.reset();
+        node.reset();
+    }
+    was_held_ = was_held;
+    return was_held;
 }
 
 debros::BackupResult back_up(const Connection &connection, const std::string &ns,

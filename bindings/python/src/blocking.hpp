@@ -7,7 +7,7 @@ namespace binding
 {
 
 // A lock of the cluster, until release() or until nobody has this object any more.
-class Lock
+class Lock : public std::enable_shared_from_this<Lock>
 {
   public:
     // Waits for it at most `patience`; below 0: for ever, or until `go_on` says False.

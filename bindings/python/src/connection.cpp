@@ -115,18 +115,19 @@ const std::shared_ptr<debros::Node> &Connection::node() const
     return node_;
 }
 
-py::object Connection::run_task(std::unique_ptr<Task> task)
+py::object Connection::run_task(std::unique_ptr<Task> made)
 {
-    Call call = [shared = std::shared_ptr<Task>(std::move(task))](Done done) {
-        return Task::start(shared, std::move(done));
-    };
+    // Another thread may close the connection. The task and its result use the node.
+    auto kept = is_async() ? nullptr : node();
+    std::shared_ptr<Task> task = std::move(made);
+    Call call = [task](Done done) { return Task::start(task, std::move(done)); };
     if (debros_tx_scope own = scope::current(!is_async()); own.txs[0] != 0) {
         call = [own, inner = std::move(call)](Done done) {
             scope::Applied applied(own);
             return inner(std::move(done));
         };
     }
-    return is_async() ? promise(std::move(call)) : block(call);
+    return is_async() ? promise(std::move(call)) : block(call, *task);
 }
 
 // Of a thread that blocks.
@@ -183,31 +184,27 @@ void Connection::Wait::end()
     }
 }
 
-py::object Connection::block(const Call &call)
+py::object Connection::block(const Call &call, Task &task)
 {
-    struct Slot {
-        std::shared_ptr<Task> task;
-        Semaphore arrived;
-    };
+    // The task can outlive this call, on the thread of the callbacks.
+    std::unique_ptr<Task, void (*)(Task *)> guard(&task, [](Task *t) { t->forget(); });
     wait_for_turn();
     Counted counted(n_flying_);
-    auto slot = std::make_shared<Slot>(); // the answer may come when we have gone
-    auto canceler = call([slot](std::shared_ptr<Task> task) {
-        slot->task = std::move(task);
-        slot->arrived.post();
-    });
-    while (!slot->arrived.wait()) {
+    auto arrived = std::make_shared<Semaphore>(); // the answer may come when we have gone
+    auto canceler = call([arrived](const std::shared_ptr<Task> &) { arrived->post(); });
+    while (!arrived->wait()) {
         if (PyErr_CheckSignals() != 0) { // Ctrl-C
             canceler.cancel();
             throw py::error_already_set();
         }
     }
-    return slot->task->value();
+    return task.value();
 }
 
 py::object Connection::promise(Call call)
 {
     py::object reply = make_reply_();
+    (void)node(); // Python has run since the call was made, and may have closed it
     PyObject *key = py::object(reply).release().ptr(); // ours until it is settled
     replies_.emplace(key, Reply{});
     if (std::exchange(goes_first_, false) ? n_flying_ < max_flying_ * 3 / 2

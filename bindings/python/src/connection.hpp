@@ -174,9 +174,9 @@ class Connection
         return run_task(std::unique_ptr<Task>(task));
     }
 
-    py::object run_task(std::unique_ptr<Task> task);
+    py::object run_task(std::unique_ptr<Task> made);
     py::object promise(Call call);
-    py::object block(const Call &call);
+    py::object block(const Call &call, Task &task);
     void wait_for_turn();
     void start(PyObject *key, const Call &call);
     void settle(PyObject *key, Task &task);

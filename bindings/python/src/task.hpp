@@ -26,6 +26,9 @@ class Task
     }
     // Makes the value of the result, or throws its error. Needs the interpreter's lock.
     virtual py::object value() = 0;
+    // Nobody calls value() any more. What makes the value can own the connection, which
+    // must end on a thread with the interpreter's lock.
+    virtual void forget() = 0;
 
   protected:
     [[gnu::noinline]] void finish()
@@ -50,7 +53,11 @@ template <typename T, typename Convert> class TaskOf final : public Task
     py::object value() override
     {
         // NOLINTNEXTLINE(bugprone-unchecked-optional-access): value() checks it
-        return convert_(std::move(result_.value()));
+        return convert_.value()(std::move(result_.value()));
+    }
+    void forget() override
+    {
+        convert_.reset();
     }
 
   private:
@@ -63,7 +70,7 @@ template <typename T, typename Convert> class TaskOf final : public Task
     }
 
     debros::Operation<T> operation_;
-    Convert convert_;
+    std::optional<Convert> convert_;
     std::optional<debros::Result<T>> result_;
 };
 
