@@ -267,6 +267,7 @@ static struct dbr_tx_snapshot *take(struct dbr_store *store, struct dbr_query_jo
         return NULL;
     }
     if (s != NULL && s->is_busy) {
+        job->is_blocked = true;
         (void)dbr_sql_reply_fail(job->reply, DEBROS_EBUSY,
                                  "another read of this transaction is still running: try "
                                  "again later");

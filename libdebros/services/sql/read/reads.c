@@ -416,6 +416,9 @@ void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time
         p->read.job = NULL;
         p->route.is_parked = true;
         dbr_sql_wait(sql, p, now + sql->config.limits.retry_ms / 10);
+    } else if (is_wanted && job->is_blocked) {
+        p->read.job = NULL;
+        dbr_sql_wait(sql, p, now + (sql->config.limits.retry_ms / 10));
     } else if (is_wanted && job->is_damaged) {
         p->read.job = NULL;
         dbr_damaged_query(sql, p, job, now);
