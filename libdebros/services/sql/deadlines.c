@@ -114,6 +114,35 @@ static void time_out_held(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
     }
 }
 
+static void time_out_unsent(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    if (p->origin.is_local && !p->was_flushed && sql->route != DBR_SQL_ROUTE_NONE) {
+        dbr_sql_fail(sql, p, now, DEBROS_ETIMEDOUT,
+                     "the time was over before the request could start: use a longer "
+                     "timeout");
+    } else if (dbr_sql_is_client(sql) && p->retry_at == DBR_TIME_NEVER) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_LOCKED,
+                         "the write was not sent: earlier writes to the namespace %s had "
+                         "no answer until the timeout; try again, or use a longer one",
+                         p->transaction.ns);
+    } else if (dbr_sql_is_client(sql)) {
+        dbr_sql_fail(sql, p, now, DEBROS_EUNREACHABLE,
+                     "no member of the cluster could be reached in time");
+    } else if (sql->route == DBR_SQL_ROUTE_SELF && !dbr_sql_can_execute(sql)) {
+        dbr_sql_fail(
+            sql, p, now, DEBROS_EQUORUM,
+            "the request did not run: the writes before it were not committed in "
+            "time; try again, or use a longer timeout");
+    } else if (sql->config.group != 0) {
+        dbr_sql_fail(sql, p, now, DEBROS_EQUORUM,
+                     "no leader of group %u was found in time: see `debros group list`",
+                     sql->config.group);
+    } else {
+        dbr_sql_fail(sql, p, now, DEBROS_EQUORUM,
+                     "no leader was found in time: do most of the voters run?");
+    }
+}
+
 static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     if (p->state == DBR_PENDING_WATCHING) {
@@ -149,26 +178,8 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
                      (unsigned long long)p->read.min_index);
     } else if (p->sent) {
         dbr_sql_fail(sql, p, now, DEBROS_ETIMEDOUT, "no answer in time");
-    } else if (dbr_sql_is_client(sql) && p->retry_at == DBR_TIME_NEVER) {
-        dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_LOCKED,
-                         "the write was not sent: earlier writes to the namespace %s had "
-                         "no answer until the timeout; try again, or use a longer one",
-                         p->transaction.ns);
-    } else if (dbr_sql_is_client(sql)) {
-        dbr_sql_fail(sql, p, now, DEBROS_EUNREACHABLE,
-                     "no member of the cluster could be reached in time");
-    } else if (sql->route == DBR_SQL_ROUTE_SELF && !dbr_sql_can_execute(sql)) {
-        dbr_sql_fail(
-            sql, p, now, DEBROS_EQUORUM,
-            "the request did not run: the writes before it were not committed in "
-            "time; try again, or use a longer timeout");
-    } else if (sql->config.group != 0) {
-        dbr_sql_fail(sql, p, now, DEBROS_EQUORUM,
-                     "no leader of group %u was found in time: see `debros group list`",
-                     sql->config.group);
     } else {
-        dbr_sql_fail(sql, p, now, DEBROS_EQUORUM,
-                     "no leader was found in time: do most of the voters run?");
+        time_out_unsent(sql, p, now);
     }
 }
 

@@ -148,6 +148,7 @@ struct dbr_pending {
     enum dbr_pending_state state;
     bool is_query;
     bool internal;
+    bool was_flushed;  /* dbr_sql_flush() has seen it */
     bool sent;         /* it has left at least once: the outcome may be unknown */
     uint32_t attempts; /* to a peer or into the log */
     enum dbr_pending_fault fault;

@@ -186,6 +186,7 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &sql->waiting)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
+        p->was_flushed = true;
         if ((has_groups || p->route.is_parked) && !dbr_reroute_keeps(sql, p, now)) {
             continue;
         }

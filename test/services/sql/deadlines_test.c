@@ -67,6 +67,28 @@ static void a_member_without_a_leader_says_so(void **state)
     fixture_down(&f);
 }
 
+/* The node thread was late. That says nothing about leaders or connections. */
+static void a_request_that_has_not_started_blames_no_member(void **state)
+{
+    (void)state;
+    fixture_up(&f, 3);
+    int reason;
+    assert_int_equal(write_at(f.client, &reason), 0);
+    for (int i = 0; i < 8; i++) {
+        int node = i / 2 < 3 ? i / 2 : f.client;
+        enum dbr_request_type type = i % 2 == 0 ? DBR_REQUEST_EXEC : DBR_REQUEST_QUERY;
+        struct sim_op *op = sim_test_op(&f.world, node, type);
+        op->statements[0].sql = i % 2 == 0 ? "DELETE FROM t" : "SELECT 1";
+        op->request.deadline = f.world.now + 1;
+        dbr_list_push_back(&f.world.nodes[node].ops, &op->link);
+        dbr_core_request(f.world.nodes[node].core, &op->request, f.world.now);
+        dbr_core_expire(f.world.nodes[node].core, ++f.world.now);
+        sim_drain(&f.world, node);
+        assert_int_equal(applier_end(&f, op), DEBROS_ETIMEDOUT);
+    }
+    fixture_down(&f);
+}
+
 static void a_long_timeout_never_becomes_a_short_one_or_none(void **state)
 {
     (void)state;
@@ -159,6 +181,7 @@ int main(void)
         cmocka_unit_test(a_write_that_may_still_happen_says_so),
         cmocka_unit_test(one_of_two_voters_is_no_majority),
         cmocka_unit_test(a_member_without_a_leader_says_so),
+        cmocka_unit_test(a_request_that_has_not_started_blames_no_member),
         cmocka_unit_test(a_long_timeout_never_becomes_a_short_one_or_none),
         cmocka_unit_test(without_a_deadline_a_write_waits_for_its_leader),
         cmocka_unit_test(without_a_leader_it_ends_in_the_usual_time),
