@@ -12,6 +12,7 @@ WORDS = {
     r"\b(async|await) ": "",
     r"\b_async(?=\w* import)": "_blocking",
     r"\b__a(?=(enter|exit|iter|next)__)": "__",
+    r"\baclose\b": "close",
     "StopAsyncIteration": "StopIteration",
 }
 

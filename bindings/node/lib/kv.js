@@ -7,6 +7,7 @@ const { levelOf } = require('./levels');
 const { copyOf } = require('./link');
 const { Lock } = require('./lock');
 const { checkOptions, versionBytes, warn } = require('./options');
+const { itemsOf } = require('./pages');
 const { Subscription } = require('./subscription');
 const { withTtlMs } = require('./ttl');
 
@@ -43,6 +44,14 @@ const versionOf = (bytes) => bytes.toString('hex');
 function toEntry(key, pair) {
   const entry = { key, value: pair[VALUE], version: versionOf(pair[VERSION]) };
   return pair[TTL] === 0 ? entry : withTtlMs({ ...entry, ttl: pair[TTL] });
+}
+
+/** One by one, so that the entries before a key that is no text still arrive. */
+function* entriesOf(pairs, toKey, hasValues) {
+  for (const pair of pairs) {
+    const { value, ...entry } = toEntry(toKey(pair[KEY]), pair);
+    yield withTtlMs(hasValues ? { ...entry, value } : entry);
+  }
 }
 
 function ttlOf(call, options = {}) {
@@ -200,10 +209,10 @@ class Kv {
   /** Lists the entries whose keys begin with `prefix`, in the order of their bytes. */
   list(prefix = '', options = {}) {
     checkOptions('kv.list()', options, ['values', 'binaryKeys', 'limit']);
-    return this.#list(copyOf(prefix), options);
+    return itemsOf(this.#pages(copyOf(prefix), options));
   }
 
-  async* #list(prefix, {
+  async* #pages(prefix, {
     values = true, binaryKeys = false, limit, ...options
   }) {
     const toKey = binaryKeys ? (bytes) => bytes : keyText;
@@ -224,10 +233,7 @@ class Kv {
       left -= pairs.length;
       // The answer had no room for all requested values.
       size = isCut && pairs.length < count ? pairs.length : Math.min(2 * size, PAGE);
-      for (const pair of pairs) {
-        const { value, ...entry } = toEntry(toKey(pair[KEY]), pair);
-        yield withTtlMs(values ? { ...entry, value } : entry);
-      }
+      yield entriesOf(pairs, toKey, values);
       more = isCut;
       after = pairs.at(-1)?.[KEY];
     }

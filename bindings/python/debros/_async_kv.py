@@ -4,7 +4,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
+import math
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
 from types import TracebackType
 from typing import Any, Literal, Self
 
@@ -15,6 +16,7 @@ from ._holders import Holders
 from ._kept import Unsent, kept_data
 from ._reply import Reply
 from ._values import Entry
+from ._wait import AsyncWait
 
 Level = Literal["linearizable", "weak", "none", "strong", "auto"]
 Data = str | bytes | bytearray | memoryview
@@ -128,27 +130,12 @@ class AsyncKv:
         """Lists the entries whose keys begin with `prefix`, in the order of their bytes.
 
         Returns at most `limit` entries; 0: all. Up to 1,000 at a time are from one consistent
-        state.
+        state. After an exception, the next loop over the same iterator continues.
         """
         if not limit >= 0:
             raise ValueError(f"limit is {limit}: use a number of entries, or 0 for all")
-        return self._list(kept_data(prefix), values, limit)
-
-    async def _list(self, prefix: Data, values: bool, limit: int) -> AsyncIterator[Entry]:
-        after = b""
-        left = limit
-        size = _PAGE
-        more = True
-        while more and (left > 0 or limit == 0):
-            count = min(size, left) if limit else size
-            page = await self._native.kv_list(self._scope, prefix, after, count, values)
-            entries, more = page
-            for entry in entries:
-                yield entry
-                after = entry.key
-            left -= len(entries)
-            is_cut = more and len(entries) < count  # the answer had no room for more values
-            size = len(entries) if is_cut else min(2 * size, _PAGE)
+        read, start = self._native.kv_list, (self._scope, kept_data(prefix))
+        return AsyncEntries(lambda after, count: read(*start, after, count, values), limit)
 
     def watch(
         self, prefix: Data = "", *, exact: bool = False, after: bytes = b""
@@ -164,6 +151,46 @@ class AsyncKv:
         """
         prefix, after = kept_data(prefix), kept_data(after)
         return AsyncWatch(lambda: self._native.kv_watch(self._scope, prefix, exact, after))
+
+
+class AsyncEntries:
+    """The entries of list(). A generator would end after an exception, as if it had all."""
+
+    def __init__(
+        self, read: Callable[[bytes, int], Awaitable[tuple[list[Entry], bool]]], limit: int
+    ) -> None:
+        self._read = read
+        self._page: Iterator[Entry] = iter(())
+        self._after = b""
+        self._left = limit or math.inf  # behind this page
+        self._size = _PAGE
+        self._reading = AsyncWait.lock()
+
+    def __aiter__(self) -> Self:
+        return self
+
+    async def __anext__(self) -> Entry:
+        for entry in self._page:
+            return entry
+        async with self._reading:
+            while (first := next(self._page, None)) is None:
+                if self._left <= 0:
+                    raise StopAsyncIteration
+                await self._read_page()
+            return first
+
+    async def _read_page(self) -> None:
+        count = int(min(self._size, self._left))
+        entries, more = await self._read(self._after, count)
+        is_cut = more and len(entries) < count  # the answer had no room for more values
+        self._size = len(entries) if is_cut else min(2 * self._size, _PAGE)
+        after = entries[-1].key if entries else self._after
+        left = self._left - len(entries) if more else 0
+        self._page, self._after, self._left = iter(entries), after, left
+
+    async def aclose(self) -> None:
+        """Ends it, as for a generator."""
+        self._page, self._left = iter(()), 0
 
 
 class AsyncLock:
