@@ -203,6 +203,18 @@ class Backend(unittest.TestCase):
                     Product.objects.update(name="cup")
                 self.assertEqual(hooks, [stock] if self.stock() == stock else [])
 
+    def test_after_an_interrupted_start_each_write_is_stored(self) -> None:
+        start = connection.set_autocommit
+        for stock, interrupt in enumerate(places(), 10):
+            def interrupted(*args, interrupt=interrupt, **options):
+                del connection.set_autocommit
+                interrupt(functools.partial(start, *args, **options))
+            connection.set_autocommit = interrupted
+            with contextlib.suppress(Interrupt), transaction.atomic():
+                pass
+            Product.objects.update(stock=stock)
+            self.assertEqual(self.stock(), stock)
+
     def test_a_transaction_that_the_program_has_begun_waits_for_its_commit(self) -> None:
         connection.set_autocommit(False, force_begin_transaction_with_broken_autocommit=True)
         Product.objects.update(stock=7)

@@ -439,11 +439,18 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
         super().set_rollback(rollback)
 
     def set_autocommit(self, autocommit: bool, *args: Any, **options: Any) -> None:
-        """The last step of the outermost block.
+        """The first and the last step of the outermost block.
 
         If an inner block could not roll back, Django rolls back everything and raises nothing.
         """
-        super().set_autocommit(autocommit, *args, **options)
+        may_begin = not (autocommit or self._is_in_transaction())
+        try:
+            super().set_autocommit(autocommit, *args, **options)
+        except BaseException:
+            if may_begin and self._is_in_transaction():
+                self.connection._leave()  # no block ends it, so it would swallow later writes
+                self.autocommit = self.connection.autocommit
+            raise
         if autocommit:
             error, handled = self._hidden_error, self._handled
             self._hidden_error = self._handled = None
@@ -452,8 +459,11 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
 
     def _rollback(self) -> None:
         self.run_on_commit.clear()  # Django does not if this is interrupted
-        if self.connection is not None and self.connection.in_transaction:
+        if self._is_in_transaction():
             super()._rollback()
+
+    def _is_in_transaction(self) -> bool:
+        return self.connection is not None and self.connection.in_transaction
 
     def _switch_keys(self, is_on: bool) -> None:
         with self.wrap_database_errors:
