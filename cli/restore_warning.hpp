@@ -22,10 +22,9 @@ inline void warn_if_numbers_may_fall(const debros::BackupResult &restored)
 }
 
 // Also false if the file cannot be read now: its restore is done all the same.
-inline bool has_rows(const std::string &file, const std::string &table)
+inline bool has_rows(Database &backup, const std::string &table)
 {
     try {
-        Database backup = Database::open_immutable(file);
         std::string find = "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = ";
         return !backup.texts(find + "'" + table + "'").empty() && // a view can be endless
                !backup.texts("SELECT 1 FROM " + table + " LIMIT 1").empty();
@@ -35,7 +34,7 @@ inline bool has_rows(const std::string &file, const std::string &table)
 }
 
 // Nothing in the cluster knows what has happened to them after the backup.
-inline void warn_of_consumers_and_seals(const std::string &file, const std::string &ns)
+inline void warn_of_consumers_and_seals(Database &file, const std::string &ns)
 {
     if (has_rows(file, "debros_consumers")) {
         std::cerr << "debros: warning: the consumers of streams in " << ns
@@ -48,6 +47,16 @@ inline void warn_of_consumers_and_seals(const std::string &file, const std::stri
                   << " have the readers and keys of the backup, so a removed reader can "
                      "be back. Repeat each later `debros seal add` and `remove`, and run "
                      "`seal renew`\n";
+    }
+}
+
+inline void warn_of_consumers_and_seals(const std::string &file, const std::string &ns)
+{
+    try {
+        Database backup = Database::open_immutable(file);
+        warn_of_consumers_and_seals(backup, ns);
+    } catch (const Failure &) {
+        return; // as in has_rows()
     }
 }
 

@@ -9,6 +9,7 @@
 #include "load/load_source.hpp"
 #include "output/output.hpp"
 #include "process/signals.hpp"
+#include "restore_warning.hpp"
 #include "session.hpp"
 
 #include <iostream>
@@ -40,6 +41,7 @@ int load_file(const Args &args)
     Loaded loaded = load(
         session.node(), args.ns, database,
         {source.is_table(), !args.no_keys, long_write_timeout(args), source.asked()});
+    warn_of_consumers_and_seals(database, args.ns);
     if (format == Format::table) {
         std::cerr << plural(loaded.tables, "table") << ", " << plural(loaded.rows, "row")
                   << (loaded.keys > 0 ? ", " + plural(loaded.keys, "key") : "")

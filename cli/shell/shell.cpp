@@ -558,6 +558,7 @@ class Shell
             load(loading_session().node(), options_.ns, database,
                  {source.is_table(), true, long_write_timeout(options_), source.asked()});
         completer_.forget();
+        warn_of_consumers_and_seals(database, options_.ns);
         std::cerr << plural(loaded.rows, "row")
                   << (loaded.keys > 0 ? ", " + plural(loaded.keys, "key") : "")
                   << " loaded\n";

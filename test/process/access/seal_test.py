@@ -126,9 +126,12 @@ class Seals(ClusterCase):
             self.ok(1, *step, "-n", "old")
             self.assertNotIn("warning", self.at(1, "backup", file, "-n", "old", "--replace").stderr)
             self.ok(1, "archive", "run", bucket, "--key", key, "--once")
-            self.ok(1, "ns", "create", f"shell{n}")
+            for name in "shell", "load", "import":
+                self.ok(1, "ns", "create", f"{name}{n}")
             for done in (self.at(1, "restore", file, "-n", f"file{n}"),
                          self.at(1, "sql", "-n", f"shell{n}", stdin=f".restore {file}\n"),
+                         self.at(1, "load", file, "-n", f"load{n}"),
+                         self.at(1, "sql", "-n", f"import{n}", stdin=f".import {file}\n"),
                          self.at(1, "restore", "--from", bucket, "--key", key, "--of", "old",
                                  "-n", f"archive{n}")):
                 self.assertEqual(done.returncode, 0, done.stderr)
