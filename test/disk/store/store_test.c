@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "os/clock.h"
 #include "store/folder.h"
 #include "sample.h"
 
@@ -252,7 +253,11 @@ struct report {
     const char *sql;
     _Atomic int64_t now_ms; /* the store's clock */
     atomic_bool begun;
+    atomic_uint n_entries; /* see relay_now() */
+    atomic_uint n_writes;  /* since the last entry */
 };
+
+static _Thread_local unsigned n_looks; /* of a query at the clock; 0: this is no reader */
 
 static int64_t report_now(void *data)
 {
@@ -269,6 +274,7 @@ static void *read_on(void *data)
     while (atomic_load(&r->now_ms) == 0) {
         struct dbr_query_job *job = dbr_query_job_create(1, "default", &statement);
         job->timeout_ms = 1000;
+        n_looks = 1;
         dbr_store_query(r->f->store, job, r->number);
         dbr_query_job_destroy(job);
     }
@@ -351,6 +357,25 @@ static void a_long_read_holds_up_no_snapshot(void **state)
     fixture_finish(&f);
 }
 
+/* In the middle of its query, a reader waits until the other one is there too, and until
+ * a whole write has followed. So a gap comes only if the store holds the other back. */
+static int64_t relay_now(void *data)
+{
+    const uint64_t held_back_us = 30000;
+    struct report *r = data;
+    if (n_looks > 0 && ++n_looks == 5) {
+        atomic_store(&r->n_writes, 0);
+        unsigned own = atomic_fetch_add(&r->n_entries, 1) + 1;
+        uint64_t end_us = dbr_clock_now_us() + held_back_us;
+        while (atomic_load(&r->now_ms) == 0 &&
+               (atomic_load(&r->n_entries) == own ? dbr_clock_now_us() < end_us
+                                                  : atomic_load(&r->n_writes) < 2)) {
+            (void)nanosleep(&(struct timespec){.tv_nsec = 100000}, NULL);
+        }
+    }
+    return report_now(r);
+}
+
 static void reads_without_a_gap_let_the_wal_begin_anew(void **state)
 {
     (void)state;
@@ -361,16 +386,22 @@ static void reads_without_a_gap_let_the_wal_begin_anew(void **state)
                 "WITH RECURSIVE c(x) AS (SELECT count(*) FROM t UNION ALL SELECT x + 1 "
                 "FROM c LIMIT 5000) SELECT count(*) FROM c");
     reports[1] = (struct report){.f = &f, .number = 1, .sql = reports[0].sql};
+    f.config.now_ms = relay_now;
+    fixture_reopen(&f);
+    fixture_must(&f, "default", "INSERT INTO t VALUES(1)");
     uint64_t before = wal_salt(&f);
     for (size_t i = 0; i < 2; i++) {
         assert_int_equal(pthread_create(&threads[i], NULL, read_on, &reports[i]), 0);
     }
-    time_t began = time(NULL);
-    for (int i = 0; i < 10; i++) {
-        fixture_must(&f, "default", "INSERT INTO t VALUES(zeroblob(1000000))");
+    while (atomic_load(&reports[0].n_entries) < 2) {
+        (void)sched_yield();
     }
-    while (wal_salt(&f) == before && time(NULL) - began < 60) {
-        fixture_must(&f, "default", "INSERT INTO t VALUES(1)");
+    time_t began = time(NULL);
+    for (int i = 0; wal_salt(&f) == before && time(NULL) - began < 60; i++) {
+        fixture_must(&f, "default",
+                     i < 10 ? "INSERT INTO t VALUES(zeroblob(1000000))"
+                            : "INSERT INTO t VALUES(1)");
+        atomic_fetch_add(&reports[0].n_writes, 1);
     }
     for (size_t i = 0; i < 2; i++) {
         atomic_store(&reports[i].now_ms, 1000000);
