@@ -3,19 +3,23 @@
     test-summary.py [--phases FILE SECONDS] BUILD_FOLDER...
 
 Before that: how long the tests of each suite took, the slowest ones, and the phases of
-scripts/test, which has run for SECONDS. Exits with 1 when a
-test failed, when a folder has no log (it did not build), or when all tests of a suite were
-skipped.
+scripts/test, which has run for SECONDS. Then a part of the output of failed tests, because a
+CI may keep only the end of its log. Exits with 1 when a test failed, when a folder has no
+log (it did not build), or when all tests of a suite were skipped.
 """
 import collections
 import json
 import os
+import re
 import sys
 
 PASSED = {'OK', 'EXPECTEDFAIL'}
 SLOWEST = 10
+SHOWN_FAILURES = 3
+SHOWN_LINES = 30
+REPORT = re.compile(r'^(FAIL|ERROR): |^ *not ok |^\[  ERROR   \]|Sanitizer: |^Fatal ')
 
-Test = collections.namedtuple('Test', 'folder suite name result seconds')
+Test = collections.namedtuple('Test', 'folder suite name result seconds output')
 
 
 def tests_of(folder):
@@ -32,7 +36,8 @@ def test_of(folder, one):
     """Meson names it `project:suite+another suite / name`, where it has a suite."""
     suites, _, name = one['name'].rpartition(' / ')
     suite = suites.rpartition(':')[2].split('+')[0]
-    return Test(folder, suite or 'none', name, one['result'], one.get('duration') or 0)
+    output = (one.get('stdout') or '') + (one.get('stderr') or '')
+    return Test(folder, suite or 'none', name, one['result'], one.get('duration') or 0, output)
 
 
 def print_times(tests):
@@ -61,6 +66,18 @@ def print_phases(path, seconds):
     print(f'{seconds:>8} {"":10}  all\n')
 
 
+def print_failures(tests):
+    """A report begins with its cause. Without one, the cause is at the end."""
+    for test in [x for x in tests if x.result not in {*PASSED, 'SKIP'}][:SHOWN_FAILURES]:
+        lines = test.output.splitlines()
+        reports = (i for i, line in enumerate(lines) if REPORT.search(line))
+        first = max(next(reports, len(lines) - SHOWN_LINES + 1) - 1, 0)
+        print(f'from {test.name}:')
+        for line in lines[first:first + SHOWN_LINES]:
+            print('   ', line[:200])
+        print()
+
+
 def main(words):
     phases, folders = (words[1:3], words[3:]) if words[0] == '--phases' else ([], words)
     tests = []
@@ -75,6 +92,7 @@ def main(words):
         print_times(tests)
     if phases:
         print_phases(*phases)
+    print_failures(tests)
     for test in tests:
         if test.result not in PASSED:
             result = 'skipped' if test.result == 'SKIP' else test.result

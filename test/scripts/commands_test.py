@@ -72,6 +72,15 @@ class LastLine(ProjectCase):
             self.assertIn("skipped: two", said)
             self.assertEqual(said.splitlines()[-1], f"1 passed, {failed} failed")
 
+    def test_the_cause_of_a_failure_stands_at_the_end(self) -> None:
+        self.copy("scripts/test-summary.py")
+        noise = "noise\n" * 500
+        for output in (f"{noise}the cause\n", f"{noise}FAIL: one\nthe cause\n{noise}"):
+            test = {"name": "small:a / one", "result": "FAIL", "stderr": output}
+            self.write("build/meson-logs/testlog.json", json.dumps(test))
+            said = self.call(sys.executable, "scripts/test-summary.py", "build", code=1)
+            self.assertIn("    the cause", said.splitlines()[-40:])
+
     def test_ci_counts_the_demo_and_then_the_tests(self) -> None:
         self.copy(".ci/run")
         for demo, test, passed, failed in (
