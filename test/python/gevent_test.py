@@ -14,6 +14,7 @@ import unittest
 import unittest.mock
 
 import debros
+import endings_test
 import gevent
 import package_test
 import waiting_test
@@ -115,6 +116,14 @@ class Greenlets(waiting_test.Blocking):
         path = f"{package_test.folder}.db"
         self.db.backup(path, progress=lambda done, _: sizes.append(done))
         self.assertGreater(sizes[-1], 0)
+
+
+class Endings(endings_test.Seeds):
+    def test_greenlets_of_a_client(self):
+        self.try_seeds(endings_test.with_threads, True)
+
+    def test_greenlets_of_a_node(self):
+        self.try_seeds(endings_test.with_threads, False)
 
 
 if __name__ == "__main__":

@@ -5,7 +5,7 @@ endif
 python_env = environment(python_cache + {'PYTHONWARNINGS': 'error::RuntimeWarning'})
 python_env.set('PYTHONPATH', meson.project_build_root() / 'bindings/python')
 python_run = {'depends': python_package, 'env': python_env, 'suite': 'python', 'timeout': 60}
-foreach name : ['arguments', 'async', 'dbapi', 'django', 'gevent', 'interrupts', 'kept', 'large', 'lease', 'limits', 'migration', 'package', 'pools', 'pragma', 'programs', 'restore', 'roles', 'seal', 'secrets', 'session', 'sqlalchemy', 'streams', 'tx', 'waiting']
+foreach name : ['arguments', 'async', 'dbapi', 'django', 'endings', 'gevent', 'interrupts', 'kept', 'large', 'lease', 'limits', 'migration', 'package', 'pools', 'pragma', 'programs', 'restore', 'roles', 'seal', 'secrets', 'session', 'sqlalchemy', 'streams', 'tx', 'waiting']
   test('python_' + name, python_module, args: files(name + '_test.py'), kwargs: python_run)
 endforeach
 foreach name : ['coverage', 'docs', 'types']

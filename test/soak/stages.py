@@ -67,6 +67,8 @@ def suites() -> Iterator[Stage]:
     ):
         parts = [[f"TEST_PART={k}/{n} scripts/test {run}"] for k in range(1, n + 1)]
         yield from family(name, about, [], parts)
+    about = "the tests of Python and Node.js, under the address sanitizer"
+    yield Stage("bindings", about, [], ["scripts/test bindings"])
 
 
 def whole_nodes(seeds: int) -> Iterator[Stage]:
