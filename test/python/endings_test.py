@@ -62,6 +62,7 @@ class Program:
         self.place = place
         self.feeds, self.closed_feeds = [], []
         self.sent, self.stored = 0, set()
+        self.may_keep_lock = False
         uses = [getattr(self, name) for name in dir(self) if name.startswith("use_")]
         self.uses = self.random.choices(uses, k=self.random.randint(1, 5))
 
@@ -174,7 +175,11 @@ async def with_tasks(seed, opening, place):
     def close():
         closes.append(asyncio.create_task(program.db.close()))
 
-    for end in [*program.random.choices([*endings, close], k=seed % 4), close]:
+    def cancel_close():
+        program.may_keep_lock |= closes[-1].cancel()
+
+    ends = [*program.random.choices([*endings, close], k=seed % 4), close]
+    for end in [*ends, cancel_close, close] if seed % 5 == 0 else ends:
         until = time.monotonic() + program.pause()
         while time.monotonic() < until:
             await asyncio.sleep(0)
@@ -233,7 +238,7 @@ class Seeds(unittest.TestCase):
         self.assertLessEqual(program.stored, found.keys())
         self.assertLessEqual(set(found.values()), {2})
         db.execute("DELETE FROM pair")
-        if seconds < 1:  # close() waits no longer for a lock
+        if seconds < 1 and not program.may_keep_lock:  # close() waits no longer for a lock
             self.assertIsNone(db.kv.get(program.name), "the lock is still held")
         for prefix in "seed", "_lock/":
             db.kv.clear(prefix)

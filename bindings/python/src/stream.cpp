@@ -18,15 +18,20 @@ py::object part_of(const debros_event &event)
                           event.count, event.type == DEBROS_EVENT_STREAM_RESYNC);
 }
 
+// While its connection closes, a feed cannot take its callback back. Never destroyed.
+auto *const living = new std::set<void *>;
+
 class PulledFeed final : public Feed
 {
   public:
     PulledFeed(std::shared_ptr<Connection> connection, debros_feed id, bool is_endless)
         : Feed(std::move(connection)), id_(id), is_endless_(is_endless)
     {
+        living->insert(this);
     }
     ~PulledFeed() override
     {
+        living->erase(this);
         if (connection_->is_open()) {
             debros_node *node = connection_->node()->handle();
             (void)debros_next_ready(node, id_, nullptr, nullptr);
@@ -114,7 +119,9 @@ class PulledFeed final : public Feed
     static void arrived(void *feed)
     {
         py::gil_scoped_acquire gil;
-        static_cast<PulledFeed *>(feed)->waiters_.wake();
+        if (living->count(feed) > 0) {
+            static_cast<PulledFeed *>(feed)->waiters_.wake();
+        }
     }
 
     debros_feed id_;
