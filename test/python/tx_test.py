@@ -41,6 +41,14 @@ class Blocking(Tables, unittest.TestCase):
         super().setUp()
         self.db = self.enterContext(debros.connect(package_test.folder))
 
+    def test_a_read_waits_for_one_that_was_given_up(self):
+        slow = "SELECT length(randomblob(15000000)), " + "length(hex(randomblob(7000000))), " * 9
+        with self.db.begin() as tx:
+            tx.execute(READ)
+            with contextlib.suppress(debros.TimedOutError):  # a function cannot be stopped
+                tx.execute(slow + "1", timeout=0.01)
+            self.assertEqual(tx.fetch_value(READ), 0)
+
     def test_only_the_transaction_sees_its_writes_before_the_commit(self):
         with self.db.begin() as tx:
             tx.execute("UPDATE counter SET n = :n", {"n": 5})

@@ -118,8 +118,7 @@ static void time_out_unsent(struct dbr_sql *sql, struct dbr_pending *p, dbr_time
 {
     if (p->origin.is_local && !p->was_flushed && sql->route != DBR_SQL_ROUTE_NONE) {
         dbr_sql_fail(sql, p, now, DEBROS_ETIMEDOUT,
-                     "the time was over before the request could start: use a longer "
-                     "timeout");
+                     "the time has run out at this node: use a longer timeout");
     } else if (dbr_sql_is_client(sql) && p->retry_at == DBR_TIME_NEVER) {
         dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_LOCKED,
                          "the write was not sent: earlier writes to the namespace %s had "
