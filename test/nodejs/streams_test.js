@@ -166,3 +166,10 @@ test('wrong arguments', async () => {
   await assert.rejects(db.sealed('s').streams.append('orders', 'secret'), debros.InvalidError);
   assert.throws(() => streams.appendStatement('a; b', 'x'), debros.InvalidError);
 });
+
+test('a worker that has failed does not end as if its connection were closed', async () => {
+  const messages = streams.consume('orders', 'nobody');
+  for (let i = 0; i < 2; i++) {
+    await assert.rejects(messages.next(), debros.NotFoundError);
+  }
+});

@@ -151,6 +151,39 @@ class Async(unittest.IsolatedAsyncioTestCase):
                 await anext(db.stream("nonsense"))
             self.assertEqual([row async for row in db.stream("SELECT 1 WHERE 0")], [])
 
+    async def test_tasks_that_share_a_result_get_each_row_once(self):
+        sql = ("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 3000) "
+               "SELECT i, zeroblob(2000) FROM n")
+        got = []
+
+        async def work(rows):
+            async for i, _ in rows:
+                got.append(i)
+                await asyncio.sleep(0.001 * (i % 100 == 1))
+        async with self.connect() as db, db.stream(sql) as rows:
+            await asyncio.gather(*(work(rows) for _ in range(8)))
+        self.assertEqual(len(got), 3000)
+        self.assertEqual(got, list(range(1, 3001)))
+
+    async def test_a_reader_can_go_while_a_canceled_close_ends(self):
+        package_test.node.streams.create("going")
+        db = await self.connect()
+        readers = [db.streams.read("going", follow=True) for _ in range(5)]
+        for i in range(5):
+            with self.assertRaises(debros.TimedOutError):
+                await readers[i].receive(0.01)
+        gc.collect()
+        is_ending = threading.Event()
+        other = threading.Thread(target=lambda: is_ending.wait(30) and readers.clear())
+        other.start()
+        closing = asyncio.create_task(db.close())
+        await asyncio.sleep(0)
+        closing.cancel()
+        is_ending.set()
+        await asyncio.wait([closing])
+        other.join()
+        self.assertEqual(readers, [])
+
     async def test_messages_are_a_loop(self):
         db = await self.connect()
         got = []

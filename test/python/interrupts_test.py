@@ -1,6 +1,7 @@
 """An exception of a signal handler at each place where Python can run the handler."""
 
 import contextlib
+import functools
 import itertools
 import sys
 import unittest
@@ -83,6 +84,20 @@ class Locks(unittest.TestCase):
                 if entered:
                     lock.__exit__(None, None, None)
                 self.assertIsNone(db.kv.get("interrupted"))
+
+
+class Loops(unittest.TestCase):
+    def test_the_next_loop_gives_the_rest_or_an_error(self):
+        with debros.connect(package_test.folder) as db:
+            for key in "abc":
+                db.kv.put(f"loop/{key}", "")
+            for make in lambda: db.kv.list("loop/"), lambda: db.stream("VALUES (1), (2), (3)"):
+                for interrupt in places():
+                    items, got = make(), []
+                    with contextlib.suppress(Interrupt):
+                        interrupt(functools.partial(got.extend, items))
+                    with contextlib.suppress(debros.StateError):
+                        self.assertEqual(len([*got, *items]), 3)
 
 
 if __name__ == "__main__":

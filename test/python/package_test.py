@@ -440,6 +440,7 @@ class Blocking(unittest.TestCase):
             self.assertEqual([entry.value for entry in db.kv.get_many(keys)], [large] * 18)
             few = db.kv.list("large/", limit=2, values=False)
             self.assertEqual([entry.key for entry in few], keys[:2])
+            self.assertEqual(len(list(db.kv.list("large/", limit=2.5, values=False))), 2)
             self.assertTrue(db.kv.exists(keys[0]))
             self.assertFalse(db.kv.exists("large/"))
             db.kv.clear("large/")

@@ -5,6 +5,7 @@ const native = require('./native');
 const { offAbort, onAbort } = require('./abort');
 const { classes, fromNative } = require('./errors');
 const { checkOptions, warn } = require('./options');
+const { itemsOf } = require('./pages');
 const { PulledFeed } = require('./pulled-feed');
 
 const GAP = 12, RESYNC = 13; // debros_event_type
@@ -50,6 +51,13 @@ function appendStatement(ns, stream, payload, options = {}) {
 }
 
 const ackStatement = (message) => [ACK_SQL, [receiptOf(message)]];
+
+function* messagesOf({ messages, gap }, signal) {
+  for (const [i, message] of messages.entries()) {
+    signal?.throwIfAborted();
+    yield Object.assign(message, { missed: i === 0 ? gap : 0 });
+  }
+}
 
 /** After a GapError or a ResyncError, the next loop over it continues. */
 class StreamReader {
@@ -141,7 +149,7 @@ class Streams {
   /** A plain generator would end only after its take, whose message then has no reader. */
   consume(stream, consumer, options) {
     const stop = new AbortController();
-    const messages = this.#consume(stream, consumer, options, stop);
+    const messages = itemsOf(this.#consume(stream, consumer, options, stop));
     for (const name of ['return', 'throw']) {
       const end = messages[name].bind(messages);
       messages[name] = (value) => {
@@ -171,10 +179,7 @@ class Streams {
       } finally {
         offAbort(signal, abort);
       }
-      for (const [i, message] of taken.messages.entries()) {
-        signal?.throwIfAborted();
-        yield Object.assign(message, { missed: i === 0 ? taken.gap : 0 });
-      }
+      yield messagesOf(taken, signal);
     }
   }
 

@@ -5,13 +5,14 @@ from __future__ import annotations
 
 import copy
 import math
+import operator
 import time
 from collections.abc import Awaitable, Callable, Iterator
 from types import TracebackType
 from typing import Any, Self
 
 from . import _native
-from ._errors import Error, ListAgainError, TimedOutError
+from ._errors import Error, ListAgainError, StateError, TimedOutError
 from ._values import Change, Lost, Message, Presence, Row
 from ._wait import AsyncWait, deadline_after
 
@@ -93,6 +94,7 @@ class AsyncStream(AsyncFeed):
         self.types: tuple[str, ...] = ()
         """Their declared types, from the same moment on."""
         self._rows: Iterator[Row] = iter(())
+        self._is_taking = False
 
     def close(self) -> None:
         """Ends the stream. You need not read all rows."""
@@ -103,11 +105,28 @@ class AsyncStream(AsyncFeed):
         while True:
             for row in self._rows:
                 return row
-            rows = await self._take()
-            if rows is None:
+            if await self._take() is None:
                 raise StopAsyncIteration
+
+    def _take_now(self, feed: _native.Feed) -> Any:
+        """The exception of a signal handler can come between the feed and `_rows`."""
+        if operator.length_hint(self._rows) > 0:  # another task has got them meanwhile
+            return self._rows
+        if self._is_taking:
+            raise StateError(
+                "an interrupt or another thread has taken rows of this result: ask for it again"
+            )
+        self._is_taking = True
+        try:
+            rows = super()._take_now(feed)
+        except Error:
+            self._is_taking = False
+            raise
+        if rows is not None:
             self.columns, self.types = rows.columns, rows.types
             self._rows = iter(rows)
+        self._is_taking = False
+        return rows
 
 
 class AsyncWatch(AsyncFeed):

@@ -170,18 +170,21 @@ class AsyncEntries:
         return self
 
     async def __anext__(self) -> Entry:
-        for entry in self._page:
-            return entry
-        async with self._reading:
-            while (first := next(self._page, None)) is None:
-                if self._left <= 0:
-                    raise StopAsyncIteration
-                await self._read_page()
-            return first
+        while True:
+            page = self._page
+            for entry in page:
+                return entry
+            async with self._reading:
+                if self._page is page:  # else another task has read the next one
+                    await self._read_page()
 
     async def _read_page(self) -> None:
         count = int(min(self._size, self._left))
+        if count < 1:
+            raise StopAsyncIteration
         entries, more = await self._read(self._after, count)
+        if self._left == 0:  # it was closed meanwhile
+            return
         is_cut = more and len(entries) < count  # the answer had no room for more values
         self._size = len(entries) if is_cut else min(2 * self._size, _PAGE)
         after = entries[-1].key if entries else self._after
