@@ -43,7 +43,7 @@ class Blocking(Tables, unittest.TestCase):
 
     def test_a_read_waits_for_one_that_was_given_up(self):
         slow = "SELECT length(randomblob(15000000)), " + "length(hex(randomblob(7000000))), " * 9
-        with self.db.begin() as tx:
+        with self.other.begin() as tx:  # a client would repeat the read by itself
             tx.execute(READ)
             with contextlib.suppress(debros.TimedOutError):  # a function cannot be stopped
                 tx.execute(slow + "1", timeout=0.01)
