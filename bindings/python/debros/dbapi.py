@@ -13,6 +13,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import itertools
+import os
 import sqlite3
 import sys
 import threading
@@ -225,8 +226,11 @@ class _Unsaved:
 
     has_writes = False
 
+    def __init__(self) -> None:
+        self._process = os.getpid()
+
     def warn(self) -> None:
-        if self.has_writes:
+        if self.has_writes and self._process == os.getpid():  # a forked child loses nothing
             warnings.warn(_LOST, stacklevel=2)
 
 
