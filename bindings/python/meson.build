@@ -17,7 +17,7 @@ if not (python_found and dep_pybind11.found() and dep_python.found())
   endif
   subdir_done()
 endif
-native_sources = files('src/blocking.cpp', 'src/config.cpp', 'src/connection.cpp', 'src/convert.cpp', 'src/feed.cpp', 'src/log.cpp',
+native_sources = files('src/block_end.cpp', 'src/blocking.cpp', 'src/config.cpp', 'src/connection.cpp', 'src/convert.cpp', 'src/feed.cpp', 'src/log.cpp',
   'src/module.cpp', 'src/requests.cpp', 'src/roles.cpp', 'src/scope.cpp', 'src/seal.cpp', 'src/sql_session.cpp', 'src/stream.cpp', 'src/streams.cpp', 'src/tx.cpp')
 if join_cpp
   native_sources = custom_target(input: native_sources, output: 'native_joined.cpp',

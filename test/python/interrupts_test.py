@@ -1,8 +1,10 @@
 """An exception of a signal handler at each place where Python can run the handler."""
 
 import contextlib
+import contextvars
 import functools
 import itertools
+import os
 import sys
 import unittest
 import warnings
@@ -72,6 +74,21 @@ class Dbapi(lease_test.Counter):
                 db.rollback()
             self.assertEqual(self.count(), 0)
 
+    @package_test.with_fork
+    def test_a_forked_child_does_not_warn_of_the_writes_of_its_parent(self):
+        db = self.connect(autocommit=False)
+        db.execute("UPDATE counter SET n = 7")
+        if (child := os.fork()) == 0:
+            try:
+                with warnings.catch_warnings(action="error"):
+                    db.close()
+                os._exit(0)
+            finally:
+                os._exit(1)
+        self.assertEqual(os.waitpid(child, 0)[1], 0)
+        db.commit()
+        self.assertEqual(self.count(), 7)
+
 
 class Locks(unittest.TestCase):
     def test_a_lock_is_free_if_its_block_does_not_begin(self):
@@ -84,6 +101,47 @@ class Locks(unittest.TestCase):
                 if entered:
                     lock.__exit__(None, None, None)
                 self.assertIsNone(db.kv.get("interrupted"))
+
+    def test_a_lock_is_free_after_its_block(self):
+        def block():
+            with lock:
+                pass
+
+        with debros.connect(package_test.folder) as db:
+            lock = db.kv.lock("left")
+            for interrupt in places():
+                with contextlib.suppress(Interrupt):
+                    interrupt(block)
+                self.assertIsNone(db.kv.get("left"))
+
+
+class Transactions(lease_test.Counter):
+    def setUp(self):
+        super().setUp()
+        self.db = self.enterContext(debros.connect(package_test.folder))
+
+    def begin(self):
+        return self.db.namespace(self.other.name).begin(mode="immediate")
+
+    def write_beside(self):
+        """In the context of the transaction, a write would pass it."""
+        contextvars.Context().run(self.other.execute, lease_test.ADD, timeout=10)
+
+    def test_the_lease_is_free_after_a_block(self):
+        def block(tx):
+            with tx:
+                tx.execute(lease_test.ADD)
+
+        for interrupt in places():
+            tx = self.begin()
+            with contextlib.suppress(Interrupt):
+                interrupt(functools.partial(block, tx))
+            self.write_beside()
+
+    def test_one_that_nobody_has_is_rolled_back(self):
+        self.begin().open().execute(lease_test.ADD)
+        self.write_beside()
+        self.assertEqual(self.other.fetch_value(lease_test.READ), 1)
 
 
 class Loops(unittest.TestCase):

@@ -247,6 +247,13 @@ class AsyncLock:
             raise
         return self
 
+    def _give_up(self) -> None:
+        if (held := self._holders.own()) is not None:
+            self._holders.forget(held)
+            if held.left() > 0:
+                self._native.release_lock(held)
+
+    @AsyncWait.guarded
     async def __aexit__(
         self,
         kind: type[BaseException] | None,

@@ -20,6 +20,7 @@ from ._reply import Reply
 from ._retry import AsyncRetry, Mode, finished, is_repeatable, mode_of_attempt
 from ._sql import Params, in_order, may_insert
 from ._values import Description, Row, Rows
+from ._wait import AsyncWait
 
 T = TypeVar("T")
 
@@ -53,6 +54,7 @@ class AsyncTx:
         self._mode = mode
         self._level = level
         self._id: int | None = None
+        self._owner: object = None  # when it is dropped, an open transaction is rolled back
         self._running: asyncio.Future[Any] | None = None
         self._commit: asyncio.Future[int] | None = None  # the last one, with asyncio
         self._is_final = False  # another commit may have succeeded
@@ -69,6 +71,7 @@ class AsyncTx:
             raise StateError("the transaction is already open: use SAVEPOINT to nest one")
         begun = self._native.tx_begin(self._name, self._read_only, self._mode, self._level)
         self._id = await _watched(begun, self._release_missed)
+        self._owner = self._native.tx_owner(self._id)
         self._running, self._has_missed = None, False
         return self
 
@@ -224,6 +227,10 @@ class AsyncTx:
     async def __aenter__(self) -> Self:
         return await self.open()
 
+    def _give_up(self) -> None:
+        self._id = self._owner = None
+
+    @AsyncWait.guarded
     async def __aexit__(
         self,
         kind: type[BaseException] | None,

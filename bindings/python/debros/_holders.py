@@ -54,9 +54,13 @@ class Holders:
         self._pass_on(lock)
 
     def forget(self, lock: _native.Lock) -> None:
-        """Its block has not begun."""
+        """An interrupt has come at the start or the end of its block."""
         if guard := self._open.pop(lock, None):
             guard.end()
+
+    def own(self) -> _native.Lock | None:
+        """The last lock that the caller has taken."""
+        return self._own.get(_caller())
 
     def _pass_on(self, lock: _native.Lock | None) -> None:
         blocks = weakref.WeakKeyDictionary(_blocks.get({}))
@@ -78,14 +82,14 @@ class Holders:
     def leave(self) -> tuple[_native.Lock | None, Guard | None]:
         """Ends the block of the caller, or else one that has begun in another thread."""
         self._pass_on(None)
-        for lock in (self._own.get(_caller()), *self._open):
+        for lock in (self.own(), *self._open):
             if lock is not None and (guard := self._open.pop(lock, None)):
                 return lock, guard
         return None, None
 
     def shown(self) -> _native.Lock | None:
         """The lock of the caller's block; outside of a block, the latest one."""
-        own = self._own.get(_caller())
+        own = self.own()
         return own if own in self._open else self._inherited() or self._latest
 
     def releasable(self) -> _native.Lock | None:

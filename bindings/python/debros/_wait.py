@@ -7,9 +7,12 @@ import contextlib
 import math
 import threading
 import time
+from typing import TypeVar
 
 from . import _native
 from ._errors import InvalidError
+
+Method = TypeVar("Method")
 
 
 def deadline_after(timeout: float | None) -> float:
@@ -20,6 +23,11 @@ def deadline_after(timeout: float | None) -> float:
 
 
 class Wait:
+    @staticmethod
+    def guarded(end_of_block: Method) -> Method:
+        """After each exception, also of a signal handler, it calls `self._give_up()`."""
+        return _native.guarded(end_of_block)
+
     @staticmethod
     def lock() -> threading.Lock:
         return threading.Lock()
@@ -34,6 +42,11 @@ class Wait:
 
 
 class AsyncWait:
+    @staticmethod
+    def guarded(end_of_block: Method) -> Method:
+        """A task is canceled only where it waits."""
+        return end_of_block
+
     @staticmethod
     def lock() -> asyncio.Lock:
         return asyncio.Lock()

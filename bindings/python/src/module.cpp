@@ -1,5 +1,6 @@
 // The module debros._native: calls that give a future, or block. What people use, with
 // its words and types, is Python: debros/_async.py.
+#include "block_end.hpp"
 #include "blocking.hpp"
 #include "feed.hpp"
 #include "log.hpp"
@@ -489,6 +490,7 @@ void bind_module(py::module_ &m)
 {
     m.def("version", [] { return std::string(debros_version()); });
     m.def("is_write", &debros_sql_is_write);
+    m.def("guarded", &guarded);
     m.def("take_log", &take_log);
     m.def("forked", &Connection::forked);
     m.def("close_all", &Connection::close_all);

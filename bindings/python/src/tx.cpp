@@ -85,6 +85,36 @@ bool is_open_tx(const Connection &self, debros_tx id)
     return self.is_open() && debros_tx_is_open(self.node()->handle(), id);
 }
 
+// Rolls a transaction back when it is destroyed, on any thread and without a wait. A
+// finalizer in Python would swallow the exception of a signal handler.
+class TxOwner
+{
+  public:
+    TxOwner(const std::shared_ptr<Connection> &connection, debros_tx id)
+        : connection_(connection), id_(id)
+    {
+    }
+    ~TxOwner()
+    {
+        auto connection = connection_.lock();
+        if (connection && is_open_tx(*connection, id_)) {
+            tx_of(*connection, id_).rollback().then([](const auto &) {});
+        }
+    }
+    TxOwner(const TxOwner &) = delete;
+    TxOwner &operator=(const TxOwner &) = delete;
+
+  private:
+    std::weak_ptr<Connection> connection_;
+    debros_tx id_;
+};
+
+py::object owner_of(const std::shared_ptr<Connection> &self, debros_tx id)
+{
+    auto destroy = [](void *owner) { delete static_cast<TxOwner *>(owner); };
+    return py::capsule(new TxOwner(self, id), +destroy);
+}
+
 } // namespace
 
 debros::TxMode tx_mode_from(const std::string &name)
@@ -121,6 +151,7 @@ void bind_transactions(py::class_<Connection, std::shared_ptr<Connection>> &c)
     c.def("tx_commit", &commit);
     c.def("tx_rollback", &rollback);
     c.def("tx_is_open", &is_open_tx);
+    c.def("tx_owner", &owner_of);
 }
 
 } // namespace binding

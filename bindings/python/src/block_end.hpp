@@ -1,0 +1,12 @@
+// The end of a `with` block, whatever the handler of a signal does.
+#pragma once
+#include <pybind11/pybind11.h>
+
+namespace binding
+{
+
+// A method that calls `method`, and after an exception `_give_up()` of the same object. A
+// handler can raise one before the first line of a method, so Python cannot do this.
+pybind11::object guarded(const pybind11::function &method);
+
+} // namespace binding
