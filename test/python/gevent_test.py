@@ -118,6 +118,21 @@ class Greenlets(waiting_test.Blocking):
         self.assertGreater(sizes[-1], 0)
 
 
+class Locks(unittest.TestCase):
+    def test_a_timeout_at_the_end_of_a_block_hides_no_kill(self):
+        def work(db):
+            own = gevent.getcurrent()
+            with contextlib.suppress(gevent.Timeout), db.kv.lock("killed", ttl=600):
+                gevent.get_hub().loop.run_callback(own.throw, gevent.Timeout())
+                gevent.spawn(own.kill)
+            gevent.sleep(5)
+
+        with debros.connect(package_test.folder) as db:
+            self.assertIsInstance(gevent.spawn(work, db).get(), gevent.GreenletExit)
+            with db.kv.lock("killed", wait=30):
+                pass
+
+
 class Endings(endings_test.Seeds):
     def test_greenlets_of_a_client(self):
         self.try_seeds(endings_test.with_threads, True)

@@ -1,8 +1,10 @@
 """An exception of a signal handler at each place where Python can run the handler."""
 
+import asyncio
 import contextlib
 import contextvars
 import functools
+import gc
 import itertools
 import os
 import sys
@@ -120,8 +122,8 @@ class Transactions(lease_test.Counter):
         super().setUp()
         self.db = self.enterContext(debros.connect(package_test.folder))
 
-    def begin(self):
-        return self.db.namespace(self.other.name).begin(mode="immediate")
+    def begin(self, mode="immediate"):
+        return self.db.namespace(self.other.name).begin(mode=mode)
 
     def write_beside(self):
         """In the context of the transaction, a write would pass it."""
@@ -137,6 +139,37 @@ class Transactions(lease_test.Counter):
             with contextlib.suppress(Interrupt):
                 interrupt(functools.partial(block, tx))
             self.write_beside()
+
+    def test_a_commit_that_fails_hides_no_interrupt(self):
+        def block(tx):
+            with tx:
+                tx.execute(f"{lease_test.ADD} RETURNING n")
+                self.other.execute(lease_test.ADD)
+
+        n_conflicts = 0
+        # The first use of a text drops a generator, which would swallow the exception.
+        self.assertRaises(debros.ConflictError, block, self.begin("optimistic"))
+        for interrupt in places():
+            try:
+                interrupt(functools.partial(block, self.begin("optimistic")))
+            except Interrupt:
+                pass
+            except debros.ConflictError:
+                n_conflicts += 1
+        self.assertEqual(n_conflicts, 1)  # the last round has no interrupt
+
+    def test_one_that_a_task_has_dropped_is_rolled_back(self):
+        async def drop():
+            async with debros.connect(package_test.folder) as db:
+                tx = await db.namespace(self.other.name).begin(mode="immediate").open()
+                await tx.execute(lease_test.ADD)
+                del tx
+                await asyncio.sleep(0)
+                self.write_beside()
+
+        gc.disable()
+        self.addCleanup(gc.enable)
+        asyncio.run(drop())
 
     def test_one_that_nobody_has_is_rolled_back(self):
         self.begin().open().execute(lease_test.ADD)

@@ -461,6 +461,18 @@ class Blocking(unittest.TestCase):
             with self.assertRaisesRegex(ValueError, "lock one is held for 1 ms"):
                 db.kv.lock("one", ttl=0.001).__enter__()
 
+    def test_an_outer_block_does_not_release_the_lock_of_another_thread(self):
+        with self.connect() as db, concurrent.futures.ThreadPoolExecutor(1) as other:
+            lock = db.kv.lock("outer")
+            with lock:
+                lock.release()
+                with lock:
+                    pass
+                other.submit(lock.__enter__).result()
+            self.assertIsNotNone(db.kv.get("outer"))
+            other.submit(lock.__exit__, None, None, None).result()
+            self.assertIsNone(db.kv.get("outer"))
+
     def test_a_lock_goes_with_its_connection(self):
         with self.connect() as db:
             lock = db.kv.lock("gone").__enter__()

@@ -110,13 +110,14 @@ class AsyncStream(AsyncFeed):
 
     def _take_now(self, feed: _native.Feed) -> Any:
         """The exception of a signal handler can come between the feed and `_rows`."""
-        if operator.length_hint(self._rows) > 0:  # another task has got them meanwhile
-            return self._rows
         if self._is_taking:
             raise StateError(
                 "an interrupt or another thread has taken rows of this result: ask for it again"
             )
         self._is_taking = True
+        if operator.length_hint(self._rows) > 0:  # another task has got them meanwhile
+            self._is_taking = False
+            return self._rows
         try:
             rows = super()._take_now(feed)
         except Error:

@@ -251,7 +251,7 @@ class AsyncLock:
         if (held := self._holders.own()) is not None:
             self._holders.forget(held)
             if held.left() > 0:
-                self._native.release_lock(held)
+                self._native.abandon_lock(held)
 
     @AsyncWait.guarded
     async def __aexit__(

@@ -93,7 +93,14 @@ class AsyncTx:
             )
         result = call(tx, *args)
         self._running = result if isinstance(result, asyncio.Future) else None
+        if self._running is not None:
+            self._running.add_done_callback(self._forget_reply)
         return result
+
+    def _forget_reply(self, reply: asyncio.Future[Any]) -> None:
+        """It refers to this object, and a cycle would keep a dropped transaction open."""
+        if self._running is reply:
+            self._running = None
 
     def _run(self, call: Callable[..., Any], sql: str, *args: Any) -> Any:
         """The caller of a canceled statement believes that it has no effect."""

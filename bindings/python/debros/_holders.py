@@ -34,6 +34,7 @@ class Holders:
         self._own: weakref.WeakKeyDictionary[object, _native.Lock | None]
         self._own = weakref.WeakKeyDictionary()
         self._latest: _native.Lock | None = None
+        self._n_outer = 0  # blocks whose lock a nested one has replaced
 
     def prepare(self) -> _native.Lock | None:
         """Call it before the wait for the lock. Returns a lost lock to release first."""
@@ -46,6 +47,7 @@ class Holders:
                 "leave the outer block first"
             )
         self._open.pop(earlier).end()
+        self._n_outer += 1
         return earlier
 
     def enter(self, lock: _native.Lock) -> None:
@@ -82,7 +84,11 @@ class Holders:
     def leave(self) -> tuple[_native.Lock | None, Guard | None]:
         """Ends the block of the caller, or else one that has begun in another thread."""
         self._pass_on(None)
-        for lock in (self.own(), *self._open):
+        own = self.own()
+        if self._n_outer > 0 and own not in self._open:
+            self._n_outer -= 1
+            return None, None
+        for lock in (own, *self._open):
             if lock is not None and (guard := self._open.pop(lock, None)):
                 return lock, guard
         return None, None

@@ -92,6 +92,10 @@ class WithFutures(_native.Connection):
         release = super().release_lock
         return _Apart(self._make_reply(), lambda _: release(lock)).reply
 
+    def abandon_lock(self, lock: _native.Lock, /) -> None:
+        """Releases it without a wait, in which one interrupt could replace another."""
+        WithFutures.release_lock(self, lock)
+
     def release_locks(self) -> Reply[None]:
         if self.has_locks():
             release = super().release_locks

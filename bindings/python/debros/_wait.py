@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import math
 import threading
 import time
-from typing import TypeVar
+from collections.abc import Callable
+from typing import TypeVar, cast
 
 from . import _native
 from ._errors import InvalidError
 
-Method = TypeVar("Method")
+Method = TypeVar("Method", bound=Callable[..., object])
 
 
 def deadline_after(timeout: float | None) -> float:
@@ -26,7 +28,9 @@ class Wait:
     @staticmethod
     def guarded(end_of_block: Method) -> Method:
         """After each exception, also of a signal handler, it calls `self._give_up()`."""
-        return _native.guarded(end_of_block)
+        # Without a cache, this only makes a method of a compiled function.
+        method = functools.lru_cache(maxsize=0)(_native.guarded(end_of_block))
+        return cast("Method", functools.update_wrapper(method, end_of_block))
 
     @staticmethod
     def lock() -> threading.Lock:

@@ -467,6 +467,8 @@ void bind_blocking(py::module_ &m, py::class_<Connection, Shared> &c)
         });
     c.def(
         "release_lock", +[](Connection &, Lock &lock) { return lock.release(); });
+    c.def(
+        "abandon_lock", +[](Connection &, Lock &lock) { (void)lock.release(); });
     c.def("release_locks", &Connection::release_locks);
     c.def("has_locks", &Connection::has_locks);
     c.def(
