@@ -187,11 +187,22 @@ std::string missing_of_set(const History &history, uint32_t group, uint64_t inde
     return "";
 }
 
+// A moment that all partitions have can be minutes older than their newest states.
+static std::string advice_for(const BadObject &cause, Moment last_good)
+{
+    if (!last_good) {
+        return "get it from a copy of the archive";
+    }
+    bool may_be_cut = !cause.is_missing && parse_log_name(cause.name);
+    return std::string(may_be_cut ? "if it is the last one in its folder, as after a cut "
+                                    "upload, move it away to get the newest state; else "
+                                  : "") +
+           "the last good moment before it is --at " + moment_text(*last_good);
+}
+
 BrokenRoute::BrokenRoute(const BadObject &cause, const std::string &ns, Moment last_good)
-    : Failure(exit_failed, cause.what() + (", and " + ns) + " needs it: " +
-                               (last_good ? "the last good moment before it is --at " +
-                                                moment_text(*last_good)
-                                          : "get it from a copy of the archive")),
+    : Failure(exit_failed, cause.what() + (", and " + ns) +
+                               " needs it: " + advice_for(cause, last_good)),
       name(cause.name), is_missing(cause.is_missing), good(last_good)
 {
 }

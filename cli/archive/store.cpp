@@ -215,9 +215,38 @@ size_t Store::write(const std::string &name, std::string_view plain) const
                                       std::to_string(plain.size()) +
                                       " bytes, which is too much");
     }
+    complete_writes();
     std::string object = key_.seal(cluster_id_ + name, plain) + cluster_id_;
-    bucket_->put(name, object);
+    try {
+        bucket_->put(name, object);
+    } catch (const Failure &) {
+        std::lock_guard<std::mutex> lock(failed_->mutex);
+        failed_->objects[name] = std::make_shared<const std::string>(std::move(object));
+        throw;
+    }
     return object.size();
+}
+
+void Store::complete_writes() const
+{
+    std::unique_lock<std::mutex> lock(failed_->mutex);
+    while (!failed_->objects.empty()) {
+        auto [name, object] = *failed_->objects.begin();
+        lock.unlock();
+        try {
+            // Another archiver seals the same text to other bytes, but to as many.
+            auto found = get_object(*bucket_, name);
+            if (found && found->size() != object->size()) {
+                bucket_->put(name, *object);
+            }
+        } catch (const Failure &failure) {
+            if (failure.code() == exit_unavailable) { // else it would stop all writes
+                throw;
+            }
+        }
+        lock.lock();
+        failed_->objects.erase(name);
+    }
 }
 
 } // namespace cli::archive

@@ -5,6 +5,10 @@
 #include "archive/key.hpp"
 #include "errors.hpp"
 
+#include <map>
+#include <memory>
+#include <mutex>
+
 namespace cli::archive
 {
 
@@ -60,8 +64,16 @@ class Store
 
     // Returns the size of the object.
     size_t write(const std::string &name, std::string_view plain) const;
+    // Some servers keep a part of a PUT that has failed. This writes such objects again.
+    // write() does it first, so at most one of them waits for each thread.
+    void complete_writes() const;
 
   private:
+    struct Failed {
+        std::mutex mutex;
+        std::map<std::string, std::shared_ptr<const std::string>> objects;
+    };
+
     Store(Bucket &bucket, const Key &key);
 
     Bucket *bucket_;
@@ -69,6 +81,7 @@ class Store
     std::string cluster_id_;
     std::optional<BadObject> bad_header_;
     bool is_new_ = false;
+    std::shared_ptr<Failed> failed_ = std::make_shared<Failed>();
 };
 
 } // namespace cli::archive

@@ -20,6 +20,8 @@ struct MemoryBucket : Bucket {
     // Such a PUT or DELETE fails, and has its effect only with land().
     std::function<bool(const std::string &)> is_late = [](auto &) { return false; };
     std::vector<std::function<void()>> late;
+    // Such a PUT fails, and leaves a part of its object, as with rclone's server.
+    std::function<bool()> is_torn = [] { return false; };
     bool refuses_delete = false;
     bool refuses_list = false;
     std::function<bool(const std::string &)> refuses_get = [](auto &) { return false; };
@@ -47,6 +49,10 @@ struct MemoryBucket : Bucket {
     }
     void put(const std::string &name, std::string_view bytes) override
     {
+        if (is_torn()) {
+            objects[name] = bytes.substr(0, bytes.size() / 2);
+            throw cli::Failure(cli::exit_unavailable, "the bucket has died");
+        }
         change(name, [this, name, copy = std::string(bytes)] { objects[name] = copy; });
         n_puts++;
         may_fail(); // The answer is lost.

@@ -174,6 +174,29 @@ struct World {
     }
 };
 
+static void a_put_that_leaves_a_part_is_repeated(void **)
+{
+    for (int torn = 1, n_puts = torn; n_puts >= torn; torn++) {
+        World w;
+        n_puts = 0;
+        w.bucket.is_torn = [&] { return ++n_puts == torn || n_puts == torn + 1; };
+        w.pass(4, "shop");
+        w.cluster.create("blog");
+        w.pass(4, "shop");
+        w.bucket.is_torn = [] { return false; };
+        w.pass(3, "blog");
+        for (const char *folder : {"log/", "pages/"}) {
+            for (const std::string &name : w.bucket.names(folder)) {
+                (void)w.store.read(name);
+            }
+        }
+        assert_false(w.has_said("damaged"));
+        assert_int_equal(w.spans("shop").size(), 1);
+        w.check_offers();
+        w.check_now("blog");
+    }
+}
+
 static void an_archive_has_one_key_and_cluster_also_without_its_header(void **)
 {
     World w;
@@ -1913,6 +1936,7 @@ static void the_log_stays_while_its_sets_are_not_listed(void **)
 }
 
 static const CMUnitTest archiver_tests[] = {
+    cmocka_unit_test(a_put_that_leaves_a_part_is_repeated),
     cmocka_unit_test(an_archive_has_one_key_and_cluster_also_without_its_header),
     cmocka_unit_test(an_object_opens_only_whole_and_under_its_name),
     cmocka_unit_test(the_checksums_of_a_large_database_take_several_objects),
