@@ -127,7 +127,8 @@ static void explain(char out[DBR_HOPELESS_SIZE], const struct dbr_group *group)
     for (size_t i = 0; i < status.n_servers; i++) {
         const struct dbr_server *server = &status.servers[i];
         size_t len = strlen(out);
-        if (has_all || (server->id != group->server && !reaches(&peer, group, server))) {
+        if (has_all || server->id == group->repair.unheard ||
+            (server->id != group->server && !reaches(&peer, group, server))) {
             (void)snprintf(out + len, DBR_HOPELESS_SIZE - len, " %s", server->address);
         }
     }
@@ -138,7 +139,7 @@ static void tell(struct dbr_group *group, bool is_hopeless, dbr_time now)
     struct dbr_repair *repair = &group->repair;
     char *words = repair->advice;
     words[0] = '\0';
-    repair->has_asked_all = is_hopeless && reaches_all(group);
+    repair->has_asked_all = is_hopeless && repair->unheard == 0 && reaches_all(group);
     if (is_hopeless) {
         explain(words, group);
     }
@@ -158,6 +159,7 @@ static void end_round(struct dbr_group *group, dbr_time now)
     struct dbr_repair *repair = &group->repair;
     bool is_in_vain = !repair->has_news && faults_of(group) != 0;
     repair->state = DBR_REPAIR_IDLE;
+    repair->unheard = repair->missed;
     repair->ended_at = now;
     repair->pause_ms = is_in_vain ? doubled(repair->pause_ms) : 0;
 }
@@ -187,6 +189,7 @@ static void begin_round(struct dbr_group *group, dbr_time now)
     bool has_rested = dbr_time_add(repair->ended_at, REST_MS) <= now;
     repair->n_quick = has_rested ? 0 : repair->n_quick + (repair->n_quick < QUICK_MAX);
     repair->has_news = false;
+    repair->missed = 0;
     repair->done[0] = repair->ns[0] = '\0';
     ask_disk(group);
 }
@@ -205,12 +208,14 @@ static void ask_replica(struct dbr_group *group, const struct dbr_bulk_job *want
     while (repair->n_asked < status.n_servers) {
         /* The first question goes to the one that was asked last: it may have helped. */
         repair->turn = (repair->turn + (repair->n_asked++ > 0)) % status.n_servers;
-        if (reaches(&peer, group, &status.servers[repair->turn]) &&
+        const struct dbr_server *server = &status.servers[repair->turn];
+        if (reaches(&peer, group, server) &&
             dbr_transfer_fetch_named(group->transfer, &peer,
                                      dbr_bytes(want->data.data, want->data.len),
                                      now) == 0) {
             return;
         }
+        repair->missed = server->id != group->server ? server->id : repair->missed;
     }
     memcpy(repair->done, repair->ns, sizeof(repair->done));
     ask_disk(group);
@@ -243,6 +248,9 @@ void dbr_repair_fetched(struct dbr_group *group, const struct dbr_transfer_event
                      "repaired %u page%s of the namespace %s from %s", event->n_pages,
                      event->n_pages == 1 ? "" : "s", group->repair.ns, peer);
         dbr_repair_look_now(group);
+    }
+    if (event->status == DEBROS_ETIMEDOUT || event->status == DEBROS_EUNREACHABLE) {
+        group->repair.missed = dbr_group_server_of(group, &event->peer);
     }
     ask_disk(group);
 }

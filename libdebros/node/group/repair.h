@@ -51,9 +51,11 @@ struct dbr_repair {
     char ns[DBR_SQL_MAX_NAME + 1];   /* and is at this one */
     size_t n_asked;                  /* servers, for it */
     size_t turn;                     /* the server that is asked next */
-    bool has_news;                   /* since the last round began: another may help */
-    uint32_t n_quick;                /* rounds in a row without a rest */
-    uint32_t pause_ms;               /* 0: the last round was not in vain */
+    uint64_t missed;   /* a server that has not answered in this round; 0: none */
+    uint64_t unheard;  /* the same for the last whole round: it may have the pages */
+    bool has_news;     /* since the last round began: another may help */
+    uint32_t n_quick;  /* rounds in a row without a rest */
+    uint32_t pause_ms; /* 0: the last round was not in vain */
     dbr_time ended_at;
 
     dbr_time tick_at;

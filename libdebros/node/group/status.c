@@ -126,11 +126,13 @@ struct dbr_server_status dbr_group_server_status(const struct dbr_group *group,
     struct dbr_disk_room room = dbr_consensus_room_of(group->consensus, server);
     uint64_t kept = room.owed_bytes + room.reserve_bytes + SMALL_WRITE;
     bool lacks = room.reserve_bytes != 0 && room.free_bytes + room.returning_bytes < kept;
+    bool has_damage = faults != 0 && faults != DBR_FAULTS_UNKNOWN;
     return (struct dbr_server_status){
         .is_full = dbr_disk_room_is_filled(&room),
         .is_at_reserve = lacks || room.is_full,
         .match_index = dbr_consensus_match_index(group->consensus, server),
-        .has_damage = faults != 0 && faults != DBR_FAULTS_UNKNOWN,
+        .has_damage = has_damage,
+        .awaits_repair = has_damage && !group->repair.has_asked_all,
         .lags = dbr_consensus_lags(group->consensus, server) ||
                 dbr_lag_lacks_room(group->consensus, server)};
 }

@@ -38,9 +38,10 @@ struct dbr_replica_status {
 /* What a leader knows of another server. */
 struct dbr_server_status {
     uint64_t match_index;
-    bool lags;       /* or its disk is full */
-    bool is_full;    /* its disk. A follower knows this of itself */
-    bool has_damage; /* a follower knows this of its leader too */
+    bool lags;          /* or its disk is full */
+    bool is_full;       /* its disk. A follower knows this of itself */
+    bool has_damage;    /* a follower knows this of its leader too */
+    bool awaits_repair; /* and another server may have what it lacks */
     /* Its disk takes no more data. A full one is at its reserve too. */
     bool is_at_reserve;
 };

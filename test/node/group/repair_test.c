@@ -330,6 +330,48 @@ static void a_standby_that_comes_back_has_the_only_good_page(void **state)
     end_healed();
 }
 
+static size_t count_obstacles(int node, int stops)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    struct sim_op *op =
+        fixture_ask(&f, node, DBR_REQUEST_CAN_STOP,
+                    dbr_peer_id_text(&f.world.nodes[stops].id, id), 10000);
+    assert_int_equal(op->request.status, 0);
+    size_t n = op->request.n_obstacles;
+    sim_op_free(op);
+    return n;
+}
+
+/* Its connections still look open, until their pings fail. */
+static void no_advice_gives_up_a_good_copy_that_is_cut_off(void **state)
+{
+    (void)state;
+    for (int good = 0; good < 3; good++) {
+        up(3, false);
+        stop_all();
+        damage((good + 1) % 3, "a", "row-6!");
+        damage((good + 2) % 3, "a", "row-6!");
+        start_all(3000);
+        f.world.group[good] = 1;
+        bool is_hopeless = false;
+        for (int i = 0; i < 200; i++) {
+            int node = (good + 1 + i % 2) % 3;
+            if (i < 2) {
+                (void)scan(node, "a");
+            }
+            if (i == 100) {
+                assert_int_equal(count_obstacles(node, good), 1);
+            }
+            f.world.group[good] = i < 150;
+            pass(250);
+            is_hopeless = is_hopeless || group_at(node)->repair.is_hopeless;
+            assert_null(strstr(group_at(node)->repair.advice, "ns drop"));
+        }
+        assert_true(is_hopeless);
+        end_healed();
+    }
+}
+
 static void a_leader_that_gets_no_page_hands_over(void **state)
 {
     (void)state;
@@ -739,6 +781,7 @@ int main(void)
         cmocka_unit_test(each_member_has_another_damaged_page),
         cmocka_unit_test(a_write_meets_a_damaged_page_at_each_member),
         cmocka_unit_test(a_standby_that_comes_back_has_the_only_good_page),
+        cmocka_unit_test(no_advice_gives_up_a_good_copy_that_is_cut_off),
         cmocka_unit_test(a_leader_that_gets_no_page_hands_over),
         cmocka_unit_test(an_unreadable_size_ends_no_member),
         cmocka_unit_test(a_drop_is_the_first_to_meet_the_damage),

@@ -34,8 +34,9 @@ bool dbr_group_survey_is_fit(const struct dbr_group *group,
                              const struct dbr_consensus_status *status,
                              const struct dbr_server *server, dbr_time now)
 {
-    return dbr_quorum_is_proven(group, status, server, now) &&
-           !dbr_group_server_status(group, server->id).lags;
+    struct dbr_server_status own = dbr_group_server_status(group, server->id);
+    return dbr_quorum_is_proven(group, status, server, now) && !own.lags &&
+           !own.awaits_repair;
 }
 
 /* ---- The replicas of this member --------------------------------------------------- */
