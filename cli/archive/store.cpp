@@ -221,31 +221,29 @@ size_t Store::write(const std::string &name, std::string_view plain) const
         bucket_->put(name, object);
     } catch (const Failure &) {
         std::lock_guard<std::mutex> lock(failed_->mutex);
-        failed_->objects[name] = std::make_shared<const std::string>(std::move(object));
+        failed_->objects[name] = std::move(object);
         throw;
     }
     return object.size();
 }
 
+// The lock stays, or a late thread could overwrite what another one has written since.
 void Store::complete_writes() const
 {
-    std::unique_lock<std::mutex> lock(failed_->mutex);
-    while (!failed_->objects.empty()) {
-        auto [name, object] = *failed_->objects.begin();
-        lock.unlock();
+    std::lock_guard<std::mutex> lock(failed_->mutex);
+    auto &objects = failed_->objects;
+    for (; !objects.empty(); objects.erase(objects.begin())) {
+        const auto &[name, object] = *objects.begin();
         try {
-            // Another archiver seals the same text to other bytes, but to as many.
             auto found = get_object(*bucket_, name);
-            if (found && found->size() != object->size()) {
-                bucket_->put(name, *object);
+            if (found && found->size() != object.size()) {
+                bucket_->put(name, object);
             }
         } catch (const Failure &failure) {
             if (failure.code() == exit_unavailable) { // else it would stop all writes
                 throw;
             }
         }
-        lock.lock();
-        failed_->objects.erase(name);
     }
 }
 

@@ -71,7 +71,7 @@ class Store
   private:
     struct Failed {
         std::mutex mutex;
-        std::map<std::string, std::shared_ptr<const std::string>> objects;
+        std::map<std::string, std::string> objects;
     };
 
     Store(Bucket &bucket, const Key &key);
