@@ -34,7 +34,8 @@ class Holders:
         self._own: weakref.WeakKeyDictionary[object, _native.Lock | None]
         self._own = weakref.WeakKeyDictionary()
         self._latest: _native.Lock | None = None
-        self._n_outer = 0  # blocks whose lock a nested one has replaced
+        # For each caller, the blocks whose lock a nested one has replaced.
+        self._n_outer: weakref.WeakKeyDictionary[object, int] = weakref.WeakKeyDictionary()
 
     def prepare(self) -> _native.Lock | None:
         """Call it before the wait for the lock. Returns a lost lock to release first."""
@@ -47,7 +48,7 @@ class Holders:
                 "leave the outer block first"
             )
         self._open.pop(earlier).end()
-        self._n_outer += 1
+        self._n_outer[_caller()] = self._n_outer.get(_caller(), 0) + 1
         return earlier
 
     def enter(self, lock: _native.Lock) -> None:
@@ -85,8 +86,8 @@ class Holders:
         """Ends the block of the caller, or else one that has begun in another thread."""
         self._pass_on(None)
         own = self.own()
-        if self._n_outer > 0 and own not in self._open:
-            self._n_outer -= 1
+        if own not in self._open and self._n_outer.get(_caller()):
+            self._n_outer[_caller()] -= 1
             return None, None
         for lock in (own, *self._open):
             if lock is not None and (guard := self._open.pop(lock, None)):
