@@ -17,7 +17,8 @@
 #define QUICK_MAX     8000U /* because a disk may lose each repair at once */
 #define HAND_OVER_MS  400U  /* the others have told their faults by then */
 #define HOPE_PAGES_MS 1000U
-#define HOPE_IMAGE_MS 4000U /* an image has begun by then */
+#define HOPE_IMAGE_MS 4000U  /* an image has begun by then */
+#define CUT_OFF_MS    27000U /* the swarm has closed a dead connection by then */
 
 static uint32_t faults_of(const struct dbr_group *group)
 {
@@ -106,6 +107,8 @@ static void explain(char out[DBR_HOPELESS_SIZE], const struct dbr_group *group)
     int parent = (int)dbr_partition_parent(dbr_bytes_str(ns)).len;
     if (!has_all) {
         (void)snprintf(next, sizeof(next), "start the members that are away");
+    } else if (!group->repair.is_final) {
+        (void)snprintf(next, sizeof(next), "one may be cut off: ask again in 30 s");
     } else if (surely_holds(group, ns)) {
         (void)snprintf(
             next, sizeof(next),
@@ -140,6 +143,11 @@ static void tell(struct dbr_group *group, bool is_hopeless, dbr_time now)
     char *words = repair->advice;
     words[0] = '\0';
     repair->has_asked_all = is_hopeless && repair->unheard == 0 && reaches_all(group);
+    repair->doubted_at = repair->has_asked_all ? repair->doubted_at : now;
+    /* Nobody is asked for a database that differs, so only a ping shows who is away. */
+    repair->is_final =
+        repair->has_asked_all && (repair->damage.n_differing == 0 || repair->is_alone ||
+                                  dbr_time_add(repair->doubted_at, CUT_OFF_MS) <= now);
     if (is_hopeless) {
         explain(words, group);
     }

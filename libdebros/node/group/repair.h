@@ -37,6 +37,7 @@ struct dbr_repair {
     bool has_no_source;
     bool is_hopeless;   /* and no snapshot or image can come either */
     bool has_asked_all; /* and no server is away: the log need not wait for a repair */
+    bool is_final;      /* and none can be cut off unnoticed: the data is lost */
     bool is_alone;      /* it was the only server at the last look */
     bool has_looked;    /* since the start */
     bool is_looking;    /* a job MEASURE is out */
@@ -59,7 +60,8 @@ struct dbr_repair {
     dbr_time ended_at;
 
     dbr_time tick_at;
-    dbr_time hoped_at; /* when a repair was last in sight */
+    dbr_time hoped_at;   /* when a repair was last in sight */
+    dbr_time doubted_at; /* when `has_asked_all` was last false */
     dbr_time hand_over_at;
     uint32_t hand_over_ms; /* the pause behind the last try */
     size_t successor_turn;

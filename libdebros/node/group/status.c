@@ -132,7 +132,7 @@ struct dbr_server_status dbr_group_server_status(const struct dbr_group *group,
         .is_at_reserve = lacks || room.is_full,
         .match_index = dbr_consensus_match_index(group->consensus, server),
         .has_damage = has_damage,
-        .awaits_repair = has_damage && !group->repair.has_asked_all,
+        .awaits_repair = has_damage && !group->repair.is_final,
         .lags = dbr_consensus_lags(group->consensus, server) ||
                 dbr_lag_lacks_room(group->consensus, server)};
 }

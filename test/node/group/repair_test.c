@@ -346,12 +346,18 @@ static size_t count_obstacles(int node, int stops)
 static void no_advice_gives_up_a_good_copy_that_is_cut_off(void **state)
 {
     (void)state;
-    for (int good = 0; good < 3; good++) {
+    for (int form = 0; form < 6; form++) {
+        int good = form % 3;
         up(3, false);
         stop_all();
-        damage((good + 1) % 3, "a", "row-6!");
-        damage((good + 2) % 3, "a", "row-6!");
-        start_all(3000);
+        for (int i = 1; i <= 2; i++) {
+            if (form < 3) {
+                damage((good + i) % 3, "a", "row-6!");
+            } else {
+                lose((good + i) % 3, "a");
+            }
+        }
+        start_all(form < 3 ? 3000 : 100);
         f.world.group[good] = 1;
         bool is_hopeless = false;
         for (int i = 0; i < 200; i++) {
