@@ -179,7 +179,10 @@ static void a_put_that_leaves_a_part_is_repeated(void **)
     for (int torn = 1, n_puts = torn; n_puts >= torn; torn++) {
         World w;
         n_puts = 0;
-        w.bucket.is_torn = [&] { return ++n_puts == torn || n_puts == torn + 1; };
+        w.bucket.is_torn = [&] {
+            n_puts++;
+            return n_puts == torn || n_puts == torn + 1;
+        };
         w.pass(4, "shop");
         w.cluster.create("blog");
         w.pass(4, "shop");
