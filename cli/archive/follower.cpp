@@ -131,7 +131,7 @@ void Follower::note_stored(const Sent &sent)
 // The leader's log must continue what the bucket has, not what it has confirmed.
 void Follower::look_for_sent(const Store &store)
 {
-    store.complete_writes();
+    store.complete_writes(sent_ ? sent_->name.text() : "");
     if (sent_ && store.bucket().get(sent_->name.text())) {
         note_stored(*sent_);
     }

@@ -44,6 +44,20 @@ std::optional<std::string> get_object(Bucket &bucket, const std::string &name)
     }
 }
 
+void complete(Bucket &bucket, const std::string &name, const std::string &object)
+{
+    try {
+        auto found = get_object(bucket, name);
+        if (found && found->size() != object.size()) {
+            bucket.put(name, object);
+        }
+    } catch (const Failure &failure) {
+        if (failure.code() == exit_unavailable) { // else it would stop all writes
+            throw;
+        }
+    }
+}
+
 // Empty: the header is damaged.
 std::string cluster_of_header(const std::string &text, const Key &key)
 {
@@ -215,7 +229,7 @@ size_t Store::write(const std::string &name, std::string_view plain) const
                                       std::to_string(plain.size()) +
                                       " bytes, which is too much");
     }
-    complete_writes();
+    complete_writes(name);
     std::string object = key_.seal(cluster_id_ + name, plain) + cluster_id_;
     try {
         bucket_->put(name, object);
@@ -227,24 +241,31 @@ size_t Store::write(const std::string &name, std::string_view plain) const
     return object.size();
 }
 
-// The lock stays, or a late thread could overwrite what another one has written since.
-void Store::complete_writes() const
+// One thread has each object, or a late one could overwrite what was written since.
+void Store::complete_writes(const std::string &next) const
 {
-    std::lock_guard<std::mutex> lock(failed_->mutex);
-    auto &objects = failed_->objects;
-    for (; !objects.empty(); objects.erase(objects.begin())) {
-        const auto &[name, object] = *objects.begin();
+    std::unique_lock<std::mutex> lock(failed_->mutex);
+    while (failed_->taken.count(next) == 0) {
+        if (failed_->objects.empty()) {
+            return;
+        }
+        auto own = failed_->objects.extract(failed_->objects.begin());
+        failed_->taken.insert(own.key());
+        lock.unlock();
+        std::exception_ptr error;
         try {
-            auto found = get_object(*bucket_, name);
-            if (found && found->size() != object.size()) {
-                bucket_->put(name, object);
-            }
-        } catch (const Failure &failure) {
-            if (failure.code() == exit_unavailable) { // else it would stop all writes
-                throw;
-            }
+            complete(*bucket_, own.key(), own.mapped());
+        } catch (...) {
+            error = std::current_exception();
+        }
+        lock.lock();
+        failed_->taken.erase(own.key());
+        if (error) {
+            failed_->objects.insert(std::move(own));
+            std::rethrow_exception(error);
         }
     }
+    throw Failure(exit_unavailable, "the object " + next + " is being written again");
 }
 
 } // namespace cli::archive

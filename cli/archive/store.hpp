@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 
 namespace cli::archive
 {
@@ -66,12 +67,14 @@ class Store
     size_t write(const std::string &name, std::string_view plain) const;
     // Some servers keep a part of a PUT that has failed. This writes such objects again.
     // write() does it first, so at most one of them waits for each thread.
-    void complete_writes() const;
+    // exit_unavailable: the bucket is down, or another thread does it for `next`.
+    void complete_writes(const std::string &next) const;
 
   private:
     struct Failed {
         std::mutex mutex;
         std::map<std::string, std::string> objects;
+        std::set<std::string> taken;
     };
 
     Store(Bucket &bucket, const Key &key);
