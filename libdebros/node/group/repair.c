@@ -108,7 +108,8 @@ static void explain(char out[DBR_HOPELESS_SIZE], const struct dbr_group *group)
     if (!has_all) {
         (void)snprintf(next, sizeof(next), "start the members that are away");
     } else if (!group->repair.is_final) {
-        (void)snprintf(next, sizeof(next), "one may be cut off: ask again in 30 s");
+        (void)snprintf(next, sizeof(next),
+                       "one may be cut off: wait 30 s, and see `debros cluster verify`");
     } else if (surely_holds(group, ns)) {
         (void)snprintf(
             next, sizeof(next),

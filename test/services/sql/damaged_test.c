@@ -388,6 +388,9 @@ static void a_file_that_nobody_has_is_refused_until_it_is_erased(void **state)
         sim_start_node(&f.world, node);
     }
     tenant_wait(&f, 30000);
+    tx_fails(&f, tx_start(&f, f.client, 0, WRITE), DEBROS_EIO, DEBROS_REASON_DAMAGED,
+             "one may be cut off");
+    tenant_wait(&f, 30000);
     check_erasing();
 }
 
