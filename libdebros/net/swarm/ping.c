@@ -109,14 +109,30 @@ void dbr_ping_abort(struct dbr_swarm *swarm, struct dbr_conn *conn, int status,
 
 /* A peer that sends anything is alive, even if its answer is behind a lot of other
  * data. */
+static dbr_time unanswered_since(const struct dbr_conn *conn)
+{
+    dbr_time sent_at = conn->pinger.sent_at;
+    return conn->received_at > sent_at ? conn->received_at : sent_at;
+}
+
 static dbr_time answer_deadline(const struct dbr_swarm *swarm,
                                 const struct dbr_conn *conn)
 {
-    dbr_time sent_at = conn->pinger.sent_at;
-    dbr_time heard_at = conn->received_at > sent_at ? conn->received_at : sent_at;
     uint64_t timeout_ms = swarm->limits.ping_timeout_ms;
-    return dbr_time_min(dbr_time_add(heard_at, timeout_ms),
-                        dbr_time_add(sent_at, DBR_PING_PATIENCE * timeout_ms));
+    return dbr_time_min(
+        dbr_time_add(unanswered_since(conn), timeout_ms),
+        dbr_time_add(conn->pinger.sent_at, DBR_PING_PATIENCE * timeout_ms));
+}
+
+bool dbr_ping_watch(struct dbr_swarm *swarm, struct dbr_conn *conn, uint32_t ms)
+{
+    if (conn->pinger.waiting) {
+        return dbr_time_add(unanswered_since(conn), ms) <= swarm->now;
+    }
+    if (dbr_time_add(conn->received_at, ms) <= swarm->now) {
+        (void)dbr_ping_await(swarm, conn, conn->pinger.n_started + 1);
+    }
+    return false;
 }
 
 /* The round-trip time of members is measured soon after they connect, even if they are

@@ -48,6 +48,8 @@ void dbr_ping_request(struct dbr_swarm *swarm, struct dbr_conn *conn,
 /* True if ping `number` or a later one was answered, or the peer answers none. Otherwise
  * a ping is running now. */
 bool dbr_ping_await(struct dbr_swarm *swarm, struct dbr_conn *conn, uint64_t number);
+/* See dbr_swarm_is_silent(). */
+bool dbr_ping_watch(struct dbr_swarm *swarm, struct dbr_conn *conn, uint32_t ms);
 /* Completes all requests of a connection that ends. */
 void dbr_ping_abort(struct dbr_swarm *swarm, struct dbr_conn *conn, int status,
                     const char *detail);

@@ -252,6 +252,15 @@ dbr_time dbr_swarm_secured_at(struct dbr_swarm *swarm, uint64_t id)
                                                   : DBR_TIME_NEVER;
 }
 
+bool dbr_swarm_is_silent(struct dbr_swarm *swarm, uint64_t id, uint32_t ms, dbr_time now)
+{
+    struct dbr_stream *stream = find_stream(swarm, id);
+    struct dbr_conn *conn = stream != NULL ? stream->conn : NULL;
+    dbr_swarm_set_now(swarm, now);
+    return conn != NULL && conn->state == DBR_CONN_SECURED &&
+           dbr_ping_watch(swarm, conn, ms);
+}
+
 bool dbr_swarm_probe(struct dbr_swarm *swarm, uint64_t id, uint32_t silent_ms,
                      dbr_time now)
 {

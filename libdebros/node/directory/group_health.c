@@ -15,7 +15,8 @@
 static const char *const texts[] = {
     [DBR_FAULT_NONE] = "",
     [DBR_FAULT_UNKNOWN] = "has not reported its state: wait before you stop a member",
-    [DBR_FAULT_NEW] = "is new, and takes no requests yet",
+    [DBR_FAULT_NEW] =
+        "is new, and takes no requests yet; writes wait while a namespace moves to it",
     [DBR_FAULT_MOVES] = "moves a replica: wait before you stop a member",
     [DBR_FAULT_LACKS_VOTER] = "lacks a voter: wait before you stop another member",
     [DBR_FAULT_NO_LEADER] = "has no leader, so its namespaces take no writes",

@@ -124,11 +124,16 @@ void dbr_move_steps_look(struct dbr_core *core, dbr_time now)
     if (places == NULL) {
         return;
     }
+    /* Writes wait for a founder, so the end of its connection would come too late. */
+    size_t n_places = dbr_placer_list(places, core);
+    for (size_t i = 0; i < n_places; i++) {
+        places[i].is_online &= !dbr_reports_is_silent(core, &places[i].peer);
+    }
     const struct dbr_mover_view view = {.directory = &state->table,
                                         .moves = list->moves,
                                         .n_moves = list->n,
                                         .places = places,
-                                        .n_places = dbr_placer_list(places, core),
+                                        .n_places = n_places,
                                         .voters = core->config.voters};
     for (size_t i = 0; i < list->n; i++) {
         struct dbr_move_work *work = dbr_move_list_work(core, list->moves[i].target);

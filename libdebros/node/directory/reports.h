@@ -1,13 +1,17 @@
-/* Lets each member know the faults of all groups, without polling. It keeps one stream
- * with the leader of group 0, and reports its replicas when they change. That leader
- * judges each group by the report of its leader, and tells all members when the faults
- * change. A cluster at rest sends nothing. See cluster/group_report.h. */
+/* Lets each member know the faults of all groups. It keeps one stream with the leader of
+ * group 0, and reports its replicas when they change. That leader judges each group by
+ * the report of its leader, and tells all members when the faults change. A report counts
+ * only while its member is heard, so the leader pings the quiet ones that have replicas.
+ * See cluster/group_report.h. */
 #ifndef DBR_DIRECTORY_REPORTS_H
 #define DBR_DIRECTORY_REPORTS_H
 
 #include "base/buf.h"
 #include "base/clock.h"
 #include "multi/peer_id.h"
+
+/* Election timeouts before a ping, and for its answer. */
+#define DBR_REPORTS_SILENT_ELECTIONS 3U
 
 struct dbr_core;
 struct dbr_swarm_event;
@@ -28,6 +32,8 @@ void dbr_reports_stream(struct dbr_core *core, const struct dbr_swarm_event *eve
 /* At the leader of group 0: the number of groups above 0 that a member leads. */
 uint32_t dbr_reports_count_leads(const struct dbr_core *core,
                                  const struct dbr_peer_id *peer);
+/* At the same: the member has an assignment and a connection, but answers no ping. */
+bool dbr_reports_is_silent(const struct dbr_core *core, const struct dbr_peer_id *peer);
 void dbr_reports_finish(struct dbr_core *core);
 
 #endif

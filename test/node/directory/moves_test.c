@@ -1,7 +1,7 @@
 /* `ns move` in a simulated cluster: the steps, and what requests see of them. */
 #include "shop.h"
 
-#include "cluster/moves/ns_move.h"
+#include "cluster/moves/mover.h"
 #include "command/command.h"
 #include "frame/replicas.h"
 #include "sample.h"
@@ -247,6 +247,21 @@ static void writes_wait_in_another_group_and_follow_another_founder(void **state
     check_hold(1);
 }
 
+/* Its connections stay open for longer than the writes may wait. */
+static void another_founder_follows_one_that_hangs(void **state)
+{
+    (void)state;
+    struct sim_op *op = hold_shop(1);
+    struct sim_node *founder = &f.world.nodes[founder_node()];
+    int other = (founder_node() + 1) % 3;
+    assert_int_not_equal(founder_node(), groups_leader(&f, 0));
+    founder->paused_until = founder->not_before = f.world.now + 40000;
+    groups_pass(&f, 3000);
+    uint32_t ms = DBR_NS_MOVE_ABSENCE_MS + 4000;
+    assert_int_equal(end(begin(exec_op(other, "shop", INSERT), ms)), 0);
+    (void)end(op);
+}
+
 /* A watch goes on from the index of a read. */
 static void no_read_tells_an_index_that_the_target_will_use(void **state)
 {
@@ -483,6 +498,7 @@ int main(void)
         SHOP_TEST(bad_names_are_refused),
         HOME_TEST(writes_wait_in_group_0_and_follow_another_founder),
         TEST_SOAK(SHOP_TEST(writes_wait_in_another_group_and_follow_another_founder)),
+        TEST_SOAK(SHOP_TEST(another_founder_follows_one_that_hangs)),
         HOME_TEST(no_read_tells_an_index_that_the_target_will_use),
         SHOP_TEST(the_target_opens_only_when_the_source_has_stopped),
         HOME_TEST(keys_stand_still_during_a_move_and_go_on_afterwards),

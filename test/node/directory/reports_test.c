@@ -118,6 +118,59 @@ static void the_followers_outvote_a_silent_leader(void **state)
     expect_all(DEBROS_UNHEALTHY, "group 1 has no majority");
 }
 
+enum silence { HANGS, IS_CUT_OFF, IS_CUT_FROM_VOTERS_AND_LEADER, N_SILENCES };
+
+static void silence(int node, enum silence how)
+{
+    int leader = groups_leader(&f, 0);
+    if (how == HANGS) {
+        f.world.nodes[node].paused_until = f.world.now + 60000;
+        f.world.nodes[node].not_before = f.world.now + 60000;
+    }
+    for (int i = 0; how != HANGS && i < MEMBERS; i++) {
+        bool is_cut = how == IS_CUT_OFF || i == leader || (i >= 5 && i < LEARNER);
+        f.world.blocked[node][i] = f.world.blocked[i][node] = is_cut && i != node;
+    }
+}
+
+/* No connection ends at first, so the last report of each silent voter is a good one.
+ * `voters` has a bit for each. */
+static void try_silence(unsigned voters, enum silence how)
+{
+    assert_int_equal(up(NULL), 0);
+    for (int i = 5; i < LEARNER; i++) {
+        if ((voters >> (i - 5) & 1) != 0) {
+            silence(i, how);
+        }
+    }
+    groups_pass(&f, 5000);
+    bool works = (voters & (voters - 1)) == 0;
+    for (int look = 0; look < 10; look++) {
+        for (int i = 0; i < 5; i++) {
+            expect_state(i, "groups", works ? DEBROS_DEGRADED : DEBROS_UNHEALTHY,
+                         "group 1");
+        }
+        groups_pass(&f, 500);
+    }
+    fixture_down(&f);
+}
+
+static void all_voters_fall_silent(void **state)
+{
+    (void)state;
+    try_silence(7, IS_CUT_FROM_VOTERS_AND_LEADER);
+}
+
+static void any_voters_fall_silent(void **state)
+{
+    (void)state;
+    for (unsigned voters = 1; voters <= 7; voters++) {
+        for (int how = 0; how < N_SILENCES; how++) {
+            try_silence(voters, (enum silence)how);
+        }
+    }
+}
+
 static void the_reports_follow_the_leader_of_group_0(void **state)
 {
     (void)state;
@@ -171,6 +224,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         REPORTS_TEST(each_member_tells_the_faults_of_each_group),
         REPORTS_TEST(the_followers_outvote_a_silent_leader),
+        cmocka_unit_test(all_voters_fall_silent),
+        TEST_SOAK(cmocka_unit_test(any_voters_fall_silent)),
         cmocka_unit_test_teardown(a_group_lacks_a_voter_that_no_member_can_take,
                                   shop_down),
         TEST_SOAK(REPORTS_TEST(empty_replacements_are_no_majority)),
