@@ -1,4 +1,4 @@
-#include "store/fixture.h"
+#include "store/leading.h"
 
 /* A statement that is refused, and why, in part. */
 static void refused(struct fixture *f, const char *sql, int err, const char *words)
@@ -51,6 +51,21 @@ static void the_current_time_gets_into_no_index(void **state)
                  "INSERT INTO t(at) VALUES(datetime(CURRENT_TIMESTAMP, '+1 day'))");
     fixture_must(&f, "default", "DELETE FROM t");
     assert_string_equal(fixture_rows(&f, "default", "PRAGMA integrity_check"), "ok");
+    fixture_finish(&f);
+}
+
+static void a_leader_knows_a_function_in_quotes(void **state)
+{
+    (void)state;
+    struct fixture f;
+    leading_open_newest(&f);
+    (void)leading_rows(&f, "CREATE TABLE t(at TEXT)");
+    assert_int_equal(leading_exec(&f, "CREATE INDEX i ON t(\"date\"('now'))")->status,
+                     DEBROS_EACCES);
+    (void)leading_rows(&f, "CREATE INDEX day ON t([date](at))");
+    assert_int_equal(leading_exec(&f, "INSERT INTO t VALUES('now')")->status,
+                     DEBROS_ESQL);
+    (void)leading_rows(&f, "INSERT INTO t VALUES(datetime('now', '+1 day'))");
     fixture_finish(&f);
 }
 
@@ -131,6 +146,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_current_time_gets_into_no_index),
+        cmocka_unit_test(a_leader_knows_a_function_in_quotes),
         cmocka_unit_test(an_index_finds_the_rows_of_its_transaction),
         cmocka_unit_test(schemas_have_no_time_zone),
         cmocka_unit_test(old_rules_stay_for_old_entries),

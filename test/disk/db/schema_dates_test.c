@@ -3,14 +3,16 @@
 #include <stdlib.h>
 
 #include "base/rng.h"
+#include "command/types.h"
 #include "test.h"
 
-/* Mode, then L for local, K for kept local, C for current. */
-static const struct {
+struct example {
     const char *sql;
     enum dbr_dates_mode mode;
-    const char *faults;
-} cases[] = {
+    const char *faults; /* L for local, K for kept local, C for current */
+};
+
+static const struct example at_each_level[] = {
     {"CREATE TABLE t(at DEFAULT (datetime('now')))", DBR_DATES_OURS, ""},
     {"CREATE TABLE t(at CHECK (at <= date('now')))", DBR_DATES_OURS, ""},
     {"CREATE TABLE t(a, b AS (date(a)))", DBR_DATES_INDEXED, ""},
@@ -37,30 +39,49 @@ static const struct {
     {"CREATE VIEW v AS SELECT time('now', 'localtime')", DBR_DATES_OURS, ""},
     {"ALTER TABLE t ADD b AS (date('now'))", DBR_DATES_INDEXED, "C"},
     {"INSERT INTO t VALUES(date('now', 'localtime'))", DBR_DATES_OURS, ""},
-    /* Old entries depend on these answers, also where SQLite reads the text otherwise. */
-    {"\xef\xbb\xbf"
-     "CREATE INDEX i ON t(date('now'))",
-     DBR_DATES_OURS, ""},
-    {"CREATE \vINDEX i ON t(date('now'))", DBR_DATES_OURS, ""},
-    {"CREATE; INDEX i ON t(date('now'))", DBR_DATES_OURS, ""},
-    {"CREATE INDEX i ON t(date;('now'))", DBR_DATES_OURS, ""},
     {"CREATE INDEX i ON t(date([now]), date(`now`))", DBR_DATES_INDEXED, ""},
+    {"CREATE INDEX i ON \"date\" (\"now\", \"time\")", DBR_DATES_OURS, ""},
+    {"CREATE TABLE \"time\" (a REFERENCES [date](x), \"utc\")", DBR_DATES_OURS, ""},
     {"", DBR_DATES_OURS, ""},
 };
+
+/* Old entries depend on missing these. */
+static const struct example only_on_a_leader[] = {
+    {"\xef\xbb\xbf"
+     "CREATE INDEX i ON t(date('now'))",
+     DBR_DATES_INDEXED, "C"},
+    {"CREATE \vINDEX i ON t(date('now'))", DBR_DATES_INDEXED, "C"},
+    {"CREATE; INDEX i ON t(date('now'))", DBR_DATES_INDEXED, "C"},
+    {"CREATE INDEX i ON t(date;('now'))", DBR_DATES_INDEXED, "C"},
+    {"CREATE INDEX i ON t(\"date\"('now'))", DBR_DATES_INDEXED, "C"},
+    {"CREATE INDEX i ON t(a) WHERE a < [DateTime]()", DBR_DATES_INDEXED, "C"},
+    {"CREATE TABLE t(a, b AS (`time`(a, 'utc')))", DBR_DATES_MODIFIED, "LK"},
+};
+
+static void expect(struct example example, uint32_t level)
+{
+    struct dbr_schema_dates found;
+    dbr_schema_dates(example.sql, level, &found);
+    if (found.mode != example.mode ||
+        found.is_local != (strchr(example.faults, 'L') != NULL) ||
+        found.keeps_local != (strchr(example.faults, 'K') != NULL) ||
+        found.is_current != (strchr(example.faults, 'C') != NULL)) {
+        fail_msg("%s: mode %d, local %d, current %d", example.sql, (int)found.mode,
+                 found.is_local, found.is_current);
+    }
+}
 
 static void texts_are_understood(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < DBR_COUNT(cases); i++) {
-        struct dbr_schema_dates found;
-        dbr_schema_dates(cases[i].sql, &found);
-        if (found.mode != cases[i].mode ||
-            found.is_local != (strchr(cases[i].faults, 'L') != NULL) ||
-            found.keeps_local != (strchr(cases[i].faults, 'K') != NULL) ||
-            found.is_current != (strchr(cases[i].faults, 'C') != NULL)) {
-            fail_msg("%s: mode %d, local %d, current %d", cases[i].sql, (int)found.mode,
-                     found.is_local, found.is_current);
-        }
+    for (size_t i = 0; i < DBR_COUNT(at_each_level); i++) {
+        expect(at_each_level[i], DBR_FEATURE_PAGES - 1);
+        expect(at_each_level[i], DBR_FEATURE_PAGES);
+    }
+    for (size_t i = 0; i < DBR_COUNT(only_on_a_leader); i++) {
+        expect((struct example){only_on_a_leader[i].sql, DBR_DATES_OURS, ""},
+               DBR_FEATURE_PAGES - 1);
+        expect(only_on_a_leader[i], DBR_FEATURE_PAGES);
     }
 }
 
@@ -84,14 +105,14 @@ static void any_text_is_read(void **state)
         }
         char *exact = strdup(text); /* the sanitizer sees its end */
         struct dbr_schema_dates found;
-        dbr_schema_dates(exact, &found);
+        dbr_schema_dates(exact, DBR_FEATURE_PAGES - i % 2, &found);
         free(exact);
     }
     char deep[3000] = "CREATE INDEX i ON t";
     memset(deep + strlen(deep), '(', sizeof(deep) - strlen(deep) - 1);
     deep[sizeof(deep) - 1] = '\0';
     struct dbr_schema_dates found;
-    dbr_schema_dates(deep, &found);
+    dbr_schema_dates(deep, DBR_FEATURE_PAGES, &found);
     assert_int_equal(found.mode, DBR_DATES_OURS);
 }
 

@@ -107,7 +107,8 @@ static void check_schema(struct work *w)
         struct dbr_schema_dates dates = {.is_current = true};
         const char *sql = (const char *)sqlite3_column_text(stmt, 0);
         if (sql != NULL) {
-            dbr_schema_dates(sql, &dates);
+            /* What an older version has let pass, its backups may have. */
+            dbr_schema_dates(sql, DBR_FEATURE_FIRST, &dates);
             require(w, dbr_level_has_streams(w->db->feature_level) ||
                            strstr(sql, DBR_STREAMS_MARK) == NULL);
             require(w, sqlite3_column_int(stmt, 2) == 0 || has_allowed_module(sql));

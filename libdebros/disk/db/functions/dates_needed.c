@@ -25,7 +25,7 @@ static void add_needs(struct dbr_dates_set *set, const struct dbr_schema_dates *
     set->kept |= found->kept;
 }
 
-static int look_at_schema(struct dbr_db *db)
+static int look_at_schema(struct dbr_db *db, uint32_t feature_level)
 {
     static const char text[] =
         "SELECT type, name, sql FROM sqlite_schema WHERE sql IS NOT NULL";
@@ -40,7 +40,7 @@ static int look_at_schema(struct dbr_db *db)
         const char *sql = (const char *)sqlite3_column_text(stmt, 2);
         rc = sql == NULL ? SQLITE_NOMEM : SQLITE_OK;
         if (rc == SQLITE_OK) {
-            dbr_schema_dates(sql, &found);
+            dbr_schema_dates(sql, feature_level, &found);
             add_needs(&db->schema_dates, &found);
             db->has_virtual_table =
                 db->has_virtual_table || strncasecmp(sql, "CREATE VIRTUAL", 14) == 0;
@@ -64,7 +64,7 @@ static int look_at_schema(struct dbr_db *db)
 /* CREATE and ALTER alone bring something. */
 static bool changes_schema(const char *sql)
 {
-    const char *word = dbr_sql_skip_blanks(sql);
+    const char *word = dbr_sql_token(sql).at;
     return strncasecmp(word, "CREATE", 6) == 0 || strncasecmp(word, "ALTER", 5) == 0;
 }
 
@@ -103,13 +103,13 @@ int dbr_dates_needed(struct dbr_db *db, uint32_t feature_level,
     if (!dbr_level_checks_dates(feature_level)) {
         return SQLITE_OK;
     }
-    int rc = db->dates_known ? SQLITE_OK : look_at_schema(db);
+    int rc = db->dates_known ? SQLITE_OK : look_at_schema(db, feature_level);
     *out = db->schema_dates;
     for (size_t i = 0; i < transaction->n_statements; i++) {
         const char *sql = transaction->statements[i].sql;
         if (changes_schema(sql)) {
             struct dbr_schema_dates found;
-            dbr_schema_dates(sql, &found);
+            dbr_schema_dates(sql, feature_level, &found);
             add_needs(out, &found);
         }
     }
@@ -131,7 +131,7 @@ const char *dbr_dates_refusal(const struct dbr_db *db, const char *sql)
     if (!dbr_level_checks_dates(db->feature_level) || !changes_schema(sql)) {
         return NULL;
     }
-    dbr_schema_dates(sql, &found);
+    dbr_schema_dates(sql, db->feature_level, &found);
     if (found.is_current) {
         return "an index or generated column on the current time is not allowed: what it "
                "holds would not be found a moment later";
@@ -174,7 +174,7 @@ int dbr_dates_read_schema(struct dbr_db *db)
     if (db->dates_known || !may_need_subsec(db)) {
         return SQLITE_OK;
     }
-    int rc = look_at_schema(db);
+    int rc = look_at_schema(db, db->feature_level);
     rc = rc == SQLITE_OK ? supply(db, db->schema_dates.subsec) : rc;
     db->dates_known = rc == SQLITE_OK;
     return rc;

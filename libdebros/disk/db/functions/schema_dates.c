@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "command/feature_gates.h"
 #include "command/token.h"
 
 #define DEPTH_MAX 100 /* of parentheses that are looked into */
@@ -30,6 +31,7 @@ struct scan {
     int depth;
     struct dbr_subsec_forms subsec;
     size_t n_loose; /* texts 'subsec' that are not an argument of a date function */
+    bool is_exact;  /* see dbr_schema_dates() */
     struct dbr_schema_dates *out;
 };
 
@@ -42,10 +44,15 @@ static bool is_string(struct dbr_sql_token token)
     return *token.at == '\'' || *token.at == '"';
 }
 
+static struct dbr_sql_token peek(const struct scan *s)
+{
+    return dbr_sql_token_exact(s->is_exact ? dbr_sql_token(s->at).at : s->at);
+}
+
 /* False: the text has ended. */
 static bool next_token(struct scan *s)
 {
-    struct dbr_sql_token token = dbr_sql_token_exact(s->at);
+    struct dbr_sql_token token = peek(s);
     s->token = token;
     s->at = token.at + token.len;
     s->text[0] = '\0';
@@ -65,7 +72,7 @@ static bool is_word(struct dbr_sql_token token, const char *word)
 /* Moves behind the word, if it is the next one. */
 static bool take_word(struct scan *s, const char *word)
 {
-    struct dbr_sql_token token = dbr_sql_token_exact(s->at);
+    struct dbr_sql_token token = peek(s);
     if (!is_word(token, word)) {
         return false;
     }
@@ -138,11 +145,15 @@ static void end_call(struct scan *s)
     s->depth--;
 }
 
-/* DBR_DATE_FUNCTIONS: the word names none of them. */
-static enum dbr_date_function date_function(const struct scan *s)
+/* DBR_DATE_FUNCTIONS: the token names none of them. */
+static enum dbr_date_function date_function(const struct scan *s, bool may_be_quoted)
 {
+    struct dbr_sql_token name = s->token;
+    if (may_be_quoted && name.type == DBR_TOKEN_QUOTED && name.len >= 2) {
+        name = (struct dbr_sql_token){DBR_TOKEN_WORD, name.at + 1, name.len - 2};
+    }
     enum dbr_date_function function = DBR_DATE_DATE;
-    while (function < DBR_DATE_FUNCTIONS && !is_word(s->token, dbr_date_name(function))) {
+    while (function < DBR_DATE_FUNCTIONS && !is_word(name, dbr_date_name(function))) {
         function++;
     }
     return function;
@@ -166,6 +177,7 @@ static void look_at_text(struct scan *s, bool is_kept, bool is_table)
     struct frame outside = {.is_kept = is_kept};
     enum dbr_date_function function = DBR_DATE_FUNCTIONS; /* of the word before */
     bool is_as = false;
+    bool is_on = false; /* so a table follows, and ORMs quote its name */
     int too_deep = 0;
     while (next_token(s)) {
         struct frame *frame = s->depth > 0 ? &s->frames[s->depth - 1] : &outside;
@@ -194,15 +206,18 @@ static void look_at_text(struct scan *s, bool is_kept, bool is_table)
         }
         is_table =
             is_table && !(s->depth == 0 && begins_query(s)); /* TABLE t AS SELECT */
-        function =
-            s->token.type == DBR_TOKEN_WORD ? date_function(s) : DBR_DATE_FUNCTIONS;
+        function = date_function(s, s->is_exact && frame->is_kept && !is_on);
         is_as = is_word(s->token, "AS");
+        is_on = is_word(s->token, "ON");
     }
 }
 
-void dbr_schema_dates(const char *sql, struct dbr_schema_dates *out)
+void dbr_schema_dates(const char *sql, uint32_t feature_level,
+                      struct dbr_schema_dates *out)
 {
-    struct scan s = {.at = dbr_sql_skip_blanks(sql), .out = out};
+    struct scan s = {.at = dbr_sql_skip_blanks(sql),
+                     .is_exact = dbr_level_runs_only_on_leader(feature_level),
+                     .out = out};
     *out = (struct dbr_schema_dates){0};
     if (take_word(&s, "ALTER")) {
         look_at_text(&s, false, take_word(&s, "TABLE"));

@@ -5,6 +5,7 @@
 #define DBR_DB_FUNCTIONS_SCHEMA_DATES_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 /* Which date functions a connection needs so that no row brings the current time into an
  * index: see dates.h. */
@@ -50,8 +51,10 @@ struct dbr_schema_dates {
 };
 
 /* `sql`: a statement; others than CREATE TABLE, INDEX and TRIGGER and ALTER TABLE have no
- * dates that matter. */
-void dbr_schema_dates(const char *sql, struct dbr_schema_dates *out);
+ * dates that matter. Where each replica runs the statement, it must agree with older
+ * versions: then it misses a quoted function, and all behind a byte order mark. */
+void dbr_schema_dates(const char *sql, uint32_t feature_level,
+                      struct dbr_schema_dates *out);
 /* The forms that a statement of any kind calls with 'subsec'. */
 struct dbr_subsec_forms {
     unsigned certain;  /* the text is an argument */
