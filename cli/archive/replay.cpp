@@ -120,7 +120,11 @@ class Walk
 void Walk::fail_at(const BadObject &bad, int64_t time_ms)
 {
     time_ms = std::min(time_ms, rebuild_.plan.at.value_or(max_time_ms));
-    rebuild_.error.emplace(bad, ns(), timeline_.last_moment_before(ns(), time_ms));
+    auto log = timeline_.logs().find(leg_.group);
+    bool is_end =
+        log != timeline_.logs().end() && log->second.newest().text() == bad.name;
+    rebuild_.error.emplace(bad, ns(), timeline_.last_moment_before(ns(), time_ms),
+                           is_end);
 }
 
 // The log cannot be read from the entry `index` on.

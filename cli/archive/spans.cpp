@@ -188,21 +188,21 @@ std::string missing_of_set(const History &history, uint32_t group, uint64_t inde
 }
 
 // A moment that all partitions have can be minutes older than their newest states.
-static std::string advice_for(const BadObject &cause, Moment last_good)
+static std::string advice_for(Moment last_good, bool may_be_cut)
 {
     if (!last_good) {
         return "get it from a copy of the archive";
     }
-    bool may_be_cut = !cause.is_missing && parse_log_name(cause.name);
-    return std::string(may_be_cut ? "if it is the last one in its folder, as after a cut "
-                                    "upload, move it away to get the newest state; else "
+    return std::string(may_be_cut ? "it is the last one of its log, so its upload may be "
+                                    "cut. To give up its commits, move it away; or "
                                   : "") +
            "the last good moment before it is --at " + moment_text(*last_good);
 }
 
-BrokenRoute::BrokenRoute(const BadObject &cause, const std::string &ns, Moment last_good)
-    : Failure(exit_failed, cause.what() + (", and " + ns) +
-                               " needs it: " + advice_for(cause, last_good)),
+BrokenRoute::BrokenRoute(const BadObject &cause, const std::string &ns, Moment last_good,
+                         bool ends_log)
+    : Failure(exit_failed, cause.what() + (", and " + ns) + " needs it: " +
+                               advice_for(last_good, ends_log && !cause.is_missing)),
       name(cause.name), is_missing(cause.is_missing), good(last_good)
 {
 }

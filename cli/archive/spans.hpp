@@ -67,7 +67,8 @@ Plan plan_of(const History &history, const Route &route, Moment at);
 class BrokenRoute : public Failure
 {
   public:
-    BrokenRoute(const BadObject &cause, const std::string &ns, Moment last_good);
+    BrokenRoute(const BadObject &cause, const std::string &ns, Moment last_good,
+                bool ends_log = false);
 
     std::string name;
     bool is_missing;

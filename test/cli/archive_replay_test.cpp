@@ -6,6 +6,8 @@
 
 #include <sqlite3.h>
 
+#include <filesystem>
+
 #include "cmocka.hpp"
 
 extern "C" {
@@ -107,6 +109,7 @@ struct Made {
             } catch (const BrokenRoute &broken) {
                 all += '!';
                 good_ms = broken.good.value_or(0);
+                error = broken.what();
             } catch (const cli::Failure &failure) {
                 all += failure.code() == cli::exit_not_found ? "-" : failure.what();
             }
@@ -129,6 +132,7 @@ struct Made {
     Row row;
     int64_t horizon_ms = 0;
     int64_t good_ms = 0;
+    std::string error;
 };
 
 static void a_change_counts_with_its_last_part(void **)
@@ -231,6 +235,21 @@ static void a_hole_is_no_end(void **)
     assert_int_equal(m.good_ms, 20);
     m.store.write(LogName{0, 12, 12, 20, 1, true}.text(), encode_log({}));
     assert_string_equal(m.states({20, 21, {}}).c_str(), "b-b");
+}
+
+static void only_the_last_object_is_taken_for_a_cut_upload(void **)
+{
+    for (size_t cut = 0; cut < 2; cut++) {
+        Made a;
+        a.round(11, 11, 20, 11, {change(11, 15, "ab")});
+        const std::string names[] = {a.round(12, 12, 30, 12, {change(12, 25, "bc")}),
+                                     a.round(13, 13, 40, 13, {change(13, 35, "cd")})};
+        std::filesystem::resize_file(a.path + "/" + names[cut], 30);
+        assert_string_equal(a.states({Moment()}).c_str(), "!");
+        assert_int_equal(a.error.find("move it away") != std::string::npos, cut == 1);
+        a.bucket->remove(names[cut]);
+        assert_string_equal(a.states({Moment()}).c_str(), cut == 1 ? "c" : "!");
+    }
 }
 
 static void an_idle_namespace_needs_no_old_log(void **)
@@ -361,6 +380,7 @@ int main()
         cmocka_unit_test(keys_get_no_clock_from_before_their_write),
         cmocka_unit_test(keys_get_no_clock_from_after_their_state),
         cmocka_unit_test(a_hole_is_no_end),
+        cmocka_unit_test(only_the_last_object_is_taken_for_a_cut_upload),
         cmocka_unit_test(an_idle_namespace_needs_no_old_log),
         cmocka_unit_test(retention_breaks_no_running_restore),
         cmocka_unit_test(a_restore_skips_by_the_last_table_that_knows_its_set),
