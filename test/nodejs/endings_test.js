@@ -28,13 +28,18 @@ const ABORTED = new Error('aborted');
 const isEnd = (error) => error === ABORTED ||
   [debros.CanceledError, debros.StateError, debros.LockLostError].some((is) => error instanceof is);
 
-/** A loop that has failed is repeated once. That one must not end as if nothing were missing. */
-async function assertWhole(items, length) {
+/**
+ * The loops share the items, and one that has failed is repeated once. None must end as if
+ * nothing were missing.
+ */
+async function assertWhole(items, length, random) {
   let n = 0;
   const count = async () => {
     while (!(await items.next()).done) n++;
   };
-  await count().catch(count);
+  const loops = Array.from({ length: random() < 0.5 ? 1 : 3 }, () => count().catch(count));
+  const ends = await Promise.allSettled(loops);
+  if (ends.every((end) => end.status === 'rejected')) throw ends[0].reason;
   assert.equal(n, length);
 }
 
@@ -66,9 +71,11 @@ const USES = {
       assert.equal(await tx.queryValue('SELECT 7'), 7);
     }, { signal });
   },
-  rows: ({ db }, signal) => assertWhole(db.stream(ROWS, [], { signal }), N_ROWS),
-  keys: ({ db }, signal) => assertWhole(db.kv.list('three/', { signal }), 3),
-  reader: async ({ db }, signal) => assertWhole(await db.streams.read('three', { signal }), 3),
+  rows: ({ db, random }, signal) => assertWhole(db.stream(ROWS, [], { signal }), N_ROWS, random),
+  keys: ({ db, random }, signal) => assertWhole(db.kv.list('three/', { signal }), 3, random),
+  async reader({ db, random }, signal) {
+    await assertWhole(await db.streams.read('three', { signal }), 3, random);
+  },
   async subscription({ db, name, opened }, signal) {
     const messages = opened(await db.subscribe(name, { signal }));
     await db.publish(name, '', { signal });

@@ -3,19 +3,23 @@
 
 /**
  * A generator of the items in `pages`. A plain one would end after an error as if nothing were
- * missing. This one throws the error again.
+ * missing. This one throws the error again, also for a next() that was already waiting.
  */
 function itemsOf(pages) {
+  let failure;
   const items = (async function* () {
     try {
       for await (const page of pages) {
         yield* page;
       }
     } catch (error) {
-      items.next = () => Promise.reject(error);
+      failure = { error };
       throw error;
     }
   })();
+  const next = items.next.bind(items);
+  const check = (step) => (step.done && failure ? Promise.reject(failure.error) : step);
+  items.next = () => next().then(check);
   return items;
 }
 
