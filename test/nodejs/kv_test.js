@@ -273,6 +273,47 @@ test('a list has all keys of a prefix in order, page by page', async () => {
   assert.deepEqual(Object.keys(bare).sort(), ['key', 'version']);
 });
 
+test('a list does not depend on the keys that it has given away', async () => {
+  const keys = Array.from({ length: 1200 }, (_, i) => `given/${String(i).padStart(4, '0')}`);
+  for (let i = 0; i < keys.length; i += 100) {
+    await db.kv.commit(keys.slice(i, i + 100).map((key) => ({ type: 'put', key, value: '' })));
+  }
+  for (const byte of [0, 255]) {
+    const listed = [];
+    for await (const { key } of db.kv.list('given/', { binaryKeys: true, limit: 2000 })) {
+      listed.push(key.toString());
+      key.fill(byte);
+    }
+    assert.deepEqual(listed, keys);
+  }
+});
+
+test('a loop over items that are ready lets timers abort it', async () => {
+  const fill = `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 500)`;
+  await db.streams.create('ready');
+  await db.exec(`${fill} INSERT INTO debros_stream_ready(topic, payload) SELECT '', '' FROM n`);
+  await db.kv.commit(Array.from({ length: 100 },
+    (_, i) => ({ type: 'put', key: `ready/${i}`, value: '' })));
+  const loops = [
+    (signal) => db.stream(`${fill} SELECT i FROM n`, [], { signal }),
+    (signal) => db.kv.list('ready/', { signal }),
+    (signal) => db.streams.read('ready', { signal }),
+  ];
+  const cell = new Int32Array(new SharedArrayBuffer(4));
+  for (const open of loops) {
+    const stop = new AbortController();
+    const items = await open(stop.signal);
+    let n = 0;
+    await assert.rejects(async () => {
+      while (!(await items.next()).done) {
+        if (n++ === 0) setTimeout(1).then(() => stop.abort());
+        Atomics.wait(cell, 0, 0, 10);
+      }
+    }, { name: 'AbortError' });
+    assert.ok(n < 10, `${n} items`);
+  }
+});
+
 test('a key that is no text is told as bytes, and never as another key', async () => {
   await db.kv.put(Buffer.from('62696eff', 'hex'), 'x');
   await assert.rejects(all(db.kv.list('bin')), /0x62696eff/);

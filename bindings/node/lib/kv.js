@@ -209,7 +209,7 @@ class Kv {
   /** Lists the entries whose keys begin with `prefix`, in the order of their bytes. */
   list(prefix = '', options = {}) {
     checkOptions('kv.list()', options, ['values', 'binaryKeys', 'limit']);
-    return itemsOf(this.#pages(copyOf(prefix), options));
+    return itemsOf(this.#pages(copyOf(prefix), options), options?.signal);
   }
 
   async* #pages(prefix, {
@@ -233,9 +233,9 @@ class Kv {
       left -= pairs.length;
       // The answer had no room for all requested values.
       size = isCut && pairs.length < count ? pairs.length : Math.min(2 * size, PAGE);
-      yield entriesOf(pairs, toKey, values);
       more = isCut;
-      after = pairs.at(-1)?.[KEY];
+      after = copyOf(pairs.at(-1)?.[KEY]); // the caller may change its keys
+      yield entriesOf(pairs, toKey, values);
     }
   }
 

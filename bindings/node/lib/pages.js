@@ -1,16 +1,25 @@
 'use strict';
 // A loop over items that arrive in pages.
 
+const { dueTurn } = require('./turns');
+
 /**
  * A generator of the items in `pages`. A plain one would end after an error as if nothing were
  * missing. This one throws the error again, also for a next() that was already waiting.
  */
-function itemsOf(pages) {
+function itemsOf(pages, signal) {
   let failure;
   const items = (async function* () {
     try {
       for await (const page of pages) {
-        yield* page;
+        for (const item of page) {
+          const turn = dueTurn();
+          if (turn) {
+            await turn;
+          }
+          signal?.throwIfAborted();
+          yield item;
+        }
       }
     } catch (error) {
       failure = { error };

@@ -2,6 +2,7 @@
 // A feed whose events wait in the library until they are read, so that none is dropped.
 
 const { offAbort, onAbort } = require('./abort');
+const { dueTurn } = require('./turns');
 
 class PulledFeed {
   #link;
@@ -26,6 +27,10 @@ class PulledFeed {
   /** The next event; undefined after the last one. The end, and each error, close the feed. */
   async next() {
     try {
+      const turn = dueTurn();
+      if (turn) {
+        await turn;
+      }
       let event;
       while ((event = this.#take()) === null) {
         await (this.#arrival ??= this.#wait());

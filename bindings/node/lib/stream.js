@@ -17,6 +17,6 @@ async function* partsOf(link, args, options) {
 }
 
 /** `args` are those of a query. The query begins when the first row is read. */
-const stream = (link, args, options) => itemsOf(partsOf(link, args, options));
+const stream = (link, args, options) => itemsOf(partsOf(link, args, options), options.signal);
 
 module.exports = { stream };

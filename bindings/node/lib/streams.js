@@ -52,12 +52,8 @@ function appendStatement(ns, stream, payload, options = {}) {
 
 const ackStatement = (message) => [ACK_SQL, [receiptOf(message)]];
 
-function* messagesOf({ messages, gap }, signal) {
-  for (const [i, message] of messages.entries()) {
-    signal?.throwIfAborted();
-    yield Object.assign(message, { missed: i === 0 ? gap : 0 });
-  }
-}
+const messagesOf = ({ messages, gap }) =>
+  messages.map((message, i) => Object.assign(message, { missed: i === 0 ? gap : 0 }));
 
 /** After a GapError or a ResyncError, the next loop over it continues. */
 class StreamReader {
@@ -149,7 +145,7 @@ class Streams {
   /** A plain generator would end only after its take, whose message then has no reader. */
   consume(stream, consumer, options) {
     const stop = new AbortController();
-    const messages = itemsOf(this.#consume(stream, consumer, options, stop));
+    const messages = itemsOf(this.#consume(stream, consumer, options, stop), options?.signal);
     for (const name of ['return', 'throw']) {
       const end = messages[name].bind(messages);
       messages[name] = (value) => {
@@ -179,7 +175,7 @@ class Streams {
       } finally {
         offAbort(signal, abort);
       }
-      yield messagesOf(taken, signal);
+      yield messagesOf(taken);
     }
   }
 

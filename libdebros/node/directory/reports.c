@@ -19,8 +19,7 @@ struct dbr_reporter {
     struct dbr_peer_id peer;
     uint64_t stream;
     struct dbr_buf report;
-    bool is_told;   /* it has the present faults */
-    bool is_silent; /* so its report may be wrong */
+    bool is_told; /* it has the present faults */
 };
 
 static debros_bytes bytes_of(const struct dbr_buf *buf)
@@ -110,31 +109,7 @@ static debros_bytes report_of(const struct dbr_core *core, const struct dbr_peer
     if (dbr_peer_id_equal(peer, &core->self)) {
         return bytes_of(&core->directory->reports.own);
     }
-    return reporter != NULL && !reporter->is_silent ? bytes_of(&reporter->report)
-                                                    : dbr_bytes(NULL, 0);
-}
-
-/* Only a member with an assignment has something to report. */
-static void watch_reporters(struct dbr_core *core, dbr_time now)
-{
-    const struct dbr_directory *table = &core->directory->table;
-    uint32_t ms = DBR_REPORTS_SILENT_ELECTIONS * core->config.election_ms;
-    for (struct dbr_reporter *r = core->directory->reports.reporters; r != NULL;
-         r = r->hh.next) {
-        r->is_silent = false;
-    }
-    for (size_t i = 0; i < table->n_assignments; i++) {
-        struct dbr_reporter *r = find(core, &table->assignments[i].peer);
-        if (r != NULL && dbr_assignment_is_live(&table->assignments[i])) {
-            r->is_silent = dbr_swarm_is_silent(core->swarm, r->stream, ms, now);
-        }
-    }
-}
-
-bool dbr_reports_is_silent(const struct dbr_core *core, const struct dbr_peer_id *peer)
-{
-    const struct dbr_reporter *reporter = find(core, peer);
-    return reporter != NULL && reporter->is_silent;
+    return reporter != NULL ? bytes_of(&reporter->report) : dbr_bytes(NULL, 0);
 }
 
 uint32_t dbr_reports_count_leads(const struct dbr_core *core,
@@ -185,8 +160,7 @@ static void count_assignment(struct tally *tally, const struct dbr_core *core,
     struct dbr_group_row row;
     debros_bytes report = report_of(core, &assignment->peer);
     bool is_reachable =
-        report.len > 0 || (dbr_swarm_is_connected(core->swarm, &assignment->peer) &&
-                           !dbr_reports_is_silent(core, &assignment->peer));
+        report.len > 0 || dbr_swarm_is_connected(core->swarm, &assignment->peer);
     /* A replacement has no data of its own, unless its member reports a row. */
     bool is_replacement = group->voted != 0 && assignment->number > group->voted;
     tally->is_reachable |= is_reachable && !(is_replacement && report.len > 0);
@@ -208,7 +182,7 @@ static enum dbr_group_fault fault_of(const struct tally *tally)
     if (!tally->has_row) {
         return tally->is_reachable ? DBR_FAULT_UNKNOWN : DBR_FAULT_NO_MAJORITY;
     }
-    /* The followers miss their leader before this member does. */
+    /* The report of a leader that has fallen silent stays until its connection ends. */
     if (tally->worst >= DBR_FAULT_NO_LEADER &&
         2 * tally->n_astray > tally->n_assignments) {
         return tally->worst;
@@ -334,7 +308,6 @@ void dbr_reports_look(struct dbr_core *core, dbr_time now)
         dismiss(core, reports->reporters, now);
     }
     if (leads) {
-        watch_reporters(core, now);
         tell_members(core, now);
     } else if (has_leader) {
         tell_leader(core, is_new, now);
