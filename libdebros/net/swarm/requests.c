@@ -252,13 +252,13 @@ dbr_time dbr_swarm_secured_at(struct dbr_swarm *swarm, uint64_t id)
                                                   : DBR_TIME_NEVER;
 }
 
-bool dbr_swarm_is_silent(struct dbr_swarm *swarm, uint64_t id, uint32_t ms, dbr_time now)
+bool dbr_swarm_is_silent(struct dbr_swarm *swarm, const struct dbr_peer_id *id,
+                         uint32_t ms, dbr_time now)
 {
-    struct dbr_stream *stream = find_stream(swarm, id);
-    struct dbr_conn *conn = stream != NULL ? stream->conn : NULL;
+    struct dbr_peer *peer = dbr_peers_find(&swarm->peers, id);
     dbr_swarm_set_now(swarm, now);
-    return conn != NULL && conn->state == DBR_CONN_SECURED &&
-           dbr_ping_watch(swarm, conn, ms);
+    return peer != NULL && dbr_peer_is_connected(peer) &&
+           dbr_ping_watch(swarm, dbr_conn_of(peer), ms);
 }
 
 bool dbr_swarm_probe(struct dbr_swarm *swarm, uint64_t id, uint32_t silent_ms,

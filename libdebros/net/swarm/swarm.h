@@ -265,10 +265,10 @@ void dbr_swarm_ping(struct dbr_swarm *swarm, const struct dbr_peer_id *peer,
 void dbr_swarm_ping_stream(struct dbr_swarm *swarm, uint64_t stream, uint64_t token,
                            dbr_time now);
 
-/* Pings the peer of `stream` if its connection has received nothing for `ms`. True:
- * nothing has come for `ms` since a ping. So ask regularly. */
-bool dbr_swarm_is_silent(struct dbr_swarm *swarm, uint64_t stream, uint32_t ms,
-                         dbr_time now);
+/* Pings a connected peer from which nothing has come for `ms`. True: nothing has come for
+ * `ms` since a ping. So ask regularly. */
+bool dbr_swarm_is_silent(struct dbr_swarm *swarm, const struct dbr_peer_id *peer,
+                         uint32_t ms, dbr_time now);
 /* The peer does not answer on `stream`. False: its connection has received something
  * within `silent_ms`. Otherwise the swarm dials a second connection. If that works while
  * the first one is still silent, the first one is closed. */

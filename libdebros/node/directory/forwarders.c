@@ -212,6 +212,16 @@ static bool reaches(const struct dbr_core *core, const struct dbr_peer_id *peer)
     return !dbr_peer_id_is_none(peer) && dbr_swarm_is_connected(core->swarm, peer);
 }
 
+/* The others also name a leader whose link to this member is cut. */
+static bool hears_leader(const struct dbr_core *core, const struct dbr_forwarder *f,
+                         dbr_time now)
+{
+    return reaches(core, &f->leader) &&
+           (!dbr_swarm_is_silent(core->swarm, &f->leader, core->config.election_ms,
+                                 now) ||
+            dbr_sql_sends_much(f->sql, &f->leader));
+}
+
 static void choose_peer(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
 {
     const struct dbr_directory *table = &core->directory->table;
@@ -219,7 +229,7 @@ static void choose_peer(struct dbr_core *core, struct dbr_forwarder *f, dbr_time
     if (!dbr_directory_has_peer(table, f->group, &f->leader)) {
         f->leader = planned_leader(core, f->group);
     }
-    if (reaches(core, &f->leader) && !f->is_in_doubt) {
+    if (hears_leader(core, f, now) && !f->is_in_doubt) {
         peer = &f->leader;
     } else if (reaches(core, &f->peer) &&
                dbr_directory_has_peer(table, f->group, &f->peer)) {
@@ -247,6 +257,8 @@ static void route(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
     if (dbr_siblings_take_leader(f->sql, &leader)) {
         f->has_news |= f->is_in_doubt || !dbr_peer_id_equal(&leader, &f->leader);
         f->leader = leader;
+        f->has_news |=
+            !dbr_peer_id_equal(&leader, &f->peer) && hears_leader(core, f, now);
         f->is_in_doubt = false;
         f->trusted_until = dbr_time_add(now, TRUST_MS);
     }

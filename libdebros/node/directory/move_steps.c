@@ -111,6 +111,23 @@ static void make_step(struct dbr_core *core, const struct dbr_mover_view *view,
     dbr_arena_finish(&arena);
 }
 
+/* Writes wait for a founder, so the end of its connection would come too late. */
+static size_t list_places(struct dbr_place *places, const struct dbr_core *core,
+                          dbr_time now)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    size_t n = dbr_placer_list(places, core);
+    for (size_t i = 0; i < table->n_assignments; i++) {
+        const struct dbr_peer_id *peer = &table->assignments[i].peer;
+        bool is_silent = dbr_assignment_is_live(&table->assignments[i]) &&
+                         dbr_reports_is_silent(core, peer, now);
+        for (size_t k = 0; is_silent && k < n; k++) {
+            places[k].is_online &= !dbr_peer_id_equal(&places[k].peer, peer);
+        }
+    }
+    return n;
+}
+
 void dbr_move_steps_look(struct dbr_core *core, dbr_time now)
 {
     const struct dbr_directory_state *state = core->directory;
@@ -124,16 +141,11 @@ void dbr_move_steps_look(struct dbr_core *core, dbr_time now)
     if (places == NULL) {
         return;
     }
-    /* Writes wait for a founder, so the end of its connection would come too late. */
-    size_t n_places = dbr_placer_list(places, core);
-    for (size_t i = 0; i < n_places; i++) {
-        places[i].is_online &= !dbr_reports_is_silent(core, &places[i].peer);
-    }
     const struct dbr_mover_view view = {.directory = &state->table,
                                         .moves = list->moves,
                                         .n_moves = list->n,
                                         .places = places,
-                                        .n_places = n_places,
+                                        .n_places = list_places(places, core, now),
                                         .voters = core->config.voters};
     for (size_t i = 0; i < list->n; i++) {
         struct dbr_move_work *work = dbr_move_list_work(core, list->moves[i].target);

@@ -123,6 +123,13 @@ uint32_t dbr_reports_count_leads(const struct dbr_core *core,
     return n;
 }
 
+bool dbr_reports_is_silent(const struct dbr_core *core, const struct dbr_peer_id *peer,
+                           dbr_time now)
+{
+    uint32_t ms = DBR_REPORTS_SILENT_ELECTIONS * core->config.election_ms;
+    return dbr_swarm_is_silent(core->swarm, peer, ms, now);
+}
+
 /* What the members with its assignments say of one group. */
 struct tally {
     bool is_reachable;
@@ -155,12 +162,14 @@ static bool is_better(const struct dbr_group_row *row, const struct dbr_group_ro
 
 static void count_assignment(struct tally *tally, const struct dbr_core *core,
                              const struct dbr_directory_group *group,
-                             const struct dbr_assignment *assignment)
+                             const struct dbr_assignment *assignment, dbr_time now)
 {
     struct dbr_group_row row;
-    debros_bytes report = report_of(core, &assignment->peer);
+    const struct dbr_peer_id *peer = &assignment->peer;
+    bool is_silent = dbr_reports_is_silent(core, peer, now);
+    debros_bytes report = is_silent ? dbr_bytes(NULL, 0) : report_of(core, peer);
     bool is_reachable =
-        report.len > 0 || dbr_swarm_is_connected(core->swarm, &assignment->peer);
+        report.len > 0 || (!is_silent && dbr_swarm_is_connected(core->swarm, peer));
     /* A replacement has no data of its own, unless its member reports a row. */
     bool is_replacement = group->voted != 0 && assignment->number > group->voted;
     tally->is_reachable |= is_reachable && !(is_replacement && report.len > 0);
@@ -182,7 +191,7 @@ static enum dbr_group_fault fault_of(const struct tally *tally)
     if (!tally->has_row) {
         return tally->is_reachable ? DBR_FAULT_UNKNOWN : DBR_FAULT_NO_MAJORITY;
     }
-    /* The report of a leader that has fallen silent stays until its connection ends. */
+    /* The followers miss their leader before this member does. */
     if (tally->worst >= DBR_FAULT_NO_LEADER &&
         2 * tally->n_astray > tally->n_assignments) {
         return tally->worst;
@@ -213,7 +222,8 @@ static struct dbr_buf list_faults(const struct dbr_core *core, dbr_time now)
         const struct dbr_directory_group *group =
             dbr_directory_find(table, assignment->group);
         if (group != NULL && dbr_assignment_is_live(assignment)) {
-            count_assignment(&tallies[group - table->groups], core, group, assignment);
+            count_assignment(&tallies[group - table->groups], core, group, assignment,
+                             now);
         }
     }
     add_fault(&report, 0, dbr_group_health_of_replica(core, core->group, now));

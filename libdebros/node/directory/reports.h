@@ -32,8 +32,9 @@ void dbr_reports_stream(struct dbr_core *core, const struct dbr_swarm_event *eve
 /* At the leader of group 0: the number of groups above 0 that a member leads. */
 uint32_t dbr_reports_count_leads(const struct dbr_core *core,
                                  const struct dbr_peer_id *peer);
-/* At the same: the member has an assignment and a connection, but answers no ping. */
-bool dbr_reports_is_silent(const struct dbr_core *core, const struct dbr_peer_id *peer);
+/* The member is connected, but answers no ping. See dbr_swarm_is_silent(). */
+bool dbr_reports_is_silent(const struct dbr_core *core, const struct dbr_peer_id *peer,
+                           dbr_time now);
 void dbr_reports_finish(struct dbr_core *core);
 
 #endif

@@ -53,12 +53,69 @@ static void a_member_gets_past_a_leader_that_is_cut_off(void **state)
     assert_int_equal(shop_rows(3, DEBROS_LINEARIZABLE), 2);
 }
 
+static uint64_t sent_by_others(int leader)
+{
+    uint64_t sent = 0;
+    for (int i = 5; i < LEARNER; i++) {
+        sent += i != leader ? f.world.nodes[i].sent_bytes : 0;
+    }
+    return sent;
+}
+
+static int write_bytes(int node, size_t n, uint32_t timeout_ms)
+{
+    struct sim_op *op = tenant_op(&f, node, DBR_REQUEST_EXEC, "shop");
+    uint8_t *bytes = malloc(n);
+    dbr_rng_fill(&f.world.load_rng, bytes, n);
+    op->params[0] = dbr_sql_blob(bytes, n);
+    op->statements[0] =
+        (debros_statement){"INSERT INTO t SELECT length(?)", op->params, 1};
+    int status = sim_test_run(&f.world, op, timeout_ms);
+    sim_op_free(op);
+    free(bytes);
+    return status;
+}
+
+/* The connection stays open, and the other replicas go on naming that leader. */
+static void a_member_goes_around_a_cut_link_and_returns(void **state)
+{
+    (void)state;
+    const size_t size = 200000;
+    assert_int_equal(shop_exec(3, INSERT), 0);
+    groups_pass(&f, 1000);
+    int leader = groups_leader(&f, 1);
+    f.world.blocked[leader][3] = f.world.blocked[3][leader] = true;
+    assert_int_equal(write_bytes(3, 1, 4000), 0);
+    f.world.blocked[leader][3] = f.world.blocked[3][leader] = false;
+    groups_pass(&f, 3000);
+    assert_int_equal(shop_exec(3, INSERT), 0);
+    uint64_t before = sent_by_others(leader);
+    assert_int_equal(write_bytes(3, size, 4000), 0);
+    assert_in_range(sent_by_others(leader) - before, 0, size / 2);
+    assert_int_equal(shop_rows(3, DEBROS_LINEARIZABLE), 4);
+}
+
+/* Its ping waits behind the write. */
+static void a_slow_line_carries_a_write_once(void **state)
+{
+    (void)state;
+    const size_t size = 1000000;
+    assert_int_equal(shop_exec(3, INSERT), 0);
+    groups_pass(&f, 3000);
+    f.world.config.line = (struct sim_line){250, 40, 0};
+    uint64_t before = f.world.nodes[3].sent_bytes;
+    assert_int_equal(write_bytes(3, size, 120000), 0);
+    assert_in_range(f.world.nodes[3].sent_bytes - before, size, size + size / 4);
+}
+
+#define NINE_TEST(name) cmocka_unit_test_setup_teardown(name, up, shop_down)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST_SOAK(
-            cmocka_unit_test_setup_teardown(every_member_takes_requests, up, shop_down)),
-        cmocka_unit_test_setup_teardown(a_member_gets_past_a_leader_that_is_cut_off, up,
-                                        shop_down)};
+        TEST_SOAK(NINE_TEST(every_member_takes_requests)),
+        NINE_TEST(a_member_gets_past_a_leader_that_is_cut_off),
+        NINE_TEST(a_member_goes_around_a_cut_link_and_returns),
+        TEST_SOAK(NINE_TEST(a_slow_line_carries_a_write_once))};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
