@@ -75,7 +75,7 @@ enum dbr_group_fault dbr_group_health_of_replica(const struct dbr_core *core,
     uint32_t reachable = 0;
     uint32_t voters = 0;
     dbr_quorum_count(group, &reachable, &voters, now);
-    if (2 * reachable <= voters) {
+    if (2 * reachable <= voters || dbr_quorum_is_stuck(group, now)) {
         return DBR_FAULT_NO_MAJORITY;
     }
     if (!dbr_group_leads(group) &&

@@ -110,3 +110,30 @@ void dbr_quorum_count(const struct dbr_group *group, uint32_t *reachable,
         }
     }
 }
+
+/* 0: all are committed. A follower's own commit index can be far behind. */
+static uint64_t first_waiting(const struct dbr_group *group)
+{
+    struct dbr_consensus_status status;
+    dbr_consensus_status(group->consensus, &status);
+    uint64_t committed = status.commit_index > status.leader_commit
+                             ? status.commit_index
+                             : status.leader_commit;
+    return committed < status.last_index ? committed + 1 : 0;
+}
+
+void dbr_quorum_look(struct dbr_group *group, bool is_congested, dbr_time now)
+{
+    uint64_t index = first_waiting(group);
+    if (index != group->raft.waiting_index || is_congested) {
+        group->raft.waiting_index = index;
+        group->raft.waits_since = now;
+    }
+}
+
+bool dbr_quorum_is_stuck(const struct dbr_group *group, dbr_time now)
+{
+    return group->raft.waiting_index != 0 && dbr_group_is_in_group(group) &&
+           dbr_time_add(group->raft.waits_since, DBR_QUORUM_STUCK_MS) <= now &&
+           first_waiting(group) == group->raft.waiting_index;
+}

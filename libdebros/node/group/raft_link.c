@@ -7,6 +7,7 @@
 #include "consensus/consensus.h"
 #include "consensus/messages/pulse.h"
 #include "group/internal.h"
+#include "group/quorum.h"
 #include "group/status.h"
 #include "group/streams.h"
 #include "sql/route/progress.h"
@@ -216,9 +217,12 @@ static void look_at_inbound(struct dbr_group *group, struct dbr_raft_inbound *in
 void dbr_raft_links_tick(struct dbr_group *group, dbr_time now)
 {
     struct dbr_raft_link *link;
+    bool is_congested = false;
     for (link = group->raft.links; link != NULL; link = link->hh.next) {
         look_at_link(group, link, now);
+        is_congested |= link->is_congested;
     }
+    dbr_quorum_look(group, is_congested, now);
     for (struct dbr_raft_inbound *in = group->raft.inbound; in != NULL;
          in = in->hh.next) {
         look_at_inbound(group, in, now);

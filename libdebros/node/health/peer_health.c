@@ -38,6 +38,11 @@ void dbr_health_check_quorum(struct dbr_checks *v)
                          " voters can be reached: writes and linearizable "
                          "reads wait until %" PRIu64 " can; out of reach: %s",
                          reachable, voters, majority, dbr_short_ids_text(&lost));
+    } else if (dbr_quorum_is_stuck(v->core->group, v->now)) {
+        dbr_checks_judge(v, DEBROS_UNHEALTHY,
+                         "no majority has stored a write for %u s, so writes wait: run "
+                         "`debros health` on each voter to check its disk",
+                         DBR_QUORUM_STUCK_MS / 1000);
     } else if (lost.n > 0) {
         dbr_checks_judge(v, DEBROS_DEGRADED,
                          "%" PRIu64 " of %" PRIu64 " voters can be reached: if %" PRIu64
