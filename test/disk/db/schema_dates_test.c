@@ -42,6 +42,7 @@ static const struct example at_each_level[] = {
     {"CREATE INDEX i ON t(date([now]), date(`now`))", DBR_DATES_INDEXED, ""},
     {"CREATE INDEX i ON \"date\" (\"now\", \"time\")", DBR_DATES_OURS, ""},
     {"CREATE TABLE \"time\" (a REFERENCES [date](x), \"utc\")", DBR_DATES_OURS, ""},
+    {"CREATE INDEX i ON t(CAST(a AS \"datetime\"(6)))", DBR_DATES_OURS, ""},
     {"", DBR_DATES_OURS, ""},
 };
 

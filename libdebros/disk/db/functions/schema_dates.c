@@ -206,7 +206,7 @@ static void look_at_text(struct scan *s, bool is_kept, bool is_table)
         }
         is_table =
             is_table && !(s->depth == 0 && begins_query(s)); /* TABLE t AS SELECT */
-        function = date_function(s, s->is_exact && frame->is_kept && !is_on);
+        function = date_function(s, s->is_exact && frame->is_kept && !is_on && !is_as);
         is_as = is_word(s->token, "AS");
         is_on = is_word(s->token, "ON");
     }
