@@ -122,10 +122,27 @@ static uint64_t first_waiting(const struct dbr_group *group)
     return committed < status.last_index ? committed + 1 : 0;
 }
 
-void dbr_quorum_look(struct dbr_group *group, bool is_congested, dbr_time now)
+/* Entries are on a slow line to a voter, or this node would not hear of their commit. */
+static bool is_network_slow(const struct dbr_group *group, dbr_time now)
+{
+    struct dbr_consensus_status status;
+    dbr_consensus_status(group->consensus, &status);
+    for (const struct dbr_raft_link *link = group->raft.links; link != NULL;
+         link = link->hh.next) {
+        const struct dbr_server *server = dbr_group_find(&status, link->server);
+        if (link->is_congested && server != NULL && server->role == DBR_SERVER_VOTER) {
+            return true;
+        }
+    }
+    return status.role != DBR_CONSENSUS_LEADER &&
+           dbr_time_add(group->raft.leader_heard_at, group->config.election_ms) < now;
+}
+
+void dbr_quorum_look(struct dbr_group *group, dbr_time now)
 {
     uint64_t index = first_waiting(group);
-    if (index != group->raft.waiting_index || is_congested) {
+    if (index != group->raft.waiting_index ||
+        (index != 0 && is_network_slow(group, now))) {
         group->raft.waiting_index = index;
         group->raft.waits_since = now;
     }

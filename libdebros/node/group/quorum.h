@@ -35,8 +35,8 @@ uint64_t dbr_quorum_next_leader(const struct dbr_group *group, dbr_time now);
 void dbr_quorum_count(const struct dbr_group *group, uint32_t *reachable,
                       uint32_t *voters, dbr_time now);
 
-/* At each tick of the log. `is_congested`: entries move on a slow line. */
-void dbr_quorum_look(struct dbr_group *group, bool is_congested, dbr_time now);
+/* At each tick of the log. */
+void dbr_quorum_look(struct dbr_group *group, dbr_time now);
 /* An entry of this log has waited DBR_QUORUM_STUCK_MS for its commit. Voters whose disks
  * hang still answer, so they count as reached. */
 bool dbr_quorum_is_stuck(const struct dbr_group *group, dbr_time now);

@@ -217,12 +217,10 @@ static void look_at_inbound(struct dbr_group *group, struct dbr_raft_inbound *in
 void dbr_raft_links_tick(struct dbr_group *group, dbr_time now)
 {
     struct dbr_raft_link *link;
-    bool is_congested = false;
     for (link = group->raft.links; link != NULL; link = link->hh.next) {
         look_at_link(group, link, now);
-        is_congested |= link->is_congested;
     }
-    dbr_quorum_look(group, is_congested, now);
+    dbr_quorum_look(group, now);
     for (struct dbr_raft_inbound *in = group->raft.inbound; in != NULL;
          in = in->hh.next) {
         look_at_inbound(group, in, now);

@@ -50,7 +50,7 @@ struct dbr_raft_links {
     uint64_t told_leader;     /* whom the log has named */
     uint64_t counted_term;    /* of the last leader that the statistics count */
     uint64_t waiting_index;   /* the first entry that is not committed; 0: none */
-    dbr_time waits_since;     /* without the time in which it may be on a slow line */
+    dbr_time waits_since;     /* and the network is not the cause */
 };
 
 void dbr_raft_send(struct dbr_group *group, uint64_t server, const char *address,
