@@ -212,14 +212,18 @@ static bool reaches(const struct dbr_core *core, const struct dbr_peer_id *peer)
     return !dbr_peer_id_is_none(peer) && dbr_swarm_is_connected(core->swarm, peer);
 }
 
-/* The others also name a leader whose link to this member is cut. */
+/* The others also name a leader whose link to this member is cut. On a slow line, the
+ * ping waits behind the requests, and a second copy of these would only add to that. */
 static bool hears_leader(const struct dbr_core *core, const struct dbr_forwarder *f,
                          dbr_time now)
 {
-    return reaches(core, &f->leader) &&
-           (!dbr_swarm_is_silent(core->swarm, &f->leader, core->config.election_ms,
-                                 now) ||
-            dbr_sql_sends_much(f->sql, &f->leader));
+    uint32_t ms = core->config.election_ms;
+    if (!dbr_swarm_is_silent(core->swarm, &f->leader, ms, now)) {
+        return reaches(core, &f->leader);
+    }
+    size_t bytes = dbr_sql_unanswered_bytes(f->sql, &f->leader);
+    ms += (uint32_t)dbr_time_min(bytes / DBR_FORWARDERS_BYTES_PER_MS, TRUST_MS);
+    return !dbr_swarm_is_silent(core->swarm, &f->leader, ms, now);
 }
 
 static void choose_peer(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)

@@ -13,6 +13,8 @@
 #include "base/clock.h"
 
 #define DBR_FORWARDERS_MAX 1024U
+/* Of the slowest line that does not count as cut. */
+#define DBR_FORWARDERS_BYTES_PER_MS 4U
 
 struct dbr_core;
 struct dbr_peer_id;

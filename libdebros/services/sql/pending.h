@@ -71,7 +71,7 @@ struct dbr_pending_route {
     uint64_t upstream; /* our stream to the peer that has it */
     dbr_time sent_at;
     dbr_time leave_at; /* another peer may have it from then on */
-    bool is_large;     /* on a slow line, all that follows it waits */
+    size_t n_bytes;    /* of its frame */
 
     /* See deaths.h. */
     uint32_t n_losses;

@@ -219,8 +219,9 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now);
 dbr_time dbr_sql_waits_since(const struct dbr_sql *sql);
 /* The same without watches, which wait by their nature. */
 dbr_time dbr_sql_silent_since(const struct dbr_sql *sql);
-/* Whether `peer` is the route, and a large request is on its way to it. */
-bool dbr_sql_sends_much(const struct dbr_sql *sql, const struct dbr_peer_id *peer);
+/* The size of the requests that `peer` has not answered, if it is the route; else 0. */
+size_t dbr_sql_unanswered_bytes(const struct dbr_sql *sql,
+                                const struct dbr_peer_id *peer);
 /* Whether a request waits for its next attempt: the route's peer could not take it. */
 bool dbr_sql_is_sent_back(const struct dbr_sql *sql);
 dbr_time dbr_sql_deadline(const struct dbr_sql *sql);

@@ -62,17 +62,23 @@ static uint64_t sent_by_others(int leader)
     return sent;
 }
 
-static int write_bytes(int node, size_t n, uint32_t timeout_ms)
+/* Only the request is large. */
+static struct sim_op *write_op(int node, size_t n)
 {
+    static uint8_t bytes[1000000];
     struct sim_op *op = tenant_op(&f, node, DBR_REQUEST_EXEC, "shop");
-    uint8_t *bytes = malloc(n);
     dbr_rng_fill(&f.world.load_rng, bytes, n);
     op->params[0] = dbr_sql_blob(bytes, n);
     op->statements[0] =
         (debros_statement){"INSERT INTO t SELECT length(?)", op->params, 1};
+    return op;
+}
+
+static int write_bytes(int node, size_t n, uint32_t timeout_ms)
+{
+    struct sim_op *op = write_op(node, n);
     int status = sim_test_run(&f.world, op, timeout_ms);
     sim_op_free(op);
-    free(bytes);
     return status;
 }
 
@@ -85,7 +91,7 @@ static void a_member_goes_around_a_cut_link_and_returns(void **state)
     groups_pass(&f, 1000);
     int leader = groups_leader(&f, 1);
     f.world.blocked[leader][3] = f.world.blocked[3][leader] = true;
-    assert_int_equal(write_bytes(3, 1, 4000), 0);
+    assert_int_equal(write_bytes(3, 9000, 6000), 0);
     f.world.blocked[leader][3] = f.world.blocked[3][leader] = false;
     groups_pass(&f, 3000);
     assert_int_equal(shop_exec(3, INSERT), 0);
@@ -95,17 +101,36 @@ static void a_member_goes_around_a_cut_link_and_returns(void **state)
     assert_int_equal(shop_rows(3, DEBROS_LINEARIZABLE), 4);
 }
 
-/* Its ping waits behind the write. */
-static void a_slow_line_carries_a_write_once(void **state)
+static void try_slow_line(uint32_t kbit, size_t size, size_t count)
 {
-    (void)state;
-    const size_t size = 1000000;
+    struct sim_op *ops[100];
+    assert_int_equal(up(NULL), 0);
     assert_int_equal(shop_exec(3, INSERT), 0);
     groups_pass(&f, 3000);
-    f.world.config.line = (struct sim_line){250, 40, 0};
+    f.world.config.line = (struct sim_line){kbit, 40, 0};
     uint64_t before = f.world.nodes[3].sent_bytes;
-    assert_int_equal(write_bytes(3, size, 120000), 0);
-    assert_in_range(f.world.nodes[3].sent_bytes - before, size, size + size / 4);
+    for (size_t i = 0; i < count; i++) {
+        ops[i] = begin(write_op(3, size), 120000);
+    }
+    for (size_t i = 0; i < count; i++) {
+        while (!ops[i]->done) {
+            groups_pass(&f, 100);
+        }
+        assert_int_equal(ops[i]->request.status, 0);
+        sim_op_free(ops[i]);
+    }
+    size *= count;
+    assert_in_range(f.world.nodes[3].sent_bytes - before, size, size + size / 3);
+    fixture_down(&f);
+}
+
+/* The ping waits behind them. */
+static void a_slow_line_carries_writes_once(void **state)
+{
+    (void)state;
+    try_slow_line(250, 1000000, 1);
+    try_slow_line(128, 7000, 40);
+    try_slow_line(250, 4000, 100);
 }
 
 #define NINE_TEST(name) cmocka_unit_test_setup_teardown(name, up, shop_down)
@@ -116,6 +141,6 @@ int main(void)
         TEST_SOAK(NINE_TEST(every_member_takes_requests)),
         NINE_TEST(a_member_gets_past_a_leader_that_is_cut_off),
         NINE_TEST(a_member_goes_around_a_cut_link_and_returns),
-        TEST_SOAK(NINE_TEST(a_slow_line_carries_a_write_once))};
+        TEST_SOAK(cmocka_unit_test(a_slow_line_carries_writes_once))};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -171,18 +171,20 @@ dbr_time dbr_sql_silent_since(const struct dbr_sql *sql)
     return waits_since(sql, false);
 }
 
-bool dbr_sql_sends_much(const struct dbr_sql *sql, const struct dbr_peer_id *peer)
+size_t dbr_sql_unanswered_bytes(const struct dbr_sql *sql, const struct dbr_peer_id *peer)
 {
-    const struct dbr_list *item = sql->busy.next;
-    for (; item != &sql->busy && dbr_peer_id_equal(peer, &sql->route_peer);
+    size_t n = 0;
+    if (!dbr_peer_id_equal(peer, &sql->route_peer)) {
+        return 0;
+    }
+    for (const struct dbr_list *item = sql->busy.next; item != &sql->busy;
          item = item->next) {
         const struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (p->state == DBR_PENDING_FORWARDED && p->route.upstream == sql->upstream &&
-            p->route.is_large) {
-            return true;
+        if (p->state == DBR_PENDING_FORWARDED && p->route.upstream == sql->upstream) {
+            n += p->route.n_bytes;
         }
     }
-    return false;
+    return n;
 }
 
 bool dbr_sql_is_sent_back(const struct dbr_sql *sql)

@@ -4,8 +4,6 @@
 #include "sql/internal.h"
 #include "sql/route/state.h"
 
-#define LARGE_BYTES 8192U /* a line of 100 kbit/s needs most of a second for them */
-
 static int send_frame(struct dbr_sql *sql, uint64_t stream, struct dbr_buf *frame,
                       dbr_time now)
 {
@@ -65,7 +63,7 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream, struct dbr_pendin
         dbr_sql_frame_exec(&frame, p->id, left, p->origin.hops + 1, &t);
     }
     add_losses(&frame, sql, p, now);
-    p->route.is_large = frame.len >= LARGE_BYTES;
+    p->route.n_bytes = frame.len;
     return send_frame(sql, stream, &frame, now);
 }
 
