@@ -419,6 +419,7 @@ class Blocking(unittest.TestCase):
                 db.kv.put("broken", "another")
             self.assertEqual(db.kv.get("broken"), b"another")
 
+    @with_signals
     def test_a_lock_is_lost_at_once_after_a_suspension(self) -> None:
         program = ("import debros, os, signal, sys\n"
                    "with debros.connect(sys.argv[1]) as db, db.kv.lock('s', ttl=0.5) as lock:\n"
