@@ -29,8 +29,11 @@ def places() -> Iterator[Callable[[Callable[[], object]], None]]:
     """
     left = 0
 
-    def count(frame, event, _):
+    def count(frame, event, function):
         nonlocal left
+        # Python 3.14 reports this one too, and no program could release such a lock.
+        if event == "c_return" and function.__name__ == "__enter__":
+            return
         if event in ("call", "c_return") and (left := left - 1) == 0:
             raise Interrupt  # this also ends the counting
 
