@@ -122,12 +122,12 @@ class Large(Counter):
         values = "VALUES " + ", ".join(f"({i}, 0)" for i in range(9))
         ends = ("", "; -- LIMIT", " /* open", " -- x\n;", " ORDER BY 1 DESC", " LIMIT 0",
                 " limit 32", " LIMIT -1 OFFSET 3", " LIMIT '30' OFFSET -2", " LIMIT 3, 30.0",
-                " LIMIT ? OFFSET ?", " LIMIT ?, ? -- x", " LIMIT max(1, ?) OFFSET :offset",
+                " LIMIT ? OFFSET ?", " LIMIT ?, ? -- x", " LIMIT max(1, :n) OFFSET :offset",
                 f" LIMIT {2**63 - 1} OFFSET 1", f" UNION ALL {values}")  # fmt: skip
         queries = [union + end for end in ends]
         queries += [values, f"WITH v AS ({values}) {values}", f"{values} UNION {union} LIMIT 9"]
         for query, most in itertools.product(queries, (1, 4, 16)):
-            params = (17, 11)[: query.count("?") + query.count(":")]
+            params = {"n": 17, "offset": 11} if ":" in query else (17, 11)[: query.count("?")]
             with self.subTest(query, most=most), warnings.catch_warnings(action="ignore"):
                 rows = _large.read_pages(reader(db, most, params), query, debros.LimitError())
                 self.assertEqual(repr([*rows]), repr(db.execute(query, params).fetchall()))
