@@ -45,9 +45,12 @@ Command = list[str | Path]
 
 def attempt(*command: str | Path) -> tuple[int, str]:
     pipes = subprocess.PIPE, subprocess.STDOUT
-    done = subprocess.run(
-        command, input=b"", stdout=pipes[0], stderr=pipes[1], timeout=600, check=False
-    )
+    try:
+        done = subprocess.run(
+            command, input=b"", stdout=pipes[0], stderr=pipes[1], timeout=600, check=False
+        )
+    except subprocess.TimeoutExpired as late:  # its last line names the test that hangs
+        return 124, f"{(late.output or b'').decode(errors='replace')}\n{late}"
     return done.returncode, done.stdout.decode(errors="replace").strip()
 
 
