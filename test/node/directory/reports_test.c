@@ -105,7 +105,7 @@ static void a_group_lacks_a_voter_that_no_member_can_take(void **state)
     expect_state(0, "groups", DEBROS_DEGRADED, "group 1 lacks a voter");
 }
 
-/* Its connection stays open for a long time, and its last report says that it leads. */
+/* Its last report says that it leads, and counts until a ping has no answer. */
 static void the_followers_outvote_a_silent_leader(void **state)
 {
     (void)state;
@@ -114,7 +114,7 @@ static void the_followers_outvote_a_silent_leader(void **state)
     groups_pass(&f, 1500);
     expect_all(DEBROS_DEGRADED, "group 1 lacks a voter");
     leader->paused_until = leader->not_before = f.world.now + 60000;
-    groups_pass(&f, 3500);
+    groups_pass(&f, 2500);
     expect_all(DEBROS_UNHEALTHY, "group 1 has no majority");
 }
 
