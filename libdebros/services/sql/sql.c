@@ -159,8 +159,7 @@ static void settle_auto(const struct dbr_sql *sql, struct dbr_pending *p)
 }
 
 /* Whether a read that needs no leader stays here. */
-static bool may_stay(const struct dbr_sql *sql, const struct dbr_pending *p,
-                     bool has_groups)
+static bool may_stay(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
     if (!p->is_query || sql->replica == NULL ||
         (sql->route == DBR_SQL_ROUTE_PEER &&
@@ -170,7 +169,7 @@ static bool may_stay(const struct dbr_sql *sql, const struct dbr_pending *p,
     bool serves =
         p->read.min_index != 0 ? dbr_sql_has_true_replica(sql) : sql->has_replica;
     /* Our own look at our own file is always possible. */
-    return (serves && !(has_groups && dbr_reroute_needs_leader(sql, p))) ||
+    return (serves && !dbr_reroute_needs_leader(sql, p)) ||
            (p->origin.is_local && p->internal);
 }
 
@@ -199,7 +198,7 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
             continue;
         }
         settle_auto(sql, p);
-        bool stays = may_stay(sql, p, has_groups) &&
+        bool stays = may_stay(sql, p) &&
                      (p->read.level == DEBROS_NONE || dbr_sql_is_watch(p)) &&
                      !dbr_sql_needs_newer_roles(sql, p);
         if (p->route.only.len > 0) {

@@ -101,6 +101,29 @@ static void a_new_namespace_has_its_watches_and_its_reads(void **state)
     assert_int_equal(tenant_run(&f, read_op(node, "till", 1)), DEBROS_ENOTFOUND);
 }
 
+/* That member does not even know that the cluster has groups. */
+static void the_first_group_has_its_watches_and_its_reads(void **state)
+{
+    (void)state;
+    static const debros_watch all = {0};
+    fixture_up(&f, 3);
+    groups_pass(&f, 2000);
+    for (int i = 0; i < 30; i++) { /* group 0 gets the higher index */
+        (void)put("default");
+    }
+    int node = fall_behind(20000);
+    assert_int_equal(create_in(groups_leader(&f, 0), "till", DEBROS_NEW_GROUP), 0);
+    memset(&got, 0, sizeof(got));
+    f.world.event = on_event;
+    struct sim_op *watch = tenant_op(&f, node, DBR_REQUEST_WATCH, "till");
+    assert_int_equal(tenant_run(&f, keys_watch(watch, &all, FEED)), 0);
+    check_read(read_op(node, "till", put("till")));
+    groups_pass(&f, 100);
+    assert_false(f.world.nodes[node].core->access->has_groups);
+    assert_int_equal(got.closed_with, 0);
+    assert_int_equal(got.puts, 1);
+}
+
 /* The old group stays, and never reaches the index. */
 static void a_read_that_waits_for_an_index_follows_a_move(void **state)
 {
@@ -146,6 +169,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         SHOP_TEST(a_new_namespace_has_its_watches_and_its_reads),
+        cmocka_unit_test_teardown(the_first_group_has_its_watches_and_its_reads,
+                                  shop_down),
         SHOP_TEST(the_directory_catches_up_with_roles_that_came_earlier),
         SHOP_TEST(a_read_that_waits_for_an_index_follows_a_move)};
     return cmocka_run_group_tests(tests, NULL, NULL);

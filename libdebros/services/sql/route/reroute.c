@@ -111,8 +111,15 @@ bool dbr_reroute_needs_leader(const struct dbr_sql *sql, const struct dbr_pendin
          !dbr_command_is(p->transaction.statements, DBR_CMD_KV_WATCH))) {
         return false;
     }
+    /* It can also be behind the first group. */
+    const struct dbr_access *access = sql->config.access;
+    if (!dbr_sql_has_groups(sql) &&
+        (access == NULL || !access->is_current ||
+         !dbr_level_includes(access->feature_level, DBR_LEVEL_FOR_GROUPS))) {
+        return false;
+    }
     const struct dbr_access_namespace *ns =
-        dbr_access_namespace(sql->config.access, dbr_bytes_str(p->transaction.ns));
+        dbr_access_namespace(access, dbr_bytes_str(p->transaction.ns));
     return ns == NULL || ns->created == 0;
 }
 
