@@ -561,8 +561,12 @@ void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
     int err = reply == NULL ? DEBROS_ENOMEM : reply->status;
     leg->token = 0;
     reserve(core, watch, leg, 0);
-    if (leg->is_doubted) { /* without a leader, the watch goes on as it is */
-        leg->is_doubted = false;
+    if (err == DEBROS_ENOTFOUND && !leg->is_doubted && !watch->has_waited &&
+        core->access->has_groups) {
+        leg->is_doubted = true; /* a replica may have dropped an earlier namespace */
+        ask_again(core, watch, now);
+    } else if (leg->is_doubted && err != DEBROS_ENOTFOUND) {
+        leg->is_doubted = false; /* without a leader, the watch goes on as it is */
         check_position(leg, err == 0 ? reply->index : UINT64_MAX);
         ask_again(core, watch, now);
     } else if (err == 0 && !is_sound(watch, reply)) {
