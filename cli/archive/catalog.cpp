@@ -14,7 +14,9 @@ namespace
 void add_to_log(GroupLog &log, const LogName &name, uint64_t size, uint64_t explained)
 {
     bool begins_run = log.runs.empty();
-    if (!begins_run) {
+    if (begins_run) {
+        log.is_start_explained = name.first <= explained + 1;
+    } else {
         const LogName &newest = log.newest();
         if (name.first > newest.last + 1) {
             log.holes.push_back({newest.last + 1, name.first - 1, newest.time_ms,

@@ -32,8 +32,9 @@ struct Hole {
 };
 
 struct GroupLog {
-    std::vector<LogRun> runs; // by index; not empty
-    std::vector<Hole> holes;  // between the runs
+    std::vector<LogRun> runs;        // by index; not empty
+    bool is_start_explained = false; // A writer has begun the log at its oldest object.
+    std::vector<Hole> holes;         // between the runs
     // The newest object that is not of an idle round, unless a hole follows it.
     std::optional<LogName> filled;
     bool has_overlap = false;

@@ -431,7 +431,7 @@ uint64_t Timeline::idle_until(const std::string &ns, const Leg &leg, uint64_t in
 void Timeline::pass_holes(Route &route, Leg &leg)
 {
     const GroupLog &log = logs_.at(leg.group);
-    std::vector<Hole> holes{{0, log.oldest().first - 1, 0, true}};
+    std::vector<Hole> holes{{0, log.oldest().first - 1, 0, !log.is_start_explained}};
     holes.insert(holes.end(), log.holes.begin(), log.holes.end());
     for (const Hole &hole : holes) {
         if (hole.last < leg.first || std::max(hole.first, leg.first) >= leg.stop) {
@@ -445,6 +445,10 @@ void Timeline::pass_holes(Route &route, Leg &leg)
             note_missing(route,
                          log_pattern(leg.group, hole.first != 0 ? hole.first : leg.first),
                          std::max(hole.time_ms, route.until_ms - 1));
+        } else if (hole.first == 0) { // An earlier writer has only stored the mark.
+            leg = {leg.group, leg.first, leg.first, route.until_ms};
+            route.ending = Route::gap;
+            return;
         } else {
             auto own = good_row(after[-1].back, route.set.ns);
             bool has_left = own && own->until_ms != 0;
