@@ -454,6 +454,7 @@ void Timeline::pass_holes(Route &route, Leg &leg)
             bool has_left = own && own->until_ms != 0;
             leg = {leg.group, leg.first, hole.first,
                    has_left ? own->until_ms : hole.time_ms};
+            leg.has_row = own && own->from < leg.first;
             route.ending = Route::gap;
             return;
         }

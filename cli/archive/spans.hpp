@@ -29,7 +29,7 @@ struct Leg {
     uint64_t stop = max_index;
     int64_t until_ms = 0;
     bool is_marked = false; // A mark tells `stop` and `until_ms`.
-    bool has_row = false;   // The newest table tells `until_ms`.
+    bool has_row = false;   // The last table of the leg tells `until_ms`.
 };
 
 // A page set, and the entries that follow it without a gap.
