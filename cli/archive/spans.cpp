@@ -431,7 +431,9 @@ uint64_t Timeline::idle_until(const std::string &ns, const Leg &leg, uint64_t in
 void Timeline::pass_holes(Route &route, Leg &leg)
 {
     const GroupLog &log = logs_.at(leg.group);
-    std::vector<Hole> holes{{0, log.oldest().first - 1, 0, !log.is_start_explained}};
+    // A set ends only when the log has reached it. A mark comes before its round.
+    bool may_begin_early = log.is_start_explained && !route.legs.empty();
+    std::vector<Hole> holes{{0, log.oldest().first - 1, 0, !may_begin_early}};
     holes.insert(holes.end(), log.holes.begin(), log.holes.end());
     for (const Hole &hole : holes) {
         if (hole.last < leg.first || std::max(hole.first, leg.first) >= leg.stop) {

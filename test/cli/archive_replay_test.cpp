@@ -237,6 +237,15 @@ static void a_hole_is_no_end(void **)
     assert_string_equal(m.states({20, 21, {}}).c_str(), "b-b");
 }
 
+// The bucket has lost the whole log, and an archiver has begun it again.
+static void a_log_that_begins_behind_a_set_has_lost_objects(void **)
+{
+    Made m;
+    m.store.write(LogName{0, 1, 12, 40, 1, true}.text(), encode_log({}));
+    m.round(13, 13, 40, 12);
+    assert_string_equal(m.states({Moment()}).c_str(), "!");
+}
+
 static void only_the_last_object_is_taken_for_a_cut_upload(void **)
 {
     for (size_t cut = 0; cut < 2; cut++) {
@@ -380,6 +389,7 @@ int main()
         cmocka_unit_test(keys_get_no_clock_from_before_their_write),
         cmocka_unit_test(keys_get_no_clock_from_after_their_state),
         cmocka_unit_test(a_hole_is_no_end),
+        cmocka_unit_test(a_log_that_begins_behind_a_set_has_lost_objects),
         cmocka_unit_test(only_the_last_object_is_taken_for_a_cut_upload),
         cmocka_unit_test(an_idle_namespace_needs_no_old_log),
         cmocka_unit_test(retention_breaks_no_running_restore),
