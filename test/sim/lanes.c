@@ -45,7 +45,7 @@ static void start_apply(struct sim_world *w, int i)
     struct sim_node *node = &w->nodes[i];
     if (!node->apply_running && node->apply_head != NULL) {
         node->apply_running = true;
-        push_job(w, i, SIM_APPLY, NULL, dbr_rng_below(&w->disk_rng, 6));
+        push_job(w, i, SIM_APPLY, NULL, node->apply_ms + dbr_rng_below(&w->disk_rng, 6));
     }
 }
 

@@ -316,6 +316,7 @@ struct sim_node {
     struct dbr_log_op *log_batch;            /* at the disk */
     struct dbr_apply_job *apply_head, **apply_tail;
     bool apply_running;
+    uint32_t apply_ms; /* by a test: each job of group 0 takes so much longer */
     dbr_time gathered_at; /* its last batch of writes */
     size_t n_writers; /* threads that have a long write */
     struct dbr_bulk_job *bulk_head, **bulk_tail;

@@ -123,6 +123,7 @@ struct dbr_request {
     enum debros_level level;
     uint32_t freshness_ms;
     uint64_t min_index; /* of reads: see debros_req */
+    uint32_t min_log;   /* see dbr_sql_read */
     const char *target;
     uint32_t ttl_s;
     const char *service; /* PEERS; NULL: all */

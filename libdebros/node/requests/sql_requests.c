@@ -52,10 +52,11 @@ static void send(struct dbr_core *core, struct dbr_operation *op,
                                     .statement = *statement,
                                     .level = request->level,
                                     .freshness_ms = request->freshness_ms,
-                                    .min_index = request->min_index};
+                                    .min_index = request->min_index,
+                                    .min_log = request->min_log};
         if (op->partitions != 0) {
             read.level = dbr_partitions_level(request);
-            read.min_index = 0;
+            read.min_index = read.min_log = 0;
         } else {
             read.partitions = request->partitions; /* of a backup */
         }

@@ -305,6 +305,7 @@ static int ask_first(struct dbr_core *core, struct dbr_operation *op, enum step 
                                 .level = request->level,
                                 .freshness_ms = request->freshness_ms,
                                 .min_index = request->min_index,
+                                .min_log = request->min_log,
                                 .may_be_near = dbr_sql_level_is_local(request->level)};
     if (step == STEP_BEGIN) {
         size_t n = statement->n_params;
@@ -422,8 +423,9 @@ void dbr_result_cursor_begin(struct dbr_core *core, struct dbr_operation *op,
     bool is_whole =
         request->step == STEP_BEGIN && reply->reason == DEBROS_REASON_OLD_VERSION;
     if (goes_on || is_whole) {
-        if (goes_on && reply->index > request->min_index) {
+        if (goes_on && reply->index >= request->min_index) {
             request->min_index = reply->index;
+            request->min_log = reply->log;
         }
         dbr_sql_reply_destroy(reply);
         int err = ask_first(core, op, goes_on ? STEP_BEGIN : STEP_WHOLE, now);

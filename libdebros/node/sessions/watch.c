@@ -11,9 +11,10 @@
  * A watch over all partitions has one such query, a *leg*, for each group. It begins with
  * one leg for all. The partitions that an answer does not serve get a new leg.
  *
- * A position can be ahead of a replica: that one is behind, or the position is of another
- * log, as after a restore. Only a linearizable read can tell which. A watch begins with
- * one, and a leg makes another one when it is ahead of the replica that has answered. */
+ * An answer can contradict the watch: the namespace is gone, it is in another log, or the
+ * position is ahead of the replica. Either the namespace was replaced or restored, or the
+ * replica is behind. Only a linearizable read can tell which. A watch begins with one,
+ * and a leg makes another one after each such answer. */
 #include "sessions/watch.h"
 
 #include <stdio.h>
@@ -57,7 +58,8 @@ struct leg {
     bool is_behind;  /* the next answer may be large, and come at once */
     size_t reserved; /* for that answer, while its query runs */
     dbr_time waits_until;
-    bool is_doubted; /* the next or running query checks `after` */
+    bool is_doubted;   /* the next or running query checks `after` and `log` */
+    uint64_t told_log; /* as the last answer has named it */
     bool must_list;  /* `after` has replaced a position of another log; not told yet */
     /* Only with `starts`. */
     uint8_t set[DBR_PARTITION_SET_SIZE];
@@ -343,19 +345,25 @@ static void check_position(struct leg *leg, uint64_t index)
     leg->must_list = true;
 }
 
-/* A position says nothing in another log. False: the rows of the answer do not count. */
-static bool check_log(struct leg *leg, const struct dbr_sql_reply *reply)
+/* A position says nothing in another log. Older members name no log in this reply. */
+static void check_log(struct leg *leg, const struct dbr_sql_reply *reply)
 {
-    const debros_result *rows = reply->results;
-    const debros_value *last = &rows->cells[(rows->n_rows - 1) * DBR_WATCH_COLUMNS];
-    uint64_t before = leg->log;
-    leg->log = last[0].type == DEBROS_INTEGER ? (uint64_t)last[0].as.integer + 1 : before;
-    if (before == 0 || before == leg->log || last[1].as.integer != 0) {
-        return true;
+    uint64_t log = reply->log != 0 ? reply->log : leg->told_log;
+    leg->told_log = 0;
+    if (log != 0 && leg->log != 0 && log != leg->log) {
+        leg->after = dbr_moment_after(reply->index);
+        leg->log = log;
+        leg->must_list = true;
     }
-    leg->after = dbr_moment_after(reply->index);
-    leg->must_list = true;
-    return false;
+}
+
+/* False: the answer is from another log, and its rows do not count. */
+static bool take_log(struct leg *leg, const debros_result *rows)
+{
+    const debros_value *last = &rows->cells[(rows->n_rows - 1) * DBR_WATCH_COLUMNS];
+    leg->told_log = last->type == DEBROS_INTEGER ? (uint64_t)last->as.integer + 1 : 0;
+    leg->log = leg->log != 0 ? leg->log : leg->told_log;
+    return leg->told_log == 0 || leg->told_log == leg->log;
 }
 
 /* If a settled leg loses partitions, they move. Its moment is from before the move, and
@@ -506,8 +514,8 @@ static void take(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg
 /* Whether trying again would be useless. */
 static bool is_final(int err)
 {
-    return err == DEBROS_ENOTFOUND || err == DEBROS_EACCES || err == DEBROS_EINVAL ||
-           err == DEBROS_ESQL || err == DEBROS_EPROTO;
+    return err == DEBROS_EACCES || err == DEBROS_EINVAL || err == DEBROS_ESQL ||
+           err == DEBROS_EPROTO;
 }
 
 static void cancel_legs(struct dbr_core *core, const struct dbr_watch *watch,
@@ -550,6 +558,69 @@ static struct leg *leg_of(struct dbr_watch *watch, uint64_t token)
     return leg;
 }
 
+static void ask_later(struct dbr_core *core, struct leg *leg, dbr_time now)
+{
+    uint32_t pause = RETRY_MS << (leg->failures < 6 ? leg->failures : 6);
+    leg->failures++;
+    plan_ask(core, leg, dbr_time_add(now, pause < RETRY_MAX_MS ? pause : RETRY_MAX_MS));
+}
+
+/* A replica that is behind repeats its answer, so only the first check comes at once. */
+static void doubt(struct dbr_core *core, struct leg *leg, dbr_time now)
+{
+    leg->is_doubted = true;
+    if (leg->failures == 0) {
+        leg->failures++;
+        plan_ask(core, leg, now);
+    } else {
+        ask_later(core, leg, now);
+    }
+}
+
+static bool has_other_partitions(const struct dbr_sql_reply *reply)
+{
+    return reply->status == DEBROS_ESTATE && reply->partitions != 0;
+}
+
+/* The reply to the linearizable read. Without a leader, the watch goes on as it is. */
+static void take_check(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg,
+                       const struct dbr_sql_reply *reply, dbr_time now)
+{
+    leg->is_doubted = false;
+    if (has_other_partitions(reply)) {
+        end(core, watch, DEBROS_ENOTFOUND, DEBROS_REASON_NO_SUCH_NAMESPACE,
+            "the namespace was erased, and a new one has its name");
+        return;
+    }
+    if (reply->status == DEBROS_ENOTFOUND || reply->status == DEBROS_EACCES) {
+        end(core, watch, reply->status, reply->reason, reply->detail);
+        return;
+    }
+    if (reply->status == 0) {
+        check_log(leg, reply);
+        check_position(leg, reply->index);
+    }
+    ask_again(core, watch, now);
+}
+
+static void take_changes(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg,
+                         const struct dbr_sql_reply *reply, dbr_time now)
+{
+    watch->has_waited = true;
+    bool is_served = watch->starts == NULL ||
+                     take_served(watch, leg, reply->results[1].cells->as.bytes.data);
+    if (take_log(leg, &reply->results[0])) {
+        leg->failures = 0;
+        if (is_served) {
+            take(core, watch, leg, &reply->results[0], now);
+        }
+        leg->is_doubted = reply->index != 0 && reply->index < leg->after.index;
+    } else {
+        doubt(core, leg, now);
+    }
+    ask_again(core, watch, now);
+}
+
 void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
                         const struct dbr_sql_reply *reply, dbr_time now)
 {
@@ -561,36 +632,20 @@ void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
     int err = reply == NULL ? DEBROS_ENOMEM : reply->status;
     leg->token = 0;
     reserve(core, watch, leg, 0);
-    if (err == DEBROS_ENOTFOUND && !leg->is_doubted && !watch->has_waited &&
-        core->access->has_groups) {
-        leg->is_doubted = true; /* a replica may have dropped an earlier namespace */
-        ask_again(core, watch, now);
-    } else if (leg->is_doubted && err != DEBROS_ENOTFOUND) {
-        leg->is_doubted = false; /* without a leader, the watch goes on as it is */
-        check_position(leg, err == 0 ? reply->index : UINT64_MAX);
-        ask_again(core, watch, now);
-    } else if (err == 0 && !is_sound(watch, reply)) {
-        end(core, watch, DEBROS_EPROTO, 0, "the member's answer is malformed");
-    } else if (err == DEBROS_ESTATE && reply->partitions != 0) {
-        end(core, watch, DEBROS_ENOTFOUND, DEBROS_REASON_NO_SUCH_NAMESPACE,
-            "the namespace was erased, and a new one has its name");
+    if (reply == NULL) {
+        ask_later(core, leg, now);
+    } else if (leg->is_doubted) {
+        take_check(core, watch, leg, reply, now);
+    } else if (err == DEBROS_ENOTFOUND || has_other_partitions(reply)) {
+        doubt(core, leg, now);
     } else if (is_final(err) || (err == DEBROS_ELIMIT && !watch->has_waited)) {
         end(core, watch, err, reply->reason, reply->detail);
     } else if (err != 0) {
-        uint32_t pause = RETRY_MS << (leg->failures < 6 ? leg->failures : 6);
-        leg->failures++;
-        plan_ask(core, leg,
-                 dbr_time_add(now, pause < RETRY_MAX_MS ? pause : RETRY_MAX_MS));
+        ask_later(core, leg, now);
+    } else if (!is_sound(watch, reply)) {
+        end(core, watch, DEBROS_EPROTO, 0, "the member's answer is malformed");
     } else {
-        leg->failures = 0;
-        watch->has_waited = true;
-        bool is_served = watch->starts == NULL ||
-                         take_served(watch, leg, reply->results[1].cells->as.bytes.data);
-        if (is_served && check_log(leg, reply)) {
-            take(core, watch, leg, &reply->results[0], now);
-        }
-        leg->is_doubted = reply->index != 0 && reply->index < leg->after.index;
-        ask_again(core, watch, now);
+        take_changes(core, watch, leg, reply, now);
     }
 }
 

@@ -167,6 +167,7 @@ struct dbr_sql_read {
     enum dbr_lease_request lease;
     struct dbr_lease_scope scope;
     uint64_t own_index; /* the last write of its client: see sql/route/own_writes.h */
+    uint32_t min_log;   /* `log` of the reply that gave `min_index`; 0: not known */
     bool may_be_near; /* see near.h; it does not travel */
     uint32_t group;   /* 0: that of the namespace. Only members name one */
     uint32_t partitions; /* the count by which `ns` was chosen: sql/partition_check.h */
@@ -190,7 +191,7 @@ struct dbr_sql_reply {
     bool is_recalled;   /* the write was done before: rows are missing. Not on the wire */
     bool has_groups;    /* of a write to _system: other groups may have to copy it */
     uint32_t partitions; /* of a refusal, because the request has another count */
-    uint32_t log;        /* of DBR_CMD_KV_GET: 1 + the group of `index`; 0: not known */
+    uint32_t log;        /* 1 + the group of `index`; 0: not known */
     uint64_t index;     /* log index of the write, or applied index that a read saw */
     debros_result *results;
     size_t n_results;

@@ -108,6 +108,9 @@ static void end_own_write(struct dbr_sql *sql, const struct dbr_pending *p,
 void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
                     struct dbr_sql_reply *reply, dbr_time now)
 {
+    if (reply != NULL && reply->status == 0 && reply->by.len == 0) { /* it is our own */
+        reply->log = 1 + sql->config.group;
+    }
     dbr_sql_stats_end(sql, p, reply, now);
     dbr_slow_end(sql, p, reply, now);
     let_go(sql, p, reply, now);

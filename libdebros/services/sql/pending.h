@@ -109,6 +109,7 @@ struct dbr_pending_read {
     bool had_min_index; /* when its query began */
     enum debros_level level;
     uint32_t freshness_ms;
+    uint32_t min_log;
     uint64_t min_index;
     uint64_t min_copied;
     uint64_t own_index; /* see own_writes.h */

@@ -61,6 +61,7 @@ struct dbr_pending *dbr_sql_admit_read(struct dbr_sql *sql,
         p->read.level = read->level;
         p->read.freshness_ms = read->freshness_ms;
         p->read.min_index = read->min_index;
+        p->read.min_log = read->min_log;
         p->read.own_index = read->own_index;
         p->read.min_copied = read->min_copied;
     }

@@ -158,6 +158,18 @@ static void settle_auto(const struct dbr_sql *sql, struct dbr_pending *p)
     }
 }
 
+/* An index says nothing in another log. Either the namespace has left that log, or this
+ * replica is behind and has an earlier namespace with its name. */
+static void settle_log(const struct dbr_sql *sql, struct dbr_pending *p)
+{
+    if (p->read.min_log != 0 && p->read.min_log != 1 + sql->config.group &&
+        sql->has_replica) {
+        bool is_strong = p->read.level == DEBROS_STRONG;
+        p->read.level = is_strong ? DEBROS_STRONG : DEBROS_LINEARIZABLE;
+        p->read.min_index = p->read.min_log = 0;
+    }
+}
+
 /* Whether a read that needs no leader stays here. */
 static bool may_stay(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
@@ -198,6 +210,7 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
             continue;
         }
         settle_auto(sql, p);
+        settle_log(sql, p);
         bool stays = may_stay(sql, p) &&
                      (p->read.level == DEBROS_NONE || dbr_sql_is_watch(p)) &&
                      !dbr_sql_needs_newer_roles(sql, p);

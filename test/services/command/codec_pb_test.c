@@ -133,6 +133,7 @@ static void a_query_has_the_bytes_of_protobuf_c(void **state)
         .freshness_ms = 1003,
         .min_index = 1004,
         .own_index = 1005,
+        .min_log = 1016,
         .route_epoch = 1006,
         .owner = 1007,
         .group = 1008,
@@ -148,7 +149,7 @@ static void a_query_has_the_bytes_of_protobuf_c(void **state)
     const uint64_t numbers[] = {
         f->id, f->timeout_ms, f->hops, q->freshness_ms, q->min_index, q->own_index,
         f->route_epoch, f->owner, f->group, f->min_copied, f->partitions, f->tx_tag,
-        f->max_pause_ms, f->pass_ms, f->outer_tags, f->more_outer_tags};
+        f->max_pause_ms, f->pass_ms, f->outer_tags, f->more_outer_tags, q->min_log};
     for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
         assert_int_equal(numbers[i], 1000 + i);
     }

@@ -148,6 +148,7 @@ bool dbr_kv_go_on(struct dbr_call *call)
     struct dbr_request *request = &call->request;
     if (request->sql != NULL && request->sql->index > request->min_index) {
         request->min_index = request->sql->index; /* later answers must not be older */
+        request->min_log = request->sql->log;
     }
     if (call->kv_parts != NULL) {
         return request->status == 0 && request->sql != NULL && read_on(call, req);

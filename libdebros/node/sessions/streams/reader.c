@@ -442,6 +442,7 @@ void dbr_stream_reader_begin(struct dbr_core *core, struct dbr_operation *op,
     dbr_operation_done(core, op, reader != NULL ? 0 : DEBROS_ENOMEM, NULL, now);
     if (reader != NULL) {
         reader->steps.index = reply->index;
+        reader->steps.log = reply->log;
         take_rows(core, reader, rows);
         end_if_complete(core, reader);
         dbr_wake(core, DBR_PART_STREAM_READERS);

@@ -56,7 +56,8 @@ int dbr_stream_steps_read(struct dbr_core *core, struct dbr_stream_steps *steps,
                                       .caller = steps->caller,
                                       .statement = statement,
                                       .level = level,
-                                      .min_index = steps->index};
+                                      .min_index = steps->index,
+                                      .min_log = steps->index != 0 ? steps->log : 0};
     return begin(core, steps, &read, NULL, 0, now);
 }
 
@@ -115,8 +116,14 @@ int dbr_stream_steps_end(struct dbr_stream_steps *steps,
 {
     int err = reply != NULL ? reply->status : DEBROS_ENOMEM;
     uint64_t index = 0;
-    if (err == 0) {
-        index = steps->is_waiting ? index_of_wake(reply) : reply->index;
+    bool is_elsewhere = err == 0 && reply->log != 0 && reply->log != steps->log;
+    if (err == 0 && steps->is_waiting) { /* any replica may have answered */
+        index = is_elsewhere && steps->log != 0 ? 0 : index_of_wake(reply);
+    } else if (is_elsewhere) {
+        steps->log = reply->log;
+        index = steps->index = reply->index;
+    } else if (err == 0) {
+        index = reply->index;
     }
     steps->index = index == 0 || index > steps->index ? index : steps->index;
     steps->token = 0;

@@ -22,6 +22,7 @@ struct dbr_stream_steps {
     uint64_t token;      /* of the step that runs; 0: none */
     bool is_waiting;     /* that step is a wait */
     uint64_t index;      /* the next read must see it; 0: the leader must tell */
+    uint32_t log;        /* of `index`, as in a reply */
     uint32_t pauses;     /* since the last progress */
 };
 

@@ -49,7 +49,7 @@ enum {
     RESTRICTED,
     ALIAS
 };
-enum { QUERY_NS = 1, STATEMENT, LEVEL, FRESHNESS_MS, MIN_INDEX, OWN_INDEX };
+enum { QUERY_NS = 1, STATEMENT, LEVEL, FRESHNESS_MS, MIN_INDEX, OWN_INDEX, MIN_LOG };
 
 /* ---- Writing ----------------------------------------------------------------------- */
 
@@ -170,12 +170,13 @@ static size_t query_size(const struct dbr_sql_read *read)
            dbr_proto_number_size(read->level) +
            dbr_proto_number_size(read->freshness_ms) +
            dbr_proto_number_size(read->min_index) +
-           dbr_proto_number_size(read->own_index);
+           dbr_proto_number_size(read->own_index) + dbr_proto_number_size(read->min_log);
 }
 
 static void put_query(uint8_t **at, const struct dbr_sql_read *read)
 {
     const uint8_t *end = *at;
+    dbr_proto_put_number(at, MIN_LOG, read->min_log);
     dbr_proto_put_number(at, OWN_INDEX, read->own_index);
     dbr_proto_put_number(at, MIN_INDEX, read->min_index);
     dbr_proto_put_number(at, FRESHNESS_MS, read->freshness_ms);
@@ -344,7 +345,8 @@ static int read_query(struct dbr_sql_read *out, struct dbr_arena *arena,
 {
     struct fields f;
     if (!read_fields(&f, message,
-                     BIT(LEVEL) | BIT(FRESHNESS_MS) | BIT(MIN_INDEX) | BIT(OWN_INDEX),
+                     BIT(LEVEL) | BIT(FRESHNESS_MS) | BIT(MIN_INDEX) | BIT(OWN_INDEX) |
+                         BIT(MIN_LOG),
                      BIT(QUERY_NS) | BIT(STATEMENT)) ||
         f.count[STATEMENT] != 1 || f.number[LEVEL] > DEBROS_AUTO) {
         return DEBROS_EPROTO;
@@ -353,6 +355,7 @@ static int read_query(struct dbr_sql_read *out, struct dbr_arena *arena,
     out->freshness_ms = (uint32_t)f.number[FRESHNESS_MS];
     out->min_index = f.number[MIN_INDEX];
     out->own_index = f.number[OWN_INDEX];
+    out->min_log = (uint32_t)f.number[MIN_LOG];
     int err = read_text(&out->ns, arena, f.bytes[QUERY_NS], DBR_SQL_MAX_NAME);
     return err == 0 ? dbr_sql_statement_decode(&out->statement, arena, f.bytes[STATEMENT],
                                                false)

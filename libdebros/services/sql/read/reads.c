@@ -439,9 +439,6 @@ void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time
         if (reply != NULL && reply->status == 0 && p->read.had_min_index) {
             reply->index = at_least(reply->index, p->read.min_index);
         }
-        if (reply != NULL && dbr_command_is(&job->statement, DBR_CMD_KV_GET)) {
-            reply->log = 1 + sql->config.group;
-        }
         dbr_sql_finish(sql, p, reply, now);
     }
     dbr_sessions_drop_answer(sql, job);

@@ -543,10 +543,13 @@ static bool tries_again(struct dbr_sql *sql, struct dbr_pending *p,
     return true;
 }
 
-/* A member that does not know what min_index is. */
+/* A member that does not know what min_index is. Indexes of two logs do not compare. */
 static bool is_early(const struct dbr_pending *p, const struct dbr_sql_reply *reply)
 {
-    return p->is_query && reply->status == 0 && reply->index < p->read.min_index;
+    bool is_elsewhere =
+        p->read.min_log != 0 && reply->log != 0 && reply->log != p->read.min_log;
+    return p->is_query && reply->status == 0 && reply->index < p->read.min_index &&
+           !is_elsewhere;
 }
 
 /* A read that went well names the peer that has answered it, if this member could not.

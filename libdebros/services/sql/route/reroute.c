@@ -31,6 +31,7 @@ static void hand_over(struct dbr_pending *to, struct dbr_pending *from)
     to->read.level = from->read.level;
     to->read.freshness_ms = from->read.freshness_ms;
     to->read.min_index = from->read.min_index;
+    to->read.min_log = from->read.min_log;
     to->read.min_copied = from->read.min_copied;
     to->route.is_capped = from->route.is_capped;
     to->route.only = from->route.only;

@@ -45,6 +45,7 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream, struct dbr_pendin
                                     .level = p->read.level,
                                     .freshness_ms = p->read.freshness_ms,
                                     .min_index = p->read.min_index,
+                                    .min_log = p->read.min_log,
                                     .group = sql->config.group,
                                     .partitions = t.partitions,
                                     .route_epoch = p->route.epoch,
