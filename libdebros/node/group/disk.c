@@ -153,7 +153,8 @@ void dbr_disk_part_tell(struct dbr_group *group)
                                        .returning_bytes = disk->excess_wal,
                                        .reserve_bytes = disk->reserve,
                                        .index = disk->index,
-                                       .is_full = is_full};
+                                       .is_full = is_full,
+                                       .lacks_log = disk->lacks_log};
     const struct dbr_retention_limits limits = {.max_bytes = max_retained(group),
                                                 .room_bytes =
                                                     !is_full ? room_for_log(group) : 0,

@@ -15,16 +15,20 @@
 
 /* How long a voter may be silent. A leader hears every voter with each heartbeat, and
  * without a leader every voter is heard with each election. Other nodes hear only the
- * leader. */
+ * leader. A leader that has stepped down keeps its view until it knows another one. */
 static uint64_t patience(const struct dbr_group *group,
                          const struct dbr_consensus_status *status, dbr_time now)
 {
     uint64_t election_ms = group->config.election_ms;
     dbr_time lost_at =
         dbr_time_add(group->raft.leader_heard_at, SILENT_ELECTIONS * election_ms);
-    return status->role == DBR_CONSENSUS_LEADER ? election_ms
-           : lost_at < now                      ? SILENT_ELECTIONS * election_ms
-                                                : DBR_TIME_NEVER;
+    if (status->role == DBR_CONSENSUS_LEADER) {
+        return election_ms;
+    }
+    if (lost_at < now) {
+        return SILENT_ELECTIONS * election_ms;
+    }
+    return group->raft.has_led && status->leader == 0 ? election_ms : DBR_TIME_NEVER;
 }
 
 /* A connection that is open but silent does not count. */

@@ -149,6 +149,7 @@ static void heard(struct dbr_group *group, uint64_t server, const char *address,
     dbr_consensus_status(group->consensus, &status);
     if (status.leader == server || status.role == DBR_CONSENSUS_LEADER) {
         group->raft.leader_heard_at = now;
+        group->raft.has_led = status.role == DBR_CONSENSUS_LEADER;
         group->is_replaced = false;
     }
 }

@@ -78,15 +78,14 @@ void dbr_group_raft_status(const struct dbr_group *group,
     dbr_consensus_status(group->consensus, out);
 }
 
-enum { SMALL_WRITE = 65536 }; /* bytes of the disk, in the share of each replica */
-
 /* Also after the next checkpoint. The leader asks only voters. */
 static bool is_at_reserve(const struct dbr_group *group)
 {
     const struct dbr_group_commons *commons = group->config.commons;
     const struct dbr_disk *disk = &group->disk.measured;
     uint64_t free = disk->free + disk->temporary + disk->excess_log + disk->excess_wal;
-    uint64_t needed = commons->owed + (uint64_t)commons->n_replicas * SMALL_WRITE;
+    uint64_t needed =
+        commons->owed + (uint64_t)commons->n_replicas * DBR_DISK_SMALL_WRITE;
     if (disk->reserve == 0 || free >= disk->reserve + needed) {
         return false;
     }
@@ -124,12 +123,11 @@ struct dbr_server_status dbr_group_server_status(const struct dbr_group *group,
 {
     uint32_t faults = dbr_faults_of(group->consensus, server);
     struct dbr_disk_room room = dbr_consensus_room_of(group->consensus, server);
-    uint64_t kept = room.owed_bytes + room.reserve_bytes + SMALL_WRITE;
-    bool lacks = room.reserve_bytes != 0 && room.free_bytes + room.returning_bytes < kept;
     bool has_damage = faults != 0 && faults != DBR_FAULTS_UNKNOWN;
     return (struct dbr_server_status){
         .is_full = dbr_disk_room_is_filled(&room),
-        .is_at_reserve = lacks || room.is_full,
+        .is_at_reserve = dbr_disk_room_is_at_reserve(&room),
+        .lacks_log = room.lacks_log,
         .match_index = dbr_consensus_match_index(group->consensus, server),
         .has_damage = has_damage,
         .awaits_repair = has_damage && !group->repair.is_final,

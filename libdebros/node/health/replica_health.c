@@ -113,10 +113,15 @@ void dbr_health_check_followers(struct dbr_checks *v)
     const struct dbr_group *group = v->group;
     struct dbr_short_ids behind = {.text = ""};
     struct dbr_short_ids full = {.text = ""};
-    uint32_t voters = v->has_place ? dbr_group_lagging_voters(group) : 0;
+    bool leads = v->raft.role == DBR_CONSENSUS_LEADER;
+    uint32_t voters = v->has_place && !leads ? dbr_group_lagging_voters(group) : 0;
     for (size_t i = 0; i < v->raft.n_servers; i++) {
-        if (dbr_group_server_status(group, v->raft.servers[i].id).lags) {
-            dbr_short_ids_add(v, &behind, v->raft.servers[i].address);
+        const struct dbr_server *server = &v->raft.servers[i];
+        struct dbr_server_status status = dbr_group_server_status(group, server->id);
+        bool is_other_voter =
+            server->role == DBR_SERVER_VOTER && server->id != v->raft.id;
+        if (status.lags || (is_other_voter && status.is_at_reserve)) {
+            dbr_short_ids_add(v, &behind, server->address);
         }
     }
     dbr_checks_add(v, "followers", "members", behind.n > 0 ? behind.n : voters, 0);
@@ -133,8 +138,8 @@ void dbr_health_check_followers(struct dbr_checks *v)
     } else if (voters > 0) {
         dbr_checks_judge(v, DEBROS_DEGRADED,
                          "%" PRIu32
-                         " of the voters are far behind, or their disks are full; the "
-                         "health of the leader names them: " WAIT_FOR_IT,
+                         " of the voters are far behind, silent, or their disks are full "
+                         "or damaged; the health of the leader names them: " WAIT_FOR_IT,
                          voters);
     }
 }
@@ -225,7 +230,9 @@ static void check_damage_of_others(struct dbr_checks *v)
 {
     struct dbr_short_ids damaged = {.text = ""};
     for (size_t i = 0; i < v->raft.n_servers; i++) {
-        if (dbr_group_server_status(v->group, v->raft.servers[i].id).has_damage) {
+        struct dbr_server_status status =
+            dbr_group_server_status(v->group, v->raft.servers[i].id);
+        if (status.has_damage || status.lacks_log) {
             dbr_short_ids_add(v, &damaged, v->raft.servers[i].address);
         }
     }

@@ -54,7 +54,18 @@ struct dbr_disk_room {
     uint64_t reserve_bytes; /* 0: nothing is known, as of a server before version 0.8 */
     uint64_t index;         /* the databases held this entry when it was measured */
     bool is_full;           /* it cannot write at all */
+    bool lacks_log;         /* the files of its log were deleted, so a stop loses it */
 };
+
+#define DBR_DISK_SMALL_WRITE 65536U /* bytes of the disk, in the share of each replica */
+
+/* It takes no more data. */
+static inline bool dbr_disk_room_is_at_reserve(const struct dbr_disk_room *disk)
+{
+    uint64_t kept = disk->owed_bytes + disk->reserve_bytes + DBR_DISK_SMALL_WRITE;
+    return disk->is_full ||
+           (disk->reserve_bytes != 0 && disk->free_bytes + disk->returning_bytes < kept);
+}
 
 /* Writes of the cluster stop earlier, so something else has taken the room. */
 static inline bool dbr_disk_room_is_filled(const struct dbr_disk_room *disk)
@@ -341,7 +352,7 @@ uint64_t dbr_consensus_match_index(const struct dbr_consensus *c, uint64_t id);
 struct dbr_disk_room dbr_consensus_room_of(const struct dbr_consensus *c, uint64_t id);
 /* When this server leads: whether `id` is far behind (lag.h); else false. */
 bool dbr_consensus_lags(const struct dbr_consensus *c, uint64_t id);
-/* How many voters are far behind, as the leader says. */
+/* How many voters are far behind or otherwise weak (lag.h), as the leader says. */
 uint32_t dbr_consensus_lagging_voters(const struct dbr_consensus *c);
 
 /* ---- Time ------------------------------------------------------------------ */

@@ -50,17 +50,30 @@ struct dbr_follower *dbr_follower_of(struct dbr_consensus *c, uint64_t id)
     return at < all->n ? &all->items[at] : NULL;
 }
 
-const struct dbr_follower *dbr_follower_heard(const struct dbr_consensus *c, uint64_t id)
+static const struct dbr_follower *find(const struct dbr_consensus *c, uint64_t id)
 {
     const struct dbr_followers *all = &c->followers;
     size_t at = place_of(all, id);
-    if (!dbr_consensus_leads(c) || all->term != c->view.term || at == all->n) {
-        return NULL;
-    }
-    const struct dbr_follower *f = &all->items[at];
-    bool is_silent =
-        c->now - f->need.heard_at > (uint64_t)SILENT_ELECTIONS * c->config.election_ms;
-    return is_silent || f->need.is_restoring ? NULL : f;
+    return dbr_consensus_leads(c) && all->term == c->view.term && at < all->n
+               ? &all->items[at]
+               : NULL;
+}
+
+static bool is_silent(const struct dbr_consensus *c, const struct dbr_follower *f)
+{
+    return c->now - f->need.heard_at > (uint64_t)SILENT_ELECTIONS * c->config.election_ms;
+}
+
+bool dbr_follower_is_silent(const struct dbr_consensus *c, uint64_t id)
+{
+    const struct dbr_follower *f = find(c, id);
+    return f != NULL && is_silent(c, f);
+}
+
+const struct dbr_follower *dbr_follower_heard(const struct dbr_consensus *c, uint64_t id)
+{
+    const struct dbr_follower *f = find(c, id);
+    return f == NULL || is_silent(c, f) || f->need.is_restoring ? NULL : f;
 }
 
 struct dbr_disk_room dbr_consensus_room_of(const struct dbr_consensus *c, uint64_t id)
@@ -75,5 +88,6 @@ struct dbr_disk_room dbr_consensus_room_of(const struct dbr_consensus *c, uint64
     bool tells_none = f->room.reserve_bytes == 0 && dbr_step_match_index(c, id) != 0;
     struct dbr_disk_room room = tells_none ? c->room : f->room;
     room.is_full = f->room.is_full;
+    room.lacks_log = f->room.lacks_log;
     return room;
 }

@@ -33,6 +33,8 @@ struct dbr_followers {
 /* Finds or adds it. NULL: this server does not lead, or `id` is not another member. Valid
  * until the next call. */
 struct dbr_follower *dbr_follower_of(struct dbr_consensus *c, uint64_t id);
+/* When this server leads: `id` has not answered for three election timeouts. */
+bool dbr_follower_is_silent(const struct dbr_consensus *c, uint64_t id);
 /* NULL also if it is silent, or installs a snapshot. */
 const struct dbr_follower *dbr_follower_heard(const struct dbr_consensus *c, uint64_t id);
 

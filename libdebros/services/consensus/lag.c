@@ -37,6 +37,14 @@ bool dbr_lag_needs_snapshot(struct dbr_consensus *c, uint64_t id)
            dbr_step_match_index(c, id) < f->need.index;
 }
 
+static bool is_weak(const struct dbr_consensus *c, uint64_t id)
+{
+    struct dbr_disk_room room = dbr_consensus_room_of(c, id);
+    return dbr_consensus_lags(c, id) || dbr_follower_is_silent(c, id) ||
+           dbr_disk_room_is_filled(&room) || dbr_disk_room_is_at_reserve(&room) ||
+           room.lacks_log;
+}
+
 uint32_t dbr_consensus_lagging_voters(const struct dbr_consensus *c)
 {
     const struct dbr_configuration *members = dbr_history_newest(&c->members);
@@ -46,8 +54,7 @@ uint32_t dbr_consensus_lagging_voters(const struct dbr_consensus *c)
     }
     for (size_t i = 0; i < members->n; i++) {
         const struct dbr_server *server = &members->servers[i];
-        n += server->role == DBR_SERVER_VOTER &&
-             (dbr_consensus_lags(c, server->id) || dbr_lag_lacks_room(c, server->id));
+        n += server->role == DBR_SERVER_VOTER && is_weak(c, server->id);
     }
     return n;
 }

@@ -1,6 +1,8 @@
 /* Which servers are far behind. Entries differ in size, so the measure is time: a server
  * lags if it lacks an entry that was committed one to two election timeouts ago. The
- * leader knows who they are, and its heartbeats tell the others how many of them vote. */
+ * leader knows who they are, and its heartbeats tell the others how many of them vote.
+ * That number also has the voters that are silent, have no room or have lost their log.
+ * A follower hears only the leader, and would not know of them. */
 #ifndef DBR_CONSENSUS_LAG_H
 #define DBR_CONSENSUS_LAG_H
 

@@ -183,6 +183,40 @@ static void the_first_check_of_a_learner_shows_a_hang(void **state)
     fixture_down(&f);
 }
 
+/* An operator stops the next member when one is healthy. */
+static void an_idle_follower_hears_of_a_voter_that_hangs(void **state)
+{
+    (void)state;
+    fixture_up(&f, N_MEMBERS);
+    sim_step_until(&f.world, f.world.now + 5000);
+    begin((struct outage){{[VOTER] = 1}, true});
+    sim_step_until(&f.world, f.world.now + ALARM_MS);
+    for (int i = 0; i < N_MEMBERS; i++) {
+        if (!is_away[i] && part_of(i) != LEARNER) {
+            assert_int_equal(ask_health(i, 5000), DEBROS_DEGRADED);
+        }
+    }
+    fixture_down(&f);
+}
+
+static void a_leader_that_steps_down_keeps_its_alarm(void **state)
+{
+    (void)state;
+    bool has_alarm = false;
+    fixture_up(&f, N_MEMBERS);
+    sim_step_until(&f.world, f.world.now + 5000);
+    const int leader = fixture_leader(&f);
+    const dbr_time began = f.world.now;
+    begin((struct outage){{[VOTER] = 2}, true});
+    while (f.world.now < began + FOUND_MS) {
+        sim_step_until(&f.world, f.world.now + 20);
+        assert_true(is_unhealthy(leader) || !has_alarm);
+        has_alarm = is_unhealthy(leader);
+    }
+    assert_true(has_alarm);
+    fixture_down(&f);
+}
+
 static void all_members_notice_that_the_leader_is_alone(void **state)
 {
     (void)state;
@@ -227,6 +261,8 @@ int main(void)
         cmocka_unit_test(all_members_notice_that_all_voters_hang),
         cmocka_unit_test(a_leader_that_hangs_makes_nobody_unhealthy_for_long),
         cmocka_unit_test(the_first_check_of_a_learner_shows_a_hang),
+        cmocka_unit_test(an_idle_follower_hears_of_a_voter_that_hangs),
+        cmocka_unit_test(a_leader_that_steps_down_keeps_its_alarm),
         cmocka_unit_test(all_members_notice_that_the_leader_is_alone),
         cmocka_unit_test(the_last_voter_does_not_repeat_what_a_learner_believes),
         cmocka_unit_test(a_standby_that_was_replaced_soon_works_again),

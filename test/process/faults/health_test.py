@@ -3,6 +3,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import time
@@ -164,6 +165,42 @@ class DeletedLog(FolderCase):
         self.assertEqual(answer["checks"]["replica"]["status"], "degraded")
         self.assertIn("log/ were deleted", answer["checks"]["replica"]["reason"])
         cluster.run(1, "backup", os.path.join(self.folder, f"{name}.db")).check_returncode()
+
+
+class WeakVoter(ClusterCase):
+    """The others must say it too: an operator asks only one member."""
+
+    def check(self, weak: int, name: str) -> None:
+        cluster = self.cluster
+        leader = cluster.leader()
+        (other,) = set(cluster.numbers()) - {leader, weak}
+        for n, check in ((leader, name), (other, "followers")):
+            wait_until(lambda n=n: health(cluster, n)["checks"].get(check, {}),
+                       lambda found: found.get("status") == "degraded", 30)
+        asked = cluster.run(leader, "cluster", "can-stop", cluster.status(other)["node_id"])
+        self.assertEqual(asked.returncode, 6, asked)
+        self.assertEqual(cluster.run(leader, "cluster", "doctor").returncode, 5)
+
+    def test_it_has_only_its_reserve_or_has_lost_its_log(self) -> None:
+        cluster = self.cluster
+        wait_until(lambda: health(cluster, 1), lambda one: one["checks"]["quorum"]["value"] == 3)
+        weak = cluster.leader() % 3 + 1
+        pid = cluster.pid(weak)
+        os.kill(pid, signal.SIGKILL)
+        wait_until(lambda: os.path.exists(f"/proc/{pid}/fd/0"), lambda runs: not runs)
+        reserve = shutil.disk_usage(self.folder).total
+        with_reserve = Process("node", "--data-dir", cluster.dir(weak),
+                               "--set", f"database.disk_reserve={reserve}")
+        self.addCleanup(with_reserve.kill)
+        with_reserve.wait_ready()
+        wait_until(lambda: health(cluster, weak), has("catch_up", "healthy"))
+        self.check(weak, "followers")
+        with_reserve.stop()
+        cluster.restart(weak)
+        for n in cluster.numbers():
+            wait_until(lambda n=n: health(cluster, n), is_well)
+        pathlib.Path(cluster.dir(weak), "log", "vote").unlink()
+        self.check(weak, "replica")
 
 
 class FullDisk(FolderCase):

@@ -36,7 +36,7 @@ bool dbr_group_survey_is_fit(const struct dbr_group *group,
 {
     struct dbr_server_status own = dbr_group_server_status(group, server->id);
     return dbr_quorum_is_proven(group, status, server, now) && !own.lags &&
-           !own.awaits_repair;
+           !own.awaits_repair && !own.lacks_log;
 }
 
 /* ---- The replicas of this member --------------------------------------------------- */

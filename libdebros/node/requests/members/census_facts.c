@@ -94,6 +94,7 @@ static void report_log(debros_survey_group *out, struct facts *f,
         .is_full =
             status.is_at_reserve || dbr_group_server_status(group, raft.id).is_full,
         .is_damaged = status.damage->n_pages > 0 || status.damage->n_differing > 0 ||
+                      status.disk->lacks_log ||
                       (raft.n_divergences > 0 && !dbr_group_leads(group))};
     for (size_t i = 0; i < raft.n_servers; i++) {
         const struct dbr_server *server = &raft.servers[i];
