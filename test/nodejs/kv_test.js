@@ -314,6 +314,23 @@ test('a loop over items that are ready lets timers abort it', async () => {
   }
 });
 
+test('so does a loop over the queue of a watch, also with fake timers', async (t) => {
+  const changes = await db.kv.watch('queued/');
+  await db.kv.commit(Array.from({ length: 100 },
+    (_, i) => ({ type: 'put', key: `queued/${i}`, value: '' })));
+  await changes.next();
+  await setTimeout(200);
+  const cell = new Int32Array(new SharedArrayBuffer(4));
+  let n = 0;
+  setTimeout(1).then(() => changes.close());
+  t.mock.timers.enable();
+  while (n < 99 && !(await changes.next()).done) {
+    n += 1;
+    Atomics.wait(cell, 0, 0, 10);
+  }
+  assert.ok(n < 10, `${n} changes`);
+});
+
 test('a key that is no text is told as bytes, and never as another key', async () => {
   await db.kv.put(Buffer.from('62696eff', 'hex'), 'x');
   await assert.rejects(all(db.kv.list('bin')), /0x62696eff/);

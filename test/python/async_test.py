@@ -197,6 +197,20 @@ class Async(unittest.IsolatedAsyncioTestCase):
         self.assertEqual([m async for m in messages], [])
         await db.close()
 
+    async def test_a_loop_over_events_that_are_ready_lets_timers_run(self):
+        async with self.connect() as db, db.subscribe("ready") as messages:
+            await asyncio.gather(*(db.publish("ready", str(i)) for i in range(200)))
+            await asyncio.sleep(0.2)
+            got = []
+            with self.assertRaises(TimeoutError):
+                async with asyncio.timeout(0.02):
+                    async for message in messages:
+                        got.append(int(message.payload))
+                        time.sleep(0.01)
+            self.assertLess(len(got), 10)
+            got.append(int((await anext(messages)).payload))
+            self.assertEqual(got, list(range(len(got))))
+
     async def test_a_canceled_wait_loses_no_message(self):
         async with self.connect() as db, db.subscribe("patient") as messages:
             for i in range(5):

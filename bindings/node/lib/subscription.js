@@ -6,6 +6,7 @@ const { offAbort, onAbort } = require('./abort');
 const { classes, makeError } = require('./errors');
 const { checkOptions, versionBytes } = require('./options');
 const { EventQueue } = require('./queue');
+const { dueTurn } = require('./turns');
 
 // debros_event_type, debros_overflow, and a status
 const CLOSED = 0, MESSAGE = 1, GAP = 2, DROPPED = 3, JOIN = 4, LIST_AGAIN = 8, REFUSED = 10;
@@ -77,7 +78,8 @@ class Subscription {
 
   async next() {
     if (this.#queue.length > 0) {
-      return { value: this.#queue.take(), done: false };
+      const result = { value: this.#queue.take(), done: false };
+      return dueTurn()?.then(() => result) ?? result;
     }
     return new Promise((resolve, reject) => {
       this.#takers.push({ resolve, reject });

@@ -16,6 +16,8 @@ from ._errors import Error, ListAgainError, StateError, TimedOutError
 from ._values import Change, Lost, Message, Presence, Row
 from ._wait import AsyncWait, deadline_after
 
+TURN = 0.005  # seconds; a loop over events that are ready lets other tasks run so often
+
 
 class AsyncFeed:
     """The common part of subscriptions, watches and streams."""
@@ -29,6 +31,7 @@ class AsyncFeed:
         self._feed: _native.Feed | None = None
         self._opening = AsyncWait.lock()
         self._n_closes = 0
+        self._turn_at = 0.0
 
     async def __aenter__(self) -> Self:
         n_closes = self._n_closes
@@ -62,6 +65,9 @@ class AsyncFeed:
             await self.__aenter__()
         feed = self._feed
         assert feed is not None
+        if time.monotonic() > self._turn_at:
+            await AsyncWait.pause(0)
+            self._turn_at = time.monotonic() + TURN
         left = math.inf
         while (event := self._take_now(feed)) is None:
             if feed.has_ended():
