@@ -55,7 +55,8 @@ Failure connect_failure(const Target &target, const debros::Error &error)
         }
         if (error.reason() != DEBROS_REASON_CONNECTION_REFUSED) {
             return Failure(code, "the node of " + target.dir +
-                                     " refuses this client: " + describe(error));
+                                     " does not serve this client: " +
+                                     describe(error));
         }
         return Failure(code, "the node of " + target.dir + " does not answer at " +
                                  where + "; " + start_hint(target.dir));

@@ -138,6 +138,19 @@ std::vector<ScriptStatement> read_script(const std::string &file,
     return script;
 }
 
+// The number of the statement in the error also counts those that we have supplied.
+std::string failure_in(const Script &script, const debros::Error &error)
+{
+    auto end = script.begin() + static_cast<std::ptrdiff_t>(error.statement());
+    auto own = std::count_if(script.begin(), end, std::not_fn(is_supplied));
+    std::string counted = "statement " + std::to_string(error.statement()) + ": ";
+    std::string text = describe(error);
+    if (text.compare(0, counted.size(), counted) == 0) {
+        text.replace(0, counted.size(), "statement " + std::to_string(own) + ": ");
+    }
+    return "line " + std::to_string(std::prev(end)->line) + ": " + text;
+}
+
 int tx(const Args &args)
 {
     Format format = parse_format(args.format);
@@ -154,9 +167,7 @@ int tx(const Args &args)
         const auto &error = result.error();
         bool is_one = error.statement() >= 1 && error.statement() <= script.size();
         throw Failure(exit_code(error.err()),
-                      is_one ? args.file + ", line " +
-                                   std::to_string(script[error.statement() - 1].line) +
-                                   ": " + describe(error)
+                      is_one ? args.file + ", " + failure_in(script, error)
                       : error.reason() == DEBROS_REASON_TRANSACTION_TOO_LARGE
                           ? too_long(args.file)
                           : describe(error));

@@ -247,7 +247,7 @@ class Plan
             if (!is_up(member) && member.is_listed) {
                 add_at_home("remove",
                             "cluster remove " + shell_word(names_.word_for(member.id)),
-                            "it can then return only as a new member");
+                            "the removed member can then return only as a new one");
             }
         }
     }

@@ -445,6 +445,12 @@ class AcrossFiles(ClusterCase):
             self.assertEqual("tx.sql, line 1: DROP TABLE runs" in done.stderr, warns, ns)
             self.assertEqual(len(self.rows(ns, "SELECT * FROM c")), n_rows, ns)
 
+    def test_an_error_of_tx_counts_only_the_statements_of_the_file(self):
+        self.migrate("tx_number", self.START)
+        script = f"{self.COPY}; DROP TABLE p; {self.RENAME};\nSELECT * FROM none"
+        done = self.cluster.run(1, "tx", "-", "-n", "tx_number", stdin=script)
+        self.assertIn("line 2: statement 5: no such table", done.stderr)
+
     def test_the_warning_names_each_action_and_its_table(self):
         reset = f"DROP TABLE p; {self.PARENT}"
         two = """CREATE TABLE d(p REFERENCES p ON DELETE SET NULL,
