@@ -3,11 +3,6 @@
 #include <stdio.h>
 #include <uv.h>
 
-uint32_t dbr_process_id(void)
-{
-    return (uint32_t)uv_os_getpid();
-}
-
 void dbr_process_kill(void)
 {
     (void)uv_kill(uv_os_getpid(), SIGKILL);

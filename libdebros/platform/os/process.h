@@ -7,8 +7,7 @@
 
 #include "base/stats/process_usage.h"
 
-uint32_t dbr_process_id(void);
-/* Ends it at once. Nothing is cleaned up. */
+/* Ends this process at once. Nothing is cleaned up. */
 void dbr_process_kill(void);
 /* Like pthread_atfork(). Windows has no fork(), and never calls them. */
 void dbr_process_on_fork(void (*before)(void), void (*in_parent)(void),

@@ -1,10 +1,10 @@
 /* What the real disk does on each system. */
 #include <errno.h>
 #include <sqlite3.h>
+#include <uv.h>
 
 #include "files/local.h"
 #include "files/subfolder.h"
-#include "os/process.h"
 #include "real_disk.h"
 #include "runtime/storage.h"
 
@@ -71,7 +71,7 @@ static void one_lock_for_each_folder(void **state)
     struct dbr_buf owner = {0};
     assert_int_equal(dbr_fs_read_file(second, DBR_FS_LOCK_FILE, &owner, 32), 0);
     char pid[32];
-    (void)snprintf(pid, sizeof(pid), "%ld\n", (long)dbr_process_id());
+    (void)snprintf(pid, sizeof(pid), "%ld\n", (long)uv_os_getpid());
     assert_int_equal(owner.len, strlen(pid));
     assert_memory_equal(owner.data, pid, owner.len);
     dbr_buf_finish(&owner);
