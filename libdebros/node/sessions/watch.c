@@ -41,12 +41,15 @@
 #define WATCHES_MAX      4096u
 #define WAIT_MS          30000u /* for a change on this node */
 #define ANSWER_MS        10000u /* an answer may take so much longer */
-#define CHECK_MS         1000u  /* for the read that checks a position */
+#define CHECK_MS         1000u  /* for a check without which the watch can go on */
 #define RETRY_MS         100u
 #define RETRY_MAX_MS     5000u
 #define ROOM_MS          10u /* between two looks for room in the pool */
 #define LEG_EVENTS_MIN   8u
 #define EVENT_SIZE_MAX   (DBR_KV_VALUE_MAX + (4u << 10))
+
+/* Whether the next or running query of a leg checks its `after` and `log`. */
+enum check { CHECK_NONE, CHECK_WANTED, CHECK_NEEDED };
 
 struct leg {
     struct leg *next;
@@ -58,7 +61,7 @@ struct leg {
     bool is_behind;  /* the next answer may be large, and come at once */
     size_t reserved; /* for that answer, while its query runs */
     dbr_time waits_until;
-    bool is_doubted;   /* the next or running query checks `after` and `log` */
+    enum check check;
     uint64_t told_log; /* as the last answer has named it */
     bool must_list;  /* `after` has replaced a position of another log; not told yet */
     /* Only with `starts`. */
@@ -227,11 +230,13 @@ static int send(struct dbr_core *core, const struct dbr_watch *watch,
         read.ns = dbr_partition_name(name, dbr_bytes_str(watch->ns), leg->asked);
         read.statement.n_params++;
     }
-    if (leg->is_doubted) {
+    if (leg->check != CHECK_NONE) {
         read.statement = (debros_statement){DBR_COMMAND(DBR_CMD_KV_GET), &any_key, 1};
         read.level = DEBROS_LINEARIZABLE;
     }
-    uint32_t timeout = leg->is_doubted ? CHECK_MS : wait + ANSWER_MS;
+    uint32_t timeout = leg->check == CHECK_WANTED   ? CHECK_MS
+                       : leg->check == CHECK_NEEDED ? ANSWER_MS
+                                                    : wait + ANSWER_MS;
     return dbr_router_query(core->router, token, &read, false, dbr_time_add(now, timeout),
                             now);
 }
@@ -568,7 +573,7 @@ static void ask_later(struct dbr_core *core, struct leg *leg, dbr_time now)
 /* A replica that is behind repeats its answer, so only the first check comes at once. */
 static void doubt(struct dbr_core *core, struct leg *leg, dbr_time now)
 {
-    leg->is_doubted = true;
+    leg->check = CHECK_NEEDED;
     if (leg->failures == 0) {
         leg->failures++;
         plan_ask(core, leg, now);
@@ -582,25 +587,25 @@ static bool has_other_partitions(const struct dbr_sql_reply *reply)
     return reply->status == DEBROS_ESTATE && reply->partitions != 0;
 }
 
-/* The reply to the linearizable read. Without a leader, the watch goes on as it is. */
+/* The reply to the linearizable read. */
 static void take_check(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg,
                        const struct dbr_sql_reply *reply, dbr_time now)
 {
-    leg->is_doubted = false;
     if (has_other_partitions(reply)) {
         end(core, watch, DEBROS_ENOTFOUND, DEBROS_REASON_NO_SUCH_NAMESPACE,
             "the namespace was erased, and a new one has its name");
-        return;
-    }
-    if (reply->status == DEBROS_ENOTFOUND || reply->status == DEBROS_EACCES) {
+    } else if (reply->status == DEBROS_ENOTFOUND || reply->status == DEBROS_EACCES) {
         end(core, watch, reply->status, reply->reason, reply->detail);
-        return;
+    } else if (reply->status != 0 && leg->check == CHECK_NEEDED) {
+        ask_later(core, leg, now);
+    } else {
+        leg->check = CHECK_NONE;
+        if (reply->status == 0) {
+            check_log(leg, reply);
+            check_position(leg, reply->index);
+        }
+        ask_again(core, watch, now);
     }
-    if (reply->status == 0) {
-        check_log(leg, reply);
-        check_position(leg, reply->index);
-    }
-    ask_again(core, watch, now);
 }
 
 static void take_changes(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg,
@@ -614,7 +619,8 @@ static void take_changes(struct dbr_core *core, struct dbr_watch *watch, struct 
         if (is_served) {
             take(core, watch, leg, &reply->results[0], now);
         }
-        leg->is_doubted = reply->index != 0 && reply->index < leg->after.index;
+        bool is_ahead = reply->index != 0 && reply->index < leg->after.index;
+        leg->check = is_ahead ? CHECK_WANTED : CHECK_NONE;
     } else {
         doubt(core, leg, now);
     }
@@ -634,7 +640,7 @@ void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
     reserve(core, watch, leg, 0);
     if (reply == NULL) {
         ask_later(core, leg, now);
-    } else if (leg->is_doubted) {
+    } else if (leg->check != CHECK_NONE) {
         take_check(core, watch, leg, reply, now);
     } else if (err == DEBROS_ENOTFOUND || has_other_partitions(reply)) {
         doubt(core, leg, now);

@@ -105,12 +105,18 @@ static void end_own_write(struct dbr_sql *sql, const struct dbr_pending *p,
     }
 }
 
+/* The reply of a peer keeps what that has said. */
+static void name_log(const struct dbr_sql *sql, struct dbr_sql_reply *reply)
+{
+    if (reply != NULL && reply->status == 0 && reply->by.len == 0) {
+        reply->log = 1 + sql->config.group;
+    }
+}
+
 void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
                     struct dbr_sql_reply *reply, dbr_time now)
 {
-    if (reply != NULL && reply->status == 0 && reply->by.len == 0) { /* it is our own */
-        reply->log = 1 + sql->config.group;
-    }
+    name_log(sql, reply);
     dbr_sql_stats_end(sql, p, reply, now);
     dbr_slow_end(sql, p, reply, now);
     let_go(sql, p, reply, now);

@@ -170,6 +170,22 @@ static void a_replica_that_is_behind_is_no_reason_to_list_again(void **state)
     assert_watch_goes_on(leader, "shop", 0);
 }
 
+/* The leader must confirm the new log, however long that takes. */
+static void a_watch_on_a_slow_line_follows_a_move(void **state)
+{
+    (void)state;
+    watch_after(f.client, "shop", put(0, "shop", 1));
+    groups_pass(&f, 3000);
+    for (struct sim_link *link = w->links; link != NULL; link = link->next) {
+        if (link->node[0] == f.client || link->node[1] == f.client) {
+            link->delay_ms = 550;
+        }
+    }
+    (void)move_shop();
+    groups_pass(&f, 10000);
+    assert_int_equal(n_lists, 1);
+}
+
 static void create_cart(uint64_t group, uint32_t partitions)
 {
     struct sim_op *op = create_op(0, "cart", group);
@@ -265,6 +281,7 @@ int main(void)
         SHOP_TEST(a_move_leaps_once_for_each_recovery_and_forgets_no_request),
         SHOP_TEST(a_watch_that_begins_ahead_of_the_log_lists_again),
         SHOP_TEST(a_replica_that_is_behind_is_no_reason_to_list_again),
+        SHOP_TEST(a_watch_on_a_slow_line_follows_a_move),
         SHOP_TEST(a_watch_whose_namespace_returns_in_a_shorter_log_lists_again),
         SHOP_TEST(also_in_a_longer_log),
         SHOP_TEST(also_before_its_first_answer),

@@ -4,6 +4,7 @@
 #include "shop.h"
 
 #include "command/streams.h"
+#include "frame/operations.h"
 #include "sim/keys.h"
 
 #define NS     "till"
@@ -121,16 +122,23 @@ static void check_take(const struct sim_op *op)
     assert_memory_equal(row[DBR_MESSAGE_PAYLOAD].as.bytes.data, "new", 3);
 }
 
-static void try_lives(struct life first, struct life second, uint32_t apply_ms)
+/* Returns a member that leads no group. */
+static int up(void)
 {
+    int node = 0;
     assert_int_equal(shop_up_with(3), 0);
-    int leader = groups_leader(&f, 0);
-    int slow = 0;
-    while (slow == leader || slow == groups_leader(&f, 1)) {
-        slow++;
+    while (node == groups_leader(&f, 0) || node == groups_leader(&f, 1)) {
+        node++;
     }
     memset(&got, 0, sizeof(got));
     f.world.event = on_event;
+    return node;
+}
+
+static void try_lives(struct life first, struct life second, uint32_t apply_ms)
+{
+    int slow = up();
+    int leader = groups_leader(&f, 0);
     f.world.nodes[slow].apply_ms = apply_ms;
     create(leader, first, "CREATE TABLE t AS SELECT 'old'");
     write_all(leader, "old");
@@ -192,11 +200,43 @@ static void with_other_partitions(void **state)
     sweep((struct life){.partitions = 4}, (struct life){.partitions = 2});
 }
 
+static void a_member_that_stays_behind_asks_seldom(void **state)
+{
+    (void)state;
+    int slow = up();
+    int leader = groups_leader(&f, 0);
+    for (int i = 0; i < 50; i++) { /* group 0 gets the higher index */
+        struct sim_op *op = tenant_op(&f, leader, DBR_REQUEST_EXEC, "default");
+        assert_int_equal(tenant_run(&f, keys_put(op, "k", dbr_bytes_str("v"))), 0);
+    }
+    create(leader, (struct life){0}, "CREATE TABLE t(a)");
+    groups_pass(&f, 1000);
+    f.world.nodes[slow].apply_ms = 60000;
+    assert_int_equal(tenant_drop(&f, leader, NS, DBR_DROP_ERASE), 0);
+    groups_pass(&f, GAP_MS);
+    create(leader, (struct life){.group = 1}, "CREATE TABLE t(a)");
+    follow(slow);
+    struct sim_op *take = begin_take(slow);
+    const struct dbr_operations *operations = f.world.nodes[slow].core->operations;
+    uint64_t before = operations->last_token;
+    groups_pass(&f, 8000);
+    assert_in_range(operations->last_token - before, 1, 100);
+    write_all(leader, "new");
+    groups_pass(&f, 3000);
+    check_take(take);
+    assert_true(got.messages == WRITES && got.others == 0);
+    sim_op_free(take);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(in_the_same_group), cmocka_unit_test(in_another_group),
-        cmocka_unit_test(without_its_partitions), cmocka_unit_test(with_partitions),
-        cmocka_unit_test(with_other_partitions)};
+        cmocka_unit_test(in_the_same_group),
+        cmocka_unit_test(in_another_group),
+        cmocka_unit_test(without_its_partitions),
+        cmocka_unit_test(with_partitions),
+        cmocka_unit_test(with_other_partitions),
+        cmocka_unit_test(a_member_that_stays_behind_asks_seldom)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -117,8 +117,10 @@ int dbr_stream_steps_end(struct dbr_stream_steps *steps,
     int err = reply != NULL ? reply->status : DEBROS_ENOMEM;
     uint64_t index = 0;
     bool is_elsewhere = err == 0 && reply->log != 0 && reply->log != steps->log;
-    if (err == 0 && steps->is_waiting) { /* any replica may have answered */
-        index = is_elsewhere && steps->log != 0 ? 0 : index_of_wake(reply);
+    if (is_elsewhere && steps->is_waiting && steps->log != 0) {
+        err = DEBROS_ESTATE; /* that replica may be behind, and answer so at once again */
+    } else if (err == 0 && steps->is_waiting) {
+        index = index_of_wake(reply);
     } else if (is_elsewhere) {
         steps->log = reply->log;
         index = steps->index = reply->index;
