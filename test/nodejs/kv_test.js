@@ -321,14 +321,17 @@ test('so does a loop over the queue of a watch, also with fake timers', async (t
   await changes.next();
   await setTimeout(200);
   const cell = new Int32Array(new SharedArrayBuffer(4));
-  let n = 0;
+  const timer = setTimeout(1);
+  Atomics.wait(cell, 0, 0, 10);
+  assert.ok(await Promise.race([changes.next(), timer]), 'a ready event wins a race');
+  const keys = [];
   setTimeout(1).then(() => changes.close());
   t.mock.timers.enable();
-  while (n < 99 && !(await changes.next()).done) {
-    n += 1;
+  for await (const { key } of changes) {
+    if (keys.push(key) === 98) break;
     Atomics.wait(cell, 0, 0, 10);
   }
-  assert.ok(n < 10, `${n} changes`);
+  assert.ok(keys.length < 10, keys.join());
 });
 
 test('a key that is no text is told as bytes, and never as another key', async () => {

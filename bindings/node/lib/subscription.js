@@ -30,6 +30,7 @@ class Subscription {
   #takers = []; // calls of next() that wait
   #end = null; // { error } after its end
   #forgetSignal = () => {};
+  #isLooped = false; // else a caller may race next() with a timer, and a ready event must win
 
   constructor(link, queueEvents, overflow, read) {
     this.#link = link;
@@ -76,10 +77,18 @@ class Subscription {
     this.#endWith(options.signal);
   }
 
-  async next() {
+  next() {
+    const turn = this.#isLooped ? this.#dueTurn() : undefined;
+    return turn ? turn.then(() => this.#next()) : this.#next();
+  }
+
+  #dueTurn() {
+    return this.#queue.length > 0 ? dueTurn() : undefined;
+  }
+
+  async #next() {
     if (this.#queue.length > 0) {
-      const result = { value: this.#queue.take(), done: false };
-      return dueTurn()?.then(() => result) ?? result;
+      return { value: this.#queue.take(), done: false };
     }
     return new Promise((resolve, reject) => {
       this.#takers.push({ resolve, reject });
@@ -95,9 +104,13 @@ class Subscription {
     if (typeof timeout !== 'number' || !(timeout >= 0)) {
       throw new RangeError(`timeout must be milliseconds, not ${timeout}`);
     }
+    const turn = this.#dueTurn();
+    if (turn) {
+      await turn;
+    }
     signal?.throwIfAborted();
     const place = this.#takers.length;
-    const next = this.next();
+    const next = this.#next();
     const taker = this.#takers[place];
     const abort = () => this.#dismiss(taker, signal.reason);
     const expire = () => this.#dismiss(taker, new classes.TimedOutError(
@@ -127,6 +140,7 @@ class Subscription {
   }
 
   [Symbol.asyncIterator]() {
+    this.#isLooped = true;
     return this;
   }
 
