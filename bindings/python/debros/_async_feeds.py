@@ -16,7 +16,7 @@ from ._errors import Error, ListAgainError, StateError, TimedOutError
 from ._values import Change, Lost, Message, Presence, Row
 from ._wait import AsyncWait, deadline_after
 
-TURN = 0.005  # seconds; a loop over events that are ready lets other tasks run so often
+TURN = 0.005  # seconds; after this time, a loop over ready events lets other tasks run
 
 
 class AsyncFeed:

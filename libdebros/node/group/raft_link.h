@@ -47,7 +47,7 @@ struct dbr_raft_links {
     struct dbr_raft_link *links;
     struct dbr_raft_inbound *inbound;
     dbr_time leader_heard_at; /* the last message of a leader, or this node led */
-    bool has_led;             /* it was the second */
+    bool has_led;             /* at that time */
     uint64_t told_leader;     /* whom the log has named */
     uint64_t counted_term;    /* of the last leader that the statistics count */
     uint64_t waiting_index;   /* the first entry that is not committed; 0: none */

@@ -105,7 +105,7 @@ static void end_own_write(struct dbr_sql *sql, const struct dbr_pending *p,
     }
 }
 
-/* The reply of a peer keeps what that has said. */
+/* A reply that a peer has sent keeps the log that this peer has named. */
 static void name_log(const struct dbr_sql *sql, struct dbr_sql_reply *reply)
 {
     if (reply != NULL && reply->status == 0 && reply->by.len == 0) {
