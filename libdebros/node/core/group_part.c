@@ -331,6 +331,9 @@ static void rare_event(struct dbr_core *core, const struct dbr_group *group,
     case DBR_GROUP_SERVERS:
         dbr_membership_keep(core, now);
         break;
+    case DBR_GROUP_FAULTS:
+        dbr_clients_faults_changed(core, now);
+        break;
     case DBR_GROUP_TRANSFERRED:
         dbr_cluster_transferred(core, event->status, now);
         handed_over(core, group, now);

@@ -74,15 +74,16 @@ enum dbr_group_fault dbr_group_health_of_replica(const struct dbr_core *core,
 {
     uint32_t reachable = 0;
     uint32_t voters = 0;
+    struct dbr_quorum_faults faults = dbr_quorum_faults(group, now);
     dbr_quorum_count(group, &reachable, &voters, now);
-    if (2 * reachable <= voters || dbr_quorum_is_stuck(group, now)) {
+    if (2 * reachable <= voters || faults.is_stuck || faults.lacks_logs) {
         return DBR_FAULT_NO_MAJORITY;
     }
     if (!dbr_group_leads(group) &&
         lost_at(core, dbr_group_leader_heard_at(group)) <= now) {
         return DBR_FAULT_NO_LEADER;
     }
-    bool lacks_voter = reachable < voters || dbr_group_lagging_voters(group) > 0 ||
+    bool lacks_voter = reachable < voters || faults.n_weak > 0 ||
                        voters < count_wanted_voters(core, dbr_group_id(group));
     return lacks_voter ? DBR_FAULT_LACKS_VOTER : DBR_FAULT_NONE;
 }

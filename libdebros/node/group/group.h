@@ -190,6 +190,7 @@ enum dbr_group_event_type {
     DBR_GROUP_REDIRECT,
     DBR_GROUP_CHANGED,       /* the role, the leader or the term, or a change has ended */
     DBR_GROUP_SERVERS,       /* the group has other servers, or they have other roles */
+    DBR_GROUP_FAULTS,        /* dbr_quorum_faults() has changed */
     DBR_GROUP_NEEDS_MEMBERS, /* answer with dbr_group_choose_voters() */
     DBR_GROUP_TRANSFERRED,   /* `status`; 0: another server leads */
     DBR_GROUP_FAILED         /* the group cannot continue: `status`, `detail` */

@@ -34,6 +34,9 @@ bool dbr_group_take_news(struct dbr_group *group, struct dbr_group_event *event)
     } else if (news->needs_members) {
         event->type = DBR_GROUP_NEEDS_MEMBERS;
         news->needs_members = false;
+    } else if (news->has_new_faults) {
+        event->type = DBR_GROUP_FAULTS;
+        news->has_new_faults = false;
     } else {
         return false;
     }

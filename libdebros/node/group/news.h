@@ -10,6 +10,7 @@
 struct dbr_group_news {
     bool has_new_servers;
     bool needs_members;
+    bool has_new_faults;
     int failure; /* 0: none, or it was reported */
     debros_detail detail;
 };

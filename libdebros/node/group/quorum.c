@@ -150,11 +150,25 @@ void dbr_quorum_look(struct dbr_group *group, dbr_time now)
         group->raft.waiting_index = index;
         group->raft.waits_since = now;
     }
+    struct dbr_quorum_faults faults = dbr_quorum_faults(group, now);
+    group->news.has_new_faults |= !dbr_quorum_faults_equal(faults, group->raft.faults);
+    group->raft.faults = faults;
 }
 
-bool dbr_quorum_is_stuck(const struct dbr_group *group, dbr_time now)
+static bool is_stuck(const struct dbr_group *group, dbr_time now)
 {
-    return group->raft.waiting_index != 0 && dbr_group_is_in_group(group) &&
+    return group->raft.waiting_index != 0 &&
            dbr_time_add(group->raft.waits_since, DBR_QUORUM_STUCK_MS) <= now &&
            first_waiting(group) == group->raft.waiting_index;
+}
+
+struct dbr_quorum_faults dbr_quorum_faults(const struct dbr_group *group, dbr_time now)
+{
+    if (group->consensus == NULL || !dbr_group_is_in_group(group)) {
+        return (struct dbr_quorum_faults){0};
+    }
+    return (struct dbr_quorum_faults){
+        .n_weak = dbr_consensus_lagging_voters(group->consensus),
+        .is_stuck = is_stuck(group, now),
+        .lacks_logs = dbr_consensus_lacks_logs(group->consensus)};
 }

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "base/clock.h"
+#include "cluster/members/quorum_faults.h"
 
 #define DBR_QUORUM_STUCK_MS 10000U
 
@@ -35,10 +36,8 @@ uint64_t dbr_quorum_next_leader(const struct dbr_group *group, dbr_time now);
 void dbr_quorum_count(const struct dbr_group *group, uint32_t *reachable,
                       uint32_t *voters, dbr_time now);
 
-/* At each tick of the log. */
+/* At each tick of the log. A change of the faults is news for the node. */
 void dbr_quorum_look(struct dbr_group *group, dbr_time now);
-/* An entry of this log has waited DBR_QUORUM_STUCK_MS for its commit. Voters whose disks
- * hang still answer, so they count as reached. */
-bool dbr_quorum_is_stuck(const struct dbr_group *group, dbr_time now);
+struct dbr_quorum_faults dbr_quorum_faults(const struct dbr_group *group, dbr_time now);
 
 #endif

@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/hash.h"
+#include "cluster/members/quorum_faults.h"
 #include "cluster/members/duplicate_identity.h"
 #include "multi/peer_id.h"
 
@@ -52,6 +53,7 @@ struct dbr_raft_links {
     uint64_t counted_term;    /* of the last leader that the statistics count */
     uint64_t waiting_index;   /* the first entry that is not committed; 0: none */
     dbr_time waits_since;     /* and the network is not the cause */
+    struct dbr_quorum_faults faults; /* at the last tick */
 };
 
 void dbr_raft_send(struct dbr_group *group, uint64_t server, const char *address,

@@ -135,11 +135,6 @@ struct dbr_server_status dbr_group_server_status(const struct dbr_group *group,
                 dbr_lag_lacks_room(group->consensus, server)};
 }
 
-uint32_t dbr_group_lagging_voters(const struct dbr_group *group)
-{
-    return dbr_consensus_lagging_voters(group->consensus);
-}
-
 uint64_t dbr_group_applied(const struct dbr_group *group)
 {
     return group->applier.applied;

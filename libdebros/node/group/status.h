@@ -77,7 +77,6 @@ void dbr_group_replica_status(const struct dbr_group *group,
                               struct dbr_replica_status *out);
 struct dbr_server_status dbr_group_server_status(const struct dbr_group *group,
                                                  uint64_t server);
-uint32_t dbr_group_lagging_voters(const struct dbr_group *group);
 uint64_t dbr_group_applied(const struct dbr_group *group);
 
 /* The server with this id. NULL: it is not in the group. */

@@ -5,6 +5,7 @@
 #include "base/arena.h"
 #include "base/logger.h"
 #include "cluster/members/name_text.h"
+#include "cluster/members/quorum_faults.h"
 #include "consensus/consensus.h"
 #include "group/status.h"
 #include "health/health.h"
@@ -22,6 +23,7 @@ struct dbr_checks {
     struct dbr_arena *arena;
     struct dbr_consensus_status raft; /* no servers: other members have all places */
     struct dbr_replica_status replica;
+    struct dbr_quorum_faults faults;
     bool has_place;
     dbr_time now;
     uint64_t election_ms;

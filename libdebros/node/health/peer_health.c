@@ -38,7 +38,12 @@ void dbr_health_check_quorum(struct dbr_checks *v)
                          " voters can be reached: writes and linearizable "
                          "reads wait until %" PRIu64 " can; out of reach: %s",
                          reachable, voters, majority, dbr_short_ids_text(&lost));
-    } else if (dbr_quorum_is_stuck(v->core->group, v->now)) {
+    } else if (v->faults.lacks_logs) {
+        dbr_checks_judge(v, DEBROS_UNHEALTHY,
+                         "the files in log/ of a voter were deleted, and the others are "
+                         "no majority, so writes are refused: make backups before you "
+                         "stop a member, and run `debros cluster doctor`");
+    } else if (v->faults.is_stuck) {
         dbr_checks_judge(v, DEBROS_UNHEALTHY,
                          "no majority has stored a write for %u s, so writes wait: run "
                          "`debros health` on each voter to check its disk",

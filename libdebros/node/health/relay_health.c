@@ -17,11 +17,23 @@ static bool votes(const struct dbr_core *core, const struct dbr_consensus_status
                : dbr_group_knows_voter(core, peer);
 }
 
-static bool helps(const struct dbr_core *core, const struct dbr_consensus_status *status,
-                  const struct dbr_peer_id *peer)
+static bool is_direct(const struct dbr_core *core,
+                      const struct dbr_consensus_status *status,
+                      const struct dbr_member *member)
 {
-    return dbr_agent_relays(dbr_group_peer_agent(core->group, peer)) ||
-           (dbr_swarm_is_connected(core->swarm, peer) && votes(core, status, peer));
+    const struct dbr_peer_id *peer = &member->peer;
+    return member->marks.reach == DBR_REACH_DIRECT && !member->is_client &&
+           (dbr_agent_relays(dbr_group_peer_agent(core->group, peer)) ||
+            (dbr_swarm_is_connected(core->swarm, peer) && votes(core, status, peer)));
+}
+
+bool dbr_relay_health_is_direct(const struct dbr_core *core,
+                                const struct dbr_peer_id *peer)
+{
+    const struct dbr_member *member = dbr_members_find(&core->membership->members, peer);
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(core->group, &status);
+    return member != NULL && is_direct(core, &status, member);
 }
 
 struct dbr_relay_health dbr_relay_health(const struct dbr_core *core)
@@ -35,7 +47,7 @@ struct dbr_relay_health dbr_relay_health(const struct dbr_core *core)
         if (member->marks.reach != DBR_REACH_DIRECT) {
             out.n_relayed++;
             out.n_relayed_voters += votes(core, &status, &member->peer);
-        } else if (!member->is_client && helps(core, &status, &member->peer)) {
+        } else if (is_direct(core, &status, member)) {
             out.n_direct++;
             out.direct = member->peer;
         }

@@ -3,6 +3,7 @@
 #ifndef DBR_HEALTH_RELAY_HEALTH_H
 #define DBR_HEALTH_RELAY_HEALTH_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "multi/peer_id.h"
@@ -18,5 +19,8 @@ struct dbr_relay_health {
 };
 
 struct dbr_relay_health dbr_relay_health(const struct dbr_core *core);
+/* Whether `n_direct` counts this member. */
+bool dbr_relay_health_is_direct(const struct dbr_core *core,
+                                const struct dbr_peer_id *peer);
 
 #endif

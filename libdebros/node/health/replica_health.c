@@ -114,7 +114,7 @@ void dbr_health_check_followers(struct dbr_checks *v)
     struct dbr_short_ids behind = {.text = ""};
     struct dbr_short_ids full = {.text = ""};
     bool leads = v->raft.role == DBR_CONSENSUS_LEADER;
-    uint32_t voters = v->has_place && !leads ? dbr_group_lagging_voters(group) : 0;
+    uint32_t voters = leads ? 0 : v->faults.n_weak;
     for (size_t i = 0; i < v->raft.n_servers; i++) {
         const struct dbr_server *server = &v->raft.servers[i];
         struct dbr_server_status status = dbr_group_server_status(group, server->id);

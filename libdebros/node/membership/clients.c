@@ -15,6 +15,7 @@
 #include "frame/protocols.h"
 #include "frame/services.h"
 #include "group/group.h"
+#include "group/quorum.h"
 #include "group/status.h"
 #include "membership/group_view.h"
 #include "membership/learner.h"
@@ -112,7 +113,10 @@ static void answer_hello(struct dbr_core *core, uint64_t stream, uint64_t id,
         reply.cls = on_the_wire[DBR_PEER_STRANGER];
         reply.is_removed = true;
     }
-    reply.members_index = cls == DBR_PEER_MEMBER ? core->membership->index : 0;
+    if (cls == DBR_PEER_MEMBER) {
+        reply.members_index = core->membership->index;
+        reply.faults = dbr_quorum_faults(core->group, now);
+    }
     if (cls != DBR_PEER_STRANGER) {
         const char *leader = status.leader_address;
         reply.n_listed = list_members(core, &status, cls, listed, names);
@@ -185,6 +189,18 @@ void dbr_clients_changed(struct dbr_core *core, dbr_time now)
 {
     core->clients->tell_at =
         dbr_time_min(core->clients->tell_at, dbr_time_add(now, TELL_MS));
+}
+
+void dbr_clients_faults_changed(struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_client_conn *client = core->clients->table;
+    for (; client != NULL; client = client->hh.next) {
+        struct dbr_peer_info info = {0};
+        dbr_swarm_peer_info(core->swarm, &client->peer, &info);
+        if (info.cls == DBR_PEER_MEMBER) {
+            answer_hello(core, client->stream, 0, info.cls, now);
+        }
+    }
 }
 
 void dbr_clients_identified(struct dbr_core *core, const struct dbr_peer_id *peer,

@@ -47,6 +47,8 @@ void dbr_clients_removed(struct dbr_core *core, const struct dbr_peer_id *peer,
                          dbr_time now);
 /* The leader or the members have changed: clients are told soon. */
 void dbr_clients_changed(struct dbr_core *core, dbr_time now);
+/* Only members are told the faults of the voters. */
+void dbr_clients_faults_changed(struct dbr_core *core, dbr_time now);
 /* If the peer is a member, its services may have changed. */
 void dbr_clients_identified(struct dbr_core *core, const struct dbr_peer_id *peer,
                             dbr_time now);

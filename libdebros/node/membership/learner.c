@@ -190,6 +190,7 @@ static void take_group(struct dbr_learner *learner, const struct dbr_cluster_fra
         learner->term = frame->term;
     }
     learner->leader = frame->leader;
+    learner->faults = frame->faults;
     learner->n_voters = 0;
     for (size_t i = 0; i < frame->n_listed; i++) {
         if (frame->listed[i].votes && learner->n_voters < DBR_LEARNER_VOTERS) {
@@ -283,11 +284,12 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
     if (is_outside && dbr_peer_id_is_none(&frame->leader)) {
         /* Its host may be cut off, or be removed like itself. */
         learner->ask_at = dbr_time_min(learner->ask_at, dbr_time_add(now, ASK_MS));
-        if (learner->unanswered_at != 0) {
+        if (learner->leader_ping.unanswered_at != 0) {
             note_lost(core, now); /* an answer of the host must not end the alarm */
         }
     } else if (is_outside) {
-        learner->lost_at = learner->unanswered_at = 0;
+        learner->lost_at = learner->leader_ping.unanswered_at = 0;
+        learner->host_ping.unanswered_at = 0;
         if (dbr_group_knows_voter(core, &learner->host)) {
             plan_change_of_host(core, now);
         }
@@ -328,6 +330,18 @@ bool dbr_learner_route(const struct dbr_core *core, struct dbr_peer_id *peer)
     return false;
 }
 
+static void send_ping(struct dbr_core *core, struct dbr_learner_ping *ping,
+                      const struct dbr_peer_id *peer, dbr_time now)
+{
+    if (!dbr_peer_id_equal(peer, &ping->peer) ||
+        dbr_time_add(ping->sent_at, core->config.election_ms) <= now) {
+        ping->peer = *peer;
+        ping->sent_at = now;
+        ping->unanswered_at = ping->unanswered_at != 0 ? ping->unanswered_at : now;
+        dbr_swarm_ping(core->swarm, peer, DBR_LEARNER_PING, now);
+    }
+}
+
 void dbr_learner_ping(struct dbr_core *core, dbr_time now)
 {
     struct dbr_learner *learner = core->learner;
@@ -336,55 +350,86 @@ void dbr_learner_ping(struct dbr_core *core, dbr_time now)
         learner->lost_at != 0 || !dbr_learner_route(core, &peer)) {
         return;
     }
-    if (!dbr_peer_id_equal(&peer, &learner->pinged) ||
-        dbr_time_add(learner->pinged_at, core->config.election_ms) <= now) {
-        learner->pinged = peer;
-        learner->pinged_at = now;
-        learner->unanswered_at =
-            learner->unanswered_at != 0 ? learner->unanswered_at : now;
-        dbr_swarm_ping(core->swarm, &peer, DBR_LEARNER_PING, now);
+    send_ping(core, &learner->leader_ping, &peer, now);
+    if (!dbr_peer_id_equal(&peer, &learner->host)) {
+        send_ping(core, &learner->host_ping, &learner->host, now);
     }
 }
 
-/* A timeout ends the connection, but the silence lasts until the next member answers. */
+/* A timeout ends the connection and its other pings, but the silence lasts until the next
+ * member answers. */
 void dbr_learner_pinged(struct dbr_core *core, const struct dbr_swarm_event *event,
                         dbr_time now)
 {
-    struct dbr_learner *learner = core->learner;
-    if (learner->unanswered_at == 0 ||
-        !dbr_peer_id_equal(&event->peer, &learner->pinged)) {
-        return;
+    struct dbr_learner_ping *pings[] = {&core->learner->leader_ping,
+                                        &core->learner->host_ping};
+    for (size_t i = 0; i < DBR_COUNT(pings); i++) {
+        if (pings[i]->unanswered_at == 0 ||
+            !dbr_peer_id_equal(&event->peer, &pings[i]->peer)) {
+            continue;
+        }
+        if (event->status == DEBROS_ETIMEDOUT ||
+            !dbr_swarm_is_connected(core->swarm, &event->peer)) {
+            dbr_learner_ping(core, now);
+        } else {
+            pings[i]->unanswered_at = 0;
+        }
     }
-    if (event->status == DEBROS_ETIMEDOUT) {
-        dbr_learner_ping(core, now);
-    } else {
-        learner->unanswered_at = 0;
+}
+
+static dbr_time heard_at(const struct dbr_core *core, const struct dbr_learner_ping *ping)
+{
+    struct dbr_peer_info info = {0};
+    dbr_swarm_peer_info(core->swarm, &ping->peer, &info);
+    return info.heard_at;
+}
+
+/* `now`: it has answered. The answer to a ping can be behind a lot of other data. */
+static dbr_time silent_since(const struct dbr_core *core,
+                             const struct dbr_learner_ping *ping, dbr_time now)
+{
+    if (ping->unanswered_at == 0) {
+        return now;
     }
+    dbr_time at = heard_at(core, ping);
+    return at > ping->unanswered_at ? at : ping->unanswered_at;
+}
+
+static bool is_awaited(const struct dbr_core *core, const struct dbr_learner_ping *ping,
+                       uint64_t limit_ms, dbr_time now)
+{
+    return ping->unanswered_at != 0 && dbr_time_add(heard_at(core, ping), limit_ms) < now;
 }
 
 dbr_time dbr_learner_answer_due(const struct dbr_core *core, uint64_t limit_ms,
                                 dbr_time now)
 {
     const struct dbr_learner *learner = core->learner;
-    struct dbr_peer_info info = {0};
-    if (dbr_group_is_in_group(core->group) || learner->unanswered_at == 0) {
+    if (dbr_group_is_in_group(core->group)) {
         return 0;
     }
-    dbr_swarm_peer_info(core->swarm, &learner->pinged, &info);
-    return dbr_time_add(info.heard_at, limit_ms) >= now
-               ? 0
-               : dbr_time_add(dbr_learner_leader_known_at(core, now), limit_ms);
+    if (is_awaited(core, &learner->leader_ping, limit_ms, now)) {
+        return dbr_time_add(dbr_learner_leader_known_at(core, now), limit_ms);
+    }
+    return is_awaited(core, &learner->host_ping, limit_ms, now)
+               ? dbr_time_add(silent_since(core, &learner->host_ping, now), limit_ms)
+               : 0;
 }
 
-/* The answer to a ping can be behind a lot of other data. */
 dbr_time dbr_learner_leader_known_at(const struct dbr_core *core, dbr_time now)
 {
     const struct dbr_learner *learner = core->learner;
-    struct dbr_peer_info info = {0};
-    if (learner->lost_at != 0 || learner->unanswered_at == 0) {
-        return learner->lost_at != 0 ? learner->lost_at : now;
+    return learner->lost_at != 0 ? learner->lost_at
+                                 : silent_since(core, &learner->leader_ping, now);
+}
+
+struct dbr_quorum_faults dbr_learner_faults(const struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_learner_ping *ping = &core->learner->host_ping;
+    struct dbr_quorum_faults faults = core->learner->faults;
+    if (faults.n_weak == 0 && dbr_group_knows_voter(core, &ping->peer) &&
+        now - silent_since(core, ping, now) > core->config.election_ms) {
+        faults.n_weak = 1;
     }
-    dbr_swarm_peer_info(core->swarm, &learner->pinged, &info);
-    return info.heard_at > learner->unanswered_at ? info.heard_at
-                                                  : learner->unanswered_at;
+    return faults;
 }

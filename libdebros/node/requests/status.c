@@ -192,14 +192,19 @@ static void end_wait(struct dbr_core *core, struct dbr_operation *op, dbr_time n
     measure(core, op);
 }
 
-/* Only the answer to its ping tells a learner that the leader does not hang. So health
- * waits for it, but for at most half of its time. Probes use the status: it does not. */
-void dbr_status_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+static dbr_time answer_due(const struct dbr_core *core, dbr_time now)
 {
     uint64_t limit_ms =
         (uint64_t)core->config.election_ms * core->health->limits.contact_elections;
+    return dbr_learner_answer_due(core, limit_ms, now);
+}
+
+/* Only the answers to its pings tell a learner that no voter hangs. So health waits for
+ * them, but for at most half of its time. Probes use the status: it does not. */
+void dbr_status_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
     dbr_learner_ping(core, now);
-    dbr_time due = dbr_learner_answer_due(core, limit_ms, now);
+    dbr_time due = answer_due(core, now);
     if (op->request->type == DBR_REQUEST_HEALTH && due != 0 && due >= now &&
         dbr_time_add(due, due - now) < op->deadline) {
         op->state = DBR_OPERATION_PINGING;
@@ -212,6 +217,9 @@ void dbr_status_request_run(struct dbr_core *core, struct dbr_operation *op, dbr
 
 void dbr_status_pinged(struct dbr_core *core, dbr_time now)
 {
+    if (answer_due(core, now) > now) {
+        return;
+    }
     for (struct dbr_operation *op = core->operations->table; op != NULL;
          op = op->hh.next) {
         if (op->state == DBR_OPERATION_PINGING) {

@@ -282,6 +282,9 @@ static void fill_listed(DbrPb__HelloReply *pb, struct dbr_arena *arena,
     pb->term = frame->term;
     pb->unsure_index = frame->unsure_index;
     pb->is_removed = frame->is_removed;
+    pb->weak_voters = frame->faults.n_weak;
+    pb->is_stuck = frame->faults.is_stuck;
+    pb->lacks_logs = frame->faults.lacks_logs;
     pb->members_index = frame->members_index;
     pb->members = dbr_arena_calloc(arena, frame->n_listed + 1, sizeof(*pb->members));
     for (size_t i = 0; pb->members != NULL && i < frame->n_listed; i++) {

@@ -106,6 +106,9 @@ static int take_hello_reply(struct dbr_cluster_frame *out, struct dbr_arena *are
     out->term = pb->term;
     out->unsure_index = pb->unsure_index;
     out->is_removed = pb->is_removed != 0;
+    out->faults = (struct dbr_quorum_faults){.n_weak = pb->weak_voters,
+                                             .is_stuck = pb->is_stuck != 0,
+                                             .lacks_logs = pb->lacks_logs != 0};
     out->members_index = pb->members_index;
     int err = pb->leader.len == 0 ? 0 : take_peer_id(&out->leader, pb->leader);
     if (err == 0) {

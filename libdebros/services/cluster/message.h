@@ -6,6 +6,7 @@
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/clock.h"
+#include "cluster/members/quorum_faults.h"
 #include "multi/multiaddr.h"
 #include "multi/peer_id.h"
 
@@ -68,6 +69,7 @@ struct dbr_cluster_frame {
     uint64_t members_index; /* HELLO_REPLY to a member: of the table with `listed` */
     uint64_t unsure_index;  /* and to a stranger: see cluster.proto */
     bool is_removed;
+    struct dbr_quorum_faults faults; /* HELLO_REPLY to a member */
     debros_bytes invite_key; /* JOIN: 32 bytes */
     debros_bytes signature;
     debros_bytes operator_key; /* 32 bytes or none */

@@ -354,6 +354,9 @@ struct dbr_disk_room dbr_consensus_room_of(const struct dbr_consensus *c, uint64
 bool dbr_consensus_lags(const struct dbr_consensus *c, uint64_t id);
 /* How many voters are far behind or otherwise weak (lag.h), as the leader says. */
 uint32_t dbr_consensus_lagging_voters(const struct dbr_consensus *c);
+/* As the leader says: the log of a voter was deleted, and the others that answer are no
+ * majority. An entry would be committed, and could be gone after a restart. */
+bool dbr_consensus_lacks_logs(const struct dbr_consensus *c);
 
 /* ---- Time ------------------------------------------------------------------ */
 

@@ -16,6 +16,7 @@ void dbr_lag_heard(struct dbr_consensus *c, const struct dbr_message_append *app
 {
     c->lag.leader_commit = append->commit;
     c->lag.voters = append->lagging;
+    c->lag.lacks_logs = append->lacks_logs;
 }
 
 bool dbr_consensus_lags(const struct dbr_consensus *c, uint64_t id)
@@ -57,4 +58,25 @@ uint32_t dbr_consensus_lagging_voters(const struct dbr_consensus *c)
         n += server->role == DBR_SERVER_VOTER && is_weak(c, server->id);
     }
     return n;
+}
+
+bool dbr_consensus_lacks_logs(const struct dbr_consensus *c)
+{
+    const struct dbr_configuration *members = dbr_history_newest(&c->members);
+    size_t voters = 0;
+    size_t storing = 0;
+    bool is_deleted = false;
+    if (!dbr_consensus_leads(c)) {
+        return c->lag.lacks_logs;
+    }
+    for (size_t i = 0; i < members->n; i++) {
+        const struct dbr_server *server = &members->servers[i];
+        if (server->role == DBR_SERVER_VOTER) {
+            bool lacks_log = dbr_consensus_room_of(c, server->id).lacks_log;
+            voters++;
+            storing += !lacks_log && !dbr_follower_is_silent(c, server->id);
+            is_deleted = is_deleted || lacks_log;
+        }
+    }
+    return is_deleted && 2 * storing <= voters;
 }

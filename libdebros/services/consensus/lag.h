@@ -21,6 +21,7 @@ struct dbr_lag {
     /* From the last AppendEntries: */
     uint64_t leader_commit; /* 0: none has come since the start */
     uint32_t voters;
+    bool lacks_logs;
 };
 
 void dbr_lag_tick(struct dbr_consensus *c);

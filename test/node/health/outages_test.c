@@ -184,19 +184,26 @@ static void the_first_check_of_a_learner_shows_a_hang(void **state)
 }
 
 /* An operator stops the next member when one is healthy. */
-static void an_idle_follower_hears_of_a_voter_that_hangs(void **state)
+static void an_idle_member_hears_of_a_voter_that_hangs(void **state)
 {
     (void)state;
-    fixture_up(&f, N_MEMBERS);
-    sim_step_until(&f.world, f.world.now + 5000);
-    begin((struct outage){{[VOTER] = 1}, true});
-    sim_step_until(&f.world, f.world.now + ALARM_MS);
-    for (int i = 0; i < N_MEMBERS; i++) {
-        if (!is_away[i] && part_of(i) != LEARNER) {
-            assert_int_equal(ask_health(i, 5000), DEBROS_DEGRADED);
+    for (int voter = 0; voter < 2;
+         voter++) { /* each learner has one of them as its host */
+        fixture_up(&f, N_MEMBERS);
+        sim_step_until(&f.world, f.world.now + 5000);
+        for (int i = 0, seen = 0; i < N_MEMBERS; i++) {
+            struct sim_node *node = &f.world.nodes[i];
+            is_away[i] = part_of(i) == VOTER && seen++ == voter;
+            if (is_away[i]) {
+                node->not_before = node->paused_until = f.world.now + OUTAGE_MS;
+            }
         }
+        sim_step_until(&f.world, f.world.now + ALARM_MS);
+        for (int i = 0; i < N_MEMBERS; i++) {
+            assert_true(is_away[i] || ask_health(i, 5000) == DEBROS_DEGRADED);
+        }
+        fixture_down(&f);
     }
-    fixture_down(&f);
 }
 
 static void a_leader_that_steps_down_keeps_its_alarm(void **state)
@@ -261,7 +268,7 @@ int main(void)
         cmocka_unit_test(all_members_notice_that_all_voters_hang),
         cmocka_unit_test(a_leader_that_hangs_makes_nobody_unhealthy_for_long),
         cmocka_unit_test(the_first_check_of_a_learner_shows_a_hang),
-        cmocka_unit_test(an_idle_follower_hears_of_a_voter_that_hangs),
+        cmocka_unit_test(an_idle_member_hears_of_a_voter_that_hangs),
         cmocka_unit_test(a_leader_that_steps_down_keeps_its_alarm),
         cmocka_unit_test(all_members_notice_that_the_leader_is_alone),
         cmocka_unit_test(the_last_voter_does_not_repeat_what_a_learner_believes),

@@ -143,6 +143,32 @@ static void a_punched_hole_does_not_replace_the_relay(void **state)
     fixture_down(&f);
 }
 
+static bool can_stop(int node)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    struct sim_op *op = fixture_ask(&f, f.client, DBR_REQUEST_CAN_STOP,
+                                    dbr_peer_id_text(&f.world.nodes[node].id, id), 10000);
+    assert_int_equal(op->request.status, 0);
+    bool can = op->request.n_obstacles == 0;
+    sim_op_free(op);
+    return can;
+}
+
+static void the_last_relay_of_the_voters_cannot_stop(void **state)
+{
+    (void)state;
+    for (int n_public = 1; n_public <= 2; n_public++) {
+        fixture_up(&f, 4);
+        for (int i = n_public; i < 4; i++) {
+            hide(i);
+        }
+        run(MARK_MS + DBR_REACH_BETTER_MS);
+        assert_int_equal(can_stop(0), n_public > 1);
+        assert_true(can_stop(3));
+        fixture_down(&f);
+    }
+}
+
 static void the_only_relay_is_not_removed(void **state)
 {
     (void)state;
@@ -212,6 +238,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_public_member_and_two_homes),
         cmocka_unit_test(a_punched_hole_does_not_replace_the_relay),
+        cmocka_unit_test(the_last_relay_of_the_voters_cannot_stop),
         cmocka_unit_test(the_only_relay_is_not_removed),
         cmocka_unit_test(public_members_end_as_the_voters_also_from_learners),
         cmocka_unit_test(a_cut_leaves_no_mark_behind),

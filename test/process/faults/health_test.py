@@ -159,11 +159,17 @@ class DeletedLog(FolderCase):
     def delete(self, name: str, pattern: str) -> None:
         cluster = Cluster(os.path.join(self.folder, name), 1).start()
         self.addCleanup(cluster.stop)
+        cluster.query(1, "CREATE TABLE t(a)")
         for file in pathlib.Path(cluster.dir(1), "log").glob(pattern):
             file.unlink()
         answer = wait_until(lambda: health(cluster, 1), lambda one: "replica" in one["checks"])
         self.assertEqual(answer["checks"]["replica"]["status"], "degraded")
         self.assertIn("log/ were deleted", answer["checks"]["replica"]["reason"])
+        self.assertEqual(answer["checks"]["quorum"]["status"], "unhealthy")
+        refused = cluster.run(1, "query", "INSERT INTO t VALUES (1)")
+        self.assertEqual(refused.returncode, 1, refused)
+        self.assertIn("log/", refused.stderr)
+        self.assertEqual(cluster.query(1, "SELECT a FROM t"), [])
         cluster.run(1, "backup", os.path.join(self.folder, f"{name}.db")).check_returncode()
 
 

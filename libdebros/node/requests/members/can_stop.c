@@ -11,6 +11,7 @@
 #include "group/quorum.h"
 #include "group/status.h"
 #include "group/voters.h"
+#include "health/relay_health.h"
 #include "membership/membership.h"
 #include "requests/ask_leader.h"
 #include "requests/groups/group_survey.h"
@@ -20,6 +21,7 @@
 
 #define DETAIL_SIZE (DBR_LABEL_SIZE + DBR_WAITS_SIZE)
 #define NO_MAJORITY "the other voters are no majority: see `debros cluster doctor`"
+#define NO_RELAY    "the other voters need a relay, and none would be left"
 #define IS_AWAY                                                                          \
     "it has not reported since the recovery: see `debros cluster doctor`, or --cancel"
 
@@ -55,6 +57,7 @@ struct inquiry {
     const struct dbr_group_survey *survey; /* NULL: there is only group 0 */
     struct dbr_placement *placement;       /* can be NULL */
     bool is_short;                         /* of memory */
+    bool loses_relay;                      /* the members that go on all need one */
     dbr_time now;
 };
 
@@ -104,6 +107,20 @@ static void count_room(struct tally *tally)
         tally->weak = tally->one_at_reserve;
         tally->weakness = "has only the reserve of its disk left";
     }
+}
+
+static bool names_all_relays(const struct dbr_core *core, const struct dbr_roster *r)
+{
+    struct dbr_relay_health relays = dbr_relay_health(core);
+    size_t n = 0;
+    for (size_t i = 0; i < r->n_named; i++) {
+        size_t first = 0; /* a member can be named twice */
+        while (!dbr_peer_id_equal(&r->named[first].peer, &r->named[i].peer)) {
+            first++;
+        }
+        n += first == i && dbr_relay_health_is_direct(core, &r->named[i].peer);
+    }
+    return relays.n_relayed >= 2 && n > 0 && n == relays.n_direct;
 }
 
 static bool is_heard(const struct dbr_core *core, const struct dbr_server *server,
@@ -233,6 +250,8 @@ static void judge(struct inquiry *q, struct tally tally)
     } else if (tally.is_concerned &&
                (!tally.has_leader || 2 * tally.left <= tally.voters)) {
         explain_majority(detail, q, &tally);
+    } else if (q->loses_relay && tally.voters > 1) {
+        (void)snprintf(detail, sizeof(detail), NO_RELAY);
     } else {
         return;
     }
@@ -257,6 +276,7 @@ static void answer(struct dbr_core *core, struct dbr_operation *op, dbr_time now
     request->obstacles =
         dbr_arena_calloc(&request->arena, 1 + n_groups, sizeof(*request->obstacles));
     q.is_short = request->obstacles == NULL;
+    q.loses_relay = names_all_relays(core, r);
     q.placement = q.survey != NULL ? dbr_placer_look(core, &q.survey->table, now) : NULL;
     judge(&q, count_first(&q));
     for (size_t i = 0; i < n_groups; i++) {

@@ -45,6 +45,7 @@ static int encode_append(struct dbr_buf *out, DbrPb__RaftMessage *header,
     body.prev_sum = a->prev_sum;
     body.prev_term_id = a->prev_term_id;
     body.lagging = a->lagging;
+    body.lacks_logs = a->lacks_logs;
     body.is_unsure = a->is_unsure;
     body.faults = a->faults;
     body.keep_from = a->keep_from;
@@ -268,6 +269,7 @@ static int decode_append(struct dbr_message *m, const DbrPb__RaftAppend *b,
                                             .prev_sum = b->prev_sum,
                                             .prev_term_id = b->prev_term_id,
                                             .lagging = b->lagging,
+                                            .lacks_logs = b->lacks_logs,
                                             .is_unsure = b->is_unsure,
                                             .faults = b->faults,
                                             .keep_from = b->keep_from,

@@ -39,6 +39,7 @@ struct dbr_message {
             size_t n_entries;
             uint32_t prev_sum; /* see dbr_entries_sum(); 0: not known */
             uint32_t lagging;  /* voters; see lag.h */
+            bool lacks_logs;   /* see dbr_consensus_lacks_logs() */
             bool is_unsure;    /* see pulse.h */
             uint32_t faults;   /* see faults.h */
             uint64_t keep_from; /* see retention.h */

@@ -105,6 +105,20 @@ static bool refuse_exhausted(struct dbr_sql *sql, struct dbr_pending *p, dbr_tim
     return true;
 }
 
+/* Changes of the cluster go on, because they replace such a voter. */
+static bool refuse_without_logs(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    if (!p->transaction.for_user || p->transaction.ns[0] == '_' ||
+        !dbr_consensus_lacks_logs(sql->config.consensus)) {
+        return false;
+    }
+    dbr_sql_refuse_copy(sql, p, now, DEBROS_EIO, DEBROS_REASON_DAMAGED,
+                        "the files in log/ of a voter were deleted, and the others are "
+                        "no majority, so a restart could lose the write: make backups "
+                        "before you stop a member, and run `debros cluster doctor`");
+    return true;
+}
+
 void dbr_sql_refuse_waiting(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_list *item = sql->waiting.next;
@@ -135,7 +149,7 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
                          DBR_STREAM_TOO_EARLY);
         return true;
     }
-    if (refuse_exhausted(sql, p, now)) {
+    if (refuse_exhausted(sql, p, now) || refuse_without_logs(sql, p, now)) {
         return true;
     }
     const struct dbr_access *access = sql->config.access;
