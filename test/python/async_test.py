@@ -211,6 +211,38 @@ class Async(unittest.IsolatedAsyncioTestCase):
             got.append(int((await anext(messages)).payload))
             self.assertEqual(got, list(range(len(got))))
 
+    async def test_so_does_a_loop_over_rows_keys_or_taken_messages(self):
+        fill = "WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 49)"
+        async with self.connect() as db:
+            await db.streams.create("ready")
+            await db.streams.create_consumer("ready", "worker")
+            await db.streams.append_many("ready", [str(i) for i in range(50)])
+            await asyncio.gather(*(db.kv.put(f"ready/{i:02}", str(i)) for i in range(50)))
+            for items, field in (
+                (db.stream(f"{fill} SELECT i FROM n"), lambda row: row[0]),
+                (db.kv.list("ready/"), lambda entry: entry.value),
+                (db.streams.consume("ready", "worker", count=50), lambda taken: taken.payload),
+            ):
+                with self.subTest(type(items).__name__):
+                    got = [await anext(items)]
+                    with self.assertRaises(TimeoutError):
+                        async with asyncio.timeout(0.001):
+                            while len(got) < 10:
+                                got.append(await anext(items))
+                                time.sleep(0.01)
+                    got += [await anext(items) for _ in range(50 - len(got))]
+                    self.assertEqual([int(field(item)) for item in got], list(range(50)))
+
+    async def test_a_ready_event_wins_against_a_timeout_of_zero(self):
+        async with self.connect() as db, db.subscribe("polled") as messages:
+            await db.publish_all([("polled", str(i)) for i in range(3)])
+            await anext(messages)
+            await db.kv.get("after the messages")
+            for i in (1, 2):
+                await asyncio.sleep(0.1)
+                async with asyncio.timeout(0):
+                    self.assertEqual(int((await anext(messages)).payload), i)
+
     async def test_a_canceled_wait_loses_no_message(self):
         async with self.connect() as db, db.subscribe("patient") as messages:
             for i in range(5):

@@ -87,6 +87,17 @@ class Greenlets(waiting_test.Blocking):
         self.db.streams.append_many("orders", ["a", "b"])
         self.assertCountEqual([wait.result().payload for wait in waits], [b"a", b"b"])
 
+    def test_a_loop_over_ready_keys_lets_other_greenlets_run(self) -> None:
+        with self.db.kv.transaction() as tx:
+            for i in range(10):
+                tx.put(f"ready/{i}", "")
+        entries = self.db.kv.list("ready/")
+        next(entries)
+        other = gevent.spawn(int)
+        for _ in entries:
+            monkey.get_original("time", "sleep")(0.006)
+        self.assertTrue(other.dead)
+
     def test_close_ends_all_waits(self) -> None:
         messages = self.pool.submit(list, self.db.subscribe("a").__enter__())
         query = self.pool.submit(self.db.execute, ENDLESS)

@@ -14,9 +14,7 @@ from typing import Any, Self
 from . import _native
 from ._errors import Error, ListAgainError, StateError, TimedOutError
 from ._values import Change, Lost, Message, Presence, Row
-from ._wait import AsyncWait, deadline_after
-
-TURN = 0.005  # seconds; after this time, a loop over ready events lets other tasks run
+from ._wait import AsyncTurn, AsyncWait, deadline_after
 
 
 class AsyncFeed:
@@ -31,7 +29,7 @@ class AsyncFeed:
         self._feed: _native.Feed | None = None
         self._opening = AsyncWait.lock()
         self._n_closes = 0
-        self._turn_at = 0.0
+        self._turn = AsyncTurn()
 
     async def __aenter__(self) -> Self:
         n_closes = self._n_closes
@@ -65,9 +63,8 @@ class AsyncFeed:
             await self.__aenter__()
         feed = self._feed
         assert feed is not None
-        if time.monotonic() > self._turn_at:
-            await AsyncWait.pause(0)
-            self._turn_at = time.monotonic() + TURN
+        if self._turn.is_due():
+            await self._turn.give()
         left = math.inf
         while (event := self._take_now(feed)) is None:
             if feed.has_ended():
@@ -108,6 +105,8 @@ class AsyncStream(AsyncFeed):
         super().close()
 
     async def __anext__(self) -> Row:
+        if self._turn.is_due():
+            await self._turn.give()
         while True:
             for row in self._rows:
                 return row

@@ -16,7 +16,7 @@ from ._holders import Holders
 from ._kept import Unsent, kept_data
 from ._reply import Reply
 from ._values import Entry
-from ._wait import AsyncWait
+from ._wait import AsyncTurn, AsyncWait
 
 Level = Literal["linearizable", "weak", "none", "strong", "auto"]
 Data = str | bytes | bytearray | memoryview
@@ -165,11 +165,14 @@ class AsyncEntries:
         self._left = limit or math.inf  # behind this page
         self._size = _PAGE
         self._reading = AsyncWait.lock()
+        self._turn = AsyncTurn()
 
     def __aiter__(self) -> Self:
         return self
 
     async def __anext__(self) -> Entry:
+        if self._turn.is_due():
+            await self._turn.give()
         while True:
             page = self._page
             for entry in page:

@@ -19,7 +19,7 @@ from ._reply import Reply
 from ._sql import Params
 from ._taker import AsyncTaker
 from ._values import Appended, StreamInfo, StreamMessage, StreamPost, Taken
-from ._wait import deadline_after
+from ._wait import AsyncTurn, deadline_after
 
 Receipt = StreamMessage | str
 """A message that was taken, or its receipt."""
@@ -226,6 +226,7 @@ class AsyncConsumer:
     def __init__(self, take: Callable[[float], Awaitable[Taken]], name: str) -> None:
         self._taker = AsyncTaker(take)
         self._name = name
+        self._turn = AsyncTurn()
         self._messages: collections.deque[StreamMessage] = collections.deque()
         self.lost = 0
         """Messages that `max_messages` has deleted before their acknowledgement."""
@@ -235,6 +236,8 @@ class AsyncConsumer:
 
     async def __anext__(self) -> StreamMessage:
         try:
+            if self._turn.is_due():
+                await self._turn.give()
             while not self._messages:
                 taken = await self._taker.next()
                 self._keep(taken)

@@ -8,6 +8,7 @@ import functools
 import math
 import threading
 import time
+import types
 from collections.abc import Callable
 from typing import TypeVar, cast
 
@@ -15,6 +16,8 @@ from . import _native
 from ._errors import InvalidError
 
 Method = TypeVar("Method", bound=Callable[..., object])
+
+TURN = 0.005  # seconds; after this time, a loop over ready items lets other tasks run
 
 
 def deadline_after(timeout: float | None) -> float:
@@ -67,3 +70,38 @@ class AsyncWait:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(seconds):
                 await feed.ready(seconds)
+
+
+class Turn:
+    """The turn of other greenlets. Threads need none."""
+
+    def __init__(self) -> None:
+        self._is_patched = not isinstance(time.sleep, types.BuiltinFunctionType)
+        self._due_at = time.monotonic() + TURN
+
+    def is_due(self) -> bool:
+        return self._is_patched and time.monotonic() > self._due_at
+
+    def give(self) -> None:
+        time.sleep(0)
+        self._due_at = time.monotonic() + TURN
+
+
+class AsyncTurn:
+    """The turn of other tasks. Give it before you take an item, or a cancel loses the item."""
+
+    def __init__(self) -> None:
+        self._due_at: float | None = None  # None: the event loop has run since the last item
+
+    def is_due(self) -> bool:
+        if self._due_at is not None:
+            return time.monotonic() > self._due_at
+        asyncio.get_running_loop().call_soon(self._end)
+        self._due_at = time.monotonic() + TURN
+        return False
+
+    def _end(self) -> None:
+        self._due_at = None
+
+    async def give(self) -> None:
+        await asyncio.sleep(0)
