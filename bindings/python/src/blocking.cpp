@@ -91,11 +91,13 @@ bool Lock::is_lost() const
     return lock_ ? lock_->is_lost() : is_taken_away_ || !was_held_;
 }
 
-void Lock::take_away()
+std::unique_ptr<debros::Lock> Lock::take_away()
 {
-    auto self = shared_from_this(); // its holder may drop it while release() waits
+    connection_->remove_lock(this);
     is_taken_away_ = true;
-    release();
+    was_held_ = !lock_->is_lost();
+    node_ = nullptr;
+    return std::move(lock_);
 }
 
 bool Lock::release()
