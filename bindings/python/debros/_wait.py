@@ -105,3 +105,4 @@ class AsyncTurn:
 
     async def give(self) -> None:
         await asyncio.sleep(0)
+        self._end()  # the loop that should have called it can be closed
