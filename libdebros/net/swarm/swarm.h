@@ -426,6 +426,9 @@ bool dbr_swarm_is_connected(const struct dbr_swarm *swarm,
 /* The route of the connection for new streams. False: `peer` is not connected. */
 bool dbr_swarm_route(const struct dbr_swarm *swarm, const struct dbr_peer_id *peer,
                      struct dbr_route *route);
+/* This node is the relay of a circuit between the two. It looks at all circuits. */
+bool dbr_swarm_carries(const struct dbr_swarm *swarm, const struct dbr_peer_id *a,
+                       const struct dbr_peer_id *b);
 
 /* ---- The peer store ----------------------------------------------------------- */
 

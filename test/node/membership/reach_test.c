@@ -154,19 +154,42 @@ static bool can_stop(int node)
     return can;
 }
 
-static void the_last_relay_of_the_voters_cannot_stop(void **state)
+static void the_last_relay_stops_only_if_the_voters_do_not_need_it(void **state)
 {
     (void)state;
-    for (int n_public = 1; n_public <= 2; n_public++) {
-        fixture_up(&f, 4);
-        for (int i = n_public; i < 4; i++) {
-            hide(i);
-        }
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    for (int i = 0; i < 4; i++) {
+        bool is_punched = i % 2 != 0;
+        int leader = i / 2;
+        fixture_up(&f, 3);
+        hide(1);
+        hide(2);
+        part(1, 2, !is_punched);
         run(MARK_MS + DBR_REACH_BETTER_MS);
-        assert_int_equal(can_stop(0), n_public > 1);
-        assert_true(can_stop(3));
+        dbr_peer_id_text(&f.world.nodes[leader].id, id);
+        assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_TRANSFER, id), 0);
+        run(1000);
+        assert_true(can_stop(2));
+        assert_int_equal(can_stop(0), is_punched);
+        sim_crash_node(&f.world, 0, false);
+        run(5000);
+        assert_int_equal(fixture_status(&f, 1, DBR_REQUEST_EXEC, "CREATE TABLE a(b)") ==
+                             0,
+                         is_punched);
         fixture_down(&f);
     }
+}
+
+static void one_of_two_relays_can_stop(void **state)
+{
+    (void)state;
+    fixture_up(&f, 4);
+    hide(2);
+    hide(3);
+    part(2, 3, true);
+    run(MARK_MS + DBR_REACH_BETTER_MS);
+    assert_true(can_stop(0) && can_stop(1));
+    fixture_down(&f);
 }
 
 static void the_only_relay_is_not_removed(void **state)
@@ -238,7 +261,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_public_member_and_two_homes),
         cmocka_unit_test(a_punched_hole_does_not_replace_the_relay),
-        cmocka_unit_test(the_last_relay_of_the_voters_cannot_stop),
+        cmocka_unit_test(the_last_relay_stops_only_if_the_voters_do_not_need_it),
+        cmocka_unit_test(one_of_two_relays_can_stop),
         cmocka_unit_test(the_only_relay_is_not_removed),
         cmocka_unit_test(public_members_end_as_the_voters_also_from_learners),
         cmocka_unit_test(a_cut_leaves_no_mark_behind),

@@ -83,6 +83,21 @@ void dbr_relay_lost(struct dbr_swarm *swarm, struct dbr_stream *stream)
     }
 }
 
+bool dbr_swarm_carries(const struct dbr_swarm *swarm, const struct dbr_peer_id *a,
+                       const struct dbr_peer_id *b)
+{
+    const struct dbr_list *circuits = &swarm->relay.circuits;
+    for (struct dbr_list *item = circuits->next; item != circuits; item = item->next) {
+        struct dbr_stream *hop = DBR_LIST_ENTRY(item, struct dbr_stream, relay.in_relay);
+        const struct dbr_peer_id *target = &hop->other->peer;
+        if ((dbr_peer_id_equal(&hop->peer, a) && dbr_peer_id_equal(target, b)) ||
+            (dbr_peer_id_equal(&hop->peer, b) && dbr_peer_id_equal(target, a))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- Memory ---------------------------------------------------------------- */
 
 static size_t waiting_for(const struct dbr_stream *to)

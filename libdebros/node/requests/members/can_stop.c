@@ -18,10 +18,12 @@
 #include "requests/groups/list.h"
 #include "requests/members/removal_check.h"
 #include "requests/members/roster.h"
+#include "swarm/swarm.h"
 
 #define DETAIL_SIZE (DBR_LABEL_SIZE + DBR_WAITS_SIZE)
 #define NO_MAJORITY "the other voters are no majority: see `debros cluster doctor`"
-#define NO_RELAY    "the other voters need a relay, and none would be left"
+#define NO_RELAY                                                                         \
+    "the other voters reach each other only through a relay, and none would be left"
 #define IS_AWAY                                                                          \
     "it has not reported since the recovery: see `debros cluster doctor`, or --cancel"
 
@@ -48,7 +50,8 @@ struct tally {
     const char *weakness;
     uint32_t at_reserve; /* of `left` */
     struct dbr_peer_id one_at_reserve;
-    bool loses_room; /* a named one takes data now */
+    bool loses_room;                                   /* a named one takes data now */
+    struct dbr_peer_id fit[DBR_CONSENSUS_SERVERS_MAX]; /* `left`, before count_room() */
 };
 
 struct inquiry {
@@ -88,7 +91,9 @@ static void count(struct tally *tally, const struct inquiry *q,
                                : leaves             ? "leaves the group"
                                                     : NULL;
         tally->voters++;
-        tally->left += weakness == NULL;
+        if (weakness == NULL && tally->left < DBR_COUNT(tally->fit)) {
+            tally->fit[tally->left++] = replica->peer;
+        }
         tally->weak = weakness != NULL ? replica->peer : tally->weak;
         tally->weakness = weakness != NULL ? weakness : tally->weakness;
         if (weakness == NULL && replica->is_at_reserve) {
@@ -120,7 +125,35 @@ static bool names_all_relays(const struct dbr_core *core, const struct dbr_roste
         }
         n += first == i && dbr_relay_health_is_direct(core, &r->named[i].peer);
     }
-    return relays.n_relayed >= 2 && n > 0 && n == relays.n_direct;
+    return n > 0 && n == relays.n_direct;
+}
+
+/* This leader knows its own routes, and the circuits that it carries. */
+static bool is_relayed(const struct dbr_core *core, const struct dbr_peer_id *a,
+                       const struct dbr_peer_id *b)
+{
+    struct dbr_route route;
+    bool is_a = dbr_peer_id_equal(a, &core->self);
+    if (is_a || dbr_peer_id_equal(b, &core->self)) {
+        return dbr_swarm_route(core->swarm, is_a ? b : a, &route) &&
+               route.kind == DBR_CONN_CIRCUIT;
+    }
+    return dbr_swarm_carries(core->swarm, a, b);
+}
+
+/* The voters that are left are a majority, but none of them reaches one directly. */
+static bool needs_relay(const struct dbr_core *core, const struct tally *tally)
+{
+    for (size_t i = 0; i < tally->left; i++) {
+        uint32_t reached = 0;
+        for (size_t k = 0; k < tally->left; k++) {
+            reached += i == k || !is_relayed(core, &tally->fit[i], &tally->fit[k]);
+        }
+        if (2 * reached > tally->voters) {
+            return false;
+        }
+    }
+    return 2 * tally->left > tally->voters;
 }
 
 static bool is_heard(const struct dbr_core *core, const struct dbr_server *server,
@@ -244,13 +277,14 @@ static void judge(struct inquiry *q, struct tally tally)
     debros_obstacle obstacle = {.group = tally.group,
                                 .is_removal = tally.removed != NULL};
     char detail[DETAIL_SIZE];
+    bool is_cut = q->loses_relay && needs_relay(q->core, &tally);
     count_room(&tally);
     if (tally.removed != NULL) {
         obstacle.is_stuck = explain_removal(detail, q, &tally);
     } else if (tally.is_concerned &&
                (!tally.has_leader || 2 * tally.left <= tally.voters)) {
         explain_majority(detail, q, &tally);
-    } else if (q->loses_relay && tally.voters > 1) {
+    } else if (is_cut) {
         (void)snprintf(detail, sizeof(detail), NO_RELAY);
     } else {
         return;
