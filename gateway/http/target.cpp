@@ -101,17 +101,18 @@ std::optional<std::string_view> Target::parameter(std::string_view name) const
     return std::nullopt;
 }
 
-std::optional<std::uint64_t> Target::number(std::string_view name,
-                                            std::uint64_t max) const
+std::optional<std::uint64_t> Target::number(std::string_view name, std::uint64_t max,
+                                            std::uint64_t min) const
 {
     std::optional<std::string_view> text = parameter(name);
     if (!text) {
         return std::nullopt;
     }
     std::uint64_t value = 0;
-    if (!read_number(value, *text, 10) || value > max) {
+    if (!read_number(value, *text, 10) || value < min || value > max) {
         throw Refusal(DEBROS_EINVAL, std::string(name) + " is " + in_quotes(*text) +
-                                         ": give a whole number from 0 to " +
+                                         ": give a whole number from " +
+                                         std::to_string(min) + " to " +
                                          std::to_string(max));
     }
     return value;

@@ -20,8 +20,9 @@ struct Target {
 
     // The first value with this name; "" if it has no '='.
     std::optional<std::string_view> parameter(std::string_view name) const;
-    // Throws Refusal if the value is not a whole number from 0 to `max`.
-    std::optional<std::uint64_t> number(std::string_view name, std::uint64_t max) const;
+    // Throws Refusal if the value is not a whole number from `min` to `max`.
+    std::optional<std::uint64_t> number(std::string_view name, std::uint64_t max,
+                                        std::uint64_t min = 0) const;
     // True for the name alone, "true" and "1"; false without it, for "false" and "0".
     // Throws Refusal for other values, and for two that disagree.
     bool flag(std::string_view name) const;

@@ -92,10 +92,7 @@ ListQuery decode_list(const Target &target)
 {
     allow_parameters(target, {"prefix", "prefix_base64", "after", "after_base64", "limit",
                               "values", "level"});
-    std::optional<std::uint64_t> limit = target.number("limit", max_listed_keys);
-    if (limit == 0) {
-        refuse_value("limit", "0", "at least 1");
-    }
+    std::optional<std::uint64_t> limit = target.number("limit", max_listed_keys, 1);
     std::string_view values = target.parameter("values").value_or("true");
     if (values != "true" && values != "false") {
         refuse_value("values", values, "true or false");
@@ -143,10 +140,7 @@ TakeQuery decode_take(const Target &target)
     if (consumer == nullptr) {
         throw Refusal(DEBROS_EINVAL, "the parameter 'consumer' is missing");
     }
-    std::uint64_t count = target.number("count", DEBROS_STREAM_BATCH_MAX).value_or(1);
-    if (count == 0) {
-        refuse_value("count", "0", "at least 1");
-    }
+    std::uint64_t count = target.number("count", DEBROS_STREAM_BATCH_MAX, 1).value_or(1);
     std::uint64_t wait_ms = target.number("wait_ms", max_take_wait_ms).value_or(0);
     return {consumer, static_cast<std::uint32_t>(count),
             static_cast<debros_msec>(wait_ms)};
