@@ -16,6 +16,8 @@ namespace
 
 constexpr std::size_t max_list_text_bytes = 16U << 20U; // and the pair that passes it
 constexpr unsigned precondition_failed = 412;
+constexpr unsigned may_be_written = 504;
+constexpr std::uint64_t ttl_slack_ms = 1000; // between a read and its write
 
 void refuse_header(const Exchange &exchange, const char *name, const char *why)
 {
@@ -110,15 +112,29 @@ void write_always(Exchange &exchange, const debros_kv_op &write)
         });
 }
 
+struct Steps {
+    std::string version;
+    std::array<debros_kv_op, 2> ops;
+};
+
+void commit(Exchange &exchange, const std::shared_ptr<Steps> &steps,
+            CallOf<debros_kv>::Done done)
+{
+    debros_kv req = key_request(exchange);
+    req.ops = steps->ops.data();
+    req.n_ops = steps->ops.size();
+    exchange.call<debros_kv>(
+        debros_kv_commit, req,
+        [steps, done = std::move(done)](const debros_kv &result, const Error &error) {
+            done(result, error);
+        });
+}
+
 // Writes in one transaction with a step that can fail. CHECK needs the key to have
 // `version`, or to be absent if that is empty. TOUCH needs it to exist.
 void write_if(Exchange &exchange, const debros_kv_op &write, debros_kv_type guard,
               std::string version)
 {
-    struct Steps {
-        std::string version;
-        std::array<debros_kv_op, 2> ops;
-    };
     bool wants_none = guard == DEBROS_KV_CHECK && version.empty();
     auto steps = std::make_shared<Steps>(Steps{std::move(version), {{{}, write}}});
     steps->ops[0].type = guard;
@@ -126,17 +142,70 @@ void write_if(Exchange &exchange, const debros_kv_op &write, debros_kv_type guar
     // The write replaces this time. A full namespace refuses to keep a key for long.
     steps->ops[0].ttl_ms = guard == DEBROS_KV_TOUCH ? 1 : 0;
     steps->ops[0].version = bytes_of(steps->version);
-    debros_kv req = key_request(exchange);
-    req.ops = steps->ops.data();
-    req.n_ops = steps->ops.size();
-    exchange.call<debros_kv>(
-        debros_kv_commit, req,
-        [&exchange, steps, wants_none](const debros_kv &result, const Error &error) {
-            if (error.code == DEBROS_ECONFLICT) {
-                wants_none ? refuse_match() : refuse_mismatch();
-            }
-            reply_written(exchange, result, error);
-        });
+    commit(exchange, steps,
+           [&exchange, wants_none](const debros_kv &result, const Error &error) {
+               if (error.code == DEBROS_ECONFLICT) {
+                   wants_none ? refuse_match() : refuse_mismatch();
+               }
+               reply_written(exchange, result, error);
+           });
+}
+
+// Runs `op` on this version of the key. pairs[0] of the result is the key just before.
+void get_and_run(Exchange &exchange, const debros_kv_op &op, std::string_view version,
+                 CallOf<debros_kv>::Done done)
+{
+    auto steps = std::make_shared<Steps>(Steps{std::string(version), {{{}, op}}});
+    steps->ops[0].type = DEBROS_KV_GET;
+    steps->ops[0].key = op.key;
+    steps->ops[1].version = bytes_of(steps->version);
+    commit(exchange, steps, std::move(done));
+}
+
+// Without a touch, the time to live only falls.
+bool was_touched(std::uint64_t earlier_ms, std::uint64_t later_ms)
+{
+    return (earlier_ms == 0) != (later_ms == 0) || later_ms > earlier_ms;
+}
+
+// Sets the time to live again that `write` has replaced. `pairs` are its results.
+void restore_ttl(Exchange &exchange, const debros_kv_op &write, const debros_pair *pairs)
+{
+    debros_kv_op touch{};
+    touch.type = DEBROS_KV_TOUCH;
+    touch.key = write.key;
+    touch.ttl_ms = pairs[0].ttl_ms;
+    get_and_run(exchange, touch, view(pairs[1].version),
+                [&exchange, write](const debros_kv &result, const Error &error) {
+                    if (error || was_touched(write.ttl_ms, result.pairs[0].ttl_ms)) {
+                        throw Refusal(
+                            error ? error.code : DEBROS_ECONFLICT,
+                            "the value was written, but the key may have a wrong "
+                            "time to live, or may have expired: check it",
+                            may_be_written);
+                    }
+                    reply_written(exchange, result, error);
+                });
+}
+
+// `write` has the time to live that the console has read. A touch keeps the version, so
+// no condition sees it. But the transaction tells which time it has replaced.
+void write_keeping_ttl(Exchange &exchange, debros_kv_op write, std::string_view version)
+{
+    write.type = DEBROS_KV_CAS;
+    get_and_run(exchange, write, version,
+                [&exchange, write](const debros_kv &result, const Error &error) {
+                    if (error.code == DEBROS_ECONFLICT) {
+                        refuse_mismatch();
+                    }
+                    if (!error &&
+                        (was_touched(write.ttl_ms, result.pairs[0].ttl_ms) ||
+                         write.ttl_ms - result.pairs[0].ttl_ms >= ttl_slack_ms)) {
+                        restore_ttl(exchange, write, result.pairs);
+                    } else {
+                        reply_written(exchange, result, error);
+                    }
+                });
 }
 
 // A version never comes back. So a list of tags is down to one when the key was read.
@@ -180,6 +249,9 @@ void write_key(Exchange &exchange, debros_kv_op write)
         write_if(exchange, write, DEBROS_KV_CHECK, "");
     } else if (!none_match.is_set() && match.is_any) {
         write_if(exchange, write, DEBROS_KV_TOUCH, "");
+    } else if (!none_match.is_set() && version && write.type == DEBROS_KV_PUT &&
+               exchange.header("Debros-Keep-Ttl")) {
+        write_keeping_ttl(exchange, write, *version);
     } else if (!none_match.is_set() && version) {
         write_if(exchange, write, DEBROS_KV_CHECK, *version);
     } else {

@@ -70,6 +70,15 @@ class Rest(GatewayCase):
         answer = self.request("GET", "/kv/bytes")
         self.assertEqual((answer.status, answer.json["reason"]), (404, 1000009))
 
+    def test_a_save_of_the_console_has_a_condition_and_keeps_the_time(self) -> None:
+        headers = {"If-Match": self.put("/kv/saved?ttl_ms=9000000"), "Debros-Keep-Ttl": "1"}
+        answer = self.request("PUT", "/kv/saved?ttl_ms=600000", "new", headers, node=2)
+        self.refused(self.request("PUT", "/kv/saved", "late", headers), 412, "If-Match")
+        (pair,) = self.request("GET", "/kv?prefix=saved").json["pairs"]
+        self.assertEqual(pair["value"], "new")
+        self.assertEqual(f'"{pair["version"]}"', answer.headers["ETag"])
+        self.assertGreater(pair["ttl_ms"], 600000)
+
     def test_a_key_is_decoded_once_and_never_normalized(self) -> None:
         keys = {"a//b": b"a//b", "a/../b": b"a/../b", "a+b": b"a+b", "a%20b": b"a b", "/": b"/"}
         keys |= {"a%00b": b"a\0b", "a%2Fb": b"a/b", "a%252Fb": b"a%2Fb", "%FF;": b"\xff;"}

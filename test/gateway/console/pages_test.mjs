@@ -311,6 +311,22 @@ test('keys: a write whose answer is lost is not called failed', async () => {
   await gone('[role=alert]');
 });
 
+test('keys: a save keeps the time of a touch that comes after its read', async () => {
+  // From none to a day, to a longer time, to a shorter one, and to none.
+  for (const hours of [24, 48, 1, 0]) {
+    await page.route('**/kv/n*1100*', (held) => {
+      execFileSync(process.env.DEBROS, ['kv', 'touch', 'n/1100+', '-n', 'shop', '--node', folder,
+        ...hours ? ['--ttl', `${hours}h`] : []], { stdio: 'pipe' });
+      return held.continue();
+    }, { times: 1 });
+    await page.locator('.pair textarea').fill(`${hours} hours`);
+    await press('Control+Enter');
+    await gone('.pair', 'Not saved');
+    const [pair] = (await node.json('GET', '/ns/shop/kv?prefix=n/1100%2B')).pairs;
+    assert.deepEqual([pair.value, Math.round(pair.ttl_ms / 3_600_000)], [`${hours} hours`, hours]);
+  }
+});
+
 test('a feed connects again when its node is silent', async () => {
   const other = await context.newPage();
   await other.clock.install();

@@ -42,6 +42,8 @@ export function store(ns, signal) {
     const ttlMs = body ? newTtlMs ?? before?.ttlMs ?? 0 : 0;
     /** @type {Record<string, string>} */
     const headers = version === null ? { 'If-None-Match': '*' } : { 'If-Match': `"${version}"` };
+    // A touch can come after the read. The node then sets its time again.
+    if (body && newTtlMs === undefined) headers['Debros-Keep-Ttl'] = '1';
     const path = `kv/${toUrl(key)}${ttlMs ? `?ttl_ms=${ttlMs}` : ''}`;
     const start = performance.now();
     try {
