@@ -172,30 +172,6 @@ test('a signal ends the wait for a silent node; a late lock is released', { skip
   await (await db.kv.lock('unwanted', { wait: 20_000 })).release();
 });
 
-test('close() does not wait for a silent node once for each lock', { skip }, async () => {
-  const other = await debros.connect(nodes.folders[0]);
-  await Promise.all(Array.from({ length: 20 },
-    (_, i) => other.kv.lock(`silent/${i}`, { ttl: 1000 })));
-  nodes.pause(nodes.folders[0]);
-  const closing = other.close();
-  try {
-    const limit = setTimeout(18_000, 'each has waited for the last one', { ref: false });
-    assert.equal(await Promise.race([closing, limit]), undefined);
-  } finally {
-    nodes.kill(nodes.folders[0], 'SIGCONT');
-    await closing;
-  }
-});
-
-test('close() releases more locks than requests may be pending', async () => {
-  const other = await debros.connect(nodes.folders[0], { maxPending: 16 });
-  for (let i = 0; i < 40; i++) {
-    await other.kv.lock(`many/${i}`, { ttl: 600_000 });
-  }
-  await other.close();
-  assert.deepEqual(await all(db.kv.list('_lock/many/')), []);
-});
-
 test('a lock is held while JavaScript does something else', async () => {
   const lock = await db.kv.lock('still', { ttl: 300 });
   for (const end = Date.now() + 800; Date.now() < end;);

@@ -7,7 +7,6 @@ import logging
 import os
 import signal
 import socket
-import subprocess
 import sys
 import tempfile
 import threading
@@ -382,29 +381,6 @@ class Async(unittest.IsolatedAsyncioTestCase):
             if time.monotonic() - end < 1:  # close() waits no longer
                 with package_test.node.kv.lock(f"brief-{pause}", wait=20):
                     pass
-
-    @package_test.with_signals
-    async def test_close_does_not_wait_for_a_silent_node_once_for_each_lock(self):
-        program = f"""import debros, sys
-with debros.Node(sys.argv[1], create=True, listen={package_test.LISTEN}):
-    print(flush=True)
-    sys.stdin.read()"""
-        folder = self.enterContext(tempfile.TemporaryDirectory())
-        node = self.enterContext(subprocess.Popen(
-            [sys.executable, "-c", program, folder], stdin=subprocess.PIPE, stdout=subprocess.PIPE
-        ))
-        node.stdout.readline()
-        db = debros.connect(folder).open()
-        locks = [  # on threads, or their loss would cancel this task
-            await asyncio.to_thread(db.kv.lock(str(i), ttl=1).__enter__) for i in range(20)
-        ]
-        node.send_signal(signal.SIGSTOP)
-        try:
-            os.waitpid(node.pid, os.WUNTRACED)
-            await asyncio.wait_for(asyncio.to_thread(db.close), 18)  # in turn they need 20
-        finally:
-            node.kill()
-        self.assertTrue(all(lock.lost for lock in locks))
 
     async def test_who_gives_up_gets_no_lock(self):
         async with self.connect() as db:

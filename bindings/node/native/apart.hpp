@@ -12,7 +12,6 @@
 #include <system_error>
 #include <thread>
 #include <utility>
-#include <vector>
 
 #include "any_thread.hpp"
 #include "to_js.hpp"
@@ -171,15 +170,11 @@ class Locks
     }
     void release_all()
     {
-        std::vector<std::unique_ptr<debros::Lock>> all;
+        std::map<std::uint32_t, std::unique_ptr<debros::Lock>> all;
         {
             std::lock_guard<std::mutex> guard(mutex_);
-            for (auto &[number, lock] : locks_) {
-                all.push_back(std::move(lock));
-            }
-            locks_.clear();
+            all.swap(locks_);
         }
-        debros::detail::release_all(std::move(all));
     }
 
   private:

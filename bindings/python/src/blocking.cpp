@@ -91,13 +91,11 @@ bool Lock::is_lost() const
     return lock_ ? lock_->is_lost() : is_taken_away_ || !was_held_;
 }
 
-std::unique_ptr<debros::Lock> Lock::take_away()
+void Lock::take_away()
 {
-    connection_->remove_lock(this);
+    auto self = shared_from_this(); // its holder may drop it while release() waits
     is_taken_away_ = true;
-    was_held_ = !lock_->is_lost();
-    node_ = nullptr;
-    return std::move(lock_);
+    release();
 }
 
 bool Lock::release()

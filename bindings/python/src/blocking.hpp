@@ -7,7 +7,7 @@ namespace binding
 {
 
 // A lock of the cluster, until release() or until nobody has this object any more.
-class Lock
+class Lock : public std::enable_shared_from_this<Lock>
 {
   public:
     // Waits for it at most `patience`; below 0: for ever, or until `go_on` says False.
@@ -27,8 +27,8 @@ class Lock
     bool is_lost() const;
     // False: it was lost before. Harmless twice.
     bool release();
-    // For a connection that closes: its holder loses it. The caller releases the result.
-    std::unique_ptr<debros::Lock> take_away();
+    // Releases it for a connection that closes. Its holder has lost it.
+    void take_away();
 
   private:
     std::shared_ptr<Connection> connection_;

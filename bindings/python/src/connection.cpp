@@ -304,16 +304,8 @@ void Connection::release_locks()
     if (wants_locks_.exchange(false)) { // a member can be silent
         lock_calls_until_ = Clock::now() + std::chrono::seconds{1};
     }
-    std::vector<std::unique_ptr<debros::Lock>> held;
     while (!locks_.empty()) {
-        held.push_back((*locks_.begin())->take_away());
-    }
-    if (!held.empty()) {
-        auto node = node_; // another thread may close the connection too
-        auto call = begin_lock_call();
-        Unlocked unlocked;
-        debros::detail::release_all(std::move(held));
-        node.reset();
+        (*locks_.begin())->take_away();
     }
     if (has_locks()) {
         const auto end = lock_calls_until_;

@@ -7,14 +7,12 @@
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
-#include <future>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
 #include <utility>
-#include <vector>
 
 #include <unistd.h>
 
@@ -300,24 +298,5 @@ class Lock
     bool is_over_ = false;
     std::thread thread_;
 };
-
-namespace detail
-{
-// Releases the locks in turn, but a release without an answer does not stop the next one.
-// All at once could exceed the limit of pending requests.
-inline void release_all(std::vector<std::unique_ptr<Lock>> locks)
-{
-    const Lock::Time head_start{50};
-    std::vector<std::future<bool>> releases;
-    for (const auto &lock : locks) {
-        // If no thread can be started, wait() runs it.
-        releases.push_back(std::async(&Lock::release, lock.get()));
-        (void)releases.back().wait_for(head_start);
-    }
-    for (const auto &release : releases) {
-        release.wait();
-    }
-}
-} // namespace detail
 
 } // namespace debros
