@@ -168,6 +168,14 @@ bool was_touched(std::uint64_t earlier_ms, std::uint64_t later_ms)
     return (earlier_ms == 0) != (later_ms == 0) || later_ms > earlier_ms;
 }
 
+[[noreturn]] void doubt_ttl(const Error &cause)
+{
+    throw Refusal(cause.code,
+                  "the value was written, but check the time to live of the key: " +
+                      cause.message,
+                  may_be_written);
+}
+
 // Sets the time to live again that `write` has replaced. `pairs` are its results.
 void restore_ttl(Exchange &exchange, const debros_kv_op &write, const debros_pair *pairs)
 {
@@ -177,12 +185,11 @@ void restore_ttl(Exchange &exchange, const debros_kv_op &write, const debros_pai
     touch.ttl_ms = pairs[0].ttl_ms;
     get_and_run(exchange, touch, view(pairs[1].version),
                 [&exchange, write](const debros_kv &result, const Error &error) {
-                    if (error || was_touched(write.ttl_ms, result.pairs[0].ttl_ms)) {
-                        throw Refusal(
-                            error ? error.code : DEBROS_ECONFLICT,
-                            "the value was written, but the key may have a wrong "
-                            "time to live, or may have expired: check it",
-                            may_be_written);
+                    if (error) {
+                        doubt_ttl(error);
+                    }
+                    if (was_touched(write.ttl_ms, result.pairs[0].ttl_ms)) {
+                        doubt_ttl({DEBROS_ECONFLICT, 0, "somebody has touched it again"});
                     }
                     reply_written(exchange, result, error);
                 });
