@@ -109,7 +109,8 @@ class Async(unittest.IsolatedAsyncioTestCase):
 
     @package_test.with_fork
     async def test_what_a_forked_child_closes_stays_open_for_its_parent(self):
-        async with self.connect() as db, db.kv.lock("forked") as lock, db.subscribe("f") as feed:
+        async with (self.connect() as db, db.kv.lock("forked") as lock, db.subscribe("f") as feed,
+                    db.kv.lock("held until close()")):
             child = os.fork()
             if child == 0:
                 code = 1
