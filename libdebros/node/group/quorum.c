@@ -172,3 +172,9 @@ struct dbr_quorum_faults dbr_quorum_faults(const struct dbr_group *group, dbr_ti
         .is_stuck = is_stuck(group, now),
         .lacks_logs = dbr_consensus_lacks_logs(group->consensus)};
 }
+
+struct dbr_quorum_faults dbr_quorum_last_faults(const struct dbr_group *group)
+{
+    return dbr_group_is_in_group(group) ? group->raft.faults
+                                        : (struct dbr_quorum_faults){0};
+}

@@ -39,5 +39,8 @@ void dbr_quorum_count(const struct dbr_group *group, uint32_t *reachable,
 /* At each tick of the log. A change of the faults is news for the node. */
 void dbr_quorum_look(struct dbr_group *group, dbr_time now);
 struct dbr_quorum_faults dbr_quorum_faults(const struct dbr_group *group, dbr_time now);
+/* Those of the last tick. Tell others only these: no news corrects a fault that has come
+ * and gone between two ticks. */
+struct dbr_quorum_faults dbr_quorum_last_faults(const struct dbr_group *group);
 
 #endif

@@ -269,7 +269,9 @@ void dbr_health_check_replica(struct dbr_checks *v)
     }
     if (lacks_log && !damage->has_fork) {
         what = "the files in log/ were deleted, so it cannot start again";
-        advice = "make backups now, and then let it join again with an empty folder";
+        advice = "keep it running, and make backups; then remove it with `debros cluster "
+                 "remove --wait` (if it is alone, join another member first), and let it "
+                 "join again with an empty folder";
     } else if (what[0] == '\0') {
         what = "a leader has written to a wrong copy of a database";
         advice = "the earlier data is in " DBR_FORKED_FOLDER "/: restore it, and then "

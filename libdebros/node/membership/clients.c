@@ -115,7 +115,7 @@ static void answer_hello(struct dbr_core *core, uint64_t stream, uint64_t id,
     }
     if (cls == DBR_PEER_MEMBER) {
         reply.members_index = core->membership->index;
-        reply.faults = dbr_quorum_faults(core->group, now);
+        reply.faults = dbr_quorum_last_faults(core->group);
     }
     if (cls != DBR_PEER_STRANGER) {
         const char *leader = status.leader_address;

@@ -206,6 +206,29 @@ static void an_idle_member_hears_of_a_voter_that_hangs(void **state)
     }
 }
 
+/* A new leader counts its followers as behind, for about one round trip. */
+static void no_alarm_stays_after_a_transfer(void **state)
+{
+    (void)state;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    fixture_up_as(&f, (struct sim_config){.n_nodes = N_MEMBERS, .is_shipped = true});
+    sim_step_until(&f.world, f.world.now + 5000);
+    for (int round = 0; round < 40; round++) {
+        int next = round % N_MEMBERS;
+        sim_step_until(&f.world, f.world.now + 2013);
+        f.world.config.line.delay_ms = 15 + (uint32_t)round;
+        for (int i = 0; i < N_MEMBERS; i++) {
+            assert_int_equal(ask_health(i, 5000), DEBROS_HEALTHY);
+        }
+        while (part_of(next) != VOTER) {
+            next = (next + 1) % N_MEMBERS;
+        }
+        dbr_peer_id_text(&f.world.nodes[next].id, id);
+        assert_int_equal(fixture_status(&f, next, DBR_REQUEST_TRANSFER, id), 0);
+    }
+    fixture_down(&f);
+}
+
 static void a_leader_that_steps_down_keeps_its_alarm(void **state)
 {
     (void)state;
@@ -269,6 +292,7 @@ int main(void)
         cmocka_unit_test(a_leader_that_hangs_makes_nobody_unhealthy_for_long),
         cmocka_unit_test(the_first_check_of_a_learner_shows_a_hang),
         cmocka_unit_test(an_idle_member_hears_of_a_voter_that_hangs),
+        cmocka_unit_test(no_alarm_stays_after_a_transfer),
         cmocka_unit_test(a_leader_that_steps_down_keeps_its_alarm),
         cmocka_unit_test(all_members_notice_that_the_leader_is_alone),
         cmocka_unit_test(the_last_voter_does_not_repeat_what_a_learner_believes),

@@ -180,15 +180,39 @@ static void the_last_relay_stops_only_if_the_voters_do_not_need_it(void **state)
     }
 }
 
+/* The second relay is a standby, until the homes have their marks. */
 static void one_of_two_relays_can_stop(void **state)
 {
     (void)state;
     fixture_up(&f, 4);
+    hide(1);
     hide(2);
-    hide(3);
-    part(2, 3, true);
-    run(MARK_MS + DBR_REACH_BETTER_MS);
-    assert_true(can_stop(0) && can_stop(1));
+    part(1, 2, true);
+    run(DBR_REACH_WORSE_MS - 2000);
+    assert_true(votes(1) && votes(2));
+    assert_true(dbr_swarm_carries(f.world.nodes[0].core->swarm, &f.world.nodes[1].id,
+                                  &f.world.nodes[2].id));
+    assert_true(can_stop(0));
+    fixture_down(&f);
+}
+
+static void a_home_that_leads_does_not_guess_the_routes_of_others(void **state)
+{
+    (void)state;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    fixture_up_as(&f, (struct sim_config){.n_nodes = 5, .voters = 5});
+    for (int i = 1; i < 5; i++) {
+        hide(i);
+        for (int k = 1; k < i; k++) {
+            part(i, k, true);
+        }
+    }
+    run(MARK_MS);
+    dbr_peer_id_text(&f.world.nodes[1].id, id);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_TRANSFER, id), 0);
+    run(1000);
+    assert_true(can_stop(2));
+    assert_false(can_stop(0));
     fixture_down(&f);
 }
 
@@ -263,6 +287,7 @@ int main(void)
         cmocka_unit_test(a_punched_hole_does_not_replace_the_relay),
         cmocka_unit_test(the_last_relay_stops_only_if_the_voters_do_not_need_it),
         cmocka_unit_test(one_of_two_relays_can_stop),
+        cmocka_unit_test(a_home_that_leads_does_not_guess_the_routes_of_others),
         cmocka_unit_test(the_only_relay_is_not_removed),
         cmocka_unit_test(public_members_end_as_the_voters_also_from_learners),
         cmocka_unit_test(a_cut_leaves_no_mark_behind),

@@ -23,7 +23,7 @@
 #define DETAIL_SIZE (DBR_LABEL_SIZE + DBR_WAITS_SIZE)
 #define NO_MAJORITY "the other voters are no majority: see `debros cluster doctor`"
 #define NO_RELAY                                                                         \
-    "the other voters reach each other only through a relay, and none would be left"
+    "the other voters need this relay: add a second one, or stop it and let writes wait"
 #define IS_AWAY                                                                          \
     "it has not reported since the recovery: see `debros cluster doctor`, or --cancel"
 
@@ -128,7 +128,7 @@ static bool names_all_relays(const struct dbr_core *core, const struct dbr_roste
     return n > 0 && n == relays.n_direct;
 }
 
-/* This leader knows its own routes, and the circuits that it carries. */
+/* This leader knows its own routes, and those of others only as their relay. */
 static bool is_relayed(const struct dbr_core *core, const struct dbr_peer_id *a,
                        const struct dbr_peer_id *b)
 {
@@ -138,7 +138,8 @@ static bool is_relayed(const struct dbr_core *core, const struct dbr_peer_id *a,
         return dbr_swarm_route(core->swarm, is_a ? b : a, &route) &&
                route.kind == DBR_CONN_CIRCUIT;
     }
-    return dbr_swarm_carries(core->swarm, a, b);
+    return !dbr_relay_health_is_direct(core, &core->self) ||
+           dbr_swarm_carries(core->swarm, a, b);
 }
 
 /* The voters that are left are a majority, but none of them reaches one directly. */

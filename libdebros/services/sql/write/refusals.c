@@ -114,8 +114,8 @@ static bool refuse_without_logs(struct dbr_sql *sql, struct dbr_pending *p, dbr_
     }
     dbr_sql_refuse_copy(sql, p, now, DEBROS_EIO, DEBROS_REASON_DAMAGED,
                         "the files in log/ of a voter were deleted, and the others are "
-                        "no majority, so a restart could lose the write: make backups "
-                        "before you stop a member, and run `debros cluster doctor`");
+                        "no majority, so a restart could lose the write: do not stop "
+                        "that voter; its `debros health` says what to do");
     return true;
 }
 
