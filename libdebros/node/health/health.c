@@ -16,8 +16,8 @@
 #include "health/pool_health.h"
 #include "health/replica_health.h"
 #include "health/zone_health.h"
-#include "membership/group_view.h"
 #include "membership/hubs.h"
+#include "membership/learner.h"
 #include "messaging/pubsub_link.h"
 
 void dbr_health_limits_default(struct dbr_health_limits *limits)
@@ -64,8 +64,9 @@ static void look_at(struct dbr_checks *v, const struct dbr_group *group)
     dbr_group_raft_status(group, &v->raft);
     dbr_group_replica_status(group, &v->replica);
     v->has_place = dbr_group_is_in_group(group);
-    v->faults = group == v->core->group ? dbr_group_known_faults(v->core, v->now)
-                                        : dbr_quorum_faults(group, v->now);
+    v->faults = group == v->core->group && !v->has_place
+                    ? dbr_learner_faults(v->core, v->now)
+                    : dbr_quorum_faults(group, v->now);
     v->raft.n_servers = dbr_group_is_replaced(group) ? 0 : v->raft.n_servers;
 }
 

@@ -3,7 +3,6 @@
 #include "access/access.h"
 #include "frame/frame.h"
 #include "frame/group_table.h"
-#include "group/quorum.h"
 #include "group/status.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
@@ -57,12 +56,6 @@ bool dbr_group_find_leader(const struct dbr_core *core, struct dbr_peer_id *peer
         *peer = core->learner->leader;
     }
     return !dbr_peer_id_is_none(peer) && dbr_swarm_is_connected(core->swarm, peer);
-}
-
-struct dbr_quorum_faults dbr_group_known_faults(const struct dbr_core *core, dbr_time now)
-{
-    return dbr_group_is_in_group(core->group) ? dbr_quorum_faults(core->group, now)
-                                              : dbr_learner_faults(core, now);
 }
 
 bool dbr_group_reaches_leader(const struct dbr_core *core)

@@ -4,8 +4,6 @@
 
 #include <stdbool.h>
 
-#include "base/clock.h"
-#include "cluster/members/quorum_faults.h"
 #include "multi/peer_id.h"
 
 struct dbr_core;
@@ -14,9 +12,6 @@ bool dbr_group_knows_voter(const struct dbr_core *core, const struct dbr_peer_id
 /* The leader of group 0, also for a member of it. False: it is not known, or not
  * connected. */
 bool dbr_group_find_leader(const struct dbr_core *core, struct dbr_peer_id *peer);
-/* Of the voters of group 0, also for a member of it. */
-struct dbr_quorum_faults dbr_group_known_faults(const struct dbr_core *core,
-                                                dbr_time now);
 /* This member leads group 0, or is connected with its leader. It was not removed. */
 bool dbr_group_reaches_leader(const struct dbr_core *core);
 /* Whether the access table has all changes up to this entry, which a leader has named. */

@@ -209,6 +209,11 @@ static void up(int members, int groups)
 static void judge(void)
 {
     look(false); /* only a write shows a disk that hangs */
+    /* Without groups, a learner pings its host only when it is asked. It takes another
+     * host when that ping times out, and until then it is only degraded. */
+    for (int i = 0; n_groups == 1 && i < n_members; i++) {
+        (void)(is_away[i] || is_unhealthy(i));
+    }
     groups_pass(&f, NOTICED_MS - WRITE_MS);
     for (int i = 0; i < LOOKS; i++) {
         look(true);

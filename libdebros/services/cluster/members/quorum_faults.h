@@ -1,5 +1,5 @@
-/* What is wrong with the voters of a group, although they may answer. The leader tells its
- * followers, and each member tells the learners that ask it. */
+/* What is wrong with the voters of a group, although they may answer. The leader tells
+ * its followers, and each of them tells the learners that ask it. */
 #ifndef DBR_CLUSTER_MEMBERS_QUORUM_FAULTS_H
 #define DBR_CLUSTER_MEMBERS_QUORUM_FAULTS_H
 
