@@ -109,6 +109,7 @@ static bool refuse_exhausted(struct dbr_sql *sql, struct dbr_pending *p, dbr_tim
 static bool refuse_without_logs(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     if (!p->transaction.for_user || p->transaction.ns[0] == '_' ||
+        sql->config.consensus == NULL ||
         !dbr_consensus_lacks_logs(sql->config.consensus)) {
         return false;
     }
