@@ -5,6 +5,7 @@
 
 #include "command/streams.h"
 #include "frame/operations.h"
+#include "sample.h"
 #include "sim/keys.h"
 
 #define NS     "till"
@@ -165,8 +166,9 @@ static void try_lives(struct life first, struct life second, uint32_t apply_ms)
 
 static void sweep(struct life first, struct life second)
 {
-    for (uint32_t apply_ms = 200; apply_ms < 4000; apply_ms = apply_ms * 3 / 2) {
-        try_lives(first, second, apply_ms);
+    static const uint32_t apply_ms[] = {200, 300, 450, 675, 1012, 1518, 2277, 3415};
+    for (size_t i = 0; i < DBR_COUNT(apply_ms); i += test_stride(1)) {
+        try_lives(first, second, apply_ms[i]);
     }
 }
 
