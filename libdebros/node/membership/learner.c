@@ -50,6 +50,37 @@ static bool is_learner(const struct dbr_core *core, dbr_time now)
     return !dbr_group_is_in_group(core->group) || asks_from(core) <= now;
 }
 
+static dbr_time heard_at(const struct dbr_core *core, const struct dbr_learner_ping *ping)
+{
+    struct dbr_peer_info info = {0};
+    dbr_swarm_peer_info(core->swarm, &ping->peer, &info);
+    return info.heard_at;
+}
+
+/* `now`: it has answered. The answer to a ping can be behind a lot of other data. */
+static dbr_time silent_since(const struct dbr_core *core,
+                             const struct dbr_learner_ping *ping, dbr_time now)
+{
+    if (ping->unanswered_at == 0) {
+        return now;
+    }
+    dbr_time at = heard_at(core, ping);
+    return at > ping->unanswered_at ? at : ping->unanswered_at;
+}
+
+/* When the host will have been silent for too long; NEVER: no ping waits for it. */
+static dbr_time host_lost_at(const struct dbr_core *core)
+{
+    const struct dbr_learner *learner = core->learner;
+    const struct dbr_learner_ping *ping = &learner->host_ping;
+    if (ping->unanswered_at == 0 || !learner->is_informed ||
+        !dbr_peer_id_equal(&ping->peer, &learner->host)) {
+        return DBR_TIME_NEVER;
+    }
+    return dbr_time_add(silent_since(core, ping, core->now),
+                        (uint64_t)core->config.election_ms + 1);
+}
+
 static const char *zone_of(const struct dbr_core *core, const struct dbr_peer_id *peer)
 {
     const struct dbr_member *member = dbr_members_find(&core->membership->members, peer);
@@ -90,6 +121,11 @@ static bool choose(struct dbr_core *core, struct dbr_peer_id *peer)
     bool takes_any = dbr_group_is_in_group(core->group) && !core->learner->needs_voter;
     unsigned best = 0;
     uint32_t n = 0;
+    if (core->learner->has_silent_host && core->learner->is_informed &&
+        dbr_swarm_is_connected(core->swarm, &core->learner->leader)) {
+        *peer = core->learner->leader;
+        return true;
+    }
     for (size_t i = 0; dbr_swarm_peer_at(core->swarm, i, &info) && info.connected; i++) {
         unsigned worth = worth_as_host(core, &info.id);
         /* The best ones may be those that do not answer, or know nothing. */
@@ -157,7 +193,7 @@ dbr_time dbr_learner_deadline(const struct dbr_core *core)
         return DBR_TIME_NEVER;
     }
     if (!dbr_group_is_in_group(core->group)) {
-        return ask_at;
+        return dbr_time_min(ask_at, host_lost_at(core));
     }
     dbr_time from = asks_from(core);
     if (dbr_learner_is_active(core->learner) && from > core->now) {
@@ -169,6 +205,11 @@ dbr_time dbr_learner_deadline(const struct dbr_core *core)
 void dbr_learner_expire(struct dbr_core *core, dbr_time now)
 {
     struct dbr_learner *learner = core->learner;
+    if (host_lost_at(core) <= now) {
+        learner->has_silent_host = true;
+        learner->ask_at = now;
+        learner->n_changes = 0;
+    }
     if (!is_learner(core, now)) {
         if (dbr_learner_is_active(learner)) {
             graduate(core, now);
@@ -242,7 +283,8 @@ static void note_replaced(struct dbr_core *core, dbr_time now)
 static void plan_change_of_host(struct dbr_core *core, dbr_time now)
 {
     struct dbr_learner *learner = core->learner;
-    if (learner->n_changes >= CHANGES_MAX || !has_better_host(core)) {
+    if (learner->n_changes >= CHANGES_MAX || learner->has_silent_host ||
+        !has_better_host(core)) {
         learner->ask_at = DBR_TIME_NEVER;
     } else {
         learner->ask_at = dbr_time_min(learner->ask_at, dbr_time_add(now, ASK_MS));
@@ -289,7 +331,9 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
         }
     } else if (is_outside) {
         learner->lost_at = learner->leader_ping.unanswered_at = 0;
-        learner->host_ping.unanswered_at = 0;
+        if (!learner->has_silent_host) {
+            learner->host_ping.unanswered_at = 0;
+        }
         if (dbr_group_knows_voter(core, &learner->host)) {
             plan_change_of_host(core, now);
         }
@@ -351,8 +395,10 @@ void dbr_learner_ping(struct dbr_core *core, dbr_time now)
         return;
     }
     send_ping(core, &learner->leader_ping, &peer, now);
-    if (!dbr_peer_id_equal(&peer, &learner->host)) {
-        send_ping(core, &learner->host_ping, &learner->host, now);
+    const struct dbr_peer_id other =
+        learner->has_silent_host ? learner->host_ping.peer : learner->host;
+    if (learner->has_silent_host || !dbr_peer_id_equal(&peer, &other)) {
+        send_ping(core, &learner->host_ping, &other, now);
     }
 }
 
@@ -361,8 +407,16 @@ void dbr_learner_ping(struct dbr_core *core, dbr_time now)
 void dbr_learner_pinged(struct dbr_core *core, const struct dbr_swarm_event *event,
                         dbr_time now)
 {
-    struct dbr_learner_ping *pings[] = {&core->learner->leader_ping,
-                                        &core->learner->host_ping};
+    struct dbr_learner *learner = core->learner;
+    struct dbr_learner_ping *pings[] = {&learner->leader_ping, &learner->host_ping};
+    if (learner->has_silent_host &&
+        dbr_peer_id_equal(&event->peer, &learner->host_ping.peer)) {
+        learner->has_silent_host = false;
+        learner->host_ping.unanswered_at = 0;
+        if (learner->ask_at == DBR_TIME_NEVER) {
+            plan_change_of_host(core, now);
+        }
+    }
     for (size_t i = 0; i < DBR_COUNT(pings); i++) {
         if (pings[i]->unanswered_at == 0 ||
             !dbr_peer_id_equal(&event->peer, &pings[i]->peer)) {
@@ -375,24 +429,6 @@ void dbr_learner_pinged(struct dbr_core *core, const struct dbr_swarm_event *eve
             pings[i]->unanswered_at = 0;
         }
     }
-}
-
-static dbr_time heard_at(const struct dbr_core *core, const struct dbr_learner_ping *ping)
-{
-    struct dbr_peer_info info = {0};
-    dbr_swarm_peer_info(core->swarm, &ping->peer, &info);
-    return info.heard_at;
-}
-
-/* `now`: it has answered. The answer to a ping can be behind a lot of other data. */
-static dbr_time silent_since(const struct dbr_core *core,
-                             const struct dbr_learner_ping *ping, dbr_time now)
-{
-    if (ping->unanswered_at == 0) {
-        return now;
-    }
-    dbr_time at = heard_at(core, ping);
-    return at > ping->unanswered_at ? at : ping->unanswered_at;
 }
 
 static bool is_awaited(const struct dbr_core *core, const struct dbr_learner_ping *ping,

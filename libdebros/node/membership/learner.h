@@ -42,6 +42,7 @@ struct dbr_learner {
     bool needs_voter; /* to confirm that this standby has lost its place */
     struct dbr_learner_ping leader_ping; /* or to the member that gets its requests */
     struct dbr_learner_ping host_ping;   /* if that is another one */
+    bool has_silent_host; /* the leader stands in, until host_ping ends */
 };
 
 /* It has asked, and has not heard a leader in the group since. */
@@ -60,7 +61,8 @@ bool dbr_learner_stream_closed(struct dbr_core *core, uint64_t stream, dbr_time 
 bool dbr_learner_route(const struct dbr_core *core, struct dbr_peer_id *peer);
 
 /* It gets no heartbeats. So while somebody asks for its health, it pings the leader and
- * its host: at most once in an election timeout. */
+ * its host: at most once in an election timeout. A host that is silent for so long cannot
+ * tell what has become of the voters, so the leader takes its place. */
 void dbr_learner_ping(struct dbr_core *core, dbr_time now);
 void dbr_learner_pinged(struct dbr_core *core, const struct dbr_swarm_event *event,
                         dbr_time now);

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "group/quorum.h"
+#include "membership/learner.h"
 #include "runtime/replicas/folders.h"
 #include "sample.h"
 #include "sim/groups_cluster.h"
@@ -209,11 +210,6 @@ static void up(int members, int groups)
 static void judge(void)
 {
     look(false); /* only a write shows a disk that hangs */
-    /* Without groups, a learner pings its host only when it is asked. It takes another
-     * host when that ping times out, and until then it is only degraded. */
-    for (int i = 0; n_groups == 1 && i < n_members; i++) {
-        (void)(is_away[i] || is_unhealthy(i));
-    }
     groups_pass(&f, NOTICED_MS - WRITE_MS);
     for (int i = 0; i < LOOKS; i++) {
         look(true);
@@ -240,6 +236,53 @@ static void a_member_that_cannot_write_says_so(void **state)
     for (unsigned i = 0; i < SEEDS; i += test_stride(31)) {
         try_seed(test_first_seed() + i);
     }
+}
+
+/* In these, a learner is cut off from its host, and cannot write. */
+static void the_known_seeds_pass(void **state)
+{
+    (void)state;
+    try_seed(1070);
+    try_seed(2056);
+}
+
+static void pause_host(int node, uint32_t pause_ms)
+{
+    const struct dbr_learner *learner = f.world.nodes[node].core->learner;
+    int host = 0;
+    while (!dbr_peer_id_equal(&f.world.nodes[host].id, &learner->host)) {
+        host++;
+    }
+    assert_int_not_equal(host, groups_leader(&f, 0));
+    dbr_time end = f.world.now + pause_ms;
+    f.world.nodes[host].paused_until = f.world.nodes[host].not_before = end;
+    groups_pass(&f, 1100); /* so long its last message counts */
+    assert_int_equal(health_of(node), DEBROS_DEGRADED);
+    groups_pass(&f, 100);
+    assert_true(dbr_peer_id_equal(&learner->host, &learner->leader));
+    for (; f.world.now + 2000 < end; groups_pass(&f, 500)) {
+        assert_int_equal(health_of(node), DEBROS_DEGRADED);
+    }
+    for (; f.world.now < end + 10000; groups_pass(&f, 500)) {
+        assert_false(is_unhealthy(node));
+    }
+    assert_int_equal(health_of(node), DEBROS_HEALTHY);
+    assert_false(dbr_peer_id_equal(&learner->host, &learner->leader));
+}
+
+/* One silent voter is no outage, and no alarm stays after it. */
+static void the_leader_stands_in_for_a_silent_host(void **state)
+{
+    (void)state;
+    up(6, 1);
+    int node = 0;
+    while (dbr_group_is_in_group(f.world.nodes[node].core->group)) {
+        node++;
+    }
+    pause_host(node, 3000);
+    pause_host(node, 7000);
+    pause_host(node, 20000); /* its connections end */
+    fixture_down(&f);
 }
 
 /* The seeds seldom meet several voters. Seven members have two learners. */
@@ -290,6 +333,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_member_that_cannot_write_says_so),
+        TEST_SOAK(cmocka_unit_test(the_known_seeds_pass)),
+        cmocka_unit_test(the_leader_stands_in_for_a_silent_host),
         TEST_SOAK(cmocka_unit_test(all_members_learn_of_the_disks_of_the_voters)),
         cmocka_unit_test(two_disks_of_three_hang),
         cmocka_unit_test(two_logs_of_three_are_deleted)};
