@@ -388,7 +388,14 @@ void copy_through_file(debros::Node &node, const Args &args)
         node.create_namespace(args.new_name, group, partitions).get();
     }
     file.ns = args.new_name;
-    node.restore(file);
+    try {
+        node.restore(file);
+    } catch (const debros::Error &error) {
+        std::string why = interrupted() ? "interrupted" : describe(error);
+        throw Failure(interrupted() ? exit_interrupted : exit_code(error.err()),
+                      why + "; the copy is not complete: erase it with `debros ns drop " +
+                          args.new_name + " --now`");
+    }
 }
 
 int copy(const Args &args)

@@ -170,6 +170,9 @@ class DeletedLog(FolderCase):
         self.assertEqual(refused.returncode, 1, refused)
         self.assertIn("log/", refused.stderr)
         self.assertEqual(cluster.query(1, "SELECT a FROM t"), [])
+        copied = cluster.run(1, "ns", "copy", "default", "other")
+        self.assertEqual(copied.returncode, 1, copied)
+        self.assertRegex(copied.stderr, "log/.*debros ns drop other --now")
         cluster.run(1, "backup", os.path.join(self.folder, f"{name}.db")).check_returncode()
 
 
