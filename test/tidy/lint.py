@@ -4,8 +4,9 @@
     lint.py clang-format|clang-tidy|ruff|shellcheck ROOT BUILD [FILE]...
 
 BUILD is a build folder in which the library is built. With FILEs, only these are read.
-With DEBROS_BRIEF, clang-tidy runs without its static analyzer. It does not read files again
-that have passed, unless they, their includes, their flags or its settings have changed.
+With DEBROS_BRIEF, clang-tidy runs without its static analyzer, and checks the text of a macro
+only beside its own header. It does not read files again that have passed, unless they, their
+includes, their flags or its settings have changed.
 scripts/setup installs the linters. `.deps/lint/bin/clang-format -i FILE` formats a file.
 """
 
@@ -100,6 +101,19 @@ def flags_of(path, language, commands):
     return flags + [word for word in words if word.startswith(("-I", "-isystem", "-D", "-std"))]
 
 
+def skip_headers(flags: list[str], source: pathlib.Path, has_header: bool) -> list[str]:
+    """The checks skip system headers, which saves a quarter of the time. So all headers
+    count as such, but for the source's own. That must come first: whatever a system header
+    includes is one too."""
+    system = [re.sub(r"^-I", "-isystem", flag) for flag in flags]
+    if not has_header:
+        return system
+    first = re.search(r'^#include "(.*)"', source.read_text(), re.MULTILINE)
+    if first is None or not source.with_suffix(".h").match(first[1]):
+        return flags
+    return [*system, f"--no-system-header-prefix={first[1]}"]
+
+
 def groups_of(files):
     """Which files clang-tidy reads together: a source and its header, or else the C++ files of
     a folder, which the build joins too. Each group parses its includes once."""
@@ -162,6 +176,7 @@ def clang_tidy(root, build, files):
             flags += [f"-include{root / path}" for path in others]
         elif "DEBROS_BRIEF" in os.environ:
             options.append("--checks=-clang-analyzer-*")  # it needs as long as all the rest
+            flags = skip_headers(flags, source, bool(others))
         words = [*options, str(source), "--", *flags]
         result = results / hashlib.sha256(repr(words).encode()).hexdigest()
         rule = result.with_suffix(".d")

@@ -23,11 +23,12 @@ class Linters(unittest.TestCase):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for folder in ("test/tidy", "build", "src", "cli"):
             (self.root / folder).mkdir(parents=True)
+        self.variables = {}
         for name in SETTINGS:
             shutil.copy(ROOT / name, self.root / name)
         commands = [
             {"directory": str(self.root / "build"), "file": file, "command": command}
-            for file, command in (("../src/x.c", "cc -std=c11"), ("y.cpp", "c++ -std=c++17"))
+            for file, command in (("../src/x.c", "cc -I.."), ("y.cpp", "c++ -std=c++17"))
         ]
         (self.root / "build/compile_commands.json").write_text(json.dumps(commands))
 
@@ -35,6 +36,7 @@ class Linters(unittest.TestCase):
         (self.root / "test/tidy/older_files.txt").write_text(older)
         command = [sys.executable, ROOT / "test/tidy/lint.py", linter, self.root]
         env = {name: value for name, value in os.environ.items() if name != "DEBROS_BRIEF"}
+        env |= self.variables
         command.append(self.root / "build")
         done = subprocess.run(command, capture_output=True, text=True, check=False, env=env)
         return done.returncode, done.stdout + done.stderr
@@ -81,6 +83,14 @@ class Linters(unittest.TestCase):
         self.check("clang-tidy", "src/x.h", good, bad, "bugprone-macro-parentheses")
         (self.root / "src/x.c").write_text('#include "x.h"\n')
         self.check("clang-tidy", "src/x.h", good, bad, "bugprone-macro-parentheses")
+
+    def test_a_brief_run_reads_the_header_of_a_source(self):
+        self.variables["DEBROS_BRIEF"] = "1"
+        (self.root / "src/y.h").write_text('#include "src/x.h"\n')
+        good, bad = function("return *p && p[1];"), function("return *p && *p;")
+        for name in ("x.h", "src/x.h", "src/y.h"):
+            (self.root / "src/x.c").write_text(f'#include "{name}"\n')
+            self.check("clang-tidy", "src/x.h", good, bad, "misc-redundant-expression")
 
     def test_clang_tidy_keeps_a_result_until_an_include_or_a_setting_changes(self) -> None:
         header = self.root / "src/y.h"
