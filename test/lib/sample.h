@@ -18,7 +18,8 @@ static inline bool test_is_brief(void)
 }
 
 /* The distance from one case of a sweep to the next: 1, or `brief` in a sample. A
- * sanitizer needs three times as long for a case, so it gets a third of them. */
+ * sanitizer needs three times as long for a case, so it gets a third of them.
+ * With `brief` 1, only a sanitizer takes a sample. */
 static inline unsigned test_stride(unsigned brief)
 {
     if (!test_is_brief()) {

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "sample.h"
 #include "test.h"
 
 static inline void seeds_run(void (*run)(uint64_t seed), uint64_t usual_count)
@@ -11,6 +12,7 @@ static inline void seeds_run(void (*run)(uint64_t seed), uint64_t usual_count)
     const char *seeds = getenv("DEBROS_SEEDS");
     const char *first = getenv("DEBROS_FIRST_SEED");
     uint64_t n = seeds != NULL ? strtoull(seeds, NULL, 10) : usual_count;
+    n = seeds == NULL && test_is_brief() ? (n + 2) / 3 : n;
     for (uint64_t seed = first != NULL ? strtoull(first, NULL, 10) : 1; n-- > 0; seed++) {
         print_message("seed %d\n", (int)seed);
         run(seed);

@@ -1,5 +1,6 @@
 #include "db/db.h"
 #include "db/streams/tables.h"
+#include "sample.h"
 #include "store/internal.h"
 #include "streams_fixture.h"
 
@@ -456,7 +457,7 @@ int main(void)
         TEST(a_new_leader_repeats_each_answer),
         TEST(a_call_has_at_most_8_mib),
         TEST(only_bad_messages_of_a_batch_die),
-        TEST(the_limits_hold_but_stall_no_consumer),
+        TEST_SOAK(TEST(the_limits_hold_but_stall_no_consumer)),
         TEST(the_work_does_not_grow_with_the_stream),
         TEST(an_earlier_level_has_no_streams),
         TEST(wrong_rows_of_an_admin_stop_no_node),

@@ -1,3 +1,4 @@
+#include "sample.h"
 #include "store/fixture.h"
 
 /* A store that has a copy of a table of one row, and what describes it. */
@@ -218,7 +219,7 @@ static void a_crash_at_any_operation_leaves_old_or_new(void **state)
     size_t olds = 0;
     size_t news = 0;
     bool done = false;
-    for (uint64_t n = 0; !done; n++) {
+    for (uint64_t n = 0; !done; n += test_stride(1)) {
         struct fixture f;
         init_behind(&f);
         struct sim_disk *start = sim_disk_clone(f.disk, n + 1);
@@ -245,7 +246,7 @@ static void a_crash_at_any_operation_leaves_old_or_new(void **state)
         assert_string_equal(fixture_rows(&f, "default", "PRAGMA integrity_check"), "ok");
         fixture_finish(&f);
     }
-    assert_true(olds > 3 && news > 10);
+    assert_true(olds * test_stride(1) > 3 && news * test_stride(1) > 10);
     source_finish(&s);
 }
 

@@ -8,6 +8,7 @@
 #include "lib/look.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
+#include "sample.h"
 #include "snapshot/internal.h"
 #include "snapshot/snapshot_file.h"
 #include "staging.h"
@@ -1011,7 +1012,7 @@ static void create_gone(void)
 static void a_plain_copy_outlives_a_power_failure_at_each_step(void **state)
 {
     bool is_done = false;
-    for (uint64_t n = 0; !is_done; n++) {
+    for (uint64_t n = 0; !is_done; n += test_stride(2)) {
         checkpoint(&follower);
         create_gone();
         freeze();

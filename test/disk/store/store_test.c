@@ -514,7 +514,7 @@ int main(void)
         TEST_THREAD_SOAK(
             cmocka_unit_test(a_crash_at_any_operation_loses_nothing_acknowledged)),
         cmocka_unit_test(readers_log_and_applier_run_side_by_side),
-        cmocka_unit_test(a_long_read_holds_up_no_write),
+        TEST_THREAD_SOAK(cmocka_unit_test(a_long_read_holds_up_no_write)),
         cmocka_unit_test(a_long_read_holds_up_no_snapshot),
         cmocka_unit_test(reads_without_a_gap_let_the_wal_begin_anew),
         cmocka_unit_test(one_process_holds_the_folder),

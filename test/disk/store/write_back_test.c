@@ -490,7 +490,7 @@ static void readers_work_beside_the_applier_and_the_thread(void **state)
         assert_int_equal(dbr_builtin_exec(readers[i], "COMMIT"), SQLITE_OK);
         assert_int_equal(pthread_create(&threads[i], NULL, reader_thread, readers[i]), 0);
     }
-    for (long i = 1; i <= 600 || (n_reads < 100 && i < 100000); i++) {
+    for (long i = 1; i <= 600 / test_stride(1) || (n_reads < 100 && i < 100000); i++) {
         change_any();
         if (atomic_exchange(&needs_plan, false)) {
             assert_int_equal(fixture_job(&f, DBR_APPLY_PLAN_WALS, 0), 0);

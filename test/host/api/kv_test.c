@@ -1,4 +1,5 @@
 /* Keys and values through the public API: a node, and a light client of it. */
+#include "sample.h"
 #include "with_client.h"
 
 #include <stdio.h>
@@ -369,7 +370,7 @@ int main(void)
         cmocka_unit_test(all_happen_or_none),
         cmocka_unit_test(a_delete_keeps_its_condition),
         cmocka_unit_test(each_operation_can_be_a_delete_with_a_version),
-        cmocka_unit_test(a_transaction_has_a_limit),
+        TEST_THREAD_SOAK(cmocka_unit_test(a_transaction_has_a_limit)),
         cmocka_unit_test(a_prefix_is_cleared),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);

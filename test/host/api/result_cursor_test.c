@@ -2,6 +2,7 @@
 
 #include "runtime/node.h"
 #include "harness.h"
+#include "sample.h"
 #include "store/internal.h"
 
 static struct harness_pair pair;
@@ -250,7 +251,7 @@ static void an_error_in_the_middle_is_the_end(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_rows_come_once_and_in_order),
+        TEST_THREAD_SOAK(cmocka_unit_test(all_rows_come_once_and_in_order)),
         cmocka_unit_test(parameters_are_bound_until_the_end),
         cmocka_unit_test(all_rows_are_of_one_state),
         cmocka_unit_test(who_closes_lets_the_member_go),

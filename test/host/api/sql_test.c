@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "sample.h"
 #include "with_node.h"
 
 static void assert_invalid(debros_sql *req, const char *why)
@@ -422,8 +423,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_unknown_namespace_is_not_found, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(cancel_still_calls_back, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_query_that_grows_does_not_stop_the_node, set_up,
-                                        tear_down),
+        TEST_THREAD_SOAK(cmocka_unit_test_setup_teardown(
+            a_query_that_grows_does_not_stop_the_node, set_up, tear_down)),
         cmocka_unit_test_setup_teardown(canceled_reads_make_room_for_others, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(long_reads_do_not_delay_a_stop, set_up,

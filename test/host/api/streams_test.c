@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "sample.h"
 #include "with_client.h"
 
 #define PATIENCE_MS 20000 /* less than the wait of a member: a wake must end that */
@@ -241,7 +242,7 @@ static void wrong_arguments_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_reader_gets_more_than_its_queue_holds),
+        TEST_THREAD_SOAK(cmocka_unit_test(a_reader_gets_more_than_its_queue_holds)),
         cmocka_unit_test(all_readers_of_a_handle_get_their_turn),
         cmocka_unit_test(a_long_write_wakes_readers_and_no_watch_of_keys),
         cmocka_unit_test(a_position_with_another_time_gives_a_resync),

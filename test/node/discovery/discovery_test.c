@@ -9,6 +9,7 @@
 #include "frame/wake.h"
 #include "group/status.h"
 #include "membership/membership.h"
+#include "sample.h"
 #include "swarm/swarm.h"
 
 #define NODES 16
@@ -226,7 +227,7 @@ int main(void)
         cmocka_unit_test(many_members_are_woven_and_not_meshed),
         cmocka_unit_test(few_members_all_see_each_other),
         cmocka_unit_test(holes_are_mended),
-        cmocka_unit_test(above_the_high_water_the_needless_go),
+        TEST_SOAK(cmocka_unit_test(above_the_high_water_the_needless_go)),
         cmocka_unit_test(dials_are_few_at_a_time),
         cmocka_unit_test(who_has_moved_is_found_through_others),
         cmocka_unit_test(the_group_is_kept_without_the_table),

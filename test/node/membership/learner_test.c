@@ -8,6 +8,7 @@
 #include "group/internal.h"
 #include "group/status.h"
 #include "membership/learner.h"
+#include "sample.h"
 #include "swarm/swarm.h"
 
 static struct fixture f;
@@ -96,7 +97,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_learner_follows_the_group),
-        cmocka_unit_test(a_server_with_a_higher_term_learns_that_it_has_no_place),
+        TEST_SOAK(
+            cmocka_unit_test(a_server_with_a_higher_term_learns_that_it_has_no_place)),
         cmocka_unit_test(a_term_without_a_leader_does_not_hide_the_real_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -71,7 +71,7 @@ static void a_refused_change_has_not_happened(void **state)
     for (size_t i = 0; i < DBR_COUNT(forms); i++) {
         uint32_t ms = 0;
         while (!lose_majority_after(&forms[i], ms)) {
-            ms += 8 * test_stride(7);
+            ms += 8 * test_stride(13);
             assert_true(ms < MOMENTS_MAX);
         }
     }

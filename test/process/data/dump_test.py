@@ -10,7 +10,7 @@ import tempfile
 import time
 import unittest
 
-from harness import DEBROS, environment
+from harness import DEBROS, environment, soak
 from namespace_case import NamespaceCase
 
 DAY_MS = 86_400_000
@@ -56,6 +56,7 @@ class Dump(NamespaceCase):
                     self.assertEqual(dump.wait(120), -number)
                 self.assertEqual(os.listdir(folder), [])
 
+    @soak
     def test_rows_that_one_write_cannot_carry(self):
         script = """CREATE TABLE t(a, b, c, d REFERENCES later);
             CREATE TABLE later(d PRIMARY KEY); INSERT INTO later VALUES (7);

@@ -5,10 +5,10 @@ import threading
 import time
 import unittest
 
-from harness import ClusterCase
+from harness import BRIEF, ClusterCase
 
 CLIENTS = 4
-LOAD_SECONDS = 4
+LOAD_SECONDS = 2 if BRIEF else 4
 
 
 class Load(threading.Thread):

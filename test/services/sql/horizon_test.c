@@ -2,6 +2,7 @@
 
 #include "applier.h"
 #include "group/group.h"
+#include "sample.h"
 #include "sim/transactions.h"
 #include "sql/replica.h"
 
@@ -164,7 +165,7 @@ static void a_restarted_leader_runs_no_write_twice(void **state)
     assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_CREATE, "other"), 0);
     /* Its three dead connections would use up the default. */
     dbr_group_sql(f.world.nodes[f.client].core->group)->config.limits.attempts = 20;
-    for (int n = SHORT_HORIZON + 6; n >= 0; n -= 3) {
+    for (int n = SHORT_HORIZON + 6; n >= 0; n -= 3 * (int)test_stride(1)) {
         for (int form = 0; form < 4; form++) {
             repeat_after_restart((uint64_t)n, form % 2 == 0, form < 2);
         }
