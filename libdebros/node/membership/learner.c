@@ -68,12 +68,14 @@ static dbr_time silent_since(const struct dbr_core *core,
     return at > ping->unanswered_at ? at : ping->unanswered_at;
 }
 
-/* When the host will have been silent for too long; NEVER: no ping waits for it. */
+/* When the host will have been silent for too long. NEVER: no ping waits for it, its
+ * stream has ended, or the leader is no better. */
 static dbr_time host_lost_at(const struct dbr_core *core)
 {
     const struct dbr_learner *learner = core->learner;
     const struct dbr_learner_ping *ping = &learner->host_ping;
-    if (ping->unanswered_at == 0 || !learner->is_informed ||
+    if (ping->unanswered_at == 0 || !learner->is_informed || learner->stream == 0 ||
+        learner->leader_ping.unanswered_at != 0 ||
         !dbr_peer_id_equal(&ping->peer, &learner->host)) {
         return DBR_TIME_NEVER;
     }

@@ -13,6 +13,7 @@
 #include "runtime/replicas/folders.h"
 #include "sample.h"
 #include "sim/groups_cluster.h"
+#include "swarm/swarm.h"
 
 #define NOTICED_MS (DBR_QUORUM_STUCK_MS + 4000) /* and an election, and some looks */
 #define WRITE_MS   3000
@@ -246,20 +247,39 @@ static void the_known_seeds_pass(void **state)
     try_seed(2056);
 }
 
-static void pause_host(int node, uint32_t pause_ms)
+static int up_with_learner(void)
+{
+    int node = 0;
+    up(6, 1);
+    while (dbr_group_is_in_group(f.world.nodes[node].core->group)) {
+        node++;
+    }
+    return node;
+}
+
+static int host_of(int node)
 {
     const struct dbr_learner *learner = f.world.nodes[node].core->learner;
     int host = 0;
     while (!dbr_peer_id_equal(&f.world.nodes[host].id, &learner->host)) {
         host++;
     }
-    assert_int_not_equal(host, groups_leader(&f, 0));
-    dbr_time end = f.world.now + pause_ms;
-    f.world.nodes[host].paused_until = f.world.nodes[host].not_before = end;
+    return host;
+}
+
+static dbr_time pause_node(int node, uint32_t ms)
+{
+    f.world.nodes[node].paused_until = f.world.nodes[node].not_before = f.world.now + ms;
+    return f.world.now + ms;
+}
+
+static void pause_host(int node, uint32_t pause_ms)
+{
+    dbr_time end = pause_node(host_of(node), pause_ms);
     groups_pass(&f, 1100); /* so long its last message counts */
     assert_int_equal(health_of(node), DEBROS_DEGRADED);
     groups_pass(&f, 100);
-    assert_true(dbr_peer_id_equal(&learner->host, &learner->leader));
+    assert_int_equal(host_of(node), groups_leader(&f, 0));
     for (; f.world.now + 2000 < end; groups_pass(&f, 500)) {
         assert_int_equal(health_of(node), DEBROS_DEGRADED);
     }
@@ -267,21 +287,46 @@ static void pause_host(int node, uint32_t pause_ms)
         assert_false(is_unhealthy(node));
     }
     assert_int_equal(health_of(node), DEBROS_HEALTHY);
-    assert_false(dbr_peer_id_equal(&learner->host, &learner->leader));
+    assert_int_not_equal(host_of(node), groups_leader(&f, 0));
 }
 
 /* One silent voter is no outage, and no alarm stays after it. */
 static void the_leader_stands_in_for_a_silent_host(void **state)
 {
     (void)state;
-    up(6, 1);
-    int node = 0;
-    while (dbr_group_is_in_group(f.world.nodes[node].core->group)) {
-        node++;
-    }
+    int node = up_with_learner();
     pause_host(node, 3000);
     pause_host(node, 7000);
     pause_host(node, 20000); /* its connections end */
+    fixture_down(&f);
+}
+
+/* Only another voter can tell of the next leader. */
+static void a_silent_leader_does_not_stand_in(void **state)
+{
+    (void)state;
+    int node = up_with_learner();
+    int host = host_of(node);
+    pause_node(groups_leader(&f, 0), 20000);
+    pause_node(host, 3000);
+    groups_pass(&f, 1100);
+    assert_int_not_equal(health_of(node), DEBROS_HEALTHY);
+    groups_pass(&f, 100);
+    assert_int_equal(host_of(node), host);
+    fixture_down(&f);
+}
+
+static void a_host_that_ends_is_not_silent(void **state)
+{
+    (void)state;
+    int node = up_with_learner();
+    struct sim_node *host = &f.world.nodes[host_of(node)];
+    pause_node(host_of(node), 20000);
+    sim_op_free(fixture_ask(&f, node, DBR_REQUEST_STATUS, "", 5000));
+    groups_pass(&f, 400);
+    dbr_swarm_disconnect(f.world.nodes[node].core->swarm, &host->id, f.world.now);
+    groups_pass(&f, 5000);
+    assert_int_not_equal(host_of(node), groups_leader(&f, 0));
     fixture_down(&f);
 }
 
@@ -335,6 +380,8 @@ int main(void)
         cmocka_unit_test(a_member_that_cannot_write_says_so),
         TEST_SOAK(cmocka_unit_test(the_known_seeds_pass)),
         cmocka_unit_test(the_leader_stands_in_for_a_silent_host),
+        cmocka_unit_test(a_silent_leader_does_not_stand_in),
+        cmocka_unit_test(a_host_that_ends_is_not_silent),
         TEST_SOAK(cmocka_unit_test(all_members_learn_of_the_disks_of_the_voters)),
         cmocka_unit_test(two_disks_of_three_hang),
         cmocka_unit_test(two_logs_of_three_are_deleted)};
