@@ -294,6 +294,15 @@ static void plan_change_of_host(struct dbr_core *core, dbr_time now)
     learner->is_informed = true;
 }
 
+/* Its host may hear that leader, but the requests of this node go to it directly. */
+static bool is_leader_silent(const struct dbr_core *core)
+{
+    const struct dbr_learner_ping *ping = &core->learner->leader_ping;
+    return dbr_peer_id_equal(&ping->peer, &core->learner->leader) &&
+           dbr_swarm_is_connected(core->swarm, &ping->peer) &&
+           heard_at(core, ping) < ping->unanswered_at;
+}
+
 bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
                       const struct dbr_cluster_frame *frame, dbr_time now)
 {
@@ -332,7 +341,10 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
             note_lost(core, now); /* an answer of the host must not end the alarm */
         }
     } else if (is_outside) {
-        learner->lost_at = learner->leader_ping.unanswered_at = 0;
+        learner->lost_at = 0;
+        if (!is_leader_silent(core)) {
+            learner->leader_ping.unanswered_at = 0;
+        }
         if (!learner->has_silent_host) {
             learner->host_ping.unanswered_at = 0;
         }

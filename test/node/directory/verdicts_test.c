@@ -239,11 +239,12 @@ static void a_member_that_cannot_write_says_so(void **state)
     }
 }
 
-/* In these, a learner is cut off from its host, and cannot write. */
+/* In these, a learner is cut off from its host or from the leader, and cannot write. */
 static void the_known_seeds_pass(void **state)
 {
     (void)state;
     try_seed(1070);
+    try_seed(1108);
     try_seed(2056);
 }
 
