@@ -27,6 +27,8 @@ if get_option('b_sanitize') == 'none'
     test('sim-known-' + known[1], sim_test, suite: 'sim', timeout: 60,
       args: ['--nodes', known[0], '--seed', known[1]])
   endforeach
+  test('sim-known-full-disk', sim_test, suite: 'sim', timeout: 60, args: ['--nodes', '3',
+    '--fault-ms', '20000', '--nemesis', 'full-disk', '--work', 'register', '--seed', '1023'])
   # Every kind of faults, and every load. scripts/soak runs all 4 * 16 pairs.
   test('sim-matrix', sim_test, suite: 'sim', timeout: 300, args: ['--matrix', '--diagonal', '--count', '1'])
 endif

@@ -410,8 +410,10 @@ struct dbr_apply_job *dbr_lane_make_commit_record(struct dbr_sql *sql,
     struct dbr_apply_job *job = lane->job;
     struct dbr_pending *p = dbr_lane_own(lane);
     dbr_assert(lane->state == DBR_LANE_DONE && p != NULL && !job->write.is_trial);
-    /* A later copy may have taken the place of the one that has run. */
+    /* A later copy may have taken the place of the one that has run. With a refusal for
+     * room, it would store the change in the reserve of the disks. */
     job->write.batch.entry.transactions->is_repeated |= p->transaction.is_repeated;
+    p->write.refusal = NULL;
     renew_head(sql, job, now);
     dbr_lane_stage_end(sql, &sql->writes->execution.offer);
     sql->writes->execution.offer = lane->offer;
