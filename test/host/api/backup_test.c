@@ -307,9 +307,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_caller_may_have_the_small_stack_of_musl),
-        TEST_THREAD_SOAK(cmocka_unit_test(a_file_with_too_deep_views_is_refused)),
+        cmocka_unit_test(a_file_with_too_deep_views_is_refused),
         cmocka_unit_test(a_too_deep_expression_of_a_file_is_never_parsed),
-        TEST_THREAD_SOAK(cmocka_unit_test(a_namespace_moves_by_a_file)),
+        cmocka_unit_test(a_namespace_moves_by_a_file),
         cmocka_unit_test(a_restore_overwrites_no_key),
         cmocka_unit_test(who_stops_it_leaves_nothing),
         cmocka_unit_test(a_backup_replaces_no_key),
