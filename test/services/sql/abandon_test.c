@@ -8,8 +8,10 @@
 #include "frame/frame.h"
 #include "frame/request.h"
 #include "group/group.h"
+#include "group/internal.h"
 #include "sql/internal.h"
 #include "sql/sql.h"
+#include "store/internal.h"
 #include "applier.h"
 
 #define ENDLESS                                                                          \
@@ -69,6 +71,55 @@ static void a_canceled_write_ends(void **state)
     struct dbr_apply_job *job = begin_three(ops, 20000);
     dbr_core_cancel(f.world.nodes[0].core, &ops[1]->request, f.world.now);
     only_the_short_ones_happen(ops, job, DEBROS_ECANCELED);
+}
+
+/* One node, whose disk has only most of its reserve left. */
+static void fill_disk(void)
+{
+    struct sim_node *node = &f.world.nodes[0];
+    fixture_up(&f, 1);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_EXEC, "CREATE TABLE big(b)"), 0);
+    node->store->config.disk_reserve = 8U << 20;
+    sim_step_until(&f.world, f.world.now + 3000);
+    uint64_t owed = node->core->group->config.commons->owed;
+    sim_disk_set_size(node->disk, sim_disk_used(node->disk) + owed + (7U << 20));
+    sim_step_until(&f.world, f.world.now + 3000);
+}
+
+/* A batch of `n` writes, of which only the one at `grows` needs room. Those with a bit in
+ * `ending` time out after the batch has run. */
+static void end_after_the_run(size_t n, size_t grows, unsigned ending)
+{
+    struct sim_op *ops[3];
+    for (size_t i = 0; i < n; i++) {
+        const char *sql =
+            i == grows ? "INSERT INTO big VALUES(randomblob(100000))" : "DELETE FROM t";
+        ops[i] = applier_begin(&f, 0, sql, (ending >> i & 1) != 0 ? 500 : 20000);
+    }
+    struct dbr_apply_job *job = applier_take_job(&f, 0);
+    assert_int_equal(job->write.n_requests, n);
+    dbr_store_apply(f.world.nodes[0].store, job);
+    sim_step_until(&f.world, f.world.now + 600);
+    applier_give_back(&f, 0, job);
+    for (size_t i = 0; i < n; i++) {
+        int in_time = i == grows ? DEBROS_ENOSPC : 0;
+        assert_int_equal(applier_end(&f, ops[i]),
+                         (ending >> i & 1) != 0 ? DEBROS_ETIMEDOUT : in_time);
+    }
+    sim_step_until(&f.world, f.world.now + 1000);
+    assert_int_equal(fixture_number(&f, 0, "SELECT count(*) FROM big"), 0);
+}
+
+static void a_write_that_has_ended_does_not_take_the_reserve(void **state)
+{
+    (void)state;
+    for (size_t n = 1; n <= 3; n++) {
+        for (size_t i = 0; i < n << n; i++) {
+            fill_disk();
+            end_after_the_run(n, i % n, (unsigned)(i / n));
+            fixture_down(&f);
+        }
+    }
 }
 
 static struct sim_op *begin_at_client(enum dbr_request_type type)
@@ -153,6 +204,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_write_ends_at_its_deadline),
         cmocka_unit_test(a_canceled_write_ends),
+        cmocka_unit_test(a_write_that_has_ended_does_not_take_the_reserve),
         cmocka_unit_test(a_slow_trial_runs_once),
         cmocka_unit_test(a_write_goes_on_while_its_client_changes_members),
     };

@@ -304,21 +304,20 @@ static void refuse_bad(struct dbr_sql *sql, const char *why, dbr_time now)
 
 /* ---- Room ------------------------------------------------------------------------- */
 
-/* A batch has the lowest rank of its requests. */
-static enum dbr_room_rank rank_of(struct dbr_sql *sql, const struct dbr_room_need *need)
+/* A batch has the lowest rank of the writes that have run in it. That includes those
+ * whose requests have ended meanwhile. */
+static enum dbr_room_rank rank_of(const struct dbr_apply_job *job,
+                                  const struct dbr_room_need *need)
 {
-    const struct dbr_sql_batch *batch = dbr_sql_running(sql);
     enum dbr_room_rank rank = DBR_ROOM_VITAL;
-    if (dbr_list_is_empty(&batch->items) && need->bytes > DBR_ROOM_VITAL_MAX) {
-        return DBR_ROOM_SPARING; /* they have all ended meanwhile */
-    }
-    for (const struct dbr_list *item = batch->items.next; item != &batch->items;
-         item = item->next) {
-        const struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
+    for (size_t i = 0; i < job->write.n_requests; i++) {
+        const struct dbr_apply_request *request = &job->write.requests[i];
+        if (request->is_put_off ||
+            (request->refusal != NULL && need->bytes <= DBR_ROOM_VITAL_MAX)) {
+            continue;
+        }
         enum dbr_room_rank own =
-            p->write.refusal != NULL && need->bytes <= DBR_ROOM_VITAL_MAX
-                ? DBR_ROOM_VITAL
-                : dbr_room_rank_of(&p->transaction, need);
+            dbr_room_rank_of(&job->write.batch.entry.transactions[i], need);
         rank = own > rank ? own : rank;
     }
     return rank;
@@ -363,7 +362,7 @@ static bool finds_room(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr
     /* Most batches fit with the lowest rank, and nobody need read their texts. */
     if (sql->route != DBR_SQL_ROUTE_SELF ||
         dbr_room_fits(&refusal, &room, DBR_ROOM_ORDINARY, need.bytes) ||
-        dbr_room_fits(&refusal, &room, rank_of(sql, &need), need.bytes)) {
+        dbr_room_fits(&refusal, &room, rank_of(job, &need), need.bytes)) {
         return true;
     }
     sql->writes->execution.is_cut = true; /* the next entry frees its pages */
