@@ -17,6 +17,7 @@
 #define ENDLESS                                                                          \
     "INSERT INTO t(id) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) " \
     "SELECT count(*) FROM n"
+#define GROWS "INSERT INTO big VALUES(randomblob(100000))"
 
 static struct fixture f;
 
@@ -92,8 +93,7 @@ static void end_after_the_run(size_t n, size_t grows, unsigned ending)
 {
     struct sim_op *ops[3];
     for (size_t i = 0; i < n; i++) {
-        const char *sql =
-            i == grows ? "INSERT INTO big VALUES(randomblob(100000))" : "DELETE FROM t";
+        const char *sql = i == grows ? GROWS : "DELETE FROM t";
         ops[i] = applier_begin(&f, 0, sql, (ending >> i & 1) != 0 ? 500 : 20000);
     }
     struct dbr_apply_job *job = applier_take_job(&f, 0);
@@ -120,6 +120,20 @@ static void a_write_that_has_ended_does_not_take_the_reserve(void **state)
             fixture_down(&f);
         }
     }
+}
+
+/* A handover has failed, and the job is back before the next flush mends the route. */
+static void a_write_without_a_route_does_not_take_the_reserve(void **state)
+{
+    (void)state;
+    fill_disk();
+    struct sim_op *op = applier_begin(&f, 0, GROWS, 20000);
+    struct dbr_apply_job *job = applier_take_job(&f, 0);
+    dbr_group_sql(f.world.nodes[0].core->group)->route = DBR_SQL_ROUTE_NONE;
+    run_and_give_back(job);
+    assert_int_equal(applier_end(&f, op), DEBROS_ENOSPC);
+    assert_int_equal(fixture_number(&f, 0, "SELECT count(*) FROM big"), 0);
+    fixture_down(&f);
 }
 
 static struct sim_op *begin_at_client(enum dbr_request_type type)
@@ -205,6 +219,7 @@ int main(void)
         cmocka_unit_test(a_write_ends_at_its_deadline),
         cmocka_unit_test(a_canceled_write_ends),
         cmocka_unit_test(a_write_that_has_ended_does_not_take_the_reserve),
+        cmocka_unit_test(a_write_without_a_route_does_not_take_the_reserve),
         cmocka_unit_test(a_slow_trial_runs_once),
         cmocka_unit_test(a_write_goes_on_while_its_client_changes_members),
     };

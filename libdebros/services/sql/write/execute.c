@@ -360,13 +360,16 @@ static bool finds_room(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr
     sql->writes->execution.need = need;
     dbr_room_look(&room, sql->config.consensus, &sql->writes->debts);
     /* Most batches fit with the lowest rank, and nobody need read their texts. */
-    if (sql->route != DBR_SQL_ROUTE_SELF ||
-        dbr_room_fits(&refusal, &room, DBR_ROOM_ORDINARY, need.bytes) ||
+    if (dbr_room_fits(&refusal, &room, DBR_ROOM_ORDINARY, need.bytes) ||
         dbr_room_fits(&refusal, &room, rank_of(job, &need), need.bytes)) {
         return true;
     }
     sql->writes->execution.is_cut = true; /* the next entry frees its pages */
-    lack_room(sql, &refusal, now);
+    if (sql->route == DBR_SQL_ROUTE_SELF) {
+        lack_room(sql, &refusal, now);
+    } else {
+        give_back(sql, now); /* the next leader may have room */
+    }
     return false;
 }
 

@@ -43,7 +43,7 @@ static enum dbr_offer_outcome offer(struct dbr_sql *sql, struct dbr_lane *lane,
     DBR_FAILPOINT("sql.lane.offer");
     const struct dbr_job_write *write = &lane->job->write;
     enum dbr_room_rank rank =
-        dbr_room_rank_of(&dbr_lane_own(lane)->transaction, &write->need);
+        dbr_room_rank_of(write->batch.entry.transactions, &write->need);
     lane->again_at = dbr_time_add(now, ROOM_AGAIN_MS);
     if (!fits(sql, refusal, rank, write->need.bytes)) {
         bool waits =
