@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <iostream>
 
 #ifdef __GLIBC__
 #include <malloc.h>
