@@ -112,6 +112,65 @@ static void who_is_a_voter_no_more_stands_until_that_is_committed(void **state)
     dbr_buf_finish(&bytes);
 }
 
+/* Three voters, and this standby with the newest log. */
+static void begin_as_standby(struct rig *rig, struct dbr_buf *bytes)
+{
+    rig_init(rig, 4, 0);
+    *bytes = rig_change(rig, 1, DBR_SERVER_STANDBY);
+    rig->entries[0].data = test_view(*bytes);
+    rig_entry(rig, 3, "a");
+    assert_int_equal(rig_start(rig), 0);
+}
+
+static void ask_for_votes(struct rig *rig, int n, uint64_t last_term)
+{
+    for (int i = 0; i < n; i++) {
+        assert_int_equal(rig_vote(rig, 2, 4, 2, last_term, true), 0);
+        rig_wait(rig, 2500);
+    }
+}
+
+static void a_standby_that_blocks_elections_gives_the_voters_its_log(void **state)
+{
+    (void)state;
+    struct rig rig;
+    struct dbr_buf bytes;
+    begin_as_standby(&rig, &bytes);
+    ask_for_votes(&rig, 6, 2);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_CANDIDATE);
+    for (int is_real = 0; is_real <= 1; is_real++) {
+        assert_int_equal(rig_vote_result(&rig, 2, 4, !is_real), 0);
+        assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_CANDIDATE);
+        assert_int_equal(rig_vote_result(&rig, 3, 4, !is_real), 0);
+    }
+    assert_int_equal(rig_result(&rig, 2, 4, 0, 3), 0);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_LEADER);
+    assert_false(rig_status(&rig).ready);
+    assert_int_equal(rig_result(&rig, 3, 4, 0, 3), 0);
+    assert_int_equal(rig_status(&rig).commit_index, 3);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_FOLLOWER);
+    rig_wait(&rig, 10000);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_FOLLOWER);
+    rig_finish(&rig);
+    dbr_buf_finish(&bytes);
+}
+
+static void a_standby_that_blocks_nobody_for_long_does_not_stand(void **state)
+{
+    (void)state;
+    struct rig rig;
+    struct dbr_buf bytes;
+    begin_as_standby(&rig, &bytes);
+    ask_for_votes(&rig, 10, 3); /* with a log that is as new */
+    ask_for_votes(&rig, 5, 2);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_FOLLOWER);
+    assert_int_equal(rig_append(&rig, 3, 3, 2, 3, 1, 3, 0), 0);
+    ask_for_votes(&rig, 5, 2);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_FOLLOWER);
+    rig_finish(&rig);
+    dbr_buf_finish(&bytes);
+}
+
 static void a_refused_pre_vote_tells_the_newer_term(void **state)
 {
     (void)state;
@@ -141,6 +200,8 @@ int main(void)
         cmocka_unit_test(so_does_one_that_elects_itself_by_its_clock),
         cmocka_unit_test(a_standby_votes_and_forgets_its_leader),
         cmocka_unit_test(who_is_a_voter_no_more_stands_until_that_is_committed),
+        cmocka_unit_test(a_standby_that_blocks_elections_gives_the_voters_its_log),
+        cmocka_unit_test(a_standby_that_blocks_nobody_for_long_does_not_stand),
         cmocka_unit_test(a_refused_pre_vote_tells_the_newer_term),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

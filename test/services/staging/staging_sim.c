@@ -24,9 +24,15 @@ static void trace(struct model *m, const char *what)
             dbr_consensus_status(m->nodes[i].consensus, &s);
             dbr_consensus_progress(m->nodes[i].consensus, &p);
         }
-        printf("%d %s: n%d role %d term %d commit %d last %d stop %d restoring %d\n",
+        printf("%d %s: n%d role %d term %d commit %d last %d stop %d restoring %d voters",
                (int)m->now, what, (int)i + 1, (int)s.role, (int)s.term,
                (int)s.commit_index, (int)s.last_index, (int)p.stop.index, p.is_restoring);
+        for (size_t k = 0; k < s.n_servers; k++) {
+            if (s.servers[k].role == DBR_SERVER_VOTER) {
+                printf(" n%d", (int)s.servers[k].id);
+            }
+        }
+        printf("\n");
     }
 }
 

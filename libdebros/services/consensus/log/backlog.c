@@ -78,7 +78,7 @@ static bool apply_entry(struct dbr_consensus *c, uint64_t index)
     }
     c->applied = index;
     if (dbr_consensus_leads(c) && entry->term == c->view.term) {
-        c->repairs.ready_term = entry->term;
+        dbr_repair_take_office(c);
     }
     if (entry->type == DBR_ENTRY_CHANGE) {
         dbr_step_committed(c, index);

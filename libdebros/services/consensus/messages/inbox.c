@@ -276,6 +276,7 @@ static void dispatch(struct dbr_consensus *c, struct dbr_message *m)
     case DBR_MESSAGE_VOTE:
         dbr_pulse_doubt(c, m->server);
         dbr_repair_forget_leader(c);
+        dbr_repair_note_candidate(c, m);
         if (!dbr_lost_log_denies(c, m) && !dbr_read_lease_denies(c, m)) {
             dbr_step_receive(c, m, dbr_repair_is_guest(c));
         }

@@ -40,7 +40,13 @@ bool dbr_repair_refuses_timeout(const struct dbr_consensus *c)
  * is needed for the election of the only one that knows; a voter that was made less holds
  * that entry, and others that do not, so that it must not vote for anyone else. Raft
  * (dissertation, 4.2.1 and 4.2.2) lets everyone vote and leaves the count to the
- * candidate, and lets the second one stand, without a voice of its own. */
+ * candidate, and lets the second one stand, without a voice of its own.
+ *
+ * A standby can block an election too. The best voter that is left takes it for a voter,
+ * by a change that was never committed, and has an older log than the standby. Then the
+ * standby stands as well. It waits for some elections, because others usually win. */
+
+#define OUTDATED_MAX 6U
 
 /* Is libraft to take this server for a voter when somebody asks for its vote? */
 bool dbr_repair_is_guest(const struct dbr_consensus *c)
@@ -49,13 +55,32 @@ bool dbr_repair_is_guest(const struct dbr_consensus *c)
            !dbr_configuration_is_voter(dbr_history_newest(&c->members), c->config.id);
 }
 
-/* Is this server a voter no more by an entry that is not committed? */
+void dbr_repair_note_candidate(struct dbr_consensus *c, const struct dbr_message *vote)
+{
+    uint64_t last = dbr_entries_last(&c->entries);
+    uint64_t term = dbr_consensus_term_of(c, last);
+    bool is_outdated = vote->vote.last_term == term ? vote->vote.last_index < last
+                                                    : vote->vote.last_term < term;
+    if (is_outdated && c->view.leader == 0 && c->repairs.n_outdated < OUTDATED_MAX) {
+        c->repairs.n_outdated++;
+    }
+}
+
+static bool is_blocking_standby(const struct dbr_consensus *c)
+{
+    const struct dbr_server *self =
+        dbr_configuration_find(dbr_history_newest(&c->members), c->config.id);
+    return c->repairs.n_outdated == OUTDATED_MAX && self != NULL &&
+           self->role == DBR_SERVER_STANDBY;
+}
+
+/* Is this server a voter no more by an entry that is not committed, or does it block? */
 bool dbr_repair_stands(const struct dbr_consensus *c)
 {
     const struct dbr_configuration *committed =
         dbr_history_committed(&c->members, c->applied);
     return dbr_repair_is_guest(c) &&
-           (c->view.role == DBR_CONSENSUS_CANDIDATE ||
+           (c->view.role == DBR_CONSENSUS_CANDIDATE || is_blocking_standby(c) ||
             (committed != NULL && dbr_configuration_is_voter(committed, c->config.id)));
 }
 
@@ -83,6 +108,9 @@ bool dbr_repair_keeps_vote(struct dbr_consensus *c, const struct dbr_message *re
  * refuses its vote to all others. */
 void dbr_repair_forget_leader(struct dbr_consensus *c)
 {
+    if (c->view.leader != 0) {
+        c->repairs.n_outdated = 0;
+    }
     if (!c->config.bare) {
         dbr_step_forget_leader(c, dbr_absence_lasts(c));
     }

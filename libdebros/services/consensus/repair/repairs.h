@@ -22,6 +22,7 @@ struct dbr_repairs {
     uint64_t kept_from;
     uint64_t kept_term;
     bool kept_pre_vote;
+    uint32_t n_outdated; /* candidates with an older log, since it had a leader */
 };
 
 /* repair/append.c: the way of entries to libraft. */
@@ -30,6 +31,8 @@ void dbr_repair_append(struct dbr_consensus *c, const struct dbr_message *messag
 /* repair/commit.c */
 /* Writes a new leader's first entry. Returns whether it did. */
 bool dbr_repair_barrier(struct dbr_consensus *c);
+/* This server leads, and has just reached a committed entry of its own term. */
+void dbr_repair_take_office(struct dbr_consensus *c);
 /* This server leads, and an entry of its own term has committed. */
 bool dbr_repair_is_ready(const struct dbr_consensus *c);
 /* A refusal of what its sender has accepted since. */
@@ -40,6 +43,7 @@ uint64_t dbr_repair_first_term(const struct dbr_consensus *c, uint64_t term);
 void dbr_repair_new_term(struct dbr_consensus *c);
 bool dbr_repair_refuses_timeout(const struct dbr_consensus *c);
 bool dbr_repair_is_guest(const struct dbr_consensus *c);
+void dbr_repair_note_candidate(struct dbr_consensus *c, const struct dbr_message *vote);
 bool dbr_repair_stands(const struct dbr_consensus *c);
 bool dbr_repair_keeps_vote(struct dbr_consensus *c, const struct dbr_message *result);
 void dbr_repair_forget_leader(struct dbr_consensus *c);
