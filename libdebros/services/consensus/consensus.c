@@ -38,6 +38,7 @@ void dbr_consensus_settle(struct dbr_consensus *c)
 {
     for (int i = 0; i < SETTLE_MAX && dbr_consensus_is_running(c); i++) {
         dbr_refetch_settle(c);
+        dbr_repair_step_down(c); /* before its first entry makes a guest ready */
         bool more = dbr_backlog_settle(c);
         more |= dbr_repair_barrier(c);
         more |= dbr_inbox_deliver_kept(c);

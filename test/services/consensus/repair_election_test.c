@@ -112,10 +112,10 @@ static void who_is_a_voter_no_more_stands_until_that_is_committed(void **state)
     dbr_buf_finish(&bytes);
 }
 
-/* Three voters, and this standby with the newest log. */
-static void begin_as_standby(struct rig *rig, struct dbr_buf *bytes)
+/* This standby has the newest log. */
+static void begin_as_standby(struct rig *rig, struct dbr_buf *bytes, size_t n_voters)
 {
-    rig_init(rig, 4, 0);
+    rig_init(rig, n_voters + 1, 0);
     *bytes = rig_change(rig, 1, DBR_SERVER_STANDBY);
     rig->entries[0].data = test_view(*bytes);
     rig_entry(rig, 3, "a");
@@ -130,19 +130,24 @@ static void ask_for_votes(struct rig *rig, int n, uint64_t last_term)
     }
 }
 
+static void elect_standby(struct rig *rig)
+{
+    ask_for_votes(rig, 6, 2);
+    assert_int_equal(rig_status(rig).role, DBR_CONSENSUS_CANDIDATE);
+    for (int is_real = 0; is_real <= 1; is_real++) {
+        assert_int_equal(rig_vote_result(rig, 2, 4, !is_real), 0);
+        assert_int_equal(rig_status(rig).role, DBR_CONSENSUS_CANDIDATE);
+        assert_int_equal(rig_vote_result(rig, 3, 4, !is_real), 0);
+    }
+}
+
 static void a_standby_that_blocks_elections_gives_the_voters_its_log(void **state)
 {
     (void)state;
     struct rig rig;
     struct dbr_buf bytes;
-    begin_as_standby(&rig, &bytes);
-    ask_for_votes(&rig, 6, 2);
-    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_CANDIDATE);
-    for (int is_real = 0; is_real <= 1; is_real++) {
-        assert_int_equal(rig_vote_result(&rig, 2, 4, !is_real), 0);
-        assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_CANDIDATE);
-        assert_int_equal(rig_vote_result(&rig, 3, 4, !is_real), 0);
-    }
+    begin_as_standby(&rig, &bytes, 3);
+    elect_standby(&rig);
     assert_int_equal(rig_result(&rig, 2, 4, 0, 3), 0);
     assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_LEADER);
     assert_false(rig_status(&rig).ready);
@@ -155,12 +160,41 @@ static void a_standby_that_blocks_elections_gives_the_voters_its_log(void **stat
     dbr_buf_finish(&bytes);
 }
 
+static void a_standby_does_not_lead_with_one_voter_of_three(void **state)
+{
+    (void)state;
+    struct rig rig;
+    struct dbr_buf bytes;
+    begin_as_standby(&rig, &bytes, 3);
+    elect_standby(&rig);
+    for (int ms = 0; ms < 6000; ms += 200) {
+        assert_true(ms > 4000 || rig_status(&rig).role == DBR_CONSENSUS_LEADER);
+        assert_int_equal(rig_result(&rig, 2, 4, 0, 3), 0);
+        rig_wait(&rig, 200);
+    }
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_FOLLOWER);
+    rig_finish(&rig);
+    dbr_buf_finish(&bytes);
+}
+
+static void the_standby_of_a_sole_voter_never_stands(void **state)
+{
+    (void)state;
+    struct rig rig;
+    struct dbr_buf bytes;
+    begin_as_standby(&rig, &bytes, 1);
+    ask_for_votes(&rig, 10, 2);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_FOLLOWER);
+    rig_finish(&rig);
+    dbr_buf_finish(&bytes);
+}
+
 static void a_standby_that_blocks_nobody_for_long_does_not_stand(void **state)
 {
     (void)state;
     struct rig rig;
     struct dbr_buf bytes;
-    begin_as_standby(&rig, &bytes);
+    begin_as_standby(&rig, &bytes, 3);
     ask_for_votes(&rig, 10, 3); /* with a log that is as new */
     ask_for_votes(&rig, 5, 2);
     assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_FOLLOWER);
@@ -201,6 +235,8 @@ int main(void)
         cmocka_unit_test(a_standby_votes_and_forgets_its_leader),
         cmocka_unit_test(who_is_a_voter_no_more_stands_until_that_is_committed),
         cmocka_unit_test(a_standby_that_blocks_elections_gives_the_voters_its_log),
+        cmocka_unit_test(a_standby_does_not_lead_with_one_voter_of_three),
+        cmocka_unit_test(the_standby_of_a_sole_voter_never_stands),
         cmocka_unit_test(a_standby_that_blocks_nobody_for_long_does_not_stand),
         cmocka_unit_test(a_refused_pre_vote_tells_the_newer_term),
     };

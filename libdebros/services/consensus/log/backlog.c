@@ -78,7 +78,7 @@ static bool apply_entry(struct dbr_consensus *c, uint64_t index)
     }
     c->applied = index;
     if (dbr_consensus_leads(c) && entry->term == c->view.term) {
-        dbr_repair_take_office(c);
+        c->repairs.ready_term = entry->term;
     }
     if (entry->type == DBR_ENTRY_CHANGE) {
         dbr_step_committed(c, index);

@@ -18,20 +18,6 @@ bool dbr_repair_barrier(struct dbr_consensus *c)
     return dbr_step_submit(c, &barrier) == 0; /* else at the next turn */
 }
 
-/* A standby leads only until the voters have its log: see election.c. */
-void dbr_repair_take_office(struct dbr_consensus *c)
-{
-    if (dbr_repair_is_ready(c)) {
-        return;
-    }
-    c->repairs.n_outdated = 0;
-    if (dbr_configuration_is_voter(dbr_history_newest(&c->members), c->config.id)) {
-        c->repairs.ready_term = c->view.term;
-    } else {
-        dbr_step_raise_term(c);
-    }
-}
-
 bool dbr_repair_is_ready(const struct dbr_consensus *c)
 {
     return dbr_consensus_leads(c) &&

@@ -46,7 +46,8 @@ bool dbr_repair_refuses_timeout(const struct dbr_consensus *c)
  * by a change that was never committed, and has an older log than the standby. Then the
  * standby stands as well. It waits for some elections, because others usually win. */
 
-#define OUTDATED_MAX 6U
+#define OUTDATED_MAX    6U
+#define GUEST_ELECTIONS 5U /* so long a guest leads without a majority */
 
 /* Is libraft to take this server for a voter when somebody asks for its vote? */
 bool dbr_repair_is_guest(const struct dbr_consensus *c)
@@ -66,12 +67,13 @@ void dbr_repair_note_candidate(struct dbr_consensus *c, const struct dbr_message
     }
 }
 
+/* A sole voter that needs votes is an old image. Its standby may lack its writes. */
 static bool is_blocking_standby(const struct dbr_consensus *c)
 {
-    const struct dbr_server *self =
-        dbr_configuration_find(dbr_history_newest(&c->members), c->config.id);
+    const struct dbr_configuration *members = dbr_history_newest(&c->members);
+    const struct dbr_server *self = dbr_configuration_find(members, c->config.id);
     return c->repairs.n_outdated == OUTDATED_MAX && self != NULL &&
-           self->role == DBR_SERVER_STANDBY;
+           self->role == DBR_SERVER_STANDBY && dbr_configuration_voters(members) > 1;
 }
 
 /* Is this server a voter no more by an entry that is not committed, or does it block? */
@@ -82,6 +84,28 @@ bool dbr_repair_stands(const struct dbr_consensus *c)
     return dbr_repair_is_guest(c) &&
            (c->view.role == DBR_CONSENSUS_CANDIDATE || is_blocking_standby(c) ||
             (committed != NULL && dbr_configuration_is_voter(committed, c->config.id)));
+}
+
+/* A guest leads only until a majority has its log. It gives up if it hears none: libraft
+ * would take the guest itself for a part of one. */
+void dbr_repair_step_down(struct dbr_consensus *c)
+{
+    struct dbr_repairs *x = &c->repairs;
+    if (!dbr_consensus_leads(c) || dbr_repair_is_ready(c) ||
+        dbr_configuration_is_voter(dbr_history_newest(&c->members), c->config.id)) {
+        return;
+    }
+    if (x->led_term != c->view.term) {
+        x->led_term = c->view.term;
+        x->led_since = c->now;
+        x->n_outdated = 0;
+    }
+    uint64_t patience_ms = (uint64_t)GUEST_ELECTIONS * c->config.election_ms;
+    if (dbr_consensus_term_of(c, c->view.commit) == c->view.term ||
+        (c->now - x->led_since >= patience_ms &&
+         c->now - dbr_pulse_majority_at(c) >= patience_ms)) {
+        dbr_step_raise_term(c);
+    }
 }
 
 /* libraft counts the guest's own voice. With an odd number of voters that makes no

@@ -23,6 +23,9 @@ struct dbr_repairs {
     uint64_t kept_term;
     bool kept_pre_vote;
     uint32_t n_outdated; /* candidates with an older log, since it had a leader */
+    /* The last term in which it has led as a guest, and since when. */
+    uint64_t led_term;
+    dbr_time led_since;
 };
 
 /* repair/append.c: the way of entries to libraft. */
@@ -31,8 +34,6 @@ void dbr_repair_append(struct dbr_consensus *c, const struct dbr_message *messag
 /* repair/commit.c */
 /* Writes a new leader's first entry. Returns whether it did. */
 bool dbr_repair_barrier(struct dbr_consensus *c);
-/* This server leads, and has just reached a committed entry of its own term. */
-void dbr_repair_take_office(struct dbr_consensus *c);
 /* This server leads, and an entry of its own term has committed. */
 bool dbr_repair_is_ready(const struct dbr_consensus *c);
 /* A refusal of what its sender has accepted since. */
@@ -45,6 +46,7 @@ bool dbr_repair_refuses_timeout(const struct dbr_consensus *c);
 bool dbr_repair_is_guest(const struct dbr_consensus *c);
 void dbr_repair_note_candidate(struct dbr_consensus *c, const struct dbr_message *vote);
 bool dbr_repair_stands(const struct dbr_consensus *c);
+void dbr_repair_step_down(struct dbr_consensus *c);
 bool dbr_repair_keeps_vote(struct dbr_consensus *c, const struct dbr_message *result);
 void dbr_repair_forget_leader(struct dbr_consensus *c);
 void dbr_repair_tell_term(const struct dbr_consensus *c, struct dbr_message *result);
