@@ -42,12 +42,14 @@ bool dbr_repair_refuses_timeout(const struct dbr_consensus *c)
  * (dissertation, 4.2.1 and 4.2.2) lets everyone vote and leaves the count to the
  * candidate, and lets the second one stand, without a voice of its own.
  *
- * A standby can block an election too. The best voter that is left takes it for a voter,
- * by a change that was never committed, and has an older log than the standby. Then the
- * standby stands as well. It waits for some elections, because others usually win. */
+ * A standby can block an election too: the only voter that could win holds an uncommitted
+ * change that makes the standby a voter, and the standby has a newer log. Then the
+ * standby stands as well. It waits for some elections, because others usually win.
+ *
+ * A guest is a server that votes or stands, although it is no voter. */
 
-#define OUTDATED_MAX    6U
-#define GUEST_ELECTIONS 5U /* so long a guest leads without a majority */
+#define OUTDATED_MAX    6U /* requests with an older log, before a standby stands */
+#define GUEST_ELECTIONS 5U /* election timeouts that a guest leads without a majority */
 
 /* Is libraft to take this server for a voter when somebody asks for its vote? */
 bool dbr_repair_is_guest(const struct dbr_consensus *c)
@@ -67,7 +69,8 @@ void dbr_repair_note_candidate(struct dbr_consensus *c, const struct dbr_message
     }
 }
 
-/* A sole voter that needs votes is an old image. Its standby may lack its writes. */
+/* A sole voter asks for votes only if it has returned from an old image. Its standby must
+ * not win then: it may lack committed entries. */
 static bool is_blocking_standby(const struct dbr_consensus *c)
 {
     const struct dbr_configuration *members = dbr_history_newest(&c->members);
@@ -86,8 +89,8 @@ bool dbr_repair_stands(const struct dbr_consensus *c)
             (committed != NULL && dbr_configuration_is_voter(committed, c->config.id)));
 }
 
-/* A guest leads only until a majority has its log. It gives up if it hears none: libraft
- * would take the guest itself for a part of one. */
+/* A guest leads only until a majority has its log. It also steps down if it hears no
+ * majority. libraft can miss that, because it counts the guest as a voter. */
 void dbr_repair_step_down(struct dbr_consensus *c)
 {
     struct dbr_repairs *x = &c->repairs;

@@ -22,7 +22,7 @@ struct dbr_repairs {
     uint64_t kept_from;
     uint64_t kept_term;
     bool kept_pre_vote;
-    uint32_t n_outdated; /* candidates with an older log, since it had a leader */
+    uint32_t n_outdated; /* vote requests with an older log, since the last leader */
     /* The last term in which it has led as a guest, and since when. */
     uint64_t led_term;
     dbr_time led_since;
