@@ -170,17 +170,20 @@ def histories(seeds: int) -> Iterator[Stage]:
             for at, n in slices(1, count, size)
         ]
         yield from family(name, f"simulated histories of {name}", needs, parts)
-    run = f"DEBROS_SEEDS={min(seeds // 200 + 20, 1000)} build/test"
     tests = {
         "group_tests": "divergence",
         "membership_tests": "old_image",
         "directory_tests": "old_copies",
     }
-    yield Stage(
+    runs = [
+        f"DEBROS_FIRST_SEED={at} DEBROS_SEEDS={n} build/test"
+        for at, n in slices(1, min(seeds // 200 + 20, 1000), 260)
+    ]
+    yield from family(
         "images",
         "simulated members go back to older images",
         ["scripts/setup build", *(f"{BUILD} test/{program}" for program in tests)],
-        in_parallel([f"{run}/{program} {file}" for program, file in tests.items()]),
+        [in_parallel([f"{run}/{name} {file}" for name, file in tests.items()]) for run in runs],
     )
 
 
