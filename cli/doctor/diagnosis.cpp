@@ -139,8 +139,9 @@ class Examination
         std::string text = "has no majority: " + votes_of(group) + ". ";
         if (best != nullptr) {
             tell("no_majority", group,
-                 text + "Its best replica is on " + names_.word_for(best->member) +
-                     ", with term " + std::to_string(best->term) + " and index " +
+                 text + "Its best running replica is on " +
+                     names_.word_for(best->member) + ", with term " +
+                     std::to_string(best->term) + " and index " +
                      std::to_string(best->index),
                  best->member);
         } else {
@@ -154,6 +155,12 @@ class Examination
         }
         for (const debros::SurveyReplica &replica : group.replicas) {
             std::string state = member_of(survey_, replica.member).state;
+            if (best != nullptr && may_be_best(group, replica)) {
+                tell("not_compared", group,
+                     "may have a better replica in a stopped folder on " +
+                         names_.word_for(replica.member),
+                     replica.member);
+            }
             if (state == "old" || state.empty()) {
                 is_unclear_ = true;
                 tell("not_compared", group,

@@ -36,6 +36,17 @@ Condition condition_of(const debros::SurveyGroup &group)
     return group.state == "open" ? Condition::works : Condition::away;
 }
 
+// As in the guard of the library: the best log may end before this folder has stopped.
+bool may_be_best(const debros::SurveyGroup &group, const debros::SurveyReplica &folder)
+{
+    auto is_later = [&](const auto &replica) {
+        return replica.role != DEBROS_ROLE_NONE && replica.number > folder.number;
+    };
+    return folder.state == "stopped" &&
+           (best_replica(group) == nullptr || folder.role != DEBROS_ROLE_NONE ||
+            std::none_of(group.replicas.begin(), group.replicas.end(), is_later));
+}
+
 bool is_up(const debros::SurveyMember &member)
 {
     return member.state == "answers" || member.state == "old";

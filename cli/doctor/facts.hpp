@@ -22,6 +22,8 @@ bool has_majority(const debros::SurveyGroup &group);
 Condition condition_of(const debros::SurveyGroup &group);
 // The running replica with the best log. NULL: none has data.
 const debros::SurveyReplica *best_replica(const debros::SurveyGroup &group);
+// Whether this is a stopped folder that can have a better log.
+bool may_be_best(const debros::SurveyGroup &group, const debros::SurveyReplica &folder);
 
 // It runs in this cluster.
 bool is_up(const debros::SurveyMember &member);

@@ -154,7 +154,9 @@ void a_folder_that_has_stopped_later_is_compared(void ** /*state*/)
     auto survey = survey_without("de", {"abc", "cde"});
     survey.groups[1].replicas.push_back({"b", 2, "", "stopped"});
     assert_steps(diagnose(survey).if_lost, "c:recover! a:wait a:remove a:remove");
+    assert_string_equal(diagnose(survey).findings.back().code.c_str(), "no_majority");
     survey.groups[1].replicas.back().number = 5;
+    assert_string_equal(diagnose(survey).findings.back().code.c_str(), "not_compared");
     assert_steps(diagnose(survey).if_lost,
                  "c:compare b:compare a:wait a:remove a:remove");
 }
