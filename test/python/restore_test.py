@@ -1,9 +1,12 @@
 """A restore beside an application that writes keys, and copies beside an erasure."""
 
+import contextlib
 import functools
 import itertools
 import os
+import sqlite3
 import tempfile
+import time
 import unittest
 
 import debros
@@ -100,6 +103,55 @@ class Lives(unittest.TestCase):
                 break
         self.assertGreater(step.left, 0)
         self.assertEqual(self.db.show_namespace("lives").keys, 600)
+
+    def test_no_row_goes_into_the_next_namespace(self):
+        def begin_another():
+            self.begin_again()
+            self.target.execute("CREATE TABLE restore_is_not_finished(since)")
+            if has_table:
+                self.target.execute("CREATE TABLE t(a)")
+
+        def rows():
+            tables = self.target.fetch_value("SELECT count(*) FROM sqlite_schema WHERE name = 't'")
+            self.assertEqual(tables, has_table)
+            return tables and self.target.fetch_value("SELECT count(*) FROM t")
+
+        plain = self.path + ".sqlite"
+        with contextlib.closing(sqlite3.connect(plain)) as file, file:
+            file.execute("CREATE TABLE t(a)")
+            file.executemany("INSERT INTO t VALUES (zeroblob(?))", [(600_000,)] * 6)
+        self.target.restore(plain)
+        self.target.backup(self.path)
+        for path, has_table in itertools.product((plain, self.path), (False, True)):
+            for n in range(1, 100):
+                self.begin_again()
+                step = AtStep(n, begin_another)
+                try:
+                    self.target.restore(path, progress=step)
+                except debros.Error:
+                    self.assertEqual(rows(), 0, (path, n))
+                else:
+                    break
+            self.assertGreater(step.left, 0)
+            self.assertGreater(n, 3)
+
+    def test_no_key_goes_into_the_next_namespace_after_a_pause(self):
+        def pause():
+            time.sleep(1.1)  # between two checks of the life
+            self.begin_again()
+
+        def pause_after_a_key(*_):
+            if self.db.show_namespace("lives").keys > 0:
+                once()
+
+        for n in range(24):
+            self.target.kv.put(f"k{n}", bytes(600_000))
+        self.target.backup(self.path)
+        self.begin_again()
+        once = AtStep(1, pause)
+        with self.assertRaisesRegex(debros.ConflictError, "dropped meanwhile"):
+            self.target.restore(self.path, progress=pause_after_a_key)
+        self.assertEqual(self.db.show_namespace("lives").keys, 0)
 
 
 if __name__ == "__main__":

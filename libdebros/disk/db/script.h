@@ -19,8 +19,9 @@ struct dbr_sql_transaction;
 /* While a namespace has this table, a backup comes back into it, piece by piece. Rows
  * that came with foreign keys off are looked at when it goes. */
 #define DBR_SCRIPT_RESTORING "restore_is_not_finished"
-#define DBR_SCRIPT_BEGIN_RESTORE                                                         \
-    "CREATE TABLE " DBR_SCRIPT_RESTORING "(since TEXT DEFAULT CURRENT_TIMESTAMP)"
+#define DBR_SCRIPT_BEGIN_RESTORE_WITH(more)                                              \
+    "CREATE TABLE " DBR_SCRIPT_RESTORING "(since TEXT DEFAULT CURRENT_TIMESTAMP" more ")"
+#define DBR_SCRIPT_BEGIN_RESTORE DBR_SCRIPT_BEGIN_RESTORE_WITH("")
 
 /* What a prepared text turned out to be, other than a statement for SQLite to run. */
 enum dbr_script_word {

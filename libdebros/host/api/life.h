@@ -11,6 +11,8 @@
  * member before 0.10.34. */
 uint64_t dbr_life_ask(const struct dbr_talk *t);
 /* ECONFLICT: the namespace has another one now. */
+int dbr_life_compare(const struct dbr_talk *t, uint64_t life, uint64_t now);
+/* The same with an own question. */
 int dbr_life_check(const struct dbr_talk *t, uint64_t life);
 
 #endif

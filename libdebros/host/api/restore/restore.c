@@ -1,4 +1,6 @@
 /* Restores an SQLite file: by its pages if the leader takes them, else by its rows. */
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "access/partitions.h"
@@ -19,10 +21,18 @@
 #include "db/backup/file.h"
 #include "db/backup/unload.h"
 #include "db/script.h"
+#include "os/clock.h"
 #include "runtime/handle.h"
 
 #define UNFINISHED DBR_SCRIPT_RESTORING
 #define WRITES     4u
+
+/* The name of the namespace can go to another one meanwhile: life.h. So the marker has a
+ * column for this life, and each transaction of SQL reads it. Keys cannot share a
+ * transaction with SQL, so the life is checked between them. */
+#define LIFE_COLUMN   "life_%" PRIu64
+#define MARK_SIZE     128
+#define LIFE_CHECK_MS 1000u
 
 struct writes {
     struct write {
@@ -33,6 +43,9 @@ struct writes {
     } list[WRITES];
     size_t next;
     struct dbr_restore_keys keys;
+    uint64_t life;
+    uint64_t check_life_at; /* microseconds */
+    char guard[MARK_SIZE];  /* the statement that reads the marker */
 };
 
 /* What is known of the namespace. */
@@ -107,6 +120,31 @@ static int all_done(const struct dbr_talk *t, struct writes *writes)
     return err;
 }
 
+static int guard_sql(const struct dbr_talk *t, const struct writes *writes,
+                     struct dbr_unload_batch *batch)
+{
+    debros_statement *all = dbr_arena_calloc(&batch->arena, batch->n + 1, sizeof(*all));
+    if (all == NULL) {
+        return dbr_detail_set(t->detail, DEBROS_ENOMEM, "out of memory");
+    }
+    memcpy(all, batch->statements, batch->n * sizeof(*all));
+    all[batch->n++].sql = writes->guard;
+    batch->statements = all;
+    return 0;
+}
+
+/* Without group 0, the question takes its whole time. Then it is asked seldom. */
+static int guard_keys(const struct dbr_talk *t, struct writes *writes)
+{
+    uint64_t began = dbr_clock_now_us();
+    if (began < writes->check_life_at) {
+        return 0;
+    }
+    uint64_t life = dbr_life_ask(t);
+    writes->check_life_at = began + (life != 0 ? 1 : 60) * UINT64_C(1000) * LIFE_CHECK_MS;
+    return dbr_life_compare(t, writes->life, life);
+}
+
 /* Takes over the batch. `number` is that of its partition; UINT32_MAX: it has none. */
 static int write_batch(const struct dbr_talk *t, struct writes *writes,
                        struct dbr_unload_batch *batch, uint32_t number)
@@ -114,6 +152,11 @@ static int write_batch(const struct dbr_talk *t, struct writes *writes,
     struct write *w = &writes->list[writes->next++ % WRITES];
     int err = batch->alone ? all_done(t, writes) : write_done(t, w);
     w->batch = *batch;
+    if (err == 0) {
+        err = dbr_command_is_kv(dbr_command_type(batch->statements->sql))
+                  ? guard_keys(t, writes)
+                  : guard_sql(t, writes, &w->batch);
+    }
     if (err != 0) {
         dbr_unload_batch_finish(&w->batch);
         return err;
@@ -284,8 +327,11 @@ static int prepare(const struct dbr_talk *t, struct target *target,
     }
     err = err == 0 && !is_missing ? dbr_restore_check_keys(t, from) : err;
     err = err == 0 ? dbr_restore_check_streams(t, from) : err;
+    char mark[MARK_SIZE];
+    (void)snprintf(mark, sizeof(mark), DBR_SCRIPT_BEGIN_RESTORE_WITH(", " LIFE_COLUMN),
+                   target->life);
     /* The file sends these two numbers only if they are not 0. */
-    const debros_statement begin[] = {{.sql = DBR_SCRIPT_BEGIN_RESTORE},
+    const debros_statement begin[] = {{.sql = mark},
                                       {.sql = "PRAGMA user_version = 0"},
                                       {.sql = "PRAGMA application_id = 0"}};
     return err == 0 ? write_now(t, begin, DBR_COUNT(begin)) : err;
@@ -294,7 +340,9 @@ static int prepare(const struct dbr_talk *t, struct target *target,
 static int write_all(const struct dbr_talk *t, const struct target *target,
                      struct dbr_unload *from)
 {
-    struct writes writes = {.keys.partitions = target->partitions};
+    struct writes writes = {.keys.partitions = target->partitions, .life = target->life};
+    (void)snprintf(writes.guard, sizeof(writes.guard),
+                   "SELECT " LIFE_COLUMN " FROM " UNFINISHED " LIMIT 0", target->life);
     bool sorts = target->partitions != 0 || target->is_of_tenant;
     struct dbr_unload_batch batch;
     uint64_t done = 0;
@@ -324,7 +372,8 @@ static int write_all(const struct dbr_talk *t, const struct target *target,
 }
 
 /* Whatever the leader refuses here, the rows can still go, or they tell what is wrong. */
-static int write_pages(const struct dbr_talk *t, struct dbr_unload *from, bool *is_done)
+static int write_pages(const struct dbr_talk *t, const struct target *target,
+                       struct dbr_unload *from, bool *is_done)
 {
     uint64_t id = 0;
     int err = dbr_restore_send_pages(t, from, &id);
@@ -334,7 +383,8 @@ static int write_pages(const struct dbr_talk *t, struct dbr_unload *from, bool *
     t->progress->bytes = t->progress->total;
     const debros_value param = dbr_sql_integer(id);
     const debros_statement restore = {DBR_COMMAND(DBR_CMD_RESTORE), &param, 1};
-    err = write_now(t, &restore, 1);
+    err = dbr_life_check(t, target->life);
+    err = err == 0 ? write_now(t, &restore, 1) : err;
     *is_done = err == 0;
     if (*is_done) {
         return 0;
@@ -356,7 +406,7 @@ static int fill(const struct dbr_talk *t, const struct target *target,
         debros_detail why = {{0}}; /* the caller does not see a refusal */
         struct dbr_talk pages = *t;
         pages.detail = &why;
-        err = write_pages(&pages, from, &has_pages);
+        err = write_pages(&pages, target, from, &has_pages);
         if (err != 0 && t->detail != NULL) {
             *t->detail = why;
         }
@@ -396,6 +446,9 @@ int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detai
     backup->numbers_may_fall = err == 0 && dbr_restore_numbers_may_fall(&t, from);
     err = err == 0 ? fill(&t, &target, from) : err;
     dbr_unload_close(from);
-    err = err == 0 ? dbr_life_check(&t, target.life) : err;
+    if (err == 0 || err == DEBROS_ESQL) { /* a guard may have failed */
+        int conflict = dbr_life_check(&t, target.life);
+        err = conflict != 0 ? conflict : err;
+    }
     return err == 0 ? unmark(&t, is_backup) : err;
 }
