@@ -3,7 +3,7 @@
  * otherwise, a function returns 0 or one of DEBROS_EIO, DEBROS_ENOSPC, DEBROS_ENOTFOUND,
  * DEBROS_EEXISTS, DEBROS_ENOMEM, DEBROS_EBUSY, DEBROS_ELIMIT (too many open files). Every
  * function may be called from any thread. Only one thread at a time may use the same
- * file, except for reads, which may run at any time. */
+ * file, except for read(), size() and find_file(), which may run at any time. */
 #ifndef DBR_FILES_FS_H
 #define DBR_FILES_FS_H
 

@@ -1,6 +1,6 @@
 /* Shared by log.c (writing), log_recover.c (opening), log_settle.c (makes durable what
  * was found), log_spare.c (the next segment), log_vote.c (term and vote once more),
- * log_read.c (entries that memory does not have). */
+ * log_read.c (entries that memory does not have), log_loss.c (files that others harm). */
 #ifndef DBR_LOG_INTERNAL_H
 #define DBR_LOG_INTERNAL_H
 
@@ -13,6 +13,8 @@
 #include "os/mutex.h"
 #include "segment.h"
 #include "vote.h"
+
+#define DBR_LOG_VOTE_PATH DBR_LOG_FOLDER "/vote"
 
 /* A format for the folder, the segment and an offset. */
 #define DBR_LOG_LOST_END                                                                 \
@@ -70,9 +72,13 @@ struct dbr_log {
     size_t cap_segments;
     uint64_t segments_size;
     _Atomic uint64_t total_size; /* with the spare */
-    _Atomic uint64_t newest;     /* the number of the last segment; 0: none */
+    _Atomic uint64_t next;       /* head.next */
     atomic_bool is_short;        /* dbr_log_set_short() */
-    struct dbr_mutex lock;        /* of `runs` */
+    atomic_bool was_looked_at;   /* since the last write: dbr_log_look() */
+    struct dbr_mutex lock;       /* of changes to `segments`, and of the next four */
+    uint64_t lost;               /* the highest number of a lost segment */
+    uint64_t removed;            /* and of one that the log has begun to remove */
+    size_t n_looks;              /* at older segments */
     struct dbr_log_runs runs;
     struct dbr_log_spare spare;
     struct dbr_log_votes votes;
@@ -89,6 +95,11 @@ void dbr_log_move_runs(struct dbr_log *log, const struct dbr_log_head *head,
                        const struct dbr_log_op *op);
 /* Takes a copy of the configuration that `head` borrows. */
 int dbr_log_set_head(struct dbr_log *log, const struct dbr_log_head *head);
+
+/* Any thread: a start could not read this segment. */
+void dbr_log_lose(struct dbr_log *log, uint64_t number);
+/* Whether the next batch must begin a new segment, because log->file is lost. */
+bool dbr_log_last_is_lost(struct dbr_log *log);
 
 /* Zeroes some more of the spare; errors only put it off. */
 void dbr_log_spare_step(struct dbr_log *log, size_t written);

@@ -23,11 +23,13 @@ static int reserve_segment(struct dbr_log *log)
     DBR_FAILPOINT("log.log.add_segment");
     if (log->n_segments == log->cap_segments) {
         size_t cap = log->cap_segments == 0 ? 8 : 2 * log->cap_segments;
+        dbr_mutex_lock(&log->lock);
         void *grown = dbr_realloc_array(log->segments, cap, sizeof(*log->segments));
+        log->segments = grown != NULL ? grown : log->segments;
+        dbr_mutex_unlock(&log->lock);
         if (grown == NULL) {
             return DEBROS_ENOMEM;
         }
-        log->segments = grown;
         log->cap_segments = cap;
     }
     return 0;
@@ -37,10 +39,11 @@ int dbr_log_add_segment(struct dbr_log *log, uint64_t number, uint64_t next)
 {
     int err = reserve_segment(log);
     if (err == 0) {
+        dbr_mutex_lock(&log->lock);
         log->segments[log->n_segments++] =
             (struct dbr_log_segment){.number = number, .next = next, .size = log->size};
+        dbr_mutex_unlock(&log->lock);
         log->segments_size += log->size;
-        atomic_store(&log->newest, number);
     }
     return err;
 }
@@ -71,6 +74,7 @@ void dbr_log_move_runs(struct dbr_log *log, const struct dbr_log_head *head,
 int dbr_log_set_head(struct dbr_log *log, const struct dbr_log_head *head)
 {
     debros_bytes own = log->head.configuration;
+    atomic_store(&log->next, head->next);
     if (own.data != NULL && own.data == log->configuration &&
         dbr_bytes_equal(own, head->configuration)) {
         log->head = *head;
@@ -187,7 +191,7 @@ static int report_failure(struct dbr_log *log, int err, debros_detail *detail)
     log->failed = true;
     char path[DBR_PATH_MAX] = DBR_LOG_FOLDER;
     if (log->votes.failed) {
-        dbr_path_format(path, DBR_LOG_FOLDER "/vote");
+        dbr_path_format(path, DBR_LOG_VOTE_PATH);
     } else if (log->n_segments > 0) {
         dbr_log_path(path, log->segments[log->n_segments - 1].number);
     }
@@ -218,7 +222,8 @@ static int roll(struct dbr_log *log, struct target *target, size_t needed)
 
 static int choose_target(struct dbr_log *log, struct target *target, size_t needed)
 {
-    if (log->file != NULL && needed <= log->size - log->offset) {
+    if (log->file != NULL && needed <= log->size - log->offset &&
+        !dbr_log_last_is_lost(log)) {
         *target = (struct target){.file = log->file,
                                   .size = log->size,
                                   .number = log->segments[log->n_segments - 1].number,
@@ -287,19 +292,24 @@ static void remove_old(struct dbr_log *log)
     while (log->n_segments > 1 && log->segments[1].next <= log->head.keep_from) {
         char path[DBR_PATH_MAX];
         dbr_log_path(path, log->segments[0].number);
+        dbr_mutex_lock(&log->lock);
+        log->removed = log->segments[0].number;
+        dbr_mutex_unlock(&log->lock);
         int err = log->fs->ops->remove(log->fs, path);
         if (err == 0 || err == DEBROS_ENOTFOUND) {
             err = log->fs->ops->sync_dir(log->fs, DBR_LOG_FOLDER);
         }
-        if (err != 0) {
+        if (err != 0 && err != DEBROS_ENOTFOUND) {
             dbr_log(log->logger, DEBROS_LOG_WARN, "store", "%s stays: %s", path,
                     debros_strerror(err));
             return;
         }
         log->segments_size -= log->segments[0].size;
+        dbr_mutex_lock(&log->lock);
         log->n_segments--;
         memmove(log->segments, log->segments + 1,
                 log->n_segments * sizeof(*log->segments));
+        dbr_mutex_unlock(&log->lock);
     }
 }
 

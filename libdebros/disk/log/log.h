@@ -43,8 +43,14 @@ bool dbr_log_has(struct dbr_log *log, uint64_t index);
 /* Fills the job's outputs. */
 void dbr_log_read(struct dbr_log *log, struct dbr_log_read *read);
 size_t dbr_log_segment_size(const struct dbr_log *log); /* as it was opened */
-/* Whether somebody has deleted its files while it is open. Any thread may ask. */
-bool dbr_log_is_deleted(const struct dbr_log *log);
+
+/* What an open log has lost: a file was deleted, cut or replaced, or cannot be read. */
+struct dbr_log_loss {
+    bool is_lost;   /* so a start would fail */
+    uint64_t below; /* the loss ends when the entries below it go; 0: no snapshot helps */
+};
+/* Checks log/vote, the last segment, and a few older ones in turn. */
+struct dbr_log_loss dbr_log_look(struct dbr_log *log);
 /* Bytes of all segments, and of the next one. */
 uint64_t dbr_log_size(const struct dbr_log *log);
 

@@ -35,7 +35,7 @@ static int read_run(struct dbr_fs *fs, struct dbr_buf *bytes, const char *path,
     if (err != 0) {
         return err;
     }
-    int64_t got = fs->ops->read(fs, file, to, len, run->offset);
+    int64_t got = dbr_fs_read(fs, file, to, len, run->offset);
     fs->ops->close(fs, file);
     if (got != (int64_t)len) {
         return got < 0 ? (int)got : DEBROS_EIO;
@@ -112,7 +112,7 @@ void dbr_log_read(struct dbr_log *log, struct dbr_log_read *read)
     DBR_FAILPOINT("log.log_read.read");
     char path[DBR_PATH_MAX] = DBR_LOG_FOLDER;
     struct dbr_buf bytes = {0};
-    struct dbr_log_run run;
+    struct dbr_log_run run = {0};
     size_t cap = 0;
     int err = 0;
     while (err == 0 && wants_more(read)) {
@@ -127,6 +127,9 @@ void dbr_log_read(struct dbr_log *log, struct dbr_log_read *read)
         }
         if (err == 0) {
             err = take_run(read, &cap, dbr_bytes(bytes.data, bytes.len), &run);
+        }
+        if (err == DEBROS_EIO) {
+            dbr_log_lose(log, run.segment);
         }
     }
     dbr_buf_finish(&bytes);

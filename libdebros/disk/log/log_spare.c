@@ -105,6 +105,10 @@ int dbr_log_spare_take(struct dbr_log *log, struct dbr_file **out, uint64_t *siz
     char path[DBR_PATH_MAX];
     const struct dbr_fs_ops *ops = log->fs->ops;
     uint64_t target = size_for(log, needed);
+    if (log->spare.file != NULL &&
+        ops->find_file(log->fs, log->spare.file, SPARE_PATH) == DEBROS_ENOTFOUND) {
+        dbr_log_spare_drop(log); /* another program has deleted or replaced it */
+    }
     int err = spare_open(log);
     if (err == 0) {
         err = spare_fill(log, target);

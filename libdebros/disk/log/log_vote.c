@@ -9,8 +9,6 @@
 #include "base/failpoint.h"
 #include "internal.h"
 
-#define VOTE_PATH DBR_LOG_FOLDER "/vote"
-
 static int write_slot(struct dbr_log *log, const struct dbr_vote *vote)
 {
     uint8_t slot[DBR_VOTE_BLOCK];
@@ -105,7 +103,7 @@ static int make_file(struct dbr_log *log)
 static int cannot_be_written(const struct dbr_log *log, int err, debros_detail *detail)
 {
     return dbr_detail_set(detail, err, "%s/%s: cannot be written: %s", log->fs->root,
-                          VOTE_PATH, debros_strerror(err));
+                          DBR_LOG_VOTE_PATH, debros_strerror(err));
 }
 
 static int choose_slot(struct dbr_log *log, bool is_new, debros_detail *detail)
@@ -117,7 +115,8 @@ static int choose_slot(struct dbr_log *log, bool is_new, debros_detail *detail)
     int64_t got = log->fs->ops->read(log->fs, log->votes.file, bytes, sizeof(bytes), 0);
     if (got < 0) {
         return dbr_detail_set(detail, (int)got, "%s/%s: cannot be read: %s",
-                              log->fs->root, VOTE_PATH, debros_strerror((int)got));
+                              log->fs->root, DBR_LOG_VOTE_PATH,
+                              debros_strerror((int)got));
     }
     int err = dbr_vote_choose(&vote, dbr_bytes(bytes, sizeof(bytes)), &damaged, &empty);
     if (err != 0 && empty && is_new) {
@@ -129,11 +128,12 @@ static int choose_slot(struct dbr_log *log, bool is_new, debros_detail *detail)
             detail, err,
             "%s/%s: damaged, term and vote cannot be known: restore this node from the "
             "others (a new folder, then join)",
-            log->fs->root, VOTE_PATH);
+            log->fs->root, DBR_LOG_VOTE_PATH);
     }
     if (damaged > 0) {
         dbr_log(log->logger, DEBROS_LOG_WARN, "store",
-                "%s: one of two slots is damaged, the other one is used", VOTE_PATH);
+                "%s: one of two slots is damaged, the other one is used",
+                DBR_LOG_VOTE_PATH);
     }
     set_last(&log->votes, &vote);
     err = write_slot(log, &log->votes.last); /* its flush may have failed: log_settle.c */
@@ -147,7 +147,7 @@ static int open_file(struct dbr_log *log, debros_detail *detail)
 {
     struct dbr_fs *fs = log->fs;
     char holder[DBR_FS_HOLDER];
-    int err = fs->ops->open(fs, &log->votes.file, VOTE_PATH, DBR_FS_CREATE);
+    int err = fs->ops->open(fs, &log->votes.file, DBR_LOG_VOTE_PATH, DBR_FS_CREATE);
     if (err == 0) {
         err = fs->ops->hold(fs, log->votes.file, holder);
         if (err == DEBROS_EBUSY) {
@@ -159,13 +159,13 @@ static int open_file(struct dbr_log *log, debros_detail *detail)
     }
     return err == 0 ? 0
                     : dbr_detail_set(detail, err, "%s/%s: cannot be opened: %s", fs->root,
-                                     VOTE_PATH, debros_strerror(err));
+                                     DBR_LOG_VOTE_PATH, debros_strerror(err));
 }
 
 int dbr_log_vote_lock(struct dbr_log *log, debros_detail *detail)
 {
     bool exists = false;
-    int err = dbr_fs_look(&exists, log->fs, VOTE_PATH, detail);
+    int err = dbr_fs_look(&exists, log->fs, DBR_LOG_VOTE_PATH, detail);
     return err == 0 && exists ? open_file(log, detail) : err;
 }
 
@@ -174,12 +174,12 @@ int dbr_log_vote_open(struct dbr_log *log, bool is_new, debros_detail *detail)
     DBR_FAILPOINT("log.log_vote.open");
     struct dbr_fs *fs = log->fs;
     bool exists = false;
-    int err = dbr_fs_look(&exists, fs, VOTE_PATH, detail);
+    int err = dbr_fs_look(&exists, fs, DBR_LOG_VOTE_PATH, detail);
     if (err == 0 && !exists && !is_new) {
         return dbr_detail_set(detail, DEBROS_EIO,
                               "%s/%s: is missing: restore this node from the others (a "
                               "new folder, then join)",
-                              fs->root, VOTE_PATH);
+                              fs->root, DBR_LOG_VOTE_PATH);
     }
     err = err == 0 && log->votes.file == NULL ? open_file(log, detail) : err;
     return err == 0 ? choose_slot(log, is_new, detail) : err;
@@ -192,7 +192,7 @@ int dbr_log_history(struct dbr_fs *fs, const char *folder, enum dbr_log_history 
     struct dbr_vote vote = {0};
     size_t damaged = 0;
     bool empty = false;
-    dbr_path_format(path, "%s/" VOTE_PATH, folder);
+    dbr_path_format(path, "%s/" DBR_LOG_VOTE_PATH, folder);
     int err = dbr_fs_read_file(fs, path, &file, 1U << 20U);
     if (err == 0 && file.len > 0) {
         (void)dbr_vote_choose(&vote, dbr_bytes(file.data, file.len), &damaged, &empty);
@@ -202,18 +202,6 @@ int dbr_log_history(struct dbr_fs *fs, const char *folder, enum dbr_log_history 
            : vote.seq == 0 || damaged > 0 ? DBR_HISTORY_UNKNOWN
                                           : DBR_HISTORY_SAME;
     return err == DEBROS_ENOTFOUND ? 0 : err;
-}
-
-/* The log itself removes a segment only after it has begun a newer one. A file that
- * cannot be looked up stops the next start too. */
-bool dbr_log_is_deleted(const struct dbr_log *log)
-{
-    char path[DBR_PATH_MAX];
-    uint64_t newest = atomic_load(&log->newest);
-    dbr_log_path(path, newest);
-    return !dbr_fs_is_there(log->fs, VOTE_PATH) ||
-           (newest != 0 && !dbr_fs_is_there(log->fs, path) &&
-            newest == atomic_load(&log->newest));
 }
 
 int dbr_log_vote_check(const struct dbr_log *log, debros_detail *detail)
@@ -246,7 +234,7 @@ int dbr_log_vote_check(const struct dbr_log *log, debros_detail *detail)
             "%s/%s: knows term %" PRIu64 " and vote %" PRIu64 ", the log knows %" PRIu64
             " and %" PRIu64 ": restore this node from the others (a new folder, then "
             "join)",
-            log->fs->root, VOTE_PATH, slot->term, slot->vote, now.term, now.vote);
+            log->fs->root, DBR_LOG_VOTE_PATH, slot->term, slot->vote, now.term, now.vote);
     }
     return 0;
 }

@@ -164,6 +164,7 @@ void dbr_disk_measure(struct dbr_store *store, bool must)
     uint64_t log = dbr_log_size(store->log);
     uint64_t usual = config->log_bytes + 2 * (uint64_t)dbr_log_segment_size(store->log);
     uint64_t reserve = reserve_of(config, space);
+    struct dbr_log_loss loss = dbr_log_look(store->log);
     store->measured_ms = now_ms;
     store->disk =
         (struct dbr_disk){.free = space.free,
@@ -173,7 +174,8 @@ void dbr_disk_measure(struct dbr_store *store, bool must)
                           .reserve = reserve,
                           .databases = dbr_store_size(store),
                           .index = atomic_load(&store->applied),
-                          .lacks_log = dbr_log_is_deleted(store->log),
+                          .lost_below = loss.below,
+                          .lacks_log = loss.is_lost,
                           .is_full = space.free < at_most(FULL_BYTES, reserve / 16)};
     count_databases(&store->disk, store);
     dbr_vfs_keep_free(store->vfs, reserve / DBR_DISK_KEPT_SHARE);

@@ -158,7 +158,8 @@ void dbr_disk_part_tell(struct dbr_group *group)
     const struct dbr_retention_limits limits = {.max_bytes = max_retained(group),
                                                 .room_bytes =
                                                     !is_full ? room_for_log(group) : 0,
-                                                .excess_bytes = disk->excess_log};
+                                                .excess_bytes = disk->excess_log,
+                                                .lost_below = disk->lost_below};
     if (group->consensus != NULL) {
         dbr_consensus_set_room(group->consensus, &room, &limits);
     }

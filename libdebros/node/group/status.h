@@ -44,7 +44,7 @@ struct dbr_server_status {
     bool awaits_repair; /* and another server may have what it lacks */
     /* Its disk takes no more data. A full one is at its reserve too. */
     bool is_at_reserve;
-    bool lacks_log; /* its files were deleted */
+    bool lacks_log; /* it has lost a file */
 };
 
 /* What has happened since the start of the node. */

@@ -267,8 +267,11 @@ void dbr_health_check_replica(struct dbr_checks *v)
         check_damage_of_others(v);
         return;
     }
-    if (lacks_log && !damage->has_fork) {
-        what = "the files in log/ were deleted, so it cannot start again";
+    if (lacks_log && !damage->has_fork && v->replica.disk->lost_below != 0) {
+        what = "a segment in log/ was deleted or damaged, so it cannot start now";
+        advice = "keep it running: it makes a snapshot, and then does without that file";
+    } else if (lacks_log && !damage->has_fork) {
+        what = "the files in log/ were deleted or damaged, so it cannot start again";
         advice = "keep it running, and make backups; then remove it with `debros cluster "
                  "remove --wait` (if it is alone, join another member first), and let it "
                  "join again with an empty folder";

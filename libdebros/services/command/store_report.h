@@ -38,11 +38,12 @@ struct dbr_disk {
     uint64_t temporary;  /* of changes that are on their way to the databases */
     uint64_t reserve;
     uint64_t databases;
-    uint64_t unpaged; /* the largest database, before DBR_FEATURE_PAGES */
-    uint64_t index;   /* the databases held this entry */
-    bool is_full;     /* almost nothing is free */
-    bool lacks_log;   /* its files were deleted */
-    bool has_fault;   /* a job MEASURE tells which: damage.h */
+    uint64_t unpaged;    /* the largest database, before DBR_FEATURE_PAGES */
+    uint64_t index;      /* the databases held this entry */
+    uint64_t lost_below; /* with `lacks_log`: see struct dbr_log_loss */
+    bool is_full;        /* almost nothing is free */
+    bool lacks_log;      /* it has lost a file */
+    bool has_fault;      /* a job MEASURE tells which: damage.h */
 };
 
 /* MEASURE fills only `disk`, `expiry`, `resync` and `differs`. The other threads cannot

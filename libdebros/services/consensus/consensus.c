@@ -121,14 +121,16 @@ void dbr_consensus_log_done(struct dbr_consensus *c, uint64_t seq, dbr_time now)
     dbr_consensus_settle(c);
 }
 
-/* Old entries are only a help for others: a snapshot does without them. */
+/* An applied entry is only a help for others: a snapshot does without it. */
 static void cannot_read(struct dbr_consensus *c, const struct dbr_log_read *read)
 {
-    bool is_old = read->range.first < c->entries.first;
+    const struct dbr_log_range *range = &read->range;
+    bool is_applied = range->first <= c->applied;
     dbr_log(c->config.logger, DEBROS_LOG_ERROR, "consensus", "%s: check this disk%s",
-            read->detail.text, is_old ? "; who needs the entry gets a snapshot" : "");
-    if (is_old) {
+            read->detail.text, is_applied ? "; who needs the entry gets a snapshot" : "");
+    if (is_applied) {
         dbr_retention_give_up(c);
+        dbr_retention_lose(c, range->last + 1);
     } else {
         c->why = "the log cannot be read";
         dbr_consensus_fail(c, DEBROS_EIO);
@@ -171,6 +173,7 @@ void dbr_consensus_set_room(struct dbr_consensus *c, const struct dbr_disk_room 
     c->room.free_bytes += retained;
     c->room.returning_bytes += limits->excess_bytes - retained;
     c->retention.limits = *limits;
+    dbr_retention_lose(c, limits->lost_below);
 }
 
 bool dbr_consensus_release_log(struct dbr_consensus *c)
@@ -347,6 +350,7 @@ static void tick(struct dbr_consensus *c)
     dbr_lag_tick(c);
     if (dbr_consensus_is_running(c)) {
         dbr_snapshot_trim(c);
+        dbr_writes_leave_loss(c);
     }
 }
 

@@ -54,7 +54,7 @@ struct dbr_disk_room {
     uint64_t reserve_bytes; /* 0: nothing is known, as of a server before version 0.8 */
     uint64_t index;         /* the databases held this entry when it was measured */
     bool is_full;           /* it cannot write at all */
-    bool lacks_log;         /* the files of its log were deleted, so a stop loses it */
+    bool lacks_log;         /* its log has lost a file, so it cannot start again */
 };
 
 #define DBR_DISK_SMALL_WRITE 65536U /* bytes of the disk, in the share of each replica */
@@ -79,6 +79,7 @@ struct dbr_retention_limits {
     uint64_t max_bytes;  /* until it is told: 0 */
     uint64_t room_bytes; /* that the whole log may have; until it is told: any */
     uint64_t excess_bytes; /* by which it is larger than usual now */
+    uint64_t lost_below;   /* the entries below it must go: the disk has lost some */
 };
 
 struct dbr_consensus_config {

@@ -17,7 +17,7 @@ static bool is_due(const struct dbr_consensus *c)
            c->refetch == DBR_REFETCH_OFF && c->now >= c->snapshots.not_before &&
            c->applied > c->snapshot.index && c->applied > 1 &&
            (c->applied - c->snapshot.index >= c->config.snapshot_threshold ||
-            dbr_log_bytes_are_due(c));
+            dbr_log_bytes_are_due(c) || c->retention.lost_below > c->snapshot.index + 1);
 }
 
 static void checkpoint(struct dbr_consensus *c)
@@ -100,13 +100,21 @@ void dbr_snapshot_checkpointed(struct dbr_consensus *c, int status, uint64_t ind
  * a few with each answer: that waits until they are many, or all. */
 void dbr_snapshot_trim(struct dbr_consensus *c)
 {
+    uint64_t lost_below = c->retention.lost_below;
+    lost_below = lost_below <= c->snapshot.index ? lost_below : c->snapshot.index + 1;
+    if (!dbr_snapshot_is_under_way(c) && !c->view.installing) {
+        (void)age_entries(c, lost_below); /* else with the next heartbeat */
+    }
     uint64_t keep_from = dbr_retention_keep_from(c);
     if (c->old.n == 0 || dbr_snapshot_is_under_way(c)) {
         return;
     }
+    uint64_t first = dbr_consensus_first_index(c);
+    bool drops_loss = first < lost_below && first < keep_from;
     uint64_t freed =
         dbr_old_entries_size(&c->old, 0) - dbr_old_entries_size(&c->old, keep_from);
-    if (keep_from == c->entries.first || freed >= c->config.snapshot_bytes) {
+    if (keep_from == c->entries.first || freed >= c->config.snapshot_bytes ||
+        drops_loss) {
         write_snapshot(c, c->snapshot.index, keep_from, dbr_bytes(NULL, 0));
     }
 }

@@ -71,20 +71,6 @@ static void a_failed_slot_is_named(void **state)
     sim_disk_destroy(disk);
 }
 
-static void a_log_out_of_reach_counts_as_deleted(void **state)
-{
-    (void)state;
-    struct sim_disk *disk = make();
-    struct dbr_log *log = NULL;
-    assert_int_equal(try_open(disk, &log, NULL), 0);
-    (void)sim_disk_fail_finds(disk, 0, 1, DEBROS_EIO);
-    assert_false(dbr_log_is_deleted(log));
-    (void)sim_disk_fail_finds(disk, 0, 2, DEBROS_EIO);
-    assert_true(dbr_log_is_deleted(log));
-    dbr_log_close(log);
-    sim_disk_destroy(disk);
-}
-
 static void appends_alone_write_no_slot(void **state)
 {
     (void)state;
@@ -271,7 +257,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_change_is_in_a_slot_before_it_counts),
         cmocka_unit_test(a_failed_slot_is_named),
-        cmocka_unit_test(a_log_out_of_reach_counts_as_deleted),
         cmocka_unit_test(appends_alone_write_no_slot),
         cmocka_unit_test(one_damaged_place_loses_nothing),
         cmocka_unit_test(both_damaged_is_an_error_and_never_a_reset),

@@ -152,15 +152,19 @@ class Survivor(FolderCase):
 
 
 class DeletedLog(FolderCase):
-    def test_it_is_told_while_a_backup_is_possible(self) -> None:
-        self.delete("segments", "*.seg")
-        self.delete("votes", "vote")
-
-    def delete(self, name: str, pattern: str) -> None:
+    def start(self, name: str) -> Cluster:
+        """Its log has several segments, and more than its cache."""
         cluster = Cluster(os.path.join(self.folder, name), 1).start()
         self.addCleanup(cluster.stop)
         cluster.query(1, "CREATE TABLE t(a)")
-        for file in pathlib.Path(cluster.dir(1), "log").glob(pattern):
+        cluster.query(1, "CREATE TABLE large(a)")
+        for _ in range(22):
+            cluster.query(1, "INSERT INTO large VALUES (randomblob(900000))")
+        return cluster
+
+    def test_it_is_told_while_a_backup_is_possible(self) -> None:
+        cluster = self.start("all")
+        for file in pathlib.Path(cluster.dir(1), "log").iterdir():
             file.unlink()
         answer = wait_until(lambda: health(cluster, 1), lambda one: "replica" in one["checks"])
         self.assertEqual(answer["checks"]["replica"]["status"], "degraded")
@@ -173,7 +177,26 @@ class DeletedLog(FolderCase):
         copied = cluster.run(1, "ns", "copy", "default", "other")
         self.assertEqual(copied.returncode, 1, copied)
         self.assertRegex(copied.stderr, "log/.*debros ns drop other --now")
-        cluster.run(1, "backup", os.path.join(self.folder, f"{name}.db")).check_returncode()
+        cluster.run(1, "backup", os.path.join(self.folder, "default.db")).check_returncode()
+        new = os.path.join(self.folder, "new")
+        run("join", cluster.run(1, "invite").stdout.strip(), "--data-dir", new).check_returncode()
+        self.node(new)
+        count = ("query", "--node", new, "--level", "none", "SELECT count(*) FROM large")
+        wait_until(lambda: run(*count, "-o", "csv").stdout.split(), lambda words: "22" in words)
+        self.assertEqual(cluster.cell(1, "SELECT count(*) FROM large"), 22)
+
+    def test_a_member_does_without_deleted_segments(self) -> None:
+        cluster = self.start("segments")
+        log = pathlib.Path(cluster.dir(1), "log")
+        for _ in range(2):  # the second time, the log has no entry
+            for file in log.glob("*.seg"):
+                file.unlink()
+            wait_until(lambda: [file.name for file in log.glob("*.seg")], bool)
+            wait_until(lambda: health(cluster, 1), is_well)
+        cluster.query(1, "INSERT INTO large VALUES (1)")
+        cluster.stop()
+        cluster.restart(1)
+        self.assertEqual(cluster.cell(1, "SELECT count(*) FROM large"), 23)
 
 
 class WeakVoter(ClusterCase):

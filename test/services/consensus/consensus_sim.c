@@ -173,6 +173,9 @@ void sim_connect(struct sim *s, int i, bool is_open, uint32_t within_ms)
 
 static void fault(struct sim *s)
 {
+    if (s->config.loses) {
+        sim_disk_lose(s, (int)sim_below(s, s->config.n));
+    }
     if (sim_below(s, 8) == 0) { /* it lives, and is back soon */
         int i = (int)sim_below(s, s->config.n);
         sim_connect(s, i, false, 5);
@@ -451,6 +454,9 @@ static void check_end(struct sim *s, uint64_t acked_before)
         if (st.servers[k].role != DBR_SERVER_SPARE) {
             check_databases(s, (int)st.servers[k].id - 1);
         }
+        if (s->nodes[st.servers[k].id - 1].tells_loss) {
+            sim_fail(s, "the log of n%d keeps its lost entries", (int)st.servers[k].id);
+        }
     }
 }
 
@@ -518,7 +524,8 @@ void sim_config_of(struct sim_config *config, uint64_t seed)
                                   .grow = (bits & 8) != 0,
                                   .hasty = (bits & 16) != 0,
                                   .slow_disk = (bits & 32) != 0,
-                                  .lease = seed >= SIM_LEASE_SEED,
+                                  .lease = seed >= SIM_LEASE_SEED && seed < SIM_LOSS_SEED,
+                                  .loses = seed >= SIM_LOSS_SEED,
                                   .faults_ms = 30000,
                                   .threshold = (bits & 192) == 0 ? 0 : 40,
                                   .max_message = 4096,

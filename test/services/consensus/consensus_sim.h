@@ -19,7 +19,8 @@
 #include "consensus/consensus.h"
 
 #define SIM_NODES_MAX 5
-#define SIM_LEASE_SEED 100000000 /* this seed and all later ones have the read lease */
+#define SIM_LEASE_SEED 100000000 /* from this seed on, with the read lease */
+#define SIM_LOSS_SEED  200000000 /* from this one on, the disks lose entries instead */
 
 struct sim;
 
@@ -35,6 +36,7 @@ struct sim_config {
     bool quiet_disk; /* no slow writes, no lost messages */
     bool poor;       /* now and then a machine finds no memory, and starts anew */
     bool lease;      /* see consensus_sim_lease.c */
+    bool loses;      /* now and then a disk loses entries that are applied */
     bool verbose;
     uint32_t faults_ms; /* 0: none */
     uint32_t threshold; /* entries between snapshots; 0: never */
@@ -56,6 +58,7 @@ struct sim_counts {
     uint64_t snapshots;
     uint64_t installs;
     uint64_t log_reads;
+    uint64_t lost_reads; /* of entries that the disk has lost */
     uint64_t pauses; /* that followers have asked for */
     uint64_t changes;
     uint64_t transfers;

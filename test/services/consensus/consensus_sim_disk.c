@@ -166,6 +166,10 @@ void sim_disk_done(struct sim *s, int i, uint64_t n)
         sim_disk_apply(s, node, op);
         seq = op->seq;
     }
+    if (node->tells_loss) {
+        node->tells_loss = node->disk.first < node->lost_below;
+        sim_disk_tell_room(s, i);
+    }
     sim_mix(s, seq);
     sim_short(s);
     dbr_consensus_log_done(node->c, seq, s->now);
@@ -185,6 +189,9 @@ void sim_disk_read(struct sim *s, int i, const struct dbr_log_range *range)
          index <= range->last && bytes < range->max_bytes && read.status == 0; index++) {
         if (index < d->first || index >= d->first + d->n) {
             read.status = DEBROS_ENOTFOUND;
+        } else if (index < s->nodes[i].lost_below) {
+            read.status = DEBROS_EIO;
+            s->counts.lost_reads++;
         } else {
             const struct entry *e = &d->entries[index - d->first];
             entries[read.n_entries++] = (struct dbr_log_entry){
@@ -198,6 +205,31 @@ void sim_disk_read(struct sim *s, int i, const struct dbr_log_range *range)
     dbr_consensus_log_read(s->nodes[i].c, &read, s->now);
     sim_enough(s);
     sim_drain(s, i);
+}
+
+void sim_disk_tell_room(struct sim *s, int i)
+{
+    const struct node *node = &s->nodes[i];
+    const struct dbr_retention_limits limits = {
+        .max_bytes = s->config.retained_bytes,
+        .room_bytes = UINT64_MAX,
+        .lost_below = node->tells_loss ? node->lost_below : 0};
+    dbr_consensus_set_room(node->c, &(struct dbr_disk_room){0}, &limits);
+}
+
+/* Half of the losses show only when a read fails. */
+void sim_disk_lose(struct sim *s, int i)
+{
+    struct node *node = &s->nodes[i];
+    uint64_t last = node->handed_index - sim_below(s, 2) * sim_below(s, 20);
+    if (node->c == NULL || last > node->handed_index || last < node->lost_below ||
+        last < node->disk.first) {
+        return;
+    }
+    sim_say(s, "n%d loses the entries up to %llu\n", i + 1, (unsigned long long)last);
+    node->lost_below = last + 1;
+    node->tells_loss |= sim_below(s, 2) == 0;
+    sim_disk_tell_room(s, i);
 }
 
 void sim_disk_finish(struct disk *d)

@@ -51,6 +51,8 @@ struct node {
     struct dbr_log_op *first, *last; /* the disk's queue */
     size_t queued;
     bool writing, stopped;
+    uint64_t lost_below; /* the disk cannot read the entries below it, in this life */
+    bool tells_loss;     /* the machine knows it, and the log still has such entries */
     struct command *db; /* the databases */
     size_t n_db;
     uint64_t db_index;      /* the databases are at this entry */
@@ -167,6 +169,8 @@ void sim_disk_queue(struct sim *s, int i, struct dbr_log_op *op);
 struct dbr_log_op *sim_disk_take(struct node *node);
 void sim_disk_done(struct sim *s, int i, uint64_t n);
 void sim_disk_read(struct sim *s, int i, const struct dbr_log_range *range);
+void sim_disk_lose(struct sim *s, int i);
+void sim_disk_tell_room(struct sim *s, int i);
 void sim_disk_finish(struct disk *d);
 
 /* consensus_sim_node.c */

@@ -442,7 +442,8 @@ void sim_crash(struct sim *s, int i)
     node->c = NULL;
     node->life++;
     node->crashed_at = s->now;
-    node->writing = false;
+    node->writing = node->tells_loss = false;
+    node->lost_below = 0;
     if (node->db_index > node->durable_index) {
         db_cut(node, node->durable_index +
                          sim_below(s, node->db_index - node->durable_index + 1));
@@ -543,9 +544,7 @@ void sim_restart(struct sim *s, int i)
         return;
     }
     sim_say(s, "n%d starts\n", i + 1);
-    dbr_consensus_set_room(
-        node->c, &(struct dbr_disk_room){0},
-        &(struct dbr_retention_limits){s->config.retained_bytes, UINT64_MAX});
+    sim_disk_tell_room(s, i);
     node->timer = node->applied_at = 0;
     sim_connect(s, i, true, 300);
     sim_drain(s, i);

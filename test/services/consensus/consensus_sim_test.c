@@ -8,7 +8,7 @@
  *   consensus_sim_test bare FIRST COUNT what libraft does without the repairs
  *
  * DEBROS_SIM_SEEDS sets the number of seeds of the suite. Seeds from 100000000 on have
- * the read lease. */
+ * the read lease. From 200000000 on, the disks lose entries instead. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -49,6 +49,7 @@ static uint64_t run_seeds(uint64_t first, uint64_t count, bool poor,
         sum->snapshots += c.snapshots;
         sum->installs += c.installs;
         sum->log_reads += c.log_reads;
+        sum->lost_reads += c.lost_reads;
         sum->pauses += c.pauses;
         sum->changes += c.changes;
         sum->transfers += c.transfers;
@@ -111,6 +112,17 @@ static void nothing_goes_wrong_with_the_read_lease(void **state)
     print_sum(&sum);
     assert_true(sum.lease_reads > sum.reads / 10 && sum.deposed_reads > seeds);
     assert_true(sum.changes > 0 && sum.transfers > 0 && sum.crashes > seeds);
+}
+
+static void nothing_goes_wrong_with_lost_entries(void **state)
+{
+    (void)state;
+    struct sim_counts sum = {0};
+    uint64_t seeds = seeds_wanted() / 4 + 8;
+    uint64_t first = SIM_LOSS_SEED + test_first_seed() / 4;
+    assert_int_equal(run_seeds(first, seeds, false, &sum), 0);
+    print_sum(&sum);
+    assert_true(sum.lost_reads > 0);
 }
 
 static void a_seed_is_a_run(void **state)
@@ -214,6 +226,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(nothing_goes_wrong_under_faults),
         cmocka_unit_test(nothing_goes_wrong_without_memory),
         cmocka_unit_test(nothing_goes_wrong_with_the_read_lease),
+        cmocka_unit_test(nothing_goes_wrong_with_lost_entries),
         cmocka_unit_test(bare_libraft_is_seen_to_fail),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

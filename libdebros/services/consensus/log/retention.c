@@ -42,9 +42,24 @@ void dbr_retention_hold(struct dbr_consensus *c, uint64_t id, uint64_t index,
     }
 }
 
+void dbr_retention_lose(struct dbr_consensus *c, uint64_t index)
+{
+    index = index <= c->applied ? index : c->applied + 1;
+    if (index > c->retention.lost_below) {
+        c->retention.lost_below = index;
+    }
+}
+
 void dbr_retention_give_up(struct dbr_consensus *c)
 {
-    c->retention.lost_below = c->entries.first;
+    dbr_retention_lose(c, c->entries.first);
+}
+
+/* Until a snapshot has the others, they stay. */
+static uint64_t old_lost_below(const struct dbr_consensus *c)
+{
+    uint64_t below = c->retention.lost_below;
+    return below < c->entries.first ? below : c->entries.first;
 }
 
 /* The bytes that old entries may have. */
@@ -62,7 +77,7 @@ static uint64_t limit_of(const struct dbr_consensus *c, bool makes_progress)
 static bool may_keep(const struct dbr_consensus *c, uint64_t index, bool makes_progress)
 {
     /* The snapshot knows the term of its last entry. */
-    return dbr_consensus_term_of(c, index) != 0 && index >= c->retention.lost_below &&
+    return dbr_consensus_term_of(c, index) != 0 && index >= old_lost_below(c) &&
            dbr_old_entries_size(&c->old, index) <= limit_of(c, makes_progress);
 }
 
@@ -98,7 +113,7 @@ void dbr_consensus_archived(struct dbr_consensus *c, uint64_t index, dbr_time no
 struct dbr_log_span dbr_consensus_log_span(const struct dbr_consensus *c)
 {
     uint64_t first = dbr_consensus_first_index(c);
-    uint64_t lost_below = c->retention.lost_below;
+    uint64_t lost_below = old_lost_below(c);
     return (struct dbr_log_span){.first = first > lost_below ? first : lost_below,
                                  .first_cached = dbr_entries_first_cached(&c->entries),
                                  .commit = c->view.commit};

@@ -41,7 +41,7 @@ struct dbr_retention_need {
 struct dbr_retention {
     struct dbr_retention_limits limits;
     uint64_t keep_from;  /* as the leader says; 0: nobody needs old entries */
-    uint64_t lost_below; /* old entries below it go in any case */
+    uint64_t lost_below; /* the entries below it go as soon as a snapshot has them */
     bool has_archive;
     uint64_t archive_term; /* in which this leader has set `archive` */
     struct dbr_retention_need archive;
@@ -64,5 +64,7 @@ void dbr_retention_hold(struct dbr_consensus *c, uint64_t id, uint64_t index,
 uint64_t dbr_retention_keep_from(struct dbr_consensus *c);
 /* The present old entries go, whoever needs them. */
 void dbr_retention_give_up(struct dbr_consensus *c);
+/* So do the applied ones below `index`. If the snapshot lacks one, a new one is due. */
+void dbr_retention_lose(struct dbr_consensus *c, uint64_t index);
 
 #endif

@@ -38,6 +38,13 @@ void dbr_writes_promise(struct dbr_consensus *c, uint64_t term, uint64_t vote)
     c->promised = (struct dbr_promise){term, vote};
 }
 
+void dbr_writes_leave_loss(struct dbr_consensus *c)
+{
+    if (c->retention.limits.lost_below != 0 && c->log.first == NULL) {
+        dbr_writes_number(c, DBR_LOG_VOTE, c->promised.vote);
+    }
+}
+
 static void truncate(struct dbr_consensus *c, uint64_t index)
 {
     DBR_FAILPOINT("consensus.writes.truncate");

@@ -17,6 +17,8 @@ void dbr_writes_number(struct dbr_consensus *c, enum dbr_log_op_type type,
                        uint64_t value);
 /* The term and the vote in it, of which one at least is new. */
 void dbr_writes_promise(struct dbr_consensus *c, uint64_t term, uint64_t vote);
+/* The disk leaves a lost segment only with a write. So an idle log repeats its vote. */
+void dbr_writes_leave_loss(struct dbr_consensus *c);
 /* The log has these entries from `index` on, and no others. */
 void dbr_writes_append(struct dbr_consensus *c, uint64_t index,
                        const struct dbr_log_entry *entries, size_t n);

@@ -1,0 +1,184 @@
+/* Another program harms each file of an open log, in each way. The oracle is a start from
+ * a copy of the disk. */
+#include "log/internal.h"
+#include "log_fixture.h"
+
+#define SEGMENTS 12 /* more than one look checks */
+
+enum harm { NONE, DELETE, CUT, REPLACE, HARMS };
+
+struct rig {
+    struct sim_disk *disk;
+    struct dbr_log *log;
+};
+
+static void write_op(struct rig *rig, const struct dbr_log_op *op)
+{
+    assert_int_equal(dbr_log_write(rig->log, op, NULL), 0);
+}
+
+static void append(struct rig *rig)
+{
+    static const uint8_t data[500] = {1};
+    struct dbr_log_entry entry = {1, DBR_ENTRY_COMMAND, {data, sizeof(data)}};
+    write_op(rig, &(struct dbr_log_op){.type = DBR_LOG_APPEND,
+                                       .index = rig->log->head.next,
+                                       .entries = &entry,
+                                       .n_entries = 1});
+}
+
+static void snapshot(struct rig *rig, uint64_t keep_from)
+{
+    write_op(rig, &(struct dbr_log_op){.type = DBR_LOG_SNAPSHOT,
+                                       .index = rig->log->head.next - 1,
+                                       .term = 1,
+                                       .keep_from = keep_from,
+                                       .configuration_index = 1,
+                                       .configuration = dbr_bytes_str("c")});
+}
+
+static struct rig start(void)
+{
+    struct rig rig = {.disk = sim_disk_create(1)};
+    assert_int_equal(
+        dbr_log_open(&rig.log, sim_disk_fs(rig.disk), LOG_SEGMENT, NULL, NULL), 0);
+    while (rig.log->n_segments < SEGMENTS) {
+        append(&rig);
+    }
+    return rig;
+}
+
+static void finish(struct rig *rig)
+{
+    dbr_log_close(rig->log);
+    sim_disk_destroy(rig->disk);
+}
+
+static void harm_file(struct rig *rig, const char *path, enum harm harm)
+{
+    struct dbr_fs *fs = sim_disk_fs(rig->disk);
+    struct dbr_file *file = NULL;
+    struct dbr_buf content = {0};
+    assert_int_equal(dbr_fs_read_file(fs, path, &content, SIZE_MAX), 0);
+    if (harm == DELETE) {
+        assert_int_equal(fs->ops->remove(fs, path), 0);
+    } else if (harm == CUT) {
+        assert_int_equal(fs->ops->open(fs, &file, path, 0), 0);
+        assert_int_equal(fs->ops->truncate(fs, file, 0), 0);
+        fs->ops->close(fs, file);
+    } else if (harm == REPLACE) {
+        assert_int_equal(
+            dbr_fs_write_file(fs, path, dbr_bytes(content.data, content.len)), 0);
+    }
+    dbr_buf_finish(&content);
+}
+
+static bool starts_with_all_entries(struct rig *rig)
+{
+    struct sim_disk *copy = sim_disk_clone(rig->disk, 1);
+    struct dbr_log *log = NULL;
+    bool is_whole = dbr_log_open(&log, sim_disk_fs(copy), LOG_SEGMENT, NULL, NULL) == 0 &&
+                    log->head.next == rig->log->head.next;
+    dbr_log_close(log);
+    sim_disk_destroy(copy);
+    return is_whole;
+}
+
+static struct dbr_log_loss look_at_all(struct rig *rig)
+{
+    for (int i = 0; i < SEGMENTS; i++) {
+        (void)dbr_log_look(rig->log);
+    }
+    return dbr_log_look(rig->log);
+}
+
+/* The log takes an entry before it looks, and some more behind that. */
+static void try_harm(const char *path, enum harm harm, int n_more)
+{
+    struct rig rig = start();
+    assert_false(look_at_all(&rig).is_lost);
+    harm_file(&rig, path, harm);
+    append(&rig);
+    (void)look_at_all(&rig);
+    for (int i = 0; i < n_more; i++) {
+        append(&rig);
+    }
+    struct dbr_log_loss loss = look_at_all(&rig);
+    if (!loss.is_lost && !starts_with_all_entries(&rig)) {
+        fail_msg("harm %d to %s was not found", (int)harm, path);
+    }
+    assert_true(harm != NONE || !loss.is_lost);
+    if (loss.is_lost && strcmp(path, DBR_LOG_VOTE_PATH) != 0) {
+        snapshot(&rig, loss.below);
+        assert_false(look_at_all(&rig).is_lost);
+        assert_true(starts_with_all_entries(&rig));
+    }
+    finish(&rig);
+}
+
+static void each_harm_is_found_and_a_snapshot_ends_that_of_a_segment(void **state)
+{
+    (void)state;
+    for (int n_more = 0; n_more <= 10; n_more += 10) {
+        for (enum harm harm = NONE; harm < HARMS; harm++) {
+            char path[DBR_PATH_MAX];
+            for (uint64_t number = 1; number <= SEGMENTS; number++) {
+                dbr_log_path(path, number);
+                try_harm(path, harm, n_more);
+            }
+            try_harm(DBR_LOG_VOTE_PATH, harm, n_more);
+            try_harm(DBR_LOG_FOLDER "/spare", harm, n_more);
+        }
+    }
+}
+
+static void a_segment_that_cannot_be_read_is_lost(void **state)
+{
+    (void)state;
+    struct rig rig = start();
+    struct dbr_log_read read = {.range = {1, 3, SIZE_MAX}};
+    char path[DBR_PATH_MAX];
+    size_t len = 0;
+    dbr_log_path(path, 1);
+    sim_disk_data(rig.disk, path, &len)[1000] ^= 1;
+    dbr_log_read(rig.log, &read);
+    dbr_log_read_finish(&read);
+    struct dbr_log_loss loss = dbr_log_look(rig.log);
+    assert_true(loss.is_lost);
+    assert_int_equal(loss.below, rig.log->segments[1].next);
+    finish(&rig);
+}
+
+/* As if a look had chosen the segment just before. */
+static void a_segment_that_the_log_has_removed_is_not_lost(void **state)
+{
+    (void)state;
+    struct rig rig = start();
+    snapshot(&rig, rig.log->segments[2].next);
+    dbr_log_lose(rig.log, 2);
+    assert_false(look_at_all(&rig).is_lost);
+    finish(&rig);
+}
+
+static void a_log_out_of_reach_is_lost(void **state)
+{
+    (void)state;
+    struct rig rig = start();
+    (void)sim_disk_fail_finds(rig.disk, 0, 1, DEBROS_EIO);
+    assert_false(dbr_log_look(rig.log).is_lost);
+    (void)sim_disk_fail_finds(rig.disk, 0, 2, DEBROS_EIO);
+    assert_true(dbr_log_look(rig.log).is_lost);
+    assert_false(dbr_log_look(rig.log).is_lost);
+    finish(&rig);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_harm_is_found_and_a_snapshot_ends_that_of_a_segment),
+        cmocka_unit_test(a_segment_that_cannot_be_read_is_lost),
+        cmocka_unit_test(a_segment_that_the_log_has_removed_is_not_lost),
+        cmocka_unit_test(a_log_out_of_reach_is_lost),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
