@@ -104,36 +104,36 @@ class Lives(unittest.TestCase):
         self.assertGreater(step.left, 0)
         self.assertEqual(self.db.show_namespace("lives").keys, 600)
 
-    def test_no_row_goes_into_the_next_namespace(self):
+    def restore_beside_another(self, path, tables):
         def begin_another():
             self.begin_again()
             self.target.execute("CREATE TABLE restore_is_not_finished(since)")
-            if has_table:
-                self.target.execute("CREATE TABLE t(a)")
+            for name in tables:
+                self.target.execute(f"CREATE TABLE {name}(a)")
 
-        def rows():
-            tables = self.target.fetch_value("SELECT count(*) FROM sqlite_schema WHERE name = 't'")
-            self.assertEqual(tables, has_table)
-            return tables and self.target.fetch_value("SELECT count(*) FROM t")
+        for n in range(1, 100):
+            self.begin_again()
+            step = AtStep(n, begin_another)
+            try:
+                self.target.restore(path, progress=step)
+                break
+            except debros.Error:
+                has_t = "SELECT count(*) FROM sqlite_schema WHERE name = 't'"
+                self.assertEqual(self.target.fetch_value(has_t), len(tables), n)
+                for name in tables:
+                    self.assertEqual(self.target.fetch_value(f"SELECT count(*) FROM {name}"), 0)
+        self.assertGreater(step.left, 0)
+        self.assertGreater(n, 3)
 
+    def test_no_row_goes_into_the_next_namespace(self):
         plain = self.path + ".sqlite"
         with contextlib.closing(sqlite3.connect(plain)) as file, file:
             file.execute("CREATE TABLE t(a)")
             file.executemany("INSERT INTO t VALUES (zeroblob(?))", [(600_000,)] * 6)
         self.target.restore(plain)
         self.target.backup(self.path)
-        for path, has_table in itertools.product((plain, self.path), (False, True)):
-            for n in range(1, 100):
-                self.begin_again()
-                step = AtStep(n, begin_another)
-                try:
-                    self.target.restore(path, progress=step)
-                except debros.Error:
-                    self.assertEqual(rows(), 0, (path, n))
-                else:
-                    break
-            self.assertGreater(step.left, 0)
-            self.assertGreater(n, 3)
+        for path, tables in itertools.product((plain, self.path), ([], ["t"])):
+            self.restore_beside_another(path, tables)
 
     def test_no_key_goes_into_the_next_namespace_after_a_pause(self):
         def pause():
