@@ -24,7 +24,7 @@
 /* An older segment may go when everything from its successor's `next` on is enough. */
 struct dbr_log_segment {
     uint64_t number;
-    uint64_t next; /* index of the next entry when it began */
+    uint64_t next; /* index of the next entry when it began, or after a later cut */
     uint64_t size; /* of its file */
 };
 
@@ -65,6 +65,8 @@ struct dbr_log {
     uint8_t *configuration; /* owned: head.configuration */
     /* the last segment; file NULL: there is none yet */
     struct dbr_file *file;
+    uint64_t file_number;
+    struct dbr_mutex file_lock; /* of changes to these two; it comes before `lock` */
     uint64_t size;
     size_t offset;                    /* where the next batch goes */
     struct dbr_log_segment *segments; /* oldest first */
@@ -74,7 +76,6 @@ struct dbr_log {
     _Atomic uint64_t total_size; /* with the spare */
     _Atomic uint64_t next;       /* head.next */
     atomic_bool is_short;        /* dbr_log_set_short() */
-    atomic_bool was_looked_at;   /* since the last write: dbr_log_look() */
     struct dbr_mutex lock;       /* of changes to `segments`, and of the next four */
     uint64_t lost;               /* the highest number of a lost segment */
     uint64_t removed;            /* and of one that the log has begun to remove */
@@ -93,11 +94,15 @@ int dbr_log_add_segment(struct dbr_log *log, uint64_t number, uint64_t next);
 /* The runs follow an operation other than APPEND. `head`: before it. */
 void dbr_log_move_runs(struct dbr_log *log, const struct dbr_log_head *head,
                        const struct dbr_log_op *op);
+/* The log now ends before `next`, so the older segments have no entry from there on. */
+void dbr_log_cut_segments(struct dbr_log *log, uint64_t next);
 /* Takes a copy of the configuration that `head` borrows. */
 int dbr_log_set_head(struct dbr_log *log, const struct dbr_log_head *head);
 
 /* Any thread: a start could not read this segment. */
 void dbr_log_lose(struct dbr_log *log, uint64_t number);
+/* Any thread: notes the loss if the path of log->file does not lead to it. */
+void dbr_log_look_at_file(struct dbr_log *log);
 /* Whether the next batch must begin a new segment, because log->file is lost. */
 bool dbr_log_last_is_lost(struct dbr_log *log);
 

@@ -44,6 +44,7 @@ int dbr_log_add_segment(struct dbr_log *log, uint64_t number, uint64_t next)
             (struct dbr_log_segment){.number = number, .next = next, .size = log->size};
         dbr_mutex_unlock(&log->lock);
         log->segments_size += log->size;
+        log->file_number = number;
     }
     return err;
 }
@@ -68,6 +69,13 @@ void dbr_log_move_runs(struct dbr_log *log, const struct dbr_log_head *head,
         dbr_log_runs_cut(&log->runs, 0);
     } else if (op->type == DBR_LOG_SNAPSHOT) {
         dbr_log_runs_drop(&log->runs, op->keep_from);
+    }
+}
+
+void dbr_log_cut_segments(struct dbr_log *log, uint64_t next)
+{
+    for (size_t i = log->n_segments; i > 0 && log->segments[i - 1].next > next; i--) {
+        log->segments[i - 1].next = next;
     }
 }
 
@@ -266,6 +274,7 @@ static void note_runs(struct dbr_log *log, const struct dbr_log_op *ops, uint64_
             dbr_log_runs_add(&log->runs, &entry);
         }
         dbr_log_head_apply(&head, op);
+        dbr_log_cut_segments(log, head.next);
     }
     dbr_mutex_unlock(&log->lock);
 }
@@ -274,14 +283,24 @@ static void commit_batch(struct dbr_log *log, const struct target *target)
 {
     DBR_FAILPOINT("log.log.commit");
     if (target->file != log->file) {
+        dbr_log_look_at_file(log);
+        dbr_mutex_lock(&log->file_lock);
         if (log->file != NULL) {
             log->fs->ops->close(log->fs, log->file);
         }
         log->file = target->file;
         log->size = target->size;
         (void)dbr_log_add_segment(log, target->number, log->head.next);
+        dbr_mutex_unlock(&log->file_lock);
     }
     log->offset = target->offset + log->batch.len;
+}
+
+static void set_removed(struct dbr_log *log, uint64_t number)
+{
+    dbr_mutex_lock(&log->lock);
+    log->removed = number;
+    dbr_mutex_unlock(&log->lock);
 }
 
 /* Segments that only hold entries below keep_from go, oldest first; one that stays is
@@ -292,12 +311,12 @@ static void remove_old(struct dbr_log *log)
     while (log->n_segments > 1 && log->segments[1].next <= log->head.keep_from) {
         char path[DBR_PATH_MAX];
         dbr_log_path(path, log->segments[0].number);
-        dbr_mutex_lock(&log->lock);
-        log->removed = log->segments[0].number;
-        dbr_mutex_unlock(&log->lock);
+        set_removed(log, log->segments[0].number);
         int err = log->fs->ops->remove(log->fs, path);
         if (err == 0 || err == DEBROS_ENOTFOUND) {
             err = log->fs->ops->sync_dir(log->fs, DBR_LOG_FOLDER);
+        } else {
+            set_removed(log, log->segments[0].number - 1);
         }
         if (err != 0 && err != DEBROS_ENOTFOUND) {
             dbr_log(log->logger, DEBROS_LOG_WARN, "store", "%s stays: %s", path,

@@ -30,18 +30,24 @@ static bool has_vote(struct dbr_log *log)
     return !is_cut && is_at(fs, log->votes.file, DBR_LOG_VOTE_PATH);
 }
 
-bool dbr_log_last_is_lost(struct dbr_log *log)
+/* A copy has the same size, and can be older. */
+void dbr_log_look_at_file(struct dbr_log *log)
 {
-    uint64_t number = log->segments[log->n_segments - 1].number;
-    if (atomic_exchange(&log->was_looked_at, false)) {
+    dbr_mutex_lock(&log->file_lock);
+    if (log->file != NULL) {
         char path[DBR_PATH_MAX];
-        dbr_log_path(path, number);
+        dbr_log_path(path, log->file_number);
         if (!is_at(log->fs, log->file, path)) {
-            dbr_log_lose(log, number);
+            dbr_log_lose(log, log->file_number);
         }
     }
+    dbr_mutex_unlock(&log->file_lock);
+}
+
+bool dbr_log_last_is_lost(struct dbr_log *log)
+{
     dbr_mutex_lock(&log->lock);
-    bool is_lost = log->lost == number;
+    bool is_lost = log->lost == log->file_number;
     dbr_mutex_unlock(&log->lock);
     return is_lost && has_vote(log); /* else its folder may be gone too */
 }
@@ -90,7 +96,7 @@ struct dbr_log_loss dbr_log_look(struct dbr_log *log)
     if (!has_vote(log)) {
         return (struct dbr_log_loss){.is_lost = true};
     }
-    atomic_store(&log->was_looked_at, true);
+    dbr_log_look_at_file(log);
     for (size_t i = 0, n = choose(log, segments); i < n; i++) {
         if (!is_whole(log->fs, &segments[i])) {
             dbr_log_lose(log, segments[i].number);

@@ -228,6 +228,8 @@ static int replay_record(void *data, const struct dbr_record *record)
     struct replay *replay = data;
     int err = replay_by_type(replay, record);
     replay->offset += record->size;
+    replay->next = replay->next < replay->head.next ? replay->next : replay->head.next;
+    dbr_log_cut_segments(replay->log, replay->head.next);
     return err;
 }
 
@@ -488,6 +490,7 @@ int dbr_log_open(struct dbr_log **out, struct dbr_fs *fs, size_t segment_size,
                             .logger = logger,
                             .segment_size = segment_size,
                             .head = {.keep_from = 1, .next = 1},
+                            .file_lock = DBR_MUTEX_INIT,
                             .lock = DBR_MUTEX_INIT};
     dbr_arena_init(&log->found.changes, 0);
     int err = fs->ops->mkdir(fs, DBR_LOG_FOLDER);
@@ -550,6 +553,7 @@ void dbr_log_close(struct dbr_log *log)
     dbr_buf_finish(&log->scratch);
     dbr_log_runs_finish(&log->runs);
     dbr_mutex_finish(&log->lock);
+    dbr_mutex_finish(&log->file_lock);
     dbr_free(log->segments);
     dbr_free(log->configuration);
     dbr_free(log);

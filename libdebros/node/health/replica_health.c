@@ -269,7 +269,8 @@ void dbr_health_check_replica(struct dbr_checks *v)
     }
     if (lacks_log && !damage->has_fork && v->replica.disk->lost_below != 0) {
         what = "a segment in log/ was deleted or damaged, so it cannot start now";
-        advice = "keep it running: it makes a snapshot, and then does without that file";
+        advice = "keep it running until it has made a snapshot; if that takes minutes, "
+                 "make backups, and replace it";
     } else if (lacks_log && !damage->has_fork) {
         what = "the files in log/ were deleted or damaged, so it cannot start again";
         advice = "keep it running, and make backups; then remove it with `debros cluster "

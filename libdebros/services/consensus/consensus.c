@@ -126,8 +126,11 @@ static void cannot_read(struct dbr_consensus *c, const struct dbr_log_read *read
 {
     const struct dbr_log_range *range = &read->range;
     bool is_applied = range->first <= c->applied;
-    dbr_log(c->config.logger, DEBROS_LOG_ERROR, "consensus", "%s: check this disk%s",
-            read->detail.text, is_applied ? "; who needs the entry gets a snapshot" : "");
+    if (range->first >= c->retention.lost_below) { /* else it is known */
+        dbr_log(c->config.logger, DEBROS_LOG_ERROR, "consensus", "%s: check this disk%s",
+                read->detail.text,
+                is_applied ? "; who needs the entry gets a snapshot" : "");
+    }
     if (is_applied) {
         dbr_retention_give_up(c);
         dbr_retention_lose(c, range->last + 1);

@@ -132,6 +132,74 @@ static void each_harm_is_found_and_a_snapshot_ends_that_of_a_segment(void **stat
     }
 }
 
+static void an_older_copy_of_the_last_segment_is_found(void **state)
+{
+    (void)state;
+    for (int n_more = 0; n_more <= 10; n_more += 10) { /* idle, or it begins a new one */
+        struct rig rig = start();
+        struct dbr_buf older = {0};
+        char path[DBR_PATH_MAX];
+        dbr_log_path(path, SEGMENTS);
+        assert_int_equal(dbr_fs_read_file(rig.log->fs, path, &older, SIZE_MAX), 0);
+        append(&rig);
+        assert_int_equal(
+            dbr_fs_write_file(rig.log->fs, path, dbr_bytes(older.data, older.len)), 0);
+        for (int i = 0; i < n_more; i++) {
+            append(&rig);
+        }
+        assert_true(look_at_all(&rig).is_lost);
+        dbr_buf_finish(&older);
+        finish(&rig);
+    }
+}
+
+/* The later segments have begun behind the new end of the log. */
+static void a_loss_ends_after_a_truncation(void **state)
+{
+    (void)state;
+    for (int n_starts = 0; n_starts <= 1; n_starts++) {
+        struct rig rig = start();
+        char path[DBR_PATH_MAX];
+        write_op(&rig, &(struct dbr_log_op){.type = DBR_LOG_TRUNCATE, .index = 4});
+        append(&rig);
+        if (n_starts > 0) {
+            dbr_log_close(rig.log);
+            assert_int_equal(
+                dbr_log_open(&rig.log, sim_disk_fs(rig.disk), LOG_SEGMENT, NULL, NULL),
+                0);
+        }
+        dbr_log_path(path, SEGMENTS - 1);
+        harm_file(&rig, path, DELETE);
+        assert_int_equal(look_at_all(&rig).below, 4);
+        snapshot(&rig, 4);
+        assert_false(look_at_all(&rig).is_lost);
+        assert_true(starts_with_all_entries(&rig));
+        finish(&rig);
+    }
+}
+
+/* The flush of the snapshot succeeds, and the removal fails. */
+static void a_loss_stays_while_its_file_does(void **state)
+{
+    (void)state;
+    bool has_stayed = false;
+    for (uint64_t n = 2; n < 12; n++) {
+        struct rig rig = start();
+        char path[DBR_PATH_MAX];
+        dbr_log_path(path, 1);
+        harm_file(&rig, path, CUT);
+        uint64_t below = look_at_all(&rig).below;
+        sim_disk_fail_after(rig.disk, n, DEBROS_EIO);
+        snapshot(&rig, below);
+        sim_disk_revive(rig.disk);
+        bool stays = dbr_fs_is_there(rig.log->fs, path);
+        assert_int_equal(look_at_all(&rig).is_lost, stays);
+        has_stayed = has_stayed || stays;
+        finish(&rig);
+    }
+    assert_true(has_stayed);
+}
+
 static void a_segment_that_cannot_be_read_is_lost(void **state)
 {
     (void)state;
@@ -176,6 +244,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_harm_is_found_and_a_snapshot_ends_that_of_a_segment),
+        cmocka_unit_test(an_older_copy_of_the_last_segment_is_found),
+        cmocka_unit_test(a_loss_ends_after_a_truncation),
+        cmocka_unit_test(a_loss_stays_while_its_file_does),
         cmocka_unit_test(a_segment_that_cannot_be_read_is_lost),
         cmocka_unit_test(a_segment_that_the_log_has_removed_is_not_lost),
         cmocka_unit_test(a_log_out_of_reach_is_lost),

@@ -32,7 +32,7 @@
  * transaction with SQL, so the life is checked between them. */
 #define LIFE_COLUMN   "life_%" PRIu64
 #define MARK_SIZE     128
-#define LIFE_CHECK_MS 1000u
+#define LIFE_CHECK_US 1000000u
 
 struct writes {
     struct write {
@@ -137,11 +137,12 @@ static int guard_sql(const struct dbr_talk *t, const struct writes *writes,
 static int guard_keys(const struct dbr_talk *t, struct writes *writes)
 {
     uint64_t began = dbr_clock_now_us();
-    if (began < writes->check_life_at) {
+    if (writes->life == 0 || began < writes->check_life_at) {
         return 0;
     }
     uint64_t life = dbr_life_ask(t);
-    writes->check_life_at = began + (life != 0 ? 1 : 60) * UINT64_C(1000) * LIFE_CHECK_MS;
+    uint64_t wasted = life == 0 ? dbr_clock_now_us() - began : 0;
+    writes->check_life_at = began + LIFE_CHECK_US + 10 * wasted;
     return dbr_life_compare(t, writes->life, life);
 }
 

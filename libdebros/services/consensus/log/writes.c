@@ -41,6 +41,7 @@ void dbr_writes_promise(struct dbr_consensus *c, uint64_t term, uint64_t vote)
 void dbr_writes_leave_loss(struct dbr_consensus *c)
 {
     if (c->retention.limits.lost_below != 0 && c->log.first == NULL) {
+        c->retention.limits.lost_below = 0; /* until the disk tells it again */
         dbr_writes_number(c, DBR_LOG_VOTE, c->promised.vote);
     }
 }
