@@ -66,7 +66,9 @@ struct dbr_log {
     /* the last segment; file NULL: there is none yet */
     struct dbr_file *file;
     uint64_t file_number;
-    struct dbr_mutex file_lock; /* of changes to these two; it comes before `lock` */
+    size_t seen_record;         /* `newest_record` at the last look */
+    struct dbr_mutex file_lock; /* of changes to these three; it comes before `lock` */
+    _Atomic size_t newest_record; /* the offset of a record of the last batch */
     uint64_t size;
     size_t offset;                    /* where the next batch goes */
     struct dbr_log_segment *segments; /* oldest first */
@@ -89,6 +91,8 @@ struct dbr_log {
 };
 
 void dbr_log_path(char out[DBR_PATH_MAX], uint64_t number);
+/* False: this name in the folder is not that of a segment. */
+bool dbr_log_parse_name(uint64_t *number, const char *name);
 /* Adds the segment that log->file is. */
 int dbr_log_add_segment(struct dbr_log *log, uint64_t number, uint64_t next);
 /* The runs follow an operation other than APPEND. `head`: before it. */
@@ -101,7 +105,7 @@ int dbr_log_set_head(struct dbr_log *log, const struct dbr_log_head *head);
 
 /* Any thread: a start could not read this segment. */
 void dbr_log_lose(struct dbr_log *log, uint64_t number);
-/* Any thread: notes the loss if the path of log->file does not lead to it. */
+/* Any thread: notes the loss if log->file is not at its path, or lacks its end. */
 void dbr_log_look_at_file(struct dbr_log *log);
 /* Whether the next batch must begin a new segment, because log->file is lost. */
 bool dbr_log_last_is_lost(struct dbr_log *log);

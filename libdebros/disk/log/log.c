@@ -1,6 +1,7 @@
 #include "log.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -16,6 +17,13 @@
 void dbr_log_path(char out[DBR_PATH_MAX], uint64_t number)
 {
     dbr_path_format(out, DBR_LOG_FOLDER "/%016" PRIx64 ".seg", number);
+}
+
+bool dbr_log_parse_name(uint64_t *number, const char *name)
+{
+    char suffix[5] = "";
+    return strlen(name) == 20 && sscanf(name, "%16" SCNx64 "%4s", number, suffix) == 2 &&
+           strcmp(suffix, ".seg") == 0;
 }
 
 static int reserve_segment(struct dbr_log *log)
@@ -291,8 +299,11 @@ static void commit_batch(struct dbr_log *log, const struct target *target)
         log->file = target->file;
         log->size = target->size;
         (void)dbr_log_add_segment(log, target->number, log->head.next);
+        log->seen_record = 0;
+        atomic_store(&log->newest_record, 0);
         dbr_mutex_unlock(&log->file_lock);
     }
+    atomic_store(&log->newest_record, target->offset);
     log->offset = target->offset + log->batch.len;
 }
 

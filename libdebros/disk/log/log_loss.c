@@ -4,8 +4,10 @@
  * A lost segment matters only until a snapshot lets it go. So the log leaves a lost last
  * segment for a new one, and names the entries that the snapshot must cover. */
 #include "internal.h"
+#include "record.h"
 
-#define OLDER_PER_LOOK 4u /* the log can have thousands of segments */
+#define OLDER_PER_LOOK    4u /* the log can have thousands of segments */
+#define RETURNED_PER_LOOK 16u
 
 void dbr_log_lose(struct dbr_log *log, uint64_t number)
 {
@@ -30,16 +32,27 @@ static bool has_vote(struct dbr_log *log)
     return !is_cut && is_at(fs, log->votes.file, DBR_LOG_VOTE_PATH);
 }
 
-/* A copy has the same size, and can be older. */
+/* A copy that is older than a record has zeros in its place. True in doubt. */
+static bool has_record(struct dbr_log *log, size_t offset)
+{
+    uint8_t head[DBR_RECORD_HEAD];
+    int64_t got = log->fs->ops->read(log->fs, log->file, head, sizeof(head), offset);
+    return got < 0 || !dbr_bytes_is_zero(dbr_bytes(head, (size_t)got));
+}
+
+/* A newer record can have followed the copy. So the one of the last look counts too. */
 void dbr_log_look_at_file(struct dbr_log *log)
 {
     dbr_mutex_lock(&log->file_lock);
     if (log->file != NULL) {
         char path[DBR_PATH_MAX];
+        size_t newest = atomic_load(&log->newest_record);
         dbr_log_path(path, log->file_number);
-        if (!is_at(log->fs, log->file, path)) {
+        if (!is_at(log->fs, log->file, path) || !has_record(log, log->seen_record) ||
+            (newest != log->seen_record && !has_record(log, newest))) {
             dbr_log_lose(log, log->file_number);
         }
+        log->seen_record = newest;
     }
     dbr_mutex_unlock(&log->file_lock);
 }
@@ -53,11 +66,12 @@ bool dbr_log_last_is_lost(struct dbr_log *log)
 }
 
 /* Copies the last segment, and the next older ones in turn. Returns how many. */
-static size_t choose(struct dbr_log *log, struct dbr_log_segment *out)
+static size_t choose(struct dbr_log *log, struct dbr_log_segment *out, uint64_t *oldest)
 {
     size_t n = 0;
     dbr_mutex_lock(&log->lock);
     if (log->n_segments > 0) {
+        *oldest = log->segments[0].number;
         out[n++] = log->segments[log->n_segments - 1];
     }
     while (n <= OLDER_PER_LOOK && n < log->n_segments) {
@@ -74,6 +88,41 @@ static bool is_whole(struct dbr_fs *fs, const struct dbr_log_segment *segment)
     dbr_log_path(path, segment->number);
     return dbr_fs_size_of(fs, path, &size) == 0 ? size >= segment->size
                                                 : dbr_fs_is_there(fs, path);
+}
+
+struct returned {
+    uint64_t below;
+    uint64_t numbers[RETURNED_PER_LOOK];
+    size_t n;
+};
+
+static void note_returned(void *data, const char *name)
+{
+    struct returned *returned = data;
+    uint64_t number = 0;
+    if (dbr_log_parse_name(&number, name) && number < returned->below &&
+        returned->n < RETURNED_PER_LOOK) {
+        returned->numbers[returned->n++] = number;
+    }
+}
+
+/* A segment that the log has removed can come back, as by gunzip. It would not fit to the
+ * others at a start. The snapshot has its entries. */
+static void remove_returned(struct dbr_log *log, uint64_t oldest)
+{
+    struct dbr_fs *fs = log->fs;
+    struct returned returned = {.below = oldest};
+    (void)fs->ops->list(fs, DBR_LOG_FOLDER, note_returned, &returned);
+    for (size_t i = 0; i < returned.n; i++) {
+        char path[DBR_PATH_MAX];
+        dbr_log_path(path, returned.numbers[i]);
+        if (fs->ops->remove(fs, path) == 0) {
+            (void)fs->ops->sync_dir(fs, DBR_LOG_FOLDER);
+            dbr_log(log->logger, DEBROS_LOG_WARN, "store",
+                    "%s/%s: removed again, because a snapshot has its entries", fs->root,
+                    path);
+        }
+    }
 }
 
 static struct dbr_log_loss loss_of_segments(struct dbr_log *log)
@@ -97,7 +146,11 @@ struct dbr_log_loss dbr_log_look(struct dbr_log *log)
         return (struct dbr_log_loss){.is_lost = true};
     }
     dbr_log_look_at_file(log);
-    for (size_t i = 0, n = choose(log, segments); i < n; i++) {
+    uint64_t oldest = 0;
+    for (size_t i = 0, n = choose(log, segments, &oldest); i < n; i++) {
+        if (segments[i].number == oldest && oldest > 1) { /* once in a round */
+            remove_returned(log, oldest);
+        }
         if (!is_whole(log->fs, &segments[i])) {
             dbr_log_lose(log, segments[i].number);
         }

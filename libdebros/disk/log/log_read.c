@@ -121,8 +121,10 @@ void dbr_log_read(struct dbr_log *log, struct dbr_log_read *read)
             dbr_log_path(path, run.segment);
             err = read_run(log->fs, &bytes, path, &run);
             /* A segment goes only after its runs. */
-            bool is_missing =
-                err == DEBROS_ENOTFOUND && find_run(log, &run, next_index(read));
+            struct dbr_log_run again;
+            bool is_missing = err == DEBROS_ENOTFOUND &&
+                              find_run(log, &again, next_index(read)) &&
+                              again.segment == run.segment;
             err = is_missing ? DEBROS_EIO : err;
         }
         if (err == 0) {

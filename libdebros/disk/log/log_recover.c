@@ -1,5 +1,4 @@
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -227,6 +226,8 @@ static int replay_record(void *data, const struct dbr_record *record)
 {
     struct replay *replay = data;
     int err = replay_by_type(replay, record);
+    replay->log->seen_record = replay->offset;
+    atomic_store(&replay->log->newest_record, replay->offset);
     replay->offset += record->size;
     replay->next = replay->next < replay->head.next ? replay->next : replay->head.next;
     dbr_log_cut_segments(replay->log, replay->head.next);
@@ -247,9 +248,7 @@ static void note_number(void *data, const char *name)
 {
     struct numbers *numbers = data;
     uint64_t number = 0;
-    char suffix[5] = "";
-    if (strlen(name) != 20 || sscanf(name, "%16" SCNx64 "%4s", &number, suffix) != 2 ||
-        strcmp(suffix, ".seg") != 0) {
+    if (!dbr_log_parse_name(&number, name)) {
         return;
     }
     if (numbers->count == numbers->cap) {

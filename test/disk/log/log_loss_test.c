@@ -132,25 +132,67 @@ static void each_harm_is_found_and_a_snapshot_ends_that_of_a_segment(void **stat
     }
 }
 
+static void put_back(struct rig *rig, const char *path, const struct dbr_buf *older,
+                     bool is_in_place)
+{
+    size_t len = 0;
+    if (is_in_place) {
+        memcpy(sim_disk_data(rig->disk, path, &len), older->data, older->len);
+    } else {
+        debros_bytes content = dbr_bytes(older->data, older->len);
+        assert_int_equal(dbr_fs_write_file(rig->log->fs, path, content), 0);
+    }
+}
+
+static void start_again(struct rig *rig)
+{
+    dbr_log_close(rig->log);
+    assert_int_equal(
+        dbr_log_open(&rig->log, sim_disk_fs(rig->disk), LOG_SEGMENT, NULL, NULL), 0);
+}
+
+/* Behind the copy, the log is idle, goes on in that segment, or begins a new one. */
 static void an_older_copy_of_the_last_segment_is_found(void **state)
 {
     (void)state;
-    for (int n_more = 0; n_more <= 10; n_more += 10) { /* idle, or it begins a new one */
+    static const int n_more[] = {0, 1, 10};
+    for (size_t form = 0; form < 4 * DBR_COUNT(n_more); form++) {
         struct rig rig = start();
         struct dbr_buf older = {0};
         char path[DBR_PATH_MAX];
         dbr_log_path(path, SEGMENTS);
         assert_int_equal(dbr_fs_read_file(rig.log->fs, path, &older, SIZE_MAX), 0);
         append(&rig);
-        assert_int_equal(
-            dbr_fs_write_file(rig.log->fs, path, dbr_bytes(older.data, older.len)), 0);
-        for (int i = 0; i < n_more; i++) {
+        if ((form & 1) != 0) {
+            start_again(&rig);
+        } else {
+            assert_false(dbr_log_look(rig.log).is_lost);
+        }
+        put_back(&rig, path, &older, (form & 2) != 0);
+        for (int i = 0; i < n_more[form / 4]; i++) {
             append(&rig);
         }
         assert_true(look_at_all(&rig).is_lost);
         dbr_buf_finish(&older);
         finish(&rig);
     }
+}
+
+static void a_removed_segment_that_returns_goes_again(void **state)
+{
+    (void)state;
+    struct rig rig = start();
+    struct dbr_buf older = {0};
+    char path[DBR_PATH_MAX];
+    dbr_log_path(path, 1);
+    assert_int_equal(dbr_fs_read_file(rig.log->fs, path, &older, SIZE_MAX), 0);
+    snapshot(&rig, rig.log->segments[2].next);
+    put_back(&rig, path, &older, false);
+    assert_false(starts_with_all_entries(&rig));
+    assert_false(look_at_all(&rig).is_lost);
+    assert_true(starts_with_all_entries(&rig));
+    dbr_buf_finish(&older);
+    finish(&rig);
 }
 
 /* The later segments have begun behind the new end of the log. */
@@ -163,10 +205,7 @@ static void a_loss_ends_after_a_truncation(void **state)
         write_op(&rig, &(struct dbr_log_op){.type = DBR_LOG_TRUNCATE, .index = 4});
         append(&rig);
         if (n_starts > 0) {
-            dbr_log_close(rig.log);
-            assert_int_equal(
-                dbr_log_open(&rig.log, sim_disk_fs(rig.disk), LOG_SEGMENT, NULL, NULL),
-                0);
+            start_again(&rig);
         }
         dbr_log_path(path, SEGMENTS - 1);
         harm_file(&rig, path, DELETE);
@@ -245,6 +284,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_harm_is_found_and_a_snapshot_ends_that_of_a_segment),
         cmocka_unit_test(an_older_copy_of_the_last_segment_is_found),
+        cmocka_unit_test(a_removed_segment_that_returns_goes_again),
         cmocka_unit_test(a_loss_ends_after_a_truncation),
         cmocka_unit_test(a_loss_stays_while_its_file_does),
         cmocka_unit_test(a_segment_that_cannot_be_read_is_lost),
