@@ -26,6 +26,7 @@ struct dbr_log_segment {
     uint64_t number;
     uint64_t next; /* index of the next entry when it began, or after a later cut */
     uint64_t size; /* of its file */
+    size_t end;    /* of its records */
 };
 
 /* The next segment, zeroed ahead of time so that a sync never waits for it. */
@@ -66,9 +67,7 @@ struct dbr_log {
     /* the last segment; file NULL: there is none yet */
     struct dbr_file *file;
     uint64_t file_number;
-    size_t seen_record;         /* `newest_record` at the last look */
-    struct dbr_mutex file_lock; /* of changes to these three; it comes before `lock` */
-    _Atomic size_t newest_record; /* the offset of a record of the last batch */
+    struct dbr_mutex file_lock; /* of changes to these two; it comes before `lock` */
     uint64_t size;
     size_t offset;                    /* where the next batch goes */
     struct dbr_log_segment *segments; /* oldest first */
@@ -105,7 +104,7 @@ int dbr_log_set_head(struct dbr_log *log, const struct dbr_log_head *head);
 
 /* Any thread: a start could not read this segment. */
 void dbr_log_lose(struct dbr_log *log, uint64_t number);
-/* Any thread: notes the loss if log->file is not at its path, or lacks its end. */
+/* Any thread: notes the loss if log->file is not at its path. */
 void dbr_log_look_at_file(struct dbr_log *log);
 /* Whether the next batch must begin a new segment, because log->file is lost. */
 bool dbr_log_last_is_lost(struct dbr_log *log);

@@ -48,8 +48,8 @@ int dbr_log_add_segment(struct dbr_log *log, uint64_t number, uint64_t next)
     int err = reserve_segment(log);
     if (err == 0) {
         dbr_mutex_lock(&log->lock);
-        log->segments[log->n_segments++] =
-            (struct dbr_log_segment){.number = number, .next = next, .size = log->size};
+        log->segments[log->n_segments++] = (struct dbr_log_segment){
+            .number = number, .next = next, .size = log->size, .end = log->offset};
         dbr_mutex_unlock(&log->lock);
         log->segments_size += log->size;
         log->file_number = number;
@@ -284,12 +284,14 @@ static void note_runs(struct dbr_log *log, const struct dbr_log_op *ops, uint64_
         dbr_log_head_apply(&head, op);
         dbr_log_cut_segments(log, head.next);
     }
+    log->segments[log->n_segments - 1].end = log->offset;
     dbr_mutex_unlock(&log->lock);
 }
 
 static void commit_batch(struct dbr_log *log, const struct target *target)
 {
     DBR_FAILPOINT("log.log.commit");
+    log->offset = target->offset + log->batch.len;
     if (target->file != log->file) {
         dbr_log_look_at_file(log);
         dbr_mutex_lock(&log->file_lock);
@@ -299,12 +301,8 @@ static void commit_batch(struct dbr_log *log, const struct target *target)
         log->file = target->file;
         log->size = target->size;
         (void)dbr_log_add_segment(log, target->number, log->head.next);
-        log->seen_record = 0;
-        atomic_store(&log->newest_record, 0);
         dbr_mutex_unlock(&log->file_lock);
     }
-    atomic_store(&log->newest_record, target->offset);
-    log->offset = target->offset + log->batch.len;
 }
 
 static void set_removed(struct dbr_log *log, uint64_t number)

@@ -46,7 +46,7 @@ size_t dbr_log_segment_size(const struct dbr_log *log); /* as it was opened */
 
 /* What an open log has lost: a file was deleted, cut or replaced, or cannot be read. */
 struct dbr_log_loss {
-    bool is_lost;   /* so a start would fail */
+    bool is_lost;   /* so a start can fail */
     uint64_t below; /* the loss ends when the entries below it go; 0: no snapshot helps */
 };
 /* Checks log/vote, the last segment, and a few older ones in turn. */

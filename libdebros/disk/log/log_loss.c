@@ -32,33 +32,32 @@ static bool has_vote(struct dbr_log *log)
     return !is_cut && is_at(fs, log->votes.file, DBR_LOG_VOTE_PATH);
 }
 
-/* A copy that is older than a record has zeros in its place. True in doubt. */
-static bool has_record(struct dbr_log *log, size_t offset)
+/* An older copy has zeros where the records end. True in doubt. */
+static bool has_end(struct dbr_fs *fs, struct dbr_file *file, size_t end)
 {
-    uint8_t head[DBR_RECORD_HEAD];
-    int64_t got = log->fs->ops->read(log->fs, log->file, head, sizeof(head), offset);
-    return got < 0 || !dbr_bytes_is_zero(dbr_bytes(head, (size_t)got));
+    uint8_t last[DBR_RECORD_HEAD];
+    int64_t got = fs->ops->read(fs, file, last, sizeof(last), end - sizeof(last));
+    return got < 0 || !dbr_bytes_is_zero(dbr_bytes(last, (size_t)got));
 }
 
-/* A newer record can have followed the copy. So the one of the last look counts too. */
 void dbr_log_look_at_file(struct dbr_log *log)
 {
     dbr_mutex_lock(&log->file_lock);
     if (log->file != NULL) {
         char path[DBR_PATH_MAX];
-        size_t newest = atomic_load(&log->newest_record);
         dbr_log_path(path, log->file_number);
-        if (!is_at(log->fs, log->file, path) || !has_record(log, log->seen_record) ||
-            (newest != log->seen_record && !has_record(log, newest))) {
+        if (!is_at(log->fs, log->file, path)) {
             dbr_log_lose(log, log->file_number);
         }
-        log->seen_record = newest;
     }
     dbr_mutex_unlock(&log->file_lock);
 }
 
 bool dbr_log_last_is_lost(struct dbr_log *log)
 {
+    if (!has_end(log->fs, log->file, log->offset)) { /* the next batch would hide it */
+        dbr_log_lose(log, log->file_number);
+    }
     dbr_mutex_lock(&log->lock);
     bool is_lost = log->lost == log->file_number;
     dbr_mutex_unlock(&log->lock);
@@ -84,10 +83,17 @@ static size_t choose(struct dbr_log *log, struct dbr_log_segment *out, uint64_t 
 static bool is_whole(struct dbr_fs *fs, const struct dbr_log_segment *segment)
 {
     char path[DBR_PATH_MAX];
+    struct dbr_file *file = NULL;
     uint64_t size = 0;
     dbr_log_path(path, segment->number);
-    return dbr_fs_size_of(fs, path, &size) == 0 ? size >= segment->size
-                                                : dbr_fs_is_there(fs, path);
+    int err = fs->ops->open(fs, &file, path, DBR_FS_READONLY);
+    if (err != 0) {
+        return err != DEBROS_ENOTFOUND && dbr_fs_is_there(fs, path);
+    }
+    bool is_cut = fs->ops->size(fs, file, &size) == 0 && size < segment->size;
+    bool has_records = !is_cut && has_end(fs, file, segment->end);
+    fs->ops->close(fs, file);
+    return has_records;
 }
 
 struct returned {
@@ -106,8 +112,8 @@ static void note_returned(void *data, const char *name)
     }
 }
 
-/* A segment that the log has removed can come back, as by gunzip. It would not fit to the
- * others at a start. The snapshot has its entries. */
+/* The start has passed over these segments, or they have come back, as by gunzip. The
+ * snapshot has their entries. */
 static void remove_returned(struct dbr_log *log, uint64_t oldest)
 {
     struct dbr_fs *fs = log->fs;
@@ -119,8 +125,7 @@ static void remove_returned(struct dbr_log *log, uint64_t oldest)
         if (fs->ops->remove(fs, path) == 0) {
             (void)fs->ops->sync_dir(fs, DBR_LOG_FOLDER);
             dbr_log(log->logger, DEBROS_LOG_WARN, "store",
-                    "%s/%s: removed again, because a snapshot has its entries", fs->root,
-                    path);
+                    "%s/%s: removed, because a snapshot has its entries", fs->root, path);
         }
     }
 }

@@ -97,6 +97,7 @@ struct replay {
     uint64_t number;       /* of the segment being read */
     bool oldest;           /* it is the first that exists */
     bool begun;            /* its first record was read */
+    bool is_apart;         /* it does not begin where the one before ends */
     uint64_t previous_end; /* where the segment before ended */
     uint64_t next;         /* out: the next entry's index when it began */
     size_t offset;         /* of the record being read */
@@ -124,7 +125,8 @@ static int replay_segment(struct replay *replay, const struct dbr_record *record
         replay->log->found.first = head.log.next;
     } else if (head.previous_end != replay->previous_end ||
                !same_head(&head.log, &replay->head)) {
-        return DEBROS_EIO; /* the segment before lost its end */
+        replay->is_apart = true;
+        return DEBROS_EIO;
     }
     replay->begun = true;
     replay->next = head.log.next;
@@ -226,8 +228,6 @@ static int replay_record(void *data, const struct dbr_record *record)
 {
     struct replay *replay = data;
     int err = replay_by_type(replay, record);
-    replay->log->seen_record = replay->offset;
-    atomic_store(&replay->log->newest_record, replay->offset);
     replay->offset += record->size;
     replay->next = replay->next < replay->head.next ? replay->next : replay->head.next;
     dbr_log_cut_segments(replay->log, replay->head.next);
@@ -284,14 +284,6 @@ static int list_segments(struct dbr_log *log, struct numbers *numbers,
     }
     if (numbers->count > 0) {
         qsort(numbers->items, numbers->count, sizeof(*numbers->items), compare_numbers);
-    }
-    for (size_t i = 1; i < numbers->count; i++) {
-        if (numbers->items[i] != numbers->items[i - 1] + 1) {
-            char path[DBR_PATH_MAX];
-            dbr_log_path(path, numbers->items[i - 1] + 1);
-            return dbr_detail_set(detail, DEBROS_EIO, "%s/%s: is missing", log->fs->root,
-                                  path);
-        }
     }
     return 0;
 }
@@ -362,6 +354,10 @@ static int recover_segment(struct replay *replay, bool last, bool *begun,
     if (err == 0 && !replay->begun && !last) {
         err = DEBROS_EIO;
     }
+    if (replay->is_apart) { /* the one before has lost its end */
+        dbr_log_path(path, replay->number - 1);
+        return damaged(log, err, path, (size_t)replay->previous_end, detail);
+    }
     if (err != 0) {
         return damaged(log, err, path, end.offset, detail);
     }
@@ -399,32 +395,87 @@ static int remove_unbegun(struct dbr_log *log, uint64_t number, debros_detail *d
                                      log->fs->root, path, debros_strerror(err));
 }
 
+static void forget_segments(struct dbr_log *log)
+{
+    log->head = (struct dbr_log_head){.keep_from = 1, .next = 1};
+    log->n_segments = 0;
+    log->segments_size = 0;
+    log->found.first = 1;
+    log->found.n_entries = 0;
+    log->found.skipped = 0;
+    dbr_log_runs_cut(&log->runs, 0);
+}
+
+/* Replays the segments from place *at on. After EIO, *at is the first one behind the
+ * damage. */
+static int replay_from(struct dbr_log *log, const struct numbers *numbers, size_t *at,
+                       debros_detail *detail)
+{
+    forget_segments(log);
+    struct replay replay = {.log = log, .oldest = true, .head = log->head};
+    int err = 0;
+    while (*at < numbers->count && err == 0) {
+        if (!replay.oldest && numbers->items[*at] != replay.number + 1) {
+            char path[DBR_PATH_MAX];
+            dbr_log_path(path, replay.number + 1);
+            err = dbr_detail_set(detail, DEBROS_EIO, "%s/%s: is missing", log->fs->root,
+                                 path);
+            break;
+        }
+        bool begun = false;
+        replay.number = numbers->items[*at];
+        err = recover_segment(&replay, *at + 1 == numbers->count, &begun, detail);
+        if (err == 0 && !begun) {
+            err = remove_unbegun(log, replay.number, detail);
+        }
+        *at += replay.is_apart ? 0 : 1;
+    }
+    dbr_buf_finish(&replay.bytes);
+    return err;
+}
+
+/* A start needs only the entries behind its snapshot. So it can begin behind a damaged or
+ * missing segment. The earlier files stay until the log runs: log_loss.c. */
+static int replay_needed(struct dbr_log *log, const struct numbers *numbers,
+                         debros_detail *detail)
+{
+    debros_detail damage = {{0}};
+    size_t at = 0;
+    int err = replay_from(log, numbers, &at, &damage);
+    bool has_damage = err != 0;
+    /* A segment that log/vote does not know can be of another log. */
+    while (err == DEBROS_EIO && at < numbers->count &&
+           numbers->items[at] <= log->votes.last.segment) {
+        err = replay_from(log, numbers, &at, &damage);
+    }
+    uint64_t first = log->found.first - log->found.skipped;
+    uint64_t needed = log->head.snapshot_index + 1;
+    if (err != 0 || (has_damage && (first > needed || log->n_segments == 0))) {
+        return dbr_detail_set(detail, err != 0 ? err : DEBROS_EIO, "%s", damage.text);
+    }
+    if (first > needed) {
+        return dbr_detail_set(detail, DEBROS_EIO,
+                              "%s/%s: the entries from %" PRIu64 " to %" PRIu64
+                              " are missing",
+                              log->fs->root, DBR_LOG_FOLDER, needed, first - 1);
+    }
+    if (has_damage || first > log->head.keep_from) {
+        dbr_log(log->logger, DEBROS_LOG_WARN, "store",
+                "%s/%s: a segment before entry %" PRIu64 " is damaged or missing. The "
+                "snapshot has its entries, so this member goes on without them",
+                log->fs->root, DBR_LOG_FOLDER, first);
+    }
+    return 0;
+}
+
 static int recover_all(struct dbr_log *log, const struct numbers *numbers,
                        debros_detail *detail)
 {
     struct dbr_log_found *found = &log->found;
     const struct dbr_log_head *head = &log->head;
-    struct replay replay = {.log = log, .oldest = true, .head = log->head};
-    int err = 0;
-    found->first = 1;
-    for (size_t i = 0; i < numbers->count && err == 0; i++) {
-        bool begun = false;
-        replay.number = numbers->items[i];
-        err = recover_segment(&replay, i + 1 == numbers->count, &begun, detail);
-        if (err == 0 && !begun) {
-            err = remove_unbegun(log, replay.number, detail);
-        }
-    }
-    dbr_buf_finish(&replay.bytes);
+    int err = replay_needed(log, numbers, detail);
     if (err != 0) {
         return err;
-    }
-    uint64_t first = found->first - found->skipped;
-    if (first > head->keep_from && head->next > head->keep_from) {
-        return dbr_detail_set(detail, DEBROS_EIO,
-                              "%s/%s: the entries from %" PRIu64 " to %" PRIu64
-                              " are missing",
-                              log->fs->root, DBR_LOG_FOLDER, head->keep_from, first - 1);
     }
     found_drop(found, head->keep_from);
     found_skip(found, head->snapshot_index, 0);
@@ -488,7 +539,6 @@ int dbr_log_open(struct dbr_log **out, struct dbr_fs *fs, size_t segment_size,
     *log = (struct dbr_log){.fs = fs,
                             .logger = logger,
                             .segment_size = segment_size,
-                            .head = {.keep_from = 1, .next = 1},
                             .file_lock = DBR_MUTEX_INIT,
                             .lock = DBR_MUTEX_INIT};
     dbr_arena_init(&log->found.changes, 0);

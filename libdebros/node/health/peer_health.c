@@ -40,9 +40,9 @@ void dbr_health_check_quorum(struct dbr_checks *v)
                          reachable, voters, majority, dbr_short_ids_text(&lost));
     } else if (v->faults.lacks_logs) {
         dbr_checks_judge(v, DEBROS_UNHEALTHY,
-                         "the files in log/ of a voter were deleted, and the others are "
-                         "no majority, so writes are refused: do not stop that voter; "
-                         "its check `replica` says what to do");
+                         "files in log/ of a voter were deleted or damaged, and the "
+                         "others are no majority, so writes are refused: do not stop "
+                         "that voter; its check `replica` says what to do");
     } else if (v->faults.is_stuck) {
         dbr_checks_judge(v, DEBROS_UNHEALTHY,
                          "no majority has stored a write for %u s, so writes wait: run "

@@ -5,7 +5,16 @@
 
 #define SEGMENTS 12 /* more than one look checks */
 
-enum harm { NONE, DELETE, CUT, REPLACE, HARMS };
+enum harm {
+    NONE,
+    DELETE,
+    CUT,
+    REPLACE,
+    HALVE,
+    OLDER_COPY,
+    HARMS,
+    FLIP /* only a read finds it */
+};
 
 struct rig {
     struct sim_disk *disk;
@@ -54,6 +63,29 @@ static void finish(struct rig *rig)
     sim_disk_destroy(rig->disk);
 }
 
+static int note_record(void *offsets, const struct dbr_record *record)
+{
+    size_t *at = offsets;
+    at[0] = at[1];
+    at[1] += record->size;
+    return 0;
+}
+
+/* The size of the file, if it is no segment. It unmasks the content. */
+static size_t newest_record_of(const char *path, struct dbr_buf *content)
+{
+    uint64_t number = 0;
+    size_t offsets[2] = {0};
+    struct dbr_segment_end end;
+    if (!dbr_log_parse_name(&number, strchr(path, '/') + 1)) {
+        return content->len;
+    }
+    debros_bytes written = dbr_segment_unmask(content->data, content->len);
+    assert_int_equal(dbr_segment_scan(&end, written, number, true, note_record, offsets),
+                     0);
+    return offsets[0];
+}
+
 static void harm_file(struct rig *rig, const char *path, enum harm harm)
 {
     struct dbr_fs *fs = sim_disk_fs(rig->disk);
@@ -62,10 +94,19 @@ static void harm_file(struct rig *rig, const char *path, enum harm harm)
     assert_int_equal(dbr_fs_read_file(fs, path, &content, SIZE_MAX), 0);
     if (harm == DELETE) {
         assert_int_equal(fs->ops->remove(fs, path), 0);
-    } else if (harm == CUT) {
+    } else if (harm == CUT || harm == HALVE) {
         assert_int_equal(fs->ops->open(fs, &file, path, 0), 0);
-        assert_int_equal(fs->ops->truncate(fs, file, 0), 0);
+        assert_int_equal(fs->ops->truncate(fs, file, harm == CUT ? 0 : content.len / 2),
+                         0);
         fs->ops->close(fs, file);
+    } else if (harm == OLDER_COPY) {
+        size_t len = 0;
+        uint8_t *data = sim_disk_data(rig->disk, path, &len);
+        size_t end = newest_record_of(path, &content);
+        memset(data + end, 0, len - end);
+    } else if (harm == FLIP) {
+        size_t len = 0;
+        sim_disk_data(rig->disk, path, &len)[1000] ^= 1;
     } else if (harm == REPLACE) {
         assert_int_equal(
             dbr_fs_write_file(fs, path, dbr_bytes(content.data, content.len)), 0);
@@ -188,10 +229,97 @@ static void a_removed_segment_that_returns_goes_again(void **state)
     assert_int_equal(dbr_fs_read_file(rig.log->fs, path, &older, SIZE_MAX), 0);
     snapshot(&rig, rig.log->segments[2].next);
     put_back(&rig, path, &older, false);
-    assert_false(starts_with_all_entries(&rig));
-    assert_false(look_at_all(&rig).is_lost);
     assert_true(starts_with_all_entries(&rig));
+    assert_false(look_at_all(&rig).is_lost);
+    assert_false(dbr_fs_is_there(rig.log->fs, path));
     dbr_buf_finish(&older);
+    finish(&rig);
+}
+
+static void assert_has_entries(struct dbr_log *log, uint64_t first, uint64_t next)
+{
+    struct dbr_log_read read = {.range = {first, next - 1, SIZE_MAX}};
+    assert_int_equal(dbr_log_state(log)->first_index, first);
+    assert_int_equal(dbr_log_state(log)->n_entries, next - first);
+    assert_false(dbr_log_has(log, first - 1));
+    dbr_log_read(log, &read);
+    assert_int_equal(read.n_entries, next - first);
+    dbr_log_read_finish(&read);
+}
+
+static void try_start(struct rig *rig, uint64_t number, enum harm harm)
+{
+    struct rig copy = {.disk = sim_disk_clone(rig->disk, 1)};
+    struct dbr_fs *fs = sim_disk_fs(copy.disk);
+    debros_detail detail = {{0}};
+    char path[DBR_PATH_MAX];
+    uint64_t behind = rig->log->segments[number].next;
+    dbr_log_path(path, number);
+    harm_file(&copy, path, harm);
+    int err = dbr_log_open(&copy.log, fs, LOG_SEGMENT, NULL, &detail);
+    if (behind - 1 > rig->log->head.snapshot_index) {
+        assert_int_equal(err, DEBROS_EIO);
+        bool is_nameless = number == 1 && harm == DELETE;
+        assert_non_null(strstr(detail.text, is_nameless ? "are missing" : path));
+    } else {
+        assert_int_equal(err, 0);
+        assert_has_entries(copy.log, behind, rig->log->head.next);
+        assert_false(look_at_all(&copy).is_lost);
+        append(&copy);
+        start_again(&copy);
+        assert_has_entries(copy.log, behind, rig->log->head.next + 1);
+    }
+    dbr_log_path(path, 1);
+    assert_int_equal(dbr_fs_is_there(fs, path),
+                     err != 0 && (number > 1 || harm != DELETE));
+    finish(&copy);
+}
+
+static void a_start_needs_only_the_entries_behind_its_snapshot(void **state)
+{
+    (void)state;
+    static const enum harm harms[] = {DELETE, CUT, HALVE, OLDER_COPY, FLIP};
+    struct rig rig = start();
+    struct dbr_log_op op = {.type = DBR_LOG_SNAPSHOT,
+                            .term = 1,
+                            .keep_from = 1,
+                            .configuration_index = 1,
+                            .configuration = dbr_bytes_str("c")};
+    for (size_t i = 1; i < SEGMENTS; i += 2) {
+        for (uint64_t short_of = 2; short_of >= 1; short_of--) {
+            op.index = rig.log->segments[i].next - short_of;
+            write_op(&rig, &op);
+            for (uint64_t number = 1; number < SEGMENTS; number++) {
+                for (size_t h = 0; h < DBR_COUNT(harms); h++) {
+                    try_start(&rig, number, harms[h]);
+                }
+            }
+        }
+    }
+    finish(&rig);
+}
+
+/* It has all that a start needs, but the others are the log of this folder. */
+static void a_later_segment_of_another_log_stops_the_start(void **state)
+{
+    (void)state;
+    struct rig rig = start();
+    struct rig other = start();
+    char path[DBR_PATH_MAX];
+    size_t len = 0;
+    while (other.log->n_segments < SEGMENTS + 2) {
+        append(&other);
+    }
+    snapshot(&other, 1);
+    dbr_log_close(rig.log);
+    rig.log = NULL;
+    dbr_log_path(path, SEGMENTS + 2);
+    const uint8_t *data = sim_disk_data(other.disk, path, &len);
+    sim_disk_put(rig.disk, path, dbr_bytes(data, len));
+    assert_int_equal(
+        dbr_log_open(&rig.log, sim_disk_fs(rig.disk), LOG_SEGMENT, NULL, NULL),
+        DEBROS_EIO);
+    finish(&other);
     finish(&rig);
 }
 
@@ -245,9 +373,8 @@ static void a_segment_that_cannot_be_read_is_lost(void **state)
     struct rig rig = start();
     struct dbr_log_read read = {.range = {1, 3, SIZE_MAX}};
     char path[DBR_PATH_MAX];
-    size_t len = 0;
     dbr_log_path(path, 1);
-    sim_disk_data(rig.disk, path, &len)[1000] ^= 1;
+    harm_file(&rig, path, FLIP);
     dbr_log_read(rig.log, &read);
     dbr_log_read_finish(&read);
     struct dbr_log_loss loss = dbr_log_look(rig.log);
@@ -285,6 +412,8 @@ int main(void)
         cmocka_unit_test(each_harm_is_found_and_a_snapshot_ends_that_of_a_segment),
         cmocka_unit_test(an_older_copy_of_the_last_segment_is_found),
         cmocka_unit_test(a_removed_segment_that_returns_goes_again),
+        cmocka_unit_test(a_start_needs_only_the_entries_behind_its_snapshot),
+        cmocka_unit_test(a_later_segment_of_another_log_stops_the_start),
         cmocka_unit_test(a_loss_ends_after_a_truncation),
         cmocka_unit_test(a_loss_stays_while_its_file_does),
         cmocka_unit_test(a_segment_that_cannot_be_read_is_lost),

@@ -114,9 +114,9 @@ static bool refuse_without_logs(struct dbr_sql *sql, struct dbr_pending *p, dbr_
         return false;
     }
     dbr_sql_refuse_copy(sql, p, now, DEBROS_EIO, DEBROS_REASON_DAMAGED,
-                        "the files in log/ of a voter were deleted, and the others are "
-                        "no majority, so a restart could lose the write: do not stop "
-                        "that voter; its `debros health` says what to do");
+                        "files in log/ of a voter were deleted or damaged, and the "
+                        "others are no majority, so a restart could lose the write: do "
+                        "not stop that voter; its `debros health` says what to do");
     return true;
 }
 
