@@ -76,6 +76,7 @@ struct dbr_log {
     uint64_t segments_size;
     _Atomic uint64_t total_size; /* with the spare */
     _Atomic uint64_t next;       /* head.next */
+    atomic_bool has_written;     /* so it is not only inspected, as by a dry run */
     atomic_bool is_short;        /* dbr_log_set_short() */
     struct dbr_mutex lock;       /* of changes to `segments`, and of the next four */
     uint64_t lost;               /* the highest number of a lost segment */

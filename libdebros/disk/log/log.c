@@ -431,6 +431,7 @@ int dbr_log_write(struct dbr_log *log, const struct dbr_log_op *ops,
     if (err != 0) {
         return report_failure(log, err, detail);
     }
+    atomic_store(&log->has_written, true);
     dbr_log_spare_step(log, size);
     remove_old(log);
     atomic_store(&log->total_size, log->segments_size + log->spare.zeroed);

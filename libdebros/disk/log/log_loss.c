@@ -153,8 +153,9 @@ struct dbr_log_loss dbr_log_look(struct dbr_log *log)
     dbr_log_look_at_file(log);
     uint64_t oldest = 0;
     for (size_t i = 0, n = choose(log, segments, &oldest); i < n; i++) {
-        if (segments[i].number == oldest && oldest > 1) { /* once in a round */
-            remove_returned(log, oldest);
+        if (segments[i].number == oldest && oldest > 1 &&
+            atomic_load(&log->has_written)) {
+            remove_returned(log, oldest); /* once in a round */
         }
         if (!is_whole(log->fs, &segments[i])) {
             dbr_log_lose(log, segments[i].number);

@@ -302,6 +302,19 @@ static int damaged(struct dbr_log *log, int err, const char *path, size_t offset
         log->fs->root, path, offset);
 }
 
+/* Nothing shows which of the two is wrong, so both count as damaged. */
+static int apart(struct dbr_log *log, uint64_t number, debros_detail *detail)
+{
+    char before[DBR_PATH_MAX];
+    char path[DBR_PATH_MAX];
+    dbr_log_path(before, number - 1);
+    dbr_log_path(path, number);
+    return dbr_detail_set(detail, DEBROS_EIO,
+                          "%s/%s: does not end where %s begins: move away a copy that "
+                          "was put there, or restore this node from the others",
+                          log->fs->root, before, path);
+}
+
 /* A segment has its whole size before its first record. So a record that passes the end
  * of the file is no torn write. `written`: how many of the bytes are unmasked. */
 static int check_size(const struct replay *replay, const char *path, size_t written,
@@ -354,9 +367,8 @@ static int recover_segment(struct replay *replay, bool last, bool *begun,
     if (err == 0 && !replay->begun && !last) {
         err = DEBROS_EIO;
     }
-    if (replay->is_apart) { /* the one before has lost its end */
-        dbr_log_path(path, replay->number - 1);
-        return damaged(log, err, path, (size_t)replay->previous_end, detail);
+    if (replay->is_apart) {
+        return apart(log, replay->number, detail);
     }
     if (err != 0) {
         return damaged(log, err, path, end.offset, detail);
@@ -423,19 +435,18 @@ static int replay_from(struct dbr_log *log, const struct numbers *numbers, size_
             break;
         }
         bool begun = false;
-        replay.number = numbers->items[*at];
-        err = recover_segment(&replay, *at + 1 == numbers->count, &begun, detail);
+        replay.number = numbers->items[(*at)++];
+        err = recover_segment(&replay, *at == numbers->count, &begun, detail);
         if (err == 0 && !begun) {
             err = remove_unbegun(log, replay.number, detail);
         }
-        *at += replay.is_apart ? 0 : 1;
     }
     dbr_buf_finish(&replay.bytes);
     return err;
 }
 
 /* A start needs only the entries behind its snapshot. So it can begin behind a damaged or
- * missing segment. The earlier files stay until the log runs: log_loss.c. */
+ * missing segment. The earlier files stay until the log has written: log_loss.c. */
 static int replay_needed(struct dbr_log *log, const struct numbers *numbers,
                          debros_detail *detail)
 {

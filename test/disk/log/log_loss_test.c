@@ -253,7 +253,8 @@ static void try_start(struct rig *rig, uint64_t number, enum harm harm)
     struct dbr_fs *fs = sim_disk_fs(copy.disk);
     debros_detail detail = {{0}};
     char path[DBR_PATH_MAX];
-    uint64_t behind = rig->log->segments[number].next;
+    uint64_t next = number + (harm == OLDER_COPY); /* it does not fit to the next one */
+    uint64_t behind = next < SEGMENTS ? rig->log->segments[next].next : UINT64_MAX;
     dbr_log_path(path, number);
     harm_file(&copy, path, harm);
     int err = dbr_log_open(&copy.log, fs, LOG_SEGMENT, NULL, &detail);
@@ -265,7 +266,9 @@ static void try_start(struct rig *rig, uint64_t number, enum harm harm)
         assert_int_equal(err, 0);
         assert_has_entries(copy.log, behind, rig->log->head.next);
         assert_false(look_at_all(&copy).is_lost);
+        assert_int_equal(dbr_fs_is_there(fs, path), harm != DELETE);
         append(&copy);
+        assert_false(look_at_all(&copy).is_lost);
         start_again(&copy);
         assert_has_entries(copy.log, behind, rig->log->head.next + 1);
     }
@@ -299,28 +302,35 @@ static void a_start_needs_only_the_entries_behind_its_snapshot(void **state)
     finish(&rig);
 }
 
-/* It has all that a start needs, but the others are the log of this folder. */
-static void a_later_segment_of_another_log_stops_the_start(void **state)
+/* It has all that a start needs. It replaces the last segment, or lies behind it. */
+static void a_segment_of_another_member_stops_the_start(void **state)
 {
     (void)state;
-    struct rig rig = start();
-    struct rig other = start();
-    char path[DBR_PATH_MAX];
-    size_t len = 0;
-    while (other.log->n_segments < SEGMENTS + 2) {
-        append(&other);
+    for (uint64_t number = SEGMENTS; number <= SEGMENTS + 2; number++) {
+        struct rig rig = start();
+        struct rig other = start();
+        char path[DBR_PATH_MAX];
+        size_t len = 0;
+        write_op(&rig, &(struct dbr_log_op){.type = DBR_LOG_VOTE, .value = 1});
+        while (rig.log->n_segments <= SEGMENTS) {
+            append(&rig);
+        }
+        write_op(&other, &(struct dbr_log_op){.type = DBR_LOG_VOTE, .value = 2});
+        while (other.log->n_segments <= number) {
+            append(&other);
+        }
+        snapshot(&other, 1);
+        dbr_log_close(rig.log);
+        rig.log = NULL;
+        dbr_log_path(path, number + 1);
+        const uint8_t *data = sim_disk_data(other.disk, path, &len);
+        sim_disk_put(rig.disk, path, dbr_bytes(data, len));
+        assert_int_equal(
+            dbr_log_open(&rig.log, sim_disk_fs(rig.disk), LOG_SEGMENT, NULL, NULL),
+            DEBROS_EIO);
+        finish(&other);
+        finish(&rig);
     }
-    snapshot(&other, 1);
-    dbr_log_close(rig.log);
-    rig.log = NULL;
-    dbr_log_path(path, SEGMENTS + 2);
-    const uint8_t *data = sim_disk_data(other.disk, path, &len);
-    sim_disk_put(rig.disk, path, dbr_bytes(data, len));
-    assert_int_equal(
-        dbr_log_open(&rig.log, sim_disk_fs(rig.disk), LOG_SEGMENT, NULL, NULL),
-        DEBROS_EIO);
-    finish(&other);
-    finish(&rig);
 }
 
 /* The later segments have begun behind the new end of the log. */
@@ -413,7 +423,7 @@ int main(void)
         cmocka_unit_test(an_older_copy_of_the_last_segment_is_found),
         cmocka_unit_test(a_removed_segment_that_returns_goes_again),
         cmocka_unit_test(a_start_needs_only_the_entries_behind_its_snapshot),
-        cmocka_unit_test(a_later_segment_of_another_log_stops_the_start),
+        cmocka_unit_test(a_segment_of_another_member_stops_the_start),
         cmocka_unit_test(a_loss_ends_after_a_truncation),
         cmocka_unit_test(a_loss_stays_while_its_file_does),
         cmocka_unit_test(a_segment_that_cannot_be_read_is_lost),
