@@ -10,6 +10,8 @@
 #include "internal.h"
 #include "segment.h"
 
+#define PUT_BACK "put it back, or restore this node from the others"
+
 /* ---- Entries found --------------------------------------------------------------- */
 
 static int found_push(struct dbr_log_found *found, const struct dbr_log_entry *entry)
@@ -430,8 +432,8 @@ static int replay_from(struct dbr_log *log, const struct numbers *numbers, size_
         if (!replay.oldest && numbers->items[*at] != replay.number + 1) {
             char path[DBR_PATH_MAX];
             dbr_log_path(path, replay.number + 1);
-            err = dbr_detail_set(detail, DEBROS_EIO, "%s/%s: is missing", log->fs->root,
-                                 path);
+            err = dbr_detail_set(detail, DEBROS_EIO, "%s/%s: is missing: " PUT_BACK,
+                                 log->fs->root, path);
             break;
         }
         bool begun = false;
@@ -467,7 +469,7 @@ static int replay_needed(struct dbr_log *log, const struct numbers *numbers,
     if (first > needed) {
         return dbr_detail_set(detail, DEBROS_EIO,
                               "%s/%s: the entries from %" PRIu64 " to %" PRIu64
-                              " are missing",
+                              " are missing with their segment: " PUT_BACK,
                               log->fs->root, DBR_LOG_FOLDER, needed, first - 1);
     }
     if (has_damage || first > log->head.keep_from) {
